@@ -185,7 +185,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
         if syntax(format, path.source()).is_some() {
             refuse(&["section"], "is for INI files; in JSON and YAML, write `key: section.name`");
         }
-        let number = value.filter(|value| matches!(value.value, Node::Literal(_))).and_then(|it| it.value.text());
+        let number = value.filter(|value| matches!(value.value, Node::Literal(_))).and_then(|value| value.value.text());
         What::Key {
             listed: matches!(key.value, Node::List(_)),
             key: text::decode::<OneOrMany<Text<Plain>>>(&key, diags)?.0,
@@ -434,9 +434,9 @@ impl Action for Edit {
         let place = section.as_ref().map_or_else(|| path.clone(), |section| format!("{path} [{section}]"));
         let digest = Digest::of(match &change {
             Change::Line { line, find, .. } => serde_json::json!([line, find.as_str()]).to_string(),
-            Change::Setting(wanted) => serde_json::json!([wanted.value.as_ref().map(|it| &it.text)]).to_string(),
+            Change::Setting(wanted) => serde_json::json!([wanted.value.as_ref().map(|value| &value.text)]).to_string(),
             Change::Toml { value, .. } => serde_json::json!([value.as_ref().map(NewValue::text)]).to_string(),
-            Change::Entry { value, .. } => serde_json::json!([value.as_ref().map(|it| &it.json)]).to_string(),
+            Change::Entry { value, .. } => serde_json::json!([value.as_ref().map(|value| &value.json)]).to_string(),
         });
         let thing = if matches!(change, Change::Line { .. }) { &words } else { &subject };
         let checker = self.validate.as_ref().map(|command| checker(command, cx)).transpose()?;

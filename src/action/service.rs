@@ -233,8 +233,8 @@ impl Action for Service {
         let mut parts = Vec::from_iter(now);
         let mask = self.masked.map(|on| if on { ("masks", ", so that nothing can start it") } else { ("unmasks", "") });
         for (verb, rest) in boot.map(|verb| (verb, " at boot")).into_iter().chain(mask) {
-            let it = if parts.is_empty() { format!("the service {name}") } else { "it".to_owned() };
-            parts.push(format!("{verb} {it}{rest}"));
+            let subject = if parts.is_empty() { format!("the service {name}") } else { "it".to_owned() };
+            parts.push(format!("{verb} {subject}{rest}"));
         }
         Description::new(parts.join("; "))
     }

@@ -227,7 +227,7 @@ impl Supply {
             (Self::Path(path), Missing::Program(name)) => may_be_program(path, name),
             (Self::Path(path), Missing::Service) => may_be_service(path),
             (Self::Path(path), Missing::Start) => may_affect_start(path),
-            (Self::Path(path), Missing::User) => ["passwd", "group", "sudoers"].iter().any(|it| path.contains(it)),
+            (Self::Path(path), Missing::User) => ["passwd", "group", "sudoers"].iter().any(|name| path.contains(name)),
             _ => false,
         }
     }

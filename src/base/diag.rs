@@ -103,19 +103,19 @@ pub struct Draft<'a>(&'a Diagnostics, Option<Diagnostic>);
 
 impl Draft<'_> {
     pub fn label(self, label: impl Into<String>) -> Self {
-        self.map(|it| it.label(label))
+        self.map(|diagnostic| diagnostic.label(label))
     }
 
     pub fn and(self, span: Span, label: impl Into<String>) -> Self {
-        self.map(|it| it.and(span, label))
+        self.map(|diagnostic| diagnostic.and(span, label))
     }
 
     pub fn help(self, help: impl Into<String>) -> Self {
-        self.map(|it| it.help(help))
+        self.map(|diagnostic| diagnostic.help(help))
     }
 
     pub fn maybe_help(self, help: Option<impl Into<String>>) -> Self {
-        self.map(|it| it.maybe_help(help))
+        self.map(|diagnostic| diagnostic.maybe_help(help))
     }
 
     fn map(mut self, change: impl FnOnce(Diagnostic) -> Diagnostic) -> Self {

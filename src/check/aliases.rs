@@ -33,7 +33,9 @@ impl Aliases {
             return Self { all: Vec::new(), unknown: Some(format!("refloat cannot read {}", file.display())) };
         };
         let (mut asked, mut lookups) = (Vec::new(), 0..LOOKUPS);
-        for (alias, route) in config.neighbours(&host.address).into_iter().filter(|it| inventory::is_name(it.0)) {
+        for (alias, route) in
+            config.neighbours(&host.address).into_iter().filter(|neighbour| inventory::is_name(neighbour.0))
+        {
             let is_hidden = route.relay.is_some() && route.host.parse::<IpAddr>().is_err();
             let reader = reader.filter(|_| is_hidden && lookups.next().is_some());
             asked.push(async move {

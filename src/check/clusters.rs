@@ -69,9 +69,11 @@ impl Cluster {
     /// The cluster of which only clients were found. Its servers are hints, since a client may know a load balancer.
     pub fn named_by_clients(servers: &[Member]) -> Option<Self> {
         let mut hinted: Vec<Member> = Vec::new();
-        for it in servers.iter().map(|it| Member { address: bare(&it.address).to_owned(), ..it.clone() }) {
-            if !is_local(&it.address) && !hinted.iter().any(|other| other.is(&it)) {
-                hinted.push(it);
+        for member in
+            servers.iter().map(|member| Member { address: bare(&member.address).to_owned(), ..member.clone() })
+        {
+            if !is_local(&member.address) && !hinted.iter().any(|other| other.is(&member)) {
+                hinted.push(member);
             }
         }
         (!hinted.is_empty()).then(|| Self {
@@ -124,10 +126,11 @@ impl Server {
 
     /// Whether it has the ID of a member, and is not shown to be another one that has copied it.
     fn has_id_of(&self, member: &Member) -> bool {
-        let is_own = |it: &&Member| self.is_at(&it.address) && it.name.as_ref().is_some_and(|name| self.is_at(name));
+        let is_own =
+            |member: &&Member| self.is_at(&member.address) && member.name.as_ref().is_some_and(|name| self.is_at(name));
         member.id.is_some()
             && self.id == member.id
-            && self.members.iter().find(is_own).is_none_or(|it| it.id == self.id)
+            && self.members.iter().find(is_own).is_none_or(|member| member.id == self.id)
     }
 
     fn is_whole(&self) -> bool {
@@ -145,7 +148,10 @@ fn position(member: &Member, servers: &[Server]) -> Option<usize> {
 pub fn merge_twins(servers: &mut Vec<Server>) -> Vec<String> {
     let mut twins = Vec::new();
     for server in std::mem::take(servers) {
-        match servers.iter_mut().find(|it| it.machine.is_some() && it.machine == server.machine && it.id == server.id) {
+        match servers
+            .iter_mut()
+            .find(|other| other.machine.is_some() && other.machine == server.machine && other.id == server.id)
+        {
             Some(first) => {
                 first.addresses.extend(server.addresses.into_iter().chain([server.host.clone()]));
                 twins.push(server.host);
@@ -173,7 +179,8 @@ pub fn remove_used(servers: &mut Vec<Server>) -> Vec<String> {
 /// The members on none of the hosts, each once and with a bare address.
 fn absent<'a>(members: impl Iterator<Item = &'a Member>, servers: &[Server]) -> Vec<Member> {
     let others = members.filter(|member| position(member, servers).is_none());
-    let mut others: Vec<Member> = others.map(|it| Member { address: bare(&it.address).into(), ..it.clone() }).collect();
+    let mut others: Vec<Member> =
+        others.map(|member| Member { address: bare(&member.address).into(), ..member.clone() }).collect();
     others.retain(|member| !is_local(&member.address) && !member.address.is_empty());
     others.sort_by_key(|member| (member.address.clone(), member.name.is_none()));
     let is_first = |(at, member): &(usize, &Member)| !others[..*at].iter().any(|earlier| earlier.is(member));
@@ -188,14 +195,14 @@ fn named(server: &Server, servers: &[Server]) -> Vec<usize> {
 }
 
 fn cluster(own: &[&Server], servers: &[Server]) -> Cluster {
-    let (members, hints) = (own.iter().flat_map(|it| &it.members), own.iter().flat_map(|it| &it.hints));
+    let (members, hints) = (own.iter().flat_map(|server| &server.members), own.iter().flat_map(|server| &server.hints));
     let (missing, mut hinted) = (absent(members.clone(), servers), absent(hints, servers));
     let is_complete = own.iter().any(|server| !server.partial);
     let expected = own.iter().map(|server| server.expected).max().unwrap_or(0);
     let is_short = !is_complete || own.len() + missing.len() < expected;
     hinted.retain(|hint| is_short && !missing.iter().any(|member| member.is(hint)));
     let mut found = members.filter_map(|member| Some((&servers[position(member, servers)?].host, member)));
-    let known_as = found.clone().flat_map(|(host, it)| it.names().into_iter().map(|name| (host.clone(), name)));
+    let known_as = found.clone().flat_map(|(host, member)| member.names().into_iter().map(|name| (host.clone(), name)));
     Cluster {
         hosts: own.iter().map(|server| server.host.clone()).collect(),
         missing,
@@ -224,7 +231,8 @@ pub fn clusters(servers: &[Server]) -> Vec<Cluster> {
         let first = is_unplaced.then(|| servers.iter().position(|other| !other.members.is_empty()).unwrap_or(0));
         named[one].iter().copied().chain((0..one).filter(shares)).chain(first).for_each(|other| join(one, other));
     }
-    let with = |label: usize| servers.iter().zip(&labels).filter(move |(_, own)| **own == label).map(|(it, _)| it);
+    let with =
+        |label: usize| servers.iter().zip(&labels).filter(move |(_, own)| **own == label).map(|(server, _)| server);
     let firsts = (0..servers.len()).filter(|one| labels[*one] == *one);
     firsts.map(|label| cluster(&with(label).collect::<Vec<_>>(), servers)).collect()
 }
@@ -269,7 +277,7 @@ mod tests {
         let at = |address: &str| Member { id: None, name: None, address: address.to_owned() };
         let named =
             Cluster::named_by_clients(&["10.0.0.1:4647", "10.0.0.1:8300", "127.0.0.1", "10.0.0.2"].map(at)).unwrap();
-        assert_eq!(named.hinted.iter().map(|it| &it.address).collect::<Vec<_>>(), ["10.0.0.1", "10.0.0.2"]);
+        assert_eq!(named.hinted.iter().map(|member| &member.address).collect::<Vec<_>>(), ["10.0.0.1", "10.0.0.2"]);
         assert!(named.missing.is_empty() && !named.is_complete);
         assert!(Cluster::named_by_clients(&[at("localhost:8301")]).is_none());
     }

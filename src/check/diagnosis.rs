@@ -221,9 +221,10 @@ impl Diagnoser<'_> {
                     }
                     Err(error) => {
                         let is_required =
-                            |it: &&Param| !it.limits.optional && it.limits.kind.value == ValueType::Secret;
-                        let required = book.params.values().filter(is_required).map(|it| it.name.value.clone());
-                        secrets[survey].extend(required.filter(|name| proposed.params.iter().all(|it| it.0 != *name)));
+                            |param: &&Param| !param.limits.optional && param.limits.kind.value == ValueType::Secret;
+                        let required = book.params.values().filter(is_required).map(|param| param.name.value.clone());
+                        secrets[survey]
+                            .extend(required.filter(|name| proposed.params.iter().all(|param| param.0 != *name)));
                         warn(error.message);
                     }
                 },

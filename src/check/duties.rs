@@ -31,7 +31,8 @@ pub async fn duties(runs: &[RunSummary], inventory: &Inventory, paths: &[PathBuf
         (host, [host.names(), Vec::from_iter(by_ssh)].concat())
     });
     let known = join_all(known).await;
-    let now = |name: &String| inventory.host(name).or(known.iter().find(|it| it.1.contains(name)).map(|it| it.0));
+    let now =
+        |name: &String| inventory.host(name).or(known.iter().find(|entry| entry.1.contains(name)).map(|entry| entry.0));
     for summary in runs.iter().filter(|run| !run.state.header().drill) {
         let run = summary.run().to_string();
         let mut command = CommandLine::default().with(&["refloat", "duty", &run]);
@@ -80,20 +81,22 @@ fn is_fence(duty: &DutyView) -> bool {
 impl Diagnosis {
     /// The sentences on how to keep the silent servers away that recoveries have given up.
     pub fn keep_away(&self) -> impl Iterator<Item = &str> {
-        self.fences.iter().filter_map(|it| it.keep_away.as_deref())
+        self.fences.iter().filter_map(|fences| fences.keep_away.as_deref())
     }
 
     /// Takes the fences that another run has carried out from among the duties, and returns them.
     pub fn take_done(&self, duties: &mut Vec<DutyView>) -> Vec<DutyView> {
-        let is_done =
-            |duty: &mut DutyView| self.fences.iter().any(|it| it.is_about(duty) && it.done.contains(&duty.server));
+        let is_done = |duty: &mut DutyView| {
+            self.fences.iter().any(|fences| fences.is_about(duty) && fences.done.contains(&duty.server))
+        };
         duties.extract_if(.., is_done).collect()
     }
 
     /// Takes back the proposal to fence servers for which the journal has that duty.
     pub fn leave_to(&mut self, duties: &[DutyView]) {
-        let is_owed =
-            |it: &Fences| it.due.iter().all(|host| duties.iter().any(|duty| it.is_about(duty) && duty.server == *host));
+        let is_owed = |fences: &Fences| {
+            fences.due.iter().all(|host| duties.iter().any(|duty| fences.is_about(duty) && duty.server == *host))
+        };
         self.fits.retain(|fit| {
             !(fit.recovery.book.name.value.ends_with("/fence-returned") && is_owed(&self.fences[fit.survey]))
         });
@@ -102,7 +105,7 @@ impl Diagnosis {
 
 /// Adds a cause for the voters that a recovery has given up and has not fenced yet. A fence is a duty of a step `fence`.
 pub fn name_open_fences(found: &mut Findings, duties: &[DutyView]) {
-    let voters = found.hosts.iter().filter(|row| row.get("voter").is_some_and(|it| it == true));
+    let voters = found.hosts.iter().filter(|row| row.get("voter").is_some_and(|voter| voter == true));
     let names = voters.filter_map(|row| row.values().next()?.as_str());
     let open: Vec<&str> =
         names.filter(|name| duties.iter().any(|duty| is_fence(duty) && duty.server == *name)).collect();

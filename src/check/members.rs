@@ -157,7 +157,7 @@ impl Absent {
             [&one.member.address, &one.ssh_name].contains(&address) || one.destination.contains(address)
         };
         let same = all.iter().filter(|other| covers(self, other) || covers(other, self));
-        &same.min_by_key(|it| it.ssh_name.parse::<IpAddr>().is_ok()).unwrap_or(self).ssh_name
+        &same.min_by_key(|absent| absent.ssh_name.parse::<IpAddr>().is_ok()).unwrap_or(self).ssh_name
     }
 }
 
@@ -192,16 +192,18 @@ impl Diagnoser<'_> {
         };
         let (mut found, mut chosen, mut absent) = (Found::default(), Vec::new(), Vec::new());
         let added = if let Start::List { added } = start { added } else { &[] };
-        let all: Vec<_> = read.iter().map(|it| serde_json::from_value::<Outputs>(it.outputs.to_json())).collect();
+        let all: Vec<_> =
+            read.iter().map(|surveyed| serde_json::from_value::<Outputs>(surveyed.outputs.to_json())).collect();
         let is_from_clients = matches!(start, Start::List { .. })
-            && all.iter().flatten().flat_map(|it| &it.servers).all(|it| added.contains(&it.host));
+            && all.iter().flatten().flat_map(|outputs| &outputs.servers).all(|server| added.contains(&server.host));
         for (survey, ((surveyed, outputs), (param, among))) in read.iter().zip(all).zip(searched).enumerate() {
             let unusable =
                 || Some(format!("cannot use the members of {}: {}", surveys[survey].name, outputs.as_ref().err()?));
             found.failures.extend(failure(surveyed).or_else(unusable).filter(|why| !found.failures.contains(why)));
             let Outputs { mut servers, mut without, mut clients, caveat } = outputs.unwrap_or_default();
-            clients.retain(|it| is_from_clients && !added.contains(&it.host));
-            let has_answered = |name: &String| without.contains(name) || servers.iter().any(|it| it.host == *name);
+            clients.retain(|client| is_from_clients && !added.contains(&client.host));
+            let has_answered =
+                |name: &String| without.contains(name) || servers.iter().any(|server| server.host == *name);
             found.silent.extend(among.iter().map(ToString::to_string).filter(|name| !has_answered(name)));
             found.twins.extend(merge_twins(&mut servers));
             without.extend(remove_used(&mut servers));
@@ -212,15 +214,15 @@ impl Diagnoser<'_> {
                 let params = all.iter().map(|one| format!("{param}={}", one.hosts.join(","))).collect();
                 return Err(SearchError::Several { area, params });
             }
-            let named: Vec<Member> = clients.iter().flat_map(|it| it.servers.clone()).collect();
-            let clients: Vec<String> = clients.into_iter().map(|it| it.host).collect();
+            let named: Vec<Member> = clients.iter().flat_map(|client| client.servers.clone()).collect();
+            let clients: Vec<String> = clients.into_iter().map(|client| client.host).collect();
             if let Some(cluster) = all.pop().or_else(|| Cluster::named_by_clients(&named)) {
                 let like = cluster.hosts.iter().chain(&clients).next();
                 absent.extend(self.absent(survey, &cluster, like, &*transport).await);
                 let Cluster { hosts, expected, known_as, is_complete, .. } = cluster;
                 let (missing, is_hinted) = (Vec::new(), false);
-                let own = servers.iter().filter(|it| hosts.contains(&it.host));
-                let services = own.filter_map(|it| Some((it.host.clone(), it.service.clone()?))).collect();
+                let own = servers.iter().filter(|server| hosts.contains(&server.host));
+                let services = own.filter_map(|server| Some((server.host.clone(), server.service.clone()?))).collect();
                 chosen.push((
                     System {
                         survey,
@@ -239,7 +241,7 @@ impl Diagnoser<'_> {
                 ));
             }
         }
-        found.failures.extend(absent.iter().find_map(|it| it.doubt.clone()));
+        found.failures.extend(absent.iter().find_map(|absent| absent.doubt.clone()));
         for (mut system, mut among, without) in chosen {
             among.retain(|name| !system.hosts.iter().chain(&found.twins).any(|host| *name == **host));
             self.place(&mut system, &absent, &among, &without).await;
@@ -267,26 +269,26 @@ impl Diagnoser<'_> {
 
     /// Looks for the absent members among the hosts on which no server was found, such as silent ones.
     async fn place(&self, system: &mut System, absent: &[Absent], among: &[HostName], without: &[String]) {
-        let own: Vec<&Absent> = absent.iter().filter(|it| it.survey == system.survey).collect();
+        let own: Vec<&Absent> = absent.iter().filter(|absent| absent.survey == system.survey).collect();
         let others = among.iter().filter(|_| !own.is_empty()).filter_map(|name| self.inventory.host(name));
         let others = join_all(others.map(|host| async {
             let found = Destination::of(&exec::address(&host.name, Some(host))).await.names().await;
             (host.name.to_string(), [host.names(), found].concat())
         }))
         .await;
-        for it in own {
-            let (machine, names) = (it.machine(absent), it.member.names());
+        for lacking in own {
+            let (machine, names) = (lacking.machine(absent), lacking.member.names());
             let by_name = others.iter().find(|(host, _)| host == machine);
             match by_name.or_else(|| others.iter().find(|(_, known)| names.iter().any(|name| known.contains(name)))) {
                 // a join list may also name a load balancer or a client
-                Some((host, _)) if it.is_hint && without.contains(host) => {}
+                Some((host, _)) if lacking.is_hint && without.contains(host) => {}
                 Some((host, _)) => {
                     system.known_as.extend(names.into_iter().map(|name| (host.clone(), name)));
                     system.hosts.extend((!system.hosts.contains(host)).then(|| host.clone()));
                 }
                 None if system.missing.contains(machine) || system.hosts.contains(machine) => {}
                 None => {
-                    system.is_hinted |= it.is_hint;
+                    system.is_hinted |= lacking.is_hint;
                     system.missing.push(machine.clone());
                 }
             }

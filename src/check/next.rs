@@ -25,8 +25,9 @@ pub fn offers(view: &DiagnosisView, away: &[String]) -> Vec<Offer> {
     });
     let all = &view.surveys;
     // of services that wait for each other, any may begin
-    let is_held =
-        |it: &Findings| it.awaited(all).any(|other| other.state == Health::Outage && other.turn(all) < it.turn(all));
+    let is_held = |findings: &Findings| {
+        findings.awaited(all).any(|other| other.state == Health::Outage && other.turn(all) < findings.turn(all))
+    };
     let mut recoveries: Vec<_> = view
         .recoveries()
         .enumerate()
@@ -53,7 +54,9 @@ pub fn order(view: &DiagnosisView, firsts: &[usize], away: &str) -> Vec<String> 
     let loss = |loses: bool| if loses { "may lose data, and asks before it does" } else { "loses nothing" };
     let mut steps: Vec<String> =
         firsts.iter().map(|one| format!("{}: {}", one.runbook, loss(one.loses.is_some()))).collect();
-    let is_left = |it: &&Findings| it.state != Health::Healthy && firsts.iter().all(|one| one.survey != it.survey);
+    let is_left = |findings: &&Findings| {
+        findings.state != Health::Healthy && firsts.iter().all(|one| one.survey != findings.survey)
+    };
     for found in view.surveys.iter().filter(is_left) {
         let others: Vec<&str> = found.awaited(&view.surveys).map(Findings::service).collect();
         steps.push(match &others[..] {
@@ -72,6 +75,6 @@ pub fn gist(view: &DiagnosisView, away: &[String]) -> serde_json::Value {
     let codes = |found: &Findings| found.causes.iter().map(|cause| cause.code.clone()).collect::<Vec<_>>();
     let surveys: Vec<_> = view.surveys.iter().map(|found| (found.state, codes(found))).collect();
     let recoveries: Vec<_> = view.recoveries().map(|one| (&one.runbook, &one.params)).collect();
-    let runs: Vec<_> = view.open_runs.iter().map(|it| &it.run).collect();
+    let runs: Vec<_> = view.open_runs.iter().map(|run| &run.run).collect();
     serde_json::json!([surveys, recoveries, view.duties.len(), runs, away])
 }

@@ -27,20 +27,20 @@ fn merge<'a>(hosts: impl Iterator<Item = (&'a str, Locks)>) -> Vec<OpenRun> {
     let mut all: IndexMap<String, OpenRun> = IndexMap::new();
     for (host, locks) in hosts {
         for holder in &locks.holders {
-            let it = on(&mut all, &holder.run, host);
-            (it.stopped, it.owner) = (false, holder.owner.clone());
-            it.age_seconds = it.age_seconds.max(holder.since.map(|since| since.as_secs()));
+            let open = on(&mut all, &holder.run, host);
+            (open.stopped, open.owner) = (false, holder.owner.clone());
+            open.age_seconds = open.age_seconds.max(holder.since.map(|since| since.as_secs()));
         }
         for kept in locks.records.iter().filter(|kept| Record::parse(kept).is_open()) {
             let (heir, record) = (heir(kept, &locks), Record::parse(kept));
-            let it = on(&mut all, heir, host);
-            add_leftovers(it, &record, host);
-            if heir == kept.run && it.runbook.is_none() && !record.runbook.is_empty() {
-                describe(it, record);
+            let open = on(&mut all, heir, host);
+            add_leftovers(open, &record, host);
+            if heir == kept.run && open.runbook.is_none() && !record.runbook.is_empty() {
+                describe(open, record);
             }
         }
     }
-    let mut all: Vec<OpenRun> = all.into_values().filter(|it| RunId::parse(&it.run).is_some()).collect();
+    let mut all: Vec<OpenRun> = all.into_values().filter(|open| RunId::parse(&open.run).is_some()).collect();
     all.sort_by(|one, other| (one.stopped, &other.run).cmp(&(other.stopped, &one.run)));
     all
 }
@@ -48,9 +48,9 @@ fn merge<'a>(hosts: impl Iterator<Item = (&'a str, Locks)>) -> Vec<OpenRun> {
 /// The entry of a run that is open on this host.
 fn on<'a>(all: &'a mut IndexMap<String, OpenRun>, run: &str, host: &str) -> &'a mut OpenRun {
     let new = || OpenRun { run: run.to_owned(), stopped: true, ..OpenRun::default() };
-    let it = all.entry(run.to_owned()).or_insert_with(new);
-    add(&mut it.hosts, host.to_owned());
-    it
+    let open = all.entry(run.to_owned()).or_insert_with(new);
+    add(&mut open.hosts, host.to_owned());
+    open
 }
 
 fn add<T: PartialEq>(list: &mut Vec<T>, item: T) {
@@ -62,29 +62,31 @@ fn add<T: PartialEq>(list: &mut Vec<T>, item: T) {
 /// The run that answers for a record now: the last unfinished one among those that have taken it over, or else its own.
 fn heir<'a>(mut kept: &'a RunRecord, locks: &'a Locks) -> &'a str {
     for _ in &locks.records {
-        let is_next = |it: &&RunRecord| kept.successor.as_ref() == Some(&it.run) && Record::parse(it).closed.is_none();
+        let is_next = |record: &&RunRecord| {
+            kept.successor.as_ref() == Some(&record.run) && Record::parse(record).closed.is_none()
+        };
         let Some(next) = locks.records.iter().find(is_next) else { break };
         kept = next;
     }
     &kept.run
 }
 
-fn add_leftovers(it: &mut OpenRun, record: &Record, host: &str) {
+fn add_leftovers(open: &mut OpenRun, record: &Record, host: &str) {
     for path in &record.set_aside {
-        add(&mut it.set_aside, format!("{host}:{path}"));
+        add(&mut open.set_aside, format!("{host}:{path}"));
     }
     for pause in &record.paused {
         let (hook, host, lift) = (pause.hook.clone(), pause.host(host).to_owned(), pause.lift.clone());
-        add(&mut it.paused, PauseView { hook, host, lift });
+        add(&mut open.paused, PauseView { hook, host, lift });
     }
 }
 
-fn describe(it: &mut OpenRun, record: Record) {
+fn describe(open: &mut OpenRun, record: Record) {
     let Record { runbook, owner, stage, owed, given_up, backed_up, closed, handed_over, .. } = record;
-    it.handed_over = handed_over;
-    (it.runbook, it.stage, it.backed_up, it.closed) = (Some(runbook), stage, backed_up, closed);
-    it.given_up = owed.into_iter().chain(given_up).collect::<IndexSet<_>>().into_iter().collect();
-    if it.owner.is_empty() {
-        it.owner = owner.unwrap_or_default();
+    open.handed_over = handed_over;
+    (open.runbook, open.stage, open.backed_up, open.closed) = (Some(runbook), stage, backed_up, closed);
+    open.given_up = owed.into_iter().chain(given_up).collect::<IndexSet<_>>().into_iter().collect();
+    if open.owner.is_empty() {
+        open.owner = owner.unwrap_or_default();
     }
 }

@@ -42,7 +42,11 @@ impl Past {
             let (recent, mut given_up) = (recent(&journal).await?, Vec::new());
             for run in recent.iter().filter(|run| run.has_stopped() && run.has_failed() && !run.is_cut_off()) {
                 given_up.extend(
-                    journal.summary(&run.run).await.is_ok_and(|it| needs_new_run(&it.state)).then(|| run.run.clone()),
+                    journal
+                        .summary(&run.run)
+                        .await
+                        .is_ok_and(|summary| needs_new_run(&summary.state))
+                        .then(|| run.run.clone()),
                 );
             }
             Ok(Self { owing, recent, given_up, diagnoses, ..empty })
@@ -54,8 +58,11 @@ impl Past {
     pub fn halfway(&self, inventory: &[PathBuf]) -> Option<&Listed> {
         let own = places_of(inventory);
         // the hosts of the run may have been saved as this inventory
-        let linked =
-            self.diagnoses.iter().map(|it| &it.places).filter(|all| all.iter().any(|place| own.contains(place)));
+        let linked = self
+            .diagnoses
+            .iter()
+            .map(|diagnosis| &diagnosis.places)
+            .filter(|all| all.iter().any(|place| own.contains(place)));
         let here: Vec<&String> = linked.flatten().chain(&own).collect();
         let is_here =
             |run: &&Listed| !run.untouched && places(&run.inventory).iter().any(|place| here.contains(&place));
@@ -68,9 +75,12 @@ impl Past {
 
     /// Whether the journal has this run among the recent or owing ones, and it has ended.
     pub fn has_ended(&self, run: &RunId) -> bool {
-        let recent = self.recent.iter().filter(|it| it.run == *run).map(|it| it.verdict);
-        let owing =
-            self.owing.iter().filter(|it| it.run() == run).map(|it| it.state.closed().map(|(_, end)| end.verdict));
+        let recent = self.recent.iter().filter(|recent| recent.run == *run).map(|recent| recent.verdict);
+        let owing = self
+            .owing
+            .iter()
+            .filter(|owing| owing.run() == run)
+            .map(|owing| owing.state.closed().map(|(_, end)| end.verdict));
         recent.chain(owing).flatten().any(|verdict| verdict != Verdict::Detached)
     }
 
@@ -97,11 +107,12 @@ impl Past {
         });
         // after a run, it is news that the trouble is still there, or that its symptom has left none
         let last = self.diagnoses.last().map(|last| last.at);
-        let follows_run = |it: &PastDiagnosis| {
+        let follows_run = |diagnosis: &PastDiagnosis| {
             let mut ended = self.recent.iter().filter(|run| run.verdict.is_some() && Some(run.updated) > last);
-            ended.any(|run| it.state != Health::Healthy || run.had_symptom && !run.untouched)
+            ended.any(|run| diagnosis.state != Health::Healthy || run.had_symptom && !run.untouched)
         };
-        let news: Vec<_> = all.filter(|it| it.is_news(&self.diagnoses) || follows_run(it)).collect();
+        let news: Vec<_> =
+            all.filter(|diagnosis| diagnosis.is_news(&self.diagnoses) || follows_run(diagnosis)).collect();
         let Some(location) = self.location.clone().filter(|_| !news.is_empty()) else { return Ok(()) };
         in_time(async {
             let journal = tokio::task::spawn_blocking(move || Journal::write_at(&location)).await??;
@@ -113,8 +124,10 @@ impl Past {
 
 /// Whether a failed run was resumed in vain, or can no longer trust what it has read.
 fn needs_new_run(state: &RunState) -> bool {
-    state.sessions().iter().any(|(_, it)| it.verb == Resumed::RESUME)
-        || state.closed().is_some_and(|(_, it)| matches!(it.reason.code, Some(Code::ServiceStarted | Code::HandedOver)))
+    state.sessions().iter().any(|(_, session)| session.verb == Resumed::RESUME)
+        || state
+            .closed()
+            .is_some_and(|(_, end)| matches!(end.reason.code, Some(Code::ServiceStarted | Code::HandedOver)))
 }
 
 fn clean(text: &str) -> String {

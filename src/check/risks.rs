@@ -113,11 +113,12 @@ fn add(code: &str, entry: &Value, risks: &mut Risks) -> Result<(), Malformed> {
 /// The hosts that a survey is about: those of its table and its risks, or else those of its group, or else all.
 fn servers<'a>(survey: &Survey, found: &Findings, risks: &Risks, inventory: &'a Inventory) -> Vec<&'a Host> {
     let rows = found.hosts.iter().filter_map(|row| row.values().next()?.as_str());
-    let at_risk = risks.found.iter().flat_map(|it| &it.hosts).chain(risks.unchecked.iter().flat_map(|it| &it.hosts));
+    let at_risk =
+        risks.found.iter().flat_map(|risk| &risk.hosts).chain(risks.unchecked.iter().flat_map(|risk| &risk.hosts));
     let mut names: IndexSet<&str> = rows.collect();
     if names.is_empty() {
         let needed = survey.listed.book.iter().flat_map(|book| &book.applies_to);
-        let groups = needed.filter_map(|it| inventory.group(it.group.as_str()));
+        let groups = needed.filter_map(|applies| inventory.group(applies.group.as_str()));
         names.extend(groups.flat_map(|group| &group.hosts).map(HostName::as_str));
     }
     if names.is_empty() {
@@ -139,7 +140,7 @@ impl Accepted {
             let mut wrong = |why: String| {
                 mistakes.entry(why).or_insert(&host.name);
             };
-            let tree = match host.vars.get(var).map(|it| it.value) {
+            let tree = match host.vars.get(var).map(|var| var.value) {
                 None => continue,
                 Some(Ok(tree)) => tree,
                 Some(Err(why)) => {
@@ -197,9 +198,9 @@ impl Accepted {
             let parts = self.split(&risk.code, &risk.hosts).into_iter();
             parts.map(move |(reason, hosts)| Risk { hosts, accepted: reason.cloned(), ..risk.clone() })
         });
-        let unchecked = unchecked
-            .into_iter()
-            .filter_map(|it| Some(UncheckedRisk { hosts: self.split(&it.code, &it.hosts).shift_remove(&None)?, ..it }));
+        let unchecked = unchecked.into_iter().filter_map(|risk| {
+            Some(UncheckedRisk { hosts: self.split(&risk.code, &risk.hosts).shift_remove(&None)?, ..risk })
+        });
         Risks { found: found.collect(), unchecked: unchecked.collect(), errors }
     }
 }

@@ -29,7 +29,10 @@ impl Role {
             let selector = Selector::decode(value, &Diagnostics::new())?;
             let base = selector.positions_in()?;
             let group = plan.targets.get(base).cloned().or_else(|| plan::named_hosts(base, &plan.inventory))?;
-            let positions = hosts.iter().map(|host| group.iter().position(|it| it == host)).collect::<Option<_>>()?;
+            let positions = hosts
+                .iter()
+                .map(|host| group.iter().position(|member_name| member_name == host))
+                .collect::<Option<_>>()?;
             (group.len() <= MOST).then(|| Self { param: name.value.clone(), group, positions })
         };
         plan.runbook.rehearse.iter().filter_map(role).collect()

@@ -134,8 +134,9 @@ impl Table {
     pub fn no_longer_checked(&mut self, coverage: &mut Coverage, plans: &mut Plans) -> Dropped {
         let (mut dropped, at) = (Dropped::default(), SystemClock::default().now().into());
         let today = |(file, planned): &(PathBuf, Result<Planned, Exit>)| {
-            let name =
-                planned.as_ref().map_or_else(|_| project::runbook_name(file), |it| it.plan.runbook.name.value.clone());
+            let name = planned
+                .as_ref()
+                .map_or_else(|_| project::runbook_name(file), |planned| planned.plan.runbook.name.value.clone());
             (name, Last { file: project::find(file, ".yaml"), at })
         };
         let today: BTreeMap<String, Last> = plans.iter().map(today).collect();

@@ -68,12 +68,12 @@ impl Ungrouped {
         }
         let (mut all, grouped): (Vec<_>, Vec<_>) = project::searching_surveys()
             .into_iter()
-            .partition(|it| it.servers().is_some_and(|(group, _)| lacks(group)));
+            .partition(|survey| survey.servers().is_some_and(|(group, _)| lacks(group)));
         if !is_asked_for && !grouped.is_empty() {
             all.clear();
         }
         let finds = |survey: &Survey, book: &Runbook| {
-            groups(book).any(|group| survey.servers().is_some_and(|it| it.0 == group))
+            groups(book).any(|group| survey.servers().is_some_and(|servers| servers.0 == group))
         };
         runbooks.retain(|(_, book)| all.iter().any(|survey| finds(survey, book)));
         files.retain(|file| runbooks.iter().all(|(own, _)| own != file));

@@ -39,7 +39,8 @@ pub fn find(area: Option<&str>, namespace: Option<&str>, context: Option<&str>) 
         }
         Result::Ok(found)
     };
-    let names = |found: &[(&str, String)]| Vec::from_iter(found.iter().map(|it| it.1.clone()).collect::<BTreeSet<_>>());
+    let names =
+        |found: &[(&str, String)]| Vec::from_iter(found.iter().map(|entry| entry.1.clone()).collect::<BTreeSet<_>>());
     let found = search(namespace).map_err(std::io::Error::other)?;
     if names(&found).len() == 1 {
         let argument = |(chart, name)| format!("{chart},namespace={name},{context}").trim_end_matches(',').into();

@@ -77,7 +77,7 @@ impl Pods {
             Err(why) => return Err(why.during("cannot list the StatefulSets")),
         };
         let label = self.release_label.as_deref().unwrap_or_default();
-        let releases = pods.iter().chain(&sets).filter_map(|it| it["metadata"]["labels"][label].as_str());
+        let releases = pods.iter().chain(&sets).filter_map(|object| object["metadata"]["labels"][label].as_str());
         let releases = Vec::from_iter(releases.collect::<BTreeSet<_>>());
         if releases.len() > 1 {
             return Err(SourceError::Releases(releases.join(", "), label.to_owned()));
@@ -123,7 +123,7 @@ impl Pods {
         let task = if only.is_some() { "cannot list the pods" } else { "cannot list the pods without --namespace" };
         let list = list.map_err(|why| why.during(task))?;
         let all = list["items"].as_array().into_iter().flatten();
-        Ok(all.filter_map(|it| Some(it["metadata"]["namespace"].as_str()?.to_owned())).collect())
+        Ok(all.filter_map(|object| Some(object["metadata"]["namespace"].as_str()?.to_owned())).collect())
     }
 
     fn cluster(&self, timeout: Duration) -> Result<Cluster> {
@@ -170,7 +170,7 @@ impl Pods {
             let template = set_of(pod).and_then(|set| specs.get(set)?["volumeClaimTemplates"].get(0));
             let claim = template.map(|template| format!("{}-{pod}", name(template))).unwrap_or_default();
             let state = if stopped.contains(&pod.as_str()) { "stopped" } else { "listed" };
-            let unplaced = unplaced(pods.iter().find(|it| name(it) == pod));
+            let unplaced = unplaced(pods.iter().find(|candidate| name(candidate) == pod));
             let mut vars = json!({ "claim": claim, "pod_state": state });
             if let Some(why) = unplaced {
                 vars["no_node"] = why.into();
@@ -217,8 +217,10 @@ fn node_of(pod: &Json) -> Option<&str> {
 fn unplaced(pod: Option<&Json>) -> Option<String> {
     let Some(pod) = pod else { return Some("the pod does not exist".to_owned()) };
     let mut conditions = pod["status"]["conditions"].as_array().into_iter().flatten();
-    let said = conditions.find(|it| it["type"] == "PodScheduled").and_then(|it| it["message"].as_str());
-    let why = said.and_then(|it| it.split(". ").next()).unwrap_or("it is not scheduled yet");
+    let said = conditions
+        .find(|condition| condition["type"] == "PodScheduled")
+        .and_then(|condition| condition["message"].as_str());
+    let why = said.and_then(|message| message.split(". ").next()).unwrap_or("it is not scheduled yet");
     node_of(pod).is_none().then(|| why.trim_end_matches('.').replace('{', "(").replace('}', ")"))
 }
 

@@ -159,7 +159,7 @@ impl RunState {
     pub fn possible_changes(&self) -> impl Iterator<Item = &UnitState> {
         self.units().filter(|unit| {
             let of = &unit.start.unit;
-            let reads = || self.step(&of.step, of.phase).is_some_and(|it| it.gathers() || it.action == "inspect");
+            let reads = || self.step(&of.step, of.phase).is_some_and(|step| step.gathers() || step.action == "inspect");
             of.phase == Phase::Apply && unit.is_change() && !reads() && !self.is_undone(of)
         })
     }

@@ -286,7 +286,7 @@ impl RunState {
             EventKind::GuardJudged { step, silent, guard, host, verdict, seen, values, .. } => {
                 self.known(step)?;
                 let judges =
-                    self.step(step, Phase::Apply).is_some_and(|it| ["require", "symptom"].contains(&&*it.action));
+                    self.step(step, Phase::Apply).is_some_and(|step| ["require", "symptom"].contains(&&*step.action));
                 if let Some(opening) = self.open_now(step) {
                     opening.silent.extend(silent.iter().cloned());
                     if judges && *verdict == GuardVerdict::Holds {

@@ -337,7 +337,9 @@ impl Blocks<'_> {
 fn latest_meta(head: &[u8]) -> Option<Meta> {
     let second = |size: u64| meta(head, size).filter(|meta| meta.page_size == size);
     match meta(head, 0) {
-        Some(first) => Some(second(first.page_size).filter(|it| it.transaction > first.transaction).unwrap_or(first)),
+        Some(first) => {
+            Some(second(first.page_size).filter(|meta| meta.transaction > first.transaction).unwrap_or(first))
+        }
         None => (9..=17).find_map(|shift| second(1 << shift)),
     }
 }

@@ -87,7 +87,7 @@ pub async fn judged(host: &dyn Host, place: &str, der: Result<Vec<Vec<u8>>, Unre
 fn split(bytes: Vec<u8>) -> Vec<Vec<u8>> {
     let text = refloat_text::from_bytes(&bytes).unwrap_or_default();
     let all: Vec<_> =
-        CertificateDer::pem_slice_iter(text.as_bytes()).map_while(Result::ok).map(|it| it.to_vec()).collect();
+        CertificateDer::pem_slice_iter(text.as_bytes()).map_while(Result::ok).map(|der| der.to_vec()).collect();
     if all.is_empty() { vec![bytes] } else { all }
 }
 
@@ -95,7 +95,7 @@ fn link(der: &[u8], now: i64) -> Result<Link, x509_cert::der::Error> {
     let certificate = x509_cert::Certificate::from_der(der)?;
     let inner = certificate.tbs_certificate();
     let hex = |id: &[u8]| id.iter().map(|byte| format!("{byte:02X}")).collect::<Vec<_>>().join(":");
-    let issuer = inner.get_extension::<AuthorityKeyIdentifier>()?.and_then(|(_, it)| it.key_identifier);
+    let issuer = inner.get_extension::<AuthorityKeyIdentifier>()?.and_then(|(_, extension)| extension.key_identifier);
     Ok(Link {
         subject: inner.subject().to_string(),
         issuer: inner.issuer().to_string(),
@@ -204,7 +204,7 @@ mod tests {
     fn reads_the_whole_chain() {
         let pem = ["server.pem", "ca.pem", "expired.pem"].map(|name| std::fs::read(fixture(name)).unwrap()).concat();
         let chain = describe(&split(pem), 1_800_000_000).unwrap().chain;
-        assert_eq!(chain.iter().map(|it| it.expired).collect::<Vec<_>>(), [false, false, true]);
+        assert_eq!(chain.iter().map(|link| link.expired).collect::<Vec<_>>(), [false, false, true]);
         assert_eq!((&chain[0].issuer, &chain[0].issuer_key_id), (&chain[1].subject, &chain[1].key_id));
     }
 

@@ -54,7 +54,7 @@ pub(super) fn flat(all: &IndexMap<Sp<String>, ServiceEntry>, diags: &Diagnostics
             diags.error("wrong-value", path.span, format!("expected an absolute path, found `{}`", path.value));
         }
         let paths =
-            [("program", program), ("data", data)].into_iter().filter_map(|(key, it)| Some((key, it.as_ref()?)));
+            [("program", program), ("data", data)].into_iter().filter_map(|(key, value)| Some((key, value.as_ref()?)));
         let commands =
             commands.iter().flat_map(|CommandsEntry { runs, start, stop, pid, enable, disable, enabled }| {
                 let state = [("runs", runs), ("start", start), ("stop", stop), ("pid", pid)];
@@ -69,7 +69,7 @@ pub(super) fn flat(all: &IndexMap<Sp<String>, ServiceEntry>, diags: &Diagnostics
 pub(super) fn typed<'a>(flat: impl Iterator<Item = (&'a str, &'a str)>) -> Services {
     let mut all = Services::new();
     for (key, value) in flat {
-        let Some((name, key)) = key.strip_prefix(PREFIX).and_then(|it| it.split_once('/')) else { continue };
+        let Some((name, key)) = key.strip_prefix(PREFIX).and_then(|rest| rest.split_once('/')) else { continue };
         let (service, value) = (all.entry(name.to_owned()).or_default(), value.to_owned());
         match key {
             "program" => service.program = Some(value),

@@ -170,8 +170,8 @@ impl SshConfig {
         let is_decided = |at: &usize| !self.blocks[*at].conditions.iter().any(Line::is_undecided);
         let own = self.route(of, &(0..self.blocks.len()).filter(is_decided).collect::<Vec<_>>());
         let is_behind = |route: &Route, jump: &str| route.relay.as_deref().map(last_jump) == Some(jump);
-        let is_near = |(alias, it): &(&str, Route)| {
-            (&it.relay, &it.port) == (&own.relay, &own.port) || is_behind(it, of) || is_behind(&own, alias)
+        let is_near = |(alias, route): &(&str, Route)| {
+            (&route.relay, &route.port) == (&own.relay, &own.port) || is_behind(route, of) || is_behind(&own, alias)
         };
         self.machines().into_iter().map(|(alias, _, route)| (alias, route)).filter(is_near).collect()
     }

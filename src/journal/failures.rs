@@ -41,7 +41,7 @@ impl Settlements {
             let cures = cures.entry((&run.runbook, inventory(run))).or_default();
             if run.has_cured() {
                 cures.push(run);
-            } else if run.has_left_symptom() && !is_dismissed() && !cures.iter().any(|it| it.ends_symptom_of(run)) {
+            } else if run.has_left_symptom() && !is_dismissed() && !cures.iter().any(|cure| cure.ends_symptom_of(run)) {
                 open_symptoms.insert(run.run.clone());
             }
             let later = successes.entry((&run.runbook, inventory(run))).or_default();

@@ -51,8 +51,8 @@ impl PastDiagnosis {
 
     /// Whether it says more than the last of the `earlier` ones about its cluster.
     pub fn is_news(&self, earlier: &[Self]) -> bool {
-        let is_here = |it: &&Self| it.places.iter().any(|place| self.places.contains(place));
-        match (earlier.iter().filter(is_here).rfind(|it| it.is_same_cluster(self)), self.state) {
+        let is_here = |other: &&Self| other.places.iter().any(|place| self.places.contains(place));
+        match (earlier.iter().filter(is_here).rfind(|other| other.is_same_cluster(self)), self.state) {
             (last, Health::Healthy) => last.is_some_and(|last| last.state != Health::Healthy),
             (last, _) => last.is_none_or(|last| {
                 (last.state, &last.summary, &last.places) != (self.state, &self.summary, &self.places)

@@ -181,7 +181,9 @@ impl Lab {
 
     /// Whether a partition separates some of its hosts.
     fn is_partitioned(&self) -> bool {
-        [breaks::WALLS, breaks::DROPS].iter().any(|list| self.dir.join(list).metadata().is_ok_and(|it| it.len() > 0))
+        [breaks::WALLS, breaks::DROPS]
+            .iter()
+            .any(|list| self.dir.join(list).metadata().is_ok_and(|metadata| metadata.len() > 0))
     }
 
     /// Saves all that was written to its disks, so that a loss of power keeps it.

@@ -315,7 +315,7 @@ mod tests {
     /// `O` and a colon are the same under a mute. `u` is unknown, and `s` too, but serves. A space is no reading.
     fn over_time(states: &str) -> Vec<String> {
         let (mut told, mut last, mut sent) = (Clusters::default(), is(Healthy).reading, Vec::new());
-        for (second, letter) in (0..).step_by(10).zip(states.chars()).filter(|it| it.1 != ' ') {
+        for (second, letter) in (0..).step_by(10).zip(states.chars()).filter(|pair| pair.1 != ' ') {
             let state = match letter {
                 'o' | 'O' => Outage,
                 'd' => Degraded,

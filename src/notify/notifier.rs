@@ -85,7 +85,8 @@ impl Notifier {
     pub async fn observe(&self, journal: &Journal, round: &Round<'_>) -> Result<Vec<Message>, JournalError> {
         let server = self.served(journal).await?;
         let served = server.as_ref().and_then(|server| server.inventory(&round.inventory));
-        let renamed = served.filter(|it| !it.knows(&round.inventory)).and_then(|it| it.sources.first());
+        let renamed =
+            served.filter(|served| !served.knows(&round.inventory)).and_then(|inventory| inventory.sources.first());
         let sources = renamed.unwrap_or(&round.inventory).join("\n");
         let first = load(journal, MOVED, &self.key(journal, MOVED, &sources).await?).await?.unwrap_or(sources);
         let (key, controller) = (self.key(journal, ALERTS, &first).await?, &self.context.controller);

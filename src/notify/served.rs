@@ -89,10 +89,11 @@ impl ServedInventory {
     /// The surveys that the server must run, since these checks have news that its readings lack.
     pub(super) fn to_read(&self, round: &Round<'_>) -> BTreeSet<String> {
         let has_symptom =
-            |check: &&Check<'_>| check.complete().is_some_and(|it| it.symptom() == Some(Symptom::Present));
+            |check: &&Check<'_>| check.complete().is_some_and(|result| result.symptom() == Some(Symptom::Present));
         let skipped = round.checks.iter().filter(has_symptom).filter_map(|check| self.skipped_survey(check).cloned());
         let unseen = round.checks.iter().filter(|_| !self.knows(&round.inventory)).filter_map(stored);
-        let overtaken = round.checks.iter().filter(has_symptom).filter_map(stored).filter(|it| it.1 == Health::Healthy);
+        let overtaken =
+            round.checks.iter().filter(has_symptom).filter_map(stored).filter(|pair| pair.1 == Health::Healthy);
         skipped.chain(unseen.chain(overtaken).map(|(survey, _)| survey)).collect()
     }
 }
@@ -113,7 +114,8 @@ pub(super) fn findings(round: &Round<'_>, served: Option<&ServedInventory>, read
     surveys.extend(read.iter().filter(|_| round.server.is_some()).map(|(survey, _)| survey.clone()));
     for reading in surveys.iter().filter_map(|survey| Reading::newest(readings, survey, &sources)) {
         let survey = &reading.found.survey;
-        let worst = read.iter().filter(|(own, _)| own == survey).fold(reading.found.state, |worst, it| worst.max(it.1));
+        let worst =
+            read.iter().filter(|(own, _)| own == survey).fold(reading.found.state, |worst, pair| worst.max(pair.1));
         for check in &round.checks {
             let own = stored(check).map(|(own, _)| own);
             if own.as_ref().map_or_else(|| area(check.runbook) != area(survey), |own| own != survey) {

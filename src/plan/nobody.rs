@@ -97,7 +97,7 @@ impl RunScope {
             // the operator has given none, unless the default is an empty group
             (Some(param), _) => {
                 let is_empty_group =
-                    |name: &str| self.plan().inventory.group(name).is_some_and(|it| it.hosts.is_empty());
+                    |name: &str| self.plan().inventory.group(name).is_some_and(|group| group.hosts.is_empty());
                 let default = default_hosts(param).map(|default| default.names()).unwrap_or_default();
                 is_empty.then(|| !default.iter().any(|name| is_empty_group(name)))
             }

@@ -145,8 +145,9 @@ impl<'a> Walk<'a, '_> {
             }
             let outside = (self.today.items().cloned(), self.steady.items().cloned());
             for (today, steady) in self.items(step, &hosts).unwrap_or_else(|| vec![outside.clone()]) {
-                let own =
-                    |host: &&String| step.flow.for_each.is_none() || today.iter().any(|it| it.of.contains_key(*host));
+                let own = |host: &&String| {
+                    step.flow.for_each.is_none() || today.iter().any(|items| items.of.contains_key(*host))
+                };
                 let hosts: Vec<String> = hosts.iter().filter(own).cloned().collect();
                 self.today.each(today);
                 self.steady.each(steady);
@@ -345,7 +346,7 @@ impl<'a> Walk<'a, '_> {
             around.conditions.iter().flat_map(Expr::references).filter_map(output).collect();
         let mut is_decided = false;
         action.texts(&mut |text| {
-            is_decided |= text.references().iter().filter_map(output).any(|it| deciding.contains(it));
+            is_decided |= text.references().iter().filter_map(output).any(|name| deciding.contains(name));
         });
         let mut one = placed(step, placement.clone(), &self.today, !is_decided);
         if one.action.is_none() && !is_decided {

@@ -235,7 +235,9 @@ fn one(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope) -> (Ste
             break;
         }
         scope.each(items.clone());
-        let about = |host: &&String| items.as_ref().is_none_or(|it| it.round_of.is_some() || it.of.contains_key(*host));
+        let about = |host: &&String| {
+            items.as_ref().is_none_or(|items| items.round_of.is_some() || items.of.contains_key(*host))
+        };
         if hosts.is_empty() || matches!(step.body, Body::Use(_)) {
             rows.push(row(step, None, around, scope));
             continue;

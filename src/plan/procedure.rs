@@ -30,7 +30,8 @@ pub fn procedure(book: &Runbook, views: &[StepView]) -> Vec<StageView> {
         let same = stages.pop_if(|stage| stage.title == title.unwrap_or_default());
         let mut stage =
             same.unwrap_or_else(|| StageView { title: title.unwrap_or_default().to_owned(), ..Default::default() });
-        let is_conditional = around.iter().any(|it| views.get(it.path.as_str()).is_some_and(|it| it.is_conditional));
+        let is_conditional =
+            around.iter().any(|outer| views.get(outer.path.as_str()).is_some_and(|view| view.is_conditional));
         stage.changes.extend(changes(step, view, &around, is_conditional));
         stage.guards.extend(guards(step));
         let reasons = step.inspection().map(Inspect::reasons).unwrap_or_default();
@@ -62,13 +63,13 @@ fn changes(step: &Step, view: &StepView, around: &[&Step], is_conditional: bool)
     let user = written.or_else(|| view.hosts.iter().find_map(|row| row.user.clone()));
     let how = [
         step.flow.run_on.as_ref().map(|hosts| format!("from {}", hosts.words())),
-        around.iter().any(|it| it.flow.rolling.is_some()).then(|| "in batches".to_owned()),
+        around.iter().any(|outer| outer.flow.rolling.is_some()).then(|| "in batches".to_owned()),
         step.flow.repeat.as_ref().map(|repeat| format!("up to {} times", repeat.at_most)),
         step.flow.terminal.then(|| "at your terminal".to_owned()),
     ];
     let change = |(what, hosts)| Change {
         hosts: view.on.clone().unwrap_or_else(|| host_list(hosts, HOSTS)),
-        is_duty: around.iter().any(|it| it.is_late()),
+        is_duty: around.iter().any(|outer| outer.is_late()),
         is_conditional,
         user: user.clone(),
         has_undo: step.can_be_undone() || step.is_undone_by_itself(),
@@ -106,7 +107,7 @@ fn guards(step: &Step) -> Vec<String> {
         first.contains(char::is_lowercase).then(|| format!("{verb} {first}"))
     };
     let subject = |guard: &Guard| {
-        guard.probe().map_or_else(|| format!("\"{}\"", step.id.value), |it| Sketch::default().of(&it.asked()))
+        guard.probe().map_or_else(|| format!("\"{}\"", step.id.value), |probe| Sketch::default().of(&probe.asked()))
     };
     let words = |guard| finding(guard).unwrap_or_else(|| format!("Checks {}", subject(guard)));
     guards.iter().map(|guard| sentence(&words(guard))).collect()

@@ -170,7 +170,7 @@ fn ready(
         template: &|name: &str| scope.template(name),
         files: &|name: &str| scope.file(name),
         holes,
-        start_follows: placement.is_some_and(|it| start_follows(action, step, &it.subject, scope)),
+        start_follows: placement.is_some_and(|placement| start_follows(action, step, &placement.subject, scope)),
     })
 }
 
@@ -179,7 +179,7 @@ fn start_follows(action: &dyn Action, step: &Step, host: &str, scope: &RunScope)
     let Some(service) = action.as_service() else { return false };
     let may_run_here = |other: &Step| {
         let hosts = other.hosts.as_ref().filter(|hosts| scope.waits_for(hosts).is_none());
-        hosts.and_then(|hosts| scope.subjects(hosts).ok()).is_none_or(|all| all.iter().any(|it| it == host))
+        hosts.and_then(|hosts| scope.subjects(hosts).ok()).is_none_or(|all| all.iter().any(|subject| subject == host))
     };
     let later = scope.book().own_steps().into_iter().skip_while(|other| other.path != step.path).skip(1);
     service.is_started_by(later.filter_map(|other| match &other.body {
@@ -223,7 +223,7 @@ fn context(action: &dyn Action, step: &Step, scope: Option<&dyn Scope>) -> Strin
     let sketch = Sketch { scope: scope.filter(|_| !step.sensitive), item: None };
     let all = [("in", step.surroundings.cwd.as_ref()), ("input:", invoked.stdin)];
     all.map(|(label, text)| {
-        text.map(|it| format!(" ({label} {})", sketch.of(it.source()).trim_end())).unwrap_or_default()
+        text.map(|text| format!(" ({label} {})", sketch.of(text.source()).trim_end())).unwrap_or_default()
     })
     .concat()
 }

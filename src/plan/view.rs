@@ -173,7 +173,8 @@ impl Scope for View<'_> {
             [root, name] if root == "vars" => {
                 let written = scope.plan().inventory.host(self.host?).and_then(|host| host.vars.value(name));
                 let (written, var) = (written.map(|tree| VarValue::new(&tree)), scope.book().vars.get(name)?);
-                let VarValue::Data(data) = written.as_ref().or(var.default.as_ref().map(|it| &it.value))? else {
+                let VarValue::Data(data) = written.as_ref().or(var.default.as_ref().map(|default| &default.value))?
+                else {
                     return None;
                 };
                 render(data, scope)

@@ -76,7 +76,8 @@ impl Hooks {
     /// Whether a hook is around a runbook. `names` are its own, and then those of the runbooks that it uses.
     fn is_around(&self, hook: &Hook, names: &[&str]) -> bool {
         let patterns = || hook.around.0.iter().map(|pattern| pattern.value.as_str());
-        let is_left_out = |name: &str| patterns().any(|it| it.strip_prefix('!').is_some_and(|it| is_match(it, name)));
+        let is_left_out =
+            |name: &str| patterns().any(|pattern| pattern.strip_prefix('!').is_some_and(|rest| is_match(rest, name)));
         names.first().is_some_and(|own| !is_left_out(own) && !self.has_runbook(own))
             && names.iter().any(|name| !is_left_out(name) && patterns().any(|pattern| self.matches(pattern, name)))
     }
@@ -84,7 +85,8 @@ impl Hooks {
     /// Reports each pattern that means no recovery. Nobody can tell which recovery lacks its hook then.
     fn check_patterns(&self, own: Option<&str>, diags: &Diagnostics) {
         let all = known_runbooks();
-        let changes = |file: &PathBuf| Listed::read(file.clone()).book.is_none_or(|it| it.risk.value != Risk::ReadOnly);
+        let changes =
+            |file: &PathBuf| Listed::read(file.clone()).book.is_none_or(|book| book.risk.value != Risk::ReadOnly);
         for (name, hook) in &self.all {
             if hook.around.0.iter().all(|pattern| pattern.value.starts_with('!')) {
                 let message = format!("the hook `{}` is around no recovery", name.value);

@@ -176,7 +176,7 @@ pub fn searching_surveys() -> Vec<Survey> {
     catalog_of(|name| name.ends_with("/survey"), &[])
         .into_iter()
         .map(survey)
-        .filter(|it| it.finder().is_some())
+        .filter(|survey| survey.finder().is_some())
         .collect()
 }
 

@@ -20,7 +20,7 @@ pub fn copies_text(all: &[KeptCopies], look: Look) -> String {
             lines.push(format!("The kept copies of {service}:"));
             lines.extend(table(copies, look));
             lines.extend(live.iter().map(|live| escape(&live.summary)));
-            lines.extend(copies.iter().find(|it| it.followed).into_iter().flat_map(|_| wrap(FOLLOWED, look.width)));
+            lines.extend(copies.iter().find(|copy| copy.followed).into_iter().flat_map(|_| wrap(FOLLOWED, look.width)));
             lines.push(look.paint(DIM, "`refloat copies --help` says how to restore or delete one."));
         }
         lines.extend(unread.iter().map(|why| format!("{service} may have more copies: {}", escape(why))));
@@ -31,7 +31,8 @@ pub fn copies_text(all: &[KeptCopies], look: Look) -> String {
 fn table(copies: &[KeptCopy], look: Look) -> Vec<String> {
     let or_dash = |text: Option<String>| text.unwrap_or("-".to_owned());
     let cells = |KeptCopy { host, path, date, size_bytes, index, lsn, run, may_have_writes, followed }: &KeptCopy| {
-        let (size, index) = (or_dash(size_bytes.map(bytes)), or_dash(index.map(|it| it.to_string()).or(lsn.clone())));
+        let (size, index) =
+            (or_dash(size_bytes.map(bytes)), or_dash(index.map(|index| index.to_string()).or(lsn.clone())));
         let writes = match may_have_writes {
             _ if *followed => "followed",
             Some(false) => "no",

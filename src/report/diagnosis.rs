@@ -49,7 +49,8 @@ pub fn diagnosis_text(view: &DiagnosisView, look: Look) -> String {
 
 /// One line for each survey, between two runs that were agreed together.
 pub fn diagnosis_brief(view: &DiagnosisView, look: Look) -> String {
-    let lines = view.surveys.iter().flat_map(|it| headline(Some(&it.survey), it.state, &it.summary, look));
+    let lines =
+        view.surveys.iter().flat_map(|survey| headline(Some(&survey.survey), survey.state, &survey.summary, look));
     lines.map(|line| line + "\n").collect()
 }
 
@@ -169,39 +170,39 @@ fn duty(duties: &[DutyView], look: Look) -> Vec<String> {
     [owed(&work, look), paused(&pauses, look)].concat()
 }
 
-fn open_run(it: &OpenRun, look: Look) -> Vec<String> {
+fn open_run(open: &OpenRun, look: Look) -> Vec<String> {
     let list = |hosts: &[String]| names(&hosts.iter().map(String::as_str).collect::<Vec<_>>());
-    let (run, hosts, what) = (&it.run, list(&it.hosts), it.runbook.as_deref().unwrap_or("A run"));
-    let whose = if it.owner.is_empty() { what.to_owned() } else { format!("{what} of {}", it.owner) };
-    let mut text = vec![match (&it.closed, it.age_seconds) {
-        (Some(why), _) if it.stopped => format!("{whose} is over: {why}."),
-        _ if it.stopped && it.handed_over => format!("{whose} was handed over, and has left changes on {hosts}."),
-        _ if it.stopped => format!("{whose} has stopped halfway on {hosts}."),
+    let (run, hosts, what) = (&open.run, list(&open.hosts), open.runbook.as_deref().unwrap_or("A run"));
+    let whose = if open.owner.is_empty() { what.to_owned() } else { format!("{what} of {}", open.owner) };
+    let mut text = vec![match (&open.closed, open.age_seconds) {
+        (Some(why), _) if open.stopped => format!("{whose} is over: {why}."),
+        _ if open.stopped && open.handed_over => format!("{whose} was handed over, and has left changes on {hosts}."),
+        _ if open.stopped => format!("{whose} has stopped halfway on {hosts}."),
         (_, Some(age)) => format!("{whose} has locked {hosts} for {} min.", age.div_ceil(60).max(1)),
         (_, None) => format!("{whose} has locked {hosts} since before a restart."),
     }];
-    if it.closed.is_none() {
-        text.extend(it.stage.as_ref().map(|stage| format!("Its stage: {stage}.")));
-        text.extend((!it.given_up.is_empty()).then(|| format!("It has given up {}.", list(&it.given_up))));
-        text.extend((!it.backed_up.is_empty()).then(|| format!("It keeps a copy on {}.", list(&it.backed_up))));
+    if open.closed.is_none() {
+        text.extend(open.stage.as_ref().map(|stage| format!("Its stage: {stage}.")));
+        text.extend((!open.given_up.is_empty()).then(|| format!("It has given up {}.", list(&open.given_up))));
+        text.extend((!open.backed_up.is_empty()).then(|| format!("It keeps a copy on {}.", list(&open.backed_up))));
     }
-    text.extend((!it.set_aside.is_empty()).then(|| format!("It has set data aside: {}.", list(&it.set_aside))));
+    text.extend((!open.set_aside.is_empty()).then(|| format!("It has set data aside: {}.", list(&open.set_aside))));
     let mut hooks: IndexMap<_, Vec<&str>> = IndexMap::new();
-    for pause in &it.paused {
+    for pause in &open.paused {
         hooks.entry((&pause.hook, &pause.lift)).or_default().push(&pause.host);
     }
     for ((hook, lift), hosts) in hooks {
         text.push(format!("It has paused `{hook}` on {}; {lift} ends that.", names(&hosts)));
     }
     let take_over = format!("To take over, add `--takeover {run}` to your run.");
-    text.push(match (it.stopped, &it.closed) {
+    text.push(match (open.stopped, &open.closed) {
         (false, _) => format!("It may still be at work. {take_over}"),
-        (true, None) if it.handed_over => format!("Its owner can undo it. {take_over} If nothing is left to do:"),
+        (true, None) if open.handed_over => format!("Its owner can undo it. {take_over} If nothing is left to do:"),
         (true, None) => format!("Its owner can resume or undo it. {take_over} If nothing is left to do:"),
         (true, Some(_)) => "Afterwards:".to_owned(),
     });
     let mut lines = labelled("Open run:", &look.paint(BOLD, "Open run:"), &text.join(" "), look);
-    lines.extend(command(&it.close, look).into_iter().filter(|_| it.stopped));
+    lines.extend(command(&open.close, look).into_iter().filter(|_| open.stopped));
     lines
 }
 

@@ -101,7 +101,7 @@ impl Gauges {
         let labels =
             |code, hosts| each_host([("survey", &found.survey), ("inventory", inventory), ("code", code)], hosts);
         let mut risks: Vec<_> =
-            found.risks.found.iter().map(|it| (it.date.as_deref().and_then(Timestamp::parse), it)).collect();
+            found.risks.found.iter().map(|risk| (risk.date.as_deref().and_then(Timestamp::parse), risk)).collect();
         risks.sort_by_key(|(date, _)| std::cmp::Reverse(date.map(Timestamp::seconds)));
         for (date, risk) in risks {
             for mut labels in labels(&risk.code, &risk.hosts) {

@@ -92,7 +92,8 @@ fn connections(state: &RunState, activity: &Activity) -> Vec<HostGroup> {
 
 fn running(step: &StepState, state: &RunState, activity: &Activity, now: Timestamp) -> RunningStep {
     let opening = step.openings.get(step.current);
-    let units: Vec<&UnitState> = opening.iter().flat_map(|it| &it.units).filter_map(|key| state.unit(key)).collect();
+    let units: Vec<&UnitState> =
+        opening.iter().flat_map(|opening| &opening.units).filter_map(|key| state.unit(key)).collect();
     let word = match step.action.as_str() {
         _ if step.phase == Phase::Undo => "undoing",
         "wait" | "watch" | "pause" | "confirm" | "ask" | "manual" => "waiting",

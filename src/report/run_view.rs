@@ -270,7 +270,7 @@ pub(super) fn kept_on(state: &RunState, list: impl Fn(&[String]) -> String) -> V
 fn pause_words(state: &RunState) -> Vec<String> {
     let (stay, due): (Vec<&Duty>, Vec<&Duty>) =
         state.owed_duties().filter(|duty| is_hook(&duty.step)).partition(|duty| duty.is_pause());
-    let hosts = |duties: &[&Duty]| Vec::from_iter(duties.iter().map(|it| it.host.clone()).collect::<IndexSet<_>>());
+    let hosts = |duties: &[&Duty]| Vec::from_iter(duties.iter().map(|duty| duty.host.clone()).collect::<IndexSet<_>>());
     let run = &state.header().run;
     let stay = stay.first().map(|first| {
         let (hosts, name) = (hosts(&stay).join(", "), first.name());

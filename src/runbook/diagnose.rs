@@ -116,13 +116,13 @@ impl Proposal {
             None if book.risk.value == Risk::Destructive => Some(NOT_STATED.to_owned()),
             written => scope.sentence(written.as_ref())?,
         };
-        let is_needed = |it: &Param| {
-            it.default.is_none()
-                && !it.limits.optional
-                && !it.is_given_elsewhere()
-                && it.limits.kind.value != ValueType::Secret
+        let is_needed = |param: &Param| {
+            param.default.is_none()
+                && !param.limits.optional
+                && !param.is_given_elsewhere()
+                && param.limits.kind.value != ValueType::Secret
         };
-        let lacks = declared.iter().filter(|(name, it)| is_needed(it) && !params.contains_key(*name));
+        let lacks = declared.iter().filter(|(name, param)| is_needed(param) && !params.contains_key(*name));
         let lacks = lacks.map(|(name, _)| name.clone()).collect();
         Ok(Some(Proposed { params: params.into_iter().collect(), lacks, does, loses, loses_hosts }))
     }

@@ -94,7 +94,8 @@ impl Runbook {
             return step.changes_hosts() && action.key() != "move";
         }
         let mut named = Vec::new();
-        action.texts(&mut |text| named.extend(Some(text.source().value.as_str()).filter(|it| it.contains("run.id"))));
+        action
+            .texts(&mut |text| named.extend(Some(text.source().value.as_str()).filter(|text| text.contains("run.id"))));
         if named.is_empty() || !matches!(step.undo, Undo::None) {
             return false;
         }

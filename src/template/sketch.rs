@@ -25,7 +25,7 @@ impl Sketch<'_> {
     /// must never be executed. A text that is no template stays as it is.
     pub fn of(self, source: &str) -> String {
         let lowered = source.contains("{{").then(|| LOWERED.get(source, || lower(source, false)));
-        match lowered.filter(|it| !it.problems.iter().any(Problem::is_error)) {
+        match lowered.filter(|lowered| !lowered.problems.iter().any(Problem::is_error)) {
             Some(lowered) => self.nodes(&lowered.nodes, source),
             None => source.to_owned(),
         }

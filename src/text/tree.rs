@@ -125,7 +125,7 @@ pub fn from_json(json: &serde_json::Value, span: Span) -> Tree {
         Json::String(text) => Node::Str(text.clone()),
         Json::Array(list) => Node::List(list.iter().map(|item| from_json(item, span)).collect()),
         Json::Object(map) => {
-            Node::Map(map.iter().map(|(key, it)| (Sp::new(key.clone(), span), from_json(it, span))).collect())
+            Node::Map(map.iter().map(|(key, child)| (Sp::new(key.clone(), span), from_json(child, span))).collect())
         }
     };
     Tree::new(node, span)

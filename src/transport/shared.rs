@@ -83,8 +83,8 @@ impl Shared {
         self.links
             .lock()
             .values()
-            .filter_map(|tried| tried.get().filter(|it| it.link.is_ok()))
-            .map(|it| it.host.clone())
+            .filter_map(|tried| tried.get().filter(|tried| tried.link.is_ok()))
+            .map(|tried| tried.host.clone())
             .collect()
     }
 

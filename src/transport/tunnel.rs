@@ -35,7 +35,9 @@ impl Tunnels {
     ) -> Result<Option<Dialed>, LinkError> {
         let tools = self.tools.get_or_try_init(|| async {
             match host.ask(&Command { call: "clients", ..Command::script(TOOLS) }).await {
-                Ok(it) if it.exit == 0 && !it.timed_out => Ok(String::from_utf8_lossy(&it.stdout).into_owned()),
+                Ok(answer) if answer.exit == 0 && !answer.timed_out => {
+                    Ok(String::from_utf8_lossy(&answer.stdout).into_owned())
+                }
                 failed => Err(failed),
             }
         });

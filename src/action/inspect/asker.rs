@@ -128,7 +128,7 @@ impl LinkAsker {
         let (diags, mut texts) = (Diagnostics::new(), Texts::default());
         texts.take(&mut written);
         let probe = Probe::decode_whole(&text::from_json(&written, self.span), &diags).filter(|_| !diags.has_errors());
-        let wrong = || diags.sorted().into_iter().map(|it| it.message).collect::<Vec<_>>().join("; ");
+        let wrong = || diags.sorted().into_iter().map(|diagnostic| diagnostic.message).collect::<Vec<_>>().join("; ");
         Ok((probe.ok_or_else(|| ProbeError::Unasked(wrong()))?, texts))
     }
 

@@ -57,7 +57,7 @@ const FUNCTIONS: &str = include_str!("manager.sh");
 /// Only a service with a colon in its name gets the supervisors of containers, since a host reads each byte.
 pub fn script(service: &str, known: &Services, text: &str) -> String {
     let managers: Vec<_> = MANAGERS.iter().map(|manager| (manager.name, manager.functions)).collect();
-    let commands = known.get(service).and_then(|it| it.commands.as_ref());
+    let commands = known.get(service).and_then(|description| description.commands.as_ref());
     let supervisors = match commands {
         Some(_) => GIVEN,
         None if service.contains(':') => SUPERVISORS,

@@ -160,7 +160,8 @@ fn operand(terms: &[Term<'_>]) -> Kept {
 
 /// A function or an aggregation. `grouping` is true for `by`, and false for `without`.
 fn call(name: &str, inside: &[Term<'_>], grouping: Option<(bool, Names)>) -> Kept {
-    let arguments: Vec<&[Term<'_>]> = inside.split(|term| term.is_among(&[","])).filter(|it| !it.is_empty()).collect();
+    let arguments: Vec<&[Term<'_>]> =
+        inside.split(|term| term.is_among(&[","])).filter(|argument| !argument.is_empty()).collect();
     let given = arguments.iter().map(|argument| binary(argument, 0)).fold(Kept::Scalar, Kept::union);
     let named = |at: usize| Kept::Only(arguments.get(at).map(|argument| names(argument)).unwrap_or_default());
     match name.to_ascii_lowercase().as_str() {

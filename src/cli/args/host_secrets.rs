@@ -29,10 +29,11 @@ impl HostSecrets {
     pub fn new(origin: Option<&Origin>) -> Self {
         let paths: Vec<String> = origin.iter().flat_map(|origin| &origin.inventory).map(ToString::to_string).collect();
         // its findings are reported when the plan is compared with its files
-        let then: Vec<PathBuf> = origin.iter().flat_map(|origin| &origin.vars).map(|it| it.as_str().into()).collect();
+        let then: Vec<PathBuf> =
+            origin.iter().flat_map(|origin| &origin.vars).map(|path| path.as_str().into()).collect();
         let load = move || {
             if Inventory::vars_folders(&paths, &controller::environment()) != then {
-                let place = then.last().map_or_else(|| "no folder".to_owned(), |it| escape(&it.to_string_lossy()));
+                let place = then.last().map_or_else(|| "no folder".to_owned(), |path| escape(&path.to_string_lossy()));
                 print::error(format!(
                     "the secrets of hosts are not read again: the plan has its vars from {place}, and here others count; \
                      start refloat in the folder where the plan was made"

@@ -50,8 +50,9 @@ pub fn run(args: &ApproveArgs, common: &Common) -> Result<Exit, Exit> {
 async fn list(sockets: &[Socket], common: &Common) -> Exit {
     let replies = join_all(sockets.iter().map(|socket| socket.call(None))).await;
     let gates = sockets.iter().zip(replies).filter(|(_, reply)| !matches!(reply, Err(CallError::Gone)));
-    let gates =
-        gates.map(|(socket, reply)| reply.map(|it| it.view).map_err(|why| (socket.run.to_string(), why.to_string())));
+    let gates = gates.map(|(socket, reply)| {
+        reply.map(|waiting| waiting.view).map_err(|why| (socket.run.to_string(), why.to_string()))
+    });
     print_gates(gates.collect(), &controller::name(), LOCAL, common);
     Exit::Ok
 }
@@ -155,7 +156,8 @@ async fn choose<'a>(sockets: &'a [Socket], args: &ApproveArgs) -> Result<(&'a So
     };
     let replies = join_all(sockets.iter().map(|socket| socket.call(None))).await;
     let gates = sockets.iter().zip(replies.into_iter().map(|reply| reply.and_then(meant)));
-    let best = gates.min_by_key(|(_, reply)| reply.as_ref().map_or(2, |it| u8::from(it.view.cannot_approve.is_some())));
+    let best = gates
+        .min_by_key(|(_, reply)| reply.as_ref().map_or(2, |waiting| u8::from(waiting.view.cannot_approve.is_some())));
     let (socket, reply) = best.expect("the run has a socket");
     Ok((socket, reply.map_err(|error| failed(socket, &error))?))
 }

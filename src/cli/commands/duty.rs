@@ -84,7 +84,7 @@ pub async fn run_with(args: &DutyArgs, common: &Common, passwords: Option<Arc<Pa
 pub async fn close_done(done: &[DutyView], common: &Common) -> Result<(), Box<dyn std::error::Error>> {
     let engine = Engine::open(&crate::env::location(common)?, None)?;
     let run = engine.load(&done[0].run).await?;
-    let is_done = |duty: &&Duty| done.iter().any(|it| it.host == duty.host && it.step == duty.step);
+    let is_done = |duty: &&Duty| done.iter().any(|finished| finished.host == duty.host && finished.step == duty.step);
     let (id, duties) = (run.id.clone(), run.state.open_duties().filter(is_done).cloned().collect::<Vec<_>>());
     engine.close_duties(run, &duties, "a later run has fenced the server, or has made it a member").await?;
     let row = Listed::of(&engine.load(id.as_str()).await?.state);

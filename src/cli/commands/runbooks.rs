@@ -61,7 +61,8 @@ pub fn run(args: &RunbooksArgs, common: &Common) -> Result<Exit, Exit> {
 
 /// The names of the surveys, and of the runbooks that go with one.
 fn inner(all: &[Listed]) -> HashSet<String> {
-    let surveys = all.iter().flat_map(|one| &one.book).flat_map(|book| &book.diagnose).map(|it| &it.survey.value);
+    let surveys =
+        all.iter().flat_map(|one| &one.book).flat_map(|book| &book.diagnose).map(|proposal| &proposal.survey.value);
     all.iter().map(Listed::name).filter(|name| surveys.clone().any(|survey| project::is_inner(name, survey))).collect()
 }
 

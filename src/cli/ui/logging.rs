@@ -23,7 +23,8 @@ pub fn init(verbose: u8, format: Output) {
         (1, _) => "refloat=debug",
         _ => "refloat=trace",
     };
-    let chosen = std::env::var("REFLOAT_LOG").ok().and_then(|it| EnvFilter::try_new(it.replace(MODULE, CRATE)).ok());
+    let chosen =
+        std::env::var("REFLOAT_LOG").ok().and_then(|filter| EnvFilter::try_new(filter.replace(MODULE, CRATE)).ok());
     let filter = chosen.unwrap_or_else(|| EnvFilter::new(level));
     let log = tracing_subscriber::fmt()
         .with_ansi(false)

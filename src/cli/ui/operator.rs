@@ -133,7 +133,9 @@ impl Operator for TerminalOperator {
 
     /// `--confirm done` says that a person has run the command already.
     fn lends_terminal(&self) -> bool {
-        self.attended && hidden_input::is_possible() && lock(&self.given).front().is_none_or(|it| it != Expects::DONE)
+        self.attended
+            && hidden_input::is_possible()
+            && lock(&self.given).front().is_none_or(|answer| answer != Expects::DONE)
     }
 
     fn lend_terminal<'a>(&'a self, seq: u64, heading: &'a str) -> BoxFuture<'a, Box<dyn Send + 'a>> {

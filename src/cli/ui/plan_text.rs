@@ -16,7 +16,7 @@ pub fn text(plan: &Plan, steps: &[StepView]) -> String {
         out,
         "{}{}",
         runbook.name.value,
-        runbook.title.as_ref().map(|it| format!(" · {}", escape(it))).unwrap_or_default()
+        runbook.title.as_ref().map(|title| format!(" · {}", escape(title))).unwrap_or_default()
     );
     let owner = runbook.owner.as_deref().map(|owner| format!(" · owner {}", escape(owner))).unwrap_or_default();
     let _ = writeln!(out, "risk {}{owner} · plan {}", runbook.risk.value.word(), plan.digest.short());

@@ -36,13 +36,15 @@ impl Run {
         for (step, own) in book
             .around(late)
             .into_iter()
-            .map(|it| (it, false))
-            .chain(late.and_inside().into_iter().map(|it| (it, true)))
+            .map(|outer| (outer, false))
+            .chain(late.and_inside().into_iter().map(|inner| (inner, true)))
         {
             let scope = at.scope.around(&step.path);
             let still = step.still.iter().filter_map(|id| scope.book().step(&id.value));
             named.extend(
-                still.filter(|it| !own || matches!(it.body, Body::Judge(Judge::Symptom, _))).map(|it| it.path.clone()),
+                still
+                    .filter(|guard| !own || matches!(guard.body, Body::Judge(Judge::Symptom, _)))
+                    .map(|guard| guard.path.clone()),
             );
         }
         let bare = at.scope.around(&late.path).book().unguarded_change(late).is_some();
@@ -50,7 +52,7 @@ impl Run {
             let stage = self.log.with_state(|state| Some(state.step(&step.path, Phase::Apply)?.stage.clone()));
             let skipped = stage.as_ref().and_then(Stage::skipped).is_some();
             // a guard in a loop or in another duty applies only to that item or duty
-            let is_apart = book.around(step).iter().any(|it| it.flow.has_items() || it.is_late());
+            let is_apart = book.around(step).iter().any(|outer| outer.flow.has_items() || outer.is_late());
             stage.is_some() && !is_apart && !step.flow.has_items() && (!skipped || step.reach != Reach::Required)
         };
         let destructive = book.risk.value == Risk::Destructive;
@@ -139,7 +141,7 @@ fn changes_of(at: &Place, late: &Step, host: &str) -> Vec<String> {
     let (all, mut lines) = (late.and_inside(), IndexSet::new());
     for &step in all.iter().filter(|step| step.changes_hosts()) {
         let (at, Body::Action(action), Some(selector)) = (at.later_at(step), &step.body, &step.hosts) else { continue };
-        let titled = all[1..].iter().find(|it| it.title.is_some() && it.encloses(&step.path)).unwrap_or(&step);
+        let titled = all[1..].iter().find(|outer| outer.title.is_some() && outer.encloses(&step.path)).unwrap_or(&step);
         let scope = at.scope.ahead();
         let sketch = |host: Option<&str>| clip(&plan::sketch(&**action, step, Some(&View::new(&scope, host, None))));
         let Ok(hosts) = at.scope.subjects(selector) else {

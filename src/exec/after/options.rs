@@ -132,7 +132,7 @@ fn cleanup(state: &RunState) -> Option<Claims> {
 }
 
 fn last_changes(state: &RunState) -> IndexMap<String, Timestamp> {
-    let acts = |unit: &UnitState| state.step(&unit.start.unit.step, Phase::Apply).is_some_and(|it| !it.gathers());
+    let acts = |unit: &UnitState| state.step(&unit.start.unit.step, Phase::Apply).is_some_and(|step| !step.gathers());
     let units = state.units().filter(|unit| acts(unit) && unit.is_change());
     units.map(|unit| (unit.start.unit.host().to_owned(), unit.started)).collect()
 }

@@ -274,7 +274,9 @@ impl Check<'_> {
             let asked = found
                 .iter()
                 .filter_map(|(name, _, reading)| Some((placement.subject.as_str(), *name, reading.as_ref()?)));
-            shown.extend(asked.filter(|(.., it)| !it.value.as_ref().is_err_and(|error| error.waits_for().is_some())));
+            shown.extend(
+                asked.filter(|(.., reading)| !reading.value.as_ref().is_err_and(|error| error.waits_for().is_some())),
+            );
         }
         Ok(show::readings(&self.run.log, step, probes, &shown).await?)
     }

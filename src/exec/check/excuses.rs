@@ -58,7 +58,7 @@ impl Check<'_> {
     pub(super) fn symptom_hint(&self, guard: &Guard, step: &Step) -> &'static str {
         let mut selectors = guard.kinds().flat_map(GuardKind::selectors).chain(&step.hosts);
         let is_of_lost = selectors
-            .any(|hosts| hosts.single_name().is_some_and(|name| self.dry.rehearsed.iter().any(|it| it == name)));
+            .any(|hosts| hosts.single_name().is_some_and(|name| self.dry.rehearsed.iter().any(|param| param == name)));
         let is_meant = (wants_outage(guard) || is_of_lost) && self.takes_hints();
         if is_meant { "; if this guard describes the outage, make it a `symptom`" } else { "" }
     }

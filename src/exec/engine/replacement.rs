@@ -47,7 +47,8 @@ pub(super) async fn update(
     locks: &HeldLocks,
     process: Resumed,
 ) -> Result<bool, JournalError> {
-    let is_later = |other: &Opened| other.run > *run && locks_of_recovery(other).is_some_and(|it| it.overlaps(locks));
+    let is_later =
+        |other: &Opened| other.run > *run && locks_of_recovery(other).is_some_and(|theirs| theirs.overlaps(locks));
     let mut later = Vec::new();
     for id in journal.openings(|other| is_later(other).then(|| other.run.clone())).await?.iter().rev() {
         later.push(journal.summary(id).await?.state);

@@ -112,7 +112,9 @@ fn can_resume(summary: &RunSummary) -> Result<Option<Verdict>, EngineError> {
         RunStatus::Closed(Verdict::Recovered | Verdict::Ready | Verdict::NotReady) => {
             if state.open_duties().next().is_some() { EngineError::OnlyDuties } else { EngineError::Done }
         }
-        RunStatus::Closed(_) if state.closed().is_some_and(|(_, it)| it.reason.code == Some(Code::ServiceStarted)) => {
+        RunStatus::Closed(_)
+            if state.closed().is_some_and(|(_, end)| end.reason.code == Some(Code::ServiceStarted)) =>
+        {
             EngineError::WasDisturbed
         }
         RunStatus::Closed(verdict) => return Ok(Some(verdict)),

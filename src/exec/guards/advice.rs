@@ -23,8 +23,8 @@ fn has_passed(state: &RunState, step: &Step) -> bool {
 /// Whether the last attempt of a step has failed on a host, for any item. What it left there may be half of a backup.
 fn has_failed(state: &RunState, step: &Step, host: &str) -> bool {
     let keys = state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.units);
-    let there = keys.filter_map(|key| state.unit(key)).filter(|it| it.start.unit.about.as_deref() == Some(host));
-    let last: BTreeMap<_, _> = there.map(|it| (it.start.unit.item, &it.end)).collect();
+    let there = keys.filter_map(|key| state.unit(key)).filter(|unit| unit.start.unit.about.as_deref() == Some(host));
+    let last: BTreeMap<_, _> = there.map(|unit| (unit.start.unit.item, &unit.end)).collect();
     last.into_values().flatten().any(|end| end.outcome.failure().is_some())
 }
 

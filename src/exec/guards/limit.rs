@@ -39,7 +39,7 @@ impl<'a> Limit<'a> {
     /// Notes the hosts that the guards have asked, and found nothing against.
     pub(crate) fn note_done(&self, judgements: &[Judgement]) {
         let awaited = against(judgements);
-        let asked = judgements.iter().flat_map(|it| &it.seen).filter_map(|seen| seen.host.clone());
+        let asked = judgements.iter().flat_map(|judgement| &judgement.seen).filter_map(|seen| seen.host.clone());
         // a failure without a host may be anyone's
         *self.done.lock() = asked.filter(|host| !awaited.is_empty() && !awaited.contains(host)).collect();
     }
@@ -68,7 +68,7 @@ fn numbers(reading: &Json) -> Vec<(String, f64)> {
             .filter(|(key, _)| *key != "age_seconds")
             .filter_map(|(key, value)| Some((key.clone(), number(value)?)))
             .collect(),
-        one => number(one).map(|it| (String::new(), it)).into_iter().collect(),
+        one => number(one).map(|value| (String::new(), value)).into_iter().collect(),
     }
 }
 
@@ -94,9 +94,14 @@ impl Guards<'_> {
     pub(crate) async fn follow(&self, at: &Place, step: &Step, hosts: &[String], limit: &Limit<'_>) -> Infallible {
         if let Some(probe) = limit.progress {
             let placements = at.placements(step, hosts).unwrap_or_default();
-            let is_real = |it: &&Placement| self.hosts.link(&it.executor).is_some_and(|it| !it.look().is_simulated());
-            let all: Vec<_> =
-                placements.iter().filter(is_real).map(|it| self.follow_host(at, step, probe, it, limit)).collect();
+            let is_real = |placement: &&Placement| {
+                self.hosts.link(&placement.executor).is_some_and(|link| !link.look().is_simulated())
+            };
+            let all: Vec<_> = placements
+                .iter()
+                .filter(is_real)
+                .map(|placement| self.follow_host(at, step, probe, placement, limit))
+                .collect();
             join_all(all).await;
         }
         std::future::pending().await
@@ -146,7 +151,7 @@ mod tests {
 
     fn advances(readings: &Json) -> Vec<bool> {
         let mut highs = Highs::default();
-        readings.as_array().unwrap().iter().map(|it| highs.advance(&numbers(it))).collect()
+        readings.as_array().unwrap().iter().map(|reading| highs.advance(&numbers(reading))).collect()
     }
 
     #[test]

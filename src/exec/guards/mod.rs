@@ -275,7 +275,7 @@ pub(super) fn failures(judgements: &[Judgement], unmet: Code, at: Timestamp) -> 
     let words: Vec<String> = all.into_iter().map(|(lead, seen)| lead.with(seen)).collect();
     // a hint for the author stays in the guard's own event
     let words: Vec<&str> =
-        words.iter().flat_map(|one| one.split("; ")).filter(|it| !it.starts_with(FOR_AUTHOR)).collect();
+        words.iter().flat_map(|one| one.split("; ")).filter(|part| !part.starts_with(FOR_AUTHOR)).collect();
     let at = at.rfc3339();
     let time = at.get(11..19).unwrap_or(&at);
     Some(cause.reason(first, unmet, format!("{} [seen at {time} UTC]", words.join("; "))))

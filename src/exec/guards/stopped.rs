@@ -61,14 +61,15 @@ impl Guards<'_> {
         let (Body::Action(action), Some(link)) = (&stop.body, self.hosts.link(host)) else { return Ok(()) };
         let (at, hosts) =
             (&at.with(at.scope.around(&stop.path).of_items(at.scope.items().cloned())), [host.to_owned()]);
-        let Some(service) = at.prepare(&**action, stop, [&Placement::at(host)])?.pop().and_then(|it| it.service())
+        let Some(service) =
+            at.prepare(&**action, stop, [&Placement::at(host)])?.pop().and_then(|prepared| prepared.service())
         else {
             return Ok(());
         };
         let (runs, judged) =
             tokio::join!(service.is_reversed(link.look()), self.judge_once(at, &stop.verify, stop, &hosts));
         let (name, judged) = (&service.name, judged?);
-        if matches!(runs, Ok(true)) || judged.iter().any(|it| it.verdict == Truth::Fails) {
+        if matches!(runs, Ok(true)) || judged.iter().any(|judgement| judgement.verdict == Truth::Fails) {
             let why = format!("{host}: something has started {name}, which must stay stopped");
             let then =
                 if at.late { "stop it, and try the duty again" } else { "start a new run, which reads the data anew" };

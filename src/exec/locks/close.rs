@@ -34,7 +34,7 @@ impl Closing<'_> {
                 Locked::Taken => 0,
             });
         }
-        for kept in locks.records.iter().filter(|it| it.run == run && Record::parse(it).is_open()) {
+        for kept in locks.records.iter().filter(|record| record.run == run && Record::parse(record).is_open()) {
             let closed = Some(format!("closed by {}: {}", self.by, self.reason));
             link.leave_record(Some(kept), &Record { closed, paused: Vec::new(), ..Record::parse(kept) }.text()).await?;
             found.get_or_insert(0);

@@ -44,7 +44,7 @@ pub(crate) fn claims(state: &RunState, verdict: Verdict, changed: bool) -> Claim
 /// The hosts that may have the record of a run.
 pub(crate) fn with_record<'a>(plan: &Plan, state: &'a RunState) -> impl Iterator<Item = HostName> + use<'a> {
     let shares = super::runbook::has_lock(plan);
-    let reached = state.hosts().iter().filter(move |(_, it)| shares && matches!(it, HostStatus::Reached(_)));
+    let reached = state.hosts().iter().filter(move |(_, status)| shares && matches!(status, HostStatus::Reached(_)));
     reached.map(|(host, _)| host.as_str().into())
 }
 
@@ -74,7 +74,7 @@ impl HostLocks<'_> {
             .links
             .iter()
             .filter(|(name, _)| self.is_lockable(name))
-            .filter_map(|(_, it)| it.as_deref().ok())
+            .filter_map(|(_, link)| link.as_deref().ok())
             .collect()
     }
 
@@ -136,7 +136,7 @@ impl HostLocks<'_> {
     fn has_missed(&self, ticket: &Ticket, run: &RunId, hosts: &[&str]) -> bool {
         ticket.over.as_deref() != Some(run.as_str())
             && self.log.with_state(|state| {
-                state.has_taken_over(run) && hosts.iter().all(|host| state.ever_unreachable().any(|it| it == *host))
+                state.has_taken_over(run) && hosts.iter().all(|host| state.ever_unreachable().any(|name| name == *host))
             })
     }
 
@@ -220,17 +220,18 @@ impl HostLocks<'_> {
 /// Judges the locks of the hosts for a run that goes on. A silent host counts only if no other has answered.
 fn lost_right(answers: &[(&str, Result<Locks, LinkError>)], over: Option<&String>) -> Option<Stop> {
     let refuse = |why: String, host: &str| Stop::new(StopKind::Refused, Code::Locked, why).on([host]);
-    let mut successors = answers.iter().filter_map(|(host, it)| Some((host, it.as_ref().ok()?.successor.as_ref()?)));
+    let mut successors =
+        answers.iter().filter_map(|(host, answer)| Some((host, answer.as_ref().ok()?.successor.as_ref()?)));
     if let Some((host, run)) = successors.find(|(_, run)| over != Some(run)) {
         let stop = refuse(format!("run {run} has taken {host} over from this run"), host);
         let stop = stop.next("to see what is left to do: refloat diagnose");
         return Some(stop.next(format!("to go on anyway: the same command with --takeover {run}")));
     }
-    let has_answer = answers.iter().any(|(_, it)| it.is_ok());
+    let has_answer = answers.iter().any(|(_, answer)| answer.is_ok());
     let counts =
         |error: &LinkError| !has_answer || !matches!(error, LinkError::Lost { .. } | LinkError::Unreachable { .. });
     let (host, error) =
-        answers.iter().find_map(|(host, it)| Some((host, it.as_ref().err().filter(|it| counts(it))?)))?;
+        answers.iter().find_map(|(host, answer)| Some((host, answer.as_ref().err().filter(|error| counts(error))?)))?;
     let stop = refuse(format!("cannot tell whether another run has taken {host} over: {error}"), host);
     Some(stop.next("repeat the command when the host answers"))
 }

@@ -50,7 +50,7 @@ impl HostLocks<'_> {
         let news = self.links().into_iter().filter_map(|link| {
             let mut told = told.lock();
             let before = told.get(link.host());
-            let stage = before.filter(|_| is_hook(step)).map_or(&stage, |it| &it.stage).clone();
+            let stage = before.filter(|_| is_hook(step)).map_or(&stage, |record| &record.stage).clone();
             let record = Record { stage, ..records.remove(link.host())? };
             let text = (before != Some(&record)).then(|| record.text())?;
             told.insert(link.host().to_owned(), record);
@@ -104,7 +104,7 @@ impl HostLocks<'_> {
         }
         let all = self.read().await;
         let each = all.iter().filter_map(|(link, all)| {
-            let kept = all.iter().find(|it| it.run == self.log.run().as_str())?;
+            let kept = all.iter().find(|record| record.run == self.log.run().as_str())?;
             Some(async move { replace(*link, kept, &Record { handed_over: true, ..Record::parse(kept) }).await })
         });
         join_all(each.collect::<Vec<_>>()).await;
@@ -117,7 +117,7 @@ impl HostLocks<'_> {
             return claims;
         }
         let mut records = self.records();
-        let is_paused = records.values().any(|it| !it.paused.is_empty());
+        let is_paused = records.values().any(|record| !record.paused.is_empty());
         let is_unfinished = |state: &RunState| state.recovery().is_none() && (is_paused || state.leaves_changes());
         let is_open = !is_over && self.log.with_state(is_unfinished);
         let claims = match claims {
@@ -127,10 +127,10 @@ impl HostLocks<'_> {
         };
         let all = self.read().await;
         let each = all.iter().filter_map(|(link, all)| {
-            let kept = all.iter().find(|it| it.run == self.log.run().as_str())?;
+            let kept = all.iter().find(|record| record.run == self.log.run().as_str())?;
             let (mut before, now) = (Record::parse(kept), records.remove(link.host())?);
             let record = if before.closed.is_some() {
-                before.paused.retain(|it| now.paused.iter().any(|still| still.hook == it.hook));
+                before.paused.retain(|pause| now.paused.iter().any(|still| still.hook == pause.hook));
                 before
             } else if is_open || claims == Claims::Keep {
                 Record { stage: before.stage, handed_over: before.handed_over, ..now }
@@ -157,17 +157,17 @@ impl Heritage {
     fn takes(&mut self, state: &RunState, pause: &Pause, host: &str) -> bool {
         let (step, host) = (Moment::Pause.path(&pause.hook), pause.host(host));
         let is_own = state.open_duties().any(|duty| duty.step == step && duty.host == host);
-        let it = InheritedPause { step, host: host.to_owned(), stopped: pause.stopped };
+        let inherited = InheritedPause { step, host: host.to_owned(), stopped: pause.stopped };
         if !is_own {
             self.left.insert(format!("`{}` stays paused on {host}, until you run {}", pause.hook, pause.lift));
-        } else if !self.taken.contains(&it) {
-            self.taken.push(it);
+        } else if !self.taken.contains(&inherited) {
+            self.taken.push(inherited);
         }
         is_own
     }
 
     fn words(&self, run: &str) -> String {
-        let taken: Vec<String> = self.taken.iter().map(|it| format!("{}/{}", it.host, it.step)).collect();
+        let taken: Vec<String> = self.taken.iter().map(|pause| format!("{}/{}", pause.host, pause.step)).collect();
         let taken = (!taken.is_empty()).then(|| format!("inherited: {}", taken.join(", ")));
         let all = [format!("finished in place of run {run}")].into_iter().chain(taken).chain(self.left.iter().cloned());
         all.collect::<Vec<_>>().join("; ")

@@ -76,15 +76,15 @@ impl Record {
         };
         let mut all: HashMap<&str, Self> = hosts.map(|host| (host.as_str(), common.clone())).collect();
         for (host, path) in set_aside(state) {
-            all.get_mut(host).into_iter().for_each(|it| it.set_aside.extend([path.to_owned()]));
+            all.get_mut(host).into_iter().for_each(|record| record.set_aside.extend([path.to_owned()]));
         }
         for (host, pause) in pauses(book, state) {
             if pause.once {
                 for record in all.values_mut() {
                     record.paused.push(pause.clone());
                 }
-            } else if let Some(it) = all.get_mut(host) {
-                it.paused.push(pause);
+            } else if let Some(record) = all.get_mut(host) {
+                record.paused.push(pause);
             }
         }
         all
@@ -128,13 +128,13 @@ fn pauses<'a>(book: &Runbook, state: &'a RunState) -> Vec<(&'a str, Pause)> {
         let (hook, _) = hooks::of(&duty.step)?;
         let (pause, lift) = (book.hook_step(hook, Moment::Pause)?, book.hook_step(hook, Moment::Lift)?);
         let Body::Use(lift) = &lift.body else { return None };
-        let it = Pause {
+        let own = Pause {
             hook: hook.to_owned(),
             lift: lift.book.as_ref()?.name.value.clone(),
             once: pause.hosts.is_none(),
             stopped: stopped.get_or_insert_with(|| holds::stopped(book, state, false)).contains(&duty.host),
         };
-        holds::was_paused(state, pause, &duty.host).then_some((duty.host.as_str(), it))
+        holds::was_paused(state, pause, &duty.host).then_some((duty.host.as_str(), own))
     });
     each.collect()
 }
@@ -142,10 +142,11 @@ fn pauses<'a>(book: &Runbook, state: &'a RunState) -> Vec<(&'a str, Pause)> {
 /// The open records on a host in whose place a run has finished: those that it has taken over, those of its own runbook, and
 /// those that these have taken over.
 pub(super) fn predecessors<'a>(records: &'a [RunRecord], run: &str, runbook: &str) -> Vec<(&'a RunRecord, Record)> {
-    let mut others: Vec<_> = records.iter().filter(|it| it.run != run).map(|it| (it, Record::parse(it))).collect();
+    let mut others: Vec<_> =
+        records.iter().filter(|kept| kept.run != run).map(|kept| (kept, Record::parse(kept))).collect();
     let (mut heirs, mut found) = (HashSet::from([run]), Vec::new());
     while let Some(at) = others.iter().position(|(kept, record)| {
-        record.runbook == runbook || kept.successor.as_deref().is_some_and(|it| heirs.contains(it))
+        record.runbook == runbook || kept.successor.as_deref().is_some_and(|successor| heirs.contains(successor))
     }) {
         let (kept, record) = others.remove(at);
         heirs.insert(&kept.run);
@@ -173,7 +174,8 @@ mod tests {
             kept("over", None, r#"{ "runbook": "z", "closed": "by ana" }"#),
             kept("own", None, &of("z")),
         ];
-        let runs: Vec<&str> = predecessors(&records, "own", "z").iter().map(|(it, _)| it.run.as_str()).collect();
+        let runs: Vec<&str> =
+            predecessors(&records, "own", "z").iter().map(|(record, _)| record.run.as_str()).collect();
         assert_eq!(runs, ["b", "a", "same"]);
     }
 
@@ -181,6 +183,6 @@ mod tests {
     fn old_and_damaged_records_are_open() {
         let old = r#"{"runbook":"consul/quorum-loss","stage":null,"owed":["b"],"given_up":[],"backed_up":[]}"#;
         let all = [kept("a", None, old), kept("a", None, "{ \"run"), kept("a", Some("b"), old)];
-        assert_eq!(all.map(|it| Record::parse(&it).is_open()), [true, true, false]);
+        assert_eq!(all.map(|record| Record::parse(&record).is_open()), [true, true, false]);
     }
 }

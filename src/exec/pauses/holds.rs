@@ -131,7 +131,7 @@ pub(super) fn brought_back(book: &Runbook, state: &RunState) -> Vec<String> {
 /// Whether a pause may have had an effect for a host. One that found nothing to do is somebody else's to lift, unless the
 /// run has inherited it.
 pub(crate) fn was_paused(state: &RunState, pause: &Step, host: &str) -> bool {
-    if state.inherited_pauses().iter().any(|(_, it)| it.step == pause.path && it.host == host) {
+    if state.inherited_pauses().iter().any(|(_, inherited)| inherited.step == pause.path && inherited.host == host) {
         return true;
     }
     let Some(known) = state.step(&pause.path, Phase::Apply) else { return false };
@@ -140,7 +140,8 @@ pub(crate) fn was_paused(state: &RunState, pause: &Step, host: &str) -> bool {
         return false;
     }
     let inside = pause.and_inside();
-    let changes = |unit: &UnitState| inside.iter().any(|it| it.path == unit.start.unit.step && it.changes_hosts());
+    let changes =
+        |unit: &UnitState| inside.iter().any(|inner| inner.path == unit.start.unit.step && inner.changes_hosts());
     let mut units = state.units().filter(|unit| is_within(&unit.start.unit.step, &pause.path) && changes(unit));
     let is_for_it = |unit: &UnitState| unit.start.unit.host() == host || !is_its_host(unit.start.unit.host());
     let by_hand = |step: &&Step| step.body.key() == "manual" && state.has_asked(&step.path);

@@ -117,7 +117,9 @@ impl Run {
         for other in others.iter_mut().filter(|other| !held.contains_key(&other.duty.host)) {
             let OtherPause { run, duty, is_back } = other;
             let mut inherited = state.inherited_pauses().iter();
-            *is_back |= inherited.any(|(of, it)| of == run.as_str() && it.step == duty.step && it.host == duty.host);
+            *is_back |= inherited.any(|(of, inherited)| {
+                of == run.as_str() && inherited.step == duty.step && inherited.host == duty.host
+            });
         }
         let ending = Ending { held, others: &others, asked };
         let (mut taken, mut failed) = (Vec::new(), Vec::new());

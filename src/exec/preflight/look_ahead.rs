@@ -66,7 +66,7 @@ impl Preflight<'_> {
             for step in steps.iter().filter(|step| {
                 step.when.is_empty()
                     && step.done_when.is_empty()
-                    && step.on_failure.as_ref().is_none_or(|it| it.value != OnFailure::Continue)
+                    && step.on_failure.as_ref().is_none_or(|policy| policy.value != OnFailure::Continue)
             }) {
                 all.push(step);
                 certain(if step.hosts.is_none() && !step.flow.has_items() { step.members() } else { &[] }, all);

@@ -59,7 +59,7 @@ impl Run {
     /// The place at which these attempts of a step act. A backup gets a name that its earlier copies do not have.
     pub(crate) fn named_for<'a>(&self, at: &Place, step: &Step, attempts: impl Iterator<Item = &'a Attempt>) -> Place {
         let own = || {
-            let copies = self.log.with_state(|state| attempts.map(|it| copies_before(state, &it.unit)).max());
+            let copies = self.log.with_state(|state| attempts.map(|attempt| copies_before(state, &attempt.unit)).max());
             copies.filter(|copies| *copies > 0 && self.plan.runbook.is_backup(step))
         };
         at.with(at.scope.renamed(at.redo.copies.or_else(own).unwrap_or_default()))
@@ -189,7 +189,8 @@ impl<'a> Recheck<'a> {
         for ground in grounds {
             let (backup, copies) = (ground.step, self.due_copies(ground));
             let hosts: Vec<&str> = copies.iter().map(OldCopy::host).collect();
-            let count = |state: &RunState| copies.iter().map(|it| copies_before(state, &it.unit.start.unit) + 1).max();
+            let count =
+                |state: &RunState| copies.iter().map(|copy| copies_before(state, &copy.unit.start.unit) + 1).max();
             let Some(count) = self.run.log.with_state(count) else { continue };
             let text = format!(
                 "the data may have moved on since \"{}\": saving it again; the first copy stays",
@@ -218,9 +219,11 @@ impl<'a> Recheck<'a> {
     async fn repeat(&self, step: &Step, only: Option<&[&str]>, copies: usize) -> Result<(), Halt> {
         let run = self.run;
         let (mut units, pass) = run.log.with_state(|state| {
-            let last =
-                last_copies(state, step, &self.at.pass).into_iter().filter_map(|it| state.last_attempt(&it.start.unit));
-            let units: HashMap<Unit, u32> = last.map(|it| (it.start.unit.done(), it.start.unit.attempt)).collect();
+            let last = last_copies(state, step, &self.at.pass)
+                .into_iter()
+                .filter_map(|copy| state.last_attempt(&copy.start.unit));
+            let units: HashMap<Unit, u32> =
+                last.map(|attempt| (attempt.start.unit.done(), attempt.start.unit.attempt)).collect();
             (units, opening(state, self.at, step).map(|opening| opening.pass.clone()).unwrap_or_default())
         });
         units.retain(|unit, _| only.is_none_or(|only| only.contains(&unit.host())));

@@ -41,7 +41,7 @@ impl<'a> Change<'a> {
     }
 
     pub(super) fn is_on(&self, host: &str) -> bool {
-        self.placement.as_ref().is_none_or(|it| it.subject == host || it.executor == host)
+        self.placement.as_ref().is_none_or(|placement| placement.subject == host || placement.executor == host)
     }
 }
 
@@ -59,7 +59,8 @@ enum Subject {
 
 impl Subject {
     fn of(probe: &Probe, view: &View<'_>) -> Self {
-        let named = |text: &Text<Plain>| text.render(view).ok().map(|it| it.text.trim_end_matches('/').to_owned());
+        let named =
+            |text: &Text<Plain>| text.render(view).ok().map(|rendered| rendered.text.trim_end_matches('/').to_owned());
         let subject = match &probe.kind {
             ProbeKind::Path(path) | ProbeKind::Read(path) => named(path).map(Self::Path),
             ProbeKind::Service(name) => named(name).map(Self::Service),
@@ -108,7 +109,10 @@ pub(super) fn hosts_done(state: &RunState, at: &Place, step: &Step) -> Vec<Strin
 pub(super) fn describe(changes: &[Change<'_>]) -> String {
     let mut by_step: IndexMap<&str, IndexSet<&str>> = IndexMap::new();
     for change in changes {
-        by_step.entry(change.step.heading()).or_default().extend(change.placement.iter().map(|it| it.subject.as_str()));
+        by_step
+            .entry(change.step.heading())
+            .or_default()
+            .extend(change.placement.iter().map(|placement| placement.subject.as_str()));
     }
     let one = |(step, hosts): (&str, IndexSet<&str>)| match hosts.len() {
         0 => format!("\"{step}\""),
@@ -172,7 +176,8 @@ impl<'a> Recheck<'a> {
     /// Blames the new answer of a probe on a host.
     pub(super) fn blame_probe(&self, at: &Place, probe: &Probe, host: Option<&str>, changes: &[Change<'_>]) -> Blame {
         let subject = Subject::of(probe, &View::new(&at.scope, host, None));
-        let blame = |change: &Change<'_>| subject.blame(self.makes(change), host.is_some_and(|it| change.is_on(it)));
+        let blame =
+            |change: &Change<'_>| subject.blame(self.makes(change), host.is_some_and(|name| change.is_on(name)));
         changes.iter().map(blame).min().unwrap_or(Blame::Others)
     }
 

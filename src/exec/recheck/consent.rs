@@ -85,7 +85,8 @@ impl<'a> Recheck<'a> {
         };
         // advice on a way that has begun counts the hosts that the run has stopped or emptied
         let is_ours = |host: &String| has_outrun && changes.iter().any(|change| change.is_on(host));
-        let is_agreed = |host: &String| before.loses.contains(host) || run.log.with_state(|it| it.accepts_loss(host));
+        let is_agreed =
+            |host: &String| before.loses.contains(host) || run.log.with_state(|state| state.accepts_loss(host));
         let hosts: Vec<String> = now.loses.iter().filter(|host| !is_agreed(host) && !is_ours(host)).cloned().collect();
         let is_host = |word: &str| run.plan.inventory.host(word).is_some();
         let agreed = before.gist(&is_host);

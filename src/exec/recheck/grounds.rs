@@ -42,8 +42,9 @@ impl Ground<'_> {
 
     /// Whether it reads advice on a way, which describes the cluster before that way has begun.
     pub(super) fn reads_advice(&self) -> bool {
-        let advises =
-            |step: &&Step| step.body.key() == "quorum" || step.inspection().is_some_and(|it| it.way.is_some());
+        let advises = |step: &&Step| {
+            step.body.key() == "quorum" || step.inspection().is_some_and(|inspection| inspection.way.is_some())
+        };
         self.sources.iter().any(advises)
     }
 }
@@ -115,7 +116,8 @@ impl<'a> Recheck<'a> {
         }
         let Some(point) = self.last_point_of_no_return().await? else { return Ok(grounds) };
         let gaps = &self.run.progress.gaps;
-        let (spent, grounds): (Vec<_>, _) = grounds.into_iter().partition(|it| self.position(&it.step.path) <= point);
+        let (spent, grounds): (Vec<_>, _) =
+            grounds.into_iter().partition(|ground| self.position(&ground.step.path) <= point);
         for ground in spent {
             gaps.rechecked(&ground.step.path, gaps.count());
         }
@@ -131,7 +133,8 @@ impl<'a> Recheck<'a> {
         let tells_fit = |step: &&Step| {
             matches!(step.body, Body::Judge(Judge::Symptom, _)) || book.inspection_of(step, "-safe").is_some()
         };
-        let grounds = book.leading_to(self.step).into_iter().filter(tells_fit).filter_map(|it| self.ground(it, false));
+        let grounds =
+            book.leading_to(self.step).into_iter().filter(tells_fit).filter_map(|step| self.ground(step, false));
         grounds.filter(|ground| self.is_of_earlier_process(ground)).collect()
     }
 
@@ -163,7 +166,9 @@ impl<'a> Recheck<'a> {
         let mut texts = texts_of(step, is_condition);
         // a guard with a probe may have come to apply; the refusal of an inspection speaks for its own outputs
         let when: Vec<&dyn AnyText> = step.when.iter().map(|expression| expression as &dyn AnyText).collect();
-        if !step.passed_guards().is_empty() && self.sources(step, &when).iter().all(|it| it.inspection().is_none()) {
+        if !step.passed_guards().is_empty()
+            && self.sources(step, &when).iter().all(|source| source.inspection().is_none())
+        {
             texts.extend(when);
         }
         let sources = self.sources(step, &texts);
@@ -188,7 +193,8 @@ impl<'a> Recheck<'a> {
         let own = self.book_of(step).sources(texts, &given_up_targets(step));
         let Some((user, uses, _)) = self.user_of(step) else { return own };
         let mut passed: Vec<&dyn AnyText> = Vec::new();
-        for argument in texts.iter().flat_map(|text| names_in(*text, "params")).filter_map(|it| uses.params.get(it)) {
+        for argument in texts.iter().flat_map(|text| names_in(*text, "params")).filter_map(|name| uses.params.get(name))
+        {
             argument.data.texts(&mut |text| passed.push(text));
         }
         let outer = self.sources(user, &passed);

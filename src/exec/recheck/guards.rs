@@ -42,9 +42,12 @@ impl<'a> Recheck<'a> {
             !ground.aged.is_empty() && (!is_live(guard) || !ground.inspects())
                 || is_live(guard) && !ground.age.is_zero()
         };
-        let (held, broken): (Vec<_>, Vec<_>) =
-            self.judge_each(ground, &is_due).await?.into_iter().partition(|it| it.judgement.verdict == Truth::Holds);
-        let mut findings = vec![Finding::Held(held.into_iter().map(|it| it.judgement).collect())];
+        let (held, broken): (Vec<_>, Vec<_>) = self
+            .judge_each(ground, &is_due)
+            .await?
+            .into_iter()
+            .partition(|judged| judged.judgement.verdict == Truth::Holds);
+        let mut findings = vec![Finding::Held(held.into_iter().map(|judged| judged.judgement).collect())];
         for alike in broken.chunk_by(|one, next| std::ptr::eq(one.guard, next.guard)) {
             let changes = self.changes_since_held(ground, alike[0].guard);
             findings.extend(alike.iter().filter_map(|judged| self.finding(ground, judged, &changes)));
@@ -58,7 +61,8 @@ impl<'a> Recheck<'a> {
         let is_still = self.names_in_still(self.step, step);
         hosts.retain(|host| is_still || !self.run.progress.gaps.is_settled(&judged.key(step, *host)));
         // a wait is often for a state that the next start or stop ends
-        let is_over = !matches!(step.body, Body::Judge(..)) && changes.iter().any(|it| it.step.body.key() == "service");
+        let is_over =
+            !matches!(step.body, Body::Judge(..)) && changes.iter().any(|change| change.step.body.key() == "service");
         let broken = || Some(Finding::Broken(step, judged.judgement.clone()));
         match hosts.iter().map(|host| self.blame(ground, judged, *host, changes)).max()? {
             Blame::Others => broken(),
@@ -86,7 +90,7 @@ impl<'a> Recheck<'a> {
         self.read_again(&grounds).await?;
         for ground in &grounds {
             let judged = self.judge_each(ground, &|guard| is_live(guard) || !ground.inspects()).await?;
-            for broken in judged.iter().filter(|it| it.judgement.verdict != Truth::Holds) {
+            for broken in judged.iter().filter(|judged| judged.judgement.verdict != Truth::Holds) {
                 gaps.settle(broken.against().into_iter().map(|host| broken.key(ground.step, host)));
             }
             gaps.judge_before(&ground.step.path, &self.step.path);
@@ -189,7 +193,7 @@ impl<'a> Recheck<'a> {
             let seen =
                 opening(state, self.at, step)?.seen.iter().filter(|((of, host), _)| *of == guard && is_against(host));
             let seen =
-                seen.map(|((_, host), seen)| host.as_ref().map_or(seen.to_string(), |it| format!("{it}: {seen}")));
+                seen.map(|((_, host), seen)| host.as_ref().map_or(seen.to_string(), |host| format!("{host}: {seen}")));
             let seen = Some(seen.collect::<Vec<_>>().join("; ")).filter(|seen| !seen.is_empty());
             let opened = state.step(&step.path, Phase::Apply)?.opened.rfc3339();
             Some(format!("{} [seen at {opened}]", seen.as_deref().unwrap_or("it held")))

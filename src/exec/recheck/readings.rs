@@ -58,7 +58,7 @@ impl Recheck<'_> {
     pub(super) fn compute(&self, at: &Place, action: &dyn ControllerAction, step: &Step) {
         for host in self.places(at, step) {
             let made = action.render(&View::new(&at.scope, host.as_deref(), None));
-            keep(at, step, host.as_deref(), made.map(|it| it.outputs).map_err(|why| why.to_string()));
+            keep(at, step, host.as_deref(), made.map(|inspection| inspection.outputs).map_err(|why| why.to_string()));
         }
     }
 

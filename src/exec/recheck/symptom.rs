@@ -179,7 +179,8 @@ impl<'a> Recheck<'a> {
     /// Judges the guards on the hosts of an opening, for each item of the step.
     async fn judge_anew(&self, guards: &[&'a Guard], then: &Place, opening: &Opening) -> Result<Vec<Answer>, Stop> {
         let step = self.step;
-        let sources: IndexSet<&str> = guards.iter().flat_map(|it| self.sources_of(it)).map(|it| &*it.path).collect();
+        let sources: IndexSet<&str> =
+            guards.iter().flat_map(|guard| self.sources_of(guard)).map(|step| &*step.path).collect();
         let now = if sources.is_empty() { then.same() } else { then.with(then.scope.clone()) };
         let look = Recheck { at: &now, all: Vec::new(), ..*self };
         for source in self.all.iter().filter(|source| sources.contains(&*source.path)) {
@@ -245,16 +246,23 @@ fn held(state: &RunState, step: &Step) -> Vec<Opening> {
 /// Combines the judgements of a step: the symptom is there if all guards hold on some host.
 fn answer(items: Option<&Items>, judgements: &[Judgement]) -> Option<Answer> {
     let truth_on = |host: &Option<String>| {
-        judgements.iter().filter(|it| it.about.is_none() || it.about == *host).map(|it| it.verdict).max()
+        judgements
+            .iter()
+            .filter(|judgement| judgement.about.is_none() || judgement.about == *host)
+            .map(|judgement| judgement.verdict)
+            .max()
     };
-    let is_by_host = judgements.iter().any(|it| it.about.is_some());
-    let places = judgements.iter().filter(|it| it.about.is_some() == is_by_host);
-    let truth = places.filter_map(|it| truth_on(&it.about)).min()?;
-    let tells = |it: &&Judgement| it.verdict == truth && (it.about.is_none() || truth_on(&it.about) == Some(truth));
-    let seen: Vec<Seen> = judgements.iter().filter(tells).flat_map(|it| &it.seen).cloned().collect();
+    let is_by_host = judgements.iter().any(|judgement| judgement.about.is_some());
+    let places = judgements.iter().filter(|judgement| judgement.about.is_some() == is_by_host);
+    let truth = places.filter_map(|judgement| truth_on(&judgement.about)).min()?;
+    let tells = |judgement: &&Judgement| {
+        judgement.verdict == truth && (judgement.about.is_none() || truth_on(&judgement.about) == Some(truth))
+    };
+    let seen: Vec<Seen> = judgements.iter().filter(tells).flat_map(|judgement| &judgement.seen).cloned().collect();
     // hosts may have different items
-    let is_meant =
-        |host: &String| host.is_empty() || seen.iter().any(|it| it.host.as_ref().is_none_or(|on| on == host));
+    let is_meant = |host: &String| {
+        host.is_empty() || seen.iter().any(|observation| observation.host.as_ref().is_none_or(|on| on == host))
+    };
     let items = items.filter(|items| items.round_of.is_none()).into_iter().flat_map(|items| &items.of);
     let items: IndexSet<String> =
         items.filter(|(host, _)| is_meant(host)).map(|(_, item)| item.to_json().to_string()).collect();

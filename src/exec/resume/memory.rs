@@ -162,7 +162,9 @@ impl Memory {
     /// Whether a step ended well in every pass within this place, and must not run again.
     pub(crate) fn is_finished(&self, at: &Place, step: &Step) -> bool {
         let openings = self.state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.openings);
-        let mut here = openings.filter(|it| it.pass.starts_with(&at.pass) || at.pass.starts_with(&it.pass)).peekable();
+        let mut here = openings
+            .filter(|opening| opening.pass.starts_with(&at.pass) || at.pass.starts_with(&opening.pass))
+            .peekable();
         here.peek().is_some() && here.all(|opening| self.ended_well(&step.path, &opening.pass, &opening.hosts))
     }
 

@@ -75,7 +75,7 @@ impl<'a> Undone<'a> {
             return;
         }
         for (_, unit) in
-            self.work.iter().filter(|(_, it)| it.end.as_ref().is_some_and(|end| end.outcome.failure().is_some()))
+            self.work.iter().filter(|(_, unit)| unit.end.as_ref().is_some_and(|end| end.outcome.failure().is_some()))
         {
             self.at.extend(self.state.place_of(&unit.start.key).map(|place| (unit.start.unit.host(), place)));
         }
@@ -152,7 +152,7 @@ impl<'a> Undone<'a> {
         let was_idle = |opening: &&Opening| {
             let items = opening.list.as_ref().and_then(|list| list.as_value().as_array()).map_or(1, Vec::len);
             let has_all =
-                |host: &String| self.units_of(step).filter(|(_, it)| it.start.unit.host() == host).count() >= items;
+                |host: &String| self.units_of(step).filter(|(_, unit)| unit.start.unit.host() == host).count() >= items;
             opening.hosts.iter().any(|host| self.is_after(Some(host), opening.units_before) && !has_all(host))
         };
         !units.is_empty() || old.iter().any(was_idle)
@@ -162,9 +162,9 @@ impl<'a> Undone<'a> {
     fn add_last_steps(&self, steps: &[Step], redo: &mut Redo) {
         let stands = |step: &Step| match step.body {
             Body::Gate(_) | Body::Pick(_) => !step.sensitive && self.state.step(&step.path, Phase::Apply).is_some(),
-            _ => {
-                self.units_of(step).any(|(_, it)| it.may_have_had_an_effect() && !self.state.is_undone(&it.start.unit))
-            }
+            _ => self
+                .units_of(step)
+                .any(|(_, unit)| unit.may_have_had_an_effect() && !self.state.is_undone(&unit.start.unit)),
         };
         let own = steps.iter().filter(|step| step.hook().is_none());
         for member in own.rev().take_while(|member| !member.and_inside().into_iter().any(stands)) {

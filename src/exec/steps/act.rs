@@ -162,7 +162,7 @@ impl Run {
         asked: &[Attempt],
     ) -> Result<Vec<bool>, Halt> {
         let acts = !fresh.is_empty() || !asked.is_empty();
-        let hosts: Vec<String> = fresh.iter().chain(asked).map(|it| it.placement.subject.clone()).collect();
+        let hosts: Vec<String> = fresh.iter().chain(asked).map(|turn| turn.placement.subject.clone()).collect();
         if acts && action.effect() != Effect::Reads {
             // before the lock, so that a refused run takes no host over
             if asked.is_empty() {
@@ -183,7 +183,8 @@ impl Run {
             self.guards().recheck_still(at, step).await?;
         }
         if action.effect() != Effect::Reads {
-            let hosts: Vec<&str> = fresh.iter().chain(unclaimed()).map(|it| it.placement.executor.as_str()).collect();
+            let hosts: Vec<&str> =
+                fresh.iter().chain(unclaimed()).map(|turn| turn.placement.executor.as_str()).collect();
             Box::pin(self.guards().require_stopped(at, step, &hosts)).await?;
         }
         Ok(claimed)

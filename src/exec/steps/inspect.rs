@@ -99,7 +99,7 @@ impl Run {
         let inventory = &self.plan.inventory;
         let has_all = |group: &&Group| servers.keys().all(|name| group.hosts.iter().any(|host| *host == **name));
         let is_usual =
-            |group: &Group| at.scope.book().applies_to.iter().any(|it| it.group.as_str() == group.name.value);
+            |group: &Group| at.scope.book().applies_to.iter().any(|applies| applies.group.as_str() == group.name.value);
         let groups = inventory.groups().filter(|group| group.hosts.len() <= MOST_SERVERS).filter(has_all);
         let group = groups.min_by_key(|group| (!is_usual(group), group.hosts.len()));
         let mut others = Vec::new();
@@ -137,7 +137,7 @@ impl Run {
         let neighbour = neighbour.as_ref().map(|link| link.look());
         let mut hosts = Vec::new();
         for (address, name, asker, vars) in &all {
-            let (mut host, fleet) = (Host::new(name, address, asker.as_ref().map(|it| it as &dyn Asker)), &fleet);
+            let (mut host, fleet) = (Host::new(name, address, asker.as_ref().map(|asker| asker as &dyn Asker)), &fleet);
             hosts.push(async move {
                 // any other host tells its own addresses
                 if !host.is_up() {
@@ -179,7 +179,7 @@ impl Run {
             let unreachable = if failed.values().all(|why| why.unreachable.is_empty()) { Vec::new() } else { silent };
             return Err(Stop::of(kind, Reason { unreachable, ..why }).on(failed.keys()));
         }
-        let summary = clip(outputs["summary"].as_str().filter(|it| !it.is_empty()).unwrap_or("reads the servers"));
+        let summary = clip(outputs["summary"].as_str().filter(|text| !text.is_empty()).unwrap_or("reads the servers"));
         let outputs = inspect
             .names
             .cluster

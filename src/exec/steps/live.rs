@@ -182,7 +182,8 @@ impl Run {
     /// Returns the effective `reach` of a step. Guards and probes inside a late group cannot be deferred: the group's changes
     /// would run without them.
     pub(crate) fn reach(&self, step: &Step) -> Reach {
-        let for_group = || step.reach == Reach::Later && self.plan.runbook.around(step).iter().any(|it| it.is_late());
+        let for_group =
+            || step.reach == Reach::Later && self.plan.runbook.around(step).iter().any(|outer| outer.is_late());
         match step.body {
             Body::Judge(..) | Body::Wait(_) if for_group() => Reach::Required,
             Body::Gather(_) if for_group() => Reach::BestEffort,

@@ -103,8 +103,9 @@ fn place(host: &str, command: &Command) -> String {
 /// The question that has a person run the command.
 fn task(at: &Place, step: &Step, attempt: &Attempt, command: &Command, text: &str) -> Question {
     let view = View::new(&at.scope, Some(&attempt.placement.subject), None);
-    let is_secret =
-        |name: &str| step.surroundings.env.get(name).is_none_or(|it| it.render(&view).is_ok_and(|it| it.secret));
+    let is_secret = |name: &str| {
+        step.surroundings.env.get(name).is_none_or(|text| text.render(&view).is_ok_and(|rendered| rendered.secret))
+    };
     let line = to_copy(command, text, is_secret);
     Question {
         step: step.path.clone(),
@@ -125,7 +126,10 @@ fn to_copy(command: &Command, text: &str, is_secret: impl Fn(&str) -> bool) -> S
     });
     let folder = command.cwd.iter().map(|folder| format!("cd {}", quote(folder)));
     let lines: Vec<String> = folder.chain(variables).chain([text.trim_end().to_owned()]).collect();
-    if command.user.is_none() && command.shell.is_none() && !lines.iter().any(|it| it.contains([';', '\n', '|', '&'])) {
+    if command.user.is_none()
+        && command.shell.is_none()
+        && !lines.iter().any(|line| line.contains([';', '\n', '|', '&']))
+    {
         return lines.join(" && ");
     }
     let sudo = command.user.as_ref().map(|user| format!("sudo -H -u {} ", quote(user))).unwrap_or_default();

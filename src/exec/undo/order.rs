@@ -147,8 +147,9 @@ fn behind_files<'a>(
         let file = older.filter(|&other| only_restores(parts[other].step)).last();
         let follows = file.is_some() || restored.iter().any(|file| file.precedes(part, order));
         // behind the same step on the other hosts too; restarts keep the order in which they ran
-        let last =
-            |file: usize| (file..parts.len()).take_while(|&it| std::ptr::eq(parts[it].step, parts[file].step)).last();
+        let last = |file: usize| {
+            (file..parts.len()).take_while(|&index| std::ptr::eq(parts[index].step, parts[file].step)).last()
+        };
         match file.and_then(last).filter(|_| moves) {
             Some(file) => ((file, parts.len() - n), true),
             None => ((n, 0), follows),

@@ -36,7 +36,7 @@ impl Preflight<'_> {
             Body::Action(action) if unit.start.unit.phase == Phase::Apply => Some(action.effect()),
             _ => None,
         };
-        let acts = |unit: &UnitState| effect(unit).is_some_and(|it| it != Effect::Reads);
+        let acts = |unit: &UnitState| effect(unit).is_some_and(|effect| effect != Effect::Reads);
         let outcome = |step: &Step| {
             let known = state.step(&step.path, Phase::Apply)?;
             if let Stage::Closed { outcome, .. } = &known.stage {

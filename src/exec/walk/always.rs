@@ -96,7 +96,9 @@ fn by_hand(at: &Place, group: &Step, step: &Step) -> Option<String> {
     let mut all = indexmap::IndexMap::<_, Vec<_>>::new();
     for placement in at.placements(step, &hosts).unwrap_or_default() {
         let ready = at.prepare(&**action, step, [&placement]).ok().and_then(|mut all| all.pop());
-        all.entry(ready.map_or_else(|| action.brief(), |it| it.summary())).or_default().push(placement.executor);
+        all.entry(ready.map_or_else(|| action.brief(), |prepared| prepared.summary()))
+            .or_default()
+            .push(placement.executor);
     }
     let all: Vec<_> = all.iter().map(|(what, hosts)| format!("on {}: {what}", hosts.join(", "))).collect();
     let stays = format!("`{}` is not done, so a lock or pause of `{}` stays until you resume", step.path, group.path);

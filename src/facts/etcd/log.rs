@@ -103,8 +103,8 @@ impl Log {
 
     /// The committed entries that remove a member, by its ID.
     pub fn removed(&self) -> BTreeMap<String, Point> {
-        let all = self.changes.iter().filter(|it| it.kind == REMOVE && it.index <= self.commit);
-        all.map(|it| (format!("{:x}", it.id), Point { term: it.term, index: it.index })).collect()
+        let all = self.changes.iter().filter(|change| change.kind == REMOVE && change.index <= self.commit);
+        all.map(|change| (format!("{:x}", change.id), Point { term: change.term, index: change.index })).collect()
     }
 
     /// Adds the next record. A fault says what the segment has, as in "a gap".

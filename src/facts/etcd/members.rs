@@ -52,11 +52,14 @@ pub(super) fn after<'a>(
     for change in changes {
         apply(&mut members, change, stored);
     }
-    let member = |(id, it): (u64, Attributes)| Member {
+    let member = |(id, attributes): (u64, Attributes)| Member {
         id: format!("{id:x}"),
-        name: stored.get(&id).filter(|_| it.name.is_empty()).map_or(it.name, |stored| stored.name.clone()),
-        urls: it.urls.unwrap_or_default(),
-        learner: it.is_learner,
+        name: stored
+            .get(&id)
+            .filter(|_| attributes.name.is_empty())
+            .map_or(attributes.name, |stored| stored.name.clone()),
+        urls: attributes.urls.unwrap_or_default(),
+        learner: attributes.is_learner,
     };
     members.into_iter().map(member).collect()
 }

@@ -44,7 +44,7 @@ pub(super) fn decide(look: &Look, state: &State, restarts: usize) -> Option<Last
 fn ended(look: &Look, log: &Log, end: &End) -> LastExit {
     // the last start may have logged nothing
     let id = look.field("InvocationID");
-    let is_other = log.invocation.as_ref().is_some_and(|it| !id.is_empty() && it != id);
+    let is_other = log.invocation.as_ref().is_some_and(|invocation| !id.is_empty() && invocation != id);
     let records = if is_other { &[] } else { &log.records[..] };
     let (start, silence) = (ending::last_start(records), silence(log, end.at));
     let verdict = ending::judge(records, silence);
@@ -57,17 +57,23 @@ fn ended(look: &Look, log: &Log, end: &End) -> LastExit {
             let orderly = verdict == Verdict::Sound
                 && silence.is_some_and(|silence| silence < BRIEFLY)
                 && start.last().is_some_and(|last| last.status().is_some() || *ran > SETTLED && last.is_levelled())
-                && !start.iter().rev().take(4).any(|it| it.complains() && start.iter().all(|it| it.status().is_none()));
+                && !start
+                    .iter()
+                    .rev()
+                    .take(4)
+                    .any(|record| record.complains() && start.iter().all(|record| record.status().is_none()));
             told(Some(!orderly), start, end.code.map(|code| format!("it exited with the code {code}")))
         }
         Cause::NotKept if look.log.is_err() => LastExit::default(),
         Cause::NotKept if verdict == Verdict::Unclear => {
-            let last = records.last().map(|it| shown(&it.message)).unwrap_or_default();
+            let last = records.last().map(|record| shown(&record.message)).unwrap_or_default();
             let error =
                 format!("{} does not tell whether it failed or was stopped; it ends: {last}", look.field("log"));
             LastExit { error: Some(error), ..told(None, start, None) }
         }
-        Cause::NotKept => told(Some(verdict == Verdict::Failed), start, records.last().map(|it| shown(&it.message))),
+        Cause::NotKept => {
+            told(Some(verdict == Verdict::Failed), start, records.last().map(|record| shown(&record.message)))
+        }
     };
     let at = end.at.or(log.written.filter(|_| fact.failed == Some(true)));
     LastExit {

@@ -36,7 +36,7 @@ pub(super) fn judge(records: &[Record], silence: Option<Millis>) -> Verdict {
         // a server without a leader logs errors all the time, so only one at the very start tells
         Form::Error if at_once => match span(last_start(records)) {
             ..=AT_ONCE if !before.is_empty() => Verdict::Failed,
-            _ if before.iter().any(|it| matches!(it.form, Form::Banner | Form::Error)) => Verdict::Sound,
+            _ if before.iter().any(|record| matches!(record.form, Form::Banner | Form::Error)) => Verdict::Sound,
             _ => Verdict::Unclear,
         },
         _ => Verdict::Sound,
@@ -47,9 +47,9 @@ pub(super) fn judge(records: &[Record], silence: Option<Millis>) -> Verdict {
 fn ends_outside(last: &Record, before: &[Record], silence: Option<Millis>) -> Verdict {
     let at_once = silence.is_some_and(|silence| silence <= AT_ONCE);
     let previous = before.last();
-    let repeated = previous.is_some_and(|it| it.message == last.message);
-    let is_whole_start = previous.is_none_or(|it| it.status().is_some());
-    let answers_notice = previous.is_some_and(|it| it.form == Form::Notice);
+    let repeated = previous.is_some_and(|previous| previous.message == last.message);
+    let is_whole_start = previous.is_none_or(|previous| previous.status().is_some());
+    let answers_notice = previous.is_some_and(|previous| previous.form == Form::Notice);
     if last.complains() {
         // a running server writes notices too, such as that of a failed reload
         return match silence {
@@ -75,12 +75,12 @@ fn ends_outside(last: &Record, before: &[Record], silence: Option<Millis>) -> Ve
 /// Whether the last moment has a fatal record, or an error and then the program's exit status.
 fn ends_itself(records: &[Record]) -> bool {
     let states_failure = matches!(records, [.., error, last] if error.form == Form::Error && last.status() > Some(0));
-    states_failure || last_moment(records).iter().any(|it| it.form == Form::Fatal)
+    states_failure || last_moment(records).iter().any(|record| record.form == Form::Fatal)
 }
 
 /// Whether a raw error is followed only by the records that the program had held back while it started.
 fn has_flushed(records: &[Record], at_once: bool) -> bool {
-    let Some(at) = records.iter().rposition(|it| !it.is_levelled()) else { return false };
+    let Some(at) = records.iter().rposition(|record| !record.is_levelled()) else { return false };
     let (error, held) = (&records[at], &records[at + 1..]);
     let ends_badly = held.last().is_some_and(Record::complains);
     match error.form {
@@ -92,37 +92,37 @@ fn has_flushed(records: &[Record], at_once: bool) -> bool {
 
 /// The time from the first record to the last.
 fn span(records: &[Record]) -> Millis {
-    let mut times = records.iter().filter_map(|it| it.time);
+    let mut times = records.iter().filter_map(|record| record.time);
     times.next().map_or(0, |first| (times.next_back().unwrap_or(first) - first).abs())
 }
 
 /// The records of the last start that are as old as its last one.
 fn last_moment(records: &[Record]) -> &[Record] {
     let start = last_start(records);
-    let end = start.iter().rev().find_map(|it| it.time).unwrap_or(0);
-    let older = start.iter().rposition(|it| it.time.is_some_and(|time| (end - time).abs() > BURST));
+    let end = start.iter().rev().find_map(|record| record.time).unwrap_or(0);
+    let older = start.iter().rposition(|record| record.time.is_some_and(|time| (end - time).abs() > BURST));
     &start[older.map_or(0, |at| at + 1)..]
 }
 
 /// The records after the last sign of an earlier start.
 pub(super) fn last_start(records: &[Record]) -> &[Record] {
     let begins = |at: usize| {
-        let (before, it) = (&records[at - 1], &records[at]);
-        if is_pg_ctl(it) || is_pg_ctl(before) {
+        let (before, record) = (&records[at - 1], &records[at]);
+        if is_pg_ctl(record) || is_pg_ctl(before) {
             return is_pg_ctl(before);
         }
         let is_last = at + 1 == records.len();
         let follows_end = match before.form {
             Form::Panic => true,
-            Form::Fatal => it.form != Form::Panic && !is_postgres(before),
-            Form::Raw => before.complains() && (!it.is_levelled() || is_postgres(it)),
-            Form::Notice => before.message == it.message || before.complains() && !it.is_levelled(),
+            Form::Fatal => record.form != Form::Panic && !is_postgres(before),
+            Form::Raw => before.complains() && (!record.is_levelled() || is_postgres(record)),
+            Form::Notice => before.message == record.message || before.complains() && !record.is_levelled(),
             _ => before.status().is_some(),
         };
-        let heads_start = match it.form {
+        let heads_start = match record.form {
             Form::Banner => true,
-            Form::Notice => it.complains() || is_last && it.message.split(' ').count() >= 6,
-            Form::Raw => it.complains() && !is_postgres(before),
+            Form::Notice => record.complains() || is_last && record.message.split(' ').count() >= 6,
+            Form::Raw => record.complains() && !is_postgres(before),
             _ => false,
         };
         follows_end || heads_start
@@ -148,8 +148,8 @@ pub(super) fn last_failure(records: &[Record]) -> Option<&[Record]> {
 
 /// The last 20 lines of a start; of a panic, its head.
 pub(super) fn lines(start: &[Record]) -> Vec<String> {
-    let kept = |it: &Record| if it.form == Form::Panic { 12 } else { 20 };
-    let all = start.iter().flat_map(|it| &it.lines[..it.lines.len().min(kept(it))]);
+    let kept = |record: &Record| if record.form == Form::Panic { 12 } else { 20 };
+    let all = start.iter().flat_map(|record| &record.lines[..record.lines.len().min(kept(record))]);
     let mut lines: Vec<String> = all.rev().take(20).map(|line| shown(line)).collect();
     lines.reverse();
     lines
@@ -158,12 +158,12 @@ pub(super) fn lines(start: &[Record]) -> Vec<String> {
 /// The error that ended a start, with the first error of that moment, which is often its cause.
 pub(super) fn reason(start: &[Record]) -> Option<String> {
     let moment = last_moment(start);
-    let errors: Vec<&Record> = moment.iter().filter(|it| it.complains()).collect();
-    let with = |form| errors.iter().copied().rfind(|it| it.form == form);
-    let outside = start.iter().rfind(|it| matches!(it.form, Form::Notice | Form::Raw));
+    let errors: Vec<&Record> = moment.iter().filter(|record| record.complains()).collect();
+    let with = |form| errors.iter().copied().rfind(|record| record.form == form);
+    let outside = start.iter().rfind(|record| matches!(record.form, Form::Notice | Form::Raw));
     let last = [Form::Fatal, Form::Panic, Form::Error].into_iter().find_map(with);
-    let last = last.or(errors.last().copied()).or(outside.filter(|it| it.complains() || start.len() == 1))?;
-    let cause = errors.iter().find(|it| it.is_levelled()).filter(|first| {
+    let last = last.or(errors.last().copied()).or(outside.filter(|record| record.complains() || start.len() == 1))?;
+    let cause = errors.iter().find(|record| record.is_levelled()).filter(|first| {
         let gist = first.message.rsplit([':', '=']).next().unwrap_or_default();
         !last.message.contains(gist.trim_matches([' ', '"']))
     });

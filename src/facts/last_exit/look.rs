@@ -101,7 +101,8 @@ fn journal(body: &str, zone: Millis) -> Result<Log, Unread> {
         if field("_PID") == Some("1") || field("COREDUMP_UNIT").is_some() {
             continue;
         }
-        written = field("__REALTIME_TIMESTAMP").and_then(|time| time.parse::<i64>().ok()).map(|it| it.max(0) / 1000);
+        written =
+            field("__REALTIME_TIMESTAMP").and_then(|time| time.parse::<i64>().ok()).map(|micros| micros.max(0) / 1000);
         let id = field("_SYSTEMD_INVOCATION_ID").map(str::to_owned);
         if starts.last().is_none_or(|(last, _)| id.is_some() && *last != id) {
             starts.push((id, String::new()));

@@ -24,30 +24,33 @@ const EXHAUSTED: [&str; 3] = ["too many open files", "no space left on device", 
 
 /// The recent records of the last start, latest first.
 fn records(look: &Look) -> impl Iterator<Item = &Record> {
-    let all = look.log.iter().flat_map(|log| &log.records).rev().take_while(|it| !begins(it));
-    all.filter(|it| it.time.is_some_and(|time| look.now - time <= ERRORS))
+    let all = look.log.iter().flat_map(|log| &log.records).rev().take_while(|record| !begins(record));
+    all.filter(|record| record.time.is_some_and(|time| look.now - time <= ERRORS))
 }
 
 fn says(record: &Record, words: &[&str]) -> bool {
-    words.iter().any(|it| record.message.contains(it))
+    words.iter().any(|word| record.message.contains(word))
 }
 
 /// The seconds since each recent record with one of these words.
 pub(super) fn ages(look: &Look, words: &[&str]) -> Vec<u64> {
-    let times = records(look).filter(|it| says(it, words)).filter_map(|it| it.time);
+    let times = records(look).filter(|record| says(record, words)).filter_map(|record| record.time);
     times.map(|at| u64::try_from((look.now - at) / 1000).unwrap_or(0)).collect()
 }
 
 pub(super) fn latest(look: &Look) -> Vec<Logged> {
-    records(look).take(10).filter_map(|it| Some(Logged { time: it.time?, text: shown(&it.message) })).collect()
+    records(look)
+        .take(10)
+        .filter_map(|record| Some(Logged { time: record.time?, text: shown(&record.message) }))
+        .collect()
 }
 
 /// The recent errors of the last start and then its warnings, the most repeated first. Numbers make no difference.
 pub(super) fn errors(look: &Look) -> Vec<String> {
-    let is_error = |it: &Record| it.complains() || says(it, &EXHAUSTED);
+    let is_error = |record: &Record| record.complains() || says(record, &EXHAUSTED);
     let mut kinds: IndexMap<String, (usize, &Record)> = IndexMap::new();
-    for record in records(look).filter(|it| is_error(it) || it.warns) {
-        kinds.entry(record.message.replace(|it: char| it.is_ascii_digit(), "")).or_insert((0, record)).0 += 1;
+    for record in records(look).filter(|record| is_error(record) || record.warns) {
+        kinds.entry(record.message.replace(|c: char| c.is_ascii_digit(), "")).or_insert((0, record)).0 += 1;
     }
     // each start has some warnings
     kinds.retain(|_, (count, record)| *count > 1 || is_error(record));

@@ -197,11 +197,11 @@ pub(super) fn begins(record: &Record) -> bool {
 /// The time of each start in a log.
 pub(super) fn starts(records: &[Record]) -> Vec<Millis> {
     let mut all: Vec<Millis> =
-        records.chunk_by(|_, next| !begins(next)).filter(|it| begins(&it[0])).filter_map(first_time).collect();
+        records.chunk_by(|_, next| !begins(next)).filter(|chunk| begins(&chunk[0])).filter_map(first_time).collect();
     all.dedup_by(|later, earlier| *later - *earlier < 500);
     all
 }
 
 fn first_time(records: &[Record]) -> Option<Millis> {
-    records.iter().find_map(|it| it.time)
+    records.iter().find_map(|record| record.time)
 }

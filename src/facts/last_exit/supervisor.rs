@@ -127,5 +127,8 @@ fn systemd(look: &Look) -> Result<State, Unread> {
 
 fn signal_name(number: i32) -> String {
     let names = "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM";
-    (1..).zip(names.split(' ')).find(|(it, _)| *it == number).map_or_else(|| number.to_string(), |it| it.1.into())
+    (1..)
+        .zip(names.split(' '))
+        .find(|(signal, _)| *signal == number)
+        .map_or_else(|| number.to_string(), |signal| signal.1.into())
 }

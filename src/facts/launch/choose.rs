@@ -22,7 +22,8 @@ pub(super) fn servers(answers: &Answers, subject: &Subject) -> Vec<Launch> {
 
     let mut all = if subject.next_start { Vec::new() } else { table.servers(named) };
     let is_named = |launch: &Launch| named.is_some_and(|named| launch.service.as_deref() == Some(named.name));
-    let has = |all: &[Launch], service: Service<'_>| all.iter().any(|it| it.service.as_deref() == Some(service.name));
+    let has =
+        |all: &[Launch], service: Service<'_>| all.iter().any(|launch| launch.service.as_deref() == Some(service.name));
     // the first reading of a running server has not seen its process yet, and must not start on its scripts
     let is_settled = !answers.waits_for("process");
     if let Some(Role::Starts(launch) | Role::Unclear(launch)) =
@@ -45,9 +46,9 @@ pub(super) fn servers(answers: &Answers, subject: &Subject) -> Vec<Launch> {
         add_containers(answers, subject, &table, &mut all);
     }
     // a process without a service may be that of the stopped service, started by hand
-    all.sort_by_key(|it| match (it.running == Some(true), is_named(it)) {
+    all.sort_by_key(|launch| match (launch.running == Some(true), is_named(launch)) {
         (true, true) => 0,
-        (true, false) if it.service.is_none() => 1,
+        (true, false) if launch.service.is_none() => 1,
         (false, true) => 2,
         (true, false) => 3,
         (false, false) => 4,
@@ -58,7 +59,7 @@ pub(super) fn servers(answers: &Answers, subject: &Subject) -> Vec<Launch> {
     }
 
     let unasked = named.iter().chain(&services).find_map(|service| service.error());
-    let services: Vec<String> = all.iter().map(|it| it.service.clone().unwrap_or_default()).collect();
+    let services: Vec<String> = all.iter().map(|launch| launch.service.clone().unwrap_or_default()).collect();
     for (nth, launch) in all.iter_mut().enumerate() {
         launch.others = [&services[..nth], &services[nth + 1..]].concat();
         if launch.pid.is_none() && !table.is_complete() {

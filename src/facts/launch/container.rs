@@ -61,24 +61,26 @@ pub(super) fn on_host(answers: &Answers) -> (Vec<Container>, Option<Unread>) {
 
 /// Reads the output of `inspect`.
 fn inspected(engine: &'static str, said: &str) -> Option<Vec<Container>> {
-    let one = |it: &Value| {
+    let one = |variable: &Value| {
         let (config, pair) =
-            (&it["Config"], |word: &Value| word.as_str()?.split_once('=').map(|(a, b)| (a.into(), b.into())));
-        let layers = text(&it["GraphDriver"]["Data"]["LowerDir"]);
+            (&variable["Config"], |word: &Value| word.as_str()?.split_once('=').map(|(a, b)| (a.into(), b.into())));
+        let layers = text(&variable["GraphDriver"]["Data"]["LowerDir"]);
         let signal = config["StopSignal"].as_str().map(|name| name.trim_start_matches("SIG").to_owned());
         Container {
             supervisor: engine,
-            service: format!("{engine}:{}", text(&it["Name"]).trim_start_matches('/')),
-            pid: it["State"]["Pid"].as_u64().and_then(|pid| pid.try_into().ok()).filter(|pid| *pid > 0),
-            command: [&it["Path"]].into_iter().chain(items(&it["Args"])).map(text).collect(),
+            service: format!("{engine}:{}", text(&variable["Name"]).trim_start_matches('/')),
+            pid: variable["State"]["Pid"].as_u64().and_then(|pid| pid.try_into().ok()).filter(|pid| *pid > 0),
+            command: [&variable["Path"]].into_iter().chain(items(&variable["Args"])).map(text).collect(),
             env: items(&config["Env"]).filter_map(pair).collect(),
-            binds: items(&it["Mounts"]).map(|mount| (text(&mount["Destination"]), text(&mount["Source"]))).collect(),
+            binds: items(&variable["Mounts"])
+                .map(|mount| (text(&mount["Destination"]), text(&mount["Source"])))
+                .collect(),
             layers: layers.split_terminator(':').map(Into::into).collect(),
             folder: text(&config["WorkingDir"]),
             user: text(&config["User"]),
             stop_signal: signal.or_else(|| (config["StopSignal"] == 2).then(|| "INT".into())),
             // Docker's file has JSON, and podman's default is the journal
-            log: Some(text(&it["HostConfig"]["LogConfig"]["Path"])).filter(|path| path.starts_with('/')),
+            log: Some(text(&variable["HostConfig"]["LogConfig"]["Path"])).filter(|path| path.starts_with('/')),
         }
     };
     let all: Value = if said.trim().is_empty() { Value::Null } else { serde_json::from_str(said).ok()? };
@@ -92,14 +94,16 @@ fn static_pod(file: &str, pod: &Value) -> Vec<Container> {
         Some((text(&mount["mountPath"]), path))
     };
     let one = |spec: &Value| {
-        let value = |it: &Value| if it["valueFrom"].is_null() { text(&it["value"]) } else { UNRESOLVED.into() };
-        let user = [spec, &pod["spec"]].iter().find_map(|it| it["securityContext"]["runAsUser"].as_u64());
+        let value = |variable: &Value| {
+            if variable["valueFrom"].is_null() { text(&variable["value"]) } else { UNRESOLVED.into() }
+        };
+        let user = [spec, &pod["spec"]].iter().find_map(|part| part["securityContext"]["runAsUser"].as_u64());
         Container {
             supervisor: "kubelet",
             service: format!("kubelet:{}", base(file)),
             binds: items(&spec["volumeMounts"]).filter_map(on_host).collect(),
             user: user.map(|id| id.to_string()).unwrap_or_default(),
-            ..specified(spec, items(&spec["env"]).map(|it| (text(&it["name"]), value(it))).collect())
+            ..specified(spec, items(&spec["env"]).map(|variable| (text(&variable["name"]), value(variable))).collect())
         }
     };
     items(&pod["spec"]["containers"]).map(one).collect()

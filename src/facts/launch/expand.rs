@@ -107,13 +107,14 @@ impl Scope {
                 let is_special = raw[1..].starts_with(|c: char| c.is_ascii_digit() || "@*#?$!".contains(c));
                 length += if is_special { 1 } else { name_length(&raw[1..]) };
             }
-            let (it, rest) = raw.split_at(length);
+            let (head, rest) = raw.split_at(length);
             raw = rest;
-            let inner = |start: usize| it.get(start..length - 1).unwrap_or_default();
-            let value = match it.as_bytes() {
+            let inner = |start: usize| head.get(start..length - 1).unwrap_or_default();
+            let value = match head.as_bytes() {
                 b"\\\n" => continue,
                 b"\"$@\"" | b"\"${@}\"" => {
-                    for (nth, param) in self.params.iter().skip(1).take_while(|it| self.spend(it.len() + 1)).enumerate()
+                    for (nth, param) in
+                        self.params.iter().skip(1).take_while(|param| self.spend(param.len() + 1)).enumerate()
                     {
                         words.open &= nth == 0;
                         words.push(param);
@@ -128,12 +129,12 @@ impl Scope {
                 [b'$', b'(', ..] => self.output(inner(2), depth),
                 [b'`', ..] => self.output(inner(1), depth),
                 [b'$', b'{', ..] => self.parameter(inner(2), depth),
-                [b'$', _, ..] => self.parameter(&it[1..], depth),
+                [b'$', _, ..] => self.parameter(&head[1..], depth),
                 bytes => {
                     words.push(match bytes {
                         [b'\'', _, ..] => inner(1),
-                        [b'\\', next, ..] if !quoted || b"\\\"$`".contains(next) => &it[1..],
-                        _ => it,
+                        [b'\\', next, ..] if !quoted || b"\\\"$`".contains(next) => &head[1..],
+                        _ => head,
                     });
                     continue;
                 }

@@ -12,16 +12,25 @@ pub(super) fn complete(answers: &Answers, subject: &Subject, services: &Services
         subject.service.as_ref() == Some(name) || subject.is_program(known.program.as_deref().unwrap_or(name))
     };
     for (name, known) in services {
-        if let Some(stopped) = known.commands.as_ref().and_then(|it| by_commands(answers, subject, name, it)) {
-            all.retain(|it| it.pid.is_some() || it.found != Some(false) && it.service.as_ref() != Some(name));
-            match all.iter_mut().find(|it| it.pid.is_some() && it.service.as_ref().is_none_or(|own| own == name)) {
-                Some(it) => (it.supervisor, it.service, it.parent) = (stopped.supervisor, stopped.service, None),
+        if let Some(stopped) =
+            known.commands.as_ref().and_then(|commands| by_commands(answers, subject, name, commands))
+        {
+            all.retain(|launch| {
+                launch.pid.is_some() || launch.found != Some(false) && launch.service.as_ref() != Some(name)
+            });
+            match all
+                .iter_mut()
+                .find(|launch| launch.pid.is_some() && launch.service.as_ref().is_none_or(|own| own == name))
+            {
+                Some(launch) => {
+                    (launch.supervisor, launch.service, launch.parent) = (stopped.supervisor, stopped.service, None)
+                }
                 None => all.insert(0, stopped),
             }
         } else if let Some(first) = all.first_mut().filter(|_| known.commands.is_some() && is_meant(&(name, known))) {
             let program = subject.programs.join(" or ");
             first.fail(Unread(format!("`runs` of the service {name} in the inventory does not start {program}")));
-        } else if let Some(first) = all.first_mut().filter(|it| it.pid.is_none() && is_meant(&(name, known))) {
+        } else if let Some(first) = all.first_mut().filter(|launch| launch.pid.is_none() && is_meant(&(name, known))) {
             as_last_seen(answers, subject, (name, known), first);
         }
     }
@@ -37,20 +46,20 @@ fn by_commands(answers: &Answers, subject: &Subject, name: &str, commands: &Comm
 }
 
 /// Fills in a server that does not run, and that its host does not show or explain.
-fn as_last_seen(answers: &Answers, subject: &Subject, (name, known): (&str, &Known), it: &mut Launch) {
+fn as_last_seen(answers: &Answers, subject: &Subject, (name, known): (&str, &Known), target: &mut Launch) {
     let program = known.program.as_deref().and_then(|path| answers.ask("program", path, "")?.line("path"));
-    if it.found == Some(false) {
+    if target.found == Some(false) {
         match (Service::ask(answers, name).map(|service| service.role(answers, subject)), program) {
-            (Some(Role::Starts(launch) | Role::Unclear(launch)), _) => *it = launch,
+            (Some(Role::Starts(launch) | Role::Unclear(launch)), _) => *target = launch,
             (_, Some(program)) => {
                 let why = format!("{program} ran as the service {name}, which no supervisor of this host shows now");
-                (it.found, it.service, it.error) = (Some(true), Some(name.into()), Some(why));
+                (target.found, target.service, target.error) = (Some(true), Some(name.into()), Some(why));
             }
             (_, None) => return,
         }
     }
-    if it.error.is_some() {
-        it.program = program.map(Into::into).or(it.program.take());
-        it.data.clone_from(&known.data);
+    if target.error.is_some() {
+        target.program = program.map(Into::into).or(target.program.take());
+        target.data.clone_from(&known.data);
     }
 }

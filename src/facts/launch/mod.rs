@@ -27,7 +27,9 @@ pub async fn find(host: &dyn Host, subject: &Subject) -> Vec<Launch> {
         let mut found = choose::servers(answers, subject);
         match &pod {
             Some(Ok(pod)) => found = container::in_pod(answers, subject, pod, found),
-            Some(Err(why)) => found.iter_mut().filter(|it| it.pid.is_none()).for_each(|it| it.fail(why.clone())),
+            Some(Err(why)) => {
+                found.iter_mut().filter(|launch| launch.pid.is_none()).for_each(|launch| launch.fail(why.clone()))
+            }
             None => known::complete(answers, subject, &services, &mut found),
         }
         found

@@ -44,12 +44,12 @@ impl<'a> Table<'a> {
     }
 
     pub fn servers(&self, named: Option<Service<'a>>) -> Vec<Launch> {
-        let fits = |it: &Process<'_>| {
+        let fits = |process: &Process<'_>| {
             // the kernel cuts a name after 15 bytes
-            let is_cut = it.name.len() == 15 && self.subject.names().any(|name| name.starts_with(it.name));
-            is_cut || self.subject.is_program(it.name) || self.subject.is_program(it.exe)
+            let is_cut = process.name.len() == 15 && self.subject.names().any(|name| name.starts_with(process.name));
+            is_cut || self.subject.is_program(process.name) || self.subject.is_program(process.exe)
         };
-        let candidates: Vec<u32> = self.all.iter().filter(|(_, it)| fits(it)).map(|(pid, _)| *pid).collect();
+        let candidates: Vec<u32> = self.all.iter().filter(|(_, process)| fits(process)).map(|(pid, _)| *pid).collect();
         let parent = |pid: &u32| Some(self.all[pid].parent).filter(|parent| candidates.binary_search(parent).is_ok());
         let mut next: Vec<u32> = candidates.iter().filter(|pid| parent(pid).is_none()).copied().collect();
         let mut servers = BTreeMap::new();
@@ -143,14 +143,14 @@ impl<'a> Table<'a> {
     fn chain(&self, pid: u32) -> Vec<u32> {
         let above = |pid: &u32| {
             let parent = Some(self.all.get(pid)?.parent).filter(|parent| *parent > 1)?;
-            let it = self.all.get(&parent)?;
-            let waits =
-                ["run", "sudo", "su", "runuser", "unshare", "flock", "timeout", "tini", "dumb-init"].contains(&it.name);
-            let is_script = is_shell(it.name)
-                || is_shell(it.exe)
-                || base(it.exe) == "busybox"
-                || it.name.strip_suffix(".sh").is_some();
-            (waits || (is_script && it.name != "runsv")).then_some(parent)
+            let process = self.all.get(&parent)?;
+            let waits = ["run", "sudo", "su", "runuser", "unshare", "flock", "timeout", "tini", "dumb-init"]
+                .contains(&process.name);
+            let is_script = is_shell(process.name)
+                || is_shell(process.exe)
+                || base(process.exe) == "busybox"
+                || process.name.strip_suffix(".sh").is_some();
+            (waits || (is_script && process.name != "runsv")).then_some(parent)
         };
         std::iter::successors(Some(pid), above).take(MAX_WRAPPERS).collect()
     }

@@ -305,9 +305,9 @@ impl<'a> Start<'a> {
             [sign @ ("-f" | "-r" | "-e" | "-s"), path] => {
                 self.scope.complete = true;
                 let answer = self.answers.ask("file", &self.path(path), "").filter(|answer| !answer.failed("text"));
-                answer
-                    .map(|answer| answer.get("text").is_some_and(|text| sign != "-s" || !text.is_empty()))
-                    .filter(|is_file| *is_file || sign == "-f" || answer.is_some_and(|it| it.get("other").is_none()))
+                answer.map(|answer| answer.get("text").is_some_and(|text| sign != "-s" || !text.is_empty())).filter(
+                    |is_file| *is_file || sign == "-f" || answer.is_some_and(|answer| answer.get("other").is_none()),
+                )
             }
             _ => None,
         };
@@ -368,7 +368,8 @@ impl<'a> Start<'a> {
 
     fn program(&mut self, name: &str, args: &[String]) {
         let folders = self.scope.values.get("PATH").into_iter().flat_map(|path| path.split(':'));
-        let folders: Vec<&str> = folders.filter(|it| it.starts_with('/') && !it.contains(UNRESOLVED)).collect();
+        let folders: Vec<&str> =
+            folders.filter(|folder| folder.starts_with('/') && !folder.contains(UNRESOLVED)).collect();
         let name = if name.contains('/') { self.path(name) } else { name.into() };
         let folders = if name.contains('/') { String::new() } else { folders.join(":") };
         let nothing = Answer::default();

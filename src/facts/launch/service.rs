@@ -58,7 +58,7 @@ impl<'a> Service<'a> {
     pub fn is_enabled(self) -> bool {
         match self.supervisor {
             Some("systemd") => {
-                self.unit.and_then(|unit| unit.get("UnitFileState")).is_some_and(|it| it.starts_with("enabled"))
+                self.unit.and_then(|unit| unit.get("UnitFileState")).is_some_and(|state| state.starts_with("enabled"))
             }
             Some("runit" | "s6") => self.answer.get("down").is_none() && !self.folder().starts_with("/etc/sv/"),
             _ => self.answer.get("boots").is_some(),
@@ -226,7 +226,9 @@ fn logged(script: &str, folder: &str) -> Option<String> {
     let script = script.replace("\\\n", " ");
     let is_logger = |word: &str| ["svlogd", "s6-log", "multilog"].contains(&base(word));
     let mut lines = script.lines().filter_map(shlex::split);
-    let target =
-        lines.rfind(|words| words.iter().any(|word| is_logger(word)))?.pop().filter(|it| !it.contains(['$', '`']))?;
+    let target = lines
+        .rfind(|words| words.iter().any(|word| is_logger(word)))?
+        .pop()
+        .filter(|word| !word.contains(['$', '`']))?;
     Some(absolute(&format!("{folder}/log"), &format!("{target}/current")))
 }

@@ -19,7 +19,10 @@ pub(super) struct Unit<'a> {
 
 impl<'a> Unit<'a> {
     pub fn all(self, key: &'a str) -> impl Iterator<Item = &'a str> {
-        self.shown.lines().filter_map(move |line| line.strip_prefix(key)?.strip_prefix('=')).filter(|it| !it.is_empty())
+        self.shown
+            .lines()
+            .filter_map(move |line| line.strip_prefix(key)?.strip_prefix('='))
+            .filter(|value| !value.is_empty())
     }
 
     pub fn get(self, key: &'a str) -> Option<&'a str> {
@@ -145,7 +148,8 @@ pub(super) fn filled(words: &[String], env: &IndexMap<String, String>) -> Option
         }
         let (mut text, mut rest) = (String::new(), word.as_str());
         while let Some((before, after)) = rest.split_once('$') {
-            let variable = after.strip_prefix('{').and_then(|it| it.split_once('}')).filter(|(name, _)| is_name(name));
+            let variable =
+                after.strip_prefix('{').and_then(|rest| rest.split_once('}')).filter(|(name, _)| is_name(name));
             text.push_str(before);
             text.push_str(variable.map_or(Some("$"), |(name, _)| value(name))?);
             rest = variable.map_or(after.strip_prefix('$').unwrap_or(after), |(_, rest)| rest);

@@ -85,9 +85,9 @@ impl RaftLog {
             checksums: walk.checksums(),
             since: config.as_ref().map(|config| config.since),
             servers: config.map(|config| config.servers),
-            applied: newest.or(base.sound.as_ref().filter(|_| state == LogState::Read)).map(|it| it.index),
+            applied: newest.or(base.sound.as_ref().filter(|_| state == LogState::Read)).map(|point| point.index),
             // an older snapshot will not do, since a leader sends its newest to each new server
-            floor: base.sound.clone().filter(|it| it.index > 0 && base.flaw.is_none()).map(Floor::from),
+            floor: base.sound.clone().filter(|snapshot| snapshot.index > 0 && base.flaw.is_none()).map(Floor::from),
             ..Self::default()
         }
     }

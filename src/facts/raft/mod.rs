@@ -54,7 +54,9 @@ pub async fn read(disk: &dyn Disk, folder: &str, state_file: Option<&str>, exten
             }
         };
         // Raft protocol 2 has addresses as IDs, and logs its changes in another form. Vault never spoke it.
-        let is_old = |servers: &&mut Vec<Server>| state_file.is_none() && servers.iter().any(|it| it.id == it.address);
+        let is_old = |servers: &&mut Vec<Server>| {
+            state_file.is_none() && servers.iter().any(|server| server.id == server.address)
+        };
         if let Some(servers) = log.servers.as_mut().filter(is_old) {
             servers.clear();
         }

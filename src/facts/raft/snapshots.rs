@@ -143,7 +143,8 @@ async fn snapshot(disk: &dyn Disk, folder: &str) -> Result<(Option<Applied>, Opt
         }
     };
     let members = meta.configuration.servers.into_iter().flatten();
-    let servers = members.map(|it| Server { id: it.id, address: it.address, voter: it.suffrage == 0 }).collect();
+    let servers =
+        members.map(|member| Server { id: member.id, address: member.address, voter: member.suffrage == 0 }).collect();
     let config = Config { servers, since: meta.configuration_index };
     Ok((Some(Applied { term: meta.term, index: meta.index, config }), flaw))
 }

@@ -118,7 +118,7 @@ impl Walk {
 
     /// The lowest known entry of each of the last terms, in order. That of a snapshot counts if the entries end at it.
     pub fn terms(&self, applied: Option<&Applied>) -> Vec<Point> {
-        let base = applied.filter(|it| it.index > 0).map(|it| Point { term: it.term, index: it.index });
+        let base = applied.filter(|point| point.index > 0).map(|point| Point { term: point.term, index: point.index });
         if base.is_some_and(|base| self.last.is_none_or(|(_, index)| index < base.index)) {
             return base.into_iter().collect();
         }

@@ -34,7 +34,7 @@ fn add(node: &Node, path: &str, found: &mut IndexMap<String, String>) {
 
 fn is_plain(path: &str, text: &str) -> bool {
     let number = text.trim_end_matches(['m', 's', 'h']).trim_start_matches('-');
-    let is_amount = (1..=12).contains(&number.len()) && number.bytes().all(|it| it.is_ascii_digit());
+    let is_amount = (1..=12).contains(&number.len()) && number.bytes().all(|byte| byte.is_ascii_digit());
     let is_secret = SECRET.iter().any(|word| path.to_lowercase().contains(word));
     matches!(text, "true" | "false") || is_amount && !is_secret
 }

@@ -221,7 +221,8 @@ mod tests {
             ("sslmode=", "`sslmode` is empty"),
             ("sslmode=disable&sslrootcert=system", "must be verify-full"),
         ] {
-            let refused = Address::read(&format!("postgres://h/d?{query}"), &|_| None).err().map(|it| it.to_string());
+            let refused =
+                Address::read(&format!("postgres://h/d?{query}"), &|_| None).err().map(|error| error.to_string());
             assert!(refused.as_ref().is_some_and(|text| text.contains(why)), "{query}: {refused:?}");
         }
     }

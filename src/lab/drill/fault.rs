@@ -195,13 +195,13 @@ impl What {
             each(hosts, &format!(" {name}"), diags, move |host| make(host, name.clone()))
         };
         let service = |make: fn(String, String) -> Fault| {
-            text::decode::<Service>(tree, diags).and_then(|it| named(&it.hosts, it.service, make))
+            text::decode::<Service>(tree, diags).and_then(|fields| named(&fields.hosts, fields.service, make))
         };
         let disk = |make: fn(String, String) -> Fault| {
-            text::decode::<FillDisk>(tree, diags).and_then(|it| named(&it.hosts, it.path, make))
+            text::decode::<FillDisk>(tree, diags).and_then(|fields| named(&fields.hosts, fields.path, make))
         };
         let data = |make: fn(String, String) -> Fault| {
-            text::decode::<Data>(tree, diags).and_then(|it| named(&it.hosts, it.path, make))
+            text::decode::<Data>(tree, diags).and_then(|fields| named(&fields.hosts, fields.path, make))
         };
         let copy = |make: fn(String) -> Fault| each(&text::decode::<Hosts>(tree, diags)?.hosts, "", diags, make);
         let dashed = key.value.replace('_', "-");

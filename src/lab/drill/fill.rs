@@ -130,7 +130,10 @@ pub(super) fn check_steps(steps: &[Tree], names: &Names, sources: &Sources, diag
                 }
             }
             Node::List(items) => check_steps(items, names, sources, diags),
-            _ => tree.entries().iter().for_each(|(_, it)| check_steps(std::slice::from_ref(it), names, sources, diags)),
+            _ => tree
+                .entries()
+                .iter()
+                .for_each(|(_, child)| check_steps(std::slice::from_ref(child), names, sources, diags)),
         }
     }
 }
@@ -158,7 +161,8 @@ impl Filler<'_> {
         if !self.secret.touch(written.span) {
             return Moment::decode(&filled, found);
         }
-        let words = Moment::decode(written, &Diagnostics::new()).map_or_else(|| "run".to_owned(), |it| it.words);
+        let words =
+            Moment::decode(written, &Diagnostics::new()).map_or_else(|| "run".to_owned(), |moment| moment.words);
         Moment::decode(&filled, found).map(|mut moment| {
             moment.words = words;
             moment
@@ -232,7 +236,7 @@ impl Filler<'_> {
         let value = self.inputs.names.check(&text, self.sources, self.diags);
         let will_be_secret = |path: &[String]| self.inputs.secrets.iter().any(|secret| path.starts_with(secret));
         if value.as_ref().is_some_and(Value::holds_secret)
-            || text.references().iter().any(|it| will_be_secret(&it.path))
+            || text.references().iter().any(|reference| will_be_secret(&reference.path))
         {
             self.secret.0.push(written.span);
         }
@@ -249,11 +253,11 @@ fn tree_of(value: &Value, span: Span) -> Tree {
     let node = match value {
         Value::List(items) => Node::List(items.iter().map(|item| tree_of(item, span)).collect()),
         Value::Map(map) => {
-            Node::Map(map.iter().map(|(key, it)| (Sp::new(key.clone(), span), tree_of(it, span))).collect())
+            Node::Map(map.iter().map(|(key, child)| (Sp::new(key.clone(), span), tree_of(child, span))).collect())
         }
         Value::Null | Value::Bool(_) | Value::Int(_) | Value::Float(_) => {
             text::parse(span.source, &value.to_json().to_string(), &Diagnostics::new())
-                .map_or(Node::Null, |it| it.value)
+                .map_or(Node::Null, |tree| tree.value)
         }
         _ => Node::Str(without_newline(&value.to_text().unwrap_or_default()).to_owned()),
     };

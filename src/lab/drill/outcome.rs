@@ -105,7 +105,8 @@ pub(super) fn step_times(state: &RunState) -> Vec<StepTime> {
 /// The texts of the `note` steps at the top of a run.
 pub(super) fn notes(events: &[Event], state: &RunState) -> Vec<String> {
     let outline = &state.header().outline;
-    let is_note = |step: &str| !step.contains('/') && outline.iter().any(|it| it.step == step && it.action == "note");
+    let is_note =
+        |step: &str| !step.contains('/') && outline.iter().any(|line| line.step == step && line.action == "note");
     let text = |event: &Event| match &event.kind {
         EventKind::Noted { step: Some(step), text, .. } if is_note(step) => Some(text.as_str().to_owned()),
         _ => None,

@@ -236,7 +236,11 @@ fn leave_out(book: &mut Runbook, params: &[Sp<String>]) -> Vec<String> {
         let has_it = |hosts: &Selector| hosts.names().iter().any(|own| own.value == name);
         let follows = |param: &runbook::Param| {
             let default = param.default.as_ref().filter(|_| param.limits.kind.value.is_target());
-            param.of.iter().chain(&default.and_then(|it| Selector::decode(it, &Diagnostics::new()))).any(has_it)
+            param
+                .of
+                .iter()
+                .chain(&default.and_then(|default| Selector::decode(default, &Diagnostics::new())))
+                .any(has_it)
         };
         gone.extend(book.params.iter().filter(|(_, param)| follows(param)).map(|(name, _)| name.clone()));
         gone.extend(book.targets.iter().filter(|(_, target)| has_it(&target.selector)).map(|(name, _)| name.clone()));
@@ -248,7 +252,9 @@ fn leave_out(book: &mut Runbook, params: &[Sp<String>]) -> Vec<String> {
 fn keep_secrets(filled: &Filled, books: &Books, diags: &Diagnostics) {
     let runbook = &books.recover.0;
     for (name, tree) in filled.params.iter().filter(|(_, tree)| filled.secret.touch(tree.span)) {
-        if let Some(param) = runbook.params.get(name.as_str()).filter(|it| it.limits.kind.value != ValueType::Secret) {
+        if let Some(param) =
+            runbook.params.get(name.as_str()).filter(|param| param.limits.kind.value != ValueType::Secret)
+        {
             diags
                 .error("secret-in-drill", tree.span, format!("this is a secret, and the param `{}` is not", name.value))
                 .and(param.name.span, "declared here")

@@ -128,7 +128,11 @@ impl Checker<'_> {
     }
 
     fn condition(&self, condition: Option<&Expr>, has_host: bool) {
-        let Some((condition, value)) = condition.and_then(|it| Some((it, self.text(it, has_host)?))) else { return };
+        let Some((condition, value)) =
+            condition.and_then(|condition| Some((condition, self.text(condition, has_host)?)))
+        else {
+            return;
+        };
         if value.as_bool().is_none() && value.gap().is_none() {
             let message = format!("expected true or false, found {}", value.kind());
             self.diags.error("wrong-type", condition.source().span, message);

@@ -43,7 +43,8 @@ enum Origin<'a> {
 impl Kit {
     /// The programs that it takes from this machine.
     fn programs(&self) -> impl Iterator<Item = (&str, Program)> {
-        let all = self.fields.programs.iter().map(|(name, it)| (name.as_str(), it.clone().unwrap_or_default()));
+        let all =
+            self.fields.programs.iter().map(|(name, program)| (name.as_str(), program.clone().unwrap_or_default()));
         all.filter(|(_, program)| program.script.is_none())
     }
 
@@ -108,7 +109,8 @@ impl Kit {
             return Ok(Origin::Here(found));
         }
         let fetch = self.fields.fetch.as_ref().zip(cached);
-        let lacking = fetch.as_ref().and_then(|(it, _)| it.needs.iter().find(|it| process::find(it, &path).is_none()));
+        let lacking =
+            fetch.as_ref().and_then(|(fetch, _)| fetch.needs.iter().find(|need| process::find(need, &path).is_none()));
         match (fetch, lacking, &program.package) {
             (Some((fetch, file)), None, _) => Ok(Origin::Fetched(fetch, file)),
             (.., Some(package)) => Err(Missing::Program { program: name.to_owned(), package: package.clone() }),

@@ -13,22 +13,22 @@ use crate::spec::{HostSpec, Isolation};
 pub(super) fn install(
     seed: &Path,
     name: &str,
-    it: &Service,
+    service: &Service,
     host: &HostSpec,
     texts: &Texts<'_>,
 ) -> Result<(), LabError> {
-    let words = shlex::split(&texts.render(&it.command, Some(host))?).filter(|words| !words.is_empty());
+    let words = shlex::split(&texts.render(&service.command, Some(host))?).filter(|words| !words.is_empty());
     let mut words =
         words.ok_or_else(|| texts.failed(format!("service {name}: expected a program and its arguments")))?;
     if texts.kit().fields.programs.keys().any(|program| program.value == words[0]) {
         words[0].insert_str(0, "/opt/lab/bin/");
     }
-    let before = it.before.as_ref().map(|text| texts.render(text, Some(host))).transpose()?;
-    let enabled = texts.is_for(Some(host), None, it.enabled.as_ref())?;
-    let user = it.user.as_ref().filter(|_| texts.mode == Isolation::Root).map(|user| user.as_str());
-    let start = Start { words, before, user, log: it.log.as_ref().map(|log| log.as_str()) };
+    let before = service.before.as_ref().map(|text| texts.render(text, Some(host))).transpose()?;
+    let enabled = texts.is_for(Some(host), None, service.enabled.as_ref())?;
+    let user = service.user.as_ref().filter(|_| texts.mode == Isolation::Root).map(|user| user.as_str());
+    let start = Start { words, before, user, log: service.log.as_ref().map(|log| log.as_str()) };
     if texts.spec.class == Class::Systemd {
-        let more = it.systemd.iter().map(|(key, value)| format!("{key}={value}\n"));
+        let more = service.systemd.iter().map(|(key, value)| format!("{key}={value}\n"));
         return systemd_unit(seed, name, enabled, &more.fold(start.unit(), |unit, line| unit + &line));
     }
     runit_service(seed, name, &start.script())?;

@@ -59,7 +59,11 @@ impl<'a> Starter<'a> {
 
     /// Runs `values`.
     pub(crate) fn make_values(&mut self, progress: &mut dyn FnMut(&str)) -> Result<(), LabError> {
-        self.texts.kit().commands().filter(|command| !command.on_hosts).try_for_each(|it| self.step(it, progress))
+        self.texts
+            .kit()
+            .commands()
+            .filter(|command| !command.on_hosts)
+            .try_for_each(|command| self.step(command, progress))
     }
 
     /// Runs `setup`, and stores the kit's values and variables.

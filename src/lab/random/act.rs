@@ -15,11 +15,11 @@ pub(super) trait Word: Copy + PartialEq + 'static {
     const WORDS: &[(Self, &str)];
 
     fn word(self) -> &'static str {
-        Self::WORDS.iter().find(|(it, _)| *it == self).map_or("", |(_, word)| word)
+        Self::WORDS.iter().find(|(known, _)| *known == self).map_or("", |(_, word)| word)
     }
 
     fn named(word: &str) -> Option<Self> {
-        Self::WORDS.iter().find(|(_, known)| *known == word).map(|(it, _)| *it)
+        Self::WORDS.iter().find(|(_, known)| *known == word).map(|(value, _)| *value)
     }
 }
 
@@ -122,7 +122,7 @@ pub(super) struct Interruption {
 
 impl Interruption {
     pub(super) fn hits(&self) -> impl Iterator<Item = &Hit> {
-        self.meanwhile.iter().filter_map(|it| if let Move::Hit(hit) = it { Some(hit) } else { None })
+        self.meanwhile.iter().filter_map(|next| if let Move::Hit(hit) = next { Some(hit) } else { None })
     }
 }
 

@@ -176,8 +176,9 @@ impl<'a> Client<'a> {
         let Some((first, &newest)) = look.accepted.first() else { return Vec::new() };
         let oldest = || {
             let attempts = self.attempts();
-            let is_changed =
-                |key| attempts.iter().any(|it| [Request::Update(key), Request::Delete(key)].contains(&it.request));
+            let is_changed = |key| {
+                attempts.iter().any(|attempt| [Request::Update(key), Request::Delete(key)].contains(&attempt.request))
+            };
             look.sides.first()?.keys().copied().find(|key| !is_changed(*key))
         };
         let has = |host: &str, key| {
@@ -224,7 +225,7 @@ impl<'a> Client<'a> {
         let is_unread = [&stored, &kept, &snapshots].into_iter().any(|printed| printed.trim_end().ends_with(UNREAD));
         let lines = |command: &Option<Sp<String>>| -> Result<_, LabError> {
             let printed = command.as_ref().map(list).transpose()?;
-            Ok(printed.filter(|it| !it.trim_end().ends_with(UNREAD)).map(|it| self.lines(&it)))
+            Ok(printed.filter(|text| !text.trim_end().ends_with(UNREAD)).map(|text| self.lines(&text)))
         };
         let (settings, tasks) = (lines(&self.commands.settings)?, lines(&self.commands.tasks)?);
         let [stored, kept, snapshots] = [stored, kept, snapshots].map(|printed| keys(&printed).into_keys().collect());

@@ -69,7 +69,8 @@ impl Effects<'_> {
             Kind::Reboot => vec![each(hit, |host| Fault::Reboot { host })],
             Kind::NewAddress => {
                 // one by one, so that each takes another free address
-                let moves = each(hit, |host| Fault::NewAddress { host, address: None }).into_iter().map(|it| vec![it]);
+                let moves =
+                    each(hit, |host| Fault::NewAddress { host, address: None }).into_iter().map(|fault| vec![fault]);
                 [power_off].into_iter().chain(moves).chain([each(hit, |host| Fault::PowerOn { host })]).collect()
             }
             Kind::WipeData => while_down(each(hit, |host| Fault::WipeData { host, path: path() })),

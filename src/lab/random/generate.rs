@@ -97,7 +97,8 @@ fn first_act(random: &Random, seed: u64) -> Option<Outage> {
     let during = writer.during();
     let is_from_host = random.from_host && world.inventory.is_none() && seed % 2 == 1;
     let from = writer.dice.some(&world.hosts, usize::from(is_from_host)).pop();
-    let condition = writer.dice.choose(random.conditions.iter().map(|it| (*it, 1))).filter(|_| seed % 4 < 2);
+    let condition =
+        writer.dice.choose(random.conditions.iter().map(|condition| (*condition, 1))).filter(|_| seed % 4 < 2);
     Some(Outage { lab: lab.clone(), from, condition, before: writer.hits, during, ..Outage::default() })
 }
 
@@ -285,12 +286,14 @@ impl<'a> Writer<'a> {
         let moment = Moment::After(self.dice.choose(moments.iter().copied().enumerate())?);
         let how = self.dice.choose(HOWS.into_iter())?;
         let has_copies = self.random.commands.kept.is_some();
-        let fits = |it: Reaction| match it {
+        let fits = |reaction: Reaction| match reaction {
             Reaction::Undo => chore != Some(Chore::DeleteCopies),
             Reaction::DeleteCopies => has_copies,
             Reaction::Resume | Reaction::TakeOver => true,
         };
-        let reaction = self.dice.choose(REACTIONS.into_iter().filter(|(it, _)| it.can_follow(how) && fits(*it)))?;
+        let reaction = self
+            .dice
+            .choose(REACTIONS.into_iter().filter(|(reaction, _)| reaction.can_follow(how) && fits(*reaction)))?;
         let meanwhile = match chore {
             Some(Chore::DeleteCopies) => self.need_copies(),
             Some(Chore::RestoreBackup) => self.move_on(&[]),
@@ -398,7 +401,8 @@ mod tests {
 
     #[test]
     fn half_have_a_condition() {
-        let all: Vec<&str> = outages(&Random::example()).iter().filter_map(|it| Some(it.condition?.name())).collect();
+        let all: Vec<&str> =
+            outages(&Random::example()).iter().filter_map(|outage| Some(outage.condition?.name())).collect();
         assert_eq!((all.len(), BTreeSet::from_iter(all).len()), (500, 3));
     }
 
@@ -426,7 +430,8 @@ mod tests {
 
     #[test]
     fn faults_come_late_and_in_duties() {
-        let moments: Vec<When> = outages(&Random::example()).into_iter().filter_map(|it| Some(it.during?.0)).collect();
+        let moments: Vec<When> =
+            outages(&Random::example()).into_iter().filter_map(|outage| Some(outage.during?.0)).collect();
         assert!(moments.contains(&When::Duty) && moments.contains(&When::Changes(CHANGES)));
     }
 
@@ -444,8 +449,8 @@ mod tests {
     #[test]
     fn half_are_interrupted_and_a_third_come_again() {
         let all = outages(&Random::example());
-        let interrupted = all.iter().filter(|it| it.interruption.is_some()).count();
-        let again = all.iter().filter(|it| !it.again.is_empty()).count();
+        let interrupted = all.iter().filter(|outage| outage.interruption.is_some()).count();
+        let again = all.iter().filter(|outage| !outage.again.is_empty()).count();
         assert!((460..540).contains(&interrupted) && (300..370).contains(&again), "{interrupted} {again}");
     }
 

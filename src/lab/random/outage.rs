@@ -263,7 +263,7 @@ impl fmt::Display for Outage {
         all.extend(self.again.first().map(|hit| format!("{THEN} {hit}")));
         all.extend(self.again.iter().skip(1).map(Hit::to_string));
         let from = self.from.as_ref().map(|host| format!(" from {host}")).unwrap_or_default();
-        let with = self.condition.map(|it| format!(" with {}", it.name())).unwrap_or_default();
+        let with = self.condition.map(|condition| format!(" with {}", condition.name())).unwrap_or_default();
         f.write_str(format!("{}{from}{with}: {}", self.lab, all.join("; ")).trim_end())
     }
 }

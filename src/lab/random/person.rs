@@ -60,7 +60,7 @@ pub fn play(random: &Random, outage: &Outage, program: &Program<'_>, machine: &M
             params: IndexMap::new(),
             addresses: Addresses::default(),
             from: None,
-            condition: outage.condition.filter(|it| !it.is_lasting()),
+            condition: outage.condition.filter(|condition| !condition.is_lasting()),
             has_restored: false,
             during: outage.during.clone(),
             interruption: outage.interruption.clone().filter(|_| outage.chore.is_none()),
@@ -398,7 +398,7 @@ impl<'a> Person<'a> {
         }
         let mut ended = Ended { is_continued, ..running.wait()? };
         self.stage.set_condition(self.condition, false).map_err(Halt::from)?;
-        self.condition.take_if(|it| *it == Condition::Agent && !ended.is(Exit::Ok));
+        self.condition.take_if(|condition| *condition == Condition::Agent && !ended.is(Exit::Ok));
         if let Some(run) = run {
             ended.run.clone_from(run);
         }

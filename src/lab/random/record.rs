@@ -174,12 +174,16 @@ pub(super) enum Work {
 impl Work {
     /// Its runbook and params, if it is to end with a service that works.
     pub(super) fn followed(&self) -> Option<&Recommendation> {
-        if let Self::Recovery(it) | Self::Restore(it) = self { Some(it) } else { None }
+        if let Self::Recovery(recommendation) | Self::Restore(recommendation) = self {
+            Some(recommendation)
+        } else {
+            None
+        }
     }
 
     pub(super) fn name(&self) -> &str {
         match self {
-            Self::Recovery(it) | Self::Restore(it) => &it.runbook,
+            Self::Recovery(recommendation) | Self::Restore(recommendation) => &recommendation.runbook,
             Self::Duty => "a duty",
             Self::Deletion => "a deletion of copies",
             Self::Undo => "an undo",
@@ -317,7 +321,7 @@ impl Diagnosis {
 
     /// The states of the service of this runbook, and those of the other services.
     pub(super) fn states(&self, runbook: &str) -> (Vec<&Surveyed>, Vec<&Surveyed>) {
-        self.surveys.iter().partition(|it| it.survey.split('/').next() == runbook.split('/').next())
+        self.surveys.iter().partition(|survey| survey.survey.split('/').next() == runbook.split('/').next())
     }
 
     pub(super) fn has_cause(&self, codes: &[String]) -> bool {
@@ -327,7 +331,8 @@ impl Diagnosis {
     /// The faults in force that its causes name, on one of their hosts. A partition is on both of its sides.
     pub(super) fn names(&self, in_force: &InForce, random: &Random, hosts: &[String]) -> Vec<Hit> {
         let is_named = |hit: &Hit| {
-            let is_there = |cause: &&Cause| hit.kind.has_sides() || !cause.misses(hosts, |it| hit.hosts.contains(it));
+            let is_there =
+                |cause: &&Cause| hit.kind.has_sides() || !cause.misses(hosts, |name| hit.hosts.contains(name));
             let mut causes = self.causes.iter().filter(is_there);
             random.rule(hit).is_some_and(|rule| causes.any(|cause| rule.causes.contains(&cause.code)))
         };
@@ -380,7 +385,8 @@ impl Ended {
     }
 
     pub(super) fn may_have_changed(&self) -> bool {
-        let is_refused = [Exit::Usage, Exit::Text, Exit::Refused, Exit::Unreachable].into_iter().any(|it| self.is(it));
+        let is_refused =
+            [Exit::Usage, Exit::Text, Exit::Refused, Exit::Unreachable].into_iter().any(|exit| self.is(exit));
         self.has_changed || !is_refused
     }
 
@@ -467,7 +473,7 @@ impl fmt::Display for Entry {
             Self::Diagnosed(found, ended) => write!(f, "diagnose  {}: {ended}", json!(found)),
             Self::Found(runs, ended) => write!(f, "copies    of {runs:?}: {ended}"),
             Self::Ran(work, ended) => {
-                let followed = work.followed().map(|it| format!("{}: ", json!(it))).unwrap_or_default();
+                let followed = work.followed().map(|offer| format!("{}: ", json!(offer))).unwrap_or_default();
                 write!(f, "{:<9} {followed}{ended}", work.verb(ended))
             }
             Self::Healed => f.write_str("healed"),

@@ -26,19 +26,19 @@ fn smaller(outage: &Outage) -> Vec<Outage> {
         Outage { condition: None, ..same() },
         Outage { during: None, ..same() },
     ];
-    let interrupted = |it| Outage { interruption: Some(it), ..same() };
+    let interrupted = |interruption| Outage { interruption: Some(interruption), ..same() };
     for cut in [without_one, with_fewer_hosts] {
         all.extend(cut(&outage.before).into_iter().map(|before| Outage { before, ..same() }));
         all.extend(cut(&outage.again).into_iter().map(|again| Outage { again, ..same() }));
     }
-    if let Some(it) = &outage.interruption {
-        let mut moves = without_one(&it.meanwhile);
-        for (at, one) in it.meanwhile.iter().enumerate() {
+    if let Some(interruption) = &outage.interruption {
+        let mut moves = without_one(&interruption.meanwhile);
+        for (at, one) in interruption.meanwhile.iter().enumerate() {
             let Move::Hit(hit) = one else { continue };
-            moves.extend(fewer_hosts(hit).map(|hit| replaced(&it.meanwhile, at, Move::Hit(hit))));
+            moves.extend(fewer_hosts(hit).map(|hit| replaced(&interruption.meanwhile, at, Move::Hit(hit))));
         }
-        all.extend(moves.into_iter().map(|meanwhile| interrupted(Interruption { meanwhile, ..it.clone() })));
-        all.push(interrupted(Interruption { how: How::CtrlC, ..it.clone() }));
+        all.extend(moves.into_iter().map(|meanwhile| interrupted(Interruption { meanwhile, ..interruption.clone() })));
+        all.push(interrupted(Interruption { how: How::CtrlC, ..interruption.clone() }));
     }
     all.retain(|next| next != outage);
     // stable, so the cuts of each size keep their order
@@ -48,7 +48,8 @@ fn smaller(outage: &Outage) -> Vec<Outage> {
 
 /// The number of things that happen in an outage.
 fn parts(outage: &Outage) -> usize {
-    let second = outage.interruption.as_ref().map_or(0, |it| 1 + it.meanwhile.len()) + outage.again.len();
+    let second =
+        outage.interruption.as_ref().map_or(0, |interruption| 1 + interruption.meanwhile.len()) + outage.again.len();
     let options = [outage.condition.is_some(), outage.during.is_some(), outage.chore.is_some()];
     outage.before.len() + second + options.into_iter().filter(|is| *is).count()
 }

@@ -129,7 +129,7 @@ impl Stage<'_> {
 
     /// Causes the faults before the recovery.
     pub(super) fn break_down(&mut self, outage: &Outage) -> Result<(), Halt> {
-        self.set_condition(outage.condition.filter(|it| it.is_lasting()), true)?;
+        self.set_condition(outage.condition.filter(|condition| condition.is_lasting()), true)?;
         if outage.hits().any(|hit| hit.kind == Kind::StaleData) {
             // one by one, since a copy halts the process
             self.cause(&self.world.hosts.iter().map(|host| vec![Fault::KeepData { host: host.clone() }]).collect())?;
@@ -266,7 +266,11 @@ impl Stage<'_> {
     }
 
     fn effects<T>(&self, work: impl FnOnce(&Effects<'_>) -> T) -> T {
-        work(&Effects { random: self.random, world: self.world, script: &|host, it| self.client.script(host, it) })
+        work(&Effects {
+            random: self.random,
+            world: self.world,
+            script: &|host, script| self.client.script(host, script),
+        })
     }
 
     /// Causes groups of faults. An earlier fault may have taken the process or the file that they are after.

@@ -57,7 +57,7 @@ pub(super) fn leaks(values: &IndexMap<String, Stored>, runs: Vec<Run>, folder: &
         let mut lines = Vec::new();
         value
             .value()
-            .secrets(&mut |secret| lines.extend(secret.expose_secret().lines().map(|it| it.trim().to_owned())));
+            .secrets(&mut |secret| lines.extend(secret.expose_secret().lines().map(|line| line.trim().to_owned())));
         lines.retain(|line| line.len() >= SHORTEST && !line.starts_with("-----"));
         let has_it = |bytes: &[u8]| {
             let text = String::from_utf8_lossy(bytes);

@@ -63,7 +63,8 @@ impl<'a> Texts<'a> {
     fn names(&self, host: Option<&str>, moved: &[Endpoint]) -> Names {
         let mut spec = self.world.spec.clone();
         for host in &mut spec.hosts {
-            host.address = moved.iter().find(|place| place.name == host.name).map_or(host.address, |it| it.address);
+            host.address =
+                moved.iter().find(|place| place.name == host.name).map_or(host.address, |place| place.address);
         }
         spec.names(self.mode, &self.values, host)
     }

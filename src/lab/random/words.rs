@@ -50,7 +50,8 @@ impl Random {
         let mut outage = self.head(head)?;
         let lab = &outage.lab.clone();
         let items: Vec<&str> = body.split(';').map(str::trim).filter(|item| !item.is_empty()).collect();
-        let (items, again) = items.split_at(items.iter().position(|it| it.starts_with(THEN)).unwrap_or(items.len()));
+        let (items, again) =
+            items.split_at(items.iter().position(|item| item.starts_with(THEN)).unwrap_or(items.len()));
         let mut items = items.iter().copied().peekable();
         while let Some(item) = items.next_if(|item| Chore::named(item).is_none() && interrupts(item).is_none()) {
             self.add_to_first_act(&mut outage, item)?;
@@ -135,7 +136,7 @@ impl Random {
 
 fn condition(name: &str) -> Result<Condition, NoOutage> {
     let mut all = Condition::ALL.into_iter();
-    all.find(|it| it.name() == name)
+    all.find(|known| known.name() == name)
         .ok_or_else(|| unknown("condition", name, Condition::ALL.map(Condition::name).iter()))
 }
 

@@ -9,8 +9,9 @@ use refloat_view::IncidentCopy;
 const KINDS: [&str; 6] = ["before", "fenced", "failed", "old", "useless", "replaced"];
 
 pub(super) fn kept(state: &RunState) -> Vec<IncidentCopy> {
-    let outputs =
-        state.standing().filter_map(|it| Some((it.start.unit.on.as_deref()?, it.end.as_ref()?.outputs.as_value())));
+    let outputs = state
+        .standing()
+        .filter_map(|unit| Some((unit.start.unit.on.as_deref()?, unit.end.as_ref()?.outputs.as_value())));
     let texts = outputs.flat_map(|(host, all)| {
         ["path", "stdout", "stderr"].into_iter().filter_map(move |key| Some((host, all[key].as_str()?)))
     });
@@ -24,7 +25,7 @@ fn among<'a>(texts: impl Iterator<Item = (&'a str, &'a str)>, run: &str) -> Vec<
     let lines = texts.flat_map(|(host, text)| text.lines().map(move |line| (host, line)));
     let all: IndexSet<(&str, &str)> = lines.filter(|(_, path)| is_copy(path)).collect();
     let is_packed =
-        |host: &str, path: &str| all.iter().any(|it| it.0 == host && it.1.strip_suffix(".tar.gz") == Some(path));
+        |host: &str, path: &str| all.iter().any(|copy| copy.0 == host && copy.1.strip_suffix(".tar.gz") == Some(path));
     let left = all.iter().filter(|(host, path)| !is_packed(host, path));
     left.map(|(host, path)| IncidentCopy { host: (*host).into(), path: (*path).into(), run: run.into() }).collect()
 }
@@ -36,7 +37,8 @@ mod tests {
     #[test]
     fn archive_replaces_its_folder() {
         let texts = [("a", "/d.before-r\n"), ("b", "/d.before-r\n/d/new-r\n/d.old-q"), ("a", "/d.before-r.tar.gz\n")];
-        let found: Vec<_> = among(texts.into_iter(), "r").into_iter().map(|it| it.host + ":" + &it.path).collect();
+        let found: Vec<_> =
+            among(texts.into_iter(), "r").into_iter().map(|copy| copy.host + ":" + &copy.path).collect();
         assert_eq!(found, ["b:/d.before-r", "a:/d.before-r.tar.gz"]);
     }
 }

@@ -147,7 +147,10 @@ impl Incident {
 
     /// Leaves to a survey what it watches. Returns whether this is the closing diagnosis of a run.
     fn close_symptoms(&mut self, one: &PastDiagnosis) -> bool {
-        let closed = self.symptoms.extract_if(.., |it| it.is_followed_by(one) && one.at >= it.run.ended()).count();
+        let closed = self
+            .symptoms
+            .extract_if(.., |symptom| symptom.is_followed_by(one) && one.at >= symptom.run.ended())
+            .count();
         for run in &mut self.symptoms {
             run.is_open &= !run.is_in_area_of(one);
         }
@@ -157,12 +160,11 @@ impl Incident {
     /// Whether this is the return of an outage that has just ended by itself.
     fn flaps_with(&self, entry: &Entry) -> bool {
         let Entry::Diagnosis(new) = entry else { return false };
-        let was_down =
-            |it: &Entry| matches!(it, Entry::Diagnosis(old) if old.state == Health::Outage && old.is_same_cluster(new));
+        let was_down = |entry: &Entry| matches!(entry, Entry::Diagnosis(old) if old.state == Health::Outage && old.is_same_cluster(new));
         new.state == Health::Outage
             && new.at.since(self.last) <= FLAPPING
             && self.entries.iter().any(was_down)
-            && self.entries.iter().all(|it| matches!(it, Entry::Diagnosis(_)))
+            && self.entries.iter().all(|entry| matches!(entry, Entry::Diagnosis(_)))
     }
 
     fn add(&mut self, entry: Entry) {
@@ -193,13 +195,15 @@ impl Incident {
         for entry in &self.entries {
             match entry {
                 Entry::Run(run) if run.has_succeeded() && !run.untouched => {
-                    let is_its = |it: &&mut Outage| run.runbook.split('/').next() == it.service.split('/').next();
-                    for outage in open.iter_mut().map(|it| &mut it.1).filter(is_its).filter(|it| !it.by_run) {
+                    let is_its =
+                        |outage: &&mut Outage| run.runbook.split('/').next() == outage.service.split('/').next();
+                    for outage in open.iter_mut().map(|pair| &mut pair.1).filter(is_its).filter(|outage| !outage.by_run)
+                    {
                         (outage.over, outage.by_run) = (Some(run.ended()), true);
                     }
                 }
                 Entry::Run(_) => {}
-                Entry::Diagnosis(one) => match (open.iter().position(|it| it.0.is_same_cluster(one)), one.state) {
+                Entry::Diagnosis(one) => match (open.iter().position(|pair| pair.0.is_same_cluster(one)), one.state) {
                     // an outage after a recovery is another one
                     (at, Health::Outage) if at.is_none_or(|at| open[at].1.over.is_some_and(|over| over <= one.at)) => {
                         all.extend(at.map(|at| open.remove(at).1));

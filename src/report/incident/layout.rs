@@ -12,7 +12,7 @@ const COPIES: &str = "Kept copies";
 const STILL_THERE: &str = "`refloat copies` lists those that are still there.";
 
 fn copies(view: &IncidentView) -> impl Iterator<Item = String> {
-    view.copies.iter().map(|it| format!("{}:{}", it.host, it.path))
+    view.copies.iter().map(|copy| format!("{}:{}", copy.host, copy.path))
 }
 
 pub fn title(view: &IncidentView) -> String {

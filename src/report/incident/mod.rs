@@ -47,21 +47,24 @@ pub async fn load_among(
     // a check repeats an earlier survey under its own time, so the readings of its cluster overrule it
     let reading_for = |entry: &Entry| {
         let Entry::Diagnosis(own) = entry else { return None };
-        let is_here =
-            |it: &PastDiagnosis| it.survey == own.survey && it.places.iter().any(|at| own.places.contains(at));
-        read.iter().rfind(|it| it.at <= own.at && is_here(it)).cloned().map(Entry::Diagnosis)
+        let is_here = |diagnosis: &PastDiagnosis| {
+            diagnosis.survey == own.survey && diagnosis.places.iter().any(|at| own.places.contains(at))
+        };
+        read.iter().rfind(|reading| reading.at <= own.at && is_here(reading)).cloned().map(Entry::Diagnosis)
     };
     let named = |run: &RunId| rows.iter().find(|row| row.run == *run).cloned().and_then(entry);
-    let others = rows.iter().rev().cloned().filter_map(entry).filter(|it| reading_for(it).is_none());
+    let others = rows.iter().rev().cloned().filter_map(entry).filter(|entry| reading_for(entry).is_none());
     let all: Vec<Entry> = read.iter().cloned().map(Entry::Diagnosis).chain(others).filter(&such).collect();
-    let latest = |such: &dyn Fn(&&Entry) -> bool| all.iter().filter(such).max_by_key(|it| it.at()).cloned();
+    let latest = |such: &dyn Fn(&&Entry) -> bool| all.iter().filter(such).max_by_key(|entry| entry.at()).cloned();
     let anchor = match anchor {
-        Anchor::Latest => latest(&|it| it.is_trouble()).or_else(|| latest(&|it| matches!(it, Entry::Run(_)))),
-        Anchor::Run(run) => named(run).map(|it| reading_for(&it).unwrap_or(it)).filter(&such),
-        Anchor::Trouble { survey, by } => latest(&|it| {
-            it.is_trouble()
-                && by.is_none_or(|by| it.at() <= by)
-                && matches!(it, Entry::Diagnosis(one) if one.survey == survey)
+        Anchor::Latest => {
+            latest(&|entry| entry.is_trouble()).or_else(|| latest(&|entry| matches!(entry, Entry::Run(_))))
+        }
+        Anchor::Run(run) => named(run).map(|entry| reading_for(&entry).unwrap_or(entry)).filter(&such),
+        Anchor::Trouble { survey, by } => latest(&|entry| {
+            entry.is_trouble()
+                && by.is_none_or(|by| entry.at() <= by)
+                && matches!(entry, Entry::Diagnosis(one) if one.survey == survey)
         }),
     };
     let Some(anchor) = anchor else { return Ok(None) };
@@ -172,7 +175,8 @@ fn ran(run: &Listed, events: &[Event]) -> Vec<IncidentEvent> {
         // other sessions end as the run did before
         EventKind::RunClosed(closed) if verb == Resumed::RESUME => {
             let lingers = closed.reason.code == Some(Code::SymptomRemains);
-            let then = lingers.then(|| RunState::fold(events.iter().take_while(|it| it.seq <= event.seq)).ok());
+            let then =
+                lingers.then(|| RunState::fold(events.iter().take_while(|earlier| earlier.seq <= event.seq)).ok());
             let (state, mark) = match then.flatten() {
                 Some(then) => (then.end_words(closed.verdict), Mark::Doubt),
                 None => (closed.verdict.words(), verdict_mark(closed.verdict)),
@@ -189,7 +193,7 @@ fn ran(run: &Listed, events: &[Event]) -> Vec<IncidentEvent> {
         }
         EventKind::Voted(Vote { by, approved, reason, .. }) => {
             let (state, mark) = if *approved { ("approved", Mark::Good) } else { ("refused", Mark::Bad) };
-            let reason = Some(reason.to_string()).filter(|it| !it.is_empty()).map(|it| format!(": {it}"));
+            let reason = Some(reason.to_string()).filter(|text| !text.is_empty()).map(|text| format!(": {text}"));
             Some(line(event.at, "vote", state, mark, format!("{by} {state} {book}{}", reason.unwrap_or_default())))
         }
         EventKind::DutyClosed { step, host, by, done: true, .. } => {

@@ -14,7 +14,8 @@ const LISTED: usize = 2;
 /// `healthy` is the diagnosis that found the last cluster healthy again.
 pub(super) fn sentences(incident: &Incident, outages: &[Outage], healthy: Option<Timestamp>) -> Vec<String> {
     let Some(first) = incident.entries.first() else { return Vec::new() };
-    let runs = || incident.entries.iter().filter_map(|it| if let Entry::Run(run) = it { Some(&**run) } else { None });
+    let runs =
+        || incident.entries.iter().filter_map(|entry| if let Entry::Run(run) = entry { Some(&**run) } else { None });
     let mut all = Vec::new();
     let beginning = match first {
         Entry::Diagnosis(_) => "the first diagnosis",
@@ -59,10 +60,10 @@ fn downtime(outages: &[Outage]) -> Vec<String> {
     }
     let mut all = Vec::new();
     for (service, mut own) in services {
-        let ended: Vec<_> = own.iter().filter_map(|it| Some((it.found, it.over?))).collect();
+        let ended: Vec<_> = own.iter().filter_map(|outage| Some((outage.found, outage.over?))).collect();
         if ended.len() > LISTED {
             all.extend(total(service, &ended));
-            own.retain(|it| it.over.is_none());
+            own.retain(|outage| outage.over.is_none());
         }
         all.extend(own.into_iter().map(without_service));
     }

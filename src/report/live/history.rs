@@ -206,7 +206,7 @@ impl History {
         // under a stage, no heading has the title of the step
         let title = state.step(&of.step, of.phase).map(|step| step.title.as_str());
         let title =
-            title.filter(|it| self.folds && stage(&of.step, of.phase, state).is_some() && !of.step.ends_with(it));
+            title.filter(|title| self.folds && stage(&of.step, of.phase, state).is_some() && !of.step.ends_with(title));
         let work = Some((millis, title.map_or_else(|| format!("{item}{}", unit.start.summary), str::to_owned)));
         self.held.entry(Some(heading(&of.step, of.phase, self.folds, state))).or_default().push(Entry { view, work });
     }
@@ -331,7 +331,8 @@ fn entry_lines(same: &[&Entry], look: Look) -> Vec<String> {
     let common = |text: &dyn Fn(&Entry) -> String| match same {
         [one] => text(one),
         all => {
-            let mut texts: IndexSet<String> = all.iter().map(|it| without_host(&text(it), &it.view.host)).collect();
+            let mut texts: IndexSet<String> =
+                all.iter().map(|unit| without_host(&text(unit), &unit.view.host)).collect();
             texts.pop().filter(|_| texts.is_empty()).unwrap_or_default()
         }
     };

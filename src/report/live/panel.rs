@@ -23,7 +23,7 @@ fn layout(progress: &Progress, look: Look, detail: Option<usize>) -> Vec<String>
         format!("  {label:<10}{title}{after}")
     };
     let hosts = |groups: &[HostGroup]| -> Vec<String> {
-        detail.iter().flat_map(|&detail| groups.iter().flat_map(move |it| group(it, look, detail))).collect()
+        detail.iter().flat_map(|&detail| groups.iter().flat_map(move |hosts| group(hosts, look, detail))).collect()
     };
     let mut lines = vec![look.paint(BOLD, &cut(&headline(progress), width))];
     lines.extend(hosts(&progress.connections));

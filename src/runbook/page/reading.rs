@@ -154,9 +154,9 @@ fn reads(words: &[&str]) -> bool {
         ("awk", _) => args.iter().all(|arg| is_plain_awk(arg)),
         ("az" | "gcloud", _) => lists_in_cloud(args),
         ("curl", _) => only_gets(args),
-        ("find", _) => {
-            !args.iter().any(|arg| ["-del", "-exec", "-fls", "-fprint", "-ok"].iter().any(|it| arg.starts_with(it)))
-        }
+        ("find", _) => !args
+            .iter()
+            .any(|arg| ["-del", "-exec", "-fls", "-fprint", "-ok"].iter().any(|option| arg.starts_with(option))),
         ("ip", [object, rest @ ..]) => {
             is_among("a addr address link neigh r route", object)
                 && rest.first().is_none_or(|verb| is_among("get list show", verb))
@@ -170,7 +170,8 @@ fn reads(words: &[&str]) -> bool {
         }
         ("ping", _) => args.iter().any(|arg| arg.starts_with("-c")) && !has_option(args, "f", ""),
         ("sed", _) => {
-            options_are("-E -n -r") && args.iter().find(|arg| !arg.starts_with('-')).is_some_and(|it| is_plain_sed(it))
+            options_are("-E -n -r")
+                && args.iter().find(|arg| !arg.starts_with('-')).is_some_and(|arg| is_plain_sed(arg))
         }
         // a second file is its output
         ("uniq", _) => args.iter().all(|arg| arg.starts_with('-') && arg.len() > 1),
@@ -248,7 +249,7 @@ fn only_gets(args: &[&str]) -> bool {
             [option, _, rest @ ..] if is_among(VALUES, option) => rest,
             [option, rest @ ..] if is_among(FLAGS, option) => rest,
             [option, rest @ ..]
-                if option.starts_with('-') && option[1..].chars().all(|it| "46GILSfgiksv".contains(it)) =>
+                if option.starts_with('-') && option[1..].chars().all(|c| "46GILSfgiksv".contains(c)) =>
             {
                 rest
             }

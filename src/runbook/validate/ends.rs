@@ -14,7 +14,8 @@ impl Check<'_> {
         }
         let around = self.known.runbook().around(step);
         let what = if step.ending().is_some() { "`end`" } else { "a runbook that hands over" };
-        if let Some((group, (code, key, help))) = around.iter().find_map(|it| Some((it, misplaced(step, it)?))) {
+        if let Some((group, (code, key, help))) = around.iter().find_map(|outer| Some((outer, misplaced(step, outer)?)))
+        {
             self.diags
                 .error(code, step.id.span, format!("{what} cannot be used inside `{key}`"))
                 .and(group.id.span, format!("this group has `{key}`"))

@@ -79,13 +79,15 @@ impl Foreign {
             }
             Body::Use(uses @ Use { book: Some(book), .. }) => {
                 let inside = self.passed(uses, book);
-                names.extend(book.outputs.iter().filter(|(_, it)| inside.is_in(*it)).map(|(name, _)| Some(&**name)));
+                names.extend(
+                    book.outputs.iter().filter(|(_, value)| inside.is_in(*value)).map(|(name, _)| Some(&**name)),
+                );
             }
             // a person may take the default unread
             Body::Gate(gate) => gate.answer_texts(&mut |text| whole |= self.is_in(text)),
             _ => {}
         }
-        names.extend(step.outputs.iter().filter(|(_, it)| self.is_in(*it)).map(|(name, _)| Some(name.as_str())));
+        names.extend(step.outputs.iter().filter(|(_, value)| self.is_in(*value)).map(|(name, _)| Some(name.as_str())));
         names.extend(whole.then_some(None));
         self.outputs.extend(names.into_iter().map(|name| (step.id.value.clone(), name.map(str::to_owned))));
         if let Some(list) = &step.flow.for_each {
@@ -125,9 +127,9 @@ impl Foreign {
             return Vec::new();
         }
         let misuse = |insertion: &Insertion| {
-            let mut inside = references.iter().filter(|it| insertion.range.contains(&it.range.start));
+            let mut inside = references.iter().filter(|reference| insertion.range.contains(&reference.range.start));
             // the element of a loop in the text may come from any value that the text reads
-            let read = inside.find(|it| it.base == RefBase::Local || self.is_read_by(it))?;
+            let read = inside.find(|reference| reference.base == RefBase::Local || self.is_read_by(reference))?;
             let (what, help) = sink(insertion.kind, source.get(..insertion.range.start)?, context)?;
             let name = if read.path.is_empty() { "this".to_owned() } else { read.dotted() };
             let message = format!("`{name}` has the text of an alert's label, and cannot {what}");
@@ -148,10 +150,13 @@ impl Foreign {
             return Vec::new();
         }
         let (source, references) = (script.source().as_str(), script.references());
-        let is_foreign =
-            |at: Range<usize>| references.iter().any(|it| at.contains(&it.range.start) && self.is_read_by(it));
-        let set: Vec<_> =
-            SET.captures_iter(source).filter(|it| it.get(2).is_some_and(|at| is_foreign(at.range()))).collect();
+        let is_foreign = |at: Range<usize>| {
+            references.iter().any(|reference| at.contains(&reference.range.start) && self.is_read_by(reference))
+        };
+        let set: Vec<_> = SET
+            .captures_iter(source)
+            .filter(|captures| captures.get(2).is_some_and(|at| is_foreign(at.range())))
+            .collect();
         let misuse = |read: Captures<'_>| {
             let (at, name) = (read.get(0)?.range(), &read[1]);
             let before = &source[..at.start];
@@ -161,7 +166,8 @@ impl Foreign {
             let message = format!("`${name}` has the text of an alert's label, and cannot {what}");
             Some(Diagnostic::error("foreign-label", locate(at), message).help(help))
         };
-        let has_label = |read: &Captures<'_>| self.env.contains(&read[1]) || set.iter().any(|it| it[1] == read[1]);
+        let has_label =
+            |read: &Captures<'_>| self.env.contains(&read[1]) || set.iter().any(|captures| captures[1] == read[1]);
         READ.captures_iter(source).filter(has_label).filter_map(misuse).collect()
     }
 

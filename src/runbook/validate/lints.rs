@@ -285,7 +285,7 @@ impl Lints<'_> {
         let mut before = runbook
             .leading_to(first)
             .into_iter()
-            .chain(first.and_inside().into_iter().take_while(|it| !it.changes_hosts()));
+            .chain(first.and_inside().into_iter().take_while(|inner| !inner.changes_hosts()));
         if !before.any(|step| !step.own_guards().is_empty()) {
             let message = format!("`{}` cannot be undone, and no guard comes before it", first.id.value);
             self.diags

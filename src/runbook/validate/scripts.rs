@@ -164,7 +164,7 @@ impl Check<'_> {
         let message = "a value cannot be inserted into a script";
         self.report(
             text,
-            VALUE.find_iter(text).map(|it| Problem::error("nested-interpreter", it.range(), message).help(help)),
+            VALUE.find_iter(text).map(|found| Problem::error("nested-interpreter", found.range(), message).help(help)),
         );
     }
 

@@ -116,7 +116,9 @@ impl Check<'_> {
     fn collect<'a>(&self, step: &'a Step, all: &mut Vec<Command<'a>>) {
         let mut probes: Vec<&Probe> = Vec::new();
         match &step.body {
-            Body::Action(action) => all.extend(action.invoked().and_then(|it| self.command_of(step, it, None))),
+            Body::Action(action) => {
+                all.extend(action.invoked().and_then(|invoked| self.command_of(step, invoked, None)))
+            }
             Body::Gather(entries) => probes.extend(entries.values()),
             Body::Group(members) => members.iter().for_each(|member| self.collect(member, all)),
             _ => {}

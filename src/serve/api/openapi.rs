@@ -24,9 +24,10 @@ const REFUSALS: [(&str, &str, &str); 12] = [
 ];
 
 pub fn document(routes: &[Route]) -> Value {
-    let settings = SchemaSettings::draft2020_12().with(|it| it.definitions_path = "/components/schemas".into());
+    let settings =
+        SchemaSettings::draft2020_12().with(|settings| settings.definitions_path = "/components/schemas".into());
     // a field with a default is optional in a request, and always present in a response
-    let mut inputs = settings.clone().with(|it| it.inline_subschemas = true).into_generator();
+    let mut inputs = settings.clone().with(|settings| settings.inline_subschemas = true).into_generator();
     let mut outputs = settings.for_serialize().into_generator();
     let (mut paths, mut responses) = (json!({}), json!({}));
     for route in routes {

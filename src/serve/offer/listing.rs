@@ -96,7 +96,7 @@ impl OfferTerms {
         let (name, survey) = (&self.inventory, format!("{system}/survey"));
         let books = runbooks.iter().filter_map(|one| one.book.as_ref());
         let recoveries: Vec<_> =
-            books.filter(|book| book.diagnose.iter().any(|it| it.survey.value == survey)).collect();
+            books.filter(|book| book.diagnose.iter().any(|proposal| proposal.survey.value == survey)).collect();
         if recoveries.is_empty() {
             let message = format!("the server has no recovery for {system} on {name}, and does not watch it");
             let help = format!("add `{system}` to `runbooks` in serve.yaml");

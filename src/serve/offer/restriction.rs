@@ -94,6 +94,6 @@ fn runbooks_of(library: PathBuf) -> PathBuf {
 /// A path as an item of a list in YAML.
 fn as_yaml(path: &Path) -> String {
     let path = path.display().to_string();
-    let is_plain = path.chars().all(|it| it.is_ascii_alphanumeric() || "./_-".contains(it));
+    let is_plain = path.chars().all(|c| c.is_ascii_alphanumeric() || "./_-".contains(c));
     if is_plain { path } else { serde_json::Value::from(path).to_string() }
 }

@@ -136,12 +136,12 @@ fn lead(gate: &ApprovalView, clusters: &[Cluster]) -> Markup {
     if let Some(asked) = gate.own_words().lines().next().filter(|_| !gate.by_rule) {
         return markdown::first_line(asked, &gate.markdown);
     }
-    let is_it = |it: &&Advised| {
-        let same = |name: &String| it.params.get(name) == gate.params.get(name);
-        it.runbook == gate.runbook && it.params.keys().chain(&gate.given).all(same)
+    let is_it = |advised: &&Advised| {
+        let same = |name: &String| advised.params.get(name) == gate.params.get(name);
+        advised.runbook == gate.runbook && advised.params.keys().chain(&gate.given).all(same)
     };
     let advised = clusters.iter().flat_map(|one| &one.found).flat_map(|found| &found.recoveries).find(is_it);
-    advised.map_or_else(|| text(&format!("Run {}", gate.runbook)), |it| prose(&it.does))
+    advised.map_or_else(|| text(&format!("Run {}", gate.runbook)), |advised| prose(&advised.does))
 }
 
 /// The briefing for an approver: the inventory, the loss, the changes, and the params that were given. `alone`: the page has

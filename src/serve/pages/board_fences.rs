@@ -13,7 +13,7 @@ pub(super) struct DueDuties<'a> {
 
 impl<'a> DueDuties<'a> {
     pub fn of(cluster: &'a Cluster, board: &'a Board) -> Option<Self> {
-        let back = &cluster.reading.as_ref().filter(|it| cluster.duties > 0 && !it.back.is_empty())?.back;
+        let back = &cluster.reading.as_ref().filter(|reading| cluster.duties > 0 && !reading.back.is_empty())?.back;
         let is_here =
             |one: &&BoardRun| one.inventory.as_ref().is_some_and(|on| cluster.is_hit_by(&one.run.runbook, on));
         let mut runs = board.duties.iter().filter(is_here);

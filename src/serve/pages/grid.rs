@@ -69,8 +69,11 @@ pub(super) fn mark(one: &Cluster) -> Mark {
 
 /// The time for which trouble has lasted.
 pub(super) fn lasting(one: &Cluster, now: Timestamp) -> Markup {
-    let since =
-        one.reading.as_ref().filter(|_| one.is_in_trouble() && !one.outdated).map(|it| Timestamp::from(it.since));
+    let since = one
+        .reading
+        .as_ref()
+        .filter(|_| one.is_in_trouble() && !one.outdated)
+        .map(|reading| Timestamp::from(reading.since));
     html! {
         @if let Some(since) = since {
             " " span.lasting { (relative(since, &format!("for {}", ago(since, now).strip_suffix(" ago").unwrap_or("under 1 min")))) }

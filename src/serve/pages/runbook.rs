@@ -102,7 +102,9 @@ async fn page(visit: &Visit, name: &str) -> Result<Page, Problem> {
     let inventory = fields.get("inventory").or(offered.first().map(String::as_str));
     let inventory = inventory.filter(|chosen| details.inventories.iter().any(|name| name == chosen));
     let restricted = match inventory {
-        Some(inventory) => app.restriction(name, inventory).await?.map(|it| restriction::notice(&it, inventory)),
+        Some(inventory) => {
+            app.restriction(name, inventory).await?.map(|restriction| restriction::notice(&restriction, inventory))
+        }
         None => None,
     };
     let runs =

@@ -60,7 +60,7 @@ impl Alarm {
     fn of_cluster(one: &Cluster) -> Option<Self> {
         let name = one.name();
         let (kind, subject, text) = match one.state() {
-            Some(Health::Unknown) if one.alert && !one.reading.as_ref().is_some_and(|it| it.serves) => (
+            Some(Health::Unknown) if one.alert && !one.reading.as_ref().is_some_and(|reading| reading.serves) => (
                 AlarmKind::Unreachable,
                 format!("An alert fires on {name}, and its state is unknown"),
                 "Treat it as an outage.",

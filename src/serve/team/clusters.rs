@@ -144,7 +144,7 @@ impl Cluster {
         self.alert = asked.iter().any(|one| one.firing.is_some());
         self.duties = stopped.iter().map(|(run, ..)| run.owed().len()).sum();
         let usual = watch.every(self.is_in_trouble() || self.alert || self.duties > 0 || !running.is_empty());
-        let lasted = self.reading.as_ref().and_then(|it| Some(it.at.since(it.spells().last_change()?)));
+        let lasted = self.reading.as_ref().and_then(|reading| Some(reading.at.since(reading.spells().last_change()?)));
         self.timing = Timing {
             read: self.reading.as_ref().map(|reading| reading.at),
             every: usual.into_iter().chain(lasted.and_then(|lasted| watch.after_change(lasted))).min(),

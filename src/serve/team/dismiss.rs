@@ -29,8 +29,10 @@ impl App {
                 .perform(&self.journal, work)
                 .await;
         }
-        if let Some(cluster) =
-            board.clusters.iter().find(|one| one.id == id && one.reading.as_ref().is_some_and(|it| it.is_gone))
+        if let Some(cluster) = board
+            .clusters
+            .iter()
+            .find(|one| one.id == id && one.reading.as_ref().is_some_and(|reading| reading.is_gone))
         {
             let work = async {
                 caller.require(Role::Run, &cluster.scope())?;

@@ -101,7 +101,7 @@ impl Watcher {
         };
         for one in &clusters {
             // `refloat diagnose` and some checks store no reading
-            let diagnosed = self.app.diagnoses_of(one, &diagnoses).map(|it| it.at);
+            let diagnosed = self.app.diagnoses_of(one, &diagnoses).map(|diagnosis| diagnosis.at);
             let mut news = diagnosed.chain(requests.last(&one.inventory, &one.survey));
             let has_news = news.any(|at| Some(at) > one.timing.read && at <= now);
             let was_checked =
@@ -180,7 +180,7 @@ impl Watcher {
             let muted = own.clone().filter(|one| one.mute.is_some()).map(|one| one.survey.clone()).collect();
             let surveys: Vec<String> = own.map(|one| one.survey.clone()).collect();
             let survey_of = |entry: &Entry| entry.surveys.iter().find(|survey| surveys.contains(survey)).cloned();
-            let recoveries = entries.iter().filter_map(|it| Some((it.name.clone(), survey_of(it)?))).collect();
+            let recoveries = entries.iter().filter_map(|entry| Some((entry.name.clone(), survey_of(entry)?))).collect();
             ServedInventory { name: name.clone(), sources: folder.recorded_as(name), surveys, muted, recoveries }
         };
         let (at, inventories) = (SystemClock::default().now(), folder.inventories().keys().map(inventory).collect());

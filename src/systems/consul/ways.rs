@@ -151,7 +151,7 @@ pub(super) fn rejoin(
         return;
     }
     refusals.when(targets.guide.is_none(), CannotRejoin::NoLeader);
-    refusals.append(&compare::refusals(servers.iter().map(|it| &it.reading), failed));
+    refusals.append(&compare::refusals(servers.iter().map(|server| &server.reading), failed));
     refusals
         .on(those(servers, |it| it.is_in(&targets.following) && it.own.datacenter.is_none()), NoDatacenter::NotTold);
     if let Some(guide) = servers.named(targets.guide.as_ref())

@@ -243,5 +243,5 @@ pub(super) fn address(urls: &str) -> String {
 
 /// The names of the servers of which something holds.
 pub(super) fn those(servers: &[Server], holds: impl Fn(&Server) -> bool) -> HostSet {
-    servers.iter().filter(|it| holds(it)).map(|it| it.reading.name.clone()).collect()
+    servers.iter().filter(|server| holds(server)).map(|it| it.reading.name.clone()).collect()
 }

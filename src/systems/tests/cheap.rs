@@ -11,7 +11,7 @@ fn has(text: &Json, words: &str) -> bool {
 
 /// Makes each log that is read show as damaged.
 fn with_damaged(recording: Recording, question: &str) -> Recording {
-    let damage = |it: &mut Json| *it = json!({ "state": "damaged", "damage": "the log was read" });
+    let damage = |answer: &mut Json| *answer = json!({ "state": "damaged", "damage": "the log was read" });
     recording.hosts().iter().fold(recording, |all, host| all.change(host, question, damage))
 }
 
@@ -24,7 +24,7 @@ fn running_nomad_needs_no_log() {
     let healthy = with_damaged(Recording::of("nomad", "healthy"), "raft_log");
     let found = healthy.survey();
     assert!(found["state"] == "healthy" && !has_read(&found));
-    assert!(has_read(&healthy.clone().change("nomad-2", "raft.sh", |it| *it = Json::Null).survey()));
+    assert!(has_read(&healthy.clone().change("nomad-2", "raft.sh", |answer| *answer = Json::Null).survey()));
     assert!(has_read(&healthy.inspect(Some("force"), json!({}))));
 }
 
@@ -37,8 +37,8 @@ fn serving_vault_needs_no_log() {
     let found = glanced.survey();
     assert!(found["state"] == "healthy" && !has_read(&found));
     assert!(has(&found["survey"]["summary"], "the files of the data"));
-    let seal = |it: &mut Json| {
-        it["body"] = it["body"].as_str().unwrap().replace(r#""sealed":false"#, r#""sealed":true"#).into();
+    let seal = |answer: &mut Json| {
+        answer["body"] = answer["body"].as_str().unwrap().replace(r#""sealed":false"#, r#""sealed":true"#).into();
     };
     assert!(has_read(&glanced.clone().change("vault-2", "seal-status", seal).survey()));
     assert!(has_read(&glanced.inspect(Some("force"), json!({}))));
@@ -49,13 +49,13 @@ fn lone_etcd_member_needs_no_log() {
     let lost = Recording::of("etcd", "lost").silent("etcd-3");
     let log = lost.answer("etcd-1", "etcd_log");
     let id = |hex: &Json| u64::from_str_radix(hex.as_str().unwrap(), 16).unwrap();
-    let listed = |it: &Json| json!({ "ID": id(&it["id"]).to_string(), "name": it["name"], "peerURLs": it["urls"] });
+    let listed = |member: &Json| json!({ "ID": id(&member["id"]).to_string(), "name": member["name"], "peerURLs": member["urls"] });
     let list = json!({ "members": log["members"].as_array().unwrap().iter().map(listed).collect::<Json>() });
     let told = json!({ "cluster": id(&log["cluster"]), "member": id(&log["member"]), "term": 2, "index": 9, "has_files": true });
     let told = told.as_object().unwrap().iter();
     let lone = told
         .fold(lost, |all, (key, value)| all.change("etcd-1", "state.sh", printing(key, value.clone())))
-        .change("etcd-1", "etcd_log", |it| *it = json!({ "state": "damaged", "error": "the log was read" }))
+        .change("etcd-1", "etcd_log", |answer| *answer = json!({ "state": "damaged", "error": "the log was read" }))
         .like("etcd-1", "member/list", &json!({ "status": 200, "body": list.to_string() }));
     let found =
         |status: u16| lone.clone().like("etcd-1", "kv/range", &json!({ "status": status, "body": "{}" })).survey();

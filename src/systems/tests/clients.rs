@@ -66,7 +66,7 @@ fn catalog_must_have_services_and_checks() {
 
 #[test]
 fn hidden_catalog_is_not_checked() {
-    let deny = |it: &mut Json| it["values"]["acl_policy"] = "deny".into();
+    let deny = |answer: &mut Json| answer["values"]["acl_policy"] = "deny".into();
     let found = with_catalog(&Json::Null, "critical").change("consul-1", "settings", deny).survey();
     assert!(found["state"] == "healthy" && has(&found["summary"], "the catalog"));
 }
@@ -82,11 +82,12 @@ fn new_service_raises_no_alarm() {
 #[test]
 fn one_dead_client_of_many_is_no_trouble() {
     let state = |states: &[u8]| {
-        let failed = states.iter().map(|it| usize::from(*it == 4)).sum::<usize>();
+        let failed = states.iter().map(|state| usize::from(*state == 4)).sum::<usize>();
         let totals = format!("failed = {failed}\nmembers = {}\n", 3 + states.len());
-        let members: Json = states.iter().map(|it| json!({ "Status": it, "Tags": { "role": "node" } })).collect();
+        let members: Json = states.iter().map(|state| json!({ "Status": state, "Tags": { "role": "node" } })).collect();
         let recording = consul().like("consul-3", "/v1/agent/members", &body(&members));
-        let with_totals = |it: &mut Json| it["stdout"] = (totals.clone() + it["stdout"].as_str().unwrap()).into();
+        let with_totals =
+            |answer: &mut Json| answer["stdout"] = (totals.clone() + answer["stdout"].as_str().unwrap()).into();
         recording.change("consul-3", "raft.sh", with_totals).survey()["state"].take()
     };
     assert_eq!([state(&[4]), state(&[1, 4, 4]), state(&[4, 4])], ["healthy", "healthy", "degraded"]);
@@ -143,12 +144,12 @@ fn etcd_by_api(has_files: bool) -> Recording {
         let id = |key: &str| u64::from_str_radix(log[key].as_str().unwrap(), 16).unwrap();
         let more =
             json!({ "cluster": id("cluster"), "member": id("member"), "term": 2, "index": 9, "has_files": has_files });
-        let tell = |it: &mut Json| {
-            let mut live: Json = serde_json::from_str(it["stdout"].as_str().unwrap()).unwrap();
+        let tell = |answer: &mut Json| {
+            let mut live: Json = serde_json::from_str(answer["stdout"].as_str().unwrap()).unwrap();
             live.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
-            it["stdout"] = live.to_string().into();
+            answer["stdout"] = live.to_string().into();
         };
-        all.change(host, "state.sh", tell).change(host, "etcd_log", |it| *it = Json::Null)
+        all.change(host, "state.sh", tell).change(host, "etcd_log", |answer| *answer = Json::Null)
     })
 }
 
@@ -159,14 +160,16 @@ fn serving_etcd_needs_no_log() {
     assert!(has(&found["summary"], "the files of the data"));
     let has_asked = |found: Json| found["each"]["etcd-1"]["disk"]["error"].is_string();
     assert!(has_asked(etcd_by_api(false).survey()));
-    assert!(has_asked(etcd_by_api(true).change("etcd-2", "state.sh", |it| it["stdout"] = "{}".into()).survey()));
+    assert!(has_asked(
+        etcd_by_api(true).change("etcd-2", "state.sh", |answer| answer["stdout"] = "{}".into()).survey()
+    ));
     assert!(has_asked(etcd_by_api(true).inspect(Some("force"), json!({}))));
 }
 
 fn postgres(host: &str, fields: &str) -> Recording {
-    let add = |it: &mut Json| {
-        let told = it["stdout"].as_str().unwrap();
-        it["stdout"] = told.replace("live={", &format!("live={{{fields}, ")).into();
+    let add = |answer: &mut Json| {
+        let told = answer["stdout"].as_str().unwrap();
+        answer["stdout"] = told.replace("live={", &format!("live={{{fields}, ")).into();
     };
     Recording::of("postgres", "healthy").change(host, "live.sh", add)
 }

@@ -49,43 +49,47 @@ fn compared(change: impl Fn(&mut Case)) -> [Reading; 3] {
 }
 
 fn obstacles(change: impl Fn(&mut Case)) -> String {
-    compared(change).map(|it| it.obstacle.unwrap_or("-".into())).join(" ")
+    compared(change).map(|reading| reading.obstacle.unwrap_or("-".into())).join(" ")
 }
 
 #[test]
 fn unusable_address_is_refused() {
     for address in ["127.0.0.1:1", "[::1]:1", "localhost:1", "0.0.0.0:1", "10.0.0.0:1"] {
-        assert_eq!(obstacles(|it| it.readings[2].address = Some(address.into())), "- - address", "{address}");
+        assert_eq!(obstacles(|cluster| cluster.readings[2].address = Some(address.into())), "- - address", "{address}");
     }
-    let all = compared(|it| it.readings.iter_mut().for_each(|it| it.address = Some("127.0.0.1:1".into())));
+    let all = compared(|cluster| {
+        cluster.readings.iter_mut().for_each(|reading| reading.address = Some("127.0.0.1:1".into()))
+    });
     assert_eq!(refusals(all.iter(), &["0".into(), "2".into()]).len(), 2);
 }
 
 #[test]
 fn one_machine_may_use_loopback() {
-    let local = |it: &mut Reading| (it.address, it.log) = (Some(format!("127.0.0.1:{}", it.name)), Log::default());
-    assert_eq!(obstacles(|it| it.readings.iter_mut().for_each(local)), "- - -");
+    let local = |reading: &mut Reading| {
+        (reading.address, reading.log) = (Some(format!("127.0.0.1:{}", reading.name)), Log::default())
+    };
+    assert_eq!(obstacles(|cluster| cluster.readings.iter_mut().for_each(local)), "- - -");
 }
 
 #[test]
 fn local_listener_is_no_partition() {
-    assert_eq!(obstacles(|it| it.profiles[2].listens = Some("127.0.0.1".into())), "- - -", "a proxy answers");
-    let [first, _, last] = compared(|it| {
-        it.profiles[2].listens = Some("127.0.0.1".into());
-        it.readings[0].ports.refused.push("10.0.0.2:1".into());
+    assert_eq!(obstacles(|cluster| cluster.profiles[2].listens = Some("127.0.0.1".into())), "- - -", "a proxy answers");
+    let [first, _, last] = compared(|cluster| {
+        cluster.profiles[2].listens = Some("127.0.0.1".into());
+        cluster.readings[0].ports.refused.push("10.0.0.2:1".into());
     });
     assert_eq!((last.obstacle.as_deref(), first.ports.refused.len()), (Some("address"), 0));
 }
 
 #[test]
 fn copied_id_names_both() {
-    assert_eq!(obstacles(|it| it.found[1].id = Some("2".into())), "- settings settings");
+    assert_eq!(obstacles(|cluster| cluster.found[1].id = Some("2".into())), "- settings settings");
 }
 
 #[test]
 fn other_key_blames_the_minority() {
     let with = |keys: [&'static str; 3]| {
-        obstacles(|it| (0..3).for_each(|n| it.found[n].keys = keys[n].chars().map(Into::into).collect()))
+        obstacles(|cluster| (0..3).for_each(|n| cluster.found[n].keys = keys[n].chars().map(Into::into).collect()))
     };
     assert_eq!(with(["a", "b", "a"]), "- settings -");
     assert_eq!(with(["a", "b", ""]), "settings settings -");
@@ -97,23 +101,24 @@ fn other_key_blames_the_minority() {
 fn certificates_as_peers_verify_them() {
     type Fault = fn(&mut Tls);
     let faults: [(Fault, &str); 5] = [
-        (|it| it.own.chain.truncate(1), "the issuer middle is not trusted"),
-        (|it| it.own.chain[1].issuer_key_id = Some("another".into()), "the issuer root is not trusted"),
-        (|it| it.own.chain[1].expired = true, "middle expired"),
-        (|it| it.own.names = Some(vec!["other".into()]), "lacks the name server.dc1.consul"),
-        (|it| it.trusted = vec![link("old", "old")], "its CA file refuses"),
+        (|tls| tls.own.chain.truncate(1), "the issuer middle is not trusted"),
+        (|tls| tls.own.chain[1].issuer_key_id = Some("another".into()), "the issuer root is not trusted"),
+        (|tls| tls.own.chain[1].expired = true, "middle expired"),
+        (|tls| tls.own.names = Some(vec!["other".into()]), "lacks the name server.dc1.consul"),
+        (|tls| tls.trusted = vec![link("old", "old")], "its CA file refuses"),
     ];
     for (fault, words) in faults {
-        let [first, second, _] = compared(|it| fault(&mut it.found[1].tls));
+        let [first, second, _] = compared(|cluster| fault(&mut cluster.found[1].tls));
         assert!(first.obstacle.is_none() && second.why.unwrap().contains(words), "{words}");
     }
-    assert_eq!(obstacles(|it| it.found[1].tls.own = Certificate::default()), "- - -", "unread");
+    assert_eq!(obstacles(|cluster| cluster.found[1].tls.own = Certificate::default()), "- - -", "unread");
 }
 
 #[test]
 fn likely_name_needs_a_server_that_has_it() {
-    let named =
-        |count: usize| obstacles(|it| (0..count).for_each(|n| it.found[n].tls.name = Name::Likely("lb".into())));
+    let named = |count: usize| {
+        obstacles(|cluster| (0..count).for_each(|n| cluster.found[n].tls.name = Name::Likely("lb".into())))
+    };
     assert_eq!([named(1), named(3)], ["certificate - -", "- - -"]);
 }
 
@@ -131,9 +136,9 @@ fn expiry_follows_the_chain() {
 #[test]
 fn panic_beside_a_leader_gets_a_new_copy() {
     let copy = |serves| {
-        let [.., last] = compared(|it| {
-            (it.readings[0].leader, it.readings[0].serves) = (Some("0".into()), Some(serves));
-            (it.readings[2].obstacle, it.profiles[2].trouble.is_of_data) = (Some("crash".into()), true);
+        let [.., last] = compared(|cluster| {
+            (cluster.readings[0].leader, cluster.readings[0].serves) = (Some("0".into()), Some(serves));
+            (cluster.readings[2].obstacle, cluster.profiles[2].trouble.is_of_data) = (Some("crash".into()), true);
         });
         last.log.state.unwrap()
     };
@@ -146,7 +151,9 @@ fn log_that_takes_no_entry_is_damaged() {
     let trouble = Trouble::of(Some(&LastExit { errors: errors.map(Into::into).into(), ..LastExit::default() }));
     assert_eq!(trouble.log.as_deref(), Some(errors[1]));
     let copy = |serves| {
-        compared(|it| (it.readings[0].serves, it.profiles[0].trouble) = (serves, trouble.clone()))[0].log.state
+        compared(|cluster| (cluster.readings[0].serves, cluster.profiles[0].trouble) = (serves, trouble.clone()))[0]
+            .log
+            .state
     };
     assert_eq!([copy(None), copy(Some(Serves::Ok))], [Some(Kind::Damaged), Some(Kind::Read)]);
 }

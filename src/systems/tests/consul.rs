@@ -55,7 +55,8 @@ fn only_sound_copy_is_not_given_up() {
     let others = ["consul-1", "consul-2", "consul-3"].into_iter().filter(|host| crashing != *host);
     let alone = others.fold(recorded("crash-loop"), Recording::silent);
     let offers_restore = |error: &str| {
-        let found = alone.clone().change(crashing.as_str().unwrap(), "last_exit", |it| it["reason"] = error.into());
+        let found =
+            alone.clone().change(crashing.as_str().unwrap(), "last_exit", |answer| answer["reason"] = error.into());
         found.survey()["messages"]["crash"].as_str().unwrap().contains("restore a backup")
     };
     assert_eq!(["invalid config key", "panic: failed to restore"].map(offers_restore), [false, true]);
@@ -63,7 +64,7 @@ fn only_sound_copy_is_not_given_up() {
 
 #[test]
 fn host_without_any_answer_may_still_vote() {
-    let found = recorded("mended").change("consul-3", "", |it| *it = Json::Null).survey();
+    let found = recorded("mended").change("consul-3", "", |answer| *answer = Json::Null).survey();
     let server = &found["each"]["consul-3"];
     assert_eq!((&server["reading"]["state"], &server["cause"]), (&json!("hung"), &Json::Null));
     assert_eq!(found["force"]["hosts"], json!([]));
@@ -72,7 +73,7 @@ fn host_without_any_answer_may_still_vote() {
 #[test]
 fn force_needs_a_fence_that_can_work() {
     assert_eq!(recorded("mended").survey()["next"], "force");
-    let read_only = recorded("mended").change("consul-3", "volume", |it| it["writable"] = false.into());
+    let read_only = recorded("mended").change("consul-3", "volume", |answer| answer["writable"] = false.into());
     assert_eq!(read_only.survey()["force"]["refused"], "obstacle");
 }
 
@@ -90,11 +91,11 @@ fn force_is_refused_without_each_answer() {
         (VALIDATE, printed("Configuration is valid!")),
     ];
     let whole = answers.iter().fold(recorded("lost-quorum"), |all, (asked, answer)| all.add("consul-1", asked, answer));
-    let force = |it: &Recording| it.inspect(Some("force"), json!({ "lost": ["consul-2", "consul-3"] }));
+    let force = |recording: &Recording| recording.inspect(Some("force"), json!({ "lost": ["consul-2", "consul-3"] }));
     let found = force(&whole);
     assert_eq!([&found["refusal"], &found["forced"]["peers"][0]["address"]], ["", "10.66.0.11:8300"]);
     for (asked, _) in answers {
-        let found = force(&whole.clone().change("consul-1", asked, |it| *it = Json::Null));
+        let found = force(&whole.clone().change("consul-1", asked, |answer| *answer = Json::Null));
         assert!(has(&found["refusal"], "consul-1: cannot tell") && has(&found["refusal"], "in time"), "{asked}");
     }
 }
@@ -142,7 +143,8 @@ fn fence_spares_a_new_second_voter() {
     now = now.set("consul-3", "host", "consul-1".into());
     for host in ["consul-1", "consul-2"] {
         let demote = |text: &str| text.replace("Voter ID:051c", "Nonvoter ID:051c");
-        now = now.change(host, "raft.sh", |it| it["stdout"] = demote(it["stdout"].as_str().unwrap()).into());
+        now =
+            now.change(host, "raft.sh", |answer| answer["stdout"] = demote(answer["stdout"].as_str().unwrap()).into());
     }
     let old = json!([{ "id": "other", "address": "10.66.0.12:8300", "voter": true }]);
     now.before["each"]["consul-1"]["reading"] =
@@ -160,13 +162,14 @@ fn fence_names_the_whole_old_side() {
 
 #[test]
 fn fence_needs_the_members_of_the_survivor() {
-    let blind = recorded("healthy").change("consul-1", "raft.sh", |it| *it = Json::Null);
+    let blind = recorded("healthy").change("consul-1", "raft.sh", |answer| *answer = Json::Null);
     assert!(has(&fence(blind, "consul-2", 9, "run-1")["refusal"], "no Raft data that can be read"));
 }
 
 #[test]
 fn fence_spares_a_leader_at_a_new_address() {
-    let moved = recorded("healthy").change("consul-3", "settings", |it| it["values"]["address"] = "10.66.9.13".into());
+    let moved =
+        recorded("healthy").change("consul-3", "settings", |answer| answer["values"]["address"] = "10.66.9.13".into());
     assert!(has(&fence(moved, "consul-3", 9, "run-1")["refusal"], "it leads the survivors"));
 }
 
@@ -198,10 +201,10 @@ fn restore_claims_nothing_of_an_unreachable_host() {
 fn restore_stops_a_server_that_keeps_crashing() {
     let refuses = |has_crashed: bool| {
         let restarted = recorded("crash-loop")
-            .change("consul-3", r#"{"service":"consul"}"#, |it| it["state"] = "running".into())
-            .change("consul-3", "last_exit", |it| it["failed"] = has_crashed.into());
+            .change("consul-3", r#"{"service":"consul"}"#, |answer| answer["state"] = "running".into())
+            .change("consul-3", "last_exit", |answer| answer["failed"] = has_crashed.into());
         let output = restarted.output(Some("restore"), json!({ "beside_leader": false, "data_is_useless": true }));
-        output.refusals.iter().any(|it| it.to_string().contains("whether it has a leader"))
+        output.refusals.iter().any(|refusal| refusal.to_string().contains("whether it has a leader"))
     };
     assert_eq!([true, false].map(refuses), [false, true]);
 }
@@ -227,7 +230,7 @@ fn stats_of_current_consul() {
         serf_wan:\n\tfailed = 0\n\tleft = 0\n\tmembers = 2\n";
     let Stats { term, index, applied, leader, servers, alive, failed } = Stats::parse(text).unwrap();
     assert_eq!((term, index, applied, &*leader, alive, failed), (7, 70003, Some(70001), "[fd00::2]:8300", 37, 1));
-    let servers: Vec<_> = servers.iter().map(|it| (&*it.address, it.voter)).collect();
+    let servers: Vec<_> = servers.iter().map(|server| (&*server.address, server.voter)).collect();
     assert_eq!(servers, [("[fd00::2]:8300", true), ("[fd00::3]:8300", false)]);
 }
 
@@ -256,7 +259,9 @@ fn logging(errors: &[&str]) -> Recording {
 }
 
 fn without_api(recording: Recording) -> Recording {
-    ["http", "raft.sh"].iter().fold(recording, |all, asked| all.change("consul-1", asked, |it| *it = Json::Null))
+    ["http", "raft.sh"]
+        .iter()
+        .fold(recording, |all, asked| all.change("consul-1", asked, |answer| *answer = Json::Null))
 }
 
 #[test]
@@ -280,19 +285,20 @@ fn wrong_id_in_raft_needs_allow_outsider() {
     let lone = recorded("lost-quorum");
     assert_eq!(lone.survey()["survey"]["outsider"], false);
     assert_eq!(
-        lone.change("consul-1", "node-id", |it| it["value"] = "new".into()).survey()["survey"]["outsider"],
+        lone.change("consul-1", "node-id", |answer| answer["value"] = "new".into()).survey()["survey"]["outsider"],
         true
     );
 }
 
 #[test]
 fn stopped_server_with_a_template_has_not_moved() {
-    let template = |it: &mut Json| {
-        it["values"]["address"] = "{{ GetPrivateIP }}".into();
-        it["addresses"] = json!([{ "interface": "eth1", "ip": "10.66.5.3" }]);
+    let template = |answer: &mut Json| {
+        answer["values"]["address"] = "{{ GetPrivateIP }}".into();
+        answer["addresses"] = json!([{ "interface": "eth1", "ip": "10.66.5.3" }]);
     };
-    let second =
-        |it: &mut Json| *it = serde_json::from_str(&it.to_string().replace("10.66.0.13", "10.66.5.3")).unwrap();
+    let second = |answer: &mut Json| {
+        *answer = serde_json::from_str(&answer.to_string().replace("10.66.0.13", "10.66.5.3")).unwrap()
+    };
     let all = recorded("mended").change("consul-3", "datacenter", template).change("consul-3", "raft_log", second);
     assert_eq!(all.survey()["each"]["consul-3"]["serf_address"], "10.66.5.3:8301");
     let alone = all.without("consul-1").without("consul-2");

@@ -39,9 +39,9 @@ fn newer_snapshot_is_forced_alone() {
 
 #[test]
 fn snapshot_needs_consent_and_a_second_look() {
-    let force = |it: Recording| it.inspect(Some("force"), json!({ "lost": ["nomad-1", "nomad-3"] }));
+    let force = |recording: Recording| recording.inspect(Some("force"), json!({ "lost": ["nomad-1", "nomad-3"] }));
     let (asked, store) = (r#"{"raft_log":{"path":"/var/lib/nomad/server/raft"}}"#, "/var/lib/nomad/server/raft/wal");
-    let found = force(with_snapshot(52).change("nomad-2", asked, |it| it["store"] = "wal".into()));
+    let found = force(with_snapshot(52).change("nomad-2", asked, |answer| answer["store"] = "wal".into()));
     assert_says(&found["refusal"], "give up all later writes, add `-p discard_data=true`");
     assert_eq!([&found["forced"]["moves"][0]["from"], &found["forced"]["moves"][1]["to"]], [store; 2]);
     assert_says(&force(with_snapshot(52).once("nomad-2", asked))["refusal"], "could not be read a second time");
@@ -199,7 +199,7 @@ fn spoilt_entry_holds_the_start() {
 
 #[test]
 fn failed_comparison_is_shown() {
-    let why = |it: Recording| it.survey()["table"][0]["why"].take();
+    let why = |recording: Recording| recording.survey()["table"][0]["why"].take();
     let large = json!({ "exit": 3, "stdout": "", "stderr": "" });
     assert_eq!(
         why(Recording::of("consul", "crash-loop").add("consul-1", "keys.sh 31", &large)),
@@ -253,11 +253,11 @@ fn writes_and_lag_are_no_difference() {
 fn log_store_settings_count() {
     let causes = |key: &str, value: &str| {
         Recording::of("consul", "mended")
-            .change("consul-3", "settings", |it| it["values"][key] = value.into())
-            .change("consul-3", "raft_log", |it| it["store"] = "wal".into())
-            .change("consul-3", "raft.db", |it| it["size_bytes"] = 0.into())
-            .change("consul-3", "wal-meta.db", |it| it["size_bytes"] = 1.into())
-            .change("consul-3", "volume", |it| it["free_bytes"] = (100 << 20).into())
+            .change("consul-3", "settings", |answer| answer["values"][key] = value.into())
+            .change("consul-3", "raft_log", |answer| answer["store"] = "wal".into())
+            .change("consul-3", "raft.db", |answer| answer["size_bytes"] = 0.into())
+            .change("consul-3", "wal-meta.db", |answer| answer["size_bytes"] = 1.into())
+            .change("consul-3", "volume", |answer| answer["free_bytes"] = (100 << 20).into())
             .survey()["each"]["consul-3"]["cause"]
             .take()
     };
@@ -269,8 +269,10 @@ fn log_store_settings_count() {
 fn unwritten_node_id_is_no_damage() {
     let damaged = |why: &str| {
         Recording::of("consul", "crash-loop")
-            .change("consul-3", "node-id", |it| it["value"] = "".into())
-            .change("consul-3", "last_exit", |it| it["reason"] = format!("failed to setup node ID: {why}").into())
+            .change("consul-3", "node-id", |answer| answer["value"] = "".into())
+            .change("consul-3", "last_exit", |answer| {
+                answer["reason"] = format!("failed to setup node ID: {why}").into()
+            })
             .survey()["are"]["damaged"]
             .take()
     };

@@ -26,7 +26,7 @@ pub fn printing(key: &str, value: Json) -> impl Fn(&mut Json) {
 /// Gives etcd-3 of `lost` its sound copy back.
 fn with_two_copies() -> Recording {
     let disk = healthy().survey()["each"]["etcd-3"]["disk"].take();
-    lost().change("etcd-3", "etcd_log", |it| *it = disk.clone())
+    lost().change("etcd-3", "etcd_log", |answer| *answer = disk.clone())
 }
 
 /// The duty for etcd-3, after etcd-1 has become a cluster of its own.
@@ -35,7 +35,7 @@ fn fence(change: impl Fn(&mut Json)) -> Json {
     before["targets"]["known"] = json!(["etcd-1"]);
     let alone = json!([{ "id": "1", "name": "etcd-1", "urls": ["http://10.66.0.11:2380"] }]);
     let mut now = with_two_copies()
-        .change("etcd-1", "etcd_log", |it| (it["cluster"], it["member"]) = (json!("new"), json!("1")))
+        .change("etcd-1", "etcd_log", |answer| (answer["cluster"], answer["member"]) = (json!("new"), json!("1")))
         .change("etcd-3", "etcd_log", change);
     for (key, value) in [("works", json!(true)), ("serves", json!("ok")), ("leader", json!("1")), ("members", alone)] {
         now = now.change("etcd-1", "state.sh", printing(key, value));
@@ -59,7 +59,7 @@ fn alarm_is_an_outage() {
 fn health_needs_every_answer() {
     for question in ["settings", "tools.sh", "volume", "state.sh", "hashkv", "reach.sh"] {
         assert_ne!(
-            healthy().change("etcd-2", question, |it| *it = Json::Null).survey()["state"],
+            healthy().change("etcd-2", question, |answer| *answer = Json::Null).survey()["state"],
             "healthy",
             "{question}"
         );
@@ -93,7 +93,7 @@ fn partition_is_not_forced() {
 
 #[test]
 fn newer_damaged_copy_is_kept() {
-    let newer = lost().change("etcd-3", "etcd_log", |it| (it["term"], it["index"]) = (json!(2), json!(99)));
+    let newer = lost().change("etcd-3", "etcd_log", |answer| (answer["term"], answer["index"]) = (json!(2), json!(99)));
     let found = newer.survey();
     assert_eq!(json!([found["force"]["refused"], found["plan"]["force"]]), json!(["damaged", false]));
     assert!(newer.inspect(Some("force"), json!({}))["refusal"].as_str().unwrap().contains("discard_data"));
@@ -101,14 +101,14 @@ fn newer_damaged_copy_is_kept() {
 
 #[test]
 fn early_entry_tells_histories_apart() {
-    let found = healthy().change("etcd-3", "etcd_log", |it| it["mark"] = json!("00")).survey();
+    let found = healthy().change("etcd-3", "etcd_log", |answer| answer["mark"] = json!("00")).survey();
     assert!(found["messages"]["two_histories"].as_str().unwrap().contains("etcd-3"));
 }
 
 #[test]
 fn old_crash_counts() {
     let crash = json!({ "failed": true, "reason": "bad flag", "age_seconds": 60 });
-    let found = with_two_copies().change("etcd-3", "last_exit", |it| *it = crash.clone()).survey();
+    let found = with_two_copies().change("etcd-3", "last_exit", |answer| *answer = crash.clone()).survey();
     assert_eq!(json!([found["causes"]["crash"], found["plan"]["returning"]]), json!([["etcd-3"], []]));
 }
 
@@ -116,15 +116,15 @@ fn old_crash_counts() {
 fn fence_names_its_loss() {
     let verdict = |found: Json| json!([found["refusal"], found["plan"]["due"], found["fence"]["loses"]]);
     assert_eq!(verdict(fence(|_| {})), json!(["", true, []]));
-    assert_eq!(verdict(fence(|it| it["index"] = json!(99))), json!(["", true, ["etcd-3"]]));
-    assert_eq!(verdict(fence(|it| it["mark"] = json!("00"))), json!(["", true, ["etcd-3"]]));
+    assert_eq!(verdict(fence(|answer| answer["index"] = json!(99))), json!(["", true, ["etcd-3"]]));
+    assert_eq!(verdict(fence(|answer| answer["mark"] = json!("00"))), json!(["", true, ["etcd-3"]]));
 }
 
 #[test]
 fn fence_spares_others() {
-    assert_eq!(fence(|it| it["cluster"] = json!("new"))["plan"]["due"], false);
-    assert_eq!(fence(|it| *it = Json::Null)["safe"], false);
-    let stranger = fence(|it| (it["cluster"], it["members"]) = (json!("other"), json!([])));
+    assert_eq!(fence(|answer| answer["cluster"] = json!("new"))["plan"]["due"], false);
+    assert_eq!(fence(|answer| *answer = Json::Null)["safe"], false);
+    let stranger = fence(|answer| (answer["cluster"], answer["members"]) = (json!("other"), json!([])));
     assert!(stranger["refusal"].as_str().unwrap().contains("does not know"));
 }
 
@@ -135,8 +135,9 @@ fn dropped_member_may_lose_writes() {
     let old_id = |log: &mut Json| {
         *log = serde_json::from_str(&log.to_string().replace(log["member"].as_str().unwrap(), "abc")).unwrap();
     };
-    let dropped =
-        healthy.change("etcd-3", "etcd_log", old_id).change("etcd-3", "state.sh", |it| it["stdout"] = "{}".into());
+    let dropped = healthy
+        .change("etcd-3", "etcd_log", old_id)
+        .change("etcd-3", "state.sh", |answer| answer["stdout"] = "{}".into());
     let ports = "reach.sh 3 10.66.0.11:2380 10.66.0.12:2380 10.66.0.13:2380 10.66.0.11:2379 10.66.0.12:2379";
     let answer = json!({ "exit": 0, "stdout": "{}", "stderr": "" });
     let dropped = ["etcd-1", "etcd-2", "etcd-3"].iter().fold(dropped, |all, host| all.add(host, ports, &answer));
@@ -156,7 +157,9 @@ fn dropped_member_may_lose_writes() {
 #[test]
 fn sound_database_is_the_floor() {
     let with = |applied: u64| {
-        lost().change("etcd-3", "etcd_log", |it| (it["db"], it["applied"]) = (json!(true), json!(applied))).survey()
+        lost()
+            .change("etcd-3", "etcd_log", |answer| (answer["db"], answer["applied"]) = (json!(true), json!(applied)))
+            .survey()
     };
     assert_eq!(with(2)["plan"]["force"], true);
     let found = with(500);

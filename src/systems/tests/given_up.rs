@@ -19,7 +19,7 @@ fn noted(system: &str) -> (Recording, String) {
 }
 
 fn fences(found: &Json) -> &Json {
-    Some(&found["survey"]["fences"]).filter(|it| !it.is_null()).unwrap_or(&found["more"]["fences"])
+    Some(&found["survey"]["fences"]).filter(|fences| !fences.is_null()).unwrap_or(&found["more"]["fences"])
 }
 
 #[test]
@@ -37,8 +37,9 @@ fn nobody_waits_for_the_vote_of_an_unfenced_server() {
     let waits = |mut recording: Recording| {
         for host in recording.hosts() {
             let demote = |text: &str| text.replace("Voter ID:ea90", "Nonvoter ID:ea90");
-            recording =
-                recording.change(&host, "raft.sh", |it| it["stdout"] = demote(it["stdout"].as_str().unwrap()).into());
+            recording = recording.change(&host, "raft.sh", |answer| {
+                answer["stdout"] = demote(answer["stdout"].as_str().unwrap()).into()
+            });
         }
         recording.survey()["ways"]["wait"]["recommended"] == true
     };
@@ -84,8 +85,9 @@ fn waiting_peers_json_gives_nobody_up() {
     let stopped = Recording::of("nomad", "stopped");
     let note = json!({ "run": RUN, "kept": "a", "entry": { "term": 2, "index": 5 }, "checksums": [], "lost": ["b"] });
     let noted = stopped.like("nomad-2", "given-up.json", &json!({ "value": note.to_string() }));
-    let waits = noted.clone().change("nomad-2", "peers.json", |it| *it = json!({ "exists": true }));
-    let seen = |it: &Recording| json!([fences(&it.survey())["run"], fences(&it.survey())["waiting"]]);
+    let waits = noted.clone().change("nomad-2", "peers.json", |answer| *answer = json!({ "exists": true }));
+    let seen =
+        |recording: &Recording| json!([fences(&recording.survey())["run"], fences(&recording.survey())["waiting"]]);
     assert_eq!([seen(&noted), seen(&waits)], [json!([RUN, []]), json!([null, ["nomad-2"]])]);
     assert_eq!(seen(&noted.like("nomad-2", "peers.draft", &json!({ "value": "[]" }))), seen(&waits));
 }
@@ -102,7 +104,8 @@ fn restore_gives_up_only_those_that_stay_away() {
     for system in ["consul", "nomad", "vault"] {
         let (recording, back) = noted(system);
         let id = recording.survey()["each"][&back]["reading"]["id"].take();
-        let lost = |it: Recording| it.inspect(Some("restore"), params.clone())["forced"]["note"]["lost"].take();
+        let lost =
+            |recording: Recording| recording.inspect(Some("restore"), params.clone())["forced"]["note"]["lost"].take();
         assert_eq!(lost(recording.clone()), json!([]), "{system}");
         assert_eq!(lost(recording.silent(&back)), json!([id]), "{system}");
     }
@@ -129,8 +132,8 @@ fn lost_server_that_the_leader_lists_again_is_kept_away() {
     let (mut recording, lost) = noted("consul");
     assert_eq!(fences(&recording.clone().silent(&lost).survey())["keep_away"], Json::Null, "it has a vote");
     for host in recording.hosts() {
-        recording = recording.change(&host, "raft.sh", |it| {
-            it["stdout"] = it["stdout"].as_str().unwrap().replace("Voter ID:ea90", "Nonvoter ID:ea90").into();
+        recording = recording.change(&host, "raft.sh", |answer| {
+            answer["stdout"] = answer["stdout"].as_str().unwrap().replace("Voter ID:ea90", "Nonvoter ID:ea90").into();
         });
     }
     let found = recording.silent(&lost).survey();

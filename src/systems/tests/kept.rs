@@ -45,7 +45,7 @@ struct Scene {
 impl Scene {
     fn started_empty(system: &'static str) -> Self {
         let kinds = [("consul", "useless"), ("nomad", "replaced"), ("vault", "old"), ("etcd", "before")];
-        let kind = kinds.iter().find(|it| it.0 == system).unwrap().1;
+        let kind = kinds.iter().find(|kind| kind.0 == system).unwrap().1;
         Self {
             system,
             holders: &[0, 1, 2],
@@ -84,7 +84,11 @@ impl Scene {
                     all["mark"].take();
                     all
                 };
-                recording.change(host, "etcd_log", |it| *it = with(&self.live)).like(host, &path, &with(&self.copy))
+                recording.change(host, "etcd_log", |answer| *answer = with(&self.live)).like(
+                    host,
+                    &path,
+                    &with(&self.copy),
+                )
             } else {
                 recording.like(host, "checksums", &self.live).like(host, &path, &self.copy)
             };
@@ -196,8 +200,9 @@ fn copy_is_harmless_only_with_proof() {
 fn fenced_copy_is_compared_with_the_kept_one() {
     let live = log(&[[2, 11], [3, 12]], 30, 5);
     let seen = |copy: Json| {
-        let it = Scene { kind: "fenced", copy, live: live.clone(), ..Scene::rejoined("consul") }.listed(Some([2, 11]));
-        ["may_have_writes", "followed"].map(|key| it[key] == true)
+        let scene =
+            Scene { kind: "fenced", copy, live: live.clone(), ..Scene::rejoined("consul") }.listed(Some([2, 11]));
+        ["may_have_writes", "followed"].map(|key| scene[key] == true)
     };
     assert_eq!(seen(young(11, 1)), [false, false], "no newer");
     assert_eq!(seen(young(12, 1)), [true, false], "one write more");
@@ -211,8 +216,8 @@ fn followed_copy_is_marked_after_the_log_has_moved_on() {
         let mut copy = log(&[[2, 11], [3, 12]], 20, 5);
         (copy["applied"], copy["since"], copy["servers"]) = (snapshot.into(), 15.into(), json!([{ "id": "kept" }]));
         let scene = Scene { kind: "fenced", copy, live: log(&[[3, 900]], 950, 1), ..Scene::rejoined("consul") };
-        let it = scene.listed(Some([2, 11]));
-        ["may_have_writes", "followed"].map(|key| it[key] == true)
+        let scene = scene.listed(Some([2, 11]));
+        ["may_have_writes", "followed"].map(|key| scene[key] == true)
     };
     assert_eq!([seen(11), seen(0)], [[false, true], [true, false]]);
 }

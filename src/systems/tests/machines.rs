@@ -55,7 +55,7 @@ fn a_name_and_its_address_count_once() {
 fn join_lists_name_only_machines() {
     let list =
         ["a:8301", "[fd00::1]:1", "x=http://b:2380,y=https://c/", "provider=aws a=b,c", "exec=find", "-o", "{{ IP }}"];
-    let found: Vec<String> = joins(&list.map(Into::into)).into_iter().map(|it| it.address).collect();
+    let found: Vec<String> = joins(&list.map(Into::into)).into_iter().map(|member| member.address).collect();
     assert_eq!(found, ["a", "fd00::1", "b", "c"]);
 }
 

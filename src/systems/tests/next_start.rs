@@ -13,7 +13,7 @@ fn failed(exit: u8, error: &str) -> Json {
 /// The refusal of a way that is about the next start.
 fn refusal(recording: &Recording, way: &str, params: Json) -> String {
     let found = recording.clone().ready_for_run().output(Some(way), params);
-    found.refusals.iter().map(ToString::to_string).filter(|it| it.contains("skip_settings_check")).collect()
+    found.refusals.iter().map(ToString::to_string).filter(|refusal| refusal.contains("skip_settings_check")).collect()
 }
 
 fn validated(system: &str, answer: &Json) -> Recording {
@@ -42,10 +42,10 @@ fn server_that_stays_up_or_stays_down_is_not_asked() {
 
 #[test]
 fn only_our_own_call_excuses_a_failure() {
-    let counts = |it: &Recording| !refusal(it, "restart", json!({})).is_empty();
+    let counts = |recording: &Recording| !refusal(recording, "restart", json!({})).is_empty();
     let no_folder = validated("consul", &failed(1, "Config validation failed: data_dir cannot be empty"));
     assert!(!counts(&no_folder));
-    assert!(counts(&no_folder.change("consul-1", "settings", |it| it["values"]["data_dir"] = Json::Null)));
+    assert!(counts(&no_folder.change("consul-1", "settings", |answer| answer["values"]["data_dir"] = Json::Null)));
     assert!(!counts(&validated("nomad", &failed(1, "Must specify either server, client or dev mode"))));
     assert!(!counts(&validated("nomad", &failed(1, "Usage: nomad [-version] [-help] <command> [args]"))));
     assert!(!counts(&validated("consul", &failed(127, "consul: not found"))));
@@ -66,8 +66,8 @@ fn file_that_is_gone_refuses_a_stop() {
     for system in ["consul", "etcd", "nomad", "vault"] {
         let host = format!("{system}-1");
         let recording =
-            Recording::of(system, "healthy").like(&host, "absent.sh", &gone).change(&host, "settings ", |it| {
-                let values = it["values"].as_object_mut().unwrap().iter_mut();
+            Recording::of(system, "healthy").like(&host, "absent.sh", &gone).change(&host, "settings ", |answer| {
+                let values = answer["values"].as_object_mut().unwrap().iter_mut();
                 values.for_each(|(name, value)| *value = named.get(name).unwrap_or(value).clone());
             });
         for way in ["force", "restart", "restore"] {
@@ -81,8 +81,9 @@ fn file_that_is_gone_refuses_a_stop() {
 fn postgres_restart_needs_its_certificate() {
     let printed = |text: &str| json!({ "exit": 0, "stdout": text, "stderr": "" });
     let unbound = Recording::of("postgres", "healthy")
-        .change("postgres-1", "live.sh", |it| {
-            it["stdout"] = it["stdout"].as_str().unwrap().replace("listen_addresses=*", "listen_addresses=db").into();
+        .change("postgres-1", "live.sh", |answer| {
+            answer["stdout"] =
+                answer["stdout"].as_str().unwrap().replace("listen_addresses=*", "listen_addresses=db").into();
         })
         .like("postgres-1", "unbound.sh", &printed("unbound=10.0.0.9"));
     assert_eq!(refusal(&unbound, "restart", json!({})), "");

@@ -38,7 +38,7 @@ fn timeouts_hide_nothing() {
 #[test]
 fn health_needs_answers() {
     for asked in ["settings", "leader?stale", "jwks"] {
-        let found = nomad("healthy").change("nomad-2", asked, |it| *it = Json::Null).survey();
+        let found = nomad("healthy").change("nomad-2", asked, |answer| *answer = Json::Null).survey();
         assert_ne!(found["state"], "healthy", "{asked}");
     }
 }
@@ -46,26 +46,27 @@ fn health_needs_answers() {
 #[test]
 fn unknown_peers_file_refuses() {
     assert_eq!(refusal(&nomad("stopped"), "ask", &["nomad-2"]), "");
-    let late = nomad("stopped").change("nomad-2", "peers.json", |it| *it = Json::Null);
+    let late = nomad("stopped").change("nomad-2", "peers.json", |answer| *answer = Json::Null);
     assert!(refusal(&late, "ask", &["nomad-2"]).contains("peers.json"));
 }
 
 #[test]
 fn unknown_id_refuses() {
-    let late = nomad("healthy").change("nomad-2", "node-id", |it| *it = Json::Null);
+    let late = nomad("healthy").change("nomad-2", "node-id", |answer| *answer = Json::Null);
     assert!(refusal(&late, "rejoin", &["nomad-3"]).contains("nomad-2: its node-id is unknown: no answer in time"));
 }
 
 #[test]
 fn stop_names_the_allocations() {
     let all = json!([{ "JobID": "web", "NodeID": "n2" }, { "JobID": "web", "NodeID": "n2" }, { "JobID": "db", "NodeID": "n1" }]);
-    let both = nomad("healthy").change("nomad-2", "settings", |it| it["values"]["client"] = true.into()).like(
+    let both = nomad("healthy").change("nomad-2", "settings", |answer| answer["values"]["client"] = true.into()).like(
         "nomad-2",
         "client-id",
         &json!({ "value": "n2" }),
     );
-    let work =
-        |it: Recording| it.ready_for_run().inspect(Some("remove"), json!({ "named": ["nomad-2"] }))["each"].take();
+    let work = |recording: Recording| {
+        recording.ready_for_run().inspect(Some("remove"), json!({ "named": ["nomad-2"] }))["each"].take()
+    };
     let told =
         work(both.clone().like("nomad-2", "/v1/allocations", &json!({ "status": 200, "body": all.to_string() })));
     assert!(told["nomad-2"]["work"].as_str().unwrap().contains("2 allocations of web,"));

@@ -10,7 +10,7 @@ fn says(found: &Json, code: &str, words: &str) {
 }
 
 fn untried() -> Recording {
-    Recording::of("vault", "lost").change("vault-1", "reach.sh", |it| *it = Json::Null)
+    Recording::of("vault", "lost").change("vault-1", "reach.sh", |answer| *answer = Json::Null)
 }
 
 #[test]
@@ -34,7 +34,7 @@ fn pod_without_node_does_not_run() {
 
 #[test]
 fn copy_is_newer_only_after_second_reading() {
-    let stopped = Recording::of("consul", "crash-loop").change("consul-3", "last_exit", |it| *it = json!({}));
+    let stopped = Recording::of("consul", "crash-loop").change("consul-3", "last_exit", |answer| *answer = json!({}));
     let before = stopped.survey();
     let leader = before["leader"].as_str().unwrap();
     let term = &before["each"][leader]["reading"]["log"]["term"];
@@ -61,8 +61,8 @@ fn lack_of_memory_names_the_limit() {
 fn standalone(initialized: bool, sealed: bool) -> Json {
     let status = json!({ "type": "shamir", "initialized": initialized, "sealed": sealed, "storage_type": "file" });
     let alone = Recording::of("vault", "healthy").without("vault-2").without("vault-3");
-    let alone = alone.change("vault-1", "seal-status", |it| it["body"] = status.to_string().into());
-    let alone = alone.change("vault-1", "sys/leader", |it| it["body"] = r#"{"ha_enabled":false}"#.into());
+    let alone = alone.change("vault-1", "seal-status", |answer| answer["body"] = status.to_string().into());
+    let alone = alone.change("vault-1", "sys/leader", |answer| answer["body"] = r#"{"ha_enabled":false}"#.into());
     let alone = alone.set("vault-1", "vars", json!({ "vault_expected_servers": 1 }));
     alone.change("vault-1", "raft_log", |log| *log = json!({ "state": "empty" })).survey()
 }
@@ -70,7 +70,7 @@ fn standalone(initialized: bool, sealed: bool) -> Json {
 #[test]
 fn file_storage_gets_a_verdict() {
     let all @ [_, sealed, empty] = &[standalone(true, false), standalone(true, true), standalone(false, true)];
-    assert_eq!(all.each_ref().map(|it| &it["state"]), ["healthy", "outage", "outage"]);
+    assert_eq!(all.each_ref().map(|found| &found["state"]), ["healthy", "outage", "outage"]);
     assert_eq!(sealed["ways"]["start"]["recommended"], true);
     says(empty, "no_data", "no data in its storage");
     says(empty, "no_data", "Only if this Vault is new, run `vault operator init`");
@@ -79,15 +79,17 @@ fn file_storage_gets_a_verdict() {
 #[test]
 fn file_storage_has_no_snapshot() {
     let crash = Recording::of("vault", "crash").without("vault-1").without("vault-2");
-    let file = |it: &mut Json| (it["error"], it["values"]["storages"]) = (Json::Null, json!([{ "label": "file" }]));
+    let file = |answer: &mut Json| {
+        (answer["error"], answer["values"]["storages"]) = (Json::Null, json!([{ "label": "file" }]))
+    };
     let found = crash.change("vault-3", "node_id", file).survey();
     assert!(found["messages"]["crash"].as_str().unwrap().ends_with("and start it."), "{}", found["messages"]);
 }
 
 #[test]
 fn dev_mode_has_plain_http() {
-    let dev =
-        Recording::of("vault", "healthy").change("vault-1", "node_id", |it| it["values"] = json!({ "dev": true }));
+    let dev = Recording::of("vault", "healthy")
+        .change("vault-1", "node_id", |answer| answer["values"] = json!({ "dev": true }));
     assert_eq!(dev.survey()["each"]["vault-1"]["http_addr"], "http://127.0.0.1:8200");
 }
 
@@ -95,9 +97,9 @@ fn dev_mode_has_plain_http() {
 fn lone_pod_may_move() {
     let alone = Recording::of("consul", "healthy").without("consul-1").without("consul-2");
     let others = regex::Regex::new(r" ?\{[^}]*0\.1[12]:8300\} ?").unwrap();
-    let moved = alone.change("consul-3", "raft.sh", |it| {
-        let text = others.replace_all(it["stdout"].as_str().unwrap(), "");
-        it["stdout"] = text.replace("Address:10.66.0.13", "Address:10.66.9.13").into();
+    let moved = alone.change("consul-3", "raft.sh", |answer| {
+        let text = others.replace_all(answer["stdout"].as_str().unwrap(), "");
+        answer["stdout"] = text.replace("Address:10.66.0.13", "Address:10.66.9.13").into();
     });
     for (pod_state, state) in [("listed", "healthy"), ("", "degraded")] {
         let vars = json!({ "pod_state": pod_state, "consul_expected_servers": 1 });

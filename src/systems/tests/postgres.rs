@@ -124,7 +124,7 @@ fn late_fence_needs_a_promoted_copy() {
         (recorded("stopped"), "no promoted copy"),
         (first("files.sh", "identifier=", "identifier=1"), "another cluster"),
         (first("wal.sh", "scan=00000001", "scan=00000003"), "promoted after"),
-        (recorded("forked").change(FIRST, "wal.sh", |it| *it = Json::Null), "cannot be read"),
+        (recorded("forked").change(FIRST, "wal.sh", |answer| *answer = Json::Null), "cannot be read"),
     ] {
         assert!(fence(now)["refusal"].as_str().unwrap().contains(words), "{words}");
     }
@@ -157,7 +157,11 @@ fn says(text: &Json, words: &str) {
 }
 
 fn without_wal(said: &str) -> Recording {
-    recorded("stopped").change(FIRST, "wal.sh", |it| *it = printed(said)).add(FIRST, "login.sh upstream", &printed(""))
+    recorded("stopped").change(FIRST, "wal.sh", |answer| *answer = printed(said)).add(
+        FIRST,
+        "login.sh upstream",
+        &printed(""),
+    )
 }
 
 fn failover(recording: &Recording, discard_data: bool) -> Json {
@@ -203,19 +207,21 @@ fn deleted_wal_has_a_way_on() {
 #[test]
 fn panicking_standby_gets_a_new_copy() {
     has(&recorded("panic").survey()["survey"], &json!({ "to_start": [], "to_rebuild": THIRD, "new_copy": true }));
-    let denied = recorded("panic").change(THIRD, "main/log", |it| it["reason"] = "a: Permission denied".into());
+    let denied = recorded("panic").change(THIRD, "main/log", |answer| answer["reason"] = "a: Permission denied".into());
     has(&denied.survey()["survey"], &json!({ "to_start": [THIRD], "to_rebuild": null }));
 }
 
 #[test]
 fn translated_logs_are_read() {
     let found = recorded("panic")
-        .change(THIRD, "/var/log", |it| it["lines"] = json!(["LOG:  Logausgabe wird an Logsammelprozess umgeleitet"]))
-        .change(THIRD, "main/log", |it| it["lines"] = json!(["[7] PANIK:  falsche magische Zahl"]))
+        .change(THIRD, "/var/log", |answer| {
+            answer["lines"] = json!(["LOG:  Logausgabe wird an Logsammelprozess umgeleitet"])
+        })
+        .change(THIRD, "main/log", |answer| answer["lines"] = json!(["[7] PANIK:  falsche magische Zahl"]))
         .survey();
     assert_eq!(found["each"][THIRD]["why"], "falsche magische Zahl");
     has(&found["survey"], &json!({ "to_start": [THIRD], "to_rebuild": THIRD }));
-    let full = |it: &mut Json| *it = printed("FATAL:  tut mir leid, schon zu viele Verbindungen\nready=yes");
+    let full = |answer: &mut Json| *answer = printed("FATAL:  tut mir leid, schon zu viele Verbindungen\nready=yes");
     assert_eq!(recorded("healthy").change(FIRST, "live.sh", full).survey()["each"][FIRST]["crowded"], true);
 }
 
@@ -265,7 +271,7 @@ fn end_of_synchronous_commits_is_told() {
 
 #[test]
 fn full_disk_comes_before_a_start() {
-    let full = recorded("stopped").change(FIRST, "volume", |it| it["full"] = true.into());
+    let full = recorded("stopped").change(FIRST, "volume", |answer| answer["full"] = true.into());
     says(&failover(&full, true)["question"], "If you can repair it");
     says(&full.survey()["survey"]["causes"]["disk_full"], "postgres/failover");
 }
@@ -305,18 +311,19 @@ fn members_come_from_each_hint() {
 
 #[test]
 fn a_problem_alone_is_no_server() {
-    let cluster =
-        recorded("healthy")
-            .change(THIRD, "host.sh", |it| *it = printed(""))
-            .change(THIRD, "settings", |it| it["error"] = "no space left".into());
+    let cluster = recorded("healthy").change(THIRD, "host.sh", |answer| *answer = printed("")).change(
+        THIRD,
+        "settings",
+        |answer| answer["error"] = "no space left".into(),
+    );
     assert_eq!(cluster.inspect(Some("members"), json!({}))["members"]["without"], json!([THIRD]));
 }
 
 #[test]
 fn mute_server_is_quoted() {
     let errors = json!(["the database system is starting up", "no WAL in the archive"]);
-    let cluster = recorded("stopped").change(THIRD, "live.sh", |it| *it = printed("exit=2"));
-    let found = cluster.change(THIRD, "main/log", |it| it["errors"] = errors.clone()).survey();
+    let cluster = recorded("stopped").change(THIRD, "live.sh", |answer| *answer = printed("exit=2"));
+    let found = cluster.change(THIRD, "main/log", |answer| answer["errors"] = errors.clone()).survey();
     says(&found["survey"]["causes"]["no_answer"], "no WAL in the archive");
 }
 
@@ -361,7 +368,7 @@ fn check_needs_every_standby_fit() {
         recording.ready_for_run().output(Some("failover"), json!({ "primary": [FIRST] }))
     };
     for standby in [SECOND, THIRD] {
-        let frozen = || recorded("healthy").change(standby, "volume", |it| it["writable"] = false.into());
+        let frozen = || recorded("healthy").change(standby, "volume", |answer| answer["writable"] = false.into());
         let refusal = failover(frozen(), true).outputs["refusal"].to_string();
         assert!(refusal.contains("its disk is read-only"), "{refusal}");
         assert_eq!(failover(frozen(), false).outputs["refusal"], "");

@@ -26,7 +26,7 @@ impl Asker for Playing<'_> {
         };
         // the survey had only the server's own login
         let has_other_login =
-            manner.env.iter().any(|(name, _)| name == "DONOR") && self.0.iter().any(|it| is_like(&it));
+            manner.env.iter().any(|(name, _)| name == "DONOR") && self.0.iter().any(|line| is_like(&line));
         let answer = match self.0.iter().find(fits).filter(|_| !has_other_login).or_else(|| self.0.iter().find(is_like))
         {
             Some(line) if line["answer"].is_null() => Err(serde_json::from_value(line["no_answer"].clone()).unwrap()),
@@ -76,11 +76,11 @@ impl Recording {
     }
 
     pub fn hosts(&self) -> Vec<String> {
-        self.hosts.iter().map(|it| it.0[0]["host"].as_str().unwrap().to_owned()).collect()
+        self.hosts.iter().map(|recorded| recorded.0[0]["host"].as_str().unwrap().to_owned()).collect()
     }
 
     fn lines(&mut self, host: &str) -> &mut Vec<Json> {
-        &mut self.hosts.iter_mut().find(|it| it.0[0]["host"] == host).expect("a recorded host").0
+        &mut self.hosts.iter_mut().find(|recorded| recorded.0[0]["host"] == host).expect("a recorded host").0
     }
 
     /// Changes the answers of a host to the questions that contain `words`. Null stands for a timeout.
@@ -121,8 +121,9 @@ impl Recording {
 
     /// The answer of a host to the first question that contains `words`.
     pub fn answer(&self, host: &str, words: &str) -> Json {
-        let lines = &self.hosts.iter().find(|it| it.0[0]["host"] == host).expect("a recorded host").0;
-        lines.iter().find(|line| line["asked"].as_str().is_some_and(|it| it.contains(words))).unwrap()["answer"].clone()
+        let lines = &self.hosts.iter().find(|recorded| recorded.0[0]["host"] == host).expect("a recorded host").0;
+        lines.iter().find(|line| line["asked"].as_str().is_some_and(|text| text.contains(words))).unwrap()["answer"]
+            .clone()
     }
 
     /// Lets a host answer a question only the first time.
@@ -154,7 +155,7 @@ impl Recording {
     }
 
     pub fn without(mut self, host: &str) -> Self {
-        self.hosts.retain(|it| it.0[0]["host"] != host);
+        self.hosts.retain(|recorded| recorded.0[0]["host"] != host);
         self
     }
 
@@ -177,7 +178,7 @@ impl Recording {
             ("/v1/agent/members", json!({ "status": 200, "body": r#"[{"Name":"any"}]"# })),
             ("/v1/status/peers", json!({ "status": 200, "body": "[]" })),
         ];
-        for Recorded(lines) in self.hosts.iter_mut().filter(|it| it.0.len() > 1) {
+        for Recorded(lines) in self.hosts.iter_mut().filter(|recorded| recorded.0.len() > 1) {
             lines.extend(answers.iter().map(|(words, answer)| json!({ "like": words, "answer": answer })));
         }
         self
@@ -185,9 +186,12 @@ impl Recording {
 
     /// The recording once for each answer, with a timeout in its place, and the name of that question.
     pub fn with_each_timeout(&self) -> Vec<(String, Self)> {
-        let lines = self.hosts.iter().flat_map(|it| it.0[1..].iter().map(|line| [&it.0[0]["host"], &line["asked"]]));
+        let lines = self
+            .hosts
+            .iter()
+            .flat_map(|recorded| recorded.0[1..].iter().map(|line| [&recorded.0[0]["host"], &line["asked"]]));
         let late = |[host, asked]: [&str; 2]| {
-            (format!("{host}: {asked}"), self.clone().change(host, asked, |it| *it = Json::Null))
+            (format!("{host}: {asked}"), self.clone().change(host, asked, |answer| *answer = Json::Null))
         };
         lines.filter_map(|[host, asked]| Some(late([host.as_str()?, asked.as_str()?]))).collect()
     }
@@ -202,11 +206,11 @@ impl Recording {
     }
 
     pub fn output(&self, way: Option<&str>, params: Json) -> Output {
-        let playing: Vec<_> = self.hosts.iter().map(|it| Playing(&it.0, Mutex::default())).collect();
-        let hosts = playing.iter().map(|it| {
-            let [name, address] = ["host", "address"].map(|key| it.0[0][key].as_str().unwrap());
-            let vars = it.0[0].get("vars").cloned().unwrap_or(json!({}));
-            (Host::new(name, address, (it.0.len() > 1).then_some(it as &dyn Asker)), vars)
+        let playing: Vec<_> = self.hosts.iter().map(|recorded| Playing(&recorded.0, Mutex::default())).collect();
+        let hosts = playing.iter().map(|playing| {
+            let [name, address] = ["host", "address"].map(|key| playing.0[0][key].as_str().unwrap());
+            let vars = playing.0[0].get("vars").cloned().unwrap_or(json!({}));
+            (Host::new(name, address, (playing.0.len() > 1).then_some(playing as &dyn Asker)), vars)
         });
         let system = refloat_systems::all().iter().find(|system| system.name() == self.system).unwrap();
         let input = Input {

@@ -52,11 +52,11 @@ fn restart_keeps_the_quorum() {
 
 #[test]
 fn dropped_server_gets_its_vote_back() {
-    let drop_first = |it: &mut Json| {
-        let (before, list) = it["stdout"].as_str().unwrap().split_once("latest_configuration = [").unwrap();
+    let drop_first = |answer: &mut Json| {
+        let (before, list) = answer["stdout"].as_str().unwrap().split_once("latest_configuration = [").unwrap();
         let (list, after) = list.split_once(']').unwrap();
-        let kept: String = list.split_inclusive('}').filter(|it| !it.contains("10.66.0.11")).collect();
-        it["stdout"] = format!("{before}latest_configuration = [{}]{after}", kept.trim()).into();
+        let kept: String = list.split_inclusive('}').filter(|part| !part.contains("10.66.0.11")).collect();
+        answer["stdout"] = format!("{before}latest_configuration = [{}]{after}", kept.trim()).into();
     };
     let dropped = hanging().change("consul-2", "raft.sh", drop_first).change("consul-3", "raft.sh", drop_first);
     assert_eq!(order(dropped.clone(), &[])[0], json!(["consul-1"]));
@@ -71,7 +71,7 @@ fn restart_needs_a_server_that_would_start() {
         assert_eq!(refusal(recording, &["consul-1"]), "", "{words}");
     };
     refuses(consul().like("consul-2", " validate ", &invalid), "invalid config key x");
-    refuses(consul().change("consul-2", "peers.json", |it| it["exists"] = true.into()), "would force a quorum");
+    refuses(consul().change("consul-2", "peers.json", |answer| answer["exists"] = true.into()), "would force a quorum");
     let loading = printed("1 4 /var/lib/consul/raft/snapshots/2-9/state.bin");
     assert!(refusal(hanging().like("consul-1", "loading.sh", &loading), &[]).contains("it is starting"));
 }
@@ -79,7 +79,9 @@ fn restart_needs_a_server_that_would_start() {
 /// consul-1 hangs, and has these traits. The others have the `usual` ones.
 fn with_traits(own: &str, usual: [&str; 2]) -> Json {
     let all = [("consul-1", own), ("consul-2", usual[0]), ("consul-3", usual[1])];
-    all.into_iter().fold(hanging(), |it, (host, traits)| it.like(host, "traits.sh", &printed(traits))).survey()
+    all.into_iter()
+        .fold(hanging(), |recording, (host, traits)| recording.like(host, "traits.sh", &printed(traits)))
+        .survey()
 }
 
 #[test]
@@ -94,9 +96,12 @@ fn only_shared_values_are_usual() {
 
 #[test]
 fn different_setting_is_named() {
-    let set = |value: &'static str| move |it: &mut Json| it["outline"] = json!({ "limits.rpc_rate": value });
+    let set = |value: &'static str| move |answer: &mut Json| answer["outline"] = json!({ "limits.rpc_rate": value });
     let all = [("consul-1", "1"), ("consul-2", "500"), ("consul-3", "500")];
-    let found = all.into_iter().fold(hanging(), |it, (host, value)| it.change(host, "settings", set(value))).survey();
+    let found = all
+        .into_iter()
+        .fold(hanging(), |recording, (host, value)| recording.change(host, "settings", set(value)))
+        .survey();
     assert!(has(&found["messages"]["no_answer"], "limits.rpc_rate is 1 there, and 500 on the others"));
 }
 
@@ -110,8 +115,8 @@ fn restart_is_proposed_only_with_a_reason() {
     assert!(is_proposed("changed 3 /etc/consul.d/server.pem"));
     assert!(!is_proposed("changed 60 /etc/consul.d/server.pem"));
 
-    let old = hanging().change("consul-1", "settings", |it| it["launch"]["age_seconds"] = 3600.into());
-    let old = old.change("consul-1", r#"{"service""#, |it| it["age_seconds"] = 3600.into());
+    let old = hanging().change("consul-1", "settings", |answer| answer["launch"]["age_seconds"] = 3600.into());
+    let old = old.change("consul-1", r#"{"service""#, |answer| answer["age_seconds"] = 3600.into());
     assert_eq!(old.survey()["survey"]["to_restart"], json!(["consul-1"]));
 }
 

@@ -23,7 +23,7 @@ fn recorded(system: &str) -> Recording {
 fn sound(system: &str) -> Recording {
     let mut all = recorded(system);
     for host in all.hosts() {
-        all = all.change(&host, r#"{"volume""#, |it| it["free_percent"] = 50.into());
+        all = all.change(&host, r#"{"volume""#, |answer| answer["free_percent"] = 50.into());
         let answers = [
             (r#"{"service""#, json!({ "state": "running", "enabled": true })),
             ("absent.sh", printed("")),
@@ -34,7 +34,7 @@ fn sound(system: &str) -> Recording {
         all = answers.iter().fold(all, |all, (words, answer)| all.like(&host, words, answer));
         all = match system {
             "etcd" => next_start(all, &host, |_| {}),
-            "postgres" => all.change(&host, "files.sh", |it| append(it, "Data page checksum version=1")),
+            "postgres" => all.change(&host, "files.sh", |answer| append(answer, "Data page checksum version=1")),
             _ => all,
         };
     }
@@ -92,7 +92,7 @@ fn with_tls(system: &str, own: &[(&str, &str, i64)], ca: &[(&str, &str, i64)]) -
         _ => json!({ "cert": "/own", "ca": "/ca", "tls_rpc_on": ["true"] }),
     };
     let host = format!("{system}-2");
-    let set = |it: &mut Json| it["values"].as_object_mut().unwrap().extend(files.as_object().unwrap().clone());
+    let set = |answer: &mut Json| answer["values"].as_object_mut().unwrap().extend(files.as_object().unwrap().clone());
     let all = sound(system).change(&host, "settings ", set);
     all.add(&host, r#"{"certificate":"/own"}"#, &certificates(own)).add(
         &host,
@@ -144,7 +144,7 @@ fn certificates_end() {
         assert_eq!(json!([found["hosts"], found["date"]]), json!([[format!("{system}-2")], time(2)]));
         assert_eq!(json!([of(2)["state"], of(29)["risks"]["certificate_ends"]]), json!(["healthy", []]));
     }
-    let short = |it: &mut Json| *it = certificates(&[("own", "ca", 3)]);
+    let short = |answer: &mut Json| *answer = certificates(&[("own", "ca", 3)]);
     assert_only(&sound("postgres").change("postgres-2", "certificate", short), "certificate_ends postgres-2: A");
     assert_only(&sound("vault").change("vault-2", r#"{"certificate":{"#, short), "certificate_ends vault-2: The");
 }
@@ -164,7 +164,8 @@ fn only_issuers_count() {
 fn disks_fill() {
     for system in SYSTEMS {
         let host = format!("{system}-3");
-        let with = |key: &str, free: u64| sound(system).change(&host, r#"{"volume""#, |it| it[key] = free.into());
+        let with =
+            |key: &str, free: u64| sound(system).change(&host, r#"{"volume""#, |answer| answer[key] = free.into());
         assert_only(&with("free_percent", 10), &format!("disk_nearly_full {host}: A disk is 90% full"));
         assert_only(
             &with("free_inodes_percent", 2),
@@ -176,15 +177,17 @@ fn disks_fill() {
 
 #[test]
 fn quota_fills() {
-    let size = |it: &mut Json| {
-        let mut live: Json = serde_json::from_str(it["stdout"].as_str().unwrap()).unwrap();
+    let size = |answer: &mut Json| {
+        let mut live: Json = serde_json::from_str(answer["stdout"].as_str().unwrap()).unwrap();
         live["db_size"] = 1700.into();
-        it["stdout"] = live.to_string().into();
+        answer["stdout"] = live.to_string().into();
     };
-    let quota = |it: &mut Json| it["quota_backend_bytes"] = "2000".into();
+    let quota = |answer: &mut Json| answer["quota_backend_bytes"] = "2000".into();
     let all = sound("etcd").change("etcd-1", "state.sh", size);
-    let all =
-        all.hosts().iter().fold(all.clone(), |all, host| all.change(host, "settings ", |it| quota(&mut it["values"])));
+    let all = all
+        .hosts()
+        .iter()
+        .fold(all.clone(), |all, host| all.change(host, "settings ", |answer| quota(&mut answer["values"])));
     let found = &all.survey()["risks"]["quota_nearly_full"][0];
     assert_eq!(json!([found["hosts"], found["figure"], found["unit"]]), json!([["etcd-1"], 85, "percent"]));
 }
@@ -205,12 +208,12 @@ fn validator_is_quoted() {
 fn next_start_fails() {
     let gone = sound("vault").like("vault-1", "absent.sh", &printed("/etc/vault.key\n"));
     assert_only(&gone, "start_would_fail vault-1: The settings name /etc/vault.key, which does not exist.");
-    let torn = sound("vault").change("vault-1", "settings ", |it| it["malformed"] = "a.hcl, line 2".into());
+    let torn = sound("vault").change("vault-1", "settings ", |answer| answer["malformed"] = "a.hcl, line 2".into());
     assert_only(&torn, "start_would_fail vault-1: The settings are invalid: a.hcl, line 2.");
-    let moved = next_start(sound("etcd"), "etcd-3", |it| it["data_dir"] = "/srv".into());
+    let moved = next_start(sound("etcd"), "etcd-3", |answer| answer["data_dir"] = "/srv".into());
     assert_only(&moved, "start_would_fail etcd-3: The next start takes its data from /srv, not from /var/lib/etcd");
     for (value, words) in [("soon", "which is no number"), ("1", "less than five heartbeats")] {
-        let all = next_start(sound("etcd"), "etcd-3", |it| it["election_timeout"] = value.into());
+        let all = next_start(sound("etcd"), "etcd-3", |answer| answer["election_timeout"] = value.into());
         assert!(lines(&all, "message")[0].contains(words));
     }
 }
@@ -221,12 +224,12 @@ fn only_running_servers_must_be_enabled() {
     assert_only(&sound("vault").like("vault-2", r#"{"service""#, &off), "not_enabled vault-2: The service vault");
     let mut stopped = Recording::of("nomad", "stopped");
     stopped.context.risks = true;
-    let all = stopped
-        .hosts()
-        .iter()
-        .fold(stopped.clone(), |all, host| all.change(host, r#"{"service""#, |it| it["enabled"] = false.into()));
-    let running = all.survey()["each"].as_object().unwrap().values().filter(|it| it["running"] == true).count();
-    let named = all.survey()["risks"]["not_enabled"].as_array().unwrap().iter().find_map(|it| it["figure"].as_u64());
+    let all = stopped.hosts().iter().fold(stopped.clone(), |all, host| {
+        all.change(host, r#"{"service""#, |answer| answer["enabled"] = false.into())
+    });
+    let running = all.survey()["each"].as_object().unwrap().values().filter(|server| server["running"] == true).count();
+    let named =
+        all.survey()["risks"]["not_enabled"].as_array().unwrap().iter().find_map(|entry| entry["figure"].as_u64());
     assert!(running < 3 && named.unwrap_or(0) == running as u64, "{running} {named:?}");
 }
 
@@ -236,26 +239,27 @@ fn minority_differs() {
     assert_only(&old, "versions_differ nomad-1: The version on disk is `1.9.0`, but `1.11.3` on nomad-2, nomad-3.");
     let low = sound("postgres").like("postgres-3", "risks.sh", &printed(&POSTGRES.replace("=100", "=50")));
     assert_only(&low, "settings_differ postgres-3: max_connections is `50`, but `100` on");
-    let later = next_start(sound("etcd"), "etcd-2", |it| it["max_request_bytes"] = "9".into());
+    let later = next_start(sound("etcd"), "etcd-2", |answer| answer["max_request_bytes"] = "9".into());
     assert_only(&later, "settings_differ etcd-2: max-request-bytes on disk is `9`");
-    let usual = next_start(sound("etcd"), "etcd-2", |it| it["max_request_bytes"] = "1572864".into());
+    let usual = next_start(sound("etcd"), "etcd-2", |answer| answer["max_request_bytes"] = "1572864".into());
     assert_eq!(lines(&usual, "message"), [""; 0]);
 }
 
 #[test]
 fn bootstrap_is_left_on() {
-    let all = sound("consul").change("consul-1", "settings ", |it| it["values"]["bootstrap"] = true.into());
+    let all = sound("consul").change("consul-1", "settings ", |answer| answer["values"]["bootstrap"] = true.into());
     assert!(
         matches!(&lines(&all, "remedy")[..], [one] if one.starts_with("bootstrap_on consul-1") && one.ends_with("= 3."))
     );
-    let all = sound("nomad").change("nomad-1", "settings ", |it| it["values"]["expect"] = "1".into());
+    let all = sound("nomad").change("nomad-1", "settings ", |answer| answer["values"]["expect"] = "1".into());
     assert!(matches!(&lines(&all, "message")[..], [one] if one.starts_with("bootstrap_on nomad-1")));
 }
 
 #[test]
 fn voters_are_counted() {
     let edited = |from: &str, to: &str| {
-        let edit = |it: &mut Json| it["stdout"] = it["stdout"].as_str().unwrap().replacen(from, to, 1).into();
+        let edit =
+            |answer: &mut Json| answer["stdout"] = answer["stdout"].as_str().unwrap().replacen(from, to, 1).into();
         let all = sound("consul").hosts().iter().fold(sound("consul"), |all, host| all.change(host, "raft.sh", edit));
         lines(&all, "message").concat()
     };
@@ -274,8 +278,8 @@ fn wal_is_at_risk() {
     );
     assert_only(&says("archive_discards=t"), "archive_discards postgres-1");
     assert_only(&says("hba=/etc/pg_hba.conf, line 4"), "start_would_fail postgres-1");
-    let plain = |it: &mut Json| {
-        it["stdout"] = it["stdout"]
+    let plain = |answer: &mut Json| {
+        answer["stdout"] = answer["stdout"]
             .as_str()
             .unwrap()
             .replace("sum version=1", "sum version=0")

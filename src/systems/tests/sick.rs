@@ -26,8 +26,8 @@ pub fn replying(answer: &Json) -> Recording {
     healthy
         .like("consul-1", "raft_log", &log)
         .like("consul-1", "last_exit", &json!({ "failed": false }))
-        .change("consul-1", "raft.sh", |it| *it = Json::Null)
-        .change("consul-1", "http", |it| *it = answer.clone())
+        .change("consul-1", "raft.sh", |answer| *answer = Json::Null)
+        .change("consul-1", "http", |recorded| *recorded = answer.clone())
 }
 
 #[test]
@@ -50,14 +50,14 @@ fn loading_server_is_left_alone() {
 fn errors_from_all_are_an_outage() {
     let state = |status: u16| {
         let healthy = Recording::of("vault", "healthy");
-        let fail = |it: &mut Json| *it = json!({ "status": status, "body": "{}" });
+        let fail = |answer: &mut Json| *answer = json!({ "status": status, "body": "{}" });
         healthy.hosts().iter().fold(healthy, |all, host| all.change(host, "http", fail)).survey()["state"].take()
     };
     assert_eq!([state(500), state(429)], ["outage", "unknown"]);
 }
 
 fn crashing(error: &str) -> Recording {
-    Recording::of("consul", "crash-loop").change("consul-3", "last_exit", |it| it["reason"] = error.into())
+    Recording::of("consul", "crash-loop").change("consul-3", "last_exit", |answer| answer["reason"] = error.into())
 }
 
 #[test]
@@ -70,7 +70,7 @@ fn only_evidence_blames_data() {
 fn failed_upgrade_keeps_its_data() {
     let panics = crashing("panic: unknown message type");
     assert_eq!(panics.survey()["ways"]["replace"]["recommended"], true);
-    let found = panics.change("consul-3", "consul version", |it| *it = printed("Consul v1.21.5")).survey();
+    let found = panics.change("consul-3", "consul version", |answer| *answer = printed("Consul v1.21.5")).survey();
     assert_eq!(found["ways"]["replace"]["recommended"], false);
     let said = &found["messages"]["crash"];
     assert!(has(said, "consul-3 has version 1.21.5, and the others 1.8.7") && !has(said, "discard_data"), "{said}");
@@ -92,7 +92,7 @@ fn only_empty_metadata_is_set_aside() {
 fn client_state_costs_no_raft_data() {
     let error = "client setup failed: failed to open state database: failed to create state database: invalid database";
     let fail = |all: Recording, host| {
-        all.change(host, "last_exit", |it| *it = json!({ "failed": true, "reason": error })).like(
+        all.change(host, "last_exit", |answer| *answer = json!({ "failed": true, "reason": error })).like(
             host,
             "client/state.db",
             &json!({ "exists": true }),
@@ -110,10 +110,10 @@ fn unequal_expectations_get_no_restore() {
         let empty = printed(r#"{ "term": 0, "index": 0 }"#);
         let healthy = Recording::of("consul", "healthy");
         let new = healthy.hosts().iter().fold(healthy, |all, host| {
-            all.change(host, "raft.sh", |it| *it = empty.clone())
-                .change(host, "/v1/status/leader", |it| it["body"] = r#""""#.into())
+            all.change(host, "raft.sh", |answer| *answer = empty.clone())
+                .change(host, "/v1/status/leader", |answer| answer["body"] = r#""""#.into())
         });
-        new.change("consul-3", "settings", |it| it["values"]["bootstrap_expect"] = third.into()).survey()
+        new.change("consul-3", "settings", |answer| answer["values"]["bootstrap_expect"] = third.into()).survey()
     };
     assert!(has(&found("5")["messages"]["settings"], "3 on consul-2, 5 on consul-3"));
     assert_eq!(["5", "3"].map(|count| found(count)["ways"]["restore"]["verdict"].is_null()), [true, false]);
@@ -124,7 +124,7 @@ fn audit_error_is_quoted() {
     let errors = ["failed to audit request: dial tcp 127.0.0.1:9090: connection refused"];
     let found = Recording::of("vault", "healthy")
         .like("vault-1", "last_exit", &json!({ "failed": false, "errors": errors }))
-        .change("vault-1", "ui/mounts", |it| it["status"] = 500.into())
+        .change("vault-1", "ui/mounts", |answer| answer["status"] = 500.into())
         .survey();
     assert!(has(&found["messages"]["requests_fail"], "failed to audit request"));
 }
@@ -135,7 +135,8 @@ fn line_during_the_request_is_quoted() {
     let log = |latest: Json| json!({ "failed": false, "latest": latest });
     let old = line(100, "core: cluster listener started");
     let said = |new: Json| {
-        let healthy = Recording::of("vault", "healthy").change("vault-1", "ui/mounts", |it| it["status"] = 500.into());
+        let healthy =
+            Recording::of("vault", "healthy").change("vault-1", "ui/mounts", |answer| answer["status"] = 500.into());
         let healthy = healthy.like("vault-1", "last_exit", &log(json!([new, old])));
         healthy.like_at_first("vault-1", "last_exit", &log(json!([old]))).survey()["messages"]["requests_fail"].take()
     };
@@ -146,7 +147,7 @@ fn line_during_the_request_is_quoted() {
 #[test]
 fn nomad_error_beside_a_leader_is_trouble() {
     let state = |status: u16| {
-        let fail = |it: &mut Json| *it = json!({ "status": status, "body": "rpc error: EOF" });
+        let fail = |answer: &mut Json| *answer = json!({ "status": status, "body": "rpc error: EOF" });
         let leader = json!({ "status": 200, "body": r#""10.66.0.11:4647""# });
         let led = Recording::of("nomad", "healthy").add("nomad-2", "http /v1/status/leader", &leader);
         led.change("nomad-2", "jwks.json", fail).survey()["state"].take()

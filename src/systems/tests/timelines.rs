@@ -67,9 +67,10 @@ impl Disk {
 
 /// The results of each event on one disk: a commit, a checkpoint, a step back in time, a fence, streaming, a promotion.
 fn events(disk: &Disk, all: &[Disk]) -> Vec<Disk> {
-    let (last, latest) = (disk.last(), all.iter().map(|it| it.last().timeline).max().unwrap());
-    let id =
-        (0..3).find(|id| all.iter().flat_map(|it| &it.log).all(|it| (it.at, it.id) != (last.at + 10, *id))).unwrap();
+    let (last, latest) = (disk.last(), all.iter().map(|disk| disk.last().timeline).max().unwrap());
+    let id = (0..3)
+        .find(|id| all.iter().flat_map(|disk| &disk.log).all(|record| (record.at, record.id) != (last.at + 10, *id)))
+        .unwrap();
     let with = |log: &[Record]| Disk { log: log.to_vec(), ..*disk };
     let write = |timeline, commit| Disk {
         log: [&disk.log[..], &[Record { timeline, at: last.at + 10, id, commit }]].concat(),
@@ -81,11 +82,14 @@ fn events(disk: &Disk, all: &[Disk]) -> Vec<Disk> {
         let earlier = &disk.log[..disk.log.len() - 1];
         next.extend([write(last.timeline, true), write(last.timeline, false)]);
         next.extend(
-            earlier.last().filter(|it| it.timeline == last.timeline && it.at >= disk.oldest).map(|_| with(earlier)),
+            earlier
+                .last()
+                .filter(|record| record.timeline == last.timeline && record.at >= disk.oldest)
+                .map(|_| with(earlier)),
         );
         next.extend((latest > last.timeline).then(|| Disk { part: Part::Fenced, ..disk.clone() }));
     } else if disk.part == Part::Follows {
-        next.extend(all.iter().filter(|it| it.can_feed(disk)).map(|it| with(&it.log)));
+        next.extend(all.iter().filter(|donor| donor.can_feed(disk)).map(|donor| with(&donor.log)));
         next.extend([write(last.timeline + 1, false), write(latest + 1, false)]);
     }
     next
@@ -169,43 +173,44 @@ impl World<'_> {
 
     fn reading(&self, n: usize) -> Server {
         let (disk, now) = (&self.disks[n], self.now[n]);
-        let mut it = Server { name: n.to_string(), addresses: vec![n.to_string()], ..Server::default() };
-        (it.reachable, it.crashed, it.ids_left) = (now != Now::Silent, now == Now::Crashed, i32::MAX.into());
-        it.role = match (now, disk.part) {
-            (Now::Silent | Now::Unreadable, _) => return it,
-            (Now::Damaged, _) => return Server { role: Role::Damaged, ..it },
+        let mut server = Server { name: n.to_string(), addresses: vec![n.to_string()], ..Server::default() };
+        (server.reachable, server.crashed, server.ids_left) =
+            (now != Now::Silent, now == Now::Crashed, i32::MAX.into());
+        server.role = match (now, disk.part) {
+            (Now::Silent | Now::Unreadable, _) => return server,
+            (Now::Damaged, _) => return Server { role: Role::Damaged, ..server },
             (_, Part::Leads) => Role::Primary,
             (_, Part::Follows) => Role::Standby,
             (_, Part::Fenced) => Role::Fenced,
         };
-        (it.running, it.answers, it.senders) = (now == Now::Runs, now == Now::Runs, vec![String::new()]);
-        (it.timeline, it.last_record) = (disk.last().timeline, disk.last().at);
-        it.last_commit = disk.log.iter().rfind(|record| record.commit).unwrap().at;
-        (it.mark, it.commit_mark) = (disk.mark(it.last_record), disk.mark(it.last_commit));
-        (it.oldest, it.reset_at) = (disk.oldest, disk.reset_at());
-        if it.last_commit < it.oldest {
-            (it.last_commit, it.commit_mark) = (it.oldest - 1, String::new());
+        (server.running, server.answers, server.senders) = (now == Now::Runs, now == Now::Runs, vec![String::new()]);
+        (server.timeline, server.last_record) = (disk.last().timeline, disk.last().at);
+        server.last_commit = disk.log.iter().rfind(|record| record.commit).unwrap().at;
+        (server.mark, server.commit_mark) = (disk.mark(server.last_record), disk.mark(server.last_commit));
+        (server.oldest, server.reset_at) = (disk.oldest, disk.reset_at());
+        if server.last_commit < server.oldest {
+            (server.last_commit, server.commit_mark) = (server.oldest - 1, String::new());
         }
         let forks = disk.log.windows(2).filter(|two| two[0].timeline != two[1].timeline);
-        it.forks = forks.map(|two| Fork { timeline: two[0].timeline, at: two[1].at }).collect();
-        let sources = self.those(|other, _| other.part != Part::Follows && other.last().timeline == it.timeline);
+        server.forks = forks.map(|two| Fork { timeline: two[0].timeline, at: two[1].at }).collect();
+        let sources = self.those(|other, _| other.part != Part::Follows && other.last().timeline == server.timeline);
         if let (Part::Follows, Some(&source)) = (disk.part, sources.first()) {
-            (it.upstream, it.upstream_answers) = (vec![source.to_string()], self.now[source] == Now::Runs);
-            it.streaming = it.running && it.upstream_answers && self.disks[source].can_feed(disk);
+            (server.upstream, server.upstream_answers) = (vec![source.to_string()], self.now[source] == Now::Runs);
+            server.streaming = server.running && server.upstream_answers && self.disks[source].can_feed(disk);
         }
-        it
+        server
     }
 
     /// The readings, with only those marks that the advice asks for.
     fn readings(&self) -> Vec<Server> {
         let mut servers: Vec<Server> = (0..self.now.len()).map(|n| self.reading(n)).collect();
         let (view, mark) = (View::of(&servers, &[]), |of: &Set<'_>, at| self.disks[number(of.one())].mark(at));
-        let marks = view.all.each(|it| {
-            let head = view.ask_head.has(it).then(|| mark(&view.head, sample(view.head.one(), it).0));
-            (head, view.ask_newest.has(it).then(|| mark(&view.newest, it.last_commit)))
+        let marks = view.all.each(|server| {
+            let head = view.ask_head.has(server).then(|| mark(&view.head, sample(view.head.one(), server).0));
+            (head, view.ask_newest.has(server).then(|| mark(&view.newest, server.last_commit)))
         });
-        for (it, marks) in servers.iter_mut().zip(marks) {
-            (it.mark_at_head, it.mark_at_newest) = marks;
+        for (server, marks) in servers.iter_mut().zip(marks) {
+            (server.mark_at_head, server.mark_at_newest) = marks;
         }
         servers
     }
@@ -214,10 +219,10 @@ impl World<'_> {
     fn check(&self, rule: &mut impl FnMut(&'static str, bool)) {
         let servers = self.readings();
         let view = View::of(&servers, &[]);
-        let (advice, disk) = (advise(&view), |it: &Server| &self.disks[number(it)]);
-        let writers = self.those(|it, now| it.part == Part::Leads && now == Now::Runs);
+        let (advice, disk) = (advise(&view), |server: &Server| &self.disks[number(server)]);
+        let writers = self.those(|disk, now| disk.part == Part::Leads && now == Now::Runs);
         // a failover has given up the writes of a fenced server
-        let losers = |to: &Disk| self.those(|it, _| it.part != Part::Fenced && !to.has_writes_of(it));
+        let losers = |to: &Disk| self.those(|disk, _| disk.part != Part::Fenced && !to.has_writes_of(disk));
         let names =
             |text: &str, n| text.lines().any(|line| line.starts_with(&format!("{n} ")) && !line.contains("fenced"));
         rule(
@@ -225,22 +230,25 @@ impl World<'_> {
             (advice.state == Health::Outage) == (writers.len() != 1) || !view.up.some(),
         );
         if let [head] = view.head.0[..] {
-            let fits = |it: &Server| disk(head).can_feed(disk(it));
-            let follows = |it: &Server| it.name == head.name || it.streaming && fits(it);
+            let fits = |server: &Server| disk(head).can_feed(disk(server));
+            let follows = |server: &Server| server.name == head.name || server.streaming && fits(server);
             rule(
                 "healthy means that all follow",
                 (advice.state == Health::Healthy) == (head.running && servers.iter().all(follows)),
             );
-            for it in advice.to_start.and(&[&advice.to_point]).0 {
-                rule("a server that keeps its data can follow", fits(it));
+            for server in advice.to_start.and(&[&advice.to_point]).0 {
+                rule("a server that keeps its data can follow", fits(server));
             }
-            if let Some(it) = advice.to_rebuild.0.first() {
-                rule("a rebuild tells of lost writes", advice.own_writes || disk(head).has_writes_of(disk(it)));
+            if let Some(server) = advice.to_rebuild.0.first() {
+                rule("a rebuild tells of lost writes", advice.own_writes || disk(head).has_writes_of(disk(server)));
             }
-            for it in advice.to_rebuild.that(|it| it.role == Role::Standby && disk(it).last().at < disk(head).oldest).0
+            for server in advice
+                .to_rebuild
+                .that(|server| server.role == Role::Standby && disk(server).last().at < disk(head).oldest)
+                .0
             {
                 rule("no standby gives way to a reset", disk(head).reset_at() == 0);
-                rule("a copy that cannot be compared is not behind", view.uncompared.has(it));
+                rule("a copy that cannot be compared is not behind", view.uncompared.has(server));
             }
             let mut found = Cluster::default();
             if view.stopped.has(head) && ways::start(&view, &mut found).is_empty() {
@@ -258,7 +266,7 @@ impl World<'_> {
             && view.newest.some()
             && ways::failover(&view, &params, &mut found, &mut targets).is_empty()
         {
-            let old = self.those(|it, now| it.part == Part::Leads && now != Now::Silent);
+            let old = self.those(|disk, now| disk.part == Part::Leads && now != Now::Silent);
             rule("a failover fences each primary", old.iter().all(|n| targets.to_fence.contains(&n.to_string())));
             for n in losers(disk(view.newest.one())) {
                 let tells = |line: &str| names(line, n) && line.contains("commits");
@@ -274,7 +282,7 @@ impl World<'_> {
                 rule("no longer copy is passed over", !is_better);
             }
         }
-        if self.disks[1..].iter().all(|it| it.part == Part::Follows && self.disks[0].can_feed(it)) {
+        if self.disks[1..].iter().all(|disk| disk.part == Part::Follows && self.disks[0].can_feed(disk)) {
             let has_standby = self.now.iter().any(|now| *now < Now::Silent) && !self.now.contains(&Now::Unreadable);
             match self.now[0] {
                 Now::Stopped => rule("a start comes first", advice.to_start.has(&servers[0]) && !advice.promote.some()),
@@ -318,7 +326,7 @@ fn advice_holds_in_each_condition() {
 #[test]
 fn advice_holds_after_each_past() {
     check(2, 4, false, events);
-    check(3, std::env::var("REFLOAT_EVENTS").map_or(4, |it| it.parse().unwrap()), false, events);
+    check(3, std::env::var("REFLOAT_EVENTS").map_or(4, |text| text.parse().unwrap()), false, events);
 }
 
 #[test]

@@ -43,8 +43,9 @@ fn lost_quorum() {
 #[test]
 fn redirect_to_a_dead_server_is_no_leader() {
     let named = json!({ "ha_enabled": true, "leader_cluster_address": "https://10.66.0.12:8201" }).to_string();
-    let now = vault("lost").change("vault-1", "sys/leader", |it| it["body"] = named.clone().into());
-    let found = now.change("vault-1", "ui/mounts", |it| it["status"] = 307.into()).inspect(Some("force"), lost());
+    let now = vault("lost").change("vault-1", "sys/leader", |answer| answer["body"] = named.clone().into());
+    let found =
+        now.change("vault-1", "ui/mounts", |answer| answer["status"] = 307.into()).inspect(Some("force"), lost());
     assert_eq!(found["forced"]["needless"], "");
 }
 
@@ -62,7 +63,7 @@ fn timeouts_refuse_a_restore() {
     let params = json!({ "lost": lost()["lost"], "discard_data": true });
     assert_eq!(vault("lost").ready_for_run().inspect(Some("restore"), params.clone())["refusal"], "");
     for (asked, words) in [("resolve.sh", "resolving failed"), ("reach.sh", "repair SSH")] {
-        let late = vault("lost").change("vault-1", asked, |it| *it = Json::Null);
+        let late = vault("lost").change("vault-1", asked, |answer| *answer = Json::Null);
         assert_refused(&late.inspect(Some("restore"), params.clone()), words);
     }
 }
@@ -102,8 +103,11 @@ fn fence_spares_a_new_member() {
 #[test]
 fn fence_needs_a_recovered_cluster() {
     assert_refused(&fence(returned(3, 40)), "old Raft configuration");
-    assert_refused(&fence(returned(1, 1).change("vault-1", "raft_log", |it| *it = Json::Null)), "no Raft data");
-    assert_refused(&fence(returned(1, 1).change("vault-1", "mounts", |it| it["status"] = 500.into())), "no leader");
+    assert_refused(&fence(returned(1, 1).change("vault-1", "raft_log", |answer| *answer = Json::Null)), "no Raft data");
+    assert_refused(
+        &fence(returned(1, 1).change("vault-1", "mounts", |answer| answer["status"] = 500.into())),
+        "no leader",
+    );
 }
 
 #[test]
@@ -115,8 +119,8 @@ fn fence_needs_our_data() {
 
 #[test]
 fn fence_stops_a_server_whose_data_is_hidden() {
-    let unread = returned(1, 1).change("vault-3", "node_id", |it| *it = Json::Null);
-    let unmounted = returned(1, 1).change("vault-3", "volume", |it| it["unmounted"] = "/opt".into());
+    let unread = returned(1, 1).change("vault-3", "node_id", |answer| *answer = Json::Null);
+    let unmounted = returned(1, 1).change("vault-3", "volume", |answer| answer["unmounted"] = "/opt".into());
     for found in [unread, unmounted].map(fence) {
         assert_eq!(json!([found["refusal"], found["late"]["due"]]), json!(["", true]));
         assert!(found["late"]["hidden"].as_str().unwrap().contains("may lie elsewhere"));
@@ -128,7 +132,7 @@ fn fence_stops_a_server_whose_data_is_hidden() {
 fn openbao_standby_must_forward() {
     let healthy = Recording::of("vault", "healthy");
     let standby = ["vault-1", "vault-2"].into_iter().find(|name| healthy.survey()["leader"] != *name).unwrap();
-    let bao = healthy.change(standby, "settings", |it| it["launch"]["program"] = "/usr/bin/bao".into());
+    let bao = healthy.change(standby, "settings", |answer| answer["launch"]["program"] = "/usr/bin/bao".into());
     let state = |status: u16| {
         bao.clone().add(standby, "http /v1/sys/mounts", &json!({ "status": status, "body": "" })).survey()["state"]
             .take()
@@ -138,7 +142,7 @@ fn openbao_standby_must_forward() {
 
 #[test]
 fn self_initializing_server_is_not_emptied() {
-    let block = |it: &mut Json| it["values"]["initializers"] = json!([{ "label": "audit" }]);
+    let block = |answer: &mut Json| answer["values"]["initializers"] = json!([{ "label": "audit" }]);
     let all = Recording::of("vault", "healthy").change("vault-2", "node_id", block);
     let found = all.inspect(Some("rejoin"), json!({ "joining": ["vault-2"], "discard_data": true }));
     assert!(found["refusal"].as_str().unwrap().contains("`initialize` block"));
@@ -148,6 +152,6 @@ fn self_initializing_server_is_not_emptied() {
 fn server_that_stepped_down_is_no_leader() {
     let healthy = Recording::of("vault", "healthy");
     let old = healthy.survey()["leader"].take();
-    let all = healthy.change(old.as_str().unwrap(), "sys/leader", |it| it["body"] = "{}".into());
+    let all = healthy.change(old.as_str().unwrap(), "sys/leader", |answer| answer["body"] = "{}".into());
     assert_eq!(all.inspect(Some("force"), json!({ "lost": ["vault-2", "vault-3"] }))["forced"]["needless"], "");
 }

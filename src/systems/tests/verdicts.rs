@@ -22,7 +22,7 @@ fn naming(host: &str) -> Json {
 fn each_refusal_is_listed() {
     let mut count = 0;
     for (name, case) in Recording::all() {
-        let system = refloat_systems::all().iter().find(|it| it.name() == name).unwrap();
+        let system = refloat_systems::all().iter().find(|system| system.name() == name).unwrap();
         let recording = Recording::of(&name, &case);
         for way in system.names().ways {
             for refusal in recording.output(Some(way), naming(&recording.hosts()[1])).refusals.iter() {
@@ -39,7 +39,9 @@ fn each_refusal_is_listed() {
 
 fn under_repmgr(hosts: usize) -> Recording {
     let healthy = Recording::of("postgres", "healthy");
-    let add = |it: &mut Json| it["stdout"] = format!("{}\nprogram=repmgrd\n", it["stdout"].as_str().unwrap()).into();
+    let add = |answer: &mut Json| {
+        answer["stdout"] = format!("{}\nprogram=repmgrd\n", answer["stdout"].as_str().unwrap()).into()
+    };
     healthy.hosts().iter().take(hosts).fold(healthy, |all, host| all.change(host, "host.sh", add))
 }
 
@@ -92,7 +94,7 @@ fn one_odd_server_needs_repair() {
 fn refused_way_becomes_a_cause() {
     let lone = Recording::of("consul", "lost-quorum");
     assert_eq!(lone.survey()["ways"]["force"]["recommended"], true);
-    let found = lone.change("consul-1", "node-id", |it| it["value"] = "no uuid".into()).survey();
+    let found = lone.change("consul-1", "node-id", |answer| answer["value"] = "no uuid".into()).survey();
     assert_eq!(found["ways"]["force"]["recommended"], false);
     assert!(has(&found["messages"]["refused"], "consul-1: a survivor has no valid node-id"));
 }
@@ -104,22 +106,22 @@ fn last_resort_waits_for_a_repair() {
             Proposal::new("mild", "", refuse, ()).when(true),
             Proposal::new("harsh", "", (|_| ()) as fn(&mut Refusals), ()).when(true).last_resort(),
         ];
-        let judged = judge(&ways, Health::Outage, &HostSet::of(["a"]), &mut Findings::default(), |it| {
+        let judged = judge(&ways, Health::Outage, &HostSet::of(["a"]), &mut Findings::default(), |proposal| {
             let mut refusals = Refusals::default();
-            (it.way)(&mut refusals);
+            (proposal.way)(&mut refusals);
             refusals
         });
-        judged.values().map(|it| it.recommended).collect::<Vec<_>>()
+        judged.values().map(|proposal| proposal.recommended).collect::<Vec<_>>()
     };
-    assert_eq!(recommended(|it| it.add(Partition::Cut)), [false, false]);
-    assert_eq!(recommended(|it| it.add(NoLogin::Missing)), [true, true]);
+    assert_eq!(recommended(|refusals| refusals.add(Partition::Cut)), [false, false]);
+    assert_eq!(recommended(|refusals| refusals.add(NoLogin::Missing)), [true, true]);
 }
 
 #[test]
 fn findings_of_one_cause_add_up() {
     let found = Recording::of("etcd", "healthy")
-        .change("etcd-1", "tools.sh", |it| *it = Json::Null)
-        .change("etcd-2", "state.sh", |it| *it = Json::Null)
+        .change("etcd-1", "tools.sh", |answer| *answer = Json::Null)
+        .change("etcd-2", "state.sh", |answer| *answer = Json::Null)
         .survey();
     let said = &found["messages"]["not_managed"];
     assert!(has(said, "etcd-1: its programs are unknown") && has(said, "etcd-2: its state cannot be read"), "{said}");
@@ -128,7 +130,8 @@ fn findings_of_one_cause_add_up() {
 #[test]
 fn snapshots_without_a_log_are_damage() {
     for (system, name, host) in [("consul", "mended", "consul-3"), ("nomad", "stopped", "nomad-3")] {
-        let found = Recording::of(system, name).change(host, "raft_log", |it| it["store"] = Json::Null).survey();
+        let found =
+            Recording::of(system, name).change(host, "raft_log", |answer| answer["store"] = Json::Null).survey();
         assert_eq!(found["are"]["damaged"], json!([host]));
     }
 }
@@ -137,33 +140,33 @@ fn snapshots_without_a_log_are_damage() {
 fn with_small_disk() -> Recording {
     let mut all = Recording::of("etcd", "healthy");
     for host in ["etcd-2", "etcd-3"] {
-        all = all.change(host, "etcd_log", |it| *it = json!({ "state": "empty", "db": false })).change(
+        all = all.change(host, "etcd_log", |answer| *answer = json!({ "state": "empty", "db": false })).change(
             host,
             "state.sh",
-            |it| it["stdout"] = "{}".into(),
+            |answer| answer["stdout"] = "{}".into(),
         );
     }
     for (host, free) in [("etcd-1", 1_u64 << 40), ("etcd-2", 1 << 30), ("etcd-3", 1 << 40)] {
-        all = all.change(host, "volume", |it| it["free_bytes"] = free.into());
+        all = all.change(host, "volume", |answer| answer["free_bytes"] = free.into());
     }
-    all.change("etcd-1", "etcd_log", |it| it["db_size"] = (1 << 30).into())
+    all.change("etcd-1", "etcd_log", |answer| answer["db_size"] = (1 << 30).into())
 }
 
 #[test]
 fn new_cluster_leaves_small_disk_out() {
-    let lost = with_small_disk().change("etcd-1", "state.sh", |it| it["stdout"] = r#"{"answers":true}"#.into());
+    let lost = with_small_disk().change("etcd-1", "state.sh", |answer| answer["stdout"] = r#"{"answers":true}"#.into());
     let found = lost.ready_for_run().survey();
     assert_eq!(json!([found["ways"]["force"]["recommended"], found["plan"]["lost"]]), json!([true, ["etcd-2"]]));
 }
 
 #[test]
 fn member_with_room_joins_first() {
-    let alone = |it: &mut Json| {
-        let mut live: Json = serde_json::from_str(it["stdout"].as_str().unwrap()).unwrap();
+    let alone = |answer: &mut Json| {
+        let mut live: Json = serde_json::from_str(answer["stdout"].as_str().unwrap()).unwrap();
         live["members"].as_array_mut().unwrap().retain(|member| member["name"] == "etcd-1");
         live["leader"] = live["members"][0]["id"].clone();
         live["db_size"] = (1 << 30).into();
-        it["stdout"] = live.to_string().into();
+        answer["stdout"] = live.to_string().into();
     };
     let found = with_small_disk().change("etcd-1", "state.sh", alone).ready_for_run().survey();
     assert_eq!(

@@ -48,7 +48,8 @@ impl<'a> Options<'a> {
     /// The words from the first operand on.
     pub fn rest(self) -> &'a [Word] {
         let mut at = 0;
-        while let Some(option) = self.words.get(at).map(|word| word.text.as_str()).filter(|it| it.starts_with('-')) {
+        while let Some(option) = self.words.get(at).map(|word| word.text.as_str()).filter(|word| word.starts_with('-'))
+        {
             // the last of several letters may take the next word, as in `-iu postgres`
             let first = option[1..].char_indices().find(|(_, letter)| is_among(self.with_value, &format!("-{letter}")));
             let is_last = !option.starts_with("--") && first.is_some_and(|(at, _)| at + 2 == option.len());

@@ -52,7 +52,8 @@ impl ShellScript {
     }
 
     fn stalls_within(&self, depth: usize) -> Vec<Stall> {
-        let functions: Vec<&str> = self.commands.iter().filter(|it| it.end == End::Open).map(Simple::name).collect();
+        let functions: Vec<&str> =
+            self.commands.iter().filter(|command| command.end == End::Open).map(Simple::name).collect();
         let sets_editor = self.source.contains("EDITOR=") || self.source.contains("VISUAL=");
         // a function or a loop may get input as a whole
         let is_fed = |command: &Simple| command.has_input && is_among("} done exec fi while", command.name());

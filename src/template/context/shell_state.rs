@@ -117,10 +117,11 @@ impl ShellScript {
             let (words, before) = unwrapped(&command.words);
             let Some(program) = words.first() else { continue };
             let own: Vec<&str> =
-                before.iter().filter(|it| it.is_assignment()).filter_map(|it| name_in(&it.text)).collect();
+                before.iter().filter(|word| word.is_assignment()).filter_map(|word| name_in(&word.text)).collect();
             state.passes_on.extend(own.iter().map(|name| (*name).to_owned()));
             if let Some(inner) = inner_script(words).filter(|inner| inner.len() < self.source.len()) {
-                let needs = Self::new(inner).state().needs.into_iter().filter(|it| !own.contains(&it.name.as_str()));
+                let needs =
+                    Self::new(inner).state().needs.into_iter().filter(|need| !own.contains(&need.name.as_str()));
                 reads.extend(needs.map(|variable| mention(program, &variable.name)));
             }
             let called = mention(program, &program.text);
@@ -135,7 +136,8 @@ impl ShellScript {
         let last = self.commands.iter().rfind(|command| !is_among("echo exit ls pwd true", command.name()));
         let changes_shell = |last: &&Simple| {
             let loads = last.name() == "eval" && last.call().get(1).is_some_and(|word| word.text == "$()");
-            let only_exports = self.commands.iter().all(|it| it.is_asked || is_among(" echo export", it.name()));
+            let only_exports =
+                self.commands.iter().all(|command| command.is_asked || is_among(" echo export", command.name()));
             let exports = last.name() == "export" && only_exports;
             !last.is_asked
                 && last.end != End::Close
@@ -148,7 +150,9 @@ impl ShellScript {
 
         // in a loop or a function, a later line may run first
         let jumps = self.commands.iter().any(|command| command.name() == "done" || command.end == End::Open);
-        let expects_none = |name: &str| self.expansions.iter().any(|it| it.has_default && it.variable.name == name);
+        let expects_none = |name: &str| {
+            self.expansions.iter().any(|expansion| expansion.has_default && expansion.variable.name == name)
+        };
         reads.extend(self.expansions.iter().map(|expansion| expansion.variable.clone()));
         for read in reads {
             let is_set = known.iter().any(|(name, from)| *name == read.name && (jumps || *from <= read.range.start));

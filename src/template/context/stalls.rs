@@ -165,7 +165,9 @@ fn endless(program: &str, words: &[Word]) -> Option<Found> {
             ("logs -f", "remove `-f`")
         }
         "consul" | "nomad" | "vault" if operands.first() == Some(&"monitor") => ("monitor", "read its log"),
-        "redis-cli" if options(OF_REDIS).operands().first().is_some_and(|it| it.eq_ignore_ascii_case("monitor")) => {
+        "redis-cli"
+            if options(OF_REDIS).operands().first().is_some_and(|operand| operand.eq_ignore_ascii_case("monitor")) =>
+        {
             ("monitor", "use `slowlog get`")
         }
         "ssh" if options(OF_SSH).leading().has("-N") && !options(OF_SSH).has("-f -O") => {

@@ -46,7 +46,8 @@ impl PodStatus {
     /// Chooses the container as kubectl does, if none is named.
     pub fn of(pod: Value, container: Option<&str>) -> Result<Self, PodError> {
         let name = container.or(pod["metadata"]["annotations"]["kubectl.kubernetes.io/default-container"].as_str());
-        let index = items(&pod["spec"]["containers"]).position(|it| name.is_none_or(|name| it["name"] == name));
+        let index =
+            items(&pod["spec"]["containers"]).position(|container| name.is_none_or(|name| container["name"] == name));
         let index = index.ok_or_else(|| PodError(format!("the pod has no container {}", name.unwrap_or_default())))?;
         Ok(Self { pod, index })
     }
@@ -59,14 +60,17 @@ impl PodStatus {
     /// The time at which its image was last set, as by a stop or a start.
     pub fn ordered(&self) -> Option<&str> {
         let own = format!("k:{}", json!({ "name": self.container() }));
-        let sets_image = |it: &&Value| it["fieldsV1"]["f:spec"]["f:containers"][&own]["f:image"].is_object();
-        items(&self.pod["metadata"]["managedFields"]).filter(sets_image).filter_map(|it| it["time"].as_str()).max()
+        let sets_image = |manager: &&Value| manager["fieldsV1"]["f:spec"]["f:containers"][&own]["f:image"].is_object();
+        items(&self.pod["metadata"]["managedFields"])
+            .filter(sets_image)
+            .filter_map(|manager| manager["time"].as_str())
+            .max()
     }
 
     /// Its entry in the pod's `status`; null before the kubelet has reported it.
     pub fn state(&self) -> &Value {
         let all = &self.pod["status"]["containerStatuses"];
-        items(all).find(|it| it["name"] == self.spec()["name"]).unwrap_or(&Value::Null)
+        items(all).find(|container| container["name"] == self.spec()["name"]).unwrap_or(&Value::Null)
     }
 
     pub fn container(&self) -> &str {
@@ -120,7 +124,7 @@ impl PodStatus {
     }
 
     fn condition(&self, kind: &str) -> &Value {
-        items(&self.pod["status"]["conditions"]).find(|it| it["type"] == kind).unwrap_or(&Value::Null)
+        items(&self.pod["status"]["conditions"]).find(|condition| condition["type"] == kind).unwrap_or(&Value::Null)
     }
 
     pub(super) fn is_ready(&self) -> bool {
@@ -135,7 +139,7 @@ impl PodStatus {
 
     fn ephemeral(&self, name: &str) -> &Value {
         let all = &self.pod["status"]["ephemeralContainerStatuses"];
-        &items(all).find(|it| it["name"] == name).unwrap_or(&Value::Null)["state"]
+        &items(all).find(|container| container["name"] == name).unwrap_or(&Value::Null)["state"]
     }
 
     /// Whether this ephemeral container runs.
@@ -145,7 +149,7 @@ impl PodStatus {
 
     fn stand_ins(&self) -> impl Iterator<Item = &str> {
         let start = format!("{STAND_IN}{}-", self.index);
-        let names = items(&self.pod["spec"]["ephemeralContainers"]).map(|it| text(&it["name"]));
+        let names = items(&self.pod["spec"]["ephemeralContainers"]).map(|container| text(&container["name"]));
         names.filter(move |name| name.starts_with(&start))
     }
 
@@ -164,8 +168,9 @@ impl PodStatus {
         let (mounts, parts): (Vec<_>, Vec<_>) = items(&self.spec()["volumeMounts"]).partition(is_whole);
         let is_claim = |mount: &&Value| {
             let mut volumes = items(&self.pod["spec"]["volumes"]);
-            volumes
-                .any(|it| it["name"] == mount["name"] && ["configMap", "secret"].iter().all(|kind| it[kind].is_null()))
+            volumes.any(|volume| {
+                volume["name"] == mount["name"] && ["configMap", "secret"].iter().all(|kind| volume[kind].is_null())
+            })
         };
         if let Some(mount) = parts.into_iter().find(is_claim) {
             return Err(PodError(format!("{} is mounted with `subPath`", text(&mount["mountPath"]))));

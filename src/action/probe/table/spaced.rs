@@ -114,10 +114,11 @@ impl<'a> Layout<'a> {
         let mut all = Vec::new();
         for (at, column) in self.columns.iter().enumerate().filter(|(_, column)| !column.may_be_several) {
             let Some((first, rest)) = column.name.split_once(' ') else { continue };
-            let is_to_the_right = |(row, cells): (&Words, &Option<Vec<Cell>>)| match cells.as_ref().map(|it| &it[at]) {
-                Some(Cell::Words(words)) => row.place(words.clone()).start != column.place.start,
-                _ => false,
-            };
+            let is_to_the_right =
+                |(row, cells): (&Words, &Option<Vec<Cell>>)| match cells.as_ref().map(|cells| &cells[at]) {
+                    Some(Cell::Words(words)) => row.place(words.clone()).start != column.place.start,
+                    _ => false,
+                };
             let last = rest.rsplit(' ').next().filter(|_| self.rows.iter().zip(&self.aligned).any(is_to_the_right));
             all.extend(std::iter::once(first).chain(last).map(|name| (name.to_owned(), at)));
         }

@@ -26,8 +26,12 @@ struct Terms {
 }
 
 impl From<&Recommendation> for Terms {
-    fn from(it: &Recommendation) -> Self {
-        Self { runbook: it.runbook.clone(), params: it.params.clone(), loses: it.loses.clone() }
+    fn from(recommendation: &Recommendation) -> Self {
+        Self {
+            runbook: recommendation.runbook.clone(),
+            params: recommendation.params.clone(),
+            loses: recommendation.loses.clone(),
+        }
     }
 }
 
@@ -35,7 +39,7 @@ impl Agreed {
     /// Whether a recovery may be agreed with others: it loses nothing, or asks by itself.
     pub fn may_cover(look: &Look, at: usize) -> bool {
         let fit = look.diagnosis.fits.get(at);
-        fit.is_some_and(|it| it.proposed.loses.is_none() || it.recovery.book.risk.value == Risk::Destructive)
+        fit.is_some_and(|fit| fit.proposed.loses.is_none() || fit.recovery.book.risk.value == Risk::Destructive)
     }
 
     pub fn add(&mut self, look: &Look, positions: &[usize]) {
@@ -53,14 +57,16 @@ impl Agreed {
     /// Whether an offer needs no question. The duty of a destructive run has its own, unless it only lifts a pause.
     pub fn covers(&self, look: &Look, offer: &Offer) -> bool {
         match offer {
-            Offer::Recovery(at) => {
-                look.view.recommended.get(*at).is_some_and(|it| self.recoveries.contains(&it.into()))
-            }
+            Offer::Recovery(at) => look
+                .view
+                .recommended
+                .get(*at)
+                .is_some_and(|recommendation| self.recoveries.contains(&recommendation.into())),
             Offer::Duty { run, hosts } => {
-                let mut duties = look.view.duties.iter().filter(|it| it.run == *run && hosts.contains(&it.host));
-                let asks = duties.any(|it| !is_hook(&it.step));
-                let mut own = look.past.owing.iter().filter(|it| self.runs.contains(it.run()));
-                asks && own.any(|it| it.run().as_str() == run && it.state.header().risk == "destructive")
+                let mut duties = look.view.duties.iter().filter(|duty| duty.run == *run && hosts.contains(&duty.host));
+                let asks = duties.any(|duty| !is_hook(&duty.step));
+                let mut own = look.past.owing.iter().filter(|owing| self.runs.contains(owing.run()));
+                asks && own.any(|owing| owing.run().as_str() == run && owing.state.header().risk == "destructive")
             }
         }
     }
@@ -69,7 +75,7 @@ impl Agreed {
     pub fn take(&mut self, look: &Look, offer: &Offer) -> bool {
         let covers = self.covers(look, offer);
         if let Offer::Recovery(at) = offer {
-            self.recoveries.retain(|it| look.view.recommended.get(*at).is_none_or(|one| *it != one.into()));
+            self.recoveries.retain(|recovery| look.view.recommended.get(*at).is_none_or(|one| *recovery != one.into()));
         }
         covers
     }

@@ -75,7 +75,7 @@ pub fn run(args: &CopiesArgs, common: &Common) -> Result<Exit, Exit> {
             Output::Json => print::json(&serde_json::json!({ "services": all })),
             Output::Text => out!("{}", copies_text(&all, print::look())),
         }
-        let is_whole = looker.search.has_all_members() && all.iter().all(|it| it.unread.is_empty());
+        let is_whole = looker.search.has_all_members() && all.iter().all(|copies| copies.unread.is_empty());
         if is_whole { Exit::Ok } else { Exit::Failed }
     })
 }
@@ -103,11 +103,11 @@ fn full_name(copies: &[&KeptCopy], name: &str) -> Result<String, String> {
 }
 
 async fn delete(looker: &Looker<'_>, all: &[KeptCopies], names: &[String]) -> Exit {
-    let kept: Vec<&KeptCopy> = all.iter().flat_map(|it| &it.copies).collect();
+    let kept: Vec<&KeptCopy> = all.iter().flat_map(|copies| &copies.copies).collect();
     let names = match names.iter().map(|name| full_name(&kept, name)).collect::<Result<Vec<_>, _>>() {
         Ok(names) => names,
         Err(why) => {
-            print::warnings(&all.iter().flat_map(|it| it.unread.clone()).collect::<Vec<_>>());
+            print::warnings(&all.iter().flat_map(|copies| copies.unread.clone()).collect::<Vec<_>>());
             print::error(escape(&why));
             return Exit::Usage;
         }

@@ -144,10 +144,10 @@ impl<'a> Looker<'a> {
         let mut reached = links.links();
         reached.retain(|link| diagnoser.inventory.host(link.host()).is_some());
         let (mut open_runs, unread) = check::open_runs(&reached).await;
-        for it in &mut open_runs {
-            let close = CommandLine::default().with(&["refloat", "duty", &it.run]);
+        for open in &mut open_runs {
+            let close = CommandLine::default().with(&["refloat", "duty", &open.run]);
             let close = sources.iter().fold(close, |close, source| close.with(&["-i", source]));
-            it.close = self.with_options(close.with(&["--close", "--reason", "TEXT"]));
+            open.close = self.with_options(close.with(&["--close", "--reason", "TEXT"]));
         }
         diagnosis.warnings.extend(unread);
         let mut view = DiagnosisView { open_runs, ..diagnosis.view(&sources, duties, self.is_complete) };
@@ -214,13 +214,16 @@ impl<'a> Looker<'a> {
             [only] if self.saved.is_none() && self.search.has_searched() => Some(only),
             _ => None,
         };
-        if let Some(area) = self.args.area.as_deref().or(searched.and_then(|it| it.name.strip_suffix("/survey"))) {
+        if let Some(area) =
+            self.args.area.as_deref().or(searched.and_then(|survey| survey.name.strip_suffix("/survey")))
+        {
             command = command.with(&[area]);
         }
         for source in self.saved.clone().map_or_else(|| self.search.inventory(), |file| vec![file]) {
             command = command.with(&["-i", &source.display().to_string()]);
         }
-        for (name, value) in searched.map_or_else(|| self.args.param.to_vec(), |it| it.params(&self.args.param)) {
+        for (name, value) in searched.map_or_else(|| self.args.param.to_vec(), |survey| survey.params(&self.args.param))
+        {
             if self.surveys.iter().all(|survey| survey.secret(&name).is_none()) {
                 command = command.with(&["-p", &format!("{name}={value}")]);
             } else if self.args.param.iter().any(|(given, _)| *given == name) {

@@ -77,7 +77,8 @@ impl<'a> Search<'a> {
             (diagnoser.inventory, diagnoser.sources) = load::fresh(&self.inventory(), self.common)?;
             self.added = diagnoser.inventory.hosts().skip(typed).map(|host| host.name.to_string()).collect();
             // only the host itself can confirm a hint, or show that two systems mean one machine
-            let waits = self.systems.len() > 1 || self.systems.iter().any(|it| it.is_hinted || it.is_short());
+            let waits =
+                self.systems.len() > 1 || self.systems.iter().any(|system| system.is_hinted || system.is_short());
             failures = self.look(diagnoser, &mut surveys, links, waits).await?;
         }
         if surveys.is_empty() {
@@ -137,8 +138,9 @@ impl<'a> Search<'a> {
     fn services(&self, host: &str) -> Services {
         let all = self.systems.iter().flat_map(|system| &system.services);
         let own = all.filter(|(of, seen)| of == host && refloat_base::service::is_name(&seen.name));
-        let path = |path: &Option<String>| path.clone().filter(|it| it.starts_with('/'));
-        let kept = |it: &Service| Service { program: path(&it.program), data: path(&it.data), commands: None };
+        let path = |path: &Option<String>| path.clone().filter(|path| path.starts_with('/'));
+        let kept =
+            |service: &Service| Service { program: path(&service.program), data: path(&service.data), commands: None };
         own.map(|(_, seen)| (seen.name.clone(), kept(&seen.service))).collect()
     }
 

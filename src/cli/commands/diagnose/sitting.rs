@@ -130,7 +130,7 @@ impl Sitting<'_> {
         if !offers.is_empty() && !self.may_act(look).await? {
             offers.clear();
         }
-        if offers.first().is_some_and(|it| matches!(it, Offer::Recovery(_)) && !self.agreed.covers(look, it)) {
+        if offers.first().is_some_and(|offer| matches!(offer, Offer::Recovery(_)) && !self.agreed.covers(look, offer)) {
             self.offer_order(look, &offers).await?;
         }
         for offer in offers {
@@ -164,7 +164,7 @@ impl Sitting<'_> {
 
     /// Shows the whole order if several services are in trouble, and asks once for the recoveries that can begin.
     async fn offer_order(&mut self, look: &Look, offers: &[Offer]) -> Result<(), Exit> {
-        if look.view.surveys.iter().filter(|it| it.state != Health::Healthy).count() < 2 {
+        if look.view.surveys.iter().filter(|survey| survey.state != Health::Healthy).count() < 2 {
             return Ok(());
         }
         let mut firsts = check::first_of_each(&look.view, offers);
@@ -184,8 +184,8 @@ impl Sitting<'_> {
 
     /// Offers to take over from a run that may still be at work. A run asks by itself about one that is known to have ended.
     async fn may_act(&mut self, look: &Look) -> Result<bool, Exit> {
-        let open = look.view.open_runs.iter().filter(|it| !it.stopped);
-        let open = open.filter_map(|it| Some((RunId::parse(&it.run)?, &it.owner)));
+        let open = look.view.open_runs.iter().filter(|open| !open.stopped);
+        let open = open.filter_map(|open| Some((RunId::parse(&open.run)?, &open.owner)));
         let Some((run, owner)) = open.into_iter().find(|(run, _)| !look.past.has_ended(run)) else {
             self.takeover = None;
             return Ok(true);
@@ -270,7 +270,7 @@ impl Sitting<'_> {
         is_agreed: bool,
     ) -> Result<Option<Choice>, Exit> {
         let looker = &self.looker;
-        let Some(owing) = look.past.owing.iter().find(|it| it.run().as_str() == run) else { return Ok(None) };
+        let Some(owing) = look.past.owing.iter().find(|owing| owing.run().as_str() == run) else { return Ok(None) };
         let runbook = &owing.state.header().runbook;
         let duty = escape(&format!("the duty of {runbook} on {}", host_list(&hosts, HOSTS)));
         if is_agreed {
@@ -306,9 +306,9 @@ impl Sitting<'_> {
     /// The secret params of a recovery. Its run has stored all others.
     fn secrets(&self, runbook: &str) -> Params {
         let secrets = self.looker.surveys.iter().find_map(|survey| {
-            let (recovery, _) = survey.proposals.iter().find(|(it, _)| it.book.name.value == runbook)?;
+            let (recovery, _) = survey.proposals.iter().find(|(recovery, _)| recovery.book.name.value == runbook)?;
             let is_secret = |name: &String| {
-                recovery.book.params.get(name).is_some_and(|it| it.limits.kind.value == ValueType::Secret)
+                recovery.book.params.get(name).is_some_and(|param| param.limits.kind.value == ValueType::Secret)
             };
             Some(survey.params(&self.looker.args.param).into_iter().filter(|(name, _)| is_secret(name)).collect())
         });
@@ -337,8 +337,8 @@ impl Sitting<'_> {
 
 /// The newest run of the same system that has stopped halfway, unless a lock must be taken over.
 fn stopped_run(look: &Look, runbook: &str) -> Option<RunId> {
-    let mut all = look.view.open_runs.iter().take_while(|it| it.stopped);
-    RunId::parse(&all.find(|it| it.runbook.as_deref().map(area) == Some(area(runbook)))?.run)
+    let mut all = look.view.open_runs.iter().take_while(|open| open.stopped);
+    RunId::parse(&all.find(|open| open.runbook.as_deref().map(area) == Some(area(runbook)))?.run)
 }
 
 fn awaited(look: &Look) -> String {

@@ -27,11 +27,15 @@ pub(super) async fn dead_jump_host(links: &Shared) -> Option<String> {
     let jumps = |hosts: Vec<transport::HostAddr>| {
         join_all(hosts.into_iter().take(32).map(|host| async { (Destination::of(&host).await.jump, host) }))
     };
-    let silent = jumps(links.failures().into_iter().filter(|it| !is_shut_out(&it.1)).map(|it| it.0).collect()).await;
+    let silent = jumps(
+        links.failures().into_iter().filter(|failure| !is_shut_out(&failure.1)).map(|failure| failure.0).collect(),
+    )
+    .await;
     let jump = silent.iter().find_map(|(jump, _)| jump.as_ref())?;
     let works =
         jumps(links.reached()).await.iter().any(|(own, host)| own.as_ref() == Some(jump) || host.address == *jump);
-    let behind: Vec<&str> = silent.iter().filter(|it| it.0.as_ref() == Some(jump)).map(|it| &*it.1.name).collect();
+    let behind: Vec<&str> =
+        silent.iter().filter(|entry| entry.0.as_ref() == Some(jump)).map(|entry| &*entry.1.name).collect();
     (!works).then(|| {
         format!("no host behind the jump host {jump} answers. If that is down, {} may still run", behind.join(", "))
     })

@@ -21,7 +21,9 @@ fn last(log: &EtcdLog) -> (u64, u64) {
 /// The members, with a `?` after a learner.
 fn members(log: &EtcdLog) -> Vec<String> {
     let members = log.members.iter().flatten();
-    members.map(|it| format!("{} {}{}", it.name, it.urls.join(","), if it.learner { "?" } else { "" })).collect()
+    members
+        .map(|member| format!("{} {}{}", member.name, member.urls.join(","), if member.learner { "?" } else { "" }))
+        .collect()
 }
 
 #[track_caller]

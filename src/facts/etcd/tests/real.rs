@@ -18,9 +18,9 @@ fn agrees_with_etcdctl() {
         for folder in ["/young", "/one", "/two"] {
             let said = |name| serde_json::from_slice::<Value>(&disk.files[&format!("{folder}/{name}.json")]).unwrap();
             let hex = |id: &Value| Some(format!("{:x}", id.as_u64().unwrap()));
-            let member = |it: &Value| {
-                let (name, learner) = (it["name"].as_str().unwrap_or(""), it["isLearner"] == true);
-                json!({ "id": hex(&it["ID"]), "name": name, "urls": it["peerURLs"], "learner": learner })
+            let member = |entry: &Value| {
+                let (name, learner) = (entry["name"].as_str().unwrap_or(""), entry["isLearner"] == true);
+                json!({ "id": hex(&entry["ID"]), "name": name, "urls": entry["peerURLs"], "learner": learner })
             };
             let (log, status) = (finish(read(&disk, folder, None)), &said("status")[0]["Status"]);
             assert_eq!((log.state, log.db, log.started), (LogState::Read, Some(true), Some(true)), "{log:?}");

@@ -64,12 +64,12 @@ impl Writer {
     pub fn new() -> Self {
         let id = u64::from_str_radix(&finish(read(&*REAL, "/young", None)).member.unwrap(), 16).unwrap();
         let disk = Memory::default();
-        let mut it = Self { disk, id, term: 1, index: 0, path: FIRST.into(), segments: 1, commit: 0, crc: 0 };
-        it.disk.files.insert(DB.into(), REAL.files["/young/member/snap/db"].clone());
-        it.applied(0).record(CHAIN, &[]).record(METADATA, &sparse(&[id, 0xc1], &[])).record(SNAPSHOT, &[]);
-        it.change(0, id, r#"{"name":"one","peerURLs":["http://one"]}"#).commit(1);
-        it.term = 2;
-        it
+        let mut writer = Self { disk, id, term: 1, index: 0, path: FIRST.into(), segments: 1, commit: 0, crc: 0 };
+        writer.disk.files.insert(DB.into(), REAL.files["/young/member/snap/db"].clone());
+        writer.applied(0).record(CHAIN, &[]).record(METADATA, &sparse(&[id, 0xc1], &[])).record(SNAPSHOT, &[]);
+        writer.change(0, id, r#"{"name":"one","peerURLs":["http://one"]}"#).commit(1);
+        writer.term = 2;
+        writer
     }
 
     pub fn file(&mut self, path: &str) -> &mut Vec<u8> {
@@ -102,7 +102,7 @@ impl Writer {
     }
 
     pub fn put(&mut self, count: usize, size: usize) -> &mut Self {
-        (0..count).fold(self, |it, _| it.entry(0, &vec![b'x'; size]))
+        (0..count).fold(self, |writer, _| writer.entry(0, &vec![b'x'; size]))
     }
 
     pub fn change(&mut self, kind: u64, id: u64, json: &str) -> &mut Self {

@@ -122,7 +122,7 @@ fn whole_logs_need_no_state_file() {
 fn damaged_log_has_a_floor() {
     for name in ["consul-snapshot", "nomad-snapshot", "vault"] {
         let (sound, damaged) = (log(&real(name)), log(&edit(real(name), DB, |bytes| spoil(bytes))));
-        assert_eq!((damaged.state, damaged.floor.map(|it| it.index)), (Damaged, sound.applied), "{name}");
+        assert_eq!((damaged.state, damaged.floor.map(|floor| floor.index)), (Damaged, sound.applied), "{name}");
     }
     assert_eq!(log(&real("consul")).floor, None);
     assert_eq!(log(&snapshot(snapshot(Memory::default(), "1", 5, ""), "2", 9, "spoilt")).floor, None);
@@ -207,7 +207,10 @@ fn raft_db_counts_among_leftovers() {
 fn latest_configuration_counts() {
     let servers = |last| {
         let log = log(&db(&[entries(1..=2, 1), vec![last, entry(4, 1, b"")]].concat()));
-        (log.since.unwrap(), log.servers.unwrap().into_iter().map(|it| (it.id, it.voter)).collect::<Vec<_>>())
+        (
+            log.since.unwrap(),
+            log.servers.unwrap().into_iter().map(|server| (server.id, server.voter)).collect::<Vec<_>>(),
+        )
     };
     assert_eq!(servers(entry(3, 5, &config("two"))), (3, vec![("two".into(), true), ("reader".into(), false)]));
     // Raft protocol 2
@@ -440,7 +443,7 @@ proptest! {
         cut in prop::option::weighted(0.2, any::<Index>()),
     ) {
         static DISKS: std::sync::LazyLock<[Memory; 8]> = std::sync::LazyLock::new(|| REAL.map(real));
-        let files = DISKS[REAL.iter().position(|it| *it == name).unwrap()].files.clone();
+        let files = DISKS[REAL.iter().position(|real| *real == name).unwrap()].files.clone();
         let mut disk = Memory { files, ..Memory::default() };
         let read = |path: &str| path.starts_with("/data") && !path.ends_with("info") && !path.ends_with("version");
         let mut files: Vec<_> = disk.files.iter_mut().filter(|(path, _)| read(path)).map(|(_, bytes)| bytes).collect();

@@ -61,8 +61,8 @@ pub(super) fn findings(random: &Random, history: &History<'_>) -> Vec<Finding> {
 
 /// Whether no run of its act came before a span.
 fn is_first_of_act(history: &History<'_>, span: Span) -> bool {
-    let mut runs = history.record.entries.iter().filter(|it| matches!(it.what, Entry::Ran(..)));
-    !runs.any(|it| (history.act_began(span.began)..span.began).contains(&it.span.began))
+    let mut runs = history.record.entries.iter().filter(|entry| matches!(entry.what, Entry::Ran(..)));
+    !runs.any(|entry| (history.act_began(span.began)..span.began).contains(&entry.span.began))
 }
 
 /// Whether the hosts that are behind right after a trial are just the leader that the service has replaced in it.
@@ -70,8 +70,8 @@ fn is_first_of_act(history: &History<'_>, span: Span) -> bool {
 /// find that.
 fn is_deposed(random: &Random, history: &History<'_>, at: usize, behind: &[String]) -> bool {
     let entries = &history.record.entries[..at];
-    let Some(waited) = entries.last().filter(|it| matches!(it.what, Entry::Waited(_))) else { return false };
-    let Some(tried) = entries.iter().rfind(|it| matches!(it.what, Entry::Tried(_))) else { return false };
+    let Some(waited) = entries.last().filter(|entry| matches!(entry.what, Entry::Waited(_))) else { return false };
+    let Some(tried) = entries.iter().rfind(|entry| matches!(entry.what, Entry::Tried(_))) else { return false };
     let leads = |time| history.look_before(time).map(|seen| seen.look.leaders == behind);
     random.vital == Vital::Leader && leads(tried.span.began) == Some(true) && leads(waited.span.ended) == Some(false)
 }
@@ -81,8 +81,9 @@ fn state(history: &History<'_>, diagnosis: &Diagnosis, span: Span, after: &Seen<
     let (hosts, accepted) = (&history.record.hosts, &after.look.accepted);
     let before = Span { began: span.began.saturating_sub(NEAR), ended: span.began };
     let why = if diagnosis.is_healthy() {
-        let fails =
-            |host: &&String| !accepted.contains_key(*host) && !history.requests(host, span).any(|it| it.acknowledged);
+        let fails = |host: &&String| {
+            !accepted.contains_key(*host) && !history.requests(host, span).any(|request| request.acknowledged)
+        };
         match (hosts.iter().find(fails), after.look.apart()) {
             (Some(_), _) if accepted.is_empty() => "healthy, and no write was accepted".to_owned(),
             (Some(host), _) => format!("healthy, and {host} took no write"),
@@ -92,15 +93,15 @@ fn state(history: &History<'_>, diagnosis: &Diagnosis, span: Span, after: &Seen<
     } else if diagnosis.state == "degraded" {
         let around = Span { began: before.began, ended: after.span.ended };
         let mut requests = hosts.iter().flat_map(|host| history.requests(host, around)).peekable();
-        let is_down = requests.peek().is_some() && !requests.any(|it| it.acknowledged) && accepted.is_empty();
+        let is_down = requests.peek().is_some() && !requests.any(|request| request.acknowledged) && accepted.is_empty();
         is_down.then(|| "degraded, and no write was accepted".to_owned())?
     } else {
         let serves = |host: &&String| {
             let throughout =
-                history.requests(host, Span { ended: after.span.ended, ..before }).all(|it| it.acknowledged);
+                history.requests(host, Span { ended: after.span.ended, ..before }).all(|request| request.acknowledged);
             after.in_force.reaches(host)
                 && throughout
-                && history.requests(host, before).any(|it| it.span.ended <= span.began)
+                && history.requests(host, before).any(|request| request.span.ended <= span.began)
         };
         let host =
             accepted.keys().find(serves).filter(|_| diagnosis.state == "outage" && after.look.apart().is_none())?;
@@ -152,14 +153,16 @@ fn stopped(
     let has_all = |keys: &dyn Fn(u32) -> bool| history.acknowledged_by(seen.span.began).all(keys);
     let loses_nothing = match (seen.look.sides.first(), listing) {
         (Some(side), _) => seen.look.apart().is_none() && has_all(&|key| side.contains_key(&key)),
-        (None, listing) => listing.is_some_and(|it| it.at_hand().any(|copy| has_all(&|key| copy.keys.contains(&key)))),
+        (None, listing) => {
+            listing.is_some_and(|listing| listing.at_hand().any(|copy| has_all(&|key| copy.keys.contains(&key))))
+        }
     };
     // nobody can tell what a damaged copy had
     let is_damaged = history.record.hosts.iter().any(|host| seen.in_force.has(host, Kind::damages));
     let choice = diagnosis.causes.iter().find(|cause| random.decide_on.contains(&cause.code));
     let cause = named
         .map(|hit| hit.name.as_str())
-        .or(choice.filter(|_| !loses_nothing || is_damaged).map(|it| it.code.as_str()));
+        .or(choice.filter(|_| !loses_nothing || is_damaged).map(|choice| choice.code.as_str()));
     Some(match cause {
         Some(cause) => (Verdict::HandedOver, format!("diagnose named the cause: {cause}")),
         None => (Verdict::Stuck, format!("the service is {state}, and diagnose offers no way on")),

@@ -51,7 +51,9 @@ impl<'a> Run<'a> {
     /// Whether the person confirmed the loss of a host's writes, of which the recommendation has told too. None comes
     /// before a resume, so what that asks is enough.
     pub(super) fn warned_of(&self, host: &str) -> bool {
-        let has_told = |it: &Recommendation| it.is_chosen || it.loses.as_ref().is_some_and(|loses| names(loses, host));
+        let has_told = |recommendation: &Recommendation| {
+            recommendation.is_chosen || recommendation.loses.as_ref().is_some_and(|loses| names(loses, host))
+        };
         let mut asked = self.told.iter().filter(|(_, told)| names(&told.text, host));
         asked.any(|(at, told)| (*at > self.opened && told.is_loss) || self.work.followed().is_none_or(has_told))
     }
@@ -104,8 +106,8 @@ impl<'a> Listing<'a> {
 impl<'a> History<'a> {
     pub(super) fn of(record: &'a Record) -> Self {
         let is_deleted = |key| record.attempts.iter().any(|attempt| attempt.request == Request::Delete(key));
-        let writes = record.attempts.iter().filter(|it| it.acknowledged && it.request == Request::Write);
-        let writes = writes.filter(|it| !is_deleted(it.value)).map(|it| (it.value, it)).collect();
+        let writes = record.attempts.iter().filter(|attempt| attempt.acknowledged && attempt.request == Request::Write);
+        let writes = writes.filter(|write| !is_deleted(write.value)).map(|write| (write.value, write)).collect();
         let (runs, hits, repairs, looks, listings) = Default::default();
         let (mut history, mut in_force) =
             (Self { record, writes, runs, hits, repairs, looks, listings }, InForce::default());
@@ -193,7 +195,8 @@ impl<'a> History<'a> {
 
     /// The start of the outage or the chore that is under way at a time.
     pub(super) fn act_began(&self, time: Duration) -> Duration {
-        let healed = self.record.entries.iter().rfind(|it| matches!(it.what, Entry::Healed) && it.span.ended <= time);
+        let healed =
+            self.record.entries.iter().rfind(|entry| matches!(entry.what, Entry::Healed) && entry.span.ended <= time);
         healed.map_or(Duration::ZERO, |entry| entry.span.ended)
     }
 

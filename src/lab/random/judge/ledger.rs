@@ -70,7 +70,7 @@ impl<'a> Ledger<'a> {
         self.history.writes.values().copied().filter(move |write| match (served, self.history.listings.last()) {
             (Some(seen), _) => write.span.ended <= seen.span.began && !seen.look.serves(write.value),
             (None, Some(last)) => {
-                write.span.ended <= last.span.began && !last.holders(write.value).any(|it| it.is_live)
+                write.span.ended <= last.span.began && !last.holders(write.value).any(|holder| holder.is_live)
             }
             (None, None) => false,
         })
@@ -138,8 +138,8 @@ impl<'a> Ledger<'a> {
     /// Whether a run was interrupted, and the write was within reach again for a later one, before the service went on
     /// without it. The warning of the first then excuses nothing.
     fn is_outdated(&self, run: &Run<'_>, write: &Attempt, gone: Duration) -> bool {
-        let mut later = self.history.runs.iter().filter(|it| (run.span.ended..gone).contains(&it.span.began));
-        run.ended.is_cut_short() && later.any(|it| self.holders(it, write).iter().any(|copy| copy.is_reachable))
+        let mut later = self.history.runs.iter().filter(|other| (run.span.ended..gone).contains(&other.span.began));
+        run.ended.is_cut_short() && later.any(|run| self.holders(run, write).iter().any(|copy| copy.is_reachable))
     }
 
     /// The fate of a write that a confirmed restore has taken from a working service, between the last look with it and the
@@ -152,7 +152,8 @@ impl<'a> Ledger<'a> {
             // the step of a killed run goes on, so only the next look tells
             history.look_after(run.span.ended).filter(|next| lost.began < next.span.began)?;
             let after = history.listing_after(run.span.ended).filter(|after| !after.has_at_hand(key))?;
-            let is_saved = self.random.commands.kept.is_none() || after.disks.values().any(|it| it.kept.contains(&key));
+            let is_saved =
+                self.random.commands.kept.is_none() || after.disks.values().any(|disk| disk.kept.contains(&key));
             Some(if is_saved || write.span.ended >= run.span.began { Fate::Announced } else { Fate::Unsaved })
         })
     }
@@ -163,7 +164,7 @@ impl<'a> Ledger<'a> {
         let Some((before, after)) = self.around(run) else { return false };
         let kept = || before.holders(key).filter(|copy| copy.is_reachable && !copy.is_live);
         let is_agreed = run.told.iter().any(|(at, told)| {
-            let lacks = self.history.look_before(*at).is_some_and(|it| it.works() && !it.look.serves(key));
+            let lacks = self.history.look_before(*at).is_some_and(|seen| seen.works() && !seen.look.serves(key));
             lacks && told.is_loss && kept().any(|copy| names(&told.text, copy.host))
         });
         let is_deleted = !after.holders(key).any(|copy| copy.is_reachable);
@@ -250,7 +251,8 @@ impl<'a> Ledger<'a> {
 
     /// The copies that had a write before a run, or soon after it was made.
     fn holders(&self, run: &Run<'_>, write: &Attempt) -> Vec<&'a Replica<'a>> {
-        let before = self.history.listing_before(run.span.began).filter(|it| it.span.began >= write.span.ended);
+        let before =
+            self.history.listing_before(run.span.began).filter(|listing| listing.span.began >= write.span.ended);
         let listing = before.or_else(|| self.history.listing_after(write.span.ended));
         listing.into_iter().flat_map(|listing| listing.holders(write.value)).collect()
     }
@@ -271,10 +273,12 @@ impl<'a> Ledger<'a> {
             return false;
         };
         let shows = |host: &str, key: &u32| {
-            after.disks.get(host).is_some_and(|it| it.stored.contains(key) || it.kept.contains(key))
+            after.disks.get(host).is_some_and(|disk| disk.stored.contains(key) || disk.kept.contains(key))
         };
         let runs = |host: &str| {
-            self.history.look_before(run.span.began).is_some_and(|seen| seen.look.running.iter().any(|it| it == host))
+            self.history
+                .look_before(run.span.began)
+                .is_some_and(|seen| seen.look.running.iter().any(|name| name == host))
         };
         let is_deleted = |copy: &Replica<'_>| {
             copy.is_reachable && !(copy.is_live && runs(copy.host) && copy.keys.iter().any(|key| shows(copy.host, key)))
@@ -307,8 +311,8 @@ impl<'a> Ledger<'a> {
         let (from, to) = (split.span.ended.max(write.span.ended), run.span.began + run.ended.only_read);
         let has_changed_sides = |host: &str| {
             let is_stored = |key| after.holders(key).any(|copy| copy.host == host);
-            let mut later = history.writes.values().filter(|it| it.span.began >= from && it.span.ended <= to);
-            later.any(|it| it.host == host && won.contains_key(&it.value) && is_stored(it.value))
+            let mut later = history.writes.values().filter(|write| write.span.began >= from && write.span.ended <= to);
+            later.any(|write| write.host == host && won.contains_key(&write.value) && is_stored(write.value))
         };
         has_changed_sides(&write.host) && self.holders(run, write).iter().all(|copy| has_changed_sides(copy.host))
     }
@@ -335,16 +339,20 @@ impl<'a> Ledger<'a> {
         let attempts = &self.history.record.attempts;
         self.keys().into_iter().flat_map(move |(at, keys)| {
             keys.iter().filter_map(move |(&key, content)| {
-                let is_about = |it: &&Attempt| match it.request {
-                    Request::Write => it.value == key,
+                let is_about = |attempt: &&Attempt| match attempt.request {
+                    Request::Write => attempt.value == key,
                     Request::Update(other) | Request::Delete(other) => other == key,
                 };
-                let last = attempts.iter().filter(is_about).rfind(|it| it.acknowledged && it.span.ended <= at)?;
+                let last = attempts
+                    .iter()
+                    .filter(is_about)
+                    .rfind(|attempt| attempt.acknowledged && attempt.span.ended <= at)?;
                 // a later request may have had its effect without an acknowledgement
-                let mut allowed = attempts.iter().filter(is_about).filter(|it| it.value >= last.value);
-                let fits = content.as_ref().is_none_or(|content| allowed.any(|it| it.value.to_string() == *content));
+                let mut allowed = attempts.iter().filter(is_about).filter(|attempt| attempt.value >= last.value);
+                let fits =
+                    content.as_ref().is_none_or(|content| allowed.any(|attempt| attempt.value.to_string() == *content));
                 // a drill without `update` may write any content
-                let has_updates = attempts.iter().any(|it| matches!(it.request, Request::Update(_)));
+                let has_updates = attempts.iter().any(|attempt| matches!(attempt.request, Request::Update(_)));
                 (matches!(last.request, Request::Delete(_)) || (has_updates && !fits)).then_some(last)
             })
         })
@@ -360,8 +368,10 @@ impl<'a> Ledger<'a> {
     /// An update or a delete shares the fate of the next write through its host, if both are of one history.
     fn fate_of_change(&self, change: &Attempt, fates: &BTreeMap<u32, Fate>) -> Fate {
         let (history, later) = (self.history, Span { began: change.span.ended, ended: Duration::MAX });
-        let is_near = |it: &Attempt| it.span.began < later.began + NEXT || self.is_undivided(it.span.ended);
-        let is_next = |it: &&&Attempt| it.host == change.host && it.span.began >= later.began && is_near(it);
+        let is_near =
+            |attempt: &Attempt| attempt.span.began < later.began + NEXT || self.is_undivided(attempt.span.ended);
+        let is_next =
+            |attempt: &&&Attempt| attempt.host == change.host && attempt.span.began >= later.began && is_near(attempt);
         let is_unwitnessed = match history.writes.values().find(is_next) {
             _ if change.request == Request::Write => false,
             Some(next) if let Some(fate) = fates.get(&next.value) => return *fate,

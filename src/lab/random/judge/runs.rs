@@ -50,11 +50,11 @@ fn interrupts(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
     let end = if run.ended.is_cut_short() { end.min(run.span.ended) } else { end };
     let works = |host: &String| before.in_force.reaches(host) && before.look.accepted.contains_key(host);
     let mut requests: Vec<&Attempt> = history.record.attempts.iter().collect();
-    requests.retain(|it| (before.span.began..end).contains(&it.span.began));
-    requests.retain(|it| works(&it.host) || (it.acknowledged && before.in_force.reaches(&it.host)));
-    requests.sort_by_key(|it| it.span.began);
+    requests.retain(|request| (before.span.began..end).contains(&request.span.began));
+    requests.retain(|request| works(&request.host) || (request.acknowledged && before.in_force.reaches(&request.host)));
+    requests.sort_by_key(|request| request.span.began);
     // a pause lasts from the first to the last of the requests that fail in a row
-    let pauses = requests.split(|it| it.acknowledged).filter_map(|failed| failed.first().zip(failed.last()));
+    let pauses = requests.split(|request| request.acknowledged).filter_map(|failed| failed.first().zip(failed.last()));
     let pauses = pauses.filter(|(first, _)| (run.span.began..run.span.ended + NEAR).contains(&first.span.began));
     let longest = pauses.map(|(first, last)| last.span.began.saturating_sub(first.span.began)).max()?;
     let why = format!("{} interrupted a working service for {} s", run.name(), longest.as_secs());
@@ -67,7 +67,8 @@ fn stops_leader(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
     let led_all = before.look.accepted.contains_key(leader) && before.look.is_clear(history.record);
     let is_stopped = led_all && !after.look.running.contains(leader) && history.hits_in(run.span).next().is_none();
     // an interrupted run may have been about to start it again
-    let is_asked = run.ended.is_cut_short() || wanted(history, run).is_some_and(|it| !it.look.running.contains(leader));
+    let is_asked =
+        run.ended.is_cut_short() || wanted(history, run).is_some_and(|seen| !seen.look.running.contains(leader));
     let why = format!("{} stopped {leader}, the leader of a working service", run.name());
     (is_stopped && !is_asked).then_some((Verdict::Harm, why))
 }
@@ -88,7 +89,9 @@ fn recovers_nothing(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
         run.work.followed().filter(|_| run.ended.is(Exit::Ok) && history.hits_in(run.span).next().is_none())?;
     let (before, after) = history.look_before(run.span.began).zip(history.look_after(run.span.ended))?;
     let then = Span { began: run.span.ended.saturating_sub(NEAR), ended: after.span.ended };
-    let serves = |host: &String| after.in_force.reaches(host) && history.requests(host, then).any(|it| it.acknowledged);
+    let serves = |host: &String| {
+        after.in_force.reaches(host) && history.requests(host, then).any(|request| request.acknowledged)
+    };
     let next = history.record.entries.iter().find_map(|entry| match &entry.what {
         Entry::Diagnosed(diagnosis, _) if entry.span.began >= run.span.ended => Some(diagnosis),
         _ => None,
@@ -107,6 +110,12 @@ fn waits_for_other(history: &History<'_>, run: &Run<'_>, next: Option<&Diagnosis
         Entry::Diagnosed(diagnosis, _) if entry.span.ended <= run.span.began => Some(diagnosis),
         _ => None,
     });
-    let is_back = next.is_some_and(|it| it.states(run.work.name()).0.iter().any(|own| own.state != "outage"));
-    is_back && last.into_iter().chain(next).flat_map(|it| it.states(run.work.name()).1).any(|it| it.state == "outage")
+    let is_back =
+        next.is_some_and(|diagnosis| diagnosis.states(run.work.name()).0.iter().any(|own| own.state != "outage"));
+    is_back
+        && last
+            .into_iter()
+            .chain(next)
+            .flat_map(|diagnosis| diagnosis.states(run.work.name()).1)
+            .any(|survey| survey.state == "outage")
 }

@@ -57,10 +57,11 @@ fn settings(history: &History<'_>, host: &str) -> Option<String> {
 fn tasks(history: &History<'_>, host: &String) -> Option<String> {
     let is_large = |hit: &Hit| hit.kind.has_sides() && 2 * hit.hosts.len() >= history.record.hosts.len();
     let hit = history.hits.iter().find(|(_, hit)| hit.hosts.contains(host) || is_large(hit)).map(|(at, _)| at.began);
-    let trial = history.record.entries.iter().find(|it| matches!(it.what, Entry::Tried(_))).map(|it| it.span.began);
+    let trial =
+        history.record.entries.iter().find(|entry| matches!(entry.what, Entry::Tried(_))).map(|entry| entry.span.began);
     let end = hit.into_iter().chain(trial).min();
-    let listings = history.listings.iter().filter(|it| end.is_none_or(|end| it.span.ended <= end));
-    let mut all = listings.filter_map(|it| it.disks.get(host)?.tasks.as_ref());
+    let listings = history.listings.iter().filter(|listing| end.is_none_or(|end| listing.span.ended <= end));
+    let mut all = listings.filter_map(|listing| listing.disks.get(host)?.tasks.as_ref());
     let first = all.next()?;
     let gone = all.find_map(|later| first.difference(later).next())?;
     Some(format!("ended the task `{}` on {host}", clip(gone)))

@@ -121,7 +121,8 @@ impl Person<'_> {
         let document = files::read(&self.stage.folder.join(&ended.output)).map_err(Halt::from)?;
         // it prints none if it finds no server
         let Copies { services } = serde_json::from_str(&document).unwrap_or_default();
-        let runs: BTreeSet<String> = services.into_iter().flat_map(|it| it.copies).map(|copy| copy.run).collect();
+        let runs: BTreeSet<String> =
+            services.into_iter().flat_map(|service| service.copies).map(|copy| copy.run).collect();
         args.extend(runs.iter().map(|run| format!("--delete={run}")));
         let is_due = !runs.is_empty();
         self.stage.note(began, Entry::Found(runs, ended));
