@@ -2,9 +2,9 @@
 
 use crate::cause::Cause;
 use crate::copies::Copy;
+use crate::peer_comparison::Difference;
 use crate::raft::Product;
 use crate::refusal::Refusals;
-use crate::traits::Difference;
 use refloat_base::words::shorten;
 use refloat_quorum::HostSet;
 

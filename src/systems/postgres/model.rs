@@ -261,7 +261,7 @@ pub struct Server {
     pub disabled: bool,
 
     #[serde(skip)]
-    pub traits: crate::traits::Traits,
+    pub traits: crate::peer_comparison::Traits,
     pub running: bool,
     pub answers: bool,
     pub up_since: String,     // in UTC, if it answers

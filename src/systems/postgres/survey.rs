@@ -9,11 +9,11 @@ use crate::cause::Cause;
 use crate::cause::common::Common;
 use crate::copies::SetAside;
 use crate::findings::Findings;
+use crate::peer_comparison;
 use crate::postgres::causes::{Found, Without};
 use crate::proposal::Proposal;
 use crate::raft::given_up::Fences;
 use crate::text::distinct;
-use crate::traits;
 use crate::trouble::{self, Trouble};
 use refloat_quorum::HostSet;
 
@@ -47,7 +47,7 @@ pub fn findings(view: &View<'_>, advice: &Advice<'_>, fences: &Fences) -> Findin
     let mute = view.installed.that(|it| it.running && !it.answers);
     let troubles = mute.each(|it| Trouble { log: it.logged.clone(), ..Trouble::default() });
     trouble::quote(&mut found, &mute.0.iter().map(|it| &it.name).zip(&troubles).collect::<Vec<_>>(), false);
-    traits::remark(
+    peer_comparison::remark(
         &mut found,
         &view.installed.0.iter().map(|it| (&it.name, &it.traits, it.answers)).collect::<Vec<_>>(),
     );

@@ -5,8 +5,8 @@ use super::{Product, RaftServer, RaftServers, compare, copies, fenced, those};
 use crate::cause::Cause;
 use crate::cause::common::Common;
 use crate::findings::{Evidence, Findings};
+use crate::peer_comparison;
 use crate::raft::evidence::{General, Raft, WayOn};
-use crate::traits;
 use crate::trouble::{self, Reply, Trouble};
 use refloat_quorum::{Advice, HostSet, Role, Serves, State};
 
@@ -251,7 +251,7 @@ impl<'a, D> Causes<'a, D> {
         let peers = self.servers.iter().filter(|server| compare::is_peer(server));
         let peers: Vec<_> =
             peers.map(|peer| (&peer.name, &peer.profile.traits, peer.serves == Some(Serves::Ok))).collect();
-        traits::remark(&mut self.found, &peers);
+        peer_comparison::remark(&mut self.found, &peers);
     }
 
     /// Says what to do if a repair is not possible.

@@ -20,8 +20,8 @@ use crate::address::ip;
 use crate::examine::Subject;
 use crate::host::{Answer, Host, NoAnswer, ask_if};
 use crate::members::machine;
+use crate::peer_comparison::Traits;
 use crate::text::distinct;
-use crate::traits::Traits;
 use ask::{KNOCK, LOGIN, NAMES, ask};
 
 fn unasked(it: &Server, why: &NoAnswer) -> Server {
