@@ -10,8 +10,13 @@ use std::sync::{Mutex, PoisonError};
 
 use serde::{Deserialize, Serialize};
 
-/// The names of all [`SecretVariable`]s so far. Like the environment, they belong to the whole process.
+/// The variables that no child process inherits. Like the environment, they belong to the whole process.
 static WITHHELD: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+
+/// Keeps an environment variable from each process that is started from now on.
+pub fn withhold_from_children(name: &str) {
+    WITHHELD.lock().unwrap_or_else(PoisonError::into_inner).insert(name.to_owned());
+}
 
 /// The name of an environment variable with a password. Once it is named, no child process inherits it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,7 +31,7 @@ impl SecretVariable {
 
 impl From<String> for SecretVariable {
     fn from(name: String) -> Self {
-        WITHHELD.lock().unwrap_or_else(PoisonError::into_inner).insert(name.clone());
+        withhold_from_children(&name);
         Self(name)
     }
 }

@@ -8,7 +8,7 @@ use rustix::process::{Signal, getpid, kill_process, setsid};
 use crate::ui::print;
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
-use refloat_base::process::SecretVariable;
+use refloat_base::process::withhold_from_children;
 use refloat_base::reason::Code;
 use refloat_check::Occasion;
 use refloat_controller as controller;
@@ -34,7 +34,7 @@ impl Caller {
     pub fn of_process() -> Self {
         let json = controller::var(Assignment::VARIABLE);
         // programs that this process starts are not part of the job
-        drop(SecretVariable::from(Assignment::VARIABLE.to_owned()));
+        withhold_from_children(Assignment::VARIABLE);
         let assignment = json.and_then(|json| serde_json::from_str(&json).ok()).map(Arc::new);
         if assignment.is_some() {
             print::errors_as_json();

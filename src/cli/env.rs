@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use super::args::Common;
 use refloat_base::crash;
 use refloat_base::ids::RunId;
-use refloat_base::process::SecretVariable;
+use refloat_base::process::withhold_from_children;
 use refloat_controller as controller;
 use refloat_journal::{Location, Patience};
 use refloat_lab::{Lab, Machine};
@@ -31,7 +31,7 @@ pub const STORE: &str = "REFLOAT_STORE";
 pub fn settle_store(common: &mut Common) {
     common.store.take_if(|url| url.trim().is_empty());
     for name in [STORE, "REFLOAT_TOKEN", controller::SERVED_FOR] {
-        drop(SecretVariable::from(name.to_owned()));
+        withhold_from_children(name);
     }
 }
 
