@@ -1,4 +1,32 @@
-//! Formats an address with its port.
+//! Joins a host and its port, and takes them apart.
+
+use std::net::IpAddr;
+
+/// The parts of an address. The host has no brackets, and a missing port is empty.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct HostPort<'a> {
+    pub host: &'a str,
+    pub port: &'a str,
+}
+
+impl<'a> HostPort<'a> {
+    /// Splits `HOST:PORT` at its last colon.
+    pub fn split(place: &'a str) -> Self {
+        let (host, port) = place.rsplit_once(':').unwrap_or((place, ""));
+        Self { host: host.trim_matches(['[', ']']), port }
+    }
+
+    /// Reads `HOST`, `HOST:PORT` or a URL. An IPv6 address without a port needs no brackets.
+    pub fn parse(address: &'a str) -> Self {
+        let place = address.rsplit("://").next().and_then(|rest| rest.split('/').next()).unwrap_or_default();
+        let is_ip = place.trim().trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
+        if is_ip { Self { host: place.trim_matches(['[', ']']), port: "" } } else { Self::split(place) }
+    }
+
+    pub fn pair(self) -> (&'a str, &'a str) {
+        (self.host, self.port)
+    }
+}
 
 /// `host:port`; an IPv6 address goes into brackets, so that its last group is not taken for the port.
 pub fn with_port(address: &str, port: impl std::fmt::Display) -> String {
@@ -14,7 +42,21 @@ pub fn last_jump(hops: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
-    use super::with_port;
+    use super::{HostPort, with_port};
+
+    #[test]
+    fn host_and_port_are_read_from_any_address() {
+        for (address, wanted) in [
+            ("consul-1", ("consul-1", "")),
+            ("10.0.0.1:8300", ("10.0.0.1", "8300")),
+            ("fd00::1", ("fd00::1", "")),
+            ("[fd00::1]", ("fd00::1", "")),
+            ("[fd00::1]:8300", ("fd00::1", "8300")),
+            ("https://vault.example:8200/v1/", ("vault.example", "8200")),
+        ] {
+            assert_eq!(HostPort::parse(address).pair(), wanted);
+        }
+    }
 
     #[test]
     fn an_address_with_colons_goes_into_brackets() {

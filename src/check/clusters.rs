@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
+use refloat_base::address::HostPort;
 use serde::Deserialize;
 
 /// An entry of the output `servers` of a runbook `AREA/members`.
@@ -69,8 +70,9 @@ impl Cluster {
     /// The cluster of which only clients were found. Its servers are hints, since a client may know a load balancer.
     pub fn named_by_clients(servers: &[Member]) -> Option<Self> {
         let mut hinted: Vec<Member> = Vec::new();
-        for member in
-            servers.iter().map(|member| Member { address: bare(&member.address).to_owned(), ..member.clone() })
+        for member in servers
+            .iter()
+            .map(|member| Member { address: HostPort::parse(&member.address).host.to_owned(), ..member.clone() })
         {
             if !is_local(&member.address) && !hinted.iter().any(|other| other.is(&member)) {
                 hinted.push(member);
@@ -88,14 +90,6 @@ impl Cluster {
     }
 }
 
-/// The host of `HOST`, `HOST:PORT` or a URL.
-fn bare(address: &str) -> &str {
-    let place = address.rsplit("://").next().unwrap_or(address).trim_end_matches('/');
-    let host =
-        if place.parse::<IpAddr>().is_ok() { place } else { place.rsplit_once(':').map_or(place, |(host, _)| host) };
-    host.trim_start_matches('[').trim_end_matches(']')
-}
-
 /// Whether an address means another host on each host.
 fn is_local(address: &str) -> bool {
     address == "localhost" || address.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback() || ip.is_unspecified())
@@ -104,7 +98,7 @@ fn is_local(address: &str) -> bool {
 impl Member {
     /// Its bare address, name and ID.
     pub fn names(&self) -> Vec<String> {
-        let all = [Some(bare(&self.address)), self.name.as_deref(), self.id.as_deref()];
+        let all = [Some(HostPort::parse(&self.address).host), self.name.as_deref(), self.id.as_deref()];
         all.into_iter().flatten().filter(|name| !name.is_empty() && !is_local(name)).map(str::to_owned).collect()
     }
 
@@ -121,7 +115,11 @@ impl Member {
 
 impl Server {
     fn is_at(&self, address: &str) -> bool {
-        !is_local(bare(address)) && self.addresses.iter().any(|own| bare(own).eq_ignore_ascii_case(bare(address)))
+        !is_local(HostPort::parse(address).host)
+            && self
+                .addresses
+                .iter()
+                .any(|own| HostPort::parse(own).host.eq_ignore_ascii_case(HostPort::parse(address).host))
     }
 
     /// Whether it has the ID of a member, and is not shown to be another one that has copied it.
@@ -166,7 +164,7 @@ pub fn merge_twins(servers: &mut Vec<Server>) -> Vec<String> {
 pub fn remove_used(servers: &mut Vec<Server>) -> Vec<String> {
     let uses = |user: &Server, at: usize| {
         let (other, own) = (&servers[at], named(user, servers));
-        let is_meant = |address: &String| other.is_at(address) || bare(address) == other.host;
+        let is_meant = |address: &String| other.is_at(address) || HostPort::parse(address).host == other.host;
         user.host != other.host && !own.contains(&at) && user.uses.iter().any(is_meant)
     };
     let used = (0..servers.len()).filter(|at| servers.iter().any(|user| uses(user, *at)));
@@ -179,8 +177,9 @@ pub fn remove_used(servers: &mut Vec<Server>) -> Vec<String> {
 /// The members on none of the hosts, each once and with a bare address.
 fn absent<'a>(members: impl Iterator<Item = &'a Member>, servers: &[Server]) -> Vec<Member> {
     let others = members.filter(|member| position(member, servers).is_none());
-    let mut others: Vec<Member> =
-        others.map(|member| Member { address: bare(&member.address).into(), ..member.clone() }).collect();
+    let mut others: Vec<Member> = others
+        .map(|member| Member { address: HostPort::parse(&member.address).host.into(), ..member.clone() })
+        .collect();
     others.retain(|member| !is_local(&member.address) && !member.address.is_empty());
     others.sort_by_key(|member| (member.address.clone(), member.name.is_none()));
     let is_first = |(at, member): &(usize, &Member)| !others[..*at].iter().any(|earlier| earlier.is(member));
@@ -361,11 +360,5 @@ mod tests {
         for own in ["http://10.0.0.1:8100", "http://10.0.0.2:8100", "http://127.0.0.1:8100"] {
             assert_eq!(removed(vec![sealed(own), server(2, &[1, 2])]).0, "");
         }
-    }
-
-    #[test]
-    fn addresses_lose_their_scheme_and_port() {
-        let all = ["db", "db:5432", "https://10.0.0.1:2380/", "[fd00::1]:8300", "fd00::1"];
-        assert_eq!(all.map(bare), ["db", "db", "10.0.0.1", "fd00::1", "fd00::1"]);
     }
 }

@@ -2,7 +2,6 @@
 
 use serde::Serialize;
 
-use super::address::{ip, split_place};
 use super::host::{Host, Printed, Script};
 
 /// Clones share /etc/machine-id, and containers the ID of the boot. A clone of a running machine differs only in its addresses.
@@ -56,10 +55,4 @@ pub struct Seen {
 pub async fn machine(host: &Host<'_>) -> Option<String> {
     let text = host.script(MACHINE, &[]).await.and_then(Printed::text).ok()?;
     Some(text.replace('\n', " ")).filter(|text| !text.is_empty())
-}
-
-/// The host of `HOST`, `HOST:PORT` or a URL.
-pub fn bare(address: &str) -> &str {
-    let place = address.rsplit("://").next().and_then(|rest| rest.split('/').next()).unwrap_or_default();
-    if ip(place).is_some() { place.trim_matches(['[', ']']) } else { split_place(place).0 }
 }

@@ -8,7 +8,6 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value as Json};
 
 use super::model::{Member, Server, Servers};
-use crate::address::split_place;
 use crate::cause::Cause;
 use crate::cause::common::Common;
 use crate::consul::causes::Client;
@@ -18,6 +17,7 @@ use crate::raft::those;
 use crate::text::{distinct, mentions};
 use crate::trouble;
 use crate::words::Checked;
+use refloat_base::address::HostPort;
 use refloat_quorum::{HostSet, Serves};
 
 const DNS: Script = Script { name: "dns.sh", text: include_str!("dns.sh") };
@@ -135,7 +135,7 @@ async fn read_dns(host: &Host<'_>, it: &Server) -> Option<Result<(), DnsFault>> 
     // a container may publish other ports
     let is_native = !it.own.in_pod && it.own.settings.launch.container.is_none();
     let place = it.own.config.dns().filter(|_| it.settings_error.is_none() && is_native)?;
-    let (address, port) = split_place(&place);
+    let HostPort { host: address, port } = HostPort::split(&place);
     let domain = it.own.config.domain.as_deref().unwrap_or("consul");
     match &*host.within(15).script(DNS, &[address, port, domain]).await.and_then(Printed::text).ok()? {
         "refused" => Some(Err(DnsFault::Closed)),

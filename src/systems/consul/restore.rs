@@ -1,12 +1,12 @@
 //! Plans a restore: through the leader if there is one that accepts the token, and otherwise on emptied servers.
 
 use futures_util::future::join_all;
+use refloat_base::address::HostPort;
 use refloat_quorum::HostSet;
 
 use super::model::{Params, Server, Servers, Targets};
 use super::plan::Answers;
 use super::token;
-use crate::address::split_place;
 use crate::consul::refusals::{CannotRestore, Mute, NoDatacenter, WouldLead};
 use crate::examine::Subject;
 use crate::fact::LastExitOf;
@@ -105,7 +105,7 @@ fn found(servers: &Servers, joins: &Joins, context: &Context, targets: &mut Targ
     targets.scout = servers.iter().map(|it| &it.name).find(|name| *name != &it.name).cloned();
     // without an address in its settings, Consul takes a private one of its host. The last place is only a guess then
     let address = it.own.rpc_places.iter().rev().skip(1).max_by_key(|at| {
-        let host = split_place(at).0;
+        let host = HostPort::split(at).host;
         let ip = host.parse::<std::net::Ipv4Addr>().ok().filter(|ip| !ip.is_loopback());
         (joins.addresses.iter().any(|it| it == host), ip.map(|ip| ip.is_private()), **at == it.rpc_address)
     });

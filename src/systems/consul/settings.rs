@@ -6,11 +6,12 @@ use serde::Deserialize;
 use super::config::{Config, sources};
 use super::model::{Details, Holds, Member, Params, Server, Store, TokenKind, Vars, Way};
 use super::token;
-use crate::address::{place, split_place};
+use crate::address::place;
 use crate::examine;
 use crate::host::{Host, Http, NoAnswer, Printed, Response, Script, ServiceState, ask_if, typed};
 use crate::settings::{Keys, SettingKind};
 use crate::text::distinct;
+use refloat_base::address::HostPort;
 use refloat_facts::settings::Settings;
 
 const HOLDS: Script = Script { name: "holds.sh", text: include_str!("holds.sh") };
@@ -68,7 +69,7 @@ fn peers(text: &str) -> Vec<Peer> {
     let peer = |line: &str| {
         let mut words = line.trim_start_matches("alive: ").split_whitespace();
         let name = words.next()?;
-        let (ip, port) = split_place(words.next()?);
+        let HostPort { host: ip, port } = HostPort::split(words.next()?);
         let rpc_port = line.split(',').find_map(|tag| tag.strip_prefix("port=")).map(|port| port.trim().to_owned());
         Some((name.to_owned(), Peer { name: name.into(), ip: ip.into(), serf_port: port.into(), rpc_port }))
     };
@@ -337,7 +338,7 @@ impl Own<'_> {
         server.own.rpc_places.push(server.rpc_address.clone());
         let port = self.rpc_port().or(member.tags.get("port").cloned());
         server.own_rpc_address =
-            own.map(|ip| place(&ip, port.as_deref().unwrap_or(split_place(&server.rpc_address).1)));
+            own.map(|ip| place(&ip, port.as_deref().unwrap_or(HostPort::split(&server.rpc_address).port)));
     }
 }
 

@@ -4,7 +4,7 @@ use futures_util::future::join_all;
 
 use super::Consul;
 use super::model::{Details, Params, Roster, Server, Store, Way};
-use crate::address::{place, split_place};
+use crate::address::place;
 use crate::cause::Cause;
 use crate::examine::{Api, Ending, Observed, SEGMENT_BYTES, Subject};
 use crate::host::{Host, Printed, Response, Script, ask_if};
@@ -14,6 +14,7 @@ use crate::raft::sequence::RaftProduct;
 use crate::system::Context;
 use crate::text::mentions;
 use crate::trouble;
+use refloat_base::address::HostPort;
 use refloat_facts::LogState;
 use refloat_facts::raft::RaftLog;
 use refloat_facts::settings::Settings;
@@ -141,7 +142,7 @@ impl RaftProduct for Consul {
             .map(|entry| &entry.address)
             .filter(|at| **at != it.rpc_address && it.own.rpc_places.contains(at))
         {
-            it.own.serf_address = place(split_place(at).0, split_place(&it.own.serf_address).1);
+            it.own.serf_address = place(HostPort::split(at).host, HostPort::split(&it.own.serf_address).port);
             it.rpc_address.clone_from(at);
             it.reading.address = Some(at.clone());
         }

@@ -1,13 +1,13 @@
 //! Gets the advice for the servers that a person has named, and makes its hosts the targets of Consul's runbooks.
 
 use super::model::{Params, Server, Servers, Targets, cluster};
-use crate::address::split_place;
 use crate::cause::Cause;
 use crate::consul::outputs::Cluster;
 use crate::consul::refusals::{CannotRejoin, CannotStart, NoDatacenter, NoMembers, WouldLead};
 use crate::raft::earlier::Picked;
 use crate::raft::{compare, entries, those};
 use crate::refusal::Refusals;
+use refloat_base::address::HostPort;
 use refloat_quorum::{self as quorum, Advice, CauseCode as _, HostSet, State};
 
 /// The copies that a start, a join or a replacement may overrule, unless the newest log is shown to have their entries. It
@@ -161,7 +161,7 @@ pub(super) fn rejoin(
         let is_in_doubt = |it: &Server| it.node_id.is_some() && it.own_rpc_address.as_ref() != Some(&it.rpc_address);
         let is_elsewhere = |it: &Server| {
             let known = roster.members.iter().flatten().find(|member| member.tags.get("id") == it.node_id.as_ref());
-            known.is_some_and(|member| member.addr.as_deref() != Some(split_place(&it.rpc_address).0))
+            known.is_some_and(|member| member.addr.as_deref() != Some(HostPort::split(&it.rpc_address).host))
         };
         refusals.on(failed_that(&|it| is_in_doubt(it) && is_elsewhere(it)), CannotRejoin::OtherAddress);
         refusals.on(

@@ -5,7 +5,6 @@ use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 
 use super::model::{Server, Targets, those};
-use crate::address::split_place;
 use crate::copies::history;
 use crate::etcd::outputs::{Kept, NewCluster};
 use crate::host::Host;
@@ -14,6 +13,7 @@ use crate::raft::given_up::{Fences, read_note};
 use crate::raft::refusals::NotGivenUp;
 use crate::refusal::Refusals;
 use crate::text::distinct;
+use refloat_base::address::HostPort;
 use refloat_base::ids::RunId;
 use refloat_quorum::{HostSet, Position};
 
@@ -68,7 +68,7 @@ pub(super) fn kept(all: &[Server]) -> Option<history::Kept> {
 /// The sentence on how to keep the `lost` members away from those of the new cluster.
 pub(super) fn keep_away(lost: &HostSet, members: &[&Server]) -> Option<String> {
     let names: Vec<String> = members.iter().map(|it| it.reading.name.clone()).collect();
-    words::keep_away(lost, &names, members.iter().map(|it| split_place(&it.own.address).1), Until::Fenced)
+    words::keep_away(lost, &names, members.iter().map(|it| HostPort::split(&it.own.address).port), Until::Fenced)
 }
 
 pub(super) fn fences(all: &[Server]) -> Fences {

@@ -4,7 +4,7 @@ use futures_util::future::join_all;
 
 use super::gateway;
 use super::model::{Client, Live, Params, Server, Vars, Way, address, those};
-use crate::address::{place, split_place};
+use crate::address::place;
 use crate::cause::Cause;
 use crate::etcd::refusals::Problem;
 use crate::examine::{self, Api, Ending, Observed};
@@ -15,6 +15,7 @@ use crate::raft::read::{kind, try_ports};
 use crate::raft::{compare, read};
 use crate::text::{distinct, mentions};
 use crate::tls::{Name, Tls};
+use refloat_base::address::HostPort;
 use refloat_facts::LogState;
 use refloat_facts::etcd::{EtcdLog, Member};
 use refloat_quorum::{self as quorum, HostSet, Log, ORIGIN, Reading, Role, Serves};
@@ -147,7 +148,7 @@ impl Server {
             };
         }
         if way.is_none() && self.live.works && self.own.advertised.starts_with("https:") {
-            let name = Name::Likely(split_place(&address(&self.own.advertised)).0.to_owned());
+            let name = Name::Likely(HostPort::split(&address(&self.own.advertised)).host.to_owned());
             let own = examine::certificate(host, self.config.cert_file.as_deref()).await.unwrap_or_default();
             self.client_tls = Tls { own, trusted: Vec::new(), name };
         }
@@ -171,7 +172,7 @@ impl Server {
         if self.is_known() && HostSet::of(&own).intersection(&listed).len() < own.len().max(listed.len()) {
             let at = address(&listed[0]);
             let scheme = listed[0].split(':').next().unwrap_or_default();
-            let (name, port) = split_place(&at);
+            let HostPort { host: name, port } = HostPort::split(&at);
             let ips = self.needed("its address", host.script(LOOKUP, &[name]).await.and_then(Printed::text));
             let listens = |ip| self.own.listens.split(',').any(|url| url == format!("{scheme}://{}", place(ip, port)));
             let has = |ip: &str| self.own.settings.addresses.iter().any(|own| own == ip);
@@ -305,11 +306,11 @@ impl Server {
 
     fn complete_profile(&mut self) {
         let Self { own, profile, signs, live, .. } = self;
-        let listens = split_place(&address(&own.listens)).0.replace("localhost", "127.0.0.1");
+        let listens = HostPort::split(&address(&own.listens)).host.replace("localhost", "127.0.0.1");
         profile.listens = (!own.listens.contains(',')).then_some(listens);
         profile.log = Some(LogAt::Etcd(own.log_at()));
         profile.cert.take_if(|_| !own.urls[0].starts_with("https:"));
-        profile.name = Name::Likely(split_place(&own.address).0.to_owned());
+        profile.name = Name::Likely(HostPort::split(&own.address).host.to_owned());
         profile.trouble = signs.trouble(Some(live.why.clone()).filter(|why| !why.is_empty()), None);
         profile.version.clone_from(&own.settings.version);
     }
@@ -329,7 +330,7 @@ impl Server {
 }
 
 fn is_on(member: &Member, host: &Host<'_>) -> bool {
-    host.is_called(split_place(&address(&member.urls.join(","))).0) || host.known_as.contains(&member.id)
+    host.is_called(HostPort::split(&address(&member.urls.join(","))).host) || host.known_as.contains(&member.id)
 }
 
 /// The members that were asked. Only among others does a decision need their logs.

@@ -6,7 +6,6 @@ use crate::cause::Cause;
 use crate::etcd::causes::Found;
 use crate::etcd::outputs::{self, Proposed, Salvage};
 use crate::findings::Findings;
-use crate::members::bare;
 use crate::proposal::Proposal;
 use crate::raft::causes::Causes;
 use crate::raft::census::Gaps;
@@ -14,6 +13,7 @@ use crate::raft::summaries;
 use crate::raft::{Product, RaftServer, RaftServers, kept, restart};
 use crate::refusal::Refusals;
 use crate::text::distinct;
+use refloat_base::address::HostPort;
 use refloat_quorum::{self as quorum, Advice, Copies, Health, HostSet, MovedVotes, Rebuild, Refusal, Role, State};
 
 pub(super) static PRODUCT: Product = Product {
@@ -259,8 +259,9 @@ impl<'a> Survey<'a> {
         // a silent host may be a member that is gone, at an address that is not known
         let may_be_silent = !self.among(&are.silent, |it| it.own.entry.is_none()).is_empty();
         // a host at its address may be that member, with settings that were misread
-        let is_at =
-            |it: &Server| gone.iter().any(|old| it.own.settings.addresses.iter().any(|at| at == bare(&old.address)));
+        let is_at = |it: &Server| {
+            gone.iter().any(|old| it.own.settings.addresses.iter().any(|at| at == HostPort::parse(&old.address).host))
+        };
         let is_sure =
             gone.is_empty() || !may_be_silent && those(all, |it| it.own.entry.is_none() && is_at(it)).is_empty();
         let leads = clear && advice.leads;

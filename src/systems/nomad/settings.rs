@@ -3,7 +3,7 @@
 use futures_util::future::join_all;
 
 use super::model::{Config, Details, Server, Servers, Vars};
-use crate::address::{ip, place, split_place};
+use crate::address::{ip, place};
 use crate::examine;
 use crate::fact::CertificateIn;
 use crate::host::{Host, NoAnswer, Printed, Script};
@@ -12,6 +12,7 @@ use crate::raft::read;
 use crate::settings::Sources;
 use crate::text::distinct;
 use crate::tls::Name;
+use refloat_base::address::HostPort;
 use refloat_facts::LogState;
 use refloat_facts::launch::Launch;
 use refloat_facts::settings::Settings;
@@ -27,7 +28,7 @@ pub(super) fn is_on(values: &[String]) -> bool {
 
 /// The host and the port of an address that has both.
 fn with_port(text: &str) -> Option<(&str, &str)> {
-    Some(split_place(text)).filter(|(_, port)| ip(text).is_none() && port.parse::<u16>().is_ok())
+    Some(HostPort::split(text).pair()).filter(|(_, port)| ip(text).is_none() && port.parse::<u16>().is_ok())
 }
 
 /// The IP address of a setting, unless only Nomad can work it out.
@@ -48,7 +49,7 @@ async fn locate(host: &Host<'_>, vars: &Vars, it: &mut Server, suffix: &str) -> 
     let Details { ref settings, ref config, ref mut gossip, ref node_name, .. } = it.own;
     let noted = host.script(GOSSIP, &[&it.data_dir]).await.and_then(Printed::text).unwrap_or_default();
     let noted = noted.lines().filter_map(|line| line.split_once(' ')).filter(|(name, _)| name.ends_with(suffix));
-    gossip.extend(noted.map(|(name, at)| (name.to_owned(), split_place(at).0.to_owned())));
+    gossip.extend(noted.map(|(name, at)| (name.to_owned(), HostPort::split(at).host.to_owned())));
     let own = settings.addresses.iter().map(|it| &it.ip);
     let last = gossip.iter().find(|(name, at)| name == node_name && own.clone().any(|own| own == at));
     let ipv4: Vec<&String> = own.filter(|it| !it.contains(':')).collect();

@@ -2,7 +2,6 @@
 
 use super::model::{PRODUCT, Params, Server, Servers, Way};
 use super::{Read, plan, workload};
-use crate::address::split_place;
 use crate::cause::Cause;
 use crate::findings::Findings;
 use crate::nomad::causes::Found;
@@ -18,6 +17,7 @@ use crate::raft::given_up::Fences;
 use crate::raft::summaries;
 use crate::raft::{causes, force, kept, restart, those};
 use crate::system::Context;
+use refloat_base::address::HostPort;
 use refloat_quorum::{self as quorum, Advice, HostSet, Role, Serves, State};
 
 pub(super) fn cluster(all: &Servers) -> quorum::Cluster {
@@ -106,7 +106,7 @@ fn findings(all: &Servers, advice: &Advice, has_token: bool, so_far: Findings) -
     causes.keep_away(&Fences::of(all));
     let own = all.names().without(&advice.are.outsiders);
     if let Some(cut) = all.named(advice.are.partitioned.first()) {
-        let [rpc, gossip] = [&cut.rpc_address, &cut.own.serf_address].map(|at| split_place(at).1.to_owned());
+        let [rpc, gossip] = [&cut.rpc_address, &cut.own.serf_address].map(|at| HostPort::split(at).port.to_owned());
         causes.add_for_rest(Found::Partition { rpc, gossip });
     }
     for row in advice.table.iter().filter(|row| advice.cause(Cause::FILE_ACCESS).contains(&row.server)) {

@@ -6,10 +6,11 @@ use serde::Deserialize;
 use super::hints::{Hints, Source, Standing, joins};
 use crate::address::ip;
 use crate::host::{Host, Printed, Script, ask_if};
-use crate::members::{Member, bare};
+use crate::members::Member;
 use crate::raft::refusals::Incomplete;
 use crate::settings::{Keys, Sources};
 use crate::system::{Context, Request, System};
+use refloat_base::address::HostPort;
 use refloat_facts::settings::Settings;
 use refloat_quorum::{self as quorum, HostSet, Reading, Role, State};
 
@@ -57,7 +58,7 @@ pub(super) async fn read<S: Hinting>(host: &Host<'_>, vars: &S::Vars) -> (Settin
 
 /// Looks host names up, so that no machine counts twice.
 pub(super) async fn resolve(host: &Host<'_>, hints: &mut Hints, known: &[Member]) {
-    let names = hints.joins.iter().chain(known).map(|member| bare(&member.address));
+    let names = hints.joins.iter().chain(known).map(|member| HostPort::parse(&member.address).host);
     let names: indexmap::IndexSet<&str> = names.filter(|name| ip(name).is_none() && !name.is_empty()).collect();
     let names: Vec<&str> = names.into_iter().collect();
     let text = ask_if(!names.is_empty(), host.script(LOOKUP, &names))
@@ -164,7 +165,8 @@ fn left_out(context: &Context, readings: &[&Reading]) -> HostSet {
         .filter(|reading| !reading.log.servers.is_empty())
         .max_by_key(|reading| (reading.log.term, reading.log.index));
     let away = newest.iter().flat_map(|reading| &reading.log.servers).filter(|member| member.voter && !is_here(member));
-    let is_away = |name: &String| away.clone().any(|member| member.id == *name || bare(&member.address) == name);
+    let is_away =
+        |name: &String| away.clone().any(|member| member.id == *name || HostPort::parse(&member.address).host == name);
     context.others.iter().filter(|(_, names)| names.iter().any(is_away)).map(|(host, _)| host.clone()).collect()
 }
 

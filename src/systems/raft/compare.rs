@@ -4,7 +4,7 @@ use futures_util::future::join_all;
 use sha2::{Digest as _, Sha256};
 
 use super::{entries, fenced};
-use crate::address::{ip, split_place};
+use crate::address::ip;
 use crate::cause::Cause;
 use crate::copies::Listing;
 use crate::examine;
@@ -16,6 +16,7 @@ use crate::refusal::Refusals;
 use crate::tls::{Name, Tls};
 use crate::trouble::Trouble;
 use crate::words::uncompared;
+use refloat_base::address::HostPort;
 use refloat_facts::raft::RaftLog;
 use refloat_quorum::{Kind, Reading, Role, Serves, State};
 
@@ -155,7 +156,7 @@ pub async fn check(hosts: &[Host<'_>], servers: Vec<(&mut Reading, Profile)>, is
 }
 
 fn is_local(place: &str) -> bool {
-    let host = split_place(place).0;
+    let host = HostPort::split(place).host;
     host == "localhost" || ip(host).is_some_and(|ip| ip.is_loopback() || ip.is_unspecified())
 }
 

@@ -10,11 +10,12 @@ use super::census::{self, Hinting};
 use super::hints::{Hints, Standing};
 use crate::address::{ip, place};
 use crate::host::{Host, Printed, Script, ask_if};
-use crate::members::{Entry, Member, Seen, bare, machine};
+use crate::members::{Entry, Member, Seen, machine};
 use crate::refusal::ListedReason;
 use crate::system::{AnySystem, Input, Names, Output, Picture, Request, System};
 use crate::text::distinct;
 use refloat_base::BoxFuture;
+use refloat_base::address::HostPort;
 use refloat_facts::launch::Launch;
 use refloat_facts::raft::RaftLog;
 
@@ -69,7 +70,11 @@ async fn read_names(host: &Host<'_>, (file, ending): &(String, String), members:
     for (at, name) in table.lines().skip(1).filter_map(|line| line.split_once(' ')) {
         // the members of its Raft are of its region, whatever its settings say now
         let short = name.rsplit_once('.').filter(|_| !ending.is_empty()).map_or(name, |(short, _)| short);
-        for member in members.iter_mut().chain(&mut hints.joins).filter(|member| bare(&member.address) == bare(at)) {
+        for member in members
+            .iter_mut()
+            .chain(&mut hints.joins)
+            .filter(|member| HostPort::parse(&member.address).host == HostPort::parse(at).host)
+        {
             member.name = Some(name.strip_suffix(ending).unwrap_or(short).to_owned());
         }
         let foreign = Member { address: at.into(), ..Member::default() };
@@ -107,7 +112,7 @@ async fn entry<S: Finder>(
     }
     // Serf writes its snapshot late
     for member in members.iter_mut().filter(|member| member.name.is_none()) {
-        let there = hints.gossip.iter().filter(|(known, _)| known.address == bare(&member.address));
+        let there = hints.gossip.iter().filter(|(known, _)| known.address == HostPort::parse(&member.address).host);
         member.name = there.max_by_key(|(known, _)| known.id == member.id).and_then(|(known, _)| known.name.clone());
     }
     let (expected, _) = hints.expected(&members, count);

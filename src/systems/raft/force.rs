@@ -7,12 +7,13 @@ use super::given_up::{self, Note};
 use super::new_log::{self, Move, NewLog};
 use super::read::ports;
 use super::{Product, RaftServer, RaftServers, causes, compare, read, those};
-use crate::address::{ip, place, split_place};
+use crate::address::{ip, place};
 use crate::cause::Cause;
 use crate::host::Host;
 use crate::raft::questions;
 use crate::raft::refusals::{CannotEnter, CannotForce, Incomplete, NeedsNoForce, NoRoom, WouldNotStart};
 use crate::refusal::{ListedReason, Refusals};
+use refloat_base::address::HostPort;
 use refloat_facts::raft::RaftLog;
 use refloat_quorum::{self as quorum, Advice, FromSnapshot, HostSet, Member, Refusal, Role, State};
 
@@ -124,13 +125,18 @@ impl Targets {
 
 /// The Raft port of a server for the controller. A name in Raft may resolve only on the servers, or no longer.
 fn port<D>(server: &RaftServer<D>) -> String {
-    let (name, port) = split_place(&server.rpc_address);
+    let HostPort { host: name, port } = HostPort::split(&server.rpc_address);
     place(if ip(name).is_some() { name } else { &server.inventory_address }, port)
 }
 
 /// The Raft ports of those of these pods that have an IP address.
 fn pod_ports<D>(servers: &[RaftServer<D>], pods: &[String]) -> HostSet {
-    servers.iter().filter(|server| server.is_in(pods)).map(port).filter(|at| ip(split_place(at).0).is_some()).collect()
+    servers
+        .iter()
+        .filter(|server| server.is_in(pods))
+        .map(port)
+        .filter(|at| ip(HostPort::split(at).host).is_some())
+        .collect()
 }
 
 /// The answers that only the run of a forced quorum needs.

@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 
 use super::force::{Forced, LastEntry, Targets};
 use super::{Product, RaftServer, those};
-use crate::address::split_place;
 use crate::cause::common::Common;
 use crate::copies::{self, history};
 use crate::findings::Findings;
@@ -16,6 +15,7 @@ use crate::keep_away::{self as words, Until};
 use crate::raft::evidence::Raft;
 use crate::raft::refusals::NotGivenUp;
 use crate::refusal::Refusals;
+use refloat_base::address::HostPort;
 use refloat_base::ids::RunId;
 use refloat_quorum::{self as quorum, Advice, HostSet, Kind, Position, State};
 
@@ -148,7 +148,7 @@ pub(super) fn keep_away<D>(note: &Note, lost: &HostSet, survivors: &[&RaftServer
     let places =
         survivors.iter().flat_map(|survivor| std::iter::once(&survivor.rpc_address).chain(&survivor.profile.gossip));
     let theirs: Vec<String> = note.ports.iter().map(u16::to_string).collect();
-    let ports = places.map(|at| split_place(at).1).chain(theirs.iter().map(String::as_str));
+    let ports = places.map(|at| HostPort::split(at).port).chain(theirs.iter().map(String::as_str));
     let names: Vec<String> = survivors.iter().map(|survivor| survivor.name.clone()).collect();
     words::keep_away(lost, &names, ports, Until::Fenced)
 }
@@ -233,7 +233,7 @@ impl Note {
             entry: forced.entries.get(&newest.name).copied().unwrap_or_default(),
             checksums: forced.checksums.clone().unwrap_or_default(),
             lost: lost.clone().map(|member| member.id.clone()).collect(),
-            ports: lost.filter_map(|member| split_place(&member.address).1.parse().ok()).collect(),
+            ports: lost.filter_map(|member| HostPort::split(&member.address).port.parse().ok()).collect(),
             restored: false,
         }
     }

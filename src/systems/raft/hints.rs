@@ -7,7 +7,8 @@
 use std::collections::BTreeMap;
 
 use crate::address::ip;
-use crate::members::{Member, bare};
+use crate::members::Member;
+use refloat_base::address::HostPort;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
@@ -51,9 +52,11 @@ pub fn joins(list: &[String]) -> Vec<Member> {
     let member = |item: &str| {
         let (name, at) = item.trim().split_once('=').map_or((None, item.trim()), |(name, url)| (Some(name), url));
         let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
-        let is_name = bare(at).starts_with(|c: char| c.is_ascii_alphanumeric()) && bare(at).chars().all(is_plain);
-        let is_machine = (is_name || ip(bare(at)).is_some()) && (name.is_none() || at.starts_with("http"));
-        is_machine.then(|| Member { id: None, name: name.map(Into::into), address: bare(at).into() })
+        let is_name = HostPort::parse(at).host.starts_with(|c: char| c.is_ascii_alphanumeric())
+            && HostPort::parse(at).host.chars().all(is_plain);
+        let is_machine =
+            (is_name || ip(HostPort::parse(at).host).is_some()) && (name.is_none() || at.starts_with("http"));
+        is_machine.then(|| Member { id: None, name: name.map(Into::into), address: HostPort::parse(at).host.into() })
     };
     list.iter()
         .filter(|entry| !entry.contains("provider="))
@@ -65,7 +68,7 @@ pub fn joins(list: &[String]) -> Vec<Member> {
 impl Hints {
     /// The address of a machine as it is written, and its IP addresses.
     pub fn places<'a>(&'a self, member: &'a Member) -> Vec<&'a str> {
-        let at = bare(&member.address);
+        let at = HostPort::parse(&member.address).host;
         std::iter::once(at).chain(self.resolved.get(at).into_iter().flatten().map(String::as_str)).collect()
     }
 
@@ -82,7 +85,7 @@ impl Hints {
             let is_own = self
                 .places(member)
                 .iter()
-                .any(|at| is_local(at) || self.own.iter().any(|address| bare(address) == *at));
+                .any(|at| is_local(at) || self.own.iter().any(|address| HostPort::parse(address).host == *at));
             if !is_own && !known.iter().chain(&new).any(|other| self.is_same(other, member)) {
                 new.push(member.clone());
             }

@@ -8,13 +8,13 @@ use sha2::{Digest as _, Sha256};
 
 use super::census::{self, Hinting};
 use super::read;
-use crate::address::{ip, place, split_place};
+use crate::address::{ip, place};
 use crate::host::Host;
-use crate::members::bare;
 use crate::raft::questions;
 use crate::raft::refusals::Stranger;
 use crate::refusal::Refusals;
 use crate::system::Context;
+use refloat_base::address::HostPort;
 use refloat_quorum::HostSet;
 
 /// The hosts of a restore. It either goes through a leader, or stops and empties the servers.
@@ -100,15 +100,17 @@ pub async fn joins<S: Hinting>(servers: Vec<(&(Host<'_>, S::Vars), &String)>) ->
     let mut found = Joins::default();
     for (((host, _), address), (error, hints)) in servers.iter().zip(join_all(hints.collect::<Vec<_>>()).await) {
         found.unread = found.unread.or(error.map(|why| (host.name.to_owned(), why)));
-        own.extend([host.name, host.address, bare(address)].map(str::to_owned).into_iter().chain(hints.own));
-        for name in hints.joins.iter().map(|member| bare(&member.address)) {
+        own.extend(
+            [host.name, host.address, HostPort::parse(address).host].map(str::to_owned).into_iter().chain(hints.own),
+        );
+        for name in hints.joins.iter().map(|member| HostPort::parse(&member.address).host) {
             found.addresses.extend(hints.resolved.get(name).cloned().unwrap_or(vec![name.to_owned()]));
         }
     }
     let Some(((host, _), address)) = servers.first() else { return found };
     let others = HostSet::of(&found.addresses).without(&own);
     let others = others.iter().filter(|name| !ip(name).is_some_and(|ip| ip.is_loopback()));
-    let places: Vec<String> = others.map(|name| place(name, split_place(address).1)).collect();
+    let places: Vec<String> = others.map(|name| place(name, HostPort::split(address).port)).collect();
     found.refusals.on(read::ports(host, "2", &places).await.not_down, Stranger::InJoinList);
     found
 }

@@ -13,7 +13,7 @@ use crate::examine::{Api, Signs, Subject};
 use crate::fact::{DiskLog, RaftLogAt};
 use crate::findings::Findings;
 use crate::host::Host;
-use crate::members::bare;
+use refloat_base::address::HostPort;
 use refloat_facts::volume::Volume;
 use refloat_quorum::{self as quorum, HostSet, Kind, Reading, Role, State};
 
@@ -227,7 +227,10 @@ impl<D> RaftServers<D> {
                     .all(|server| server.node_id.as_ref() != Some(&member.id) && server.rpc_address != member.address)
             };
             let called = |name: &String| {
-                members.iter().filter(is_free).find(|member| member.id == *name || bare(&member.address) == name)
+                members
+                    .iter()
+                    .filter(is_free)
+                    .find(|member| member.id == *name || HostPort::parse(&member.address).host == name)
             };
             if let Some(member) = host.destination.iter().chain(&host.known_as).find_map(called) {
                 self[n].rpc_address.clone_from(&member.address);

@@ -2,9 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::address::{place, split_place};
+use crate::address::place;
 use crate::settings;
 use crate::text::mentions;
+use refloat_base::address::HostPort;
 
 settings! {
     pub struct Config {
@@ -86,7 +87,7 @@ pub fn is_literal(address: &str) -> bool {
 
 impl Listener {
     pub fn bound(&self) -> (&str, &str) {
-        split_place(self.address.as_deref().unwrap_or("127.0.0.1:8200"))
+        HostPort::split(self.address.as_deref().unwrap_or("127.0.0.1:8200")).pair()
     }
 
     pub fn is_local(&self) -> bool {
@@ -128,6 +129,6 @@ impl Config {
 impl Advertised {
     pub fn raft_place(&self) -> Option<String> {
         let at = self.cluster_addr.rsplit("://").next().filter(|it| !it.is_empty())?.replace('/', "");
-        Some(if split_place(&at).1.parse::<u32>().is_ok() { at } else { format!("{at}:443") })
+        Some(if HostPort::split(&at).port.parse::<u32>().is_ok() { at } else { format!("{at}:443") })
     }
 }

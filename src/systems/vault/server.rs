@@ -5,10 +5,10 @@ use serde_json::Value as Json;
 
 use super::config::{Advertised, Config, Listener, Storage, is_literal};
 use super::model::PRODUCT;
-use crate::address::split_place;
 use crate::host::{Answer, Host, Http, Response};
 use crate::raft::{Pod, RaftServer, RaftServers};
 use crate::tls::{Name, Tls};
+use refloat_base::address::HostPort;
 use refloat_facts::raft::RaftLog;
 use refloat_facts::settings::Settings;
 use refloat_quorum::{self as quorum, Log, Serves};
@@ -234,7 +234,7 @@ impl Server {
     /// Its API for other hosts, if it has one.
     pub fn client_place(&self) -> Option<String> {
         let outer = Some(&self.own.outer).filter(|it| !it.is_local() && is_literal(it.bound().0));
-        outer.map(|it| it.place(split_place(&self.rpc_address).0, ""))
+        outer.map(|it| it.place(HostPort::split(&self.rpc_address).host, ""))
     }
 
     /// The URL at which others join it. Helm's chart advertises the pod's address, which certificates lack as a rule.

@@ -5,7 +5,7 @@ use serde_json::Value as Json;
 
 use super::config::is_literal;
 use super::server::{Details, SealStatus, Server, Servers, Standing, Vars};
-use crate::address::{place, split_place};
+use crate::address::place;
 use crate::examine;
 use crate::examine::volume;
 use crate::fact::{CertificateAt, LaunchOf};
@@ -14,6 +14,7 @@ use crate::raft::read;
 use crate::settings::Sources;
 use crate::text::distinct;
 use crate::trouble::Reply;
+use refloat_base::address::HostPort;
 use refloat_facts::LogState;
 use refloat_facts::volume::Volume;
 
@@ -256,12 +257,12 @@ fn locate(host: &Host<'_>, it: &mut Server, newest: &Server, usual: &Details) {
     let known = it.own.vars.vault_rpc_address.clone().or(same).or(it.own_rpc_address.clone()).or(own).or(named);
     let like = it.own.told.raft_place().or(usual.told.raft_place()).unwrap_or(":8201".into());
     let by_id = listed(newest, Some(host.name)).filter(|_| !host.is_up());
-    it.rpc_address = known.or(by_id).unwrap_or(place(host.ssh_address(), split_place(&like).1));
+    it.rpc_address = known.or(by_id).unwrap_or(place(host.ssh_address(), HostPort::split(&like).port));
 }
 
 fn locate_api(host: &Host<'_>, it: &mut Server, usual: &Details) {
     let port = if it.own.config.listeners.is_empty() { usual } else { &it.own }.outer.bound().1;
-    it.own.api_places = distinct([host.ssh_address(), split_place(&it.rpc_address).0].map(|at| place(at, port)));
+    it.own.api_places = distinct([host.ssh_address(), HostPort::split(&it.rpc_address).host].map(|at| place(at, port)));
 }
 
 /// With `may_glance`, it reads no log if all reachable servers follow one active server.

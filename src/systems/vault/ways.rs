@@ -3,7 +3,7 @@
 use super::model::{PRODUCT, Params, Targets};
 use super::server::{Server, Servers, cluster};
 use super::state::{is_alive, is_open};
-use crate::address::{place, split_place};
+use crate::address::place;
 use crate::cause::Cause;
 use crate::raft::earlier::Earlier;
 use crate::raft::force::LastEntry;
@@ -15,6 +15,7 @@ use crate::vault::refusals::{
     CannotGiveUp, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotStart, Migrating, NeedsNoJoin,
     NeedsNoMove, NoCopy, OutOfReach, Unsupported, WouldLead,
 };
+use refloat_base::address::HostPort;
 use refloat_quorum::{Advice, HostSet, Member, Role, Serves};
 
 /// Whether it is a member with its data, at its address.
@@ -257,7 +258,8 @@ impl Plan<'_> {
         *restore = seed::Targets { restored: waking.clone(), ..seed::Targets::emptying(up.clone(), is_led) };
         // no copy is kept, so a server that returns may have any later write
         self.found.forced.entries.extend(seed.clone().map(|name| (name, LastEntry { term: Some(0), index: 0 })));
-        let port = |it: &Server| place(split_place(&it.own.api_places[0]).0, split_place(&it.rpc_address).1);
+        let port =
+            |it: &Server| place(HostPort::split(&it.own.api_places[0]).host, HostPort::split(&it.rpc_address).port);
         self.found.forced.ports = self.servers.iter().map(|it| (it.reading.name.clone(), port(it))).collect();
         force.newest.clone_from(&seed);
         force.fenceable = lost.intersection(up);

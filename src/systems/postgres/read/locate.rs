@@ -5,13 +5,14 @@ use serde::de::DeserializeOwned;
 
 use super::ask::Lines;
 use super::hints;
-use crate::address::{place, split_place};
+use crate::address::place;
 use crate::fact::LastExitOf;
 use crate::host::{Host, Http, ask_if};
 use crate::postgres::model::{Hint, Manager, Patroni, Server, Source};
 use crate::postgres::words::sentences;
 use crate::settings::Sources;
 use crate::text::mentions;
+use refloat_base::address::HostPort;
 use refloat_facts::settings::Settings;
 
 crate::settings! {
@@ -143,7 +144,7 @@ struct PatroniStatus {
 
 /// Gets these keys of an answer of Patroni's API. A server that is no primary answers with an error status.
 async fn ask_patroni<T: DeserializeOwned>(host: &Host<'_>, keys: &PatroniKeys, path: &str, keep: &[&str]) -> Option<T> {
-    let (address, port) = split_place(keys.api.as_ref()?);
+    let HostPort { host: address, port } = HostPort::split(keys.api.as_ref()?);
     let address = if matches!(address, "" | "*" | "0.0.0.0" | "::") { "localhost" } else { address };
     let url = format!("http{}://{}{path}", if keys.api_certificate.is_some() { "s" } else { "" }, place(address, port));
     host.http(Http { path: &url, unverified: true, keep, ..Http::default() }).await.ok()?.body().ok()
@@ -180,7 +181,7 @@ pub async fn patroni(host: &Host<'_>, it: &mut Server, machine: &Lines) -> Optio
     let hint = |it: PatroniMember| Some(Hint { name: it.name?, ..hints::at(Source::Patroni, &it.host?) });
     it.hints = members.into_iter().filter_map(hint).collect();
     // a store that runs on this server is likely to run on the others
-    let store = keys.etcd.iter().flat_map(|list| list.split(',')).map(|place| split_place(place.trim()).0);
+    let store = keys.etcd.iter().flat_map(|list| list.split(',')).map(|place| HostPort::split(place.trim()).host);
     if store.clone().any(|address| it.own.iter().any(|own| own == address)) {
         it.hints.extend(store.map(|address| hints::at(Source::Store, address)));
     }
