@@ -9,9 +9,9 @@ use refloat_base::diag::Diagnostics;
 use refloat_template::{AnyText, EvalError, Expr, Plain, Scope, Text, Value};
 use refloat_text::{self as text, OneOrMany, Sp, Tree};
 
-use super::Description;
+use super::ActionDescription;
 use super::controller_action::{ControllerAction, ControllerOutcome};
-use super::leaf::{Decode, Entry};
+use super::leaf::{ActionEntry, Decode};
 
 /// Something that may be wrong.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -26,9 +26,9 @@ struct Cause {
 }
 
 #[derive(Debug)]
-pub struct Causes(Vec<Cause>);
+pub struct CausesAction(Vec<Cause>);
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ActionEntry = ActionEntry {
     key: "causes",
     about: "Gives each code the message of its first condition that holds, and else an empty text.",
     effect: "changes nothing",
@@ -43,7 +43,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn ControllerAction>>
     for cause in causes.iter().filter(|cause| !cause.code.span.is_nowhere() && !text::is_snake(&cause.code.value)) {
         diags.push(text::not_snake(&cause.code));
     }
-    Some(Box::new(Causes(causes)))
+    Some(Box::new(CausesAction(causes)))
 }
 
 impl Cause {
@@ -68,7 +68,7 @@ impl Cause {
     }
 }
 
-impl ControllerAction for Causes {
+impl ControllerAction for CausesAction {
     fn key(&self) -> &'static str {
         "causes"
     }
@@ -87,8 +87,8 @@ impl ControllerAction for Causes {
         codes.into_iter().collect()
     }
 
-    fn describe(&self) -> Description {
-        Description::new(format!("looks for these causes: {}", self.outputs().join(", ")))
+    fn describe(&self) -> ActionDescription {
+        ActionDescription::new(format!("looks for these causes: {}", self.outputs().join(", ")))
     }
 
     fn render(&self, scope: &dyn Scope) -> Result<ControllerOutcome, EvalError> {

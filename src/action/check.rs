@@ -6,7 +6,7 @@ use super::Action;
 use refloat_base::reason::{Code, Reason};
 use refloat_base::words::last_segment;
 
-pub use super::supply::Supply;
+pub use super::supply::LikelySupply;
 
 /// The verdict of a dry run for one unit.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,12 +18,12 @@ pub enum Prediction {
     /// The action would run; it has no state to compare.
     WouldRun(String),
     /// The action cannot run: the reason, and the kind of missing resource.
-    Blocked(String, Missing<'static>),
+    Blocked(String, MissingResource<'static>),
 }
 
 /// Thoroughness of a check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Depth {
+pub enum CheckDepth {
     /// Only whether the action is blocked.
     Obstacles,
     /// Also whether it would change something, which may be slow.
@@ -32,16 +32,16 @@ pub enum Depth {
 
 /// The changes that an action makes on its host. They can invalidate later predictions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Makes {
+pub struct HostEffects {
     /// The one path or service that it manages, if any.
     pub thing: Option<String>,
-    pub reach: Affects,
+    pub reach: EffectReach,
     /// Whether it also provides everything below its paths, as a link to a folder does.
     pub below: bool,
     /// The resources it may create, if `reach` does not imply them.
     pub brings: MayCreate,
     /// Its likely effects. `None`: any that it may have, as for a reboot.
-    pub supplies: Option<Vec<Supply>>,
+    pub supplies: Option<Vec<LikelySupply>>,
     /// A path that is gone afterwards, with all below it.
     pub removes: Option<String>,
     /// A path that must exist before.
@@ -68,7 +68,7 @@ pub enum MayCreate {
 
 /// The parts of a host that an action may change.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum Affects {
+pub enum EffectReach {
     Paths(Vec<String>),
     /// Files at unknown paths.
     AnyPath,
@@ -78,7 +78,7 @@ pub enum Affects {
 
 /// A resource that a host lacks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Missing<'a> {
+pub enum MissingResource<'a> {
     Program(&'a str),
     Path(&'a str),
     /// The service that the action manages.
@@ -100,12 +100,12 @@ pub enum Missing<'a> {
     Other,
 }
 
-impl Makes {
+impl HostEffects {
     /// Builds the reason for a blocked action. Missing space and users get no subject, since they block all actions alike.
-    pub fn blocked(&self, missing: Missing<'_>, why: String) -> Reason<String> {
+    pub fn blocked(&self, missing: MissingResource<'_>, why: String) -> Reason<String> {
         match missing {
-            Missing::Room => Reason::new(Code::NoSpace, why),
-            Missing::User => Reason::new(Code::MissingUser, why),
+            MissingResource::Room => Reason::new(Code::NoSpace, why),
+            MissingResource::User => Reason::new(Code::MissingUser, why),
             _ => Reason { subject: self.thing.clone(), ..Reason::new(Code::ActionBlocked, why) },
         }
     }
@@ -113,19 +113,19 @@ impl Makes {
     /// An action that manages `thing` and changes only `paths`.
     pub fn paths<'a>(thing: &str, paths: impl IntoIterator<Item = &'a str>) -> Self {
         let paths: Vec<String> = paths.into_iter().map(str::to_owned).collect();
-        let supplies = Some(paths.iter().cloned().map(Supply::Path).collect());
-        Self { thing: Some(normal(thing)), reach: Affects::Paths(paths), supplies, ..Self::default() }
+        let supplies = Some(paths.iter().cloned().map(LikelySupply::Path).collect());
+        Self { thing: Some(normal(thing)), reach: EffectReach::Paths(paths), supplies, ..Self::default() }
     }
 
     /// With `follow`, widens the reach to any path, since link targets are unknown here.
     pub fn through_links(self, follow: bool) -> Self {
         // an empty path may also be that of a program or a unit
-        let supplies = Some(vec![Supply::SomePath, Supply::Path(String::new())]);
-        if follow { Self { reach: Affects::AnyPath, supplies, ..self } } else { self }
+        let supplies = Some(vec![LikelySupply::SomePath, LikelySupply::Path(String::new())]);
+        if follow { Self { reach: EffectReach::AnyPath, supplies, ..self } } else { self }
     }
 
     pub fn removing(mut self, path: &str) -> Self {
-        self.supplies.iter_mut().for_each(|all| all.push(Supply::Room));
+        self.supplies.iter_mut().for_each(|all| all.push(LikelySupply::Room));
         Self { removes: Some(normal(path)), ..self }
     }
 
@@ -146,13 +146,14 @@ impl Makes {
     /// An action that manages a service. A started service may create any file, but no users.
     pub fn service(name: &str, starts: bool) -> Self {
         let brings = if starts { MayCreate::Files(Vec::new()) } else { MayCreate::Nothing };
-        let supplies = Some([Supply::Processes].into_iter().chain(starts.then_some(Supply::SomePath)).collect());
+        let supplies =
+            Some([LikelySupply::Processes].into_iter().chain(starts.then_some(LikelySupply::SomePath)).collect());
         Self { thing: Some(format!("service {name}")), brings, supplies, ..Self::default() }
     }
 
     /// An action that asks a program to do something, such as a request.
     pub fn order() -> Self {
-        Self { supplies: Some(vec![Supply::Processes]), ..Self::default() }
+        Self { supplies: Some(vec![LikelySupply::Processes]), ..Self::default() }
     }
 
     /// The name of the service that it manages.
@@ -162,64 +163,78 @@ impl Makes {
 
     /// Whether it may start a service that it does not name.
     pub fn may_start_services(&self) -> bool {
-        self.reach == Affects::Anything && matches!(self.brings, MayCreate::Everything | MayCreate::Files(_))
+        self.reach == EffectReach::Anything && matches!(self.brings, MayCreate::Everything | MayCreate::Files(_))
     }
 
     /// Whether this action may change the prediction for `other`.
     pub fn may_decide(&self, other: &Self) -> bool {
         match (&self.reach, &other.reach) {
-            (Affects::Paths(own), Affects::Paths(others)) => {
+            (EffectReach::Paths(own), EffectReach::Paths(others)) => {
                 own.iter().any(|own| others.iter().any(|other| overlap(own, other)))
             }
             // writing files does not change the state of a service
-            (Affects::Paths(_) | Affects::AnyPath, Affects::Anything) => other.thing.is_none(),
+            (EffectReach::Paths(_) | EffectReach::AnyPath, EffectReach::Anything) => other.thing.is_none(),
             _ => true,
         }
     }
 
     /// Whether this action may provide the missing resource.
-    pub fn may_provide(&self, missing: Missing<'_>) -> bool {
+    pub fn may_provide(&self, missing: MissingResource<'_>) -> bool {
         match (&self.reach, missing) {
             // the caller checks a source by its path, against the changes on the source's host
-            (_, Missing::Source) => false,
-            (Affects::Anything, _) if self.brings == MayCreate::Everything => true,
-            (Affects::Paths(paths), Missing::Start) => self.below || paths.iter().any(|path| may_affect_start(path)),
-            (_, Missing::Host) | (Affects::Anything | Affects::AnyPath, Missing::User) => false,
-            (Affects::Anything, missing) => match (&self.brings, missing) {
-                (MayCreate::Paths(paths), Missing::Path(wanted)) => paths.iter().any(|path| overlap(path, wanted)),
-                (MayCreate::Paths(paths) | MayCreate::Files(paths), Missing::Program(name)) => {
+            (_, MissingResource::Source) => false,
+            (EffectReach::Anything, _) if self.brings == MayCreate::Everything => true,
+            (EffectReach::Paths(paths), MissingResource::Start) => {
+                self.below || paths.iter().any(|path| may_affect_start(path))
+            }
+            (_, MissingResource::Host) | (EffectReach::Anything | EffectReach::AnyPath, MissingResource::User) => false,
+            (EffectReach::Anything, missing) => match (&self.brings, missing) {
+                (MayCreate::Paths(paths), MissingResource::Path(wanted)) => {
+                    paths.iter().any(|path| overlap(path, wanted))
+                }
+                (MayCreate::Paths(paths) | MayCreate::Files(paths), MissingResource::Program(name)) => {
                     paths.iter().any(|path| may_be_program(path, name))
                 }
-                (MayCreate::Paths(paths) | MayCreate::Files(paths), Missing::Service) => {
+                (MayCreate::Paths(paths) | MayCreate::Files(paths), MissingResource::Service) => {
                     paths.iter().any(|path| may_be_service(path))
                 }
-                (_, Missing::Start) if self.unmasks => true,
-                (MayCreate::Paths(paths) | MayCreate::Files(paths), Missing::Start) => {
+                (_, MissingResource::Start) if self.unmasks => true,
+                (MayCreate::Paths(paths) | MayCreate::Files(paths), MissingResource::Start) => {
                     paths.iter().any(|path| may_affect_start(path))
                 }
-                (MayCreate::Paths(_), Missing::Room) => false,
+                (MayCreate::Paths(_), MissingResource::Room) => false,
                 (brings, _) => *brings != MayCreate::Nothing,
             },
             // users, groups and sudo rules are in /etc
-            (Affects::Paths(paths), Missing::User) => paths.iter().any(|path| overlap(path, "/etc")),
-            (Affects::AnyPath, _)
-            | (_, Missing::Other | Missing::WritableMount | Missing::Elsewhere | Missing::Room) => true,
-            (Affects::Paths(paths), Missing::Service) => self.below || paths.iter().any(|path| may_be_service(path)),
-            (Affects::Paths(paths), Missing::Program(name)) => {
+            (EffectReach::Paths(paths), MissingResource::User) => paths.iter().any(|path| overlap(path, "/etc")),
+            (EffectReach::AnyPath, _)
+            | (
+                _,
+                MissingResource::Other
+                | MissingResource::WritableMount
+                | MissingResource::Elsewhere
+                | MissingResource::Room,
+            ) => true,
+            (EffectReach::Paths(paths), MissingResource::Service) => {
+                self.below || paths.iter().any(|path| may_be_service(path))
+            }
+            (EffectReach::Paths(paths), MissingResource::Program(name)) => {
                 self.below || paths.iter().any(|path| path.rsplit('/').next() == Some(name))
             }
-            (Affects::Paths(paths), Missing::Path(wanted)) => paths.iter().any(|path| overlap(path, wanted)),
+            (EffectReach::Paths(paths), MissingResource::Path(wanted)) => {
+                paths.iter().any(|path| overlap(path, wanted))
+            }
         }
     }
 
     /// Whether it shows a sign of supplying what an action that makes `own` lacks, given that it may.
-    pub fn is_likely_to_provide(&self, missing: Missing<'_>, own: &Self) -> bool {
-        missing == Missing::Start && self.unmasks
+    pub fn is_likely_to_provide(&self, missing: MissingResource<'_>, own: &Self) -> bool {
+        missing == MissingResource::Start && self.unmasks
             || self.supplies.as_ref().is_none_or(|all| all.iter().any(|one| one.covers(missing, own)))
     }
 
     /// Whether it shows a sign of changing a path, or the free space.
-    pub fn is_likely_to_change(&self, subject: Missing<'_>) -> bool {
+    pub fn is_likely_to_change(&self, subject: MissingResource<'_>) -> bool {
         (self.supplies.is_some() || self.may_provide(subject)) && self.is_likely_to_provide(subject, &Self::default())
     }
 
@@ -227,12 +242,12 @@ impl Makes {
     pub fn is_likely_to_order(&self) -> bool {
         self.supplies
             .as_ref()
-            .is_none_or(|all| all.iter().any(|one| matches!(one, Supply::Processes | Supply::Anything)))
+            .is_none_or(|all| all.iter().any(|one| matches!(one, LikelySupply::Processes | LikelySupply::Anything)))
     }
 
     /// Whether it is a command with a program of which nothing is known.
     pub fn is_opaque(&self) -> bool {
-        self.thing.is_none() && self.supplies.as_ref().is_some_and(|all| all.contains(&Supply::Processes))
+        self.thing.is_none() && self.supplies.as_ref().is_some_and(|all| all.contains(&LikelySupply::Processes))
     }
 
     /// The likely effects of an action whose values are not known.
@@ -243,7 +258,7 @@ impl Makes {
 
     /// Whether it names one of these paths, an ancestor or a descendant.
     pub fn names(&self, paths: &[String]) -> bool {
-        let ((Affects::Paths(own), _) | (Affects::Anything, MayCreate::Paths(own) | MayCreate::Files(own))) =
+        let ((EffectReach::Paths(own), _) | (EffectReach::Anything, MayCreate::Paths(own) | MayCreate::Files(own))) =
             (&self.reach, &self.brings)
         else {
             return false;
@@ -252,28 +267,29 @@ impl Makes {
     }
 
     /// Whether this action may remove the obstacle that blocks `other`.
-    pub fn may_mend(&self, missing: Missing<'_>, other: &Self) -> bool {
+    pub fn may_mend(&self, missing: MissingResource<'_>, other: &Self) -> bool {
         let there = || match (&self.brings, &other.reach) {
-            (MayCreate::Paths(_), Affects::Paths(others)) => self.names(others),
+            (MayCreate::Paths(_), EffectReach::Paths(others)) => self.names(others),
             _ => self.may_decide(other),
         };
-        self.may_provide(missing) && (!matches!(missing, Missing::Other | Missing::WritableMount) || there())
+        self.may_provide(missing)
+            && (!matches!(missing, MissingResource::Other | MissingResource::WritableMount) || there())
     }
 
     /// Whether this action may change the result of a guard or probe.
-    pub fn may_show(&self, observes: Observes) -> bool {
+    pub fn may_show(&self, observes: ObservedChanges) -> bool {
         match observes {
             _ if self.supplies.as_ref().is_some_and(Vec::is_empty) => false,
-            Observes::Nothing => false,
-            Observes::Running => self.reach == Affects::Anything,
-            Observes::Anything => true,
+            ObservedChanges::Nothing => false,
+            ObservedChanges::Running => self.reach == EffectReach::Anything,
+            ObservedChanges::Anything => true,
         }
     }
 }
 
 /// The changes on a host that can affect a guard or probe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Observes {
+pub enum ObservedChanges {
     /// None: it reads only known values.
     Nothing,
     /// Changes to processes and services, but not to files alone.
@@ -352,52 +368,53 @@ mod tests {
 
     #[test]
     fn what_may_bring_what() {
-        let file = Makes::paths("/opt/bin/tool", ["/opt/bin/tool"]);
-        let folder = Makes::paths("/opt/bin", ["/opt/bin"]);
-        let linked = Makes::paths("/opt/current", ["/opt/current"]).with_what_is_below();
+        let file = HostEffects::paths("/opt/bin/tool", ["/opt/bin/tool"]);
+        let folder = HostEffects::paths("/opt/bin", ["/opt/bin"]);
+        let linked = HostEffects::paths("/opt/current", ["/opt/current"]).with_what_is_below();
         let through = file.clone().through_links(true);
-        let (stopped, started) = (Makes::service("web", false), Makes::service("web", true));
-        let tools = Makes { brings: MayCreate::Paths(vec!["/srv/a".to_owned()]), ..Makes::default() };
-        let unit = Makes::paths("unit", ["/etc/systemd/system/web.service"]);
-        let copied = |path: &str| Makes { brings: MayCreate::Files(vec![path.to_owned()]), ..Makes::default() };
-        let (sudoers, anything) = (Makes::paths("/etc/sudoers", ["/etc/sudoers"]), Makes::default());
+        let (stopped, started) = (HostEffects::service("web", false), HostEffects::service("web", true));
+        let tools = HostEffects { brings: MayCreate::Paths(vec!["/srv/a".to_owned()]), ..HostEffects::default() };
+        let unit = HostEffects::paths("unit", ["/etc/systemd/system/web.service"]);
+        let copied =
+            |path: &str| HostEffects { brings: MayCreate::Files(vec![path.to_owned()]), ..HostEffects::default() };
+        let (sudoers, anything) = (HostEffects::paths("/etc/sudoers", ["/etc/sudoers"]), HostEffects::default());
         for (makes, missing, may) in [
-            (&file, Missing::Program("tool"), true),
-            (&file, Missing::Program("too"), false),
-            (&folder, Missing::Program("tool"), false),
-            (&linked, Missing::Program("tool"), true),
-            (&file, Missing::Path("/opt/bin/tool/log"), true),
-            (&file, Missing::Path("/var/log/tool"), false),
-            (&file, Missing::Other, true),
-            (&file, Missing::Host, false),
-            (&through, Missing::Program("too"), true),
-            (&through, Missing::Path("/var/log/tool"), true),
-            (&through, Missing::Host, false),
-            (&stopped, Missing::Program("web"), false),
-            (&stopped, Missing::Path("/run/web"), false),
-            (&stopped, Missing::Other, false),
-            (&started, Missing::Path("/run/web"), true),
-            (&started, Missing::User, false),
-            (&started, Missing::Program("tool"), false),
-            (&started, Missing::Service, false),
-            (&file, Missing::Service, false),
-            (&unit, Missing::Service, true),
-            (&copied("/usr/local/bin/"), Missing::Program("tool"), true),
-            (&copied(""), Missing::Program("tool"), true),
-            (&copied("/srv/backup"), Missing::Program("tool"), false),
-            (&copied("/etc/sv/web"), Missing::Service, true),
-            (&started, Missing::Host, false),
-            (&file, Missing::User, false),
-            (&tools, Missing::Path("/srv/a/b"), true),
-            (&tools, Missing::Path("/srv/b"), false),
-            (&tools, Missing::Room, false),
-            (&tools, Missing::Program("a"), true),
-            (&tools, Missing::Program("tool"), false),
-            (&tools, Missing::User, false),
-            (&sudoers, Missing::User, true),
-            (&anything, Missing::Program("tool"), true),
-            (&anything, Missing::Host, true),
-            (&anything, Missing::User, true),
+            (&file, MissingResource::Program("tool"), true),
+            (&file, MissingResource::Program("too"), false),
+            (&folder, MissingResource::Program("tool"), false),
+            (&linked, MissingResource::Program("tool"), true),
+            (&file, MissingResource::Path("/opt/bin/tool/log"), true),
+            (&file, MissingResource::Path("/var/log/tool"), false),
+            (&file, MissingResource::Other, true),
+            (&file, MissingResource::Host, false),
+            (&through, MissingResource::Program("too"), true),
+            (&through, MissingResource::Path("/var/log/tool"), true),
+            (&through, MissingResource::Host, false),
+            (&stopped, MissingResource::Program("web"), false),
+            (&stopped, MissingResource::Path("/run/web"), false),
+            (&stopped, MissingResource::Other, false),
+            (&started, MissingResource::Path("/run/web"), true),
+            (&started, MissingResource::User, false),
+            (&started, MissingResource::Program("tool"), false),
+            (&started, MissingResource::Service, false),
+            (&file, MissingResource::Service, false),
+            (&unit, MissingResource::Service, true),
+            (&copied("/usr/local/bin/"), MissingResource::Program("tool"), true),
+            (&copied(""), MissingResource::Program("tool"), true),
+            (&copied("/srv/backup"), MissingResource::Program("tool"), false),
+            (&copied("/etc/sv/web"), MissingResource::Service, true),
+            (&started, MissingResource::Host, false),
+            (&file, MissingResource::User, false),
+            (&tools, MissingResource::Path("/srv/a/b"), true),
+            (&tools, MissingResource::Path("/srv/b"), false),
+            (&tools, MissingResource::Room, false),
+            (&tools, MissingResource::Program("a"), true),
+            (&tools, MissingResource::Program("tool"), false),
+            (&tools, MissingResource::User, false),
+            (&sudoers, MissingResource::User, true),
+            (&anything, MissingResource::Program("tool"), true),
+            (&anything, MissingResource::Host, true),
+            (&anything, MissingResource::User, true),
         ] {
             assert_eq!(makes.may_provide(missing), may, "{makes:?} {missing:?}");
         }
@@ -406,12 +423,12 @@ mod tests {
     #[test]
     fn what_may_decide_what() {
         let (file, inside, beside) = (
-            Makes::paths("/etc/web", ["/etc/web"]),
-            Makes::paths("/etc/web/a", ["/etc/web/a"]),
-            Makes::paths("/etc/webs", ["/etc/webs"]),
+            HostEffects::paths("/etc/web", ["/etc/web"]),
+            HostEffects::paths("/etc/web/a", ["/etc/web/a"]),
+            HostEffects::paths("/etc/webs", ["/etc/webs"]),
         );
         let through = file.clone().through_links(true);
-        let (service, anything) = (Makes::service("web", true), Makes::default());
+        let (service, anything) = (HostEffects::service("web", true), HostEffects::default());
         for (first, then, may) in [
             (&file, &inside, true),
             (&inside, &file, true),

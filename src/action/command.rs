@@ -6,12 +6,12 @@ use refloat_base::words::last_segment;
 use refloat_template::{Plain, Problem, Shell, Text, check_stdin};
 use refloat_text::{self as text, Sp, Tree};
 
-use super::script_file::{Shebang, Source};
+use super::script_file::{ScriptSource, Shebang};
 
 /// A command as written in the runbook.
 #[derive(Clone, Copy, Debug)]
-pub struct Invoked<'a> {
-    pub program: Program<'a>,
+pub struct InvokedCommand<'a> {
+    pub program: InvokedProgram<'a>,
     pub shell: Option<&'a Text<Plain>>,
     pub stdin: Option<&'a Text<Plain>>,
     /// The exit codes that count as success.
@@ -21,20 +21,20 @@ pub struct Invoked<'a> {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub enum Program<'a> {
+pub enum InvokedProgram<'a> {
     Inline(&'a Text<Shell>),
     Argv(&'a [Text<Plain>]),
-    Script(&'a Source),
+    Script(&'a ScriptSource),
 }
 
-impl Invoked<'_> {
+impl InvokedCommand<'_> {
     /// The values in its `argv` and `stdin` that an interpreter would parse, unless their types make them harmless.
     /// Decoding knows no types, and reports only the others.
     pub fn typed_values_in_code(&self) -> Vec<(Span, Problem)> {
         let (argv, words) = match self.program {
-            Program::Inline(text) => (&[][..], plain_words(text)),
-            Program::Argv(argv) => (argv, argv.iter().map(|word| word.source().value.clone()).collect()),
-            Program::Script(_) => return Vec::new(),
+            InvokedProgram::Inline(text) => (&[][..], plain_words(text)),
+            InvokedProgram::Argv(argv) => (argv, argv.iter().map(|word| word.source().value.clone()).collect()),
+            InvokedProgram::Script(_) => return Vec::new(),
         };
         let in_words = refloat_template::check_words(&argv.iter().collect::<Vec<_>>());
         let mut all: Vec<_> = in_words.into_iter().map(|(n, problem)| (argv[n].source().span, problem)).collect();
@@ -74,9 +74,9 @@ pub fn no_command(tree: &Tree, diags: &Diagnostics) {
 }
 
 /// Treats a command as an inline script if it is in another language, or has a `#!` line and `args`.
-pub fn inline_script(text: &Text<Shell>, has_args: bool) -> Option<Source> {
+pub fn inline_script(text: &Text<Shell>, has_args: bool) -> Option<ScriptSource> {
     let shebang = Shebang::of(text.source())?;
-    (has_args || shebang.interpreter().is_some()).then(|| Source::Inline(text.source().clone()))
+    (has_args || shebang.interpreter().is_some()).then(|| ScriptSource::Inline(text.source().clone()))
 }
 
 /// Reports `args` without a script.

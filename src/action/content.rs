@@ -11,11 +11,11 @@ use refloat_base::span::Span;
 use refloat_template::{AnyText, Compiled, Context, Data, EvalError, Rendered};
 use refloat_text::{Sp, Tree};
 
-use super::probe::Parse;
-use super::{Cx, Holes};
+use super::probe::ParseFormat;
+use super::{ActionContext, PlaceholderPolicy};
 
 #[derive(Debug)]
-pub enum Content {
+pub enum FileContent {
     /// Inline text, escaped according to the destination's extension.
     Inline(Sp<String>, Arc<Compiled>),
     /// A template file, by name.
@@ -29,20 +29,20 @@ pub enum Content {
 }
 
 /// The content keys of a `file`. Exactly one must be set.
-pub struct Forms {
+pub struct ContentFields {
     pub template: Option<Sp<String>>,
     pub content: Option<Sp<String>>,
     pub json: Option<Tree>,
     pub yaml: Option<Tree>,
     pub upload: Option<Sp<String>>,
-    pub state: Option<Sp<State>>,
+    pub state: Option<Sp<FileState>>,
 }
 
 /// `state: absent`.
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[schemars(rename = "file-state")]
-pub enum State {
+pub enum FileState {
     /// No file.
     Absent,
 }
@@ -51,27 +51,27 @@ pub enum State {
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[schemars(rename = "file-validate")]
-pub enum Validate {
+pub enum ContentFormat {
     /// JSON.
     Json,
     /// YAML.
     Yaml,
 }
 
-impl Forms {
+impl ContentFields {
     /// Returns the one form that is set, and compiles inline content in `context`.
-    pub fn only(self, context: Context, span: Span, diags: &Diagnostics) -> Option<Content> {
+    pub fn only(self, context: Context, span: Span, diags: &Diagnostics) -> Option<FileContent> {
         let inline = |text: Sp<String>| {
             let compiled = Arc::new(Compiled::new(&text.value, context));
-            Content::Inline(text, compiled)
+            FileContent::Inline(text, compiled)
         };
         let forms = [
-            self.json.map(|tree| Content::Json(Data::from_tree(&tree))),
-            self.yaml.map(|tree| Content::Yaml(Data::from_tree(&tree))),
+            self.json.map(|tree| FileContent::Json(Data::from_tree(&tree))),
+            self.yaml.map(|tree| FileContent::Yaml(Data::from_tree(&tree))),
             self.content.map(inline),
-            self.template.map(Content::Template),
-            self.upload.map(Content::Upload),
-            self.state.map(|_| Content::Absent),
+            self.template.map(FileContent::Template),
+            self.upload.map(FileContent::Upload),
+            self.state.map(|_| FileContent::Absent),
         ];
         let mut written = forms.into_iter().flatten();
         let choices = "`template`, `content`, `json`, `yaml`, `upload`, `state: absent`";
@@ -93,7 +93,7 @@ impl Forms {
     }
 }
 
-impl Content {
+impl FileContent {
     pub fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
         match self {
             Self::Json(data) | Self::Yaml(data) => data.texts(visit),
@@ -114,13 +114,18 @@ impl Content {
     }
 
     /// Returns the bytes and whether they contain a secret; `None` for an absent file.
-    pub fn render(&self, context: impl Fn(&str) -> Context, cx: &Cx<'_>) -> Result<Option<(Vec<u8>, bool)>, EvalError> {
+    pub fn render(
+        &self,
+        context: impl Fn(&str) -> Context,
+        cx: &ActionContext<'_>,
+    ) -> Result<Option<(Vec<u8>, bool)>, EvalError> {
         let whole = |rendered: Rendered| {
             let rendered = cx.held(rendered);
             let secret = rendered.secret;
             Ok::<_, EvalError>((known(rendered)?, secret))
         };
-        let data = |data: &Data| if cx.holes == Holes::No { data.known(cx.scope) } else { data.value(cx.scope) };
+        let data =
+            |data: &Data| if cx.holes == PlaceholderPolicy::No { data.known(cx.scope) } else { data.value(cx.scope) };
         let (text, secret) = match self {
             Self::Absent => return Ok(None),
             Self::Inline(_, compiled) => whole(compiled.render(cx.scope)?)?,
@@ -138,7 +143,7 @@ impl Content {
     }
 }
 
-impl Validate {
+impl ContentFormat {
     pub fn word(self) -> &'static str {
         match self {
             Self::Json => "JSON",
@@ -163,13 +168,13 @@ impl Validate {
                 .map_err(|error| is_not("JSON", error.to_string())),
             Self::Yaml => {
                 let text = std::str::from_utf8(bytes).map_err(|error| is_not("YAML", error.to_string()))?;
-                Parse::Yaml.apply(text).map(|_| ()).map_err(|why| is_not("YAML", why.to_string()))
+                ParseFormat::Yaml.apply(text).map(|_| ()).map_err(|why| is_not("YAML", why.to_string()))
             }
         }
     }
 }
 
-impl Cx<'_> {
+impl ActionContext<'_> {
     /// Reads a file beside the runbook.
     pub fn file(&self, name: &Sp<String>) -> Result<Arc<[u8]>, EvalError> {
         (self.files)(&name.value).ok_or_else(|| invalid(format!("there is no file `{}`", name.value)))

@@ -10,7 +10,7 @@ use serde::Deserialize;
 
 use refloat_template::{AnyText, Data, EvalError, Scope, Value};
 
-use super::Description;
+use super::ActionDescription;
 
 /// A leaf that touches no host.
 pub trait ControllerAction: Debug + Send + Sync {
@@ -30,7 +30,7 @@ pub trait ControllerAction: Debug + Send + Sync {
         Vec::new()
     }
     /// The inspection that it is. The executor asks the hosts for that, instead of rendering it.
-    fn inspection(&self) -> Option<&super::inspect::Inspect> {
+    fn inspection(&self) -> Option<&super::inspect::InspectStep> {
         None
     }
     /// The keys of its nested outputs, if they are known.
@@ -38,7 +38,7 @@ pub trait ControllerAction: Debug + Send + Sync {
         None
     }
     /// How it ends the run, if it is an `end`.
-    fn ending(&self) -> Option<Ending> {
+    fn ending(&self) -> Option<RunEnding> {
         None
     }
     /// Whether the hosts of its step must be reachable.
@@ -46,7 +46,7 @@ pub trait ControllerAction: Debug + Send + Sync {
         true
     }
     /// Describes the unrendered action for a reader new to refloat.
-    fn describe(&self) -> Description;
+    fn describe(&self) -> ActionDescription;
     /// Renders the action, without side effects.
     fn render(&self, scope: &dyn Scope) -> Result<ControllerOutcome, EvalError>;
 }
@@ -69,14 +69,14 @@ pub struct ControllerOutcome {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "ending")]
-pub enum Ending {
+pub enum RunEnding {
     /// Nothing is left to do. In a used runbook, the caller goes on.
     Done,
     /// A person must take it from here.
     HandedOver,
 }
 
-impl Ending {
+impl RunEnding {
     pub fn words(self) -> &'static str {
         match self {
             Self::Done => "ends here, as done",

@@ -4,14 +4,14 @@ use refloat_template::{AnyText, Plain, Text};
 use refloat_text::FileMode;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Description {
+pub struct ActionDescription {
     /// One sentence without its full stop.
     pub what: String,
     /// Verbatim text to show below the sentence: a command, an argument list or file content.
     pub text: Option<String>,
 }
 
-impl Description {
+impl ActionDescription {
     pub fn new(what: impl Into<String>) -> Self {
         Self { what: what.into(), text: None }
     }

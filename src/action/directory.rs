@@ -12,19 +12,22 @@ use refloat_template::{AnyText, EvalError, Plain, Text, Value};
 use refloat_text::{self as text, FileMode, Tree};
 use refloat_transport::{Answer, HostReader, HostWriter, Work};
 
-use super::check::{Makes, Prediction};
+use super::check::{HostEffects, Prediction};
 use super::describe::owned;
-use super::leaf::{Decode, Entry};
+use super::leaf::{ActionEntry, Decode};
 use super::permissions::{ATTRIBUTES, FUNCTIONS, WRITABLE};
-use super::simulated::{Call, Content, Kept, Machine, bad, good};
-use super::{Action, ActionError, Applied, Cx, Description, Effect, Logs, Ready, Script, trees, written};
+use super::simulated::{ScriptCall, SimulatedBackup, SimulatedContent, SimulatedMachine, bad, good};
+use super::{
+    Action, ActionContext, ActionDescription, ActionError, ActionResult, BuiltInScript, LogsToMark, PreparedAction,
+    RerunEffect, trees, written,
+};
 
 mod removal;
 
 /// A folder to create or delete.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "directory", deny_unknown_fields)]
-pub struct Directory {
+pub struct DirectoryAction {
     /// Its absolute path.
     path: Text<Plain>,
     /// `present` or `absent`.
@@ -53,12 +56,12 @@ enum State {
     Absent,
 }
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ActionEntry = ActionEntry {
     key: "directory",
     about: "Creates a folder, or deletes a folder or a whole tree.",
     effect: "idempotent",
     example: "id: releases\nhosts: web\nsudo: true\ndirectory: { path: /srv/web/releases, owner: web, mode: \"0755\" }\n",
-    schema: |g| g.subschema_for::<Directory>(),
+    schema: |g| g.subschema_for::<DirectoryAction>(),
     decode: Decode::Action(decode),
     simulated: &[
         ("directory", simulated),
@@ -69,7 +72,7 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
-    let action = text::decode::<Directory>(tree, diags)?;
+    let action = text::decode::<DirectoryAction>(tree, diags)?;
     absolute([&action.path], diags);
     owners(action.owner.iter().chain(&action.group), diags);
     let at = |key| text::key_span(tree, key).unwrap_or(tree.span);
@@ -85,7 +88,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     Some(Box::new(action))
 }
 
-impl Action for Directory {
+impl Action for DirectoryAction {
     fn key(&self) -> &'static str {
         "directory"
     }
@@ -94,8 +97,8 @@ impl Action for Directory {
         !self.permanent
     }
 
-    fn effect(&self) -> Effect {
-        Effect::Idempotent
+    fn effect(&self) -> RerunEffect {
+        RerunEffect::Idempotent
     }
 
     fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
@@ -113,22 +116,22 @@ impl Action for Directory {
         format!("{verb} the folder {}{content}", self.path.source().value)
     }
 
-    fn describe(&self) -> Description {
+    fn describe(&self) -> ActionDescription {
         let path = written(&self.path);
         let owned = owned(self.owner.as_ref(), self.group.as_ref(), self.mode);
         match self.state {
-            State::Present => Description::new(format!("creates the folder {path} if it is missing{owned}")),
+            State::Present => ActionDescription::new(format!("creates the folder {path} if it is missing{owned}")),
             State::Absent if self.permanent => {
-                Description::new(format!("deletes the folder {path} and all that is in it, for good"))
+                ActionDescription::new(format!("deletes the folder {path} and all that is in it, for good"))
             }
-            State::Absent if self.recursive => Description::new(format!(
+            State::Absent if self.recursive => ActionDescription::new(format!(
                 "deletes the folder {path} and all that is in it; it is set aside for an undo, so no space is freed yet"
             )),
-            State::Absent => Description::new(format!("deletes the folder {path}, which must be empty")),
+            State::Absent => ActionDescription::new(format!("deletes the folder {path}, which must be empty")),
         }
     }
 
-    fn prepare(&self, cx: &Cx<'_>) -> Result<Box<dyn Ready>, EvalError> {
+    fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError> {
         if self.recursive {
             let (path, work) = (trees::path(&self.path, cx)?, cx.login.work(cx.timeout));
             return Ok(Box::new(removal::Removal { path, permanent: self.permanent, work }));
@@ -239,9 +242,9 @@ echo changed
 "#;
 
 impl Folder {
-    fn script(&self, mode: &str) -> Script {
+    fn script(&self, mode: &str) -> BuiltInScript {
         let state = if self.absent { "absent" } else { "present" };
-        Script::new(
+        BuiltInScript::new(
             "directory",
             format!("{FUNCTIONS}{WRITABLE}{ATTRIBUTES}{SCRIPT}"),
             &[mode, &self.path, state, &self.owner, &self.group, &self.mode],
@@ -249,7 +252,7 @@ impl Folder {
     }
 }
 
-impl Ready for Folder {
+impl PreparedAction for Folder {
     fn summary(&self) -> String {
         if self.absent {
             return format!("delete {}", self.path);
@@ -264,8 +267,8 @@ impl Ready for Folder {
         vec![self.script("go").text]
     }
 
-    fn makes(&self) -> Makes {
-        Makes::paths(&self.path, [&*self.path])
+    fn makes(&self) -> HostEffects {
+        HostEffects::paths(&self.path, [&*self.path])
     }
 
     fn body(&self) -> String {
@@ -284,13 +287,17 @@ impl Ready for Folder {
         })
     }
 
-    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(
+        &'a self,
+        writer: &'a HostWriter<'a>,
+        logs: LogsToMark,
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
             let work = Work { cursors: logs.sources, kept: vec![*writer.key()], ..self.script("go").work(&self.work) };
             let done = super::succeed(writer.run(&work, logs.noted).await?, &work)?;
             let changed = !done.stdout.starts_with(b"same");
             let result = Value::map([("path", Value::str(&*self.path))]);
-            Ok(Applied::new(changed, result))
+            Ok(ActionResult::new(changed, result))
         })
     }
     fn undoes(&self) -> Option<String> {
@@ -301,9 +308,10 @@ impl Ready for Folder {
         &'a self,
         writer: &'a HostWriter<'a>,
         applied: &'a [UnitKey],
-    ) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
-            let script = Script { call: "directory-undo", text: format!("{ATTRIBUTES}{UNDO}"), ..self.script("go") };
+            let script =
+                BuiltInScript { call: "directory-undo", text: format!("{ATTRIBUTES}{UNDO}"), ..self.script("go") };
             super::put_back(writer, applied, script, &self.work).await
         })
     }
@@ -318,13 +326,15 @@ impl Ready for Folder {
 }
 
 /// A simulated host's answer to [`SCRIPT`].
-fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
+fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let path = call.arg(1);
     let now = host.files.get(path);
     match now.as_ref().map(|item| &item.kind) {
-        Some(Content::Link(_)) => return bad(3, format_args!("{path} is a symbolic link; name the folder itself")),
-        Some(Content::File(_)) => return bad(4, format_args!("{path} exists and is not a folder")),
-        Some(Content::Folder) | None => {}
+        Some(SimulatedContent::Link(_)) => {
+            return bad(3, format_args!("{path} is a symbolic link; name the folder itself"));
+        }
+        Some(SimulatedContent::File(_)) => return bad(4, format_args!("{path} exists and is not a folder")),
+        Some(SimulatedContent::Folder) | None => {}
     }
     let absent = call.arg(2) == "absent";
     let verb = match &now {
@@ -341,19 +351,19 @@ fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
         None => "create",
     };
     if call.arg(0) == "go" && verb != "same" {
-        let mut item = now.clone().unwrap_or_else(|| call.own(Content::Folder));
+        let mut item = now.clone().unwrap_or_else(|| call.own(SimulatedContent::Folder));
         item.give(call.access(3));
-        call.keep(host, Kept::Item(now));
+        call.keep(host, SimulatedBackup::Item(now));
         host.files.set(path, (!absent).then_some(item));
     }
     good(format!("{verb}\n"))
 }
 
 /// A simulated host's answer to [`UNDO`].
-fn simulated_undo(call: &Call<'_>, host: &mut Machine) -> Answer {
+fn simulated_undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let path = call.arg(1);
     match call.record(host) {
-        Some(Kept::Item(was)) if host.files.get(path) != was => {
+        Some(SimulatedBackup::Item(was)) if host.files.get(path) != was => {
             if let (None, Some(first)) = (&was, host.files.first_in(path)) {
                 return bad(1, format_args!("{path} is not empty ({first})"));
             }

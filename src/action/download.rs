@@ -11,15 +11,18 @@ use refloat_template::{AnyText, EvalError, Plain, Text, Value};
 use refloat_text::{self as text, Tree};
 use refloat_transport::{Answer, HostReader, HostWriter, LinkError, Work};
 
-use super::check::{Makes, Missing, Prediction};
-use super::leaf::{Decode, Entry};
-use super::simulated::{Call, Machine, cat, good};
-use super::{Action, ActionError, Applied, Cx, Description, Effect, Logs, Printed, Ready, Script, written};
+use super::check::{HostEffects, MissingResource, Prediction};
+use super::leaf::{ActionEntry, Decode};
+use super::simulated::{ScriptCall, SimulatedMachine, cat, good};
+use super::{
+    Action, ActionContext, ActionDescription, ActionError, ActionOutput, ActionResult, BuiltInScript, LogsToMark,
+    PreparedAction, RerunEffect, written,
+};
 
 /// The file to copy, and its name with the run.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "download", deny_unknown_fields)]
-pub struct Download {
+pub struct DownloadAction {
     /// The file on the host.
     path: Text<Plain>,
     /// Its name among the artifacts of the run.
@@ -32,29 +35,29 @@ pub const MAX_DOWNLOAD: u64 = 256 * 1024 * 1024;
 /// The number of retries after the link is lost during a transfer.
 const TRIES: u32 = 5;
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ActionEntry = ActionEntry {
     key: "download",
     about: "Copies a file from a host and keeps it with the run.",
     effect: "reads",
     example: "id: keep\nhosts: web\ndownload: { path: /etc/web.conf, as: web.conf }\n",
-    schema: |g| g.subschema_for::<Download>(),
+    schema: |g| g.subschema_for::<DownloadAction>(),
     decode: Decode::Action(decode),
     simulated: &[("readable", simulated_check), ("download", simulated)],
 };
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
-    let action = text::decode::<Download>(tree, diags)?;
+    let action = text::decode::<DownloadAction>(tree, diags)?;
     absolute([&action.path], diags);
     Some(Box::new(action))
 }
 
-impl Action for Download {
+impl Action for DownloadAction {
     fn key(&self) -> &'static str {
         "download"
     }
 
-    fn effect(&self) -> Effect {
-        Effect::Reads
+    fn effect(&self) -> RerunEffect {
+        RerunEffect::Reads
     }
 
     fn outputs(&self) -> &'static [&'static str] {
@@ -66,16 +69,16 @@ impl Action for Download {
         visit(&self.r#as);
     }
 
-    fn describe(&self) -> Description {
+    fn describe(&self) -> ActionDescription {
         let (path, name) = (written(&self.path), written(&self.r#as));
-        Description::new(format!("downloads {path} into the journal, which is not encrypted, as {name}"))
+        ActionDescription::new(format!("downloads {path} into the journal, which is not encrypted, as {name}"))
     }
 
     fn brief(&self) -> String {
         format!("download {} into the journal, as {}", self.path.source().value, self.r#as.source().value)
     }
 
-    fn prepare(&self, cx: &Cx<'_>) -> Result<Box<dyn Ready>, EvalError> {
+    fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError> {
         let name = cx.render(&self.r#as)?;
         if name.is_empty() || name.starts_with('.') || name.contains(|c: char| c == '/' || c.is_control()) {
             return Err(invalid(format!("invalid artifact name `{name}`: no `/`, no leading dot")));
@@ -92,7 +95,7 @@ struct Fetch {
     work: Work,
 }
 
-impl Ready for Fetch {
+impl PreparedAction for Fetch {
     fn summary(&self) -> String {
         format!("{} as {}", self.path, self.name)
     }
@@ -101,8 +104,8 @@ impl Ready for Fetch {
         super::body(&self.work, &[self.path.clone(), self.name.clone()])
     }
 
-    fn makes(&self) -> Makes {
-        Makes::paths(&self.path, [&*self.path])
+    fn makes(&self) -> HostEffects {
+        HostEffects::paths(&self.path, [&*self.path])
     }
 
     fn check<'a>(&'a self, look: &'a dyn HostReader) -> BoxFuture<'a, Result<Prediction, ActionError>> {
@@ -110,18 +113,22 @@ impl Ready for Fetch {
             let text = format!(
                 r#"[ ! -d "$1" ] || exit 3; [ -r "$1" ] || exit 1; [ "$(stat -Lc %s -- "$1")" -le {MAX_DOWNLOAD} ] || exit 4"#
             );
-            let script = Script::new("readable", &text, &[&self.path]);
+            let script = BuiltInScript::new("readable", &text, &[&self.path]);
             let answer = look.ask(&script.ask(&self.work)).await?;
             Ok(match answer.exit {
                 0 => Prediction::WouldRun(self.summary()),
-                3 => Prediction::Blocked(format!("{} is a folder", self.path), Missing::Other),
-                4 => Prediction::Blocked(self.too_large(), Missing::Other),
-                _ => Prediction::Blocked(format!("{} cannot be read", self.path), Missing::Other),
+                3 => Prediction::Blocked(format!("{} is a folder", self.path), MissingResource::Other),
+                4 => Prediction::Blocked(self.too_large(), MissingResource::Other),
+                _ => Prediction::Blocked(format!("{} cannot be read", self.path), MissingResource::Other),
             })
         })
     }
 
-    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, _logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(
+        &'a self,
+        writer: &'a HostWriter<'a>,
+        _logs: LogsToMark,
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
             let mut tries = TRIES;
             let (bytes, answer) = loop {
@@ -138,14 +145,14 @@ impl Ready for Fetch {
             }
             let (content, digest) = apart(&bytes).ok_or_else(|| ActionError::failed("the transfer was incomplete"))?;
             let size = content.len();
-            Ok(Applied {
+            Ok(ActionResult {
                 changed: false,
                 result: Value::map([
                     ("size_bytes", size.into()),
                     ("sha256", Value::str(digest)),
                     ("artifact", Value::str(&*self.name)),
                 ]),
-                printed: Printed::default(),
+                printed: ActionOutput::default(),
                 artifact: Some((self.name.clone(), content)),
             })
         })
@@ -160,7 +167,7 @@ impl Fetch {
     /// Returns the host's output and exit status.
     async fn transfer(&self, writer: &HostWriter<'_>) -> Result<(Vec<u8>, Answer), ActionError> {
         // the trailing digest detects a truncated transfer
-        let script = Script::new("download", "cat -- \"$1\"; printf '\\n'; sha256sum <\"$1\"", &[&self.path]);
+        let script = BuiltInScript::new("download", "cat -- \"$1\"; printf '\\n'; sha256sum <\"$1\"", &[&self.path]);
         let mut bulk = writer.bulk(&script.ask(&self.work)).await?;
         let mut bytes = Vec::new();
         loop {
@@ -185,7 +192,7 @@ fn apart(bytes: &[u8]) -> Option<(Vec<u8>, String)> {
     (Digest::of(&content).to_string() == said).then_some((content, said))
 }
 
-fn simulated_check(call: &Call<'_>, host: &mut Machine) -> Answer {
+fn simulated_check(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let (answer, exists) = (cat(call, host), host.files.get(call.arg(0)).is_some());
     match answer.exit {
         0 => good(""),
@@ -194,7 +201,7 @@ fn simulated_check(call: &Call<'_>, host: &mut Machine) -> Answer {
     }
 }
 
-fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
+fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let mut answer = cat(call, host);
     if answer.exit == 0 {
         let digest = Digest::of(&answer.stdout);

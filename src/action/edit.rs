@@ -13,12 +13,12 @@ use refloat_base::sync::Mutex;
 use refloat_template::{AnyText, Data, EvalError, Plain, Regex, Shell, Text, Value};
 use refloat_text::{self as text, Node, OneOrMany, Sp, Tree, schema};
 
-use super::check::Makes;
+use super::check::HostEffects;
 use super::file::Target;
-use super::leaf::{Decode, Entry};
+use super::leaf::{ActionEntry, Decode};
 use super::masking::masked;
-use super::{Action, Cx, Description, Effect, Holes, Ready, written};
-use model::{Assignment, Change, Dialect, Grammar, KeyPath, NewText, NewValue, Syntax};
+use super::{Action, ActionContext, ActionDescription, PlaceholderPolicy, PreparedAction, RerunEffect, written};
+use model::{EditChange, FileDialect, FileGrammar, KeyPath, NewText, NewValue, SettingAssignment, ValueSyntax};
 
 mod bytes;
 mod dialect;
@@ -111,7 +111,7 @@ enum State {
 }
 
 #[derive(Debug)]
-pub struct Edit {
+pub struct EditAction {
     path: Text<Plain>,
     what: What,
     section: Option<Text<Plain>>,
@@ -139,7 +139,7 @@ enum What {
     },
 }
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ActionEntry = ActionEntry {
     key: "edit",
     about: "Changes one line or one key of a file, and leaves the rest as it is.",
     effect: "idempotent",
@@ -215,7 +215,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
         }
         What::Line { line, matches, absent }
     };
-    Some(Box::new(Edit { path, what, section, validate, show_values, backup, follow }))
+    Some(Box::new(EditAction { path, what, section, validate, show_values, backup, follow }))
 }
 
 /// The first `\1` or `\g<name>` of a line, if the pattern has a group.
@@ -226,25 +226,25 @@ fn group_reference<'a>(line: &'a str, matches: &str) -> Option<&'a str> {
 }
 
 /// The syntax of a document; `None` for a line-based file.
-fn syntax(format: Option<Format>, path: &str) -> Option<Syntax> {
+fn syntax(format: Option<Format>, path: &str) -> Option<ValueSyntax> {
     match (format, path.rsplit('.').next()) {
-        (Some(Format::Json), _) | (None, Some("json")) => Some(Syntax::Json),
-        (Some(Format::Yaml), _) | (None, Some("yaml" | "yml")) => Some(Syntax::Yaml),
+        (Some(Format::Json), _) | (None, Some("json")) => Some(ValueSyntax::Json),
+        (Some(Format::Yaml), _) | (None, Some("yaml" | "yml")) => Some(ValueSyntax::Yaml),
         _ => None,
     }
 }
 
-fn dialect(format: Option<Format>, path: &str) -> Dialect {
+fn dialect(format: Option<Format>, path: &str) -> FileDialect {
     match format {
-        Some(Format::Plain) => Dialect::Plain,
-        Some(Format::Shell) => Dialect::Shell,
-        Some(Format::Ssh) => Dialect::Ssh,
-        Some(Format::Systemd) => Dialect::Systemd,
-        Some(Format::Postgresql) => Dialect::Postgresql,
-        Some(Format::Mysql) => Dialect::Mysql,
-        Some(Format::Php) => Dialect::Php,
-        Some(Format::Properties) => Dialect::Properties,
-        None | Some(Format::Lines | Format::Json | Format::Yaml | Format::Toml) => Dialect::of_path(path),
+        Some(Format::Plain) => FileDialect::Plain,
+        Some(Format::Shell) => FileDialect::Shell,
+        Some(Format::Ssh) => FileDialect::Ssh,
+        Some(Format::Systemd) => FileDialect::Systemd,
+        Some(Format::Postgresql) => FileDialect::Postgresql,
+        Some(Format::Mysql) => FileDialect::Mysql,
+        Some(Format::Php) => FileDialect::Php,
+        Some(Format::Properties) => FileDialect::Properties,
+        None | Some(Format::Lines | Format::Json | Format::Yaml | Format::Toml) => FileDialect::of_path(path),
     }
 }
 
@@ -259,7 +259,7 @@ fn own_text(value: &Data) -> Option<String> {
 }
 
 /// Renders the command that checks the new file, whose path it gets as its argument.
-fn checker(command: &Text<Shell>, cx: &Cx<'_>) -> Result<String, EvalError> {
+fn checker(command: &Text<Shell>, cx: &ActionContext<'_>) -> Result<String, EvalError> {
     let text = cx.render(command)?;
     if text.matches("%s").count() > command.source().matches("%s").count() {
         return Err(invalid("a value in `validate` has `%s`, which stands for the new file"));
@@ -284,9 +284,9 @@ fn name(what: &str, text: String, not: &[char]) -> Result<String, EvalError> {
     one_line(what, text)
 }
 
-impl Edit {
+impl EditAction {
     /// Returns the change, its summary, and whether it contains a secret.
-    fn change(&self, path: &str, cx: &Cx<'_>) -> Result<(Change, String, bool), EvalError> {
+    fn change(&self, path: &str, cx: &ActionContext<'_>) -> Result<(EditChange, String, bool), EvalError> {
         let section = self.section.as_ref().map(|text| name("section", cx.render(text)?, &['[', ']'])).transpose()?;
         match &self.what {
             What::Line { line, matches, absent } => {
@@ -303,14 +303,19 @@ impl Edit {
                     (true, None) => format!("delete the line {shown}"),
                     (true, Some(pattern)) => format!("delete the line that matches `{pattern}`"),
                 };
-                let (dialect, line) = (Dialect::of_path(path), line.filter(|_| !absent));
-                Ok((Change::Line { dialect, grammar: Grammar::of_path(path), section, line, find }, words, secret))
+                let (dialect, line) = (FileDialect::of_path(path), line.filter(|_| !absent));
+                Ok((
+                    EditChange::Line { dialect, grammar: FileGrammar::of_path(path), section, line, find },
+                    words,
+                    secret,
+                ))
             }
             What::Key { key, listed, value, number, format } => {
                 let parts = key.iter().map(|part| cx.render(part)).collect::<Result<Vec<_>, _>>()?;
                 let key = name("key", parts.join("."), &[])?;
-                let evaluate =
-                    |data: &Data| if cx.holes == Holes::No { data.known(cx.scope) } else { data.value(cx.scope) };
+                let evaluate = |data: &Data| {
+                    if cx.holes == PlaceholderPolicy::No { data.known(cx.scope) } else { data.value(cx.scope) }
+                };
                 let own = value.as_ref().and_then(own_text);
                 let value = value.as_ref().map(evaluate).transpose()?;
                 let secret = value.as_ref().is_some_and(Value::holds_secret);
@@ -329,8 +334,8 @@ impl Edit {
                 let is_toml = format.map_or(path.rsplit('.').next() == Some("toml"), |format| format == Format::Toml);
                 let change = match (syntax(*format, path), value) {
                     (Some(_), _) if section.is_some() => return Err(invalid(format!("`{path}` has no sections"))),
-                    (Some(syntax), value) => Change::Entry { syntax, key: keys, value },
-                    (None, value) if is_toml => Change::Toml { section, key: keys, value },
+                    (Some(syntax), value) => EditChange::Entry { syntax, key: keys, value },
+                    (None, value) if is_toml => EditChange::Toml { section, key: keys, value },
                     (None, Some(NewValue { json, .. })) if json.is_null() || json.is_array() || json.is_object() => {
                         return Err(invalid(format!(
                             "the value of `{key}` must be a string, a number or a boolean; if `{path}` is JSON, \
@@ -341,7 +346,7 @@ impl Edit {
                         let value = text.map(|text| one_line("value", text)).transpose()?;
                         let new = |text: String| NewText { own: own.unwrap_or(text.clone()), text, is_secret: secret };
                         let (dialect, key) = (dialect(*format, path), name("key", key, &['='])?);
-                        Change::Setting(Assignment { dialect, section, key, value: value.map(new) })
+                        EditChange::Setting(SettingAssignment { dialect, section, key, value: value.map(new) })
                     }
                 };
                 Ok((change, words, secret))
@@ -350,7 +355,7 @@ impl Edit {
     }
 }
 
-impl Action for Edit {
+impl Action for EditAction {
     fn key(&self) -> &'static str {
         "edit"
     }
@@ -360,15 +365,15 @@ impl Action for Edit {
     }
 
     fn programs(&self) -> Vec<String> {
-        self.validate.iter().flat_map(|command| super::Programs::of_text(command).certain).collect()
+        self.validate.iter().flat_map(|command| super::StartedPrograms::of_text(command).certain).collect()
     }
 
     fn writes_files(&self) -> bool {
         true
     }
 
-    fn effect(&self) -> Effect {
-        Effect::Idempotent
+    fn effect(&self) -> RerunEffect {
+        RerunEffect::Idempotent
     }
 
     fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
@@ -394,7 +399,7 @@ impl Action for Edit {
         }
     }
 
-    fn describe(&self) -> Description {
+    fn describe(&self) -> ActionDescription {
         let what = match &self.what {
             What::Line { line, matches, absent } => {
                 let line = line.as_ref().map(|line| written(line)).unwrap_or_default();
@@ -419,30 +424,36 @@ impl Action for Edit {
         let backup = if self.backup { ", a backup is kept beside it" } else { "" };
         let checked = self.validate.as_ref().map(|command| format!(", if {} accepts it", written(command)));
         let what = what + &checked.unwrap_or_default();
-        Description::new(format!("in {}the file {}, {what}{backup}", section.unwrap_or_default(), written(&self.path)))
+        ActionDescription::new(format!(
+            "in {}the file {}, {what}{backup}",
+            section.unwrap_or_default(),
+            written(&self.path)
+        ))
     }
 
-    fn prepare(&self, cx: &Cx<'_>) -> Result<Box<dyn Ready>, EvalError> {
+    fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError> {
         let path = cx.path(&self.path)?;
         let (change, words, secret) = self.change(&path, cx)?;
         let (section, subject) = match &change {
-            Change::Line { section, .. } => (section, "a line".to_owned()),
-            Change::Setting(Assignment { section, key, .. }) => (section, key.clone()),
-            Change::Toml { section, key, .. } => (section, key.parts.join(".")),
-            Change::Entry { key, .. } => (&None, key.parts.join(".")),
+            EditChange::Line { section, .. } => (section, "a line".to_owned()),
+            EditChange::Setting(SettingAssignment { section, key, .. }) => (section, key.clone()),
+            EditChange::Toml { section, key, .. } => (section, key.parts.join(".")),
+            EditChange::Entry { key, .. } => (&None, key.parts.join(".")),
         };
         let place = section.as_ref().map_or_else(|| path.clone(), |section| format!("{path} [{section}]"));
         let digest = Digest::of(match &change {
-            Change::Line { line, find, .. } => serde_json::json!([line, find.as_str()]).to_string(),
-            Change::Setting(wanted) => serde_json::json!([wanted.value.as_ref().map(|value| &value.text)]).to_string(),
-            Change::Toml { value, .. } => serde_json::json!([value.as_ref().map(NewValue::text)]).to_string(),
-            Change::Entry { value, .. } => serde_json::json!([value.as_ref().map(|value| &value.json)]).to_string(),
+            EditChange::Line { line, find, .. } => serde_json::json!([line, find.as_str()]).to_string(),
+            EditChange::Setting(wanted) => {
+                serde_json::json!([wanted.value.as_ref().map(|value| &value.text)]).to_string()
+            }
+            EditChange::Toml { value, .. } => serde_json::json!([value.as_ref().map(NewValue::text)]).to_string(),
+            EditChange::Entry { value, .. } => serde_json::json!([value.as_ref().map(|value| &value.json)]).to_string(),
         });
-        let thing = if matches!(change, Change::Line { .. }) { &words } else { &subject };
+        let thing = if matches!(change, EditChange::Line { .. }) { &words } else { &subject };
         let checker = self.validate.as_ref().map(|command| checker(command, cx)).transpose()?;
-        Ok(Box::new(editing::Editing {
+        Ok(Box::new(editing::RenderedEdit {
             summary: format!("{place}: {}", clip(&words)),
-            makes: Makes::paths(&format!("{place}: {thing}"), [&*path]).through_links(self.follow).needing(&path),
+            makes: HostEffects::paths(&format!("{place}: {thing}"), [&*path]).through_links(self.follow).needing(&path),
             body: [place, subject, digest.to_string()].into_iter().chain(checker.clone()).collect(),
             file: Target::existing(&path, self.backup, self.follow, checker, cx),
             show_values: self.show_values,

@@ -9,21 +9,21 @@ use refloat_base::secret::MASK;
 use refloat_template::{AnyText, EvalError, Plain, Scope, Text};
 use refloat_text::{self as text, Tree};
 
-use super::Description;
-use super::controller_action::{ControllerAction, ControllerOutcome, Ending};
-use super::leaf::{Decode, Entry};
+use super::ActionDescription;
+use super::controller_action::{ControllerAction, ControllerOutcome, RunEnding};
+use super::leaf::{ActionEntry, Decode};
 
 /// Finish the run early.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "end", deny_unknown_fields)]
 struct End {
     /// `done`, or `handed-over` if a person must take it from here. That exits with 7, and notifies.
-    r#as: Ending,
+    r#as: RunEnding,
     /// Why the run ends, or what to do next.
     message: Option<Text<Plain>>,
 }
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ActionEntry = ActionEntry {
     key: "end",
     about: "Finishes the run early, as done or as handed over; `always` steps still run.",
     effect: "changes nothing",
@@ -46,7 +46,7 @@ impl ControllerAction for End {
         self.message.iter().for_each(|text| visit(text));
     }
 
-    fn ending(&self) -> Option<Ending> {
+    fn ending(&self) -> Option<RunEnding> {
         Some(self.r#as)
     }
 
@@ -54,9 +54,11 @@ impl ControllerAction for End {
         false
     }
 
-    fn describe(&self) -> Description {
+    fn describe(&self) -> ActionDescription {
         let what = self.r#as.words();
-        self.message.as_ref().map_or_else(|| Description::new(what), |text| Description::with(what, text.source()))
+        self.message
+            .as_ref()
+            .map_or_else(|| ActionDescription::new(what), |text| ActionDescription::with(what, text.source()))
     }
 
     fn render(&self, scope: &dyn Scope) -> Result<ControllerOutcome, EvalError> {

@@ -6,30 +6,30 @@ use refloat_base::reason::{Code, Reason};
 use refloat_template::Value;
 use refloat_transport::{Answer, Done, LinkError, Work};
 
-use super::check::{Missing, Prediction};
+use super::check::{MissingResource, Prediction};
 use super::permissions;
 use super::words::{clip, exit_words, seconds};
 
 /// The result of a successful action.
 #[derive(Debug)]
-pub struct Applied {
+pub struct ActionResult {
     pub changed: bool,
     /// `result` for the step's `outputs`.
     pub result: Value,
-    pub printed: Printed,
+    pub printed: ActionOutput,
     /// A file to store verbatim as an artifact of the run: its name and bytes.
     pub artifact: Option<(String, Vec<u8>)>,
 }
 
-impl Applied {
+impl ActionResult {
     /// A result without output or artifact.
     pub(super) fn new(changed: bool, result: Value) -> Self {
-        Self { changed, result, printed: Printed::default(), artifact: None }
+        Self { changed, result, printed: ActionOutput::default(), artifact: None }
     }
 }
 
 #[derive(Debug, Default)]
-pub struct Printed {
+pub struct ActionOutput {
     pub stdout: Vec<u8>,
     pub stderr: Vec<u8>,
     /// The number of bytes cut from the middle of stdout and of stderr.
@@ -44,7 +44,7 @@ pub struct Printed {
     pub note: Option<String>,
 }
 
-impl From<Done> for Printed {
+impl From<Done> for ActionOutput {
     fn from(done: Done) -> Self {
         let Done { stdout, stderr, omitted, background, .. } = done;
         Self { stdout, stderr, omitted, background, ..Self::default() }
@@ -60,7 +60,7 @@ pub enum ActionError {
         reason: String,
         /// The exit code, if a command ended.
         exit: Option<i32>,
-        printed: Box<Printed>,
+        printed: Box<ActionOutput>,
     },
     /// The host stopped the action at its timeout.
     #[error("stopped after {after:?}: {reason}")]
@@ -68,11 +68,11 @@ pub enum ActionError {
         after: Duration,
         /// Detail, such as the condition that it waited for.
         reason: String,
-        printed: Box<Printed>,
+        printed: Box<ActionOutput>,
     },
     /// The operator cancelled the action, or staging failed on another host.
     #[error("{reason}")]
-    Cancelled { reason: String, printed: Box<Printed> },
+    Cancelled { reason: String, printed: Box<ActionOutput> },
     #[error(transparent)]
     Link(#[from] LinkError),
 }
@@ -93,10 +93,10 @@ impl ActionError {
         }
     }
 
-    pub fn printed(self) -> Printed {
+    pub fn printed(self) -> ActionOutput {
         match self {
             Self::Failed { printed, .. } | Self::TimedOut { printed, .. } | Self::Cancelled { printed, .. } => *printed,
-            Self::Link(_) => Printed::default(),
+            Self::Link(_) => ActionOutput::default(),
         }
     }
 }
@@ -148,11 +148,11 @@ pub(super) fn blocked(answer: &Answer) -> Result<Prediction, ActionError> {
 }
 
 /// Maps the exit code of a built-in script to the missing resource.
-pub(super) fn missing(exit: i32) -> Missing<'static> {
+pub(super) fn missing(exit: i32) -> MissingResource<'static> {
     match exit {
-        permissions::NO_ROOM => Missing::Room,
-        permissions::READ_ONLY => Missing::WritableMount,
-        permissions::NOBODY => Missing::User,
-        _ => Missing::Other,
+        permissions::NO_ROOM => MissingResource::Room,
+        permissions::READ_ONLY => MissingResource::WritableMount,
+        permissions::NOBODY => MissingResource::User,
+        _ => MissingResource::Other,
     }
 }

@@ -1,6 +1,6 @@
 //! `file`: writes or deletes a file, and sets its owner and mode. It first stages a checksummed copy beside the
 //! destination on all hosts of the step, then renames it on all. So a full disk on the last host leaves every host
-//! unchanged, and no reader sees a partial file. See [`Content`] for the forms of content.
+//! unchanged, and no reader sees a partial file. See [`FileContent`] for the forms of content.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::content::{Content, Forms, State, Validate};
+use crate::content::{ContentFields, ContentFormat, FileContent, FileState};
 use crate::words::{absolute, invalid, owners};
 use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostics;
@@ -20,26 +20,29 @@ use refloat_template::{AnyText, Compiled, Context, EvalError, Plain, Text, Value
 use refloat_text::{self as text, FileMode, Sp, Tree, schema};
 use refloat_transport::{Answer, Command, Done, HostReader, HostWriter, LinkError, MAX_STDIN, Work};
 
-use super::check::{Makes, Prediction};
+use super::check::{HostEffects, Prediction};
 use super::copy::{self, CopyFile};
 use super::describe::{also, owned};
-use super::leaf::{Decode, Entry};
+use super::leaf::{ActionEntry, Decode};
 use super::permissions::{ATTRIBUTES, FUNCTIONS, WRITABLE};
 use super::staging::{BACKUP, COMMON, PLACE, SETTLE, links_note};
-use super::{Action, ActionError, Applied, Cx, Description, Effect, Holes, Logs, Ready, Script, masking, written};
+use super::{
+    Action, ActionContext, ActionDescription, ActionError, ActionResult, BuiltInScript, LogsToMark, PlaceholderPolicy,
+    PreparedAction, RerunEffect, masking, written,
+};
 
 mod simulated;
 
 #[derive(Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "they are keys of the step, each on its own")]
-pub struct File {
+pub struct FileAction {
     path: Text<Plain>,
-    content: Content,
+    content: FileContent,
     owner: Option<Text<Plain>>,
     group: Option<Text<Plain>>,
     mode: Option<FileMode>,
     backup: bool,
-    validate: Option<Validate>,
+    validate: Option<ContentFormat>,
     identical: bool,
     follow: bool,
     show_values: bool,
@@ -63,7 +66,7 @@ struct Fields {
     /// A file beside the runbook, copied as it is. With `{{ }}`: an absolute path on the controller.
     upload: Option<Sp<String>>,
     /// `absent` deletes the file.
-    state: Option<Sp<State>>,
+    state: Option<Sp<FileState>>,
     /// Its owner.
     owner: Option<Text<Plain>>,
     /// Its group.
@@ -74,7 +77,7 @@ struct Fields {
     #[serde(default)]
     backup: bool,
     /// The format that the content must have; else nothing is written.
-    validate: Option<Validate>,
+    validate: Option<ContentFormat>,
     /// Whether all hosts must get the same content; else nothing is written.
     #[serde(default)]
     identical: bool,
@@ -86,7 +89,7 @@ struct Fields {
     show_values: bool,
 }
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ActionEntry = ActionEntry {
     key: "file",
     about: "Writes or deletes a file, on all hosts or on none.",
     effect: "idempotent",
@@ -111,9 +114,9 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
         diags.error("wrong-value", *span, message);
     }
     let Fields { template, content, json, yaml, upload, state, .. } = fields;
-    let forms = Forms { template, content, json, yaml, upload, state };
+    let forms = ContentFields { template, content, json, yaml, upload, state };
     let content = forms.only(context(fields.validate, &fields.path.source().value), tree.span, diags)?;
-    if let Content::Upload(name) = &content
+    if let FileContent::Upload(name) = &content
         && name.value.contains("{{")
     {
         let help = "write `copy: { from: PATH, from_host: controller, to: PATH }`";
@@ -127,7 +130,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
         let target = copy::Target { owner, group, mode, backup, follow };
         return Some(Box::new(CopyFile::upload(ENTRY.key, Text::new(name.clone()), path, target, name.span)));
     }
-    Some(Box::new(File {
+    Some(Box::new(FileAction {
         path: fields.path,
         content,
         owner: fields.owner,
@@ -142,14 +145,14 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
 }
 
 /// The escaping context for values: from `validate`, or else from the file name.
-fn context(validate: Option<Validate>, name: &str) -> Context {
-    validate.map_or_else(|| Context::of_file(name), Validate::context)
+fn context(validate: Option<ContentFormat>, name: &str) -> Context {
+    validate.map_or_else(|| Context::of_file(name), ContentFormat::context)
 }
 
-impl File {
+impl FileAction {
     /// Fails if the rendered path implies a format for which the inline values were not escaped.
     fn agrees(&self, path: &str) -> Result<(), EvalError> {
-        let Content::Inline(_, text) = &self.content else { return Ok(()) };
+        let FileContent::Inline(_, text) = &self.content else { return Ok(()) };
         let meant = context(self.validate, path);
         if text.insertions().is_empty() || meant == text.context() {
             return Ok(());
@@ -157,17 +160,17 @@ impl File {
         Err(invalid(format!("`{path}` is {meant:?}, but its values were not escaped for that: set `validate:`")))
     }
 
-    fn render(&self, cx: &Cx<'_>) -> Result<Option<(Vec<u8>, bool)>, EvalError> {
+    fn render(&self, cx: &ActionContext<'_>) -> Result<Option<(Vec<u8>, bool)>, EvalError> {
         let content = self.content.render(|name| context(self.validate, name), cx)?;
         // content with holes is only displayed, so skip validation
-        if let (Some(validate), Some((bytes, _)), Holes::No) = (self.validate, &content, cx.holes) {
+        if let (Some(validate), Some((bytes, _)), PlaceholderPolicy::No) = (self.validate, &content, cx.holes) {
             validate.check(bytes)?;
         }
         Ok(content)
     }
 }
 
-impl Action for File {
+impl Action for FileAction {
     fn key(&self) -> &'static str {
         "file"
     }
@@ -180,8 +183,8 @@ impl Action for File {
         true
     }
 
-    fn effect(&self) -> Effect {
-        Effect::Idempotent
+    fn effect(&self) -> RerunEffect {
+        RerunEffect::Idempotent
     }
 
     fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
@@ -192,31 +195,31 @@ impl Action for File {
 
     fn inline(&self) -> Option<(&Sp<String>, &Compiled)> {
         match &self.content {
-            Content::Inline(source, compiled) => Some((source, compiled)),
+            FileContent::Inline(source, compiled) => Some((source, compiled)),
             _ => None,
         }
     }
 
     fn templates(&self) -> Vec<(&Sp<String>, Context)> {
         match &self.content {
-            Content::Template(name) => vec![(name, context(self.validate, &name.value))],
+            FileContent::Template(name) => vec![(name, context(self.validate, &name.value))],
             _ => Vec::new(),
         }
     }
 
     fn files(&self) -> Vec<&Sp<String>> {
         match &self.content {
-            Content::Upload(name) => vec![name],
+            FileContent::Upload(name) => vec![name],
             _ => Vec::new(),
         }
     }
 
     fn brief(&self) -> String {
-        let verb = if matches!(self.content, Content::Absent) { "delete" } else { "write" };
+        let verb = if matches!(self.content, FileContent::Absent) { "delete" } else { "write" };
         format!("{verb} {}", self.path.source().value)
     }
 
-    fn describe(&self) -> Description {
+    fn describe(&self) -> ActionDescription {
         let path = written(&self.path);
         let whose = owned(self.owner.as_ref(), self.group.as_ref(), self.mode);
         let more = also([
@@ -226,12 +229,12 @@ impl Action for File {
         ]);
         let (made, text) = self.content.describe();
         match &self.content {
-            Content::Absent => Description::new(format!("deletes the file {path}{more}")),
-            _ => Description { what: format!("writes the file {path} {made}{whose}{more}"), text },
+            FileContent::Absent => ActionDescription::new(format!("deletes the file {path}{more}")),
+            _ => ActionDescription { what: format!("writes the file {path} {made}{whose}{more}"), text },
         }
     }
 
-    fn prepare(&self, cx: &Cx<'_>) -> Result<Box<dyn Ready>, EvalError> {
+    fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError> {
         let path = cx.path(&self.path)?;
         self.agrees(&path)?;
         let (content, secret) = self.render(cx)?.unzip();
@@ -257,7 +260,7 @@ impl Action for File {
 }
 
 /// The backup path; empty for no backup.
-fn backup_path(path: &str, wanted: bool, cx: &Cx<'_>) -> String {
+fn backup_path(path: &str, wanted: bool, cx: &ActionContext<'_>) -> String {
     if wanted { format!("{path}.before-{}", cx.run) } else { String::new() }
 }
 
@@ -464,7 +467,7 @@ pub(super) trait Staged: Sync {
 }
 
 /// Puts the staged copy in place, or deletes the file.
-pub(super) async fn commit(file: &impl Staged, writer: &HostWriter<'_>, logs: Logs) -> Result<Done, ActionError> {
+pub(super) async fn commit(file: &impl Staged, writer: &HostWriter<'_>, logs: LogsToMark) -> Result<Done, ActionError> {
     // a log watcher needs the claim to get its start position
     if logs.noted.is_none() && file.target().in_place.load(Ordering::SeqCst) {
         return Ok(Done::default());
@@ -507,7 +510,13 @@ impl Staged for Target {
 
 impl Target {
     /// An existing file whose new content is not known yet.
-    pub(super) fn existing(path: &str, backup: bool, follow: bool, checker: Option<String>, cx: &Cx<'_>) -> Self {
+    pub(super) fn existing(
+        path: &str,
+        backup: bool,
+        follow: bool,
+        checker: Option<String>,
+        cx: &ActionContext<'_>,
+    ) -> Self {
         Self {
             path: path.to_owned(),
             content: Some(Vec::new()),
@@ -539,7 +548,7 @@ impl Target {
     /// Reads the files that match these patterns. See [`READ_OTHERS`].
     pub(super) async fn read_others(&self, look: &dyn HostReader, patterns: &[String]) -> Result<Answer, LinkError> {
         let patterns: Vec<&str> = patterns.iter().map(String::as_str).collect();
-        look.ask(&Script::new("file-read-others", READ_OTHERS, &patterns).ask(&self.work)).await
+        look.ask(&BuiltInScript::new("file-read-others", READ_OTHERS, &patterns).ask(&self.work)).await
     }
 
     /// Compares the file with the host's. The answer fails if it cannot be written. See [`COMPARE`].
@@ -570,9 +579,9 @@ impl Target {
         Work { kept: vec![*writer.key()], ..Command { stdin, ..script.ask(&self.work) }.into() }
     }
 
-    fn script(&self, (call, script): (&'static str, &str), staged: &str) -> Script {
+    fn script(&self, (call, script): (&'static str, &str), staged: &str) -> BuiltInScript {
         let digest = self.digest.map(|digest| digest.to_string()).unwrap_or_default();
-        Script::new(
+        BuiltInScript::new(
             call,
             format!("{FUNCTIONS}{WRITABLE}{ATTRIBUTES}{PLACE}{COMMON}\n{script}"),
             &[&self.path, staged, &digest, &self.owner, &self.group, &self.mode, self.follow, &self.backup],
@@ -598,7 +607,7 @@ impl Target {
     }
 }
 
-impl Ready for Target {
+impl PreparedAction for Target {
     fn unsendable(&self) -> Option<String> {
         let (size, most) = (self.content.as_ref().map_or(0, Vec::len), MAX_STDIN);
         (size > most)
@@ -623,8 +632,8 @@ impl Ready for Target {
         all.iter().map(|script| self.script(("", script), "").text).collect()
     }
 
-    fn makes(&self) -> Makes {
-        let makes = Makes::paths(&self.path, [&*self.path]).through_links(self.follow == "follow");
+    fn makes(&self) -> HostEffects {
+        let makes = HostEffects::paths(&self.path, [&*self.path]).through_links(self.follow == "follow");
         match self.content {
             Some(_) => makes.needing(self.path.rsplit_once('/').map_or("/", |(folder, _)| folder)),
             None => makes.removing(&self.path),
@@ -679,15 +688,19 @@ impl Ready for Target {
 
     fn unstage<'a>(&'a self, writer: &'a HostWriter<'a>) -> BoxFuture<'a, Result<(), ActionError>> {
         Box::pin(async move {
-            let Script { args, .. } = self.script(("", ""), &super::staged_path(&self.path, writer));
-            let script = Script { call: "file-unstage", text: format!("{PLACE}rm -f -- \"$staged\""), args };
+            let BuiltInScript { args, .. } = self.script(("", ""), &super::staged_path(&self.path, writer));
+            let script = BuiltInScript { call: "file-unstage", text: format!("{PLACE}rm -f -- \"$staged\""), args };
             let work = Work { part: "unstage", ..script.work(&self.work) };
             super::succeed(writer.run(&work, None).await?, &work)?;
             Ok(())
         })
     }
 
-    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(
+        &'a self,
+        writer: &'a HostWriter<'a>,
+        logs: LogsToMark,
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
             let done = commit(self, writer, logs).await?;
             let changed = done.stdout.starts_with(b"changed");
@@ -695,7 +708,7 @@ impl Ready for Target {
                 ("path", Value::str(&*self.path)),
                 ("sha256", self.digest.map_or(Value::Null, |digest| Value::str(digest.to_string()))),
             ]);
-            let mut applied = Applied::new(changed, result);
+            let mut applied = ActionResult::new(changed, result);
             applied.printed.note = links_note(&self.path, &done.stderr);
             Ok(applied)
         })
@@ -709,7 +722,7 @@ impl Ready for Target {
         &'a self,
         writer: &'a HostWriter<'a>,
         applied: &'a [UnitKey],
-    ) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
             let staged = super::staged_path(&self.path, writer);
             let work = Work { scratch: vec![staged.clone()], ..self.work.clone() };

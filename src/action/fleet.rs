@@ -10,7 +10,7 @@ use refloat_template::{EvalError, Scope, Value};
 use refloat_transport::destination::Destination;
 use refloat_transport::{Link, LinkError};
 
-use super::Login;
+use super::StepLogin;
 use refloat_transport::silences::{Patience, Silences};
 
 /// The host that an action or probe is about, and the host on which it runs.
@@ -65,7 +65,7 @@ pub trait Fleet: Send + Sync {
     fn scope<'a>(&'a self, host: Option<&'a str>, result: Option<Value>) -> Box<dyn Scope + Send + Sync + 'a>;
     fn link(&self, host: &str) -> Result<Arc<dyn Link>, NoLink>;
     /// The step's user and environment at a placement.
-    fn login(&self, placement: &Placement) -> Result<Login, EvalError>;
+    fn login(&self, placement: &Placement) -> Result<StepLogin, EvalError>;
     /// The address and SSH port of a host.
     fn address(&self, host: &str) -> (String, u16);
     /// The way to a host by the SSH settings, which may be alone in knowing its name.

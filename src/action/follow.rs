@@ -4,14 +4,14 @@ use refloat_base::diag::Diagnostics;
 use refloat_template::{AnyText, EvalError, Expr, Scope};
 use refloat_text::{self as text, OneOrMany, Tree};
 
-use super::Description;
+use super::ActionDescription;
 use super::controller_action::{ControllerAction, ControllerOutcome};
-use super::leaf::{Decode, Entry};
+use super::leaf::{ActionEntry, Decode};
 
 #[derive(Debug)]
-pub struct Follow(Vec<Expr>);
+pub struct FollowAction(Vec<Expr>);
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ActionEntry = ActionEntry {
     key: "follow",
     about: "Stops each later change until the backups and the questions that a way of `quorum` asks for are there.",
     effect: "changes nothing",
@@ -38,10 +38,10 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn ControllerAction>>
             .error("wrong-value", wrong.span, format!("`{}` is no way of a `quorum` step", wrong.value))
             .help(format!("write `outputs.STEP.WAY`; the ways are {}", refloat_quorum::WAYS.join(", ")));
     }
-    Some(Box::new(Follow(ways)))
+    Some(Box::new(FollowAction(ways)))
 }
 
-impl ControllerAction for Follow {
+impl ControllerAction for FollowAction {
     fn key(&self) -> &'static str {
         "follow"
     }
@@ -56,10 +56,10 @@ impl ControllerAction for Follow {
         self.0.iter().filter_map(way).collect()
     }
 
-    fn describe(&self) -> Description {
+    fn describe(&self) -> ActionDescription {
         let names: Vec<&str> = self.ways().into_iter().map(|(_, way)| way).collect();
         let ways = names.join(" or ");
-        Description::new(format!(
+        ActionDescription::new(format!(
             "lets no later step overrule a copy without the backups and questions that a {ways} needs"
         ))
     }

@@ -9,8 +9,10 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::reach::{self, Asked, Opened, Parts, Sending, Unanswered, Why};
-use crate::supply::Supply;
+use crate::reach::{
+    self, NoResponseCause, RenderedRequest, RequestParts, RequestTemplate, RoutedRequest, UnansweredRequest,
+};
+use crate::supply::LikelySupply;
 use crate::words::clip;
 use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostics;
@@ -22,18 +24,21 @@ use refloat_template::{AnyText, Data, EvalError, Plain, Text, Url, Value};
 use refloat_text::{self as text, OneOrMany, Sp, Tree};
 use refloat_transport::{Answer, Command, HostReader, HostWriter, LinkError, Work};
 
-use super::Output;
-use super::check::{Makes, Prediction};
-use super::leaf::{Decode, Entry};
+use super::OutputText;
+use super::check::{HostEffects, Prediction};
+use super::leaf::{ActionEntry, Decode};
 use super::simulated::bad;
-use super::{Action, ActionError, Applied, Cx, Description, Effect, Login, Logs, Printed, Ready, Script};
+use super::{
+    Action, ActionContext, ActionDescription, ActionError, ActionOutput, ActionResult, BuiltInScript, LogsToMark,
+    PreparedAction, RerunEffect, StepLogin,
+};
 
 const METHODS: &[&str] = &["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"];
 
 /// A request and its accepted statuses.
 #[derive(Debug)]
-pub struct Http {
-    asked: Asked,
+pub struct HttpAction {
+    asked: RequestTemplate,
     method: &'static str,
     body: Body,
     /// Empty: 200 to 299.
@@ -55,7 +60,7 @@ struct Fields {
     /// The URL, as the host sees it.
     url: Option<Text<Url>>,
     /// Instead of a URL: a known API, found by its variables (`CONSUL_HTTP_ADDR`, …) or at its usual address.
-    #[schemars(with = "Option<super::schema::Api>")]
+    #[schemars(with = "Option<super::schema::ApiForm>")]
     api: Option<Sp<String>>,
     /// Beside `api`: the path, such as `/v1/agent/leave`.
     path: Option<Text<Url>>,
@@ -88,7 +93,7 @@ struct Fields {
     idempotent: bool,
 }
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ActionEntry = ActionEntry {
     key: "http",
     about: "Sends an HTTP request from the host.",
     effect: "GET and HEAD only read; any other method acts each time, unless it is `idempotent`",
@@ -143,8 +148,12 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
         (None, Some(tree)) => Body::Json(Data::from_tree(&tree)),
         (None, None) => Body::None,
     };
-    let asked = Asked::decode(Parts { url, api, path, query, headers, user, password, ca, cert, key }, tree, diags);
-    Some(Box::new(Http { asked, method: found.unwrap_or(&"GET"), body, ok_status, idempotent }))
+    let asked = RequestTemplate::decode(
+        RequestParts { url, api, path, query, headers, user, password, ca, cert, key },
+        tree,
+        diags,
+    );
+    Some(Box::new(HttpAction { asked, method: found.unwrap_or(&"GET"), body, ok_status, idempotent }))
 }
 
 /// Reports unescaped values in a plain `body` that is JSON or a URL-encoded form.
@@ -168,25 +177,25 @@ fn unquoted(body: &Text<Plain>, headers: &IndexMap<String, Text<Plain>>, diags: 
     diags.error("body-unquoted", *span, message).help(help);
 }
 
-impl Action for Http {
+impl Action for HttpAction {
     fn key(&self) -> &'static str {
         "http"
     }
 
-    fn likely_supplies(&self) -> Option<Vec<Supply>> {
-        Some(vec![Supply::Processes])
+    fn likely_supplies(&self) -> Option<Vec<LikelySupply>> {
+        Some(vec![LikelySupply::Processes])
     }
 
-    fn effect(&self) -> Effect {
+    fn effect(&self) -> RerunEffect {
         match self.method {
-            "GET" | "HEAD" => Effect::Reads,
-            _ if self.idempotent => Effect::Idempotent,
-            _ => Effect::Once,
+            "GET" | "HEAD" => RerunEffect::Reads,
+            _ if self.idempotent => RerunEffect::Idempotent,
+            _ => RerunEffect::Once,
         }
     }
 
     fn reads_secret(&self) -> bool {
-        self.effect() == Effect::Reads && self.asked.reads_secret()
+        self.effect() == RerunEffect::Reads && self.asked.reads_secret()
     }
 
     fn outputs(&self) -> &'static [&'static str] {
@@ -206,16 +215,16 @@ impl Action for Http {
         format!("{} {}", self.method, self.asked.describe())
     }
 
-    fn describe(&self) -> Description {
+    fn describe(&self) -> ActionDescription {
         let what = format!("sends {} {}", self.method, self.asked.describe());
         match &self.body {
-            Body::Text(text) => Description::with(format!("{what} with this"), text.source()),
-            Body::Json(_) => Description::new(format!("{what} with a JSON document")),
-            Body::None => Description::new(what),
+            Body::Text(text) => ActionDescription::with(format!("{what} with this"), text.source()),
+            Body::Json(_) => ActionDescription::new(format!("{what} with a JSON document")),
+            Body::None => ActionDescription::new(what),
         }
     }
 
-    fn prepare(&self, cx: &Cx<'_>) -> Result<Box<dyn Ready>, EvalError> {
+    fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError> {
         let mut headers = self.asked.headers(cx.scope)?;
         let body = match &self.body {
             Body::None => None,
@@ -230,9 +239,9 @@ impl Action for Http {
         let to = self.asked.target(cx.scope, &|rendered| cx.visible(rendered))?;
         let files = self.asked.files(cx.scope)?;
         Ok(Box::new(Request {
-            sending: Sending { method: self.method, to, headers, body, files },
-            reads: self.effect() == Effect::Reads,
-            once: self.effect() == Effect::Once,
+            sending: RenderedRequest { method: self.method, to, headers, body, files },
+            reads: self.effect() == RerunEffect::Reads,
+            once: self.effect() == RerunEffect::Once,
             ok_status: self.ok_status.clone(),
             login: cx.login.clone(),
             // the claim runs as the login user
@@ -244,12 +253,12 @@ impl Action for Http {
 /// A rendered request.
 #[derive(Debug)]
 struct Request {
-    sending: Sending,
+    sending: RenderedRequest,
     reads: bool,
     /// Whether a second request may have a second effect.
     once: bool,
     ok_status: Vec<u16>,
-    login: Login,
+    login: StepLogin,
     work: Work,
 }
 
@@ -265,15 +274,15 @@ impl Request {
     /// else the controller sends it after the claim.
     async fn once(
         &self,
-        opened: Result<Opened, Why>,
+        opened: Result<RoutedRequest, NoResponseCause>,
         writer: &HostWriter<'_>,
-        logs: Logs,
-    ) -> Result<Result<Exchange, Unanswered>, ActionError> {
+        logs: LogsToMark,
+    ) -> Result<Result<Exchange, UnansweredRequest>, ActionError> {
         let look = writer.look();
         let work = Work { cursors: logs.sources, ..self.work.clone() };
         let there = opened.as_ref().ok().and_then(|opened| opened.as_work(&work));
         let mark = ids::nonce();
-        let claim = Script::new("request", CLAIM, &[&mark]).work(&work);
+        let claim = BuiltInScript::new("request", CLAIM, &[&mark]).work(&work);
         let done = writer.run(there.as_ref().unwrap_or(&claim), logs.noted).await?;
         let opened = match opened {
             Ok(opened) if there.is_some() => return Ok(opened.heard(done.into(), look).await),
@@ -284,29 +293,29 @@ impl Request {
             return Err(ActionError::failed(format!("not sent: {}", clip(&String::from_utf8_lossy(&done.stderr)))));
         }
         if String::from_utf8_lossy(&done.stdout).trim() != mark && self.once {
-            let why = Why::Unasked("it was sent before, and its answer is unknown".to_owned());
-            return Ok(Err(Unanswered { sent: true, why }));
+            let why = NoResponseCause::Unasked("it was sent before, and its answer is unknown".to_owned());
+            return Ok(Err(UnansweredRequest { sent: true, why }));
         }
         match opened {
             Ok(opened) => Ok(opened.exchange(look, self.work.timeout).await),
-            Err(why) => Ok(Err(Unanswered { sent: false, why })),
+            Err(why) => Ok(Err(UnansweredRequest { sent: false, why })),
         }
     }
 }
 
-impl Ready for Request {
-    fn makes(&self) -> Makes {
-        Makes::order()
+impl PreparedAction for Request {
+    fn makes(&self) -> HostEffects {
+        HostEffects::order()
     }
 
     fn summary(&self) -> String {
-        let Sending { method, to, body, .. } = &self.sending;
+        let RenderedRequest { method, to, body, .. } = &self.sending;
         let size = body.as_ref().map(|body| format!(" ({} bytes)", body.len())).unwrap_or_default();
         format!("{method} {to}{size}")
     }
 
     fn body(&self) -> String {
-        let Sending { method, to, headers, body, files } = &self.sending;
+        let RenderedRequest { method, to, headers, body, files } = &self.sending;
         // headers and bodies may hold secrets
         let parts = headers.iter().flat_map(|(name, value)| [name.clone(), Digest::of(value).to_string()]);
         let body = body.as_ref().map(|body| Digest::of(body).to_string()).unwrap_or_default();
@@ -320,18 +329,22 @@ impl Ready for Request {
         Box::pin(async { Ok(Prediction::WouldRun(self.summary())) })
     }
 
-    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(
+        &'a self,
+        writer: &'a HostWriter<'a>,
+        logs: LogsToMark,
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
             let (look, timeout) = (writer.look(), self.work.timeout);
             let opened = reach::open(&self.sending, look, &self.login, timeout).await;
             let answer = match opened {
                 Ok(opened) if self.reads && logs.sources.is_empty() => opened.exchange(look, timeout).await,
-                Err(why) if self.reads => Err(Unanswered { sent: false, why }),
+                Err(why) if self.reads => Err(UnansweredRequest { sent: false, why }),
                 opened => self.once(opened, writer, logs).await?,
             };
             let answer = match answer {
                 Ok(answer) => answer,
-                Err(Unanswered { sent: true, why }) if !self.reads => {
+                Err(UnansweredRequest { sent: true, why }) if !self.reads => {
                     let reason = format!("{why}; the request was sent, so it may have taken effect");
                     // an idempotent request counts as failed, so that `retry` applies
                     return Err(if self.once {
@@ -340,9 +353,9 @@ impl Ready for Request {
                         ActionError::failed(reason)
                     });
                 }
-                Err(Unanswered { why, .. }) => {
+                Err(UnansweredRequest { why, .. }) => {
                     let (reason, brief) = (why.to_string(), Some(why.brief().to_owned()));
-                    let printed = Printed { brief, ..Printed::default() };
+                    let printed = ActionOutput { brief, ..ActionOutput::default() };
                     return Err(ActionError::Failed {
                         code: Code::ActionFailed,
                         reason,
@@ -355,7 +368,7 @@ impl Ready for Request {
             if !reach::is_ok(answer.status, &self.ok_status) {
                 let reason = seen + reach::slash_hint(&self.sending.to, answer.status);
                 let brief = Some(format!("status {}", answer.status));
-                let printed = Printed { stdout: answer.bytes, brief, ..Printed::default() };
+                let printed = ActionOutput { stdout: answer.bytes, brief, ..ActionOutput::default() };
                 return Err(ActionError::Failed {
                     code: Code::ActionFailed,
                     reason,
@@ -363,9 +376,10 @@ impl Ready for Request {
                     printed: printed.into(),
                 });
             }
-            let headers = answer.headers.into_iter().map(|(name, value)| (name, Output::unless_replaced(value.into())));
-            let body = Output::new(&answer.bytes).value();
-            Ok(Applied {
+            let headers =
+                answer.headers.into_iter().map(|(name, value)| (name, OutputText::unless_replaced(value.into())));
+            let body = OutputText::new(&answer.bytes).value();
+            Ok(ActionResult {
                 changed: !self.reads,
                 result: Value::map([
                     ("status", Value::Int(answer.status.into())),
@@ -373,7 +387,7 @@ impl Ready for Request {
                     ("body", body.clone()),
                     ("value", body),
                 ]),
-                printed: Printed { stdout: answer.bytes, ..Printed::default() },
+                printed: ActionOutput { stdout: answer.bytes, ..ActionOutput::default() },
                 artifact: None,
             })
         })

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use schemars::{Schema, SchemaGenerator};
 
-use super::service::Service;
-use crate::supply::Supply;
+use super::service::ServiceAction;
+use crate::supply::LikelySupply;
 use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostics;
 use refloat_base::digest::Digest;
@@ -16,13 +16,13 @@ use refloat_template::{AnyText, Compiled, Context, EvalError, InContext, Plain, 
 use refloat_text::{Sp, Tree};
 use refloat_transport::{Command, HostReader, HostWriter, LogSource, Started};
 
-use super::command::Invoked;
+use super::command::InvokedCommand;
 use super::controller_action::ControllerAction;
-use super::describe::Description;
-use super::ended::{ActionError, Applied};
-use super::login::Login;
-use super::simulated::Simulated;
-use super::transfer::{Route, Source, Transfer};
+use super::describe::ActionDescription;
+use super::ended::{ActionError, ActionResult};
+use super::login::StepLogin;
+use super::simulated::ScriptSimulations;
+use super::transfer::{Transfer, TransferRoute, TransferSource};
 use super::{check, words};
 
 /// A leaf of a runbook.
@@ -36,7 +36,7 @@ pub enum Leaf {
 
 /// The registry entry of an action.
 #[derive(Debug)]
-pub struct Entry {
+pub struct ActionEntry {
     /// Its key in a runbook.
     pub key: &'static str,
     /// A one-line description.
@@ -48,7 +48,7 @@ pub struct Entry {
     pub schema: fn(&mut SchemaGenerator) -> Schema,
     pub(super) decode: Decode,
     /// Simulations of its scripts.
-    pub(super) simulated: Simulated,
+    pub(super) simulated: ScriptSimulations,
 }
 
 /// The decoder of an action's value.
@@ -60,7 +60,7 @@ pub(super) enum Decode {
 
 /// The effect of running an action again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Effect {
+pub enum RerunEffect {
     /// It never changes anything.
     Reads,
     /// A second run changes nothing.
@@ -70,9 +70,9 @@ pub enum Effect {
 }
 
 /// The context for preparing an action for one host.
-pub struct Cx<'a> {
+pub struct ActionContext<'a> {
     pub scope: &'a dyn Scope,
-    pub login: &'a Login,
+    pub login: &'a StepLogin,
     pub timeout: Duration,
     /// The longest time that a command may go without output.
     pub idle_timeout: Option<Duration>,
@@ -82,10 +82,10 @@ pub struct Cx<'a> {
     pub template: &'a (dyn Fn(&str) -> Option<Arc<str>> + Send + Sync),
     /// Reads a file beside the runbook by its name.
     pub files: &'a (dyn Fn(&str) -> Option<Arc<[u8]>> + Send + Sync),
-    /// Always [`Holes::No`] for an action that will run.
-    pub holes: Holes,
+    /// Always [`PlaceholderPolicy::No`] for an action that will run.
+    pub holes: PlaceholderPolicy,
     /// The endpoints of its [`Transfer`], if it has one.
-    pub route: Route,
+    pub route: TransferRoute,
     /// Whether a later step starts its service on this host.
     pub start_follows: bool,
     /// Whether its step has `undo: none`.
@@ -94,7 +94,7 @@ pub struct Cx<'a> {
 
 /// The places where placeholders may stand for unknown values, so that the rest can be shown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Holes {
+pub enum PlaceholderPolicy {
     #[default]
     No,
     /// In file content and stdin.
@@ -102,7 +102,7 @@ pub enum Holes {
     Anywhere,
 }
 
-impl Cx<'_> {
+impl ActionContext<'_> {
     /// Renders a text that is visible on the host. It must contain no unknown value or secret.
     pub fn render<C: InContext>(&self, text: &Text<C>) -> Result<String, EvalError> {
         self.visible(text.render(self.scope)?)
@@ -110,7 +110,7 @@ impl Cx<'_> {
 
     /// Applies `holes` to a text that is visible on the host.
     pub(super) fn visible(&self, rendered: Rendered) -> Result<String, EvalError> {
-        words::visible(if self.holes == Holes::Anywhere { rendered.sketched() } else { rendered })
+        words::visible(if self.holes == PlaceholderPolicy::Anywhere { rendered.sketched() } else { rendered })
     }
 
     /// Renders a text for stdin or a file. It may contain secrets.
@@ -120,7 +120,7 @@ impl Cx<'_> {
 
     /// Applies `holes` to file content or stdin.
     pub(super) fn held(&self, rendered: Rendered) -> Rendered {
-        if self.holes >= Holes::Contents { rendered.shown() } else { rendered }
+        if self.holes >= PlaceholderPolicy::Contents { rendered.shown() } else { rendered }
     }
 
     /// Renders a command, a word of one, or a path. No empty value may shorten a path in it.
@@ -139,7 +139,7 @@ impl Cx<'_> {
 pub trait Action: Debug + Send + Sync {
     /// Its key in a runbook.
     fn key(&self) -> &'static str;
-    fn effect(&self) -> Effect;
+    fn effect(&self) -> RerunEffect;
     /// Visits every template and expression, for the reference check.
     fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText));
     /// The words of its command line, if it has one. All users of the host can read them.
@@ -147,15 +147,15 @@ pub trait Action: Debug + Send + Sync {
         &[]
     }
     /// The author's command that it runs, if any.
-    fn invoked(&self) -> Option<Invoked<'_>> {
+    fn invoked(&self) -> Option<InvokedCommand<'_>> {
         None
     }
     /// The things that it is likely to supply while its values are not known. `None`: any.
-    fn likely_supplies(&self) -> Option<Vec<Supply>> {
-        Some(vec![Supply::SomePath, Supply::Room])
+    fn likely_supplies(&self) -> Option<Vec<LikelySupply>> {
+        Some(vec![LikelySupply::SomePath, LikelySupply::Room])
     }
     /// Itself, if it is the action `service`.
-    fn as_service(&self) -> Option<&Service> {
+    fn as_service(&self) -> Option<&ServiceAction> {
         None
     }
 
@@ -167,7 +167,7 @@ pub trait Action: Debug + Send + Sync {
     fn programs(&self) -> Vec<String> {
         Vec::new()
     }
-    /// Whether it implements [`Ready::undo`].
+    /// Whether it implements [`PreparedAction::undo`].
     fn undoes_itself(&self) -> bool {
         false
     }
@@ -202,17 +202,17 @@ pub trait Action: Debug + Send + Sync {
     /// Validates one of those files.
     fn inspect(&self, _name: &Sp<String>, _content: &[u8], _diags: &Diagnostics) {}
     /// Describes the unrendered action for a reader new to refloat.
-    fn describe(&self) -> Description;
+    fn describe(&self) -> ActionDescription;
     /// The same in a few words: its command, or a verb with its file or service. It is a template.
     fn brief(&self) -> String {
         self.describe().what
     }
     /// Renders the action for one host, without contacting it.
-    fn prepare(&self, cx: &Cx<'_>) -> Result<Box<dyn Ready>, EvalError>;
+    fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError>;
 }
 
 /// An action that is rendered for one host.
-pub trait Ready: Debug + Send + Sync {
+pub trait PreparedAction: Debug + Send + Sync {
     /// One line for plans, journals and screens. Holds no secret.
     fn summary(&self) -> String;
     /// The summary without truncation, possibly on several lines.
@@ -233,15 +233,15 @@ pub trait Ready: Debug + Send + Sync {
     /// Predicts the result of `apply`, without changing the host.
     fn check<'a>(&'a self, look: &'a dyn HostReader) -> BoxFuture<'a, Result<check::Prediction, ActionError>>;
     /// The file that it reads, if any. [`HostWriter::source`] then leads to that file's host.
-    fn source(&self) -> Option<&Source> {
+    fn source(&self) -> Option<&TransferSource> {
         None
     }
-    /// Like [`Ready::check`], with a reader for the host of its source.
+    /// Like [`PreparedAction::check`], with a reader for the host of its source.
     fn check_with<'a>(
         &'a self,
         look: &'a dyn HostReader,
         _source: &'a dyn HostReader,
-        _depth: check::Depth,
+        _depth: check::CheckDepth,
     ) -> BoxFuture<'a, Result<check::Prediction, ActionError>> {
         self.check(look)
     }
@@ -255,15 +255,15 @@ pub trait Ready: Debug + Send + Sync {
         Vec::new()
     }
     /// Its changes on the host, for the dry run's predictions of later steps.
-    fn makes(&self) -> check::Makes {
-        check::Makes::default()
+    fn makes(&self) -> check::HostEffects {
+        check::HostEffects::default()
     }
-    /// The programs of its command, if its values tell more of them than [`Invoked::programs`].
-    fn programs(&self) -> Option<super::Programs> {
+    /// The programs of its command, if its values tell more of them than [`InvokedCommand::programs`].
+    fn programs(&self) -> Option<super::StartedPrograms> {
         None
     }
     /// The same action, with an undo that makes its service read the restored files.
-    fn with_repeat(&self) -> Option<Box<dyn Ready>> {
+    fn with_repeat(&self) -> Option<Box<dyn PreparedAction>> {
         None
     }
     /// The path that it replaces as a whole, if any.
@@ -297,7 +297,7 @@ pub trait Ready: Debug + Send + Sync {
         &'a self,
         _writer: &'a HostWriter<'a>,
         _applied: &'a [UnitKey],
-    ) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async { Err(ActionError::failed("it cannot be undone automatically")) })
     }
     /// Instructions for a manual undo, made without contacting the host. `outputs` are the unit's outputs, and `kept`
@@ -306,12 +306,16 @@ pub trait Ready: Debug + Send + Sync {
         None
     }
     /// Applies the action. The same request first notes the end positions of `logs`.
-    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>>;
+    fn apply<'a>(
+        &'a self,
+        writer: &'a HostWriter<'a>,
+        logs: LogsToMark,
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>>;
 }
 
 /// The logs whose end positions to note, and the channel for those positions.
 #[derive(Debug, Default)]
-pub struct Logs {
+pub struct LogsToMark {
     pub sources: Vec<LogSource>,
     /// Notified once, when the host has claimed the step and noted the positions.
     pub noted: Option<tokio::sync::oneshot::Sender<Started>>,

@@ -1,8 +1,8 @@
 //! Actions, which may change a host, and probes and guards, which only read it.
 //!
 //! Each action has one file here and one line in the list below. The file has a plain struct of the action's keys, a
-//! [`Ready`] body that is rendered for each host, and the answers of a [simulated] host to its scripts. An action that
-//! touches no host is a [`controller_action`]. Only the methods of [`Ready`] that stage, apply or undo get a
+//! [`PreparedAction`] body that is rendered for each host, and the answers of a [simulated] host to its scripts. An action that
+//! touches no host is a [`controller_action`]. Only the methods of [`PreparedAction`] that stage, apply or undo get a
 //! [`HostWriter`](refloat_transport::HostWriter); all others get at most a [`HostReader`](refloat_transport::HostReader).
 
 pub mod check;
@@ -39,7 +39,7 @@ macro_rules! actions {
     ($($name:ident,)*) => {
         $(mod $name;)*
 
-        const ACTIONS: &[leaf::Entry] = &[$($name::ENTRY,)*];
+        const ACTIONS: &[leaf::ActionEntry] = &[$($name::ENTRY,)*];
     };
 }
 
@@ -65,19 +65,19 @@ actions! {
     set,
 }
 
-pub use command::{Invoked, Program};
-pub use controller_action::{ControllerAction, ControllerOutcome, Ending};
-pub use describe::{Description, written};
+pub use command::{InvokedCommand, InvokedProgram};
+pub use controller_action::{ControllerAction, ControllerOutcome, RunEnding};
+pub use describe::{ActionDescription, written};
 pub use download::MAX_DOWNLOAD;
-pub use ended::{ActionError, Applied, Printed};
+pub use ended::{ActionError, ActionOutput, ActionResult};
 pub use http::SENT as REQUEST_SENT;
-pub use leaf::{Action, Cx, Effect, Holes, Logs, Ready};
-pub use login::{Login, Script};
+pub use leaf::{Action, ActionContext, LogsToMark, PlaceholderPolicy, PreparedAction, RerunEffect};
+pub use login::{BuiltInScript, StepLogin};
 pub use r#move::moved;
-pub use output::Output;
-pub use programs::Programs;
-pub use script_file::{MAX_SCRIPT_FILE, ScriptFile, Shebang, Source, typed};
-pub use service::Service;
+pub use output::OutputText;
+pub use programs::StartedPrograms;
+pub use script_file::{MAX_SCRIPT_FILE, ScriptFile, ScriptSource, Shebang, typed};
+pub use service::ServiceAction;
 pub use service::started::ServiceChange;
 pub use words::{absolute, clip, invalid, is_relative, known, seconds};
 

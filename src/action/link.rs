@@ -12,16 +12,19 @@ use refloat_template::{AnyText, EvalError, Plain, Text, Value};
 use refloat_text::{self as text, Tree};
 use refloat_transport::{Answer, HostReader, HostWriter, Work};
 
-use super::check::{Makes, Prediction};
-use super::leaf::{Decode, Entry};
+use super::check::{HostEffects, Prediction};
+use super::leaf::{ActionEntry, Decode};
 use super::permissions::{ATTRIBUTES, WRITABLE};
-use super::simulated::{Call, Content, Item, Kept, Machine, bad, good};
-use super::{Action, ActionError, Applied, Cx, Description, Effect, Logs, Ready, Script, written};
+use super::simulated::{ScriptCall, SimulatedBackup, SimulatedContent, SimulatedFile, SimulatedMachine, bad, good};
+use super::{
+    Action, ActionContext, ActionDescription, ActionError, ActionResult, BuiltInScript, LogsToMark, PreparedAction,
+    RerunEffect, written,
+};
 
 /// A link and its target.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "link", deny_unknown_fields)]
-pub struct Link {
+pub struct LinkAction {
     /// The link.
     path: Text<Plain>,
     /// Its target.
@@ -31,18 +34,18 @@ pub struct Link {
     follow: bool,
 }
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ActionEntry = ActionEntry {
     key: "link",
     about: "Creates or replaces a symbolic link, atomically.",
     effect: "idempotent",
     example: "id: switch\nhosts: web\nlink: { path: /srv/web/current, to: /srv/web/releases/2 }\n",
-    schema: |g| g.subschema_for::<Link>(),
+    schema: |g| g.subschema_for::<LinkAction>(),
     decode: Decode::Action(decode),
     simulated: &[("link", simulated), ("link-undo", simulated_undo)],
 };
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
-    let action = text::decode::<Link>(tree, diags)?;
+    let action = text::decode::<LinkAction>(tree, diags)?;
     absolute([&action.path], diags);
     if action.to.is_literal() && action.to.source().value == action.path.source().value {
         let message = format!("`{}` would point to itself", action.to.source().value);
@@ -51,7 +54,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     Some(Box::new(action))
 }
 
-impl Action for Link {
+impl Action for LinkAction {
     fn key(&self) -> &'static str {
         "link"
     }
@@ -64,8 +67,8 @@ impl Action for Link {
         true
     }
 
-    fn effect(&self) -> Effect {
-        Effect::Idempotent
+    fn effect(&self) -> RerunEffect {
+        RerunEffect::Idempotent
     }
 
     fn outputs(&self) -> &'static [&'static str] {
@@ -77,11 +80,11 @@ impl Action for Link {
         visit(&self.to);
     }
 
-    fn describe(&self) -> Description {
-        Description::new(format!("points the link {} to {}", written(&self.path), written(&self.to)))
+    fn describe(&self) -> ActionDescription {
+        ActionDescription::new(format!("points the link {} to {}", written(&self.path), written(&self.to)))
     }
 
-    fn prepare(&self, cx: &Cx<'_>) -> Result<Box<dyn Ready>, EvalError> {
+    fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError> {
         let path = cx.path(&self.path)?;
         let to = cx.render(&self.to)?;
         if to.is_empty() || to.contains('\0') {
@@ -164,13 +167,17 @@ fn parse(stdout: &[u8]) -> (String, Option<String>) {
 }
 
 impl Symlink {
-    fn script(&self, mode: &str, staged: &str) -> Script {
+    fn script(&self, mode: &str, staged: &str) -> BuiltInScript {
         let follow = if self.follow { "follow" } else { "" };
-        Script::new("link", format!("{WRITABLE}{ATTRIBUTES}{SCRIPT}"), &[mode, &self.path, &self.to, follow, staged])
+        BuiltInScript::new(
+            "link",
+            format!("{WRITABLE}{ATTRIBUTES}{SCRIPT}"),
+            &[mode, &self.path, &self.to, follow, staged],
+        )
     }
 }
 
-impl Ready for Symlink {
+impl PreparedAction for Symlink {
     fn summary(&self) -> String {
         format!("{} → {}", self.path, self.to)
     }
@@ -179,8 +186,8 @@ impl Ready for Symlink {
         vec![self.script("go", "").text]
     }
 
-    fn makes(&self) -> Makes {
-        Makes::paths(&self.path, [&*self.path]).with_what_is_below().through_links(self.follow)
+    fn makes(&self) -> HostEffects {
+        HostEffects::paths(&self.path, [&*self.path]).with_what_is_below().through_links(self.follow)
     }
 
     fn writes(&self) -> Option<String> {
@@ -205,7 +212,11 @@ impl Ready for Symlink {
         })
     }
 
-    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(
+        &'a self,
+        writer: &'a HostWriter<'a>,
+        logs: LogsToMark,
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
             let staged = super::staged_path(&self.path, writer);
             let script = self.script("go", &staged);
@@ -219,7 +230,7 @@ impl Ready for Symlink {
             let (verb, before) = parse(&done.stdout);
             let changed = verb != "same";
             let result = Value::map([("before", before.map_or(Value::Null, Value::str))]);
-            Ok(Applied::new(changed, result))
+            Ok(ActionResult::new(changed, result))
         })
     }
     fn undoes(&self) -> Option<String> {
@@ -230,11 +241,11 @@ impl Ready for Symlink {
         &'a self,
         writer: &'a HostWriter<'a>,
         applied: &'a [UnitKey],
-    ) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
             let staged = super::staged_path(&self.path, writer);
             let script =
-                Script { call: "link-undo", text: format!("{ATTRIBUTES}{UNDO}"), ..self.script("go", &staged) };
+                BuiltInScript { call: "link-undo", text: format!("{ATTRIBUTES}{UNDO}"), ..self.script("go", &staged) };
             let work = Work { scratch: vec![staged], ..self.work.clone() };
             super::put_back(writer, applied, script, &work).await
         })
@@ -254,10 +265,10 @@ impl Ready for Symlink {
 }
 
 /// A simulated host's answer to [`SCRIPT`].
-fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
+fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let (path, to) = (call.arg(1), call.arg(2));
     let now = host.files.get(path);
-    let before = now.as_ref().and_then(Item::target).map(str::to_owned);
+    let before = now.as_ref().and_then(SimulatedFile::target).map(str::to_owned);
     let verb = match &before {
         None if now.is_some() => return bad(6, format_args!("{path} exists and is not a link")),
         None => "create",
@@ -265,18 +276,20 @@ fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
         Some(_) => "replace",
     };
     if call.arg(0) == "go" && verb != "same" {
-        call.keep(host, Kept::Item(now));
-        host.files.put(path, call.own(Content::Link(to.to_owned())));
+        call.keep(host, SimulatedBackup::Item(now));
+        host.files.put(path, call.own(SimulatedContent::Link(to.to_owned())));
     }
     good(format!("{verb}\n{}", before.map(|target| target + "x").unwrap_or_default()))
 }
 
 /// A simulated host's answer to [`UNDO`].
-fn simulated_undo(call: &Call<'_>, host: &mut Machine) -> Answer {
+fn simulated_undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let (path, to) = (call.arg(1), call.arg(2));
     let now = host.files.get(path);
     match call.record(host) {
-        Some(Kept::Item(was)) if now.as_ref().map(Item::target) != was.as_ref().map(Item::target) => {
+        Some(SimulatedBackup::Item(was))
+            if now.as_ref().map(SimulatedFile::target) != was.as_ref().map(SimulatedFile::target) =>
+        {
             if now.as_ref().is_some_and(|item| item.target() != Some(to)) {
                 return bad(8, format_args!("{path} has been modified since"));
             }

@@ -10,7 +10,7 @@ use refloat_transport::{Answer, Command, HostReader, LinkError, Work};
 
 /// The rendered user and environment of one step on one host.
 #[derive(Clone, Debug, Default)]
-pub struct Login {
+pub struct StepLogin {
     /// The user that `sudo` names; `None` for the login user.
     pub user: Option<String>,
     /// The values are treated as secrets everywhere.
@@ -29,7 +29,7 @@ pub struct Login {
     pub services: refloat_base::service::Services,
 }
 
-impl Login {
+impl StepLogin {
     /// A command with this user and environment, and no script yet.
     pub fn command(&self, timeout: Duration) -> Command {
         Command {
@@ -55,20 +55,20 @@ impl Login {
         (call, script): (&'static str, &str),
         args: &[&str],
     ) -> Result<Answer, LinkError> {
-        look.ask(&Script::new(call, script, args).ask(&self.command(timeout))).await
+        look.ask(&BuiltInScript::new(call, script, args).ask(&self.command(timeout))).await
     }
 }
 
 /// A built-in script with its arguments. Values are passed as arguments, so they never become shell syntax.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Script {
+pub struct BuiltInScript {
     /// The name by which a simulated host recognizes it.
     pub call: &'static str,
     pub text: String,
     pub args: Vec<String>,
 }
 
-impl Script {
+impl BuiltInScript {
     pub fn new(call: &'static str, text: impl Into<String>, args: &[&str]) -> Self {
         Self { call, text: text.into(), args: args.iter().map(|arg| (*arg).to_owned()).collect() }
     }

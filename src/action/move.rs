@@ -12,16 +12,19 @@ use refloat_template::{AnyText, EvalError, Plain, Text, Value};
 use refloat_text::{self as text, Tree};
 use refloat_transport::{Answer, HostReader, HostWriter, Work};
 
-use super::check::{Makes, Prediction};
-use super::leaf::{Decode, Entry};
+use super::check::{HostEffects, Prediction};
+use super::leaf::{ActionEntry, Decode};
 use super::permissions::{ATTRIBUTES, WRITABLE};
-use super::simulated::{Call, Kept, Machine, bad, good};
-use super::{Action, ActionError, Applied, Cx, Description, Effect, Logs, Ready, Script, written};
+use super::simulated::{ScriptCall, SimulatedBackup, SimulatedMachine, bad, good};
+use super::{
+    Action, ActionContext, ActionDescription, ActionError, ActionResult, BuiltInScript, LogsToMark, PreparedAction,
+    RerunEffect, written,
+};
 
 /// The old and the new path.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "move", deny_unknown_fields)]
-pub struct Move {
+pub struct MoveAction {
     /// The path to move.
     from: Text<Plain>,
     /// The new path on the same host; it must not exist.
@@ -31,18 +34,18 @@ pub struct Move {
     follow: bool,
 }
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ActionEntry = ActionEntry {
     key: "move",
     about: "Moves a file or folder on a host; the new path must not exist.",
     effect: "idempotent",
     example: "id: fence\nhosts: web\nmove: { from: /var/lib/web, to: /var/lib/web.fenced }\n",
-    schema: |g| g.subschema_for::<Move>(),
+    schema: |g| g.subschema_for::<MoveAction>(),
     decode: Decode::Action(decode),
     simulated: &[("move", simulated), ("move-undo", simulated_undo)],
 };
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
-    let action = text::decode::<Move>(tree, diags)?;
+    let action = text::decode::<MoveAction>(tree, diags)?;
     absolute([&action.from, &action.to], diags);
     if let Err(why) = apart(&action.from.source().value, &action.to.source().value) {
         diags.error("wrong-value", action.to.source().span, why);
@@ -57,7 +60,7 @@ fn apart(from: &str, to: &str) -> Result<(), String> {
     if inside { Err(format!("`{from}` cannot be moved to `{to}`, which is itself or inside of it")) } else { Ok(()) }
 }
 
-impl Action for Move {
+impl Action for MoveAction {
     fn key(&self) -> &'static str {
         "move"
     }
@@ -74,8 +77,8 @@ impl Action for Move {
         true
     }
 
-    fn effect(&self) -> Effect {
-        Effect::Idempotent
+    fn effect(&self) -> RerunEffect {
+        RerunEffect::Idempotent
     }
 
     fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
@@ -87,11 +90,11 @@ impl Action for Move {
         format!("move {} to {}", self.from.source().value, self.to.source().value)
     }
 
-    fn describe(&self) -> Description {
-        Description::new(format!("moves {} to {}, which must not exist", written(&self.from), written(&self.to)))
+    fn describe(&self) -> ActionDescription {
+        ActionDescription::new(format!("moves {} to {}, which must not exist", written(&self.from), written(&self.to)))
     }
 
-    fn prepare(&self, cx: &Cx<'_>) -> Result<Box<dyn Ready>, EvalError> {
+    fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError> {
         let (from, to) = (cx.path(&self.from)?, cx.path(&self.to)?);
         apart(&from, &to).map_err(invalid)?;
         Ok(Box::new(Rename { from, to, follow: self.follow, work: cx.login.work(cx.timeout) }))
@@ -170,9 +173,13 @@ echo moved
 "#;
 
 impl Rename {
-    fn script(&self, mode: &str) -> Script {
+    fn script(&self, mode: &str) -> BuiltInScript {
         let follow = if self.follow { "follow" } else { "" };
-        Script::new("move", format!("{WRITABLE}{ATTRIBUTES}{COMMON}{SCRIPT}"), &[mode, &self.from, &self.to, follow])
+        BuiltInScript::new(
+            "move",
+            format!("{WRITABLE}{ATTRIBUTES}{COMMON}{SCRIPT}"),
+            &[mode, &self.from, &self.to, follow],
+        )
     }
 }
 
@@ -184,7 +191,7 @@ pub fn moved(summary: &str) -> Option<(&str, &str)> {
     summary.split_once(ARROW)
 }
 
-impl Ready for Rename {
+impl PreparedAction for Rename {
     fn summary(&self) -> String {
         [&*self.from, &self.to].join(ARROW)
     }
@@ -193,8 +200,8 @@ impl Ready for Rename {
         vec![self.script("go").text]
     }
 
-    fn makes(&self) -> Makes {
-        Makes::paths(&self.from, [&*self.from, &*self.to])
+    fn makes(&self) -> HostEffects {
+        HostEffects::paths(&self.from, [&*self.from, &*self.to])
             .with_what_is_below()
             .through_links(self.follow)
             .removing(&self.from)
@@ -219,12 +226,16 @@ impl Ready for Rename {
         })
     }
 
-    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(
+        &'a self,
+        writer: &'a HostWriter<'a>,
+        logs: LogsToMark,
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
             let work = Work { cursors: logs.sources, kept: vec![*writer.key()], ..self.script("go").work(&self.work) };
             let done = super::succeed(writer.run(&work, logs.noted).await?, &work)?;
             let changed = done.stdout.starts_with(b"moved");
-            Ok(Applied::new(changed, Value::map([("path", Value::str(&*self.to))])))
+            Ok(ActionResult::new(changed, Value::map([("path", Value::str(&*self.to))])))
         })
     }
 
@@ -236,9 +247,10 @@ impl Ready for Rename {
         &'a self,
         writer: &'a HostWriter<'a>,
         applied: &'a [UnitKey],
-    ) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
-            let script = Script { call: "move-undo", text: format!("{ATTRIBUTES}{COMMON}{UNDO}"), ..self.script("go") };
+            let script =
+                BuiltInScript { call: "move-undo", text: format!("{ATTRIBUTES}{COMMON}{UNDO}"), ..self.script("go") };
             super::put_back(writer, applied, script, &self.work).await
         })
     }
@@ -249,7 +261,7 @@ impl Ready for Rename {
 }
 
 /// A simulated host's answer to [`SCRIPT`].
-fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
+fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let (from, to) = (call.arg(1), call.arg(2));
     match (host.files.get(from), host.files.get(to).is_some()) {
         (Some(_), true) => bad(3, format_args!("{to} already exists")),
@@ -263,7 +275,7 @@ fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
         }
         _ if call.arg(0) == "look" => good("would\n"),
         _ => {
-            call.keep(host, Kept::Moved);
+            call.keep(host, SimulatedBackup::Moved);
             host.files.rename(from, to);
             good("moved\n")
         }
@@ -271,7 +283,7 @@ fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
 }
 
 /// A simulated host's answer to [`UNDO`].
-fn simulated_undo(call: &Call<'_>, host: &mut Machine) -> Answer {
+fn simulated_undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let (from, to) = (call.arg(1), call.arg(2));
     let there = |path| host.files.get(path).is_some();
     match (call.record(host), there(from), there(to)) {

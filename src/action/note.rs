@@ -6,14 +6,14 @@ use refloat_base::secret::MASK;
 use refloat_template::{AnyText, EvalError, Plain, Scope, Text};
 use refloat_text::{self as text, Tree};
 
-use super::Description;
+use super::ActionDescription;
 use super::controller_action::{ControllerAction, ControllerOutcome};
-use super::leaf::{Decode, Entry};
+use super::leaf::{ActionEntry, Decode};
 
 #[derive(Debug)]
-pub struct Note(Text<Plain>);
+pub struct NoteAction(Text<Plain>);
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ActionEntry = ActionEntry {
     key: "note",
     about: "Adds a note to the timeline.",
     effect: "changes nothing",
@@ -24,10 +24,10 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn ControllerAction>> {
-    text::decode(tree, diags).map(|text| Box::new(Note(text)) as Box<dyn ControllerAction>)
+    text::decode(tree, diags).map(|text| Box::new(NoteAction(text)) as Box<dyn ControllerAction>)
 }
 
-impl ControllerAction for Note {
+impl ControllerAction for NoteAction {
     fn key(&self) -> &'static str {
         "note"
     }
@@ -36,8 +36,8 @@ impl ControllerAction for Note {
         visit(&self.0);
     }
 
-    fn describe(&self) -> Description {
-        Description::with("adds this note to the timeline", self.0.source())
+    fn describe(&self) -> ActionDescription {
+        ActionDescription::with("adds this note to the timeline", self.0.source())
     }
 
     fn render(&self, scope: &dyn Scope) -> Result<ControllerOutcome, EvalError> {

@@ -6,12 +6,12 @@ use refloat_template::{UnknownReason, Value};
 
 /// The output of a program, the content of a file, or the body of a response.
 #[derive(Debug)]
-pub struct Output<'a> {
+pub struct OutputText<'a> {
     /// Owned if bytes were replaced.
     text: Cow<'a, str>,
 }
 
-impl<'a> Output<'a> {
+impl<'a> OutputText<'a> {
     pub fn new(bytes: &'a [u8]) -> Self {
         Self { text: String::from_utf8_lossy(bytes) }
     }
@@ -31,12 +31,12 @@ impl<'a> Output<'a> {
         self.exact(Value::str(self.text()))
     }
 
-    /// Takes a value derived from [`Output::text`], and makes the parts with replaced bytes unknown.
+    /// Takes a value derived from [`OutputText::text`], and makes the parts with replaced bytes unknown.
     pub fn exact(&self, value: Value) -> Value {
         if self.is_text() { value } else { Self::unless_replaced(value) }
     }
 
-    /// Like [`Output::exact`] without the original bytes, so that every U+FFFD counts as replaced.
+    /// Like [`OutputText::exact`] without the original bytes, so that every U+FFFD counts as replaced.
     pub fn unless_replaced(value: Value) -> Value {
         const WHY: &str =
             "it has bytes that are not UTF-8; convert text with `iconv`, and pass other data through `base64`";

@@ -7,13 +7,13 @@ use refloat_template::{AnyText, DurText, EvalError, Scope};
 use refloat_text::{self as text, Dur, Tree};
 
 use super::controller_action::{ControllerAction, ControllerOutcome};
-use super::leaf::{Decode, Entry};
-use super::{Description, written};
+use super::leaf::{ActionEntry, Decode};
+use super::{ActionDescription, written};
 
 #[derive(Debug)]
-pub struct Pause(DurText);
+pub struct PauseAction(DurText);
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ActionEntry = ActionEntry {
     key: "pause",
     about: "Pauses the run; prefer `wait` where a condition can be checked.",
     effect: "changes nothing",
@@ -24,10 +24,10 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn ControllerAction>> {
-    text::decode(tree, diags).map(|duration| Box::new(Pause(duration)) as Box<dyn ControllerAction>)
+    text::decode(tree, diags).map(|duration| Box::new(PauseAction(duration)) as Box<dyn ControllerAction>)
 }
 
-impl ControllerAction for Pause {
+impl ControllerAction for PauseAction {
     fn key(&self) -> &'static str {
         "pause"
     }
@@ -36,10 +36,10 @@ impl ControllerAction for Pause {
         visit(&self.0);
     }
 
-    fn describe(&self) -> Description {
+    fn describe(&self) -> ActionDescription {
         match self.0.literal() {
-            Some(Dur(pause)) => Description::new(format!("pauses for {}", seconds(*pause))),
-            None => Description::new(format!("pauses for {}", written(&self.0))),
+            Some(Dur(pause)) => ActionDescription::new(format!("pauses for {}", seconds(*pause))),
+            None => ActionDescription::new(format!("pauses for {}", written(&self.0))),
         }
     }
 

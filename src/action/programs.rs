@@ -8,13 +8,13 @@ use refloat_base::words::last_segment;
 use refloat_template::{Call, Need, Plain, Shell, ShellScript, Text};
 
 use super::check::MayCreate;
-use super::command::{Invoked, Program};
+use super::command::{InvokedCommand, InvokedProgram};
 use super::script_file::Shebang;
-use super::supply::{self, Supply};
+use super::supply::{self, LikelySupply};
 
 /// The programs that a command starts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Programs {
+pub struct StartedPrograms {
     /// It fails without these.
     pub certain: Vec<String>,
     /// It starts these if all goes well, or they are tools that a script takes for granted.
@@ -25,7 +25,7 @@ pub struct Programs {
     pub has_more: bool,
 }
 
-impl Programs {
+impl StartedPrograms {
     pub(super) fn first(word: Option<&str>) -> Self {
         let word = word.filter(|word| !word.contains("{{"));
         Self { certain: word.map(str::to_owned).into_iter().collect(), has_more: word.is_none(), ..Self::default() }
@@ -33,7 +33,7 @@ impl Programs {
 
     /// The programs of a shell script. Each look at a step asks again, so the answer is kept.
     pub(super) fn of(text: &str) -> Self {
-        static READ: LazyLock<Memo<String, Programs>> = LazyLock::new(|| Memo::new(1024));
+        static READ: LazyLock<Memo<String, StartedPrograms>> = LazyLock::new(|| Memo::new(1024));
         Self::clone(&READ.get(text, || Self::read(text)))
     }
 
@@ -122,16 +122,20 @@ fn masked(text: &Text<Shell>) -> String {
     source
 }
 
-impl Invoked<'_> {
+impl InvokedCommand<'_> {
     /// Its shell or interpreter, and the programs that its text names. `files` reads scripts.
-    pub fn programs(&self, files: impl FnOnce(&str) -> Option<Arc<[u8]>>) -> Programs {
+    pub fn programs(&self, files: impl FnOnce(&str) -> Option<Arc<[u8]>>) -> StartedPrograms {
         let written = |word: &'_ Text<Plain>| word.source().value.clone();
         let (own_shell, mut all) = match self.program {
-            Program::Inline(text) => (Shebang::shell_of(text.source()).map(str::to_owned), Programs::of_text(text)),
-            Program::Argv(words) => (None, Programs::first(words.first().map(written).as_deref())),
-            Program::Script(source) => match source.load(files) {
-                Ok(script) if script.interpreter.is_none() => (script.shell.clone(), Programs::of(&script.text)),
-                other => (other.ok().and_then(|script| script.program().map(str::to_owned)), Programs::first(None)),
+            InvokedProgram::Inline(text) => {
+                (Shebang::shell_of(text.source()).map(str::to_owned), StartedPrograms::of_text(text))
+            }
+            InvokedProgram::Argv(words) => (None, StartedPrograms::first(words.first().map(written).as_deref())),
+            InvokedProgram::Script(source) => match source.load(files) {
+                Ok(script) if script.interpreter.is_none() => (script.shell.clone(), StartedPrograms::of(&script.text)),
+                other => {
+                    (other.ok().and_then(|script| script.program().map(str::to_owned)), StartedPrograms::first(None))
+                }
             },
         };
         let Some(shell) = self.shell.map(written).or(own_shell) else { return all };
@@ -139,36 +143,38 @@ impl Invoked<'_> {
         for names in [&mut all.certain, &mut all.usual, &mut all.possible] {
             names.retain(|name| !among(OF_BASH, name));
         }
-        all.certain.splice(..0, Programs::first(Some(&shell)).certain);
+        all.certain.splice(..0, StartedPrograms::first(Some(&shell)).certain);
         all
     }
 
     /// Its likely effects with any values.
-    pub fn supplies(&self, files: impl FnOnce(&str) -> Option<Arc<[u8]>>) -> Vec<Supply> {
+    pub fn supplies(&self, files: impl FnOnce(&str) -> Option<Arc<[u8]>>) -> Vec<LikelySupply> {
         let mut all = match self.program {
-            Program::Inline(text) => supply::of_script(&masked(text), &[], ""),
-            Program::Argv(words) => {
+            InvokedProgram::Inline(text) => supply::of_script(&masked(text), &[], ""),
+            InvokedProgram::Argv(words) => {
                 let word = |text: &'_ Text<Plain>| match &text.source().value {
                     source if source.contains("{{") => "$VALUE".to_owned(),
                     source => shlex::try_quote(source).unwrap_or_default().into_owned(),
                 };
                 supply::of_script(&words.iter().map(word).collect::<Vec<_>>().join(" "), &[], "")
             }
-            Program::Script(source) => match source.load(files) {
+            InvokedProgram::Script(source) => match source.load(files) {
                 Ok(script) if script.interpreter.is_none() => supply::of_script(&script.text, &[], ""),
                 Ok(script) => supply::of_foreign(source.label(), &script.text, &[]),
-                Err(_) => vec![Supply::Processes],
+                Err(_) => vec![LikelySupply::Processes],
             },
         };
         let written = self.provides.iter().map(|name| name.source().value.clone());
-        all.extend(written.map(|name| if name.contains("{{") { Supply::SomePath } else { supply::declared(name) }));
+        all.extend(
+            written.map(|name| if name.contains("{{") { LikelySupply::SomePath } else { supply::declared(name) }),
+        );
         all
     }
 
     /// The resources that it may create with any values.
     pub fn brings(&self) -> MayCreate {
         match self.program {
-            Program::Inline(text) if self.provides.is_empty() => brings(&masked(text), ""),
+            InvokedProgram::Inline(text) if self.provides.is_empty() => brings(&masked(text), ""),
             _ => MayCreate::Everything,
         }
     }
@@ -295,7 +301,7 @@ mod tests {
             ("sv stop a; a", "sv a"),
             ("./a; cd /srv; ./b; /c; d", "./a cd /c d"),
         ] {
-            assert_eq!(Programs::of_text(&text.into()).certain.join(" "), wanted, "{text}");
+            assert_eq!(StartedPrograms::of_text(&text.into()).certain.join(" "), wanted, "{text}");
         }
     }
 
@@ -313,7 +319,7 @@ mod tests {
             ("/usr/bin/python3.11 /a.py", "", true),
             ("find /srv -exec a {} +", "", true),
         ] {
-            let found = Programs::of(text);
+            let found = StartedPrograms::of(text);
             assert_eq!((found.possible.join(" ").as_str(), found.has_more), (wanted, has_more), "{text}");
         }
     }
@@ -328,7 +334,7 @@ mod tests {
             ("if command -v tar; then tar -cf x y; fi", "command"),
             ("cd /srv && { tar -cf x y || true; }", ""),
         ] {
-            assert_eq!(Programs::of(text).usual.join(" "), wanted, "{text}");
+            assert_eq!(StartedPrograms::of(text).usual.join(" "), wanted, "{text}");
         }
     }
 

@@ -8,9 +8,9 @@ use refloat_base::diag::Diagnostics;
 use refloat_template::{AnyText, Data, EvalError, Scope, Value};
 use refloat_text::{self as text, Tree};
 
-use super::Description;
+use super::ActionDescription;
 use super::controller_action::{ControllerAction, ControllerOutcome};
-use super::leaf::{Decode, Entry};
+use super::leaf::{ActionEntry, Decode};
 
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "quorum", deny_unknown_fields)]
@@ -37,9 +37,9 @@ struct Fields {
 }
 
 #[derive(Debug)]
-pub struct Quorum(Data);
+pub struct QuorumAction(Data);
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ActionEntry = ActionEntry {
     key: "quorum",
     about: "Works out the state of a Raft cluster from the readings of its servers, and what to do.",
     effect: "changes nothing",
@@ -80,10 +80,10 @@ const OUTPUTS: [&str; 25] = [
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn ControllerAction>> {
     text::decode::<Fields>(tree, diags)?;
-    Some(Box::new(Quorum(Data::from_tree(tree))))
+    Some(Box::new(QuorumAction(Data::from_tree(tree))))
 }
 
-impl ControllerAction for Quorum {
+impl ControllerAction for QuorumAction {
     fn key(&self) -> &'static str {
         "quorum"
     }
@@ -96,8 +96,8 @@ impl ControllerAction for Quorum {
         OUTPUTS.to_vec()
     }
 
-    fn describe(&self) -> Description {
-        Description::new("compares the servers by the rules of Raft".to_owned())
+    fn describe(&self) -> ActionDescription {
+        ActionDescription::new("compares the servers by the rules of Raft".to_owned())
     }
 
     fn render(&self, scope: &dyn Scope) -> Result<ControllerOutcome, EvalError> {

@@ -10,7 +10,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::supply::Supply;
+use crate::supply::LikelySupply;
 use crate::words::{clip, seconds};
 use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostics;
@@ -20,24 +20,27 @@ use refloat_text::{self as text, Dur, Tree};
 use refloat_transport::{Answer, Command, HostReader, HostWriter, LinkError, Work};
 
 use super::check::Prediction;
-use super::leaf::{Decode, Entry};
-use super::simulated::{Call, Machine, bad, good};
-use super::{Action, ActionError, Applied, Cx, Description, Effect, Logs, Ready, Script, succeed};
+use super::leaf::{ActionEntry, Decode};
+use super::simulated::{ScriptCall, SimulatedMachine, bad, good};
+use super::{
+    Action, ActionContext, ActionDescription, ActionError, ActionResult, BuiltInScript, LogsToMark, PreparedAction,
+    RerunEffect, succeed,
+};
 
 /// A restart.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "reboot", deny_unknown_fields)]
-pub struct Reboot {
+pub struct RebootAction {
     /// The time in which the host must be back; 5m by default.
     within: Option<Dur>,
 }
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ActionEntry = ActionEntry {
     key: "reboot",
     about: "Restarts the host and waits until it is back.",
     effect: "restarts each time; never twice in one run",
     example: "id: restart\nhosts: web\nsudo: true\nreboot: { within: 10m }\nundo: none\nwhy: the new kernel is in use from the next boot on\n",
-    schema: |g| g.subschema_for::<Reboot>(),
+    schema: |g| g.subschema_for::<RebootAction>(),
     decode: Decode::Action(decode),
     simulated: &[("boot", |_, host| good(format!("simulated-{}", host.boots))), ("reboot", simulated)],
 };
@@ -49,20 +52,20 @@ const WITHIN: Duration = Duration::from_mins(5);
 const AGAIN: Duration = Duration::from_secs(1);
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
-    text::decode::<Reboot>(tree, diags).map(|action| Box::new(action) as Box<dyn Action>)
+    text::decode::<RebootAction>(tree, diags).map(|action| Box::new(action) as Box<dyn Action>)
 }
 
-impl Action for Reboot {
+impl Action for RebootAction {
     fn key(&self) -> &'static str {
         "reboot"
     }
 
-    fn likely_supplies(&self) -> Option<Vec<Supply>> {
+    fn likely_supplies(&self) -> Option<Vec<LikelySupply>> {
         None
     }
 
-    fn effect(&self) -> Effect {
-        Effect::Once
+    fn effect(&self) -> RerunEffect {
+        RerunEffect::Once
     }
 
     fn restarts_host(&self) -> bool {
@@ -71,12 +74,12 @@ impl Action for Reboot {
 
     fn texts<'a>(&'a self, _visit: &mut dyn FnMut(&'a dyn AnyText)) {}
 
-    fn describe(&self) -> Description {
+    fn describe(&self) -> ActionDescription {
         let within = self.within.map_or(WITHIN, |Dur(within)| within);
-        Description::new(format!("restarts the host, which must be back within {}", seconds(within)))
+        ActionDescription::new(format!("restarts the host, which must be back within {}", seconds(within)))
     }
 
-    fn prepare(&self, cx: &Cx<'_>) -> Result<Box<dyn Ready>, EvalError> {
+    fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError> {
         let within = self.within.map_or(WITHIN, |Dur(within)| within);
         Ok(Box::new(Restart { within, work: cx.login.work(cx.timeout) }))
     }
@@ -120,7 +123,7 @@ async fn boot(look: &dyn HostReader) -> Result<String, LinkError> {
 /// The error of the reboot command, if it has failed.
 async fn failure(look: &dyn HostReader, file: Option<&str>) -> Option<String> {
     let like = Command { timeout: Duration::from_secs(10), ..Command::default() };
-    let answer = look.ask(&Script::new("boot", r#"cat "$1""#, &[file?]).ask(&like)).await.ok()?;
+    let answer = look.ask(&BuiltInScript::new("boot", r#"cat "$1""#, &[file?]).ask(&like)).await.ok()?;
     let said = String::from_utf8_lossy(&answer.stdout);
     (!said.trim().is_empty()).then(|| clip(said.trim()))
 }
@@ -156,7 +159,7 @@ impl Restart {
     }
 }
 
-impl Ready for Restart {
+impl PreparedAction for Restart {
     fn summary(&self) -> String {
         format!("restart, and be back within {}", seconds(self.within))
     }
@@ -174,10 +177,14 @@ impl Ready for Restart {
         Box::pin(async { Ok(Prediction::WouldRun(self.summary())) })
     }
 
-    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(
+        &'a self,
+        writer: &'a HostWriter<'a>,
+        logs: LogsToMark,
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
             let now = boot(writer.look()).await.map_err(|error| LinkError::NotStarted { reason: error.to_string() })?;
-            let work = Script::new("reboot", SCRIPT, &[&now]).work(&self.work);
+            let work = BuiltInScript::new("reboot", SCRIPT, &[&now]).work(&self.work);
             let work = Work { cursors: logs.sources, ends_connection: true, ..work };
             // a second run under the same key returns the boot of the first
             match writer.run(&work, logs.noted).await {
@@ -193,13 +200,13 @@ impl Ready for Restart {
                 Err(LinkError::Unknown { begun: true, .. }) => self.another(writer.look(), &now, None).await?,
                 Err(error) => return Err(error.into()),
             }
-            Ok(Applied::new(true, Value::map(Vec::<(String, Value)>::new())))
+            Ok(ActionResult::new(true, Value::map(Vec::<(String, Value)>::new())))
         })
     }
 }
 
 /// A simulated host restarts at once.
-fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
+fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     if call.user != "root" {
         return bad(3, "only root can restart a host; add `sudo: true`");
     }

@@ -5,12 +5,12 @@ use refloat_text::Tree;
 use refloat_transport::Answer;
 
 use super::leaf::Decode;
-use super::simulated::{Call, Machine, bad};
+use super::simulated::{ScriptCall, SimulatedMachine, bad};
 use super::{ACTIONS, guard, probe, reach};
 
-pub use super::leaf::{Entry, Leaf};
+pub use super::leaf::{ActionEntry, Leaf};
 
-pub fn entries() -> impl Iterator<Item = &'static Entry> {
+pub fn entries() -> impl Iterator<Item = &'static ActionEntry> {
     ACTIONS.iter()
 }
 
@@ -33,7 +33,7 @@ pub fn decode(key: &str, tree: &Tree, diags: &Diagnostics) -> Option<Leaf> {
 }
 
 /// Simulates a script of an action, probe or guard.
-pub fn simulate(call: &Call<'_>, host: &mut Machine) -> Answer {
+pub fn simulate(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let actions = ACTIONS.iter().map(|entry| entry.simulated);
     let mut all = actions.chain([probe::SIMULATED, guard::SIMULATED, reach::SIMULATED]).flatten();
     match all.find(|(name, _)| *name == call.name) {

@@ -7,7 +7,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
 use tokio::sync::oneshot;
 
-use crate::script_file::{self, ScriptFile, Shebang, Source, is_launch};
+use crate::script_file::{self, ScriptFile, ScriptSource, Shebang, is_launch};
 use crate::words::{clip, exit_words, shell_name};
 use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostics;
@@ -16,12 +16,12 @@ use refloat_template::{AnyText, EvalError, Plain, Shell, Text, UnknownReason, Va
 use refloat_text::{self as text, Node, OneOrMany, Sp, Tree, schema};
 use refloat_transport::{Done, HostReader, HostWriter, LinkError, Started, Work};
 
-use super::check::{Makes, MayCreate, Prediction};
+use super::check::{HostEffects, MayCreate, Prediction};
 use super::command::inline_script;
-use super::leaf::{Decode, Entry};
+use super::leaf::{ActionEntry, Decode};
 use super::{
-    Action, ActionError, Applied, Cx, Description, Effect, Invoked, Logs, Output, Program, Programs, Ready, errexit,
-    programs, supply,
+    Action, ActionContext, ActionDescription, ActionError, ActionResult, InvokedCommand, InvokedProgram, LogsToMark,
+    OutputText, PreparedAction, RerunEffect, StartedPrograms, errexit, programs, supply,
 };
 
 /// A command: shell text, or a program and its arguments.
@@ -41,7 +41,7 @@ enum What {
     Shell(Text<Shell>),
     Argv(Vec<Text<Plain>>),
     /// A script and its arguments.
-    Script(Source, Vec<Text<Plain>>),
+    Script(ScriptSource, Vec<Text<Plain>>),
 }
 
 /// A command in its long form.
@@ -76,7 +76,7 @@ struct Fields {
     provides: OneOrMany<Text<Plain>>,
 }
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ActionEntry = ActionEntry {
     key: "run",
     about: "Runs a command, a program, or a script beside the runbook.",
     effect: "acts each time, unless `idempotent: true`",
@@ -135,7 +135,7 @@ fn fields(tree: &Tree, diags: &Diagnostics) -> Option<RunCommand> {
             super::command::shell_beside_argv(tree, diags);
             What::Argv(super::command::argv(list, tree.span, diags))
         }
-        (None, None, Some(name)) => What::Script(Source::File(name), args.unwrap_or_default()),
+        (None, None, Some(name)) => What::Script(ScriptSource::File(name), args.unwrap_or_default()),
         _ => {
             super::command::no_command(tree, diags);
             return None;
@@ -163,13 +163,13 @@ impl Action for RunCommand {
         "run"
     }
 
-    fn invoked(&self) -> Option<Invoked<'_>> {
+    fn invoked(&self) -> Option<InvokedCommand<'_>> {
         let program = match &self.what {
-            What::Shell(text) => Program::Inline(text),
-            What::Argv(words) => Program::Argv(words),
-            What::Script(source, _) => Program::Script(source),
+            What::Shell(text) => InvokedProgram::Inline(text),
+            What::Argv(words) => InvokedProgram::Argv(words),
+            What::Script(source, _) => InvokedProgram::Script(source),
         };
-        Some(Invoked {
+        Some(InvokedCommand {
             program,
             shell: self.shell.as_ref(),
             stdin: self.stdin.as_ref(),
@@ -178,8 +178,8 @@ impl Action for RunCommand {
         })
     }
 
-    fn effect(&self) -> Effect {
-        if self.idempotent { Effect::Idempotent } else { Effect::Once }
+    fn effect(&self) -> RerunEffect {
+        if self.idempotent { RerunEffect::Idempotent } else { RerunEffect::Once }
     }
 
     fn outputs(&self) -> &'static [&'static str] {
@@ -217,11 +217,11 @@ impl Action for RunCommand {
         self.what.command()
     }
 
-    fn describe(&self) -> Description {
+    fn describe(&self) -> ActionDescription {
         self.description()
     }
 
-    fn prepare(&self, cx: &Cx<'_>) -> Result<Box<dyn Ready>, EvalError> {
+    fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError> {
         let mut command = cx.login.command(cx.timeout);
         let words = |list: &[Text<Plain>]| list.iter().map(|text| cx.command(text)).collect::<Result<Vec<_>, _>>();
         let (mut name, mut inline) = (None, None);
@@ -232,7 +232,7 @@ impl Action for RunCommand {
                 source.load(cx.files)?.put_into(&mut command, source, false)?;
                 command.argv = Some(words(args)?);
                 name = Some(source.label().to_owned());
-                inline = if let Source::Inline(text) = source { Some(text.value.clone()) } else { None };
+                inline = if let ScriptSource::Inline(text) = source { Some(text.value.clone()) } else { None };
             }
         }
         if let Some(shell) = &self.shell {
@@ -286,7 +286,7 @@ impl Invocation {
     }
 }
 
-impl Ready for Invocation {
+impl PreparedAction for Invocation {
     fn summary(&self) -> String {
         clip(&self.text())
     }
@@ -307,17 +307,17 @@ impl Ready for Invocation {
         self.work.unsendable()
     }
 
-    fn programs(&self) -> Option<Programs> {
+    fn programs(&self) -> Option<StartedPrograms> {
         match (&self.name, &self.work.argv) {
-            (None, Some(words)) => Some(Programs::first(words.first().map(String::as_str))),
+            (None, Some(words)) => Some(StartedPrograms::first(words.first().map(String::as_str))),
             (None, None) if self.work.shell.is_none() && self.shebang.is_none() => {
-                Some(Programs::of(&self.work.script))
+                Some(StartedPrograms::of(&self.work.script))
             }
             _ => None,
         }
     }
 
-    fn makes(&self) -> Makes {
+    fn makes(&self) -> HostEffects {
         let cwd = self.work.cwd.as_ref().or(self.folder.as_ref()).map_or("", String::as_str);
         let of_shell = |text: &str, args| (programs::brings(text, cwd), supply::of_script(text, args, cwd));
         let args = self.work.argv.as_deref().unwrap_or_default();
@@ -331,14 +331,18 @@ impl Ready for Invocation {
         };
         supplies.extend(self.provides.iter().cloned().map(supply::declared));
         let brings = if self.provides.is_empty() { brings } else { MayCreate::Everything };
-        Makes { brings, supplies: Some(supplies), ..Makes::default() }
+        HostEffects { brings, supplies: Some(supplies), ..HostEffects::default() }
     }
 
     fn check<'a>(&'a self, _look: &'a dyn HostReader) -> BoxFuture<'a, Result<Prediction, ActionError>> {
         Box::pin(async move { Ok(Prediction::WouldRun(self.in_full())) })
     }
 
-    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(
+        &'a self,
+        writer: &'a HostWriter<'a>,
+        logs: LogsToMark,
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
             let mut work = Work { cursors: logs.sources, ends_connection: self.ends_connection, ..self.work.clone() };
             work.command = self.resolved();
@@ -372,13 +376,13 @@ impl Ready for Invocation {
 }
 
 /// The result of a command that started, and then restarted its host or container.
-fn gone() -> Applied {
+fn gone() -> ActionResult {
     let nothing = ["exit", "stdout", "stderr", "value"].map(|name| (name.to_owned(), Value::Null));
-    Applied::new(true, Value::map(nothing))
+    ActionResult::new(true, Value::map(nothing))
 }
 
-fn applied(done: Done) -> Applied {
-    let text = |bytes: &[u8], omitted: u64| match Output::new(bytes) {
+fn applied(done: Done) -> ActionResult {
+    let text = |bytes: &[u8], omitted: u64| match OutputText::new(bytes) {
         output if omitted == 0 => output.value(),
         output => Value::Unknown(UnknownReason::Cut {
             reason: format!("{omitted} bytes of the output were dropped; print less").into(),
@@ -393,7 +397,7 @@ fn applied(done: Done) -> Applied {
         ("stderr", text(&done.stderr, done.omitted[1])),
         ("value", value),
     ]);
-    Applied { printed: done.into(), ..Applied::new(true, result) }
+    ActionResult { printed: done.into(), ..ActionResult::new(true, result) }
 }
 
 /// Runs work that may end the connection. Also returns whether it is known to have started, from the host's notice or

@@ -9,27 +9,27 @@ use refloat_text::schema::{self, forms};
 
 forms! {
     /// A shell command, or its long form.
-    ProbeCommand, "command-probe" => |g| either(&g.subschema_for::<probe::CommandFields>());
+    CommandProbeForm, "command-probe" => |g| either(&g.subschema_for::<probe::CommandFields>());
     /// A URL or its long form.
-    ProbeHttp, "http-probe" => |g| either(&g.subschema_for::<probe::RequestFields>());
+    HttpProbeForm, "http-probe" => |g| either(&g.subschema_for::<probe::RequestFields>());
     /// The subject of `launch`, or its long form.
-    Launch, "launch-probe" => |g| either(&g.subschema_for::<probe::fact::LaunchFields>());
+    LaunchForm, "launch-probe" => |g| either(&g.subschema_for::<probe::fact::LaunchFields>());
     /// The subject of `settings`, or its long form.
-    Settings, "settings-probe" => |g| either(&g.subschema_for::<probe::fact::SettingsFields>());
+    SettingsForm, "settings-probe" => |g| either(&g.subschema_for::<probe::fact::SettingsFields>());
     /// The subject of `volume`, or its long form.
-    Volume, "volume-probe" => |g| either(&g.subschema_for::<probe::fact::VolumeFields>());
+    VolumeForm, "volume-probe" => |g| either(&g.subschema_for::<probe::fact::VolumeFields>());
     /// The subject of `certificate`, or its long form.
-    Certificate, "certificate-probe" => |g| either(&g.subschema_for::<probe::fact::CertificateFields>());
+    CertificateForm, "certificate-probe" => |g| either(&g.subschema_for::<probe::fact::CertificateFields>());
     /// The subject of `last_exit`, or its long form.
-    LastExit, "last-exit-probe" => |g| either(&g.subschema_for::<probe::fact::LastExitFields>());
+    LastExitForm, "last-exit-probe" => |g| either(&g.subschema_for::<probe::fact::LastExitFields>());
     /// The subject of `raft_log`, or its long form.
-    RaftLog, "raft-log-probe" => |g| either(&g.subschema_for::<probe::fact::RaftLogFields>());
+    RaftLogForm, "raft-log-probe" => |g| either(&g.subschema_for::<probe::fact::RaftLogFields>());
     /// The subject of `etcd_log`, or its long form.
-    EtcdLog, "etcd-log-probe" => |g| either(&g.subschema_for::<probe::fact::EtcdLogFields>());
+    EtcdLogForm, "etcd-log-probe" => |g| either(&g.subschema_for::<probe::fact::EtcdLogFields>());
     /// A product whose API is found by its own variables.
-    Api, "api" => |_| json_schema!({ "enum": reach::names().collect::<Vec<_>>() });
+    ApiForm, "api" => |_| json_schema!({ "enum": reach::names().collect::<Vec<_>>() });
     /// A port, or `address:port`.
-    Port, "port" => |_| json_schema!({ "type": ["integer", "string"], "minimum": 1, "maximum": 65535 });
+    PortForm, "port" => |_| json_schema!({ "type": ["integer", "string"], "minimum": 1, "maximum": 65535 });
     /// The format in which to parse a text.
     ParseForm, "parse" => |_| json_schema!({ "anyOf": [
         { "enum": probe::PARSE_WORDS },
@@ -37,15 +37,15 @@ forms! {
           "additionalProperties": false },
     ] });
     /// A probe.
-    Probe, "a-probe" => |g| {
-        let mut probe = schema::fields::<probe::Fields>(g);
+    ProbeForm, "a-probe" => |g| {
+        let mut probe = schema::fields::<probe::ProbeFields>(g);
         schema::exactly_one(&mut probe, probe::KINDS.iter().copied(), Vec::new());
         probe
     };
     /// One guard.
-    Guard, "a-guard" => |g| {
-        let mut whole = schema::fields::<guard::Fields>(g);
-        schema::add(&mut whole, &schema::fields::<probe::Fields>(g));
+    GuardForm, "a-guard" => |g| {
+        let mut whole = schema::fields::<guard::GuardFields>(g);
+        schema::add(&mut whole, &schema::fields::<probe::ProbeFields>(g));
         let kinds = guard::KINDS.iter().chain(probe::KINDS).copied();
         let others: Vec<_> = kinds.clone().map(|key| serde_json::json!({ "required": [key] })).collect();
         let plain = serde_json::json!({ "required": ["that"], "not": { "anyOf": others } });
@@ -53,16 +53,16 @@ forms! {
         whole
     };
     /// One guard or a list of them.
-    Guards, "guards" => |g| {
-        let one = g.subschema_for::<Guard>();
+    GuardsForm, "guards" => |g| {
+        let one = g.subschema_for::<GuardForm>();
         json_schema!({ "anyOf": [one, { "type": "array", "items": one }] })
     };
     /// On every host.
-    Every, "every-host" => |g| asked::<guard::EveryFields>(g);
+    EveryForm, "every-host" => |g| asked::<guard::EveryFields>(g);
     /// On a number of hosts.
-    Count, "count-hosts" => |g| asked::<guard::CountFields>(g);
+    CountForm, "count-hosts" => |g| asked::<guard::CountFields>(g);
     /// The values of hosts.
-    Values, "compare-hosts" => |g| asked::<guard::ValueFields>(g);
+    ComparedForm, "compare-hosts" => |g| asked::<guard::ValueFields>(g);
 }
 
 /// A string, or the `long` form.
@@ -74,7 +74,7 @@ fn either(long: &Schema) -> Schema {
 fn asked<T: JsonSchema>(generator: &mut SchemaGenerator) -> Schema {
     let mut whole = schema::fields::<T>(generator);
     let own = whole.get("properties").and_then(|all| all.get("value")).cloned();
-    schema::add(&mut whole, &schema::fields::<probe::Fields>(generator));
+    schema::add(&mut whole, &schema::fields::<probe::ProbeFields>(generator));
     if let Some(value) = own {
         schema::property(&mut whole, "value", value);
     }

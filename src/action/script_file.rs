@@ -25,14 +25,14 @@ pub struct ScriptFile {
 }
 
 #[derive(Clone, Debug)]
-pub enum Source {
+pub enum ScriptSource {
     /// Beside the runbook, by this name.
     File(Sp<String>),
     /// In the runbook. It is not a template: values reach it as arguments, variables or stdin.
     Inline(Sp<String>),
 }
 
-impl Source {
+impl ScriptSource {
     pub fn name(&self) -> Option<&Sp<String>> {
         if let Self::File(name) = self { Some(name) } else { None }
     }
@@ -96,7 +96,7 @@ pub fn typed<'a>(script: &str, words: impl IntoIterator<Item = &'a str>) -> Stri
 }
 
 #[derive(Debug, PartialEq, Eq)]
-pub struct Unfit {
+pub struct UnfitScript {
     /// The problem, as a phrase that follows the file name.
     pub why: String,
     pub help: &'static str,
@@ -104,7 +104,7 @@ pub struct Unfit {
 
 impl ScriptFile {
     /// Makes `command` run this script. With `signed`, the first line has the file name, for simulated hosts.
-    pub fn put_into(self, command: &mut Command, source: &Source, signed: bool) -> Result<(), EvalError> {
+    pub fn put_into(self, command: &mut Command, source: &ScriptSource, signed: bool) -> Result<(), EvalError> {
         let name = source.name().filter(|_| signed || self.interpreter.is_some());
         let first = name.map(|name| format!("{NAMED}{}\n", name.value)).unwrap_or_default();
         let Some(words) = self.interpreter else {
@@ -139,19 +139,19 @@ impl ScriptFile {
     }
 
     /// Validates a script, and parses its `#!` line.
-    pub fn of(content: &[u8]) -> Result<Self, Unfit> {
-        let text = text::from_bytes(content).map_err(|why| Unfit {
+    pub fn of(content: &[u8]) -> Result<Self, UnfitScript> {
+        let text = text::from_bytes(content).map_err(|why| UnfitScript {
             why: format!("cannot be read: {why}"),
             help: "send a binary with `file: { upload: … }`, then run it there",
         })?;
         if text.len() > MAX_SCRIPT_FILE {
-            return Err(Unfit {
+            return Err(UnfitScript {
                 why: format!("is larger than {MAX_SCRIPT_FILE} bytes"),
                 help: "send it with `file: { upload: … }`, then run it there",
             });
         }
         if text.trim().is_empty() {
-            return Err(Unfit { why: "is empty".to_owned(), help: "write the script" });
+            return Err(UnfitScript { why: "is empty".to_owned(), help: "write the script" });
         }
         let Some(shebang) = Shebang::of(&text) else { return Ok(Self { text, shell: None, interpreter: None }) };
         if let Some(words) = shebang.interpreter() {
@@ -159,7 +159,7 @@ impl ScriptFile {
             return Ok(Self { text, shell: None, interpreter });
         }
         let Some((shell, flags)) = shebang.shell() else {
-            return Err(Unfit {
+            return Err(UnfitScript {
                 why: format!("begins with `#!{}`, which is not supported", shebang.0),
                 help: "name a program there; set the options of a shell with `set` on the next line",
             });

@@ -7,7 +7,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::supply::Supply;
+use crate::supply::LikelySupply;
 use crate::words::{clip, invalid, seconds};
 use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostics;
@@ -17,10 +17,13 @@ use refloat_template::{AnyText, EvalError, Plain, Text, Value};
 use refloat_text::{self as text, Dur, Sp, Tree};
 use refloat_transport::{Done, HostReader, HostWriter, Work};
 
-use super::check::{Makes, Missing, Prediction};
-use super::leaf::{Decode, Entry};
-use super::{Action, ActionError, Applied, Cx, Description, Effect, Login, Logs, Ready, Script, written};
-use manager::{State, Wanted};
+use super::check::{HostEffects, MissingResource, Prediction};
+use super::leaf::{ActionEntry, Decode};
+use super::{
+    Action, ActionContext, ActionDescription, ActionError, ActionResult, BuiltInScript, LogsToMark, PreparedAction,
+    RerunEffect, StepLogin, written,
+};
+use manager::{ManagerReport, WantedServiceState};
 use started::ServiceChange;
 
 pub(super) mod manager;
@@ -29,9 +32,9 @@ mod simulated;
 pub(super) mod started;
 
 #[derive(Debug)]
-pub struct Service {
+pub struct ServiceAction {
     name: Text<Plain>,
-    state: Option<Wanted>,
+    state: Option<WantedServiceState>,
     wait: bool,
     kill_after: Option<Duration>,
     check_start: Option<bool>,
@@ -47,7 +50,7 @@ struct Fields {
     /// Its name in the service manager, or `podman:NAME`, `docker:NAME`, `kubelet:FILE` or `pod:CONTAINER`.
     name: Text<Plain>,
     /// The state that it should be in.
-    state: Option<Sp<Wanted>>,
+    state: Option<Sp<WantedServiceState>>,
     /// Whether to wait until the service is ready (systemd's `Type=notify`); true by default.
     /// If false, the step ends once the main process runs.
     wait: Option<Sp<bool>>,
@@ -64,7 +67,7 @@ struct Fields {
     masked: Option<Sp<bool>>,
 }
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ActionEntry = ActionEntry {
     key: "service",
     about: "Starts, stops, restarts, reloads or masks a service, or sets whether it starts at boot.",
     effect: "idempotent; `restarted` and `reloaded` act each time",
@@ -77,11 +80,14 @@ pub(super) const ENTRY: Entry = Entry {
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     let Fields { name, state, wait, kill_after, check_start, check_stopped, enabled, masked } =
         text::decode(tree, diags)?;
-    let starts = matches!(state.as_ref().map(|state| state.value), Some(Wanted::Started | Wanted::Restarted));
+    let starts = matches!(
+        state.as_ref().map(|state| state.value),
+        Some(WantedServiceState::Started | WantedServiceState::Restarted)
+    );
     if let (Some(wait), false) = (&wait, starts) {
         diags.error("not-on-this", wait.span, "`wait` needs `state: started` or `state: restarted`").help("remove it");
     }
-    let stops = state.as_ref().is_some_and(|state| state.value == Wanted::Stopped);
+    let stops = state.as_ref().is_some_and(|state| state.value == WantedServiceState::Stopped);
     if let (Some(kill_after), false) = (&kill_after, stops) {
         diags.error("not-on-this", kill_after.span, "`kill_after` needs `state: stopped`").help("remove it");
     }
@@ -89,7 +95,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
         diags.error("not-on-this", check.span, "`check_stopped` needs `state: stopped`").help("remove it");
     }
     let check_stopped = check_stopped.is_some_and(|check| check.value);
-    let restarts = state.as_ref().is_some_and(|state| state.value == Wanted::Restarted);
+    let restarts = state.as_ref().is_some_and(|state| state.value == WantedServiceState::Restarted);
     if let (Some(check), false) = (&check_start, stops || restarts) {
         diags
             .error("not-on-this", check.span, "`check_start` needs `state: stopped` or `state: restarted`")
@@ -112,7 +118,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     }
     let wait = wait.is_none_or(|wait| wait.value);
     let kill_after = kill_after.map(|after| after.value.0);
-    Some(Box::new(Service {
+    Some(Box::new(ServiceAction {
         name,
         state: state.map(|s| s.value),
         wait,
@@ -124,7 +130,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     }))
 }
 
-impl Service {
+impl ServiceAction {
     /// Whether one of these later steps starts this service, and none changes its mask before.
     pub fn is_started_by<'a>(&self, later: impl Iterator<Item = &'a Self>) -> bool {
         let same = later.filter(|other| other.name.source().value == self.name.source().value);
@@ -139,23 +145,23 @@ impl Service {
     /// Whether the service runs after it; `None` if it neither starts nor stops it.
     pub fn runs(&self) -> Option<bool> {
         match self.state? {
-            Wanted::Started | Wanted::Restarted => Some(true),
-            Wanted::Stopped => Some(false),
-            Wanted::Reloaded => None,
+            WantedServiceState::Started | WantedServiceState::Restarted => Some(true),
+            WantedServiceState::Stopped => Some(false),
+            WantedServiceState::Reloaded => None,
         }
     }
 
     /// Whether it starts the service of another step.
     pub fn starts(&self, other: &Self) -> bool {
         self.name.source().value == other.name.source().value
-            && matches!(self.state, Some(Wanted::Started | Wanted::Restarted))
+            && matches!(self.state, Some(WantedServiceState::Started | WantedServiceState::Restarted))
     }
 
     fn checks_start(&self, start_follows: bool) -> bool {
         self.check_start.unwrap_or(match self.state {
             _ if self.masked.is_some() => false,
-            Some(Wanted::Restarted) => true,
-            Some(Wanted::Stopped) => start_follows && self.enabled != Some(false),
+            Some(WantedServiceState::Restarted) => true,
+            Some(WantedServiceState::Stopped) => start_follows && self.enabled != Some(false),
             _ => false,
         })
     }
@@ -163,7 +169,7 @@ impl Service {
     pub fn started(name: Text<Plain>) -> Self {
         Self {
             name,
-            state: Some(Wanted::Started),
+            state: Some(WantedServiceState::Started),
             wait: true,
             kill_after: None,
             check_start: None,
@@ -174,16 +180,16 @@ impl Service {
     }
 }
 
-impl Action for Service {
+impl Action for ServiceAction {
     fn key(&self) -> &'static str {
         "service"
     }
 
-    fn likely_supplies(&self) -> Option<Vec<Supply>> {
-        Some(vec![Supply::Processes, Supply::SomePath])
+    fn likely_supplies(&self) -> Option<Vec<LikelySupply>> {
+        Some(vec![LikelySupply::Processes, LikelySupply::SomePath])
     }
 
-    fn as_service(&self) -> Option<&Service> {
+    fn as_service(&self) -> Option<&ServiceAction> {
         Some(self)
     }
 
@@ -191,10 +197,10 @@ impl Action for Service {
         true
     }
 
-    fn effect(&self) -> Effect {
+    fn effect(&self) -> RerunEffect {
         match self.state {
-            Some(Wanted::Restarted | Wanted::Reloaded) => Effect::Once,
-            Some(Wanted::Started | Wanted::Stopped) | None => Effect::Idempotent,
+            Some(WantedServiceState::Restarted | WantedServiceState::Reloaded) => RerunEffect::Once,
+            Some(WantedServiceState::Started | WantedServiceState::Stopped) | None => RerunEffect::Idempotent,
         }
     }
 
@@ -204,10 +210,10 @@ impl Action for Service {
 
     fn brief(&self) -> String {
         let state = self.state.map(|state| match state {
-            Wanted::Started => "start",
-            Wanted::Stopped => "stop",
-            Wanted::Restarted => "restart",
-            Wanted::Reloaded => "reload",
+            WantedServiceState::Started => "start",
+            WantedServiceState::Stopped => "stop",
+            WantedServiceState::Restarted => "restart",
+            WantedServiceState::Reloaded => "reload",
         });
         let boot = self.enabled.map(|on| if on { "enable" } else { "disable" });
         let mask = self.masked.map(|on| if on { "mask" } else { "unmask" });
@@ -216,13 +222,13 @@ impl Action for Service {
         format!("{} the service {}{}", verbs.join(" and "), self.name.source().value, kill.unwrap_or_default())
     }
 
-    fn describe(&self) -> Description {
+    fn describe(&self) -> ActionDescription {
         let name = written(&self.name);
         let now = self.state.map(|state| match state {
-            Wanted::Started => format!("starts the service {name}, unless it runs"),
-            Wanted::Stopped => format!("stops the service {name}, if it runs"),
-            Wanted::Restarted => format!("restarts the service {name}"),
-            Wanted::Reloaded => format!("reloads the service {name}"),
+            WantedServiceState::Started => format!("starts the service {name}, unless it runs"),
+            WantedServiceState::Stopped => format!("stops the service {name}, if it runs"),
+            WantedServiceState::Restarted => format!("restarts the service {name}"),
+            WantedServiceState::Reloaded => format!("reloads the service {name}"),
         });
         let now = now.map(|now| match self.kill_after {
             Some(after) => format!("{now}, and kills it if it still runs after {}", seconds(after)),
@@ -236,10 +242,10 @@ impl Action for Service {
             let subject = if parts.is_empty() { format!("the service {name}") } else { "it".to_owned() };
             parts.push(format!("{verb} {subject}{rest}"));
         }
-        Description::new(parts.join("; "))
+        ActionDescription::new(parts.join("; "))
     }
 
-    fn prepare(&self, cx: &Cx<'_>) -> Result<Box<dyn Ready>, EvalError> {
+    fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError> {
         let name = cx.render(&self.name)?;
         let plain = |b: u8| b.is_ascii_alphanumeric() || b"-_.@:\\".contains(&b);
         if name.is_empty() || name.starts_with('-') || !name.bytes().all(plain) {
@@ -271,7 +277,7 @@ impl Action for Service {
 #[derive(Clone, Debug)]
 pub(super) struct Change {
     name: String,
-    state: Option<Wanted>,
+    state: Option<WantedServiceState>,
     wait: bool,
     kill_after: Option<Duration>,
     enabled: Option<bool>,
@@ -281,7 +287,7 @@ pub(super) struct Change {
     /// Whether its undo restarts or reloads the service again, if it ran before.
     repeats: bool,
     manager: String,
-    login: Login,
+    login: StepLogin,
     work: Work,
 }
 
@@ -332,11 +338,11 @@ impl Change {
         )
     }
 
-    fn script(&self) -> Script {
+    fn script(&self) -> BuiltInScript {
         // a resume may have another `--patience`, and must send the same arguments
         let limit = limit(self.work.timeout / patience::factor());
         let enabled = self.enabled.map_or("-", |enabled| if enabled { "yes" } else { "no" });
-        let wanted = self.state.map_or("-", Wanted::word);
+        let wanted = self.state.map_or("-", WantedServiceState::word);
         let patience = limit.min(120 + self.kill_after.map_or(0, |after| after.as_secs())).to_string();
         let kill_after = self.kill_after.map(|after| after.as_millis().to_string());
         let mut args: Vec<&str> = vec![&self.name, &self.manager, wanted, enabled, &patience];
@@ -351,7 +357,7 @@ impl Change {
             args.push(if masked { "masked" } else { "-" });
         }
         let kill = if kill_after.is_some() { KILL } else { "" };
-        Script::new("service", self.text(&self.with_check(kill)), &args)
+        BuiltInScript::new("service", self.text(&self.with_check(kill)), &args)
     }
 
     fn with_check(&self, text: &str) -> String {
@@ -360,7 +366,7 @@ impl Change {
 
     /// The order that its undo repeats.
     fn again(&self) -> Option<&'static str> {
-        self.state.filter(|_| self.repeats).map(Wanted::word)
+        self.state.filter(|_| self.repeats).map(WantedServiceState::word)
     }
 
     /// Describes the wanted state.
@@ -368,12 +374,13 @@ impl Change {
         let enabled = self.enabled.map(|enabled| if enabled { "enabled" } else { "disabled" });
         let soon = (!self.wait).then_some("not waited for");
         let kill = self.kill_after.map(|after| format!("killed after {} if needed", seconds(after)));
-        let words = self.state.map(Wanted::word).into_iter().chain(soon).chain(kill.as_deref()).chain(enabled);
+        let words =
+            self.state.map(WantedServiceState::word).into_iter().chain(soon).chain(kill.as_deref()).chain(enabled);
         words.chain(self.masked.map(|masked| if masked { "masked" } else { "unmasked" })).collect::<Vec<_>>().join(", ")
     }
 
     /// Parses the states before and after the change.
-    fn states(&self, done: Done) -> Result<(Done, State, State), ActionError> {
+    fn states(&self, done: Done) -> Result<(Done, ManagerReport, ManagerReport), ActionError> {
         let text = String::from_utf8_lossy(&done.stdout).into_owned();
         let mut states = text.lines().filter_map(manager::parse);
         match (states.next(), states.next()) {
@@ -382,9 +389,9 @@ impl Change {
         }
     }
 
-    fn predict(&self, state: &State) -> Prediction {
-        if state.run == manager::RunStatus::Absent {
-            Prediction::Blocked(format!("{}: {state}", self.name), Missing::Service)
+    fn predict(&self, state: &ManagerReport) -> Prediction {
+        if state.run == manager::ServiceRunStatus::Absent {
+            Prediction::Blocked(format!("{}: {state}", self.name), MissingResource::Service)
         } else if self.is(state) {
             Prediction::Holds(format!("{} is {state}", self.name))
         } else {
@@ -393,20 +400,20 @@ impl Change {
     }
 
     /// Whether `state` is the wanted one. Always false for a restart or reload.
-    fn is(&self, state: &State) -> bool {
+    fn is(&self, state: &ManagerReport) -> bool {
         let runs = match self.state {
             None => true,
-            Some(Wanted::Started) if self.wait => state.running(),
-            Some(Wanted::Started) => state.has_begun(),
-            Some(Wanted::Stopped) => state.run == manager::RunStatus::Stopped,
-            Some(Wanted::Restarted | Wanted::Reloaded) => false,
+            Some(WantedServiceState::Started) if self.wait => state.running(),
+            Some(WantedServiceState::Started) => state.has_begun(),
+            Some(WantedServiceState::Stopped) => state.run == manager::ServiceRunStatus::Stopped,
+            Some(WantedServiceState::Restarted | WantedServiceState::Reloaded) => false,
         };
         let mask = self.masked.is_none_or(|masked| state.mask.as_deref() == masked.then_some("masked"));
         runs && mask && self.enabled.is_none_or(|enabled| state.enabled == Some(enabled))
     }
 }
 
-impl Ready for Change {
+impl PreparedAction for Change {
     fn summary(&self) -> String {
         format!("{} {}", self.name, self.words())
     }
@@ -415,22 +422,22 @@ impl Ready for Change {
         vec![self.script().text]
     }
 
-    fn makes(&self) -> Makes {
-        let reloads = self.state == Some(Wanted::Reloaded);
-        Makes {
+    fn makes(&self) -> HostEffects {
+        let reloads = self.state == Some(WantedServiceState::Reloaded);
+        HostEffects {
             reloads,
             unmasks: self.masked == Some(false),
-            ..Makes::service(&self.name, self.state != Some(Wanted::Stopped))
+            ..HostEffects::service(&self.name, self.state != Some(WantedServiceState::Stopped))
         }
     }
 
-    fn with_repeat(&self) -> Option<Box<dyn Ready>> {
+    fn with_repeat(&self) -> Option<Box<dyn PreparedAction>> {
         Some(Box::new(Self { repeats: true, ..self.clone() }))
     }
 
     fn service(&self) -> Option<ServiceChange> {
-        let starts = self.state? != Wanted::Stopped;
-        let state = Some(if starts { Wanted::Started } else { Wanted::Stopped });
+        let starts = self.state? != WantedServiceState::Stopped;
+        let state = Some(if starts { WantedServiceState::Started } else { WantedServiceState::Stopped });
         let wanted = Self { state, wait: false, checks_start: false, enabled: None, masked: None, ..self.clone() };
         Some(ServiceChange { name: self.name.clone(), starts, wanted })
     }
@@ -444,7 +451,7 @@ impl Ready for Change {
             if let Some(pod) = pod::of(look, &self.name) {
                 return self.check_pod(look, pod).await;
             }
-            let mut script = Script::new(
+            let mut script = BuiltInScript::new(
                 "service-state",
                 manager::script(&self.name, &self.login.services, &self.with_check(LOOK)),
                 &[&self.name, &self.manager],
@@ -455,13 +462,19 @@ impl Ready for Change {
             let mut lines = said.lines();
             let Some(state) = lines.next().and_then(manager::parse) else { return super::blocked(&answer) };
             Ok(match lines.next() {
-                Some(why) => Prediction::Blocked(format!("{} would not start again: {why}", self.name), Missing::Start),
+                Some(why) => {
+                    Prediction::Blocked(format!("{} would not start again: {why}", self.name), MissingResource::Start)
+                }
                 None => self.predict(&state),
             })
         })
     }
 
-    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(
+        &'a self,
+        writer: &'a HostWriter<'a>,
+        logs: LogsToMark,
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
             let work = Work { cursors: logs.sources, kept: vec![*writer.key()], ..self.script().work(&self.work) };
             let (done, before, after) = match pod::of(writer.look(), &self.name) {
@@ -476,7 +489,7 @@ impl Ready for Change {
                 ),
                 ("before".to_owned(), Value::str(before.word())),
             ]);
-            Ok(Applied { printed: done.into(), ..Applied::new(changed, result) })
+            Ok(ActionResult { printed: done.into(), ..ActionResult::new(changed, result) })
         })
     }
 
@@ -491,10 +504,10 @@ impl Ready for Change {
         &'a self,
         writer: &'a HostWriter<'a>,
         applied: &'a [UnitKey],
-    ) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
             let first = format!("again={}{UNDO}", self.again().unwrap_or_default());
-            let script = Script { call: "service-undo", text: self.text(&first), ..self.script() };
+            let script = BuiltInScript { call: "service-undo", text: self.text(&first), ..self.script() };
             let work = Work { kept: applied.to_vec(), ..script.work(&self.work) };
             let (done, before, after) = match pod::of(writer.look(), &self.name) {
                 Some(pod) => self.undo_in_pod((writer, pod), &work).await?,
@@ -503,7 +516,7 @@ impl Ready for Change {
             let changed = (before.run, before.enabled, &before.mask) != (after.run, after.enabled, &after.mask)
                 || self.repeats && after.has_begun();
             let result = Value::map([("state".to_owned(), Value::str(after.word()))]);
-            Ok(Applied { printed: done.into(), ..Applied::new(changed, result) })
+            Ok(ActionResult { printed: done.into(), ..ActionResult::new(changed, result) })
         })
     }
 

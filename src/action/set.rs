@@ -8,14 +8,14 @@ use refloat_base::diag::Diagnostics;
 use refloat_template::{AnyText, Data, EvalError, Scope, UnknownReason};
 use refloat_text::{self as text, Sp, Tree};
 
-use super::Description;
+use super::ActionDescription;
 use super::controller_action::{ControllerAction, ControllerOutcome};
-use super::leaf::{Decode, Entry};
+use super::leaf::{ActionEntry, Decode};
 
 #[derive(Debug)]
-pub struct Set(IndexMap<String, Data>);
+pub struct SetAction(IndexMap<String, Data>);
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ActionEntry = ActionEntry {
     key: "set",
     about: "Computes values once; later steps read them as outputs.",
     effect: "changes nothing",
@@ -39,10 +39,10 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn ControllerAction>>
         diags.push(text::not_snake(name));
     }
     let values = entries.into_iter().map(|(name, tree)| (name.value, Data::untyped(&tree)));
-    Some(Box::new(Set(values.collect())))
+    Some(Box::new(SetAction(values.collect())))
 }
 
-impl ControllerAction for Set {
+impl ControllerAction for SetAction {
     fn key(&self) -> &'static str {
         "set"
     }
@@ -59,9 +59,9 @@ impl ControllerAction for Set {
         self.0.get(name)
     }
 
-    fn describe(&self) -> Description {
+    fn describe(&self) -> ActionDescription {
         let names: Vec<String> = self.0.keys().map(|name| format!("`{name}`")).collect();
-        Description::new(format!("computes {} for later steps", names.join(", ")))
+        ActionDescription::new(format!("computes {} for later steps", names.join(", ")))
     }
 
     fn render(&self, scope: &dyn Scope) -> Result<ControllerOutcome, EvalError> {

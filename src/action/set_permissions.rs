@@ -13,17 +13,20 @@ use refloat_template::{AnyText, EvalError, Plain, Text, Value};
 use refloat_text::{self as text, FileMode, Tree};
 use refloat_transport::{Answer, HostReader, HostWriter, Work};
 
-use super::check::{Makes, Prediction};
+use super::check::{HostEffects, Prediction};
 use super::describe::{also, owned};
-use super::leaf::{Decode, Entry};
+use super::leaf::{ActionEntry, Decode};
 use super::permissions::FUNCTIONS;
-use super::simulated::{Call, Content, Item, Kept, Machine, bad, good};
-use super::{Action, ActionError, Applied, Cx, Description, Effect, Logs, Ready, Script, trees, written};
+use super::simulated::{ScriptCall, SimulatedBackup, SimulatedContent, SimulatedFile, SimulatedMachine, bad, good};
+use super::{
+    Action, ActionContext, ActionDescription, ActionError, ActionResult, BuiltInScript, LogsToMark, PreparedAction,
+    RerunEffect, trees, written,
+};
 
 /// The owner and mode of a file, a folder or a tree.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "permissions", deny_unknown_fields)]
-pub struct Permissions {
+pub struct PermissionsAction {
     /// Its absolute path; it must exist.
     path: Text<Plain>,
     /// Its owner.
@@ -41,18 +44,18 @@ pub struct Permissions {
     directory_mode: Option<FileMode>,
 }
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ActionEntry = ActionEntry {
     key: "permissions",
     about: "Sets the owner, group or mode of a file, a folder or a whole tree.",
     effect: "idempotent",
     example: "id: owner\nhosts: web\nsudo: true\npermissions: { path: /srv/web, owner: web, group: web, recursive: true }\n",
-    schema: |g| g.subschema_for::<Permissions>(),
+    schema: |g| g.subschema_for::<PermissionsAction>(),
     decode: Decode::Action(decode),
     simulated: &[("permissions", simulated), ("permissions-undo", simulated_undo)],
 };
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
-    let action = text::decode::<Permissions>(tree, diags)?;
+    let action = text::decode::<PermissionsAction>(tree, diags)?;
     absolute([&action.path], diags);
     owners(action.owner.iter().chain(&action.group), diags);
     let (others, why, help): (&[&str], _, _) = if action.recursive {
@@ -71,7 +74,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     Some(Box::new(action))
 }
 
-impl Action for Permissions {
+impl Action for PermissionsAction {
     fn key(&self) -> &'static str {
         "permissions"
     }
@@ -80,8 +83,8 @@ impl Action for Permissions {
         true
     }
 
-    fn effect(&self) -> Effect {
-        Effect::Idempotent
+    fn effect(&self) -> RerunEffect {
+        RerunEffect::Idempotent
     }
 
     fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
@@ -89,17 +92,17 @@ impl Action for Permissions {
         self.owner.iter().chain(&self.group).for_each(|text| visit(text));
     }
 
-    fn describe(&self) -> Description {
+    fn describe(&self) -> ActionDescription {
         let below = if self.recursive { " and all that is in it" } else { "" };
         let owned = owned(self.owner.as_ref(), self.group.as_ref(), self.mode);
         let modes = also([
             self.file_mode.map(|mode| format!("mode {mode} for files")),
             self.directory_mode.map(|mode| format!("mode {mode} for folders")),
         ]);
-        Description::new(format!("sets the permissions of {}{below}{owned}{modes}", written(&self.path)))
+        ActionDescription::new(format!("sets the permissions of {}{below}{owned}{modes}", written(&self.path)))
     }
 
-    fn prepare(&self, cx: &Cx<'_>) -> Result<Box<dyn Ready>, EvalError> {
+    fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError> {
         let path = if self.recursive { trees::path(&self.path, cx)? } else { cx.path(&self.path)? };
         let name = |text: &Option<Text<Plain>>| text.as_ref().map_or(Ok(String::new()), |text| cx.render(text));
         let mode = |own: Option<FileMode>| own.or(self.mode).map(|mode| mode.to_string()).unwrap_or_default();
@@ -131,9 +134,9 @@ struct Wanted {
 const CHANGE: &str = include_str!("set_permissions/change.sh");
 
 impl Wanted {
-    fn script(&self, verb: &str) -> Script {
+    fn script(&self, verb: &str) -> BuiltInScript {
         let recursive = if self.recursive { "recursive" } else { "" };
-        Script::new(
+        BuiltInScript::new(
             "permissions",
             format!("{FUNCTIONS}{}{CHANGE}", trees::functions()),
             &[verb, &self.path, recursive, &self.owner, &self.group, &self.file_mode, &self.directory_mode],
@@ -141,7 +144,7 @@ impl Wanted {
     }
 }
 
-impl Ready for Wanted {
+impl PreparedAction for Wanted {
     fn summary(&self) -> String {
         let mut wanted = vec![("owner", &self.owner), ("group", &self.group)];
         if self.recursive {
@@ -159,8 +162,8 @@ impl Ready for Wanted {
         vec![self.script("go").text]
     }
 
-    fn makes(&self) -> Makes {
-        Makes::paths(&format!("{}: permissions", self.path), [&*self.path]).needing(&self.path)
+    fn makes(&self) -> HostEffects {
+        HostEffects::paths(&format!("{}: permissions", self.path), [&*self.path]).needing(&self.path)
     }
 
     fn body(&self) -> String {
@@ -178,11 +181,15 @@ impl Ready for Wanted {
         })
     }
 
-    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(
+        &'a self,
+        writer: &'a HostWriter<'a>,
+        logs: LogsToMark,
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
             let work = Work { cursors: logs.sources, kept: vec![*writer.key()], ..self.script("go").work(&self.work) };
             let done = super::succeed(writer.run(&work, logs.noted).await?, &work)?;
-            Ok(Applied::new(!done.stdout.starts_with(b"same"), Value::map([("path", Value::str(&*self.path))])))
+            Ok(ActionResult::new(!done.stdout.starts_with(b"same"), Value::map([("path", Value::str(&*self.path))])))
         })
     }
 
@@ -194,8 +201,8 @@ impl Ready for Wanted {
         &'a self,
         writer: &'a HostWriter<'a>,
         applied: &'a [UnitKey],
-    ) -> BoxFuture<'a, Result<Applied, ActionError>> {
-        let script = Script { call: "permissions-undo", ..self.script("undo") };
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
+        let script = BuiltInScript { call: "permissions-undo", ..self.script("undo") };
         Box::pin(super::put_back(writer, applied, script, &self.work))
     }
 
@@ -205,25 +212,25 @@ impl Ready for Wanted {
 }
 
 /// Applies the permissions of a call to an item.
-fn given(call: &Call<'_>, mut item: Item) -> Item {
+fn given(call: &ScriptCall<'_>, mut item: SimulatedFile) -> SimulatedFile {
     let mode = match item.kind {
-        Content::File(_) => call.arg(5),
-        Content::Folder => call.arg(6),
-        Content::Link(_) => "",
+        SimulatedContent::File(_) => call.arg(5),
+        SimulatedContent::Folder => call.arg(6),
+        SimulatedContent::Link(_) => "",
     };
     item.give([call.arg(3), call.arg(4), mode]);
     item
 }
 
 /// A simulated host's answer to [`CHANGE`].
-fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
+fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let path = call.arg(1);
     let mut entries = match host.files.get(path) {
         None => {
             host.unknown.insert(format!("file {path}"));
             return bad(4, format_args!("{path} does not exist"));
         }
-        Some(Item { kind: Content::Link(_), .. }) => {
+        Some(SimulatedFile { kind: SimulatedContent::Link(_), .. }) => {
             return bad(3, format_args!("{path} is a symbolic link; name what it leads to"));
         }
         Some(item) if call.arg(2).is_empty() => vec![(path.to_owned(), item)],
@@ -239,14 +246,14 @@ fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
     for (path, item) in &entries {
         host.files.put(path, given(call, item.clone()));
     }
-    call.keep(host, Kept::Items(entries));
+    call.keep(host, SimulatedBackup::Items(entries));
     good("changed\n")
 }
 
 /// A simulated host's answer to the undo.
-fn simulated_undo(call: &Call<'_>, host: &mut Machine) -> Answer {
-    let Some(Kept::Items(entries)) = call.record(host) else { return good("same\n") };
-    let access = |item: &Item| [item.owner.clone(), item.group.clone(), item.mode.clone()];
+fn simulated_undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+    let Some(SimulatedBackup::Items(entries)) = call.record(host) else { return good("same\n") };
+    let access = |item: &SimulatedFile| [item.owner.clone(), item.group.clone(), item.mode.clone()];
     let mut changed = Vec::new();
     for (path, was) in entries {
         let Some(mut item) = host.files.get(&path) else { continue };

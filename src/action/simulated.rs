@@ -1,5 +1,5 @@
 //! The state of a simulated host: files, services, processes and disks. Each action simulates its own scripts on it, in
-//! [`Entry::simulated`](super::leaf::Entry), as do probes and guards. The answers must match those of a real host in
+//! [`Entry::simulated`](super::leaf::ActionEntry), as do probes and guards. The answers must match those of a real host in
 //! the same state; `tests/actions/conformance` compares them.
 
 mod files;
@@ -12,32 +12,32 @@ use indexmap::{IndexMap, IndexSet};
 use refloat_base::ids::UnitKey;
 use refloat_transport::Answer;
 
-pub use files::{Content, Files, Item, ItemForm, sha256};
+pub use files::{ItemForm, SimulatedContent, SimulatedFile, SimulatedFiles, sha256};
 
 /// Script names, each with the function that simulates it.
-pub type Simulated = &'static [(&'static str, fn(&Call<'_>, &mut Machine) -> Answer)];
+pub type ScriptSimulations = &'static [(&'static str, fn(&ScriptCall<'_>, &mut SimulatedMachine) -> Answer)];
 
 /// The state of a simulated host.
 #[derive(Debug, Default)]
-pub struct Machine {
-    pub files: Files,
-    pub services: IndexMap<String, Service>,
+pub struct SimulatedMachine {
+    pub files: SimulatedFiles,
+    pub services: IndexMap<String, SimulatedService>,
     /// Process counts by name, where the test describes them.
     pub processes: IndexMap<String, u32>,
     /// The free percentage of each disk, by a path on it.
     pub disks: IndexMap<String, u8>,
     /// The listening ports; `None` if the test does not describe all of them.
     pub listening: Option<Vec<u16>>,
-    pub staged: HashMap<String, Item>,
+    pub staged: HashMap<String, SimulatedFile>,
     /// The number of restarts.
     pub boots: u32,
     /// Subjects that were requested, but that the test does not describe.
     pub unknown: IndexSet<String>,
-    kept: HashMap<UnitKey, Kept>,
+    kept: HashMap<UnitKey, SimulatedBackup>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Service {
+pub struct SimulatedService {
     pub running: bool,
     pub enabled: bool,
     pub masked: bool,
@@ -45,25 +45,25 @@ pub struct Service {
 
 /// The state before a unit's change, for its undo.
 #[derive(Clone, Debug)]
-pub enum Kept {
+pub enum SimulatedBackup {
     /// The old item at the path.
-    Item(Option<Item>),
+    Item(Option<SimulatedFile>),
     /// The old item, and the SHA-256 of its replacement.
     Replaced {
-        was: Option<Item>,
+        was: Option<SimulatedFile>,
         by: String,
     },
     /// The old file, and the digest of the edited content.
-    Edited(Item, String),
+    Edited(SimulatedFile, String),
     /// The old items at these paths.
-    Items(Vec<(String, Item)>),
-    Service(Service),
+    Items(Vec<(String, SimulatedFile)>),
+    Service(SimulatedService),
     /// Marks a move, which has no old state to keep.
     Moved,
 }
 
 /// A call of a built-in script.
-pub struct Call<'a> {
+pub struct ScriptCall<'a> {
     pub name: &'a str,
     pub args: Vec<&'a str>,
     pub stdin: &'a [u8],
@@ -84,7 +84,7 @@ pub fn bad(exit: i32, stderr: impl std::fmt::Display) -> Answer {
 }
 
 /// `cat` of the first argument.
-pub fn cat(call: &Call<'_>, host: &mut Machine) -> Answer {
+pub fn cat(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let path = call.arg(0);
     match host.files.read(path) {
         Some(content) => good(content),
@@ -96,7 +96,7 @@ pub fn cat(call: &Call<'_>, host: &mut Machine) -> Answer {
     }
 }
 
-impl Call<'_> {
+impl ScriptCall<'_> {
     /// Argument `n`, or an empty string.
     pub fn arg(&self, n: usize) -> &str {
         self.args.get(n).copied().unwrap_or_default()
@@ -108,24 +108,24 @@ impl Call<'_> {
     }
 
     /// A new item, owned by the user of the call.
-    pub fn own(&self, kind: Content) -> Item {
-        Item { owner: self.user.to_owned(), group: self.user.to_owned(), age: 0, ..Item::new(kind) }
+    pub fn own(&self, kind: SimulatedContent) -> SimulatedFile {
+        SimulatedFile { owner: self.user.to_owned(), group: self.user.to_owned(), age: 0, ..SimulatedFile::new(kind) }
     }
 
     /// Keeps the state before a change, unless the unit has kept one already.
-    pub fn keep(&self, host: &mut Machine, what: Kept) {
+    pub fn keep(&self, host: &mut SimulatedMachine, what: SimulatedBackup) {
         if let Some(unit) = self.kept.first() {
             host.kept.entry(*unit).or_insert(what);
         }
     }
 
     /// The first record of the units.
-    pub fn record(&self, host: &Machine) -> Option<Kept> {
+    pub fn record(&self, host: &SimulatedMachine) -> Option<SimulatedBackup> {
         self.kept.iter().find_map(|unit| host.kept.get(unit).cloned())
     }
 }
 
-impl Machine {
+impl SimulatedMachine {
     /// Restarts the host and its enabled services.
     pub fn boot(&mut self) {
         self.boots += 1;
@@ -134,7 +134,7 @@ impl Machine {
     }
 
     /// Sets the state of a service and its processes.
-    pub fn serve(&mut self, name: &str, service: Service) {
+    pub fn serve(&mut self, name: &str, service: SimulatedService) {
         if self.services.insert(name.to_owned(), service).is_none_or(|before| before.running != service.running) {
             self.processes.shift_remove(name);
         }

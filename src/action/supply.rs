@@ -6,12 +6,14 @@
 use refloat_base::words::last_segment;
 use refloat_template::{Call, ShellScript};
 
-use super::check::{Affects, Makes, Missing, may_affect_start, may_be_program, may_be_service, normal, overlap};
+use super::check::{
+    EffectReach, HostEffects, MissingResource, may_affect_start, may_be_program, may_be_service, normal, overlap,
+};
 use super::programs::{FILES, INSTALLING, among};
 
 /// A likely effect of a step.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Supply {
+pub enum LikelySupply {
     /// It installs or configures software.
     Anything,
     /// It creates, changes or removes this path, or something in it.
@@ -49,42 +51,42 @@ const AGENTS: &str = "ansible-playbook ansible-pull chef-client cinc-client";
 const SETTING_UP: [&str; 7] = ["bootstrap", "deploy", "install", "prepare", "provision", "restore", "setup"];
 
 /// The effects of a shell script that starts in `cwd`. `args` are its arguments.
-pub(super) fn of_script(text: &str, args: &[String], cwd: &str) -> Vec<Supply> {
+pub(super) fn of_script(text: &str, args: &[String], cwd: &str) -> Vec<LikelySupply> {
     let (mut all, mut cwd) = (Vec::new(), cwd.to_owned());
     for call in ShellScript::new(text).all_calls() {
         all.extend(of_call(call, &cwd));
         if let [first, folder] = &call.words[..]
             && first == "cd"
-            && let Supply::Path(folder) = place(folder, &cwd)
+            && let LikelySupply::Path(folder) = place(folder, &cwd)
         {
             cwd = folder;
         }
     }
     // the variables of a script mostly come from its arguments
-    let given: Vec<Supply> = absolute(args.iter().map(String::as_str)).collect();
-    let has_unknown = all.contains(&Supply::SomePath);
+    let given: Vec<LikelySupply> = absolute(args.iter().map(String::as_str)).collect();
+    let has_unknown = all.contains(&LikelySupply::SomePath);
     if has_unknown && !given.is_empty() {
-        all.retain(|one| *one != Supply::SomePath);
+        all.retain(|one| *one != LikelySupply::SomePath);
     }
-    if has_unknown || all.contains(&Supply::Processes) {
+    if has_unknown || all.contains(&LikelySupply::Processes) {
         all.extend(given);
     }
     all
 }
 
 /// The effects of a script in another language, by its name and the paths that it mentions.
-pub(super) fn of_foreign(name: &str, text: &str, args: &[String]) -> Vec<Supply> {
+pub(super) fn of_foreign(name: &str, text: &str, args: &[String]) -> Vec<LikelySupply> {
     let mentioned = text.split(|c: char| c.is_whitespace() || "\"'(),".contains(c));
     let paths = absolute(mentioned.chain(args.iter().map(String::as_str)));
-    paths.chain([Supply::Processes]).chain(sets_up(name).then_some(Supply::Anything)).collect()
+    paths.chain([LikelySupply::Processes]).chain(sets_up(name).then_some(LikelySupply::Anything)).collect()
 }
 
 /// The effect that an author names in `provides`.
-pub(super) fn declared(name: String) -> Supply {
-    if name.starts_with('/') { Supply::Path(name) } else { Supply::Name(name) }
+pub(super) fn declared(name: String) -> LikelySupply {
+    if name.starts_with('/') { LikelySupply::Path(name) } else { LikelySupply::Name(name) }
 }
 
-fn absolute<'a>(words: impl Iterator<Item = &'a str>) -> impl Iterator<Item = Supply> {
+fn absolute<'a>(words: impl Iterator<Item = &'a str>) -> impl Iterator<Item = LikelySupply> {
     let paths = words.map(|word| word.rsplit('=').next().unwrap_or(word));
     paths.filter(|word| word.starts_with('/') && normal(word) != "/").map(|path| place(path, ""))
 }
@@ -101,15 +103,15 @@ fn installs(word: &str) -> bool {
 }
 
 /// The path that a word names. Of one that the shell expands, the folder before the expansion.
-fn place(word: &str, cwd: &str) -> Supply {
+fn place(word: &str, cwd: &str) -> LikelySupply {
     let known = match word.find(|c: char| "$*?[~`\\".contains(c)) {
         None => word,
         Some(at) => word[..at].rsplit_once('/').map_or("", |(folder, _)| folder),
     };
     match known {
-        "" => Supply::SomePath,
-        _ if known.starts_with('/') => Supply::Path(known.to_owned()),
-        _ => Supply::Path(format!("{cwd}/{known}")),
+        "" => LikelySupply::SomePath,
+        _ if known.starts_with('/') => LikelySupply::Path(known.to_owned()),
+        _ => LikelySupply::Path(format!("{cwd}/{known}")),
     }
 }
 
@@ -132,26 +134,26 @@ fn program(words: &[String]) -> Option<(&str, Vec<&str>)> {
     })
 }
 
-fn of_call(Call { words, redirects, .. }: &Call, cwd: &str) -> Vec<Supply> {
+fn of_call(Call { words, redirects, .. }: &Call, cwd: &str) -> Vec<LikelySupply> {
     let is_stream = |file: &String| {
         among("/dev/null /dev/stdout /dev/stderr", file) || !file.contains(|c: char| c.is_alphabetic() || c == '$')
     };
     // an unknown place is a log or a pipe
     let written = redirects.iter().filter(|file| !is_stream(file)).map(|file| match place(file, cwd) {
-        Supply::SomePath => Supply::Processes,
+        LikelySupply::SomePath => LikelySupply::Processes,
         known => known,
     });
     let own = program(&words[..words.len() - redirects.len()]);
     written.chain(own.into_iter().flat_map(|(program, args)| of_program(last_segment(program), &args, cwd))).collect()
 }
 
-fn of_program(name: &str, args: &[&str], cwd: &str) -> Vec<Supply> {
+fn of_program(name: &str, args: &[&str], cwd: &str) -> Vec<LikelySupply> {
     let has = |list: &str| args.iter().any(|arg| among(list, arg));
     let named = || absolute(args.iter().copied());
     let operands = || {
         let all = args.iter().map(|arg| arg.rsplit('=').next().unwrap_or(arg));
         let places = all.filter(|arg| !arg.starts_with('-')).map(|arg| place(arg, cwd));
-        places.filter(|one| !matches!(one, Supply::Path(path) if normal(path) == "/"))
+        places.filter(|one| !matches!(one, LikelySupply::Path(path) if normal(path) == "/"))
     };
     let applies_settings = match name {
         "puppet" => has("apply --onetime --test -t") && !has("--noop"),
@@ -162,16 +164,16 @@ fn of_program(name: &str, args: &[&str], cwd: &str) -> Vec<Supply> {
         _ if among(QUIET, name) => return Vec::new(),
         "puppet" if has("--disable --enable") => return Vec::new(),
         _ if applies_settings || !among(FILES, name) && has("--install install provision setup") => {
-            vec![Supply::Anything]
+            vec![LikelySupply::Anything]
         }
-        _ if among(OF_PACKAGES, name) && !args.iter().any(|arg| installs(arg)) => vec![Supply::Room],
+        _ if among(OF_PACKAGES, name) && !args.iter().any(|arg| installs(arg)) => vec![LikelySupply::Room],
         _ if among(INSTALLING, name) || name != "install" && sets_up(name) => {
-            vec![Supply::Anything]
+            vec![LikelySupply::Anything]
         }
         // an archive may hold anything below the folder that it is unpacked in
         "tar" if !args.iter().any(|arg| super::programs::packs(arg)) => {
             let folder = args.iter().skip_while(|arg| **arg != "-C").nth(1).map_or(cwd, |folder| folder);
-            vec![if normal(folder) == "/" { Supply::Anything } else { place(folder, cwd) }]
+            vec![if normal(folder) == "/" { LikelySupply::Anything } else { place(folder, cwd) }]
         }
         "tar" => {
             let archive = args.iter().skip_while(|arg| !arg.ends_with('f') || arg.contains('/')).nth(1);
@@ -179,15 +181,17 @@ fn of_program(name: &str, args: &[&str], cwd: &str) -> Vec<Supply> {
         }
         "cp" | "install" | "ln" if !has("-d -t") => operands().next_back().into_iter().collect(),
         "sed" if !args.iter().any(|arg| arg.starts_with("-i") || *arg == "--in-place") => Vec::new(),
-        "sleep" | "wait" => vec![Supply::Processes],
+        "sleep" | "wait" => vec![LikelySupply::Processes],
         _ if among(FILES, name) => operands().collect(),
-        _ if among(OF_USERS, name) => named().chain([Supply::Users]).collect(),
-        _ if among(OF_MOUNTS, name) => vec![Supply::Mounts, Supply::Room],
-        _ if among(OF_SERVICES, name) && has("start restart --now up") => vec![Supply::Processes, Supply::SomePath],
-        _ if among(OF_SERVICES, name) && has("daemon-reload enable link unmask") => vec![Supply::Units],
-        _ => named().chain([Supply::Processes]).collect(),
+        _ if among(OF_USERS, name) => named().chain([LikelySupply::Users]).collect(),
+        _ if among(OF_MOUNTS, name) => vec![LikelySupply::Mounts, LikelySupply::Room],
+        _ if among(OF_SERVICES, name) && has("start restart --now up") => {
+            vec![LikelySupply::Processes, LikelySupply::SomePath]
+        }
+        _ if among(OF_SERVICES, name) && has("daemon-reload enable link unmask") => vec![LikelySupply::Units],
+        _ => named().chain([LikelySupply::Processes]).collect(),
     };
-    all.extend((among(OF_ROOM, name) || has("-delete clean compact defrag prune")).then_some(Supply::Room));
+    all.extend((among(OF_ROOM, name) || has("-delete clean compact defrag prune")).then_some(LikelySupply::Room));
     all
 }
 
@@ -197,7 +201,7 @@ fn is_of_a_process(path: &str) -> bool {
     path.starts_with("/run/") || [".lock", ".pid", ".sock"].iter().any(|end| path.ends_with(end))
 }
 
-impl Supply {
+impl LikelySupply {
     fn reaches(&self, wanted: &str) -> bool {
         match self {
             Self::Anything | Self::SomePath | Self::Mounts => true,
@@ -208,26 +212,30 @@ impl Supply {
     }
 
     /// Whether it supplies what an action that makes `own` lacks.
-    pub(super) fn covers(&self, missing: Missing<'_>, own: &Makes) -> bool {
+    pub(super) fn covers(&self, missing: MissingResource<'_>, own: &HostEffects) -> bool {
         match (self, missing) {
-            (Self::Mounts, Missing::WritableMount) => true,
-            (_, Missing::WritableMount) => false,
+            (Self::Mounts, MissingResource::WritableMount) => true,
+            (_, MissingResource::WritableMount) => false,
             (Self::Anything, _)
-            | (Self::Room, Missing::Room | Missing::Host)
-            | (Self::Users | Self::Name(_), Missing::User)
-            | (Self::Units, Missing::Service | Missing::Start)
-            | (Self::Path(_) | Self::SomePath, Missing::Elsewhere) => true,
-            (_, Missing::Path(wanted)) => self.reaches(wanted),
-            (_, Missing::Other) => match &own.reach {
-                Affects::Paths(paths) => paths.iter().any(|path| self.reaches(path)),
-                Affects::AnyPath | Affects::Anything => own.thing.as_ref().is_none_or(|path| self.reaches(path)),
+            | (Self::Room, MissingResource::Room | MissingResource::Host)
+            | (Self::Users | Self::Name(_), MissingResource::User)
+            | (Self::Units, MissingResource::Service | MissingResource::Start)
+            | (Self::Path(_) | Self::SomePath, MissingResource::Elsewhere) => true,
+            (_, MissingResource::Path(wanted)) => self.reaches(wanted),
+            (_, MissingResource::Other) => match &own.reach {
+                EffectReach::Paths(paths) => paths.iter().any(|path| self.reaches(path)),
+                EffectReach::AnyPath | EffectReach::Anything => {
+                    own.thing.as_ref().is_none_or(|path| self.reaches(path))
+                }
             },
-            (Self::Name(name), Missing::Program(wanted)) => name == wanted,
-            (Self::Name(name), Missing::Service | Missing::Start) => own.service_name() == Some(name),
-            (Self::Path(path), Missing::Program(name)) => may_be_program(path, name),
-            (Self::Path(path), Missing::Service) => may_be_service(path),
-            (Self::Path(path), Missing::Start) => may_affect_start(path),
-            (Self::Path(path), Missing::User) => ["passwd", "group", "sudoers"].iter().any(|name| path.contains(name)),
+            (Self::Name(name), MissingResource::Program(wanted)) => name == wanted,
+            (Self::Name(name), MissingResource::Service | MissingResource::Start) => own.service_name() == Some(name),
+            (Self::Path(path), MissingResource::Program(name)) => may_be_program(path, name),
+            (Self::Path(path), MissingResource::Service) => may_be_service(path),
+            (Self::Path(path), MissingResource::Start) => may_affect_start(path),
+            (Self::Path(path), MissingResource::User) => {
+                ["passwd", "group", "sudoers"].iter().any(|name| path.contains(name))
+            }
             _ => false,
         }
     }
@@ -237,8 +245,8 @@ impl Supply {
 mod tests {
     use super::*;
 
-    fn covers(text: &str, missing: Missing<'_>) -> bool {
-        let own = Makes::paths("/srv/raft/peers.json", ["/srv/raft/peers.json"]);
+    fn covers(text: &str, missing: MissingResource<'_>) -> bool {
+        let own = HostEffects::paths("/srv/raft/peers.json", ["/srv/raft/peers.json"]);
         of_script(text, &[], "").iter().any(|one| one.covers(missing, &own))
     }
 
@@ -258,12 +266,12 @@ mod tests {
     #[test]
     fn unrelated_commands_supply_nothing() {
         let all = [
-            Missing::Other,
-            Missing::Program("tar"),
-            Missing::User,
-            Missing::Service,
-            Missing::WritableMount,
-            Missing::Room,
+            MissingResource::Other,
+            MissingResource::Program("tar"),
+            MissingResource::User,
+            MissingResource::Service,
+            MissingResource::WritableMount,
+            MissingResource::Room,
         ];
         for text in [
             "systemctl stop puppet",
@@ -283,23 +291,23 @@ mod tests {
     #[test]
     fn commands_supply_what_they_name() {
         for (text, missing) in [
-            ("mkdir -p /srv/raft", Missing::Other),
-            ("sudo -u web mkdir -p /srv/raft", Missing::Other),
-            ("sh -c 'mkdir /srv/raft'", Missing::Other),
-            ("cd /srv && mkdir raft", Missing::Other),
-            ("mkdir \"$DIR\"", Missing::Other),
-            ("mytool init --dir=/srv/raft", Missing::Other),
-            ("tar -C /srv -xf /tmp/a.tar", Missing::Other),
-            ("echo x >/srv/flag", Missing::Path("/srv/flag")),
-            ("webctl start", Missing::Path("/run/web/control.sock")),
-            ("apt-get install -y tar", Missing::Program("tar")),
-            ("install -m 755 tar /usr/local/bin/", Missing::Program("tar")),
-            ("./install.sh", Missing::Program("tar")),
-            ("puppet agent --test", Missing::Service),
-            ("systemctl daemon-reload", Missing::Service),
-            ("useradd web", Missing::User),
-            ("mount -o remount,rw /srv", Missing::WritableMount),
-            ("find /var/log -name '*.gz' -delete", Missing::Room),
+            ("mkdir -p /srv/raft", MissingResource::Other),
+            ("sudo -u web mkdir -p /srv/raft", MissingResource::Other),
+            ("sh -c 'mkdir /srv/raft'", MissingResource::Other),
+            ("cd /srv && mkdir raft", MissingResource::Other),
+            ("mkdir \"$DIR\"", MissingResource::Other),
+            ("mytool init --dir=/srv/raft", MissingResource::Other),
+            ("tar -C /srv -xf /tmp/a.tar", MissingResource::Other),
+            ("echo x >/srv/flag", MissingResource::Path("/srv/flag")),
+            ("webctl start", MissingResource::Path("/run/web/control.sock")),
+            ("apt-get install -y tar", MissingResource::Program("tar")),
+            ("install -m 755 tar /usr/local/bin/", MissingResource::Program("tar")),
+            ("./install.sh", MissingResource::Program("tar")),
+            ("puppet agent --test", MissingResource::Service),
+            ("systemctl daemon-reload", MissingResource::Service),
+            ("useradd web", MissingResource::User),
+            ("mount -o remount,rw /srv", MissingResource::WritableMount),
+            ("find /var/log -name '*.gz' -delete", MissingResource::Room),
         ] {
             assert!(covers(text, missing), "{text}");
         }

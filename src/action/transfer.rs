@@ -7,14 +7,14 @@ use refloat_template::{Plain, Text};
 #[derive(Debug)]
 pub struct Transfer {
     pub from: Text<Plain>,
-    pub host: SourceHost,
+    pub host: TransferOrigin,
     pub user: SourceUser,
     pub to: Text<Plain>,
 }
 
 /// The host that has the file.
 #[derive(Debug)]
-pub enum SourceHost {
+pub enum TransferOrigin {
     /// The host that gets the copy.
     Receiver,
     /// The host that the step is about, even with `run_on`.
@@ -34,16 +34,16 @@ pub enum SourceUser {
 impl Transfer {
     /// The selector of the source host, if the step names one.
     pub fn selector(&self) -> Option<&Selector> {
-        if let SourceHost::Named(selector) = &self.host { Some(selector) } else { None }
+        if let TransferOrigin::Named(selector) = &self.host { Some(selector) } else { None }
     }
 
     /// Both paths, and whether each is on the controller, in a step with these `hosts` and `run_on`.
     pub fn paths(&self, hosts: Option<&Selector>, run_on: Option<&Selector>) -> [(&Text<Plain>, bool); 2] {
         let receiver = run_on.or(hosts);
         let source = match &self.host {
-            SourceHost::Receiver => receiver,
-            SourceHost::Subject => hosts,
-            SourceHost::Named(selector) => Some(selector),
+            TransferOrigin::Receiver => receiver,
+            TransferOrigin::Subject => hosts,
+            TransferOrigin::Named(selector) => Some(selector),
         };
         [(&self.from, source), (&self.to, receiver)]
             .map(|(path, on)| (path, on.and_then(Selector::single_name) == Some(HostName::CONTROLLER)))
@@ -52,7 +52,7 @@ impl Transfer {
 
 /// A transfer as the plan resolves it for one placement.
 #[derive(Clone, Debug, Default)]
-pub struct Route {
+pub struct TransferRoute {
     /// The host that the step is about.
     pub subject: String,
     pub receiver: String,
@@ -69,7 +69,7 @@ pub struct Route {
 
 /// The file that a rendered action reads.
 #[derive(Clone, Debug)]
-pub struct Source {
+pub struct TransferSource {
     pub host: String,
     pub path: String,
 }

@@ -4,7 +4,7 @@ use crate::words::invalid;
 use refloat_base::diag::Diagnostics;
 use refloat_template::{EvalError, Plain, Text};
 
-use super::Cx;
+use super::ActionContext;
 
 /// System folders, which cannot be the root of a recursive action.
 const PROTECTED: &str = "/ /bin /boot /dev /dev/shm /etc /home /lib /lib32 /lib64 /media /mnt /opt /proc /root /run /sbin /srv \
@@ -53,7 +53,7 @@ fn top(path: &str, written: &str) -> Result<String, EvalError> {
 }
 
 /// Renders and validates the root of a tree.
-pub(super) fn path(text: &Text<Plain>, cx: &Cx<'_>) -> Result<String, EvalError> {
+pub(super) fn path(text: &Text<Plain>, cx: &ActionContext<'_>) -> Result<String, EvalError> {
     let (path, written) = (cx.path(text)?, text.source().as_str());
     let is_empty = |value: &&str| cx.render(&Text::<Plain>::from(*value)).is_ok_and(|text| text.is_empty());
     match text.insertions().into_iter().filter_map(|range| written.get(range)).find(is_empty) {

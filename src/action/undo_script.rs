@@ -4,7 +4,7 @@ use refloat_base::ids::UnitKey;
 use refloat_template::Value;
 use refloat_transport::{HostWriter, Work};
 
-use super::{ActionError, Applied, Printed, Script, succeed};
+use super::{ActionError, ActionOutput, ActionResult, BuiltInScript, succeed};
 
 /// Without a record the action never started, so there is nothing to undo.
 const BEGUN: &str = "[ -e \"$refloat_kept\" ] || { echo same; exit 0; }\n";
@@ -13,13 +13,13 @@ const BEGUN: &str = "[ -e \"$refloat_kept\" ] || { echo same; exit 0; }\n";
 pub(super) async fn put_back(
     writer: &HostWriter<'_>,
     applied: &[UnitKey],
-    script: Script,
+    script: BuiltInScript,
     work: &Work,
-) -> Result<Applied, ActionError> {
-    let script = Script { text: format!("{BEGUN}{}", script.text), ..script };
+) -> Result<ActionResult, ActionError> {
+    let script = BuiltInScript { text: format!("{BEGUN}{}", script.text), ..script };
     let work = Work { kept: applied.to_vec(), ..script.work(work) };
     let done = succeed(writer.run(&work, None).await?, &work)?;
     let changed = !done.stdout.starts_with(b"same");
-    let printed = Printed { stdout: Vec::new(), ..done.into() };
-    Ok(Applied { printed, ..Applied::new(changed, Value::map(Vec::<(String, Value)>::new())) })
+    let printed = ActionOutput { stdout: Vec::new(), ..done.into() };
+    Ok(ActionResult { printed, ..ActionResult::new(changed, Value::map(Vec::<(String, Value)>::new())) })
 }

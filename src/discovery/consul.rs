@@ -11,7 +11,7 @@ use tokio::runtime::Builder;
 
 use super::error::{Result, SourceError};
 use super::notice::Tell;
-use refloat_action::{Login, reach};
+use refloat_action::{StepLogin, reach};
 use refloat_controller as controller;
 use refloat_inventory::host_name;
 use refloat_template::percent;
@@ -43,11 +43,11 @@ impl Catalog {
 
     /// Asks Consul. Returns refloat's format, as JSON; `last` is the previous answer.
     pub fn list(&self, last: Option<&str>, timeout: Duration, tell: Tell) -> Result<String> {
-        let login = Login {
+        let login = StepLogin {
             env: self.address().map(|address| ("CONSUL_HTTP_ADDR".to_owned(), address.into())).into_iter().collect(),
             // the variables may name files by relative paths
             cwd: std::path::absolute(".").ok().map(|folder| folder.display().to_string()),
-            ..Login::default()
+            ..StepLogin::default()
         };
         let runtime = Builder::new_current_thread().enable_all().build();
         let servers = runtime?.block_on(async {
@@ -118,7 +118,7 @@ fn nodes(inventory: &str) -> Vec<Node> {
 
 struct Api<'a> {
     look: &'a dyn HostReader,
-    login: Login,
+    login: StepLogin,
     timeout: Duration,
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use indexmap::IndexMap;
 
-use refloat_action::guard::{Guard, GuardKind, Seen};
+use refloat_action::guard::{Guard, GuardKind, GuardObservation};
 use refloat_action::probe::Probe;
 use refloat_base::secret::{Redacted, RedactedJson, Redactor};
 use refloat_event::UnitStart;
@@ -78,7 +78,7 @@ pub(super) fn read_when(redactor: &Redactor, at: &Place, step: &Step, hosts: &[S
 }
 
 /// Adds to an observation the values that its guard reads on that host, and the probe's request.
-pub(super) fn with_evidence(at: &Place, guard: &Guard, seen: &mut Seen, about: Option<&str>) {
+pub(super) fn with_evidence(at: &Place, guard: &Guard, seen: &mut GuardObservation, about: Option<&str>) {
     let host = seen.host.as_deref().or(about);
     let mut values = Values::new();
     for expression in expressions(&guard.kind) {

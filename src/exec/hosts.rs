@@ -10,7 +10,7 @@ use indexmap::IndexMap;
 use tokio::sync::{OnceCell, Semaphore, oneshot};
 use tokio::time::{Instant, sleep_until};
 
-use refloat_action::{ControllerOutcome, Ready};
+use refloat_action::{ControllerOutcome, PreparedAction};
 use refloat_base::ids::RunId;
 use refloat_base::reason::{Code, Reason};
 use refloat_base::sync::Mutex;
@@ -81,7 +81,11 @@ impl Hosts {
     }
 
     /// Returns the link to the host that an action reads from: its source host, or else `own`.
-    pub(super) fn source<'a>(&'a self, ready: &dyn Ready, own: &'a dyn Link) -> Result<&'a dyn Link, LinkError> {
+    pub(super) fn source<'a>(
+        &'a self,
+        ready: &dyn PreparedAction,
+        own: &'a dyn Link,
+    ) -> Result<&'a dyn Link, LinkError> {
         let Some(source) = ready.source() else { return Ok(own) };
         match self.links.get(&source.host) {
             Some(link) => link.as_deref().map_err(Clone::clone),

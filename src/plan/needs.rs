@@ -8,11 +8,11 @@ use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
 
-use refloat_action::check::{Makes, MayCreate};
+use refloat_action::check::{HostEffects, MayCreate};
 use refloat_action::fleet::Placement;
 use refloat_action::guard::{Guard, GuardKind};
 use refloat_action::probe::Probe;
-use refloat_action::{Action, Holes, Program, Programs, Ready, known};
+use refloat_action::{Action, InvokedProgram, PlaceholderPolicy, PreparedAction, StartedPrograms, known};
 use refloat_base::reason::{Code, Reason};
 use refloat_inventory::Selector;
 use refloat_runbook::{Body, OnFailure, Pick, Step, Use};
@@ -92,9 +92,9 @@ pub struct PlacedStep<'a> {
     /// The programs that its command starts in some cases, and whether it may start others that are not known.
     pub may_need: (Vec<Needed>, bool),
     /// The effects of its action, if that cannot be rendered.
-    pub(super) sketch: Makes,
+    pub(super) sketch: HostEffects,
     /// The rendered action, if all its values are known.
-    pub action: Option<Box<dyn Ready>>,
+    pub action: Option<Box<dyn PreparedAction>>,
     pub reads: bool,
 }
 
@@ -129,7 +129,7 @@ impl<'a> PlacedStep<'a> {
             needs: Vec::new(),
             usually_needs: Vec::new(),
             may_need: (Vec::new(), false),
-            sketch: Makes::default(),
+            sketch: HostEffects::default(),
             action: None,
             reads: true,
         }
@@ -144,14 +144,14 @@ impl<'a> PlacedStep<'a> {
     }
 
     /// The possible changes of an action whose values depend on the outage.
-    pub fn unrendered(&self) -> Makes {
+    pub fn unrendered(&self) -> HostEffects {
         let (Body::Action(action), true) = (&self.step.body, self.varies) else { return self.sketch.clone() };
         let brings = match action.invoked() {
             Some(invoked) => invoked.brings(),
             None if ["copy", "file", "link"].contains(&action.key()) => MayCreate::Files(vec![String::new()]),
             None => MayCreate::Files(Vec::new()),
         };
-        Makes { brings, ..self.sketch.clone() }
+        HostEffects { brings, ..self.sketch.clone() }
     }
 }
 
@@ -413,7 +413,7 @@ pub(super) fn placed<'a>(step: &'a Step, placement: Placement, scope: &RunScope,
     one.reads = !step.changes_hosts();
     let render = |holes| action.filter(|_| renders).map(|action| prepare(action, step, &one.placement, scope, holes));
     let too_large = |why: String| Reason::new(Code::Unsendable, why);
-    let (ready, unsendable) = match render(Holes::No) {
+    let (ready, unsendable) = match render(PlaceholderPolicy::No) {
         Some(Ok(ready)) => {
             let unsendable = ready.unsendable().map(too_large);
             (Some(ready), unsendable)
@@ -422,17 +422,17 @@ pub(super) fn placed<'a>(step: &'a Step, placement: Placement, scope: &RunScope,
             EvalErrorKind::TooLarge { .. } => (None, Some(too_large(error.to_string()))),
             EvalErrorKind::EmptyInPath { .. } => (None, Some(Reason::new(Code::BadExpression, error.to_string()))),
             // a request that is too large with holes is also too large with their values
-            _ => (None, render(Holes::Anywhere).and_then(|ready| ready.ok()?.unsendable()).map(too_large)),
+            _ => (None, render(PlaceholderPolicy::Anywhere).and_then(|ready| ready.ok()?.unsendable()).map(too_large)),
         },
         None => (None, None),
     };
     let written = action.and_then(Action::invoked).map(|invoked| invoked.programs(|name| scope.file(name)));
-    let Programs { certain, usual, possible, has_more } =
+    let StartedPrograms { certain, usual, possible, has_more } =
         ready.as_ref().and_then(|ready| ready.programs()).or(written).unwrap_or_default();
     let is_lost = certain.iter().chain(&usual).chain(&possible).any(|name| need(&one, name.clone(), scope).is_none());
     one.usually_needs = found(&one, usual.into_iter(), scope);
     if let (Some(action), None) = (action, &ready) {
-        one.sketch = Makes::of_unrendered(action, |name| scope.file(name));
+        one.sketch = HostEffects::of_unrendered(action, |name| scope.file(name));
     }
     one.may_need = (found(&one, possible.into_iter(), scope), has_more || is_lost);
     let programs = action.map(Action::programs).unwrap_or_default().into_iter().chain(certain);
@@ -475,7 +475,7 @@ fn of_probe((probe, readers): (&Probe, &[Expr]), scope: &RunScope) -> Vec<String
     let Some(invoked) = probe.invoked().filter(|_| probe.from.is_none() && !probe.optional) else { return Vec::new() };
     match invoked.program {
         _ if probe.must_succeed(readers) => invoked.programs(|name| scope.file(name)).certain,
-        Program::Script(source) if invoked.shell.is_none() => {
+        InvokedProgram::Script(source) if invoked.shell.is_none() => {
             let script = source.load(|name| scope.file(name)).ok();
             script.and_then(|script| script.program().map(str::to_owned)).into_iter().collect()
         }

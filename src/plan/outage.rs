@@ -12,7 +12,7 @@ use regex::Regex;
 use refloat_action::fleet::Placement;
 use refloat_action::guard::GuardKind;
 use refloat_action::probe::{Probe, ProbeKind};
-use refloat_action::{Holes, Ready, Service};
+use refloat_action::{PlaceholderPolicy, PreparedAction, ServiceAction};
 use refloat_base::reason::{Code, Reason};
 use refloat_inventory::{HostName, Inventory, Selector};
 use refloat_runbook::{Body, HOSTS, Pick, Step, Use};
@@ -330,7 +330,7 @@ impl<'a> Walk<'a, '_> {
             GuardKind::Here(Probe { kind: ProbeKind::Service(name), from: None, optional: false, .. }, that)
                 if that.is_empty() =>
             {
-                prepare(&Service::started(name.clone()), step, placement, &self.today, Holes::No).ok()
+                prepare(&ServiceAction::started(name.clone()), step, placement, &self.today, PlaceholderPolicy::No).ok()
             }
             _ => None,
         });
@@ -340,7 +340,8 @@ impl<'a> Walk<'a, '_> {
 
     fn one(&self, step: &'a Step, placement: &Placement, around: &Around<'a>) -> PlacedStep<'a> {
         let Body::Action(action) = &step.body else { return placed(step, placement.clone(), &self.today, false) };
-        let steady: Option<Box<dyn Ready>> = prepare(&**action, step, placement, &self.steady, Holes::Contents).ok();
+        let steady: Option<Box<dyn PreparedAction>> =
+            prepare(&**action, step, placement, &self.steady, PlaceholderPolicy::Contents).ok();
         // a value that decides whether the step runs will be another one then
         let deciding: IndexSet<&[String]> =
             around.conditions.iter().flat_map(Expr::references).filter_map(output).collect();
@@ -350,7 +351,7 @@ impl<'a> Walk<'a, '_> {
         });
         let mut one = placed(step, placement.clone(), &self.today, !is_decided);
         if one.action.is_none() && !is_decided {
-            one.action = prepare(&**action, step, placement, &self.today, Holes::Contents).ok();
+            one.action = prepare(&**action, step, placement, &self.today, PlaceholderPolicy::Contents).ok();
         }
         PlacedStep { varies: steady.is_none(), unsendable: one.unsendable.filter(|_| steady.is_some()), ..one }
     }

@@ -7,8 +7,8 @@ use indexmap::{IndexMap, IndexSet};
 use super::blast_radius::{add_point, no_return_words};
 use super::render::sketch;
 use refloat_action::guard::Guard;
-use refloat_action::inspect::Inspect;
-use refloat_action::{ControllerAction, Ending};
+use refloat_action::inspect::InspectStep;
+use refloat_action::{ControllerAction, RunEnding};
 use refloat_runbook::{Body, Runbook, Step, Sudo, Wants};
 use refloat_template::Sketch;
 use refloat_view::{Change, HostState, StageView, StepView, host_list};
@@ -34,7 +34,7 @@ pub fn procedure(book: &Runbook, views: &[StepView]) -> Vec<StageView> {
             around.iter().any(|outer| views.get(outer.path.as_str()).is_some_and(|view| view.is_conditional));
         stage.changes.extend(changes(step, view, &around, is_conditional));
         stage.guards.extend(guards(step));
-        let reasons = step.inspection().map(Inspect::reasons).unwrap_or_default();
+        let reasons = step.inspection().map(InspectStep::reasons).unwrap_or_default();
         stage.refusals.extend(reasons.into_iter().map(|reason| reason.summary).filter(|reason| listed.insert(*reason)));
         add_point(&mut stage.no_return, no_return_words(step, title));
         stages.push(stage);
@@ -114,12 +114,12 @@ fn guards(step: &Step) -> Vec<String> {
 }
 
 /// An `end` by its title, or the first sentence of its message.
-fn end(step: &Step, action: &dyn ControllerAction, ending: Ending) -> String {
+fn end(step: &Step, action: &dyn ControllerAction, ending: RunEnding) -> String {
     let verb = match (ending, step.when.is_empty()) {
-        (Ending::Done, true) => "Ends here",
-        (Ending::Done, false) => "May end here",
-        (Ending::HandedOver, true) => "Hands over",
-        (Ending::HandedOver, false) => "May hand over",
+        (RunEnding::Done, true) => "Ends here",
+        (RunEnding::Done, false) => "May end here",
+        (RunEnding::HandedOver, true) => "Hands over",
+        (RunEnding::HandedOver, false) => "May hand over",
     };
     let mut about = step.title.clone();
     action.texts(&mut |text| about = about.take().or_else(|| Some(Sketch::default().of(text.source()))));

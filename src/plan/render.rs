@@ -3,9 +3,11 @@
 use secrecy::SecretString;
 
 use refloat_action::fleet::Placement;
-use refloat_action::guard::Amount;
-use refloat_action::transfer::{Route, SourceHost, SourceUser, Transfer};
-use refloat_action::{Action, Cx, Holes, Login, Ready, clip, invalid, known, seconds};
+use refloat_action::guard::CountBound;
+use refloat_action::transfer::{SourceUser, Transfer, TransferOrigin, TransferRoute};
+use refloat_action::{
+    Action, ActionContext, PlaceholderPolicy, PreparedAction, StepLogin, clip, invalid, known, seconds,
+};
 use refloat_base::patience::stretch;
 use refloat_base::words::count;
 use refloat_inventory::{HostName, Selector};
@@ -53,7 +55,7 @@ pub(super) fn below(folder: Option<&str>, path: String) -> String {
 
 /// Renders the surroundings of a step. Templates are evaluated for the subject host; inventory settings come from the
 /// executing host.
-pub fn surroundings(step: &Step, placement: &Placement, scope: &RunScope) -> Result<Login, EvalError> {
+pub fn surroundings(step: &Step, placement: &Placement, scope: &RunScope) -> Result<StepLogin, EvalError> {
     let view = View::new(scope, Some(&placement.subject), None);
     let text = |text: &Text| known(text.render(&view)?);
     let written = &step.surroundings;
@@ -62,7 +64,7 @@ pub fn surroundings(step: &Step, placement: &Placement, scope: &RunScope) -> Res
         Some(Sudo::No) => None,
         None => default_user(placement, scope),
     };
-    let mut login = Login { user, ..Login::default() };
+    let mut login = StepLogin { user, ..StepLogin::default() };
     for (name, template) in &written.env {
         if let Some(value) = template.render_unless_null(&view)? {
             let is_path = value.text.starts_with('/') && step.changes_hosts();
@@ -88,8 +90,8 @@ pub fn prepare(
     step: &Step,
     placement: &Placement,
     scope: &RunScope,
-    holes: Holes,
-) -> Result<Box<dyn Ready>, EvalError> {
+    holes: PlaceholderPolicy,
+) -> Result<Box<dyn PreparedAction>, EvalError> {
     let login = surroundings(step, placement, scope)?;
     ready(action, step, Some(placement), &login, scope, holes)
 }
@@ -97,9 +99,9 @@ pub fn prepare(
 /// The source hosts of a transfer at a placement. A run requires exactly one.
 pub(super) fn sources(transfer: &Transfer, placement: &Placement, scope: &RunScope) -> Result<Vec<String>, EvalError> {
     match &transfer.host {
-        SourceHost::Receiver => Ok(vec![placement.executor.clone()]),
-        SourceHost::Subject => Ok(vec![placement.subject.clone()]),
-        SourceHost::Named(selector) => match scope.waits_for(selector) {
+        TransferOrigin::Receiver => Ok(vec![placement.executor.clone()]),
+        TransferOrigin::Subject => Ok(vec![placement.subject.clone()]),
+        TransferOrigin::Named(selector) => match scope.waits_for(selector) {
             Some(step) => Err(EvalError::unknown(0..0, &UnknownReason::Until(step.into()))),
             None => scope.resolve(selector).map_err(|why| invalid(why.message)),
         },
@@ -125,8 +127,8 @@ fn route(
     step: &Step,
     placement: &Placement,
     scope: &RunScope,
-    holes: Holes,
-) -> Result<Route, EvalError> {
+    holes: PlaceholderPolicy,
+) -> Result<TransferRoute, EvalError> {
     let written = || transfer.selector().map(Selector::text).unwrap_or_default();
     let source = match sources(transfer, placement, scope).map(<[String; 1]>::try_from) {
         Ok(Ok([one])) => one,
@@ -134,11 +136,11 @@ fn route(
             let found = if hosts.is_empty() { "none".to_owned() } else { hosts.join(", ") };
             return Err(invalid(format!("`from_host: {}` must be one host, found {found}", written())));
         }
-        Err(error) if holes == Holes::Anywhere && error.waits_for().is_some() => written(),
+        Err(error) if holes == PlaceholderPolicy::Anywhere && error.waits_for().is_some() => written(),
         Err(error) => return Err(error),
     };
     let there = Placement { subject: placement.subject.clone(), executor: source };
-    Ok(Route {
+    Ok(TransferRoute {
         source_user: source_user(transfer, step, &there, scope)?,
         subject: there.subject,
         source: there.executor,
@@ -153,13 +155,13 @@ fn ready(
     action: &dyn Action,
     step: &Step,
     placement: Option<&Placement>,
-    login: &Login,
+    login: &StepLogin,
     scope: &RunScope,
-    holes: Holes,
-) -> Result<Box<dyn Ready>, EvalError> {
+    holes: PlaceholderPolicy,
+) -> Result<Box<dyn PreparedAction>, EvalError> {
     let nowhere = Placement::at("");
     let route = action.transfer().map(|transfer| route(transfer, step, placement.unwrap_or(&nowhere), scope, holes));
-    action.prepare(&Cx {
+    action.prepare(&ActionContext {
         is_final: matches!(step.undo, refloat_runbook::Undo::None),
         route: route.transpose()?.unwrap_or_default(),
         scope: &View::new(scope, placement.map(|placement| placement.subject.as_str()), None),
@@ -196,7 +198,9 @@ fn first_placement(step: &Step, host: &str, scope: &RunScope) -> Placement {
 /// The full text of an action on a host, with placeholders for unknown values.
 pub(super) fn in_full(action: &dyn Action, step: &Step, host: Option<&str>, scope: &RunScope) -> String {
     let placement = host.map(|host| first_placement(step, host, scope));
-    if let Ok(ready) = ready(action, step, placement.as_ref(), &Login::default(), scope, Holes::Anywhere) {
+    if let Ok(ready) =
+        ready(action, step, placement.as_ref(), &StepLogin::default(), scope, PlaceholderPolicy::Anywhere)
+    {
         return ready.in_full();
     }
     sketch(action, step, Some(&View::new(scope, host, None)))
@@ -211,7 +215,10 @@ pub fn sketch(action: &dyn Action, step: &Step, scope: Option<&dyn Scope>) -> St
 /// Like [`sketch`], but a command is exactly as the host gets it.
 pub(super) fn for_review(action: &dyn Action, step: &Step, host: Option<&str>, scope: &RunScope) -> String {
     let (view, placement) = (View::new(scope, host, None), host.map(|host| first_placement(step, host, scope)));
-    match action.invoked().map(|_| ready(action, step, placement.as_ref(), &Login::default(), scope, Holes::Anywhere)) {
+    match action
+        .invoked()
+        .map(|_| ready(action, step, placement.as_ref(), &StepLogin::default(), scope, PlaceholderPolicy::Anywhere))
+    {
         Some(Ok(ready)) => ready.in_full().trim_end().to_owned() + &context(action, step, Some(&view)),
         _ => sketch(action, step, Some(&view)),
     }
@@ -252,7 +259,7 @@ pub(super) fn what(step: &Step, host: Option<&str>, scope: &RunScope) -> Result<
     Ok(match &step.body {
         Body::Action(action) => {
             let placement = host.map(|host| first_placement(step, host, scope));
-            ready(&**action, step, placement.as_ref(), &Login::default(), scope, Holes::No)?.summary()
+            ready(&**action, step, placement.as_ref(), &StepLogin::default(), scope, PlaceholderPolicy::No)?.summary()
         }
         Body::Controller(_) if let Some(inspect) = step.inspection() => format!("reads {}", inspect.system.name()),
         Body::Controller(action) => action.render(&view)?.summary,
@@ -323,9 +330,9 @@ pub fn watch_spec(watch: &Watch, hosts: &[String], scope: &RunScope) -> Result<m
         let revoked_by = entry.revoked_by.as_ref().map(text).transpose()?.map(matcher::Pattern::Line);
         let amount = match entry.amount {
             None => matcher::Amount::Every,
-            Some(Amount::Exactly(n)) => matcher::Amount::Exactly(n.of(hosts.len())),
-            Some(Amount::AtLeast(n)) => matcher::Amount::AtLeast(n.of_rounded_up(hosts.len())),
-            Some(Amount::AtMost(n)) => matcher::Amount::AtMost(n.of(hosts.len())),
+            Some(CountBound::Exactly(n)) => matcher::Amount::Exactly(n.of(hosts.len())),
+            Some(CountBound::AtLeast(n)) => matcher::Amount::AtLeast(n.of_rounded_up(hosts.len())),
+            Some(CountBound::AtMost(n)) => matcher::Amount::AtMost(n.of(hosts.len())),
         };
         Ok(matcher::Entry { pattern, amount, revoked_by })
     };

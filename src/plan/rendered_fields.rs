@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use indexmap::{IndexMap, IndexSet};
 
-use refloat_action::guard::{Guard, GuardKind, Members};
+use refloat_action::guard::{Guard, GuardKind, HostCondition};
 use refloat_action::probe::Probe;
 use refloat_base::clock::Timestamp;
 use refloat_base::span::Span;
@@ -389,7 +389,7 @@ impl<'a> Finder<'a, '_> {
         }
     }
 
-    fn members(&mut self, members: &'a Members, more: &'a [Expr]) {
+    fn members(&mut self, members: &'a HostCondition, more: &'a [Expr]) {
         let hosts = self.hosts(&members.hosts);
         members.probe.iter().for_each(|probe| self.probe(probe, &hosts));
         self.texts(members.that.iter().chain(more), &hosts);

@@ -1,7 +1,7 @@
 //! Checks which fields a step may have beside its action. A field without effect is an error with a suggested fix, because its
 //! author relies on it.
 
-use refloat_action::Effect;
+use refloat_action::RerunEffect;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Span;
 use refloat_inventory::HostName;
@@ -111,7 +111,7 @@ fn cwd(step: &Step, diags: &Diagnostics) {
 /// Whether a second attempt is harmless.
 fn retry(step: &Step, span: Span, diags: &Diagnostics) {
     let harmless = match &step.body {
-        Body::Action(action) => action.effect() != Effect::Once || !step.done_when.is_empty(),
+        Body::Action(action) => action.effect() != RerunEffect::Once || !step.done_when.is_empty(),
         Body::Gather(_) => true,
         _ => {
             let message = format!("`retry` cannot be used with `{}`", step.body.key());

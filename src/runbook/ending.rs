@@ -1,13 +1,13 @@
 //! Finds the `end` steps of a runbook, and the steps that they may cut off.
 
-use refloat_action::Ending;
+use refloat_action::RunEnding;
 use refloat_template::Expr;
 
 use super::model::{Body, Runbook, Step};
 
 impl Step {
     /// How it ends the run, if it is an `end`.
-    pub fn ending(&self) -> Option<Ending> {
+    pub fn ending(&self) -> Option<RunEnding> {
         if let Body::Controller(action) = &self.body { action.ending() } else { None }
     }
 
@@ -15,7 +15,7 @@ impl Step {
     pub fn may_end(&self) -> bool {
         match &self.body {
             Body::Group(members) => members.iter().any(Self::may_end),
-            Body::Use(_) => self.and_inside().iter().any(|step| step.ending() == Some(Ending::HandedOver)),
+            Body::Use(_) => self.and_inside().iter().any(|step| step.ending() == Some(RunEnding::HandedOver)),
             _ => self.ending().is_some(),
         }
     }
@@ -25,7 +25,7 @@ impl Runbook {
     /// The used runbook that an `end` finishes, by its `use` step; `None` if it finishes the whole run.
     pub fn ended_by(&self, end: &Step) -> Option<&Step> {
         let user = self.around(end).into_iter().rfind(|outer| matches!(outer.body, Body::Use(_)));
-        user.filter(|_| end.ending() == Some(Ending::Done))
+        user.filter(|_| end.ending() == Some(RunEnding::Done))
     }
 
     /// The conditions that are false at a step of this runbook, since an earlier `end` would have kept the run from it.

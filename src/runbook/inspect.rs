@@ -7,13 +7,13 @@ use std::sync::Arc;
 use serde_json::{Map, Value as Json, json};
 
 use super::model::{Body, Reach, Step};
-use refloat_action::inspect::{Inspect, Share};
+use refloat_action::inspect::{InspectStep, InspectionShare};
 use refloat_base::span::Span;
 use refloat_template::Data;
 use refloat_text::{self as text, Node, Sp, Tree};
 
 impl Step {
-    pub fn inspection(&self) -> Option<&Inspect> {
+    pub fn inspection(&self) -> Option<&InspectStep> {
         if let Body::Controller(action) = &self.body { action.inspection() } else { None }
     }
 }
@@ -22,7 +22,7 @@ impl Step {
 pub(super) fn followers(
     step: &mut Step,
     tree: &Tree,
-    inspect: &Arc<Inspect>,
+    inspect: &Arc<InspectStep>,
     decode: &mut dyn FnMut(&Tree) -> Option<Step>,
 ) -> (Vec<Step>, Option<Step>) {
     // variables are usually made of what it finds
@@ -41,7 +41,7 @@ pub(super) fn followers(
     let mut next = Vec::new();
     if let Some(Sp { value: name, span }) = &inspect.each {
         let own = json!(format!("{{{{outputs.{id}.each[host.name]}}}}"));
-        let share = Share { of: Arc::clone(inspect), own: Data::from_tree(&text::from_json(&own, *span)) };
+        let share = InspectionShare { of: Arc::clone(inspect), own: Data::from_tree(&text::from_json(&own, *span)) };
         let new =
             like(json!({ "id": name, "title": "Keep what is known of each server", "set": { "own": own } }), *span);
         next.extend(new.map(|new| Step {

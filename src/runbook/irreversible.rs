@@ -154,5 +154,5 @@ pub fn names_in<'a>(text: &'a dyn AnyText, root: &'a str) -> impl Iterator<Item 
 
 /// Whether a guard asks a host itself, and does not only read what earlier steps have found.
 pub fn is_live(guard: &Guard) -> bool {
-    guard.observes() != refloat_action::check::Observes::Nothing
+    guard.observes() != refloat_action::check::ObservedChanges::Nothing
 }

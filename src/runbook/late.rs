@@ -1,14 +1,14 @@
 //! Classifies steps for deferred work (`reach: later`): changes, and the guards before them.
 
 use super::{Body, Judge, Reach, Runbook, Step};
-use refloat_action::Effect;
-use refloat_action::check::Observes;
+use refloat_action::RerunEffect;
+use refloat_action::check::ObservedChanges;
 use refloat_action::guard::Guard;
 
 impl Step {
     /// Whether it is an action that may change a host.
     pub fn changes_hosts(&self) -> bool {
-        matches!(&self.body, Body::Action(action) if action.effect() != Effect::Reads)
+        matches!(&self.body, Body::Action(action) if action.effect() != RerunEffect::Reads)
     }
 
     /// Whether only a run that a person has started gets past it: it is a gate or a change.
@@ -37,7 +37,8 @@ impl Runbook {
     pub fn unguarded_change<'a>(&self, late: &'a Step) -> Option<&'a Step> {
         let mut gathered = false;
         for step in late.and_inside() {
-            let looks = |guards: &[Guard]| gathered || guards.iter().any(|guard| guard.observes() != Observes::Nothing);
+            let looks =
+                |guards: &[Guard]| gathered || guards.iter().any(|guard| guard.observes() != ObservedChanges::Nothing);
             let mut still = step.still.iter().filter_map(|id| self.step(&id.value));
             if still.any(|asked| matches!(&asked.body, Body::Judge(Judge::Require, guards) if looks(guards))) {
                 return None;

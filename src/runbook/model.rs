@@ -8,8 +8,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use refloat_action::guard::Guard;
-use refloat_action::probe::{Parse, Probe};
-use refloat_action::{Action, ControllerAction, Effect};
+use refloat_action::probe::{ParseFormat, Probe};
+use refloat_action::{Action, ControllerAction, RerunEffect};
 use refloat_base::span::{SourceId, Span};
 use refloat_inventory::Selector;
 use refloat_template::{Data, Expr, Plain, Text};
@@ -171,7 +171,7 @@ pub struct Step {
     pub still: Vec<Sp<String>>,
     pub surroundings: Surroundings,
     /// Parser for the output of `run`.
-    pub parse: Option<Parse>,
+    pub parse: Option<ParseFormat>,
     /// Named values of its result.
     pub outputs: IndexMap<String, Expr>,
     /// A log watch around the action.
@@ -405,7 +405,7 @@ impl Step {
 
     /// Whether it restarts or reloads a service.
     pub fn restarts_service(&self) -> bool {
-        matches!(&self.body, Body::Action(action) if action.key() == "service" && action.effect() == Effect::Once)
+        matches!(&self.body, Body::Action(action) if action.key() == "service" && action.effect() == RerunEffect::Once)
     }
 
     /// The same, also for a command that reads like a restart or a reload.

@@ -4,7 +4,7 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use refloat_action::guard::Amount;
+use refloat_action::guard::CountBound;
 use refloat_base::diag::Diagnostics;
 use refloat_inventory::Selector;
 use refloat_template::{AnyText, Expr};
@@ -22,7 +22,7 @@ pub struct Pick {
     /// Only the one that ranks first.
     pub ranking: Option<Ranking>,
     /// Number of hosts to keep.
-    pub amount: Amount,
+    pub amount: CountBound,
 }
 
 /// Sort keys for candidates, compared in order.
@@ -98,13 +98,18 @@ impl Pick {
                 Some(Ranking::Highest(list.0))
             }
         };
-        let written = Amount::decode(fields.exactly, fields.at_least, fields.at_most, diags);
-        let usual =
-            if ranking.is_some() { Amount::Exactly(Quantity::Number(1)) } else { Amount::AtLeast(Quantity::Number(1)) };
+        let written = CountBound::decode(fields.exactly, fields.at_least, fields.at_most, diags);
+        let usual = if ranking.is_some() {
+            CountBound::Exactly(Quantity::Number(1))
+        } else {
+            CountBound::AtLeast(Quantity::Number(1))
+        };
         let amount = written.unwrap_or(usual);
         let one = matches!(
             amount,
-            Amount::Exactly(Quantity::Number(1)) | Amount::AtLeast(Quantity::Number(0 | 1)) | Amount::AtMost(_)
+            CountBound::Exactly(Quantity::Number(1))
+                | CountBound::AtLeast(Quantity::Number(0 | 1))
+                | CountBound::AtMost(_)
         );
         if ranking.is_some() && !one {
             let at = ["exactly", "at_least"].iter().find_map(|key| text::key_span(tree, key)).unwrap_or(tree.span);

@@ -30,7 +30,7 @@ pub struct Repeat {
 #[schemars(rename = "repeat", deny_unknown_fields)]
 pub(super) struct Fields {
     /// The guards to check after each round. A host for which they hold is done.
-    #[schemars(with = "refloat_action::schema::Guards")]
+    #[schemars(with = "refloat_action::schema::GuardsForm")]
     until: Tree,
     /// The most rounds; after them, the step fails.
     at_most: Sp<u32>,

@@ -56,7 +56,7 @@ const OWN: &[About] = &[
         about: "Read values from hosts and save them as outputs.",
         effect: "reads",
         example: "id: see\nhosts: web\ngather:\n  version: { command: web --version }\n  size: { path: /srv/web, value: result.size_bytes, optional: true }\n",
-        schema: |g| map_of(&g.subschema_for::<actions::Probe>()),
+        schema: |g| map_of(&g.subschema_for::<actions::ProbeForm>()),
     },
     About {
         key: "look",
@@ -64,7 +64,7 @@ const OWN: &[About] = &[
         effect: "reads, and never fails",
         example: "id: see\nhosts: web\nlook:\n  usage: df -h /srv/web\n  status: { http: \"http://127.0.0.1:8080/status\", parse: json }\n",
         schema: |g| {
-            let entry = json_schema!({ "anyOf": [{ "type": "string" }, g.subschema_for::<actions::Probe>()] });
+            let entry = json_schema!({ "anyOf": [{ "type": "string" }, g.subschema_for::<actions::ProbeForm>()] });
             json_schema!({ "anyOf": [{ "type": "string" }, map_of(&entry)] })
         },
     },
@@ -80,7 +80,7 @@ const OWN: &[About] = &[
         about: "Read the servers of a built-in system, get the advice, and refuse a way that is not safe.",
         effect: "reads",
         example: "id: cluster\ninspect: { system: consul, servers: web }\n",
-        schema: |g| g.subschema_for::<inspect::Fields>(),
+        schema: |g| g.subschema_for::<inspect::InspectFields>(),
     },
     About {
         key: "pick",
@@ -94,7 +94,7 @@ const OWN: &[About] = &[
         about: "Check that guards hold; if not, the run is refused, or fails after its first change.",
         effect: "reads",
         example: "id: safe\nhosts: web\nrequire: { path: /srv/web, message: there is nothing to serve }\n",
-        schema: |g| g.subschema_for::<actions::Guards>(),
+        schema: |g| g.subschema_for::<actions::GuardsForm>(),
     },
     About {
         key: "steps",
@@ -108,7 +108,7 @@ const OWN: &[About] = &[
         about: "Check for the outage that the runbook is for; if the guards do not hold, there is nothing to recover.",
         effect: "reads",
         example: "id: lost\nsymptom: { down: { hosts: web, ports: [ 80 ] } }\n",
-        schema: |g| g.subschema_for::<actions::Guards>(),
+        schema: |g| g.subschema_for::<actions::GuardsForm>(),
     },
     About {
         key: "use",

@@ -8,8 +8,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use refloat_action::guard::Guard;
-use refloat_action::inspect::Inspect;
-use refloat_action::probe::{Parse, Probe};
+use refloat_action::inspect::InspectStep;
+use refloat_action::probe::{ParseFormat, Probe};
 use refloat_action::registry::{self, Leaf};
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Span;
@@ -42,7 +42,7 @@ pub(super) struct Fields {
     /// Conditions; the step is skipped unless all are true.
     when: Option<OneOrMany<Expr>>,
     /// Guards that hold once the step is done: if they hold before, it is skipped; after it, they must hold.
-    #[schemars(with = "Option<refloat_action::schema::Guards>")]
+    #[schemars(with = "Option<refloat_action::schema::GuardsForm>")]
     done_when: Option<Tree>,
     /// Earlier `symptom` and `require` steps to check again directly before this one.
     still: Option<OneOrMany<Sp<String>>>,
@@ -70,14 +70,14 @@ pub(super) struct Fields {
     #[schemars(with = "Option<super::watch::Fields>")]
     watch: Option<Tree>,
     /// Guards that must hold after the step.
-    #[schemars(with = "Option<refloat_action::schema::Guards>")]
+    #[schemars(with = "Option<refloat_action::schema::GuardsForm>")]
     verify: Option<Tree>,
     /// Guards that hold once the step cannot be undone any more. They are checked before an undo, on the hosts where the
     /// step has started. If they hold or are unknown, nothing is undone.
-    #[schemars(with = "Option<refloat_action::schema::Guards>")]
+    #[schemars(with = "Option<refloat_action::schema::GuardsForm>")]
     no_return: Option<Tree>,
     /// Guards that hold on a host where this step has kept a copy of the data. A resumed run makes that copy again, and a run that follows a way of `quorum` needs it.
-    #[schemars(with = "Option<refloat_action::schema::Guards>")]
+    #[schemars(with = "Option<refloat_action::schema::GuardsForm>")]
     backed_up: Option<Tree>,
     /// How to undo the step: `auto`, `again`, `none`, or a list of actions. In a list, `auto` undoes what the step did.
     #[schemars(with = "Option<super::schema::UndoForm>")]
@@ -138,7 +138,7 @@ pub(super) struct Decoder<'a> {
     /// The ids of the steps so far that run on the `hosts` of `defaults`.
     on_default_hosts: HashSet<String>,
     /// The `inspect` steps so far, by their ids.
-    inspections: IndexMap<String, Arc<Inspect>>,
+    inspections: IndexMap<String, Arc<InspectStep>>,
 }
 
 impl Decoder<'_> {
@@ -246,7 +246,7 @@ impl Decoder<'_> {
             done_when: guards(&fields.done_when),
             still: fields.still.map(|many| many.0).unwrap_or_default(),
             surroundings: inner.surroundings,
-            parse: fields.parse.as_ref().and_then(|tree| Parse::decode(tree, diags)),
+            parse: fields.parse.as_ref().and_then(|tree| ParseFormat::decode(tree, diags)),
             outputs: fields.outputs,
             watch: fields.watch.as_ref().and_then(|tree| Watch::decode(tree, diags)),
             verify: guards(&fields.verify),
@@ -356,7 +356,7 @@ impl Decoder<'_> {
             }
             "look" => self.probes(id, look::entries(tree, diags)?, look::entry),
             "inspect" => {
-                let Some(own) = Inspect::decode(id, tree, &self.inspections, diags).map(Arc::new) else {
+                let Some(own) = InspectStep::decode(id, tree, &self.inspections, diags).map(Arc::new) else {
                     self.broken.steps.insert(tree.get("as").and_then(|id| id.text()).unwrap_or("server").to_owned());
                     self.broken.sections.insert("targets");
                     return None;

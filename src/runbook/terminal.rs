@@ -1,6 +1,6 @@
 //! Checks `terminal: true`: a person has the command's input and output, and it runs at most once.
 
-use refloat_action::Program;
+use refloat_action::InvokedProgram;
 use refloat_base::diag::Diagnostics;
 use refloat_text::{self as text, Tree};
 
@@ -39,7 +39,7 @@ pub(super) fn check(step: &Step, tree: &Tree, diags: &Diagnostics) {
     for (at, key, help) in own.filter_map(|(map, (key, help))| Some((text::key_span(map, key)?, key, *help))) {
         diags.error("not-together", at, format!("`{key}` cannot be used with `terminal`")).help(help);
     }
-    if action.invoked().is_some_and(|invoked| matches!(invoked.program, Program::Script(_))) {
+    if action.invoked().is_some_and(|invoked| matches!(invoked.program, InvokedProgram::Script(_))) {
         diags
             .error("not-together", span, "a script cannot be used with `terminal`")
             .help("write a command that a person could copy; `file` can put a script on the host first");

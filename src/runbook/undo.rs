@@ -2,7 +2,7 @@
 
 use indexmap::IndexMap;
 
-use refloat_action::Effect;
+use refloat_action::RerunEffect;
 use refloat_base::diag::Diagnostics;
 use refloat_base::nearest::suggest;
 use refloat_text::{Node, Sp, Tree};
@@ -18,7 +18,7 @@ pub(super) fn alone(step: &Step, undo: Option<&Tree>, diags: &Diagnostics) {
     });
     if let (Some(auto), Body::Action(action)) = (auto, &step.body)
         && !action.undoes_itself()
-        && action.effect() != Effect::Reads
+        && action.effect() != RerunEffect::Reads
     {
         let message = format!("`{}` cannot be undone automatically", action.key());
         let help = "list the actions that undo it, or write `none`";

@@ -34,13 +34,13 @@ pub struct Wait {
 #[schemars(rename = "wait", deny_unknown_fields)]
 pub(super) struct Fields {
     /// The guards to wait for.
-    #[schemars(with = "refloat_action::schema::Guards")]
+    #[schemars(with = "refloat_action::schema::GuardsForm")]
     until: Tree,
     /// The time limit; after it, the step fails.
     within: Option<Sp<Dur>>,
     /// A probe whose number, or map of numbers, grows while the hosts work. `within` then counts only time without growth,
     /// and its end undoes nothing.
-    #[schemars(with = "Option<refloat_action::schema::Probe>")]
+    #[schemars(with = "Option<refloat_action::schema::ProbeForm>")]
     progress: Option<Tree>,
     /// How often to check; default: 500ms.
     every: Option<Sp<Dur>>,

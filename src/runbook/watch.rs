@@ -5,7 +5,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use refloat_action::guard::{Amount, Guard};
+use refloat_action::guard::{CountBound, Guard};
 use refloat_action::probe::Probe;
 use refloat_base::diag::Diagnostics;
 use refloat_base::patience::stretch;
@@ -49,7 +49,7 @@ pub struct Entry {
     pub span: Span,
     pub pattern: Pattern,
     /// On how many hosts; on every one when not written.
-    pub amount: Option<Amount>,
+    pub amount: Option<CountBound>,
     /// A later line that takes it back.
     pub revoked_by: Option<Text<Plain>>,
     /// Once it was said anywhere, undo is refused.
@@ -78,13 +78,13 @@ pub(super) struct Fields {
     within: Option<Sp<Dur>>,
     /// A probe whose number, or map of numbers, grows while the hosts work. `within` then counts only time without growth,
     /// and its end undoes nothing.
-    #[schemars(with = "Option<refloat_action::schema::Probe>")]
+    #[schemars(with = "Option<refloat_action::schema::ProbeForm>")]
     progress: Option<Tree>,
     /// How long the result must stay the same.
     settle: Option<Sp<Dur>>,
     /// Guards that decide instead of the lines: the watch passes once they have held for `settle`. Missing lines of
     /// `expect` are then only reported; a line of `never` still fails the step.
-    #[schemars(with = "Option<refloat_action::schema::Guards>")]
+    #[schemars(with = "Option<refloat_action::schema::GuardsForm>")]
     until: Option<Tree>,
     /// Lines that must appear.
     #[serde(default)]
@@ -134,7 +134,7 @@ impl Watch {
             for entry in &expect {
                 let why = match (&entry.amount, &entry.revoked_by) {
                     (_, Some(_)) => "`revoked_by`",
-                    (Some(Amount::Exactly(_)), None) => "`exactly`",
+                    (Some(CountBound::Exactly(_)), None) => "`exactly`",
                     _ => continue,
                 };
                 diags
@@ -202,7 +202,7 @@ impl Entry {
                 matches.map(Pattern::Matches).or_else(|| line.map(Pattern::Line)).unwrap_or_else(nothing)
             }
         };
-        let amount = Amount::decode(fields.exactly, fields.at_least, fields.at_most, diags);
+        let amount = CountBound::decode(fields.exactly, fields.at_least, fields.at_most, diags);
         Some(Self { span: tree.span, pattern, amount, revoked_by: fields.revoked_by, no_return: fields.no_return })
     }
 }

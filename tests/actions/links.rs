@@ -5,8 +5,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use refloat::action::registry::{self, Leaf};
-use refloat::action::transfer::Route;
-use refloat::action::{Cx, Holes, Login, Logs, Ready};
+use refloat::action::transfer::TransferRoute;
+use refloat::action::{ActionContext, LogsToMark, PlaceholderPolicy, PreparedAction, StepLogin};
 use refloat::base::diag::Diagnostics;
 use refloat::base::digest::Digest;
 use refloat::base::ids::{RunId, UnitKey};
@@ -60,12 +60,12 @@ fn stand_ins(bench: &Bench) -> String {
 }
 
 /// An action, ready to be carried out.
-fn prepared(key: &str, text: &str) -> Box<dyn Ready> {
+fn prepared(key: &str, text: &str) -> Box<dyn PreparedAction> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::default());
     let tree = text::parse(sources.add("it.yaml", text), text, &diags).expect("YAML");
     let Some(Leaf::Action(action)) = registry::decode(key, &tree, &diags) else { panic!("an action") };
-    let login = Login::default();
-    let cx = Cx {
+    let login = StepLogin::default();
+    let cx = ActionContext {
         is_final: false,
         start_follows: false,
         scope: &Nothing,
@@ -75,8 +75,8 @@ fn prepared(key: &str, text: &str) -> Box<dyn Ready> {
         run: "r",
         template: &|_| None,
         files: &|_| None,
-        holes: Holes::No,
-        route: Route::default(),
+        holes: PlaceholderPolicy::No,
+        route: TransferRoute::default(),
     };
     action.prepare(&cx).expect("it can be carried out")
 }
@@ -163,7 +163,7 @@ async fn a_restart_that_another_process_asked_for_is_found_and_not_asked_for_aga
         let writer = HostWriter::new(&*link, permit());
         let asks = until("it is asked for a restart", || asked.exists());
         tokio::select! {
-            ended = ready.apply(&writer, Logs::default()) => panic!("{ended:?}"),
+            ended = ready.apply(&writer, LogsToMark::default()) => panic!("{ended:?}"),
             () = asks => {}
         }
     }
@@ -171,7 +171,8 @@ async fn a_restart_that_another_process_asked_for_is_found_and_not_asked_for_aga
     restart(&mut sshd);
     let second = routes();
     let link = second.connect(&host).await.expect("a link");
-    let applied = ready.apply(&HostWriter::new(&*link, permit()), Logs::default()).await.expect("it has restarted");
+    let applied =
+        ready.apply(&HostWriter::new(&*link, permit()), LogsToMark::default()).await.expect("it has restarted");
     assert!(applied.changed);
     assert_eq!(fs::read_to_string(asked).expect("asked"), "reboot\n");
     link.finish(Claims::Remove).await;
@@ -194,11 +195,11 @@ async fn a_copy_that_went_with_its_connection_is_made_again() {
     assert_eq!(copies(), 1);
     kill_master(&sshd);
     until("the host took the copy away", || copies() == 0).await;
-    let applied = ready.apply(&writer, Logs::default()).await.expect("it is there");
+    let applied = ready.apply(&writer, LogsToMark::default()).await.expect("it is there");
     assert!(applied.changed);
     assert_eq!((fs::read_to_string(&place).expect("a file").as_str(), copies()), ("new", 0));
     // asked once more, as by a process that goes on, it says the same
-    assert!(ready.apply(&writer, Logs::default()).await.expect("it is there").changed);
+    assert!(ready.apply(&writer, LogsToMark::default()).await.expect("it is there").changed);
     link.finish(Claims::Remove).await;
 }
 
@@ -224,7 +225,7 @@ async fn a_download_whose_link_is_lost_in_the_middle_is_begun_again() {
         until("it is sent", sends).await;
         kill_master(&sshd);
     };
-    let (applied, ()) = tokio::join!(ready.apply(&writer, Logs::default()), lose);
+    let (applied, ()) = tokio::join!(ready.apply(&writer, LogsToMark::default()), lose);
     let (name, content) = applied.expect("it is fetched").artifact.expect("what was fetched");
     assert!(name == "much" && content == much);
     link.finish(Claims::Remove).await;

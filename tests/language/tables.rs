@@ -6,7 +6,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use refloat::action::probe::Parse;
+use refloat::action::probe::ParseFormat;
 use refloat::template::Value;
 
 use crate::support::TestEnv;
@@ -21,7 +21,7 @@ fn recorded(name: &str) -> String {
 
 /// The cells of a column, with `;` between them: `∅` is null, and `?` unknown. `missing` if there is no such column.
 fn column(text: &str, name: &str) -> String {
-    let rows = match Parse::Table.apply(text) {
+    let rows = match ParseFormat::Table.apply(text) {
         Ok(rows) => rows,
         Err(why) => return why.to_string(),
     };
@@ -198,7 +198,7 @@ fn line_ends_and_byte_order_mark_change_nothing() {
     for file in fs::read_dir(folder()).expect("a folder") {
         let text = fs::read_to_string(file.expect("a file").path()).expect("a table");
         let other = format!("\u{feff}{}", text.replace('\n', "\r\n"));
-        assert_eq!(Parse::Table.apply(&other).ok(), Parse::Table.apply(&text).ok(), "{text}");
+        assert_eq!(ParseFormat::Table.apply(&other).ok(), ParseFormat::Table.apply(&text).ok(), "{text}");
     }
 }
 
@@ -231,7 +231,7 @@ fn line_that_may_be_no_row_is_an_error() {
     ];
     let names = ["kubectl-two", "nomad-job", "free", "psql-unaligned", "psql-expanded", "mariadb-vertical"];
     for text in names.map(recorded).into_iter().chain(written.map(str::to_owned)) {
-        assert_eq!(Parse::Table.apply(&text).ok().map(|rows| rows.to_json()), None, "{text}");
+        assert_eq!(ParseFormat::Table.apply(&text).ok().map(|rows| rows.to_json()), None, "{text}");
     }
 }
 

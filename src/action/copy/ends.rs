@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use tokio::sync::OnceCell;
 
-use crate::check::Missing;
+use crate::check::MissingResource;
 use crate::permissions::{ATTRIBUTES, FUNCTIONS, WRITABLE};
 use crate::staging::{COMMON, PLACE};
-use crate::transfer::Source;
+use crate::transfer::TransferSource;
 use crate::words::refusal;
-use crate::{ActionError, Script, ended};
+use crate::{ActionError, BuiltInScript, ended};
 use refloat_base::digest::Digest;
 use refloat_base::ids::UnitKey;
 use refloat_base::sync::Mutex;
@@ -43,7 +43,7 @@ impl Patience {
 
 #[derive(Debug)]
 pub(super) enum Fault {
-    Blocked(String, Missing<'static>),
+    Blocked(String, MissingResource<'static>),
     /// The staged file was removed when a connection ended.
     Gone,
     /// The link to the source has failed.
@@ -118,7 +118,7 @@ pub(super) struct Sums(Mutex<HashMap<Summed, Arc<OnceCell<String>>>>);
 
 #[derive(Debug)]
 pub(super) struct Sender {
-    pub source: Source,
+    pub source: TransferSource,
     /// May be relative to the working directory of `command`.
     pub path: String,
     pub command: Command,
@@ -169,12 +169,12 @@ fn garbled(answer: &Answer) -> Fault {
 }
 
 /// Asks for the size, mode and stamp of a file.
-pub(super) fn stat(path: &str) -> Script {
-    Script::new("copy-source", format!("{CHECKSUM}{SOURCE}"), &[path])
+pub(super) fn stat(path: &str) -> BuiltInScript {
+    BuiltInScript::new("copy-source", format!("{CHECKSUM}{SOURCE}"), &[path])
 }
 
-fn sum(kind: Kind, path: &str) -> Script {
-    Script::new("copy-sum", format!("{CHECKSUM}{SUM}"), &[kind.word(), path])
+fn sum(kind: Kind, path: &str) -> BuiltInScript {
+    BuiltInScript::new("copy-sum", format!("{CHECKSUM}{SUM}"), &[kind.word(), path])
 }
 
 impl Original {
@@ -189,7 +189,7 @@ impl Original {
 impl Sender {
     /// A fault of the source, with its host in the message.
     pub fn blocked(&self, why: &str) -> Fault {
-        Fault::Blocked(format!("on {}, {why}", self.source.host), Missing::Source)
+        Fault::Blocked(format!("on {}, {why}", self.source.host), MissingResource::Source)
     }
 
     pub fn changed(&self) -> Fault {
@@ -201,7 +201,7 @@ impl Sender {
         if answer.exit == 0 { Ok(answer) } else { Err(self.blocked(&refusal(&answer, &self.source.path))) }
     }
 
-    async fn ask(&self, look: &dyn HostReader, script: Script, size: u64) -> Result<Answer, Fault> {
+    async fn ask(&self, look: &dyn HostReader, script: BuiltInScript, size: u64) -> Result<Answer, Fault> {
         let command = Command { timeout: self.patience.for_bytes(size), ..script.ask(&self.command) };
         self.heard(in_time(look.ask(&command).await.map_err(Fault::Source)?, &self.source.host)?)
     }
@@ -219,7 +219,7 @@ impl Sender {
     }
 
     pub async fn sum(&self, look: &dyn HostReader, original: &Original, kind: Kind) -> Result<String, Fault> {
-        let Source { host, path } = &self.source;
+        let TransferSource { host, path } = &self.source;
         let known =
             Arc::clone(self.sums.0.lock().entry((host.clone(), path.clone(), original.clone(), kind)).or_default());
         let ask = || async { self.ask(look, sum(kind, &self.path), original.size).await.map(|answer| text(&answer)) };
@@ -228,7 +228,7 @@ impl Sender {
 
     /// The command that prints the file.
     pub fn send(&self) -> Command {
-        Script::new("copy-send", SEND, &[&self.path]).ask(&self.command)
+        BuiltInScript::new("copy-send", SEND, &[&self.path]).ask(&self.command)
     }
 }
 
@@ -247,15 +247,15 @@ impl Receiver {
     }
 
     /// Builds a receiver script, which gets `more` as its arguments.
-    pub fn script(&self, (call, text): (&'static str, &str), staged: &str, more: &[&str]) -> Script {
+    pub fn script(&self, (call, text): (&'static str, &str), staged: &str, more: &[&str]) -> BuiltInScript {
         let (follow, keeps) = (if self.follow { "follow" } else { "" }, if self.keeps { "keep" } else { "" });
         let place = [&*self.path, staged, "any", &self.owner, &self.group, &self.mode, follow, &self.backup, keeps];
         let text = format!("{FUNCTIONS}{WRITABLE}{ATTRIBUTES}{CHECKSUM}{PLACE}{COMMON}{RECEIVER}{text}");
-        Script::new(call, text, &[&place[..], more].concat())
+        BuiltInScript::new(call, text, &[&place[..], more].concat())
     }
 
     /// The command for a script that processes `size` bytes.
-    pub fn command(&self, script: Script, size: u64) -> Command {
+    pub fn command(&self, script: BuiltInScript, size: u64) -> Command {
         Command { timeout: self.patience.for_bytes(size), ..script.ask(&self.command) }
     }
 
@@ -268,7 +268,7 @@ impl Receiver {
         }
     }
 
-    async fn ask(&self, look: &dyn HostReader, script: Script, size: u64) -> Result<Answer, Fault> {
+    async fn ask(&self, look: &dyn HostReader, script: BuiltInScript, size: u64) -> Result<Answer, Fault> {
         self.heard(in_time(look.ask(&self.command(script, size)).await?, &self.host)?)
     }
 

@@ -10,10 +10,12 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep_until};
 
-use crate::check::{Depth, Makes, Prediction};
+use crate::check::{CheckDepth, HostEffects, Prediction};
 use crate::staging::{BACKUP, PLACE, SETTLE, links_note};
-use crate::transfer::Source;
-use crate::{ActionError, Applied, Logs, Printed, Ready, Script, body, put_back, succeed};
+use crate::transfer::TransferSource;
+use crate::{
+    ActionError, ActionOutput, ActionResult, BuiltInScript, LogsToMark, PreparedAction, body, put_back, succeed,
+};
 use refloat_base::ids::UnitKey;
 use refloat_base::sync::Mutex;
 use refloat_base::words::bytes;
@@ -81,7 +83,7 @@ impl Limits<'_> {
             sleep_until(end).await;
             after
         };
-        let printed = Printed::default();
+        let printed = ActionOutput::default();
         tokio::select! {
             biased;
             () = self.writer.interrupted() => {
@@ -127,7 +129,12 @@ impl Job {
         Ok(wanted == there)
     }
 
-    async fn predict(&self, look: &dyn HostReader, source: &dyn HostReader, depth: Depth) -> Result<Prediction, Fault> {
+    async fn predict(
+        &self,
+        look: &dyn HostReader,
+        source: &dyn HostReader,
+        depth: CheckDepth,
+    ) -> Result<Prediction, Fault> {
         let found = self.receiver.look(look).await?;
         let original = match self.sender.look(source).await {
             Ok(original) => original,
@@ -135,13 +142,13 @@ impl Job {
             Err(fault) => return self.receiver.has_room(look, 0).await.and(Err(fault)),
         };
         let room = self.receiver.has_room(look, original.size).await;
-        let compares = found.right && (depth == Depth::Changes || room.is_err());
+        let compares = found.right && (depth == CheckDepth::Changes || room.is_err());
         let what = format!("{}, {}", self.summary(), bytes(original.size));
         if compares && self.is_equal((look, source), &original, &found).await? {
             return Ok(Prediction::Holds(what));
         }
         room?;
-        if self.sha256.is_some() && depth == Depth::Changes {
+        if self.sha256.is_some() && depth == CheckDepth::Changes {
             self.source_sum(source, &original, Kind::Sha256).await?;
         }
         Ok(Prediction::WouldChange(match found.size {
@@ -260,7 +267,7 @@ impl Job {
     }
 
     /// Renames the staged file, unless the host has already claimed this part.
-    async fn commit(&self, writer: &HostWriter<'_>, part: &'static str, logs: Logs) -> Result<Done, ActionError> {
+    async fn commit(&self, writer: &HostWriter<'_>, part: &'static str, logs: LogsToMark) -> Result<Done, ActionError> {
         let Staged { round, stamp, size, old_size, kind, sum } = self.staged.lock().clone();
         let staged = self.receiver.staged(&self.receiver.path, Some((writer.key(), round)));
         let text = format!("{BACKUP}{COMMIT}");
@@ -300,7 +307,7 @@ async fn claim(writer: &HostWriter<'_>, work: Work) -> Result<Done, ActionError>
     succeed(writer.run(&work, None).await?, &work)
 }
 
-impl Ready for Job {
+impl PreparedAction for Job {
     fn summary(&self) -> String {
         let (host, path, to) = (&self.sender.source.host, &self.sender.path, &self.receiver);
         let host = if *host == to.host { String::new() } else { format!("{host}:") };
@@ -314,7 +321,7 @@ impl Ready for Job {
     }
 
     fn body(&self) -> String {
-        let (Source { host, path }, user) = (&self.sender.source, self.sender.command.user.as_deref());
+        let (TransferSource { host, path }, user) = (&self.sender.source, self.sender.command.user.as_deref());
         let source = [host.as_str(), path, user.unwrap_or_default(), self.sha256.as_deref().unwrap_or_default()];
         body(&self.receiver.command, &self.receiver.script(("", ""), "", &source).args)
     }
@@ -325,28 +332,28 @@ impl Ready for Job {
         all.into_iter().chain([self.receiver.script(("", COMMIT), "", &[]).text]).collect()
     }
 
-    fn makes(&self) -> Makes {
+    fn makes(&self) -> HostEffects {
         let path = self.receiver.whole_path();
-        Makes::paths(&path, [&*path]).through_links(self.receiver.follow)
+        HostEffects::paths(&path, [&*path]).through_links(self.receiver.follow)
     }
 
     fn writes(&self) -> Option<String> {
         Some(self.receiver.whole_path())
     }
 
-    fn source(&self) -> Option<&Source> {
+    fn source(&self) -> Option<&TransferSource> {
         Some(&self.sender.source)
     }
 
     fn check<'a>(&'a self, look: &'a dyn HostReader) -> BoxFuture<'a, Result<Prediction, ActionError>> {
-        self.check_with(look, look, Depth::Changes)
+        self.check_with(look, look, CheckDepth::Changes)
     }
 
     fn check_with<'a>(
         &'a self,
         look: &'a dyn HostReader,
         source: &'a dyn HostReader,
-        depth: Depth,
+        depth: CheckDepth,
     ) -> BoxFuture<'a, Result<Prediction, ActionError>> {
         Box::pin(async move {
             match self.predict(look, source, depth).await {
@@ -375,12 +382,16 @@ impl Ready for Job {
             let receiver = &self.receiver;
             let script = receiver.script(("copy-unstage", UNSTAGE), &receiver.staged(&receiver.path, None), &[]);
             // skip the usual checks, so that this works whatever is at the destination
-            let script = Script { text: format!("{PLACE}{RECEIVER}{UNSTAGE}"), ..script };
+            let script = BuiltInScript { text: format!("{PLACE}{RECEIVER}{UNSTAGE}"), ..script };
             claim(writer, Work { part: "unstage", ..receiver.command(script, 0).into() }).await.map(drop)
         })
     }
 
-    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(
+        &'a self,
+        writer: &'a HostWriter<'a>,
+        logs: LogsToMark,
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
             let mut done = self.commit(writer, "", logs).await;
             while matches!(done, Err(ActionError::Failed { exit: Some(GONE), .. })) {
@@ -388,14 +399,14 @@ impl Ready for Job {
                 let staged = self.stage_from(next, writer).await?;
                 let part = ROUNDS[staged.round].commit;
                 *self.staged.lock() = staged;
-                done = self.commit(writer, part, Logs::default()).await;
+                done = self.commit(writer, part, LogsToMark::default()).await;
             }
             let done = done?;
             let said = String::from_utf8_lossy(&done.stdout);
             let (verb, size) = said.trim().split_once(' ').unwrap_or_default();
             let size = size.parse().map_or(Value::Null, Value::Int);
             let result = Value::map([("path", Value::str(&*self.receiver.path)), ("size_bytes", size)]);
-            let mut applied = Applied::new(verb == "changed", result);
+            let mut applied = ActionResult::new(verb == "changed", result);
             let notes =
                 [links_note(&self.receiver.path, &done.stderr), self.sender.holes_note().filter(|_| applied.changed)];
             applied.printed.note = notes.into_iter().flatten().reduce(|a, b| format!("{a}; {b}"));
@@ -411,13 +422,13 @@ impl Ready for Job {
         &'a self,
         writer: &'a HostWriter<'a>,
         applied: &'a [UnitKey],
-    ) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
             let receiver = &self.receiver;
             let there = writer.look().ask(&receiver.command(ends::stat(&receiver.path), 0)).await;
             let size = there.ok().and_then(|answer| Original::parse(&answer)).map_or(0, |there| there.size);
             let staged = receiver.staged(&receiver.whole_path(), Some((writer.key(), 0)));
-            let script: Script = receiver.script(("copy-undo", UNDO), &staged, &[]);
+            let script: BuiltInScript = receiver.script(("copy-undo", UNDO), &staged, &[]);
             let work = Work { scratch: vec![staged], ..receiver.command(script.clone(), size).into() };
             let mut undone = put_back(writer, applied, script, &work).await?;
             undone.printed.note = undone.printed.stderr.ends_with(WRITTEN_TO).then(|| {

@@ -16,11 +16,11 @@ use refloat_text::{self as text, FileMode, Node, Scalar, Sp, Tree};
 use refloat_transport::Command;
 
 use super::describe::{also, owned};
-use super::leaf::{Decode, Entry};
-use super::transfer::{Source, SourceHost, SourceUser, Transfer};
+use super::leaf::{ActionEntry, Decode};
+use super::transfer::{SourceUser, Transfer, TransferOrigin, TransferSource};
 use super::words::{invalid, owners, whole_path};
-use super::{Action, Cx, Description, Effect, Holes, Ready, written};
-use crate::supply::Supply;
+use super::{Action, ActionContext, ActionDescription, PlaceholderPolicy, PreparedAction, RerunEffect, written};
+use crate::supply::LikelySupply;
 
 mod ends;
 mod job;
@@ -88,7 +88,7 @@ forms! {
     UserForm, "copy-from-sudo" => |_| json_schema!({ "type": ["boolean", "string"], "examples": [false, "postgres"] });
 }
 
-pub(super) const ENTRY: Entry = Entry {
+pub(super) const ENTRY: ActionEntry = ActionEntry {
     key: "copy",
     about: "Copies a file of any size: from the controller, to it, on a host or between hosts.",
     effect: "idempotent",
@@ -113,16 +113,16 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     {
         diags.error("wrong-value", *span, not_sha256(value));
     }
-    let host = from_host.map_or(SourceHost::Receiver, |tree| source_host(&tree, diags));
+    let host = from_host.map_or(TransferOrigin::Receiver, |tree| source_host(&tree, diags));
     let user = from_sudo.map_or(Some(SourceUser::Step), |tree| source_user(&tree, diags))?;
     let (transfer, target) = (Transfer { from, host, user, to }, Target { owner, group, mode, backup, follow });
     Some(Box::new(CopyFile { key: ENTRY.key, transfer, target, sha256, sums: Mutex::default() }))
 }
 
-fn source_host(tree: &Tree, diags: &Diagnostics) -> SourceHost {
+fn source_host(tree: &Tree, diags: &Diagnostics) -> TransferOrigin {
     match tree.value.text() {
-        Some(text) if text.replace(' ', "") == "{{host.name}}" => SourceHost::Subject,
-        _ => SourceHost::Named(Selector::decode_anyway(tree, diags)),
+        Some(text) if text.replace(' ', "") == "{{host.name}}" => TransferOrigin::Subject,
+        _ => TransferOrigin::Named(Selector::decode_anyway(tree, diags)),
     }
 }
 
@@ -149,14 +149,19 @@ fn not_sha256(text: &str) -> String {
 impl CopyFile {
     /// Implements a `file` whose `upload` is a template: a copy from the controller, read as its login user.
     pub(super) fn upload(key: &'static str, from: Text<Plain>, to: Text<Plain>, target: Target, span: Span) -> Self {
-        let host = SourceHost::Named(Selector::controller(span));
+        let host = TransferOrigin::Named(Selector::controller(span));
         let transfer = Transfer { from, host, user: SourceUser::Login, to };
         Self { key, transfer, target, sha256: None, sums: Mutex::default() }
     }
 
     /// Renders a path on `host`, and returns its base folder if it is relative. The path stays relative, so that a test
     /// can describe it wherever the project is.
-    fn path(&self, text: &Text<Plain>, host: &str, cx: &Cx<'_>) -> Result<(String, Option<String>), EvalError> {
+    fn path(
+        &self,
+        text: &Text<Plain>,
+        host: &str,
+        cx: &ActionContext<'_>,
+    ) -> Result<(String, Option<String>), EvalError> {
         let path = cx.render(text)?;
         if path.is_empty() || path.ends_with('/') {
             return Err(invalid(format!("`{path}` names no file")));
@@ -182,13 +187,13 @@ impl Action for CopyFile {
         self.key
     }
 
-    fn likely_supplies(&self) -> Option<Vec<Supply>> {
+    fn likely_supplies(&self) -> Option<Vec<LikelySupply>> {
         // an empty path may also be that of a program or a unit
-        Some(vec![Supply::Path(String::new())])
+        Some(vec![LikelySupply::Path(String::new())])
     }
 
-    fn effect(&self) -> Effect {
-        Effect::Idempotent
+    fn effect(&self) -> RerunEffect {
+        RerunEffect::Idempotent
     }
 
     fn undoes_itself(&self) -> bool {
@@ -216,19 +221,19 @@ impl Action for CopyFile {
 
     fn brief(&self) -> String {
         let from = match &self.transfer.host {
-            SourceHost::Receiver => String::new(),
-            SourceHost::Subject => " from each host".to_owned(),
-            SourceHost::Named(hosts) => format!(" from {}", hosts.words()),
+            TransferOrigin::Receiver => String::new(),
+            TransferOrigin::Subject => " from each host".to_owned(),
+            TransferOrigin::Named(hosts) => format!(" from {}", hosts.words()),
         };
         format!("copy {}{from} to {}", self.transfer.from.source().value, self.transfer.to.source().value)
     }
 
-    fn describe(&self) -> Description {
+    fn describe(&self) -> ActionDescription {
         let Transfer { from, to, host, .. } = &self.transfer;
         let host = match host {
-            SourceHost::Receiver => String::new(),
-            SourceHost::Subject => " from each host".to_owned(),
-            SourceHost::Named(selector) => format!(" from {}", selector.text()),
+            TransferOrigin::Receiver => String::new(),
+            TransferOrigin::Subject => " from each host".to_owned(),
+            TransferOrigin::Named(selector) => format!(" from {}", selector.text()),
         };
         let Target { owner, group, mode, backup, .. } = &self.target;
         let whose = owned(owner.as_ref(), group.as_ref(), *mode);
@@ -236,14 +241,14 @@ impl Action for CopyFile {
             self.sha256.as_ref().map(|sum| format!("only if its SHA-256 is {}", written(sum))),
             backup.then(|| "a backup is kept beside it".to_owned()),
         ]);
-        Description::new(format!("copies the file {}{host} to {}{whose}{more}", written(from), written(to)))
+        ActionDescription::new(format!("copies the file {}{host} to {}{whose}{more}", written(from), written(to)))
     }
 
-    fn prepare(&self, cx: &Cx<'_>) -> Result<Box<dyn Ready>, EvalError> {
+    fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError> {
         let (route, target) = (&cx.route, &self.target);
         let render = |text: &Option<Text<Plain>>| text.as_ref().map(|text| cx.render(text)).transpose();
         let sha256 = render(&self.sha256)?.map(|sum| sum.trim().to_ascii_lowercase());
-        if let Some(sum) = sha256.as_ref().filter(|sum| !is_sha256(sum) && cx.holes != Holes::Anywhere) {
+        if let Some(sum) = sha256.as_ref().filter(|sum| !is_sha256(sum) && cx.holes != PlaceholderPolicy::Anywhere) {
             return Err(invalid(not_sha256(sum)));
         }
         let (from, from_folder) = self.path(&self.transfer.from, &route.source, cx)?;
@@ -254,7 +259,7 @@ impl Action for CopyFile {
             request: cx.timeout,
         };
         let sender = Sender {
-            source: Source { host: route.source.clone(), path: whole(from_folder.as_deref(), &from) },
+            source: TransferSource { host: route.source.clone(), path: whole(from_folder.as_deref(), &from) },
             path: from,
             // the step's `cwd` and `env` apply only to the receiver
             command: Command { user: route.source_user.clone(), cwd: from_folder, ..Command::default() },

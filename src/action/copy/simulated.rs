@@ -1,6 +1,9 @@
 //! Simulates the scripts of `copy`. A simulated host has no `cksum`, so all its checksums are SHA-256.
 
-use crate::simulated::{Call, Content, Item, Kept, Machine, Simulated, bad, good, sha256};
+use crate::simulated::{
+    ScriptCall, ScriptSimulations, SimulatedBackup, SimulatedContent, SimulatedFile, SimulatedMachine, bad, good,
+    sha256,
+};
 use refloat_transport::Answer;
 
 use super::scripts::GONE;
@@ -8,7 +11,7 @@ use super::scripts::GONE;
 /// The index of a script's first own argument, after those that all receiver scripts share.
 const OWN: usize = 9;
 
-pub(super) const CALLS: Simulated = &[
+pub(super) const CALLS: ScriptSimulations = &[
     ("copy-source", source),
     ("copy-sum", |call, host| {
         let staged = host.staged.get(call.arg(1)).and_then(|item| item.content().map(<[u8]>::to_vec));
@@ -40,16 +43,16 @@ fn name(path: &str) -> &str {
 }
 
 /// The destination path and its current item.
-fn place(call: &Call<'_>, host: &Machine) -> (String, Option<Item>) {
+fn place(call: &ScriptCall<'_>, host: &SimulatedMachine) -> (String, Option<SimulatedFile>) {
     let path = if call.arg(6) == "follow" { host.files.through(call.arg(0)) } else { call.arg(0).to_owned() };
     let now = host.files.get(&path);
     (path, now)
 }
 
-fn source(call: &Call<'_>, host: &mut Machine) -> Answer {
+fn source(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let path = call.arg(0);
     match host.files.get(&host.files.through(path)) {
-        Some(Item { kind: Content::File(content), mode, .. }) => {
+        Some(SimulatedFile { kind: SimulatedContent::File(content), mode, .. }) => {
             good(format!("sha256 {} {mode} {}\n", content.len(), sha256(&content)))
         }
         Some(_) => bad(1, format_args!("{path} is a folder; pack it with tar first")),
@@ -60,13 +63,15 @@ fn source(call: &Call<'_>, host: &mut Machine) -> Answer {
     }
 }
 
-fn target(call: &Call<'_>, host: &mut Machine) -> Answer {
+fn target(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let (path, now) = place(call, host);
     let Some(item) = now else { return good(format!("sha256 - wrong\n{path}\n")) };
     match &item.kind {
-        Content::Link(_) => bad(4, format_args!("{path} is a symbolic link; add follow: true to write through it")),
-        Content::Folder => bad(6, format_args!("{path} is a folder")),
-        Content::File(content) => {
+        SimulatedContent::Link(_) => {
+            bad(4, format_args!("{path} is a symbolic link; add follow: true to write through it"))
+        }
+        SimulatedContent::Folder => bad(6, format_args!("{path} is a folder")),
+        SimulatedContent::File(content) => {
             let right = if item.belongs_to(call.access(3)) { "right" } else { "wrong" };
             good(format!("sha256 {} {right}\n{path}\n", content.len()))
         }
@@ -74,7 +79,7 @@ fn target(call: &Call<'_>, host: &mut Machine) -> Answer {
 }
 
 /// Fails only if the disk is completely full.
-fn room(call: &Call<'_>, host: &mut Machine) -> Answer {
+fn room(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let (path, _) = place(call, host);
     let folder = path.rsplit_once('/').map_or("", |(folder, _)| folder);
     if host.free(&path) > 0 {
@@ -83,12 +88,12 @@ fn room(call: &Call<'_>, host: &mut Machine) -> Answer {
     bad(crate::permissions::NO_ROOM, format_args!("no room in {folder}: 0 KiB are free"))
 }
 
-fn fill(call: &Call<'_>, host: &mut Machine, content: Vec<u8>) -> Answer {
-    host.staged.insert(call.arg(1).to_owned(), call.own(Content::File(content)));
+fn fill(call: &ScriptCall<'_>, host: &mut SimulatedMachine, content: Vec<u8>) -> Answer {
+    host.staged.insert(call.arg(1).to_owned(), call.own(SimulatedContent::File(content)));
     good("")
 }
 
-fn seal(call: &Call<'_>, host: &mut Machine) -> Answer {
+fn seal(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let (_, now) = place(call, host);
     let Some(staged) = host.staged.get_mut(call.arg(1)) else { return bad(GONE, "the staged copy is missing") };
     match &now {
@@ -99,7 +104,7 @@ fn seal(call: &Call<'_>, host: &mut Machine) -> Answer {
     good("sealed\n")
 }
 
-fn commit(call: &Call<'_>, host: &mut Machine) -> Answer {
+fn commit(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let ((path, now), size) = (place(call, host), call.arg(OWN + 1));
     if call.arg(OWN) == "same" {
         return good(format!("same {size}\n"));
@@ -111,18 +116,19 @@ fn commit(call: &Call<'_>, host: &mut Machine) -> Answer {
     if let (Some(was), false) = (&now, call.arg(7).is_empty() || host.files.get(call.arg(7)).is_some()) {
         host.files.put(call.arg(7), was.clone());
     }
-    call.keep(host, Kept::Replaced { was: now, by: call.arg(OWN + 3).to_owned() });
+    call.keep(host, SimulatedBackup::Replaced { was: now, by: call.arg(OWN + 3).to_owned() });
     host.files.set(&path, Some(made));
     good(format!("changed {size}\n"))
 }
 
-fn undo(call: &Call<'_>, host: &mut Machine) -> Answer {
+fn undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let (path, now) = place(call, host);
     let (was, by) = match call.record(host) {
-        Some(Kept::Replaced { was, by }) if was != now => (was, by),
+        Some(SimulatedBackup::Replaced { was, by }) if was != now => (was, by),
         _ => return good("same\n"),
     };
-    let ours = |item: &Item| item.holds(&by) || was.as_ref().is_some_and(|was| was.content() == item.content());
+    let ours =
+        |item: &SimulatedFile| item.holds(&by) || was.as_ref().is_some_and(|was| was.content() == item.content());
     if now.as_ref().is_some_and(|item| !ours(item)) {
         return bad(8, format_args!("{path} has been modified since"));
     }

@@ -1,10 +1,13 @@
 //! Deletes a folder with its contents. One rename sets it aside in a private sibling folder, and another restores it.
 //! The runner deletes the tree later, together with the records of the run (`rf_purge`).
 
-use crate::check::{Makes, Prediction};
+use crate::check::{HostEffects, Prediction};
 use crate::permissions::WRITABLE;
-use crate::simulated::{Call, Content, Kept, Machine, bad, good};
-use crate::{ActionError, Applied, Logs, Ready, Script, blocked, body, put_back, staged_path, succeed, trees};
+use crate::simulated::{ScriptCall, SimulatedBackup, SimulatedContent, SimulatedMachine, bad, good};
+use crate::{
+    ActionError, ActionResult, BuiltInScript, LogsToMark, PreparedAction, blocked, body, put_back, staged_path,
+    succeed, trees,
+};
 use refloat_base::BoxFuture;
 use refloat_base::ids::UnitKey;
 use refloat_template::Value;
@@ -65,13 +68,17 @@ echo changed
 "#;
 
 impl Removal {
-    fn script(&self, mode: &str, aside: &str) -> Script {
+    fn script(&self, mode: &str, aside: &str) -> BuiltInScript {
         let permanent = if self.permanent { "permanent" } else { "" };
-        Script::new("tree", format!("{WRITABLE}{}{SCRIPT}", trees::functions()), &[mode, &self.path, permanent, aside])
+        BuiltInScript::new(
+            "tree",
+            format!("{WRITABLE}{}{SCRIPT}", trees::functions()),
+            &[mode, &self.path, permanent, aside],
+        )
     }
 }
 
-impl Ready for Removal {
+impl PreparedAction for Removal {
     fn summary(&self) -> String {
         format!("delete {} and all in it ({})", self.path, if self.permanent { "for good" } else { "set aside" })
     }
@@ -80,8 +87,8 @@ impl Ready for Removal {
         vec![self.script("go", "").text]
     }
 
-    fn makes(&self) -> Makes {
-        Makes::paths(&self.path, [&*self.path]).removing(&self.path)
+    fn makes(&self) -> HostEffects {
+        HostEffects::paths(&self.path, [&*self.path]).removing(&self.path)
     }
 
     fn body(&self) -> String {
@@ -99,7 +106,11 @@ impl Ready for Removal {
         })
     }
 
-    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(
+        &'a self,
+        writer: &'a HostWriter<'a>,
+        logs: LogsToMark,
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
             let aside = format!("{}.removed", staged_path(&self.path, writer));
             let work = self.script("go", &aside).work(&self.work);
@@ -107,7 +118,8 @@ impl Ready for Removal {
             let changed = !succeed(writer.run(&work, logs.noted).await?, &work)?.stdout.starts_with(b"same");
             let is_aside = changed && !self.permanent;
             let places = [("path", &self.path)].into_iter().chain(is_aside.then_some(("aside", &aside)));
-            let mut applied = Applied::new(changed, Value::map(places.map(|(name, path)| (name, Value::str(&**path)))));
+            let mut applied =
+                ActionResult::new(changed, Value::map(places.map(|(name, path)| (name, Value::str(&**path)))));
             applied.printed.note = is_aside.then(|| {
                 format!(
                     "{} is set aside in {aside} for an undo. If this run ends well, the next one that changes this host \
@@ -127,8 +139,8 @@ impl Ready for Removal {
         &'a self,
         writer: &'a HostWriter<'a>,
         applied: &'a [UnitKey],
-    ) -> BoxFuture<'a, Result<Applied, ActionError>> {
-        let script = Script { call: "tree-undo", text: UNDO.to_owned(), ..self.script("go", "") };
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
+        let script = BuiltInScript { call: "tree-undo", text: UNDO.to_owned(), ..self.script("go", "") };
         Box::pin(put_back(writer, applied, script, &self.work))
     }
 
@@ -139,26 +151,28 @@ impl Ready for Removal {
 }
 
 /// A simulated host's answer to [`SCRIPT`].
-pub(super) fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
+pub(super) fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let path = call.arg(1);
     match host.files.get(path).map(|item| item.kind) {
         None => return good("same\n"),
-        Some(Content::Link(_)) => return bad(3, format_args!("{path} is a symbolic link; name the folder itself")),
-        Some(Content::File(_)) => return bad(4, format_args!("{path} exists and is not a folder")),
-        Some(Content::Folder) => {}
+        Some(SimulatedContent::Link(_)) => {
+            return bad(3, format_args!("{path} is a symbolic link; name the folder itself"));
+        }
+        Some(SimulatedContent::File(_)) => return bad(4, format_args!("{path} exists and is not a folder")),
+        Some(SimulatedContent::Folder) => {}
     }
     if call.arg(0) == "go" {
-        call.keep(host, Kept::Items(host.files.entries(path)));
+        call.keep(host, SimulatedBackup::Items(host.files.entries(path)));
         host.files.set(path, None);
     }
     good("remove\n")
 }
 
 /// A simulated host's answer to [`UNDO`].
-pub(super) fn simulated_undo(call: &Call<'_>, host: &mut Machine) -> Answer {
+pub(super) fn simulated_undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let path = call.arg(1);
     match call.record(host) {
-        Some(Kept::Items(was)) if host.files.entries(path) != was => {
+        Some(SimulatedBackup::Items(was)) if host.files.entries(path) != was => {
             if host.files.get(path).is_some() {
                 return bad(8, format_args!("{path} exists again; move it away, then undo again"));
             }

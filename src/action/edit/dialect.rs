@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use regex::bytes::Regex;
 
-use super::model::{Dialect, NewText, Refusal};
+use super::model::{EditRefusal, FileDialect, NewText};
 use super::syntax;
 use refloat_base::words::last_segment;
 
@@ -13,44 +13,44 @@ pub fn pattern(text: &str) -> Regex {
     Regex::new(&format!("(?s-u){text}")).expect("the patterns of `edit` are valid")
 }
 
-fn table<const N: usize>(rows: [(Dialect, &str); N]) -> Vec<(Dialect, Regex)> {
+fn table<const N: usize>(rows: [(FileDialect, &str); N]) -> Vec<(FileDialect, Regex)> {
     rows.into_iter().map(|(dialect, text)| (dialect, pattern(text))).collect()
 }
 
 /// The paths of each format.
-static PATHS: LazyLock<Vec<(Dialect, Regex)>> = LazyLock::new(|| {
+static PATHS: LazyLock<Vec<(FileDialect, Regex)>> = LazyLock::new(|| {
     let units = "service|socket|timer|mount|automount|swap|slice|target|network|netdev";
     table([
-        (Dialect::Ssh, r"/(sshd?_config(\.d/[^/]+\.conf)?|\.ssh/config)$"),
-        (Dialect::Postgresql, r"/(postgresql(\.\w+)?|recovery)\.conf$|/postgresql/.*conf\.d/[^/]+\.conf$"),
-        (Dialect::Mysql, r"/(\.?my|mariadb|mysqld?)\.cnf$|/(mysql/.*|my\.cnf\.d/[^/]+)\.cnf$"),
-        (Dialect::Php, r"/php[^/]*\.ini$|/php(\.d|/.*)/[^/]+\.ini$"),
-        (Dialect::Systemd, &format!(r"\.({units})(\.d/[^/]+\.conf)?$|^/etc/systemd/.*\.conf$")),
-        (Dialect::Properties, r"\.properties$"),
-        (Dialect::Shell, r"\.(sh|env|profile|bashrc)$|^/etc/(default|sysconfig)/[^/]+$"),
-        (Dialect::Hcl, r"\.(hcl|tf|tfvars|nomad)$"),
-        (Dialect::Redis, r"/(redis|valkey|sentinel)[^/]*\.conf$|^/etc/(redis|valkey)/.*\.conf$"),
-        (Dialect::Plain, r"\.(jsonl|ndjson)$"),
+        (FileDialect::Ssh, r"/(sshd?_config(\.d/[^/]+\.conf)?|\.ssh/config)$"),
+        (FileDialect::Postgresql, r"/(postgresql(\.\w+)?|recovery)\.conf$|/postgresql/.*conf\.d/[^/]+\.conf$"),
+        (FileDialect::Mysql, r"/(\.?my|mariadb|mysqld?)\.cnf$|/(mysql/.*|my\.cnf\.d/[^/]+)\.cnf$"),
+        (FileDialect::Php, r"/php[^/]*\.ini$|/php(\.d|/.*)/[^/]+\.ini$"),
+        (FileDialect::Systemd, &format!(r"\.({units})(\.d/[^/]+\.conf)?$|^/etc/systemd/.*\.conf$")),
+        (FileDialect::Properties, r"\.properties$"),
+        (FileDialect::Shell, r"\.(sh|env|profile|bashrc)$|^/etc/(default|sysconfig)/[^/]+$"),
+        (FileDialect::Hcl, r"\.(hcl|tf|tfvars|nomad)$"),
+        (FileDialect::Redis, r"/(redis|valkey|sentinel)[^/]*\.conf$|^/etc/(redis|valkey)/.*\.conf$"),
+        (FileDialect::Plain, r"\.(jsonl|ndjson)$"),
     ])
 });
 
 /// Lines that only one format has. A key that is commented out counts too.
-static EVIDENCE: LazyLock<Vec<(Dialect, Regex)>> = LazyLock::new(|| {
+static EVIDENCE: LazyLock<Vec<(FileDialect, Regex)>> = LazyLock::new(|| {
     let ssh =
         "(?:password|pubkey|kbdinteractive)authentication|permitrootlogin|usepam|x11forwarding|authorizedkeysfile";
     let postgresql = "listen_addresses|shared_buffers|wal_level|max_wal_senders|primary_conninfo|hot_standby";
     let redis =
         "appendonly|appendfsync|client-output-buffer-limit|dbfilename|maxmemory|maxmemory-policy|protected-mode";
     table([
-        (Dialect::Mysql, r"(?mi)^\[(mysql[a-z_]*|mariadbd?|galera|client-server)\]"),
-        (Dialect::Systemd, r"(?m)^\[(Unit|Service|Install)\]"),
-        (Dialect::Php, r"(?m)^\[PHP\]"),
+        (FileDialect::Mysql, r"(?mi)^\[(mysql[a-z_]*|mariadbd?|galera|client-server)\]"),
+        (FileDialect::Systemd, r"(?m)^\[(Unit|Service|Install)\]"),
+        (FileDialect::Php, r"(?m)^\[PHP\]"),
         (
-            Dialect::Ssh,
+            FileDialect::Ssh,
             &format!(r"(?m)^(?i:#?({ssh}) +[a-z./%]|match +(user|group|host|address|all)\b)|^Host +[^=:\s]"),
         ),
-        (Dialect::Postgresql, &format!(r"(?mi)^#?({postgresql}) *=")),
-        (Dialect::Redis, &format!(r"(?m)^({redis}) +[^=:\s]")),
+        (FileDialect::Postgresql, &format!(r"(?mi)^#?({postgresql}) *=")),
+        (FileDialect::Redis, &format!(r"(?m)^({redis}) +[^=:\s]")),
     ])
 });
 
@@ -77,7 +77,7 @@ const SSH_LISTS: &str = "acceptenv allowgroups allowusers authenticationmethods 
 const REDIS_CLASSES: [&str; 4] = ["client-output-buffer-limit", "rename-command", "sentinel", "user"];
 
 /// The place of a new value.
-pub struct Slot<'a> {
+pub struct ValueSlot<'a> {
     pub key: &'a str,
     pub separator: &'a [u8],
     /// The quote around the old value.
@@ -92,7 +92,7 @@ pub fn is_scalar(value: &[u8]) -> bool {
     SCALAR.is_match(value)
 }
 
-impl Dialect {
+impl FileDialect {
     pub fn of_path(path: &str) -> Self {
         let found = PATHS.iter().find(|(_, paths)| paths.is_match(path.as_bytes()));
         found.map_or(Self::Unknown, |(dialect, _)| *dialect)
@@ -153,7 +153,7 @@ impl Dialect {
     }
 
     /// Writes a value so that the file's program reads it as it is.
-    pub fn spell(self, new: &NewText, slot: &Slot<'_>) -> Result<String, Refusal> {
+    pub fn spell(self, new: &NewText, slot: &ValueSlot<'_>) -> Result<String, EditRefusal> {
         let (text, quote) = (new.text.as_str(), slot.quote);
         let is_word = |signs: &str| text.chars().all(|c| c.is_alphanumeric() || signs.contains(c));
         let is_clean = text.trim() == text && !text.ends_with('\\');
@@ -169,8 +169,8 @@ impl Dialect {
                 let splits = has_words && new.inserts("\"'\\$;") || slot.key == "Environment" && !assigns();
                 (is_clean && !expands && !splits).then(|| text.to_owned())
             }
-            Self::Hcl if quote.is_none() && !syntax::is_hcl_value(text) => return Err(Refusal::BareString),
-            _ if is_quoted(text) && !is_quoted(&new.own) && !new.is_secret => return Err(Refusal::Quoted),
+            Self::Hcl if quote.is_none() && !syntax::is_hcl_value(text) => return Err(EditRefusal::BareString),
+            _ if is_quoted(text) && !is_quoted(&new.own) && !new.is_secret => return Err(EditRefusal::Quoted),
             _ if is_quoted(&new.own) => (!new.inserts("\"'\\$`")).then(|| text.to_owned()),
             Self::Postgresql if quote.is_none() && PG_WORD.is_match(text.as_bytes()) => Some(text.to_owned()),
             Self::Postgresql => Some(format!("'{}'", text.replace('\\', "\\\\").replace('\'', "''"))),
@@ -189,9 +189,9 @@ impl Dialect {
             Self::Php if quote != Some('\'') && !text.contains(['"', '\\', '$']) => Some(format!("\"{text}\"")),
             Self::Php => (!text.is_empty() && !text.contains('\'')).then(|| format!("'{text}'")),
             Self::Ssh => for_ssh(new, slot),
-            Self::Unknown | Self::Hcl | Self::Redis => return for_any(new, slot).ok_or(Refusal::UnknownFormat),
+            Self::Unknown | Self::Hcl | Self::Redis => return for_any(new, slot).ok_or(EditRefusal::UnknownFormat),
         };
-        written.ok_or(Refusal::Unquotable)
+        written.ok_or(EditRefusal::Unquotable)
     }
 }
 
@@ -228,7 +228,7 @@ fn for_a_shell(value: &str, quote: Option<char>) -> String {
 }
 
 /// A command is the rest of its line, and a path is one word. So is an inserted value, unless the key takes a list.
-fn for_ssh(new: &NewText, Slot { key, quote, .. }: &Slot<'_>) -> Option<String> {
+fn for_ssh(new: &NewText, ValueSlot { key, quote, .. }: &ValueSlot<'_>) -> Option<String> {
     let (text, key) = (new.text.as_str(), key.to_ascii_lowercase());
     if text.is_empty() || text.trim() != text || text.starts_with(['=', '#']) {
         return None;
@@ -248,7 +248,7 @@ fn for_ssh(new: &NewText, Slot { key, quote, .. }: &Slot<'_>) -> Option<String> 
 }
 
 /// Writes only what shells, INI files and lists of directives read alike. A sign in the runbook's own text is its author's choice.
-fn for_any(new: &NewText, slot: &Slot<'_>) -> Option<String> {
+fn for_any(new: &NewText, slot: &ValueSlot<'_>) -> Option<String> {
     let text = new.text.as_str();
     let may_be_shell = slot.separator == b"=" && !slot.is_ini;
     let expands = new.inserts("$`") || may_be_shell && text.contains(['$', '`']);

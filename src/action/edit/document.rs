@@ -8,7 +8,7 @@ use serde_json::Value as Json;
 use serde_json::ser::{PrettyFormatter, Serializer};
 
 use super::dialect::is_scalar;
-use super::model::{KeyPath, NewValue, Refusal, Syntax};
+use super::model::{EditRefusal, KeyPath, NewValue, ValueSyntax};
 use refloat_base::diag::{Diagnostics, Severity};
 use refloat_base::span::SourceId;
 use refloat_template::Value;
@@ -18,10 +18,10 @@ use refloat_text::{self as text, Node, Sp, Tree, yaml};
 pub fn entry(
     bytes: &[u8],
     end: &str,
-    syntax: Syntax,
+    syntax: ValueSyntax,
     key: &KeyPath,
     value: Option<&NewValue>,
-) -> Result<Vec<u8>, Refusal> {
+) -> Result<Vec<u8>, EditRefusal> {
     let text = readable(bytes);
     let root = parse(&text, syntax)?;
     let found = walk(&root, key)?;
@@ -29,7 +29,7 @@ pub fn entry(
     let mut wanted = before.clone();
     let (range, with) = match (value, found.missing.split_first(), found.steps.last()) {
         (None, Some(_), _) | (_, None, None) => return Ok(bytes.to_vec()),
-        (None, None, Some(Step { key: None, .. })) => return Err(Refusal::Item(key.parts.join("."))),
+        (None, None, Some(Step { key: None, .. })) => return Err(EditRefusal::Item(key.parts.join("."))),
         (None, None, Some(Step { parent, key: Some(key), .. })) => {
             let map = found.place(&mut wanted, 1).and_then(Json::as_object_mut);
             map.map(|map| map.shift_remove(&key.value));
@@ -45,7 +45,7 @@ pub fn entry(
             found.place(&mut wanted, 0).into_iter().for_each(|place| place.clone_from(&new.json));
             document.replace(step, new)
         }
-        (Some(_), Some(_), _) if key.dotted && key.has_index() => return Err(Refusal::Index(key.parts.join("."))),
+        (Some(_), Some(_), _) if key.dotted && key.has_index() => return Err(EditRefusal::Index(key.parts.join("."))),
         (Some(new), Some((first, rest)), last) => {
             let nested = |keys: &[String]| {
                 let json = keys.iter().rfold(new.json.clone(), |inner, key| Json::from_iter([(key.clone(), inner)]));
@@ -58,7 +58,7 @@ pub fn entry(
             }
         }
     };
-    let entangled = || Refusal::Entangled(key.parts.join("."));
+    let entangled = || EditRefusal::Entangled(key.parts.join("."));
     let (head, tail) = bytes.get(..range.start).zip(bytes.get(range.end..)).ok_or_else(entangled)?;
     let after = [head, with.replace('\n', end).as_bytes(), tail].concat();
     let mut got = parse(&readable(&after), syntax).map(|tree| data(&tree)).map_err(|_| entangled())?;
@@ -72,7 +72,7 @@ pub fn entry(
 }
 
 /// The value of a key on one line, if the document has it.
-pub fn value(bytes: &[u8], syntax: Syntax, key: &KeyPath) -> Option<String> {
+pub fn value(bytes: &[u8], syntax: ValueSyntax, key: &KeyPath) -> Option<String> {
     let root = parse(&readable(bytes), syntax).ok()?;
     let found = walk(&root, key).ok().filter(|found| found.missing.is_empty())?;
     let tree = found.steps.last()?.value;
@@ -90,9 +90,9 @@ fn data(tree: &Tree) -> Json {
 }
 
 /// Empty YAML parses as null.
-fn parse(text: &str, syntax: Syntax) -> Result<Tree, Refusal> {
-    let invalid = |why| Refusal::Invalid { syntax: if syntax == Syntax::Json { "JSON" } else { "YAML" }, why };
-    if syntax == Syntax::Json {
+fn parse(text: &str, syntax: ValueSyntax) -> Result<Tree, EditRefusal> {
+    let invalid = |why| EditRefusal::Invalid { syntax: if syntax == ValueSyntax::Json { "JSON" } else { "YAML" }, why };
+    if syntax == ValueSyntax::Json {
         serde_json::from_str::<serde::de::IgnoredAny>(text).map_err(|error| invalid(error.to_string()))?;
     }
     let diags = Diagnostics::new();
@@ -137,12 +137,12 @@ impl Found<'_> {
     }
 }
 
-fn walk<'a>(root: &'a Tree, key: &'a KeyPath) -> Result<Found<'a>, Refusal> {
+fn walk<'a>(root: &'a Tree, key: &'a KeyPath) -> Result<Found<'a>, EditRefusal> {
     let (mut steps, mut rest, mut parent) = (Vec::new(), key.parts.as_slice(), root);
     while let Some(next) = rest.first() {
         let nowhere = |kind: String| {
             let above = key.parts[..key.parts.len() - rest.len()].join(".");
-            Refusal::NoSuchPlace {
+            EditRefusal::NoSuchPlace {
                 key: if above.is_empty() { ".".to_owned() } else { above },
                 kind,
                 wanted: next.clone(),
@@ -155,7 +155,7 @@ fn walk<'a>(root: &'a Tree, key: &'a KeyPath) -> Result<Found<'a>, Refusal> {
                 let mut names = lengths.rev().map(|length| (rest[..length].join("."), length));
                 let Some((name, used)) = names.find(|(name, _)| parent.get(name).is_some()) else { break };
                 let named: Vec<_> = entries.iter().filter(|(key, _)| key.value == name).collect();
-                let [(key, value)] = named[..] else { return Err(Refusal::Duplicate(name)) };
+                let [(key, value)] = named[..] else { return Err(EditRefusal::Duplicate(name)) };
                 (Step { parent, key: Some(key), name, value }, used)
             }
             Node::List(items) => {
@@ -176,7 +176,7 @@ type Splice = (Range<usize>, String);
 
 struct Document<'a> {
     text: &'a str,
-    syntax: Syntax,
+    syntax: ValueSyntax,
 }
 
 impl Document<'_> {
@@ -246,10 +246,10 @@ impl Document<'_> {
     /// Formats a value on one line. A string keeps the quote style of `old`.
     fn inline(&self, new: &NewValue, old: &str) -> String {
         let is_number =
-            |written: &&String| self.syntax == Syntax::Yaml || written.parse::<serde_json::Number>().is_ok();
+            |written: &&String| self.syntax == ValueSyntax::Yaml || written.parse::<serde_json::Number>().is_ok();
         match (&new.json, new.written.as_ref().filter(is_number)) {
             (_, Some(written)) => written.clone(),
-            (Json::String(text), _) if self.syntax == Syntax::Yaml && !old.starts_with('"') => {
+            (Json::String(text), _) if self.syntax == ValueSyntax::Yaml && !old.starts_with('"') => {
                 if old.starts_with('\'') && !text.contains(char::is_control) {
                     format!("'{}'", text.replace('\'', "''"))
                 } else if yaml::is_plain(text) {
@@ -266,7 +266,7 @@ impl Document<'_> {
     fn in_flow(&self, parent: &Tree, neighbour: usize, new: &NewValue, old: &str) -> String {
         let indent = self.indent(neighbour);
         let step = indent.strip_prefix(self.indent(parent.span.range().start)).unwrap_or_default();
-        if self.syntax == Syntax::Yaml || step.is_empty() || !(new.json.is_object() || new.json.is_array()) {
+        if self.syntax == ValueSyntax::Yaml || step.is_empty() || !(new.json.is_object() || new.json.is_array()) {
             return self.inline(new, old);
         }
         let mut text = Vec::new();

@@ -4,28 +4,28 @@ use std::borrow::Cow;
 
 use indexmap::IndexSet;
 
-use crate::check::{Makes, Missing, Prediction};
+use crate::check::{HostEffects, MissingResource, Prediction};
 use crate::file::{self, Staged, Target};
 use crate::staging::links_note;
-use crate::{ActionError, Applied, Logs, Ready, blocked, masking};
+use crate::{ActionError, ActionResult, LogsToMark, PreparedAction, blocked, masking};
 use refloat_base::BoxFuture;
 use refloat_base::ids::UnitKey;
 use refloat_base::sync::Mutex;
 use refloat_template::Value;
 use refloat_transport::{HostReader, HostWriter, MAX_STDIN};
 
-use super::model::{Assignment, Change, Refusal};
+use super::model::{EditChange, EditRefusal, SettingAssignment};
 use super::{bytes, overrides};
 
 /// A rendered edit.
 #[derive(Debug)]
-pub struct Editing {
+pub struct RenderedEdit {
     pub path: String,
-    pub change: Change,
+    pub change: EditChange,
     pub secret: bool,
     pub show_values: bool,
     pub summary: String,
-    pub makes: Makes,
+    pub makes: HostEffects,
     /// The inputs of the change, for its digest.
     pub body: Vec<String>,
     /// The file, without its content, which is unknown until it is read.
@@ -34,15 +34,16 @@ pub struct Editing {
     pub staged: Mutex<Option<Target>>,
 }
 
-impl Editing {
+impl RenderedEdit {
     /// Reads the file. Returns the edited file and the diff, or the obstacle.
     async fn decide(&self, look: &dyn HostReader) -> Result<Result<(Target, String), Prediction>, ActionError> {
         let answer = self.file.read(look).await?;
         if answer.exit != 0 {
             return blocked(&answer).map(Err);
         }
-        let refused = |why: String| Ok(Err(Prediction::Blocked(format!("{}: {why}", self.path), Missing::Other)));
-        let bytes::Edited { bytes, diff, assigned } = match bytes::edit(&answer.stdout, &self.change) {
+        let refused =
+            |why: String| Ok(Err(Prediction::Blocked(format!("{}: {why}", self.path), MissingResource::Other)));
+        let bytes::EditedFile { bytes, diff, assigned } = match bytes::edit(&answer.stdout, &self.change) {
             Err(why) => return refused(why.to_string()),
             Ok(edited) if edited.bytes.len() > MAX_STDIN => {
                 return refused(format!("it would exceed {} MiB", MAX_STDIN >> 20));
@@ -71,14 +72,14 @@ impl Editing {
         &self,
         look: &dyn HostReader,
         text: &[u8],
-        wanted: &Assignment,
+        wanted: &SettingAssignment,
     ) -> Result<Option<Prediction>, ActionError> {
         let mut open = vec![(self.path.clone(), overrides::of_edited(&self.path, text, wanted))];
         let mut seen = IndexSet::from([self.path.clone()]);
         while let Some((path, rivals)) = open.pop() {
             if let Some(line) = rivals.line {
-                let why = Refusal::Overruled { key: wanted.key.clone(), path, line };
-                return Ok(Some(Prediction::Blocked(format!("{}: {why}", self.path), Missing::Elsewhere)));
+                let why = EditRefusal::Overruled { key: wanted.key.clone(), path, line };
+                return Ok(Some(Prediction::Blocked(format!("{}: {why}", self.path), MissingResource::Elsewhere)));
             }
             if rivals.files.is_empty() {
                 continue;
@@ -98,7 +99,7 @@ impl Editing {
     }
 }
 
-impl Staged for Editing {
+impl Staged for RenderedEdit {
     fn target(&self) -> Cow<'_, Target> {
         self.staged.lock().clone().map_or(Cow::Borrowed(&self.file), Cow::Owned)
     }
@@ -120,7 +121,7 @@ impl Staged for Editing {
     }
 }
 
-impl Ready for Editing {
+impl PreparedAction for RenderedEdit {
     fn summary(&self) -> String {
         self.summary.clone()
     }
@@ -129,7 +130,7 @@ impl Ready for Editing {
         self.file.sends()
     }
 
-    fn makes(&self) -> Makes {
+    fn makes(&self) -> HostEffects {
         self.makes.clone()
     }
 
@@ -170,11 +171,15 @@ impl Ready for Editing {
         self.file.unstage(writer)
     }
 
-    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    fn apply<'a>(
+        &'a self,
+        writer: &'a HostWriter<'a>,
+        logs: LogsToMark,
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
             let done = file::commit(self, writer, logs).await?;
             let diff = done.stdout.strip_prefix(b"changed\n");
-            let mut applied = Applied::new(diff.is_some(), Value::map([("path", Value::str(&*self.path))]));
+            let mut applied = ActionResult::new(diff.is_some(), Value::map([("path", Value::str(&*self.path))]));
             applied.printed.diff = diff.map(|diff| (self.path.clone(), diff.to_vec()));
             applied.printed.note = links_note(&self.path, &done.stderr);
             Ok(applied)
@@ -189,7 +194,7 @@ impl Ready for Editing {
         &'a self,
         writer: &'a HostWriter<'a>,
         applied: &'a [UnitKey],
-    ) -> BoxFuture<'a, Result<Applied, ActionError>> {
+    ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         self.file.undo(writer, applied)
     }
 

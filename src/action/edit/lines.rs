@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use regex::bytes::Regex;
 
 use super::dialect::pattern;
-use super::model::{Dialect, Refusal};
+use super::model::{EditRefusal, FileDialect};
 
 /// `[name]`, with an optional comment.
 static HEADING: LazyLock<Regex> = LazyLock::new(|| pattern(r"^\s*\[+\s*([^\]]*?)\s*\]+\s*(?:[#;].*)?$"));
@@ -15,11 +15,11 @@ static HEADING: LazyLock<Regex> = LazyLock::new(|| pattern(r"^\s*\[+\s*([^\]]*?)
 static BLOCK: LazyLock<Regex> = LazyLock::new(|| pattern(r"^\s*((?i:match|host)[ \t]+[^#]*?)\s*(?:#.*)?$"));
 
 /// The lines of a file, and the subset that an edit may change.
-pub struct Lines<'a> {
+pub struct EditableLines<'a> {
     pub text: &'a [u8],
     /// The line ending for new lines.
     end: &'a str,
-    dialect: Dialect,
+    dialect: FileDialect,
     pub section: Option<&'a str>,
     /// Each line without its ending.
     all: Vec<Range<usize>>,
@@ -29,17 +29,22 @@ pub struct Lines<'a> {
     pub within: Vec<usize>,
 }
 
-impl<'a> Lines<'a> {
-    pub fn new(text: &'a [u8], end: &'a str, dialect: Dialect, section: Option<&'a str>) -> Result<Self, Refusal> {
-        let is_ssh = dialect == Dialect::Ssh;
+impl<'a> EditableLines<'a> {
+    pub fn new(
+        text: &'a [u8],
+        end: &'a str,
+        dialect: FileDialect,
+        section: Option<&'a str>,
+    ) -> Result<Self, EditRefusal> {
+        let is_ssh = dialect == FileDialect::Ssh;
         match section {
-            Some(_) if !dialect.has_sections() => return Err(Refusal::NoSections),
-            Some(section) if is_ssh && !BLOCK.is_match(section.as_bytes()) => return Err(Refusal::NoBlock),
+            Some(_) if !dialect.has_sections() => return Err(EditRefusal::NoSections),
+            Some(section) if is_ssh && !BLOCK.is_match(section.as_bytes()) => return Err(EditRefusal::NoBlock),
             _ => {}
         }
         let words = |name: &str| name.split_whitespace().collect::<Vec<_>>().join(" ");
         let is_inside = |name: &str| match section.map(words) {
-            Some(section) if dialect == Dialect::Mysql => name.eq_ignore_ascii_case(&section),
+            Some(section) if dialect == FileDialect::Mysql => name.eq_ignore_ascii_case(&section),
             // the names of users and hosts keep their case
             Some(section) if is_ssh => keywords(name) == keywords(&section),
             Some(section) => name == section,
@@ -89,11 +94,11 @@ impl<'a> Lines<'a> {
     }
 
     /// Finds the only matching line. Fails if several match.
-    pub fn find(&self, wanted: impl Fn(usize) -> bool) -> Result<Option<usize>, Refusal> {
+    pub fn find(&self, wanted: impl Fn(usize) -> bool) -> Result<Option<usize>, EditRefusal> {
         match self.within.iter().copied().filter(|n| wanted(*n)).collect::<Vec<_>>()[..] {
             [] => Ok(None),
             [n] => Ok(Some(n)),
-            ref several => Err(Refusal::Several(several.iter().map(|n| n + 1).collect())),
+            ref several => Err(EditRefusal::Several(several.iter().map(|n| n + 1).collect())),
         }
     }
 
@@ -129,7 +134,8 @@ impl<'a> Lines<'a> {
             (Some(n), Some(_)) => (self.all.get(*n), line.to_vec()),
             (None, Some(section)) => {
                 let gap: &[u8] = if self.all.last().is_none_or(Range::is_empty) { b"" } else { end };
-                let heading = if self.dialect == Dialect::Ssh { section.to_owned() } else { format!("[{section}]") };
+                let heading =
+                    if self.dialect == FileDialect::Ssh { section.to_owned() } else { format!("[{section}]") };
                 (self.all.last(), [gap, heading.as_bytes(), end, line].concat())
             }
         };
@@ -150,16 +156,16 @@ fn keywords(head: &str) -> String {
 }
 
 /// Refuses a directive for all that would land in the `Match` block at the end of a file of OpenSSH.
-pub fn stays_outside(lines: &Lines<'_>, line: &str) -> Result<(), Refusal> {
+pub fn stays_outside(lines: &EditableLines<'_>, line: &str) -> Result<(), EditRefusal> {
     let is_directive = line.starts_with(|c: char| c.is_ascii_alphabetic()) && !BLOCK.is_match(line.as_bytes());
     match lines.headings.last() {
-        Some((n, block)) if is_directive && !lines.within.contains(n) => Err(Refusal::InMatch(block.clone())),
+        Some((n, block)) if is_directive && !lines.within.contains(n) => Err(EditRefusal::InMatch(block.clone())),
         _ => Ok(()),
     }
 }
 
 /// Replaces the line that `find` matches with `line`, or deletes it.
-pub fn line(lines: &Lines<'_>, line: Option<&str>, find: &regex::Regex) -> Result<Vec<u8>, Refusal> {
+pub fn line(lines: &EditableLines<'_>, line: Option<&str>, find: &regex::Regex) -> Result<Vec<u8>, EditRefusal> {
     let is_it = |n: &usize| line.is_some_and(|line| line.as_bytes() == lines.get(*n));
     // lines that are already correct never count as ambiguous matches
     let matches = |n: usize| find.is_match(&String::from_utf8_lossy(lines.get(n)));

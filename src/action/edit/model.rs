@@ -4,19 +4,19 @@ use serde_json::Value as Json;
 
 /// One rendered change of a file. Without a `line` or `value`, it deletes the match.
 #[derive(Debug)]
-pub enum Change {
+pub enum EditChange {
     /// A whole line, found by a pattern or else by its text.
     Line {
-        dialect: Dialect,
-        grammar: Option<Grammar>,
+        dialect: FileDialect,
+        grammar: Option<FileGrammar>,
         section: Option<String>,
         line: Option<String>,
         find: regex::Regex,
     },
-    Setting(Assignment),
+    Setting(SettingAssignment),
     /// A key of a JSON or YAML document.
     Entry {
-        syntax: Syntax,
+        syntax: ValueSyntax,
         key: KeyPath,
         value: Option<NewValue>,
     },
@@ -29,8 +29,8 @@ pub enum Change {
 
 /// A line such as `key = value`.
 #[derive(Clone, Debug)]
-pub struct Assignment {
-    pub dialect: Dialect,
+pub struct SettingAssignment {
+    pub dialect: FileDialect,
     pub section: Option<String>,
     pub key: String,
     pub value: Option<NewText>,
@@ -38,7 +38,7 @@ pub struct Assignment {
 
 /// The format of a line-based file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Dialect {
+pub enum FileDialect {
     /// Any of the others, or one that refloat has never met. Only what all of them read alike is written.
     Unknown,
     /// The value is the rest of the line.
@@ -74,14 +74,14 @@ impl NewText {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Syntax {
+pub enum ValueSyntax {
     Json,
     Yaml,
 }
 
 /// The language that a file has by its name. JSON is told by its content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Grammar {
+pub enum FileGrammar {
     Yaml,
     Toml,
 }
@@ -123,7 +123,7 @@ const FORMATS: &str = "add `format`: shell, ssh, systemd, postgresql, mysql, php
 
 /// The reason for refusing an edit. The message follows the file's path.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Refusal {
+pub enum EditRefusal {
     #[error("it is not a text file")]
     Binary,
     #[error("{} lines match ({}); narrow the edit to one, with `section` or `matches`", .0.len(), numbers(.0))]

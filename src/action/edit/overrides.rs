@@ -1,9 +1,9 @@
 //! Finds the lines that overrule an edited setting: in the file itself, and in the files that it includes.
 
 use super::dialect::beside;
-use super::lines::Lines;
-use super::model::{Assignment, Dialect};
-use super::setting::{Setting, Settings};
+use super::lines::EditableLines;
+use super::model::{FileDialect, SettingAssignment};
+use super::setting::{SettingLine, SettingLines};
 
 /// The sections that a server of MySQL or MariaDB reads as one.
 const SERVER: [&str; 5] = ["mysqld", "server", "mariadb", "mariadbd", "galera"];
@@ -24,7 +24,7 @@ const ADDED: [&str; 3] = ["include", "loadmodule", "save"];
 
 /// The places that may overrule a setting.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub struct Rivals {
+pub struct SettingOverrides {
     /// The number of a line that gives the key another value.
     pub line: Option<usize>,
     /// Patterns of files that may do so.
@@ -32,15 +32,19 @@ pub struct Rivals {
 }
 
 /// Reads the edited file. OpenSSH takes the first value of a key; the others take the last.
-pub fn of_edited(path: &str, text: &[u8], wanted: &Assignment) -> Rivals {
-    let Ok(lines) = Lines::new(text, "\n", wanted.dialect, wanted.section.as_deref()) else { return Rivals::default() };
-    let file = Settings::new(&lines, wanted);
-    let Some(own) = lines.within.iter().copied().find(|n| file.at(*n).is_some()) else { return Rivals::default() };
-    let mut rivals = among(path, text, wanted, |n| if wanted.dialect == Dialect::Ssh { n < own } else { n > own });
-    if wanted.dialect == Dialect::Postgresql && path.ends_with("/postgresql.conf") {
+pub fn of_edited(path: &str, text: &[u8], wanted: &SettingAssignment) -> SettingOverrides {
+    let Ok(lines) = EditableLines::new(text, "\n", wanted.dialect, wanted.section.as_deref()) else {
+        return SettingOverrides::default();
+    };
+    let file = SettingLines::new(&lines, wanted);
+    let Some(own) = lines.within.iter().copied().find(|n| file.at(*n).is_some()) else {
+        return SettingOverrides::default();
+    };
+    let mut rivals = among(path, text, wanted, |n| if wanted.dialect == FileDialect::Ssh { n < own } else { n > own });
+    if wanted.dialect == FileDialect::Postgresql && path.ends_with("/postgresql.conf") {
         rivals.files.push(beside(path, "postgresql.auto.conf"));
     }
-    if wanted.dialect == Dialect::Systemd {
+    if wanted.dialect == FileDialect::Systemd {
         rivals.files.push(if is_drop_in(path) { beside(path, "*.conf") } else { format!("{path}.d/*.conf") });
     }
     rivals
@@ -51,22 +55,22 @@ fn is_drop_in(path: &str) -> bool {
 }
 
 /// Reads a file that is included where it counts more than the edited line.
-pub fn of_included(edited: &str, path: &str, text: &[u8], wanted: &Assignment) -> Rivals {
+pub fn of_included(edited: &str, path: &str, text: &[u8], wanted: &SettingAssignment) -> SettingOverrides {
     // systemd reads drop-ins in the order of their names
-    among(path, text, wanted, |_| wanted.dialect != Dialect::Systemd || path > edited)
+    among(path, text, wanted, |_| wanted.dialect != FileDialect::Systemd || path > edited)
 }
 
-fn among(path: &str, text: &[u8], wanted: &Assignment, counts: impl Fn(usize) -> bool) -> Rivals {
-    let (dialect, section, mut rivals) = (wanted.dialect, wanted.section.as_deref(), Rivals::default());
+fn among(path: &str, text: &[u8], wanted: &SettingAssignment, counts: impl Fn(usize) -> bool) -> SettingOverrides {
+    let (dialect, section, mut rivals) = (wanted.dialect, wanted.section.as_deref(), SettingOverrides::default());
     let is_single = match dialect {
-        Dialect::Systemd => REPLACED.split(' ').any(|start| wanted.key.starts_with(start)),
-        Dialect::Redis => !dialect.has_classes(&wanted.key) && !ADDED.contains(&wanted.key.as_str()),
-        _ => matches!(dialect, Dialect::Ssh | Dialect::Postgresql | Dialect::Mysql),
+        FileDialect::Systemd => REPLACED.split(' ').any(|start| wanted.key.starts_with(start)),
+        FileDialect::Redis => !dialect.has_classes(&wanted.key) && !ADDED.contains(&wanted.key.as_str()),
+        _ => matches!(dialect, FileDialect::Ssh | FileDialect::Postgresql | FileDialect::Mysql),
     };
     let Some(value) = wanted.value.as_ref().filter(|_| is_single) else { return rivals };
     let mut sections = vec![section.map(str::to_owned)];
-    if dialect == Dialect::Mysql {
-        let headings = Lines::new(text, "\n", dialect, None).map(|all| all.headings).unwrap_or_default();
+    if dialect == FileDialect::Mysql {
+        let headings = EditableLines::new(text, "\n", dialect, None).map(|all| all.headings).unwrap_or_default();
         let others = headings.into_iter().filter(|(_, name)| section.is_some_and(is_server) && is_server(name));
         sections.extend(others.map(|(_, name)| Some(name)));
         // without a section, a line may be for another program
@@ -74,10 +78,10 @@ fn among(path: &str, text: &[u8], wanted: &Assignment, counts: impl Fn(usize) ->
     }
     let aliases = ALIASES.iter().find(|names| names.iter().any(|name| name.eq_ignore_ascii_case(&wanted.key)));
     for key in aliases.map_or_else(|| vec![wanted.key.as_str()], |names| names.to_vec()) {
-        let named = Assignment { key: key.to_owned(), ..wanted.clone() };
+        let named = SettingAssignment { key: key.to_owned(), ..wanted.clone() };
         for section in &sections {
-            let Ok(lines) = Lines::new(text, "\n", dialect, section.as_deref()) else { continue };
-            let file = Settings::new(&lines, &named);
+            let Ok(lines) = EditableLines::new(text, "\n", dialect, section.as_deref()) else { continue };
+            let file = SettingLines::new(&lines, &named);
             let found = lines.within.iter().find(|n| counts(**n) && file.differs(**n, value));
             rivals.line = rivals.line.or(found.map(|n| n + 1));
         }
@@ -94,16 +98,16 @@ fn is_server(section: &str) -> bool {
 }
 
 /// The patterns of the files that a line includes.
-fn included(path: &str, line: &[u8], dialect: Dialect) -> Vec<String> {
+fn included(path: &str, line: &[u8], dialect: FileDialect) -> Vec<String> {
     let directives: &[(&str, &str)] = match dialect {
-        Dialect::Ssh => &[("Include", "")],
-        Dialect::Postgresql => &[("include", ""), ("include_if_exists", ""), ("include_dir", "/*.conf")],
-        Dialect::Redis => &[("include", "")],
+        FileDialect::Ssh => &[("Include", "")],
+        FileDialect::Postgresql => &[("include", ""), ("include_if_exists", ""), ("include_dir", "/*.conf")],
+        FileDialect::Redis => &[("include", "")],
         _ => &[("!include", ""), ("!includedir", "/*.cnf")],
     };
-    let named = |(key, ending): &(&str, &'static str)| Some((Setting::of(line, key, dialect)?.value, *ending));
+    let named = |(key, ending): &(&str, &'static str)| Some((SettingLine::of(line, key, dialect)?.value, *ending));
     let Some((names, ending)) = directives.iter().find_map(named) else { return Vec::new() };
-    let from = if dialect == Dialect::Ssh && !path.contains("/.ssh/") { "/etc/ssh/sshd_config" } else { path };
+    let from = if dialect == FileDialect::Ssh && !path.contains("/.ssh/") { "/etc/ssh/sshd_config" } else { path };
     let names = shlex::split(&String::from_utf8_lossy(names)).unwrap_or_default();
     names.iter().map(|name| beside(from, name.trim_end_matches('/')) + ending).collect()
 }

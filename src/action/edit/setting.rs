@@ -4,10 +4,10 @@ use std::sync::LazyLock;
 
 use regex::bytes::Regex;
 
-use super::dialect::{Slot, is_scalar, pattern};
-use super::lines::Lines;
-use super::model::{Assignment, Dialect, NewText, Refusal};
-use super::shell::Script;
+use super::dialect::{ValueSlot, is_scalar, pattern};
+use super::lines::EditableLines;
+use super::model::{EditRefusal, FileDialect, NewText, SettingAssignment};
+use super::shell::ShellFileLayout;
 use super::syntax;
 
 /// Any setting, for its indentation, separator and value.
@@ -56,9 +56,9 @@ fn class(value: &str) -> Option<&str> {
 }
 
 /// Sets a key, or deletes its line.
-pub fn assign(text: &[u8], end: &str, wanted: &Assignment) -> Result<Vec<u8>, Refusal> {
-    let lines = Lines::new(text, end, wanted.dialect, wanted.section.as_deref())?;
-    let file = Settings::new(&lines, wanted);
+pub fn assign(text: &[u8], end: &str, wanted: &SettingAssignment) -> Result<Vec<u8>, EditRefusal> {
+    let lines = EditableLines::new(text, end, wanted.dialect, wanted.section.as_deref())?;
+    let file = SettingLines::new(&lines, wanted);
     wanted.value.iter().try_for_each(|value| file.check_class(value))?;
     let found = lines.find(|n| file.at(n).is_some())?;
     file.check(found)?;
@@ -72,31 +72,33 @@ pub fn assign(text: &[u8], end: &str, wanted: &Assignment) -> Result<Vec<u8>, Re
         (None, Some(value)) => {
             let [indent, separator, tail] = file.style();
             let head = [indent, if file.exports_all() { b"export " } else { b"" }, wanted.key.as_bytes()].concat();
-            let added = file.add(&file.with(&Setting { head: &head, separator, value: b"", tail }, value)?)?;
-            if file.is_mixed(separator) { Err(Refusal::Mixed) } else { Ok(added) }
+            let added = file.add(&file.with(&SettingLine { head: &head, separator, value: b"", tail }, value)?)?;
+            if file.is_mixed(separator) { Err(EditRefusal::Mixed) } else { Ok(added) }
         }
     }
 }
 
 /// The lines of a file, read for one key.
-pub struct Settings<'a> {
-    lines: &'a Lines<'a>,
+pub struct SettingLines<'a> {
+    lines: &'a EditableLines<'a>,
     key: &'a str,
-    dialect: Dialect,
+    dialect: FileDialect,
     /// Empty unless a shell reads the file.
-    script: Script,
+    script: ShellFileLayout,
 }
 
-impl<'a> Settings<'a> {
-    pub fn new(lines: &'a Lines<'a>, wanted: &'a Assignment) -> Self {
-        let mut file = Self { lines, key: &wanted.key, dialect: wanted.dialect, script: Script::default() };
+impl<'a> SettingLines<'a> {
+    pub fn new(lines: &'a EditableLines<'a>, wanted: &'a SettingAssignment) -> Self {
+        let mut file = Self { lines, key: &wanted.key, dialect: wanted.dialect, script: ShellFileLayout::default() };
         // the name `redis.conf` may also be that of a service's variables
-        if matches!(file.dialect, Dialect::Unknown | Dialect::Redis) && lines.headings.is_empty() && file.is_variable()
+        if matches!(file.dialect, FileDialect::Unknown | FileDialect::Redis)
+            && lines.headings.is_empty()
+            && file.is_variable()
         {
-            file.dialect = Dialect::Shell;
+            file.dialect = FileDialect::Shell;
         }
-        if file.dialect == Dialect::Shell || file.dialect == Dialect::Unknown && syntax::is_shell(lines.text) {
-            file.script = Script::of((0..lines.count()).map(|n| lines.get(n)));
+        if file.dialect == FileDialect::Shell || file.dialect == FileDialect::Unknown && syntax::is_shell(lines.text) {
+            file.script = ShellFileLayout::of((0..lines.count()).map(|n| lines.get(n)));
         }
         file
     }
@@ -114,16 +116,18 @@ impl<'a> Settings<'a> {
     fn exports_all(&self) -> bool {
         let mut all =
             (0..self.lines.count()).map(|n| self.lines.get(n)).filter(|line| sign(line) == Some(b'=')).peekable();
-        self.dialect == Dialect::Shell
+        self.dialect == FileDialect::Shell
             && all.peek().is_some()
             && all.all(|line| line.trim_ascii().starts_with(b"export "))
     }
 
     /// The setting in a line, if it is that of the key.
-    pub fn at(&self, n: usize) -> Option<Setting<'a>> {
-        let joins = !matches!(self.dialect, Dialect::Ssh | Dialect::Postgresql | Dialect::Mysql | Dialect::Php);
+    pub fn at(&self, n: usize) -> Option<SettingLine<'a>> {
+        let joins =
+            !matches!(self.dialect, FileDialect::Ssh | FileDialect::Postgresql | FileDialect::Mysql | FileDialect::Php);
         let is_continuation = joins && n > 0 && self.lines.has_content(n - 1) && self.lines.get(n - 1).ends_with(b"\\");
-        Setting::of(self.lines.get(n), self.key, self.dialect).filter(|_| !is_continuation && !self.script.is_text(n))
+        SettingLine::of(self.lines.get(n), self.key, self.dialect)
+            .filter(|_| !is_continuation && !self.script.is_text(n))
     }
 
     /// Whether a line gives the key another value.
@@ -132,52 +136,53 @@ impl<'a> Settings<'a> {
     }
 
     /// Refuses an edit that another line may overrule, or that would change more than the key.
-    fn check(&self, found: Option<usize>) -> Result<(), Refusal> {
+    fn check(&self, found: Option<usize>) -> Result<(), EditRefusal> {
         let (lines, key) = (self.lines, self.key);
         let spellings = match self.dialect {
             dialect if dialect.is_generic() => vec![key.to_owned()],
-            Dialect::Mysql => ["skip-", "disable-", "enable-"].map(|prefix| format!("{prefix}{key}")).into(),
+            FileDialect::Mysql => ["skip-", "disable-", "enable-"].map(|prefix| format!("{prefix}{key}")).into(),
             _ => Vec::new(),
         };
         let assigns = pattern(&format!(r"(?:^|[ \t;]){}=", regex::escape(key)));
         for &n in &lines.within {
             let line = lines.get(n);
-            if Some(n) != found && spellings.iter().any(|key| Setting::of(line, key, Dialect::Mysql).is_some()) {
-                return Err(Refusal::Spelling(n + 1));
+            if Some(n) != found && spellings.iter().any(|key| SettingLine::of(line, key, FileDialect::Mysql).is_some())
+            {
+                return Err(EditRefusal::Spelling(n + 1));
             }
-            if (self.dialect.is_generic() || self.dialect == Dialect::Shell) && assigns.is_match(line) {
+            if (self.dialect.is_generic() || self.dialect == FileDialect::Shell) && assigns.is_match(line) {
                 let code = INERT.replace_all(line, &b"x"[..]);
                 if lines.has_content(n) && assigns.is_match(&code) && FURTHER.is_match(&code) {
-                    return Err(Refusal::Shared(n + 1));
+                    return Err(EditRefusal::Shared(n + 1));
                 }
             }
         }
         let Some((n, old)) = found.zip(found.and_then(|n| self.at(n))) else { return Ok(()) };
-        let may_hang = (self.dialect.is_generic() || self.dialect == Dialect::Plain) && !old.is_directive();
+        let may_hang = (self.dialect.is_generic() || self.dialect == FileDialect::Plain) && !old.is_directive();
         let next = (n + 1..lines.count()).find(|n| lines.has_content(*n));
         let has_items = old.value.is_empty() && next.is_some_and(|n| lines.get(n).trim_ascii().starts_with(b"- "));
         let hangs = may_hang && (lines.hangs(n) || has_items);
-        if old.continues(self.dialect) || hangs { Err(Refusal::Continued(n + 1)) } else { Ok(()) }
+        if old.continues(self.dialect) || hangs { Err(EditRefusal::Continued(n + 1)) } else { Ok(()) }
     }
 
     /// Refuses a value for one class while the key has a line for another.
-    fn check_class(&self, new: &NewText) -> Result<(), Refusal> {
+    fn check_class(&self, new: &NewText) -> Result<(), EditRefusal> {
         let Some(word) = class(&new.text).filter(|_| self.dialect.has_classes(self.key)) else { return Ok(()) };
-        let is_other = |old: Setting<'_>| class(&String::from_utf8_lossy(old.value)).is_some_and(|old| old != word);
+        let is_other = |old: SettingLine<'_>| class(&String::from_utf8_lossy(old.value)).is_some_and(|old| old != word);
         if !self.lines.within.iter().filter_map(|n| self.at(*n)).any(is_other) {
             return Ok(());
         }
-        Err(Refusal::Class { key: self.key.to_owned(), word: if new.is_secret { "NAME" } else { word }.to_owned() })
+        Err(EditRefusal::Class { key: self.key.to_owned(), word: if new.is_secret { "NAME" } else { word }.to_owned() })
     }
 
     /// Refuses a key that no line has, if the file may have it in another syntax or cannot take a line for it.
-    fn check_missing(&self, adds: bool) -> Result<(), Refusal> {
+    fn check_missing(&self, adds: bool) -> Result<(), EditRefusal> {
         let text = self.lines.text;
-        let would_nest = self.key.contains('.') && (self.dialect == Dialect::Hcl || syntax::only_nests(text));
+        let would_nest = self.key.contains('.') && (self.dialect == FileDialect::Hcl || syntax::only_nests(text));
         if syntax::is_json(text) || adds && syntax::is_document(text) {
-            Err(Refusal::Document)
+            Err(EditRefusal::Document)
         } else if syntax::has_parent(text, self.key) || adds && would_nest {
-            Err(Refusal::Nested)
+            Err(EditRefusal::Nested)
         } else {
             Ok(())
         }
@@ -189,7 +194,7 @@ impl<'a> Settings<'a> {
         if !self.dialect.is_generic() {
             return false;
         }
-        if self.dialect == Dialect::Unknown && lines.headings.is_empty() && syntax::is_shell(lines.text) {
+        if self.dialect == FileDialect::Unknown && lines.headings.is_empty() && syntax::is_shell(lines.text) {
             return separator != b"=";
         }
         // an INI file may have both signs
@@ -200,21 +205,21 @@ impl<'a> Settings<'a> {
         let continues = |n: usize| n > 0 && lines.get(n - 1).ends_with(b"\\");
         let models = settings().filter(|n| Some(lines.indent(*n).len()) == least && !continues(*n));
         let mut signs = models.map(|n| lines.get(n)).filter(|line| !NO_MODEL.is_match(line)).filter_map(sign);
-        self.dialect == Dialect::Hcl && own != b'=' || signs.any(|sign| kind(sign) != own)
+        self.dialect == FileDialect::Hcl && own != b'=' || signs.any(|sign| kind(sign) != own)
     }
 
     /// Adds a missing setting. Without a `section`, it goes only where no section or block could be meant instead.
-    fn add(&self, line: &[u8]) -> Result<Vec<u8>, Refusal> {
+    fn add(&self, line: &[u8]) -> Result<Vec<u8>, EditRefusal> {
         let lines = self.lines;
         let content = |below: usize| (0..below).filter(move |n| lines.has_content(*n));
         match lines.headings.as_slice() {
-            _ if self.script.ends_early => Err(Refusal::Unreached),
+            _ if self.script.ends_early => Err(EditRefusal::Unreached),
             _ if lines.section.is_some() => Ok(lines.append(line)),
-            [(first, _), ..] if self.dialect == Dialect::Ssh => Ok(lines.insert(*first, line)),
+            [(first, _), ..] if self.dialect == FileDialect::Ssh => Ok(lines.insert(*first, line)),
             [(first, name), others @ ..] => match content(*first).rfind(|n| SETTING.is_match(lines.get(*n))) {
                 Some(_) => Ok(lines.insert(content(*first).next_back().map_or(0, |last| last + 1), line)),
                 None if others.iter().all(|(_, other)| other == name) => Ok(lines.append(line)),
-                None => Err(Refusal::WhichSection),
+                None => Err(EditRefusal::WhichSection),
             },
             [] => {
                 let mut backwards = content(lines.count()).rev();
@@ -222,7 +227,7 @@ impl<'a> Settings<'a> {
                     |n: usize| matches!(lines.get(n).trim_ascii(), b"}" | b"};") && self.style()[1] == b" ";
                 let is_inner = backwards.next().is_some_and(|last| !lines.indent(last).is_empty() || is_closing(last));
                 let is_block = is_inner && backwards.any(|n| lines.indent(n).is_empty());
-                if is_block && self.dialect.is_generic() { Err(Refusal::InBlock) } else { Ok(lines.append(line)) }
+                if is_block && self.dialect.is_generic() { Err(EditRefusal::InBlock) } else { Ok(lines.append(line)) }
             }
         }
     }
@@ -231,7 +236,7 @@ impl<'a> Settings<'a> {
     /// same section. Prefers the least indented line, since deeper ones may be part of a value.
     fn style(&self) -> [&'a [u8]; 3] {
         let lines = self.lines;
-        if self.dialect == Dialect::Ssh {
+        if self.dialect == FileDialect::Ssh {
             return [if lines.section.is_some() { b"    " } else { b"" }, b" ", b""];
         }
         let settings = lines.within.iter().rev().copied().filter(|n| SETTING.is_match(lines.get(*n)));
@@ -241,7 +246,7 @@ impl<'a> Settings<'a> {
         let Some((line, found)) = found else { return [b"", usual, b""] };
         let [indent, between] = [1, 2].map(|n| found.get(n).map_or(&[][..], |part| part.as_bytes()));
         let separator: &[u8] = match sign(line) {
-            Some(b'=') if self.dialect != Dialect::Shell && between != b"=" => b" = ",
+            Some(b'=') if self.dialect != FileDialect::Shell && between != b"=" => b" = ",
             Some(b'=') => b"=",
             _ if self.dialect.separator().is_some() => usual,
             Some(b':') => b": ",
@@ -263,7 +268,7 @@ impl<'a> Settings<'a> {
     }
 
     /// The line with another value.
-    fn with(&self, old: &Setting<'_>, new: &NewText) -> Result<Vec<u8>, Refusal> {
+    fn with(&self, old: &SettingLine<'_>, new: &NewText) -> Result<Vec<u8>, EditRefusal> {
         let separator = match old.separator {
             b"" if !new.text.is_empty() => self.style()[1],
             b":" => b": ",
@@ -276,28 +281,29 @@ impl<'a> Settings<'a> {
             return Ok([old.head, old.separator, old.value, old.tail].concat());
         }
         let loses_items = match self.dialect {
-            Dialect::Shell => old.value.starts_with(b"("),
+            FileDialect::Shell => old.value.starts_with(b"("),
             dialect if dialect.is_generic() => {
                 syntax::is_collection(old.separator, old.value) && old.value.first() != new.text.as_bytes().first()
             }
             _ => false,
         };
         if loses_items {
-            return Err(Refusal::Collection);
+            return Err(EditRefusal::Collection);
         }
         let (is_ini, quotes_strings) = (!self.lines.headings.is_empty(), self.quotes_strings());
-        let written = self.dialect.spell(new, &Slot { key: self.key, separator, quote, is_ini, quotes_strings })?;
+        let written =
+            self.dialect.spell(new, &ValueSlot { key: self.key, separator, quote, is_ini, quotes_strings })?;
         // OpenSSH takes a comment for a part of a command
-        let is_command = self.dialect == Dialect::Ssh && self.key.to_ascii_lowercase().ends_with("command");
+        let is_command = self.dialect == FileDialect::Ssh && self.key.to_ascii_lowercase().ends_with("command");
         let line = [old.head, separator, written.as_bytes(), if is_command { b"" } else { old.tail }].concat();
-        let back = Setting::of(&line, self.key, self.dialect);
+        let back = SettingLine::of(&line, self.key, self.dialect);
         let is_whole = back.is_some_and(|back| back.value == written.as_bytes() && !back.continues(self.dialect));
-        if is_whole { Ok(line) } else { Err(Refusal::Unquotable) }
+        if is_whole { Ok(line) } else { Err(EditRefusal::Unquotable) }
     }
 }
 
 /// A parsed setting line.
-pub struct Setting<'a> {
+pub struct SettingLine<'a> {
     /// Up to the end of the key.
     head: &'a [u8],
     separator: &'a [u8],
@@ -307,19 +313,19 @@ pub struct Setting<'a> {
     tail: &'a [u8],
 }
 
-impl<'a> Setting<'a> {
-    pub fn of(line: &'a [u8], key: &str, dialect: Dialect) -> Option<Self> {
+impl<'a> SettingLine<'a> {
+    pub fn of(line: &'a [u8], key: &str, dialect: FileDialect) -> Option<Self> {
         let after_key = |text: &'a [u8]| {
             let (name, rest) = text.split_at_checked(key.len())?;
             name.iter().zip(key.bytes()).all(|(a, b)| dialect.equates(*a, b)).then_some(rest)
         };
         let start = line.trim_ascii_start();
-        let prefix = if dialect == Dialect::Mysql { &LOOSE } else { &DECLARED }.find(start);
+        let prefix = if dialect == FileDialect::Mysql { &LOOSE } else { &DECLARED }.find(start);
         let rest = prefix.and_then(|prefix| after_key(&start[prefix.end()..])).or_else(|| after_key(start));
-        let rest = rest.filter(|rest| dialect == Dialect::Ssh || !MORE_WORDS.is_match(rest))?;
+        let rest = rest.filter(|rest| dialect == FileDialect::Ssh || !MORE_WORDS.is_match(rest))?;
         let head = &line[..line.len() - rest.len()];
         let (mut separator, mut behind) = rest.split_at(SEPARATOR.find(rest)?.end());
-        if dialect == Dialect::Shell && !separator.starts_with(b"=") {
+        if dialect == FileDialect::Shell && !separator.starts_with(b"=") {
             return None;
         }
         let is_sign = |byte: &u8| dialect.comments().contains(byte);
@@ -347,11 +353,11 @@ impl<'a> Setting<'a> {
     }
 
     /// Whether the line ends with a backslash, or inside quotes or brackets, where the format reads on after that.
-    fn continues(&self, dialect: Dialect) -> bool {
+    fn continues(&self, dialect: FileDialect) -> bool {
         let rest = self.value.get(1..).unwrap_or_default();
         match (dialect, self.value.first()) {
-            (Dialect::Ssh | Dialect::Postgresql | Dialect::Mysql, _) => false,
-            (Dialect::Plain | Dialect::Properties | Dialect::Systemd, _) => self.value.ends_with(b"\\"),
+            (FileDialect::Ssh | FileDialect::Postgresql | FileDialect::Mysql, _) => false,
+            (FileDialect::Plain | FileDialect::Properties | FileDialect::Systemd, _) => self.value.ends_with(b"\\"),
             (_, Some(quote @ (b'"' | b'\''))) if dialect.is_generic() && rest.starts_with(&[*quote; 2]) => {
                 rest.len() < 5 || !rest.ends_with(&[*quote; 3])
             }

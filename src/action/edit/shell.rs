@@ -13,14 +13,14 @@ static HERE: LazyLock<Regex> = LazyLock::new(|| pattern(r#"^<<-?[ \t]*["'\\]?([A
 static END: LazyLock<Regex> = LazyLock::new(|| pattern(r"^(?:exit|return)(?:[ \t]|$)|^exec[ \t]+[^\s<>\d]"));
 
 #[derive(Default)]
-pub struct Script {
+pub struct ShellFileLayout {
     /// For each line, whether it begins inside quotes or a here-document.
     texts: Vec<bool>,
     /// Whether a line at the end would not be read as a command of its own.
     pub ends_early: bool,
 }
 
-impl Script {
+impl ShellFileLayout {
     pub fn of<'a>(lines: impl Iterator<Item = &'a [u8]>) -> Self {
         let (mut script, mut quote, mut here, mut joins) = (Self::default(), None, None, false);
         for line in lines {

@@ -6,7 +6,7 @@ use regex::bytes::Regex;
 use serde_yaml::granit_parser::Parser;
 
 use super::dialect::pattern;
-use super::model::Grammar;
+use super::model::FileGrammar;
 
 /// A line that only a shell has.
 static SHELL: LazyLock<Regex> = LazyLock::new(|| {
@@ -47,7 +47,7 @@ static HCL_VALUE: LazyLock<Regex> = LazyLock::new(|| {
     pattern(r#"^(?:["\[{]|(?:-?\d+(?:\.\d+)?|true|false|null)$|(?:var|local|data|module|each)\.|\w+\()"#)
 });
 
-impl Grammar {
+impl FileGrammar {
     pub fn of_path(path: &str) -> Option<Self> {
         match path.rsplit('.').next()? {
             "yaml" | "yml" => Some(Self::Yaml),

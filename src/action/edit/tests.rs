@@ -7,11 +7,13 @@ use crate::masking;
 use refloat_base::secret::MASK;
 
 use super::bytes::edit;
-use super::model::{Assignment, Change, Dialect, Grammar, KeyPath, NewText, NewValue, Refusal, Syntax};
-use super::overrides::{self, Rivals};
+use super::model::{
+    EditChange, EditRefusal, FileDialect, FileGrammar, KeyPath, NewText, NewValue, SettingAssignment, ValueSyntax,
+};
+use super::overrides::{self, SettingOverrides};
 
 /// Applies the change, and asserts that applying it again changes nothing.
-fn edited(file: impl AsRef<[u8]>, change: &Change) -> Result<Vec<u8>, Refusal> {
+fn edited(file: impl AsRef<[u8]>, change: &EditChange) -> Result<Vec<u8>, EditRefusal> {
     let once = edit(file.as_ref(), change)?;
     let twice = edit(&once.bytes, change).unwrap_or_else(|why| panic!("{change:?}: {why}"));
     assert_eq!((&twice.bytes, twice.diff.as_str()), (&once.bytes, ""), "{change:?}");
@@ -25,8 +27,8 @@ fn last_line_may_end_in_carriage_return() {
 }
 
 /// Checks all rows, and reports each that differs.
-fn all<'a>(rows: impl IntoIterator<Item = (&'a str, Change, &'a str)>) {
-    let differs = |(before, change, after): (&str, Change, &str)| {
+fn all<'a>(rows: impl IntoIterator<Item = (&'a str, EditChange, &'a str)>) {
+    let differs = |(before, change, after): (&str, EditChange, &str)| {
         let got = edited(before, &change).map(|bytes| String::from_utf8(bytes).expect("text"));
         (got.as_deref() != Ok(after)).then(|| format!("{before:?}: expected {after:?}, found {got:?}"))
     };
@@ -34,52 +36,58 @@ fn all<'a>(rows: impl IntoIterator<Item = (&'a str, Change, &'a str)>) {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-fn line(pattern: &str, line: Option<&str>) -> Change {
+fn line(pattern: &str, line: Option<&str>) -> EditChange {
     let find = regex::Regex::new(pattern).expect("a pattern");
-    Change::Line { dialect: Dialect::Unknown, grammar: None, section: None, line: line.map(str::to_owned), find }
+    EditChange::Line {
+        dialect: FileDialect::Unknown,
+        grammar: None,
+        section: None,
+        line: line.map(str::to_owned),
+        find,
+    }
 }
 
 /// `key` may begin with a section and a `/`. A value that begins with `<` is inserted, and the others are the author's.
-fn assignment(dialect: Dialect, key: &str, value: Option<&str>) -> Assignment {
+fn assignment(dialect: FileDialect, key: &str, value: Option<&str>) -> SettingAssignment {
     let (section, key) = key.split_once('/').map_or((None, key), |(section, key)| (Some(section.to_owned()), key));
     let value = value.map(|value| {
         let (text, own) = value.strip_prefix('<').map_or((value, value), |text| (text, ""));
         NewText { text: text.to_owned(), own: own.to_owned(), is_secret: false }
     });
-    Assignment { dialect, section, key: key.to_owned(), value }
+    SettingAssignment { dialect, section, key: key.to_owned(), value }
 }
 
-fn set_as(dialect: Dialect, key: &str, value: &str) -> Change {
-    Change::Setting(assignment(dialect, key, Some(value)))
+fn set_as(dialect: FileDialect, key: &str, value: &str) -> EditChange {
+    EditChange::Setting(assignment(dialect, key, Some(value)))
 }
 
-fn set(key: &str, value: &str) -> Change {
-    set_as(Dialect::Unknown, key, value)
+fn set(key: &str, value: &str) -> EditChange {
+    set_as(FileDialect::Unknown, key, value)
 }
 
-fn unset(key: &str) -> Change {
-    Change::Setting(assignment(Dialect::Unknown, key, None))
+fn unset(key: &str) -> EditChange {
+    EditChange::Setting(assignment(FileDialect::Unknown, key, None))
 }
 
-fn set_in(section: &str, key: &str, value: &str) -> Change {
+fn set_in(section: &str, key: &str, value: &str) -> EditChange {
     set(&format!("{section}/{key}"), value)
 }
 
-fn toml(key: &str, value: Option<Json>) -> Change {
+fn toml(key: &str, value: Option<Json>) -> EditChange {
     let (section, key) = key.split_once('/').map_or((None, key), |(section, key)| (Some(section.to_owned()), key));
-    let Change::Entry { key, value, .. } = entry(Syntax::Json, key, value) else { unreachable!("an entry") };
-    Change::Toml { section, key, value }
+    let EditChange::Entry { key, value, .. } = entry(ValueSyntax::Json, key, value) else { unreachable!("an entry") };
+    EditChange::Toml { section, key, value }
 }
 
 /// A string that begins with `<` is inserted.
-fn entry(syntax: Syntax, key: &str, value: Option<Json>) -> Change {
+fn entry(syntax: ValueSyntax, key: &str, value: Option<Json>) -> EditChange {
     let key = KeyPath { parts: key.split('.').map(str::to_owned).collect(), dotted: true };
     let new = |json: Json| {
         let inserted = json.as_str().and_then(|text| text.strip_prefix('<')).map(Json::from);
         let written = json.is_i64().then(|| json.to_string());
         NewValue { is_computed: inserted.is_some(), json: inserted.unwrap_or(json), written }
     };
-    Change::Entry { syntax, key, value: value.map(new) }
+    EditChange::Entry { syntax, key, value: value.map(new) }
 }
 
 #[test]
@@ -96,8 +104,8 @@ fn a_line_is_replaced_appended_or_deleted() {
         ("a\r\nb", line("^b", None), "a"),
         ("a\n", line("^b", None), "a\n"),
     ]);
-    assert_eq!(edited("a1\nb\na2\n", &line("^a", Some("a3"))), Err(Refusal::Several(vec![1, 3])));
-    assert_eq!(edited("a\0", &line("^a", None)), Err(Refusal::Binary));
+    assert_eq!(edited("a1\nb\na2\n", &line("^a", Some("a3"))), Err(EditRefusal::Several(vec![1, 3])));
+    assert_eq!(edited("a\0", &line("^a", None)), Err(EditRefusal::Binary));
 }
 
 #[test]
@@ -107,7 +115,7 @@ fn other_encodings_stay() {
         b"# gr\xf6\xdfe\na=1 # \xfc\n"
     );
     assert_eq!(edited(b"a \xe4\n", &line("^a .$", Some("b"))).expect("text"), b"b\n");
-    let yaml = entry(Syntax::Yaml, "b", Some(json!(2)));
+    let yaml = entry(ValueSyntax::Yaml, "b", Some(json!(2)));
     assert_eq!(edited(b"a: \xe4\xe4 # \xfc\nb: 1\n", &yaml).expect("text"), b"a: \xe4\xe4 # \xfc\nb: 2\n");
     let wide = |text: &str| -> Vec<u8> { text.encode_utf16().flat_map(u16::to_le_bytes).collect() };
     assert_eq!(edited(wide("\u{feff}a=1\r\nü=2\r\n"), &set("a", "é")), Ok(wide("\u{feff}a=é\r\nü=2\r\n")));
@@ -152,18 +160,18 @@ fn a_value_does_not_become_syntax() {
         ("A='1'\n", set("A", "it's"), "A=\"it's\"\n"),
     ]);
     for (file, value) in [("a = 1\n", "x # y"), ("a = 1\n", " x"), ("a = 'x'\n", "it's"), ("a = 1\n", "x\\")] {
-        assert_eq!(edited(file, &set("a", value)), Err(Refusal::UnknownFormat), "{value}");
+        assert_eq!(edited(file, &set("a", value)), Err(EditRefusal::UnknownFormat), "{value}");
     }
     for file in ["a = 1 \\\n  2\n", "a=\"1\n2\"\n", "a = [\n1]\n", "a = \"\"\"\nx\"\"\"\n"] {
-        assert_eq!(edited(file, &set("a", "1")), Err(Refusal::Continued(1)), "{file}");
+        assert_eq!(edited(file, &set("a", "1")), Err(EditRefusal::Continued(1)), "{file}");
     }
-    assert_eq!(edited("[x]\na=1\n[y]\na=2\n", &set("a", "1")), Err(Refusal::Several(vec![2, 4])));
+    assert_eq!(edited("[x]\na=1\n[y]\na=2\n", &set("a", "1")), Err(EditRefusal::Several(vec![2, 4])));
 }
 
 #[test]
 fn json_is_edited_in_place() {
-    let set = |key, value| entry(Syntax::Json, key, Some(value));
-    let delete = |key| entry(Syntax::Json, key, None);
+    let set = |key, value| entry(ValueSyntax::Json, key, Some(value));
+    let delete = |key| entry(ValueSyntax::Json, key, None);
     let file = "{\n\t\"a\": {\"b\": 1.50},\n\t\"c\": [1, 2]\n}";
     all([
         (file, set("a.b", json!("x\"")), "{\n\t\"a\": {\"b\": \"x\\\"\"},\n\t\"c\": [1, 2]\n}"),
@@ -179,17 +187,17 @@ fn json_is_edited_in_place() {
         ("{\"a\":\"\\ud83d\\ude00\\/\",\"b\":1}", set("b", json!(2)), "{\"a\":\"\\ud83d\\ude00\\/\",\"b\":2}"),
         ("{}\n", set("a", json!(2)), "{\"a\": 2}\n"),
     ]);
-    assert!(matches!(edited("{a: 1}", &set("a", json!(2))), Err(Refusal::Invalid { .. })));
-    assert!(matches!(edited(file, &set("a.b.c", json!(2))), Err(Refusal::NoSuchPlace { .. })));
-    assert!(matches!(edited(file, &set("c.2", json!(2))), Err(Refusal::NoSuchPlace { .. })));
-    assert_eq!(edited(file, &delete("c.0")), Err(Refusal::Item("c.0".to_owned())));
-    assert_eq!(edited("{\"a\":1,\"a\":2}", &set("a", json!(2))), Err(Refusal::Duplicate("a".to_owned())));
+    assert!(matches!(edited("{a: 1}", &set("a", json!(2))), Err(EditRefusal::Invalid { .. })));
+    assert!(matches!(edited(file, &set("a.b.c", json!(2))), Err(EditRefusal::NoSuchPlace { .. })));
+    assert!(matches!(edited(file, &set("c.2", json!(2))), Err(EditRefusal::NoSuchPlace { .. })));
+    assert_eq!(edited(file, &delete("c.0")), Err(EditRefusal::Item("c.0".to_owned())));
+    assert_eq!(edited("{\"a\":1,\"a\":2}", &set("a", json!(2))), Err(EditRefusal::Duplicate("a".to_owned())));
 }
 
 #[test]
 fn yaml_is_edited_in_place() {
-    let set = |key, value| entry(Syntax::Yaml, key, Some(value));
-    let delete = |key| entry(Syntax::Yaml, key, None);
+    let set = |key, value| entry(ValueSyntax::Yaml, key, Some(value));
+    let delete = |key| entry(ValueSyntax::Yaml, key, None);
     all([
         ("# é\na:\n  b: 'x' # why\n", set("a.b", json!("it's")), "# é\na:\n  b: 'it''s' # why\n"),
         ("a: \"x\"\nb: y\n", set("a", json!("z")), "a: \"z\"\nb: y\n"),
@@ -213,9 +221,9 @@ fn yaml_is_edited_in_place() {
     ]);
     let shared = "a: &x\n  k: 1\nb: *x\n";
     for key in ["a.k", "b.k"] {
-        assert_eq!(edited(shared, &set(key, json!(2))), Err(Refusal::Entangled(key.to_owned())));
+        assert_eq!(edited(shared, &set(key, json!(2))), Err(EditRefusal::Entangled(key.to_owned())));
     }
-    assert!(matches!(edited("a: 1\n---\na: 2\n", &set("a", json!(3))), Err(Refusal::Invalid { .. })));
+    assert!(matches!(edited("a: 1\n---\na: 2\n", &set("a", json!(3))), Err(EditRefusal::Invalid { .. })));
 }
 
 #[test]
@@ -228,9 +236,9 @@ fn the_diff_has_only_the_lines_that_change() {
 fn the_diff_of_a_document_has_only_the_entry() {
     let diff =
         |syntax, key, value| edit(br#"{"a":{"b":1.10},"dsn":"x"}"#, &entry(syntax, key, value)).expect("text").diff;
-    assert_eq!(diff(Syntax::Json, "a.b", Some(json!("y"))), "@@ line 1\n-a.b: 1.10\n+a.b: \"y\"\n");
-    assert_eq!(diff(Syntax::Json, "a.c", Some(json!([1]))), "@@ line 1\n+a.c: [1]\n");
-    assert_eq!(diff(Syntax::Yaml, "a.b", None), "@@ line 1\n-a.b: 1.10\n");
+    assert_eq!(diff(ValueSyntax::Json, "a.b", Some(json!("y"))), "@@ line 1\n-a.b: 1.10\n+a.b: \"y\"\n");
+    assert_eq!(diff(ValueSyntax::Json, "a.c", Some(json!([1]))), "@@ line 1\n+a.c: [1]\n");
+    assert_eq!(diff(ValueSyntax::Yaml, "a.b", None), "@@ line 1\n-a.b: 1.10\n");
 }
 
 #[test]
@@ -239,8 +247,8 @@ fn the_diff_masks_what_looks_like_a_secret() {
         ("password = hunter1\n", unset("password")),
         ("export API_TOKEN=hunter1\n", set("API_TOKEN", "hunter2")),
         ("a=1 db.password=hunter1\n", line("^a", Some("<password>hunter2</password>"))),
-        ("db:\n  password: |\n    hunter1\n", entry(Syntax::Yaml, "db", None)),
-        ("secrets:\n  db: hunter1\n", entry(Syntax::Yaml, "secrets.db", Some(json!("hunter2")))),
+        ("db:\n  password: |\n    hunter1\n", entry(ValueSyntax::Yaml, "db", None)),
+        ("secrets:\n  db: hunter1\n", entry(ValueSyntax::Yaml, "secrets.db", Some(json!("hunter2")))),
     ] {
         let diff = masking::diff(&edit(file.as_bytes(), &change).expect("text").diff, false, None);
         assert!(diff.contains(MASK) && !diff.contains("hunter"), "{diff}");
@@ -251,7 +259,7 @@ fn the_diff_masks_what_looks_like_a_secret() {
 fn a_value_that_a_shell_would_expand_stays_text_or_is_refused() {
     for file in ["a=\"old\"\n", "a=old\n", "b=1\n"] {
         for value in ["$(x)", "`x`", "<a$b"] {
-            assert_eq!(edited(file, &set("a", value)), Err(Refusal::UnknownFormat), "{file} {value}");
+            assert_eq!(edited(file, &set("a", value)), Err(EditRefusal::UnknownFormat), "{file} {value}");
         }
     }
     all([
@@ -265,7 +273,7 @@ fn a_value_that_a_shell_would_expand_stays_text_or_is_refused() {
 fn indented_lines_stay_with_their_key() {
     let file = "[s]\nz = 1\nopts = a\n  # why\n  b=1\n";
     for change in [unset("opts"), set_in("s", "opts", "x")] {
-        assert_eq!(edited(file, &change), Err(Refusal::Continued(3)));
+        assert_eq!(edited(file, &change), Err(EditRefusal::Continued(3)));
     }
     all([
         (file, set_in("s", "y", "2"), "[s]\nz = 1\nopts = a\n  # why\n  b=1\ny = 2\n"),
@@ -285,28 +293,28 @@ fn a_missing_setting_goes_before_the_first_block() {
 #[test]
 fn the_format_is_told_by_name_or_by_lines() {
     for (path, text, dialect) in [
-        ("/etc/ssh/sshd_config.d/a.conf", "", Dialect::Ssh),
-        ("/a", "#PermitRootLogin yes\n", Dialect::Ssh),
-        ("/etc/postgresql/15/main/conf.d/a.conf", "", Dialect::Postgresql),
-        ("/a", "#listen_addresses = 'localhost'\n", Dialect::Postgresql),
-        ("/root/.my.cnf", "", Dialect::Mysql),
-        ("/a.cnf", "[galera]\n", Dialect::Mysql),
-        ("/etc/ssl/openssl.cnf", "[req]\n", Dialect::Unknown),
-        ("/etc/systemd/system/a.service.d/b.conf", "", Dialect::Systemd),
-        ("/etc/default/web", "", Dialect::Shell),
-        ("/etc/php/8.2/cli/php.ini", "", Dialect::Php),
-        ("/etc/consul.d/consul.hcl", "", Dialect::Hcl),
-        ("/etc/redis/redis.conf", "", Dialect::Redis),
-        ("/a", "appendonly yes\n", Dialect::Redis),
-        ("/etc/ldap.conf", "host a\n", Dialect::Unknown),
+        ("/etc/ssh/sshd_config.d/a.conf", "", FileDialect::Ssh),
+        ("/a", "#PermitRootLogin yes\n", FileDialect::Ssh),
+        ("/etc/postgresql/15/main/conf.d/a.conf", "", FileDialect::Postgresql),
+        ("/a", "#listen_addresses = 'localhost'\n", FileDialect::Postgresql),
+        ("/root/.my.cnf", "", FileDialect::Mysql),
+        ("/a.cnf", "[galera]\n", FileDialect::Mysql),
+        ("/etc/ssl/openssl.cnf", "[req]\n", FileDialect::Unknown),
+        ("/etc/systemd/system/a.service.d/b.conf", "", FileDialect::Systemd),
+        ("/etc/default/web", "", FileDialect::Shell),
+        ("/etc/php/8.2/cli/php.ini", "", FileDialect::Php),
+        ("/etc/consul.d/consul.hcl", "", FileDialect::Hcl),
+        ("/etc/redis/redis.conf", "", FileDialect::Redis),
+        ("/a", "appendonly yes\n", FileDialect::Redis),
+        ("/etc/ldap.conf", "host a\n", FileDialect::Unknown),
     ] {
-        assert_eq!(Dialect::of_path(path).or_of_text(text.as_bytes()), dialect, "{path} {text}");
+        assert_eq!(FileDialect::of_path(path).or_of_text(text.as_bytes()), dialect, "{path} {text}");
     }
 }
 
 #[test]
 fn each_format_has_its_quotes() {
-    use Dialect::{Mysql, Php, Plain, Postgresql, Properties, Ssh, Systemd};
+    use FileDialect::{Mysql, Php, Plain, Postgresql, Properties, Ssh, Systemd};
     all([
         ("a = 1\n", set_as(Postgresql, "b", "*"), "a = 1\nb = '*'\n"),
         ("a = 1\n", set_as(Postgresql, "a", "'*'"), "a = '*'\n"),
@@ -324,12 +332,12 @@ fn each_format_has_its_quotes() {
         ("a = #fff\n", set("a", "red"), "a = red\n"),
     ]);
     for (file, change, why) in [
-        ("a = 1\n", set_as(Postgresql, "a", "<'*'"), Refusal::Quoted),
-        ("A=1\n", set_as(Systemd, "A", "<%i"), Refusal::Unquotable),
-        ("a = 1\n", set("a", "x#y"), Refusal::UnknownFormat),
-        ("a = 1\n", set("a", "x;y"), Refusal::UnknownFormat),
-        ("a=1\n", set("a", "x y"), Refusal::UnknownFormat),
-        ("a = \"x\"\n", set("b", "y"), Refusal::UnknownFormat),
+        ("a = 1\n", set_as(Postgresql, "a", "<'*'"), EditRefusal::Quoted),
+        ("A=1\n", set_as(Systemd, "A", "<%i"), EditRefusal::Unquotable),
+        ("a = 1\n", set("a", "x#y"), EditRefusal::UnknownFormat),
+        ("a = 1\n", set("a", "x;y"), EditRefusal::UnknownFormat),
+        ("a=1\n", set("a", "x y"), EditRefusal::UnknownFormat),
+        ("a = \"x\"\n", set("b", "y"), EditRefusal::UnknownFormat),
     ] {
         assert_eq!(edited(file, &change), Err(why), "{change:?}");
     }
@@ -349,13 +357,13 @@ fn a_key_is_set_where_its_program_reads_it() {
         ("A=\"x B=2\"\n", set("A", "1"), "A=\"1\"\n"),
     ]);
     for (file, change, why) in [
-        ("[x]\na = 1\n[y]\n", set("b", "2"), Refusal::WhichSection),
-        ("main\n  a 1\n", set("b", "2"), Refusal::InBlock),
-        ("read_only = 1\n", unset("read-only"), Refusal::Spelling(1)),
-        ("[mysqld]\nskip-networking\n", set("mysqld/networking", "1"), Refusal::Spelling(2)),
-        ("A=1 B=2\n", set("A", "3"), Refusal::Shared(1)),
-        ("A=1 B=2\n", unset("B"), Refusal::Shared(1)),
-        ("wal_level = a\n", set("x/b", "1"), Refusal::NoSections),
+        ("[x]\na = 1\n[y]\n", set("b", "2"), EditRefusal::WhichSection),
+        ("main\n  a 1\n", set("b", "2"), EditRefusal::InBlock),
+        ("read_only = 1\n", unset("read-only"), EditRefusal::Spelling(1)),
+        ("[mysqld]\nskip-networking\n", set("mysqld/networking", "1"), EditRefusal::Spelling(2)),
+        ("A=1 B=2\n", set("A", "3"), EditRefusal::Shared(1)),
+        ("A=1 B=2\n", unset("B"), EditRefusal::Shared(1)),
+        ("wal_level = a\n", set("x/b", "1"), EditRefusal::NoSections),
     ] {
         assert_eq!(edited(file, &change), Err(why), "{file}");
     }
@@ -366,20 +374,23 @@ fn later_and_included_lines_may_count_more() {
     let rivals = |dialect, key, path, text: &str| {
         overrides::of_edited(path, text.as_bytes(), &assignment(dialect, key, Some("1")))
     };
-    let files = |all: &[&str]| Rivals { line: None, files: all.iter().map(ToString::to_string).collect() };
-    assert_eq!(rivals(Dialect::Ssh, "A", "/a", "Include d/* /e\nA 1\nInclude /f\n"), files(&["/etc/ssh/d/*", "/e"]));
+    let files = |all: &[&str]| SettingOverrides { line: None, files: all.iter().map(ToString::to_string).collect() };
+    assert_eq!(
+        rivals(FileDialect::Ssh, "A", "/a", "Include d/* /e\nA 1\nInclude /f\n"),
+        files(&["/etc/ssh/d/*", "/e"])
+    );
     let included =
-        rivals(Dialect::Postgresql, "a", "/p/postgresql.conf", "include 'x'\na = 1\ninclude_dir = 'd' # e\n");
+        rivals(FileDialect::Postgresql, "a", "/p/postgresql.conf", "include 'x'\na = 1\ninclude_dir = 'd' # e\n");
     assert_eq!(included, files(&["/p/d/*.conf", "/p/postgresql.auto.conf"]));
     let later =
-        rivals(Dialect::Mysql, "mysqld/a", "/m", "[mysqld]\na=1\n[client]\na=2\n[galera]\na=2\n!includedir /d/\n");
-    assert_eq!(later, Rivals { line: Some(6), ..files(&["/d/*.cnf"]) });
-    assert_eq!(rivals(Dialect::Mysql, "mysqld/a", "/m", "[mysqld]\na=1\n[mariadb-10.11]\na=2\n").line, Some(4));
+        rivals(FileDialect::Mysql, "mysqld/a", "/m", "[mysqld]\na=1\n[client]\na=2\n[galera]\na=2\n!includedir /d/\n");
+    assert_eq!(later, SettingOverrides { line: Some(6), ..files(&["/d/*.cnf"]) });
+    assert_eq!(rivals(FileDialect::Mysql, "mysqld/a", "/m", "[mysqld]\na=1\n[mariadb-10.11]\na=2\n").line, Some(4));
     let aliased = "ChallengeResponseAuthentication 2\nKbdInteractiveAuthentication 1\n";
-    assert_eq!(rivals(Dialect::Ssh, "KbdInteractiveAuthentication", "/a", aliased).line, Some(1));
-    assert_eq!(rivals(Dialect::Systemd, "User", "/a.service", "User=1\n"), files(&["/a.service.d/*.conf"]));
+    assert_eq!(rivals(FileDialect::Ssh, "KbdInteractiveAuthentication", "/a", aliased).line, Some(1));
+    assert_eq!(rivals(FileDialect::Systemd, "User", "/a.service", "User=1\n"), files(&["/a.service.d/*.conf"]));
     let drop_in = |edited, key| {
-        let wanted = assignment(Dialect::Systemd, key, Some("1"));
+        let wanted = assignment(FileDialect::Systemd, key, Some("1"));
         overrides::of_included(edited, "/a.service.d/5.conf", b"User=2\nAfter=2\n", &wanted).line
     };
     assert_eq!([drop_in("/a.service", "User"), drop_in("/a.service", "After")], [Some(1), None]);
@@ -388,22 +399,22 @@ fn later_and_included_lines_may_count_more() {
 
 #[test]
 fn a_line_goes_only_where_it_is_read() {
-    let shell = || set_as(Dialect::Shell, "B", "3");
+    let shell = || set_as(FileDialect::Shell, "B", "3");
     all([
         ("A=\"x\nB=2\ny\"\n", shell(), "A=\"x\nB=2\ny\"\nB=3\n"),
         ("cat <<'E' # it's\nB=2\nE\nB=1\n", shell(), "cat <<'E' # it's\nB=2\nE\nB=3\n"),
-        ("a=1\n", set_as(Dialect::Properties, "a", "é"), "a=\\u00e9\n"),
-        ("a = 1\n", set_as(Dialect::Php, "a", "<none"), "a = \"none\"\n"),
+        ("a=1\n", set_as(FileDialect::Properties, "a", "é"), "a=\\u00e9\n"),
+        ("a = 1\n", set_as(FileDialect::Php, "a", "<none"), "a = \"none\"\n"),
         ("Match User b\n", line("^$", Some("  X11Forwarding no")), "Match User b\n  X11Forwarding no\n"),
     ]);
     for (file, change, why) in [
-        ("A=1\nexit 0\n", shell(), Refusal::Unreached),
-        ("A=1 \\\n", shell(), Refusal::Unreached),
-        ("Match User b\n", line("^$", Some("X11Forwarding no")), Refusal::InMatch("Match User b".to_owned())),
-        ("[Service]\n", set_as(Dialect::Systemd, "Service/Environment", "B=two words"), Refusal::Unquotable),
-        ("http {\n  gzip on;\n}\n", set("sendfile", "on"), Refusal::InBlock),
-        ("port 1\n", set("requirepass", "two words"), Refusal::UnknownFormat),
-        ("a = 1\n", set("a", "'x':"), Refusal::UnknownFormat),
+        ("A=1\nexit 0\n", shell(), EditRefusal::Unreached),
+        ("A=1 \\\n", shell(), EditRefusal::Unreached),
+        ("Match User b\n", line("^$", Some("X11Forwarding no")), EditRefusal::InMatch("Match User b".to_owned())),
+        ("[Service]\n", set_as(FileDialect::Systemd, "Service/Environment", "B=two words"), EditRefusal::Unquotable),
+        ("http {\n  gzip on;\n}\n", set("sendfile", "on"), EditRefusal::InBlock),
+        ("port 1\n", set("requirepass", "two words"), EditRefusal::UnknownFormat),
+        ("a = 1\n", set("a", "'x':"), EditRefusal::UnknownFormat),
     ] {
         assert_eq!(edited(file, &change), Err(why), "{file}");
     }
@@ -411,7 +422,7 @@ fn a_line_goes_only_where_it_is_read() {
 
 #[test]
 fn a_value_keeps_the_type_of_the_old_one() {
-    let set = |value| entry(Syntax::Yaml, "a", Some(value));
+    let set = |value| entry(ValueSyntax::Yaml, "a", Some(value));
     all([
         ("a: true\n", set(json!("<false")), "a: false\n"),
         ("a: yes\n", set(json!("no")), "a: no\n"),
@@ -421,11 +432,11 @@ fn a_value_keeps_the_type_of_the_old_one() {
         ("a: 0644\n", set(json!("<0600")), "a: 0600\n"),
         ("a: \"1.9\"\n", set(json!(2)), "a: \"2\"\n"),
         ("a: auto\n", set(json!(2)), "a: 2\n"),
-        ("{\"a\": true}", entry(Syntax::Json, "a", Some(json!("<false"))), "{\"a\": false}"),
+        ("{\"a\": true}", entry(ValueSyntax::Json, "a", Some(json!("<false"))), "{\"a\": false}"),
     ]);
     assert_eq!(
-        edited("a: [ 1 ]\n", &entry(Syntax::Yaml, "a[0]", Some(json!(2)))),
-        Err(Refusal::Index("a[0]".to_owned()))
+        edited("a: [ 1 ]\n", &entry(ValueSyntax::Yaml, "a[0]", Some(json!(2)))),
+        Err(EditRefusal::Index("a[0]".to_owned()))
     );
 }
 
@@ -441,11 +452,11 @@ fn toml_is_edited_in_place() {
         ("a = 1\n", toml("b", Some(json!("'quoted'"))), "a = 1\nb = 'quoted'\n"),
         ("[[a]]\nb = 1\n[[a]]\nb = 2\n", toml("a.1.b", Some(json!(3))), "[[a]]\nb = 1\n[[a]]\nb = 3\n"),
     ]);
-    assert_eq!(edited("[a]\n[b]\n", &toml("c", Some(json!(1)))), Err(Refusal::WhichSection));
+    assert_eq!(edited("[a]\n[b]\n", &toml("c", Some(json!(1)))), Err(EditRefusal::WhichSection));
 }
 
 /// Checks that each edit is refused for its reason.
-fn refused<'a>(rows: impl IntoIterator<Item = (&'a str, Change, Refusal)>) {
+fn refused<'a>(rows: impl IntoIterator<Item = (&'a str, EditChange, EditRefusal)>) {
     for (file, change, why) in rows {
         assert_eq!(edited(file, &change).map(String::from_utf8), Err(why), "{file}");
     }
@@ -462,18 +473,18 @@ fn a_shell_is_told_by_its_commands() {
         ("UMASK 022\n", set("UID_MIN", "9"), "UMASK 022\nUID_MIN 9\n"),
     ]);
     refused([
-        (file, set("workers", "8"), Refusal::Mixed),
-        ("#!/bin/sh\na=1\nexit\n", set("b", "2"), Refusal::Unreached),
+        (file, set("workers", "8"), EditRefusal::Mixed),
+        ("#!/bin/sh\na=1\nexit\n", set("b", "2"), EditRefusal::Unreached),
     ]);
 }
 
 #[test]
 fn a_new_key_needs_lines_of_one_style() {
     refused([
-        ("A=1\numask 022\n", set("B", "2"), Refusal::Mixed),
-        ("a = 1\ninclude /b\n", set("c", "2"), Refusal::Mixed),
-        ("a = 1\nall: b\n", set("c", "2"), Refusal::Mixed),
-        ("options {\n  recursion no;\n};\n", set("notify", "yes"), Refusal::InBlock),
+        ("A=1\numask 022\n", set("B", "2"), EditRefusal::Mixed),
+        ("a = 1\ninclude /b\n", set("c", "2"), EditRefusal::Mixed),
+        ("a = 1\nall: b\n", set("c", "2"), EditRefusal::Mixed),
+        ("options {\n  recursion no;\n};\n", set("notify", "yes"), EditRefusal::InBlock),
     ]);
     all([
         ("include /b\nflag\na = 1\n", set("c", "2"), "include /b\nflag\na = 1\nc = 2\n"),
@@ -488,16 +499,16 @@ fn a_new_key_needs_lines_of_one_style() {
 fn json_stays_json() {
     let file = "{\n  \"a\": 1,\n  \"b\": 2\n}\n";
     refused([
-        (file, set("a", "8"), Refusal::Document),
-        (file, unset("a"), Refusal::Document),
-        ("// why\n{\n  \"a\": 1,\n}\n", set("b", "8"), Refusal::Document),
-        (file, set_as(Dialect::Plain, "a", "8"), Refusal::BreaksJson),
-        (file, line("\"c\"", Some("\"c\": 3")), Refusal::BreaksJson),
-        (file, line("\"b\"", None), Refusal::BreaksJson),
+        (file, set("a", "8"), EditRefusal::Document),
+        (file, unset("a"), EditRefusal::Document),
+        ("// why\n{\n  \"a\": 1,\n}\n", set("b", "8"), EditRefusal::Document),
+        (file, set_as(FileDialect::Plain, "a", "8"), EditRefusal::BreaksJson),
+        (file, line("\"c\"", Some("\"c\": 3")), EditRefusal::BreaksJson),
+        (file, line("\"b\"", None), EditRefusal::BreaksJson),
     ]);
     let find = regex::Regex::new("^$").expect("a pattern");
-    let record = Change::Line {
-        dialect: Dialect::of_path("/a.jsonl"),
+    let record = EditChange::Line {
+        dialect: FileDialect::of_path("/a.jsonl"),
         grammar: None,
         section: None,
         line: Some("{}".into()),
@@ -511,18 +522,18 @@ fn json_stays_json() {
 
 #[test]
 fn a_line_keeps_yaml_and_toml_valid() {
-    let add = |path, line: &str| Change::Line {
-        dialect: Dialect::Unknown,
-        grammar: Grammar::of_path(path),
+    let add = |path, line: &str| EditChange::Line {
+        dialect: FileDialect::Unknown,
+        grammar: FileGrammar::of_path(path),
         section: None,
         line: Some(line.to_owned()),
         find: regex::Regex::new(&regex::escape(line)).expect("a pattern"),
     };
     refused([
-        ("a: 1\n", add("/a.yml", "WORKERS 8"), Refusal::Breaks("YAML")),
-        ("a: 1\n", add("/a.yaml", "- b"), Refusal::Breaks("YAML")),
-        ("a = 1\n", add("/a.toml", "a = 2"), Refusal::Breaks("TOML")),
-        ("a = 1\n", add("/a.toml", "b = bare"), Refusal::Breaks("TOML")),
+        ("a: 1\n", add("/a.yml", "WORKERS 8"), EditRefusal::Breaks("YAML")),
+        ("a: 1\n", add("/a.yaml", "- b"), EditRefusal::Breaks("YAML")),
+        ("a = 1\n", add("/a.toml", "a = 2"), EditRefusal::Breaks("TOML")),
+        ("a = 1\n", add("/a.toml", "b = bare"), EditRefusal::Breaks("TOML")),
     ]);
     all([
         ("a: !t 1\n---\nb: 1\n", add("/a.yml", "b: 2"), "a: !t 1\n---\nb: 1\nb: 2\n"),
@@ -535,9 +546,9 @@ fn a_line_keeps_yaml_and_toml_valid() {
 fn nothing_is_appended_to_xml() {
     let file = "<a>\n  <b>1</b>\n</a>\n";
     refused([
-        (file, set("b", "2"), Refusal::Document),
-        (file, line("<c>", Some("<c>2</c>")), Refusal::AfterXml),
-        ("<?php\n$a = 1;\n", set("b", "2"), Refusal::Document),
+        (file, set("b", "2"), EditRefusal::Document),
+        (file, line("<c>", Some("<c>2</c>")), EditRefusal::AfterXml),
+        ("<?php\n$a = 1;\n", set("b", "2"), EditRefusal::Document),
     ]);
     let apache = "<Directory />\n  Require all denied\n</Directory>\n";
     all([
@@ -550,10 +561,10 @@ fn nothing_is_appended_to_xml() {
 fn a_key_with_dots_is_not_appended_to_nested_yaml() {
     let file = "net:\n  # why\n  bind: a\nport: 1\n";
     refused([
-        (file, set("net.bind", "b"), Refusal::Nested),
-        (file, set("log.level", "b"), Refusal::Nested),
-        (file, unset("net.bind"), Refusal::Nested),
-        ("a:\n- b\n", set("a", "c"), Refusal::Continued(1)),
+        (file, set("net.bind", "b"), EditRefusal::Nested),
+        (file, set("log.level", "b"), EditRefusal::Nested),
+        (file, unset("net.bind"), EditRefusal::Nested),
+        ("a:\n- b\n", set("a", "c"), EditRefusal::Continued(1)),
     ]);
     all([
         (file, set("user", "b"), &*format!("{file}user: b\n")),
@@ -564,7 +575,7 @@ fn a_key_with_dots_is_not_appended_to_nested_yaml() {
 #[test]
 fn a_bare_value_does_not_replace_a_list() {
     let files = ["a = [\"b\"] // why\n", "a = []\n", "a: [b]\n", "a = { b = 1 }\n", "a=(b c)\n", "export a=(b)\n"];
-    refused(files.map(|file| (file, set("a", "10.0.0.9"), Refusal::Collection)));
+    refused(files.map(|file| (file, set("a", "10.0.0.9"), EditRefusal::Collection)));
     all([
         ("a = [\"b\"]\n", set("a", "[\"c\"]"), "a = [\"c\"]\n"),
         ("a = [::1]\n", set("a", "10.0.0.9"), "a = 10.0.0.9\n"),
@@ -574,8 +585,8 @@ fn a_bare_value_does_not_replace_a_list() {
 
 #[test]
 fn a_string_of_hcl_needs_quotes() {
-    let set = |key, value| set_as(Dialect::Hcl, key, value);
-    refused(["10.0.0.9", "<dc1", "yes", "'b'"].map(|value| ("a = 1\n", set("b", value), Refusal::BareString)));
+    let set = |key, value| set_as(FileDialect::Hcl, key, value);
+    refused(["10.0.0.9", "<dc1", "yes", "'b'"].map(|value| ("a = 1\n", set("b", value), EditRefusal::BareString)));
     all([
         ("a = \"x\"\n", set("a", "<y"), "a = \"y\"\n"),
         ("a = 1\n", set("b", "\"y\""), "a = 1\nb = \"y\"\n"),
@@ -586,7 +597,7 @@ fn a_string_of_hcl_needs_quotes() {
 #[test]
 fn the_line_of_another_class_stays() {
     let (key, file) = ("client-output-buffer-limit", "client-output-buffer-limit normal 0 0 0\n");
-    let class = |key: &str, word: &str| Refusal::Class { key: key.to_owned(), word: word.to_owned() };
+    let class = |key: &str, word: &str| EditRefusal::Class { key: key.to_owned(), word: word.to_owned() };
     refused([
         (file, set(key, "replica 1 1 1"), class(key, "replica")),
         ("timeout connect 5s\n", set("timeout", "client 9s"), class("timeout", "client")),
@@ -599,7 +610,7 @@ fn the_line_of_another_class_stays() {
 
 #[test]
 fn a_later_include_of_redis_counts_more() {
-    let wanted = |key| assignment(Dialect::Redis, key, Some("1"));
+    let wanted = |key| assignment(FileDialect::Redis, key, Some("1"));
     let rivals = overrides::of_edited("/r.conf", b"include /a\nhz 1\ninclude /b/*.conf\n", &wanted("hz"));
     assert_eq!(rivals.files, ["/b/*.conf"]);
     let line = |key| overrides::of_included("/r.conf", "/b/c.conf", b"save 2\nhz 2\n", &wanted(key)).line;
@@ -620,9 +631,9 @@ proptest! {
         for change in [
             set("a", &value),
             set_in("b", "a", &value),
-            entry(Syntax::Yaml, "a.b", Some(json!(value))),
-            entry(Syntax::Yaml, "a", Some(json!(value))),
-            entry(Syntax::Yaml, "a", None),
+            entry(ValueSyntax::Yaml, "a.b", Some(json!(value))),
+            entry(ValueSyntax::Yaml, "a", Some(json!(value))),
+            entry(ValueSyntax::Yaml, "a", None),
         ] {
             let _ = edited(&file, &change);
         }

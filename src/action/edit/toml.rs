@@ -4,7 +4,7 @@ use serde_json::Value as Json;
 use toml_edit::{DocumentMut, InlineTable, Item, Table, Value};
 
 use super::dialect::is_scalar;
-use super::model::{KeyPath, NewValue, Refusal};
+use super::model::{EditRefusal, KeyPath, NewValue};
 
 /// Sets the key to `value`, or deletes it. `end` is the line ending of the file.
 pub fn entry(
@@ -13,8 +13,8 @@ pub fn entry(
     section: Option<&str>,
     key: &KeyPath,
     value: Option<&NewValue>,
-) -> Result<Vec<u8>, Refusal> {
-    let invalid = |why: String| Refusal::Invalid { syntax: "TOML", why };
+) -> Result<Vec<u8>, EditRefusal> {
+    let invalid = |why: String| EditRefusal::Invalid { syntax: "TOML", why };
     let text = str::from_utf8(bytes).map_err(|_| invalid("it is not UTF-8".to_owned()))?;
     let mut document: DocumentMut = text.parse().map_err(|error: toml_edit::TomlError| {
         // omit the parser's message, which quotes the file
@@ -27,7 +27,7 @@ pub fn entry(
     };
     let before = document.to_string();
     if saved(&before) != text {
-        return Err(Refusal::Entangled(key.parts.join(".")));
+        return Err(EditRefusal::Entangled(key.parts.join(".")));
     }
     let above = match section {
         Some(section) => section.split('.').map(|name| name.trim_matches('"').to_owned()).collect(),
@@ -39,7 +39,7 @@ pub fn entry(
 }
 
 /// The table of a bare name without `section`: as in other files, the only one that has it.
-fn table_of(top: &Table, key: &KeyPath, adds: bool) -> Result<Vec<String>, Refusal> {
+fn table_of(top: &Table, key: &KeyPath, adds: bool) -> Result<Vec<String>, EditRefusal> {
     fn tables<'a>(table: &'a Table, path: &[String], all: &mut Vec<(Vec<String>, &'a Table)>) {
         for (name, item) in table {
             let path = [path, &[name.to_owned()]].concat();
@@ -61,10 +61,10 @@ fn table_of(top: &Table, key: &KeyPath, adds: bool) -> Result<Vec<String>, Refus
     } else if !adds || !top.get_values().is_empty() {
         return Ok(Vec::new());
     }
-    if let [(path, _)] = all.as_slice() { Ok(path.clone()) } else { Err(Refusal::WhichSection) }
+    if let [(path, _)] = all.as_slice() { Ok(path.clone()) } else { Err(EditRefusal::WhichSection) }
 }
 
-fn put(item: &mut Item, parts: &[String], key: &KeyPath, new: Option<&NewValue>) -> Result<(), Refusal> {
+fn put(item: &mut Item, parts: &[String], key: &KeyPath, new: Option<&NewValue>) -> Result<(), EditRefusal> {
     let [name, rest @ ..] = parts else { return new.map_or(Ok(()), |new| replace(item, new, key)) };
     let (kind, is_inline) = (item.type_name(), item.is_inline_table());
     if let Some(table) = item.as_table_like_mut() {
@@ -76,7 +76,7 @@ fn put(item: &mut Item, parts: &[String], key: &KeyPath, new: Option<&NewValue>)
             put(inner, rest, key, new)?;
         } else if new.is_some() {
             if key.dotted && key.has_index() {
-                return Err(Refusal::Index(key.parts.join(".")));
+                return Err(EditRefusal::Index(key.parts.join(".")));
             }
             let mut implicit = Table::new();
             implicit.set_implicit(true);
@@ -90,10 +90,13 @@ fn put(item: &mut Item, parts: &[String], key: &KeyPath, new: Option<&NewValue>)
         }
         return Ok(());
     }
-    let nowhere =
-        || Refusal::NoSuchPlace { key: key.parts.join("."), kind: format!("in a TOML {kind}"), wanted: name.clone() };
+    let nowhere = || EditRefusal::NoSuchPlace {
+        key: key.parts.join("."),
+        kind: format!("in a TOML {kind}"),
+        wanted: name.clone(),
+    };
     let (at, rest) = match name.parse::<usize>() {
-        Ok(_) if rest.is_empty() && new.is_none() => return Err(Refusal::Item(key.parts.join("."))),
+        Ok(_) if rest.is_empty() && new.is_none() => return Err(EditRefusal::Item(key.parts.join("."))),
         Ok(at) => (at, rest),
         Err(_) if item.as_array_of_tables().is_some_and(|tables| tables.len() == 1) => (0, parts),
         Err(_) => return Err(nowhere()),
@@ -102,9 +105,9 @@ fn put(item: &mut Item, parts: &[String], key: &KeyPath, new: Option<&NewValue>)
 }
 
 /// Replaces a value, which keeps its type where the new text can have that type.
-fn replace(item: &mut Item, new: &NewValue, key: &KeyPath) -> Result<(), Refusal> {
+fn replace(item: &mut Item, new: &NewValue, key: &KeyPath) -> Result<(), EditRefusal> {
     if item.is_table() || item.is_array_of_tables() {
-        return Err(Refusal::Entangled(key.parts.join(".")));
+        return Err(EditRefusal::Entangled(key.parts.join(".")));
     }
     let (old, text) = (item.as_value(), new.text());
     let is_number = |value: &Value| value.is_integer() || value.is_float();
@@ -129,13 +132,13 @@ fn replace(item: &mut Item, new: &NewValue, key: &KeyPath) -> Result<(), Refusal
     Ok(())
 }
 
-fn of_json(json: &Json) -> Result<Value, Refusal> {
+fn of_json(json: &Json) -> Result<Value, EditRefusal> {
     Ok(match json {
         Json::String(text) => text.into(),
         Json::Array(items) => items.iter().map(of_json).collect::<Result<_, _>>()?,
         Json::Object(map) => map.iter().map(|(key, json)| Ok((key, of_json(json)?))).collect::<Result<_, _>>()?,
         // TOML has no null, and no number beyond 64 bits
-        other => other.to_string().parse().map_err(|_| Refusal::Unquotable)?,
+        other => other.to_string().parse().map_err(|_| EditRefusal::Unquotable)?,
     })
 }
 

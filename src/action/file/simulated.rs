@@ -1,9 +1,11 @@
 //! Simulates the scripts of `file`.
 
-use crate::simulated::{Call, Content, Item, Kept, Machine, Simulated, bad, good};
+use crate::simulated::{
+    ScriptCall, ScriptSimulations, SimulatedBackup, SimulatedContent, SimulatedFile, SimulatedMachine, bad, good,
+};
 use refloat_transport::Answer;
 
-pub(super) const CALLS: Simulated = &[
+pub(super) const CALLS: ScriptSimulations = &[
     ("file-compare", |call, host| at_place(call, host, compare)),
     ("file-read", |call, host| at_place(call, host, read)),
     ("file-read-others", read_others),
@@ -22,7 +24,7 @@ pub(super) const CALLS: Simulated = &[
 
 struct PathState {
     path: String,
-    now: Option<Item>,
+    now: Option<SimulatedFile>,
     /// Whether the path is already in the wanted state.
     same: bool,
     /// Whether the file is to be deleted.
@@ -30,14 +32,18 @@ struct PathState {
 }
 
 /// Resolves the destination and calls `answer`, or fails if it cannot be written.
-fn at_place(call: &Call<'_>, host: &mut Machine, answer: fn(&Call<'_>, &mut Machine, &PathState) -> Answer) -> Answer {
+fn at_place(
+    call: &ScriptCall<'_>,
+    host: &mut SimulatedMachine,
+    answer: fn(&ScriptCall<'_>, &mut SimulatedMachine, &PathState) -> Answer,
+) -> Answer {
     match place(call, host) {
         Ok(place) => answer(call, host, &place),
         Err(why) => why,
     }
 }
 
-fn place(call: &Call<'_>, host: &Machine) -> Result<PathState, Answer> {
+fn place(call: &ScriptCall<'_>, host: &SimulatedMachine) -> Result<PathState, Answer> {
     let digest = call.arg(2);
     let path = match call.arg(6) {
         "follow" if !digest.is_empty() => host.files.through(call.arg(0)),
@@ -45,11 +51,11 @@ fn place(call: &Call<'_>, host: &Machine) -> Result<PathState, Answer> {
     };
     let now = host.files.get(&path);
     match now.as_ref().map(|item| &item.kind) {
-        Some(Content::Link(_)) => {
+        Some(SimulatedContent::Link(_)) => {
             return Err(bad(4, format_args!("{path} is a symbolic link; add follow: true to write through it")));
         }
-        Some(Content::Folder) => return Err(bad(6, format_args!("{path} is a folder"))),
-        Some(Content::File(_)) | None => {}
+        Some(SimulatedContent::Folder) => return Err(bad(6, format_args!("{path} is a folder"))),
+        Some(SimulatedContent::File(_)) | None => {}
     }
     let absent = digest.is_empty();
     let same = match &now {
@@ -59,7 +65,7 @@ fn place(call: &Call<'_>, host: &Machine) -> Result<PathState, Answer> {
     Ok(PathState { path, now, same, absent })
 }
 
-fn read(_: &Call<'_>, host: &mut Machine, PathState { path, now, .. }: &PathState) -> Answer {
+fn read(_: &ScriptCall<'_>, host: &mut SimulatedMachine, PathState { path, now, .. }: &PathState) -> Answer {
     if let Some((item, content)) = now.as_ref().and_then(|item| Some((item, item.content()?))) {
         return Answer {
             stderr: format!("mode {}\n", item.mode.trim_start_matches('0')).into_bytes(),
@@ -70,7 +76,7 @@ fn read(_: &Call<'_>, host: &mut Machine, PathState { path, now, .. }: &PathStat
     bad(15, format_args!("{path} does not exist; create it with a file step"))
 }
 
-fn read_others(call: &Call<'_>, host: &mut Machine) -> Answer {
+fn read_others(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let mut all = Vec::new();
     for pattern in &call.args {
         let Ok(glob) = globset::Glob::new(pattern).map(|glob| glob.compile_matcher()) else { continue };
@@ -83,7 +89,7 @@ fn read_others(call: &Call<'_>, host: &mut Machine) -> Answer {
     good(all)
 }
 
-fn compare(_: &Call<'_>, _: &mut Machine, place: &PathState) -> Answer {
+fn compare(_: &ScriptCall<'_>, _: &mut SimulatedMachine, place: &PathState) -> Answer {
     match &place.now {
         _ if place.same => good("same\n"),
         None => good("create\n"),
@@ -97,33 +103,33 @@ fn compare(_: &Call<'_>, _: &mut Machine, place: &PathState) -> Answer {
     }
 }
 
-fn stage(call: &Call<'_>, host: &mut Machine, place: &PathState) -> Answer {
+fn stage(call: &ScriptCall<'_>, host: &mut SimulatedMachine, place: &PathState) -> Answer {
     if place.same {
         return good("same\n");
     }
-    let mut item = place.now.clone().unwrap_or_else(|| call.own(Content::File(Vec::new())));
-    item.kind = Content::File(call.stdin.to_vec());
+    let mut item = place.now.clone().unwrap_or_else(|| call.own(SimulatedContent::File(Vec::new())));
+    item.kind = SimulatedContent::File(call.stdin.to_vec());
     item.age = 0;
     item.give(call.access(3));
     host.staged.insert(call.arg(1).to_owned(), item);
     good("")
 }
 
-fn commit(call: &Call<'_>, host: &mut Machine, place: &PathState) -> Answer {
+fn commit(call: &ScriptCall<'_>, host: &mut SimulatedMachine, place: &PathState) -> Answer {
     match host.staged.remove(call.arg(1)) {
         None if !place.same => bad(super::GONE, "the staged copy is missing or was modified"),
         made => put(call, host, place, made),
     }
 }
 
-fn put(call: &Call<'_>, host: &mut Machine, place: &PathState, made: Option<Item>) -> Answer {
+fn put(call: &ScriptCall<'_>, host: &mut SimulatedMachine, place: &PathState, made: Option<SimulatedFile>) -> Answer {
     if place.same {
         return good("same\n");
     }
     let read = call.arg(8);
     match &place.now {
-        _ if read.is_empty() => call.keep(host, Kept::Item(place.now.clone())),
-        Some(was) if was.holds(read) => call.keep(host, Kept::Edited(was.clone(), call.arg(2).to_owned())),
+        _ if read.is_empty() => call.keep(host, SimulatedBackup::Item(place.now.clone())),
+        Some(was) if was.holds(read) => call.keep(host, SimulatedBackup::Edited(was.clone(), call.arg(2).to_owned())),
         _ => {
             let why = "has changed since it was read, so it was not edited; run the step again";
             return bad(14, format_args!("{} {why}", place.path));
@@ -136,13 +142,14 @@ fn put(call: &Call<'_>, host: &mut Machine, place: &PathState, made: Option<Item
     good([b"changed\n", call.stdin].concat())
 }
 
-fn undo(call: &Call<'_>, host: &mut Machine, PathState { path, now, .. }: &PathState) -> Answer {
+fn undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine, PathState { path, now, .. }: &PathState) -> Answer {
     let (was, written) = match call.record(host) {
-        Some(Kept::Item(was)) if was != *now => (was, call.arg(2).to_owned()),
-        Some(Kept::Edited(was, written)) if Some(&was) != now.as_ref() => (Some(was), written),
+        Some(SimulatedBackup::Item(was)) if was != *now => (was, call.arg(2).to_owned()),
+        Some(SimulatedBackup::Edited(was, written)) if Some(&was) != now.as_ref() => (Some(was), written),
         _ => return good("same\n"),
     };
-    let ours = |item: &Item| item.holds(&written) || was.as_ref().is_some_and(|was| was.content() == item.content());
+    let ours =
+        |item: &SimulatedFile| item.holds(&written) || was.as_ref().is_some_and(|was| was.content() == item.content());
     if now.as_ref().is_some_and(|item| !ours(item)) {
         return bad(8, format_args!("{path} has been modified since"));
     }

@@ -11,12 +11,12 @@ use refloat_text::{self as text, Amount as Quantity, Node, OneOrMany, Sp, Tree};
 
 use crate::probe::{self, PROBE_KEYS, Probe};
 
-use super::fields::{CountFields, EveryFields, Fields, PortFields, QuorumFields, ValueFields};
-use super::model::{Amount, Guard, GuardKind, Members, Ports};
+use super::fields::{CountFields, EveryFields, GuardFields, PortFields, QuorumFields, ValueFields};
+use super::model::{CountBound, Guard, GuardKind, HostCondition, PortCondition};
 
 pub(crate) const KINDS: &[&str] = &["every", "count", "agree", "differ", "down", "up", "quorum", "no_quorum"];
 
-impl Amount {
+impl CountBound {
     /// Decodes `exactly`, `at_least` or `at_most`, and reports more than one.
     pub fn decode(
         exactly: Option<Sp<Quantity>>,
@@ -63,7 +63,7 @@ impl Guard {
         let (_, own) = text::split(tree, PROBE_KEYS);
         let named: Vec<_> = KINDS.iter().filter_map(|key| text::key_span(tree, key).map(|span| (*key, span))).collect();
         one_guard(tree, &named, diags);
-        let fields: Fields = text::decode_beside(&own, PROBE_KEYS, diags)?;
+        let fields: GuardFields = text::decode_beside(&own, PROBE_KEYS, diags)?;
         let that: Vec<Expr> = fields.that.map(|many| many.0).unwrap_or_default();
         // decode all forms for their errors, although only one is allowed
         let mut kinds: Vec<GuardKind> = Vec::new();
@@ -94,14 +94,14 @@ impl Guard {
 }
 
 /// Reports a `count` without an amount, and returns a placeholder.
-fn no_amount(tree: &Tree, diags: &Diagnostics) -> Amount {
+fn no_amount(tree: &Tree, diags: &Diagnostics) -> CountBound {
     // an invalid amount is already reported
     if ["exactly", "at_least", "at_most"].iter().all(|key| text::key_span(tree, key).is_none()) {
         diags
             .error("no-amount", tree.span, "`count` without an amount")
             .help("add one of `exactly: n`, `at_least: n`, `at_most: n`");
     }
-    Amount::AtLeast(Quantity::Number(1))
+    CountBound::AtLeast(Quantity::Number(1))
 }
 
 fn every(tree: &Tree, diags: &Diagnostics) -> Option<GuardKind> {
@@ -114,12 +114,12 @@ fn every(tree: &Tree, diags: &Diagnostics) -> Option<GuardKind> {
 fn count(tree: &Tree, diags: &Diagnostics) -> Option<GuardKind> {
     let (_, own) = text::split(tree, PROBE_KEYS);
     let fields: CountFields = text::decode_beside(&own, PROBE_KEYS, diags)?;
-    let amount = Amount::decode(fields.exactly, fields.at_least, fields.at_most, diags);
+    let amount = CountBound::decode(fields.exactly, fields.at_least, fields.at_most, diags);
     let members = members(tree, &fields.hosts, fields.that, diags);
     Some(GuardKind::Count(members, amount.unwrap_or_else(|| no_amount(tree, diags))))
 }
 
-fn members(tree: &Tree, hosts: &Tree, that: Option<OneOrMany<Expr>>, diags: &Diagnostics) -> Members {
+fn members(tree: &Tree, hosts: &Tree, that: Option<OneOrMany<Expr>>, diags: &Diagnostics) -> HostCondition {
     strays(tree, PROBE_KEYS, diags);
     let hosts = Selector::decode_anyway(hosts, diags);
     let probe = if Probe::is_one(tree) { Probe::decode(tree, diags) } else { None };
@@ -127,7 +127,7 @@ fn members(tree: &Tree, hosts: &Tree, that: Option<OneOrMany<Expr>>, diags: &Dia
     if that.is_empty() && probe.is_none() && !diags.has_errors_within(tree.span) {
         diags.error("no-guard", tree.span, "no condition for these hosts").help("add a probe or `that`");
     }
-    Members { hosts, probe, that }
+    HostCondition { hosts, probe, that }
 }
 
 /// Reports a second guard in one map, which would never be evaluated.
@@ -166,17 +166,17 @@ fn strays(tree: &Tree, probe_keys: &[&str], diags: &Diagnostics) {
 }
 
 /// Decodes `agree` or `differ`. Their `value` belongs to the guard, not to its probe.
-fn valued(tree: &Tree, diags: &Diagnostics, kind: fn(Members, Expr) -> GuardKind) -> Option<GuardKind> {
+fn valued(tree: &Tree, diags: &Diagnostics, kind: fn(HostCondition, Expr) -> GuardKind) -> Option<GuardKind> {
     let probe_keys: Vec<&str> = PROBE_KEYS.iter().copied().filter(|key| *key != "value").collect();
     let (of_probe, own) = text::split(tree, &probe_keys);
     let fields: ValueFields = text::decode_beside(&own, &probe_keys, diags)?;
     strays(&of_probe, &probe_keys, diags);
     let hosts = Selector::decode_anyway(&fields.hosts, diags);
     let probe = if Probe::is_one(tree) { Probe::decode(&of_probe, diags) } else { None };
-    Some(kind(Members { hosts, probe, that: Vec::new() }, fields.value))
+    Some(kind(HostCondition { hosts, probe, that: Vec::new() }, fields.value))
 }
 
-fn ports(tree: &Tree, diags: &Diagnostics) -> Option<Ports> {
+fn ports(tree: &Tree, diags: &Diagnostics) -> Option<PortCondition> {
     let fields: PortFields = text::decode(tree, diags)?;
     let from = match &fields.from {
         Some(from) => Selector::decode_anyway(from, diags),
@@ -187,7 +187,7 @@ fn ports(tree: &Tree, diags: &Diagnostics) -> Option<Ports> {
         let at = text::key_span(tree, "ports").unwrap_or(tree.span);
         diags.error("no-ports", at, "`ports` is empty").help("for example `ports: [ 8300 ]`");
     }
-    Some(Ports { hosts: Selector::decode_anyway(&fields.hosts, diags), ports, from })
+    Some(PortCondition { hosts: Selector::decode_anyway(&fields.hosts, diags), ports, from })
 }
 
 fn quorum(tree: &Tree, diags: &Diagnostics, kind: fn(Selector, Selector) -> GuardKind) -> Option<GuardKind> {

@@ -3,7 +3,7 @@
 use crate::probe::Probe;
 use refloat_template::{Expr, Plain, Text};
 
-use super::model::{Guard, GuardKind, Members, Ports};
+use super::model::{Guard, GuardKind, HostCondition, PortCondition};
 
 impl Guard {
     /// The condition, followed by the author's message if there is one.
@@ -24,10 +24,10 @@ impl Guard {
             GuardKind::Differ(members, value) => {
                 format!("{} is different on each of {}", valued(members, value), members.hosts.words())
             }
-            GuardKind::Down(Ports { hosts, ports, from }) => {
+            GuardKind::Down(PortCondition { hosts, ports, from }) => {
                 format!("{} do not answer {} on {}", hosts.words(), from.words(), numbers(ports))
             }
-            GuardKind::Up(Ports { hosts, ports, from }) => {
+            GuardKind::Up(PortCondition { hosts, ports, from }) => {
                 format!("{} answer {} on {}", hosts.words(), from.words(), numbers(ports))
             }
             GuardKind::Quorum(hosts, of) => format!("{} are a majority of {}", hosts.words(), of.words()),
@@ -43,7 +43,7 @@ impl Guard {
     }
 }
 
-fn member(members: &Members) -> String {
+fn member(members: &HostCondition) -> String {
     of(members.probe.as_ref(), &members.that)
 }
 
@@ -55,7 +55,7 @@ fn of(probe: Option<&Probe>, that: &[Expr]) -> String {
     }
 }
 
-fn valued(members: &Members, value: &Expr) -> String {
+fn valued(members: &HostCondition, value: &Expr) -> String {
     let value = all(std::slice::from_ref(value));
     match &members.probe {
         Some(probe) => format!("{value} of {}", probe.asked()),

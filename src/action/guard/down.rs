@@ -6,12 +6,12 @@ use std::collections::HashMap;
 use futures_util::future::join_all;
 
 use crate::fleet::Fleet;
-use crate::simulated::{Simulated, bad, good};
+use crate::simulated::{ScriptSimulations, bad, good};
 use refloat_base::diag::Diagnostic;
 use refloat_transport::{Command, Port};
 
-use super::judgement::{Seen, Truth, no_hosts, unheard};
-use super::model::Ports;
+use super::judgement::{GuardObservation, GuardTruth, no_hosts, unheard};
+use super::model::PortCondition;
 use super::ports::{HostPort, Sightings, Vantage, Wanted, look_from_all};
 
 /// Prints the listening TCP ports, in hexadecimal.
@@ -21,13 +21,16 @@ const LISTENING: &str = "sed -n 's/^ *[0-9]*: [0-9A-F]*:\\([0-9A-F]*\\) [0-9A-F]
 /// The listening ports that a connected host reports; `None` if it cannot list them.
 type Own = Option<Vec<u16>>;
 
-pub(crate) const SIMULATED: Simulated = &[("listening", |_, host| match &host.listening {
+pub(crate) const SIMULATED: ScriptSimulations = &[("listening", |_, host| match &host.listening {
     Some(ports) => good(ports.iter().fold(String::new(), |all, port| format!("{all}{port:04X}\n"))),
     None => bad(1, "the test does not describe all ports"),
 })];
 
 /// Judges `down`. Also returns the hosts that were only silent, and so are not proved dead.
-pub(super) async fn down(spec: &Ports, fleet: &dyn Fleet) -> Result<(Vec<Seen>, Vec<String>), Diagnostic> {
+pub(super) async fn down(
+    spec: &PortCondition,
+    fleet: &dyn Fleet,
+) -> Result<(Vec<GuardObservation>, Vec<String>), Diagnostic> {
     let Sightings { hosts, vantages } = match look_from_all(spec, fleet, (Wanted::Down, fleet.patience())).await? {
         Ok(look) => look,
         Err(unknown) => return Ok((unknown, Vec::new())),
@@ -57,7 +60,7 @@ async fn own(fleet: &dyn Fleet, host: &str) -> Option<Own> {
     Some((answer.exit == 0).then(|| ports.collect()))
 }
 
-fn judge(hosts: &[String], vantages: &[Vantage], own: &HashMap<String, Own>) -> (Vec<Seen>, Vec<String>) {
+fn judge(hosts: &[String], vantages: &[Vantage], own: &HashMap<String, Own>) -> (Vec<GuardObservation>, Vec<String>) {
     let mut seen = Vec::new();
     let mut silent = Vec::new();
     let counting: Vec<&Vantage> = vantages.iter().filter(|v| v.counts.is_ok()).collect();
@@ -69,19 +72,19 @@ fn judge(hosts: &[String], vantages: &[Vantage], own: &HashMap<String, Own>) -> 
             format!("no answer, seen from {names}: it may still run")
         });
         seen.push(match verdict {
-            Truth::Unknown => unheard(Some(host), what),
-            verdict => Seen::new(Some(host), what, verdict),
+            GuardTruth::Unknown => unheard(Some(host), what),
+            verdict => GuardObservation::new(Some(host), what, verdict),
         });
     }
     // a vantage that does not count affects the verdict only if none counts
-    let verdict = if counting.is_empty() { Truth::Unknown } else { Truth::Holds };
+    let verdict = if counting.is_empty() { GuardTruth::Unknown } else { GuardTruth::Holds };
     seen.extend(vantages.iter().filter_map(|v| {
         let why = v.counts.as_ref().err()?;
         let what = format!("is no witness: {why}");
-        Some(if verdict == Truth::Unknown {
+        Some(if verdict == GuardTruth::Unknown {
             unheard(Some(&v.name), what)
         } else {
-            Seen::new(Some(&v.name), what, verdict)
+            GuardObservation::new(Some(&v.name), what, verdict)
         })
     }));
     let what = match (counting.is_empty(), vantages.is_empty()) {
@@ -92,7 +95,7 @@ fn judge(hosts: &[String], vantages: &[Vantage], own: &HashMap<String, Own>) -> 
             return (seen, silent);
         }
     };
-    seen.push(Seen::new(None, what, verdict));
+    seen.push(GuardObservation::new(None, what, verdict));
     (seen, silent)
 }
 
@@ -103,7 +106,7 @@ fn judge_host(
     vantages: &[Vantage],
     counting: &[&Vantage],
     own: Option<&Own>,
-) -> Option<(Option<String>, Truth)> {
+) -> Option<(Option<String>, GuardTruth)> {
     let of = |vantage: &'_ Vantage| -> Vec<(String, HostPort, Port)> {
         let own = vantage.views.iter().filter(|(place, _)| place.host == host);
         own.map(|(place, port)| (vantage.name.clone(), place.clone(), port.clone())).collect()
@@ -111,20 +114,20 @@ fn judge_host(
     // an open port fails the guard even if the vantage does not count
     let answers = vantages.iter().flat_map(of).find(|(.., port)| *port == Port::Open);
     if let Some((vantage, place, _)) = answers {
-        return Some((Some(format!("answers on {}, seen from {vantage}", place.words)), Truth::Fails));
+        return Some((Some(format!("answers on {}, seen from {vantage}", place.words)), GuardTruth::Fails));
     }
     let views: Vec<(String, HostPort, Port)> = counting.iter().flat_map(|vantage| of(vantage)).collect();
     let (_, first, _) = views.first()?;
     let places = || views.iter().filter(|(vantage, ..)| *vantage == views[0].0).map(|(_, place, _)| place);
     if let Some(own) = own {
         let up = "does not answer, but is up: this run is connected to it";
-        let Some(ports) = own else { return Some((Some(up.to_owned()), Truth::Fails)) };
+        let Some(ports) = own else { return Some((Some(up.to_owned()), GuardTruth::Fails)) };
         return Some(match places().find(|place| ports.contains(&place.port)) {
             Some(place) => {
                 let what = format!("{up}, and it listens on port {}", place.port);
-                (Some(what), Truth::Fails)
+                (Some(what), GuardTruth::Fails)
             }
-            None => (Some(format!("up, and nothing listens on {}", first.words)), Truth::Holds),
+            None => (Some(format!("up, and nothing listens on {}", first.words)), GuardTruth::Holds),
         });
     }
     // at least one vantage must have checked each port
@@ -133,15 +136,15 @@ fn judge_host(
         let seen = states.clone().any(|(_, port)| !matches!(port, Port::Unasked(_)));
         if let (false, Some((vantage, Port::Unasked(why)))) = (seen, states.next()) {
             let what = format!("{} cannot be asked from {vantage}: {why}", place.words);
-            return Some((Some(what), Truth::Unknown));
+            return Some((Some(what), GuardTruth::Unknown));
         }
     }
     Some(match views.iter().find(|(.., port)| *port == Port::Refused) {
         Some((vantage, place, _)) => {
             let what = format!("refuses on {}, seen from {vantage}: the host is up, the port is closed", place.words);
-            (Some(what), Truth::Holds)
+            (Some(what), GuardTruth::Holds)
         }
-        None => (None, Truth::Holds),
+        None => (None, GuardTruth::Holds),
     })
 }
 
@@ -158,13 +161,13 @@ mod tests {
     }
 
     /// The columns of the table below.
-    type Row = (Vec<Vantage>, Option<Own>, Truth, bool, &'static str);
+    type Row = (Vec<Vantage>, Option<Own>, GuardTruth, bool, &'static str);
 
     /// | vantages | the host's own ports | verdict | listed as silent | message |
     #[test]
     fn the_table() {
+        use GuardTruth::{Fails, Holds, Unknown};
         use Port::{Open, Refused, Silent};
-        use Truth::{Fails, Holds, Unknown};
         let unasked = || Port::Unasked("Name or service not known".to_owned());
         let (a, b) = (|port| vantage("a", port, true), |port| vantage("b", port, true));
         let dead = |port| vantage("dead", port, false);

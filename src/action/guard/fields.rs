@@ -9,7 +9,7 @@ use refloat_text::{Amount as Quantity, Dur, OneOrMany, Sp, Tree};
 /// A condition that must hold.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "guard", deny_unknown_fields)]
-pub(crate) struct Fields {
+pub(crate) struct GuardFields {
     /// The message when it does not hold.
     pub(super) message: Option<Text<Plain>>,
     /// The time to keep retrying until it holds.
@@ -17,16 +17,16 @@ pub(crate) struct Fields {
     /// Expressions that must be true; `result` is the result of the probe.
     pub(super) that: Option<OneOrMany<Expr>>,
     /// Holds on every host.
-    #[schemars(with = "Option<crate::schema::Every>")]
+    #[schemars(with = "Option<crate::schema::EveryForm>")]
     pub(super) every: Option<Tree>,
     /// Holds on this number of hosts.
-    #[schemars(with = "Option<crate::schema::Count>")]
+    #[schemars(with = "Option<crate::schema::CountForm>")]
     pub(super) count: Option<Tree>,
     /// All hosts have the same value.
-    #[schemars(with = "Option<crate::schema::Values>")]
+    #[schemars(with = "Option<crate::schema::ComparedForm>")]
     pub(super) agree: Option<Tree>,
     /// All hosts have different values.
-    #[schemars(with = "Option<crate::schema::Values>")]
+    #[schemars(with = "Option<crate::schema::ComparedForm>")]
     pub(super) differ: Option<Tree>,
     /// No port answers.
     #[schemars(with = "Option<PortFields>")]
@@ -91,7 +91,7 @@ pub(crate) struct PortFields {
     #[schemars(with = "refloat_inventory::Selector")]
     pub(super) hosts: Tree,
     /// TCP ports, or templates that give a port or `address:port` for each host.
-    #[schemars(with = "OneOrMany<crate::schema::Port>")]
+    #[schemars(with = "OneOrMany<crate::schema::PortForm>")]
     pub(super) ports: OneOrMany<Tree>,
     /// The hosts to connect from; the controller by default.
     #[schemars(with = "Option<refloat_inventory::Selector>")]

@@ -3,16 +3,18 @@
 use futures_util::future::join_all;
 
 use crate::fleet::{Fleet, Placement};
-use crate::probe::{Found, Heard, Lack, Probe, ProbeError, Readers};
+use crate::probe::{NoAnswerReason, Probe, ProbeError, ProbeResult, RawProbeAnswer, ResultReaders};
 use crate::words::clip;
 use refloat_template::{EvalError, Expr, Value};
 
-use super::judgement::{Judgement, Outcome, Seen, Truth, What, in_short, no_hosts, sentence, unheard};
-use super::model::{Amount, Guard, GuardKind, Members};
+use super::judgement::{
+    GuardJudgement, GuardObservation, GuardTruth, ObservationText, Outcome, in_short, no_hosts, sentence, unheard,
+};
+use super::model::{CountBound, Guard, GuardKind, HostCondition};
 use super::{down, ports};
 
 /// Judges one guard in the scope of the host of `placement`.
-pub async fn judge(guard: &Guard, fleet: &dyn Fleet, placement: Option<&Placement>) -> Judgement {
+pub async fn judge(guard: &Guard, fleet: &dyn Fleet, placement: Option<&Placement>) -> GuardJudgement {
     let (mut silent, mut counted) = (Vec::new(), Vec::new());
     let host = placement.map(|placement| placement.subject.as_str());
     let outcome = match &guard.kind {
@@ -36,7 +38,7 @@ pub async fn judge(guard: &Guard, fleet: &dyn Fleet, placement: Option<&Placemen
     };
     let (verdict, seen) = match outcome {
         Ok(seen) => (worst(&seen), seen),
-        Err(why) => (Truth::Unknown, failure(None, &why.message)),
+        Err(why) => (GuardTruth::Unknown, failure(None, &why.message)),
     };
     let message = guard.message.as_ref().and_then(|text| {
         let scope = fleet.scope(host, None);
@@ -51,23 +53,23 @@ pub async fn judge(guard: &Guard, fleet: &dyn Fleet, placement: Option<&Placemen
     };
     let about = host.filter(|_| guard.is_of_each_host()).map(str::to_owned);
     let observes = guard.observes();
-    Judgement { guard: words, subject, about, verdict, seen, message, silent, counted, observes, others }
+    GuardJudgement { guard: words, subject, about, verdict, seen, message, silent, counted, observes, others }
 }
 
-fn worst(seen: &[Seen]) -> Truth {
-    seen.iter().map(|s| s.verdict).max().unwrap_or(Truth::Holds)
+fn worst(seen: &[GuardObservation]) -> GuardTruth {
+    seen.iter().map(|s| s.verdict).max().unwrap_or(GuardTruth::Holds)
 }
 
-fn failure(host: Option<&str>, what: &str) -> Vec<Seen> {
-    vec![Seen::new(host, what, Truth::Unknown)]
+fn failure(host: Option<&str>, what: &str) -> Vec<GuardObservation> {
+    vec![GuardObservation::new(host, what, GuardTruth::Unknown)]
 }
 
 /// Evaluates expressions in a host's scope. Each expression that is not true gives one observation.
-fn plain(that: &[Expr], fleet: &dyn Fleet, host: Option<&str>, found: Option<&Found>) -> Vec<Seen> {
+fn plain(that: &[Expr], fleet: &dyn Fleet, host: Option<&str>, found: Option<&ProbeResult>) -> Vec<GuardObservation> {
     let scope = fleet.scope(host, found.map(|found| found.result.clone()));
     // add the probe's output only if it failed; otherwise the values suffice
     let because = found.filter(|found| !found.success).map_or("", |found| &found.seen);
-    let mut seen: Vec<Seen> = that
+    let mut seen: Vec<GuardObservation> = that
         .iter()
         .filter_map(|expression| {
             let mut until = None;
@@ -79,35 +81,35 @@ fn plain(that: &[Expr], fleet: &dyn Fleet, host: Option<&str>, found: Option<&Fo
             let (what, verdict) = match value {
                 Ok(Value::Bool(true)) => return None,
                 Ok(Value::Bool(false)) => {
-                    (What::against(expression.against(&*scope), because, found.is_some()), Truth::Fails)
+                    (ObservationText::against(expression.against(&*scope), because, found.is_some()), GuardTruth::Fails)
                 }
                 Ok(Value::Unknown(gap)) => {
                     until = gap.step().cloned();
                     let expected = || format!("expects {}", expression.against(&*scope).expected);
-                    (gap.reason().map_or_else(expected, ToString::to_string).into(), Truth::Unknown)
+                    (gap.reason().map_or_else(expected, ToString::to_string).into(), GuardTruth::Unknown)
                 }
-                Ok(other) => (What::unmet("true or false", other.kind(), because), Truth::Unknown),
+                Ok(other) => (ObservationText::unmet("true or false", other.kind(), because), GuardTruth::Unknown),
                 // a failed probe has no value to compare, so report its failure
                 Err(_) if !because.is_empty() => match found.and_then(|found| found.lack) {
-                    Some(Lack::Unasked) => (because.into(), Truth::Unknown),
-                    _ => (because.into(), Truth::Fails),
+                    Some(NoAnswerReason::Unasked) => (because.into(), GuardTruth::Unknown),
+                    _ => (because.into(), GuardTruth::Fails),
                 },
                 Err(error) => match found {
-                    Some(found) => (format!("{error} ({})", found.seen).into(), Truth::Unknown),
-                    None => (error.to_string().into(), Truth::Unknown),
+                    Some(found) => (format!("{error} ({})", found.seen).into(), GuardTruth::Unknown),
+                    None => (error.to_string().into(), GuardTruth::Unknown),
                 },
             };
             // an unknown expression is not a false one
-            let unheard = verdict == Truth::Unknown && until.is_none();
-            Some(Seen { unheard, mistaken, ..Seen::new(host, what, verdict).until(until) })
+            let unheard = verdict == GuardTruth::Unknown && until.is_none();
+            Some(GuardObservation { unheard, mistaken, ..GuardObservation::new(host, what, verdict).until(until) })
         })
         .collect();
     if seen.is_empty() {
         let values = || that.iter().map(|expression| expression.values(&*scope)).collect::<Vec<_>>().join("; ");
-        seen.push(Seen::new(
+        seen.push(GuardObservation::new(
             host,
-            found.map_or_else(|| What::True(values()), |found| found.seen.clone().into()),
-            Truth::Holds,
+            found.map_or_else(|| ObservationText::True(values()), |found| found.seen.clone().into()),
+            GuardTruth::Holds,
         ));
     }
     seen
@@ -132,8 +134,8 @@ pub async fn ask(
     probe: &Probe,
     fleet: &dyn Fleet,
     placement: &Placement,
-    readers: Readers<'_>,
-) -> Result<Found, ProbeError> {
+    readers: ResultReaders<'_>,
+) -> Result<ProbeResult, ProbeError> {
     listen(probe, fleet, placement, readers, &mut None).await
 }
 
@@ -142,9 +144,9 @@ pub async fn listen(
     probe: &Probe,
     fleet: &dyn Fleet,
     placement: &Placement,
-    readers: Readers<'_>,
-    heard: &mut Option<Heard>,
-) -> Result<Found, ProbeError> {
+    readers: ResultReaders<'_>,
+    heard: &mut Option<RawProbeAnswer>,
+) -> Result<ProbeResult, ProbeError> {
     let placement = place(probe, fleet, placement)?;
     let link = fleet.link(&placement.executor)?;
     let login = fleet.login(&placement).map_err(|why| match why.waits_for() {
@@ -156,70 +158,73 @@ pub async fn listen(
 }
 
 /// An absent result fails a guard; any other error leaves it unknown.
-fn of_no_answer(error: &ProbeError) -> Truth {
-    if error.lack() == Some(Lack::Absent) { Truth::Fails } else { Truth::Unknown }
+fn of_no_answer(error: &ProbeError) -> GuardTruth {
+    if error.lack() == Some(NoAnswerReason::Absent) { GuardTruth::Fails } else { GuardTruth::Unknown }
 }
 
 /// The verdict of a probe without expressions.
-fn of_answer(probe: &Probe, found: &Found) -> Truth {
+fn of_answer(probe: &Probe, found: &ProbeResult) -> GuardTruth {
     match found.lack {
-        _ if probe.accepts(found) => Truth::Holds,
-        Some(Lack::Unasked) => Truth::Unknown,
-        Some(Lack::Absent) | None => Truth::Fails,
+        _ if probe.accepts(found) => GuardTruth::Holds,
+        Some(NoAnswerReason::Unasked) => GuardTruth::Unknown,
+        Some(NoAnswerReason::Absent) | None => GuardTruth::Fails,
     }
 }
 
-async fn here(probe: &Probe, that: &[Expr], fleet: &dyn Fleet, placement: &Placement) -> Vec<Seen> {
+async fn here(probe: &Probe, that: &[Expr], fleet: &dyn Fleet, placement: &Placement) -> Vec<GuardObservation> {
     let host = placement.subject.as_str();
     let asked = place(probe, fleet, placement).unwrap_or_else(|_| placement.clone());
     let from = |what: String| if asked.is_elsewhere() { format!("{what} (from {})", asked.executor) } else { what };
-    let seen = |what, verdict| vec![Seen::new(Some(host), from(what), verdict)];
-    let answer = ask(probe, fleet, placement, Readers::Only(that)).await;
+    let seen = |what, verdict| vec![GuardObservation::new(Some(host), from(what), verdict)];
+    let answer = ask(probe, fleet, placement, ResultReaders::Only(that)).await;
     let doubt = answer.as_ref().ok().and_then(|found| probe.doubt(found, that));
-    let brief = answer.as_ref().map_or_else(|error| Some(error.brief()), Found::brief);
-    let judged: Vec<Seen> = match answer {
+    let brief = answer.as_ref().map_or_else(|error| Some(error.brief()), ProbeResult::brief);
+    let judged: Vec<GuardObservation> = match answer {
         Err(error) => {
             let (until, verdict) = (error.waits_for().cloned(), of_no_answer(&error));
-            let unheard = verdict == Truth::Unknown && until.is_none();
+            let unheard = verdict == GuardTruth::Unknown && until.is_none();
             let said = seen(error.to_string(), verdict).into_iter();
-            said.map(|seen| Seen { unheard, link: error.link_code(), ..seen.until(until.clone()) }).collect()
+            said.map(|seen| GuardObservation { unheard, link: error.link_code(), ..seen.until(until.clone()) })
+                .collect()
         }
         Ok(found) if that.is_empty() => {
             let verdict = of_answer(probe, &found);
-            let unheard = verdict == Truth::Unknown;
-            seen(found.seen, verdict).into_iter().map(|seen| Seen { unheard, ..seen }).collect()
+            let unheard = verdict == GuardTruth::Unknown;
+            seen(found.seen, verdict).into_iter().map(|seen| GuardObservation { unheard, ..seen }).collect()
         }
         Ok(found) => {
             let unanswered = probe.is_unanswered(&found, that);
-            let said = plain(that, fleet, Some(host), Some(&Found { seen: from(found.seen.clone()), ..found }));
-            said.into_iter().map(|seen| Seen { unanswered, ..seen }).collect()
+            let said = plain(that, fleet, Some(host), Some(&ProbeResult { seen: from(found.seen.clone()), ..found }));
+            said.into_iter().map(|seen| GuardObservation { unanswered, ..seen }).collect()
         }
     };
     let judged = match doubt {
-        Some(why) if worst(&judged) == Truth::Holds => vec![unheard(Some(host), from(why))],
+        Some(why) if worst(&judged) == GuardTruth::Holds => vec![unheard(Some(host), from(why))],
         // a failed command does not disprove `that` either
-        Some(_) if !that.is_empty() => judged.into_iter().map(|seen| Seen { unanswered: true, ..seen }).collect(),
+        Some(_) if !that.is_empty() => {
+            judged.into_iter().map(|seen| GuardObservation { unanswered: true, ..seen }).collect()
+        }
         _ => judged,
     };
-    judged.into_iter().map(|seen| Seen { brief: brief.clone(), ..seen }).collect()
+    judged.into_iter().map(|seen| GuardObservation { brief: brief.clone(), ..seen }).collect()
 }
 
-async fn member(members: &Members, fleet: &dyn Fleet, host: &str) -> Vec<Seen> {
+async fn member(members: &HostCondition, fleet: &dyn Fleet, host: &str) -> Vec<GuardObservation> {
     match &members.probe {
         Some(probe) => here(probe, &members.that, fleet, &Placement::at(host)).await,
         None => plain(&members.that, fleet, Some(host), None),
     }
 }
 
-async fn every(members: &Members, when: &[Expr], fleet: &dyn Fleet) -> Outcome {
+async fn every(members: &HostCondition, when: &[Expr], fleet: &dyn Fleet) -> Outcome {
     let hosts = fleet.resolve(&members.hosts)?;
     let mut meant = Vec::new();
     for host in &hosts {
         match worst(&plain(when, fleet, Some(host), None)) {
-            Truth::Holds => meant.push(host),
-            Truth::Fails => {}
+            GuardTruth::Holds => meant.push(host),
+            GuardTruth::Fails => {}
             // if `when` is unknown for one host, the whole guard is unknown
-            Truth::Unknown => return Ok(plain(when, fleet, Some(host), None)),
+            GuardTruth::Unknown => return Ok(plain(when, fleet, Some(host), None)),
         }
     }
     if meant.is_empty() {
@@ -230,53 +235,53 @@ async fn every(members: &Members, when: &[Expr], fleet: &dyn Fleet) -> Outcome {
 }
 
 /// Adds the hosts that pass to `counted`, if the guard asks for some.
-async fn count(members: &Members, amount: Amount, fleet: &dyn Fleet, counted: &mut Vec<String>) -> Outcome {
+async fn count(members: &HostCondition, amount: CountBound, fleet: &dyn Fleet, counted: &mut Vec<String>) -> Outcome {
     let hosts = fleet.resolve(&members.hosts)?;
     let each = join_all(hosts.iter().map(|host| member(members, fleet, host))).await;
-    let holding = each.iter().filter(|seen| worst(seen) == Truth::Holds).count();
-    if matches!(amount, Amount::AtLeast(_)) {
+    let holding = each.iter().filter(|seen| worst(seen) == GuardTruth::Holds).count();
+    if matches!(amount, CountBound::AtLeast(_)) {
         counted.extend(
-            hosts.iter().zip(&each).filter(|(_, seen)| worst(seen) == Truth::Holds).map(|(host, _)| host.clone()),
+            hosts.iter().zip(&each).filter(|(_, seen)| worst(seen) == GuardTruth::Holds).map(|(host, _)| host.clone()),
         );
     }
-    let unknown = each.iter().filter(|seen| worst(seen) == Truth::Unknown).count();
+    let unknown = each.iter().filter(|seen| worst(seen) == GuardTruth::Unknown).count();
     let possible = (holding..=holding + unknown).map(|n| amount.holds(n, hosts.len()));
     // a host whose command failed may be one too many
     let doubted =
-        each.iter().filter(|seen| worst(seen) == Truth::Fails && seen.iter().any(|one| one.unanswered)).count();
+        each.iter().filter(|seen| worst(seen) == GuardTruth::Fails && seen.iter().any(|one| one.unanswered)).count();
     let is_safe = !amount.is_exceeded_by(holding + unknown + doubted, hosts.len());
     let verdict = match (is_safe && possible.clone().all(|holds| holds), possible.clone().any(|holds| holds)) {
-        (true, _) => Truth::Holds,
-        (false, false) => Truth::Fails,
-        (false, true) => Truth::Unknown,
+        (true, _) => GuardTruth::Holds,
+        (false, false) => GuardTruth::Fails,
+        (false, true) => GuardTruth::Unknown,
     };
-    let until = each.iter().flatten().filter(|_| verdict == Truth::Unknown).find_map(|seen| seen.until.clone());
-    let unheard = verdict == Truth::Unknown && until.is_none();
+    let until = each.iter().flatten().filter(|_| verdict == GuardTruth::Unknown).find_map(|seen| seen.until.clone());
+    let unheard = verdict == GuardTruth::Unknown && until.is_none();
     // only the count decides, but a host that could not be asked keeps its verdict, and gives its own reason
-    let stands_alone = |seen: &Seen| seen.verdict == verdict && seen.unheard;
+    let stands_alone = |seen: &GuardObservation| seen.verdict == verdict && seen.unheard;
     // explain the count by the hosts that pass if there are too many, else by the others
     let too_many = amount.is_exceeded_by(holding, hosts.len());
     let explain =
-        each.iter().flatten().filter(|seen| (seen.verdict == Truth::Holds) == too_many && !stands_alone(seen));
+        each.iter().flatten().filter(|seen| (seen.verdict == GuardTruth::Holds) == too_many && !stands_alone(seen));
     let what = match verdict {
-        Truth::Holds => What::from(format!("{holding} of {} hosts, expected {amount}", hosts.len())),
-        Truth::Fails | Truth::Unknown => {
+        GuardTruth::Holds => ObservationText::from(format!("{holding} of {} hosts, expected {amount}", hosts.len())),
+        GuardTruth::Fails | GuardTruth::Unknown => {
             let unknown = unknown + if is_safe { 0 } else { doubted };
             let found = if unknown == 0 { holding.to_string() } else { format!("{holding} and {unknown} unknown") };
             let (expected, short) = (
                 format!("{amount} of {} hosts to pass", hosts.len()),
                 Some((in_short(explain.clone()), String::new())),
             );
-            What::Unmet { expected, found, because: sentence(explain), short }
+            ObservationText::Unmet { expected, found, because: sentence(explain), short }
         }
     };
-    let mut seen = vec![Seen { unheard, ..Seen::new(None, what, verdict).until(until) }];
-    let explains = |s: &Seen| if stands_alone(s) { verdict } else { Truth::Holds };
-    seen.extend(each.into_iter().flatten().map(|s| Seen { verdict: explains(&s), until: None, ..s }));
+    let mut seen = vec![GuardObservation { unheard, ..GuardObservation::new(None, what, verdict).until(until) }];
+    let explains = |s: &GuardObservation| if stands_alone(s) { verdict } else { GuardTruth::Holds };
+    seen.extend(each.into_iter().flatten().map(|s| GuardObservation { verdict: explains(&s), until: None, ..s }));
     Ok(seen)
 }
 
-async fn compare(members: &Members, value: &Expr, equal: bool, fleet: &dyn Fleet) -> Outcome {
+async fn compare(members: &HostCondition, value: &Expr, equal: bool, fleet: &dyn Fleet) -> Outcome {
     let hosts = fleet.resolve(&members.hosts)?;
     if hosts.is_empty() {
         return Ok(no_hosts());
@@ -284,7 +289,7 @@ async fn compare(members: &Members, value: &Expr, equal: bool, fleet: &dyn Fleet
     let name = value.name(&*fleet.scope(hosts.first().map(String::as_str), None));
     let expected =
         if equal { format!("the same {name} on all hosts") } else { format!("a different {name} on each host") };
-    let readers = Readers::Only(std::slice::from_ref(value));
+    let readers = ResultReaders::Only(std::slice::from_ref(value));
     let values = join_all(hosts.iter().map(|host| async move {
         let result = match &members.probe {
             None => None,
@@ -296,7 +301,9 @@ async fn compare(members: &Members, value: &Expr, equal: bool, fleet: &dyn Fleet
                 }
             },
         };
-        value.eval(&*fleet.scope(Some(host), result)).map_err(|error| (error.to_string(), Truth::Fails, None, None))
+        value
+            .eval(&*fleet.scope(Some(host), result))
+            .map_err(|error| (error.to_string(), GuardTruth::Fails, None, None))
     }))
     .await;
     let known = |value: &&Value| value.gap().is_none();
@@ -311,27 +318,27 @@ async fn compare(members: &Members, value: &Expr, equal: bool, fleet: &dyn Fleet
                 Ok(value) if let Some(gap) = value.gap() => {
                     until = gap.step().cloned();
                     let what = gap.reason().map_or_else(|| format!("expects {expected}"), ToString::to_string);
-                    (what.into(), Truth::Unknown)
+                    (what.into(), GuardTruth::Unknown)
                 }
                 // `1` and `"1"` neither agree nor differ
                 Ok(value) if let Some(mismatch) = good.iter().find_map(|other| value.equals(other).err()) => {
-                    (mismatch.to_string().into(), Truth::Unknown)
+                    (mismatch.to_string().into(), GuardTruth::Unknown)
                 }
                 Ok(value) => {
                     let same = good.iter().filter(|other| ***other == *value).count();
                     let right = if equal { same == good.len() } else { same == 1 };
                     let found = clip(&value.to_text().unwrap_or_else(|| value.to_json().to_string()));
                     if right {
-                        (format!("{name}: {found}").into(), Truth::Holds)
+                        (format!("{name}: {found}").into(), GuardTruth::Holds)
                     } else {
-                        (What::unmet(expected.as_str(), found, ""), Truth::Fails)
+                        (ObservationText::unmet(expected.as_str(), found, ""), GuardTruth::Fails)
                     }
                 }
             };
-            let unheard = verdict == Truth::Unknown && until.is_none();
+            let unheard = verdict == GuardTruth::Unknown && until.is_none();
             let link = value.as_ref().err().and_then(|(.., link)| *link);
             let brief = value.as_ref().err().and_then(|(.., brief, _)| brief.clone());
-            Seen { unheard, link, brief, ..Seen::new(Some(host), what, verdict).until(until) }
+            GuardObservation { unheard, link, brief, ..GuardObservation::new(Some(host), what, verdict).until(until) }
         })
         .collect();
     Ok(seen)
@@ -348,10 +355,10 @@ fn majority(
     let needed = all.len() / 2 + 1;
     let is = inside >= needed;
     let (what, verdict) = if is == wanted {
-        (format!("{inside} of {} hosts, a majority is {needed}", all.len()).into(), Truth::Holds)
+        (format!("{inside} of {} hosts, a majority is {needed}", all.len()).into(), GuardTruth::Holds)
     } else {
         let expected = format!("{} majority of {} hosts", if wanted { "a" } else { "no" }, all.len());
-        (What::unmet(expected, inside.to_string(), format!("a majority is {needed}")), Truth::Fails)
+        (ObservationText::unmet(expected, inside.to_string(), format!("a majority is {needed}")), GuardTruth::Fails)
     };
-    Ok(vec![Seen::new(None, what, verdict)])
+    Ok(vec![GuardObservation::new(None, what, verdict)])
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::check::Observes;
+use crate::check::ObservedChanges;
 use refloat_base::diag::Diagnostic;
 use refloat_base::reason::{Code, Reason};
 use refloat_base::unmet::unmet;
@@ -13,7 +13,7 @@ use refloat_template::Finding;
 
 /// Whether a guard holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub enum Truth {
+pub enum GuardTruth {
     Holds,
     /// Counts as not holding.
     Unknown,
@@ -22,7 +22,7 @@ pub enum Truth {
 
 /// The text of an observation, for people. It never quotes the guard's source.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum What {
+pub enum ObservationText {
     /// A complete sentence.
     Said(String),
     /// The expressions are true, with these values.
@@ -40,7 +40,7 @@ pub enum What {
     },
 }
 
-impl What {
+impl ObservationText {
     pub(super) fn unmet(expected: impl Into<String>, found: impl Into<String>, because: impl Into<String>) -> Self {
         Self::Unmet { expected: expected.into(), found: found.into(), because: because.into(), short: None }
     }
@@ -59,19 +59,19 @@ impl What {
     }
 }
 
-impl From<String> for What {
+impl From<String> for ObservationText {
     fn from(text: String) -> Self {
         Self::Said(text)
     }
 }
 
-impl From<&str> for What {
+impl From<&str> for ObservationText {
     fn from(text: &str) -> Self {
         Self::Said(text.to_owned())
     }
 }
 
-impl fmt::Display for What {
+impl fmt::Display for ObservationText {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Said(text) | Self::True(text) => f.write_str(text),
@@ -84,10 +84,10 @@ impl fmt::Display for What {
 
 /// One observation of a guard.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Seen {
+pub struct GuardObservation {
     pub host: Option<String>,
-    pub what: What,
-    pub verdict: Truth,
+    pub what: ObservationText,
+    pub verdict: GuardTruth,
     /// The step that must run before the verdict is known.
     pub until: Option<Arc<str>>,
     /// Whether it could not be asked or judged; `what` then has the reason.
@@ -106,8 +106,8 @@ pub struct Seen {
     pub brief: Option<String>,
 }
 
-impl Seen {
-    pub(super) fn new(host: Option<&str>, what: impl Into<What>, verdict: Truth) -> Self {
+impl GuardObservation {
+    pub(super) fn new(host: Option<&str>, what: impl Into<ObservationText>, verdict: GuardTruth) -> Self {
         let (host, what, reads) = (host.map(str::to_owned), what.into(), serde_json::Value::Null);
         Self {
             host,
@@ -126,7 +126,7 @@ impl Seen {
 
     /// Whether this is evidence against the guard, rather than a failure to ask.
     pub fn speaks(&self) -> bool {
-        self.verdict != Truth::Holds && !self.unheard
+        self.verdict != GuardTruth::Holds && !self.unheard
     }
 
     pub(super) fn until(self, step: Option<Arc<str>>) -> Self {
@@ -135,18 +135,18 @@ impl Seen {
 }
 
 /// Joins observations into one sentence: `expected a leader, found none on consul-1, consul-2`.
-pub fn sentence<'a>(seen: impl IntoIterator<Item = &'a Seen>) -> String {
+pub fn sentence<'a>(seen: impl IntoIterator<Item = &'a GuardObservation>) -> String {
     // group by expected, then by found value, so that each appears once with its hosts
-    let mut all: IndexMap<&str, IndexMap<&What, IndexSet<&str>>> = IndexMap::new();
-    for Seen { host, what, .. } in seen {
-        let expected = if let What::Unmet { expected, .. } = what { expected } else { "" };
+    let mut all: IndexMap<&str, IndexMap<&ObservationText, IndexSet<&str>>> = IndexMap::new();
+    for GuardObservation { host, what, .. } in seen {
+        let expected = if let ObservationText::Unmet { expected, .. } = what { expected } else { "" };
         all.entry(expected).or_default().entry(what).or_default().extend(host.as_deref());
     }
     let said = all.into_iter().flat_map(|(expected, found)| {
         let told = found.into_iter().map(|(what, on)| match (what, on.into_iter().collect::<Vec<_>>().join(", ")) {
-            (What::Said(text) | What::True(text), on) if on.is_empty() => text.clone(),
-            (What::Said(text) | What::True(text), on) => format!("{on}: {text}"),
-            (What::Unmet { found, because, .. }, on) => {
+            (ObservationText::Said(text) | ObservationText::True(text), on) if on.is_empty() => text.clone(),
+            (ObservationText::Said(text) | ObservationText::True(text), on) => format!("{on}: {text}"),
+            (ObservationText::Unmet { found, because, .. }, on) => {
                 let on = if on.is_empty() { on } else { format!(" on {on}") };
                 format!("{found}{on}{}", behind(because))
             }
@@ -158,7 +158,7 @@ pub fn sentence<'a>(seen: impl IntoIterator<Item = &'a Seen>) -> String {
 }
 
 /// The author's message, and in brackets what was found: `too few voters (found 1 on consul-1)`.
-pub fn after_message<'a>(message: &str, seen: impl IntoIterator<Item = &'a Seen>) -> String {
+pub fn after_message<'a>(message: &str, seen: impl IntoIterator<Item = &'a GuardObservation>) -> String {
     // the value may be the message itself, or its shortened form
     let is_echo = |value: &str| {
         value == message.trim() || value.strip_suffix('…').is_some_and(|start| message.starts_with(start))
@@ -171,11 +171,13 @@ pub fn after_message<'a>(message: &str, seen: impl IntoIterator<Item = &'a Seen>
 }
 
 /// Like [`sentence`], without the names and expressions of the runbook.
-pub fn in_short<'a>(seen: impl IntoIterator<Item = &'a Seen>) -> String {
+pub fn in_short<'a>(seen: impl IntoIterator<Item = &'a GuardObservation>) -> String {
     let (mut whole, mut short) = (Vec::new(), IndexMap::<_, IndexSet<&str>>::new());
     for one in seen {
         match &one.what {
-            What::Unmet { short: Some(words), .. } => short.entry(words).or_default().extend(one.host.as_deref()),
+            ObservationText::Unmet { short: Some(words), .. } => {
+                short.entry(words).or_default().extend(one.host.as_deref())
+            }
             _ => whole.push(one),
         }
     }
@@ -191,57 +193,62 @@ fn behind(text: &str) -> String {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Judgement {
+pub struct GuardJudgement {
     /// A short form of the guard's source, for the journal.
     pub guard: String,
     /// The same with the probe's request; the subject of its reasons.
     pub subject: String,
     /// Its host, if the guard is judged for each host of its step.
     pub about: Option<String>,
-    pub verdict: Truth,
-    pub seen: Vec<Seen>,
+    pub verdict: GuardTruth,
+    pub seen: Vec<GuardObservation>,
     /// The author's message for a failure.
     pub message: Option<String>,
     /// Hosts that were only silent, and so are not proved dead.
     pub silent: Vec<String>,
     /// The hosts that pass a `count` with `at_least`.
     pub counted: Vec<String>,
-    pub observes: Observes,
+    pub observes: ObservedChanges,
     /// Whether hosts other than the asked ones may affect the verdict.
     pub others: bool,
 }
 
-impl Judgement {
+impl GuardJudgement {
     /// Whether the guard does not hold, and has a type error.
     pub fn is_mistaken(&self) -> bool {
-        self.verdict != Truth::Holds && self.seen.iter().any(|seen| seen.mistaken)
+        self.verdict != GuardTruth::Holds && self.seen.iter().any(|seen| seen.mistaken)
     }
 
     /// The reason for an observation against the guard. `unmet` is the code if the guard could be judged.
-    pub fn reason(&self, seen: &Seen, unmet: Code, text: String) -> Reason<String> {
+    pub fn reason(&self, seen: &GuardObservation, unmet: Code, text: String) -> Reason<String> {
         if let Some(code) = seen.link {
             // no subject, so that all guards on that host share one cause
             return Reason::new(code, text);
         }
         let reason = Reason::new(if seen.speaks() { unmet } else { Code::GuardUnknown }, text).about(&self.subject);
         match seen.what.clone() {
-            What::Unmet { expected, found, .. } => Reason { expected: Some(expected), found: Some(found), ..reason },
-            What::Said(_) | What::True(_) => reason,
+            ObservationText::Unmet { expected, found, .. } => {
+                Reason { expected: Some(expected), found: Some(found), ..reason }
+            }
+            ObservationText::Said(_) | ObservationText::True(_) => reason,
         }
     }
 }
 
 /// The observations, or the error of a selector.
-pub(super) type Outcome = Result<Vec<Seen>, Diagnostic>;
+pub(super) type Outcome = Result<Vec<GuardObservation>, Diagnostic>;
 
 /// An observation for something that could not be asked.
-pub(super) fn unheard(host: Option<&str>, why: impl Into<String>) -> Seen {
-    Seen { unheard: true, ..Seen::new(host, What::Said(why.into()), Truth::Unknown) }
+pub(super) fn unheard(host: Option<&str>, why: impl Into<String>) -> GuardObservation {
+    GuardObservation {
+        unheard: true,
+        ..GuardObservation::new(host, ObservationText::Said(why.into()), GuardTruth::Unknown)
+    }
 }
 
 /// A statement about all hosts holds if the runbook allows that there are none.
-pub(super) fn no_hosts() -> Vec<Seen> {
-    vec![Seen::new(None, "no hosts", Truth::Holds)]
+pub(super) fn no_hosts() -> Vec<GuardObservation> {
+    vec![GuardObservation::new(None, "no hosts", GuardTruth::Holds)]
 }
 
 #[cfg(test)]
@@ -250,8 +257,10 @@ mod tests {
 
     #[test]
     fn the_same_is_said_once_for_all_its_hosts() {
-        let unmet = |host, found: &str| Seen::new(Some(host), What::unmet("a leader", found, ""), Truth::Fails);
-        let said = |host, text: &str| Seen::new(host, text, Truth::Fails);
+        let unmet = |host, found: &str| {
+            GuardObservation::new(Some(host), ObservationText::unmet("a leader", found, ""), GuardTruth::Fails)
+        };
+        let said = |host, text: &str| GuardObservation::new(host, text, GuardTruth::Fails);
         for (seen, told) in [
             (vec![unmet("a", "none")], "expected a leader, found none on a"),
             (vec![unmet("a", "none"), unmet("b", "none")], "expected a leader, found none on a, b"),

@@ -17,7 +17,7 @@ mod tests;
 
 pub(crate) use decode::KINDS;
 pub(crate) use down::SIMULATED;
-pub(crate) use fields::{CountFields, EveryFields, Fields, ValueFields};
+pub(crate) use fields::{CountFields, EveryFields, GuardFields, ValueFields};
 pub use judge::{ask, judge, listen};
-pub use judgement::{Judgement, Seen, Truth, What, after_message, sentence};
-pub use model::{Amount, Guard, GuardKind, Members, Ports};
+pub use judgement::{GuardJudgement, GuardObservation, GuardTruth, ObservationText, after_message, sentence};
+pub use model::{CountBound, Guard, GuardKind, HostCondition, PortCondition};

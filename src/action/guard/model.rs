@@ -7,7 +7,7 @@ use refloat_inventory::Selector;
 use refloat_template::{Expr, Plain, RefBase, Text};
 use refloat_text::Amount as Quantity;
 
-use crate::check::Observes;
+use crate::check::ObservedChanges;
 use crate::probe::Probe;
 
 /// A statement that must hold.
@@ -32,17 +32,17 @@ pub enum GuardKind {
     /// A probe on this host.
     Here(Probe, Vec<Expr>),
     /// On every host that matches `when`.
-    Every(Members, Vec<Expr>),
+    Every(HostCondition, Vec<Expr>),
     /// On a number of hosts.
-    Count(Members, Amount),
+    Count(HostCondition, CountBound),
     /// All equal.
-    Agree(Members, Expr),
+    Agree(HostCondition, Expr),
     /// All different.
-    Differ(Members, Expr),
+    Differ(HostCondition, Expr),
     /// None of these ports answers.
-    Down(Ports),
+    Down(PortCondition),
     /// All of these ports answer.
-    Up(Ports),
+    Up(PortCondition),
     /// The hosts are a majority.
     Quorum(Selector, Selector),
     /// The hosts are not a majority.
@@ -51,7 +51,7 @@ pub enum GuardKind {
 
 /// Hosts, and the condition for each.
 #[derive(Clone, Debug)]
-pub struct Members {
+pub struct HostCondition {
     pub hosts: Selector,
     /// Without a probe, the expressions read only known values.
     pub probe: Option<Probe>,
@@ -60,7 +60,7 @@ pub struct Members {
 
 /// Ports of hosts, and the vantages that check them.
 #[derive(Clone, Debug)]
-pub struct Ports {
+pub struct PortCondition {
     pub hosts: Selector,
     /// Each renders to a number or `address:port`, in the scope of the host.
     pub ports: Vec<Text<Plain>>,
@@ -68,13 +68,13 @@ pub struct Ports {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Amount {
+pub enum CountBound {
     Exactly(Quantity),
     AtLeast(Quantity),
     AtMost(Quantity),
 }
 
-impl Amount {
+impl CountBound {
     /// Whether `n` of `all` satisfy it.
     pub fn holds(&self, n: usize, all: usize) -> bool {
         match self {
@@ -93,7 +93,7 @@ impl Amount {
     }
 }
 
-impl std::fmt::Display for Amount {
+impl std::fmt::Display for CountBound {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Exactly(q) => write!(f, "exactly {q}"),
@@ -117,7 +117,7 @@ impl GuardKind {
     /// The hosts that it judges as a set, unless it says that none will do.
     pub fn judged(&self) -> Option<&Selector> {
         match self {
-            Self::That(_) | Self::Here(..) | Self::Count(_, Amount::AtLeast(Quantity::Number(0))) => None,
+            Self::That(_) | Self::Here(..) | Self::Count(_, CountBound::AtLeast(Quantity::Number(0))) => None,
             Self::Every(of, _) | Self::Count(of, _) | Self::Agree(of, _) | Self::Differ(of, _) => Some(&of.hosts),
             Self::Down(ports) | Self::Up(ports) => Some(&ports.hosts),
             Self::Quorum(_, of) | Self::NoQuorum(_, of) => Some(of),
@@ -171,10 +171,10 @@ impl Guard {
         }
     }
 
-    pub fn observes(&self) -> Observes {
+    pub fn observes(&self) -> ObservedChanges {
         match &self.kind {
-            GuardKind::Down(_) | GuardKind::Up(_) => Observes::Running,
-            _ => self.probe().map_or(Observes::Nothing, |probe| probe.kind.observes()),
+            GuardKind::Down(_) | GuardKind::Up(_) => ObservedChanges::Running,
+            _ => self.probe().map_or(ObservedChanges::Nothing, |probe| probe.kind.observes()),
         }
     }
 

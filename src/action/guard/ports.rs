@@ -20,8 +20,8 @@ use refloat_template::{EvalError, Plain, Text};
 use refloat_transport::Port;
 use refloat_transport::silences::{Look, Patience};
 
-use super::judgement::{Outcome, Seen, Truth, no_hosts, unheard};
-use super::model::Ports;
+use super::judgement::{GuardObservation, GuardTruth, Outcome, no_hosts, unheard};
+use super::model::PortCondition;
 use super::witness;
 
 /// A port of a host, as others reach it.
@@ -103,7 +103,7 @@ async fn by_ssh(fleet: &dyn Fleet, vantage: &str, place: &HostPort) -> Option<St
 
 /// Checks these places from one vantage.
 async fn observe(
-    spec: &Ports,
+    spec: &PortCondition,
     fleet: &dyn Fleet,
     vantage: &str,
     hosts: &[String],
@@ -147,10 +147,10 @@ pub(super) struct Sightings {
 
 /// Checks the ports from all vantages. The inner error has the observations for ports that cannot be rendered.
 pub(super) async fn look_from_all(
-    spec: &Ports,
+    spec: &PortCondition,
     fleet: &dyn Fleet,
     manner: (Wanted, Patience),
-) -> Result<Result<Sightings, Vec<Seen>>, Diagnostic> {
+) -> Result<Result<Sightings, Vec<GuardObservation>>, Diagnostic> {
     let hosts = fleet.resolve(&spec.hosts)?;
     let (mut all, mut unknown) = (Vec::new(), Vec::new());
     for host in &hosts {
@@ -159,7 +159,7 @@ pub(super) async fn look_from_all(
             Err(error) => {
                 let (why, until) = (format!("`ports`: {error}"), error.waits_for().cloned());
                 let seen = unheard(Some(host), why);
-                unknown.push(Seen { unheard: until.is_none(), ..seen }.until(until));
+                unknown.push(GuardObservation { unheard: until.is_none(), ..seen }.until(until));
             }
         }
     }
@@ -173,7 +173,7 @@ pub(super) async fn look_from_all(
 }
 
 /// Judges `up`: every port of every host answers every vantage.
-pub(super) async fn up(spec: &Ports, fleet: &dyn Fleet) -> Outcome {
+pub(super) async fn up(spec: &PortCondition, fleet: &dyn Fleet) -> Outcome {
     let Sightings { hosts, vantages } = match look_from_all(spec, fleet, (Wanted::Up, Patience::Full)).await? {
         Ok(look) => look,
         Err(unknown) => return Ok(unknown),
@@ -182,23 +182,27 @@ pub(super) async fn up(spec: &Ports, fleet: &dyn Fleet) -> Outcome {
         return Ok(no_hosts());
     }
     if vantages.is_empty() {
-        return Ok(vec![Seen::new(None, "`from` names no host", Truth::Unknown)]);
+        return Ok(vec![GuardObservation::new(None, "`from` names no host", GuardTruth::Unknown)]);
     }
-    let seen = |vantage: &Vantage| -> Vec<Seen> {
+    let seen = |vantage: &Vantage| -> Vec<GuardObservation> {
         if let (true, Err(why)) = (vantage.views.is_empty(), &vantage.counts) {
             return vec![unheard(Some(&vantage.name), format!("cannot look: {why}"))];
         }
         let view = |(place, port): &(HostPort, Port)| {
             let (word, verdict) = match port {
-                Port::Open => ("answers", Truth::Holds),
-                Port::Refused => ("refuses", Truth::Fails),
-                Port::Silent => ("does not answer", Truth::Fails),
+                Port::Open => ("answers", GuardTruth::Holds),
+                Port::Refused => ("refuses", GuardTruth::Fails),
+                Port::Silent => ("does not answer", GuardTruth::Fails),
                 Port::Unasked(why) => {
                     let what = format!("{} cannot be asked from {}: {why}", place.words, vantage.name);
                     return unheard(Some(&place.host), what);
                 }
             };
-            Seen::new(Some(&place.host), format!("{} {word}, seen from {}", place.words, vantage.name), verdict)
+            GuardObservation::new(
+                Some(&place.host),
+                format!("{} {word}, seen from {}", place.words, vantage.name),
+                verdict,
+            )
         };
         vantage.views.iter().map(view).collect()
     };

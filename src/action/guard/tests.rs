@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::*;
-use crate::Login;
+use crate::StepLogin;
 use crate::fleet::{Fleet, NoLink};
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::span::Sources;
@@ -48,8 +48,8 @@ impl Fleet for Hosts {
         Err(NoLink::NotConnected)
     }
 
-    fn login(&self, _: &crate::fleet::Placement) -> Result<Login, EvalError> {
-        Ok(Login::default())
+    fn login(&self, _: &crate::fleet::Placement) -> Result<StepLogin, EvalError> {
+        Ok(StepLogin::default())
     }
 
     fn address(&self, host: &str) -> (String, u16) {
@@ -78,7 +78,7 @@ fn decode(yaml: &str) -> (Vec<Guard>, Vec<String>) {
     (guards, diags.sorted().iter().map(|d| format!("{}: {}", d.code, d.message)).collect())
 }
 
-async fn judged(yaml: &str) -> Judgement {
+async fn judged(yaml: &str) -> GuardJudgement {
     let (guards, wrong) = decode(yaml);
     assert!(wrong.is_empty() && guards.len() == 1, "{yaml}: {wrong:?}");
     judge(&guards[0], &Hosts, None).await
@@ -86,7 +86,7 @@ async fn judged(yaml: &str) -> Judgement {
 
 #[tokio::test]
 async fn the_table() {
-    use Truth::{Fails, Holds, Unknown};
+    use GuardTruth::{Fails, Holds, Unknown};
     let rows = [
         ("{ that: gt 2 1 }", Holds),
         ("{ that: gt 1 2 }", Fails),
@@ -158,7 +158,7 @@ async fn all_are_evaluated() {
     let judged = futures_util::future::join_all(guards.iter().map(|guard| judge(guard, &Hosts, None))).await;
     let verdicts: Vec<_> = judged.into_iter().map(|j| (j.verdict, j.message)).collect();
     let so = Some("so it is".to_owned());
-    assert_eq!(verdicts, [(Truth::Fails, None), (Truth::Holds, None), (Truth::Fails, so)]);
+    assert_eq!(verdicts, [(GuardTruth::Fails, None), (GuardTruth::Holds, None), (GuardTruth::Fails, so)]);
 }
 
 /// The author's message applies only to a guard that fails.
@@ -199,6 +199,6 @@ fn nothing_is_ignored() {
 #[tokio::test]
 async fn unknown_count_gives_its_cause_once() {
     let judgement = judged("{ count: { hosts: n1, port: 80, exactly: 0 } }").await;
-    let said = sentence(judgement.seen.iter().filter(|seen| seen.verdict != Truth::Holds));
+    let said = sentence(judgement.seen.iter().filter(|seen| seen.verdict != GuardTruth::Holds));
     assert_eq!(said.matches("n1:").count(), 1, "{said}");
 }

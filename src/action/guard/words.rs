@@ -5,7 +5,7 @@ use crate::probe::Probe;
 use refloat_inventory::Selector;
 use refloat_template::{Expr, Plain, Text};
 
-use super::model::{Guard, GuardKind, Members, Ports};
+use super::model::{Guard, GuardKind, HostCondition, PortCondition};
 
 impl Guard {
     pub fn words(&self) -> String {
@@ -17,15 +17,15 @@ impl Guard {
             GuardKind::Count(members, amount) => of(&format!("{amount} of"), &members.hosts, said(members)),
             GuardKind::Agree(members, value) => of("agree", &members.hosts, valued(members, value)),
             GuardKind::Differ(members, value) => of("differ", &members.hosts, valued(members, value)),
-            GuardKind::Down(Ports { hosts, ports, .. }) => of("down", hosts, numbers(ports)),
-            GuardKind::Up(Ports { hosts, ports, .. }) => of("up", hosts, numbers(ports)),
+            GuardKind::Down(PortCondition { hosts, ports, .. }) => of("down", hosts, numbers(ports)),
+            GuardKind::Up(PortCondition { hosts, ports, .. }) => of("up", hosts, numbers(ports)),
             GuardKind::Quorum(hosts, of) => format!("{} are a majority of {}", hosts.text(), of.text()),
             GuardKind::NoQuorum(hosts, of) => format!("{} are no majority of {}", hosts.text(), of.text()),
         }
     }
 }
 
-fn said(members: &Members) -> String {
+fn said(members: &HostCondition) -> String {
     statement(members.probe.as_ref(), &members.that)
 }
 
@@ -37,7 +37,7 @@ fn statement(probe: Option<&Probe>, that: &[Expr]) -> String {
     }
 }
 
-fn valued(members: &Members, value: &Expr) -> String {
+fn valued(members: &HostCondition, value: &Expr) -> String {
     statement(members.probe.as_ref(), std::slice::from_ref(value))
 }
 

@@ -6,9 +6,9 @@ use secrecy::ExposeSecret as _;
 use serde_json::{Value as Json, json};
 
 use super::once::{Answers, Once};
-use crate::login::Login;
-use crate::probe::{Lack, Probe, ProbeError, Readers};
-use crate::reach::{self, Files, Product, Sending, To, Why};
+use crate::login::StepLogin;
+use crate::probe::{NoAnswerReason, Probe, ProbeError, ResultReaders};
+use crate::reach::{self, ApiProduct, NoResponseCause, RenderedRequest, RequestDestination, TlsFiles};
 use crate::script_file::NAMED;
 use crate::words::seconds;
 use refloat_base::BoxFuture;
@@ -24,7 +24,7 @@ use refloat_transport::{Command, Link, LinkError};
 
 pub struct LinkAsker {
     link: Arc<dyn Link>,
-    login: Login,
+    login: StepLogin,
     span: Span,
     heard: Mutex<Heard>,
     setup: Answers,
@@ -79,7 +79,7 @@ impl Scope for Texts {
 }
 
 impl LinkAsker {
-    pub fn new(link: Arc<dyn Link>, login: Login, span: Span, memory: Option<Arc<Memory>>) -> Self {
+    pub fn new(link: Arc<dyn Link>, login: StepLogin, span: Span, memory: Option<Arc<Memory>>) -> Self {
         Self { link, login, span, heard: Mutex::default(), setup: Answers::default(), reader: memory.map(Reader::new) }
     }
 
@@ -93,7 +93,7 @@ impl LinkAsker {
                 json!([api, path, headers, body, ca, cert, key, unverified, keep])
             }
         };
-        let Login { user, env, cwd, service_manager, services, .. } = &self.login;
+        let StepLogin { user, env, cwd, service_manager, services, .. } = &self.login;
         let env: Vec<_> = env.iter().map(|(name, value)| (name, value.expose_secret())).collect();
         let user = manner.user.as_ref().or(user.as_ref());
         Digest::of(json!([self.link.host(), user, env, manner.env, cwd, service_manager, services, asked]).to_string())
@@ -133,7 +133,7 @@ impl LinkAsker {
     }
 
     async fn answer(&self, question: &Question<'_>, manner: &Manner) -> Result<Value, ProbeError> {
-        let mut login = Login { user: manner.user.clone().or(self.login.user.clone()), ..self.login.clone() };
+        let mut login = StepLogin { user: manner.user.clone().or(self.login.user.clone()), ..self.login.clone() };
         login.env.extend(manner.env.iter().map(|(name, value)| (name.clone(), value.as_str().into())));
         let (script, words) = match question {
             Question::Probe(written) => {
@@ -142,7 +142,7 @@ impl LinkAsker {
                 let once = Once { host: self.link.look(), answers: &self.setup };
                 let is_setup = ["settings", "launch", "certificate"].iter().any(|key| written.get(key).is_some());
                 let host = if is_setup && manner.user.is_none() && manner.env.is_empty() { &once } else { once.host };
-                return Ok(probe.ask(host, &login, &texts, Readers::Only(&[])).await?.result);
+                return Ok(probe.ask(host, &login, &texts, ResultReaders::Only(&[])).await?.result);
             }
             Question::Http(request) => return self.request(request, &login, manner).await,
             Question::Script(script, words) => (format!("{NAMED}{}\n{}", script.name, script.text), words),
@@ -162,16 +162,18 @@ impl LinkAsker {
         }
     }
 
-    async fn request(&self, request: &Http<'_>, login: &Login, manner: &Manner) -> Result<Value, ProbeError> {
+    async fn request(&self, request: &Http<'_>, login: &StepLogin, manner: &Manner) -> Result<Value, ProbeError> {
         let Http { api, path, headers, body, ca, cert, key, unverified, keep } = request.clone();
-        let to = api.and_then(Product::find).map_or(To::Url(path.to_owned()), |api| To::Api(api, path.to_owned()));
-        let files = Files { ca, cert, key, unverified, ..Files::default() };
-        let sending = Sending { method: if body.is_some() { "POST" } else { "GET" }, to, headers, body, files };
+        let to = api
+            .and_then(ApiProduct::find)
+            .map_or(RequestDestination::Url(path.to_owned()), |api| RequestDestination::Api(api, path.to_owned()));
+        let files = TlsFiles { ca, cert, key, unverified, ..TlsFiles::default() };
+        let sending = RenderedRequest { method: if body.is_some() { "POST" } else { "GET" }, to, headers, body, files };
         let answer = reach::send(&sending, self.link.look(), login, stretch(manner.timeout)).await;
         let mut answer = answer.map_err(|unanswered| match unanswered.why {
-            Why::Refused(why) => ProbeError::Absent(why),
-            Why::Unasked(why) => ProbeError::Unasked(why),
-            Why::Link(error) => error.into(),
+            NoResponseCause::Refused(why) => ProbeError::Absent(why),
+            NoResponseCause::Unasked(why) => ProbeError::Unasked(why),
+            NoResponseCause::Link(error) => error.into(),
         })?;
         if let (false, Ok(Json::Object(mut all))) = (keep.is_empty(), serde_json::from_slice(&answer.bytes)) {
             all.retain(|key, _| keep.contains(&key.as_str()));
@@ -194,7 +196,7 @@ impl Asker for LinkAsker {
                 ProbeError::Link(error) if manner.user.is_none() || matches!(error, LinkError::Lost { .. }) => {
                     NoAnswer::Unknown(self.heard().lost.insert(error).to_string())
                 }
-                _ if error.lack() == Some(Lack::Absent) => NoAnswer::Absent(error.to_string()),
+                _ if error.lack() == Some(NoAnswerReason::Absent) => NoAnswer::Absent(error.to_string()),
                 _ => NoAnswer::Unknown(error.to_string()),
             });
             let asked = question.to_string();

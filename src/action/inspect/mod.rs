@@ -14,7 +14,7 @@ use serde::Deserialize;
 
 pub use asker::{LinkAsker, revealed};
 
-use super::Description;
+use super::ActionDescription;
 use super::controller_action::{ControllerAction, ControllerOutcome};
 use refloat_base::diag::Diagnostics;
 use refloat_inspect::refusal::{Hazard, ListedReason};
@@ -27,7 +27,7 @@ use refloat_text::{self as text, OneOrMany, Sp, Tree};
 /// Read the servers of a built-in system, and get its advice.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "inspect", deny_unknown_fields)]
-pub struct Fields {
+pub struct InspectFields {
     /// The product: `consul`, `etcd`, `nomad`, `postgres` or `vault`.
     system: Option<Sp<String>>,
     /// Instead of `system`: an earlier `inspect` step, to read its cluster as it is now.
@@ -53,7 +53,7 @@ pub struct Fields {
     params: IndexMap<Sp<String>, Tree>,
 }
 
-pub struct Inspect {
+pub struct InspectStep {
     id: String,
     pub system: &'static dyn AnySystem,
     pub names: Names,
@@ -67,7 +67,7 @@ pub struct Inspect {
     pub each: Option<Sp<String>>,
 }
 
-impl fmt::Debug for Inspect {
+impl fmt::Debug for InspectStep {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "inspect {}", self.system.name())
     }
@@ -85,7 +85,7 @@ fn is_known(kind: &str, name: &Sp<String>, known: &[impl AsRef<str>], diags: &Di
     is_known
 }
 
-impl Inspect {
+impl InspectStep {
     /// The reasons for which its way may be refused.
     pub fn reasons(&self) -> Vec<ListedReason> {
         let all = self.way.iter().flat_map(|way| self.system.reasons(way));
@@ -94,7 +94,7 @@ impl Inspect {
 
     /// `earlier` has the inspections before it, by their IDs.
     pub fn decode(id: &str, tree: &Tree, earlier: &IndexMap<String, Arc<Self>>, diags: &Diagnostics) -> Option<Self> {
-        let mut fields: Fields = text::decode(tree, diags)?;
+        let mut fields: InspectFields = text::decode(tree, diags)?;
         let all = refloat_inspect::systems();
         let (system, before) = match (&fields.system, &fields.again) {
             (Some(name), None) => {
@@ -140,7 +140,7 @@ impl Inspect {
     }
 }
 
-impl ControllerAction for Inspect {
+impl ControllerAction for InspectStep {
     fn key(&self) -> &'static str {
         "inspect"
     }
@@ -157,12 +157,16 @@ impl ControllerAction for Inspect {
         Some(&self.names.cluster)
     }
 
-    fn inspection(&self) -> Option<&Inspect> {
+    fn inspection(&self) -> Option<&InspectStep> {
         Some(self)
     }
 
-    fn describe(&self) -> Description {
-        Description::new(format!("reads {} on {}, and compares the servers", self.system.name(), self.servers.text()))
+    fn describe(&self) -> ActionDescription {
+        ActionDescription::new(format!(
+            "reads {} on {}, and compares the servers",
+            self.system.name(),
+            self.servers.text()
+        ))
     }
 
     /// Only the hosts can tell.
@@ -173,13 +177,13 @@ impl ControllerAction for Inspect {
 
 /// Gives each server its own part of an inspection.
 #[derive(Debug)]
-pub struct Share {
-    pub of: Arc<Inspect>,
+pub struct InspectionShare {
+    pub of: Arc<InspectStep>,
     /// The map of its outputs.
     pub own: Data,
 }
 
-impl ControllerAction for Share {
+impl ControllerAction for InspectionShare {
     fn key(&self) -> &'static str {
         "set"
     }
@@ -200,8 +204,8 @@ impl ControllerAction for Share {
         false
     }
 
-    fn describe(&self) -> Description {
-        Description::new("keeps what was read for later steps".to_owned())
+    fn describe(&self) -> ActionDescription {
+        ActionDescription::new("keeps what was read for later steps".to_owned())
     }
 
     fn render(&self, scope: &dyn Scope) -> Result<ControllerOutcome, EvalError> {

@@ -2,13 +2,13 @@
 
 use crate::fleet::NoLink;
 use crate::words::{clip, known, refusal, visible};
-use crate::{Login, Output};
+use crate::{OutputText, StepLogin};
 use refloat_base::reason::{Code, Reason};
 use refloat_template::{EvalError, Plain, Scope, Text, UnknownReason, Value, without_newline};
 use refloat_transport::{Answer, HostReader, LinkError};
 
 use super::model::Probe;
-use super::parse::{Parse, ParseError};
+use super::parse::{ParseError, ParseFormat};
 
 /// Begins a hint on how to write a probe.
 pub const FOR_AUTHOR: &str = "if that is an answer";
@@ -18,13 +18,13 @@ pub const FOR_AUTHOR: &str = "if that is an answer";
 pub(super) struct Asking<'a> {
     pub probe: &'a Probe,
     pub look: &'a dyn HostReader,
-    pub login: &'a Login,
+    pub login: &'a StepLogin,
     pub scope: &'a dyn Scope,
 }
 
 /// The result of a probe.
 #[derive(Clone, Debug)]
-pub struct Found {
+pub struct ProbeResult {
     /// The fields of `result`.
     pub result: Value,
     /// Whether the probe succeeded by its own rule (exit 0, 2xx, exists, …), regardless of `optional`.
@@ -32,10 +32,10 @@ pub struct Found {
     /// The observation, for people.
     pub seen: String,
     /// Set if the result does not answer the question, such as an error page.
-    pub lack: Option<Lack>,
+    pub lack: Option<NoAnswerReason>,
 }
 
-impl Found {
+impl ProbeResult {
     /// A summary without any output of the host, such as "status 403".
     pub fn brief(&self) -> Option<String> {
         let Value::Map(fields) = &self.result else { return None };
@@ -46,14 +46,14 @@ impl Found {
     }
 
     /// Converts an unsuccessful result to an error.
-    pub fn into_error(self, lack: Lack) -> ProbeError {
+    pub fn into_error(self, lack: NoAnswerReason) -> ProbeError {
         ProbeError::Failed { lack, brief: self.brief(), seen: self.seen }
     }
 }
 
 /// The reason why a probe has no answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Lack {
+pub enum NoAnswerReason {
     /// The host answered that the subject does not exist.
     Absent,
     /// The probe could not be asked.
@@ -70,7 +70,7 @@ pub enum ProbeError {
     Unasked(String),
     /// Either of the above, with a `brief` summary that has no output of the host.
     #[error("{seen}")]
-    Failed { lack: Lack, seen: String, brief: Option<String> },
+    Failed { lack: NoAnswerReason, seen: String, brief: Option<String> },
     /// A template of the probe failed to render.
     #[error(transparent)]
     Text(#[from] EvalError),
@@ -82,10 +82,10 @@ pub enum ProbeError {
 
 impl ProbeError {
     /// `None` if the request never reached the host.
-    pub fn lack(&self) -> Option<Lack> {
+    pub fn lack(&self) -> Option<NoAnswerReason> {
         match self {
-            Self::Absent(_) => Some(Lack::Absent),
-            Self::Unasked(_) => Some(Lack::Unasked),
+            Self::Absent(_) => Some(NoAnswerReason::Absent),
+            Self::Unasked(_) => Some(NoAnswerReason::Unasked),
             Self::Failed { lack, .. } => Some(*lack),
             Self::Text(_) | Self::NoLink(_) | Self::Link(_) => None,
         }
@@ -95,8 +95,8 @@ impl ProbeError {
     pub fn brief(&self) -> String {
         match self {
             Self::Failed { brief: Some(brief), .. } => brief.clone(),
-            Self::Absent(_) | Self::Failed { lack: Lack::Absent, .. } => "not found".to_owned(),
-            Self::Unasked(_) | Self::Failed { lack: Lack::Unasked, .. } => "no usable answer".to_owned(),
+            Self::Absent(_) | Self::Failed { lack: NoAnswerReason::Absent, .. } => "not found".to_owned(),
+            Self::Unasked(_) | Self::Failed { lack: NoAnswerReason::Unasked, .. } => "no usable answer".to_owned(),
             Self::Text(_) => "cannot be rendered".to_owned(),
             Self::NoLink(_) | Self::Link(_) => self.to_string(),
         }
@@ -112,8 +112,8 @@ impl ProbeError {
 
     pub fn reason(&self) -> Reason<String> {
         let code = match self {
-            Self::Absent(_) | Self::Failed { lack: Lack::Absent, .. } => Code::ProbeFailed,
-            Self::Unasked(_) | Self::Failed { lack: Lack::Unasked, .. } => Code::ProbeUnknown,
+            Self::Absent(_) | Self::Failed { lack: NoAnswerReason::Absent, .. } => Code::ProbeFailed,
+            Self::Unasked(_) | Self::Failed { lack: NoAnswerReason::Unasked, .. } => Code::ProbeUnknown,
             Self::Text(_) => Code::BadExpression,
             Self::NoLink(_) => Code::Unreachable,
             Self::Link(error) => return error.reason(),
@@ -138,7 +138,7 @@ const LIMIT: &str = "16 MiB";
 /// Applies the probe's `matches` and `parse` to the output.
 pub(super) fn understood(
     probe: &Probe,
-    output: &Output<'_>,
+    output: &OutputText<'_>,
     cut: bool,
     scope: &dyn Scope,
 ) -> Result<Value, ProbeError> {
@@ -158,7 +158,7 @@ pub(super) fn understood(
     if cut {
         return Ok(whole(output, cut));
     }
-    let parse = probe.parse.as_ref().unwrap_or(&Parse::Text);
+    let parse = probe.parse.as_ref().unwrap_or(&ParseFormat::Text);
     parse.read(output).map_err(|why| match why {
         // empty output, or no match, means absent
         _ if text.trim().is_empty() => ProbeError::Absent(why.to_string()),
@@ -168,7 +168,7 @@ pub(super) fn understood(
 }
 
 /// The output as a value; unknown if its middle was cut.
-pub(super) fn whole(output: &Output<'_>, cut: bool) -> Value {
+pub(super) fn whole(output: &OutputText<'_>, cut: bool) -> Value {
     if !cut {
         return output.value();
     }

@@ -7,30 +7,30 @@ use refloat_base::words::last_segment;
 use refloat_template::{Scope, ShellScript, Value};
 use refloat_transport::Answer;
 
-use super::answer::{self, Asking, FOR_AUTHOR, Found, Lack, ProbeError};
-use super::heard::Heard;
-use super::model::{Command, Probe};
-use super::parse::Parse;
-use crate::{Output, errexit};
+use super::answer::{self, Asking, FOR_AUTHOR, NoAnswerReason, ProbeError, ProbeResult};
+use super::heard::RawProbeAnswer;
+use super::model::{CommandProbe, Probe};
+use super::parse::ParseFormat;
+use crate::{OutputText, errexit};
 
 pub(super) async fn ask(
-    command: &Command,
+    command: &CommandProbe,
     Asking { probe, look, login, scope }: Asking<'_>,
-    heard: &mut Option<Heard>,
-) -> Result<Found, ProbeError> {
+    heard: &mut Option<RawProbeAnswer>,
+) -> Result<ProbeResult, ProbeError> {
     let mut ask = login.command(probe.timeout);
     ask.cwd = ask.cwd.or(login.folder.clone());
     let (stdin, shell) = match command {
-        Command::Shell { text, stdin, shell } => {
+        CommandProbe::Shell { text, stdin, shell } => {
             ask.script = text.render(scope).and_then(visible)?;
             ask.shell = Shebang::shell_of(text.source()).map(str::to_owned).or(ask.shell);
             (stdin, shell.as_ref())
         }
-        Command::Argv { argv, stdin } => {
+        CommandProbe::Argv { argv, stdin } => {
             ask.argv = Some(argv.iter().map(|a| a.render(scope).and_then(visible)).collect::<Result<_, _>>()?);
             (stdin, None)
         }
-        Command::Script { source, args, stdin, shell } => {
+        CommandProbe::Script { source, args, stdin, shell } => {
             source.load(|name| scope.file(name))?.put_into(&mut ask, source, true)?;
             ask.argv = Some(args.iter().map(|a| a.render(scope).and_then(visible)).collect::<Result<_, _>>()?);
             (stdin, shell.as_ref())
@@ -55,21 +55,21 @@ pub(super) async fn ask(
         (found(probe, &answer, note, scope), format!("exit {}{note}", answer.exit))
     };
     let failed = answer.timed_out || !probe.ok.exit_codes().contains(&answer.exit);
-    *heard = Some(Heard { ending, failed, stdout: answer.stdout, stderr: answer.stderr });
+    *heard = Some(RawProbeAnswer { ending, failed, stdout: answer.stdout, stderr: answer.stderr });
     found
 }
 
-fn found(probe: &Probe, answer: &Answer, note: &str, scope: &dyn Scope) -> Result<Found, ProbeError> {
-    let stdout = Output::new(&answer.stdout);
+fn found(probe: &Probe, answer: &Answer, note: &str, scope: &dyn Scope) -> Result<ProbeResult, ProbeError> {
+    let stdout = OutputText::new(&answer.stdout);
     let success = probe.ok.exit_codes().contains(&answer.exit);
     // the output of a failed command need not match or parse
     let value = if success {
         answer::understood(probe, &stdout, answer.cut_stdout, scope)?
     } else {
-        probe.parse.as_ref().unwrap_or(&Parse::Text).read(&stdout).unwrap_or(Value::Null)
+        probe.parse.as_ref().unwrap_or(&ParseFormat::Text).read(&stdout).unwrap_or(Value::Null)
     };
-    let lack = (!success && never_ran(answer.exit)).then_some(Lack::Unasked);
-    Ok(Found { success, seen: seen(answer) + note, result: result(answer, value), lack })
+    let lack = (!success && never_ran(answer.exit)).then_some(NoAnswerReason::Unasked);
+    Ok(ProbeResult { success, seen: seen(answer) + note, result: result(answer, value), lack })
 }
 
 /// Commands whose exit code is part of their answer, as the words that begin them. `*` is any word.
@@ -87,11 +87,11 @@ const ANSWER_BY_EXIT: [&str; 11] = [
     "bao status",
 ];
 
-fn answers_by_exit(command: &Command) -> bool {
+fn answers_by_exit(command: &CommandProbe) -> bool {
     let words = match command {
-        Command::Shell { text, .. } => plain_words(text),
-        Command::Argv { argv, .. } => argv.iter().map(|word| word.source().value.clone()).collect(),
-        Command::Script { .. } => Vec::new(),
+        CommandProbe::Shell { text, .. } => plain_words(text),
+        CommandProbe::Argv { argv, .. } => argv.iter().map(|word| word.source().value.clone()).collect(),
+        CommandProbe::Script { .. } => Vec::new(),
     };
     let words = || words.iter().filter(|word| !word.starts_with('-')).map(|word| last_segment(word));
     ANSWER_BY_EXIT.iter().any(|known| {
@@ -102,7 +102,7 @@ fn answers_by_exit(command: &Command) -> bool {
 
 /// The reason to distrust a command that ran: it failed, or a program in it is missing, as in `! pgrpe web`. Exit code 1
 /// with no output, or with a count of 0, is no failure, since `grep` and `test` use it for false.
-pub(super) fn doubt(command: &Command, found: &Found) -> Option<String> {
+pub(super) fn doubt(command: &CommandProbe, found: &ProbeResult) -> Option<String> {
     let Value::Map(result) = &found.result else { return None };
     let [stdout, stderr] = ["stdout", "stderr"].map(|name| result.get(name).and_then(Value::as_str).map(str::trim));
     let says_no = matches!((stdout, stderr), (Some("" | "0"), Some(""))) && result.get("exit") == Some(&Value::Int(1));
@@ -113,13 +113,13 @@ pub(super) fn doubt(command: &Command, found: &Found) -> Option<String> {
     let is_missing =
         |line: &&str| line.ends_with(": command not found") || line.contains("eval: ") && line.ends_with("not found");
     // `||` may handle the missing program
-    let has_no_fallback = matches!(command, Command::Shell { text, .. } if !text.source().contains("||"));
+    let has_no_fallback = matches!(command, CommandProbe::Shell { text, .. } if !text.source().contains("||"));
     stderr?.lines().find(is_missing).filter(|_| has_no_fallback).map(clip)
 }
 
 /// The error that a command with a pipe has printed. Its exit code is only that of the pipe's end.
-pub(super) fn error_in_pipe(command: &Command, found: &Found) -> Option<String> {
-    let (Command::Shell { text, .. }, Value::Map(result)) = (command, &found.result) else { return None };
+pub(super) fn error_in_pipe(command: &CommandProbe, found: &ProbeResult) -> Option<String> {
+    let (CommandProbe::Shell { text, .. }, Value::Map(result)) = (command, &found.result) else { return None };
     if result.get("stderr")?.as_str().is_some_and(|stderr| stderr.trim().is_empty()) {
         return None;
     }
@@ -136,8 +136,8 @@ fn never_ran(exit: i32) -> bool {
 fn result(answer: &Answer, value: Value) -> Value {
     Value::map([
         ("exit", Value::Int(answer.exit.into())),
-        ("stdout", answer::whole(&Output::new(&answer.stdout), answer.cut_stdout)),
-        ("stderr", answer::whole(&Output::new(&answer.stderr), answer.cut_stderr)),
+        ("stdout", answer::whole(&OutputText::new(&answer.stdout), answer.cut_stdout)),
+        ("stderr", answer::whole(&OutputText::new(&answer.stderr), answer.cut_stderr)),
         ("value", value),
     ])
 }

@@ -4,19 +4,19 @@ use crate::{clip, written};
 use refloat_base::secret::MASK;
 use refloat_template::{AnyText, EvalError, Rendered, Scope};
 
-use super::model::{Command, Probe, ProbeKind};
+use super::model::{CommandProbe, Probe, ProbeKind};
 
 impl Probe {
     /// Describes the unrendered probe: "the file `/etc/web.conf`".
     pub fn asked(&self) -> String {
         let of = |what: &str, text: &dyn AnyText| format!("{what} {}", written(text));
         let what = match &self.kind {
-            ProbeKind::Command(Command::Shell { text, .. }) => of("the command", text),
-            ProbeKind::Command(Command::Argv { argv, .. }) => {
+            ProbeKind::Command(CommandProbe::Shell { text, .. }) => of("the command", text),
+            ProbeKind::Command(CommandProbe::Argv { argv, .. }) => {
                 let words: Vec<&str> = argv.iter().map(|word| word.source().value.as_str()).collect();
                 format!("the program `{}`", words.join(" "))
             }
-            ProbeKind::Command(Command::Script { source, .. }) => format!("the script `{}`", source.label()),
+            ProbeKind::Command(CommandProbe::Script { source, .. }) => format!("the script `{}`", source.label()),
             ProbeKind::Read(text) => of("the file", text),
             ProbeKind::Path(text) => of("the path", text),
             ProbeKind::Http(request) => format!("the response of {}", request.describe()),
@@ -40,12 +40,12 @@ impl Probe {
             Some(format!("{what} {text}"))
         };
         let what = match &self.kind {
-            ProbeKind::Command(Command::Shell { text, .. }) => said("command", text.render(scope)),
-            ProbeKind::Command(Command::Argv { argv, .. }) => {
+            ProbeKind::Command(CommandProbe::Shell { text, .. }) => said("command", text.render(scope)),
+            ProbeKind::Command(CommandProbe::Argv { argv, .. }) => {
                 let words: Option<Vec<String>> = argv.iter().map(|word| said("", word.render(scope))).collect();
                 words.map(|words| format!("program{}", words.concat()))
             }
-            ProbeKind::Command(Command::Script { source, args, .. }) => {
+            ProbeKind::Command(CommandProbe::Script { source, args, .. }) => {
                 let words: Option<Vec<String>> = args.iter().map(|word| said("", word.render(scope))).collect();
                 words.map(|words| format!("script {}{}", source.label(), words.concat()))
             }

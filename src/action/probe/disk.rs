@@ -1,11 +1,11 @@
 //! The `disk` probe: free space and inodes of the file system that holds a path.
 
-use crate::simulated::{Call, Machine, good};
+use crate::simulated::{ScriptCall, SimulatedMachine, good};
 use crate::words::clip;
 use refloat_template::{Plain, Text, Value};
 use refloat_transport::Answer;
 
-use super::answer::{self, Asking, Found, ProbeError};
+use super::answer::{self, Asking, ProbeError, ProbeResult};
 
 /// A missing path counts as its nearest existing ancestor.
 const SCRIPT: &str = r#"
@@ -15,7 +15,7 @@ df -Pk -- "$p" | tail -n 1
 df -Pi -- "$p" 2>/dev/null | tail -n 1
 "#;
 
-pub(super) async fn ask(path: &Text<Plain>, asking: Asking<'_>) -> Result<Found, ProbeError> {
+pub(super) async fn ask(path: &Text<Plain>, asking: Asking<'_>) -> Result<ProbeResult, ProbeError> {
     let (path, answer) = answer::about(path, super::valid::path, ("disk", SCRIPT), asking).await?;
     let text = String::from_utf8_lossy(&answer.stdout);
     let mut lines = text.lines();
@@ -24,7 +24,7 @@ pub(super) async fn ask(path: &Text<Plain>, asking: Asking<'_>) -> Result<Found,
         .and_then(columns)
         .ok_or_else(|| ProbeError::Unasked(format!("`df {path}` said: {}", clip(&text))))?;
     let inodes = lines.next().and_then(columns).map_or(Value::Null, |(_, percent)| Value::Int(percent));
-    Ok(Found {
+    Ok(ProbeResult {
         success: true,
         seen: format!("{path}: {} MiB free ({percent} %)", free_kib / 1024),
         result: Value::map([
@@ -45,7 +45,7 @@ fn columns(line: &str) -> Option<(i128, i128)> {
 }
 
 /// Every simulated disk has 100 GiB.
-pub(super) fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
+pub(super) fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let free = u64::from(host.free(call.arg(0)));
     let (kib, used) = (free << 20, 100 - free);
     good(format!("/dev/sim 104857600 {} {kib} {used}% /\n/dev/sim 6553600 655360 5898240 10% /\n", used << 20))

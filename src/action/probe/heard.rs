@@ -2,7 +2,7 @@
 
 /// The raw answer to a `command` or `http` probe.
 #[derive(Clone, Debug)]
-pub struct Heard {
+pub struct RawProbeAnswer {
     /// How it ended: `exit 1`, `status 500`.
     pub ending: String,
     /// Whether that ending is a failure.

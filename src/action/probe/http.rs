@@ -1,36 +1,37 @@
 //! The `http` probe: a GET request from the host, sent by [`reach`](crate::reach).
 
-use crate::reach::{self, Asked, Sending, Why};
+use crate::reach::{self, NoResponseCause, RenderedRequest, RequestTemplate};
 use crate::words::clip;
 use refloat_http::Exchange;
 use refloat_template::Value;
 
-use super::answer::{self, Asking, FOR_AUTHOR, Found, Lack, ProbeError};
-use super::heard::Heard;
-use super::parse::Parse;
-use crate::Output;
+use super::answer::{self, Asking, FOR_AUTHOR, NoAnswerReason, ProbeError, ProbeResult};
+use super::heard::RawProbeAnswer;
+use super::parse::ParseFormat;
+use crate::OutputText;
 
 pub(super) async fn ask(
-    request: &Asked,
+    request: &RequestTemplate,
     Asking { probe, look, login, scope }: Asking<'_>,
-    heard: &mut Option<Heard>,
-) -> Result<Found, ProbeError> {
+    heard: &mut Option<RawProbeAnswer>,
+) -> Result<ProbeResult, ProbeError> {
     let to = request.to(scope)?;
     let (headers, files) = (request.headers(scope)?, request.files(scope)?);
-    let sending = Sending { method: "GET", to, headers, body: None, files };
+    let sending = RenderedRequest { method: "GET", to, headers, body: None, files };
     let answer = reach::send(&sending, look, login, probe.timeout).await.map_err(|unanswered| {
         let brief = Some(unanswered.why.brief().to_owned());
         match unanswered.why {
-            Why::Refused(seen) => ProbeError::Failed { lack: Lack::Absent, seen, brief },
-            Why::Unasked(seen) => ProbeError::Failed { lack: Lack::Unasked, seen, brief },
-            Why::Link(error) => error.into(),
+            NoResponseCause::Refused(seen) => ProbeError::Failed { lack: NoAnswerReason::Absent, seen, brief },
+            NoResponseCause::Unasked(seen) => ProbeError::Failed { lack: NoAnswerReason::Unasked, seen, brief },
+            NoResponseCause::Link(error) => error.into(),
         }
     })?;
     let Exchange { url, status, headers, body, bytes, there } = answer;
     let success = reach::is_ok(status, &probe.ok.status);
     let ending = format!("status {status}");
-    let output =
-        Output::new(&heard.insert(Heard { ending, failed: !success, stdout: bytes, stderr: Vec::new() }).stdout);
+    let output = OutputText::new(
+        &heard.insert(RawProbeAnswer { ending, failed: !success, stdout: bytes, stderr: Vec::new() }).stdout,
+    );
     let lack = lack(status).filter(|_| !success);
     let value = if success {
         answer::understood(probe, &output, false, scope).map_err(|error| match error.lack() {
@@ -42,7 +43,7 @@ pub(super) async fn ask(
         })?
     } else {
         // an error page need not match or parse
-        probe.parse.as_ref().unwrap_or(&Parse::Text).read(&output).unwrap_or_else(|_| output.value())
+        probe.parse.as_ref().unwrap_or(&ParseFormat::Text).read(&output).unwrap_or_else(|_| output.value())
     };
     // the body of an authentication error is often empty or unclear
     let hint = match status {
@@ -53,12 +54,12 @@ pub(super) async fn ask(
     let page = clip(without_status(title(body.trim()), status));
     let space = if page.is_empty() { "" } else { " " };
     let there = there.map(|why| format!(" (sent on the host itself: {why})")).unwrap_or_default();
-    Ok(Found {
+    Ok(ProbeResult {
         success,
         seen: format!("{url}: {status}{space}{page}{hint}{there}"),
         result: Value::map([
             ("status", Value::Int(status.into())),
-            ("headers", Value::map(headers.into_iter().map(|(k, v)| (k, Output::unless_replaced(v.into()))))),
+            ("headers", Value::map(headers.into_iter().map(|(k, v)| (k, OutputText::unless_replaced(v.into()))))),
             ("body", value.clone()),
             ("value", value),
         ]),
@@ -67,19 +68,19 @@ pub(super) async fn ask(
 }
 
 /// Suggests `ok_status` for a status that is no answer. 401 and 403 have their own hint.
-pub(super) fn status_hint(found: &Found) -> Option<String> {
+pub(super) fn status_hint(found: &ProbeResult) -> Option<String> {
     let Value::Map(fields) = &found.result else { return None };
     let Value::Int(status) = fields.get("status")? else { return None };
-    (found.lack == Some(Lack::Unasked) && !matches!(status, 401 | 403))
+    (found.lack == Some(NoAnswerReason::Unasked) && !matches!(status, 401 | 403))
         .then(|| format!("; {FOR_AUTHOR}, add `ok_status: [ 200, {status} ]` to the probe"))
 }
 
 /// Classifies a status: "not found" is an answer, but a denial or an error is not.
-fn lack(status: u16) -> Option<Lack> {
+fn lack(status: u16) -> Option<NoAnswerReason> {
     match status {
         200..=299 => None,
-        404 | 410 => Some(Lack::Absent),
-        _ => Some(Lack::Unasked),
+        404 | 410 => Some(NoAnswerReason::Absent),
+        _ => Some(NoAnswerReason::Unasked),
     }
 }
 

@@ -24,20 +24,20 @@ mod service;
 mod table;
 mod valid;
 
-pub use answer::{FOR_AUTHOR, Found, Lack, ProbeError};
-pub use heard::Heard;
-pub(crate) use model::{CommandFields, Fields, KINDS, RequestFields};
+pub use answer::{FOR_AUTHOR, NoAnswerReason, ProbeError, ProbeResult};
+pub use heard::RawProbeAnswer;
+pub(crate) use model::{CommandFields, KINDS, ProbeFields, RequestFields};
 pub use model::{PROBE_KEYS, Probe, ProbeKind};
 pub(crate) use parse::WORDS as PARSE_WORDS;
-pub use parse::{Parse, ParseError};
-pub use readers::Readers;
+pub use parse::{ParseError, ParseFormat};
+pub use readers::ResultReaders;
 pub(crate) use valid::{decode_port, port as valid_port};
 
-use crate::simulated::Simulated;
+use crate::simulated::ScriptSimulations;
 use refloat_template::{EvalError, Expr, Scope, Value};
 use refloat_transport::HostReader;
 
-use super::Login;
+use super::StepLogin;
 
 impl Probe {
     /// Asks the host as `login`. Without an answer, `optional` gives fields instead of an error: null if the subject is
@@ -45,10 +45,10 @@ impl Probe {
     pub async fn ask(
         &self,
         look: &dyn HostReader,
-        login: &Login,
+        login: &StepLogin,
         scope: &dyn Scope,
-        readers: Readers<'_>,
-    ) -> Result<Found, ProbeError> {
+        readers: ResultReaders<'_>,
+    ) -> Result<ProbeResult, ProbeError> {
         self.listen(look, login, scope, readers, &mut None).await
     }
 
@@ -56,11 +56,11 @@ impl Probe {
     pub async fn listen(
         &self,
         look: &dyn HostReader,
-        login: &Login,
+        login: &StepLogin,
         scope: &dyn Scope,
-        readers: Readers<'_>,
-        heard: &mut Option<Heard>,
-    ) -> Result<Found, ProbeError> {
+        readers: ResultReaders<'_>,
+        heard: &mut Option<RawProbeAnswer>,
+    ) -> Result<ProbeResult, ProbeError> {
         let asking = answer::Asking { probe: self, look, login, scope };
         let found = match &self.kind {
             ProbeKind::Command(command) => command::ask(command, asking, heard).await,
@@ -76,31 +76,31 @@ impl Probe {
         let readers = readers.expressions();
         let judged = || readers.iter().any(|reader| self.kind.judges(reader));
         let error = match found {
-            Ok(mut found @ Found { lack: Some(lack), .. }) if !judged() => {
+            Ok(mut found @ ProbeResult { lack: Some(lack), .. }) if !judged() => {
                 // the readers may want the body of an error page
                 found.seen.extend(http::status_hint(&found).filter(|_| !readers.is_empty()));
                 found.into_error(lack)
             }
-            Ok(found) => return Ok(Found { lack: None, ..found }),
+            Ok(found) => return Ok(ProbeResult { lack: None, ..found }),
             Err(error) => error,
         };
         let Some(lack) = error.lack().filter(|_| self.optional) else { return Err(error) };
         let value = match lack {
-            Lack::Absent => Value::Null,
-            Lack::Unasked => Value::unasked(error.to_string()),
+            NoAnswerReason::Absent => Value::Null,
+            NoAnswerReason::Unasked => Value::unasked(error.to_string()),
         };
-        Ok(Found { result: self.kind.all(&value), success: false, seen: error.to_string(), lack: Some(lack) })
+        Ok(ProbeResult { result: self.kind.all(&value), success: false, seen: error.to_string(), lack: Some(lack) })
     }
 
     /// The reason why no guard may hold on this result; `None` if the author has allowed for failures.
-    pub fn doubt(&self, found: &Found, readers: &[Expr]) -> Option<String> {
+    pub fn doubt(&self, found: &ProbeResult, readers: &[Expr]) -> Option<String> {
         let ProbeKind::Command(command) = &self.kind else { return None };
         let judged = readers.iter().any(|reader| self.kind.judges(reader));
         command::doubt(command, found).filter(|_| !judged && !self.optional)
     }
 
     /// The reason to distrust an entry of a look that has exited with 0. No lint warns of its pipes, so their errors count.
-    pub fn hidden_failure(&self, found: &Found) -> Option<String> {
+    pub fn hidden_failure(&self, found: &ProbeResult) -> Option<String> {
         let ProbeKind::Command(command) = &self.kind else { return None };
         let is_judged = self.value.iter().any(|reader| self.kind.judges(reader));
         if !self.in_look || !found.success || is_judged {
@@ -111,9 +111,9 @@ impl Probe {
 
     /// Whether a command that should print JSON, such as the client of a service, failed and printed none, and no
     /// reader checks how it failed.
-    pub fn is_unanswered(&self, found: &Found, readers: &[Expr]) -> bool {
+    pub fn is_unanswered(&self, found: &ProbeResult, readers: &[Expr]) -> bool {
         let empty = matches!(&found.result, Value::Map(fields) if fields.get("value") == Some(&Value::Null));
-        let query = matches!((&self.kind, &self.parse), (ProbeKind::Command(_), Some(Parse::Json)));
+        let query = matches!((&self.kind, &self.parse), (ProbeKind::Command(_), Some(ParseFormat::Json)));
         query && !found.success && empty && !readers.iter().any(|reader| self.kind.judges(reader))
     }
 
@@ -125,18 +125,18 @@ impl Probe {
     }
 
     /// Whether the result counts as an answer.
-    pub fn accepts(&self, found: &Found) -> bool {
-        found.success || self.optional && found.lack != Some(Lack::Unasked)
+    pub fn accepts(&self, found: &ProbeResult) -> bool {
+        found.success || self.optional && found.lack != Some(NoAnswerReason::Unasked)
     }
 
     /// The readers of a result that `gather` keeps.
-    pub fn gathered(&self) -> Readers<'_> {
-        if self.value.is_some() { Readers::Only(self.value.as_slice()) } else { Readers::Any }
+    pub fn gathered(&self) -> ResultReaders<'_> {
+        if self.value.is_some() { ResultReaders::Only(self.value.as_slice()) } else { ResultReaders::Any }
     }
 
     /// Whether `gather` keeps the result. A `value` that reads the status or exit code accepts any, unless `ok_status`
     /// or `ok_codes` is set. To a look, a stopped service or a closed port is an answer.
-    pub fn keeps(&self, found: &Found) -> bool {
+    pub fn keeps(&self, found: &ProbeResult) -> bool {
         let wants_any = self.ok.status.is_empty()
             && self.ok.codes.is_empty()
             && self.value.as_ref().is_some_and(|value| model::reads(value, &["status", "exit"]));
@@ -151,16 +151,18 @@ impl Probe {
 
     /// Why `gather` cannot keep a value. A table is kept with its unknown cells, since its other cells are right.
     pub fn unfit<'v>(&self, value: &'v Value) -> Option<&'v str> {
-        let has_cells = matches!((&self.parse, value), (Some(Parse::Table), Value::List(_) | Value::Map(_)));
+        let has_cells = matches!((&self.parse, value), (Some(ParseFormat::Table), Value::List(_) | Value::Map(_)));
         value.gap()?.reason().filter(|_| !self.keeps_unknown() && !self.in_look && !has_cells).map(AsRef::as_ref)
     }
 
     /// The value that `gather` keeps: `value` if set, else the kind's main field. If an optional probe did not succeed,
     /// an error in the expression gives null, since the expression was written for a successful result.
-    pub fn value(&self, found: &Found, scope: &dyn Scope) -> Result<Value, EvalError> {
+    pub fn value(&self, found: &ProbeResult, scope: &dyn Scope) -> Result<Value, EvalError> {
         match &self.value {
             Some(expression) => match expression.eval(scope) {
-                Err(_) if self.optional && !found.success && found.lack != Some(Lack::Unasked) => Ok(Value::Null),
+                Err(_) if self.optional && !found.success && found.lack != Some(NoAnswerReason::Unasked) => {
+                    Ok(Value::Null)
+                }
                 value => value,
             },
             None => Ok(match (self.kind.main_field(), &found.result) {
@@ -173,5 +175,5 @@ impl Probe {
 }
 
 /// Simulations of the probe scripts. The `service` probe shares that of the action.
-pub(super) const SIMULATED: Simulated =
+pub(super) const SIMULATED: ScriptSimulations =
     &[("disk", disk::simulated), ("path", path::simulated), ("process", process::simulated), ("read", read::simulated)];

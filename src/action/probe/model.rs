@@ -6,10 +6,10 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::check::Observes;
+use crate::check::ObservedChanges;
 use crate::command::inline_script;
-use crate::reach::{Asked, Parts};
-use crate::{Invoked, Program, Source};
+use crate::reach::{RequestParts, RequestTemplate};
+use crate::{InvokedCommand, InvokedProgram, ScriptSource};
 use refloat_base::diag::Diagnostics;
 use refloat_base::patience::stretch;
 use refloat_base::span::Span;
@@ -17,8 +17,8 @@ use refloat_inventory::Selector;
 use refloat_template::{AnyText, Expr, Plain, Reference, Regex, Scope, Shell, Text, Url, Value};
 use refloat_text::{self as text, Dur, Node, OneOrMany, Sp, Tree};
 
-use super::fact::Fact;
-use super::parse::Parse;
+use super::fact::FactProbe;
+use super::parse::ParseFormat;
 use super::valid;
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -77,7 +77,7 @@ pub(crate) const KINDS: &[&str] = &[
 pub struct Probe {
     pub span: Span,
     pub kind: ProbeKind,
-    pub parse: Option<Parse>,
+    pub parse: Option<ParseFormat>,
     /// Selects a part of `result`.
     pub value: Option<Expr>,
     /// A pattern that the output must match.
@@ -91,7 +91,7 @@ pub struct Probe {
     pub timeout_at: Option<Span>,
     /// The host that runs the probe instead of its subject.
     pub from: Option<Selector>,
-    pub ok: Success,
+    pub ok: SuccessCodes,
     /// Whether a part failed to decode, so that the fields of its result are unknown.
     pub broken: bool,
     /// Extra kinds in the same map. They are already reported as an error, and kept for validation.
@@ -101,13 +101,13 @@ pub struct Probe {
 #[derive(Clone, Debug)]
 pub enum ProbeKind {
     /// A command or an argument vector.
-    Command(Command),
+    Command(CommandProbe),
     /// The text of a file.
     Read(Text<Plain>),
     /// The metadata of a path.
     Path(Text<Plain>),
     /// A GET request.
-    Http(Box<Asked>),
+    Http(Box<RequestTemplate>),
     /// Whether a TCP port answers.
     Port(Text<Plain>),
     /// The state of a service.
@@ -116,12 +116,12 @@ pub enum ProbeKind {
     Process(Text<Plain>),
     /// Space on the file system of a path.
     Disk(Text<Plain>),
-    Fact(Fact),
+    Fact(FactProbe),
 }
 
 /// `command:` as text or as a map.
 #[derive(Clone, Debug)]
-pub enum Command {
+pub enum CommandProbe {
     /// Shell text.
     Shell {
         text: Text<Shell>,
@@ -132,7 +132,7 @@ pub enum Command {
     /// A program and its arguments, no shell involved.
     Argv { argv: Vec<Text<Plain>>, stdin: Option<Text<Plain>> },
     Script {
-        source: Source,
+        source: ScriptSource,
         args: Vec<Text<Plain>>,
         stdin: Option<Text<Plain>>,
         /// By default the shell of the `#!` line, or else the host's.
@@ -143,19 +143,19 @@ pub enum Command {
 /// A read-only check on a host.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "probe", deny_unknown_fields)]
-pub(crate) struct Fields {
+pub(crate) struct ProbeFields {
     /// A command; it succeeds with exit code 0.
-    #[schemars(with = "Option<crate::schema::ProbeCommand>")]
+    #[schemars(with = "Option<crate::schema::CommandProbeForm>")]
     command: Option<Tree>,
     /// The text of a file.
     read: Option<Text<Plain>>,
     /// The metadata of a path, such as its kind, size and owner.
     path: Option<Text<Plain>>,
     /// A GET request from the host.
-    #[schemars(with = "Option<crate::schema::ProbeHttp>")]
+    #[schemars(with = "Option<crate::schema::HttpProbeForm>")]
     http: Option<Tree>,
     /// A TCP port, of the host or `address:port`.
-    #[schemars(with = "Option<crate::schema::Port>")]
+    #[schemars(with = "Option<crate::schema::PortForm>")]
     port: Option<Tree>,
     /// The state of a service.
     service: Option<Text<Plain>>,
@@ -164,25 +164,25 @@ pub(crate) struct Fields {
     /// Free space on the file system of a path.
     disk: Option<Text<Plain>>,
     /// How a server runs, or would start.
-    #[schemars(with = "Option<crate::schema::Launch>")]
+    #[schemars(with = "Option<crate::schema::LaunchForm>")]
     launch: Option<Tree>,
     /// The settings of a server, from its flags, variables and files.
-    #[schemars(with = "Option<crate::schema::Settings>")]
+    #[schemars(with = "Option<crate::schema::SettingsForm>")]
     settings: Option<Tree>,
     /// The file system of a path: whether it is mounted and writable, its room and its owner.
-    #[schemars(with = "Option<crate::schema::Volume>")]
+    #[schemars(with = "Option<crate::schema::VolumeForm>")]
     volume: Option<Tree>,
     /// A certificate, in a file or as a port serves it.
-    #[schemars(with = "Option<crate::schema::Certificate>")]
+    #[schemars(with = "Option<crate::schema::CertificateForm>")]
     certificate: Option<Tree>,
     /// The reason why a service last ended.
-    #[schemars(with = "Option<crate::schema::LastExit>")]
+    #[schemars(with = "Option<crate::schema::LastExitForm>")]
     last_exit: Option<Tree>,
     /// The Raft log of Consul, Nomad or Vault, from its files.
-    #[schemars(with = "Option<crate::schema::RaftLog>")]
+    #[schemars(with = "Option<crate::schema::RaftLogForm>")]
     raft_log: Option<Tree>,
     /// The Raft log of an etcd member, from its files.
-    #[schemars(with = "Option<crate::schema::EtcdLog>")]
+    #[schemars(with = "Option<crate::schema::EtcdLogForm>")]
     etcd_log: Option<Tree>,
     /// The format in which to parse the output.
     #[schemars(with = "Option<crate::schema::ParseForm>")]
@@ -232,7 +232,7 @@ pub(crate) struct RequestFields {
     /// The URL, as the host sees it.
     url: Option<Text<Url>>,
     /// Instead of a URL: a known API, found by its variables (`CONSUL_HTTP_ADDR`, …) or at its usual address.
-    #[schemars(with = "Option<crate::schema::Api>")]
+    #[schemars(with = "Option<crate::schema::ApiForm>")]
     api: Option<Sp<String>>,
     /// Beside `api`: the path, such as `/v1/status/leader`.
     path: Option<Text<Url>>,
@@ -260,12 +260,12 @@ pub(crate) struct RequestFields {
 
 /// The statuses and exit codes that count as success. Empty lists mean 2xx and 0.
 #[derive(Clone, Debug, Default)]
-pub struct Success {
+pub struct SuccessCodes {
     pub status: Vec<u16>,
     pub codes: Vec<i32>,
 }
 
-impl Success {
+impl SuccessCodes {
     fn add_status(&mut self, written: Option<OneOrMany<Sp<u16>>>, diags: &Diagnostics) {
         self.status.extend(crate::reach::statuses(written, diags));
     }
@@ -312,8 +312,8 @@ impl Probe {
                     .and(*one, "the first probe");
             }
         }
-        let fields: Fields = text::decode(&own, diags)?;
-        let mut ok = Success::default();
+        let fields: ProbeFields = text::decode(&own, diags)?;
+        let mut ok = SuccessCodes::default();
         let kinds = fields.kinds(&mut ok, diags);
         ok.add_status(fields.ok_status, diags);
         ok.add_codes(fields.ok_codes.as_ref(), diags);
@@ -337,7 +337,7 @@ impl Probe {
         Some(Self {
             span: tree.span,
             kind,
-            parse: fields.parse.as_ref().and_then(|tree| Parse::decode(tree, diags)),
+            parse: fields.parse.as_ref().and_then(|tree| ParseFormat::decode(tree, diags)),
             value: fields.value,
             matches: fields.matches,
             optional: fields.optional,
@@ -374,33 +374,35 @@ impl Probe {
     /// The words of its command line, if it has one. All users of the host can read them.
     pub fn argv(&self) -> impl Iterator<Item = &Text<Plain>> {
         std::iter::once(&self.kind).chain(&self.also).flat_map(|kind| match kind {
-            ProbeKind::Command(Command::Argv { argv: words, .. } | Command::Script { args: words, .. }) => {
+            ProbeKind::Command(CommandProbe::Argv { argv: words, .. } | CommandProbe::Script { args: words, .. }) => {
                 words.as_slice()
             }
             _ => &[],
         })
     }
 
-    pub fn invoked(&self) -> Option<Invoked<'_>> {
+    pub fn invoked(&self) -> Option<InvokedCommand<'_>> {
         let ProbeKind::Command(command) = &self.kind else { return None };
         let (program, shell, stdin) = match command {
-            Command::Shell { text, stdin, shell } => (Program::Inline(text), shell.as_ref(), stdin),
-            Command::Argv { argv, stdin } => (Program::Argv(argv), None, stdin),
-            Command::Script { source, stdin, shell, .. } => (Program::Script(source), shell.as_ref(), stdin),
+            CommandProbe::Shell { text, stdin, shell } => (InvokedProgram::Inline(text), shell.as_ref(), stdin),
+            CommandProbe::Argv { argv, stdin } => (InvokedProgram::Argv(argv), None, stdin),
+            CommandProbe::Script { source, stdin, shell, .. } => {
+                (InvokedProgram::Script(source), shell.as_ref(), stdin)
+            }
         };
-        Some(Invoked { program, shell, stdin: stdin.as_ref(), ok_codes: self.ok.exit_codes(), provides: &[] })
+        Some(InvokedCommand { program, shell, stdin: stdin.as_ref(), ok_codes: self.ok.exit_codes(), provides: &[] })
     }
 
     /// Its shell command for people: with its values, or else as written.
     pub fn shell_text(&self, scope: &dyn Scope) -> Option<String> {
-        let ProbeKind::Command(Command::Shell { text, .. }) = &self.kind else { return None };
+        let ProbeKind::Command(CommandProbe::Shell { text, .. }) = &self.kind else { return None };
         let rendered = text.render(scope).and_then(crate::words::visible);
         Some(rendered.unwrap_or_else(|_| text.source().value.clone()))
     }
 
     /// The script file that it runs, if any.
     pub fn script(&self) -> Option<&Sp<String>> {
-        if let ProbeKind::Command(Command::Script { source, .. }) = &self.kind { source.name() } else { None }
+        if let ProbeKind::Command(CommandProbe::Script { source, .. }) = &self.kind { source.name() } else { None }
     }
 
     /// Visits the templates that are rendered before the request. `value` reads the answer, so it is not among them.
@@ -428,16 +430,16 @@ impl ProbeKind {
 
     fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
         match self {
-            Self::Command(Command::Shell { text, stdin, shell }) => {
+            Self::Command(CommandProbe::Shell { text, stdin, shell }) => {
                 visit(text);
                 stdin.iter().chain(shell).for_each(|text| visit(text));
             }
-            Self::Command(Command::Argv { argv, stdin }) => {
+            Self::Command(CommandProbe::Argv { argv, stdin }) => {
                 for text in argv.iter().chain(stdin) {
                     visit(text);
                 }
             }
-            Self::Command(Command::Script { args, stdin, shell, .. }) => {
+            Self::Command(CommandProbe::Script { args, stdin, shell, .. }) => {
                 args.iter().chain(stdin).chain(shell).for_each(|text| visit(text));
             }
             Self::Http(request) => request.texts(visit),
@@ -452,11 +454,13 @@ impl ProbeKind {
     }
 }
 
-impl Fields {
+impl ProbeFields {
     /// Decodes all kinds that are set. More than one is an error that is already reported.
-    fn kinds(&self, ok: &mut Success, diags: &Diagnostics) -> Vec<ProbeKind> {
+    fn kinds(&self, ok: &mut SuccessCodes, diags: &Diagnostics) -> Vec<ProbeKind> {
         let mut kinds = Vec::new();
-        kinds.extend(self.command.as_ref().and_then(|tree| Command::decode(tree, ok, diags)).map(ProbeKind::Command));
+        kinds.extend(
+            self.command.as_ref().and_then(|tree| CommandProbe::decode(tree, ok, diags)).map(ProbeKind::Command),
+        );
         kinds.extend(self.http.as_ref().and_then(|tree| request(tree, ok, diags)).map(Box::new).map(ProbeKind::Http));
         kinds.extend(self.port.as_ref().and_then(|tree| valid::decode_port(tree, diags)).map(ProbeKind::Port));
         kinds.extend(self.read.clone().map(ProbeKind::Read));
@@ -473,15 +477,15 @@ impl Fields {
             ("raft_log", &self.raft_log),
             ("etcd_log", &self.etcd_log),
         ];
-        let facts = facts.into_iter().filter_map(|(key, tree)| Fact::decode(key, tree.as_ref()?, diags));
+        let facts = facts.into_iter().filter_map(|(key, tree)| FactProbe::decode(key, tree.as_ref()?, diags));
         kinds.extend(facts.map(ProbeKind::Fact));
         kinds
     }
 }
 
-impl Command {
+impl CommandProbe {
     /// Decodes a string, or `{command | argv | script, args, stdin, shell, ok_codes}`.
-    fn decode(tree: &Tree, ok: &mut Success, diags: &Diagnostics) -> Option<Self> {
+    fn decode(tree: &Tree, ok: &mut SuccessCodes, diags: &Diagnostics) -> Option<Self> {
         if !matches!(tree.value, Node::Map(_)) {
             let text = crate::command::shell_text(tree, diags)?;
             return Some(match inline_script(&text, false) {
@@ -506,7 +510,7 @@ impl Command {
             }
             (Some(text), None, None) => Some(Self::Shell { text, stdin, shell }),
             (None, None, Some(name)) => {
-                Some(Self::Script { source: Source::File(name), args: args.unwrap_or_default(), stdin, shell })
+                Some(Self::Script { source: ScriptSource::File(name), args: args.unwrap_or_default(), stdin, shell })
             }
             (None, Some(argv), None) => {
                 crate::command::shell_beside_argv(tree, diags);
@@ -521,9 +525,11 @@ impl Command {
 }
 
 /// Decodes a URL or a map.
-fn request(tree: &Tree, ok: &mut Success, diags: &Diagnostics) -> Option<Asked> {
+fn request(tree: &Tree, ok: &mut SuccessCodes, diags: &Diagnostics) -> Option<RequestTemplate> {
     if !matches!(tree.value, Node::Map(_)) {
-        return text::decode(tree, diags).inspect(|url| crate::reach::check_blanks(url, diags)).map(Asked::url);
+        return text::decode(tree, diags)
+            .inspect(|url| crate::reach::check_blanks(url, diags))
+            .map(RequestTemplate::url);
     }
     let RequestFields { url, api, path, query, method, headers, user, password, ca, cert, key, ok_status } =
         text::decode(tree, diags)?;
@@ -533,7 +539,11 @@ fn request(tree: &Tree, ok: &mut Success, diags: &Diagnostics) -> Option<Asked> 
             .error("probe-changes", method.span, format!("a probe only reads: method {} is not allowed", method.value))
             .help("a request that changes something is a step: use the action `http`");
     }
-    Some(Asked::decode(Parts { url, api, path, query, headers, user, password, ca, cert, key }, tree, diags))
+    Some(RequestTemplate::decode(
+        RequestParts { url, api, path, query, headers, user, password, ca, cert, key },
+        tree,
+        diags,
+    ))
 }
 
 impl ProbeKind {
@@ -551,10 +561,12 @@ impl ProbeKind {
         matches!(self, Self::Http(_) | Self::Port(_) | Self::Command(_))
     }
 
-    pub fn observes(&self) -> Observes {
+    pub fn observes(&self) -> ObservedChanges {
         match self {
-            Self::Http(_) | Self::Port(_) | Self::Service(_) | Self::Process(_) => Observes::Running,
-            Self::Command(_) | Self::Read(_) | Self::Path(_) | Self::Disk(_) | Self::Fact(_) => Observes::Anything,
+            Self::Http(_) | Self::Port(_) | Self::Service(_) | Self::Process(_) => ObservedChanges::Running,
+            Self::Command(_) | Self::Read(_) | Self::Path(_) | Self::Disk(_) | Self::Fact(_) => {
+                ObservedChanges::Anything
+            }
         }
     }
 

@@ -2,7 +2,7 @@
 
 use regex::Regex;
 
-use crate::Output;
+use crate::OutputText;
 use refloat_base::diag::Diagnostics;
 use refloat_base::nearest::nearest;
 use refloat_template::{Value, without_newline};
@@ -24,7 +24,7 @@ pub enum ParseError {
 
 /// An output format.
 #[derive(Clone, Debug)]
-pub enum Parse {
+pub enum ParseFormat {
     /// The text without one final newline.
     Text,
     Int,
@@ -45,7 +45,7 @@ pub enum Parse {
 
 pub(crate) const WORDS: &[&str] = &["text", "int", "float", "bool", "json", "yaml", "lines", "kv", "table"];
 
-impl Parse {
+impl ParseFormat {
     /// Decodes the value of a `parse` key.
     pub fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Self> {
         match &tree.value {
@@ -94,7 +94,7 @@ impl Parse {
     }
 
     /// Parses the output of a host. Parts with invalid UTF-8 become unknown.
-    pub fn read(&self, output: &Output<'_>) -> Result<Value, ParseError> {
+    pub fn read(&self, output: &OutputText<'_>) -> Result<Value, ParseError> {
         self.apply(output.text()).map(|value| output.exact(value))
     }
 
@@ -149,43 +149,46 @@ mod tests {
     #[test]
     fn consul_info_as_pairs() {
         let text = "agent:\n\tcheck_monitors = 0\nraft:\n\tlast_log_index = 14\n\tleader_addr = \n";
-        let value = Parse::Kv.apply(text).expect("pairs");
+        let value = ParseFormat::Kv.apply(text).expect("pairs");
         assert_eq!(json(&value)["last_log_index"], "14");
         assert_eq!(json(&value)["leader_addr"], "");
     }
 
     #[test]
     fn whole_numbers_of_json_stay_exact() {
-        let value = Parse::Json.apply(r#"{"id": 9372538179322589801}"#).expect("json");
+        let value = ParseFormat::Json.apply(r#"{"id": 9372538179322589801}"#).expect("json");
         assert_eq!(json(&value)["id"].to_string(), "9372538179322589801");
     }
 
     #[test]
     fn yaml_with_its_own_types() {
         let text = "---\nid: 9372538179322589801\nlist: [ a, 1.5, null ]\nyes: no\nmore: &m { x: \"1\" }\nsame: *m\n";
-        let value = json(&Parse::Yaml.apply(text).expect("yaml"));
+        let value = json(&ParseFormat::Yaml.apply(text).expect("yaml"));
         assert_eq!(value["id"].to_string(), "9372538179322589801");
         assert_eq!(value["list"], serde_json::json!(["a", 1.5, null]));
         assert_eq!((&value["yes"], &value["same"]["x"]), (&"no".into(), &"1".into()));
-        let error = Parse::Yaml.apply("a: [ 1").expect_err("cut off").to_string();
+        let error = ParseFormat::Yaml.apply("a: [ 1").expect_err("cut off").to_string();
         assert!(error.starts_with("expected YAML, found `a: [ 1` ("), "{error}");
     }
 
     #[test]
     fn a_table_with_a_hash() {
-        let value = Parse::Table.apply("# bkname svname\nweb web-1\nweb web-2\n").expect("table");
+        let value = ParseFormat::Table.apply("# bkname svname\nweb web-1\nweb web-2\n").expect("table");
         assert_eq!(json(&value)[1]["svname"], "web-2");
     }
 
     #[test]
     fn one_final_newline_is_removed_and_no_more() {
-        assert_eq!(json(&Parse::Text.apply("a\n\n").expect("text")), "a\n");
-        assert_eq!(Parse::Int.apply("1 x").expect_err("no number").to_string(), "expected a whole number, found `1 x`");
+        assert_eq!(json(&ParseFormat::Text.apply("a\n\n").expect("text")), "a\n");
+        assert_eq!(
+            ParseFormat::Int.apply("1 x").expect_err("no number").to_string(),
+            "expected a whole number, found `1 x`"
+        );
     }
 
     #[test]
     fn named_groups() {
-        let parse = Parse::Regex(Regex::new("id=(?<id>[0-9]+)").expect("a pattern"));
+        let parse = ParseFormat::Regex(Regex::new("id=(?<id>[0-9]+)").expect("a pattern"));
         assert_eq!(json(&parse.apply("x id=7").expect("a match"))["id"], "7");
         assert!(parse.apply("x").is_err());
     }

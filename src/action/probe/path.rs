@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use crate::simulated::{Call, Content, Machine, good, sha256};
+use crate::simulated::{ScriptCall, SimulatedContent, SimulatedMachine, good, sha256};
 use crate::words::clip;
 use refloat_template::{Plain, Text, Value};
 use refloat_transport::Answer;
 
-use super::answer::{self, Asking, Found, NONE_AT, ProbeError};
-use crate::Output;
+use super::answer::{self, Asking, NONE_AT, ProbeError, ProbeResult};
+use crate::OutputText;
 
 /// coreutils and busybox agree on these formats of `stat -c`. A link is not followed; its target is printed.
 const SCRIPT: &str = r#"
@@ -20,10 +20,10 @@ readlink -- "$1" || echo
 const DIGEST: &str = r#"if [ -f "$1" ] && [ ! -L "$1" ] && [ -r "$1" ]; then sha256sum <"$1"; else echo; fi
 "#;
 
-pub(super) async fn ask(path: &Text<Plain>, wants_digest: bool, asking: Asking<'_>) -> Result<Found, ProbeError> {
+pub(super) async fn ask(path: &Text<Plain>, wants_digest: bool, asking: Asking<'_>) -> Result<ProbeResult, ProbeError> {
     let script = format!("{NONE_AT}{SCRIPT}{}", if wants_digest { DIGEST } else { "" });
     let (path, answer) = answer::about(path, super::valid::path, ("path", &script), asking).await?;
-    let output = Output::new(&answer.stdout);
+    let output = OutputText::new(&answer.stdout);
     let text = output.text();
     if text.trim() == "absent" {
         let Value::Map(mut fields) = asking.probe.kind.all(&Value::Null) else {
@@ -31,13 +31,13 @@ pub(super) async fn ask(path: &Text<Plain>, wants_digest: bool, asking: Asking<'
         };
         Arc::make_mut(&mut fields).insert("exists".to_owned(), Value::Bool(false));
         let seen = format!("{path} does not exist");
-        return Ok(Found { success: false, seen, result: Value::Map(fields), lack: None });
+        return Ok(ProbeResult { success: false, seen, result: Value::Map(fields), lack: None });
     }
-    let found = understand(&path, text).map(|found| Found { result: output.exact(found.result), ..found });
+    let found = understand(&path, text).map(|found| ProbeResult { result: output.exact(found.result), ..found });
     found.ok_or_else(|| ProbeError::Unasked(format!("`stat {path}` said: {}", clip(text))))
 }
 
-fn understand(path: &str, text: &str) -> Option<Found> {
+fn understand(path: &str, text: &str) -> Option<ProbeResult> {
     let mut lines = text.lines();
     let stat: Vec<&str> = lines.next()?.split('|').collect();
     let [kind, size, mode, owner, group, changed] = stat.as_slice() else { return None };
@@ -58,7 +58,7 @@ fn understand(path: &str, text: &str) -> Option<Found> {
         text_or_null(digest)
     };
     let size: i128 = size.parse().ok()?;
-    Some(Found {
+    Some(ProbeResult {
         success: true,
         seen: format!("{path}: {kind}, {size} bytes, mode {mode}, {owner}:{group}"),
         result: Value::map([
@@ -76,15 +76,15 @@ fn understand(path: &str, text: &str) -> Option<Found> {
     })
 }
 
-pub(super) fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
+pub(super) fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let Some(item) = host.files.get(call.arg(0)) else {
         host.unknown.insert(format!("path {}", call.arg(0)));
         return good("absent\n");
     };
     let (kind, size, target) = match &item.kind {
-        Content::File(content) => ("regular file", content.len(), ""),
-        Content::Folder => ("directory", 4096, ""),
-        Content::Link(target) => ("symbolic link", target.len(), target.as_str()),
+        SimulatedContent::File(content) => ("regular file", content.len(), ""),
+        SimulatedContent::Folder => ("directory", 4096, ""),
+        SimulatedContent::Link(target) => ("symbolic link", target.len(), target.as_str()),
     };
     let digest = item.content().map(|content| format!("{}  -", sha256(content))).unwrap_or_default();
     let (mode, changed) = (item.mode.trim_start_matches('0'), call.now - item.age);

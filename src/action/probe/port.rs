@@ -8,12 +8,12 @@ use refloat_template::{Expr, Plain, Text, Value};
 use refloat_text::Sp;
 use refloat_transport::Port;
 
-use super::answer::{Asking, Found, Lack, ProbeError};
+use super::answer::{Asking, NoAnswerReason, ProbeError, ProbeResult};
 
 pub(super) async fn ask(
     address: &Text<Plain>,
     Asking { probe, look, scope, .. }: Asking<'_>,
-) -> Result<Found, ProbeError> {
+) -> Result<ProbeResult, ProbeError> {
     let text = address.render(scope).and_then(visible).and_then(super::valid::port)?;
     let address = match (text.bytes().all(|b| b.is_ascii_digit()), &probe.from) {
         (false, _) => text,
@@ -34,10 +34,10 @@ pub(super) async fn ask(
     };
     // a refusal is an answer, since only a live host sends one
     let refused = error.as_deref() == Some("refused");
-    Ok(Found {
+    Ok(ProbeResult {
         success: open,
         seen: format!("{address}: {}", error.as_deref().unwrap_or("open")),
         result: Value::map([("open", Value::Bool(open)), ("error", error.map_or(Value::Null, Value::str))]),
-        lack: (!open && !refused).then_some(Lack::Unasked),
+        lack: (!open && !refused).then_some(NoAnswerReason::Unasked),
     })
 }

@@ -1,11 +1,11 @@
 //! The `process` probe: finds processes by the base name of their program or script. It reads `/proc`, so nothing needs
 //! to be installed.
 
-use crate::simulated::{Call, Machine, good};
+use crate::simulated::{ScriptCall, SimulatedMachine, good};
 use refloat_template::{Plain, Text, Value};
 use refloat_transport::Answer;
 
-use super::answer::{self, Asking, Found, ProbeError};
+use super::answer::{self, Asking, ProbeError, ProbeResult};
 
 /// Avoids a fork per process, since a busy host has thousands: one `head` reads the arguments of all that need a second
 /// look. Those are interpreters, and the names that the kernel has truncated to 15 characters. Skips zombies, which hold
@@ -48,12 +48,12 @@ if [ -z "$found" ] && ! { read -r c </proc/1/comm; } 2>/dev/null; then
 fi
 "#;
 
-pub(super) async fn ask(name: &Text<Plain>, asking: Asking<'_>) -> Result<Found, ProbeError> {
+pub(super) async fn ask(name: &Text<Plain>, asking: Asking<'_>) -> Result<ProbeResult, ProbeError> {
     let (name, answer) = answer::about(name, super::valid::name, ("process", SCRIPT), asking).await?;
     let text = String::from_utf8_lossy(&answer.stdout);
     let pids: Vec<Value> = text.lines().filter_map(|line| line.trim().parse().ok().map(Value::Int)).collect();
     let count = pids.len();
-    Ok(Found {
+    Ok(ProbeResult {
         success: count > 0,
         seen: format!("{count} {} of {name}", if count == 1 { "process" } else { "processes" }),
         result: Value::map([("count", count.into()), ("pids", pids.into())]),
@@ -62,7 +62,7 @@ pub(super) async fn ask(name: &Text<Plain>, asking: Asking<'_>) -> Result<Found,
 }
 
 /// The processes that the test describes, or that of the service with this name.
-pub(super) fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
+pub(super) fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     good(host.pids(call.arg(0)).into_iter().map(|pid| pid.to_string() + "\n").collect::<String>())
 }
 

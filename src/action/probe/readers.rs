@@ -3,14 +3,14 @@
 use refloat_template::{Expr, Reference};
 
 #[derive(Clone, Copy, Debug)]
-pub enum Readers<'a> {
+pub enum ResultReaders<'a> {
     /// These expressions, and nothing else.
     Only(&'a [Expr]),
     /// The whole result is kept, so later steps may read any field.
     Any,
 }
 
-impl<'a> Readers<'a> {
+impl<'a> ResultReaders<'a> {
     /// The expressions that are known.
     pub(super) fn expressions(self) -> &'a [Expr] {
         match self {

@@ -1,21 +1,21 @@
 //! The `service` probe: the state of a service, as its manager reports it.
 
-use crate::service::manager::{self, Facts, State};
+use crate::service::manager::{self, ManagerReport, ServiceFacts};
 use crate::service::pod;
 use crate::words::{clip, visible};
 use refloat_template::{Plain, Text, Value};
 
-use super::answer::{Asking, Found, ProbeError};
-use crate::Output;
+use super::answer::{Asking, ProbeError, ProbeResult};
+use crate::OutputText;
 
 pub(super) async fn ask(
     name: &Text<Plain>,
     Asking { probe, look, login, scope }: Asking<'_>,
-) -> Result<Found, ProbeError> {
+) -> Result<ProbeResult, ProbeError> {
     let name = name.render(scope).and_then(visible).and_then(super::valid::name)?;
     if let Some(pod) = pod::of(look, &name) {
         let status = pod.status().await.map_err(|why| ProbeError::Unasked(format!("service {name}: {why}")))?;
-        return Ok(found(&name, pod::state(&status), Facts::default(), &Output::new(&[])));
+        return Ok(found(&name, pod::state(&status), ServiceFacts::default(), &OutputText::new(&[])));
     }
     let script = manager::script(&name, &login.services, "manager \"$2\" \"$1\"\nstate \"$1\"\nfacts\n");
     let manager = login.service_manager.as_deref().unwrap_or_default();
@@ -25,15 +25,15 @@ pub(super) async fn ask(
     if answer.exit != 0 {
         return Err(unasked(&answer.stderr));
     }
-    let said = Output::new(&answer.stdout);
+    let said = OutputText::new(&answer.stdout);
     let (state, facts) = said.text().split_once('\n').unwrap_or((said.text(), ""));
     let (state, facts) = (manager::parse(state).ok_or_else(|| unasked(&answer.stdout))?, manager::parse_facts(facts));
     Ok(found(&name, state, facts, &said))
 }
 
-fn found(name: &str, state: State, facts: Facts, said: &Output) -> Found {
+fn found(name: &str, state: ManagerReport, facts: ServiceFacts, said: &OutputText) -> ProbeResult {
     let text = |text: Option<String>| text.map_or(Value::Null, Value::str);
-    Found {
+    ProbeResult {
         success: state.running(),
         seen: format!("{name} is {state}"),
         result: Value::map([

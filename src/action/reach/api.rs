@@ -7,18 +7,18 @@ use std::time::Duration;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 
-use crate::Login;
+use crate::StepLogin;
 use crate::words::refusal;
 use refloat_http::Target;
 use refloat_template::percent;
 use refloat_transport::{Command, HostReader};
 
-use super::error::Why;
-use super::tls::Files;
+use super::error::NoResponseCause;
+use super::tls::TlsFiles;
 
 /// A product with an HTTP API.
 #[derive(Debug)]
-pub(crate) struct Product {
+pub(crate) struct ApiProduct {
     /// The name in runbooks.
     pub name: &'static str,
     /// The name in messages.
@@ -57,8 +57,8 @@ enum Means {
     Header(&'static str),
 }
 
-pub(crate) const PRODUCTS: &[Product] = &[
-    Product {
+pub(crate) const PRODUCTS: &[ApiProduct] = &[
+    ApiProduct {
         name: "consul",
         title: "Consul",
         prefix: "CONSUL_",
@@ -82,7 +82,7 @@ pub(crate) const PRODUCTS: &[Product] = &[
             ("PARTITION", Means::Argument("partition")),
         ],
     },
-    Product {
+    ApiProduct {
         name: "nomad",
         title: "Nomad",
         prefix: "NOMAD_",
@@ -104,7 +104,7 @@ pub(crate) const PRODUCTS: &[Product] = &[
             ("NAMESPACE", Means::Argument("namespace")),
         ],
     },
-    Product {
+    ApiProduct {
         name: "vault",
         title: "Vault",
         prefix: "VAULT_",
@@ -137,11 +137,11 @@ pub(super) struct Found {
     /// The Unix socket to connect to instead of the URL's host.
     pub(super) socket: Option<String>,
     pub(super) headers: Vec<(String, String)>,
-    pub(super) files: Files,
+    pub(super) files: TlsFiles,
     pub(super) token_file: Option<String>,
 }
 
-impl Product {
+impl ApiProduct {
     pub fn find(name: &str) -> Option<&'static Self> {
         PRODUCTS.iter().find(|product| product.name == name)
     }
@@ -156,9 +156,9 @@ impl Product {
         &self,
         path: &str,
         look: &dyn HostReader,
-        login: &Login,
+        login: &StepLogin,
         timeout: Duration,
-    ) -> Result<Found, Why> {
+    ) -> Result<Found, NoResponseCause> {
         let ask = |call, script: &str, args: Vec<String>| {
             let (script, argv) = (script.to_owned(), Some(args));
             Command { call, script, argv, secret: true, shell: None, ..login.command(timeout) }
@@ -166,16 +166,16 @@ impl Product {
         let words = vec![self.prefix.to_owned(), self.token_file.unwrap_or_default().to_owned()];
         let answer = look.ask(&ask("variables", VARIABLES, words)).await?;
         if answer.exit != 0 {
-            return Err(Why::Unasked(refusal(&answer, "its variables")));
+            return Err(NoResponseCause::Unasked(refusal(&answer, "its variables")));
         }
         let said = String::from_utf8_lossy(&answer.stdout).into_owned();
         let own = said.lines().filter_map(|line| line.strip_prefix(self.prefix)?.split_once('='));
         let values = own.filter(|(_, value)| !value.is_empty()).collect();
-        let mut found = self.read(&values, path).map_err(Why::Unasked)?;
+        let mut found = self.read(&values, path).map_err(NoResponseCause::Unasked)?;
         if let Some(file) = found.token_file.take() {
             let answer = look.ask(&ask("token", "cat -- \"$1\"", vec![file.clone()])).await?;
             if answer.exit != 0 {
-                return Err(Why::Unasked(refusal(&answer, &file)));
+                return Err(NoResponseCause::Unasked(refusal(&answer, &file)));
             }
             let token = String::from_utf8_lossy(&answer.stdout).trim().to_owned();
             if !token.is_empty() {
@@ -248,7 +248,7 @@ impl Product {
 /// Filters a host's printed variables down to those that form an API's URL. Never returns a token.
 pub fn url_variables(printed: &str) -> Vec<(&str, &str)> {
     let makes_url = |name: &str| {
-        let own = |product: &Product| {
+        let own = |product: &ApiProduct| {
             let name = name.strip_prefix(product.prefix)?;
             product.variables.iter().find(|(known, _)| *known == name).map(|(_, means)| *means)
         };
@@ -273,7 +273,7 @@ mod tests {
     use super::*;
 
     fn read(product: &str, variables: &[(&str, &str)], path: &str) -> Result<Found, String> {
-        Product::find(product).expect("a product").read(&variables.iter().copied().collect(), path)
+        ApiProduct::find(product).expect("a product").read(&variables.iter().copied().collect(), path)
     }
 
     /// The rules match those of the products' own clients.

@@ -3,7 +3,7 @@
 use refloat_transport::LinkError;
 
 #[derive(Debug, thiserror::Error)]
-pub enum Why {
+pub enum NoResponseCause {
     /// A live host refused the connection.
     #[error("{0}")]
     Refused(String),
@@ -13,7 +13,7 @@ pub enum Why {
     Link(#[from] LinkError),
 }
 
-impl Why {
+impl NoResponseCause {
     /// A summary without the address or any output of the server.
     pub fn brief(&self) -> &'static str {
         match self {
@@ -24,7 +24,7 @@ impl Why {
 }
 
 #[derive(Debug)]
-pub(crate) struct Unanswered {
+pub(crate) struct UnansweredRequest {
     pub sent: bool,
-    pub why: Why,
+    pub why: NoResponseCause,
 }

@@ -12,8 +12,8 @@ use refloat_http::exchange::Request;
 use refloat_http::exchange::{MAX_ANSWER, TooLarge};
 use refloat_transport::{Answer, Command, Done, Work};
 
-use super::error::Why;
-use super::tls::Files;
+use super::error::NoResponseCause;
+use super::tls::TlsFiles;
 
 const SEND: &str = include_str!("from_host.sh");
 
@@ -67,7 +67,7 @@ impl FromHost {
         target: &Target,
         socket: Option<&str>,
         request: &Request,
-        files: &Files,
+        files: &TlsFiles,
         user: Option<String>,
     ) -> Self {
         let body = request.body().clone().collect().await.map(Collected::to_bytes).unwrap_or_default();
@@ -122,22 +122,24 @@ impl HostReply {
     }
 
     /// The raw HTTP response.
-    pub(super) fn answer(self, why: &str) -> Result<Vec<u8>, Why> {
+    pub(super) fn answer(self, why: &str) -> Result<Vec<u8>, NoResponseCause> {
         let said = String::from_utf8_lossy(&self.stderr).into_owned();
         if let Some(broken) = self.broken {
-            return Err(Why::Unasked(broken));
+            return Err(NoResponseCause::Unasked(broken));
         }
         match self.exit {
-            3 => Err(Why::Unasked(format!("{why}, and the host has no curl: install it, or permit forwarding"))),
+            3 => Err(NoResponseCause::Unasked(format!(
+                "{why}, and the host has no curl: install it, or permit forwarding"
+            ))),
             75 if !self.stdout.is_empty() => Ok(self.stdout),
-            76 => by_wget(&said, &self.stdout).ok_or_else(|| Why::Unasked(clip(&said))),
-            _ => Err(Why::Unasked(words(&said))),
+            76 => by_wget(&said, &self.stdout).ok_or_else(|| NoResponseCause::Unasked(clip(&said))),
+            _ => Err(NoResponseCause::Unasked(words(&said))),
         }
     }
 }
 
 /// The configuration for curl, one option per line.
-fn options(target: &Target, socket: Option<&str>, request: &Request, files: &Files) -> String {
+fn options(target: &Target, socket: Option<&str>, request: &Request, files: &TlsFiles) -> String {
     let mut text = "silent\nshow-error\ninclude\nraw\ngloboff\n".to_owned();
     let mut option = |name: &str, value: &str| {
         let value = value.replace('\\', "\\\\").replace('"', "\\\"").replace('\t', "\\t");

@@ -13,14 +13,16 @@ mod tls;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-pub(crate) use api::Product;
+pub(crate) use api::ApiProduct;
 pub use api::url_variables;
-pub(crate) use error::{Unanswered, Why};
-pub use request::Asked;
-pub(crate) use request::{Parts, Sending, To, check_blanks, is_ok, slash_hint, statuses, url_or_api};
-pub(crate) use tls::Files;
+pub(crate) use error::{NoResponseCause, UnansweredRequest};
+pub use request::RequestTemplate;
+pub(crate) use request::{
+    RenderedRequest, RequestDestination, RequestParts, check_blanks, is_ok, slash_hint, statuses, url_or_api,
+};
+pub(crate) use tls::TlsFiles;
 
-use crate::simulated::{Simulated, bad, cat};
+use crate::simulated::{ScriptSimulations, bad, cat};
 use crate::words::seconds;
 use refloat_base::Stream;
 use refloat_http::exchange::{self, Fetched};
@@ -28,11 +30,11 @@ use refloat_http::tls::Trust;
 use refloat_http::{Exchange, MAX_ANSWER, Target, tls_words};
 use refloat_transport::{Dialed, HostReader, Port, Work};
 
-use super::Login;
+use super::StepLogin;
 use from_host::{FromHost, HostReply};
 
 /// A simulated host has token files, but no HTTP client.
-pub(super) const SIMULATED: Simulated = &[("token", cat), ("request-there", |_, _| bad(3, ""))];
+pub(super) const SIMULATED: ScriptSimulations = &[("token", cat), ("request-there", |_, _| bad(3, ""))];
 
 /// The products whose APIs are known.
 pub(crate) fn names() -> impl Iterator<Item = &'static str> {
@@ -40,7 +42,7 @@ pub(crate) fn names() -> impl Iterator<Item = &'static str> {
 }
 
 /// A request with a route, not yet sent.
-pub(crate) struct Opened {
+pub(crate) struct RoutedRequest {
     url: String,
     target: Target,
     request: exchange::Request,
@@ -54,26 +56,31 @@ enum Way {
     There(FromHost),
 }
 
-/// Finds a route for a request. Nothing is sent before [`Opened::exchange`].
+/// Finds a route for a request. Nothing is sent before [`RoutedRequest::exchange`].
 pub(crate) async fn open(
-    sending: &Sending,
+    sending: &RenderedRequest,
     look: &dyn HostReader,
-    login: &Login,
+    login: &StepLogin,
     timeout: Duration,
-) -> Result<Opened, Why> {
+) -> Result<RoutedRequest, NoResponseCause> {
     // a tunnel into a pod starts kubectl, which may have to log in
     let timeout = timeout + Duration::from_secs(if look.pod().is_some() { 15 } else { 0 });
-    let late = || Why::Unasked(format!("{}: no answer within {}", sending.to, seconds(timeout)));
+    let late = || NoResponseCause::Unasked(format!("{}: no answer within {}", sending.to, seconds(timeout)));
     tokio::time::timeout(timeout, find(sending, look, login, timeout)).await.unwrap_or_else(|_| Err(late()))
 }
 
-async fn find(sending: &Sending, look: &dyn HostReader, login: &Login, timeout: Duration) -> Result<Opened, Why> {
+async fn find(
+    sending: &RenderedRequest,
+    look: &dyn HostReader,
+    login: &StepLogin,
+    timeout: Duration,
+) -> Result<RoutedRequest, NoResponseCause> {
     let found = match &sending.to {
-        To::Url(url) => api::Found { url: url.clone(), ..api::Found::default() },
-        To::Api(product, path) => product.locate(path, look, login, timeout).await?,
+        RequestDestination::Url(url) => api::Found { url: url.clone(), ..api::Found::default() },
+        RequestDestination::Api(product, path) => product.locate(path, look, login, timeout).await?,
     };
     let (url, socket) = (found.url, found.socket);
-    let failed = |why: String| Why::Unasked(format!("{url}: {why}"));
+    let failed = |why: String| NoResponseCause::Unasked(format!("{url}: {why}"));
     let target = Target::parse(&url).ok_or_else(|| failed("invalid URL".to_owned()))?;
     let files = found.files.under(&sending.files);
     let written = |name: &str| sending.headers.iter().any(|(written, _)| written.eq_ignore_ascii_case(name));
@@ -85,29 +92,29 @@ async fn find(sending: &Sending, look: &dyn HostReader, login: &Login, timeout: 
     let there = |why: String| FromHost::new(why, &target, socket.as_deref(), &request, &files, user);
     if let Some(socket) = &socket {
         let there = there(format!("{socket} is a socket of the host")).await;
-        return Ok(Opened { way: Way::There(there), url, target, request });
+        return Ok(RoutedRequest { way: Way::There(there), url, target, request });
     }
     let address = target.address();
     let stream = match look.connection(&address, target.tls, timeout).await? {
         Dialed::Open(stream) => stream,
-        Dialed::Refused => return Err(Why::Refused(format!("{address}: connection refused"))),
-        Dialed::Silent => return Err(Why::Unasked(format!("{address}: no answer"))),
-        Dialed::Failed(why) => return Err(Why::Unasked(format!("{address}: {why}"))),
+        Dialed::Refused => return Err(NoResponseCause::Refused(format!("{address}: connection refused"))),
+        Dialed::Silent => return Err(NoResponseCause::Unasked(format!("{address}: no answer"))),
+        Dialed::Failed(why) => return Err(NoResponseCause::Unasked(format!("{address}: {why}"))),
         Dialed::Forbidden(why) => {
             let there = there(why).await;
-            return Ok(Opened { way: Way::There(there), url, target, request });
+            return Ok(RoutedRequest { way: Way::There(there), url, target, request });
         }
     };
     if !target.tls || look.is_simulated() {
-        return Ok(Opened { way: Way::Stream(stream, None), url, target, request });
+        return Ok(RoutedRequest { way: Way::Stream(stream, None), url, target, request });
     }
     let trust = tls::trust(&files, look, login, timeout).await?;
     let stream = trust.wrap(stream, files.server_name.as_deref().unwrap_or(&target.name)).await;
     let stream = stream.map_err(|cause| failed(cause.to_string()))?;
-    Ok(Opened { way: Way::Stream(stream, Some(trust)), url, target, request })
+    Ok(RoutedRequest { way: Way::Stream(stream, Some(trust)), url, target, request })
 }
 
-impl Opened {
+impl RoutedRequest {
     /// The request as work for the host to claim; `None` if it goes over a forwarded connection.
     pub(crate) fn as_work(&self, work: &Work) -> Option<Work> {
         match &self.way {
@@ -117,13 +124,17 @@ impl Opened {
     }
 
     /// Sends the request, and waits for the whole response.
-    pub(crate) async fn exchange(self, look: &dyn HostReader, timeout: Duration) -> Result<Exchange, Unanswered> {
+    pub(crate) async fn exchange(
+        self,
+        look: &dyn HostReader,
+        timeout: Duration,
+    ) -> Result<Exchange, UnansweredRequest> {
         let Self { url, target, request, way } = self;
         let (stream, trust) = match way {
             Way::Stream(stream, trust) => (stream, trust),
             Way::There(there) => {
                 let heard = look.ask(&there.ask(timeout)).await;
-                let heard = heard.map_err(|error| Unanswered { sent: true, why: error.into() })?.into();
+                let heard = heard.map_err(|error| UnansweredRequest { sent: true, why: error.into() })?.into();
                 return Self { url, target, request, way: Way::There(there) }.heard(heard, look).await;
             }
         };
@@ -143,21 +154,24 @@ impl Opened {
             }
             Err(_) => format!("no answer within {}", seconds(timeout)),
         };
-        Err(Unanswered { sent: sent.load(Ordering::Relaxed), why: Why::Unasked(format!("{url}: {why}")) })
+        Err(UnansweredRequest {
+            sent: sent.load(Ordering::Relaxed),
+            why: NoResponseCause::Unasked(format!("{url}: {why}")),
+        })
     }
 
     /// Parses the response that the host has fetched.
-    pub(crate) async fn heard(self, heard: HostReply, look: &dyn HostReader) -> Result<Exchange, Unanswered> {
+    pub(crate) async fn heard(self, heard: HostReply, look: &dyn HostReader) -> Result<Exchange, UnansweredRequest> {
         let Self { url, target, request, way } = self;
         let why = if let Way::There(there) = way { there.why } else { String::new() };
         let sent = heard.sent();
-        let failed = |why: String| Unanswered { sent, why: Why::Unasked(format!("{url}: {why}")) };
+        let failed = |why: String| UnansweredRequest { sent, why: NoResponseCause::Unasked(format!("{url}: {why}")) };
         let bytes = match heard.answer(&why) {
             Ok(bytes) => bytes,
             // a refused port differs from a silent one, but clients rarely say which it was
             Err(why) if !sent && (why.to_string().contains("refused") || is_refused(look, &target).await) => {
-                let why = Why::Refused(format!("{}: connection refused", target.address()));
-                return Err(Unanswered { sent, why });
+                let why = NoResponseCause::Refused(format!("{}: connection refused", target.address()));
+                return Err(UnansweredRequest { sent, why });
             }
             Err(error) => return Err(failed(error.to_string())),
         };
@@ -178,12 +192,12 @@ async fn is_refused(look: &dyn HostReader, target: &Target) -> bool {
 
 /// Sends a request from the host, and waits for the whole response.
 pub(crate) async fn send(
-    sending: &Sending,
+    sending: &RenderedRequest,
     look: &dyn HostReader,
-    login: &Login,
+    login: &StepLogin,
     timeout: Duration,
-) -> Result<Exchange, Unanswered> {
-    let opened = open(sending, look, login, timeout).await.map_err(|why| Unanswered { sent: false, why })?;
+) -> Result<Exchange, UnansweredRequest> {
+    let opened = open(sending, look, login, timeout).await.map_err(|why| UnansweredRequest { sent: false, why })?;
     opened.exchange(look, timeout).await
 }
 
@@ -192,11 +206,12 @@ pub async fn get(
     product: &str,
     path: &str,
     look: &dyn HostReader,
-    login: &Login,
+    login: &StepLogin,
     timeout: Duration,
-) -> Result<Exchange, Why> {
-    let product = api::Product::find(product).ok_or_else(|| Why::Unasked(format!("unknown API `{product}`")))?;
-    let to = To::Api(product, path.to_owned());
-    let sending = Sending { method: "GET", to, headers: Vec::new(), body: None, files: Files::default() };
+) -> Result<Exchange, NoResponseCause> {
+    let product =
+        api::ApiProduct::find(product).ok_or_else(|| NoResponseCause::Unasked(format!("unknown API `{product}`")))?;
+    let to = RequestDestination::Api(product, path.to_owned());
+    let sending = RenderedRequest { method: "GET", to, headers: Vec::new(), body: None, files: TlsFiles::default() };
     send(&sending, look, login, timeout).await.map_err(|unanswered| unanswered.why)
 }

@@ -12,32 +12,32 @@ use refloat_http::is_url;
 use refloat_template::{AnyText, EvalError, Plain, Rendered, Scope, Text, Url, percent};
 use refloat_text::{self as text, Node, OneOrMany, Sp, Tree};
 
-use super::api::{PRODUCTS, Product};
-use super::tls::Files;
+use super::api::{ApiProduct, PRODUCTS};
+use super::tls::TlsFiles;
 
 /// A rendered request. Its headers and body may hold secrets.
-pub(crate) struct Sending {
+pub(crate) struct RenderedRequest {
     pub method: &'static str,
-    pub to: To,
+    pub to: RequestDestination,
     pub headers: Vec<(String, String)>,
     pub body: Option<String>,
-    pub files: Files,
+    pub files: TlsFiles,
 }
 
-impl std::fmt::Debug for Sending {
+impl std::fmt::Debug for RenderedRequest {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{} {}", self.method, self.to)
     }
 }
 
 #[derive(Clone, Debug)]
-pub(crate) enum To {
+pub(crate) enum RequestDestination {
     Url(String),
     /// A path of a product's API, which is located by the product's own variables.
-    Api(&'static Product, String),
+    Api(&'static ApiProduct, String),
 }
 
-impl std::fmt::Display for To {
+impl std::fmt::Display for RequestDestination {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Url(url) => f.write_str(url),
@@ -48,8 +48,8 @@ impl std::fmt::Display for To {
 
 /// An unrendered request.
 #[derive(Clone, Debug)]
-pub struct Asked {
-    product: Option<&'static Product>,
+pub struct RequestTemplate {
+    product: Option<&'static ApiProduct>,
     /// The URL, or the path of the product.
     place: Text<Url>,
     /// The names and values of `query`, not encoded.
@@ -63,7 +63,7 @@ pub struct Asked {
 }
 
 /// The decoded keys of a request.
-pub(crate) struct Parts {
+pub(crate) struct RequestParts {
     pub url: Option<Text<Url>>,
     pub api: Option<Sp<String>>,
     pub path: Option<Text<Url>>,
@@ -76,7 +76,7 @@ pub(crate) struct Parts {
     pub key: Option<Text<Plain>>,
 }
 
-impl Asked {
+impl RequestTemplate {
     /// A request with only a URL.
     pub(crate) fn url(url: Text<Url>) -> Self {
         Self {
@@ -93,8 +93,8 @@ impl Asked {
     }
 
     /// Combines and validates the keys. Missing keys get placeholders, so that the rest is checked too.
-    pub(crate) fn decode(parts: Parts, tree: &Tree, diags: &Diagnostics) -> Self {
-        let Parts { url, api, path, query, headers, user, password, ca, cert, key } = parts;
+    pub(crate) fn decode(parts: RequestParts, tree: &Tree, diags: &Diagnostics) -> Self {
+        let RequestParts { url, api, path, query, headers, user, password, ca, cert, key } = parts;
         check_headers(&headers, diags);
         let at = |key: &str| text::key_span(tree, key).unwrap_or(tree.span);
         if key.is_some() && cert.is_none() {
@@ -176,7 +176,7 @@ impl Asked {
         Ok(Rendered { text, secret, ..rendered })
     }
 
-    pub(crate) fn to(&self, scope: &dyn Scope) -> Result<To, EvalError> {
+    pub(crate) fn to(&self, scope: &dyn Scope) -> Result<RequestDestination, EvalError> {
         self.target(scope, &visible)
     }
 
@@ -185,7 +185,7 @@ impl Asked {
         &self,
         scope: &dyn Scope,
         text: &dyn Fn(Rendered) -> Result<String, EvalError>,
-    ) -> Result<To, EvalError> {
+    ) -> Result<RequestDestination, EvalError> {
         let text = |rendered: Rendered| {
             if rendered.secret {
                 return Err(invalid("a URL is shown and logged, so it cannot have a secret; send it in `headers`"));
@@ -196,8 +196,8 @@ impl Asked {
         let pairs: Vec<String> = self.query(scope)?.into_iter().map(pair).collect::<Result<_, EvalError>>()?;
         let place = with_query(&text(self.place.render(scope)?)?, &pairs);
         match self.product {
-            Some(product) => Ok(To::Api(product, place)),
-            None if is_url(&place) => Ok(To::Url(place)),
+            Some(product) => Ok(RequestDestination::Api(product, place)),
+            None if is_url(&place) => Ok(RequestDestination::Url(place)),
             None => Err(invalid(format!("invalid URL: {place}"))),
         }
     }
@@ -238,12 +238,12 @@ impl Asked {
         Ok(Some(login))
     }
 
-    pub(crate) fn files(&self, scope: &dyn Scope) -> Result<Files, EvalError> {
+    pub(crate) fn files(&self, scope: &dyn Scope) -> Result<TlsFiles, EvalError> {
         let file = |text: &Option<Text<Plain>>| match text {
             Some(text) => text.render_unless_null(scope)?.map(visible).transpose(),
             None => Ok(None),
         };
-        Ok(Files { ca: file(&self.ca)?, cert: file(&self.cert)?, key: file(&self.key)?, ..Files::default() })
+        Ok(TlsFiles { ca: file(&self.ca)?, cert: file(&self.cert)?, key: file(&self.key)?, ..TlsFiles::default() })
     }
 }
 
@@ -274,13 +274,13 @@ pub(crate) fn check_blanks(url: &Text<Url>, diags: &Diagnostics) {
 }
 
 /// Looks up a product. Reports an unknown name and returns a placeholder, so that the rest is checked too.
-fn product(api: &Sp<String>, path: &Text<Url>, diags: &Diagnostics) -> &'static Product {
+fn product(api: &Sp<String>, path: &Text<Url>, diags: &Diagnostics) -> &'static ApiProduct {
     let Sp { value: place, span } = path.source();
     if !place.starts_with('/') && !span.is_nowhere() {
         let message = format!("invalid API path `{place}`: it must start with `/`");
         diags.error("wrong-value", *span, message);
     }
-    Product::find(&api.value).unwrap_or_else(|| {
+    ApiProduct::find(&api.value).unwrap_or_else(|| {
         let names = super::names().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ");
         let message = format!("unknown API `{}`: expected one of {names}", api.value);
         diags.error("unknown-value", api.span, message);
@@ -318,8 +318,8 @@ pub(crate) fn is_ok(status: u16, ok_status: &[u16]) -> bool {
 }
 
 /// A hint for a 400 or 404 on a path with an encoded `/`.
-pub(crate) fn slash_hint(to: &To, status: u16) -> &'static str {
-    let (To::Url(place) | To::Api(_, place)) = to;
+pub(crate) fn slash_hint(to: &RequestDestination, status: u16) -> &'static str {
+    let (RequestDestination::Url(place) | RequestDestination::Api(_, place)) = to;
     let is_encoded = place.split('?').next().is_some_and(|path| path.contains("%2F"));
     if is_encoded && matches!(status, 400 | 404) {
         "; to keep the `/` of a value, insert it with `url_path`"

@@ -3,13 +3,13 @@
 
 use std::time::Duration;
 
-use crate::Login;
+use crate::StepLogin;
 use crate::words::refusal;
 use refloat_base::tls::SYSTEM_CA_FILES;
 use refloat_http::tls::Trust;
 use refloat_transport::{Command, HostReader};
 
-use super::error::Why;
+use super::error::NoResponseCause;
 
 /// Prints the first existing argument, or all its files if it is a folder. If none exists, fails on the last.
 const READ: &str = "for file; do [ ! -e \"$file\" ] || break; done
@@ -20,7 +20,7 @@ const IDENTITY: &str = "cat -- \"$@\"";
 
 /// TLS settings, and the paths of TLS files on the host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Files {
+pub(crate) struct TlsFiles {
     /// The CA file; `None` for the host's system CAs.
     pub ca: Option<String>,
     /// A folder of CA files.
@@ -35,7 +35,7 @@ pub(crate) struct Files {
     pub unverified: bool,
 }
 
-impl Files {
+impl TlsFiles {
     /// Merges settings: those `written` in the runbook override those found on the host.
     pub(super) fn under(self, written: &Self) -> Self {
         let Self { ca, ca_folder, cert, key, server_name, unverified } = written.clone();
@@ -53,11 +53,11 @@ impl Files {
 
 /// Reads the CAs and the client identity from the host. Without a CA file, it uses the host's system CAs.
 pub(super) async fn trust(
-    files: &Files,
+    files: &TlsFiles,
     look: &dyn HostReader,
-    login: &Login,
+    login: &StepLogin,
     timeout: Duration,
-) -> Result<Trust, Why> {
+) -> Result<Trust, NoResponseCause> {
     let named = files.ca.as_deref().or(files.ca_folder.as_deref());
     let place = named.unwrap_or("the CA certificates of the host");
     let authorities = if files.unverified {
@@ -66,7 +66,7 @@ pub(super) async fn trust(
         let from = named.map_or(SYSTEM_CA_FILES.to_vec(), |file| vec![file]);
         let answer = login.script(look, timeout, ("authorities", READ), &from).await?;
         if answer.exit != 0 {
-            return Err(Why::Unasked(match named {
+            return Err(NoResponseCause::Unasked(match named {
                 Some(file) => format!("`ca`: {}", refusal(&answer, file)),
                 None => "the host has no CA certificates; name a file with them on the host with `ca`".to_owned(),
             }));
@@ -81,11 +81,11 @@ pub(super) async fn trust(
             let ask = Command { call: "identity", script, argv, secret: true, ..login.command(timeout) };
             let answer = look.ask(&ask).await?;
             if answer.exit != 0 {
-                return Err(Why::Unasked(format!("`cert`, `key`: {}", refusal(&answer, cert))));
+                return Err(NoResponseCause::Unasked(format!("`cert`, `key`: {}", refusal(&answer, cert))));
             }
             Some((cert.as_str(), answer.stdout))
         }
     };
     let client = client.as_ref().map(|(cert, pem)| (*cert, pem.as_slice()));
-    Trust::of(place, authorities.as_deref(), client).map_err(|cause| Why::Unasked(cause.to_string()))
+    Trust::of(place, authorities.as_deref(), client).map_err(|cause| NoResponseCause::Unasked(cause.to_string()))
 }

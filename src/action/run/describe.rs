@@ -1,6 +1,6 @@
 //! Describes an unrendered `run` action.
 
-use crate::{Description, Source, written};
+use crate::{ActionDescription, ScriptSource, written};
 use refloat_template::{Plain, Text};
 
 use super::{RunCommand, What};
@@ -23,8 +23,8 @@ impl What {
         let text = match self {
             Self::Shell(text) => text.source().value.clone(),
             Self::Argv(words) => joined(words),
-            Self::Script(Source::File(name), args) => format!("{} {}", name.value, joined(args)),
-            Self::Script(Source::Inline(text), _) => return text.trim_end().to_owned(),
+            Self::Script(ScriptSource::File(name), args) => format!("{} {}", name.value, joined(args)),
+            Self::Script(ScriptSource::Inline(text), _) => return text.trim_end().to_owned(),
         };
         text.trim_end().to_owned()
     }
@@ -40,23 +40,26 @@ impl What {
 }
 
 impl RunCommand {
-    pub(super) fn description(&self) -> Description {
+    pub(super) fn description(&self) -> ActionDescription {
         let stdin = self.stdin.as_ref().map_or("", |_| ", with input on stdin");
         match &self.what {
             What::Shell(text) => {
                 let unnamed = || self.shebang().unwrap_or("a shell").to_owned();
                 let shell = self.shell.as_ref().map_or_else(unnamed, |shell| written(shell));
-                Description::with(format!("runs this in {shell}{stdin}"), text.source())
+                ActionDescription::with(format!("runs this in {shell}{stdin}"), text.source())
             }
-            What::Argv(words) => Description::with(format!("runs this program without a shell{stdin}"), &line(words)),
+            What::Argv(words) => {
+                ActionDescription::with(format!("runs this program without a shell{stdin}"), &line(words))
+            }
             What::Script(source, args) => {
                 let with = if args.is_empty() { String::new() } else { format!(" with `{}`", line(args)) };
                 match source {
-                    Source::File(name) => {
-                        Description::new(format!("runs the script `{}` beside the runbook{with}{stdin}", name.value))
-                    }
-                    Source::Inline(text) => {
-                        Description::with(format!("runs this in {}{with}{stdin}", source.label()), text)
+                    ScriptSource::File(name) => ActionDescription::new(format!(
+                        "runs the script `{}` beside the runbook{with}{stdin}",
+                        name.value
+                    )),
+                    ScriptSource::Inline(text) => {
+                        ActionDescription::with(format!("runs this in {}{with}{stdin}", source.label()), text)
                     }
                 }
             }

@@ -84,7 +84,7 @@ fn variables(Commands { runs, start, stop, pid, enable, disable, enabled }: &Com
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[schemars(rename = "service-state")]
-pub enum Wanted {
+pub enum WantedServiceState {
     /// It runs.
     Started,
     /// It does not run.
@@ -95,7 +95,7 @@ pub enum Wanted {
     Reloaded,
 }
 
-impl Wanted {
+impl WantedServiceState {
     /// Its spelling in runbooks.
     pub fn word(self) -> &'static str {
         match self {
@@ -108,7 +108,7 @@ impl Wanted {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RunStatus {
+pub enum ServiceRunStatus {
     Running,
     Stopped,
     /// Starting, stopping, or waiting to restart.
@@ -118,8 +118,8 @@ pub enum RunStatus {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct State {
-    pub run: RunStatus,
+pub struct ManagerReport {
+    pub run: ServiceRunStatus,
     /// Whether it starts at boot; `None` if the manager cannot say.
     pub enabled: Option<bool>,
     /// Its main process.
@@ -134,7 +134,7 @@ pub struct State {
 
 /// Further details of a service.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Facts {
+pub struct ServiceFacts {
     /// systemd's `Type`, which says when it is ready.
     pub kind: Option<String>,
     /// The user as which it runs.
@@ -143,10 +143,10 @@ pub struct Facts {
     pub command: Option<Vec<String>>,
 }
 
-impl State {
+impl ManagerReport {
     /// Whether it runs, and is not changing state.
     pub fn running(&self) -> bool {
-        self.run == RunStatus::Running
+        self.run == ServiceRunStatus::Running
     }
 
     /// Whether its main process runs, even if it is not ready yet.
@@ -157,22 +157,22 @@ impl State {
     /// The state as expressions see it.
     pub fn word(&self) -> &'static str {
         match self.run {
-            RunStatus::Running => "running",
-            RunStatus::Stopped | RunStatus::Changing => "stopped",
-            RunStatus::Absent => "absent",
+            ServiceRunStatus::Running => "running",
+            ServiceRunStatus::Stopped | ServiceRunStatus::Changing => "stopped",
+            ServiceRunStatus::Absent => "absent",
         }
     }
 }
 
-impl fmt::Display for State {
+impl fmt::Display for ManagerReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.run {
-            RunStatus::Changing => match (&self.active, &self.sub) {
+            ServiceRunStatus::Changing => match (&self.active, &self.sub) {
                 (Some(active), Some(sub)) => write!(f, "{active} ({sub})")?,
                 _ => f.write_str("changing state")?,
             },
-            RunStatus::Absent => f.write_str("unknown to the service manager")?,
-            RunStatus::Running | RunStatus::Stopped => f.write_str(self.word())?,
+            ServiceRunStatus::Absent => f.write_str("unknown to the service manager")?,
+            ServiceRunStatus::Running | ServiceRunStatus::Stopped => f.write_str(self.word())?,
         }
         match self.enabled {
             _ if self.mask.is_some() => f.write_str(", masked"),
@@ -184,13 +184,13 @@ impl fmt::Display for State {
 }
 
 /// Parses the output of `state`.
-pub fn parse(line: &str) -> Option<State> {
+pub fn parse(line: &str) -> Option<ManagerReport> {
     let mut words = line.split_whitespace();
     let run = match words.next()? {
-        "running" => RunStatus::Running,
-        "stopped" => RunStatus::Stopped,
-        "changing" => RunStatus::Changing,
-        "absent" => RunStatus::Absent,
+        "running" => ServiceRunStatus::Running,
+        "stopped" => ServiceRunStatus::Stopped,
+        "changing" => ServiceRunStatus::Changing,
+        "absent" => ServiceRunStatus::Absent,
         _ => return None,
     };
     let enabled = match words.next()? {
@@ -200,17 +200,17 @@ pub fn parse(line: &str) -> Option<State> {
     };
     let pid = words.next().and_then(|pid| pid.parse().ok());
     let (active, sub) = (words.next().and_then(word), words.next().and_then(word));
-    Some(State { run, enabled, pid, active, sub, mask: words.next().and_then(word) })
+    Some(ManagerReport { run, enabled, pid, active, sub, mask: words.next().and_then(word) })
 }
 
 /// Parses the output of `facts`.
-pub fn parse_facts(text: &str) -> Facts {
+pub fn parse_facts(text: &str) -> ServiceFacts {
     let (line, command) = text.split_once('\n').unwrap_or((text, ""));
     let mut words = line.split_whitespace();
     let (kind, user) = (words.next().and_then(word), words.next().and_then(word));
     let command = command.strip_suffix('\0').unwrap_or(command);
     let command = (!command.is_empty()).then(|| command.split('\0').map(str::to_owned).collect());
-    Facts { kind, user, command }
+    ServiceFacts { kind, user, command }
 }
 
 /// Maps `-` to `None`.
@@ -225,8 +225,11 @@ mod tests {
     #[test]
     fn the_line_of_the_script() {
         let state = parse("running no 73\n").expect("a state");
-        let run = RunStatus::Running;
-        assert_eq!(state, State { run, enabled: Some(false), pid: Some(73), active: None, sub: None, mask: None });
+        let run = ServiceRunStatus::Running;
+        assert_eq!(
+            state,
+            ManagerReport { run, enabled: Some(false), pid: Some(73), active: None, sub: None, mask: None }
+        );
         assert_eq!(state.to_string(), "running, disabled");
         assert_eq!(parse("absent ? -").expect("a state").pid, None);
         assert_eq!(parse("walking yes 1"), None);
@@ -242,7 +245,7 @@ mod tests {
         let facts = parse_facts("notify consul\nconsul\0agent\0-config-dir=/etc/my consul\0");
         assert_eq!((facts.kind.as_deref(), facts.user.as_deref()), (Some("notify"), Some("consul")));
         assert_eq!(facts.command.expect("words"), ["consul", "agent", "-config-dir=/etc/my consul"]);
-        assert_eq!(parse_facts("- -\n"), Facts::default());
-        assert_eq!(parse_facts(""), Facts::default());
+        assert_eq!(parse_facts("- -\n"), ServiceFacts::default());
+        assert_eq!(parse_facts(""), ServiceFacts::default());
     }
 }

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use super::Change;
-use super::manager::{RunStatus, State, Wanted};
-use crate::check::{Missing, Prediction};
+use super::manager::{ManagerReport, ServiceRunStatus, WantedServiceState};
+use crate::check::{MissingResource, Prediction};
 use crate::words::{clip, seconds};
-use crate::{ActionError, Script, succeed};
+use crate::{ActionError, BuiltInScript, succeed};
 use refloat_transport::{Done, HostReader, HostWriter, Pod, PodError, PodStatus, Run, Started, Work};
 
 /// The start of the name of such a service.
@@ -36,15 +36,15 @@ pub(crate) fn of<'a>(look: &'a dyn HostReader, service: &str) -> Option<&'a Pod>
 }
 
 /// The state of a container as that of a service. It starts with its node unless it is stopped.
-pub(crate) fn state(status: &PodStatus) -> State {
+pub(crate) fn state(status: &PodStatus) -> ManagerReport {
     let (run, enabled, active) = match status.run() {
-        Run::Running => (RunStatus::Running, true, "running"),
-        Run::Stopping => (RunStatus::Changing, false, "running"),
-        Run::Stopped => (RunStatus::Stopped, false, "waiting"),
-        Run::Waiting => (RunStatus::Changing, true, "waiting"),
+        Run::Running => (ServiceRunStatus::Running, true, "running"),
+        Run::Stopping => (ServiceRunStatus::Changing, false, "running"),
+        Run::Stopped => (ServiceRunStatus::Stopped, false, "waiting"),
+        Run::Waiting => (ServiceRunStatus::Changing, true, "waiting"),
     };
     let sub = status.reason().map(str::to_owned);
-    State { run, enabled: Some(enabled), pid: None, active: Some(active.to_owned()), sub, mask: None }
+    ManagerReport { run, enabled: Some(enabled), pid: None, active: Some(active.to_owned()), sub, mask: None }
 }
 
 impl Change {
@@ -53,11 +53,11 @@ impl Change {
     }
 
     /// The wanted state, if a pod can have it.
-    fn for_pod(&self) -> Result<Wanted, ActionError> {
-        let is_plain = |wanted: &Wanted| {
-            *wanted != Wanted::Reloaded
+    fn for_pod(&self) -> Result<WantedServiceState, ActionError> {
+        let is_plain = |wanted: &WantedServiceState| {
+            *wanted != WantedServiceState::Reloaded
                 && self.masked != Some(true)
-                && self.enabled.is_none_or(|enabled| enabled == (*wanted != Wanted::Stopped))
+                && self.enabled.is_none_or(|enabled| enabled == (*wanted != WantedServiceState::Stopped))
         };
         let why = "a pod can be stopped, started or restarted, and it is enabled exactly while it is not stopped";
         self.state.filter(is_plain).ok_or_else(|| self.failed(why))
@@ -65,12 +65,12 @@ impl Change {
 
     pub(super) async fn check_pod(&self, look: &dyn HostReader, pod: &Pod) -> Result<Prediction, ActionError> {
         self.for_pod()?;
-        let ask = Script::new("pod-records", RECORDS_STAY, &[]).ask(&self.work);
+        let ask = BuiltInScript::new("pod-records", RECORDS_STAY, &[]).ask(&self.work);
         let (status, rights, records) = tokio::join!(pod.status(), pod.missing_rights(), look.ask(&ask));
         let (state, records) = (state(&status.map_err(|why| self.failed(why))?), records?);
         if !rights.is_empty() {
             let why = format!("to stop and start a pod, your user of Kubernetes needs {}", rights.join(" and "));
-            return Ok(Prediction::Blocked(why, Missing::Host));
+            return Ok(Prediction::Blocked(why, MissingResource::Host));
         }
         if records.exit != 0 {
             return crate::blocked(&records);
@@ -83,17 +83,17 @@ impl Change {
         &self,
         (writer, pod): (&HostWriter<'_>, &Pod),
         (like, noted): (&Work, Option<tokio::sync::oneshot::Sender<Started>>),
-    ) -> Result<(Done, State, State), ActionError> {
+    ) -> Result<(Done, ManagerReport, ManagerReport), ActionError> {
         let wanted = self.for_pod()?;
         let status = pod.status().await.map_err(|why| self.failed(why))?;
         let word = if matches!(status.run(), Run::Stopping | Run::Stopped) { "stopped" } else { "running" };
         let line = format!("{word} {}", status.instance());
-        let work = Script::new("pod-service", format!("{RECORDS_STAY}{KEEP}"), &[&line]).work(like);
+        let work = BuiltInScript::new("pod-service", format!("{RECORDS_STAY}{KEEP}"), &[&line]).work(like);
         let done = succeed(writer.run(&work, noted).await?, &work)?;
         // after `resume`, another start means that the restart is done
         let is_same = String::from_utf8_lossy(&done.stdout).trim() == line.trim();
-        let stops = wanted == Wanted::Stopped || (wanted == Wanted::Restarted && is_same);
-        let after = self.order((writer, pod), stops, wanted != Wanted::Stopped).await?;
+        let stops = wanted == WantedServiceState::Stopped || (wanted == WantedServiceState::Restarted && is_same);
+        let after = self.order((writer, pod), stops, wanted != WantedServiceState::Stopped).await?;
         Ok((Done { stdout: Vec::new(), ..done }, state(&status), after))
     }
 
@@ -101,9 +101,9 @@ impl Change {
         &self,
         (writer, pod): (&HostWriter<'_>, &Pod),
         like: &Work,
-    ) -> Result<(Done, State, State), ActionError> {
+    ) -> Result<(Done, ManagerReport, ManagerReport), ActionError> {
         let before = state(&pod.status().await.map_err(|why| self.failed(why))?);
-        let work = Script::new("pod-service-undo", KEPT, &[]).work(like);
+        let work = BuiltInScript::new("pod-service-undo", KEPT, &[]).work(like);
         let done = succeed(writer.run(&work, None).await?, &work)?;
         let ran = done.stdout.starts_with(b"running");
         let after = self.order((writer, pod), done.stdout.starts_with(b"stopped") || ran && self.repeats, ran).await?;
@@ -115,7 +115,7 @@ impl Change {
         (writer, pod): (&HostWriter<'_>, &Pod),
         stops: bool,
         starts: bool,
-    ) -> Result<State, ActionError> {
+    ) -> Result<ManagerReport, ActionError> {
         let orders = async {
             if stops {
                 writer.stop_pod(pod, self.kill_after).await?;

@@ -1,30 +1,30 @@
 //! Simulates the service scripts.
 
-use crate::simulated::{Call, Kept, Machine, Service, Simulated, bad, good};
+use crate::simulated::{ScriptCall, ScriptSimulations, SimulatedBackup, SimulatedMachine, SimulatedService, bad, good};
 use refloat_transport::Answer;
 
 use super::manager;
 
-pub(super) const CALLS: Simulated = &[
+pub(super) const CALLS: ScriptSimulations = &[
     ("service-state", |call, host| cannot_mask(call, call.arg(2)).unwrap_or_else(|| good(state(call, host)))),
     ("service", change),
     ("service-undo", |call, host| {
         let was = match call.record(host) {
-            Some(Kept::Service(was)) => Some(was),
+            Some(SimulatedBackup::Service(was)) => Some(was),
             _ => host.services.get(call.arg(0)).copied(),
         };
         set(call, host, was)
     }),
 ];
 
-fn cannot_mask(call: &Call<'_>, mask: &str) -> Option<Answer> {
+fn cannot_mask(call: &ScriptCall<'_>, mask: &str) -> Option<Answer> {
     let manager = manager::name(call.arg(1));
     let why = "cannot mask a service; write state: stopped and enabled: false";
     (mask == "masked" && !manager::has_masks(manager)).then(|| bad(6, format_args!("{manager} {why}")))
 }
 
 /// The line that `state` prints.
-fn state(call: &Call<'_>, host: &mut Machine) -> String {
+fn state(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> String {
     let name = call.arg(0);
     let Some(service) = host.services.get(name) else {
         host.unknown.insert(format!("service {name}"));
@@ -38,7 +38,7 @@ fn state(call: &Call<'_>, host: &mut Machine) -> String {
 }
 
 /// Sets the state, and prints it before and after.
-fn set(call: &Call<'_>, host: &mut Machine, wanted: Option<Service>) -> Answer {
+fn set(call: &ScriptCall<'_>, host: &mut SimulatedMachine, wanted: Option<SimulatedService>) -> Answer {
     let before = state(call, host);
     if let Some(wanted) = wanted {
         host.serve(call.arg(0), wanted);
@@ -46,7 +46,7 @@ fn set(call: &Call<'_>, host: &mut Machine, wanted: Option<Service>) -> Answer {
     good(before + &state(call, host))
 }
 
-fn change(call: &Call<'_>, host: &mut Machine) -> Answer {
+fn change(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     let name = call.arg(0);
     let Some(was) = host.services.get(name).copied() else {
         host.unknown.insert(format!("service {name}"));
@@ -70,6 +70,6 @@ fn change(call: &Call<'_>, host: &mut Machine) -> Answer {
         "no" => false,
         _ => was.enabled,
     };
-    call.keep(host, Kept::Service(was));
-    set(call, host, Some(Service { running, enabled, masked }))
+    call.keep(host, SimulatedBackup::Service(was));
+    set(call, host, Some(SimulatedService { running, enabled, masked }))
 }

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use super::Change;
-use crate::check::{Missing, Prediction};
+use crate::check::{MissingResource, Prediction};
 use crate::probe::fact;
-use crate::{ActionError, Ready as _};
+use crate::{ActionError, PreparedAction as _};
 use refloat_transport::HostReader;
 
 /// The time to read why it has ended.
@@ -25,7 +25,9 @@ impl ServiceChange {
     pub async fn is_reversed(&self, look: &dyn HostReader) -> Result<bool, ActionError> {
         match self.wanted.check(look).await? {
             Prediction::WouldChange(_) => Ok(true),
-            Prediction::Blocked(why, missing) if !matches!(missing, Missing::Service) => Err(ActionError::failed(why)),
+            Prediction::Blocked(why, missing) if !matches!(missing, MissingResource::Service) => {
+                Err(ActionError::failed(why))
+            }
             _ => Ok(false),
         }
     }

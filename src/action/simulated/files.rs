@@ -13,8 +13,8 @@ use refloat_text::{self as text, FileMode, Node, Tree};
 
 /// A file, folder or link.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Item {
-    pub kind: Content,
+pub struct SimulatedFile {
+    pub kind: SimulatedContent,
     pub owner: String,
     pub group: String,
     /// Four digits.
@@ -24,7 +24,7 @@ pub struct Item {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Content {
+pub enum SimulatedContent {
     File(Vec<u8>),
     Folder,
     Link(String),
@@ -93,17 +93,17 @@ forms! {
     };
 }
 
-impl Item {
+impl SimulatedFile {
     /// A file owned by root.
     pub fn file(content: impl Into<Vec<u8>>) -> Self {
-        Self::new(Content::File(content.into()))
+        Self::new(SimulatedContent::File(content.into()))
     }
 
-    pub fn new(kind: Content) -> Self {
+    pub fn new(kind: SimulatedContent) -> Self {
         let mode = match kind {
-            Content::File(_) => "0644",
-            Content::Folder => "0755",
-            Content::Link(_) => "0777",
+            SimulatedContent::File(_) => "0644",
+            SimulatedContent::Folder => "0755",
+            SimulatedContent::Link(_) => "0777",
         };
         let mode = mode.to_owned();
         Self { kind, owner: "root".to_owned(), group: "root".to_owned(), mode, age: 60 }
@@ -136,9 +136,9 @@ impl Item {
             }
         };
         let mut item = Self::new(match fields.kind {
-            Word::File => Content::File(content.into_bytes()),
-            Word::Directory => Content::Folder,
-            Word::Link => Content::Link(fields.target.unwrap_or_default()),
+            Word::File => SimulatedContent::File(content.into_bytes()),
+            Word::Directory => SimulatedContent::Folder,
+            Word::Link => SimulatedContent::Link(fields.target.unwrap_or_default()),
         });
         item.owner = fields.owner.unwrap_or(item.owner);
         item.group = fields.group.unwrap_or(item.group);
@@ -147,11 +147,11 @@ impl Item {
     }
 
     pub fn content(&self) -> Option<&[u8]> {
-        if let Content::File(content) = &self.kind { Some(content) } else { None }
+        if let SimulatedContent::File(content) = &self.kind { Some(content) } else { None }
     }
 
     pub fn target(&self) -> Option<&str> {
-        if let Content::Link(target) = &self.kind { Some(target) } else { None }
+        if let SimulatedContent::Link(target) = &self.kind { Some(target) } else { None }
     }
 
     /// Whether it is a file with this digest.
@@ -176,14 +176,14 @@ impl Item {
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Files(BTreeMap<String, Item>);
+pub struct SimulatedFiles(BTreeMap<String, SimulatedFile>);
 
-impl Files {
+impl SimulatedFiles {
     /// The item at a path, including a folder that only its contents imply.
-    pub fn get(&self, path: &str) -> Option<Item> {
+    pub fn get(&self, path: &str) -> Option<SimulatedFile> {
         let path = path.trim_end_matches('/');
         let inside = || self.below(path).next().is_some() || path.is_empty();
-        self.0.get(path).cloned().or_else(|| inside().then(|| Item::new(Content::Folder)))
+        self.0.get(path).cloned().or_else(|| inside().then(|| SimulatedFile::new(SimulatedContent::Folder)))
     }
 
     /// The content of a file, through a link.
@@ -196,21 +196,21 @@ impl Files {
         let mut path = path.trim_end_matches('/').to_owned();
         // gives up on circular links
         for _ in 0..40 {
-            let Some(Item { kind: Content::Link(target), .. }) = self.0.get(&path) else { break };
+            let Some(SimulatedFile { kind: SimulatedContent::Link(target), .. }) = self.0.get(&path) else { break };
             let folder = path.rsplit_once('/').map_or("", |(folder, _)| folder);
             path = if target.starts_with('/') { target.clone() } else { format!("{folder}/{target}") };
         }
         path
     }
 
-    pub fn put(&mut self, path: &str, item: Item) {
+    pub fn put(&mut self, path: &str, item: SimulatedFile) {
         self.0.insert(path.trim_end_matches('/').to_owned(), item);
     }
 
     /// Sets or removes the item at a path. Its parent folder stays, even if it is empty.
-    pub fn set(&mut self, path: &str, item: Option<Item>) {
+    pub fn set(&mut self, path: &str, item: Option<SimulatedFile>) {
         if let Some((folder, _)) = path.rsplit_once('/').filter(|(folder, _)| !folder.is_empty()) {
-            self.0.entry(folder.to_owned()).or_insert_with(|| Item::new(Content::Folder));
+            self.0.entry(folder.to_owned()).or_insert_with(|| SimulatedFile::new(SimulatedContent::Folder));
         }
         match item {
             Some(item) => self.put(path, item),
@@ -242,7 +242,7 @@ impl Files {
     }
 
     /// Lists a path and its descendants, including implied folders.
-    pub fn entries(&self, path: &str) -> Vec<(String, Item)> {
+    pub fn entries(&self, path: &str) -> Vec<(String, SimulatedFile)> {
         let tree = self.tree(path);
         let above = tree.iter().flat_map(|one| one.match_indices('/').map(|(at, _)| &one[..at]).chain([one.as_str()]));
         let paths: BTreeSet<&str> = above.filter(|one| one.len() >= path.len()).collect();
@@ -250,8 +250,8 @@ impl Files {
     }
 
     pub fn append(&mut self, path: &str, line: &str) {
-        let item = self.0.entry(path.to_owned()).or_insert_with(|| Item::file(""));
-        if let Content::File(content) = &mut item.kind {
+        let item = self.0.entry(path.to_owned()).or_insert_with(|| SimulatedFile::file(""));
+        if let SimulatedContent::File(content) = &mut item.kind {
             content.extend_from_slice(line.as_bytes());
             content.push(b'\n');
         }
@@ -276,10 +276,10 @@ mod tests {
 
     #[test]
     fn folders_are_there_for_what_is_in_them_and_move_with_it() {
-        let mut files = Files::default();
-        files.put("/srv/a/x", Item::file("1"));
-        files.put("/srv/a-b", Item::file("2"));
-        assert!(files.get("/srv/a").is_some_and(|item| item.kind == Content::Folder));
+        let mut files = SimulatedFiles::default();
+        files.put("/srv/a/x", SimulatedFile::file("1"));
+        files.put("/srv/a-b", SimulatedFile::file("2"));
+        assert!(files.get("/srv/a").is_some_and(|item| item.kind == SimulatedContent::Folder));
         files.rename("/srv/a", "/srv/c");
         assert_eq!((files.get("/srv/a"), files.read("/srv/c/x")), (None, Some(b"1".to_vec())));
         assert_eq!(files.read("/srv/a-b"), Some(b"2".to_vec()), "a neighbour with a longer name stays");

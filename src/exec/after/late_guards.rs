@@ -10,7 +10,7 @@ use crate::operator::{Expects, Question};
 use crate::run::Run;
 use crate::walk::halt::Halt;
 use crate::walk::place::Place;
-use refloat_action::guard::Truth;
+use refloat_action::guard::GuardTruth;
 use refloat_base::reason::Code;
 use refloat_base::words::clip;
 use refloat_event::{Duty, Phase, QuestionKind, Stage};
@@ -119,7 +119,7 @@ impl Run {
             let mut judgements = self.guards().judge_again(&at.later_at(step), step, counts).await?;
             judgements.retain(|judged| {
                 let here = |host: &Option<String>| whole || host.as_ref() == Some(&duty.host);
-                judged.seen.iter().any(|seen| seen.verdict != Truth::Holds && here(&seen.host))
+                judged.seen.iter().any(|seen| seen.verdict != GuardTruth::Holds && here(&seen.host))
             });
             let why = failures(&judgements, Code::GuardFailed, self.clock.now());
             doubts.extend(why.map(|why| format!("{}: {why}", no_longer_holds(step))));

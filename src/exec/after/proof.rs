@@ -12,7 +12,7 @@ use crate::resume::outputs;
 use crate::run::Run;
 use crate::walk::halt::{Failed, Halt, Stop, StopKind};
 use crate::walk::place::{Place, Redo};
-use refloat_action::guard::{Guard, Truth};
+use refloat_action::guard::{Guard, GuardTruth};
 use refloat_base::hooks::is_hook;
 use refloat_base::reason::Code;
 use refloat_event::{Closed, Phase, RunState, SkipReason, Stage, Verdict};
@@ -94,7 +94,7 @@ impl Run {
             let guards = self.guards();
             let judged =
                 tokio::time::timeout(GLANCE, guards.judge(&at, result(step), step, &hosts)).await.ok()?.ok()?;
-            judged.iter().all(|judgement| judgement.verdict == Truth::Holds).then(|| step.path.clone())
+            judged.iter().all(|judgement| judgement.verdict == GuardTruth::Holds).then(|| step.path.clone())
         });
         join_all(asked.collect::<Vec<_>>()).await.into_iter().flatten().collect()
     }

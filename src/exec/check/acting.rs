@@ -7,9 +7,9 @@ use futures_util::future::join_all;
 use crate::guards::NOT_SHOWN;
 use crate::steps::agreement::agree;
 use crate::walk::halt::Halt;
-use refloat_action::check::{Depth, Makes, Missing, Observes, Prediction};
+use refloat_action::check::{CheckDepth, HostEffects, MissingResource, ObservedChanges, Prediction};
 use refloat_action::fleet::Placement;
-use refloat_action::{Action, ActionError, Effect, Holes, Ready};
+use refloat_action::{Action, ActionError, PlaceholderPolicy, PreparedAction, RerunEffect};
 use refloat_base::digest::Digest;
 use refloat_base::reason::{Code, Reason};
 use refloat_event::Forecast;
@@ -23,7 +23,7 @@ use super::{Change, Check};
 /// The result of rendering an action at a placement.
 enum Rendered {
     /// Fully rendered, or with holes in a file's content and the step that fills them.
-    Ready(Box<dyn Ready>, Option<String>),
+    Ready(Box<dyn PreparedAction>, Option<String>),
     /// Rendered for display only: the step that it waits for, and a summary.
     Shown(String, String),
     /// Rendering failed.
@@ -50,7 +50,7 @@ impl Check<'_> {
             let Rendered::Ready(ready, _) = rendered else { return None };
             let link = links.get(&placement.executor)?.as_ref().ok().filter(|_| ready.unsendable().is_none())?;
             Some(match self.run.hosts.source(&**ready, &**link) {
-                Ok(source) => ready.check_with(link.look(), source.look(), Depth::Changes).await,
+                Ok(source) => ready.check_with(link.look(), source.look(), CheckDepth::Changes).await,
                 Err(error) => Err(error.into()),
             })
         }));
@@ -73,7 +73,7 @@ impl Check<'_> {
     async fn check_done(&self, step: &Step, host: &str, action: &dyn Action) -> Result<(), Halt> {
         let placement = Placement::at(host);
         let observes = step.done_when.iter().map(refloat_action::guard::Guard::observes).max();
-        let until = self.decided_by([host], observes.unwrap_or(Observes::Nothing));
+        let until = self.decided_by([host], observes.unwrap_or(ObservedChanges::Nothing));
         let forecast = match until {
             None => {
                 self.held(step, host);
@@ -92,18 +92,18 @@ impl Check<'_> {
         Ok(self.foresee(step, Some(&placement), forecast).await?)
     }
 
-    fn unrendered(&self, action: &dyn Action) -> Makes {
-        Makes::of_unrendered(action, |name| self.at.scope.file(name))
+    fn unrendered(&self, action: &dyn Action) -> HostEffects {
+        HostEffects::of_unrendered(action, |name| self.at.scope.file(name))
     }
 
     fn rendered(&self, action: &dyn Action, step: &Step, placement: &Placement) -> Rendered {
         let prepare = |holes| plan::prepare(action, step, placement, &self.at.scope, holes);
-        let error = match prepare(Holes::No) {
+        let error = match prepare(PlaceholderPolicy::No) {
             Ok(ready) => return Rendered::Ready(ready, None),
             Err(error) => error,
         };
         let Some(until) = error.waits_for().map(ToString::to_string) else { return Rendered::Wrong(error) };
-        match (prepare(Holes::Contents), prepare(Holes::Anywhere)) {
+        match (prepare(PlaceholderPolicy::Contents), prepare(PlaceholderPolicy::Anywhere)) {
             (Ok(ready), _) => Rendered::Ready(ready, Some(until)),
             (_, Ok(ready)) if ready.unsendable().is_some() => Rendered::Ready(ready, Some(until)),
             (_, Ok(ready)) => Rendered::Shown(until, ready.summary()),
@@ -185,7 +185,7 @@ impl Check<'_> {
         &self,
         step: &Step,
         placement: &Placement,
-        ready: &dyn Ready,
+        ready: &dyn PreparedAction,
         hole: Option<String>,
         verdict: Prediction,
     ) -> Forecast {
@@ -208,7 +208,9 @@ impl Check<'_> {
             return self.blocked(&why);
         }
         match (verdict, hole, same) {
-            (Prediction::Blocked(why, Missing::Source | Missing::Room), ..) if let Some(before) = feeds => {
+            (Prediction::Blocked(why, MissingResource::Source | MissingResource::Room), ..)
+                if let Some(before) = feeds =>
+            {
                 unknown(&before.step, "not possible now: ", why)
             }
             (Prediction::Holds(text), None, _) if let Some(before) = feeds => {
@@ -263,9 +265,9 @@ impl Check<'_> {
     }
 
     /// Notes that a step would run: its outputs become unknown, and so do later observations of the host.
-    fn would_act(&self, placement: &Placement, change: &Change, effect: Effect) {
+    fn would_act(&self, placement: &Placement, change: &Change, effect: RerunEffect) {
         self.at.scope.foresee(&change.step, &placement.subject);
-        if effect != Effect::Reads {
+        if effect != RerunEffect::Reads {
             self.dry.known().changes.add(placement, change);
         }
     }

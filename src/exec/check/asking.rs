@@ -11,10 +11,10 @@ use indexmap::IndexMap;
 use crate::guards::NOT_SHOWN;
 use crate::operator::prompts::on_failure;
 use crate::walk::halt::Halt;
-use refloat_action::check::Observes;
+use refloat_action::check::ObservedChanges;
 use refloat_action::clip;
 use refloat_action::fleet::Placement;
-use refloat_action::guard::{Guard, GuardKind, Judgement, Seen, Truth, after_message, sentence};
+use refloat_action::guard::{Guard, GuardJudgement, GuardKind, GuardObservation, GuardTruth, after_message, sentence};
 use refloat_action::probe::Probe;
 use refloat_base::reason::{Code, Reason};
 use refloat_event::Forecast;
@@ -63,7 +63,7 @@ impl Check<'_> {
                 continue;
             }
             let (guards, one) = (self.run.guards(), std::slice::from_ref(guard));
-            let foreseen = |judgements: &[Judgement]| -> Vec<_> {
+            let foreseen = |judgements: &[GuardJudgement]| -> Vec<_> {
                 judgements.iter().flat_map(|judgement| self.judged(step, guard, judgement, asked)).collect()
             };
             let mut judgements = guards.judge_once(self.at, one, step, hosts).await?;
@@ -97,18 +97,18 @@ impl Check<'_> {
         &self,
         step: &Step,
         guard: &Guard,
-        judgement: &Judgement,
+        judgement: &GuardJudgement,
         asked: Asked,
     ) -> Vec<(Option<String>, Forecast)> {
         let redact = |text: String| self.run.redactor().redact(text);
         let all: Vec<&str> = judgement.seen.iter().filter_map(|seen| seen.host.as_deref()).collect();
-        if judgement.verdict == Truth::Holds {
+        if judgement.verdict == GuardTruth::Holds {
             let until = self.decided_by(all, judgement.observes);
             let reason = || redact(format!("holds now: {}", sentence(&judgement.seen)));
             return until.map(|step| (None, Forecast::UnknownUntil { step, reason: reason() })).into_iter().collect();
         }
-        let against = judgement.seen.iter().filter(|seen| seen.verdict != Truth::Holds);
-        let one = |seen: &Seen| {
+        let against = judgement.seen.iter().filter(|seen| seen.verdict != GuardTruth::Holds);
+        let one = |seen: &GuardObservation| {
             let hosts = seen.host.as_deref().map_or_else(|| all.clone(), |host| vec![host]);
             let until = seen.until.as_ref().map(ToString::to_string);
             // a change on another host may fix this: a server started there can become the leader here
@@ -120,7 +120,7 @@ impl Check<'_> {
             let why = match &judgement.message {
                 // the author's message describes a finding, not a missing answer
                 Some(message) if !seen.unheard && until.is_none() => {
-                    after_message(message, [&Seen { host: None, ..seen.clone() }])
+                    after_message(message, [&GuardObservation { host: None, ..seen.clone() }])
                 }
                 _ => seen.what.to_string(),
             };
@@ -134,7 +134,7 @@ impl Check<'_> {
                 (None, Asked::Until) => {
                     Forecast::UnknownUntil { step: step.id.value.clone(), reason: redact(format!("fails now: {why}")) }
                 }
-                (None, Asked::Judge(Judge::Symptom)) if seen.verdict == Truth::Fails => {
+                (None, Asked::Judge(Judge::Symptom)) if seen.verdict == GuardTruth::Fails => {
                     Forecast::Absent { reason: reason(Code::SymptomAbsent, why) }
                 }
                 (None, _) if seen.unheard => Forecast::Blocked { reason: reason(Code::GuardUnknown, why) },
@@ -162,7 +162,7 @@ impl Check<'_> {
     }
 
     /// The unreachable hosts whose answers a guard lacks.
-    fn unheard_for(&self, guard: &Guard, judgement: &Judgement, seen: &Seen) -> Vec<String> {
+    fn unheard_for(&self, guard: &Guard, judgement: &GuardJudgement, seen: &GuardObservation) -> Vec<String> {
         let selectors = guard.kinds().flat_map(GuardKind::selectors);
         let asked: Vec<String> = selectors.filter_map(|hosts| self.at.scope.resolve(hosts).ok()).flatten().collect();
         let is_unheard =
@@ -291,7 +291,7 @@ impl Check<'_> {
 
     /// Returns the earlier step that would change the state that a gate's guards observe on these hosts.
     pub(super) fn gate_decided_by(&self, guards: &[Guard], hosts: &[String]) -> Option<String> {
-        let observes = guards.iter().map(Guard::observes).max().unwrap_or(Observes::Nothing);
+        let observes = guards.iter().map(Guard::observes).max().unwrap_or(ObservedChanges::Nothing);
         self.decided_by(hosts.iter().map(String::as_str), observes)
     }
 }

@@ -5,10 +5,10 @@ use crate::guards::NOT_SHOWN;
 use crate::resume::outputs;
 use crate::steps::inspect::{Found, Given};
 use crate::walk::halt::Halt;
-use refloat_action::check::Observes;
+use refloat_action::check::ObservedChanges;
 use refloat_action::fleet::Placement;
-use refloat_action::inspect::Inspect;
-use refloat_action::{ControllerAction, ControllerOutcome, Holes};
+use refloat_action::inspect::InspectStep;
+use refloat_action::{ControllerAction, ControllerOutcome, PlaceholderPolicy};
 use refloat_base::reason::Code;
 use refloat_event::{EventKind, Forecast};
 use refloat_inventory::HostName;
@@ -129,7 +129,7 @@ impl Check<'_> {
     /// Inspects now, unless an earlier step would change a server. A survey keeps the answers.
     async fn check_inspect(
         &self,
-        inspect: &Inspect,
+        inspect: &InspectStep,
         step: &Step,
         place: Option<&str>,
     ) -> Result<Result<ControllerOutcome, EvalError>, Halt> {
@@ -139,7 +139,7 @@ impl Check<'_> {
             (_, Err(error)) => return Ok(Err(error)),
             (_, Ok(given)) => given,
         };
-        if let Some(step) = self.decided_by(given.hosts.keys().map(String::as_str), Observes::Running) {
+        if let Some(step) = self.decided_by(given.hosts.keys().map(String::as_str), ObservedChanges::Running) {
             return until(step);
         }
         let found = self.run.inspect(self.at, inspect, step, given).await;
@@ -160,7 +160,8 @@ impl Check<'_> {
         // the outage may bring the choices that a healthy host lacks
         let open =
             gate.without_empty_values(&View::new(&self.at.scope, None, None)).filter(|_| self.is_outage_imagined());
-        let question = self.run.gates().question(self.at, open.as_ref().unwrap_or(gate), step, hosts, Holes::Anywhere);
+        let question =
+            self.run.gates().question(self.at, open.as_ref().unwrap_or(gate), step, hosts, PlaceholderPolicy::Anywhere);
         let question = question.map_err(|why| super::stop(why.to_string()))?;
         if !gate.optional {
             self.run.progress.silent.lock().clear();

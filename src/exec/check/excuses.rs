@@ -1,6 +1,6 @@
 //! Decides whether a guard that fails today may hold in a run, and says how to write one that cannot be judged.
 
-use refloat_action::check::{Missing, Observes};
+use refloat_action::check::{MissingResource, ObservedChanges};
 use refloat_action::guard::{Guard, GuardKind};
 use refloat_action::probe::ProbeKind;
 use refloat_base::reason::Reason;
@@ -26,12 +26,12 @@ impl Check<'_> {
             let mut changes = known.changes.about(host).filter(|change| change.makes.may_show(guard.observes()));
             let last = changes.find(|change| match &path {
                 Some(path) => {
-                    change.makes.is_likely_to_change(Missing::Path(path))
-                        || is_of_disk && change.makes.is_likely_to_change(Missing::Room)
+                    change.makes.is_likely_to_change(MissingResource::Path(path))
+                        || is_of_disk && change.makes.is_likely_to_change(MissingResource::Room)
                 }
                 // a process may react to a file, given time
                 None => {
-                    guard.observes() != Observes::Running
+                    guard.observes() != ObservedChanges::Running
                         || !guard.within.is_zero()
                         || change.makes.is_likely_to_order()
                 }

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use crate::cancel::Cancel;
 use crate::run::Dry;
-use refloat_action::Ending;
+use refloat_action::RunEnding;
 use refloat_event::{Forecast, RunState};
 use refloat_plan::Plan;
 use refloat_runbook::{Body, Judge, Step};
@@ -33,7 +33,7 @@ impl Check<'_> {
     /// Cuts off all later steps, also those of `always` and of the runbooks around this one.
     pub(super) fn stop_looking(&self, step: &Step) {
         self.dry.has_stopped.store(true, Ordering::Relaxed);
-        self.at.end.reach(&step.path, Ending::HandedOver);
+        self.at.end.reach(&step.path, RunEnding::HandedOver);
     }
 
     /// Ends the walk where a run would end: at an `end` that holds, or at an obstacle.

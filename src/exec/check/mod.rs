@@ -24,7 +24,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use indexmap::IndexMap;
 
-use refloat_action::check::Observes;
+use refloat_action::check::ObservedChanges;
 use refloat_action::fleet::Placement;
 use refloat_base::BoxFuture;
 use refloat_base::health::Health;
@@ -85,7 +85,7 @@ pub(super) struct Foresight {
 
 impl Foresight {
     /// Returns the last step that would change the observed state of a host.
-    fn decides(&self, host: &str, observes: Observes) -> Option<&str> {
+    fn decides(&self, host: &str, observes: ObservedChanges) -> Option<&str> {
         self.changes.about(host).find(|change| change.makes.may_show(observes)).map(|change| change.step.as_str())
     }
 
@@ -552,7 +552,7 @@ impl Check<'_> {
     }
 
     /// Returns the last step that would change the observed state of one of these hosts.
-    fn decided_by<'a>(&self, hosts: impl IntoIterator<Item = &'a str>, observes: Observes) -> Option<String> {
+    fn decided_by<'a>(&self, hosts: impl IntoIterator<Item = &'a str>, observes: ObservedChanges) -> Option<String> {
         let known = self.dry.known();
         hosts.into_iter().filter_map(|host| known.decides(host, observes)).last().map(str::to_owned)
     }
@@ -560,7 +560,7 @@ impl Check<'_> {
     /// Returns the last step that would change the running processes of any host.
     fn decided_afar(&self) -> Option<String> {
         let known = self.dry.known();
-        let runs = |change: &&Change| !change.blocked && change.makes.may_show(Observes::Running);
+        let runs = |change: &&Change| !change.blocked && change.makes.may_show(ObservedChanges::Running);
         known.changes.all().find(runs).map(|change| change.step.clone())
     }
 }

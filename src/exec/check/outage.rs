@@ -9,8 +9,8 @@ use indexmap::{IndexMap, IndexSet};
 use crate::preflight::changes::Excuses;
 use crate::preflight::lack::{Answers, Lack, Unless, lacks};
 use crate::walk::halt::Halt;
-use refloat_action::Ready;
-use refloat_action::check::{Missing, Prediction};
+use refloat_action::PreparedAction;
+use refloat_action::check::{MissingResource, Prediction};
 use refloat_action::guard::Guard;
 use refloat_action::probe::{Probe, ProbeKind};
 use refloat_base::digest::Digest;
@@ -23,7 +23,7 @@ use refloat_runbook::{Body, Step};
 use super::Check;
 
 /// The key under which an action that has met no obstacle on a host is not predicted again.
-pub(super) fn subject(host: &str, action: &dyn Ready) -> (String, String) {
+pub(super) fn subject(host: &str, action: &dyn PreparedAction) -> (String, String) {
     let service = action.makes().service_name().map(str::to_owned);
     (host.to_owned(), service.unwrap_or_else(|| Digest::of(action.body()).to_string()))
 }
@@ -129,7 +129,7 @@ impl Check<'_> {
         let verdict = |(n, one)| Some((n, verdicts.get(first.get(&key(one)?)?)?.clone()));
         let verdicts = all.iter().enumerate().filter_map(verdict);
         // a guard needs its service to exist, and no right to start it
-        let counts = |(n, verdict): &(usize, Prediction)| matches!(verdict, Prediction::Blocked(_, missing) if all[*n].role != Role::Guards || *missing == Missing::Service);
+        let counts = |(n, verdict): &(usize, Prediction)| matches!(verdict, Prediction::Blocked(_, missing) if all[*n].role != Role::Guards || *missing == MissingResource::Service);
         let verdicts = verdicts.filter(counts).collect();
         let is_root = |one: &PlacedStep<'_>| preflight.is_root(one.user.as_deref(), &one.placement.executor);
         let found =
@@ -154,17 +154,23 @@ impl Check<'_> {
         let Lack { of, missing, unless, .. } = lack;
         let makes = of.action.as_ref().map(|action| action.makes()).unwrap_or_default();
         let is_lasting = match missing {
-            Some(Missing::Room | Missing::Source) => false,
-            Some(Missing::Service) => !makes.service_name().is_some_and(|name| self.is_probed(of, name, true)),
-            Some(Missing::Path(path)) => {
+            Some(MissingResource::Room | MissingResource::Source) => false,
+            Some(MissingResource::Service) => !makes.service_name().is_some_and(|name| self.is_probed(of, name, true)),
+            Some(MissingResource::Path(path)) => {
                 of.needs.contains(&Needed::Program((*path).to_owned()))
                     || !of.varies && !self.is_probed(of, path, false)
             }
-            Some(Missing::Other | Missing::Elsewhere) => {
+            Some(MissingResource::Other | MissingResource::Elsewhere) => {
                 let is_probed = makes.needs.iter().chain(&makes.thing).any(|path| self.is_probed(of, path, false));
                 of.is_own() && !of.varies && makes.removes.is_none() && !is_probed
             }
-            Some(Missing::Program(_) | Missing::User | Missing::Host | Missing::Start | Missing::WritableMount)
+            Some(
+                MissingResource::Program(_)
+                | MissingResource::User
+                | MissingResource::Host
+                | MissingResource::Start
+                | MissingResource::WritableMount,
+            )
             | None => true,
         };
         match unless {

@@ -4,7 +4,7 @@ use indexmap::{IndexMap, IndexSet};
 
 use crate::guards::partial::advice;
 use crate::walk::halt::Halt;
-use refloat_action::guard::{Judgement, Truth};
+use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_event::{Forecast, Note, SymptomHosts};
 use refloat_runbook::Step;
 
@@ -17,31 +17,31 @@ type Forecasts = Vec<(Option<String>, Forecast)>;
 #[derive(Default)]
 pub(super) struct Findings {
     /// The worst verdict on each host; under `None`, of the guards that speak for all.
-    verdicts: IndexMap<Option<String>, Truth>,
+    verdicts: IndexMap<Option<String>, GuardTruth>,
     counted: IndexSet<String>,
 }
 
 impl Findings {
-    pub(super) fn add<'a>(&mut self, judgement: &Judgement, against: impl Iterator<Item = &'a Forecast>) {
-        let truth = |one| if matches!(one, &Forecast::Absent { .. }) { Truth::Fails } else { Truth::Unknown };
-        self.worsen(judgement.about.clone(), against.map(truth).max().unwrap_or(Truth::Holds));
+    pub(super) fn add<'a>(&mut self, judgement: &GuardJudgement, against: impl Iterator<Item = &'a Forecast>) {
+        let truth = |one| if matches!(one, &Forecast::Absent { .. }) { GuardTruth::Fails } else { GuardTruth::Unknown };
+        self.worsen(judgement.about.clone(), against.map(truth).max().unwrap_or(GuardTruth::Holds));
         self.counted.extend(judgement.counted.iter().cloned());
     }
 
     /// Adds a guard that cannot be judged yet.
     pub(super) fn add_open(&mut self) {
-        self.worsen(None, Truth::Unknown);
+        self.worsen(None, GuardTruth::Unknown);
     }
 
-    fn worsen(&mut self, host: Option<String>, truth: Truth) {
+    fn worsen(&mut self, host: Option<String>, truth: GuardTruth) {
         let worst = self.verdicts.entry(host).or_insert(truth);
         *worst = truth.max(*worst);
     }
 
     /// The hosts by their verdicts; `None` if the guards for all decide alone.
     fn hosts(&self, unreachable: Vec<String>) -> Option<SymptomHosts> {
-        let of_all = self.verdicts.get(&None).copied().unwrap_or(Truth::Holds);
-        let with = |wanted: Truth| -> Vec<String> {
+        let of_all = self.verdicts.get(&None).copied().unwrap_or(GuardTruth::Holds);
+        let with = |wanted: GuardTruth| -> Vec<String> {
             self.verdicts
                 .iter()
                 .filter(|(_, own)| of_all.max(**own) == wanted)
@@ -49,14 +49,19 @@ impl Findings {
                 .collect()
         };
         match (of_all, self.verdicts.keys().any(Option::is_some)) {
-            (Truth::Fails, _) | (Truth::Unknown, false) => None,
-            (Truth::Holds, false) if self.counted.is_empty() => None,
-            (Truth::Holds, false) => {
+            (GuardTruth::Fails, _) | (GuardTruth::Unknown, false) => None,
+            (GuardTruth::Holds, false) if self.counted.is_empty() => None,
+            (GuardTruth::Holds, false) => {
                 Some(SymptomHosts { present: self.counted.iter().cloned().collect(), ..SymptomHosts::default() })
             }
             (_, true) => {
-                let unknown = [with(Truth::Unknown), unreachable].concat();
-                Some(SymptomHosts { present: with(Truth::Holds), absent: with(Truth::Fails), unknown, advice: None })
+                let unknown = [with(GuardTruth::Unknown), unreachable].concat();
+                Some(SymptomHosts {
+                    present: with(GuardTruth::Holds),
+                    absent: with(GuardTruth::Fails),
+                    unknown,
+                    advice: None,
+                })
             }
         }
     }

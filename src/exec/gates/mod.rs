@@ -11,8 +11,8 @@ use std::time::Duration;
 
 use indexmap::IndexSet;
 
-use refloat_action::guard::Judgement;
-use refloat_action::{ControllerOutcome, Holes};
+use refloat_action::guard::GuardJudgement;
+use refloat_action::{ControllerOutcome, PlaceholderPolicy};
 use refloat_base::reason::Code;
 use refloat_base::words::names;
 use refloat_event::{Answer, EventKind, Note, QuestionKind};
@@ -46,7 +46,7 @@ const SEEN_EVERY: Duration = Duration::from_secs(1);
 /// The event that ended the wait at a gate.
 enum Opened {
     By(Reply),
-    Itself(Vec<Judgement>),
+    Itself(Vec<GuardJudgement>),
     Expired,
 }
 
@@ -107,7 +107,7 @@ impl Gates<'_> {
         if done.is_none() {
             self.guards.recheck_still(at, step).await?;
         }
-        let question = self.question(at, gate, step, hosts, Holes::No);
+        let question = self.question(at, gate, step, hosts, PlaceholderPolicy::No);
         let question = question.map_err(|why| Stop::new(StopKind::Failed, Code::BadExpression, why.to_string()))?;
         let deadline = gate.deadline.and_then(|deadline| tokio::time::Instant::now().checked_add(deadline));
         let Accepted { text, value, itself, skipped_by } = match done {
@@ -373,16 +373,17 @@ impl Gates<'_> {
         gate: &Gate,
         step: &Step,
         hosts: &[String],
-        holes: Holes,
+        holes: PlaceholderPolicy,
     ) -> Result<Question, EvalError> {
         let view = View::new(&at.scope, None, None);
         let render = |text: &refloat_template::Text| text.render(&view);
-        let known = |text: Rendered| refloat_action::known(if holes == Holes::No { text } else { text.sketched() });
+        let known =
+            |text: Rendered| refloat_action::known(if holes == PlaceholderPolicy::No { text } else { text.sketched() });
         let own = render(&gate.message)?.told();
-        let pieces = if holes == Holes::No { own.parts() } else { Vec::new() };
+        let pieces = if holes == PlaceholderPolicy::No { own.parts() } else { Vec::new() };
         let mut message = known(own)?;
         let lost = match given_up(at, gate, hosts) {
-            Err(error) if holes != Holes::No && error.waits_for().is_some() => Vec::new(),
+            Err(error) if holes != PlaceholderPolicy::No && error.waits_for().is_some() => Vec::new(),
             all => all?,
         };
         if let Some(line) = unnamed_loss(&message, &lost) {
@@ -419,7 +420,9 @@ impl Gates<'_> {
             Wants::Consent(None) => Expects::Consent("yes".to_owned()),
             Wants::Answer { limits, default, found } => {
                 let (limits, default) = match found.resolve(limits, default.as_ref(), &view) {
-                    Err(error) if holes != Holes::No && error.waits_for().is_some() => ((**limits).clone(), None),
+                    Err(error) if holes != PlaceholderPolicy::No && error.waits_for().is_some() => {
+                        ((**limits).clone(), None)
+                    }
                     resolved => resolved?,
                 };
                 if found.has_values() {

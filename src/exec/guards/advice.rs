@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
-use refloat_action::guard::Truth;
+use refloat_action::guard::GuardTruth;
 use refloat_base::reason::Code;
 use refloat_event::{Note, Phase, RunState, SkipReason, Stage, StepOutcome};
 use refloat_quorum::{self as quorum, Due};
@@ -96,7 +96,7 @@ impl Guards<'_> {
             for backup in backups {
                 let there = at.with(at.scope.around(&backup.path));
                 let judged = self.judge_once(&there, &backup.backed_up, backup, std::slice::from_ref(&host)).await?;
-                if judged.iter().all(|one| one.verdict == Truth::Holds) {
+                if judged.iter().all(|one| one.verdict == GuardTruth::Holds) {
                     self.write_judgements(&step.path, &judged).await?;
                     kept.push(host);
                     continue 'hosts;

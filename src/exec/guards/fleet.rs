@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::hosts::Hosts;
 use crate::walk::place::Place;
-use refloat_action::Login;
+use refloat_action::StepLogin;
 use refloat_action::fleet::{Fleet, NoLink, Placement};
 use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostic;
@@ -43,7 +43,7 @@ impl Fleet for Surface<'_> {
         Ok(self.hosts.links.get(host).ok_or(NoLink::NotConnected)?.clone()?)
     }
 
-    fn login(&self, placement: &Placement) -> Result<Login, EvalError> {
+    fn login(&self, placement: &Placement) -> Result<StepLogin, EvalError> {
         self.at.login(self.step, placement)
     }
 

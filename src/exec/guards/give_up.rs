@@ -8,7 +8,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::walk::halt::{Stop, StopKind};
 use refloat_action::ServiceChange;
-use refloat_action::guard::{Judgement, Truth};
+use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_base::reason::{Code, Reason};
 
 use super::Guards;
@@ -17,9 +17,9 @@ use super::Guards;
 const EVERY: Duration = Duration::from_secs(5);
 
 /// Whether only lost connections keep one of the guards from holding.
-pub(super) fn awaits_lost_host(judgements: &[Judgement]) -> bool {
-    judgements.iter().filter(|judgement| judgement.verdict != Truth::Holds).any(|judgement| {
-        let mut against = judgement.seen.iter().filter(|seen| seen.verdict != Truth::Holds).peekable();
+pub(super) fn awaits_lost_host(judgements: &[GuardJudgement]) -> bool {
+    judgements.iter().filter(|judgement| judgement.verdict != GuardTruth::Holds).any(|judgement| {
+        let mut against = judgement.seen.iter().filter(|seen| seen.verdict != GuardTruth::Holds).peekable();
         against.peek().is_some()
             && against.all(|seen| matches!(seen.link, Some(Code::ConnectionLost | Code::Unreachable)))
     })

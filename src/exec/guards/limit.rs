@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep};
 use super::{Guards, against};
 use crate::walk::place::Place;
 use refloat_action::fleet::Placement;
-use refloat_action::guard::Judgement;
+use refloat_action::guard::GuardJudgement;
 use refloat_action::probe::Probe;
 use refloat_action::seconds;
 use refloat_base::sync::Mutex;
@@ -37,7 +37,7 @@ impl<'a> Limit<'a> {
     }
 
     /// Notes the hosts that the guards have asked, and found nothing against.
-    pub(crate) fn note_done(&self, judgements: &[Judgement]) {
+    pub(crate) fn note_done(&self, judgements: &[GuardJudgement]) {
         let awaited = against(judgements);
         let asked = judgements.iter().flat_map(|judgement| &judgement.seen).filter_map(|seen| seen.host.clone());
         // a failure without a host may be anyone's

@@ -15,7 +15,7 @@ use indexmap::IndexMap;
 use tokio::time::Instant;
 
 use refloat_action::fleet::Placement;
-use refloat_action::guard::{self, Guard, Judgement, Seen, Truth};
+use refloat_action::guard::{self, Guard, GuardJudgement, GuardObservation, GuardTruth};
 use refloat_action::probe::FOR_AUTHOR;
 use refloat_base::clock::{Clock, Timestamp};
 use refloat_base::reason::{Code, Reason};
@@ -70,7 +70,7 @@ impl<'a> Guards<'a> {
         guards: &[Guard],
         step: &Step,
         hosts: &[String],
-    ) -> Result<Vec<Judgement>, Stop> {
+    ) -> Result<Vec<GuardJudgement>, Stop> {
         self.judge_within(at, guards, step, hosts, |guard| guard.within).await
     }
 
@@ -81,7 +81,7 @@ impl<'a> Guards<'a> {
         guards: &[Guard],
         step: &Step,
         hosts: &[String],
-    ) -> Result<Vec<Judgement>, Stop> {
+    ) -> Result<Vec<GuardJudgement>, Stop> {
         self.judge_within(at, guards, step, hosts, |_| Duration::ZERO).await
     }
 
@@ -92,7 +92,7 @@ impl<'a> Guards<'a> {
         step: &Step,
         hosts: &[String],
         within: fn(&Guard) -> Duration,
-    ) -> Result<Vec<Judgement>, Stop> {
+    ) -> Result<Vec<GuardJudgement>, Stop> {
         let surface = self.surface(at, step);
         let placements = at.placements(step, hosts)?;
         let asked = guards.iter().flat_map(|guard| {
@@ -111,7 +111,7 @@ impl<'a> Guards<'a> {
             let began = Instant::now();
             let deadline = began + within(guard);
             let mut judged = guard::judge(guard, surface, placement.as_ref()).await;
-            while judged.verdict != Truth::Holds && Instant::now() + AGAIN_EVERY <= deadline {
+            while judged.verdict != GuardTruth::Holds && Instant::now() + AGAIN_EVERY <= deadline {
                 let next = Instant::now() + self.clock.interval(AGAIN_EVERY, began.elapsed());
                 tokio::time::sleep_until(next.min(deadline)).await;
                 judged = guard::judge(guard, surface, placement.as_ref()).await;
@@ -134,7 +134,7 @@ impl<'a> Guards<'a> {
     }
 
     /// Records judgements: one event for each observation against a guard, or for every observation if none is against it.
-    pub(super) async fn write_judgements(&self, step: &str, judgements: &[Judgement]) -> Result<(), JournalError> {
+    pub(super) async fn write_judgements(&self, step: &str, judgements: &[GuardJudgement]) -> Result<(), JournalError> {
         let redact = |text: &str| self.log.redactor().redact(text);
         let mut events = Vec::new();
         for judgement in judgements {
@@ -142,7 +142,7 @@ impl<'a> Guards<'a> {
             let mut silent = judgement.silent.clone();
             for seen in decisive(judgement) {
                 let (said, values) = match &seen.what {
-                    guard::What::True(values) => (redact("true"), Some(redact(values))),
+                    guard::ObservationText::True(values) => (redact("true"), Some(redact(values))),
                     other => (redact(&other.to_string()), None),
                 };
                 events.push(EventKind::GuardJudged {
@@ -150,9 +150,9 @@ impl<'a> Guards<'a> {
                     guard: redact(&judgement.guard),
                     host: seen.host.clone(),
                     verdict: match seen.verdict {
-                        Truth::Holds => GuardVerdict::Holds,
-                        Truth::Fails => GuardVerdict::Fails,
-                        Truth::Unknown => GuardVerdict::Unknown,
+                        GuardTruth::Holds => GuardVerdict::Holds,
+                        GuardTruth::Fails => GuardVerdict::Fails,
+                        GuardTruth::Unknown => GuardVerdict::Unknown,
                     },
                     seen: said,
                     values,
@@ -188,7 +188,7 @@ impl<'a> Guards<'a> {
     }
 
     /// Remembers silent hosts, so that the next question to the operator names them.
-    pub(super) fn note_silent(&self, judgements: &[Judgement]) {
+    pub(super) fn note_silent(&self, judgements: &[GuardJudgement]) {
         self.silent.lock().extend(judgements.iter().flat_map(|judgement| judgement.silent.iter().cloned()));
     }
 
@@ -217,7 +217,7 @@ impl<'a> Guards<'a> {
         at: &Place,
         earlier: &Step,
         counts: impl Fn(&str) -> bool + Send,
-    ) -> Result<Vec<Judgement>, Halt> {
+    ) -> Result<Vec<GuardJudgement>, Halt> {
         let Body::Judge(_, guards) = &earlier.body else { return Ok(Vec::new()) };
         let hosts = match &earlier.hosts {
             Some(selector) => {
@@ -244,14 +244,14 @@ pub(super) fn no_longer_holds(step: &Step) -> String {
 }
 
 /// Returns the observations against a guard, or all observations if there are none.
-fn decisive(judgement: &Judgement) -> Vec<&Seen> {
-    let against: Vec<_> = judgement.seen.iter().filter(|seen| seen.verdict != Truth::Holds).collect();
+fn decisive(judgement: &GuardJudgement) -> Vec<&GuardObservation> {
+    let against: Vec<_> = judgement.seen.iter().filter(|seen| seen.verdict != GuardTruth::Holds).collect();
     if against.is_empty() { judgement.seen.iter().collect() } else { against }
 }
 
 /// Returns the hosts on which guards do not hold; empty if a failure is not specific to a host.
-pub(super) fn against(judgements: &[Judgement]) -> Vec<String> {
-    let failed = judgements.iter().filter(|judgement| judgement.verdict != Truth::Holds).flat_map(decisive);
+pub(super) fn against(judgements: &[GuardJudgement]) -> Vec<String> {
+    let failed = judgements.iter().filter(|judgement| judgement.verdict != GuardTruth::Holds).flat_map(decisive);
     failed.map(|seen| seen.host.clone()).collect::<Option<Vec<String>>>().unwrap_or_default()
 }
 
@@ -262,12 +262,12 @@ pub(super) fn unmet_code(step: &Step) -> Code {
 
 /// Describes all failures in one sentence, with the time of day; `None` if all guards hold. The cause is the first guard that
 /// failed, with the code `unmet`, or else the first that could not be judged.
-pub(super) fn failures(judgements: &[Judgement], unmet: Code, at: Timestamp) -> Option<Reason<String>> {
-    let failed = || judgements.iter().filter(|judgement| judgement.verdict != Truth::Holds);
+pub(super) fn failures(judgements: &[GuardJudgement], unmet: Code, at: Timestamp) -> Option<Reason<String>> {
+    let failed = || judgements.iter().filter(|judgement| judgement.verdict != GuardTruth::Holds);
     let causes = failed().flat_map(|judgement| decisive(judgement).into_iter().map(move |seen| (judgement, seen)));
     let (cause, first) = causes.min_by_key(|(_, seen)| !seen.speaks())?;
     // group by message, so that a message for several hosts appears once
-    let mut all: IndexMap<Lead<'_>, Vec<&Seen>> = IndexMap::new();
+    let mut all: IndexMap<Lead<'_>, Vec<&GuardObservation>> = IndexMap::new();
     for judgement in failed() {
         let seen = decisive(judgement);
         all.entry(Lead::of(judgement, &seen)).or_default().extend(seen);
@@ -293,7 +293,7 @@ enum Lead<'a> {
 }
 
 impl<'a> Lead<'a> {
-    fn of(judgement: &'a Judgement, seen: &[&Seen]) -> Self {
+    fn of(judgement: &'a GuardJudgement, seen: &[&GuardObservation]) -> Self {
         match &judgement.message {
             // the author's message describes a finding, and there is none
             _ if seen.iter().all(|seen| !seen.speaks()) => Self::CannotTell,
@@ -302,7 +302,7 @@ impl<'a> Lead<'a> {
         }
     }
 
-    fn with(&self, seen: Vec<&Seen>) -> String {
+    fn with(&self, seen: Vec<&GuardObservation>) -> String {
         match self {
             Self::CannotTell => format!("cannot tell: {}", guard::sentence(seen)),
             Self::Message(message) => guard::after_message(message, seen),

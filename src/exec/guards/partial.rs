@@ -2,7 +2,7 @@
 
 use indexmap::IndexSet;
 
-use refloat_action::guard::{Judgement, Truth};
+use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_base::secret::MASK;
 use refloat_base::secret::Redacted;
 use refloat_event::Opened;
@@ -12,11 +12,11 @@ use refloat_text::built_in;
 use refloat_view::CommandLine;
 
 /// The hosts that have a symptom and those that lack it, if there are both.
-pub(super) fn split(judgements: &[Judgement]) -> Option<(Vec<String>, Vec<String>)> {
-    let hosts = |wanted: fn(Truth) -> bool| -> IndexSet<Option<&String>> {
+pub(super) fn split(judgements: &[GuardJudgement]) -> Option<(Vec<String>, Vec<String>)> {
+    let hosts = |wanted: fn(GuardTruth) -> bool| -> IndexSet<Option<&String>> {
         judgements.iter().filter(|one| wanted(one.verdict)).map(|one| one.about.as_ref()).collect()
     };
-    let others = hosts(|verdict| verdict != Truth::Holds);
+    let others = hosts(|verdict| verdict != GuardTruth::Holds);
     let sick: Vec<String> = hosts(|_| true).difference(&others).flatten().map(|host| (*host).clone()).collect();
     let is_partial = !sick.is_empty() && !others.is_empty() && !others.contains(&None);
     is_partial.then(|| (sick, others.into_iter().flatten().cloned().collect()))

@@ -5,15 +5,15 @@ use futures_util::future::join_all;
 use super::{Guards, failures};
 use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::{Place, is_within};
-use refloat_action::Service;
+use refloat_action::ServiceAction;
 use refloat_action::fleet::Placement;
-use refloat_action::guard::Truth;
+use refloat_action::guard::GuardTruth;
 use refloat_base::hooks;
 use refloat_base::reason::Code;
 use refloat_event::{Phase, RunState};
 use refloat_runbook::{Body, Step};
 
-fn service(step: &Step) -> Option<&Service> {
+fn service(step: &Step) -> Option<&ServiceAction> {
     if let Body::Action(action) = &step.body { action.as_service() } else { None }
 }
 
@@ -23,7 +23,7 @@ fn restarts(step: &Step, stop: &Step) -> bool {
 
 /// Whether a stop guards a later step.
 fn guards(stop: &Step, step: &Step) -> bool {
-    service(stop).is_some_and(Service::checks_stopped)
+    service(stop).is_some_and(ServiceAction::checks_stopped)
         && hooks::of(&stop.path) == hooks::of(&step.path)
         && stop.path.rsplit_once('/').is_none_or(|(group, _)| is_within(&step.path, group))
         && !restarts(step, stop)
@@ -69,7 +69,7 @@ impl Guards<'_> {
         let (runs, judged) =
             tokio::join!(service.is_reversed(link.look()), self.judge_once(at, &stop.verify, stop, &hosts));
         let (name, judged) = (&service.name, judged?);
-        if matches!(runs, Ok(true)) || judged.iter().any(|judgement| judgement.verdict == Truth::Fails) {
+        if matches!(runs, Ok(true)) || judged.iter().any(|judgement| judgement.verdict == GuardTruth::Fails) {
             let why = format!("{host}: something has started {name}, which must stay stopped");
             let then =
                 if at.late { "stop it, and try the duty again" } else { "start a new run, which reads the data anew" };

@@ -2,7 +2,7 @@
 
 use crate::walk::halt::{Stop, StopKind};
 use crate::walk::place::Place;
-use refloat_action::guard::{Guard, GuardKind, Judgement, Seen, Truth, What};
+use refloat_action::guard::{Guard, GuardJudgement, GuardKind, GuardObservation, GuardTruth, ObservationText};
 use refloat_base::reason::{Code, Reason};
 use refloat_inventory::Selector;
 use refloat_runbook::{Body, Judge, Reach, Step};
@@ -33,30 +33,30 @@ impl Guards<'_> {
     }
 
     /// Turns a symptom's guard from failed to unknown if it fails only for lack of answers.
-    pub(crate) fn mark_unanswered(&self, at: &Place, guard: &Guard, judged: &mut Judgement) {
-        if judged.verdict != Truth::Fails {
+    pub(crate) fn mark_unanswered(&self, at: &Place, guard: &Guard, judged: &mut GuardJudgement) {
+        if judged.verdict != GuardTruth::Fails {
             return;
         }
         let silenced = members(guard).is_some_and(|selector| self.is_silenced(at, selector))
             || targets_read(guard).any(|name| self.is_silent_pick(at, name));
         let mut of_hosts = judged.seen.iter().filter(|seen| seen.host.is_some()).peekable();
         let mute = of_hosts.peek().is_some() && of_hosts.all(|seen| seen.unanswered || reads_no_answer(at, seen));
-        for seen in judged.seen.iter_mut().filter(|seen| seen.verdict == Truth::Fails) {
+        for seen in judged.seen.iter_mut().filter(|seen| seen.verdict == GuardTruth::Fails) {
             if silenced {
-                seen.what = What::Said(format!("{NOBODY}: {}", self.unreachable_hosts()));
+                seen.what = ObservationText::Said(format!("{NOBODY}: {}", self.unreachable_hosts()));
             } else if mute || seen.unanswered {
-                seen.what = What::Said(format!("no answer to judge: {}", seen.what));
+                seen.what = ObservationText::Said(format!("no answer to judge: {}", seen.what));
             } else {
                 continue;
             }
-            (seen.verdict, seen.unheard) = (Truth::Unknown, true);
+            (seen.verdict, seen.unheard) = (GuardTruth::Unknown, true);
         }
         judged.verdict = judged.seen.iter().map(|seen| seen.verdict).max().unwrap_or(judged.verdict);
         // the author's message may hint at the cause
-        if let Some(message) = judged.message.as_deref().filter(|_| judged.verdict == Truth::Unknown)
+        if let Some(message) = judged.message.as_deref().filter(|_| judged.verdict == GuardTruth::Unknown)
             && let Some(last) = judged.seen.iter_mut().rfind(|seen| seen.unheard)
         {
-            last.what = What::Said(format!("{}; or else: {}", last.what, message.trim()));
+            last.what = ObservationText::Said(format!("{}; or else: {}", last.what, message.trim()));
         }
     }
 
@@ -105,7 +105,7 @@ fn targets_read(guard: &Guard) -> impl Iterator<Item = &str> {
 }
 
 /// Whether a guard has read the null of an optional query that got no answer.
-fn reads_no_answer(at: &Place, seen: &Seen) -> bool {
+fn reads_no_answer(at: &Place, seen: &GuardObservation) -> bool {
     let nulls = seen.reads.as_object().into_iter().flatten().filter(|(_, value)| value.is_null());
     nulls.into_iter().any(|(path, _)| {
         let ["outputs", id, name] = path.split('.').collect::<Vec<_>>()[..] else { return false };

@@ -9,7 +9,7 @@ use super::limit::Limit;
 use crate::cancel::CancelLevel;
 use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
-use refloat_action::guard::{Guard, Judgement, Truth};
+use refloat_action::guard::{Guard, GuardJudgement, GuardTruth};
 use refloat_action::seconds;
 use refloat_base::reason::{Code, Reason};
 use refloat_runbook::{Step, Wait};
@@ -41,7 +41,7 @@ impl Guards<'_> {
         wait: &Wait,
         step: &Step,
         hosts: &[String],
-    ) -> Result<Vec<Judgement>, Halt> {
+    ) -> Result<Vec<GuardJudgement>, Halt> {
         let limit = &Limit::new(wait.within, step.progress());
         let patience = Patience { limit, every: wait.every, hold: wait.hold };
         let (judgements, held) = self.poll(at, &wait.until, step, hosts, patience).await?;
@@ -52,7 +52,7 @@ impl Guards<'_> {
         let brief = || Reason::new(Code::WaitUnmet, format!("it did not hold for {}", seconds(wait.hold)));
         let why = failures(&judgements, Code::WaitUnmet, self.clock.now()).unwrap_or_else(brief);
         let has_given_up = step.surroundings.give_up_after.is_some() && awaits_lost_host(&judgements)
-            || judgements.iter().any(Judgement::is_mistaken);
+            || judgements.iter().any(GuardJudgement::is_mistaken);
         if has_given_up {
             return Err(unmet(why.prefixed("not met"), &judgements));
         }
@@ -61,9 +61,14 @@ impl Guards<'_> {
     }
 
     /// The judgements of `done_when`, if it holds on a host now.
-    pub(crate) async fn done_on(&self, at: &Place, step: &Step, host: &str) -> Result<Option<Vec<Judgement>>, Stop> {
+    pub(crate) async fn done_on(
+        &self,
+        at: &Place,
+        step: &Step,
+        host: &str,
+    ) -> Result<Option<Vec<GuardJudgement>>, Stop> {
         let judgements = self.judge(at, &step.done_when, step, &[host.to_owned()]).await?;
-        Ok(judgements.iter().all(|j| j.verdict == Truth::Holds).then_some(judgements))
+        Ok(judgements.iter().all(|j| j.verdict == GuardTruth::Holds).then_some(judgements))
     }
 
     /// Waits for `done_when` after an action, up to the step's timeout, since the effect may lag.
@@ -136,7 +141,7 @@ impl Guards<'_> {
         step: &Step,
         hosts: &[String],
         patience: Patience<'_>,
-    ) -> Result<(Vec<Judgement>, bool), Stop> {
+    ) -> Result<(Vec<GuardJudgement>, bool), Stop> {
         let limit = patience.limit;
         let give_up = step.surroundings.give_up_after;
         tokio::select! {
@@ -153,7 +158,7 @@ impl Guards<'_> {
         step: &Step,
         hosts: &[String],
         patience: Patience<'_>,
-    ) -> Result<(Vec<Judgement>, bool), Stop> {
+    ) -> Result<(Vec<GuardJudgement>, bool), Stop> {
         let cancelled = || Stop::cancelled("cancelled while waiting");
         let Patience { limit, every, hold } = patience;
         let began = Instant::now();
@@ -162,13 +167,13 @@ impl Guards<'_> {
         loop {
             let asked = Instant::now();
             let judgements = self.judge(at, guards, step, hosts).await.map_err(|_| cancelled())?;
-            if judgements.iter().all(|j| j.verdict == Truth::Holds) {
+            if judgements.iter().all(|j| j.verdict == GuardTruth::Holds) {
                 // count from the answer, not from the request
                 let held_since = *since.get_or_insert_with(Instant::now);
                 if asked.saturating_duration_since(held_since) >= hold || hold.is_zero() {
                     return Ok((judgements, true));
                 }
-            } else if judgements.iter().any(Judgement::is_mistaken) {
+            } else if judgements.iter().any(GuardJudgement::is_mistaken) {
                 return Ok((judgements, false));
             } else {
                 since = None;
@@ -196,7 +201,7 @@ impl Guards<'_> {
     }
 
     /// Notes why the run waits. A journal error surfaces at the next event.
-    async fn note_waiting(&self, step: &Step, limit: &Limit<'_>, judgements: &[Judgement]) {
+    async fn note_waiting(&self, step: &Step, limit: &Limit<'_>, judgements: &[GuardJudgement]) {
         let why = failures(judgements, Code::WaitUnmet, self.clock.now()).unwrap_or_default();
         let _ = self.log.note(Some(&step.path), format!("waiting up to {limit}: {why}")).await;
     }
@@ -207,15 +212,15 @@ impl Guards<'_> {
         at: &Place,
         step: &Step,
         hosts: &[String],
-    ) -> Result<Option<Vec<Judgement>>, Halt> {
+    ) -> Result<Option<Vec<GuardJudgement>>, Halt> {
         if step.done_when.is_empty() {
             return Ok(None);
         }
         let judgements = self.judge(at, &step.done_when, step, hosts).await?;
-        Ok(judgements.iter().all(|judgement| judgement.verdict == Truth::Holds).then_some(judgements))
+        Ok(judgements.iter().all(|judgement| judgement.verdict == GuardTruth::Holds).then_some(judgements))
     }
 }
 
-fn unmet(why: Reason<String>, judgements: &[Judgement]) -> Halt {
+fn unmet(why: Reason<String>, judgements: &[GuardJudgement]) -> Halt {
     Stop::of(StopKind::Failed, why).on(against(judgements)).into()
 }

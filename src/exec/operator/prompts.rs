@@ -15,7 +15,7 @@ use crate::units::Attempt;
 use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
 use crate::walk::skip::Skip;
-use refloat_action::{Action, Effect};
+use refloat_action::{Action, RerunEffect};
 use refloat_base::ids::RunId;
 use refloat_base::reason::Code;
 use refloat_base::span::Span;
@@ -67,7 +67,7 @@ impl Prompts<'_> {
         let by_step = self.asking == Asking::AtEachChange;
         // an earlier answer counts, even if this process runs without `--step`
         let asked = self.memory.is_some_and(|memory| memory.was_asked(&step.path));
-        if fresh.is_empty() || action.effect() == Effect::Reads || !(by_step || asked) || self.is_retry(fresh) {
+        if fresh.is_empty() || action.effect() == RerunEffect::Reads || !(by_step || asked) || self.is_retry(fresh) {
             return Ok(Way::Go);
         }
         let question = shall_it(at, action, step, fresh, whole)?;

@@ -5,9 +5,9 @@
 
 use indexmap::IndexMap;
 
-use refloat_action::check::{Makes, MayCreate, Missing};
+use refloat_action::check::{HostEffects, MayCreate, MissingResource};
 use refloat_action::fleet::Placement;
-use refloat_action::transfer::Source;
+use refloat_action::transfer::TransferSource;
 use refloat_base::digest::Digest;
 use refloat_base::reason::Reason;
 
@@ -15,7 +15,7 @@ use refloat_base::reason::Reason;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Change {
     pub step: String,
-    pub makes: Makes,
+    pub makes: HostEffects,
     /// The digest of the rendered action, if it is known.
     pub body: Option<Digest>,
     /// The step cannot work, so it provides nothing.
@@ -81,24 +81,28 @@ impl Changes {
     }
 
     /// Returns the changes that may provide something that a host lacks.
-    pub fn providing(&self, host: &str, missing: Missing<'_>) -> impl Iterator<Item = &Change> {
-        self.able(host, missing).filter(move |change| self.counts(change, missing, &Makes::default()))
+    pub fn providing(&self, host: &str, missing: MissingResource<'_>) -> impl Iterator<Item = &Change> {
+        self.able(host, missing).filter(move |change| self.counts(change, missing, &HostEffects::default()))
     }
 
-    fn able(&self, host: &str, missing: Missing<'_>) -> impl Iterator<Item = &Change> {
-        let is_able = move |change: &Change| !change.blocked && (change.root || missing != Missing::User);
+    fn able(&self, host: &str, missing: MissingResource<'_>) -> impl Iterator<Item = &Change> {
+        let is_able = move |change: &Change| !change.blocked && (change.root || missing != MissingResource::User);
         self.on(host).filter(move |change| is_able(change) && change.makes.may_provide(missing))
     }
 
-    fn counts(&self, change: &Change, missing: Missing<'_>, own: &Makes) -> bool {
+    fn counts(&self, change: &Change, missing: MissingResource<'_>, own: &HostEffects) -> bool {
         self.excuses == Excuses::Possible || change.makes.is_likely_to_provide(missing, own)
     }
 
     /// Returns the last command whose unknown program could provide something.
-    pub fn opaque(&self, host: &str, missing: Missing<'_>) -> Option<&str> {
+    pub fn opaque(&self, host: &str, missing: MissingResource<'_>) -> Option<&str> {
         let can_be_named = matches!(
             missing,
-            Missing::Program(_) | Missing::Path(_) | Missing::Service | Missing::User | Missing::Other
+            MissingResource::Program(_)
+                | MissingResource::Path(_)
+                | MissingResource::Service
+                | MissingResource::User
+                | MissingResource::Other
         );
         self.able(host, missing)
             .find(|change| can_be_named && change.makes.is_opaque())
@@ -106,14 +110,19 @@ impl Changes {
     }
 
     /// Returns the changes that may unblock an action that makes `own`.
-    pub fn mending(&self, host: &str, missing: Missing<'_>, own: &Makes) -> impl Iterator<Item = &Change> {
+    pub fn mending(
+        &self,
+        host: &str,
+        missing: MissingResource<'_>,
+        own: &HostEffects,
+    ) -> impl Iterator<Item = &Change> {
         self.able(host, missing)
             .filter(move |change| change.makes.may_mend(missing, own) && self.counts(change, missing, own))
     }
 
     /// The obstacle, if an earlier step removes the path or stops the service that an action needs, and none after it may
     /// bring that back. `given` are the conditions under which the action runs.
-    pub fn removal(&self, host: &str, own: &Makes, given: &[String]) -> Option<Reason<String>> {
+    pub fn removal(&self, host: &str, own: &HostEffects, given: &[String]) -> Option<Reason<String>> {
         let is_sure = |change: &&Change| !change.perhaps && change.only_if.iter().all(|one| given.contains(one));
         let why = if own.reloads {
             let may_start = |change: &&Change| change.makes.thing == own.thing || change.makes.may_start_services();
@@ -122,14 +131,14 @@ impl Changes {
             format!("{name} cannot be reloaded: `{}` has stopped it", last.step)
         } else {
             let path = own.needs.as_deref()?;
-            let last = self.providing(host, Missing::Path(path)).next().filter(is_sure)?;
+            let last = self.providing(host, MissingResource::Path(path)).next().filter(is_sure)?;
             last.makes.takes_away(path).then(|| format!("{path} is gone after `{}`", last.step))?
         };
-        Some(own.blocked(Missing::Other, why))
+        Some(own.blocked(MissingResource::Other, why))
     }
 
     /// Returns the changes that may write the source of a copy.
-    pub fn feeding(&self, source: &Source) -> impl Iterator<Item = &Change> {
-        self.providing(&source.host, Missing::Path(&source.path))
+    pub fn feeding(&self, source: &TransferSource) -> impl Iterator<Item = &Change> {
+        self.providing(&source.host, MissingResource::Path(&source.path))
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use refloat_action::check::{Affects, Missing, Prediction};
+use refloat_action::check::{EffectReach, MissingResource, Prediction};
 use refloat_base::reason::Reason;
 use refloat_plan::{Needed, PlacedStep};
 
@@ -14,7 +14,7 @@ pub(crate) struct Lack<'a> {
     pub(crate) of: &'a PlacedStep<'a>,
     pub(crate) why: Reason<String>,
     /// The missing resource, if a step could provide it.
-    pub(crate) missing: Option<Missing<'a>>,
+    pub(crate) missing: Option<MissingResource<'a>>,
     pub(crate) unless: Unless,
     /// An earlier command that could provide it without a sign.
     pub(crate) opaque: Option<String>,
@@ -58,7 +58,7 @@ pub(crate) fn lacks<'a>(
     for (n, of) in coming.iter().enumerate() {
         let (path, on) = (of.step.path.as_str(), of.placement.executor.as_str());
         let own = of.action.as_ref().map(|action| action.makes()).unwrap_or_default();
-        let mut found = |why, missing: Option<Missing<'a>>, unless| {
+        let mut found = |why, missing: Option<MissingResource<'a>>, unless| {
             let opaque =
                 missing.and_then(|missing| before.opaque(on, missing)).filter(|step| *step != path).map(str::to_owned);
             all.push((n, Lack { of, why, missing, unless, opaque }));
@@ -66,10 +66,11 @@ pub(crate) fn lacks<'a>(
         let unmet = answers.unmet.get(&(path.to_owned(), on.to_owned()));
         let unmet = |need: &'a Needed| Some((missing(need), unmet?.get(need)?.clone()));
         for (missing, why) in of.needs.iter().filter_map(unmet) {
-            let at = if let Some(Missing::Path(path)) = missing { vec![path.to_owned()] } else { Vec::new() };
+            let at = if let Some(MissingResource::Path(path)) = missing { vec![path.to_owned()] } else { Vec::new() };
             // a step that runs here for several hosts does not install its own program
-            let is_other =
-                |change: &&Change| change.step != path || !of.is_own() || !matches!(missing, Some(Missing::Program(_)));
+            let is_other = |change: &&Change| {
+                change.step != path || !of.is_own() || !matches!(missing, Some(MissingResource::Program(_)))
+            };
             found(
                 why,
                 missing,
@@ -82,10 +83,10 @@ pub(crate) fn lacks<'a>(
         if let Some(why) = before.removal(on, &own, &of.only_if).filter(|_| of.is_own()) {
             found(why, None, Unless::No);
         } else if let Some(Prediction::Blocked(why, missing)) = answers.verdicts.remove(&n) {
-            let at = if let Affects::Paths(paths) = &own.reach { paths.clone() } else { Vec::new() };
+            let at = if let EffectReach::Paths(paths) = &own.reach { paths.clone() } else { Vec::new() };
             let mut mended = unless(before.mending(on, missing, &own), &at);
             // an earlier step may create the source, or change its size
-            if let (Unless::No, Missing::Source | Missing::Room, Some(source)) =
+            if let (Unless::No, MissingResource::Source | MissingResource::Room, Some(source)) =
                 (&mended, missing, of.action.as_ref().and_then(|action| action.source()))
             {
                 mended = unless(before.feeding(source), std::slice::from_ref(&source.path));

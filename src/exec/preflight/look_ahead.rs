@@ -13,8 +13,8 @@ use crate::steps::agreement::collision;
 use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
 use crate::walk::progress::changes;
-use refloat_action::check::{Depth, Prediction};
-use refloat_action::{ActionError, Ready};
+use refloat_action::check::{CheckDepth, Prediction};
+use refloat_action::{ActionError, PreparedAction};
 use refloat_base::reason::{Code, Reason};
 use refloat_plan::{self as plan, Choice, PlacedStep, RunScope};
 use refloat_runbook::{OnFailure, Step};
@@ -173,7 +173,7 @@ impl Preflight<'_> {
         &self,
         coming: impl Iterator<Item = (usize, &'a PlacedStep<'a>)>,
     ) -> Result<HashMap<usize, Prediction>, Stop> {
-        let mut hosts: IndexMap<&str, Vec<(usize, &dyn Ready)>> = IndexMap::new();
+        let mut hosts: IndexMap<&str, Vec<(usize, &dyn PreparedAction)>> = IndexMap::new();
         for (n, one) in coming {
             if let Some(action) = &one.action {
                 hosts.entry(&one.placement.executor).or_default().push((n, &**action));
@@ -184,7 +184,7 @@ impl Preflight<'_> {
             let Some(link) = self.hosts.link(host) else { return verdicts };
             for (n, action) in actions {
                 let Ok(source) = self.hosts.source(action, &**link) else { continue };
-                match action.check_with(link.look(), source.look(), Depth::Obstacles).await {
+                match action.check_with(link.look(), source.look(), CheckDepth::Obstacles).await {
                     Ok(verdict) => verdicts.push((n, verdict)),
                     // stop at a lost link; the check of requirements reports other errors, such as a refused user
                     Err(ActionError::Link(LinkError::Lost { .. })) => break,

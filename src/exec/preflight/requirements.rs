@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use indexmap::{IndexMap, IndexSet};
 
 use crate::walk::halt::Stop;
-use refloat_action::check::Missing;
+use refloat_action::check::MissingResource;
 use refloat_base::reason::{Code, Reason};
 use refloat_inventory::HostName;
 use refloat_plan::{Need, Needed};
@@ -150,15 +150,15 @@ fn unmet(need: &Needed, text: &str) -> Reason<String> {
 }
 
 /// Classifies an unmet requirement; `None` if no step on the host can fix it.
-pub(crate) fn missing(need: &Needed) -> Option<Missing<'_>> {
+pub(crate) fn missing(need: &Needed) -> Option<MissingResource<'_>> {
     Some(match need {
-        Needed::Program(path) if path.contains('/') => Missing::Path(path),
-        Needed::Program(name) | Needed::ProgramIn(name, _) => Missing::Program(name),
+        Needed::Program(path) if path.contains('/') => MissingResource::Path(path),
+        Needed::Program(name) | Needed::ProgramIn(name, _) => MissingResource::Program(name),
         Needed::Folder(path) | Needed::Log(LogSource::File(path)) | Needed::Evidence(LogSource::File(path)) => {
-            Missing::Path(path)
+            MissingResource::Path(path)
         }
-        Needed::User => Missing::User,
-        Needed::Unrecorded(_) => Missing::Path("/etc/sudoers"),
+        Needed::User => MissingResource::User,
+        Needed::Unrecorded(_) => MissingResource::Path("/etc/sudoers"),
         // the controller reads it
         Needed::Log(LogSource::Container(_)) | Needed::Evidence(LogSource::Container(_)) => return None,
         Needed::Spool
@@ -166,7 +166,7 @@ pub(crate) fn missing(need: &Needed) -> Option<Missing<'_>> {
         | Needed::Log(_)
         | Needed::Evidence(_)
         | Needed::Session
-        | Needed::Address(_) => Missing::Host,
+        | Needed::Address(_) => MissingResource::Host,
     })
 }
 

@@ -14,7 +14,7 @@ use crate::run::Run;
 use crate::units::Attempt;
 use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::{Place, Redo};
-use refloat_action::Service;
+use refloat_action::ServiceAction;
 use refloat_action::guard::Guard;
 use refloat_base::reason::Code;
 use refloat_event::{Outcome, Phase, RunState, Unit, UnitState};
@@ -91,7 +91,7 @@ impl<'a> Recheck<'a> {
             there.filter(|unit| has_copied(state, unit)).filter_map(|unit| state.place_of(&unit.start.key)).max()
         };
         let service = |step: &'a Step| if let Body::Action(action) = &step.body { action.as_service() } else { None };
-        let mut stops = before.iter().filter(|step| service(step).is_some_and(Service::checks_stopped));
+        let mut stops = before.iter().filter(|step| service(step).is_some_and(ServiceAction::checks_stopped));
         let last = after[1..].iter().rfind(|step| step.is_irreversible()).filter(|step| !step.flow.has_items());
         let mut later = after.iter().filter(|step| service(step).is_some() || step.body.key() == "move").chain(last);
         stops.any(|stop| acted(stop).is_some_and(|stopped| stopped < index)) || later.any(|step| acted(step).is_some())

@@ -7,7 +7,7 @@ use indexmap::{IndexMap, IndexSet};
 use super::Recheck;
 use super::grounds::Ground;
 use crate::walk::place::Place;
-use refloat_action::check::{Affects, Makes};
+use refloat_action::check::{EffectReach, HostEffects};
 use refloat_action::fleet::Placement;
 use refloat_action::probe::{Probe, ProbeKind};
 use refloat_event::{Outcome, Phase, RunState, StepOutcome, UnitState};
@@ -32,7 +32,7 @@ pub(super) struct Change<'a> {
     item: Option<u32>,
     /// `None` for work by hand.
     placement: Option<Placement>,
-    makes: OnceLock<Makes>,
+    makes: OnceLock<HostEffects>,
 }
 
 impl<'a> Change<'a> {
@@ -74,16 +74,16 @@ impl Subject {
     }
 
     /// Whether a change explains a new answer. `here`: it was made on the host that answers.
-    fn blame(&self, makes: &Makes, here: bool) -> Blame {
+    fn blame(&self, makes: &HostEffects, here: bool) -> Blame {
         let is_below = |path: &str, folder: &str| path.strip_prefix(folder).is_some_and(|rest| rest.starts_with('/'));
         let overlap = |one: &str, other: &str| one == other || is_below(one, other) || is_below(other, one);
         match (self, &makes.reach) {
             (Self::Service(name), _) if here && makes.service_name() == Some(name) => Blame::Own,
             (Self::Path(path) | Self::Store(path), _) if here && makes.takes_away(path) => Blame::Own,
-            (Self::Path(path), Affects::Paths(own)) if here && own.contains(path) => Blame::Own,
-            (Self::Path(path), Affects::Paths(own)) if !own.iter().any(|own| overlap(own, path)) => Blame::Others,
-            (Self::Store(_), Affects::Paths(_)) if makes.removes.is_none() => Blame::Others,
-            (Self::Service(_) | Self::Running, Affects::Paths(_) | Affects::AnyPath) => Blame::Others,
+            (Self::Path(path), EffectReach::Paths(own)) if here && own.contains(path) => Blame::Own,
+            (Self::Path(path), EffectReach::Paths(own)) if !own.iter().any(|own| overlap(own, path)) => Blame::Others,
+            (Self::Store(_), EffectReach::Paths(_)) if makes.removes.is_none() => Blame::Others,
+            (Self::Service(_) | Self::Running, EffectReach::Paths(_) | EffectReach::AnyPath) => Blame::Others,
             _ => Blame::Unclear,
         }
     }
@@ -149,13 +149,13 @@ impl<'a> Recheck<'a> {
         self.changes(self.position(&ground.aged.first().unwrap_or(&ground.step).path), &ground.pass)
     }
 
-    fn makes<'c>(&self, change: &'c Change<'_>) -> &'c Makes {
+    fn makes<'c>(&self, change: &'c Change<'_>) -> &'c HostEffects {
         change.makes.get_or_init(|| self.render(change))
     }
 
-    fn render(&self, change: &Change<'_>) -> Makes {
+    fn render(&self, change: &Change<'_>) -> HostEffects {
         let (Body::Action(action), Some(placement)) = (&change.step.body, &change.placement) else {
-            return Makes::default();
+            return HostEffects::default();
         };
         let at = self.run.progress.loops.place_of(self.at, change.step, change.item);
         let ready = at.prepare(&**action, change.step, [placement]).ok().and_then(|mut all| all.pop());
@@ -165,7 +165,7 @@ impl<'a> Recheck<'a> {
     /// Whether a change does more than write files: it may stop a server, or take its data away.
     fn disturbs(&self, change: &Change<'_>) -> bool {
         let makes = self.makes(change);
-        makes.reach == Affects::Anything || makes.removes.is_some()
+        makes.reach == EffectReach::Anything || makes.removes.is_some()
     }
 
     /// Whether the run has begun the way on which a ground has advice.
@@ -221,9 +221,9 @@ mod tests {
     #[test]
     fn blame_needs_the_same_thing_or_none() {
         let path = |path: &str| Subject::Path(path.to_owned());
-        let (write, command) = (Makes::paths("/srv/raft/peers", ["/srv/raft/peers"]), Makes::default());
-        let moved = Makes::paths("/srv/raft", ["/srv/raft", "/srv/old"]).removing("/srv/raft");
-        let (stop, web) = (Makes::service("web", false), Subject::Service("web".to_owned()));
+        let (write, command) = (HostEffects::paths("/srv/raft/peers", ["/srv/raft/peers"]), HostEffects::default());
+        let moved = HostEffects::paths("/srv/raft", ["/srv/raft", "/srv/old"]).removing("/srv/raft");
+        let (stop, web) = (HostEffects::service("web", false), Subject::Service("web".to_owned()));
         let log = Subject::Store("/srv/raft".to_owned());
         let rows = [
             (path("/srv/raft/peers"), &write, true, Blame::Own),

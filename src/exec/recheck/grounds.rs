@@ -8,7 +8,7 @@ use super::{Recheck, blame};
 use crate::walk::halt::Halt;
 use crate::walk::place::Place;
 use crate::walk::progress::changes;
-use refloat_action::guard::{Guard, GuardKind, Truth};
+use refloat_action::guard::{Guard, GuardKind, GuardTruth};
 use refloat_event::{Opening, Phase, RunState, SkipReason, StepOutcome};
 use refloat_runbook::{Body, Judge, Runbook, Step, Use, is_live, names_in};
 use refloat_template::{AnyText, Expr};
@@ -259,7 +259,7 @@ impl<'a> Recheck<'a> {
         let at = self.at.with(self.at.scope.around(&step.path));
         for host in done.chunks(1) {
             let judged = self.run.guards().judge_once(&at, &step.no_return, step, host).await?;
-            if judged.iter().all(|judgement| judgement.verdict != Truth::Fails) {
+            if judged.iter().all(|judgement| judgement.verdict != GuardTruth::Fails) {
                 return Ok(true);
             }
         }

@@ -11,7 +11,7 @@ use crate::resume::outputs::HIDDEN;
 use crate::walk::halt::Halt;
 use crate::walk::place::Place;
 use crate::walk::{hosts_with, when};
-use refloat_action::guard::{Guard, GuardKind, Judgement, Truth};
+use refloat_action::guard::{Guard, GuardJudgement, GuardKind, GuardTruth};
 use refloat_event::Phase;
 use refloat_runbook::{Body, Judge, Reach, Step, is_live};
 
@@ -19,13 +19,13 @@ use refloat_runbook::{Body, Judge, Reach, Step, is_live};
 struct Judged<'a> {
     guard: &'a Guard,
     at: Place,
-    judgement: Judgement,
+    judgement: GuardJudgement,
 }
 
 impl Judged<'_> {
     /// The hosts that speak against the guard; `None` stands for all together.
     fn against(&self) -> Vec<Option<&str>> {
-        let seen = self.judgement.seen.iter().filter(|seen| seen.verdict != Truth::Holds);
+        let seen = self.judgement.seen.iter().filter(|seen| seen.verdict != GuardTruth::Holds);
         let hosts: Vec<_> = seen.map(|seen| seen.host.as_deref()).collect();
         if hosts.is_empty() { vec![None] } else { hosts }
     }
@@ -46,7 +46,7 @@ impl<'a> Recheck<'a> {
             .judge_each(ground, &is_due)
             .await?
             .into_iter()
-            .partition(|judged| judged.judgement.verdict == Truth::Holds);
+            .partition(|judged| judged.judgement.verdict == GuardTruth::Holds);
         let mut findings = vec![Finding::Held(held.into_iter().map(|judged| judged.judgement).collect())];
         for alike in broken.chunk_by(|one, next| std::ptr::eq(one.guard, next.guard)) {
             let changes = self.changes_since_held(ground, alike[0].guard);
@@ -90,7 +90,7 @@ impl<'a> Recheck<'a> {
         self.read_again(&grounds).await?;
         for ground in &grounds {
             let judged = self.judge_each(ground, &|guard| is_live(guard) || !ground.inspects()).await?;
-            for broken in judged.iter().filter(|judged| judged.judgement.verdict != Truth::Holds) {
+            for broken in judged.iter().filter(|judged| judged.judgement.verdict != GuardTruth::Holds) {
                 gaps.settle(broken.against().into_iter().map(|host| broken.key(ground.step, host)));
             }
             gaps.judge_before(&ground.step.path, &self.step.path);
@@ -175,7 +175,9 @@ impl<'a> Recheck<'a> {
         match (&judged.guard.kind, judged.guard.probe()) {
             _ if lacks_secret && self.run.is_careful(self.step) => Blame::Unclear,
             (_, Some(probe)) => self.blame_probe(&judged.at, probe, host, changes),
-            (GuardKind::Down(_), _) if judged.judgement.verdict == Truth::Fails => self.blame_open_port(host, changes),
+            (GuardKind::Down(_), _) if judged.judgement.verdict == GuardTruth::Fails => {
+                self.blame_open_port(host, changes)
+            }
             (GuardKind::Down(_) | GuardKind::Up(_), _) if changes.is_empty() => Blame::Others,
             (GuardKind::Down(_) | GuardKind::Up(_), _) => Blame::Unclear,
             _ => self.blame_readings(ground, host, changes),
@@ -183,11 +185,13 @@ impl<'a> Recheck<'a> {
     }
 
     /// Shows what a guard saw when it held, what it sees now, and what the run has done in between.
-    fn both_readings(&self, ground: &Ground<'_>, now: &Judgement, changes: &[Change<'_>]) -> String {
+    fn both_readings(&self, ground: &Ground<'_>, now: &GuardJudgement, changes: &[Change<'_>]) -> String {
         let (step, run) = (ground.step, self.run);
         let then = run.log.with_state(|state| {
             let is_against = |host: &Option<String>| {
-                now.seen.iter().any(|seen| seen.verdict != Truth::Holds && (seen.host == *host || seen.host.is_none()))
+                now.seen
+                    .iter()
+                    .any(|seen| seen.verdict != GuardTruth::Holds && (seen.host == *host || seen.host.is_none()))
             };
             let guard = run.redactor().redact(&now.guard);
             let seen =

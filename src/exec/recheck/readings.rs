@@ -11,7 +11,7 @@ use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
 use crate::walk::when;
 use refloat_action::ControllerAction;
-use refloat_action::inspect::Inspect;
+use refloat_action::inspect::InspectStep;
 use refloat_action::probe::Probe;
 use refloat_plan::View;
 use refloat_runbook::{Body, Step};
@@ -88,7 +88,7 @@ impl Recheck<'_> {
         }
     }
 
-    async fn inspect(&self, at: &Place, inspect: &Inspect, step: &Step, host: Option<&str>) -> Result<(), Stop> {
+    async fn inspect(&self, at: &Place, inspect: &InspectStep, step: &Step, host: Option<&str>) -> Result<(), Stop> {
         let found = match Given::of(at, inspect, host) {
             Ok(given) => self.run.inspect(at, inspect, step, given).await,
             Err(error) => Err(Stop::bad_expression(error.to_string())),

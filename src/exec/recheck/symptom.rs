@@ -15,7 +15,7 @@ use crate::run::Run;
 use crate::walk::halt::Stop;
 use crate::walk::place::Place;
 use crate::walk::{hosts_with, when};
-use refloat_action::guard::{self, Guard, Judgement, Seen, Truth};
+use refloat_action::guard::{self, Guard, GuardJudgement, GuardObservation, GuardTruth};
 use refloat_base::patience::stretch;
 use refloat_event::{Note, Opening, Phase, RunState, StepOutcome, Symptom};
 use refloat_inventory::{HostName, Selector};
@@ -30,15 +30,15 @@ const WITHIN: Duration = Duration::from_secs(30);
 
 /// What a `symptom` step says now, for one item or batch.
 struct Answer {
-    truth: Truth,
+    truth: GuardTruth,
     /// The words before what was seen: the item, or why nothing was seen.
     lead: String,
-    seen: Vec<Seen>,
+    seen: Vec<GuardObservation>,
 }
 
 impl Answer {
     fn unknown(why: impl Into<String>) -> Self {
-        Self { truth: Truth::Unknown, lead: why.into(), seen: Vec::new() }
+        Self { truth: GuardTruth::Unknown, lead: why.into(), seen: Vec::new() }
     }
 }
 
@@ -49,8 +49,8 @@ struct Asked<'a> {
 }
 
 impl Asked<'_> {
-    fn truth(&self) -> Truth {
-        self.answers.iter().map(|answer| answer.truth).min().unwrap_or(Truth::Unknown)
+    fn truth(&self) -> GuardTruth {
+        self.answers.iter().map(|answer| answer.truth).min().unwrap_or(GuardTruth::Unknown)
     }
 }
 
@@ -89,21 +89,22 @@ impl Run {
                 outages.insert(outage, asked);
             }
         }
-        let left: Vec<Asked<'_>> = outages.into_values().filter(|asked| asked.truth() != Truth::Fails).collect();
+        let left: Vec<Asked<'_>> = outages.into_values().filter(|asked| asked.truth() != GuardTruth::Fails).collect();
         let Some(worst) = left.iter().min_by_key(|asked| asked.truth()) else { return Ok(()) };
-        let symptom = if worst.truth() == Truth::Holds { Symptom::Present } else { Symptom::Unknown };
-        let present =
-            self.tell(&left, Truth::Holds).map(|(name, seen)| format!("the symptom {name} is still there: {seen}"));
+        let symptom = if worst.truth() == GuardTruth::Holds { Symptom::Present } else { Symptom::Unknown };
+        let present = self
+            .tell(&left, GuardTruth::Holds)
+            .map(|(name, seen)| format!("the symptom {name} is still there: {seen}"));
         let unknown = self
-            .tell(&left, Truth::Unknown)
+            .tell(&left, GuardTruth::Unknown)
             .map(|(name, seen)| format!("cannot tell whether the symptom {name} is gone: {seen}"));
         let text = self.redactor().redact(present.chain(unknown).collect::<Vec<_>>().join("; "));
         self.record([Note::Lingers { of: worst.step.path.clone(), symptom }.in_step(None, text)]).await
     }
 
     /// The name of each symptom with this answer, and what was seen of it in all its passes.
-    fn tell(&self, left: &[Asked<'_>], truth: Truth) -> impl Iterator<Item = (String, String)> + use<> {
-        let mut all: IndexMap<String, IndexMap<&str, Vec<&Seen>>> = IndexMap::new();
+    fn tell(&self, left: &[Asked<'_>], truth: GuardTruth) -> impl Iterator<Item = (String, String)> + use<> {
+        let mut all: IndexMap<String, IndexMap<&str, Vec<&GuardObservation>>> = IndexMap::new();
         for Asked { step, answers } in left {
             for answer in answers.iter().filter(|answer| answer.truth == truth) {
                 all.entry(self.symptom_name(step)).or_default().entry(&answer.lead).or_default().extend(&answer.seen);
@@ -244,7 +245,7 @@ fn held(state: &RunState, step: &Step) -> Vec<Opening> {
 }
 
 /// Combines the judgements of a step: the symptom is there if all guards hold on some host.
-fn answer(items: Option<&Items>, judgements: &[Judgement]) -> Option<Answer> {
+fn answer(items: Option<&Items>, judgements: &[GuardJudgement]) -> Option<Answer> {
     let truth_on = |host: &Option<String>| {
         judgements
             .iter()
@@ -255,10 +256,11 @@ fn answer(items: Option<&Items>, judgements: &[Judgement]) -> Option<Answer> {
     let is_by_host = judgements.iter().any(|judgement| judgement.about.is_some());
     let places = judgements.iter().filter(|judgement| judgement.about.is_some() == is_by_host);
     let truth = places.filter_map(|judgement| truth_on(&judgement.about)).min()?;
-    let tells = |judgement: &&Judgement| {
+    let tells = |judgement: &&GuardJudgement| {
         judgement.verdict == truth && (judgement.about.is_none() || truth_on(&judgement.about) == Some(truth))
     };
-    let seen: Vec<Seen> = judgements.iter().filter(tells).flat_map(|judgement| &judgement.seen).cloned().collect();
+    let seen: Vec<GuardObservation> =
+        judgements.iter().filter(tells).flat_map(|judgement| &judgement.seen).cloned().collect();
     // hosts may have different items
     let is_meant = |host: &String| {
         host.is_empty() || seen.iter().any(|observation| observation.host.as_ref().is_none_or(|on| on == host))

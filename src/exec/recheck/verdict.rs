@@ -9,7 +9,7 @@ use crate::gates::parts::{AddedLines, composed};
 use crate::guards::{failures, no_longer_holds, unmet_code};
 use crate::operator::{Expects, Question};
 use crate::walk::halt::{Halt, Stop, StopKind};
-use refloat_action::guard::{Judgement, Truth};
+use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_base::digest::Digest;
 use refloat_base::reason::Reason;
 use refloat_event::QuestionKind;
@@ -21,9 +21,9 @@ const SHOWN: usize = 5;
 
 pub(super) enum Finding<'a> {
     /// Guards that still hold.
-    Held(Vec<Judgement>),
+    Held(Vec<GuardJudgement>),
     /// A guard of this step fails, and not because of the run.
-    Broken(&'a Step, Judgement),
+    Broken(&'a Step, GuardJudgement),
     Doubt(Doubt),
     Loss(Loss<'a>),
 }
@@ -51,7 +51,7 @@ pub(super) struct Loss<'a> {
 impl Recheck<'_> {
     pub(super) async fn decide(&self, findings: Vec<Finding<'_>>) -> Result<(), Halt> {
         let (mut doubts, mut losses) = (Vec::new(), Vec::new());
-        let mut broken: IndexMap<&str, (&Step, Vec<Judgement>)> = IndexMap::new();
+        let mut broken: IndexMap<&str, (&Step, Vec<GuardJudgement>)> = IndexMap::new();
         let guards = self.run.guards();
         for finding in findings {
             match finding {
@@ -82,10 +82,10 @@ impl Recheck<'_> {
         }
     }
 
-    async fn refusal(&self, broken: &[(&Step, Vec<Judgement>)]) -> Stop {
-        let why = |(step, judgements): &(&Step, Vec<Judgement>)| {
+    async fn refusal(&self, broken: &[(&Step, Vec<GuardJudgement>)]) -> Stop {
+        let why = |(step, judgements): &(&Step, Vec<GuardJudgement>)| {
             let is_symptom = matches!(step.body, Body::Judge(Judge::Symptom, _));
-            let lead = match judgements.iter().any(|judgement| judgement.verdict == Truth::Fails) {
+            let lead = match judgements.iter().any(|judgement| judgement.verdict == GuardTruth::Fails) {
                 _ if !is_symptom || self.names_in_still(self.step, step) => no_longer_holds(step),
                 true => "the outage of this run has ended or changed".to_owned(),
                 false => "the outage of this run may have ended".to_owned(),

@@ -10,7 +10,7 @@ use crate::operator::prompts::on_failure;
 use crate::run::Run;
 use crate::walk::halt::{Stop, StopKind};
 use crate::walk::place::{Place, Redo, is_within};
-use refloat_action::Effect;
+use refloat_action::RerunEffect;
 use refloat_base::reason::Code;
 use refloat_event::{Phase, RunState, UnitState};
 use refloat_runbook::{Body, Step};
@@ -18,8 +18,8 @@ use refloat_runbook::{Body, Step};
 /// A unit that was to change a host, with its step.
 pub(super) type Work<'a> = (&'a Step, &'a UnitState);
 
-pub(super) fn effect(step: &Step) -> Effect {
-    if let Body::Action(action) = &step.body { action.effect() } else { Effect::Reads }
+pub(super) fn effect(step: &Step) -> RerunEffect {
+    if let Body::Action(action) = &step.body { action.effect() } else { RerunEffect::Reads }
 }
 
 fn ended_well(unit: &UnitState) -> bool {
@@ -29,7 +29,7 @@ fn ended_well(unit: &UnitState) -> bool {
 /// The last attempts in some steps for one item and batch, oldest first.
 pub(super) fn work_in<'a>(state: &'a RunState, at: &Place, within: &'a [Step]) -> Vec<Work<'a>> {
     let mut steps = std::collections::HashMap::new();
-    for step in within.iter().flat_map(Step::and_inside).filter(|step| effect(step) != Effect::Reads) {
+    for step in within.iter().flat_map(Step::and_inside).filter(|step| effect(step) != RerunEffect::Reads) {
         let openings = state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.openings);
         let here = openings.filter(|opening| opening.pass.starts_with(&at.pass));
         steps.extend(here.flat_map(|opening| &opening.units).map(|key| (key, step)));
@@ -90,8 +90,10 @@ impl Run {
             ended_well(unit) && !state.is_undone(&unit.start.unit) && may_take(step) && !is_skipped(step)
         };
         let before = || work[..release].iter().filter(stands);
-        let once: IndexSet<&str> =
-            before().filter(|(step, _)| effect(step) == Effect::Once).map(|(step, _)| step.path.as_str()).collect();
+        let once: IndexSet<&str> = before()
+            .filter(|(step, _)| effect(step) == RerunEffect::Once)
+            .map(|(step, _)| step.path.as_str())
+            .collect();
         let (run, (last, unit)) = (self.log.run(), work[release]);
         let refuse = |why: String| Stop::new(StopKind::Unready, Code::ActionBlocked, why);
         if unit.end.is_none() && again.goes_on() && before().next().is_some() {
@@ -123,7 +125,7 @@ impl Run {
         }
         redo.add_units(before());
         // a wait shows that a lock or drain has taken effect
-        let repeats = |step: &Step| effect(step) != Effect::Reads || matches!(step.body, Body::Wait(_));
+        let repeats = |step: &Step| effect(step) != RerunEffect::Reads || matches!(step.body, Body::Wait(_));
         let inside = group.members().iter().flat_map(Step::and_inside);
         redo.add_steps(inside.filter(|step| step.and_inside().into_iter().any(repeats)));
         Ok(())

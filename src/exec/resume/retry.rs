@@ -10,13 +10,13 @@ use super::reentry::{Work, effect, work_in};
 use crate::after::next::has_to_retry;
 use crate::run::Run;
 use crate::walk::place::{Place, Redo, is_within};
-use refloat_action::Effect;
+use refloat_action::RerunEffect;
 use refloat_event::{Opening, Outcome, Phase, RunState, SkipReason, StepOutcome, Unit};
 use refloat_runbook::{Body, OnFailure, Step};
 
 /// Whether an action makes its host match a description, and so finds out by itself if it has anything to do.
 fn describes_state(step: &Step) -> bool {
-    effect(step) == Effect::Idempotent && !["run", "http"].contains(&step.body.key())
+    effect(step) == RerunEffect::Idempotent && !["run", "http"].contains(&step.body.key())
 }
 
 /// The steps that an `on_failure` has undone, in one pass.
@@ -170,7 +170,7 @@ impl<'a> Undone<'a> {
         for member in own.rev().take_while(|member| !member.and_inside().into_iter().any(stands)) {
             redo.add_steps(member.and_inside().into_iter());
             let is_harmless =
-                |(step, _): &&Work<'_>| is_within(&step.path, &member.path) && effect(step) == Effect::Idempotent;
+                |(step, _): &&Work<'_>| is_within(&step.path, &member.path) && effect(step) == RerunEffect::Idempotent;
             redo.add_units(self.work.iter().filter(is_harmless));
         }
     }

@@ -11,7 +11,7 @@ use crate::units::{Attempt, Done, Part, keep_outputs, stop_of};
 use crate::walk::driver::Ended;
 use crate::walk::halt::{Halt, Stop, StopKind, add};
 use crate::walk::place::Place;
-use refloat_action::{Action, Effect, Logs};
+use refloat_action::{Action, LogsToMark, RerunEffect};
 use refloat_base::reason::{Code, Reason};
 use refloat_journal::JournalError;
 use refloat_runbook::Step;
@@ -47,7 +47,7 @@ impl Run {
         if let Way::Skip(why) = self.prompts().confirm_step(at, action, step, &fresh, begun.is_empty()).await? {
             return Ok(Ended::Skipped(why));
         }
-        if !fresh.is_empty() && action.effect() != Effect::Reads {
+        if !fresh.is_empty() && action.effect() != RerunEffect::Reads {
             Box::pin(self.gates().approve_first_change(at, step)).await?;
         }
         let hosts = [begun, new].concat();
@@ -76,9 +76,9 @@ impl Run {
         let acting = attempts.iter().filter(|_| !elsewhere).map(|attempt| attempt.placement.subject.clone());
         let mut watching = self.watch(at, step, &hosts, &acting.collect::<Vec<_>>()).await?;
         let parts = self.units().begin(at, action, step, &attempts, ready, begun).await?;
-        let logs: Vec<Logs> = parts.iter().map(|part| watching.logs(&part.placement.subject)).collect();
+        let logs: Vec<LogsToMark> = parts.iter().map(|part| watching.logs(&part.placement.subject)).collect();
         // an action that waits for a state can stop early when its log shows a forbidden line
-        let waits = action.effect() == Effect::Idempotent;
+        let waits = action.effect() == RerunEffect::Idempotent;
         let cuts: Cuts = hosts.iter().filter(|_| waits).map(|host| (host.clone(), CancellationToken::new())).collect();
         let work = join_all(parts.iter().zip(logs).map(|(part, logs)| {
             let cut = cuts.get(&part.placement.subject).cloned().unwrap_or_default();
@@ -163,7 +163,7 @@ impl Run {
     ) -> Result<Vec<bool>, Halt> {
         let acts = !fresh.is_empty() || !asked.is_empty();
         let hosts: Vec<String> = fresh.iter().chain(asked).map(|turn| turn.placement.subject.clone()).collect();
-        if acts && action.effect() != Effect::Reads {
+        if acts && action.effect() != RerunEffect::Reads {
             // before the lock, so that a refused run takes no host over
             if asked.is_empty() {
                 Box::pin(self.recheck(at, step, &hosts, &[])).await?;
@@ -176,13 +176,13 @@ impl Run {
         let claimed = self.units().claimed(at, step, asked).await;
         let unclaimed = || asked.iter().zip(&claimed).filter(|(_, claimed)| !**claimed).map(|(attempt, _)| attempt);
         if !fresh.is_empty() || claimed.contains(&false) {
-            if !asked.is_empty() && action.effect() != Effect::Reads {
+            if !asked.is_empty() && action.effect() != RerunEffect::Reads {
                 let unstarted: Vec<_> = unclaimed().map(|attempt| attempt.unit.key()).collect();
                 Box::pin(self.recheck(at, step, &hosts, &unstarted)).await?;
             }
             self.guards().recheck_still(at, step).await?;
         }
-        if action.effect() != Effect::Reads {
+        if action.effect() != RerunEffect::Reads {
             let hosts: Vec<&str> =
                 fresh.iter().chain(unclaimed()).map(|turn| turn.placement.executor.as_str()).collect();
             Box::pin(self.guards().require_stopped(at, step, &hosts)).await?;

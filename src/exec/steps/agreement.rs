@@ -3,13 +3,13 @@
 use std::collections::HashMap;
 
 use crate::walk::halt::{Halt, Stop, StopKind};
-use refloat_action::Ready;
+use refloat_action::PreparedAction;
 use refloat_action::check::normal;
 use refloat_action::fleet::Placement;
 use refloat_base::reason::{Code, Reason};
 
 /// Refuses contents that should be identical and are not, and hosts that would overwrite each other.
-pub(crate) fn agree<'a>(ready: impl Iterator<Item = (&'a Placement, &'a dyn Ready)>) -> Result<(), Halt> {
+pub(crate) fn agree<'a>(ready: impl Iterator<Item = (&'a Placement, &'a dyn PreparedAction)>) -> Result<(), Halt> {
     let ready: Vec<_> = ready.collect();
     match difference(&ready).or_else(|| collision(&ready)) {
         Some(why) => Err(Stop::of(StopKind::Refused, why).into()),
@@ -18,7 +18,7 @@ pub(crate) fn agree<'a>(ready: impl Iterator<Item = (&'a Placement, &'a dyn Read
 }
 
 /// Enforces `identical: true`.
-fn difference(ready: &[(&Placement, &dyn Ready)]) -> Option<Reason<String>> {
+fn difference(ready: &[(&Placement, &dyn PreparedAction)]) -> Option<Reason<String>> {
     let mut digests = ready.iter().filter_map(|(placement, ready)| Some((placement, ready.identical()?)));
     let (first, wanted) = digests.next()?;
     let (other, digest) = digests.find(|(_, digest)| *digest != wanted)?;
@@ -28,7 +28,7 @@ fn difference(ready: &[(&Placement, &dyn Ready)]) -> Option<Reason<String>> {
 }
 
 /// Finds two hosts that would write different things to one path at the same time, by `run_on`.
-pub(crate) fn collision(ready: &[(&Placement, &dyn Ready)]) -> Option<Reason<String>> {
+pub(crate) fn collision(ready: &[(&Placement, &dyn PreparedAction)]) -> Option<Reason<String>> {
     let mut writers = HashMap::new();
     ready.iter().find_map(|(placement, ready)| {
         let (path, on) = (normal(&ready.writes()?), &placement.executor);

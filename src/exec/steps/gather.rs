@@ -13,7 +13,7 @@ use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
 use refloat_action::fleet::{Fleet as _, Placement};
 use refloat_action::guard;
-use refloat_action::probe::{Found, Heard, Lack, Probe, ProbeError};
+use refloat_action::probe::{NoAnswerReason, Probe, ProbeError, ProbeResult, RawProbeAnswer};
 use refloat_base::digest::Digest;
 use refloat_base::reason::Reason;
 use refloat_base::words::clip;
@@ -119,7 +119,7 @@ impl Run {
 pub(crate) struct Reading {
     /// In a look, a failure is an unknown value, and no error.
     pub(crate) value: Result<Value, ProbeError>,
-    pub(crate) heard: Option<Heard>,
+    pub(crate) heard: Option<RawProbeAnswer>,
     /// The command, if a look is only that, and so has no name.
     pub(crate) title: Option<String>,
     /// Why the probe did not succeed, also if it has a value.
@@ -183,9 +183,9 @@ impl Surface<'_> {
         Reading { value, heard: heard.filter(|_| self.step.show), title, trouble }
     }
 
-    fn value(&self, name: &str, probe: &Probe, host: &str, found: Found) -> Result<Value, ProbeError> {
+    fn value(&self, name: &str, probe: &Probe, host: &str, found: ProbeResult) -> Result<Value, ProbeError> {
         if !probe.keeps(&found) {
-            return Err(found.into_error(Lack::Absent));
+            return Err(found.into_error(NoAnswerReason::Absent));
         }
         if let Some(why) = probe.hidden_failure(&found) {
             return Err(ProbeError::Unasked(why));

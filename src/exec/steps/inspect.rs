@@ -9,7 +9,7 @@ use crate::run::Run;
 use crate::walk::halt::{Stop, StopKind};
 use crate::walk::place::Place;
 use refloat_action::fleet::{Fleet as _, Placement};
-use refloat_action::inspect::{Inspect, LinkAsker, revealed};
+use refloat_action::inspect::{InspectStep, LinkAsker, revealed};
 use refloat_action::{ControllerOutcome, clip, invalid};
 use refloat_base::reason::Reason;
 use refloat_inspect::backups::Backups;
@@ -48,7 +48,7 @@ fn known(value: &Value) -> Result<Json, EvalError> {
 
 impl Given {
     /// Takes the runbook's params and vars whose names the product knows. `subject` is the host of the step.
-    pub(crate) fn of(at: &Place, inspect: &Inspect, subject: Option<&str>) -> Result<Self, EvalError> {
+    pub(crate) fn of(at: &Place, inspect: &InspectStep, subject: Option<&str>) -> Result<Self, EvalError> {
         let read = |host: Option<&str>, path: [&str; 2]| {
             View::new(&at.scope, host, None).read(Base::Root, &path).map(|read| read.value).map_err(invalid)
         };
@@ -116,7 +116,7 @@ impl Run {
     pub(crate) async fn inspect(
         &self,
         at: &Place,
-        inspect: &Inspect,
+        inspect: &InspectStep,
         step: &Step,
         given: Given,
     ) -> Result<Found, Stop> {

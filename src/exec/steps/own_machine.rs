@@ -4,7 +4,7 @@ use serde_json::Value as Json;
 
 use crate::hosts;
 use crate::run::Run;
-use refloat_action::Login;
+use refloat_action::StepLogin;
 use refloat_action::inspect::LinkAsker;
 use refloat_base::BoxFuture;
 use refloat_base::span::Span;
@@ -23,7 +23,7 @@ impl Asker for OwnMachine<'_> {
             let address = hosts::address(&name, self.run.plan.inventory.host(&name));
             let link = self.run.hosts.transport.connect(&address).await;
             let link = link.map_err(|why| NoAnswer::Unknown(why.to_string()))?;
-            LinkAsker::new(link, Login::default(), self.span, None).ask(question, manner).await
+            LinkAsker::new(link, StepLogin::default(), self.span, None).ask(question, manner).await
         })
     }
 }

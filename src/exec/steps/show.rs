@@ -5,7 +5,7 @@
 use futures_util::future::try_join_all;
 use indexmap::IndexMap;
 
-use refloat_action::Printed;
+use refloat_action::ActionOutput;
 use refloat_action::probe::Probe;
 use refloat_base::secret::Redactor;
 use refloat_base::words::{count, shorten};
@@ -24,7 +24,7 @@ const LINES: usize = 25;
 const WIDTH: usize = 400;
 
 /// Records the diff and the output of an action on a host.
-pub(crate) async fn printed(log: &RunLog, step: &Step, host: &str, printed: &Printed) -> Result<(), JournalError> {
+pub(crate) async fn printed(log: &RunLog, step: &Step, host: &str, printed: &ActionOutput) -> Result<(), JournalError> {
     if let Some((path, diff)) = printed.diff.as_ref().filter(|_| !step.sensitive) {
         log.write([note(log, step, Shown { diff: true, ..origin(log, host, path) }, diff).await?]).await?;
     }

@@ -12,7 +12,7 @@ use crate::run::Run;
 use crate::units::{Attempt, Done, Part, keep_outputs, stop_of};
 use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
-use refloat_action::{Action, ActionError, Applied, Effect, Printed, Ready};
+use refloat_action::{Action, ActionError, ActionOutput, ActionResult, PreparedAction, RerunEffect};
 use refloat_base::patience::stretch;
 use refloat_base::reason::Code;
 use refloat_event::{QuestionKind, RunState};
@@ -30,7 +30,7 @@ impl Run {
         action: &dyn Action,
         step: &Step,
         attempt: &Attempt,
-        ready: Box<dyn Ready>,
+        ready: Box<dyn PreparedAction>,
     ) -> Result<(), Halt> {
         let (placement, host) = (&attempt.placement, attempt.placement.subject.as_str());
         let command = ready.command().ok_or_else(|| Stop::bad_expression("only `run` can have a terminal"))?;
@@ -55,7 +55,7 @@ impl Run {
                         if self.is_seen_done(at, step, attempt).await? {
                             continue;
                         }
-                        stop.next = self.ways_on(step, placement, Effect::Once);
+                        stop.next = self.ways_on(step, placement, RerunEffect::Once);
                     }
                     at.scope.outcome(&step.id.value, host, "failed");
                     return Err(stop.into());
@@ -88,10 +88,10 @@ impl Run {
 }
 
 /// The result of a command whose output nobody has kept. One that was run by hand has no exit code either.
-fn applied(exit: Option<i32>) -> Applied {
+fn applied(exit: Option<i32>) -> ActionResult {
     let nothing = ["stdout", "stderr", "value"].map(|name| (name, Value::Null));
     let result = Value::map([("exit", exit.map_or(Value::Null, Value::from))].into_iter().chain(nothing));
-    Applied { changed: true, result, printed: Printed::default(), artifact: None }
+    ActionResult { changed: true, result, printed: ActionOutput::default(), artifact: None }
 }
 
 /// "on db-1, as postgres".

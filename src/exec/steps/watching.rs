@@ -21,7 +21,7 @@ use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
 use crate::walk::progress::CursorError;
 use refloat_action::fleet::Placement;
-use refloat_action::{Logs, Output, known};
+use refloat_action::{LogsToMark, OutputText, known};
 use refloat_base::BoxFuture;
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
@@ -61,7 +61,7 @@ struct Active {
     /// The name of each expectation in reports, and whether it is a point of no return.
     entries: Vec<(String, bool)>,
     log: HashMap<String, String>,
-    logs: HashMap<String, Logs>,
+    logs: HashMap<String, LogsToMark>,
     lines: mpsc::Receiver<(String, Followed)>,
     /// Keeps `lines` open.
     _sender: mpsc::Sender<(String, Followed)>,
@@ -118,7 +118,7 @@ impl Run {
             let (noted, told) = oneshot::channel();
             // the action's request can note the position only on its own host
             if acting.contains(host) && from.at == *host {
-                logs.insert(host.clone(), Logs { sources: vec![from.source], noted: Some(noted) });
+                logs.insert(host.clone(), LogsToMark { sources: vec![from.source], noted: Some(noted) });
             } else {
                 let before = match self.changed_by(at, step, watch, host) {
                     Some(run) => {
@@ -255,8 +255,8 @@ impl Run {
 
     /// Wraps `logs` so that their positions are recorded before any follower reads from them. The positions then survive a crash
     /// of this process.
-    pub(crate) fn noting<'a>(&'a self, part: &Part<'_>, logs: Logs) -> (Logs, BoxFuture<'a, ()>) {
-        let Logs { sources, noted: Some(reader) } = logs else { return (logs, Box::pin(std::future::ready(()))) };
+    pub(crate) fn noting<'a>(&'a self, part: &Part<'_>, logs: LogsToMark) -> (LogsToMark, BoxFuture<'a, ()>) {
+        let LogsToMark { sources, noted: Some(reader) } = logs else { return (logs, Box::pin(std::future::ready(()))) };
         let (noted, told) = oneshot::channel::<Started>();
         let key = *part.writer.key();
         let noting = async move {
@@ -272,7 +272,7 @@ impl Run {
                 let _ = reader.send(started);
             }
         };
-        (Logs { sources, noted: Some(noted) }, Box::pin(noting))
+        (LogsToMark { sources, noted: Some(noted) }, Box::pin(noting))
     }
 
     /// Monotonic time, in the form that the matcher counts in.
@@ -283,7 +283,7 @@ impl Run {
 
 impl Watching {
     /// Takes the logs whose ends the action on a host must note.
-    pub(crate) fn logs(&mut self, host: &str) -> Logs {
+    pub(crate) fn logs(&mut self, host: &str) -> LogsToMark {
         self.0.as_mut().and_then(|active| active.logs.remove(host)).unwrap_or_default()
     }
 
@@ -346,7 +346,7 @@ impl Watching {
                             &step.id.value,
                             &found.host,
                             name,
-                            &Output::unless_replaced(value.as_str().into()),
+                            &OutputText::unless_replaced(value.as_str().into()),
                         );
                     }
                 }
@@ -562,7 +562,8 @@ pub(crate) fn groups_of<'a>(at: &Place, step: &Step, lines: impl IntoIterator<It
             let Some(value) = found.name(group) else { continue };
             // a line is redacted as a whole, so only the mask shows where a secret was
             let hidden = value.as_str().contains(MASK);
-            let value = if hidden { Value::unasked(HIDDEN) } else { Output::unless_replaced(value.as_str().into()) };
+            let value =
+                if hidden { Value::unasked(HIDDEN) } else { OutputText::unless_replaced(value.as_str().into()) };
             at.scope.output(&step.id.value, &matched.host, group, &value);
         }
     }

@@ -3,7 +3,7 @@
 use indexmap::IndexMap;
 
 use crate::walk::place::Place;
-use refloat_action::guard::{Judgement, Truth};
+use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_event::{EventKind, RunState};
 use refloat_journal::JournalError;
 use refloat_runbook::{Body, Step};
@@ -72,7 +72,7 @@ impl Undoer<'_> {
         let asked = asked.map(|(Point { step, item, .. }, host)| async move {
             let at = self.loops.place_of(at, step, *item);
             let judgements = self.guards.judge(&at, &step.no_return, step, std::slice::from_ref(host)).await;
-            judgements.is_ok_and(|judgements| worst(&judgements) == Truth::Holds)
+            judgements.is_ok_and(|judgements| worst(&judgements) == GuardTruth::Holds)
         });
         futures_util::future::join_all(asked.collect::<Vec<_>>()).await.contains(&true)
     }
@@ -106,17 +106,17 @@ impl Undoer<'_> {
                     continue;
                 }
             };
-            if worst(&judgements) != Truth::Fails {
+            if worst(&judgements) != GuardTruth::Fails {
                 self.guards.write_judgements(&step.path, &judgements).await?;
             }
             match worst(&judgements) {
                 // write a plain note: the author's message would say the opposite
-                Truth::Fails => {
+                GuardTruth::Fails => {
                     self.log.note(Some(&step.path), format!("{host}: not past the point of no return")).await?;
                 }
-                Truth::Unknown => drop(found.unknown.insert(host.clone(), seen(&judgements, Truth::Unknown))),
-                Truth::Holds => {
-                    let what = seen(&judgements, Truth::Holds);
+                GuardTruth::Unknown => drop(found.unknown.insert(host.clone(), seen(&judgements, GuardTruth::Unknown))),
+                GuardTruth::Holds => {
+                    let what = seen(&judgements, GuardTruth::Holds);
                     let (step, host, seen) =
                         (step.path.clone(), host.clone(), self.log.redactor().redact(what.clone()));
                     found.gone.insert(host.clone(), what);
@@ -129,18 +129,18 @@ impl Undoer<'_> {
 }
 
 /// Combines verdicts with a logical AND: a failure outweighs an unknown.
-fn worst(judgements: &[Judgement]) -> Truth {
-    judgements.iter().map(|judgement| judgement.verdict).max().unwrap_or(Truth::Fails)
+fn worst(judgements: &[GuardJudgement]) -> GuardTruth {
+    judgements.iter().map(|judgement| judgement.verdict).max().unwrap_or(GuardTruth::Fails)
 }
 
 /// Describes the observations with this verdict. For guards that hold, the author's message comes first.
-fn seen(judgements: &[Judgement], verdict: Truth) -> String {
+fn seen(judgements: &[GuardJudgement], verdict: GuardTruth) -> String {
     let judged = judgements.iter().filter(|judgement| judgement.verdict == verdict);
     let words = judged.map(|judgement| {
         let seen = judgement.seen.iter().filter(|seen| seen.verdict == verdict).map(|seen| seen.what.to_string());
         let seen = seen.collect::<Vec<_>>().join("; ");
         match &judgement.message {
-            Some(message) if verdict == Truth::Holds => format!("{}: {seen}", message.trim()),
+            Some(message) if verdict == GuardTruth::Holds => format!("{}: {seen}", message.trim()),
             _ => seen,
         }
     });

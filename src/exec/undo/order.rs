@@ -9,7 +9,7 @@ use std::collections::HashMap;
 use indexmap::{IndexMap, IndexSet};
 
 use crate::walk::place::is_within;
-use refloat_action::Ready;
+use refloat_action::PreparedAction;
 use refloat_action::fleet::Placement;
 use refloat_base::ids::UnitKey;
 use refloat_event::{Phase, RunState, UnitState};
@@ -33,7 +33,7 @@ impl UndoBatch<'_> {
     }
 
     /// Its action as the undo carries it out.
-    pub(super) fn for_undo(&self, action: Box<dyn Ready>) -> Box<dyn Ready> {
+    pub(super) fn for_undo(&self, action: Box<dyn PreparedAction>) -> Box<dyn PreparedAction> {
         action.with_repeat().filter(|_| self.repeats()).unwrap_or(action)
     }
 

@@ -8,7 +8,7 @@ use crate::resume::outputs;
 use crate::walk::halt::Halt;
 use crate::walk::place::Place;
 use refloat_action::fleet::Placement;
-use refloat_action::{Action, Ready};
+use refloat_action::{Action, PreparedAction};
 use refloat_base::digest::Digest;
 use refloat_base::ids::UnitKey;
 use refloat_base::reason::Code;
@@ -84,7 +84,7 @@ impl Undoer<'_> {
         back: &UndoBatch<'_>,
         placement: &Placement,
         keys: &[UnitKey],
-    ) -> Result<(Box<dyn Ready>, String), UndoError> {
+    ) -> Result<(Box<dyn PreparedAction>, String), UndoError> {
         if let Some(Err(error)) = self.hosts.links.get(&placement.executor) {
             return Err(error.clone().into());
         }

@@ -10,7 +10,7 @@ use crate::resume::outputs;
 use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
 use refloat_action::fleet::Placement;
-use refloat_action::{Action, Effect, Ready};
+use refloat_action::{Action, PreparedAction, RerunEffect};
 use refloat_base::reason::Code;
 use refloat_event::{Outcome, Phase, RunState, Stage, Unit, UnitState};
 use refloat_runbook::{Body, Step};
@@ -36,7 +36,7 @@ impl Preflight<'_> {
             Body::Action(action) if unit.start.unit.phase == Phase::Apply => Some(action.effect()),
             _ => None,
         };
-        let acts = |unit: &UnitState| effect(unit).is_some_and(|effect| effect != Effect::Reads);
+        let acts = |unit: &UnitState| effect(unit).is_some_and(|effect| effect != RerunEffect::Reads);
         let outcome = |step: &Step| {
             let known = state.step(&step.path, Phase::Apply)?;
             if let Stage::Closed { outcome, .. } = &known.stage {
@@ -51,7 +51,7 @@ impl Preflight<'_> {
         let pending = pending.filter(|step| outcome(step).is_none());
         let changes = |unit: &&UnitState| pending.is_some() && acts(unit);
         let in_doubt = |unit: &UnitState| {
-            unit.is_unresolved() && effect(unit) == Some(Effect::Once) && !state.is_undone(&unit.start.unit)
+            unit.is_unresolved() && effect(unit) == Some(RerunEffect::Once) && !state.is_undone(&unit.start.unit)
         };
         let mut hosts: IndexMap<&str, Vec<&UnitState>> = IndexMap::new();
         for unit in state.unsettled_units().filter(changes).chain(state.units().filter(|unit| in_doubt(unit))) {
@@ -151,7 +151,7 @@ impl Units<'_> {
 
     /// The boot IDs of attempts that must not run twice. After a reboot the host may have lost their records.
     pub(crate) fn boots(&self, action: &dyn Action, attempts: &[Attempt]) -> Vec<Option<String>> {
-        attempts.iter().map(|attempt| self.boot(attempt).filter(|_| action.effect() == Effect::Once)).collect()
+        attempts.iter().map(|attempt| self.boot(attempt).filter(|_| action.effect() == RerunEffect::Once)).collect()
     }
 
     /// The host's record of an attempt, if the host can be asked.
@@ -223,7 +223,7 @@ impl Units<'_> {
     pub(crate) async fn restage(
         &self,
         attempts: &mut [Attempt],
-        ready: &[Box<dyn Ready>],
+        ready: &[Box<dyn PreparedAction>],
         begun: &[bool],
     ) -> Result<(), Halt> {
         for ((attempt, ready), begun) in attempts.iter_mut().zip(ready).zip(begun) {

@@ -12,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 
 use refloat_action::fleet::Placement;
 use refloat_action::probe::ParseError;
-use refloat_action::{Action, ActionError, Applied, Effect, Logs, Printed, Ready};
+use refloat_action::{Action, ActionError, ActionOutput, ActionResult, LogsToMark, PreparedAction, RerunEffect};
 use refloat_base::BoxFuture;
 use refloat_base::clock::Clock;
 use refloat_base::digest::Digest;
@@ -53,7 +53,7 @@ pub(super) struct Attempt {
 /// A host's part of a step, rendered and permitted.
 pub(super) struct Part<'a> {
     pub(super) placement: &'a Placement,
-    pub(super) ready: Box<dyn Ready>,
+    pub(super) ready: Box<dyn PreparedAction>,
     pub(super) writer: HostWriter<'a>,
     /// Whether an earlier process sent it, and the host has already claimed it.
     pub(super) begun: bool,
@@ -61,7 +61,7 @@ pub(super) struct Part<'a> {
     pub(super) since: Duration,
 }
 
-pub(super) type Done = Result<Applied, ActionError>;
+pub(super) type Done = Result<ActionResult, ActionError>;
 
 /// Starts units, awaits them, and records their outcomes.
 pub(super) struct Units<'a> {
@@ -170,7 +170,7 @@ impl<'a> Units<'a> {
         self.record_end(at, step, part, &done, millis, unbegun).await?;
         // drop output that is not parsed: it may be large, and every host has some
         let needed = step.parse.is_some();
-        Ok(done.map(|all| if needed { all } else { Applied { printed: Printed::default(), ..all } }))
+        Ok(done.map(|all| if needed { all } else { ActionResult { printed: ActionOutput::default(), ..all } }))
     }
 
     /// Records the output and the outcome. `untouched`: the host is as it was before.
@@ -183,7 +183,7 @@ impl<'a> Units<'a> {
         millis: u64,
         untouched: bool,
     ) -> Result<(), JournalError> {
-        let nothing = Printed::default();
+        let nothing = ActionOutput::default();
         let (outcome, outputs, printed) = match done {
             Ok(applied) => {
                 let outcome = if applied.changed { Outcome::Changed } else { Outcome::Ok };
@@ -243,7 +243,7 @@ impl<'a> Units<'a> {
             let text = format!("{}: a background process that it started still runs", part.writer.host());
             self.log.note(Some(&step.path), text).await?;
         }
-        if let Ok(Applied { artifact: Some((name, bytes)), .. }) = done {
+        if let Ok(ActionResult { artifact: Some((name, bytes)), .. }) = done {
             // make the name unique for each host and item
             let name = format!("{}.{}.{name}", part.placement.subject, &key.to_string()[..8]);
             let blob = self.log.artifact(name, bytes.clone()).await?;
@@ -321,7 +321,7 @@ impl<'a> Units<'a> {
     }
 
     /// Creates a writer that reports its progress to the live display.
-    fn writer(&self, link: &'a dyn Link, permit: Permit, ready: &dyn Ready) -> HostWriter<'a> {
+    fn writer(&self, link: &'a dyn Link, permit: Permit, ready: &dyn PreparedAction) -> HostWriter<'a> {
         let (log, key) = (self.log, *permit.key());
         HostWriter::new(link, permit).reading(self.hosts.source(ready, link)).telling(move |line| {
             log.activity().send_if_modified(|activity| match line {
@@ -341,7 +341,7 @@ impl<'a> Units<'a> {
         action: &dyn Action,
         step: &Step,
         attempts: &'a [Attempt],
-        ready: Vec<Box<dyn Ready>>,
+        ready: Vec<Box<dyn PreparedAction>>,
         begun: Vec<bool>,
     ) -> Result<Vec<Part<'a>>, Halt> {
         let boots = self.boots(action, attempts);
@@ -378,7 +378,7 @@ impl<'a> Units<'a> {
         step: &Step,
         placements: &[Placement],
     ) -> Result<(), Halt> {
-        if action.effect() != Effect::Reads {
+        if action.effect() != RerunEffect::Reads {
             self.locks.acquire(at, &step.path).await?;
         }
         let ready = at.prepare(action, step, placements)?;
@@ -392,7 +392,7 @@ impl<'a> Units<'a> {
         self.restage(&mut attempts, &ready, &begun).await?;
         let parts = self.begin(at, action, step, &attempts, ready, begun).await?;
         let ended = join_all(parts.iter().map(|part| {
-            let work = part.ready.apply(&part.writer, Logs::default());
+            let work = part.ready.apply(&part.writer, LogsToMark::default());
             self.perform(at, step, part, work, CancellationToken::new())
         }))
         .await;
@@ -413,7 +413,7 @@ pub(super) fn keep_outputs(
     at: &Place,
     step: &Step,
     host: &str,
-    applied: &Applied,
+    applied: &ActionResult,
 ) -> Result<(), Halt> {
     for (name, value) in outputs(at, step, host, applied)? {
         outputs::found(redactor, at, step, host, &name, value);
@@ -427,7 +427,7 @@ pub(super) fn millis_since(clock: &dyn Clock, began: Duration) -> u64 {
 }
 
 /// Evaluates a step's outputs on a host: the action's own, and those that `outputs` names.
-fn outputs(at: &Place, step: &Step, host: &str, applied: &Applied) -> Result<IndexMap<String, Value>, Stop> {
+fn outputs(at: &Place, step: &Step, host: &str, applied: &ActionResult) -> Result<IndexMap<String, Value>, Stop> {
     let mut all = match &applied.result {
         Value::Map(result) => IndexMap::clone(result),
         _ => IndexMap::new(),
@@ -441,7 +441,7 @@ fn outputs(at: &Place, step: &Step, host: &str, applied: &Applied) -> Result<Ind
             );
             return Err(Stop::new(StopKind::Failed, Code::BadOutput, why).on([host]));
         }
-        let output = refloat_action::Output::new(&applied.printed.stdout);
+        let output = refloat_action::OutputText::new(&applied.printed.stdout);
         let told = |why: ParseError| if step.sensitive { NOT_SHOWN.to_owned() } else { why.to_string() };
         let value = parse
             .read(&output)

@@ -7,7 +7,7 @@ use crate::run::Run;
 use crate::walk::halt::{Halt, Stop, StopKind, worse};
 use crate::walk::place::{Place, Redo};
 use refloat_action::fleet::Placement;
-use refloat_action::{ActionError, Effect};
+use refloat_action::{ActionError, RerunEffect};
 use refloat_base::reason::Code;
 use refloat_event::{EventKind, Outcome, RunState, Unit};
 use refloat_journal::RunLog;
@@ -32,22 +32,22 @@ pub(crate) enum ResumeDecision {
 }
 
 /// Decides by the last attempt. `first` is the unit's first attempt.
-pub(crate) fn turn(state: &RunState, first: &Unit, effect: Effect) -> ResumeDecision {
+pub(crate) fn turn(state: &RunState, first: &Unit, effect: RerunEffect) -> ResumeDecision {
     let Some(unit) = state.last_attempt(first) else { return ResumeDecision::Start(1) };
     let attempt = unit.start.unit.attempt;
     match unit.end.as_ref().map(|end| &end.outcome) {
         None => ResumeDecision::Ask(attempt),
         Some(_) if state.is_undone(&unit.start.unit) => ResumeDecision::Start(attempt + 1),
         Some(good @ (Outcome::Ok | Outcome::Changed | Outcome::Skipped { .. })) => match effect {
-            Effect::Reads => ResumeDecision::Start(attempt + 1),
-            Effect::Idempotent | Effect::Once => ResumeDecision::Done(good.name()),
+            RerunEffect::Reads => ResumeDecision::Start(attempt + 1),
+            RerunEffect::Idempotent | RerunEffect::Once => ResumeDecision::Done(good.name()),
         },
         Some(
             Outcome::Failed { .. } | Outcome::TimedOut { .. } | Outcome::Unreachable { .. } | Outcome::Cancelled { .. },
         ) => ResumeDecision::Start(attempt + 1),
         Some(Outcome::Unknown { .. }) => match effect {
-            Effect::Reads => ResumeDecision::Start(attempt + 1),
-            Effect::Idempotent | Effect::Once => ResumeDecision::Doubt(attempt),
+            RerunEffect::Reads => ResumeDecision::Start(attempt + 1),
+            RerunEffect::Idempotent | RerunEffect::Once => ResumeDecision::Doubt(attempt),
         },
     }
 }
@@ -77,7 +77,7 @@ impl Run {
         at: &Place,
         step: &Step,
         placements: Vec<Placement>,
-        effect: Effect,
+        effect: RerunEffect,
     ) -> Result<Turns, Halt> {
         let mut turns = Turns::default();
         for placement in placements {
@@ -114,7 +114,9 @@ impl Run {
                 ResumeDecision::Doubt(attempt) => match self.units().host_record(at, step, &nth(attempt)).await {
                     Some(Record::Running | Record::Ended { .. }) => turns.asked.push(nth(attempt)),
                     Some(Record::Never) => turns.fresh.push(nth(attempt + 1)),
-                    Some(Record::Lost) | None if effect == Effect::Idempotent => turns.fresh.push(nth(attempt + 1)),
+                    Some(Record::Lost) | None if effect == RerunEffect::Idempotent => {
+                        turns.fresh.push(nth(attempt + 1))
+                    }
                     Some(Record::Lost) | None => {
                         if !self.is_seen_done(at, step, &nth(attempt)).await? {
                             return Err(self.doubt(step, &placement, attempt).into());
@@ -168,13 +170,13 @@ impl Run {
         let why = format!("{placement}: attempt {attempt} may have run; retrying could apply it twice");
         let seen = if step.done_when.is_empty() { "" } else { "; its `done_when` does not hold now" };
         let stop = Stop::new(StopKind::Unknown, Code::OutcomeUnknown, format!("{why}{seen}"));
-        Stop { next: self.ways_on(step, placement, Effect::Once), ..stop }.on([placement.subject.clone()])
+        Stop { next: self.ways_on(step, placement, RerunEffect::Once), ..stop }.on([placement.subject.clone()])
     }
 
     /// Suggests how to resolve a unit with an unknown outcome.
-    pub(crate) fn ways_on(&self, step: &Step, placement: &Placement, effect: Effect) -> Vec<String> {
+    pub(crate) fn ways_on(&self, step: &Step, placement: &Placement, effect: RerunEffect) -> Vec<String> {
         let (path, run) = (&step.path, self.log.run());
-        if effect != Effect::Once {
+        if effect != RerunEffect::Once {
             return vec![format!("running it again is safe: refloat resume {run}")];
         }
         let unit = if placement.is_elsewhere() {
@@ -194,7 +196,7 @@ impl Units<'_> {
     /// Returns the unfinished attempt of a repeatable unit, or else its next attempt.
     pub(crate) fn next_attempt(&self, at: &Place, step: &Step, placement: &Placement) -> Attempt {
         let first = at.unit(self.log.run(), step, placement);
-        let attempt = match self.decide(at, &first, Effect::Reads) {
+        let attempt = match self.decide(at, &first, RerunEffect::Reads) {
             ResumeDecision::Start(attempt)
             | ResumeDecision::Ask(attempt)
             | ResumeDecision::Failed(attempt)
@@ -204,13 +206,13 @@ impl Units<'_> {
         Attempt { placement: placement.clone(), unit: Unit { attempt, ..first } }
     }
 
-    fn decide(&self, at: &Place, first: &Unit, effect: Effect) -> ResumeDecision {
+    fn decide(&self, at: &Place, first: &Unit, effect: RerunEffect) -> ResumeDecision {
         let turn = self.log.with_state(|state| turn(state, first, effect));
         match turn {
             ResumeDecision::Start(_) | ResumeDecision::Done(_) if self.was_for_another_batch(at, first) => {
                 ResumeDecision::Start(self.last_attempt(first) + 1)
             }
-            ResumeDecision::Start(now) if now > 1 && effect != Effect::Reads => {
+            ResumeDecision::Start(now) if now > 1 && effect != RerunEffect::Reads => {
                 self.earlier_decision(at, first, now - 1).unwrap_or(turn)
             }
             ResumeDecision::Done(_) => match (at.redo.units.get(first), self.last_attempt(first)) {
@@ -278,7 +280,7 @@ mod tests {
 
     use super::*;
 
-    fn after(outcomes: &[Option<Outcome>], effect: Effect) -> ResumeDecision {
+    fn after(outcomes: &[Option<Outcome>], effect: RerunEffect) -> ResumeDecision {
         let mut history = History::opened();
         history.step("fence", Phase::Apply, &["a"]);
         for (n, outcome) in (1..).zip(outcomes) {
@@ -298,16 +300,16 @@ mod tests {
         let failed = || Some(Outcome::Failed { reason: why() });
         let unknown = || Some(Outcome::Unknown { reason: why() });
         let rows = [
-            (vec![], Effect::Once, ResumeDecision::Start(1)),
-            (vec![None], Effect::Once, ResumeDecision::Ask(1)),
-            (vec![Some(Outcome::Changed)], Effect::Once, ResumeDecision::Done("changed")),
-            (vec![Some(Outcome::Ok)], Effect::Idempotent, ResumeDecision::Done("ok")),
-            (vec![Some(Outcome::Ok)], Effect::Reads, ResumeDecision::Start(2)),
-            (vec![failed()], Effect::Once, ResumeDecision::Start(2)),
-            (vec![failed(), None], Effect::Once, ResumeDecision::Ask(2)),
-            (vec![failed(), failed()], Effect::Once, ResumeDecision::Start(3)),
-            (vec![unknown()], Effect::Idempotent, ResumeDecision::Doubt(1)),
-            (vec![unknown()], Effect::Once, ResumeDecision::Doubt(1)),
+            (vec![], RerunEffect::Once, ResumeDecision::Start(1)),
+            (vec![None], RerunEffect::Once, ResumeDecision::Ask(1)),
+            (vec![Some(Outcome::Changed)], RerunEffect::Once, ResumeDecision::Done("changed")),
+            (vec![Some(Outcome::Ok)], RerunEffect::Idempotent, ResumeDecision::Done("ok")),
+            (vec![Some(Outcome::Ok)], RerunEffect::Reads, ResumeDecision::Start(2)),
+            (vec![failed()], RerunEffect::Once, ResumeDecision::Start(2)),
+            (vec![failed(), None], RerunEffect::Once, ResumeDecision::Ask(2)),
+            (vec![failed(), failed()], RerunEffect::Once, ResumeDecision::Start(3)),
+            (vec![unknown()], RerunEffect::Idempotent, ResumeDecision::Doubt(1)),
+            (vec![unknown()], RerunEffect::Once, ResumeDecision::Doubt(1)),
         ];
         for (outcomes, effect, expected) in rows {
             assert_eq!(after(&outcomes, effect), expected, "{outcomes:?} {effect:?}");

@@ -9,7 +9,7 @@ use indexmap::IndexSet;
 
 use crate::run::Run;
 use crate::steps::controller::merged_notes;
-use refloat_action::{ControllerOutcome, Ending};
+use refloat_action::{ControllerOutcome, RunEnding};
 use refloat_base::reason::Code;
 use refloat_event::{Closed, Note, Opening, RunState, Verdict};
 use refloat_runbook::Step;
@@ -20,7 +20,7 @@ use super::place::Place;
 
 /// The path of the `end` step that the walk has reached, and how it ends.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct End(Arc<OnceLock<(String, Ending)>>);
+pub(crate) struct End(Arc<OnceLock<(String, RunEnding)>>);
 
 impl End {
     /// The path of the step, once it is reached.
@@ -33,17 +33,17 @@ impl End {
     }
 
     pub(crate) fn is_hand_over(&self) -> bool {
-        self.0.get().is_some_and(|(_, ending)| *ending == Ending::HandedOver)
+        self.0.get().is_some_and(|(_, ending)| *ending == RunEnding::HandedOver)
     }
 
-    pub(crate) fn reach(&self, step: &str, ending: Ending) {
+    pub(crate) fn reach(&self, step: &str, ending: RunEnding) {
         self.0.get_or_init(|| (step.to_owned(), ending));
     }
 
     /// Takes over the end of a used runbook, if that is a hand-over.
     pub(crate) fn inherit(&self, inner: &Self) {
         if let Some(step) = inner.step().filter(|_| inner.is_hand_over()) {
-            self.reach(step, Ending::HandedOver);
+            self.reach(step, RunEnding::HandedOver);
         }
     }
 
@@ -62,14 +62,14 @@ impl Run {
         &self,
         at: &Place,
         step: &Step,
-        ending: Ending,
+        ending: RunEnding,
         said: &[(Option<&str>, ControllerOutcome)],
     ) -> Result<(), Halt> {
         let all = step.hosts.iter().flat_map(|hosts| at.scope.subjects(hosts).unwrap_or_default());
         let others: Vec<String> = all.filter(|host| !said.iter().any(|(on, _)| *on == Some(host))).collect();
         let hosts = said.iter().filter_map(|(host, _)| *host).collect::<Vec<_>>().join(", ");
         // `validate` refuses this where it knows that there are several hosts
-        if ending == Ending::Done && others.iter().any(|host| at.includes(host)) {
+        if ending == RunEnding::Done && others.iter().any(|host| at.includes(host)) {
             let why = format!("`end` as `done` holds only for {hosts}, and not for {}", others.join(", "));
             return Err(Stop::new(StopKind::Refused, Code::GuardFailed, why).into());
         }
@@ -80,7 +80,7 @@ impl Run {
             [one] if !others.is_empty() => format!("{hosts}: {one}"),
             several => several.join("\n"),
         };
-        let note = Note::Ended { handed_over: ending == Ending::HandedOver };
+        let note = Note::Ended { handed_over: ending == RunEnding::HandedOver };
         self.record([note.in_step(Some(&step.path), self.redactor().redact(text))]).await?;
         at.end.reach(&step.path, ending);
         Ok(())

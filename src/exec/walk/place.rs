@@ -6,7 +6,7 @@ use std::sync::Arc;
 use indexmap::{IndexMap, IndexSet};
 
 use refloat_action::fleet::Placement;
-use refloat_action::{Action, Holes, Login, Ready};
+use refloat_action::{Action, PlaceholderPolicy, PreparedAction, StepLogin};
 use refloat_base::ids::{RunId, UnitKey};
 use refloat_base::sync::Mutex;
 use refloat_event::{Phase, Unit};
@@ -203,9 +203,9 @@ impl Place {
         action: &dyn Action,
         step: &Step,
         placements: impl IntoIterator<Item = &'a Placement>,
-    ) -> Result<Vec<Box<dyn Ready>>, Halt> {
+    ) -> Result<Vec<Box<dyn PreparedAction>>, Halt> {
         let one = |placement: &Placement| {
-            plan::prepare(action, step, placement, &self.scope, Holes::No).map_err(|error| {
+            plan::prepare(action, step, placement, &self.scope, PlaceholderPolicy::No).map_err(|error| {
                 let stop = Stop::bad_expression(format!("{placement}: {error}"));
                 stop.on([placement.subject.as_str()]).into()
             })
@@ -228,7 +228,7 @@ impl Place {
     }
 
     /// The user, folder and environment of a step at a placement.
-    pub(crate) fn login(&self, step: &Step, placement: &Placement) -> Result<Login, EvalError> {
+    pub(crate) fn login(&self, step: &Step, placement: &Placement) -> Result<StepLogin, EvalError> {
         plan::surroundings(step, placement, &self.scope)
     }
 

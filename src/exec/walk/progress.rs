@@ -5,7 +5,7 @@ use std::collections::{HashMap, HashSet};
 use indexmap::{IndexMap, IndexSet};
 use tokio::time::Instant;
 
-use refloat_action::{Effect, ServiceChange};
+use refloat_action::{RerunEffect, ServiceChange};
 use refloat_base::sync::Mutex;
 use refloat_event::{Phase, RunState, UnitState};
 use refloat_plan::{Items, Plan, RunScope};
@@ -93,7 +93,7 @@ impl Loops {
 
 /// The units of the recovery that have changed a host, or may have.
 pub(crate) fn changes<'a>(plan: &Plan, state: &'a RunState) -> impl Iterator<Item = &'a UnitState> {
-    let acts = |step: &&Step| matches!(&step.body, Body::Action(action) if action.effect() != Effect::Reads);
+    let acts = |step: &&Step| matches!(&step.body, Body::Action(action) if action.effect() != RerunEffect::Reads);
     let acting = plan.runbook.all_steps().into_iter().filter(acts);
     let known: Vec<_> = acting.filter_map(|step| state.step(&step.path, Phase::Apply)).collect();
     let units = known.into_iter().flat_map(|known| &known.units).filter_map(|key| state.unit(key));

@@ -11,7 +11,7 @@ use indexmap::IndexMap;
 use crate::cancel::CancelLevel;
 use crate::guards::failures;
 use crate::run::Run;
-use refloat_action::guard::{Judgement, Truth};
+use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_base::reason::Code;
 use refloat_base::words::count;
 use refloat_event::{Left, Note, Outcome, Phase, RoundEnd, RunState};
@@ -200,8 +200,8 @@ impl Run {
         let (mut ends, mut told, mut not_yet) = (IndexMap::new(), Vec::new(), Vec::new());
         for (&host, judgements) in open.iter().zip(judged.await) {
             let judgements = judgements.map_err(|stop| here(stop.into()))?;
-            let holds = judgements.iter().all(|judgement| judgement.verdict == Truth::Holds);
-            let end = if judgements.iter().any(Judgement::is_mistaken) {
+            let holds = judgements.iter().all(|judgement| judgement.verdict == GuardTruth::Holds);
+            let end = if judgements.iter().any(GuardJudgement::is_mistaken) {
                 RoundEnd::Spent
             } else {
                 decide(holds, index, repeat.at_most, self.retries_failed() && recorded(host).is_some())
@@ -237,7 +237,7 @@ impl Run {
         Looping { step, repeat, .. }: &Looping<'_>,
         index: u32,
         hosts: IndexMap<String, RoundEnd>,
-        (told, not_yet): (&[Judgement], &[Judgement]),
+        (told, not_yet): (&[GuardJudgement], &[GuardJudgement]),
     ) -> Result<(), Halt> {
         if hosts.is_empty() {
             return Ok(());

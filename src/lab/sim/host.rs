@@ -10,7 +10,7 @@ use tokio::time::Instant;
 use super::description::{CommandResult, HostDescription, HttpResponse, PortState, ServiceState};
 use crate::times::Times;
 use refloat_action::registry;
-use refloat_action::simulated::{Call, Item, Machine, Service};
+use refloat_action::simulated::{ScriptCall, SimulatedFile, SimulatedMachine, SimulatedService};
 use refloat_base::diag::Diagnostics;
 use refloat_base::ids::UnitKey;
 use refloat_http::Target;
@@ -27,7 +27,7 @@ pub(super) struct Host {
     pub(super) address: String,
     pub(super) unreachable: bool,
     /// The host as actions and probes see it.
-    pub(super) machine: Machine,
+    pub(super) machine: SimulatedMachine,
     ports: IndexMap<u16, PortState>,
     http: IndexMap<String, HttpResponse>,
     pub(super) env: IndexMap<String, String>,
@@ -82,7 +82,7 @@ impl Host {
         // what is wrong with them was said when the test was read
         let nobody = Diagnostics::new();
         for (path, tree) in files {
-            match Item::decode(&tree, &nobody).flatten() {
+            match SimulatedFile::decode(&tree, &nobody).flatten() {
                 Some(item) => self.machine.files.put(&path, item),
                 None => self.machine.files.remove(&path),
             }
@@ -91,7 +91,7 @@ impl Host {
             match run {
                 Some(run) => self.machine.serve(
                     &name,
-                    Service {
+                    SimulatedService {
                         running: run == ServiceState::Running,
                         enabled: run != ServiceState::Disabled,
                         masked: run == ServiceState::Masked,
@@ -211,7 +211,7 @@ impl Host {
     }
 
     /// Answers one of the scripts of actions and probes.
-    pub(super) fn call(&mut self, call: &Call<'_>) -> Answer {
+    pub(super) fn call(&mut self, call: &ScriptCall<'_>) -> Answer {
         self.machine.listening = self.listening();
         registry::simulate(call, &mut self.machine)
     }

@@ -12,7 +12,7 @@ use super::description::PortState;
 use super::follow::{Followed, Following, Whole};
 use super::host::Host;
 use super::web::Served;
-use refloat_action::simulated::{Call, bad, good};
+use refloat_action::simulated::{ScriptCall, bad, good};
 use refloat_action::{REQUEST_SENT, typed};
 use refloat_base::BoxFuture;
 use refloat_base::clock::Clock as _;
@@ -49,8 +49,8 @@ impl SimLink {
         Self { hosts, name: name.to_owned(), facts }
     }
 
-    fn call<'a>(&self, call: &'a str, argv: Option<&'a Vec<String>>, user: Option<&'a str>) -> Call<'a> {
-        Call {
+    fn call<'a>(&self, call: &'a str, argv: Option<&'a Vec<String>>, user: Option<&'a str>) -> ScriptCall<'a> {
+        ScriptCall {
             name: call,
             args: argv.into_iter().flatten().map(String::as_str).collect(),
             stdin: &[],
@@ -91,7 +91,9 @@ impl SimLink {
             "ready" => self.ready(&host, ask.argv.as_deref().unwrap_or_default()),
             "fact" if let Some([key, subject]) = ask.argv.as_deref() => good(host.fact(key, subject)),
             "claimed" => bad(1, ""),
-            call => host.call(&Call { stdin: &ask.stdin, ..self.call(call, ask.argv.as_ref(), ask.user.as_deref()) }),
+            call => {
+                host.call(&ScriptCall { stdin: &ask.stdin, ..self.call(call, ask.argv.as_ref(), ask.user.as_deref()) })
+            }
         })
     }
 
@@ -127,7 +129,7 @@ impl SimLink {
             said(&mut host, &work.script, work.argv.as_ref())
         } else {
             let call = self.call(work.call, work.argv.as_ref(), work.user.as_deref());
-            host.call(&Call { stdin: &work.stdin, kept: &work.kept, ..call })
+            host.call(&ScriptCall { stdin: &work.stdin, kept: &work.kept, ..call })
         };
         let worked = answer.exit == if work.call == "request" { REQUEST_SENT } else { 0 };
         match &unit {

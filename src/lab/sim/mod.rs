@@ -21,7 +21,7 @@ use indexmap::IndexMap;
 use tokio::time::Instant;
 
 use crate::times::Times;
-use refloat_action::simulated::Item;
+use refloat_action::simulated::SimulatedFile;
 use refloat_base::BoxFuture;
 use refloat_base::clock::{Clock, Timestamp};
 use refloat_base::diag::Diagnostics;
@@ -200,7 +200,7 @@ impl Hook for Hosts {
 pub fn check(things: &HostDescription, diags: &Diagnostics) {
     let said = things.commands.values().flatten().flat_map(|said| said.files.values());
     for tree in things.files.values().chain(said) {
-        let _ = Item::decode(tree, diags);
+        let _ = SimulatedFile::decode(tree, diags);
     }
     for (name, tree) in things.facts.iter().filter_map(|(name, tree)| Some((name, tree.as_ref()?))) {
         refloat_action::probe::fact::check_described(name, tree, diags);

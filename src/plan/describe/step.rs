@@ -1,9 +1,9 @@
 //! Describes the steps of a runbook in sentences.
 
 use refloat_action::guard::Guard;
-use refloat_action::inspect::Inspect;
+use refloat_action::inspect::InspectStep;
 use refloat_action::probe::Probe;
-use refloat_action::{Description, seconds, written};
+use refloat_action::{ActionDescription, seconds, written};
 use refloat_inventory::Selector;
 use refloat_runbook::{
     Body, Judge, OnFailure, Pattern, Pick, Ranking, Reach, Repeat, Setting, Step, Sudo, Undo, UndoEntry, Use, Wait,
@@ -147,7 +147,7 @@ fn body(step: &Step, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Line>) {
         Body::Action(action) => told(action.describe(), lines),
         Body::Controller(action) => {
             told(action.describe(), lines);
-            if let Some(reasons) = action.inspection().map(Inspect::reasons).filter(|all| !all.is_empty()) {
+            if let Some(reasons) = action.inspection().map(InspectStep::reasons).filter(|all| !all.is_empty()) {
                 lines.push(say("Refuses if:"));
                 lines.extend(reasons.into_iter().map(|reason| Line::Point(reason.summary.to_owned())));
             }
@@ -188,7 +188,7 @@ fn body(step: &Step, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Line>) {
     }
 }
 
-fn told(Description { what, text }: Description, lines: &mut Vec<Line>) {
+fn told(ActionDescription { what, text }: ActionDescription, lines: &mut Vec<Line>) {
     lines.push(say(capital(&what) + if text.is_some() { ":" } else { "." }));
     lines.extend(text.map(Line::Text));
 }

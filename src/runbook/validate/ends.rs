@@ -1,6 +1,6 @@
 //! Refuses an `end` whose meaning is unclear, and warns of steps that it always cuts off.
 
-use refloat_action::Ending;
+use refloat_action::RunEnding;
 use refloat_template::{Expr, RefBase};
 
 use super::Check;
@@ -20,7 +20,7 @@ impl Check<'_> {
                 .error(code, step.id.span, format!("{what} cannot be used inside `{key}`"))
                 .and(group.id.span, format!("this group has `{key}`"))
                 .help(help);
-        } else if step.ending() == Some(Ending::Done) {
+        } else if step.ending() == Some(RunEnding::Done) {
             self.done_for_all(step, &around, size);
         }
         self.cuts_off(step, &around);

@@ -2,7 +2,7 @@
 
 use crate::{Body, Gate, Runbook, Step, Wants};
 use refloat_action::ScriptFile;
-use refloat_action::guard::{Guard, GuardKind, Members};
+use refloat_action::guard::{Guard, GuardKind, HostCondition};
 use refloat_action::probe::{Probe, ProbeKind};
 use refloat_base::diag::Diagnostic;
 use refloat_base::nearest::suggest;
@@ -144,7 +144,7 @@ impl Check<'_> {
         }
     }
 
-    fn members(&self, members: &Members, value: Option<&Expr>) {
+    fn members(&self, members: &HostCondition, value: Option<&Expr>) {
         let place = match &members.probe {
             Some(probe) => {
                 self.probe(probe, &NameScope::host());

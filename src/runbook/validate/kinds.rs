@@ -9,7 +9,7 @@ use std::ops::Range;
 use crate::gate::{ANSWER, Wants};
 use crate::model::{Body, Step};
 use crate::params::ValueType;
-use refloat_action::probe::{Parse, Probe, ProbeKind as Probed};
+use refloat_action::probe::{ParseFormat, Probe, ProbeKind as Probed};
 use refloat_template::{AnyText, Base, EvalError, EvalErrorKind, Read, ReadError, Scope, TypeMismatch, Value};
 
 use super::names::{Known, NameScope};
@@ -67,13 +67,13 @@ impl Sort {
         })
     }
 
-    fn of_parse(parse: Option<&Parse>) -> Option<Self> {
+    fn of_parse(parse: Option<&ParseFormat>) -> Option<Self> {
         Some(match parse {
-            None | Some(Parse::Text) => Self::Text,
-            Some(Parse::Int) => Self::Int,
-            Some(Parse::Float) => Self::Float,
-            Some(Parse::Bool) => Self::Bool,
-            Some(Parse::Lines) => Self::Texts,
+            None | Some(ParseFormat::Text) => Self::Text,
+            Some(ParseFormat::Int) => Self::Int,
+            Some(ParseFormat::Float) => Self::Float,
+            Some(ParseFormat::Bool) => Self::Bool,
+            Some(ParseFormat::Lines) => Self::Texts,
             Some(_) => return None,
         })
     }
@@ -90,7 +90,7 @@ impl Sort {
     }
 
     /// Of a field of a result, wherever it has that name.
-    fn of_field(name: &str, parse: Option<&Parse>) -> Option<Self> {
+    fn of_field(name: &str, parse: Option<&ParseFormat>) -> Option<Self> {
         Some(match name {
             "exit"
             | "size_bytes"
@@ -179,7 +179,10 @@ pub(super) fn result_of(probe: &Probe) -> HashMap<&'static str, Sort> {
     fields.filter_map(|field| Some((*field, Sort::of_field(field, parse(field))?))).collect()
 }
 
-pub(super) fn result_of_action(names: &'static [&'static str], parse: Option<&Parse>) -> HashMap<&'static str, Sort> {
+pub(super) fn result_of_action(
+    names: &'static [&'static str],
+    parse: Option<&ParseFormat>,
+) -> HashMap<&'static str, Sort> {
     let parse = |name: &str| parse.filter(|_| name == "value");
     names.iter().filter_map(|name| Some((*name, Sort::of_field(name, parse(name))?))).collect()
 }

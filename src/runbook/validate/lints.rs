@@ -8,7 +8,7 @@ use regex::Regex;
 use crate::{Body, Risk, Runbook, Step, Undo};
 use refloat_action::guard::{Guard, GuardKind};
 use refloat_action::probe::{Probe, ProbeKind};
-use refloat_action::{Action, Effect};
+use refloat_action::{Action, RerunEffect};
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Sources;
 use refloat_template::{AnyText, Compiled, Context, Expr, ShellScript};
@@ -153,7 +153,7 @@ impl Lints<'_> {
         let Body::Action(action) = &step.body else { return };
         let understood = !self.diags.has_errors_within(step.span);
         let says = action.undoes_itself() || !step.undo.is_auto();
-        if action.effect() == Effect::Reads || says || !understood {
+        if action.effect() == RerunEffect::Reads || says || !understood {
             return;
         }
         self.diags
@@ -309,7 +309,7 @@ impl Lints<'_> {
             let Body::Action(action) = &step.body else { continue };
             let mut around = step.path.match_indices('/').map(|(at, _)| &step.path[..at]).chain([step.path.as_str()]);
             let within = around.any(|path| evidence.contains(path));
-            if action.effect() == Effect::Reads || within || step.flow.terminal {
+            if action.effect() == RerunEffect::Reads || within || step.flow.terminal {
                 continue;
             }
             self.diags

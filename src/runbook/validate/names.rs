@@ -10,8 +10,8 @@ use crate::params::ValueType;
 use crate::pick::Pick;
 use crate::watch::Pattern;
 use refloat_action::Action;
-use refloat_action::guard::Amount;
-use refloat_action::probe::{Parse, Probe};
+use refloat_action::guard::CountBound;
+use refloat_action::probe::{ParseFormat, Probe};
 use refloat_base::diag::Diagnostic;
 use refloat_base::nearest::nearest;
 use refloat_base::span::Span;
@@ -92,7 +92,7 @@ impl NameScope {
         Self { result: Answer::of(probe), sorts: kinds::result_of(probe), ..self.clone() }
     }
 
-    pub(super) fn after_action(&self, action: &dyn Action, parse: Option<&Parse>) -> Self {
+    pub(super) fn after_action(&self, action: &dyn Action, parse: Option<&ParseFormat>) -> Self {
         let names = action.outputs();
         Self { result: Answer::Of(names), sorts: kinds::result_of_action(names, parse), ..self.clone() }
     }
@@ -283,7 +283,7 @@ impl<'a> Known<'a> {
     }
 
     pub(super) fn add_pick(&mut self, pick: &Pick) {
-        let one = pick.ranking.is_some() || matches!(pick.amount, Amount::Exactly(Quantity::Number(1)));
+        let one = pick.ranking.is_some() || matches!(pick.amount, CountBound::Exactly(Quantity::Number(1)));
         self.targets.insert(pick.name.value.clone(), if one { Count::One } else { Count::Many });
     }
 

@@ -1,7 +1,7 @@
 //! Warns of reading the outputs or the outcome of a step in a way that does not give what the author expects.
 
 use crate::{Body, OnFailure, Runbook, Step};
-use refloat_action::Effect;
+use refloat_action::RerunEffect;
 use refloat_base::diag::Diagnostic;
 use refloat_base::span::Span;
 use refloat_template::{Expr, RefBase, Reference};
@@ -46,18 +46,18 @@ fn never(reference: &Reference, step: &Step, book: &Runbook, at: impl Fn() -> Sp
 fn outcomes(step: &Step, book: &Runbook) -> Option<Vec<&'static str>> {
     let effect = match &step.body {
         Body::Action(action) => action.effect(),
-        Body::Gather(_) => Effect::Reads,
+        Body::Gather(_) => RerunEffect::Reads,
         _ => return None,
     };
     // `run` reports a change whenever it runs
-    let always_acts = (effect == Effect::Once || step.body.key() == "run") && step.done_when.is_empty();
+    let always_acts = (effect == RerunEffect::Once || step.body.key() == "run") && step.done_when.is_empty();
     let goes_on = |step: &Step| {
         step.flow.tolerate.is_some()
             || !step.flow.always.is_empty()
             || step.on_failure.as_ref().is_some_and(|on_failure| on_failure.value != OnFailure::Stop)
     };
     let may_fail = goes_on(step) || book.on_failure != OnFailure::Stop || book.around(step).into_iter().any(goes_on);
-    let all = [("ok", !always_acts), ("changed", effect != Effect::Reads), ("failed", may_fail)];
+    let all = [("ok", !always_acts), ("changed", effect != RerunEffect::Reads), ("failed", may_fail)];
     Some(all.into_iter().filter(|(_, can)| *can).map(|(word, _)| word).collect())
 }
 

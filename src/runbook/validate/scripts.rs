@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use refloat_action::{Invoked, Program, ScriptFile, Shebang, Source};
+use refloat_action::{InvokedCommand, InvokedProgram, ScriptFile, ScriptSource, Shebang};
 use refloat_base::diag::Diagnostic;
 use refloat_base::words::last_segment;
 use refloat_inventory::Inventory;
@@ -33,7 +33,7 @@ pub(super) fn has_sh(inventory: &Inventory) -> bool {
 }
 
 impl Check<'_> {
-    pub(super) fn command(&self, invoked: Invoked<'_>) {
+    pub(super) fn command(&self, invoked: InvokedCommand<'_>) {
         let shell = invoked.shell.map(|shell| shell.source().as_str());
         self.length(&invoked.program);
         for (span, problem) in invoked.typed_values_in_code() {
@@ -42,9 +42,9 @@ impl Check<'_> {
             }
         }
         match invoked.program {
-            Program::Inline(text) => self.inline(text.source(), shell, invoked.ok_codes),
-            Program::Script(source) => self.script(source, invoked.shell.map(Text::source)),
-            Program::Argv(words) => {
+            InvokedProgram::Inline(text) => self.inline(text.source(), shell, invoked.ok_codes),
+            InvokedProgram::Script(source) => self.script(source, invoked.shell.map(Text::source)),
+            InvokedProgram::Argv(words) => {
                 words.iter().take(1).for_each(|program| self.texts.not_foreign(program, labels::PROGRAM));
                 self.pasted_arguments(words);
                 self.given_to_sh(words, invoked.stdin);
@@ -60,11 +60,11 @@ impl Check<'_> {
     }
 
     /// Refuses a command that is too long before any value is inserted.
-    fn length(&self, program: &Program<'_>) {
+    fn length(&self, program: &InvokedProgram<'_>) {
         let texts = match program {
-            Program::Inline(text) => vec![(text.source(), text.insertions())],
-            Program::Argv(words) => words.iter().map(|word| (word.source(), word.insertions())).collect(),
-            Program::Script(_) => return,
+            InvokedProgram::Inline(text) => vec![(text.source(), text.insertions())],
+            InvokedProgram::Argv(words) => words.iter().map(|word| (word.source(), word.insertions())).collect(),
+            InvokedProgram::Script(_) => return,
         };
         let written =
             texts.iter().map(|(text, inserted)| text.len().saturating_sub(inserted.iter().map(Range::len).sum()));
@@ -123,9 +123,9 @@ impl Check<'_> {
         }
     }
 
-    fn script(&self, source: &Source, shell: Option<&Sp<String>>) {
-        let (Source::File(written) | Source::Inline(written)) = source;
-        if let Source::Inline(text) = source {
+    fn script(&self, source: &ScriptSource, shell: Option<&Sp<String>>) {
+        let (ScriptSource::File(written) | ScriptSource::Inline(written)) = source;
+        if let ScriptSource::Inline(text) = source {
             self.inline_script(text);
         }
         let read = |name: &str| self.templates.files.get(&Templates::name_in(self.part, name)).cloned();

@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use refloat_action::probe::Probe;
-use refloat_action::{Invoked, Program, Source};
+use refloat_action::{InvokedCommand, InvokedProgram, ScriptSource};
 use refloat_base::span::Span;
 use refloat_base::words::last_segment;
 use refloat_inventory::{HostName, Selector};
@@ -130,20 +130,25 @@ impl Check<'_> {
         step.flow.always.iter().chain(undo).for_each(|other| self.collect(other, all));
     }
 
-    fn command_of<'a>(&self, step: &'a Step, invoked: Invoked<'a>, probe: Option<&'a Probe>) -> Option<Command<'a>> {
+    fn command_of<'a>(
+        &self,
+        step: &'a Step,
+        invoked: InvokedCommand<'a>,
+        probe: Option<&'a Probe>,
+    ) -> Option<Command<'a>> {
         let (script, written) = match invoked.program {
-            Program::Inline(text) => (ShellScript::of_template(text.source()), Written::Text(text.source())),
-            Program::Argv(words) => {
+            InvokedProgram::Inline(text) => (ShellScript::of_template(text.source()), Written::Text(text.source())),
+            InvokedProgram::Argv(words) => {
                 let line: Vec<String> = words.iter().map(quoted).collect();
                 (ShellScript::new(&line.join(" ")), Written::Whole(words.first()?.source().span))
             }
-            Program::Script(source) => {
+            InvokedProgram::Script(source) => {
                 let read = |name: &str| self.templates.files.get(&Templates::name_in(self.part, name)).cloned();
                 let file = source.load(read).ok().filter(|file| file.interpreter.is_none())?;
                 let script = ShellScript::new(&file.text);
                 match source {
-                    Source::File(name) => (script, Written::File(name, file.text)),
-                    Source::Inline(text) => (script, Written::Whole(text.span)),
+                    ScriptSource::File(name) => (script, Written::File(name, file.text)),
+                    ScriptSource::Inline(text) => (script, Written::Whole(text.span)),
                 }
             }
         };

@@ -1,7 +1,7 @@
 //! Checks that the promises of `risk`, `undo` and `on_failure: undo` can be kept.
 
 use crate::{Body, OnFailure, Risk, Runbook, Step, Undo, Use};
-use refloat_action::Effect;
+use refloat_action::RerunEffect;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Span;
 
@@ -19,7 +19,7 @@ pub(super) fn check(runbook: &Runbook, diags: &Diagnostics) {
 fn changes_nothing(runbook: &Runbook, diags: &Diagnostics) {
     for step in runbook.own_steps() {
         if let Body::Action(action) = &step.body
-            && action.effect() != Effect::Reads
+            && action.effect() != RerunEffect::Reads
         {
             let help = match action.key() {
                 "run" => {
@@ -54,7 +54,7 @@ fn check_step(step: &Step, scope: Option<Span>, diags: &Diagnostics) {
         Body::Use(Use { book: Some(book), .. }) => {
             book.steps.iter().for_each(|member| check_step(member, scope, diags));
         }
-        Body::Action(action) if action.effect() != Effect::Reads => match &step.undo {
+        Body::Action(action) if action.effect() != RerunEffect::Reads => match &step.undo {
             Undo::List(_) if step.undo.has_auto() && !action.undoes_itself() => {
                 if let Some(scope) = scope.filter(|_| !diags.has_errors_within(step.span)) {
                     let message = format!("`{}` cannot be undone automatically", action.key());

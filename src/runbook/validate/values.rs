@@ -1,7 +1,7 @@
 //! Static analysis of string values: the possible values of a name, and whether it ends with a newline.
 
 use crate::{ANSWER, Body, Gate, Limits, Step, ValueType, Wants};
-use refloat_action::probe::{Parse, Probe, ProbeKind};
+use refloat_action::probe::{ParseFormat, Probe, ProbeKind};
 use refloat_base::nearest::nearest;
 use refloat_template::{EvalError, EvalErrorKind, Expr, Possible, Problem, RefBase, Reference, Value};
 
@@ -101,8 +101,9 @@ fn possible(path: &[&str], known: &Known<'_>) -> Option<Possible> {
         (None, ValueType::Bool) => Some(Possible::Texts(vec![true.to_string(), false.to_string()])),
         _ => None,
     };
-    let parsed = |parse: Option<&Parse>| {
-        matches!(parse, Some(Parse::Int | Parse::Float)).then_some(Possible::Number { may_be_negative: true })
+    let parsed = |parse: Option<&ParseFormat>| {
+        matches!(parse, Some(ParseFormat::Int | ParseFormat::Float))
+            .then_some(Possible::Number { may_be_negative: true })
     };
     match path {
         ["index"] => Some(Possible::Number { may_be_negative: false }),

@@ -14,8 +14,8 @@ use std::time::Duration;
 
 use refloat::action::check::Prediction;
 use refloat::action::registry::{self, Leaf};
-use refloat::action::transfer::Route;
-use refloat::action::{Action, Cx, Effect, Holes, Login, Logs, Ready};
+use refloat::action::transfer::TransferRoute;
+use refloat::action::{Action, ActionContext, LogsToMark, PlaceholderPolicy, PreparedAction, RerunEffect, StepLogin};
 use refloat::base::BoxFuture;
 use refloat::base::diag::Diagnostics;
 use refloat::base::ids::{RunId, UnitKey};
@@ -272,12 +272,17 @@ fn survives(tried: &Tried, action: &dyn Action, result: &Value) {
     }
 }
 
-async fn apply(tried: &Tried, ready: &dyn Ready, link: &Counting, unit: &str) -> refloat::action::Applied {
+async fn apply(
+    tried: &Tried,
+    ready: &dyn PreparedAction,
+    link: &Counting,
+    unit: &str,
+) -> refloat::action::ActionResult {
     let writer = HostWriter::new(link, permit(unit));
     if ready.two_phase() {
         ready.stage(&writer).await.unwrap_or_else(|error| panic!("{}: {error}", tried.key));
     }
-    ready.apply(&writer, Logs::default()).await.unwrap_or_else(|error| panic!("{}: {error}", tried.key))
+    ready.apply(&writer, LogsToMark::default()).await.unwrap_or_else(|error| panic!("{}: {error}", tried.key))
 }
 
 #[tokio::test]
@@ -306,12 +311,12 @@ async fn checking_changes_nothing_and_holds_when_it_is_done() {
     let link = LocalTransport::new(options).connect(&host(Via::Local)).await.expect("a link");
     let link = Counting::new(link);
     let world = World::new();
-    let login = Login {
+    let login = StepLogin {
         env: BTreeMap::from([("SVDIR".to_owned(), SecretString::from(services.display().to_string()))]),
         service_manager: Some("runit".to_owned()),
-        ..Login::default()
+        ..StepLogin::default()
     };
-    let cx = Cx {
+    let cx = ActionContext {
         is_final: false,
         start_follows: false,
         idle_timeout: None,
@@ -321,8 +326,8 @@ async fn checking_changes_nothing_and_holds_when_it_is_done() {
         run: "01TEST",
         template: &|_| None,
         files: &|_| None,
-        holes: Holes::No,
-        route: Route::default(),
+        holes: PlaceholderPolicy::No,
+        route: TransferRoute::default(),
     };
 
     for (n, tried) in TRIED.iter().enumerate().filter(|(_, tried)| runit || tried.key != "service") {
@@ -343,8 +348,8 @@ async fn checking_changes_nothing_and_holds_when_it_is_done() {
         assert!(done.changed || tried.key == "download", "{text}");
         survives(tried, &*action, &done.result);
         let claimed = link.counts()[2] - counts[2];
-        assert!(claimed > 0 || action.effect() == Effect::Reads, "{text}: what changes a host is claimed");
-        if action.effect() == Effect::Idempotent {
+        assert!(claimed > 0 || action.effect() == RerunEffect::Reads, "{text}: what changes a host is claimed");
+        if action.effect() == RerunEffect::Idempotent {
             let before = picture(&out);
             let verdict = ready.check(&link).await.unwrap_or_else(|error| panic!("{text}: {error}"));
             assert!(matches!(verdict, Prediction::Holds(_)), "{text}: {verdict:?}");

@@ -12,8 +12,10 @@ use std::time::Duration;
 use indexmap::IndexMap;
 use refloat::action::probe::Probe;
 use refloat::action::registry;
-use refloat::action::transfer::{Route, Transfer};
-use refloat::action::{ActionError, Applied, Cx, Effect, Holes, Login, Logs, Ready};
+use refloat::action::transfer::{Transfer, TransferRoute};
+use refloat::action::{
+    ActionContext, ActionError, ActionResult, LogsToMark, PlaceholderPolicy, PreparedAction, RerunEffect, StepLogin,
+};
 use refloat::base::diag::Diagnostics;
 use refloat::base::ids::RunId;
 use refloat::base::span::SourceId;
@@ -241,29 +243,29 @@ fn same_for_all(mut value: serde_json::Value) -> serde_json::Value {
     value
 }
 
-fn ended(done: Result<Applied, ActionError>) -> String {
+fn ended(done: Result<ActionResult, ActionError>) -> String {
     match done {
         Ok(done) => format!("changed {}: {}", done.changed, same_for_all(done.result.to_json())),
         Err(error) => format!("failed: {error}"),
     }
 }
 
-async fn apply(ready: &dyn Ready, link: &Counting, unit: &str) -> String {
+async fn apply(ready: &dyn PreparedAction, link: &Counting, unit: &str) -> String {
     let writer = HostWriter::new(link, permit(unit));
     if ready.two_phase()
         && let Err(error) = ready.stage(&writer).await
     {
         return format!("not staged: {error}");
     }
-    ended(ready.apply(&writer, Logs::default()).await)
+    ended(ready.apply(&writer, LogsToMark::default()).await)
 }
 
-async fn undo(ready: &dyn Ready, link: &Counting, unit: &str) -> String {
+async fn undo(ready: &dyn PreparedAction, link: &Counting, unit: &str) -> String {
     let (writer, of) = (HostWriter::new(link, permit(&format!("{unit} undone"))), permit(unit));
     ended(ready.undo(&writer, &[*of.key()]).await)
 }
 
-async fn ask(question: &str, link: &Counting, login: &Login) -> String {
+async fn ask(question: &str, link: &Counting, login: &StepLogin) -> String {
     let probe = Probe::decode(&tree(question), &Diagnostics::new()).expect("a probe");
     match probe.ask(link, login, &World::new(), probe.gathered()).await {
         Ok(found) => format!("{} {}", found.success, same_for_all(found.result.to_json())),
@@ -272,9 +274,9 @@ async fn ask(question: &str, link: &Counting, login: &Login) -> String {
 }
 
 /// Everything that a host says and comes to.
-async fn transcript(link: &Counting, login: &Login, services: bool, words: &dyn Fn(&str) -> String) -> Vec<String> {
+async fn transcript(link: &Counting, login: &StepLogin, services: bool, words: &dyn Fn(&str) -> String) -> Vec<String> {
     let world = World::new();
-    let cx = Cx {
+    let cx = ActionContext {
         is_final: false,
         start_follows: false,
         idle_timeout: None,
@@ -284,8 +286,8 @@ async fn transcript(link: &Counting, login: &Login, services: bool, words: &dyn 
         run: "01TEST",
         template: &|_| None,
         files: &|_| None,
-        holes: Holes::No,
-        route: Route::default(),
+        holes: PlaceholderPolicy::No,
+        route: TransferRoute::default(),
     };
     let whose = Regex::new(r"owner \S+, group [^, ]+").expect("a pattern");
     let mut said = Vec::new();
@@ -298,7 +300,7 @@ async fn transcript(link: &Counting, login: &Login, services: bool, words: &dyn 
             let action = decode(key, &words(value));
             // both ends are this link, and the bytes pass through this process if their names differ
             let source = action.transfer().and_then(Transfer::selector).map(Selector::text).unwrap_or_default();
-            let cx = Cx { route: Route { source, ..Route::default() }, ..cx };
+            let cx = ActionContext { route: TransferRoute { source, ..TransferRoute::default() }, ..cx };
             (action.prepare(&cx).unwrap_or_else(|error| panic!("{value}: {error}")), action)
         };
         let title = match tried {
@@ -318,7 +320,7 @@ async fn transcript(link: &Counting, login: &Login, services: bool, words: &dyn 
                 }
                 line("apply", apply(&*ready, link, &format!("{n} first")).await);
                 line("check", check().await);
-                if action.effect() == Effect::Idempotent {
+                if action.effect() == RerunEffect::Idempotent {
                     line("again", apply(&*ready, link, &format!("{n} second")).await);
                 }
                 if action.undoes_itself() {
@@ -396,13 +398,13 @@ async fn simulated_hosts_answer_as_real_ones() {
         let text = text.replace("OUT", &out.display().to_string());
         text.replace("PORT", &port.to_string()).replace("SHUT", &shut.to_string())
     };
-    let login = Login {
+    let login = StepLogin {
         env: BTreeMap::from([
             ("SVDIR".to_owned(), SecretString::from(services.display().to_string())),
             ("CONSUL_HTTP_ADDR".to_owned(), SecretString::from(format!("127.0.0.1:{port}"))),
         ]),
         service_manager: Some("runit".to_owned()),
-        ..Login::default()
+        ..StepLogin::default()
     };
 
     let local = LocalTransport::new(Options::new(RunId::generate(), PathBuf::from("/nonexistent")));
@@ -442,9 +444,9 @@ async fn what_cannot_be_asked_is_simulated() {
     let simulated = host_of(&world).connect(&host(Via::Local)).await.expect("a link");
     let (real, simulated) = (Counting::new(real), Counting::new(simulated));
     for question in [format!("port: {port}"), format!("http: http://127.0.0.1:{port}/")] {
-        let wanted = ask(&question, &real, &Login::default()).await;
+        let wanted = ask(&question, &real, &StepLogin::default()).await;
         let wanted = wanted.replace("`unshare` makes no connections", "its sshd forbids forwarding");
-        assert_eq!(ask(&question, &simulated, &Login::default()).await, wanted);
+        assert_eq!(ask(&question, &simulated, &StepLogin::default()).await, wanted);
         assert!(wanted.contains("the host has"), "{wanted}");
     }
     assert_eq!(real.calls(), simulated.calls());

@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value as Json, json};
 
-use super::model::{FACTS, Fact, LAUNCH};
+use super::model::{FACTS, FactProbe, LAUNCH};
 use refloat_base::diag::Diagnostics;
 use refloat_base::nearest::nearest;
 use refloat_text::{Node, Sp, Tree};
@@ -27,34 +27,34 @@ const LISTS: &[&str] = &[
 const SWITCHES: &[&str] = &["running", "defaults", "expired", "failed", "pending", "fenced", "auth"];
 
 /// The whole result. `free_percent` is the room on the disk of a volume, which has 100 GiB.
-pub(super) fn complete(fact: &Fact, subject: &str, described: Option<Json>, free_percent: u64) -> Json {
-    let has_default = matches!(fact, Fact::Volume(_) | Fact::LastExit(_));
+pub(super) fn complete(fact: &FactProbe, subject: &str, described: Option<Json>, free_percent: u64) -> Json {
+    let has_default = matches!(fact, FactProbe::Volume(_) | FactProbe::LastExit(_));
     let missing = || json!({ "error": format!("the test does not describe `{} {subject}`", fact.key()) });
     let given = described.unwrap_or_else(|| if has_default { json!({}) } else { missing() });
     let has = |field: &str| !given[field].is_null();
     let (entries, free) = (given["index"].as_u64().is_some_and(|index| index > 0), free_percent << 30);
     let usual = match fact {
-        Fact::RaftLog(_) | Fact::EtcdLog(_) if has("unmounted") => {
+        FactProbe::RaftLog(_) | FactProbe::EtcdLog(_) if has("unmounted") => {
             json!({ "state": "unknown", "error": super::not_mounted(given["unmounted"].as_str().unwrap_or_default()) })
         }
-        Fact::RaftLog(_) | Fact::EtcdLog(_) if has("error") => json!({ "state": "unknown" }),
-        Fact::RaftLog(_) | Fact::EtcdLog(_) if has("damage") => json!({ "state": "damaged" }),
-        Fact::RaftLog(_) | Fact::EtcdLog(_) => json!({
+        FactProbe::RaftLog(_) | FactProbe::EtcdLog(_) if has("error") => json!({ "state": "unknown" }),
+        FactProbe::RaftLog(_) | FactProbe::EtcdLog(_) if has("damage") => json!({ "state": "damaged" }),
+        FactProbe::RaftLog(_) | FactProbe::EtcdLog(_) => json!({
             "state": if entries { "read" } else { "empty" }, "term": 0, "index": 0, "commit": 0, "snapshot": 0,
             "store": entries.then_some("raft.db"), "db": entries, "started": entries, "size": 0, "db_size": 0,
         }),
         _ if has("error") => json!({}),
-        Fact::Launch(_) => json!({ "found": true }),
-        Fact::Volume(_) => json!({
+        FactProbe::Launch(_) => json!({ "found": true }),
+        FactProbe::Volume(_) => json!({
             "exists": true, "path": subject, "mount": "/", "writable": true, "free_bytes": free,
             "free_percent": free_percent,
             "full": given["free_bytes"].as_u64().unwrap_or(free) < refloat_facts::volume::LEAST_BYTES,
         }),
-        Fact::Certificate(_) => json!({ "valid": given["expired"] != true, "for_clients": true }),
-        Fact::Settings(_) | Fact::LastExit(_) => json!({}),
+        FactProbe::Certificate(_) => json!({ "valid": given["expired"] != true, "for_clients": true }),
+        FactProbe::Settings(_) | FactProbe::LastExit(_) => json!({}),
     };
     let mut result = filled(fact.fields(), &given, &usual);
-    if let Fact::Settings(settings) = fact {
+    if let FactProbe::Settings(settings) = fact {
         // without a word on the launch, an error is about all of it
         let launch = if has("launch") { given["launch"].clone() } else { json!({ "error": given["error"] }) };
         let usual = json!({ "found": launch["error"].is_null().then_some(true) });

@@ -6,7 +6,7 @@ mod reader;
 
 pub use described::check_described;
 pub use model::{
-    CertificateFields, EtcdLogFields, FACTS, Fact, LastExitFields, LaunchFields, RaftLogFields, SettingsFields,
+    CertificateFields, EtcdLogFields, FACTS, FactProbe, LastExitFields, LaunchFields, RaftLogFields, SettingsFields,
     VolumeFields,
 };
 
@@ -16,9 +16,9 @@ use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use self::reader::Reader;
-use super::answer::{Asking, Found, ProbeError};
+use super::answer::{Asking, ProbeError, ProbeResult};
 use super::valid;
-use crate::login::Login;
+use crate::login::StepLogin;
 use crate::words::{clip, visible};
 use refloat_facts::disk::Files;
 use refloat_facts::launch::Subject;
@@ -27,11 +27,14 @@ use refloat_facts::{Unread, certificate, etcd, last_exit, launch, raft, settings
 use refloat_template::{EvalError, Plain, Scope, Text, Value};
 use refloat_transport::{Dialed, HostReader};
 
-pub(super) async fn ask(fact: &Fact, Asking { probe, look, login, scope }: Asking<'_>) -> Result<Found, ProbeError> {
+pub(super) async fn ask(
+    fact: &FactProbe,
+    Asking { probe, look, login, scope }: Asking<'_>,
+) -> Result<ProbeResult, ProbeError> {
     let subject = fact.subject().map(|text| text.render(scope).and_then(visible)).transpose()?.unwrap_or_default();
     let subject = match fact {
-        Fact::Launch(_) | Fact::Settings(_) | Fact::LastExit(_) => valid::name(subject)?,
-        Fact::Certificate(CertificateFields { path: None, .. }) => valid::port(subject)?,
+        FactProbe::Launch(_) | FactProbe::Settings(_) | FactProbe::LastExit(_) => valid::name(subject)?,
+        FactProbe::Certificate(CertificateFields { path: None, .. }) => valid::port(subject)?,
         _ => valid::path(subject)?,
     };
     let mut result = if look.is_simulated() {
@@ -50,13 +53,13 @@ pub(super) async fn ask(fact: &Fact, Asking { probe, look, login, scope }: Askin
     let (success, verdict) = verdict(fact, &result);
     look.fact(&format!("{} {subject}", fact.key()), &result);
     let seen = format!("{} {subject}: {}", fact.words().0, clip(&verdict));
-    Ok(Found { result: value(&result, &secrets), success, seen, lack: None })
+    Ok(ProbeResult { result: value(&result, &secrets), success, seen, lack: None })
 }
 
 /// The last exit of a service, outside a probe. A simulated host tells none.
 pub(crate) async fn last_exit_of(
     look: &dyn HostReader,
-    login: &Login,
+    login: &StepLogin,
     service: &str,
     timeout: Duration,
 ) -> last_exit::LastExit {
@@ -67,11 +70,11 @@ pub(crate) async fn last_exit_of(
 }
 
 /// Reads a fact from a real host.
-async fn read(fact: &Fact, subject: &str, host: &Reader<'_>, scope: &dyn Scope) -> Result<Json, ProbeError> {
+async fn read(fact: &FactProbe, subject: &str, host: &Reader<'_>, scope: &dyn Scope) -> Result<Json, ProbeError> {
     let text = |text: &Option<Text<Plain>>| optional(text.as_ref(), scope);
     let path = |path: &Option<Text<Plain>>| text(path)?.map(valid::path).transpose();
     Ok(match fact {
-        Fact::Launch(LaunchFields { program, service, except, next_start }) => {
+        FactProbe::Launch(LaunchFields { program, service, except, next_start }) => {
             let subject = Subject {
                 service: text(service)?,
                 programs: all(program, scope)?,
@@ -81,7 +84,7 @@ async fn read(fact: &Fact, subject: &str, host: &Reader<'_>, scope: &dyn Scope) 
             };
             json(launch::find(host, &subject).await.first())
         }
-        Fact::Settings(asked) => {
+        FactProbe::Settings(asked) => {
             let (service, programs) = (text(&asked.service)?, all(&asked.program, scope)?);
             let query = query(asked, all(&asked.default_files, scope)?);
             let (except, with_disabled) = (asked.except.to_vec(), query.prefer.is_some());
@@ -89,14 +92,18 @@ async fn read(fact: &Fact, subject: &str, host: &Reader<'_>, scope: &dyn Scope) 
             let launches = launch::find(host, &subject).await;
             json(settings::read(host, launches, &query).await)
         }
-        Fact::Volume(VolumeFields { user, .. }) => json(volume::read(host, subject, text(user)?.as_deref()).await),
-        Fact::Certificate(CertificateFields { path: Some(_), .. }) => json(certificate::in_file(host, subject).await),
-        Fact::Certificate(CertificateFields { server_name, .. }) => {
+        FactProbe::Volume(VolumeFields { user, .. }) => json(volume::read(host, subject, text(user)?.as_deref()).await),
+        FactProbe::Certificate(CertificateFields { path: Some(_), .. }) => {
+            json(certificate::in_file(host, subject).await)
+        }
+        FactProbe::Certificate(CertificateFields { server_name, .. }) => {
             let address = if subject.contains(':') { subject.to_owned() } else { format!("127.0.0.1:{subject}") };
             json(served(host, &address, text(server_name)?.as_deref()).await?)
         }
-        Fact::LastExit(LastExitFields { log, .. }) => json(last_exit::read(host, subject, text(log)?.as_deref()).await),
-        Fact::RaftLog(RaftLogFields { state_file, checksums, tail, applied, .. }) => {
+        FactProbe::LastExit(LastExitFields { log, .. }) => {
+            json(last_exit::read(host, subject, text(log)?.as_deref()).await)
+        }
+        FactProbe::RaftLog(RaftLogFields { state_file, checksums, tail, applied, .. }) => {
             let extent = if *tail { raft::Extent::Tail } else { raft::Extent::Whole };
             let mut log = match path(state_file)?.as_deref() {
                 Some(file) if *applied => raft::read_applied(&Files(host), subject, file).await,
@@ -107,7 +114,7 @@ async fn read(fact: &Fact, subject: &str, host: &Reader<'_>, scope: &dyn Scope) 
             }
             on_volume(fact, json(log), volume::unmounted(host, &[subject]).await)
         }
-        Fact::EtcdLog(EtcdLogFields { wal, .. }) => {
+        FactProbe::EtcdLog(EtcdLogFields { wal, .. }) => {
             let wal = path(wal)?;
             let log = json(etcd::read(&Files(host), subject, wal.as_deref()).await);
             let folders: Vec<&str> = [subject].into_iter().chain(wal.as_deref()).collect();
@@ -174,7 +181,7 @@ fn not_mounted(point: &str) -> String {
 }
 
 /// Adds the state of its volume to a log. Whatever lies below a mount point that is not mounted, it is not the log.
-fn on_volume(fact: &Fact, mut log: Json, unmounted: Result<Option<String>, Unread>) -> Json {
+fn on_volume(fact: &FactProbe, mut log: Json, unmounted: Result<Option<String>, Unread>) -> Json {
     let (error, point) = match unmounted {
         Ok(Some(point)) => (not_mounted(&point), Some(point)),
         Err(Unread(why)) if log["state"] != "unknown" => (why, None),
@@ -189,8 +196,8 @@ fn on_volume(fact: &Fact, mut log: Json, unmounted: Result<Option<String>, Unrea
 }
 
 /// Replaces the secrets among settings, and returns them by name.
-fn take_secrets(fact: &Fact, result: &mut Json) -> Vec<(String, String)> {
-    let Fact::Settings(settings) = fact else { return Vec::new() };
+fn take_secrets(fact: &FactProbe, result: &mut Json) -> Vec<(String, String)> {
+    let FactProbe::Settings(settings) = fact else { return Vec::new() };
     let secret = |name: &String| match result["values"].get_mut(name)? {
         Json::String(text) => Some((name.clone(), std::mem::replace(text, "a secret".to_owned()))),
         _ => None,
@@ -199,36 +206,36 @@ fn take_secrets(fact: &Fact, result: &mut Json) -> Vec<(String, String)> {
 }
 
 /// Whether a guard without `that` holds, and the finding in a few words.
-fn verdict(fact: &Fact, result: &Json) -> (bool, String) {
+fn verdict(fact: &FactProbe, result: &Json) -> (bool, String) {
     let (text, is) = (|field: &str| result[field].as_str(), |field: &str| result[field] == true);
     let fails = |why: String| (false, why);
     if let Some(error) = text("error").or(text("damage")) {
         return fails(error.to_owned());
     }
     match fact {
-        Fact::Launch(_) if is("running") => (true, "it runs".to_owned()),
-        Fact::Launch(_) => fails(if is("found") { "it is stopped" } else { "no process or service" }.to_owned()),
-        Fact::Settings(_) => (true, "read".to_owned()),
-        Fact::Volume(_) => match (text("unmounted"), text("broken_link"), text("denied")) {
+        FactProbe::Launch(_) if is("running") => (true, "it runs".to_owned()),
+        FactProbe::Launch(_) => fails(if is("found") { "it is stopped" } else { "no process or service" }.to_owned()),
+        FactProbe::Settings(_) => (true, "read".to_owned()),
+        FactProbe::Volume(_) => match (text("unmounted"), text("broken_link"), text("denied")) {
             (Some(point), ..) => fails(not_mounted(point)),
             (_, Some(link), _) => fails(format!("{link} is a link to nothing")),
             (.., Some(file)) => fails(format!("its user cannot read {file}")),
             _ if !is("writable") => fails("it is read-only".to_owned()),
             _ => (true, format!("{} MiB free", result["free_bytes"].as_u64().unwrap_or(0) >> 20)),
         },
-        Fact::Certificate(_) => {
+        FactProbe::Certificate(_) => {
             let [from, to] = ["not_before", "not_after"].map(|field| text(field).unwrap_or("?"));
             (
                 is("valid"),
                 if is("expired") { format!("it expired at {to}") } else { format!("valid from {from} to {to}") },
             )
         }
-        Fact::LastExit(_) if is("failed") => fails(text("reason").unwrap_or("it failed").to_owned()),
-        Fact::LastExit(_) => (true, "no failure".to_owned()),
-        Fact::RaftLog(_) | Fact::EtcdLog(_) if text("state") == Some("read") => {
+        FactProbe::LastExit(_) if is("failed") => fails(text("reason").unwrap_or("it failed").to_owned()),
+        FactProbe::LastExit(_) => (true, "no failure".to_owned()),
+        FactProbe::RaftLog(_) | FactProbe::EtcdLog(_) if text("state") == Some("read") => {
             (true, format!("term {}, index {}", result["term"], result["index"]))
         }
-        Fact::RaftLog(_) | Fact::EtcdLog(_) => fails("it is empty".to_owned()),
+        FactProbe::RaftLog(_) | FactProbe::EtcdLog(_) => fails("it is empty".to_owned()),
     }
 }
 

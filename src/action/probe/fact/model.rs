@@ -157,7 +157,7 @@ pub const FACTS: &[(&str, &[&str])] = &[
 
 /// A probe whose answer Rust works out from the bytes of a host.
 #[derive(Clone, Debug)]
-pub enum Fact {
+pub enum FactProbe {
     Launch(LaunchFields),
     Settings(Box<SettingsFields>),
     Volume(VolumeFields),
@@ -268,7 +268,7 @@ pub struct CertificateFields {
     /// A file in PEM or DER.
     pub(super) path: Option<Text<Plain>>,
     /// A TCP port, of the host or `address:port`.
-    #[schemars(with = "Option<crate::schema::Port>")]
+    #[schemars(with = "Option<crate::schema::PortForm>")]
     pub(super) port: Option<Text<Plain>>,
     /// The name to ask that port for.
     pub(super) server_name: Option<Text<Plain>>,
@@ -314,7 +314,7 @@ pub struct EtcdLogFields {
     pub(super) wal: Option<Text<Plain>>,
 }
 
-impl Fact {
+impl FactProbe {
     /// Decodes the value of a fact's key. A string stands for its first key.
     pub(crate) fn decode(key: &str, tree: &Tree, diags: &Diagnostics) -> Option<Self> {
         let first = match key {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::login::{Login, Script};
+use crate::login::{BuiltInScript, StepLogin};
 use crate::words::{clip, seconds};
 use refloat_base::BoxFuture;
 use refloat_base::service::Services;
@@ -14,7 +14,7 @@ use refloat_transport::{Command, HostReader, LinkError, Run};
 
 pub(super) struct Reader<'a> {
     pub look: &'a dyn HostReader,
-    login: &'a Login,
+    login: &'a StepLogin,
     timeout: Duration,
     deadline: Instant,
     /// The failure of the link. It fails the probe, whatever the reader makes of it.
@@ -22,7 +22,7 @@ pub(super) struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    pub fn new(look: &'a dyn HostReader, login: &'a Login, timeout: Duration) -> Self {
+    pub fn new(look: &'a dyn HostReader, login: &'a StepLogin, timeout: Duration) -> Self {
         Self { look, login, timeout, deadline: Instant::now() + timeout, lost: Mutex::new(None) }
     }
 
@@ -74,7 +74,7 @@ impl Host for Reader<'_> {
             }
             let timeout = self.left().max(Duration::from_secs(1));
             let like = Command { secret: true, shell: None, cwd: None, ..self.login.command(timeout) };
-            let ask = Script::new("fact", format!("export LC_ALL=C\n{script}"), args).ask(&like);
+            let ask = BuiltInScript::new("fact", format!("export LC_ALL=C\n{script}"), args).ask(&like);
             let answer = self.look.ask(&ask).await.map_err(|error| Unread(lost().insert(error).to_string()))?;
             match answer.exit {
                 _ if answer.timed_out => Err(late()),
