@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::Action;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::words::last_segment;
 
 pub use super::supply::LikelySupply;
@@ -104,9 +104,9 @@ impl HostEffects {
     /// Builds the reason for a blocked action. Missing space and users get no subject, since they block all actions alike.
     pub fn blocked(&self, missing: MissingResource<'_>, why: String) -> Reason<String> {
         match missing {
-            MissingResource::Room => Reason::new(Code::NoSpace, why),
-            MissingResource::User => Reason::new(Code::MissingUser, why),
-            _ => Reason { subject: self.thing.clone(), ..Reason::new(Code::ActionBlocked, why) },
+            MissingResource::Room => Reason::new(ReasonCode::NoSpace, why),
+            MissingResource::User => Reason::new(ReasonCode::MissingUser, why),
+            _ => Reason { subject: self.thing.clone(), ..Reason::new(ReasonCode::ActionBlocked, why) },
         }
     }
 

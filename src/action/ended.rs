@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_template::Value;
 use refloat_transport::{Answer, Done, LinkError, Work};
 
@@ -56,7 +56,7 @@ pub enum ActionError {
     /// The action ran and failed.
     #[error("{reason}")]
     Failed {
-        code: Code,
+        code: ReasonCode,
         reason: String,
         /// The exit code, if a command ended.
         exit: Option<i32>,
@@ -79,7 +79,7 @@ pub enum ActionError {
 
 impl ActionError {
     pub fn failed(reason: impl Into<String>) -> Self {
-        Self::Failed { code: Code::ActionFailed, reason: reason.into(), exit: None, printed: Box::default() }
+        Self::Failed { code: ReasonCode::ActionFailed, reason: reason.into(), exit: None, printed: Box::default() }
     }
 
     /// Converts the error to a reason, with the exit code as `found`.
@@ -87,8 +87,8 @@ impl ActionError {
         let reason = |code| Reason::new(code, self.to_string());
         match self {
             Self::Failed { code, exit, .. } => Reason { found: exit.map(|exit| exit.to_string()), ..reason(*code) },
-            Self::TimedOut { .. } => reason(Code::TimedOut),
-            Self::Cancelled { .. } => reason(Code::Cancelled),
+            Self::TimedOut { .. } => reason(ReasonCode::TimedOut),
+            Self::Cancelled { .. } => reason(ReasonCode::Cancelled),
             Self::Link(error) => error.reason(),
         }
     }
@@ -112,7 +112,12 @@ pub(super) fn succeed(done: Done, work: &Work) -> Result<Done, ActionError> {
         "" => format!("exit {}", exit_words(done.exit)),
         text => clip(text),
     };
-    Err(ActionError::Failed { code: Code::ActionFailed, reason, exit: Some(done.exit), printed: Box::new(done.into()) })
+    Err(ActionError::Failed {
+        code: ReasonCode::ActionFailed,
+        reason,
+        exit: Some(done.exit),
+        printed: Box::new(done.into()),
+    })
 }
 
 /// Turns a cancel or timeout into an error.

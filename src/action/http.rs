@@ -18,7 +18,7 @@ use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostics;
 use refloat_base::digest::Digest;
 use refloat_base::ids;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_http::Exchange;
 use refloat_template::{AnyText, Data, EvalError, Plain, Text, Url, Value};
 use refloat_text::{self as text, OneOrMany, Sp, Tree};
@@ -357,7 +357,7 @@ impl PreparedAction for Request {
                     let (reason, brief) = (why.to_string(), Some(why.brief().to_owned()));
                     let printed = ActionOutput { brief, ..ActionOutput::default() };
                     return Err(ActionError::Failed {
-                        code: Code::ActionFailed,
+                        code: ReasonCode::ActionFailed,
                         reason,
                         exit: None,
                         printed: printed.into(),
@@ -370,7 +370,7 @@ impl PreparedAction for Request {
                 let brief = Some(format!("status {}", answer.status));
                 let printed = ActionOutput { stdout: answer.bytes, brief, ..ActionOutput::default() };
                 return Err(ActionError::Failed {
-                    code: Code::ActionFailed,
+                    code: ReasonCode::ActionFailed,
                     reason,
                     exit: None,
                     printed: printed.into(),

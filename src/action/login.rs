@@ -26,7 +26,7 @@ pub struct StepLogin {
     /// Detected on the host by default.
     pub service_manager: Option<String>,
     /// What the inventory says about the services of the host.
-    pub services: refloat_base::service::Services,
+    pub services: refloat_base::service::ServiceDescriptions,
 }
 
 impl StepLogin {

@@ -11,7 +11,7 @@ use crate::script_file::{self, ScriptFile, ScriptSource, Shebang, is_launch};
 use crate::words::{clip, exit_words, shell_name};
 use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostics;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_template::{AnyText, EvalError, Plain, Shell, Text, UnknownReason, Value, without_newline};
 use refloat_text::{self as text, Node, OneOrMany, Sp, Tree, schema};
 use refloat_transport::{Done, HostReader, HostWriter, LinkError, Started, Work};
@@ -366,7 +366,7 @@ impl PreparedAction for Invocation {
                 text => format!("exit {}: {}{note}", exit_words(done.exit), clip(text)),
             };
             Err(ActionError::Failed {
-                code: Code::CommandFailed,
+                code: ReasonCode::CommandFailed,
                 reason,
                 exit: Some(done.exit),
                 printed: Box::new(done.into()),

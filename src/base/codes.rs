@@ -6,7 +6,7 @@ use super::diag::Severity;
 
 /// A kind of finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Code {
+pub struct DiagnosticCode {
     /// Kebab-case, stable: the name to search for, and to allow a warning by.
     pub name: &'static str,
     /// Whether the file can still be used.
@@ -15,7 +15,7 @@ pub struct Code {
     pub meaning: &'static str,
 }
 
-pub fn find(name: &str) -> Option<&'static Code> {
+pub fn find(name: &str) -> Option<&'static DiagnosticCode> {
     CODES.binary_search_by(|code| code.name.cmp(name)).ok().map(|at| &CODES[at])
 }
 
@@ -23,15 +23,15 @@ pub fn warnings() -> impl Iterator<Item = &'static str> {
     CODES.iter().filter(|code| code.severity == Severity::Warning).map(|code| code.name)
 }
 
-const fn error(name: &'static str, meaning: &'static str) -> Code {
-    Code { name, severity: Severity::Error, meaning }
+const fn error(name: &'static str, meaning: &'static str) -> DiagnosticCode {
+    DiagnosticCode { name, severity: Severity::Error, meaning }
 }
 
-const fn warning(name: &'static str, meaning: &'static str) -> Code {
-    Code { name, severity: Severity::Warning, meaning }
+const fn warning(name: &'static str, meaning: &'static str) -> DiagnosticCode {
+    DiagnosticCode { name, severity: Severity::Warning, meaning }
 }
 
-pub const CODES: &[Code] = &[
+pub const CODES: &[DiagnosticCode] = &[
     warning("advice-not-followed", "a runbook changes hosts after a `quorum` step, and has no step `follow`"),
     error("allow-without-reason", "a warning is allowed without a reason"),
     warning("always-holds", "a guard with `optional` has no condition"),

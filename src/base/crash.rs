@@ -42,7 +42,7 @@ pub fn passed() -> u64 {
 
 /// An injected failure of a journal write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fault {
+pub enum JournalFault {
     /// The disk is full.
     Full,
     /// An I/O error, after which the state of the disk is unknown.
@@ -50,8 +50,8 @@ pub enum Fault {
 }
 
 /// Lets the `n`-th write of the journal fail, once.
-pub fn fail_at(n: u64, fault: Fault) {
-    FAIL_WITH.store(u64::from(fault == Fault::Sync), Ordering::SeqCst);
+pub fn fail_at(n: u64, fault: JournalFault) {
+    FAIL_WITH.store(u64::from(fault == JournalFault::Sync), Ordering::SeqCst);
     FAIL_AT.store(n, Ordering::SeqCst);
 }
 

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use indexmap::IndexSet;
 
 use super::codes;
-use super::reason::{Code, Reason};
+use super::reason::{Reason, ReasonCode};
 use super::span::{SourceId, Sources, Span};
 
 /// Whether the file can be used in spite of the finding.
@@ -51,7 +51,7 @@ impl Diagnostic {
     pub fn reason(&self, sources: &Sources) -> Reason<String> {
         let file =
             self.span.filter(|span| !span.is_nowhere()).map(|span| format!(" in {}", sources.get(span.source).name));
-        Reason::new(Code::Invalid, &self.message).about(format!("{}{}", self.code, file.unwrap_or_default()))
+        Reason::new(ReasonCode::Invalid, &self.message).about(format!("{}{}", self.code, file.unwrap_or_default()))
     }
 
     pub fn error(code: &'static str, span: Span, message: impl Into<String>) -> Self {
@@ -99,9 +99,9 @@ impl Diagnostic {
 }
 
 /// A [`Diagnostic`] that is recorded when it is dropped.
-pub struct Draft<'a>(&'a Diagnostics, Option<Diagnostic>);
+pub struct DiagnosticDraft<'a>(&'a Diagnostics, Option<Diagnostic>);
 
-impl Draft<'_> {
+impl DiagnosticDraft<'_> {
     pub fn label(self, label: impl Into<String>) -> Self {
         self.map(|diagnostic| diagnostic.label(label))
     }
@@ -124,7 +124,7 @@ impl Draft<'_> {
     }
 }
 
-impl Drop for Draft<'_> {
+impl Drop for DiagnosticDraft<'_> {
     fn drop(&mut self) {
         self.1.take().into_iter().for_each(|diagnostic| self.0.push(diagnostic));
     }
@@ -187,13 +187,13 @@ impl Diagnostics {
     }
 
     /// Reports an error. It is recorded at the end of the statement, after `.help(…)` and the like.
-    pub fn error(&self, code: &'static str, span: Span, message: impl Into<String>) -> Draft<'_> {
-        Draft(self, Some(Diagnostic::error(code, span, message)))
+    pub fn error(&self, code: &'static str, span: Span, message: impl Into<String>) -> DiagnosticDraft<'_> {
+        DiagnosticDraft(self, Some(Diagnostic::error(code, span, message)))
     }
 
     /// Reports a warning in the same way.
-    pub fn warning(&self, code: &'static str, span: Span, message: impl Into<String>) -> Draft<'_> {
-        Draft(self, Some(Diagnostic::warning(code, span, message)))
+    pub fn warning(&self, code: &'static str, span: Span, message: impl Into<String>) -> DiagnosticDraft<'_> {
+        DiagnosticDraft(self, Some(Diagnostic::warning(code, span, message)))
     }
 
     /// Records an error about a text that can be read, and does not mean what it seems to say.

@@ -38,7 +38,7 @@ impl Health {
 /// The findings of a runbook's survey, made before its check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "Diagnosed")]
-pub struct Diagnosed<T = String> {
+pub struct DiagnosedState<T = String> {
     /// The name of the survey.
     pub survey: String,
     /// The state of the system.
@@ -56,8 +56,8 @@ pub struct Diagnosed<T = String> {
     #[serde(default = "Vec::<T>::new", skip_serializing_if = "Vec::is_empty")]
     pub causes: Vec<T>,
     /// The recoveries that fit, the mildest first.
-    #[serde(default = "Vec::<Advised<T>>::new", skip_serializing_if = "Vec::is_empty")]
-    pub recoveries: Vec<Advised<T>>,
+    #[serde(default = "Vec::<AdvisedRecovery<T>>::new", skip_serializing_if = "Vec::is_empty")]
+    pub recoveries: Vec<AdvisedRecovery<T>>,
     // boxed, since the futures of a run hold many copies of its header
     #[serde(flatten, skip_serializing_if = "Risks::is_empty")]
     #[schemars(with = "Option<Risks<T>>")]
@@ -67,7 +67,7 @@ pub struct Diagnosed<T = String> {
 /// A recovery that fits.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "Advised")]
-pub struct Advised<T = String> {
+pub struct AdvisedRecovery<T = String> {
     /// The name of the runbook.
     pub runbook: String,
     /// The params in the form of `-p`, without secrets.
@@ -80,17 +80,17 @@ pub struct Advised<T = String> {
     pub loses_hosts: Vec<String>,
 }
 
-impl<T> Diagnosed<T> {
+impl<T> DiagnosedState<T> {
     /// Converts every text.
-    pub fn map<U>(&self, text: impl Fn(&T) -> U) -> Diagnosed<U> {
-        let advised = |one: &Advised<T>| Advised {
+    pub fn map<U>(&self, text: impl Fn(&T) -> U) -> DiagnosedState<U> {
+        let advised = |one: &AdvisedRecovery<T>| AdvisedRecovery {
             runbook: one.runbook.clone(),
             params: one.params.iter().map(|(name, value)| (name.clone(), text(value))).collect(),
             does: text(&one.does),
             loses: one.loses.as_ref().map(&text),
             loses_hosts: one.loses_hosts.clone(),
         };
-        Diagnosed {
+        DiagnosedState {
             survey: self.survey.clone(),
             state: self.state,
             summary: text(&self.summary),
@@ -122,7 +122,8 @@ mod tests {
 
     #[test]
     fn schema_lets_risks_be_absent() {
-        let schema = SchemaSettings::draft2020_12().for_serialize().into_generator().root_schema_for::<Diagnosed>();
+        let schema =
+            SchemaSettings::draft2020_12().for_serialize().into_generator().root_schema_for::<DiagnosedState>();
         let schema = schema.as_value();
         assert!(schema["properties"]["risks"].is_object());
         assert_eq!(schema["required"], serde_json::json!(["survey", "state", "summary", "command", "proposed"]));

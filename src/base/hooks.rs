@@ -4,7 +4,7 @@
 
 /// A job of a hook.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Moment {
+pub enum HookMoment {
     /// Before the first change. As a duty: the host is paused, and must stay so.
     Pause,
     /// After a finished recovery.
@@ -13,7 +13,7 @@ pub enum Moment {
     Lift,
 }
 
-impl Moment {
+impl HookMoment {
     pub const ALL: [Self; 3] = [Self::Pause, Self::Proof, Self::Lift];
 
     /// Its key in `refloat.yaml`.
@@ -32,9 +32,9 @@ impl Moment {
 }
 
 /// The hook and the moment to which a step belongs, at any depth.
-pub fn of(path: &str) -> Option<(&str, Moment)> {
+pub fn of(path: &str) -> Option<(&str, HookMoment)> {
     let (hook, word) = path.split('/').next()?.split_once('.')?;
-    Some((hook, Moment::ALL.into_iter().find(|moment| moment.word() == word)?))
+    Some((hook, HookMoment::ALL.into_iter().find(|moment| moment.word() == word)?))
 }
 
 pub fn is_hook(path: &str) -> bool {
@@ -42,7 +42,7 @@ pub fn is_hook(path: &str) -> bool {
 }
 
 pub fn is_pause(path: &str) -> bool {
-    matches!(of(path), Some((_, Moment::Pause)))
+    matches!(of(path), Some((_, HookMoment::Pause)))
 }
 
 /// Whether a step belongs to a hook that runs at the end.
@@ -56,7 +56,7 @@ mod tests {
 
     #[test]
     fn first_segment_decides() {
-        assert_eq!(of("puppet.lift/enable"), Some(("puppet", Moment::Lift)));
+        assert_eq!(of("puppet.lift/enable"), Some(("puppet", HookMoment::Lift)));
         for path in ["pause", "recover/puppet.pause", "puppet.stop", ""] {
             assert_eq!(of(path), None, "{path}");
         }

@@ -18,9 +18,9 @@ pub struct Privilege {
     pub by_default: bool,
     /// `become_user`; none: root.
     pub user: Option<String>,
-    pub method: Method,
+    pub method: BecomeMethod,
     /// `become_password`; none: asked for, if the host wants one.
-    pub password: Option<Password>,
+    pub password: Option<PasswordSource>,
 }
 
 impl Privilege {
@@ -44,7 +44,7 @@ pub fn is_user(name: &str) -> bool {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "become-method")]
-pub enum Method {
+pub enum BecomeMethod {
     /// `sudo`.
     #[default]
     Sudo,
@@ -54,7 +54,7 @@ pub enum Method {
     Su,
 }
 
-impl Method {
+impl BecomeMethod {
     /// The name of the program.
     pub const fn name(self) -> &'static str {
         match self {
@@ -69,7 +69,7 @@ impl Method {
     }
 }
 
-impl fmt::Display for Method {
+impl fmt::Display for BecomeMethod {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name())
     }
@@ -78,7 +78,7 @@ impl fmt::Display for Method {
 /// The source of a password on the controller.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Password {
+pub enum PasswordSource {
     /// An environment variable.
     Env(SecretVariable),
     /// A file; the path starts with `/` or `~/`.
@@ -86,30 +86,30 @@ pub enum Password {
     /// The output of a program.
     Command(Vec<String>),
     /// The inventory itself, as with `ansible_become_password`.
-    Literal(Literal),
+    Literal(LiteralPassword),
 }
 
 /// A password that is written in an inventory. It is never serialised or printed.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Literal {
+pub struct LiteralPassword {
     /// None in a stored plan, and where the inventory has it encrypted, or in a form that refloat cannot read.
     #[serde(skip)]
     text: Option<SecretString>,
     #[serde(skip)]
-    pub later: Option<Later>,
+    pub later: Option<PasswordDecryptor>,
 }
 
 /// Decrypts a password. It is called only when a host wants one.
 #[derive(Clone)]
-pub struct Later(pub Arc<dyn Fn() -> Result<String, SecretError> + Send + Sync>);
+pub struct PasswordDecryptor(pub Arc<dyn Fn() -> Result<String, SecretError> + Send + Sync>);
 
-impl fmt::Debug for Later {
+impl fmt::Debug for PasswordDecryptor {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Later")
     }
 }
 
-impl Literal {
+impl LiteralPassword {
     /// The password itself.
     pub fn exposed(&self) -> Option<&str> {
         self.text.as_ref().map(SecretString::expose_secret)
@@ -117,25 +117,25 @@ impl Literal {
 
     /// The password, decrypted if need be: an encrypted file may override the one that is written.
     pub fn read(&self) -> Result<String, SecretError> {
-        let decrypted = self.later.as_ref().map_or(Err(SecretError::Withheld), |Later(decrypt)| decrypt());
+        let decrypted = self.later.as_ref().map_or(Err(SecretError::Withheld), |PasswordDecryptor(decrypt)| decrypt());
         decrypted.or_else(|error| self.exposed().map(str::to_owned).ok_or(error))
     }
 }
 
-impl From<&str> for Literal {
+impl From<&str> for LiteralPassword {
     fn from(text: &str) -> Self {
         Self { text: Some(text.into()), later: None }
     }
 }
 
-impl PartialEq for Literal {
+impl PartialEq for LiteralPassword {
     fn eq(&self, other: &Self) -> bool {
-        let later = |one: &Self| one.later.as_ref().map(|Later(decrypt)| Arc::as_ptr(decrypt).cast::<()>());
+        let later = |one: &Self| one.later.as_ref().map(|PasswordDecryptor(decrypt)| Arc::as_ptr(decrypt).cast::<()>());
         self.exposed() == other.exposed() && later(self) == later(other)
     }
 }
 
-impl Eq for Literal {}
+impl Eq for LiteralPassword {}
 
 #[cfg(test)]
 mod tests {
@@ -151,9 +151,12 @@ mod tests {
 
     #[test]
     fn a_literal_is_neither_stored_nor_printed() {
-        let password = Password::Literal("hunter2".into());
+        let password = PasswordSource::Literal("hunter2".into());
         let stored = serde_json::to_string(&password).expect("JSON");
         assert!(!format!("{stored} {password:?}").contains("hunter2"));
-        assert_eq!(serde_json::from_str::<Password>(&stored).ok(), Some(Password::Literal(Literal::default())));
+        assert_eq!(
+            serde_json::from_str::<PasswordSource>(&stored).ok(),
+            Some(PasswordSource::Literal(LiteralPassword::default()))
+        );
     }
 }

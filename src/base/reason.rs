@@ -13,7 +13,7 @@ use super::secret::{Redacted, Redactor};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "reason-code")]
-pub enum Code {
+pub enum ReasonCode {
     /// A guard does not hold.
     GuardFailed,
     /// A guard cannot be judged.
@@ -136,15 +136,15 @@ pub enum Code {
     HandedOver,
 }
 
-impl fmt::Display for Code {
+impl fmt::Display for ReasonCode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.serialize(f)
     }
 }
 
 /// Reads a stored code. A code of a later release counts as none.
-pub fn stored_code<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Code>, D::Error> {
-    Ok(Code::deserialize(serde_json::Value::deserialize(deserializer)?).ok())
+pub fn stored_code<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<ReasonCode>, D::Error> {
+    Ok(ReasonCode::deserialize(serde_json::Value::deserialize(deserializer)?).ok())
 }
 
 /// A reason. Events hold it with [`Redacted`] texts, and flatten it, so `reason` stays the sentence in JSON.
@@ -154,7 +154,7 @@ pub struct Reason<T = Redacted> {
     pub text: T,
     /// `None` if a release without codes stored it.
     #[serde(default, deserialize_with = "stored_code", skip_serializing_if = "Option::is_none")]
-    pub code: Option<Code>,
+    pub code: Option<ReasonCode>,
     /// The guard, path, program or lock that it is about. It holds no measurement.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub subject: Option<T>,
@@ -182,7 +182,7 @@ impl<T> Reason<T> {
 }
 
 impl Reason<String> {
-    pub fn new(code: Code, text: impl Into<String>) -> Self {
+    pub fn new(code: ReasonCode, text: impl Into<String>) -> Self {
         Self { text: text.into(), code: Some(code), ..Self::default() }
     }
 
@@ -225,7 +225,7 @@ impl<T: fmt::Display> fmt::Display for Reason<T> {
 
 impl Redactor {
     /// A reason without details.
-    pub fn reason(&self, code: Code, text: impl Into<String>) -> Reason {
+    pub fn reason(&self, code: ReasonCode, text: impl Into<String>) -> Reason {
         Reason::new(code, text).redact(self)
     }
 }
@@ -248,7 +248,8 @@ mod tests {
     fn redacts_every_text() {
         let (redactor, secret) = (Redactor::default(), || "hunter22".to_owned());
         redactor.learn(&secret().into());
-        let reason = Reason { expected: Some(secret()), found: Some(secret()), ..Reason::new(Code::Locked, secret()) };
+        let reason =
+            Reason { expected: Some(secret()), found: Some(secret()), ..Reason::new(ReasonCode::Locked, secret()) };
         let stored = json!(reason.about(secret()).redact(&redactor)).to_string();
         assert_eq!(stored.matches("[secret]").count(), 4, "{stored}");
     }

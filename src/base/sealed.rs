@@ -1,7 +1,7 @@
 //! Hands a secret to another process through a channel that others can read, now or in a backup.
 //!
-//! The receiver makes a key pair for one secret and sends its [`Address`]. The sender encrypts with X25519, HKDF-SHA256 and
-//! ChaCha20-Poly1305. Both private keys exist only in memory and are used once, so a [`Sealed`] cannot be decrypted later.
+//! The receiver makes a key pair for one secret and sends its [`SealingKey`]. The sender encrypts with X25519, HKDF-SHA256 and
+//! ChaCha20-Poly1305. Both private keys exist only in memory and are used once, so a [`SealedSecret`] cannot be decrypted later.
 //!
 //! Limit: an address proves no identity. Anyone who can write to the channel can pose as the receiver.
 
@@ -20,7 +20,7 @@ const BLOCK: usize = 256;
 const PADDING: u8 = 0xff;
 
 /// A public key in base64.
-pub type Address = String;
+pub type SealingKey = String;
 
 /// A key or a message is damaged, is meant for another, or the system has no random numbers.
 #[derive(Debug, thiserror::Error)]
@@ -35,16 +35,16 @@ impl From<ring::error::Unspecified> for SealError {
 
 /// An encrypted secret.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Sealed {
-    pub to: Address,
-    from: Address,
+pub struct SealedSecret {
+    pub to: SealingKey,
+    from: SealingKey,
     text: String,
 }
 
 /// A key pair that seals or opens one secret.
 pub struct OneTimeKey {
     private: EphemeralPrivateKey,
-    address: Address,
+    address: SealingKey,
 }
 
 impl OneTimeKey {
@@ -57,14 +57,14 @@ impl OneTimeKey {
         &self.address
     }
 
-    pub fn seal(self, secret: &str, to: &str) -> Result<Sealed, SealError> {
+    pub fn seal(self, secret: &str, to: &str) -> Result<SealedSecret, SealError> {
         let (from, mut bytes) = (self.address.clone(), secret.as_bytes().to_vec());
         bytes.resize((bytes.len() + 1).next_multiple_of(BLOCK), PADDING);
         self.agree(to, [&from, to])?.seal_in_place_append_tag(nonce(), Aad::empty(), &mut bytes)?;
-        Ok(Sealed { to: to.to_owned(), from, text: STANDARD.encode(bytes) })
+        Ok(SealedSecret { to: to.to_owned(), from, text: STANDARD.encode(bytes) })
     }
 
-    pub fn open(self, Sealed { to, from, text }: &Sealed) -> Result<String, SealError> {
+    pub fn open(self, SealedSecret { to, from, text }: &SealedSecret) -> Result<String, SealError> {
         let mut bytes = STANDARD.decode(text).map_err(|_| SealError)?;
         let padded = self.agree(from, [from, to])?.open_in_place(nonce(), Aad::empty(), &mut bytes)?;
         String::from_utf8(padded.iter().copied().take_while(|byte| *byte != PADDING).collect()).map_err(|_| SealError)
@@ -94,7 +94,7 @@ mod tests {
         OneTimeKey::new().expect("a key")
     }
 
-    fn sealed(secret: &str) -> (OneTimeKey, Sealed) {
+    fn sealed(secret: &str) -> (OneTimeKey, SealedSecret) {
         let receiver = key();
         let sealed = key().seal(secret, receiver.address()).expect("sealed");
         (receiver, sealed)
@@ -113,7 +113,7 @@ mod tests {
     fn another_key_or_text_does_not_open() {
         let (receiver, message) = sealed("hunter2");
         assert!(key().open(&message).is_err());
-        assert!(receiver.open(&Sealed { text: sealed("hunter2").1.text, ..message }).is_err());
+        assert!(receiver.open(&SealedSecret { text: sealed("hunter2").1.text, ..message }).is_err());
         assert!(key().seal("hunter2", "no key").is_err());
     }
 }

@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 /// The services that an inventory describes, by name.
-pub type Services = BTreeMap<String, Service>;
+pub type ServiceDescriptions = BTreeMap<String, ServiceDescription>;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Service {
+pub struct ServiceDescription {
     /// The path of its program on a healthy day.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub program: Option<String>,
@@ -17,12 +17,12 @@ pub struct Service {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub data: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub commands: Option<Commands>,
+    pub commands: Option<ServiceCommands>,
 }
 
 /// The shell commands for a supervisor that refloat does not know.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Commands {
+pub struct ServiceCommands {
     /// The command line that the supervisor runs. refloat only reads it.
     pub runs: String,
     pub start: String,

@@ -48,7 +48,7 @@ fn clamp(n: usize) -> u32 {
 
 /// One text with the name to show for it.
 #[derive(Clone, Debug)]
-pub struct Source {
+pub struct SourceText {
     /// As the user would type it: a relative path, `-p lost`, ….
     pub name: Arc<str>,
     pub text: Arc<str>,
@@ -56,7 +56,7 @@ pub struct Source {
     lines: Arc<[usize]>,
 }
 
-impl Source {
+impl SourceText {
     fn new(name: Arc<str>, text: Arc<str>) -> Self {
         let starts = text.bytes().enumerate().filter(|(_, byte)| *byte == b'\n').map(|(at, _)| at + 1);
         let lines = std::iter::once(0).chain(starts).collect();
@@ -76,17 +76,17 @@ impl Source {
 
 /// All sources of one command: runbooks, inventories, templates, parameters of the command line.
 #[derive(Clone, Debug, Default)]
-pub struct Sources(Vec<Source>);
+pub struct Sources(Vec<SourceText>);
 
 impl Sources {
     /// Adds a text and gives it its id. One that was read before, as a drill's runbook, keeps its id, so that what is
     /// wrong with it is wrong once.
     pub fn add(&mut self, name: impl Into<Arc<str>>, text: impl Into<Arc<str>>) -> SourceId {
         let (name, text) = (name.into(), text.into());
-        let same = |source: &Source| source.name == name && source.text == text;
+        let same = |source: &SourceText| source.name == name && source.text == text;
         let place = self.0.iter().position(same).unwrap_or(self.0.len());
         if place == self.0.len() {
-            self.0.push(Source::new(name, text));
+            self.0.push(SourceText::new(name, text));
         }
         SourceId(clamp(place))
     }
@@ -101,7 +101,7 @@ impl Sources {
     ///
     /// # Panics
     /// When the id is another collection's: a bug.
-    pub fn get(&self, id: SourceId) -> &Source {
+    pub fn get(&self, id: SourceId) -> &SourceText {
         &self.0[id.0 as usize]
     }
 

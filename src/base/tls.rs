@@ -22,12 +22,12 @@ pub const SYSTEM_CA_FILES: &[&str] = &[
 
 /// The certificates of a PEM file.
 #[derive(Debug)]
-pub struct Authorities {
+pub struct CertificateAuthorities {
     pub roots: RootCertStore,
     certificates: Vec<CertificateDer<'static>>,
 }
 
-impl Authorities {
+impl CertificateAuthorities {
     pub fn parse(text: &[u8]) -> Result<Self, pem::Error> {
         let certificates: Vec<_> = CertificateDer::pem_slice_iter(text).collect::<Result<_, _>>()?;
         let mut roots = RootCertStore::empty();
@@ -39,14 +39,14 @@ impl Authorities {
 
 /// The level of verification for a server's certificate.
 #[derive(Debug)]
-pub enum Check {
+pub enum TlsVerification {
     /// Accepts any certificate, even a malformed one: the connection is only encrypted.
     Nothing,
-    Issuer(Authorities),
-    IssuerAndName(Authorities),
+    Issuer(CertificateAuthorities),
+    IssuerAndName(CertificateAuthorities),
 }
 
-impl Check {
+impl TlsVerification {
     /// The settings of a client, up to its own certificate.
     pub fn client(self) -> Result<ConfigBuilder<ClientConfig, WantsClientCert>, Error> {
         let provider = Arc::new(ring::default_provider());
@@ -58,7 +58,7 @@ impl Check {
 
 #[derive(Debug)]
 struct Verifier {
-    check: Check,
+    check: TlsVerification,
     algorithms: WebPkiSupportedAlgorithms,
 }
 
@@ -71,7 +71,7 @@ impl ServerCertVerifier for Verifier {
         _: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let (Check::Issuer(trusted) | Check::IssuerAndName(trusted)) = &self.check else {
+        let (TlsVerification::Issuer(trusted) | TlsVerification::IssuerAndName(trusted)) = &self.check else {
             return Ok(ServerCertVerified::assertion());
         };
         let parsed = ParsedCertificate::try_from(certificate)?;
@@ -81,7 +81,7 @@ impl ServerCertVerifier for Verifier {
             Err(Error::InvalidCertificate(why)) if is_named(&why, AN_AUTHORITY) && is_listed() => {}
             verified => verified?,
         }
-        if matches!(self.check, Check::IssuerAndName(_)) {
+        if matches!(self.check, TlsVerification::IssuerAndName(_)) {
             verify_server_name(&parsed, name)?;
         }
         Ok(ServerCertVerified::assertion())
@@ -95,7 +95,7 @@ impl ServerCertVerifier for Verifier {
     ) -> Result<HandshakeSignatureValid, Error> {
         match self.check {
             // a signature proves nothing if any key is accepted
-            Check::Nothing => Ok(HandshakeSignatureValid::assertion()),
+            TlsVerification::Nothing => Ok(HandshakeSignatureValid::assertion()),
             _ => crypto::verify_tls12_signature(message, certificate, signed, &self.algorithms),
         }
     }
@@ -107,7 +107,7 @@ impl ServerCertVerifier for Verifier {
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
         match self.check {
-            Check::Nothing => Ok(HandshakeSignatureValid::assertion()),
+            TlsVerification::Nothing => Ok(HandshakeSignatureValid::assertion()),
             _ => crypto::verify_tls13_signature(message, certificate, signed, &self.algorithms),
         }
     }

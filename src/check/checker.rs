@@ -6,7 +6,7 @@ use super::planned::Planned;
 use super::since_last::{Earlier, SinceLast};
 use refloat_base::clock::SystemClock;
 use refloat_base::ids::RunId;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::{Closed, RunState};
 use refloat_exec::{Dry, Engine, EngineError, NewRun, Roles, Session};
 use refloat_journal::{Journal, JournalError};
@@ -42,7 +42,7 @@ impl<'a> Checker<'a> {
     /// Opens the dry run of a plan. The caller executes it.
     pub async fn start(&self, planned: Planned, dry: Dry) -> Result<Started, EngineError> {
         let untrusted = planned.check_owners().err();
-        let refused = Vec::from_iter(untrusted.map(|why| Reason::new(Code::UntrustedFile, why.to_string())));
+        let refused = Vec::from_iter(untrusted.map(|why| Reason::new(ReasonCode::UntrustedFile, why.to_string())));
         let Planned { plan, origin, diagnosis, rehearsed, other_roles, .. } = planned;
         if let Some(state) = self.finished.iter().find(|state| state.header().plan == plan.digest) {
             return Ok(Started::Finished(Box::new(state.clone())));

@@ -37,7 +37,7 @@ pub struct Server {
 pub struct Seen {
     pub name: String,
     #[serde(flatten)]
-    pub service: refloat_base::service::Service,
+    pub service: refloat_base::service::ServiceDescription,
 }
 
 /// A member as a server knows it.

@@ -9,7 +9,7 @@ use futures_util::future::join_all;
 use super::planned::Scope;
 use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
 use refloat_base::health::Health;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::span::Sources;
 use refloat_exec::{self as exec, Cancel, CancelLevel, Surveyed};
 use refloat_inventory::Inventory;
@@ -114,7 +114,7 @@ pub(super) async fn read(
 ) -> Vec<Surveyed> {
     let failed = |why: String| Surveyed {
         outputs: Value::Null,
-        failure: Some(Reason::new(Code::Invalid, why)),
+        failure: Some(Reason::new(ReasonCode::Invalid, why)),
         readings: Vec::new(),
     };
     let one = async |plan: &Result<Made, Diagnostic>| match plan {
@@ -151,7 +151,7 @@ async fn stands(hasty: &Hasty, early: &[Surveyed], cancel: &Cancel) -> bool {
 pub(super) fn failure(surveyed: &Surveyed) -> Option<String> {
     let reason = surveyed.failure.as_ref()?;
     let line = reason.text.lines().next().unwrap_or_default();
-    let lacks_password = reason.code == Some(Code::PasswordNeeded) && !line.contains("-K");
+    let lacks_password = reason.code == Some(ReasonCode::PasswordNeeded) && !line.contains("-K");
     Some(format!("{line}{}", if lacks_password { "; add -K to type it" } else { "" }))
 }
 

@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::since_last::SinceLast;
 use refloat_base::clock::{Clock as _, SystemClock};
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_base::secret::Redactor;
 use refloat_controller as controller;
 use refloat_journal::Journal;
@@ -45,7 +45,7 @@ impl InvalidRunbooks {
         }
         self.changed = true;
         let word = if invalid { "became blocked" } else { "recovered" };
-        let place = json!([{ "step": "", "host": null, "reason": REASON, "code": Code::Invalid }]);
+        let place = json!([{ "step": "", "host": null, "reason": REASON, "code": ReasonCode::Invalid }]);
         let (blocked, recovered) = if invalid { (place, json!([])) } else { (json!([]), place) };
         let document = json!({
             "runbook": runbook,

@@ -8,7 +8,7 @@ use super::failed::recent;
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_base::health::Health;
 use refloat_base::ids::RunId;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_base::secret::Redactor;
 use refloat_discovery as discovery;
 use refloat_event::{Resumed, RunState, Verdict};
@@ -125,9 +125,9 @@ impl Past {
 /// Whether a failed run was resumed in vain, or can no longer trust what it has read.
 fn needs_new_run(state: &RunState) -> bool {
     state.sessions().iter().any(|(_, session)| session.verb == Resumed::RESUME)
-        || state
-            .closed()
-            .is_some_and(|(_, end)| matches!(end.reason.code, Some(Code::ServiceStarted | Code::HandedOver)))
+        || state.closed().is_some_and(|(_, end)| {
+            matches!(end.reason.code, Some(ReasonCode::ServiceStarted | ReasonCode::HandedOver))
+        })
 }
 
 fn clean(text: &str) -> String {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use super::roles;
 use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
-use refloat_base::health::Diagnosed;
+use refloat_base::health::DiagnosedState;
 use refloat_base::reason::Reason;
 use refloat_base::secret::Redactor;
 use refloat_base::span::Sources;
@@ -33,7 +33,7 @@ pub struct Planned {
     /// The same outage on other hosts.
     pub other_roles: Vec<Rehearsal>,
     /// The findings of its survey, for a check.
-    pub diagnosis: Option<Diagnosed>,
+    pub diagnosis: Option<DiagnosedState>,
     pub origin: Origin,
 }
 

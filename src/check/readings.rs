@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::diagnosis::{Diagnoser, Diagnosis, Fit};
 use super::duties::{duties, has_inventory, name_open_fences};
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
-use refloat_base::health::{Advised, Diagnosed, area};
+use refloat_base::health::{AdvisedRecovery, DiagnosedState, area};
 use refloat_base::secret::Redactor;
 use refloat_discovery as discovery;
 use refloat_exec::{Cancel, CancelLevel};
@@ -89,12 +89,12 @@ impl Diagnoser<'_> {
 }
 
 /// The findings in the form that is stored.
-pub(super) fn diagnosed(found: &Findings, fits: &[&Fit], proposed: bool, inventory: &[String]) -> Diagnosed {
+pub(super) fn diagnosed(found: &Findings, fits: &[&Fit], proposed: bool, inventory: &[String]) -> DiagnosedState {
     let advised = |fit: &&Fit| {
         let Recommendation { params, does, loses, loses_hosts, .. } = fit.recommendation(inventory);
-        Advised { runbook: fit.recovery.book.name.value.clone(), params, does, loses, loses_hosts }
+        AdvisedRecovery { runbook: fit.recovery.book.name.value.clone(), params, does, loses, loses_hosts }
     };
-    Diagnosed {
+    DiagnosedState {
         survey: found.survey.clone(),
         state: found.state,
         summary: found.summary.clone(),

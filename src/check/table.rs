@@ -11,7 +11,7 @@ use super::select::Plans;
 use super::ungrouped::Servers;
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::exit::Exit;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_controller as controller;
 use refloat_discovery as discovery;
 use refloat_journal::{Journal, JournalError, Listed};
@@ -122,7 +122,7 @@ impl Table {
                 let why = format!("no longer applies: {}", row.reason.take().unwrap_or_default());
                 lapsed.push((row.runbook.clone(), why.clone()));
                 (row.state, row.reason) = (Readiness::Invalid, Some(why));
-                (row.code, row.subject) = (Some(Code::Invalid), Some("applies_to".to_owned()));
+                (row.code, row.subject) = (Some(ReasonCode::Invalid), Some("applies_to".to_owned()));
                 plans.push((file.clone(), Err(Exit::Text)));
             }
         }

@@ -9,7 +9,7 @@ use crate::ui::print;
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_base::process::withhold_from_children;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_check::Occasion;
 use refloat_controller as controller;
 use refloat_event::RunState;
@@ -95,7 +95,7 @@ impl Caller {
     pub fn check_plan(&self, plan: &Plan) -> Result<(), Exit> {
         match self.assignment.as_ref().and_then(|job| job.plan.as_ref()) {
             Some(read) if *read != plan.digest.to_string() => {
-                Err(print::refusal(Code::PlanChanged, "the plan has changed since it was shown; review it again"))
+                Err(print::refusal(ReasonCode::PlanChanged, "the plan has changed since it was shown; review it again"))
             }
             _ => Ok(()),
         }
@@ -105,7 +105,7 @@ impl Caller {
     pub fn check_sessions(&self, state: &RunState) -> Result<(), Exit> {
         match &self.assignment {
             Some(job) if job.sessions != state.sessions().len() => {
-                Err(print::refusal(Code::Conflict, "another process has resumed this run meanwhile"))
+                Err(print::refusal(ReasonCode::Conflict, "another process has resumed this run meanwhile"))
             }
             _ => Ok(()),
         }

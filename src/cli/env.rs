@@ -79,7 +79,9 @@ pub fn crash_points() {
     if let Some(n) = controller::var("REFLOAT_KILL_AT").and_then(|n| n.parse().ok()) {
         crash::arm(n);
     }
-    for (name, fault) in [("REFLOAT_FULL_AT", crash::Fault::Full), ("REFLOAT_SYNC_FAILS_AT", crash::Fault::Sync)] {
+    for (name, fault) in
+        [("REFLOAT_FULL_AT", crash::JournalFault::Full), ("REFLOAT_SYNC_FAILS_AT", crash::JournalFault::Sync)]
+    {
         if let Some(n) = controller::var(name).and_then(|n| n.parse().ok()) {
             crash::fail_at(n, fault);
         }

@@ -8,7 +8,7 @@ use indexmap::IndexSet;
 use serde_json::{Map, Value, json};
 
 use super::error::{Result, SourceError};
-use refloat_base::service::Services;
+use refloat_base::service::ServiceDescriptions;
 use refloat_inventory::{host_name, is_name};
 use refloat_text::yaml;
 
@@ -25,7 +25,7 @@ pub fn inventory(list: &str) -> Result<String> {
 pub fn with_groups(
     list: &str,
     groups: &[(&str, &[String])],
-    about: impl Fn(&str) -> (Vec<String>, Services),
+    about: impl Fn(&str) -> (Vec<String>, ServiceDescriptions),
 ) -> Result<String> {
     let mut hosts = hosts(list)?;
     for (name, host) in &mut hosts {

@@ -12,7 +12,7 @@ use super::outcome::Forecast;
 use super::records::{Foreseen, HostStatus};
 use super::run::Verdict;
 use super::state::RunState;
-use refloat_base::health::{Diagnosed, Health};
+use refloat_base::health::{DiagnosedState, Health};
 use refloat_base::reason::Reason;
 use refloat_base::secret::Redacted;
 
@@ -137,7 +137,7 @@ impl RunState {
     }
 
     /// The findings of the runbook's survey before this check.
-    pub fn diagnosis(&self) -> Option<Diagnosed> {
+    pub fn diagnosis(&self) -> Option<DiagnosedState> {
         self.header.diagnosis.as_ref().map(|found| found.map(ToString::to_string))
     }
 

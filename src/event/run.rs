@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::blob::BlobRef;
 use refloat_base::digest::Digest;
 use refloat_base::exit::Exit;
-use refloat_base::health::Diagnosed;
+use refloat_base::health::DiagnosedState;
 use refloat_base::ids::RunId;
 use refloat_base::reason::Reason;
 use refloat_base::secret::{Redacted, RedactedJson};
@@ -58,7 +58,7 @@ pub struct Opened {
     pub approvers: Option<u32>,
     /// The findings of the runbook's survey before this check.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub diagnosis: Option<Diagnosed<Redacted>>,
+    pub diagnosis: Option<DiagnosedState<Redacted>>,
     /// The named locks of a run on real hosts, if it has any. Earlier versions did not record them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub locks: Option<HeldLocks>,

@@ -11,11 +11,11 @@ use refloat_base::clock::Timestamp;
 use refloat_base::digest::Digest;
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::secret::{Redacted, RedactedJson, Redactor};
 
 fn failure(text: &str) -> Reason {
-    Redactor::default().reason(Code::ActionFailed, text)
+    Redactor::default().reason(ReasonCode::ActionFailed, text)
 }
 
 fn text(text: impl Into<String>) -> Redacted {
@@ -467,7 +467,7 @@ fn detailed(text: Redacted) -> Reason {
     let (some, unreachable) = (Some(text.clone()), vec!["a".to_owned()]);
     Reason {
         text,
-        code: Some(Code::GuardFailed),
+        code: Some(ReasonCode::GuardFailed),
         subject: some.clone(),
         expected: some.clone(),
         found: some,

@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep_until};
 
 use refloat_action::{ControllerOutcome, PreparedAction};
 use refloat_base::ids::RunId;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::sync::Mutex;
 use refloat_event::{EventKind, Mode, Note, RunState};
 use refloat_inventory::{Host, HostName, Via};
@@ -102,7 +102,7 @@ impl Hosts {
         let on = on.first().map_or(host, String::as_str);
         let why = match self.links.get(on) {
             Some(Err(error)) => error.reason(),
-            _ => Reason::new(Code::Unreachable, "not connected"),
+            _ => Reason::new(ReasonCode::Unreachable, "not connected"),
         };
         let why = Reason { unreachable: vec![on.to_owned()], ..why };
         if on == host { why } else { why.prefixed(on) }

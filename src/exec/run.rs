@@ -3,7 +3,7 @@
 use std::sync::{Arc, OnceLock};
 
 use refloat_base::clock::Clock;
-use refloat_base::health::Diagnosed;
+use refloat_base::health::DiagnosedState;
 use refloat_base::ids::RunId;
 use refloat_base::reason::Reason;
 use refloat_base::secret::{RedactedJson, Redactor};
@@ -67,7 +67,7 @@ pub struct Dry {
     /// Why a run would be refused on this machine, before it asks any host.
     pub refused: Vec<Reason<String>>,
     /// The findings of the runbook's survey.
-    pub diagnosis: Option<Diagnosed>,
+    pub diagnosis: Option<DiagnosedState>,
     /// The params that `rehearse` set.
     pub rehearsed: Vec<String>,
     pub roles: crate::Roles,

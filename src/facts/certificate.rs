@@ -15,8 +15,8 @@ use x509_cert::ext::pkix::{AuthorityKeyIdentifier, ExtendedKeyUsage, SubjectAltN
 
 use super::disk::{Disk as _, Files};
 use super::{Host, Unread};
-use refloat_base::Stream;
-use refloat_base::tls::Check;
+use refloat_base::ByteStream;
+use refloat_base::tls::TlsVerification;
 
 /// The most bytes that are read of a file.
 const LIMIT: usize = 1 << 20;
@@ -139,14 +139,14 @@ fn describe(chain: &[Vec<u8>], now: i64) -> Result<Certificate, x509_cert::der::
 
 /// Begins a TLS handshake, and ends it at the server's certificate. So a server that wants one of the client shows its own too.
 pub async fn from_handshake(
-    mut stream: Box<dyn Stream>,
+    mut stream: Box<dyn ByteStream>,
     address: &str,
     name: Option<&str>,
 ) -> Result<Vec<Vec<u8>>, Unread> {
     let failed = |why: &dyn std::fmt::Display| Unread(format!("{address} shows no certificate: {why}"));
     let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']);
     let name = ServerName::try_from(name.unwrap_or(host).to_owned()).map_err(|why| failed(&why))?;
-    let config = Check::Nothing.client().map_err(|why| failed(&why))?.with_no_client_auth();
+    let config = TlsVerification::Nothing.client().map_err(|why| failed(&why))?.with_no_client_auth();
     let mut tls = ClientConnection::new(Arc::new(config), name).map_err(|why| failed(&why))?;
     let mut received = vec![0; 2048];
     loop {

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use refloat_base::BoxFuture;
-use refloat_base::service::Services;
+use refloat_base::service::ServiceDescriptions;
 
 /// A host that runs read-only scripts.
 pub trait Host: Sync {
@@ -13,8 +13,8 @@ pub trait Host: Sync {
     fn run<'a>(&'a self, script: &'a str, args: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, Unread>>;
 
     /// What its inventory says about its services.
-    fn services(&self) -> Services {
-        Services::new()
+    fn services(&self) -> ServiceDescriptions {
+        ServiceDescriptions::new()
     }
 
     /// The pod that this host is, as the API has it now; `None` for any other host.

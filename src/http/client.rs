@@ -12,7 +12,7 @@ use super::proxy::Proxy;
 use super::target::Target;
 use super::tls::Trust;
 use super::tls_words;
-use refloat_base::Stream;
+use refloat_base::ByteStream;
 use refloat_base::tls::SYSTEM_CA_FILES;
 use refloat_text as text;
 
@@ -47,7 +47,7 @@ pub async fn fetch_up_to(most: usize, request: Request<'_>, variables: Variables
 async fn send(request: Request<'_>, target: &Target, variables: Variables, most: usize) -> Result<Exchange, Cause> {
     let Request { method, url, headers, body, ca, .. } = request;
     let request = exchange::request(method, target, &headers, body)?;
-    let mut stream: Box<dyn Stream> = Box::new(match Proxy::to(target, variables)? {
+    let mut stream: Box<dyn ByteStream> = Box::new(match Proxy::to(target, variables)? {
         Some(proxy) => proxy.tunnel(target).await?,
         None => TcpStream::connect(target.address()).await.map_err(Cause::Connect)?,
     });

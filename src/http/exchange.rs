@@ -11,7 +11,7 @@ use hyper::body::Bytes;
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-use refloat_base::Stream;
+use refloat_base::ByteStream;
 use refloat_text::Size;
 
 use super::target::Target;
@@ -79,7 +79,7 @@ pub fn request<'a>(
 
 /// Sends a request and reads the whole answer: status, headers and body. `sent`: from now on it may have left.
 pub async fn exchange(
-    stream: Box<dyn Stream>,
+    stream: Box<dyn ByteStream>,
     request: Request,
     sent: &AtomicBool,
     most: usize,

@@ -7,7 +7,7 @@ use std::task::{Context, Poll, ready};
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-use refloat_base::Stream;
+use refloat_base::ByteStream;
 
 pub struct LastWord<S> {
     stream: S,
@@ -15,7 +15,7 @@ pub struct LastWord<S> {
     broken: Option<io::Error>,
 }
 
-impl<S: Stream> LastWord<S> {
+impl<S: ByteStream> LastWord<S> {
     pub fn new(stream: S) -> Self {
         Self { stream, broken: None }
     }
@@ -39,13 +39,13 @@ impl<S: Stream> LastWord<S> {
     }
 }
 
-impl<S: Stream> AsyncRead for LastWord<S> {
+impl<S: ByteStream> AsyncRead for LastWord<S> {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         Pin::new(&mut self.stream).poll_read(cx, buf)
     }
 }
 
-impl<S: Stream> AsyncWrite for LastWord<S> {
+impl<S: ByteStream> AsyncWrite for LastWord<S> {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
         self.write(cx, |stream, cx| stream.poll_write(cx, buf))
     }

@@ -8,8 +8,8 @@ use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::pki_types::pem::PemObject as _;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 
-use refloat_base::Stream;
-use refloat_base::tls::{Authorities, Check};
+use refloat_base::ByteStream;
+use refloat_base::tls::{CertificateAuthorities, TlsVerification};
 
 use super::error::Cause;
 use super::last_word::LastWord;
@@ -28,7 +28,7 @@ impl Trust {
     /// From the texts of the files. Without authorities any certificate will do.
     pub fn of(place: &str, authorities: Option<&[u8]>, client: Option<(&str, &[u8])>) -> Result<Self, Cause> {
         let authorities = authorities.map(|pem| trusted(place, pem)).transpose()?;
-        let config = authorities.map_or(Check::Nothing, Check::IssuerAndName).client()?;
+        let config = authorities.map_or(TlsVerification::Nothing, TlsVerification::IssuerAndName).client()?;
         let config = match client {
             None => config.with_no_client_auth(),
             Some((cert, pem)) => {
@@ -47,7 +47,7 @@ impl Trust {
     }
 
     /// The stream with TLS on it. The other end has shown that it is `host`.
-    pub async fn wrap(&self, stream: Box<dyn Stream>, host: &str) -> Result<Box<dyn Stream>, Cause> {
+    pub async fn wrap(&self, stream: Box<dyn ByteStream>, host: &str) -> Result<Box<dyn ByteStream>, Cause> {
         let host = host.trim_start_matches('[').trim_end_matches(']');
         let name = ServerName::try_from(host.to_owned()).map_err(|_| Cause::InvalidHostName(host.to_owned()))?;
         match TlsConnector::from(Arc::clone(&self.config)).connect(name, stream).await {
@@ -63,8 +63,9 @@ impl Trust {
     }
 }
 
-fn trusted(place: &str, pem: &[u8]) -> Result<Authorities, Cause> {
-    let authorities = Authorities::parse(pem).map_err(|error| Cause::InvalidCa { place: place.to_owned(), error })?;
+fn trusted(place: &str, pem: &[u8]) -> Result<CertificateAuthorities, Cause> {
+    let authorities =
+        CertificateAuthorities::parse(pem).map_err(|error| Cause::InvalidCa { place: place.to_owned(), error })?;
     if authorities.roots.is_empty() {
         return Err(Cause::EmptyCa(place.to_owned()));
     }

@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::model::Via;
-use refloat_base::privilege::{Literal, Method};
+use refloat_base::privilege::{BecomeMethod, LiteralPassword};
 use refloat_text::{OneOrMany, Sp, Tree};
 
 /// The hosts that refloat can reach.
@@ -92,7 +92,7 @@ pub(super) struct ConnectEntry {
     /// The user for `become`; default: root.
     pub(super) become_user: Option<Sp<String>>,
     /// The program that runs steps as another user, `sudo`, `doas` or `su`; default: `sudo`.
-    pub(super) become_method: Option<Sp<Method>>,
+    pub(super) become_method: Option<Sp<BecomeMethod>>,
     /// The source of the password for that program; default: asked for at the terminal.
     pub(super) become_password: Option<Sp<PasswordEntry>>,
 }
@@ -110,7 +110,7 @@ pub(super) struct PasswordEntry {
     pub(super) command: OneOrMany<Sp<String>>,
     /// The password itself, which only the inventories of other tools have.
     #[serde(skip)]
-    pub(super) literal: Option<Literal>,
+    pub(super) literal: Option<LiteralPassword>,
 }
 
 /// A host of a test or a lab.

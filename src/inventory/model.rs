@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::vars::Vars;
 use refloat_base::privilege::Privilege;
-use refloat_base::service::Services;
+use refloat_base::service::ServiceDescriptions;
 use refloat_base::span::Span;
 use refloat_text::{Node, Sp};
 
@@ -132,8 +132,8 @@ pub struct ConnectSettings {
     /// Which service manager runs there, when it is not to be found out.
     pub service_manager: Option<String>,
     /// What the inventory says about services there.
-    #[serde(skip_serializing_if = "Services::is_empty")]
-    pub services: Services,
+    #[serde(skip_serializing_if = "ServiceDescriptions::is_empty")]
+    pub services: ServiceDescriptions,
     /// The `PATH` of commands there.
     pub path: Option<String>,
     /// The shell that runs the engine's program there.

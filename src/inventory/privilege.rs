@@ -5,7 +5,7 @@ use indexmap::IndexMap;
 use super::file::{ConnectEntry, PasswordEntry};
 use super::layers::Words;
 use refloat_base::diag::Diagnostics;
-use refloat_base::privilege::{Literal, Method, Password, Privilege, is_user};
+use refloat_base::privilege::{BecomeMethod, LiteralPassword, PasswordSource, Privilege, is_user};
 use refloat_text::Sp;
 
 /// The keys that an entry sets, as words.
@@ -60,16 +60,18 @@ pub(super) fn typed(settings: &IndexMap<String, Words>, fill: impl Fn(&Sp<String
         let (kind, rest) = words.0.split_first()?;
         let mut values = rest.iter().map(|word| filled(word, words));
         Some(match kind.as_str() {
-            "env" => Password::Env(values.next()?.into()),
-            "file" => Password::File(values.next()?),
-            "command" => Password::Command(values.collect()),
-            _ => Password::Literal(rest.first().map_or_else(Literal::default, |text| text.as_str().into())),
+            "env" => PasswordSource::Env(values.next()?.into()),
+            "file" => PasswordSource::File(values.next()?),
+            "command" => PasswordSource::Command(values.collect()),
+            _ => {
+                PasswordSource::Literal(rest.first().map_or_else(LiteralPassword::default, |text| text.as_str().into()))
+            }
         })
     });
     Privilege {
         by_default: one("become").as_deref() == Some("true"),
         user: one("become_user"),
-        method: one("become_method").and_then(|name| Method::parse(&name)).unwrap_or_default(),
+        method: one("become_method").and_then(|name| BecomeMethod::parse(&name)).unwrap_or_default(),
         password,
     }
 }

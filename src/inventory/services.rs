@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use refloat_base::diag::Diagnostics;
-use refloat_base::service::{Commands, Services, is_name};
+use refloat_base::service::{ServiceCommands, ServiceDescriptions, is_name};
 use refloat_text::Sp;
 
 const PREFIX: &str = "services/";
@@ -66,8 +66,8 @@ pub(super) fn flat(all: &IndexMap<Sp<String>, ServiceEntry>, diags: &Diagnostics
 }
 
 /// The services among flat settings. Their texts are no templates: `{{.State.Pid}}` is for Docker.
-pub(super) fn typed<'a>(flat: impl Iterator<Item = (&'a str, &'a str)>) -> Services {
-    let mut all = Services::new();
+pub(super) fn typed<'a>(flat: impl Iterator<Item = (&'a str, &'a str)>) -> ServiceDescriptions {
+    let mut all = ServiceDescriptions::new();
     for (key, value) in flat {
         let Some((name, key)) = key.strip_prefix(PREFIX).and_then(|rest| rest.split_once('/')) else { continue };
         let (service, value) = (all.entry(name.to_owned()).or_default(), value.to_owned());
@@ -80,7 +80,7 @@ pub(super) fn typed<'a>(flat: impl Iterator<Item = (&'a str, &'a str)>) -> Servi
     all
 }
 
-fn command<'a>(all: &'a mut Commands, key: &str) -> &'a mut String {
+fn command<'a>(all: &'a mut ServiceCommands, key: &str) -> &'a mut String {
     match key {
         "start" => &mut all.start,
         "stop" => &mut all.stop,

@@ -7,9 +7,9 @@ use serde::{Deserialize, Serialize};
 
 use refloat_base::clock::Timestamp;
 use refloat_base::digest::Digest;
-use refloat_base::health::Diagnosed;
+use refloat_base::health::DiagnosedState;
 use refloat_base::ids::RunId;
-use refloat_base::reason::{Code, stored_code};
+use refloat_base::reason::{ReasonCode, stored_code};
 use refloat_base::secret::Redacted;
 use refloat_event::{Mode, RunState, Symptom, Unchecked, UnitState, Verdict};
 
@@ -66,8 +66,8 @@ pub struct Listed {
     pub failure: Option<String>,
     /// The code of why it ended.
     #[serde(default, deserialize_with = "stored_code")]
-    #[schemars(with = "Option<Code>")]
-    pub code: Option<Code>,
+    #[schemars(with = "Option<ReasonCode>")]
+    pub code: Option<ReasonCode>,
     /// Whether a user has had it undone, or begun to.
     pub undone: bool,
     /// Whether it has certainly changed no host.
@@ -110,8 +110,8 @@ pub struct CheckResult {
     pub blocked: Option<String>,
     /// The code of that reason.
     #[serde(default, deserialize_with = "stored_code")]
-    #[schemars(with = "Option<Code>")]
-    pub code: Option<Code>,
+    #[schemars(with = "Option<ReasonCode>")]
+    pub code: Option<ReasonCode>,
     /// The number of further reasons.
     pub more: usize,
     /// Whether the outage is there.
@@ -124,7 +124,7 @@ pub struct CheckResult {
     pub unchecked_steps: usize,
     /// The findings of the runbook's survey.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub diagnosis: Option<Diagnosed>,
+    pub diagnosis: Option<DiagnosedState>,
 }
 
 impl CheckResult {
@@ -246,7 +246,7 @@ impl Listed {
 
     /// Whether it is a run on real hosts that has done all its work, with nothing left out. A symptom may outlast a change.
     pub fn has_succeeded(&self) -> bool {
-        let is_in_vain = self.untouched && self.code == Some(Code::SymptomRemains);
+        let is_in_vain = self.untouched && self.code == Some(ReasonCode::SymptomRemains);
         self.kind() == "run" && !self.partial && self.verdict.is_some_and(Verdict::is_good) && !is_in_vain
     }
 
@@ -273,8 +273,8 @@ impl Listed {
 
     /// Whether it has left no symptom of its runbook, or found none.
     pub fn has_cured(&self) -> bool {
-        self.code == Some(Code::SymptomAbsent)
-            || self.verdict.is_some_and(Verdict::is_good) && self.code != Some(Code::SymptomRemains)
+        self.code == Some(ReasonCode::SymptomAbsent)
+            || self.verdict.is_some_and(Verdict::is_good) && self.code != Some(ReasonCode::SymptomRemains)
     }
 
     /// Whether it shows that the symptom of an earlier run on the same inventory is gone.

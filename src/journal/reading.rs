@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::past_diagnosis::{PastDiagnosis, places};
 use super::spells::Spells;
 use refloat_base::clock::Timestamp;
-use refloat_base::health::{Diagnosed, Health};
+use refloat_base::health::{DiagnosedState, Health};
 
 /// The result of one survey. It must hold no secret.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,7 +19,7 @@ pub struct Reading {
     /// The states before it, and its own.
     #[serde(default)]
     pub spells: Spells,
-    pub found: Diagnosed,
+    pub found: DiagnosedState,
     /// Whether clients are shown to be served, though the state may be unknown.
     #[serde(default)]
     pub serves: bool,
@@ -31,7 +31,7 @@ pub struct Reading {
 }
 
 impl Reading {
-    pub fn new(inventory: &[String], found: Diagnosed, at: Timestamp) -> Self {
+    pub fn new(inventory: &[String], found: DiagnosedState, at: Timestamp) -> Self {
         let inventory = inventory.to_vec();
         let (unreachable, back, spells) = Default::default();
         Self { inventory, at, since: at, spells, found, serves: false, unreachable, back, is_gone: false }
@@ -56,7 +56,7 @@ impl Reading {
 
     /// A survey that could not run. The state is then unknown, whatever it was before.
     pub fn failed(inventory: &[String], survey: &str, why: &str, at: Timestamp) -> Self {
-        let found = Diagnosed {
+        let found = DiagnosedState {
             survey: survey.to_owned(),
             state: Health::Unknown,
             summary: format!("The survey {survey} failed: {why}"),
@@ -76,7 +76,7 @@ impl Reading {
     }
 
     pub(super) fn for_history(self, before: Option<Timestamp>, ended: Timestamp) -> PastDiagnosis {
-        let Diagnosed { survey, state, summary, causes, .. } = self.found;
+        let DiagnosedState { survey, state, summary, causes, .. } = self.found;
         PastDiagnosis {
             at: self.at,
             ended: Some(ended),

@@ -10,7 +10,7 @@ use tokio::sync::mpsc;
 use super::error::JournalError;
 use super::store::{Pending, Store};
 use refloat_base::ids::RunId;
-use refloat_base::sealed::Sealed;
+use refloat_base::sealed::SealedSecret;
 
 /// The polling interval for the answer.
 const POLL: Duration = Duration::from_millis(50);
@@ -31,7 +31,7 @@ pub enum Want {
     /// Get the address for one secret answer to the question with this number.
     Address { question: usize },
     /// Answer with a secret. Only the run's process can read it, and only once.
-    Secret { question: usize, sealed: Sealed },
+    Secret { question: usize, sealed: SealedSecret },
     /// Get the pending approval, as a member of these groups sees it.
     Approval { groups: Vec<String> },
     /// Vote on the question with this ID.

@@ -10,7 +10,7 @@ use secrecy::SecretString;
 use super::*;
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::UnitKey;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_base::secret::{Redacted, RedactedJson};
 use refloat_event::{Closed, Mode, Outcome, Phase, Stream, Unit, UnitStart, Verdict};
 
@@ -134,7 +134,7 @@ fn note(words: &str) -> EventKind {
 fn closed() -> EventKind {
     EventKind::RunClosed(Box::new(Closed {
         verdict: Verdict::Recovered,
-        reason: Redactor::default().reason(Code::Done, "done"),
+        reason: Redactor::default().reason(ReasonCode::Done, "done"),
         step: None,
         next: Vec::new(),
         outputs: RedactedJson::default(),

@@ -11,7 +11,7 @@ use super::waiting::Waiting;
 use refloat_base::clock::Timestamp;
 use refloat_base::digest::Digest;
 use refloat_base::health::Health;
-use refloat_base::reason::{Code, stored_code};
+use refloat_base::reason::{ReasonCode, stored_code};
 use refloat_event::{RunState, Symptom};
 
 /// A cause that people were notified of. Hosts that it hits in the same round share an alert.
@@ -22,7 +22,7 @@ pub(super) struct Alert {
     pub since: Timestamp,
     pub reason: String,
     #[serde(default, deserialize_with = "stored_code")]
-    pub code: Option<Code>,
+    pub code: Option<ReasonCode>,
     /// All that it has ever hit.
     pub hosts: BTreeSet<String>,
     pub runbooks: BTreeSet<String>,
@@ -174,7 +174,7 @@ impl<'a> Proof<'a> {
         let hosts = checks.values().flat_map(|&state| state.hosts().keys().map(move |host| (state, host.as_str())));
         let surveys = round.checks.iter().filter_map(Check::diagnosis);
         let is_unrehearsed =
-            |state: &RunState| state.obstacles().iter().any(|one| one.reason.code == Some(Code::NotRehearsed));
+            |state: &RunState| state.obstacles().iter().any(|one| one.reason.code == Some(ReasonCode::NotRehearsed));
         let unrehearsed = checks.iter().filter(|(_, state)| is_unrehearsed(state)).map(|(id, _)| *id);
         Self {
             working: surveys.filter(|found| found.state <= Health::Degraded).map(|found| found.survey).collect(),

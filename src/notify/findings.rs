@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 use super::message::Topic;
 use refloat_base::clock::Timestamp;
 use refloat_base::digest::Digest;
-use refloat_base::health::{Diagnosed, Health};
-use refloat_base::reason::{Code, Reason, stored_code};
+use refloat_base::health::{DiagnosedState, Health};
+use refloat_base::reason::{Reason, ReasonCode, stored_code};
 use refloat_event::{RunState, Symptom, legacy};
 
 /// A finding that no check has repeated for so long is forgotten: its runbook may be gone.
@@ -48,7 +48,7 @@ impl Round<'_> {
     pub(super) fn findings(&self) -> Vec<Finding> {
         let mut found: Vec<Finding> = self.checks.iter().flat_map(|check| check.findings(self.at)).collect();
         // while a run works, its lock is expected, as is anything else that a check sees on its hosts
-        let locked = found.iter().filter(|one| self.is_busy && one.code == Some(Code::Locked));
+        let locked = found.iter().filter(|one| self.is_busy && one.code == Some(ReasonCode::Locked));
         let locked: HashSet<Digest> = locked.map(|one| one.check).collect();
         for one in found.iter_mut().filter(|one| one.topic == Topic::Blocked && locked.contains(&one.check)) {
             one.leads = false;
@@ -89,7 +89,7 @@ pub(super) struct Finding {
     pub cause: String,
     /// `None` for an outage, and if a release without codes found it.
     #[serde(default, deserialize_with = "stored_code")]
-    pub code: Option<Code>,
+    pub code: Option<ReasonCode>,
     pub host: Option<String>,
     pub reason: String,
     pub runbook: String,
@@ -115,12 +115,12 @@ impl Check<'_> {
         self.result.as_ref().ok().copied().filter(|state| state.ready().is_some())
     }
 
-    pub(super) fn diagnosis(&self) -> Option<Diagnosed> {
+    pub(super) fn diagnosis(&self) -> Option<DiagnosedState> {
         self.result.as_ref().ok()?.diagnosis()
     }
 
     /// An outage for which no checked runbook has its symptom.
-    fn outage(&self, found: Diagnosed, seen: Timestamp) -> Finding {
+    fn outage(&self, found: DiagnosedState, seen: Timestamp) -> Finding {
         let reason = match found.command {
             Some(_) => "No runbook of this check matches this outage.",
             None => "No runbook fits this outage. To see all that was found: refloat diagnose",
@@ -168,7 +168,7 @@ impl Check<'_> {
         // after a step that could not be rehearsed, the others lack its results
         let mut is_rehearsed = true;
         for obstacle in state.obstacles() {
-            is_rehearsed &= obstacle.reason.code != Some(Code::NotRehearsed);
+            is_rehearsed &= obstacle.reason.code != Some(ReasonCode::NotRehearsed);
             let missed = state.behind(&obstacle);
             if missed.is_empty() && is_rehearsed {
                 blocked.push(finding(Topic::Blocked, obstacle.host, obstacle.reason.draft()));

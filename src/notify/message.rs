@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use refloat_base::clock::Timestamp;
 use refloat_base::health::area;
-use refloat_base::reason::{Code, stored_code};
+use refloat_base::reason::{ReasonCode, stored_code};
 use refloat_http::is_url;
 
 /// A message for people, in plain text.
@@ -18,7 +18,7 @@ pub struct Message {
     pub status: Status,
     /// The code of the reason why runbooks are not ready.
     #[serde(default, deserialize_with = "stored_code")]
-    pub code: Option<Code>,
+    pub code: Option<ReasonCode>,
     /// One line that is enough on a lock screen.
     pub subject: String,
     pub text: String,

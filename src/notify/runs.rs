@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::message::{About, Message, Status, Topic};
 use super::wording::{line, some, time};
 use refloat_base::clock::Timestamp;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_base::words::shorten;
 use refloat_event::Verdict;
 use refloat_journal::{Listed, Settled};
@@ -158,8 +158,8 @@ impl Run {
                 some(hosts.into_iter(), DUTIES).join(", ")
             ));
         }
-        let remains =
-            (row.code == Some(Code::SymptomRemains)).then_some("The run is over, and its symptom is still there.");
+        let remains = (row.code == Some(ReasonCode::SymptomRemains))
+            .then_some("The run is over, and its symptom is still there.");
         let why = row
             .failure
             .as_deref()

@@ -8,7 +8,7 @@ use super::alerts::{Alert, Change};
 use super::findings::{Finding, Round, Server};
 use super::message::{About, Message, Status, Topic};
 use refloat_base::clock::Timestamp;
-use refloat_base::health::{Diagnosed, Health, area};
+use refloat_base::health::{DiagnosedState, Health, area};
 use refloat_base::words::{clip, shorten};
 use refloat_report::escape;
 use refloat_view::start_path;
@@ -109,7 +109,7 @@ fn findings(alert: &Alert, round: &Round<'_>) -> Vec<String> {
 }
 
 /// The unhealthy diagnoses of the alert's areas.
-fn diagnoses(alert: &Alert, round: &Round<'_>) -> Vec<Diagnosed> {
+fn diagnoses(alert: &Alert, round: &Round<'_>) -> Vec<DiagnosedState> {
     let areas: BTreeSet<_> = alert.findings.iter().map(|one| area(&one.runbook)).collect();
     let found = round.checks.iter().filter_map(|check| {
         let found = check.diagnosis()?;
@@ -125,7 +125,7 @@ fn outage_subject(alert: &Alert, round: &Round<'_>) -> Option<String> {
     Some(format!("Outage on {}: {}", server.inventory, found.summary))
 }
 
-pub(super) fn advice(found: &Diagnosed, server: Option<&Server>) -> String {
+pub(super) fn advice(found: &DiagnosedState, server: Option<&Server>) -> String {
     let mut lines = vec![shorten(&escape(&found.summary), SUMMARY)];
     let best = found.recoveries.first();
     let link = best.and_then(|best| start_link(&best.runbook, &best.params, server));

@@ -13,7 +13,7 @@ use refloat_action::fleet::Placement;
 use refloat_action::guard::{Guard, GuardKind};
 use refloat_action::probe::Probe;
 use refloat_action::{Action, InvokedProgram, PlaceholderPolicy, PreparedAction, StartedPrograms, known};
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_inventory::Selector;
 use refloat_runbook::{Body, OnFailure, Pick, Step, Use};
 use refloat_template::{Context, EvalErrorKind, Expr, Value};
@@ -412,7 +412,7 @@ pub(super) fn placed<'a>(step: &'a Step, placement: Placement, scope: &RunScope,
     let action: Option<&dyn Action> = if let Body::Action(action) = &step.body { Some(&**action) } else { None };
     one.reads = !step.changes_hosts();
     let render = |holes| action.filter(|_| renders).map(|action| prepare(action, step, &one.placement, scope, holes));
-    let too_large = |why: String| Reason::new(Code::Unsendable, why);
+    let too_large = |why: String| Reason::new(ReasonCode::Unsendable, why);
     let (ready, unsendable) = match render(PlaceholderPolicy::No) {
         Some(Ok(ready)) => {
             let unsendable = ready.unsendable().map(too_large);
@@ -420,7 +420,9 @@ pub(super) fn placed<'a>(step: &'a Step, placement: Placement, scope: &RunScope,
         }
         Some(Err(error)) => match *error.kind {
             EvalErrorKind::TooLarge { .. } => (None, Some(too_large(error.to_string()))),
-            EvalErrorKind::EmptyInPath { .. } => (None, Some(Reason::new(Code::BadExpression, error.to_string()))),
+            EvalErrorKind::EmptyInPath { .. } => {
+                (None, Some(Reason::new(ReasonCode::BadExpression, error.to_string())))
+            }
             // a request that is too large with holes is also too large with their values
             _ => (None, render(PlaceholderPolicy::Anywhere).and_then(|ready| ready.ok()?.unsendable()).map(too_large)),
         },

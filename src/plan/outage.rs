@@ -13,7 +13,7 @@ use refloat_action::fleet::Placement;
 use refloat_action::guard::GuardKind;
 use refloat_action::probe::{Probe, ProbeKind};
 use refloat_action::{PlaceholderPolicy, PreparedAction, ServiceAction};
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_inventory::{HostName, Inventory, Selector};
 use refloat_runbook::{Body, HOSTS, Pick, Step, Use};
 use refloat_template::{Expr, Reference, Value};
@@ -207,7 +207,7 @@ impl<'a> Walk<'a, '_> {
         let inside = || self.steady.nobody_inside(step).filter(|_| !places.is_empty());
         if let Some(why) = self.steady.unasked(step).or_else(inside) {
             let one = PlacedStep::new(step, Placement::at(HostName::CONTROLLER), &self.today);
-            self.all.push(PlacedStep { unsendable: Some(Reason::new(Code::GuardUnknown, why)), ..one });
+            self.all.push(PlacedStep { unsendable: Some(Reason::new(ReasonCode::GuardUnknown, why)), ..one });
         }
         if places.is_empty() {
             step.picks().iter().for_each(|pick| self.names.define(&pick.name.value, Vec::new(), false));

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
-use refloat_base::privilege::Password;
+use refloat_base::privilege::PasswordSource;
 use refloat_inventory::{ConnectSettings, Host};
 use refloat_runbook::Runbook;
 use refloat_template::Value;
@@ -68,7 +68,7 @@ impl StoredHost {
 
     /// Drops the marker that only says the inventory has, or may have, a password.
     pub(super) fn comparable(mut self) -> Self {
-        self.connect.privilege.password.take_if(|password| matches!(password, Password::Literal(_)));
+        self.connect.privilege.password.take_if(|password| matches!(password, PasswordSource::Literal(_)));
         self
     }
 

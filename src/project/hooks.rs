@@ -10,7 +10,7 @@ use super::files::{FileKind, built_in_runbook, files_of, find_runbook, runbook_n
 use super::root::config;
 use super::runbook::{own_files, runbook};
 use refloat_base::diag::{Diagnostic, Diagnostics};
-use refloat_base::hooks::Moment;
+use refloat_base::hooks::HookMoment;
 use refloat_base::nearest::suggest;
 use refloat_base::span::{Sources, Span};
 use refloat_runbook::{Body, HOSTS, Hook, Risk, Runbook};
@@ -110,7 +110,7 @@ impl Hooks {
     /// The heads of a hook's runbooks. `None` if the hook has a mistake.
     fn runbooks<'a>(&self, name: &Sp<String>, hook: &'a Hook, diags: &Diagnostics) -> Option<Vec<Used<'a>>> {
         let found = Diagnostics::new();
-        let head = |(moment, name): (Moment, &'a Sp<String>)| {
+        let head = |(moment, name): (HookMoment, &'a Sp<String>)| {
             let file = find_runbook(&self.file, name, "refloat.yaml", &found)?;
             Some(Used { moment, name, head: Listed::read(file).book })
         };
@@ -148,7 +148,7 @@ impl Hooks {
 
 /// A runbook of a hook.
 struct Used<'a> {
-    moment: Moment,
+    moment: HookMoment,
     name: &'a Sp<String>,
     /// `None` if it is invalid, which is reported when it is linked.
     head: Option<Runbook>,
@@ -162,9 +162,9 @@ impl Used<'_> {
     fn step(&self, name: &Sp<String>, hook: &Hook, hosts: Option<&Tree>) -> Tree {
         let (name, span) = (name.value.as_str(), self.name.span);
         let stage = match self.moment {
-            Moment::Pause => format!("Hook {name}: pause before the first change"),
-            Moment::Proof => format!("Hook {name}: verification"),
-            Moment::Lift => format!("Hook {name}: lift the pause"),
+            HookMoment::Pause => format!("Hook {name}: pause before the first change"),
+            HookMoment::Proof => format!("Hook {name}: verification"),
+            HookMoment::Lift => format!("Hook {name}: lift the pause"),
         };
         let word = |text: &str| text::from_json(&json!(text), span);
         let map = |entries: Vec<(&str, Tree)>| {
@@ -231,7 +231,7 @@ fn check_inputs(hook: &Hook, all: &[Used<'_>], diags: &Diagnostics) {
         diags.error("no-target", hosts.span, message).help("declare it there, or remove `hosts` here");
     }
     let at = |moment| all.iter().find(|used| used.moment == moment);
-    if let Some((pause, lift)) = at(Moment::Pause).zip(at(Moment::Lift))
+    if let Some((pause, lift)) = at(HookMoment::Pause).zip(at(HookMoment::Lift))
         && pause.declares(HOSTS) != lift.declares(HOSTS)
     {
         let message = format!("only one of `{}` and `{}` has a param `hosts`", pause.name.value, lift.name.value);

@@ -6,7 +6,7 @@ use serde_json::{Map, Value};
 use super::escape::escape;
 use super::risks;
 use super::style::{BOLD, DIM, Look, columns, cut, pad, wrap};
-use refloat_base::health::{Diagnosed, Health};
+use refloat_base::health::{DiagnosedState, Health};
 use refloat_base::hooks::is_pause;
 use refloat_base::words::clip;
 use refloat_view::{CommandLine, DiagnosisView, DutyView, FailedRun, Findings, Mark, OpenRun, Recommendation};
@@ -55,7 +55,7 @@ pub fn diagnosis_brief(view: &DiagnosisView, look: Look) -> String {
 }
 
 /// The findings of a survey before a check, and the recommended command.
-pub(super) fn diagnosed_lines(found: &Diagnosed, look: Look) -> Vec<String> {
+pub(super) fn diagnosed_lines(found: &DiagnosedState, look: Look) -> Vec<String> {
     let mut lines = headline(Some(&found.survey), found.state, &found.summary, look);
     lines.extend(found.command.iter().map(|command| format!("  recommended: {}", escape(command))));
     let is_healthy = found.state == Health::Healthy;
@@ -64,7 +64,7 @@ pub(super) fn diagnosed_lines(found: &Diagnosed, look: Look) -> Vec<String> {
 }
 
 /// The same as a text of its own.
-pub fn diagnosed_text(found: &Diagnosed, look: Look) -> String {
+pub fn diagnosed_text(found: &DiagnosedState, look: Look) -> String {
     diagnosed_lines(found, look).join("\n") + "\n"
 }
 

@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 use super::check_files::CheckedBook;
 use super::escape::inert;
 use refloat_base::clock::Timestamp;
-use refloat_base::health::{Diagnosed, Health};
+use refloat_base::health::{DiagnosedState, Health};
 use refloat_base::unmet::lasting;
 use refloat_event::{RunState, Symptom, Unchecked};
 use refloat_journal::{Listed, Settlements};
@@ -86,7 +86,7 @@ impl Gauges {
     }
 
     /// Adds the findings of surveys, each with its inventory.
-    pub fn health<'a>(&mut self, all: impl Iterator<Item = (&'a str, &'a Diagnosed)>) {
+    pub fn health<'a>(&mut self, all: impl Iterator<Item = (&'a str, &'a DiagnosedState)>) {
         for (inventory, found) in all.filter(|(_, found)| found.state != Health::Healthy) {
             self.set(
                 TROUBLE,
@@ -97,7 +97,7 @@ impl Gauges {
     }
 
     /// Adds the risks of a survey. Of several with the same labels, the earliest date counts.
-    pub fn risks(&mut self, inventory: &str, found: &Diagnosed) {
+    pub fn risks(&mut self, inventory: &str, found: &DiagnosedState) {
         let labels =
             |code, hosts| each_host([("survey", &found.survey), ("inventory", inventory), ("code", code)], hosts);
         let mut risks: Vec<_> =

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use refloat_base::digest::Digest;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::{Mode, Symptom};
 use refloat_journal::{DrillResult, Filter, Journal, JournalError, Listed};
 use refloat_view::{LastDrill, Readiness, ReadinessRow, ReadinessView};
@@ -157,7 +157,7 @@ pub fn without_check(
         inventory: inventory.to_vec(),
         state,
         reason: Some(reason.to_owned()),
-        code: (state == Readiness::Invalid).then_some(Code::Invalid),
+        code: (state == Readiness::Invalid).then_some(ReasonCode::Invalid),
         subject: None,
         more_reasons: 0,
         symptom: None,

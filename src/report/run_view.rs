@@ -12,7 +12,7 @@ use super::style::{between, time_of_day};
 use refloat_base::health::Health;
 use refloat_base::hooks::is_hook;
 use refloat_base::ids::RunId;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::{
     Closed, Duty, Forecast, Foreseen, HostStatus, Mode, Opened, RunState, Symptom, Unchecked, Verdict,
 };
@@ -234,7 +234,7 @@ fn way_on(run: &RunId, closed: &Closed) -> Option<String> {
         return None;
     }
     match closed.verdict {
-        _ if closed.reason.code == Some(Code::ServiceStarted) => None,
+        _ if closed.reason.code == Some(ReasonCode::ServiceStarted) => None,
         Verdict::Recovered
         | Verdict::Ready
         | Verdict::NotReady

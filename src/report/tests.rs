@@ -7,7 +7,7 @@ use super::*;
 use refloat_base::clock::Timestamp;
 use refloat_base::digest::Digest;
 use refloat_base::ids::RunId;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::secret::{Redacted, RedactedJson, Redactor};
 use refloat_event::{
     Answer, BlobRef, Closed, Event, EventKind, Forecast, GuardVerdict, Mode, Note, Opened, Outcome, Phase, PlannedStep,
@@ -38,7 +38,7 @@ impl Screen {
 }
 
 fn failure(text: &str) -> Reason {
-    Redactor::default().reason(Code::ActionFailed, text)
+    Redactor::default().reason(ReasonCode::ActionFailed, text)
 }
 
 fn text(text: &str) -> Redacted {

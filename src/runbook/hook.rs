@@ -9,7 +9,7 @@ use super::link::{self, Find};
 use super::model::{Broken, Runbook, Step};
 use super::step::{self, Outer};
 use refloat_base::diag::Diagnostics;
-use refloat_base::hooks::{self, Moment};
+use refloat_base::hooks::{self, HookMoment};
 use refloat_base::span::Sources;
 use refloat_inventory::Selector;
 use refloat_text::{OneOrMany, Sp, Tree};
@@ -36,27 +36,27 @@ pub struct Hook {
 
 impl Hook {
     /// The names of its runbooks.
-    pub fn runbooks(&self) -> impl Iterator<Item = (Moment, &Sp<String>)> {
-        let named = Moment::ALL.into_iter().zip([&self.pause, &self.proof, &self.lift]);
+    pub fn runbooks(&self) -> impl Iterator<Item = (HookMoment, &Sp<String>)> {
+        let named = HookMoment::ALL.into_iter().zip([&self.pause, &self.proof, &self.lift]);
         named.filter_map(|(moment, name)| Some((moment, name.as_ref()?)))
     }
 }
 
 impl Step {
     /// The hook and its moment, if this is the step that uses the hook's runbook.
-    pub fn hook(&self) -> Option<(&str, Moment)> {
+    pub fn hook(&self) -> Option<(&str, HookMoment)> {
         hooks::of(&self.path).filter(|_| !self.path.contains('/'))
     }
 }
 
 impl Runbook {
     /// The steps of its hooks for a moment, in order.
-    pub fn hooks_at(&self, moment: Moment) -> impl Iterator<Item = &Step> {
+    pub fn hooks_at(&self, moment: HookMoment) -> impl Iterator<Item = &Step> {
         self.steps.iter().filter(move |step| step.hook().is_some_and(|(_, own)| own == moment))
     }
 
     /// The step of one hook for a moment.
-    pub fn hook_step(&self, hook: &str, moment: Moment) -> Option<&Step> {
+    pub fn hook_step(&self, hook: &str, moment: HookMoment) -> Option<&Step> {
         self.steps.iter().find(|step| step.hook() == Some((hook, moment)))
     }
 
@@ -74,8 +74,8 @@ impl Runbook {
         let at = |moment| steps.iter().filter(move |step| step.hook().is_some_and(|(_, own)| own == moment)).cloned();
         let changes = |step: &Step| step.and_inside().iter().any(|inner| inner.changes_hosts());
         let first = self.steps.iter().position(changes).unwrap_or(self.steps.len());
-        self.steps.splice(first..first, at(Moment::Pause));
-        self.steps.extend(at(Moment::Proof).chain(at(Moment::Lift).rev()));
+        self.steps.splice(first..first, at(HookMoment::Pause));
+        self.steps.extend(at(HookMoment::Proof).chain(at(HookMoment::Lift).rev()));
         self.hooks = trees;
     }
 

@@ -8,7 +8,7 @@ use super::LinkError;
 use super::host_reader::Dialed;
 use super::terminal::Door;
 use refloat_base::BoxFuture;
-use refloat_base::privilege::Method;
+use refloat_base::privilege::BecomeMethod;
 
 pub(super) struct Channel {
     pub input: Box<dyn AsyncWrite + Send + Unpin>,
@@ -104,7 +104,7 @@ pub(super) async fn login<T, F: Future<Output = Result<T, NoGreeting>>>(
 /// a retry is safe; if the connection died, the next open reports it.
 pub(super) async fn answering<T, O, F>(
     opener: &dyn Opener,
-    method: Option<Method>,
+    method: Option<BecomeMethod>,
     open: impl Fn() -> O,
     greet: impl Fn(Channel) -> F,
 ) -> Result<T, LinkError>
@@ -139,7 +139,7 @@ pub(super) fn command(shell: &str) -> String {
 }
 
 /// Classifies a program's early exit. Its stderr is either a refusal, or mere login noise before a lost connection.
-pub(super) async fn refused_or_lost(opener: &dyn Opener, method: Option<Method>, stderr: String) -> LinkError {
+pub(super) async fn refused_or_lost(opener: &dyn Opener, method: Option<BecomeMethod>, stderr: String) -> LinkError {
     match opener.open("exit".to_owned()).await {
         Err(lost @ LinkError::Lost { .. }) => lost,
         _ => refused(method, stderr),
@@ -147,7 +147,7 @@ pub(super) async fn refused_or_lost(opener: &dyn Opener, method: Option<Method>,
 }
 
 /// The error for a program that did not answer on an open connection. No request was sent, so nothing has happened.
-pub(super) fn refused(method: Option<Method>, stderr: String) -> LinkError {
+pub(super) fn refused(method: Option<BecomeMethod>, stderr: String) -> LinkError {
     match method {
         // sudo always prints a refusal, so silence means that it succeeded and the shell did not start in time
         Some(method) if stderr.is_empty() => LinkError::SudoRefused { method, stderr: NO_MESSAGE.to_owned() },
@@ -163,9 +163,9 @@ mod tests {
 
     #[test]
     fn silence_is_told_as_such() {
-        let silent = refused(Some(Method::Sudo), String::new()).to_string();
+        let silent = refused(Some(BecomeMethod::Sudo), String::new()).to_string();
         assert_eq!(silent, "sudo refused: no message, and no shell answered in time");
-        let told = refused(Some(Method::Sudo), "a password is required".to_owned()).to_string();
+        let told = refused(Some(BecomeMethod::Sudo), "a password is required".to_owned()).to_string();
         assert_eq!(told, "sudo refused: a password is required");
         assert_eq!(refused(None, String::new()).to_string(), "no channel: no answer from the host's shell");
     }

@@ -6,8 +6,8 @@
 use std::fmt::Display;
 use std::time::Duration;
 
-use refloat_base::privilege::Method;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::privilege::BecomeMethod;
+use refloat_base::reason::{Reason, ReasonCode};
 
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum LinkError {
@@ -37,10 +37,10 @@ pub enum LinkError {
     },
     /// sudo, doas or su did not start the runner of another user.
     #[error("{method} refused: {stderr}")]
-    SudoRefused { method: Method, stderr: String },
+    SudoRefused { method: BecomeMethod, stderr: String },
     /// sudo, doas or su needs a password, and none works.
     #[error("{method} refused: {reason}")]
-    Password { method: Method, reason: String },
+    Password { method: BecomeMethod, reason: String },
     /// The connection is up, but no further channel or runner could be opened on it.
     #[error("no channel: {reason}")]
     Channel { reason: String },
@@ -77,17 +77,17 @@ impl LinkError {
 
     pub fn reason(&self) -> Reason<String> {
         let code = match self {
-            Self::Unreachable { .. } => Code::Unreachable,
-            Self::Auth { .. } => Code::LoginRefused,
-            Self::HostKey { .. } => Code::HostKey,
-            Self::Unfit { .. } => Code::LoginUnusable,
-            Self::SudoRefused { .. } => Code::BecomeRefused,
-            Self::Password { .. } => Code::PasswordNeeded,
-            Self::Channel { .. } => Code::NoSession,
-            Self::Lost { .. } => Code::ConnectionLost,
-            Self::Unknown { .. } => Code::OutcomeUnknown,
-            Self::NotStarted { .. } => Code::NotStarted,
-            Self::Local { .. } => Code::ControllerError,
+            Self::Unreachable { .. } => ReasonCode::Unreachable,
+            Self::Auth { .. } => ReasonCode::LoginRefused,
+            Self::HostKey { .. } => ReasonCode::HostKey,
+            Self::Unfit { .. } => ReasonCode::LoginUnusable,
+            Self::SudoRefused { .. } => ReasonCode::BecomeRefused,
+            Self::Password { .. } => ReasonCode::PasswordNeeded,
+            Self::Channel { .. } => ReasonCode::NoSession,
+            Self::Lost { .. } => ReasonCode::ConnectionLost,
+            Self::Unknown { .. } => ReasonCode::OutcomeUnknown,
+            Self::NotStarted { .. } => ReasonCode::NotStarted,
+            Self::Local { .. } => ReasonCode::ControllerError,
         };
         Reason::new(code, self.to_string())
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use secrecy::SecretString;
 
 use super::LinkError;
-use refloat_base::{BoxFuture, Stream};
+use refloat_base::{BoxFuture, ByteStream};
 
 /// A script or program to run on a host. With [`HostReader::ask`] it must be read-only: it leaves no file on the host and is
 /// retried after a lost link. Changes use [`Work`](super::Work).
@@ -86,7 +86,7 @@ pub struct Answer {
 
 /// The result of a TCP connection attempt from a host.
 pub enum Dialed {
-    Open(Box<dyn Stream>),
+    Open(Box<dyn ByteStream>),
     /// A live machine refused it.
     Refused,
     /// It timed out, or the network reports the host as unreachable.

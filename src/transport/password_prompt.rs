@@ -11,7 +11,7 @@ use super::LinkError;
 use super::channel::{Channel, Opener};
 use super::quote::word;
 use refloat_base::ids;
-use refloat_base::privilege::Method;
+use refloat_base::privilege::BecomeMethod;
 use refloat_base::secret::MASK;
 
 const SCRIPT: &str = include_str!("assets/become.sh");
@@ -47,7 +47,7 @@ pub(super) struct Dialog {
 
 impl Dialog {
     /// Starts the program in a login shell. `user` must be a valid name.
-    pub(super) async fn start(mut channel: Channel, method: Method, user: &str, shell: &str) -> Self {
+    pub(super) async fn start(mut channel: Channel, method: BecomeMethod, user: &str, shell: &str) -> Self {
         let mark = ids::nonce();
         let script = format!("{SCRIPT}rf_become {method} {} {} {mark}; exit\n", word(user), word(shell));
         send(&mut channel, &script).await;

@@ -10,7 +10,7 @@ use secrecy::{ExposeSecret as _, SecretString};
 use tokio::sync::{Mutex, MutexGuard, OwnedMutexGuard};
 
 use refloat_base::BoxFuture;
-use refloat_base::privilege::{Method, Password};
+use refloat_base::privilege::{BecomeMethod, PasswordSource};
 use refloat_base::secret::SecretError;
 use refloat_base::sync;
 
@@ -25,7 +25,7 @@ pub struct Account {
     pub host: String,
     /// The owner of the password.
     pub user: String,
-    pub method: Method,
+    pub method: BecomeMethod,
 }
 
 /// A prompt for a password.
@@ -50,7 +50,7 @@ pub enum Typed {
 /// A source of passwords.
 pub trait Provider: Send + Sync {
     /// Reads the password that an inventory names.
-    fn read<'a>(&'a self, source: &'a Password) -> BoxFuture<'a, Result<SecretString, SecretError>>;
+    fn read<'a>(&'a self, source: &'a PasswordSource) -> BoxFuture<'a, Result<SecretString, SecretError>>;
 
     /// Prompts the operator.
     fn ask<'a>(&'a self, request: &'a Request<'a>) -> BoxFuture<'a, Typed>;
@@ -59,7 +59,7 @@ pub trait Provider: Send + Sync {
 #[derive(Debug, thiserror::Error)]
 pub(super) enum NoPassword {
     #[error("{0}: a password is required")]
-    Required(Method),
+    Required(BecomeMethod),
     #[error("a password is required, and `become_password` cannot be read: {0}")]
     Unreadable(Arc<SecretError>),
     #[error("the password was not tried, because {} rejected it", hosts.join(" and "))]
@@ -154,7 +154,7 @@ pub struct Passwords {
     given: Option<SecretString>,
     known: sync::Mutex<Known>,
     /// Each source is read once, when a host first needs it.
-    sources: Mutex<Vec<(Password, Read)>>,
+    sources: Mutex<Vec<(PasswordSource, Read)>>,
     /// Held from a prompt until its answer has been tried.
     turn: Mutex<()>,
 }
@@ -183,7 +183,7 @@ impl Passwords {
         account: &Account,
         history: &History,
         user: &str,
-        source: Option<&Password>,
+        source: Option<&PasswordSource>,
     ) -> Result<Arc<Candidate>, NoPassword> {
         if let Some(accepted) = history.accepted.get(user) {
             return Ok(Arc::clone(accepted));
@@ -241,7 +241,7 @@ impl Passwords {
         true
     }
 
-    async fn read(&self, source: Option<&Password>) -> Option<Read> {
+    async fn read(&self, source: Option<&PasswordSource>) -> Option<Read> {
         let (source, provider) = (source?, self.provider.as_ref()?);
         let mut sources = self.sources.lock().await;
         if let Some((_, read)) = sources.iter().find(|(known, _)| known == source) {

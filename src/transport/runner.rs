@@ -30,7 +30,7 @@ use super::work::{Done, Started, Work};
 use refloat_base::BoxFuture;
 use refloat_base::ids::UnitKey;
 use refloat_base::permit::Permit;
-use refloat_base::privilege::Method;
+use refloat_base::privilege::BecomeMethod;
 use refloat_base::sync::Mutex;
 
 /// The maximum number of concurrent bulk channels in each direction.
@@ -116,7 +116,7 @@ impl RunnerLink {
     pub(super) async fn of_a_container(mut self, pod: Option<super::Pod>) -> Result<Self, LinkError> {
         self.tunnels.pod = pod;
         let ask = Command { call: "sudo", ..Command::script("command -v sudo >/dev/null") };
-        self.no_sudo = self.pool.shells.method() == Method::Sudo && self.do_ask(&ask).await?.exit != 0;
+        self.no_sudo = self.pool.shells.method() == BecomeMethod::Sudo && self.do_ask(&ask).await?.exit != 0;
         Ok(self)
     }
 

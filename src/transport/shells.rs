@@ -13,7 +13,7 @@ use super::password_prompt::{Dialog, Reaction, is_forbidden};
 use super::passwords::{Account, Candidate, History, Passwords};
 use super::quote::word;
 use super::{HostAddr, LinkError};
-use refloat_base::privilege::{Method, Privilege, is_user};
+use refloat_base::privilege::{BecomeMethod, Privilege, is_user};
 use refloat_base::sync::Mutex;
 
 /// The message that [`without_prompt`] prints instead of starting a sudo-rs older than 0.2.9.
@@ -52,8 +52,8 @@ impl Shells {
         Self { access, login, shell, su_instead: AtomicBool::new(false), became, trying }
     }
 
-    pub(super) fn method(&self) -> Method {
-        if self.su_instead.load(Ordering::SeqCst) { Method::Su } else { self.access.privilege.method }
+    pub(super) fn method(&self) -> BecomeMethod {
+        if self.su_instead.load(Ordering::SeqCst) { BecomeMethod::Su } else { self.access.privilege.method }
     }
 
     /// Opens a shell as `user` (`None`: the login user) and greets it. Never prompts for a password.
@@ -108,7 +108,7 @@ impl Shells {
             history.fail(user, stderr.clone());
         } else if !is_missing(method, stderr) {
             return first;
-        } else if method == Method::Sudo && self.login == "root" {
+        } else if method == BecomeMethod::Sudo && self.login == "root" {
             self.su_instead.store(true, Ordering::SeqCst);
         } else {
             let stderr = format!("{method} is not installed; install it, or set `become_method` in the inventory");
@@ -152,7 +152,7 @@ impl Shells {
 
     fn account(&self, user: &str) -> Account {
         let method = self.method();
-        let owner = if method == Method::Su { user } else { &self.login };
+        let owner = if method == BecomeMethod::Su { user } else { &self.login };
         Account { host: self.access.host.clone(), user: owner.to_owned(), method }
     }
 
@@ -169,7 +169,7 @@ impl Shells {
         loop {
             let channel = if history.prompts.contains(user) {
                 self.with_password(opener, user, &mut history).await?
-            } else if method == Method::Su || history.always_prompt {
+            } else if method == BecomeMethod::Su || history.always_prompt {
                 self.without_password(opener, user, &mut history).await?
             } else {
                 drop(history);
@@ -211,7 +211,7 @@ impl Shells {
         if reaction == Reaction::Ready {
             history.prompts.remove(user);
             // the terminal of doas would swallow the first line meant for the shell
-            return Ok((method != Method::Doas).then(|| dialog.into_channel()));
+            return Ok((method != BecomeMethod::Doas).then(|| dialog.into_channel()));
         }
         // record a failure in advance, in case this future is dropped before the answer
         let is_new = !history.accepted.contains_key(user);
@@ -280,10 +280,10 @@ impl Shells {
 }
 
 /// The command line for sudo or doas that never prompts and reports errors in English. It avoids `!`, which csh would expand.
-fn without_prompt(method: Method, user: &str, shell: &str) -> String {
+fn without_prompt(method: BecomeMethod, user: &str, shell: &str) -> String {
     let start =
         |options: &str, user: &str| format!("exec env LC_ALL=C {method} {options} -u {user} -- {shell} -s refloat");
-    if method != Method::Sudo {
+    if method != BecomeMethod::Sudo {
         return start("-n", &word(user));
     }
     let old = r#"*"sudo-rs 0."[01].* | *"sudo-rs 0.2."[0-8] | *"sudo-rs 0.2."[0-8][-+~]*"#;
@@ -309,6 +309,6 @@ fn went_through_pam(stderr: &str) -> bool {
 }
 
 /// Whether `env` did not find the program.
-fn is_missing(method: Method, stderr: &str) -> bool {
+fn is_missing(method: BecomeMethod, stderr: &str) -> bool {
     stderr.lines().any(|line| ["env: ", method.name(), "No such file"].iter().all(|words| line.contains(words)))
 }

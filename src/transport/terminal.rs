@@ -15,7 +15,7 @@ use super::host_reader::{Answer, Command};
 use super::quote::word;
 use super::work::Work;
 use super::{HostWriter, LinkError};
-use refloat_base::privilege::Method;
+use refloat_base::privilege::BecomeMethod;
 use refloat_base::process;
 
 /// The time that a login and a password for sudo may take.
@@ -35,7 +35,7 @@ const OUTLIVE: &str = "trap : INT QUIT\n";
 pub struct Entrance {
     pub(super) door: Door,
     /// The user to become there, and how.
-    pub(super) user: Option<(Method, String)>,
+    pub(super) user: Option<(BecomeMethod, String)>,
     /// The `PATH` that the inventory sets.
     pub(super) path: Option<String>,
 }
@@ -56,10 +56,10 @@ impl Entrance {
     fn words(&self, script: &str) -> Vec<OsString> {
         let inside = match &self.user {
             None => vec!["/bin/sh", script],
-            Some((Method::Sudo, user)) => vec!["sudo", "-H", "-u", user, "--", "/bin/sh", script],
-            Some((Method::Doas, user)) => vec!["doas", "-u", user, "--", "/bin/sh", script],
+            Some((BecomeMethod::Sudo, user)) => vec!["sudo", "-H", "-u", user, "--", "/bin/sh", script],
+            Some((BecomeMethod::Doas, user)) => vec!["doas", "-u", user, "--", "/bin/sh", script],
             // with `-c`, su would take the terminal away
-            Some((Method::Su, user)) => vec!["su", "-s", "/bin/sh", user, script],
+            Some((BecomeMethod::Su, user)) => vec!["su", "-s", "/bin/sh", user, script],
         };
         let inside: Vec<OsString> = if self.door.is_ssh {
             vec![format!("exec {}", inside.into_iter().map(word).collect::<Vec<_>>().join(" ")).into()]

@@ -192,7 +192,7 @@ pub struct HostView {
     /// The outcome in a word; empty when there is none.
     pub outcome: String,
     /// The code of why it failed, is unknown or is blocked.
-    pub code: Option<refloat_base::reason::Code>,
+    pub code: Option<refloat_base::reason::ReasonCode>,
     /// The duration in milliseconds.
     pub millis: Option<u64>,
     /// The work on the host, and the reason for the outcome.

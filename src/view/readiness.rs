@@ -7,8 +7,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::mark::Mark;
-use refloat_base::health::Diagnosed;
-use refloat_base::reason::Code;
+use refloat_base::health::DiagnosedState;
+use refloat_base::reason::ReasonCode;
 use refloat_base::risk::Risk;
 
 /// The last known state of all runbooks.
@@ -32,7 +32,7 @@ impl ReadinessView {
 }
 
 /// The newest findings of each survey on each inventory, each with the row that has them.
-pub fn diagnoses<'a>(rows: impl IntoIterator<Item = &'a ReadinessRow>) -> Vec<(&'a ReadinessRow, &'a Diagnosed)> {
+pub fn diagnoses<'a>(rows: impl IntoIterator<Item = &'a ReadinessRow>) -> Vec<(&'a ReadinessRow, &'a DiagnosedState)> {
     let mut all: Vec<_> = rows.into_iter().filter_map(|row| Some((row, row.diagnosis.as_ref()?))).collect();
     all.sort_by_key(|(row, _)| row.checked);
     let newest: BTreeMap<_, _> =
@@ -52,7 +52,7 @@ pub struct ReadinessRow {
     /// The main reason why not: an unreachable host, or else the first.
     pub reason: Option<String>,
     /// The code of that reason.
-    pub code: Option<Code>,
+    pub code: Option<ReasonCode>,
     /// The cause of an invalid runbook: the code of the diagnostic, and its file. Only the check itself knows it.
     #[serde(skip)]
     pub subject: Option<String>,
@@ -66,7 +66,7 @@ pub struct ReadinessRow {
     pub unchecked_steps: usize,
     /// The findings of the runbook's survey before the last check.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub diagnosis: Option<Diagnosed>,
+    pub diagnosis: Option<DiagnosedState>,
     /// The first check with this state and symptom since they last changed.
     #[schemars(with = "String")]
     pub since: Timestamp,

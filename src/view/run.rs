@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use refloat_base::clock::Timestamp;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 
 use super::hosts::host_list;
 use super::mark::Mark;
@@ -34,7 +34,7 @@ pub struct RunView {
     /// The reason for its verdict.
     pub why: String,
     /// The code of that reason.
-    pub code: Option<Code>,
+    pub code: Option<ReasonCode>,
     /// The answers of a dry run.
     pub answers: Vec<Answer>,
     /// The changes that were not undone.

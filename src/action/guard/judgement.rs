@@ -7,7 +7,7 @@ use indexmap::{IndexMap, IndexSet};
 
 use crate::check::ObservedChanges;
 use refloat_base::diag::Diagnostic;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::unmet::unmet;
 use refloat_template::Finding;
 
@@ -97,7 +97,7 @@ pub struct GuardObservation {
     /// Whether its expression has a type error, so that asking again is useless.
     pub mistaken: bool,
     /// The code of the link's failure, if that made it unheard.
-    pub link: Option<Code>,
+    pub link: Option<ReasonCode>,
     /// The values that the guard read, by path. The caller fills this in.
     pub reads: serde_json::Value,
     /// The request to the host. The caller fills this in.
@@ -220,12 +220,13 @@ impl GuardJudgement {
     }
 
     /// The reason for an observation against the guard. `unmet` is the code if the guard could be judged.
-    pub fn reason(&self, seen: &GuardObservation, unmet: Code, text: String) -> Reason<String> {
+    pub fn reason(&self, seen: &GuardObservation, unmet: ReasonCode, text: String) -> Reason<String> {
         if let Some(code) = seen.link {
             // no subject, so that all guards on that host share one cause
             return Reason::new(code, text);
         }
-        let reason = Reason::new(if seen.speaks() { unmet } else { Code::GuardUnknown }, text).about(&self.subject);
+        let reason =
+            Reason::new(if seen.speaks() { unmet } else { ReasonCode::GuardUnknown }, text).about(&self.subject);
         match seen.what.clone() {
             ObservationText::Unmet { expected, found, .. } => {
                 Reason { expected: Some(expected), found: Some(found), ..reason }

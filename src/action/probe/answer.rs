@@ -3,7 +3,7 @@
 use crate::fleet::NoLink;
 use crate::words::{clip, known, refusal, visible};
 use crate::{OutputText, StepLogin};
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_template::{EvalError, Plain, Scope, Text, UnknownReason, Value, without_newline};
 use refloat_transport::{Answer, HostReader, LinkError};
 
@@ -112,17 +112,17 @@ impl ProbeError {
 
     pub fn reason(&self) -> Reason<String> {
         let code = match self {
-            Self::Absent(_) | Self::Failed { lack: NoAnswerReason::Absent, .. } => Code::ProbeFailed,
-            Self::Unasked(_) | Self::Failed { lack: NoAnswerReason::Unasked, .. } => Code::ProbeUnknown,
-            Self::Text(_) => Code::BadExpression,
-            Self::NoLink(_) => Code::Unreachable,
+            Self::Absent(_) | Self::Failed { lack: NoAnswerReason::Absent, .. } => ReasonCode::ProbeFailed,
+            Self::Unasked(_) | Self::Failed { lack: NoAnswerReason::Unasked, .. } => ReasonCode::ProbeUnknown,
+            Self::Text(_) => ReasonCode::BadExpression,
+            Self::NoLink(_) => ReasonCode::Unreachable,
             Self::Link(error) => return error.reason(),
         };
         Reason::new(code, self.to_string())
     }
 
     /// The code of the link's failure, if that is the error.
-    pub fn link_code(&self) -> Option<Code> {
+    pub fn link_code(&self) -> Option<ReasonCode> {
         self.reason().code.filter(|_| self.is_of_the_link())
     }
 

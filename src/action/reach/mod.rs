@@ -24,7 +24,7 @@ pub(crate) use tls::TlsFiles;
 
 use crate::simulated::{ScriptSimulations, bad, cat};
 use crate::words::seconds;
-use refloat_base::Stream;
+use refloat_base::ByteStream;
 use refloat_http::exchange::{self, Fetched};
 use refloat_http::tls::Trust;
 use refloat_http::{Exchange, MAX_ANSWER, Target, tls_words};
@@ -51,7 +51,7 @@ pub(crate) struct RoutedRequest {
 
 enum Way {
     /// A forwarded connection, with its TLS settings if any.
-    Stream(Box<dyn Stream>, Option<Trust>),
+    Stream(Box<dyn ByteStream>, Option<Trust>),
     /// The host sends it.
     There(FromHost),
 }

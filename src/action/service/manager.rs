@@ -6,7 +6,7 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use refloat_base::service::{Commands, Services};
+use refloat_base::service::{ServiceCommands, ServiceDescriptions};
 
 struct Manager {
     /// Its name in the inventory.
@@ -55,7 +55,7 @@ const FUNCTIONS: &str = include_str!("manager.sh");
 
 /// Prepends the manager functions to a script. The script calls `manager MANAGER SERVICE` before it uses them.
 /// Only a service with a colon in its name gets the supervisors of containers, since a host reads each byte.
-pub fn script(service: &str, known: &Services, text: &str) -> String {
+pub fn script(service: &str, known: &ServiceDescriptions, text: &str) -> String {
     let managers: Vec<_> = MANAGERS.iter().map(|manager| (manager.name, manager.functions)).collect();
     let commands = known.get(service).and_then(|description| description.commands.as_ref());
     let supervisors = match commands {
@@ -74,7 +74,7 @@ pub fn script(service: &str, known: &Services, text: &str) -> String {
 }
 
 /// The variables of `given.sh`.
-fn variables(Commands { runs, start, stop, pid, enable, disable, enabled }: &Commands) -> String {
+fn variables(ServiceCommands { runs, start, stop, pid, enable, disable, enabled }: &ServiceCommands) -> String {
     let state = [("runs", runs), ("start", start), ("stop", stop), ("pid", pid)];
     let all = state.into_iter().chain([("enable", enable), ("disable", disable), ("enabled", enabled)]);
     all.map(|(name, text)| format!("to_{name}='{}'", text.replace('\'', r"'\''"))).collect::<Vec<_>>().join(" ") + "\n"

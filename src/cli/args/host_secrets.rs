@@ -6,7 +6,7 @@ use std::sync::{Arc, LazyLock};
 use super::load;
 use crate::ui::print;
 use refloat_base::diag::Diagnostics;
-use refloat_base::privilege::{Later, Password};
+use refloat_base::privilege::{PasswordDecryptor, PasswordSource};
 use refloat_base::secret::SecretError;
 use refloat_base::span::Sources;
 use refloat_controller as controller;
@@ -79,12 +79,12 @@ impl HostSecrets {
             if let Some((_, vars)) = read.next_if(|(name, _)| host.name == name.as_str()) {
                 host.vars.learn_pieces(vars);
             }
-            let Some(Password::Literal(literal)) = &mut host.connect.privilege.password else { continue };
+            let Some(PasswordSource::Literal(literal)) = &mut host.connect.privilege.password else { continue };
             let (inventory, name) = (Arc::clone(&self.inventory), host.name.clone());
-            literal.later = Some(Later(Arc::new(move || {
+            literal.later = Some(PasswordDecryptor(Arc::new(move || {
                 let now = (**inventory).as_ref().and_then(|now| now.host(&name)?.connect.privilege.password.as_ref());
                 match now {
-                    Some(Password::Literal(now)) if now.later.is_some() => now.read(),
+                    Some(PasswordSource::Literal(now)) if now.later.is_some() => now.read(),
                     _ => Err(SecretError::Withheld),
                 }
             })));

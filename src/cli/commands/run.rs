@@ -14,7 +14,7 @@ use crate::ui::signals::CancelHandle;
 use crate::ui::{help_text, operator, print, space};
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_check::{Attempt, Planned};
 use refloat_controller::git::{self, Checkout};
 use refloat_event::Origin;
@@ -108,7 +108,7 @@ fn prepare(args: &RunArgs, common: &Common) -> Result<Prepared, Exit> {
     } else {
         planned::show(Attempt::new(args.subject().inputs(), &args.param), common)?
     };
-    planned.check_owners().map_err(|why| print::refusal(Code::UntrustedFile, why))?;
+    planned.check_owners().map_err(|why| print::refusal(ReasonCode::UntrustedFile, why))?;
     let Planned { plan, origin, files, .. } = planned;
     // a saved plan may be of another commit
     let checkout = args.plan.is_none().then(|| git::checkout(&files)).flatten();

@@ -12,7 +12,7 @@ use super::{hidden_input, live_output};
 use crate::runtime::OrExit as _;
 use refloat_base::BoxFuture;
 use refloat_base::exit::Exit;
-use refloat_base::privilege::Password;
+use refloat_base::privilege::PasswordSource;
 use refloat_base::secret::SecretError;
 use refloat_controller::secrets;
 use refloat_report::escape;
@@ -48,7 +48,7 @@ impl PasswordArgs {
 
     async fn given(&self) -> Result<Option<SecretString>, String> {
         if let Some(file) = &self.become_pass_file {
-            let read = read(Password::File(file.display().to_string()));
+            let read = read(PasswordSource::File(file.display().to_string()));
             return read.map(Some).map_err(|why| format!("cannot read --become-pass-file: {why}"));
         }
         if !self.ask_become_pass {
@@ -69,13 +69,13 @@ struct Controller {
 }
 
 impl Provider for Controller {
-    fn read<'a>(&'a self, source: &'a Password) -> BoxFuture<'a, Result<SecretString, SecretError>> {
+    fn read<'a>(&'a self, source: &'a PasswordSource) -> BoxFuture<'a, Result<SecretString, SecretError>> {
         let source = source.clone();
         Box::pin(async move {
             // a password manager may ask at the terminal
             let starts_program = match &source {
-                Password::Literal(literal) => literal.later.is_some(),
-                other => matches!(other, Password::Command(_)),
+                PasswordSource::Literal(literal) => literal.later.is_some(),
+                other => matches!(other, PasswordSource::Command(_)),
             };
             let may_ask = starts_program && hidden_input::is_possible();
             let _screen = if may_ask { Some(live_output::pause().await) } else { None };
@@ -120,15 +120,15 @@ async fn typed(prompt: &str) -> Option<SecretString> {
     }
 }
 
-fn read(source: Password) -> Result<SecretString, SecretError> {
+fn read(source: PasswordSource) -> Result<SecretString, SecretError> {
     let text = match source {
-        Password::Env(variable) => {
+        PasswordSource::Env(variable) => {
             let name = variable.name();
             secrets::read(&SecretFrom::Env(name.to_owned()))?.ok_or_else(|| SecretError::Unset(name.to_owned()))?
         }
-        Password::File(path) => secrets::read(&SecretFrom::File(path))?.unwrap_or_default(),
-        Password::Command(words) => secrets::read(&SecretFrom::Command(words))?.unwrap_or_default(),
-        Password::Literal(literal) => literal.read()?,
+        PasswordSource::File(path) => secrets::read(&SecretFrom::File(path))?.unwrap_or_default(),
+        PasswordSource::Command(words) => secrets::read(&SecretFrom::Command(words))?.unwrap_or_default(),
+        PasswordSource::Literal(literal) => literal.read()?,
     };
     checked(text.trim_end_matches(['\r', '\n']).into())
 }

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use refloat_base::diag::{Diagnostic, Severity};
 use refloat_base::exit::Exit;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::span::{Sources, Span};
 use refloat_journal::JournalError;
 use refloat_report::{Look, diagnostics, escape, escape_lines, inert};
@@ -67,7 +67,7 @@ pub fn lost() -> bool {
 /// Prints an error with its causes.
 pub fn failure(failed: &(dyn std::error::Error + 'static)) {
     let causes = std::iter::successors(Some(failed), |error| error.source());
-    let code = if failed.is::<JournalError>() { Code::NoJournal } else { Code::ControllerError };
+    let code = if failed.is::<JournalError>() { ReasonCode::NoJournal } else { ReasonCode::ControllerError };
     reason(Reason::new(code, causes.map(ToString::to_string).collect::<Vec<_>>().join(": ")));
 }
 
@@ -106,11 +106,11 @@ pub fn warnings(warnings: &[String]) {
 
 /// Prints an error that has no place in a file.
 pub fn error(message: impl std::fmt::Display) {
-    reason(Reason::new(Code::ControllerError, message.to_string()));
+    reason(Reason::new(ReasonCode::ControllerError, message.to_string()));
 }
 
 /// Prints why a command is refused, and returns its exit code.
-pub fn refusal(code: Code, why: impl std::fmt::Display) -> Exit {
+pub fn refusal(code: ReasonCode, why: impl std::fmt::Display) -> Exit {
     reason(Reason::new(code, why.to_string()));
     Exit::Refused
 }

@@ -13,12 +13,12 @@ fn blocked(reason: &Reason<String>) -> RunState {
 #[test]
 fn compares_code_and_subject() {
     let reason = |code, subject: &str, text: &str| Reason::new(code, text).about(subject);
-    let before = blocked(&reason(Code::GuardFailed, "version", "expected alpha, found beta"));
+    let before = blocked(&reason(ReasonCode::GuardFailed, "version", "expected alpha, found beta"));
     for (reason, is_same) in [
-        (reason(Code::GuardFailed, "version", "expected alpha, found gamma"), true),
-        (reason(Code::GuardFailed, "version", "other words"), true),
-        (reason(Code::GuardFailed, "leader", "expected alpha, found beta"), false),
-        (reason(Code::GuardUnknown, "version", "expected alpha, found beta"), false),
+        (reason(ReasonCode::GuardFailed, "version", "expected alpha, found gamma"), true),
+        (reason(ReasonCode::GuardFailed, "version", "other words"), true),
+        (reason(ReasonCode::GuardFailed, "leader", "expected alpha, found beta"), false),
+        (reason(ReasonCode::GuardUnknown, "version", "expected alpha, found beta"), false),
         (Reason { text: "of a release without codes".to_owned(), ..Reason::default() }, true),
     ] {
         let now = blocked(&reason);

@@ -21,7 +21,7 @@ use crate::walk::place::Place;
 use crate::walk::progress::changes;
 use refloat_base::hooks::is_hook;
 use refloat_base::ids::UnitKey;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_base::words::needs_terminal;
 use refloat_event::{Closed, Duty, EventKind, Note, Phase, RunState, UnitState, Verdict};
 use refloat_inventory::HostName;
@@ -342,7 +342,7 @@ pub(crate) fn as_before(log: &RunLog, before: Option<Closed>, since: &str) -> Cl
     }
     before.unwrap_or_else(|| Closed {
         verdict: Verdict::Detached,
-        reason: log.redactor().reason(Code::Detached, format!("the run was interrupted; since then {since}")),
+        reason: log.redactor().reason(ReasonCode::Detached, format!("the run was interrupted; since then {since}")),
         step: None,
         next: Vec::new(),
         outputs: outputs::none(log.redactor()),
@@ -361,7 +361,7 @@ fn end(log: &RunLog, mut end: Closed, served: &[(Duty, Served)]) -> Closed {
     if let Some((duty, why)) = doubt {
         end.verdict = Verdict::NeedsAttention;
         end.step = Some(duty.step.clone());
-        end.reason = log.redactor().reason(Code::OutcomeUnknown, format!("the duty {}: {why}", duty.name()));
+        end.reason = log.redactor().reason(ReasonCode::OutcomeUnknown, format!("the duty {}: {why}", duty.name()));
     }
     end
 }

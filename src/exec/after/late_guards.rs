@@ -11,7 +11,7 @@ use crate::run::Run;
 use crate::walk::halt::Halt;
 use crate::walk::place::Place;
 use refloat_action::guard::GuardTruth;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_base::words::clip;
 use refloat_event::{Duty, Phase, QuestionKind, Stage};
 use refloat_plan::{self as plan, View};
@@ -121,7 +121,7 @@ impl Run {
                 let here = |host: &Option<String>| whole || host.as_ref() == Some(&duty.host);
                 judged.seen.iter().any(|seen| seen.verdict != GuardTruth::Holds && here(&seen.host))
             });
-            let why = failures(&judgements, Code::GuardFailed, self.clock.now());
+            let why = failures(&judgements, ReasonCode::GuardFailed, self.clock.now());
             doubts.extend(why.map(|why| format!("{}: {why}", no_longer_holds(step))));
         }
         Ok(doubts)

@@ -3,7 +3,7 @@
 use crate::run::Run;
 use crate::walk::halt::{Stop, StopKind};
 use crate::walk::place::Place;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::{Outcome, Phase, RunState, Stage, StepOutcome, UnitState};
 use refloat_plan as plan;
 use refloat_runbook::{Body, Step};
@@ -16,7 +16,9 @@ impl Run {
         let (resume, undo) = (format!("refloat resume {run}"), format!("refloat undo {run}"));
         let mut commands = Vec::new();
         // `resume` refuses to continue after an undo with an unknown outcome, or a start by somebody else
-        if !names(&resume) && stop.reason.code != Some(Code::ServiceStarted) && state.doubtful_undos().next().is_none()
+        if !names(&resume)
+            && stop.reason.code != Some(ReasonCode::ServiceStarted)
+            && state.doubtful_undos().next().is_none()
         {
             let retry = if has_to_retry(&state) || stop.kind == StopKind::Failed { " --retry-failed" } else { "" };
             let open: Vec<String> = state.open_units().map(name).collect();

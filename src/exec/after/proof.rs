@@ -14,7 +14,7 @@ use crate::walk::halt::{Failed, Halt, Stop, StopKind};
 use crate::walk::place::{Place, Redo};
 use refloat_action::guard::{Guard, GuardTruth};
 use refloat_base::hooks::is_hook;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::{Closed, Phase, RunState, SkipReason, Stage, Verdict};
 use refloat_journal::{JournalError, RunLog};
 use refloat_runbook::{Body, Judge, Reach, Runbook, Step};
@@ -130,7 +130,7 @@ impl Run {
         for &step in &proof.last {
             let here = |kind, code, why: &str| (step.path.clone(), Halt::from(Stop::new(kind, code, why)));
             if self.cancel.ends().await {
-                return Err(here(StopKind::Cancelled, Code::Cancelled, "cancelled"));
+                return Err(here(StopKind::Cancelled, ReasonCode::Cancelled, "cancelled"));
             }
             let steps = step.and_inside().iter().map(|inner| inner.path.clone()).collect();
             let at = at.later_at(step).doing_again(Redo { steps, ..Redo::default() }).without(self.set_aside());
@@ -139,7 +139,7 @@ impl Run {
             let proved = self.proved_on(step).unwrap_or_default();
             let at = at.without(hosts.into_iter().filter(|host| !proved.contains(host)));
             if let Some((SkipReason::Unreachable, why)) = self.step_again(&at, step).await? {
-                return Err(here(StopKind::Unreachable, Code::Unreachable, &why));
+                return Err(here(StopKind::Unreachable, ReasonCode::Unreachable, &why));
             }
         }
         Ok(())
@@ -181,7 +181,7 @@ pub(crate) fn unproved(log: &RunLog, step: Option<String>, reason: &str) -> Clos
     let next = format!("check the hosts; to repeat the verification: refloat duty {}", log.run());
     Closed {
         verdict: Verdict::NeedsAttention,
-        reason: log.redactor().reason(Code::Unproved, reason),
+        reason: log.redactor().reason(ReasonCode::Unproved, reason),
         step,
         next: vec![log.redactor().redact(next)],
         outputs: outputs::none(log.redactor()),

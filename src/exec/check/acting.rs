@@ -11,7 +11,7 @@ use refloat_action::check::{CheckDepth, HostEffects, MissingResource, ObservedCh
 use refloat_action::fleet::Placement;
 use refloat_action::{Action, ActionError, PlaceholderPolicy, PreparedAction, RerunEffect};
 use refloat_base::digest::Digest;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::Forecast;
 use refloat_plan as plan;
 use refloat_runbook::Step;
@@ -129,11 +129,13 @@ impl Check<'_> {
             _ => None,
         };
         let (forecast, makes, body) = match (rendered, verdict) {
-            (Rendered::Wrong(error), _) => {
-                (self.blocked(&Reason::new(Code::BadExpression, format!("cannot be rendered: {error}"))), None, None)
-            }
+            (Rendered::Wrong(error), _) => (
+                self.blocked(&Reason::new(ReasonCode::BadExpression, format!("cannot be rendered: {error}"))),
+                None,
+                None,
+            ),
             (Rendered::Ready(ready, _), _) if let Some(why) = ready.unsendable() => {
-                (self.blocked(&Reason::new(Code::Unsendable, why)), None, None)
+                (self.blocked(&Reason::new(ReasonCode::Unsendable, why)), None, None)
             }
             (Rendered::Shown(until, what), _) => {
                 let forecast = Forecast::UnknownUntil { step: until, reason: redact(format!("would do: {what}")) };
@@ -155,7 +157,7 @@ impl Check<'_> {
             }
             (Rendered::Ready(..), Some(Err(error))) => (self.blocked(&error.reason()), None, None),
             (Rendered::Ready(..), None) => {
-                let why = Reason::new(Code::Unreachable, format!("not connected to {}", placement.executor));
+                let why = Reason::new(ReasonCode::Unreachable, format!("not connected to {}", placement.executor));
                 (self.blocked(&Reason { unreachable: vec![placement.executor.clone()], ..why }), None, None)
             }
         };

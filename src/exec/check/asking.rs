@@ -16,7 +16,7 @@ use refloat_action::clip;
 use refloat_action::fleet::Placement;
 use refloat_action::guard::{Guard, GuardJudgement, GuardKind, GuardObservation, GuardTruth, after_message, sentence};
 use refloat_action::probe::Probe;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::Forecast;
 use refloat_runbook::{Judge, OnFailure, Step};
 use refloat_template::Value;
@@ -135,25 +135,25 @@ impl Check<'_> {
                     Forecast::UnknownUntil { step: step.id.value.clone(), reason: redact(format!("fails now: {why}")) }
                 }
                 (None, Asked::Judge(Judge::Symptom)) if seen.verdict == GuardTruth::Fails => {
-                    Forecast::Absent { reason: reason(Code::SymptomAbsent, why) }
+                    Forecast::Absent { reason: reason(ReasonCode::SymptomAbsent, why) }
                 }
-                (None, _) if seen.unheard => Forecast::Blocked { reason: reason(Code::GuardUnknown, why) },
+                (None, _) if seen.unheard => Forecast::Blocked { reason: reason(ReasonCode::GuardUnknown, why) },
                 (None, Asked::Wait(within)) => {
                     let within = refloat_action::seconds(within);
                     let words = "not met, and no earlier step changes it";
                     Forecast::Blocked {
-                        reason: reason(Code::WaitUnmet, format!("{words} (a run waits {within}): {why}")),
+                        reason: reason(ReasonCode::WaitUnmet, format!("{words} (a run waits {within}): {why}")),
                     }
                 }
                 (None, Asked::Afterwards) => Forecast::Blocked {
-                    reason: reason(Code::VerifyFailed, format!("no change needed, but `verify` fails: {why}")),
+                    reason: reason(ReasonCode::VerifyFailed, format!("no change needed, but `verify` fails: {why}")),
                 },
                 (None, Asked::Judge(_)) if self.holds_only_in_outage(guard) => Forecast::UnknownUntil {
                     step: step.id.value.clone(),
                     reason: redact(format!("can hold only in an outage: {why}")),
                 },
                 (None, Asked::Judge(_)) => {
-                    Forecast::Blocked { reason: reason(Code::GuardFailed, why + self.symptom_hint(guard, step)) }
+                    Forecast::Blocked { reason: reason(ReasonCode::GuardFailed, why + self.symptom_hint(guard, step)) }
                 }
             };
             (seen.host.clone(), forecast)

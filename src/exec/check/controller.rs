@@ -9,7 +9,7 @@ use refloat_action::check::ObservedChanges;
 use refloat_action::fleet::Placement;
 use refloat_action::inspect::InspectStep;
 use refloat_action::{ControllerAction, ControllerOutcome, PlaceholderPolicy};
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::{EventKind, Forecast};
 use refloat_inventory::HostName;
 use refloat_plan::View;
@@ -98,7 +98,7 @@ impl Check<'_> {
                 }
                 Err(error) => {
                     self.at.scope.foresee(id, host);
-                    let reason = self.run.redactor().reason(Code::BadExpression, error.to_string());
+                    let reason = self.run.redactor().reason(ReasonCode::BadExpression, error.to_string());
                     match error.waits_for() {
                         Some(until) => {
                             // readers of an inspection wait for the step that it waits for

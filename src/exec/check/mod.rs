@@ -28,7 +28,7 @@ use refloat_action::check::ObservedChanges;
 use refloat_action::fleet::Placement;
 use refloat_base::BoxFuture;
 use refloat_base::health::Health;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::secret::Redacted;
 use refloat_event::{Closed, EventKind, Forecast, RunState, SkipReason, StepOutcome, Unit, Verdict};
 use refloat_journal::JournalError;
@@ -48,20 +48,25 @@ use super::walk::place::{Place, is_within};
 use super::walk::{Wanted, ids_within};
 
 /// Codes whose subject defaults to the step.
-const OF_ONE_STEP: [Code; 5] =
-    [Code::BadExpression, Code::Unsendable, Code::NotIdentical, Code::ActionBlocked, Code::ActionFailed];
+const OF_ONE_STEP: [ReasonCode; 5] = [
+    ReasonCode::BadExpression,
+    ReasonCode::Unsendable,
+    ReasonCode::NotIdentical,
+    ReasonCode::ActionBlocked,
+    ReasonCode::ActionFailed,
+];
 
 /// Codes of obstacles that follow from what the hosts say today. An `end` that holds today keeps a run from them.
-const OF_TODAY: [Code; 9] = [
-    Code::GuardFailed,
-    Code::GuardUnknown,
-    Code::WaitUnmet,
-    Code::VerifyFailed,
-    Code::PickFailed,
-    Code::ProbeFailed,
-    Code::BadOutput,
-    Code::BadExpression,
-    Code::ActionBlocked,
+const OF_TODAY: [ReasonCode; 9] = [
+    ReasonCode::GuardFailed,
+    ReasonCode::GuardUnknown,
+    ReasonCode::WaitUnmet,
+    ReasonCode::VerifyFailed,
+    ReasonCode::PickFailed,
+    ReasonCode::ProbeFailed,
+    ReasonCode::BadOutput,
+    ReasonCode::BadExpression,
+    ReasonCode::ActionBlocked,
 ];
 
 /// The predictions so far that affect the forecasts of later steps.
@@ -406,7 +411,7 @@ impl Check<'_> {
             }
             let obstacles = state.obstacles();
             let Some(first) = obstacles.first() else {
-                return end(Verdict::Ready, Reason::new(Code::Ready, "a run can start"), None);
+                return end(Verdict::Ready, Reason::new(ReasonCode::Ready, "a run can start"), None);
             };
             let words = obstacles.iter().map(|obstacle| {
                 let host = obstacle.host.map_or_else(String::new, |host| format!("{host}: "));
@@ -489,7 +494,7 @@ impl Check<'_> {
             (Forecast::Blocked { reason }, None) if self.may_follow_from_rehearsal(&reason) => {
                 let params = self.dry.rehearsed.join(", ");
                 let words = format!("cannot be rehearsed until the system is healthy; for a real case, set {params}");
-                Forecast::Blocked { reason: self.run.redactor().reason(Code::NotRehearsed, words) }
+                Forecast::Blocked { reason: self.run.redactor().reason(ReasonCode::NotRehearsed, words) }
             }
             // other steps do not share this cause
             (Forecast::Blocked { mut reason }, None) if reason.code.is_some_and(|code| OF_ONE_STEP.contains(&code)) => {
@@ -518,7 +523,8 @@ impl Check<'_> {
 
     /// A rehearsal supposes one failure in a healthy system. Beside a real one, its guards describe no real state.
     fn may_follow_from_rehearsal(&self, reason: &Reason) -> bool {
-        let is_judged = matches!(reason.code, Some(Code::GuardFailed | Code::PickFailed | Code::WaitUnmet));
+        let is_judged =
+            matches!(reason.code, Some(ReasonCode::GuardFailed | ReasonCode::PickFailed | ReasonCode::WaitUnmet));
         let is_in_trouble = |state: &RunState| {
             let lacks_host = state.hosts().keys().any(|host| state.unreachable(host).is_some());
             state.header().diagnosis.as_ref().is_some_and(|found| match found.state {
@@ -567,5 +573,5 @@ impl Check<'_> {
 
 /// Returns the stop for an expression that cannot be evaluated.
 fn stop(reason: impl Into<String>) -> Halt {
-    Stop::new(StopKind::Refused, Code::BadExpression, reason).into()
+    Stop::new(StopKind::Refused, ReasonCode::BadExpression, reason).into()
 }

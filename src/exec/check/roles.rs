@@ -9,7 +9,7 @@ use crate::run::Dry;
 use crate::walk::halt::Halt;
 use refloat_action::fleet::Placement;
 use refloat_base::health::Health;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::{EventKind, Obstacle, RunState, Unit};
 use refloat_plan::{Need, Plan};
 use refloat_runbook::Judge;
@@ -116,7 +116,7 @@ impl Check<'_> {
                 all if all.is_empty() && state.ready() != Some(true) => failed(closed.reason.draft()),
                 all => all,
             },
-            Err(error) => failed(Reason::new(Code::GuardUnknown, format!("cannot be checked: {error}"))),
+            Err(error) => failed(Reason::new(ReasonCode::GuardUnknown, format!("cannot be checked: {error}"))),
         }
     }
 

@@ -21,7 +21,7 @@ pub use stored::StoredRun;
 
 use refloat_base::clock::{Clock, SystemClock};
 use refloat_base::ids::RunId;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_base::secret::Redactor;
 use refloat_controller::git::Checkout;
 use refloat_controller::{self as controller, login, project};
@@ -106,7 +106,7 @@ impl Engine {
         let last = runs.first().filter(|last| {
             last.has_stopped()
                 && !last.untouched
-                && !matches!(last.code, Some(Code::Undone | Code::ServiceStarted | Code::HandedOver))
+                && !matches!(last.code, Some(ReasonCode::Undone | ReasonCode::ServiceStarted | ReasonCode::HandedOver))
         })?;
         self.journal.settlements(&runs, |_| ()).await.ok()?.is_open(last).then_some(())?;
         let state = self.journal.summary(&last.run).await.ok()?.state;

@@ -71,7 +71,7 @@ impl Neighbours {
     /// Returns whether the other run owes a lift now.
     async fn record(&self, other: &OtherPause, by: &RunId, is_taken: bool) -> Result<bool, JournalError> {
         let StoredRun { state, end, .. } = StoredRun::read(&self.journal, other.run.clone()).await?;
-        let (hook, _) = hooks::of(&other.duty.step).unwrap_or(("", hooks::Moment::Pause));
+        let (hook, _) = hooks::of(&other.duty.step).unwrap_or(("", hooks::HookMoment::Pause));
         let (redactor, why) = (Redactor::default(), format!("run {by} has brought the host back"));
         let (host, by) = (other.duty.host.as_str(), self.process.operator.clone());
         let duties = Duties { state: &state, hook, host, by, redactor: &redactor };

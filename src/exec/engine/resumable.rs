@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::{Mode, RunState, Verdict};
 use refloat_inventory::HostName;
 use refloat_journal::{Journal, RunStatus, RunSummary};
@@ -113,7 +113,7 @@ fn can_resume(summary: &RunSummary) -> Result<Option<Verdict>, EngineError> {
             if state.open_duties().next().is_some() { EngineError::OnlyDuties } else { EngineError::Done }
         }
         RunStatus::Closed(_)
-            if state.closed().is_some_and(|(_, end)| end.reason.code == Some(Code::ServiceStarted)) =>
+            if state.closed().is_some_and(|(_, end)| end.reason.code == Some(ReasonCode::ServiceStarted)) =>
         {
             EngineError::WasDisturbed
         }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::resume::memory::ResumeOptions;
 use refloat_base::ids::RunId;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_base::secret::Redactor;
 use refloat_controller as controller;
 use refloat_event::{EventKind, Outcome, Phase, RunState, UnitState};
@@ -112,7 +112,7 @@ fn marked(state: &RunState, name: &str, mark: Mark) -> Result<EventKind, EngineE
     let outcome = match mark {
         Mark::Ok => Outcome::Changed,
         Mark::Failed => Outcome::Failed {
-            reason: Redactor::default().reason(Code::MarkedFailed, format!("{by} marked it as failed")),
+            reason: Redactor::default().reason(ReasonCode::MarkedFailed, format!("{by} marked it as failed")),
         },
     };
     Ok(EventKind::UnitMarked { key, outcome, by })

@@ -20,7 +20,7 @@ use crate::walk::progress::Loops;
 use crate::walk::skip::Skips;
 use refloat_action::seconds;
 use refloat_base::digest::Digest;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_base::secret::Redacted;
 use refloat_event::{Commit, EventKind, Opening, Phase, Question, RunState, SkipReason, StepOutcome, Vote, legacy};
 use refloat_journal::RunLog;
@@ -71,7 +71,7 @@ impl Approvals<'_> {
         let missing = || self.log.with_state(|state| poll.missing(state));
         let refused = |why: String| {
             let again = format!("to ask again: refloat resume {}", self.log.run());
-            Halt::from(Stop::new(StopKind::Refused, Code::GateRefused, why).next(again))
+            Halt::from(Stop::new(StopKind::Refused, ReasonCode::GateRefused, why).next(again))
         };
         if missing() == 0 {
             return Ok(());

@@ -13,7 +13,7 @@ use indexmap::IndexSet;
 
 use refloat_action::guard::GuardJudgement;
 use refloat_action::{ControllerOutcome, PlaceholderPolicy};
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_base::words::names;
 use refloat_event::{Answer, EventKind, Note, QuestionKind};
 use refloat_journal::RunLog;
@@ -108,7 +108,8 @@ impl Gates<'_> {
             self.guards.recheck_still(at, step).await?;
         }
         let question = self.question(at, gate, step, hosts, PlaceholderPolicy::No);
-        let question = question.map_err(|why| Stop::new(StopKind::Failed, Code::BadExpression, why.to_string()))?;
+        let question =
+            question.map_err(|why| Stop::new(StopKind::Failed, ReasonCode::BadExpression, why.to_string()))?;
         let deadline = gate.deadline.and_then(|deadline| tokio::time::Instant::now().checked_add(deadline));
         let Accepted { text, value, itself, skipped_by } = match done {
             Some(_) => Accepted { text: String::new(), value: None, itself: true, skipped_by: None },
@@ -224,7 +225,7 @@ impl Gates<'_> {
             return Ok(now);
         }
         let why = format!("this run already uses the answer `{}`; to give another, start a new run", kept.text);
-        Err(Stop::new(StopKind::Refused, Code::GateRefused, why).into())
+        Err(Stop::new(StopKind::Refused, ReasonCode::GateRefused, why).into())
     }
 
     /// The answer to an `ask` that the journal has for this item and one of these hosts.
@@ -297,7 +298,7 @@ impl Gates<'_> {
         let answered = EventKind::Answered { step: step.path.clone(), by, answer, text: redact(text) };
         self.log.write([answered]).await?;
         self.silent.lock().clear();
-        let value = value.map_err(|why| Stop::new(StopKind::Refused, Code::GateRefused, why))?;
+        let value = value.map_err(|why| Stop::new(StopKind::Refused, ReasonCode::GateRefused, why))?;
         Ok(Accepted { text: text.to_owned(), value, itself, skipped_by })
     }
 

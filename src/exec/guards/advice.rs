@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
 use refloat_action::guard::GuardTruth;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::{Note, Phase, RunState, SkipReason, Stage, StepOutcome};
 use refloat_quorum::{self as quorum, Due};
 use refloat_runbook::Step;
@@ -29,7 +29,7 @@ fn has_failed(state: &RunState, step: &Step, host: &str) -> bool {
 }
 
 fn refuse(why: String) -> Stop {
-    Stop::new(StopKind::Refused, Code::AdviceUnmet, why)
+    Stop::new(StopKind::Refused, ReasonCode::AdviceUnmet, why)
 }
 
 /// The refusal for the hosts that lack a question or a backup. It names both, since `--skip` waives both.

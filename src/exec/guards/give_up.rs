@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep};
 use crate::walk::halt::{Stop, StopKind};
 use refloat_action::ServiceChange;
 use refloat_action::guard::{GuardJudgement, GuardTruth};
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 
 use super::Guards;
 
@@ -21,7 +21,7 @@ pub(super) fn awaits_lost_host(judgements: &[GuardJudgement]) -> bool {
     judgements.iter().filter(|judgement| judgement.verdict != GuardTruth::Holds).any(|judgement| {
         let mut against = judgement.seen.iter().filter(|seen| seen.verdict != GuardTruth::Holds).peekable();
         against.peek().is_some()
-            && against.all(|seen| matches!(seen.link, Some(Code::ConnectionLost | Code::Unreachable)))
+            && against.all(|seen| matches!(seen.link, Some(ReasonCode::ConnectionLost | ReasonCode::Unreachable)))
     })
 }
 
@@ -52,7 +52,7 @@ impl Guards<'_> {
             down_since.retain(|key, _| ended.iter().any(|(other, _)| *other == key));
             for (key, why) in ended {
                 if down_since.entry(key.clone()).or_insert(began).elapsed() >= after {
-                    let why = Reason::new(Code::WaitUnmet, format!("{}: {why}", key.0));
+                    let why = Reason::new(ReasonCode::WaitUnmet, format!("{}: {why}", key.0));
                     return Stop::of(StopKind::Failed, why).on([key.0.as_str()]);
                 }
             }

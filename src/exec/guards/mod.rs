@@ -18,7 +18,7 @@ use refloat_action::fleet::Placement;
 use refloat_action::guard::{self, Guard, GuardJudgement, GuardObservation, GuardTruth};
 use refloat_action::probe::FOR_AUTHOR;
 use refloat_base::clock::{Clock, Timestamp};
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::{EventKind, GuardVerdict};
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::Plan;
@@ -179,7 +179,9 @@ impl<'a> Guards<'a> {
         self.note_silent(&judgements);
         let Some(why) = failures(&judgements, unmet_code(step), self.clock.now()) else { return Ok(()) };
         let mut stop = Stop::of(StopKind::Refused, why).on(against(&judgements));
-        if let Some((sick, others)) = partial::split(&judgements).filter(|_| unmet_code(step) == Code::SymptomAbsent) {
+        if let Some((sick, others)) =
+            partial::split(&judgements).filter(|_| unmet_code(step) == ReasonCode::SymptomAbsent)
+        {
             stop.reason.text = format!("the symptom is present only on {} ({})", sick.join(", "), stop.reason.text);
             stop = stop
                 .next(self.log.with_state(|state| partial::advice(self.plan, state.header(), step, &sick, &others)));
@@ -224,7 +226,7 @@ impl<'a> Guards<'a> {
                 let mut hosts = at
                     .scope
                     .subjects(selector)
-                    .map_err(|why| Stop::new(StopKind::Refused, Code::BadExpression, why.message))?;
+                    .map_err(|why| Stop::new(StopKind::Refused, ReasonCode::BadExpression, why.message))?;
                 hosts.retain(|host| counts(host));
                 let hosts = when::filter(hosts, |host| when::holds(at, earlier, Some(host)))?;
                 (!hosts.is_empty()).then_some(hosts)
@@ -256,13 +258,17 @@ pub(super) fn against(judgements: &[GuardJudgement]) -> Vec<String> {
 }
 
 /// The code for a guard of a `require` or `symptom` step that does not hold.
-pub(super) fn unmet_code(step: &Step) -> Code {
-    if matches!(step.body, Body::Judge(Judge::Symptom, _)) { Code::SymptomAbsent } else { Code::GuardFailed }
+pub(super) fn unmet_code(step: &Step) -> ReasonCode {
+    if matches!(step.body, Body::Judge(Judge::Symptom, _)) {
+        ReasonCode::SymptomAbsent
+    } else {
+        ReasonCode::GuardFailed
+    }
 }
 
 /// Describes all failures in one sentence, with the time of day; `None` if all guards hold. The cause is the first guard that
 /// failed, with the code `unmet`, or else the first that could not be judged.
-pub(super) fn failures(judgements: &[GuardJudgement], unmet: Code, at: Timestamp) -> Option<Reason<String>> {
+pub(super) fn failures(judgements: &[GuardJudgement], unmet: ReasonCode, at: Timestamp) -> Option<Reason<String>> {
     let failed = || judgements.iter().filter(|judgement| judgement.verdict != GuardTruth::Holds);
     let causes = failed().flat_map(|judgement| decisive(judgement).into_iter().map(move |seen| (judgement, seen)));
     let (cause, first) = causes.min_by_key(|(_, seen)| !seen.speaks())?;

@@ -9,7 +9,7 @@ use refloat_action::ServiceAction;
 use refloat_action::fleet::Placement;
 use refloat_action::guard::GuardTruth;
 use refloat_base::hooks;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::{Phase, RunState};
 use refloat_runbook::{Body, Step};
 
@@ -73,15 +73,15 @@ impl Guards<'_> {
             let why = format!("{host}: something has started {name}, which must stay stopped");
             let then =
                 if at.late { "stop it, and try the duty again" } else { "start a new run, which reads the data anew" };
-            let stop = Stop::new(StopKind::Refused, Code::ServiceStarted, why).on(hosts);
+            let stop = Stop::new(StopKind::Refused, ReasonCode::ServiceStarted, why).on(hosts);
             return Err(stop.next(format!("pause Puppet or the like, and ask your colleagues; then {then}")).into());
         }
         let unread = runs.err().map(|error| error.to_string());
-        match unread.or_else(|| Some(failures(&judged, Code::GuardUnknown, self.clock.now())?.text)) {
+        match unread.or_else(|| Some(failures(&judged, ReasonCode::GuardUnknown, self.clock.now())?.text)) {
             None => Ok(()),
             Some(why) => {
                 let why = format!("{host}: cannot tell whether {name} is still stopped: {why}");
-                Err(Stop::new(StopKind::Refused, Code::GuardUnknown, why).on(hosts).into())
+                Err(Stop::new(StopKind::Refused, ReasonCode::GuardUnknown, why).on(hosts).into())
             }
         }
     }

@@ -3,7 +3,7 @@
 use crate::walk::halt::{Stop, StopKind};
 use crate::walk::place::Place;
 use refloat_action::guard::{Guard, GuardJudgement, GuardKind, GuardObservation, GuardTruth, ObservationText};
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_inventory::Selector;
 use refloat_runbook::{Body, Judge, Reach, Step};
 use refloat_template::Expr;
@@ -26,7 +26,8 @@ impl Guards<'_> {
             || guards.iter().all(|guard| members(guard).is_some_and(|selector| self.is_silenced(at, selector)));
         let is_alone = || self.plan.runbook.all_steps().into_iter().filter(|step| is_symptom(step)).count() == 1;
         if nobody && step.when.is_empty() && is_alone() {
-            let why = Reason::new(Code::Unreachable, format!("cannot tell: {NOBODY}: {}", self.unreachable_hosts()));
+            let why =
+                Reason::new(ReasonCode::Unreachable, format!("cannot tell: {NOBODY}: {}", self.unreachable_hosts()));
             return Err(Stop::of(StopKind::Unreachable, Reason { unreachable: self.hosts.unreachable(), ..why }));
         }
         Ok(())

@@ -11,7 +11,7 @@ use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
 use refloat_action::guard::{Guard, GuardJudgement, GuardTruth};
 use refloat_action::seconds;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_runbook::{Step, Wait};
 
 use super::give_up::awaits_lost_host;
@@ -49,8 +49,8 @@ impl Guards<'_> {
         if held {
             return Ok(judgements);
         }
-        let brief = || Reason::new(Code::WaitUnmet, format!("it did not hold for {}", seconds(wait.hold)));
-        let why = failures(&judgements, Code::WaitUnmet, self.clock.now()).unwrap_or_else(brief);
+        let brief = || Reason::new(ReasonCode::WaitUnmet, format!("it did not hold for {}", seconds(wait.hold)));
+        let why = failures(&judgements, ReasonCode::WaitUnmet, self.clock.now()).unwrap_or_else(brief);
         let has_given_up = step.surroundings.give_up_after.is_some() && awaits_lost_host(&judgements)
             || judgements.iter().any(GuardJudgement::is_mistaken);
         if has_given_up {
@@ -80,8 +80,8 @@ impl Guards<'_> {
         if held {
             return Ok(());
         }
-        let why = failures(&judgements, Code::VerifyFailed, self.clock.now());
-        let why = why.unwrap_or_else(|| Reason::new(Code::VerifyFailed, ""));
+        let why = failures(&judgements, ReasonCode::VerifyFailed, self.clock.now());
+        let why = why.unwrap_or_else(|| Reason::new(ReasonCode::VerifyFailed, ""));
         Err(unmet(why.prefixed("ran, but is not shown to be done"), &judgements))
     }
 
@@ -115,7 +115,7 @@ impl Guards<'_> {
         }
         let judgements = self.judge(at, &step.verify, step, hosts).await?;
         self.write_judgements(&step.path, &judgements).await?;
-        let Some(why) = failures(&judgements, Code::VerifyFailed, self.clock.now()) else { return Ok(()) };
+        let Some(why) = failures(&judgements, ReasonCode::VerifyFailed, self.clock.now()) else { return Ok(()) };
         Err(unmet(why.prefixed("ran, but the check of its result failed"), &judgements))
     }
 
@@ -202,7 +202,7 @@ impl Guards<'_> {
 
     /// Notes why the run waits. A journal error surfaces at the next event.
     async fn note_waiting(&self, step: &Step, limit: &Limit<'_>, judgements: &[GuardJudgement]) {
-        let why = failures(judgements, Code::WaitUnmet, self.clock.now()).unwrap_or_default();
+        let why = failures(judgements, ReasonCode::WaitUnmet, self.clock.now()).unwrap_or_default();
         let _ = self.log.note(Some(&step.path), format!("waiting up to {limit}: {why}")).await;
     }
 

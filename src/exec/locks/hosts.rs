@@ -13,7 +13,7 @@ use crate::preflight::Preflight;
 use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
 use refloat_base::ids::RunId;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::{HostStatus, Note, Phase, RunState, UnitState, Verdict};
 use refloat_inventory::HostName;
 use refloat_journal::{JournalError, RunLog};
@@ -219,7 +219,7 @@ impl HostLocks<'_> {
 
 /// Judges the locks of the hosts for a run that goes on. A silent host counts only if no other has answered.
 fn lost_right(answers: &[(&str, Result<Locks, LinkError>)], over: Option<&String>) -> Option<Stop> {
-    let refuse = |why: String, host: &str| Stop::new(StopKind::Refused, Code::Locked, why).on([host]);
+    let refuse = |why: String, host: &str| Stop::new(StopKind::Refused, ReasonCode::Locked, why).on([host]);
     let mut successors =
         answers.iter().filter_map(|(host, answer)| Some((host, answer.as_ref().ok()?.successor.as_ref()?)));
     if let Some((host, run)) = successors.find(|(_, run)| over != Some(run)) {
@@ -238,7 +238,7 @@ fn lost_right(answers: &[(&str, Result<Locks, LinkError>)], over: Option<&String
 
 fn refusal(host: &str, holder: &Holder) -> Stop {
     let run = &holder.run;
-    Stop::new(StopKind::Refused, Code::Locked, format!("{host} is {holder}"))
+    Stop::new(StopKind::Refused, ReasonCode::Locked, format!("{host} is {holder}"))
         .next(format!("to watch or resume it, where it was started: refloat attach {run}, refloat resume {run}"))
         .next(format!(
             "to take over its hosts: the same command with --takeover {run}; run {run} can start nothing more there"

@@ -11,7 +11,7 @@ use tokio::time::timeout;
 
 use super::hosts::HostLocks;
 use super::record::{Pause, Record, predecessors};
-use refloat_base::hooks::{Moment, is_hook};
+use refloat_base::hooks::{HookMoment, is_hook};
 use refloat_event::{InheritedPause, Note, RunState};
 use refloat_journal::JournalError;
 use refloat_transport::{Claims, Link, RunRecord};
@@ -90,7 +90,7 @@ impl HostLocks<'_> {
         });
         // a pause is in the journal and the record of this run before it leaves the other record
         self.log.record(notes.collect()).await?;
-        if let Some(lift) = self.plan.runbook.hooks_at(Moment::Lift).next() {
+        if let Some(lift) = self.plan.runbook.hooks_at(HookMoment::Lift).next() {
             self.leave_record(&lift.path).await;
         }
         join_all(closed.iter().map(|(link, kept, record)| replace(*link, kept, record))).await;
@@ -155,7 +155,7 @@ struct Heritage {
 impl Heritage {
     /// Takes a pause from the record on a host, if this run has the same one.
     fn takes(&mut self, state: &RunState, pause: &Pause, host: &str) -> bool {
-        let (step, host) = (Moment::Pause.path(&pause.hook), pause.host(host));
+        let (step, host) = (HookMoment::Pause.path(&pause.hook), pause.host(host));
         let is_own = state.open_duties().any(|duty| duty.step == step && duty.host == host);
         let inherited = InheritedPause { step, host: host.to_owned(), stopped: pause.stopped };
         if !is_own {

@@ -8,7 +8,7 @@ use indexmap::IndexSet;
 use serde::{Deserialize, Serialize};
 
 use crate::pauses::holds;
-use refloat_base::hooks::{self, Moment, is_hook};
+use refloat_base::hooks::{self, HookMoment, is_hook};
 use refloat_event::{Phase, RunState};
 use refloat_inventory::HostName;
 use refloat_runbook::{Body, Runbook};
@@ -126,7 +126,7 @@ fn pauses<'a>(book: &Runbook, state: &'a RunState) -> Vec<(&'a str, Pause)> {
     let mut stopped = None;
     let each = state.open_duties().filter_map(|duty| {
         let (hook, _) = hooks::of(&duty.step)?;
-        let (pause, lift) = (book.hook_step(hook, Moment::Pause)?, book.hook_step(hook, Moment::Lift)?);
+        let (pause, lift) = (book.hook_step(hook, HookMoment::Pause)?, book.hook_step(hook, HookMoment::Lift)?);
         let Body::Use(lift) = &lift.body else { return None };
         let own = Pause {
             hook: hook.to_owned(),

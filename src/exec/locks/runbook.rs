@@ -7,7 +7,7 @@ use std::sync::Arc;
 use indexmap::IndexSet;
 
 use refloat_base::ids::RunId;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::HeldLocks;
 use refloat_journal::{Journal, JournalError, Lock, LockName};
 use refloat_plan::{Plan, RunScope, View};
@@ -21,11 +21,11 @@ pub struct RunbookLock {
 /// Takes every lock that the runbook names. The error names the holder.
 pub async fn lock(plan: &Arc<Plan>, journal: &Journal, run: &RunId) -> Result<RunbookLock, Box<Reason<String>>> {
     let mut locks = Vec::new();
-    for name in names(plan).map_err(|why| Reason::new(Code::BadExpression, format!("lock: {why}")))? {
+    for name in names(plan).map_err(|why| Reason::new(ReasonCode::BadExpression, format!("lock: {why}")))? {
         match journal.try_lock(LockName::Runbook(&name), run.as_str()).await {
             Ok(Some(lock)) => locks.push(lock),
             Ok(None) => {
-                let freed = || Reason::new(Code::Locked, format!("`{name}` was locked; try again")).about(&name);
+                let freed = || Reason::new(ReasonCode::Locked, format!("`{name}` was locked; try again")).about(&name);
                 return Err(held(journal, &name).await.unwrap_or_else(freed).into());
             }
             Err(error) => return Err(failed(&name, &error).into()),
@@ -38,7 +38,7 @@ pub async fn lock(plan: &Arc<Plan>, journal: &Journal, run: &RunId) -> Result<Ru
 pub async fn locked(plan: &Arc<Plan>, journal: &Journal) -> Vec<Reason<String>> {
     let names = match names(plan) {
         Ok(names) => names,
-        Err(why) => return vec![Reason::new(Code::BadExpression, format!("lock: {why}"))],
+        Err(why) => return vec![Reason::new(ReasonCode::BadExpression, format!("lock: {why}"))],
     };
     let mut all = Vec::new();
     for name in names {
@@ -63,14 +63,14 @@ async fn held(journal: &Journal, name: &str) -> Option<Reason<String>> {
     match journal.holder(LockName::Runbook(name)).await {
         Ok(run) => run.map(|run| {
             let text = format!("`{name}` is locked by run {run}; wait for it, or cancel it there");
-            Reason { found: Some(run), ..Reason::new(Code::Locked, text).about(name) }
+            Reason { found: Some(run), ..Reason::new(ReasonCode::Locked, text).about(name) }
         }),
         Err(error) => Some(failed(name, &error)),
     }
 }
 
 fn failed(name: &str, error: &JournalError) -> Reason<String> {
-    Reason::new(Code::NoJournal, format!("lock `{name}`: {error}"))
+    Reason::new(ReasonCode::NoJournal, format!("lock `{name}`: {error}"))
 }
 
 fn names(plan: &Arc<Plan>) -> Result<IndexSet<String>, EvalError> {

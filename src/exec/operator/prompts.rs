@@ -17,7 +17,7 @@ use crate::walk::place::Place;
 use crate::walk::skip::Skip;
 use refloat_action::{Action, RerunEffect};
 use refloat_base::ids::RunId;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_base::span::Span;
 use refloat_event::{Answer, EventKind, QuestionKind, Unit, Verdict};
 use refloat_journal::{JournalError, RunLog};
@@ -190,7 +190,10 @@ impl Prompts<'_> {
         };
         let due = question.stored(&at.pass, self.log.redactor());
         // Ask again after failed guards, which may now find more than the operator saw, and after an earlier `stop`.
-        let is_judged = matches!(stop.reason.code, Some(Code::GuardFailed | Code::GuardUnknown | Code::SymptomAbsent));
+        let is_judged = matches!(
+            stop.reason.code,
+            Some(ReasonCode::GuardFailed | ReasonCode::GuardUnknown | ReasonCode::SymptomAbsent)
+        );
         match self.memory.filter(|_| !is_judged).and_then(|memory| memory.decided(&due)) {
             Some(UNDO) => return Ok(Some(OnFailure::Undo)),
             Some(CONTINUE) => return Ok(Some(OnFailure::Continue)),

@@ -10,7 +10,7 @@ use futures_util::{StreamExt as _, stream};
 use tokio::sync::{mpsc, oneshot};
 
 use refloat_base::BoxFuture;
-use refloat_base::sealed::{Address, OneTimeKey, SealError, Sealed};
+use refloat_base::sealed::{OneTimeKey, SealError, SealedSecret, SealingKey};
 use refloat_base::secret::Redacted;
 use refloat_base::sync::Mutex;
 use refloat_event::{EventKind, RunState};
@@ -87,7 +87,7 @@ impl Remote {
     }
 
     /// Makes a key for one secret.
-    pub(crate) fn address(&self, log: &RunLog, question: usize) -> Result<Address, RemoteError> {
+    pub(crate) fn address(&self, log: &RunLog, question: usize) -> Result<SealingKey, RemoteError> {
         self.at_question(log, question, |asked| {
             let key = OneTimeKey::new()?;
             let address = key.address().to_owned();
@@ -105,7 +105,7 @@ impl Remote {
         log: &RunLog,
         by: &str,
         question: usize,
-        sealed: &Sealed,
+        sealed: &SealedSecret,
     ) -> Result<String, RemoteError> {
         self.reply(log, by, question, |asked| {
             let place = asked.keys.iter().position(|key| key.address() == sealed.to);

@@ -1,6 +1,6 @@
 //! The events that move a paused host between its two duties: `HOOK.pause` while it must stay so, and `HOOK.lift` after that.
 
-use refloat_base::hooks::Moment;
+use refloat_base::hooks::HookMoment;
 use refloat_base::secret::{RedactedJson, Redactor};
 use refloat_event::{EventKind, Phase, RunState};
 
@@ -17,17 +17,17 @@ pub(crate) struct Duties<'a> {
 }
 
 impl Duties<'_> {
-    pub(super) fn is_open(&self, moment: Moment) -> bool {
+    pub(super) fn is_open(&self, moment: HookMoment) -> bool {
         let step = moment.path(self.hook);
         self.state.open_duties().any(|duty| duty.step == step && duty.host == self.host)
     }
 
-    fn open(&self, moment: Moment, why: &str) -> Option<EventKind> {
+    fn open(&self, moment: HookMoment, why: &str) -> Option<EventKind> {
         let (step, host, reason) = (moment.path(self.hook), self.host.to_owned(), self.redactor.redact(why));
         (!self.is_open(moment)).then_some(EventKind::DutyOpened { step, host, reason })
     }
 
-    fn close(&self, moment: Moment, why: &str) -> Option<EventKind> {
+    fn close(&self, moment: HookMoment, why: &str) -> Option<EventKind> {
         self.is_open(moment).then(|| EventKind::DutyClosed {
             step: moment.path(self.hook),
             host: self.host.to_owned(),
@@ -41,17 +41,17 @@ impl Duties<'_> {
     /// The host is paused, and stays so.
     pub(super) fn keep(&self) -> Vec<EventKind> {
         let why = "stays paused until it is back in service";
-        self.close(Moment::Lift, "paused again").into_iter().chain(self.open(Moment::Pause, why)).collect()
+        self.close(HookMoment::Lift, "paused again").into_iter().chain(self.open(HookMoment::Pause, why)).collect()
     }
 
     /// This run has nothing to lift any more.
     pub(crate) fn end(&self, why: &str) -> Vec<EventKind> {
-        self.close(Moment::Pause, why).into_iter().chain(self.close(Moment::Lift, why)).collect()
+        self.close(HookMoment::Pause, why).into_iter().chain(self.close(HookMoment::Lift, why)).collect()
     }
 
     /// The pause is to be lifted, and this process cannot do it.
     pub(crate) fn owe_lift(&self, why: &str) -> Vec<EventKind> {
-        let (step, phase) = (Moment::Lift.path(self.hook), Phase::Apply);
+        let (step, phase) = (HookMoment::Lift.path(self.hook), Phase::Apply);
         // only a step that was opened can have a duty
         let unknown = self.state.step(&step, phase).is_none().then(|| {
             let outcome = Skip::Unreachable(vec![self.host.to_owned()]).outcome(self.redactor);
@@ -70,7 +70,7 @@ impl Duties<'_> {
             };
             [opened, EventKind::StepClosed { step, phase, outcome, reads: RedactedJson::default() }]
         });
-        let moved = self.close(Moment::Pause, why).into_iter().chain(self.open(Moment::Lift, why));
+        let moved = self.close(HookMoment::Pause, why).into_iter().chain(self.open(HookMoment::Lift, why));
         unknown.into_iter().flatten().chain(moved).collect()
     }
 }

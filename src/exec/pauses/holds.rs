@@ -5,7 +5,7 @@ use std::collections::{HashMap, HashSet};
 use indexmap::{IndexMap, IndexSet};
 
 use crate::walk::place::is_within;
-use refloat_base::hooks::{self, Moment};
+use refloat_base::hooks::{self, HookMoment};
 use refloat_event::{Phase, RunState, UnitState};
 use refloat_runbook::{Body, Risk, Runbook, Step, Undo};
 
@@ -31,7 +31,7 @@ impl Hold {
 
 /// Whether the recovery of a run has come to its end, and was not undone.
 pub(super) fn has_finished(book: &Runbook, state: &RunState) -> bool {
-    let is_proving = book.hooks_at(Moment::Proof).any(|proof| state.step(&proof.path, Phase::Apply).is_some());
+    let is_proving = book.hooks_at(HookMoment::Proof).any(|proof| state.step(&proof.path, Phase::Apply).is_some());
     !state.was_undone() && (state.recovery().is_some() || is_proving)
 }
 

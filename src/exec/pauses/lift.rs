@@ -11,7 +11,7 @@ use crate::engine::neighbours::OtherPause;
 use crate::run::Run;
 use crate::walk::halt::StopKind;
 use crate::walk::place::Place;
-use refloat_base::hooks::{self, Moment};
+use refloat_base::hooks::{self, HookMoment};
 use refloat_base::ids::RunId;
 use refloat_event::{Duty, Phase, RunState, Verdict};
 use refloat_inventory::HostName;
@@ -41,10 +41,10 @@ impl<'a> Ending<'a> {
     fn fate(&self, pause: &Step, duties: &Duties<'_>) -> Option<Fate<'a>> {
         let Duties { state, host, .. } = *duties;
         let is_it = |duty: &Duty| duty.step == pause.path && duty.host == host;
-        let (is_asked, is_due) = (self.asked.iter().any(is_it), duties.is_open(Moment::Lift));
+        let (is_asked, is_due) = (self.asked.iter().any(is_it), duties.is_open(HookMoment::Lift));
         let hold = self.held.get(host).copied().filter(|_| pause.hosts.is_some() && !is_asked && !is_due);
         let other = self.others.iter().find(|other| is_it(&other.duty) && !other.is_back && !is_asked);
-        if !is_due && !duties.is_open(Moment::Pause) {
+        if !is_due && !duties.is_open(HookMoment::Pause) {
             // a silent host gets its pause with its fence
             let is_first = state.step(&pause.path, Phase::Apply).is_some() && !state.duties().iter().any(is_it);
             return hold.filter(|hold| *hold == Hold::Owed && is_first).map(Fate::Stays);
@@ -123,9 +123,9 @@ impl Run {
         }
         let ending = Ending { held, others: &others, asked };
         let (mut taken, mut failed) = (Vec::new(), Vec::new());
-        for lift in book.hooks_at(Moment::Lift) {
+        for lift in book.hooks_at(HookMoment::Lift) {
             let Some((hook, pause)) =
-                lift.hook().and_then(|(hook, _)| Some((hook, book.hook_step(hook, Moment::Pause)?)))
+                lift.hook().and_then(|(hook, _)| Some((hook, book.hook_step(hook, HookMoment::Pause)?)))
             else {
                 continue;
             };

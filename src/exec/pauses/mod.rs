@@ -17,8 +17,8 @@ use crate::walk::conclusion::conclusion;
 use crate::walk::halt::{Failed, Halt, Stop, StopKind};
 use crate::walk::place::{Place, Redo, is_within};
 use crate::walk::when::{self, When};
-use refloat_base::hooks::{self, Moment};
-use refloat_base::reason::Code;
+use refloat_base::hooks::{self, HookMoment};
+use refloat_base::reason::ReasonCode;
 use refloat_event::{Closed, EventKind, Note, Phase, RunState, Verdict};
 use refloat_inventory::HostName;
 use refloat_journal::JournalError;
@@ -139,7 +139,7 @@ impl Run {
     /// Pauses the hosts that answer, once in each process. A duty pauses only those that are about to be `changed`.
     pub(crate) async fn pause(&self, at: &Place, changed: &[String]) -> Result<(), Failed> {
         let mut tried = self.progress.paused.lock().await;
-        for hook in self.plan.runbook.hooks_at(Moment::Pause) {
+        for hook in self.plan.runbook.hooks_at(HookMoment::Pause) {
             let key = |host: &String| (hook.path.clone(), host.clone());
             let is_due = |host: &String| match tried.get(&key(host)) {
                 Some(is_paused) => !is_paused && changed.contains(host),
@@ -179,13 +179,13 @@ impl Run {
     }
 
     fn lift_of(&self, pause: &Step) -> Option<&Step> {
-        self.plan.runbook.hook_step(pause.hook()?.0, Moment::Lift)
+        self.plan.runbook.hook_step(pause.hook()?.0, HookMoment::Lift)
     }
 
     /// Turns the stop of a pause into a refusal, to which no `on_failure` of the recovery applies.
     fn without_pause(&self, at: &Place, pause: &Step, hosts: &[String], mut stop: Stop) -> Stop {
         let (run, path) = (self.log.run(), &pause.path);
-        let is_other = stop.reason.code == Some(Code::Locked)
+        let is_other = stop.reason.code == Some(ReasonCode::Locked)
             || stop.kind == StopKind::Unready && !stop.reason.text.contains(path.as_str());
         if is_other || matches!(stop.kind, StopKind::Cancelled | StopKind::Unknown) {
             return stop;
@@ -207,7 +207,7 @@ impl Run {
 
     /// Opens the duties of a pause that begins.
     pub(crate) async fn note_pause(&self, at: &Place, step: &Step) -> Result<(), JournalError> {
-        let Some((hook, Moment::Pause)) = step.hook() else { return Ok(()) };
+        let Some((hook, HookMoment::Pause)) = step.hook() else { return Ok(()) };
         if self.lift_of(step).is_none() || self.skips.reason(step).is_some() {
             return Ok(());
         }
@@ -247,7 +247,7 @@ impl Run {
 
     /// Runs the proofs on the hosts that are in service. Returns the first that fails, with its path.
     async fn run_proofs(&self, at: &Place) -> Result<Option<(String, Setback)>, JournalError> {
-        for hook in self.plan.runbook.hooks_at(Moment::Proof) {
+        for hook in self.plan.runbook.hooks_at(HookMoment::Proof) {
             let held = self.log.with_state(|state| holds::held(&self.plan.runbook, state, true));
             let mut hosts = Self::hosts_of(at, hook);
             hosts.retain(|host| self.is_reached(host) && !held.contains_key(host));

@@ -15,7 +15,7 @@ use crate::walk::place::Place;
 use crate::walk::progress::changes;
 use refloat_action::check::{CheckDepth, Prediction};
 use refloat_action::{ActionError, PreparedAction};
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_plan::{self as plan, Choice, PlacedStep, RunScope};
 use refloat_runbook::{OnFailure, Step};
 use refloat_transport::{LinkError, Ticket};
@@ -81,7 +81,7 @@ impl Preflight<'_> {
         let of = |step: &Step| {
             let scope = scope.around(&step.path);
             let why = scope.unasked(step).or_else(|| scope.nobody_inside(step).filter(|_| step.hosts.is_none()))?;
-            Some(Reason::new(Code::GuardUnknown, why).prefixed(&step.path))
+            Some(Reason::new(ReasonCode::GuardUnknown, why).prefixed(&step.path))
         };
         steps.into_iter().filter(|step| !self.is_over(at, step)).filter_map(of).collect()
     }

@@ -8,7 +8,7 @@ use indexmap::{IndexMap, IndexSet};
 
 use crate::walk::halt::Stop;
 use refloat_action::check::MissingResource;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_inventory::HostName;
 use refloat_plan::{Need, Needed};
 use refloat_transport::{Command, HostReader, Link, LinkError, LogSource, Ticket, log};
@@ -136,15 +136,15 @@ impl Preflight<'_> {
 
 fn unmet(need: &Needed, text: &str) -> Reason<String> {
     let (code, subject) = match need {
-        Needed::Program(name) | Needed::ProgramIn(name, _) => (Code::MissingProgram, Some(name)),
-        Needed::Folder(path) => (Code::MissingFolder, Some(path)),
-        Needed::Log(LogSource::File(name) | LogSource::Journal(name)) => (Code::LogUnreadable, Some(name)),
-        Needed::Log(LogSource::Container(_)) | Needed::Evidence(_) => (Code::LogUnreadable, None),
-        Needed::User | Needed::Unrecorded(_) => (Code::BecomeRefused, None),
-        Needed::Spool => (Code::NoRecords, None),
-        Needed::Unlocked => (Code::Locked, None),
-        Needed::Session => (Code::NoSession, None),
-        Needed::Address(_) => (Code::Conflict, None),
+        Needed::Program(name) | Needed::ProgramIn(name, _) => (ReasonCode::MissingProgram, Some(name)),
+        Needed::Folder(path) => (ReasonCode::MissingFolder, Some(path)),
+        Needed::Log(LogSource::File(name) | LogSource::Journal(name)) => (ReasonCode::LogUnreadable, Some(name)),
+        Needed::Log(LogSource::Container(_)) | Needed::Evidence(_) => (ReasonCode::LogUnreadable, None),
+        Needed::User | Needed::Unrecorded(_) => (ReasonCode::BecomeRefused, None),
+        Needed::Spool => (ReasonCode::NoRecords, None),
+        Needed::Unlocked => (ReasonCode::Locked, None),
+        Needed::Session => (ReasonCode::NoSession, None),
+        Needed::Address(_) => (ReasonCode::Conflict, None),
     };
     Reason { subject: subject.cloned(), ..Reason::new(code, text) }
 }
@@ -238,7 +238,7 @@ async fn ask(
         Unheard { why: error.reason(), refused }
     })?;
     if answer.timed_out {
-        return Err(Unheard { why: Reason::new(Code::TimedOut, "no answer within 20 s"), refused: false });
+        return Err(Unheard { why: Reason::new(ReasonCode::TimedOut, "no answer within 20 s"), refused: false });
     }
     let said = String::from_utf8_lossy(&answer.stdout).into_owned();
     let mut lines = said.lines().map(str::to_owned);
@@ -246,7 +246,7 @@ async fn ask(
     let lines: Vec<String> = lines.collect();
     if lines.len() < needs.len() {
         let why = format!("the check for requirements failed: {}", String::from_utf8_lossy(&answer.stderr).trim());
-        return Err(Unheard { why: Reason::new(Code::LoginUnusable, why), refused: false });
+        return Err(Unheard { why: Reason::new(ReasonCode::LoginUnusable, why), refused: false });
     }
     Ok((time, lines))
 }

@@ -16,7 +16,7 @@ use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::{Place, Redo};
 use refloat_action::ServiceAction;
 use refloat_action::guard::Guard;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::{Outcome, Phase, RunState, Unit, UnitState};
 use refloat_plan::View;
 use refloat_runbook::{Body, Step};
@@ -207,7 +207,7 @@ impl<'a> Recheck<'a> {
             if keys(&self.due_copies(ground)) == keys(&copies) {
                 return Err(self.not_saved(
                     backup,
-                    Stop::new(StopKind::Failed, Code::ActionFailed, "the step has made no copy").into(),
+                    Stop::new(StopKind::Failed, ReasonCode::ActionFailed, "the step has made no copy").into(),
                 ));
             }
             self.run.progress.gaps.saved();

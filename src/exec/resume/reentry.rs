@@ -11,7 +11,7 @@ use crate::run::Run;
 use crate::walk::halt::{Stop, StopKind};
 use crate::walk::place::{Place, Redo, is_within};
 use refloat_action::RerunEffect;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::{Phase, RunState, UnitState};
 use refloat_runbook::{Body, Step};
 
@@ -95,7 +95,7 @@ impl Run {
             .map(|(step, _)| step.path.as_str())
             .collect();
         let (run, (last, unit)) = (self.log.run(), work[release]);
-        let refuse = |why: String| Stop::new(StopKind::Unready, Code::ActionBlocked, why);
+        let refuse = |why: String| Stop::new(StopKind::Unready, ReasonCode::ActionBlocked, why);
         if unit.end.is_none() && again.goes_on() && before().next().is_some() {
             return Err(refuse(format!("`{}` may still run", last.path))
                 .next(format!("to finish it first: refloat resume {run}")));

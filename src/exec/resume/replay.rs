@@ -18,7 +18,7 @@ use crate::walk::place::{Group, Place, Tally, is_within};
 use crate::walk::rounds::Rounds;
 use crate::walk::{hosts_with, ids_within, nobody_picked};
 use refloat_action::fleet::Placement;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::secret::Redacted;
 use refloat_event::{Note, Opening, Outcome, Phase, RunState, StepOutcome, UnitState};
 use refloat_plan::Items;
@@ -157,7 +157,7 @@ impl Run {
     /// Rebuilds the stop for an attempt that failed in an earlier process.
     pub(crate) fn failed_before(&self, step: &Step, unit: &UnitState, outcome: &Outcome) -> Stop {
         let of = &unit.start.unit;
-        let cancelled = || Reason::new(Code::Cancelled, outcome.reason().map_or("it failed", Redacted::as_str));
+        let cancelled = || Reason::new(ReasonCode::Cancelled, outcome.reason().map_or("it failed", Redacted::as_str));
         let why = outcome.failure().map_or_else(cancelled, Reason::draft);
         let placement = Placement {
             subject: of.host().to_owned(),
@@ -202,7 +202,7 @@ pub(crate) fn replay_unit(at: &Place, step: &Step, unit: &UnitState) -> Result<(
         return Ok(());
     }
     if let Some(why) = outputs::why_untold(end) {
-        return Err(Stop::new(StopKind::Failed, Code::BadOutput, why).on([host.as_str()]));
+        return Err(Stop::new(StopKind::Failed, ReasonCode::BadOutput, why).on([host.as_str()]));
     }
     let mut found = outputs::read(end);
     // earlier versions stored neither `changed` nor the named outputs

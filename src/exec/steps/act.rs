@@ -12,7 +12,7 @@ use crate::walk::driver::Ended;
 use crate::walk::halt::{Halt, Stop, StopKind, add};
 use crate::walk::place::Place;
 use refloat_action::{Action, LogsToMark, RerunEffect};
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_journal::JournalError;
 use refloat_runbook::Step;
 
@@ -138,7 +138,7 @@ impl Run {
                     }
                     outcomes.insert(host, "failed");
                     if let Some(why) = watching.never(host) {
-                        *stop.reason = Reason::new(Code::LogForbidden, format!("{host}: {why}"));
+                        *stop.reason = Reason::new(ReasonCode::LogForbidden, format!("{host}: {why}"));
                     }
                     add(failed, stop);
                 }

@@ -6,7 +6,7 @@ use crate::walk::halt::{Halt, Stop, StopKind};
 use refloat_action::PreparedAction;
 use refloat_action::check::normal;
 use refloat_action::fleet::Placement;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 
 /// Refuses contents that should be identical and are not, and hosts that would overwrite each other.
 pub(crate) fn agree<'a>(ready: impl Iterator<Item = (&'a Placement, &'a dyn PreparedAction)>) -> Result<(), Halt> {
@@ -24,7 +24,7 @@ fn difference(ready: &[(&Placement, &dyn PreparedAction)]) -> Option<Reason<Stri
     let (other, digest) = digests.find(|(_, digest)| *digest != wanted)?;
     let (wanted, digest) = (wanted.short(), digest.short());
     let why = format!("the content must be identical on all hosts: {first} would get {wanted}, {other} {digest}");
-    Some(Reason::new(Code::NotIdentical, why))
+    Some(Reason::new(ReasonCode::NotIdentical, why))
 }
 
 /// Finds two hosts that would write different things to one path at the same time, by `run_on`.
@@ -38,6 +38,6 @@ pub(crate) fn collision(ready: &[(&Placement, &dyn PreparedAction)]) -> Option<R
              let them take turns with `rolling: 1`",
             placement.subject
         );
-        (other.body() != ready.body()).then(|| Reason::new(Code::ActionBlocked, why))
+        (other.body() != ready.body()).then(|| Reason::new(ReasonCode::ActionBlocked, why))
     })
 }

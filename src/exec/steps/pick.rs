@@ -6,7 +6,7 @@ use crate::evidence;
 use crate::run::Run;
 use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::EventKind;
 use refloat_inventory::HostName;
 use refloat_plan::View;
@@ -42,7 +42,7 @@ impl Run {
             // only `where` and a ranking read values of hosts
             let reads = !pick.r#where.is_empty() || pick.ranking.is_some();
             unreachable.retain(|host| reads && pick.reachable != Some(true) && from.contains(host));
-            let why = Reason::new(Code::PickFailed, why).about(&pick.name.value);
+            let why = Reason::new(ReasonCode::PickFailed, why).about(&pick.name.value);
             Stop::of(StopKind::Refused, Reason { unreachable, ..why })
         })
     }

@@ -14,7 +14,7 @@ use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
 use refloat_action::{Action, ActionError, ActionOutput, ActionResult, PreparedAction, RerunEffect};
 use refloat_base::patience::stretch;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::{QuestionKind, RunState};
 use refloat_inventory::HostName;
 use refloat_plan::View;
@@ -83,7 +83,7 @@ impl Run {
             return Ok(applied(Some(exit)));
         }
         let reason = format!("exit {exit}");
-        Err(ActionError::Failed { code: Code::CommandFailed, reason, exit: Some(exit), printed: Box::default() })
+        Err(ActionError::Failed { code: ReasonCode::CommandFailed, reason, exit: Some(exit), printed: Box::default() })
     }
 }
 

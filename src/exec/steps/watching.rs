@@ -25,7 +25,7 @@ use refloat_action::{LogsToMark, OutputText, known};
 use refloat_base::BoxFuture;
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_base::secret::MASK;
 use refloat_event::{EventKind, Matched, Note, Phase};
 use refloat_inventory::HostName;
@@ -418,17 +418,19 @@ impl Active {
                 }
             }
         };
-        let unmet = if self.matcher.never().next().is_some() { Code::LogForbidden } else { Code::LogUnmatched };
+        let unmet =
+            if self.matcher.never().next().is_some() { ReasonCode::LogForbidden } else { ReasonCode::LogUnmatched };
         let (kind, code, why) = match verdict {
             Progress::Passed => return Ok(()),
             Progress::Failed { why } => (StopKind::Failed, unmet, format!("not in the log within {within}: {why}")),
             Progress::Unknown { why } => {
-                (StopKind::Unknown, Code::LogUnreadable, format!("cannot tell what the log said: {why}"))
+                (StopKind::Unknown, ReasonCode::LogUnreadable, format!("cannot tell what the log said: {why}"))
             }
             Progress::Pending { .. } => (StopKind::Failed, unmet, format!("undecided after {within}")),
         };
-        let is_stalled =
-            within.follows_progress() && code != Code::LogForbidden && tokio::time::Instant::now() >= within.deadline();
+        let is_stalled = within.follows_progress()
+            && code != ReasonCode::LogForbidden
+            && tokio::time::Instant::now() >= within.deadline();
         Err(Stop::new(if is_stalled { StopKind::Stalled } else { kind }, code, why).into())
     }
 

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use crate::run::Run;
 use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::RunState;
 use refloat_runbook::Step;
 
@@ -48,7 +48,7 @@ impl Run {
             let why = format!("`{path}` was only partly undone, so the run cannot continue from there");
             let stop = self
                 .undoer()
-                .undo(&there, &[back.step], Some(&hosts), Stop::new(StopKind::Unknown, Code::UndoFailed, why))
+                .undo(&there, &[back.step], Some(&hosts), Stop::new(StopKind::Unknown, ReasonCode::UndoFailed, why))
                 .await?;
             if !half_way(&self.log.state(), &[back.step]).is_empty() {
                 return Err(Stop { kind: StopKind::Unknown, ..stop }.into());

@@ -4,7 +4,7 @@ use crate::walk::halt::{Stop, StopKind};
 use crate::walk::place::Place;
 use refloat_action::fleet::Placement;
 use refloat_base::ids::UnitKey;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::{Phase, RunState, UnitState};
 use refloat_runbook::{Body, Step, Undo, UndoEntry};
 
@@ -59,7 +59,7 @@ impl Undoer<'_> {
     pub(super) fn refuse_request(&self, at: &Place, state: &RunState, backs: &[UndoBatch<'_>], past: &Past) -> Stop {
         let gone = past.hosts().join(", ");
         let why = format!("{}; undoing only the other hosts would leave the cluster inconsistent", past.words());
-        let mut stop = Stop::new(StopKind::Refused, Code::NoReturn, why)
+        let mut stop = Stop::new(StopKind::Refused, ReasonCode::NoReturn, why)
             .next(format!("EITHER continue from here: refloat report {} lists what was done", self.log.run()));
         stop.next.extend(self.way_back(at, state, backs, ("OR ", &gone)));
         stop

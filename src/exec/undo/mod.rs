@@ -19,7 +19,7 @@ use refloat_action::Action;
 use refloat_action::fleet::Placement;
 use refloat_base::digest::Digest;
 use refloat_base::ids::UnitKey;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_base::secret::RedactedJson;
 use refloat_event::{EventKind, Outcome, Phase, RunState, StepOutcome, Unit, UnitStart, UnitState};
 use refloat_journal::{JournalError, RunLog};
@@ -249,7 +249,7 @@ impl Undoer<'_> {
             outcome
         } else {
             let why: Vec<String> = left.iter().skip(before).map(|(host, why)| format!("{host}: {why}")).collect();
-            StepOutcome::Failed { reason: self.log.redactor().reason(Code::UndoFailed, why.join("; ")) }
+            StepOutcome::Failed { reason: self.log.redactor().reason(ReasonCode::UndoFailed, why.join("; ")) }
         };
         let (path, reads) = (step.path.clone(), RedactedJson::default());
         let closed = EventKind::StepClosed { step: path, phase: Phase::Undo, outcome, reads };

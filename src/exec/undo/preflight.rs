@@ -11,7 +11,7 @@ use refloat_action::fleet::Placement;
 use refloat_action::{Action, PreparedAction};
 use refloat_base::digest::Digest;
 use refloat_base::ids::UnitKey;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::{Outcome, Phase, RunState, UnitState};
 use refloat_journal::JournalError;
 use refloat_runbook::{Body, Step, Undo, UndoEntry};
@@ -180,7 +180,7 @@ impl Undoer<'_> {
                 self.fence(unit, &placement, user.as_deref()).await
             };
             let outcome = fenced.unwrap_or_else(|why| {
-                let reason = self.log.redactor().reason(Code::OutcomeUnknown, why.to_string());
+                let reason = self.log.redactor().reason(ReasonCode::OutcomeUnknown, why.to_string());
                 // it may still run there
                 left.entry(placement.subject.clone()).or_insert(format!("{}: {why}", step.path));
                 Outcome::Unknown { reason }
@@ -209,14 +209,16 @@ impl Undoer<'_> {
                 Outcome::Cancelled { reason: reason("stopped for the undo of the run") }
             }
             Record::Ended { exit: 0 } => Outcome::Changed,
-            Record::Ended { exit } => Outcome::Failed { reason: failure(Code::ActionFailed, &format!("exit {exit}")) },
+            Record::Ended { exit } => {
+                Outcome::Failed { reason: failure(ReasonCode::ActionFailed, &format!("exit {exit}")) }
+            }
             // after a reboot the record may be lost
             Record::Never if !restarted => {
-                Outcome::Unreachable { reason: failure(Code::NotStarted, "it never started there") }
+                Outcome::Unreachable { reason: failure(ReasonCode::NotStarted, "it never started there") }
             }
-            Record::Never | Record::Lost => {
-                Outcome::Unknown { reason: failure(Code::OutcomeUnknown, "the host has no record of how it ended") }
-            }
+            Record::Never | Record::Lost => Outcome::Unknown {
+                reason: failure(ReasonCode::OutcomeUnknown, "the host has no record of how it ended"),
+            },
         })
     }
 }

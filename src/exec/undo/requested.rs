@@ -24,7 +24,7 @@ use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
 use refloat_action::fleet::Placement;
 use refloat_base::hooks::is_hook;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_base::words::needs_terminal;
 use refloat_event::{Closed, EventKind, Note, QuestionKind, RunState, UnitStart, Verdict};
 use refloat_inventory::HostName;
@@ -187,7 +187,13 @@ impl UndoRequest<'_> {
         let by = self.operator();
         let stop = self
             .undoer
-            .undo_except(at, steps, None, left, Stop::new(StopKind::Failed, Code::Undone, format!("undone by {by}")))
+            .undo_except(
+                at,
+                steps,
+                None,
+                left,
+                Stop::new(StopKind::Failed, ReasonCode::Undone, format!("undone by {by}")),
+            )
             .await?;
         if !self.undoer.no_return.lock().is_empty() && stop.kind != StopKind::Unknown {
             // a host passed the point of no return after the confirmation
@@ -196,9 +202,9 @@ impl UndoRequest<'_> {
         let redact = |text: &str| self.log.redactor().redact(text);
         let whole = stop.kind != StopKind::Unknown;
         let (verdict, code, reason, next) = if whole {
-            (Verdict::Cancelled, Code::Undone, format!("{}: {}", stop.reason, stop.next.join("; ")), Vec::new())
+            (Verdict::Cancelled, ReasonCode::Undone, format!("{}: {}", stop.reason, stop.next.join("; ")), Vec::new())
         } else {
-            (Verdict::NeedsAttention, Code::UndoFailed, stop.reason.text, stop.next)
+            (Verdict::NeedsAttention, ReasonCode::UndoFailed, stop.reason.text, stop.next)
         };
         let closed = Closed {
             verdict,
@@ -255,7 +261,8 @@ impl UndoRequest<'_> {
                 |placement: &&Placement| matches!(self.undoer.hosts.links.get(&placement.executor), Some(Err(_)));
             let kind = if placements.iter().all(out_of_reach) { StopKind::Unreachable } else { StopKind::Refused };
             let why: Vec<String> = left.iter().map(|(host, why)| format!("{host}: {why}")).collect();
-            let mut stop = Stop::new(kind, Code::UndoFailed, why.join("; ")).next("to undo by hand, in this order:");
+            let mut stop =
+                Stop::new(kind, ReasonCode::UndoFailed, why.join("; ")).next("to undo by hand, in this order:");
             stop.next.extend(self.undoer.manual_steps(at, state, &backs));
             return Err(stop.into());
         }
@@ -358,7 +365,7 @@ impl Run {
         let why = "detached before everything was undone".to_owned();
         let closed = if self.log.with_state(RunState::was_undone) {
             Closed {
-                reason: self.redactor().reason(Code::Detached, &why),
+                reason: self.redactor().reason(ReasonCode::Detached, &why),
                 next: vec![self.redactor().redact(&*next)],
                 ..self.detached()
             }

@@ -11,7 +11,7 @@ use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
 use refloat_action::fleet::Placement;
 use refloat_action::{Action, PreparedAction, RerunEffect};
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::{Outcome, Phase, RunState, Stage, Unit, UnitState};
 use refloat_runbook::{Body, Step};
 use refloat_transport::{Command, LinkError, Record};
@@ -87,7 +87,7 @@ impl Preflight<'_> {
         let doubtful = hosts.values().flatten().filter(|unit| in_doubt(unit));
         let marks: IndexSet<String> = doubtful.map(|unit| format!(" --mark {}=ok", unit.start.unit.name())).collect();
         let marks: String = marks.into_iter().collect();
-        let stop = Stop::new(StopKind::Unknown, Code::Conflict, why).next(format!("check on {names} which steps took effect")).next(
+        let stop = Stop::new(StopKind::Unknown, ReasonCode::Conflict, why).next(format!("check on {names} which steps took effect")).next(
             format!("to run the remaining steps all the same, with --skip for those that have run: refloat resume {run}{marks}"),
         );
         Some((pending.map_or(&first.step, |step| &step.path).clone(), stop))
@@ -133,7 +133,7 @@ impl Preflight<'_> {
         let why = format!("the outcome of {units} is unknown, and cannot be asked for now: {error}");
         let first = &first.start.unit;
         let mark = format!("--mark {}", first.name());
-        let stop = Stop::new(StopKind::Unknown, Code::OutcomeUnknown, why)
+        let stop = Stop::new(StopKind::Unknown, ReasonCode::OutcomeUnknown, why)
             .next(format!("when {hosts} can be reached: refloat resume {run}"))
             .next(format!(
                 "if that never happens, set each outcome yourself: refloat resume {run} {mark}=ok (or =failed)"
@@ -193,7 +193,7 @@ impl Units<'_> {
             let attempt = former.attempt;
             let why =
                 format!("{placement}: {by} marked attempt {attempt} as failed, but the host reports that it {seen}");
-            let stop = Stop::new(StopKind::Unknown, Code::Conflict, why)
+            let stop = Stop::new(StopKind::Unknown, ReasonCode::Conflict, why)
                 .next(format!("check on {} what `{path}` did", placement.executor))
                 .next(next);
             return Err(stop.on([placement.subject.clone()]).into());
@@ -232,7 +232,8 @@ impl Units<'_> {
             if *begun || !ready.two_phase() || !open {
                 continue;
             }
-            let reason = self.log.redactor().reason(Code::NotStarted, "it was staged by a process that has ended");
+            let reason =
+                self.log.redactor().reason(ReasonCode::NotStarted, "it was staged by a process that has ended");
             self.log.end(key, Outcome::Unreachable { reason }, outputs::none(self.log.redactor()), 0).await?;
             attempt.unit.attempt += 1;
         }

@@ -17,7 +17,7 @@ use refloat_base::BoxFuture;
 use refloat_base::clock::Clock;
 use refloat_base::digest::Digest;
 use refloat_base::permit::Permit;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_base::secret::Redactor;
 use refloat_event::{EventKind, Outcome, Outputs, Stream, Unit, UnitStart};
 use refloat_journal::{JournalError, RunLog};
@@ -96,7 +96,7 @@ impl<'a> Units<'a> {
                 };
                 let why = format!("{}: the step has changed since it was started there{fetched}", start.unit.host());
                 let next = format!("check on {} whether `{}` took effect", start.unit.host(), step.path);
-                return Err(Stop::new(StopKind::Unknown, Code::PlanChanged, why)
+                return Err(Stop::new(StopKind::Unknown, ReasonCode::PlanChanged, why)
                     .next(next)
                     .on([start.unit.host()])
                     .into());
@@ -155,7 +155,7 @@ impl<'a> Units<'a> {
         let done = match kept_quiet(step, done) {
             Err(error) if cut.is_cancelled() && !cancelled && !matches!(error, ActionError::Link(_)) => {
                 let reason = "stopped: its log says what it must never say".to_owned();
-                Err(ActionError::Failed { code: Code::LogForbidden, reason, exit: None, printed: Box::default() })
+                Err(ActionError::Failed { code: ReasonCode::LogForbidden, reason, exit: None, printed: Box::default() })
             }
             Err(error) if cancelled && !matches!(error, ActionError::Link(_)) => {
                 let reason = match &error {
@@ -206,7 +206,7 @@ impl<'a> Units<'a> {
             Err(ActionError::TimedOut { after, reason: why, printed }) => {
                 let after_ms = u64::try_from(after.as_millis()).unwrap_or(u64::MAX);
                 (
-                    Outcome::TimedOut { after_ms, reason: self.log.redactor().reason(Code::TimedOut, why) },
+                    Outcome::TimedOut { after_ms, reason: self.log.redactor().reason(ReasonCode::TimedOut, why) },
                     Outputs::default(),
                     &**printed,
                 )
@@ -299,7 +299,7 @@ impl<'a> Units<'a> {
             };
             self.record_end(at, step, part, &done, millis_since(self.clock, part.since), true).await?;
         }
-        let stop = stop.unwrap_or_else(|| Stop::new(StopKind::Failed, Code::ActionFailed, "staging failed"));
+        let stop = stop.unwrap_or_else(|| Stop::new(StopKind::Failed, ReasonCode::ActionFailed, "staging failed"));
         let text = format!("{} (this step changed no host)", stop.reason);
         Ok(Some(stop.saying(text)))
     }
@@ -439,13 +439,13 @@ fn outputs(at: &Place, step: &Step, host: &str, applied: &ActionResult) -> Resul
                 "{host}: cannot parse the output: {} bytes in its middle were dropped; print less",
                 applied.printed.omitted[0]
             );
-            return Err(Stop::new(StopKind::Failed, Code::BadOutput, why).on([host]));
+            return Err(Stop::new(StopKind::Failed, ReasonCode::BadOutput, why).on([host]));
         }
         let output = refloat_action::OutputText::new(&applied.printed.stdout);
         let told = |why: ParseError| if step.sensitive { NOT_SHOWN.to_owned() } else { why.to_string() };
-        let value = parse
-            .read(&output)
-            .map_err(|why| Stop::new(StopKind::Failed, Code::BadOutput, format!("{host}: {}", told(why))).on([host]))?;
+        let value = parse.read(&output).map_err(|why| {
+            Stop::new(StopKind::Failed, ReasonCode::BadOutput, format!("{host}: {}", told(why))).on([host])
+        })?;
         all.insert("value".to_owned(), value);
     }
     let named = named_outputs(at, step, host, &Value::map(all.clone()))?;

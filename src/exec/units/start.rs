@@ -8,7 +8,7 @@ use crate::walk::halt::{Halt, Stop, StopKind, worse};
 use crate::walk::place::{Place, Redo};
 use refloat_action::fleet::Placement;
 use refloat_action::{ActionError, RerunEffect};
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::{EventKind, Outcome, RunState, Unit};
 use refloat_journal::RunLog;
 use refloat_runbook::Step;
@@ -54,7 +54,9 @@ pub(crate) fn turn(state: &RunState, first: &Unit, effect: RerunEffect) -> Resum
 
 /// The outcome of a command that had the terminal of a process that has ended. No host keeps track of it.
 pub(crate) fn lost_terminal(log: &RunLog) -> Outcome {
-    Outcome::Unknown { reason: log.redactor().reason(Code::OutcomeUnknown, "refloat ended while it had the terminal") }
+    Outcome::Unknown {
+        reason: log.redactor().reason(ReasonCode::OutcomeUnknown, "refloat ended while it had the terminal"),
+    }
 }
 
 /// The placements of a step, sorted by their state in the journal.
@@ -169,7 +171,7 @@ impl Run {
     fn doubt(&self, step: &Step, placement: &Placement, attempt: u32) -> Stop {
         let why = format!("{placement}: attempt {attempt} may have run; retrying could apply it twice");
         let seen = if step.done_when.is_empty() { "" } else { "; its `done_when` does not hold now" };
-        let stop = Stop::new(StopKind::Unknown, Code::OutcomeUnknown, format!("{why}{seen}"));
+        let stop = Stop::new(StopKind::Unknown, ReasonCode::OutcomeUnknown, format!("{why}{seen}"));
         Stop { next: self.ways_on(step, placement, RerunEffect::Once), ..stop }.on([placement.subject.clone()])
     }
 
@@ -296,7 +298,7 @@ mod tests {
 
     #[test]
     fn nothing_runs_a_second_time_that_may_have_run_unless_that_is_harmless() {
-        let why = || Redactor::default().reason(Code::ActionFailed, "why");
+        let why = || Redactor::default().reason(ReasonCode::ActionFailed, "why");
         let failed = || Some(Outcome::Failed { reason: why() });
         let unknown = || Some(Outcome::Unknown { reason: why() });
         let rows = [

@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 
 use tokio::sync::watch;
 
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 
 use super::halt::{Stop, StopKind};
 
@@ -48,9 +48,11 @@ impl Fork {
     /// Fails if a step has failed, so that no new work may start.
     pub(crate) fn check(&self) -> Result<(), Stop> {
         match &self.state.borrow().failed {
-            Some(step) => {
-                Err(Stop::new(StopKind::Sibling, Code::Cancelled, format!("stopped, since `{step}` did not succeed")))
-            }
+            Some(step) => Err(Stop::new(
+                StopKind::Sibling,
+                ReasonCode::Cancelled,
+                format!("stopped, since `{step}` did not succeed"),
+            )),
             None => Ok(()),
         }
     }

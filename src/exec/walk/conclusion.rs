@@ -4,7 +4,7 @@ use indexmap::{IndexMap, IndexSet};
 
 use crate::operator::Expects;
 use refloat_base::hooks::is_hook;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::{Duty, Note, RunState, SkipReason, Symptom};
 use refloat_journal::RunLog;
 
@@ -21,8 +21,8 @@ pub(crate) fn conclusion(log: &RunLog) -> Reason {
         let symptom = state.lingering().map(|left| left.text.to_string());
         let text = joined(&[vec![done], Vec::from_iter(symptom), leftovers(state)].concat());
         match state.lingering().filter(|left| left.symptom == Symptom::Present) {
-            Some(left) => Reason::new(Code::SymptomRemains, text).about(&left.step),
-            None => Reason::new(Code::Done, text),
+            Some(left) => Reason::new(ReasonCode::SymptomRemains, text).about(&left.step),
+            None => Reason::new(ReasonCode::Done, text),
         }
     })
     .redact(log.redactor())

@@ -10,7 +10,7 @@ use indexmap::IndexSet;
 use crate::run::Run;
 use crate::steps::controller::merged_notes;
 use refloat_action::{ControllerOutcome, RunEnding};
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::{Closed, Note, Opening, RunState, Verdict};
 use refloat_runbook::Step;
 
@@ -71,7 +71,7 @@ impl Run {
         // `validate` refuses this where it knows that there are several hosts
         if ending == RunEnding::Done && others.iter().any(|host| at.includes(host)) {
             let why = format!("`end` as `done` holds only for {hosts}, and not for {}", others.join(", "));
-            return Err(Stop::new(StopKind::Refused, Code::GuardFailed, why).into());
+            return Err(Stop::new(StopKind::Refused, ReasonCode::GuardFailed, why).into());
         }
         let notes: Vec<String> = merged_notes(said).into_iter().map(|(text, _)| text).collect();
         let text = match notes.as_slice() {
@@ -104,7 +104,7 @@ impl Run {
         let undo = self.undoer().would_work(at).await.then(|| self.redactor().redact(undo));
         Closed {
             verdict: Verdict::HandedOver,
-            reason: self.redactor().reason(Code::HandedOver, super::conclusion::joined(&words)),
+            reason: self.redactor().reason(ReasonCode::HandedOver, super::conclusion::joined(&words)),
             step: at.end.step().map(str::to_owned),
             next: undo.into_iter().collect(),
             ..self.done(at)

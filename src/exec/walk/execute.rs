@@ -8,7 +8,7 @@ use crate::locks::hosts;
 use crate::run::{Run, Setup};
 use crate::steps::live::Live;
 
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::{Closed, EventKind, Mode, Resumed, RunState, Verdict};
 use refloat_journal::JournalError;
 use refloat_plan::{self as plan, View};
@@ -181,7 +181,7 @@ impl Run {
         };
         Closed {
             verdict: Verdict::Detached,
-            reason: self.redactor().reason(Code::Detached, reason),
+            reason: self.redactor().reason(ReasonCode::Detached, reason),
             step: self.log.with_state(|state| state.steps().rfind(|s| s.stage.is_open()).map(|s| s.step.clone())),
             next: vec![self.redactor().redact(format!("to resume: refloat {verb} {run}"))],
             outputs: self.no_outputs(),

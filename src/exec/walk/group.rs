@@ -8,7 +8,7 @@ use indexmap::IndexMap;
 use crate::operator::prompts::on_failure;
 use crate::resume::outputs;
 use crate::run::Run;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::EventKind;
 use refloat_runbook::{OnFailure, Step, Use};
 
@@ -68,7 +68,7 @@ impl Run {
         if Group::is_of_hosts(step) {
             if result.is_ok() && left.tally.is_exceeded() && !left.failed.is_empty() {
                 let stop =
-                    Stop::new(StopKind::Failed, Code::TooManyFailures, left.tally.words()).on(left.failed.keys());
+                    Stop::new(StopKind::Failed, ReasonCode::TooManyFailures, left.tally.words()).on(left.failed.keys());
                 result = Err((left.at, stop.into()));
             }
             *tally = left.tally;
@@ -149,7 +149,7 @@ impl Run {
         stop: &Stop,
     ) -> Result<bool, Halt> {
         let failed = matches!(stop.kind, StopKind::Failed | StopKind::Refused | StopKind::Unreachable)
-            && stop.reason.code != Some(Code::ServiceStarted);
+            && stop.reason.code != Some(ReasonCode::ServiceStarted);
         // a watch is judged for all hosts together
         if !failed || stop.hosts.is_empty() || step.watch.is_some() || self.cancel.ends().await {
             return Ok(false);
@@ -194,7 +194,7 @@ impl Run {
             Ok(()) => {
                 let hosts: Vec<String> = left.keys().cloned().collect();
                 let reasons: Vec<&str> = left.values().map(String::as_str).collect();
-                let stop = Stop::new(StopKind::Failed, Code::ActionFailed, reasons.join("; ")).on(&hosts);
+                let stop = Stop::new(StopKind::Failed, ReasonCode::ActionFailed, reasons.join("; ")).on(&hosts);
                 let stop = self.undoer().undo(at, &[step], Some(&hosts), stop).await.map_err(here)?;
                 // a failed undo is never tolerated
                 if stop.kind == StopKind::Unknown { Err((step.path.clone(), stop.into())) } else { Ok(()) }

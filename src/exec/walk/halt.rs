@@ -2,7 +2,7 @@
 
 use indexmap::IndexSet;
 
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::{StepOutcome, Verdict};
 use refloat_journal::JournalError;
 
@@ -57,16 +57,16 @@ impl From<JournalError> for Halt {
 }
 
 impl Stop {
-    pub(crate) fn new(kind: StopKind, code: Code, text: impl Into<String>) -> Self {
+    pub(crate) fn new(kind: StopKind, code: ReasonCode, text: impl Into<String>) -> Self {
         Self::of(kind, Reason::new(code, text))
     }
 
     pub(crate) fn cancelled(text: impl Into<String>) -> Self {
-        Self::new(StopKind::Cancelled, Code::Cancelled, text)
+        Self::new(StopKind::Cancelled, ReasonCode::Cancelled, text)
     }
 
     pub(crate) fn bad_expression(text: impl Into<String>) -> Self {
-        Self::new(StopKind::Failed, Code::BadExpression, text)
+        Self::new(StopKind::Failed, ReasonCode::BadExpression, text)
     }
 
     pub(crate) fn of(kind: StopKind, reason: Reason<String>) -> Self {

@@ -24,7 +24,7 @@ use indexmap::IndexSet;
 use tracing::{Instrument as _, debug_span};
 
 use refloat_base::BoxFuture;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_base::secret::RedactedJson;
 use refloat_event::{EventKind, Phase, StepOutcome};
 use refloat_plan::Items;
@@ -118,7 +118,7 @@ impl Run {
         let ended = match (begun, cut_off.or_else(|| self.skips.reason(step)), lists) {
             (_, Some(why), _) => Ok(Ended::Skipped(why)),
             _ if picked_later => {
-                Err(here(Stop::new(StopKind::Refused, Code::BadExpression, "its hosts are not known yet").into()))
+                Err(here(Stop::new(StopKind::Refused, ReasonCode::BadExpression, "its hosts are not known yet").into()))
             }
             _ if unresolved.is_some() && self.driver.awaits_outage(self, at, step) => Ok(Ended::Skipped(Skip::NoHosts)),
             _ if let Some(why) = unresolved => Err(here(Stop::bad_expression(why).into())),

@@ -1,7 +1,7 @@
 //! Keeps a guard, and a whole run, from passing without the hosts that it names.
 
 use crate::run::Run;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::{Phase, RunState, SkipReason};
 use refloat_inventory::HostName;
 use refloat_runbook::{Reach, Risk, Step};
@@ -23,7 +23,7 @@ fn refuse(step: &Step, why: Option<String>) -> Result<(), Stop> {
     why.map_or(Ok(()), |why| {
         Err(Stop::of(
             StopKind::Refused,
-            Reason::new(Code::GuardUnknown, format!("cannot tell: {why}")).about(&step.path),
+            Reason::new(ReasonCode::GuardUnknown, format!("cannot tell: {why}")).about(&step.path),
         ))
     })
 }
@@ -75,7 +75,7 @@ impl Run {
             let (step, hosts) =
                 steps.into_iter().find_map(|step| Some((step, vacant(step)?))).filter(|_| !has_worked)?;
             let why = format!("no host was reached: `{hosts}` has none; check the inventory");
-            return Some((step, Stop::new(StopKind::Refused, Code::NoHosts, why)));
+            return Some((step, Stop::new(StopKind::Refused, ReasonCode::NoHosts, why)));
         }
         let is_owed = steps.iter().any(|step| step.reach == Reach::Later);
         let acts_here = |step: &Step| {
@@ -84,8 +84,10 @@ impl Run {
         let step = steps
             .first()
             .filter(|_| !has_worked && !is_owed && !self.plan.runbook.all_steps().into_iter().any(acts_here))?;
-        let why =
-            Reason::new(Code::Unreachable, format!("no host was reached: unreachable: {}", unreachable.join(", ")));
+        let why = Reason::new(
+            ReasonCode::Unreachable,
+            format!("no host was reached: unreachable: {}", unreachable.join(", ")),
+        );
         Some((step, Stop::of(StopKind::Unreachable, Reason { unreachable, ..why })))
     }
 }

@@ -12,7 +12,7 @@ use crate::cancel::CancelLevel;
 use crate::guards::failures;
 use crate::run::Run;
 use refloat_action::guard::{GuardJudgement, GuardTruth};
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_base::words::count;
 use refloat_event::{Left, Note, Outcome, Phase, RoundEnd, RunState};
 use refloat_plan::Items;
@@ -214,7 +214,7 @@ impl Run {
         let next = round.next_round(again.chain(with(RoundEnd::Again)));
         let (spent, pauses): (Vec<String>, bool) = (with(RoundEnd::Spent).collect(), with(RoundEnd::Again).count() > 0);
         self.record_round(looping, index, ends, (&told, &not_yet)).await.map_err(here)?;
-        if let Some(why) = failures(&told, Code::RepeatUnmet, self.clock.now()) {
+        if let Some(why) = failures(&told, ReasonCode::RepeatUnmet, self.clock.now()) {
             let why = why.prefixed(format!("still not done after {}", count(index as usize + 1, "round")));
             let stop = Stop::of(StopKind::Failed, why).on(spent.into_iter().filter(|_| step.hosts.is_some()));
             self.give_up(at, looping, stop).await?;
@@ -243,7 +243,7 @@ impl Run {
             return Ok(());
         }
         self.guards().write_judgements(&step.path, told).await?;
-        let (said, last) = match failures(not_yet, Code::RepeatUnmet, self.clock.now()) {
+        let (said, last) = match failures(not_yet, ReasonCode::RepeatUnmet, self.clock.now()) {
             Some(why) => (format!("not yet: {why}"), index + 1),
             None if hosts.values().all(|end| *end == RoundEnd::Done) => ("done".to_owned(), index),
             None => ("no round is left".to_owned(), index),

@@ -5,10 +5,10 @@ use super::model::{COMMANDS, Launch, Subject};
 use super::script::Start;
 use super::service::{Role, Service};
 use crate::Unread;
-use refloat_base::service::{Commands, Service as Known, Services};
+use refloat_base::service::{ServiceCommands, ServiceDescription, ServiceDescriptions};
 
-pub(super) fn complete(answers: &Answers, subject: &Subject, services: &Services, all: &mut Vec<Launch>) {
-    let is_meant = |(name, known): &(&String, &Known)| {
+pub(super) fn complete(answers: &Answers, subject: &Subject, services: &ServiceDescriptions, all: &mut Vec<Launch>) {
+    let is_meant = |(name, known): &(&String, &ServiceDescription)| {
         subject.service.as_ref() == Some(name) || subject.is_program(known.program.as_deref().unwrap_or(name))
     };
     for (name, known) in services {
@@ -37,7 +37,7 @@ pub(super) fn complete(answers: &Answers, subject: &Subject, services: &Services
 }
 
 /// The start by a command line, unless that is of another program.
-fn by_commands(answers: &Answers, subject: &Subject, name: &str, commands: &Commands) -> Option<Launch> {
+fn by_commands(answers: &Answers, subject: &Subject, name: &str, commands: &ServiceCommands) -> Option<Launch> {
     let source = format!("`runs` of the service {name} in the inventory");
     let mut start = Start::new(answers, subject, &source);
     start.read(&source, &commands.runs);
@@ -46,7 +46,7 @@ fn by_commands(answers: &Answers, subject: &Subject, name: &str, commands: &Comm
 }
 
 /// Fills in a server that does not run, and that its host does not show or explain.
-fn as_last_seen(answers: &Answers, subject: &Subject, (name, known): (&str, &Known), target: &mut Launch) {
+fn as_last_seen(answers: &Answers, subject: &Subject, (name, known): (&str, &ServiceDescription), target: &mut Launch) {
     let program = known.program.as_deref().and_then(|path| answers.ask("program", path, "")?.line("path"));
     if target.found == Some(false) {
         match (Service::ask(answers, name).map(|service| service.role(answers, subject)), program) {

@@ -12,7 +12,7 @@ use crate::model::is_address;
 use crate::var::{InVault, Var};
 use crate::vault::Need;
 use refloat_base::diag::Diagnostics;
-use refloat_base::privilege::{Later, Method, is_user};
+use refloat_base::privilege::{BecomeMethod, PasswordDecryptor, is_user};
 use refloat_base::secret::SecretError;
 use refloat_base::span::Span;
 use refloat_text::{Node, Sp, Tree, yaml11};
@@ -43,7 +43,7 @@ pub struct Connection {
     pub unusable: IndexMap<&'static str, Sp<String>>,
     pub ignored: Vec<Sp<String>>,
     /// Decrypts the password for `become`, if Ansible Vault may have it.
-    pub password: Option<Later>,
+    pub password: Option<PasswordDecryptor>,
 }
 
 impl Connection {
@@ -164,7 +164,7 @@ impl Reader<'_> {
         let su = self.flag("become", &["su"]).filter(|on| on.value).map(|on| on.map(|_| "su".to_owned()));
         let written = self.text("become_method", &["become_method"]).or(su);
         let method = written.as_ref().map_or("sudo", |name| plugin(name));
-        match (&written, Method::parse(method)) {
+        match (&written, BecomeMethod::parse(method)) {
             (Some(name), Some(_)) => self.put("become_method", [method], name.span),
             // a default that nothing turns on
             (Some(name), None) if self.vars.scope.is_configured(name.span) && !on.is_some_and(|on| on.value) => {}
@@ -188,7 +188,7 @@ impl Reader<'_> {
         if found.map_or_else(|| self.vars.encrypted_files().next().is_some(), |var| var.vault != InVault::No) {
             let (vars, names) = (self.vars.clone(), names.iter().map(|name| format!("ansible_{name}")));
             let names: Vec<String> = names.collect();
-            self.found.password = Some(Later(Arc::new(move || {
+            self.found.password = Some(PasswordDecryptor(Arc::new(move || {
                 for name in &names {
                     let (var, _) = vars.decrypted(name, Need::Wanted).map_err(std::io::Error::other)?;
                     if let Some(text) = var.and_then(|var| password(var.value.as_deref().ok()?)) {

@@ -13,7 +13,7 @@ use crate::layers::{self, Layer, Setting, Words};
 use crate::model::{ConnectSettings, Details, Group, Host, HostName, Inventory, Via, is_address, is_name};
 use crate::vars::Vars;
 use refloat_base::diag::Diagnostic;
-use refloat_base::privilege::{Literal, Password};
+use refloat_base::privilege::{LiteralPassword, PasswordSource};
 use refloat_base::span::Span;
 use refloat_text::Sp;
 
@@ -90,8 +90,8 @@ impl Builder<'_> {
         let mut connect =
             if details.unusable.is_empty() { connect::typed(&settings, fill) } else { ConnectSettings::unusable(name) };
         if let (Some(later), true) = (connection.password, details.unusable.is_empty())
-            && let Password::Literal(literal) =
-                connect.privilege.password.get_or_insert_with(|| Password::Literal(Literal::default()))
+            && let PasswordSource::Literal(literal) =
+                connect.privilege.password.get_or_insert_with(|| PasswordSource::Literal(LiteralPassword::default()))
         {
             literal.later = Some(later);
         }
@@ -100,7 +100,7 @@ impl Builder<'_> {
         if let Some(shown) = details.settings.get_mut("address") {
             shown.value.clone_from(&address);
         }
-        if let (Some(Password::Literal(literal)), Some(shown)) =
+        if let (Some(PasswordSource::Literal(literal)), Some(shown)) =
             (&connect.privilege.password, details.settings.get_mut("become_password"))
             && literal.later.is_some()
             && literal.exposed().is_none()

@@ -14,7 +14,7 @@ use super::address::{Address, Host};
 use super::failure::{has_code, reason, together, within};
 use super::statement::sql;
 use super::tls::Encryption;
-use refloat_base::{Stream, ids, task};
+use refloat_base::{ByteStream, ids, task};
 
 /// The name of a socket for the default port, in its folder.
 pub const SOCKET: &str = ".s.PGSQL.5432";
@@ -98,7 +98,7 @@ impl Connector {
     }
 
     /// Opens a stream without logging in.
-    pub async fn open(&self, route: Route) -> sqlx::Result<Box<dyn Stream>> {
+    pub async fn open(&self, route: Route) -> sqlx::Result<Box<dyn ByteStream>> {
         let host = &self.address.hosts[route.host];
         if let Some(socket) = host.socket() {
             return Ok(Box::new(UnixStream::connect(socket).await?));
@@ -131,7 +131,7 @@ pub async fn accept(listener: &UnixListener) -> io::Result<UnixStream> {
 }
 
 /// Ends when either side does, so that a silent server holds nothing.
-pub async fn carry(mut near: UnixStream, far: Box<dyn Stream>) {
+pub async fn carry(mut near: UnixStream, far: Box<dyn ByteStream>) {
     let ((mut from_near, mut to_near), (mut from_far, mut to_far)) = (near.split(), tokio::io::split(far));
     tokio::select! {
         _ = tokio::io::copy(&mut from_near, &mut to_far) => {}

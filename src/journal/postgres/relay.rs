@@ -18,7 +18,7 @@ use super::failure::{reason, within};
 use super::parameters::encode;
 use crate::error::JournalError;
 use refloat_base::sync::Mutex;
-use refloat_base::{Stream, task};
+use refloat_base::{ByteStream, task};
 
 /// Accepts connections until it is dropped.
 pub struct Relay {
@@ -76,7 +76,7 @@ async fn relay(listener: UnixListener, connector: Connector) {
 }
 
 /// Only a login shows whether a route leads to the store. It is known to until a connection on it ends.
-async fn open(connector: &Connector, known: &Mutex<Option<Route>>) -> sqlx::Result<Box<dyn Stream>> {
+async fn open(connector: &Connector, known: &Mutex<Option<Route>>) -> sqlx::Result<Box<dyn ByteStream>> {
     let route = *known.lock();
     let route = if let Some(route) = route {
         route

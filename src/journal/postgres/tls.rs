@@ -15,8 +15,8 @@ use tokio_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
 use tokio_rustls::rustls::{CertificateError, ClientConfig, Error as Rustls};
 
 use super::parameters::{Parameters, UrlError, Variables};
-use refloat_base::Stream;
-use refloat_base::tls::{Authorities, Check, SYSTEM_CA_FILES, wrong_form};
+use refloat_base::ByteStream;
+use refloat_base::tls::{CertificateAuthorities, SYSTEM_CA_FILES, TlsVerification, wrong_form};
 
 /// The message `SSLRequest`: its length, and its code.
 const REQUEST: [u8; 8] = [0, 0, 0, 8, 4, 210, 22, 47];
@@ -114,7 +114,12 @@ impl Tls {
     }
 
     /// Asks a server for TLS.
-    pub async fn start(&self, mut stream: TcpStream, host: &str, wanted: Encryption) -> sqlx::Result<Box<dyn Stream>> {
+    pub async fn start(
+        &self,
+        mut stream: TcpStream,
+        host: &str,
+        wanted: Encryption,
+    ) -> sqlx::Result<Box<dyn ByteStream>> {
         if wanted == Encryption::Off {
             return Ok(Box::new(stream));
         }
@@ -142,12 +147,12 @@ impl Tls {
     fn config(&self) -> Result<ClientConfig, TlsError> {
         let read = |file: &PathBuf| {
             let text = std::fs::read(file).map_err(|why| unusable(file, &why))?;
-            Authorities::parse(&text).map_err(|why| unusable(file, &why))
+            CertificateAuthorities::parse(&text).map_err(|why| unusable(file, &why))
         };
         let check = match self.authorities.as_ref().map(read).transpose()? {
-            None => Check::Nothing,
-            Some(authorities) if self.checks_name => Check::IssuerAndName(authorities),
-            Some(authorities) => Check::Issuer(authorities),
+            None => TlsVerification::Nothing,
+            Some(authorities) if self.checks_name => TlsVerification::IssuerAndName(authorities),
+            Some(authorities) => TlsVerification::Issuer(authorities),
         };
         let config = check.client()?;
         let Some((certificate, key)) = &self.identity else { return Ok(config.with_no_client_auth()) };

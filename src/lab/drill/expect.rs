@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use refloat_base::diag::{Diagnostic, Diagnostics};
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::Verdict;
 use refloat_inventory::{HostName, Inventory};
 use refloat_runbook::Runbook;
@@ -65,7 +65,7 @@ impl Wanted {
 pub struct Expect {
     pub(super) outcome: Wanted,
     pub(super) step: Option<Sp<String>>,
-    pub(super) code: Option<Code>,
+    pub(super) code: Option<ReasonCode>,
     pub(super) message: Option<String>,
     /// The maximum duration of the recovery.
     pub within: Option<Duration>,
@@ -101,7 +101,7 @@ pub struct Fields {
     /// The step at which the run ends.
     step: Option<Sp<String>>,
     /// The code of the reason; for a dry run, of any of its reasons.
-    code: Option<Code>,
+    code: Option<ReasonCode>,
     /// A part of the reason.
     message: Option<String>,
     /// The maximum duration of the run.

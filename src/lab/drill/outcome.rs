@@ -6,7 +6,7 @@ use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
 use super::dry_run::DryRun;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::{Event, EventKind, Phase, RunState, Stage};
 
 /// The result of a drill, also of one that stopped early.
@@ -40,7 +40,7 @@ pub struct Outcome {
     /// Its reason.
     pub reason: Option<String>,
     /// The code of that reason.
-    pub code: Option<Code>,
+    pub code: Option<ReasonCode>,
     /// The dry run before the faults, if there are any and the run is expected to succeed.
     pub whole: Option<DryRun>,
     /// The dry run in the outage.

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use miette::{LabeledSpan, MietteError, MietteSpanContents, SourceCode, SourceSpan, SpanContents};
 
-use refloat_base::span::{Source, Span};
+use refloat_base::span::{SourceText, Span};
 
 /// The longest line that is shown whole, in bytes.
 const LONG: usize = 400;
@@ -32,7 +32,7 @@ pub(super) struct Excerpt {
 }
 
 impl Excerpt {
-    pub(super) fn new(source: &Source, labels: &[Label<'_>]) -> Self {
+    pub(super) fn new(source: &SourceText, labels: &[Label<'_>]) -> Self {
         let whole = &*source.text;
         let ranges: Vec<Range<usize>> = labels.iter().map(|(span, ..)| underlined(whole, *span)).collect();
         let lines: Vec<usize> = ranges.iter().map(|range| source.line(range.start)).collect();

@@ -12,7 +12,7 @@ use super::events::verdict_mark;
 use refloat_base::clock::{Timestamp, millis};
 use refloat_base::health::service;
 use refloat_base::ids::RunId;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_event::{Event, EventKind, Mode, Note, Resumed, RunState, Vote};
 use refloat_journal::{Filter, Journal, JournalError, Listed, PastDiagnosis, places};
 use refloat_view::{IncidentCopy, IncidentEvent, IncidentView, Mark, OutageView};
@@ -174,7 +174,7 @@ fn ran(run: &Listed, events: &[Event]) -> Vec<IncidentEvent> {
         }
         // other sessions end as the run did before
         EventKind::RunClosed(closed) if verb == Resumed::RESUME => {
-            let lingers = closed.reason.code == Some(Code::SymptomRemains);
+            let lingers = closed.reason.code == Some(ReasonCode::SymptomRemains);
             let then =
                 lingers.then(|| RunState::fold(events.iter().take_while(|earlier| earlier.seq <= event.seq)).ok());
             let (state, mark) = match then.flatten() {

@@ -6,7 +6,7 @@ use super::texts::Texts;
 use super::{Check, Templates, Usage, selectors, whole};
 use crate::{Body, Runbook, Step, Use};
 use refloat_base::diag::Diagnostics;
-use refloat_base::hooks::Moment;
+use refloat_base::hooks::HookMoment;
 use refloat_base::span::Sources;
 use refloat_inventory::{HostName, Inventory};
 
@@ -39,7 +39,7 @@ pub(super) fn check_apart(
         }
         if let Body::Use(uses @ Use { book: Some(book), hosts, .. }) = &step.body {
             whole(book, Usage::of(uses, book, &check.texts.foreign), sources, templates, inventory, diags);
-            if hosts.is_none() && step.hook().is_some_and(|(_, moment)| moment != Moment::Proof) {
+            if hosts.is_none() && step.hook().is_some_and(|(_, moment)| moment != HookMoment::Proof) {
                 changes_no_host(step, diags);
             }
         }

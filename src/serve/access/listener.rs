@@ -22,7 +22,7 @@ use super::site::Site;
 use super::state::{Access, Peer};
 use super::{guard, login, network};
 use crate::folder::blocking;
-use refloat_base::Stream;
+use refloat_base::ByteStream;
 use refloat_journal::Journal;
 
 const MAX_HEADERS: usize = 64 << 10;
@@ -91,7 +91,7 @@ async fn connect(access: Arc<Access>, routes: Router, stream: TcpStream, peer: P
     }
 }
 
-async fn answer(access: &Access, routes: Router, stream: Box<dyn Stream>, peer: Peer) {
+async fn answer(access: &Access, routes: Router, stream: Box<dyn ByteStream>, peer: Peer) {
     let (routes, mount) = (TowerToHyperService::new(routes), access.site.mount.clone());
     let service = service_fn(move |mut request: hyper::Request<Incoming>| {
         if let Some(route) = mount.strip(request.uri()) {

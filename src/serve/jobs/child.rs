@@ -26,7 +26,7 @@ use crate::problem::Problem;
 use crate::reload::LiveSettings;
 use refloat_base::ids::RunId;
 use refloat_base::process;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::task;
 use refloat_notify::{Handover, Server};
 use refloat_runbook::Labels;
@@ -281,7 +281,7 @@ impl Launcher {
         }
         let status = child.wait().await?;
         let Some(exit) = status.code() else {
-            return Ok(End::error(Code::ControllerError, format!("its process was killed ({status})")));
+            return Ok(End::error(ReasonCode::ControllerError, format!("its process was killed ({status})")));
         };
         let errors = timeout(LAST_WORDS, errors).await.ok().and_then(Result::ok);
         Ok(End { exit: exit.try_into().ok(), error: errors.flatten().filter(|_| exit != 0) })

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::job::Lane;
 use super::progress::{Progress, Stage};
 use refloat_base::exit::Exit;
-use refloat_base::reason::{Code, Reason};
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_text::Dur;
 
 /// The most processes that one server starts in a row for a job.
@@ -27,17 +27,19 @@ pub(super) struct End {
 }
 
 impl End {
-    pub fn error(code: Code, why: impl Into<String>) -> Self {
+    pub fn error(code: ReasonCode, why: impl Into<String>) -> Self {
         Self { exit: None, error: Some(Reason::new(code, why)) }
     }
 
     pub fn cancelled(by: &str) -> Self {
-        Self { exit: Some(Exit::Cancelled.code()), ..Self::error(Code::Cancelled, format!("cancelled by {by}")) }
+        Self { exit: Some(Exit::Cancelled.code()), ..Self::error(ReasonCode::Cancelled, format!("cancelled by {by}")) }
     }
 
     /// Whether the process found a lock that this run holds.
     pub fn is_locked_by(&self, run: &str) -> bool {
-        self.error.as_ref().is_some_and(|error| error.code == Some(Code::Locked) && error.found.as_deref() == Some(run))
+        self.error
+            .as_ref()
+            .is_some_and(|error| error.code == Some(ReasonCode::Locked) && error.found.as_deref() == Some(run))
     }
 
     /// Whether a signal or a missing journal stopped the process.
@@ -70,28 +72,31 @@ pub(super) fn next(lane: Lane, progress: &Progress, tried: &[End], idle: Duratio
             Next::End(last.clone())
         }
         (Stage::Ended(verdict), _) => Next::End(End { exit: Some(verdict.exit().code()), error: None }),
-        (Stage::TakenOver(by), _) => Next::End(End::error(Code::Conflict, format!("{by} has taken over this run"))),
-        (Stage::Cancelling, _) => {
-            leave(Code::Cancelled, "it was being cancelled when it was interrupted; check the steps that were running")
+        (Stage::TakenOver(by), _) => {
+            Next::End(End::error(ReasonCode::Conflict, format!("{by} has taken over this run")))
         }
-        (Stage::Interrupted, _) if progress.copied => leave(Code::Conflict, COPIED),
+        (Stage::Cancelling, _) => leave(
+            ReasonCode::Cancelled,
+            "it was being cancelled when it was interrupted; check the steps that were running",
+        ),
+        (Stage::Interrupted, _) if progress.copied => leave(ReasonCode::Conflict, COPIED),
         (Stage::Idle, _) if progress.copied => {
-            Next::End(End::error(Code::Conflict, format!("the server does not start this job: {COPIED}")))
+            Next::End(End::error(ReasonCode::Conflict, format!("the server does not start this job: {COPIED}")))
         }
         (Stage::Interrupted, _) if idle >= resume_within => leave(
-            Code::Expired,
+            ReasonCode::Expired,
             &format!("it was interrupted more than {} ago; check the hosts, then resume it", Dur(resume_within)),
         ),
         (Stage::Interrupted, Some(last)) if tried.len() >= ATTEMPTS || last.exit == Some(Exit::Bug.code()) => {
             let error = last.error.as_ref();
-            let code = error.and_then(|error| error.code).unwrap_or(Code::ControllerError);
+            let code = error.and_then(|error| error.code).unwrap_or(ReasonCode::ControllerError);
             leave(code, error.map_or("its process stops again and again", |error| &error.text))
         }
         (Stage::Idle, Some(last)) if tried.len() >= ATTEMPTS || !last.is_interrupted() => {
             Next::End(End { exit: last.exit.map(|exit| exit.max(progress.failed.into())), error: last.error.clone() })
         }
         (Stage::Idle, _) if lane == Lane::Runs && idle >= resume_within.max(START_WITHIN) => Next::End(End::error(
-            Code::Expired,
+            ReasonCode::Expired,
             "no server was there to start this run in time; start it again if it is still needed",
         )),
         (Stage::Idle | Stage::Interrupted, _) => Next::Start,
@@ -109,9 +114,9 @@ mod tests {
             let error = Reason { found: Some(holder.to_owned()), ..Reason::new(code, "is locked by run 01own") };
             End { exit: Some(4), error: Some(error) }
         };
-        assert!(end(Code::Locked, "01own").is_locked_by("01own"));
-        assert!(!end(Code::Locked, "01other").is_locked_by("01own"));
-        assert!(!end(Code::Conflict, "01own").is_locked_by("01own"));
+        assert!(end(ReasonCode::Locked, "01own").is_locked_by("01own"));
+        assert!(!end(ReasonCode::Locked, "01other").is_locked_by("01own"));
+        assert!(!end(ReasonCode::Conflict, "01own").is_locked_by("01own"));
     }
 
     #[test]

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::ids::RunId;
-use refloat_base::reason::{Code, stored_code};
+use refloat_base::reason::{ReasonCode, stored_code};
 use refloat_exec::Mark;
 
 /// The work of a job. Runbooks and inventories have the names that the server gives them. It holds no secret.
@@ -100,8 +100,8 @@ pub struct Job {
     pub error: Option<String>,
     /// The code of that error.
     #[serde(default, deserialize_with = "stored_code")]
-    #[schemars(with = "Option<Code>")]
-    pub code: Option<Code>,
+    #[schemars(with = "Option<ReasonCode>")]
+    pub code: Option<ReasonCode>,
 }
 
 impl Job {

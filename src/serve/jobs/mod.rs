@@ -41,7 +41,7 @@ use postgres::SharedQueue;
 use progress::Progress;
 use records::{Record, Records};
 use refloat_base::ids::RunId;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_base::task;
 use refloat_journal::Journal;
 use refloat_runbook::Labels;
@@ -272,7 +272,7 @@ impl Jobs {
     pub async fn cancel(&self, id: &str, by: &str) -> Result<&'static str, Problem> {
         let record = self.worker.records.get(id).await?.ok_or_else(|| Problem::not_found(format!("no job `{id}`")))?;
         match (record.job.state, record.job.code) {
-            (JobState::Ended, Some(Code::Cancelled)) => return Ok("the job is cancelled already"),
+            (JobState::Ended, Some(ReasonCode::Cancelled)) => return Ok("the job is cancelled already"),
             (JobState::Ended, _) => return Err(Problem::conflict("this job has ended")),
             _ => {}
         }

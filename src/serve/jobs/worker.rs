@@ -22,7 +22,7 @@ use super::schedule::failures;
 use super::standing;
 use refloat_base::exit::Exit;
 use refloat_base::ids;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_base::sync::Mutex;
 use refloat_journal::JournalError;
 
@@ -116,11 +116,11 @@ impl Worker {
             Next::Start if standing::has_lapsed(&self.records.journal, &self.launcher, &record).await? => {
                 let why =
                     format!("{} no longer has the role `run`, so the server does nothing in that name", record.job.by);
-                self.end(&record, progress, End::error(Code::Conflict, why)).await?;
+                self.end(&record, progress, End::error(ReasonCode::Conflict, why)).await?;
             }
             Next::Start => match self.launcher.arguments(&record, &progress.stage).await {
                 Ok(arguments) => self.attempt(arguments, &record, progress, &mut delivery.tried).await,
-                Err(problem) => self.end(&record, progress, End::error(Code::Invalid, problem.message)).await?,
+                Err(problem) => self.end(&record, progress, End::error(ReasonCode::Invalid, problem.message)).await?,
             },
         }
         Ok(true)
@@ -145,8 +145,9 @@ impl Worker {
         };
         let started = now();
         let ended = self.launcher.run(arguments, record, progress, detach).await;
-        let ended = ended
-            .unwrap_or_else(|error| End::error(Code::ControllerError, format!("cannot start its process: {error}")));
+        let ended = ended.unwrap_or_else(|error| {
+            End::error(ReasonCode::ControllerError, format!("cannot start its process: {error}"))
+        });
         if ended.exit.is_none_or(|exit| exit > Exit::Failed.code()) {
             self.stopping.run_until_cancelled(sleep(PAUSE)).await;
         }

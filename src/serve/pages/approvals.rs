@@ -17,7 +17,7 @@ use crate::caller::Caller;
 use crate::problem::Problem;
 use crate::team::{Cluster, NewVote};
 use refloat_base::clock::{Clock as _, SystemClock};
-use refloat_base::health::Advised;
+use refloat_base::health::AdvisedRecovery;
 use refloat_base::words::count;
 use refloat_report::html::{badge, markdown, text, timed};
 use refloat_view::{ApprovalView, Mark, PendingApproval, cluster_path};
@@ -136,7 +136,7 @@ fn lead(gate: &ApprovalView, clusters: &[Cluster]) -> Markup {
     if let Some(asked) = gate.own_words().lines().next().filter(|_| !gate.by_rule) {
         return markdown::first_line(asked, &gate.markdown);
     }
-    let is_it = |advised: &&Advised| {
+    let is_it = |advised: &&AdvisedRecovery| {
         let same = |name: &String| advised.params.get(name) == gate.params.get(name);
         advised.runbook == gate.runbook && advised.params.keys().chain(&gate.given).all(same)
     };

@@ -3,7 +3,7 @@
 use indexmap::IndexSet;
 
 use crate::team::{Board, BoardRun, Cluster};
-use refloat_base::health::Advised;
+use refloat_base::health::AdvisedRecovery;
 
 /// Open duties on servers that can be reached.
 pub(super) struct DueDuties<'a> {
@@ -24,7 +24,7 @@ impl<'a> DueDuties<'a> {
     }
 
     /// Whether a recovery would only fence these servers too.
-    pub fn replaces(&self, recovery: &Advised) -> bool {
+    pub fn replaces(&self, recovery: &AdvisedRecovery) -> bool {
         let fenced = recovery.params.iter().filter(|(name, _)| *name != "servers");
         recovery.runbook.ends_with("/fence-returned")
             && fenced.flat_map(|(_, hosts)| hosts.split(',')).all(|host| self.servers.contains(host.trim()))

@@ -13,7 +13,7 @@ use crate::app::App;
 use crate::caller::{Caller, Role, Scope};
 use crate::jobs::FiringAlerts;
 use crate::team::{Alarm, AlarmKind, Awaited, Board, BoardRow, BoardRun, Cluster, Finding};
-use refloat_base::health::{Advised, Diagnosed, Health, area, service};
+use refloat_base::health::{AdvisedRecovery, DiagnosedState, Health, area, service};
 use refloat_base::words::count;
 use refloat_journal::Listed;
 use refloat_report::html::{badge, section, text, tone};
@@ -142,9 +142,9 @@ impl Lead<'_> {
     }
 
     /// The causes, recoveries and servers of a reading, as parts of a card.
-    pub fn details(&self, found: &Diagnosed, inventory: &str) -> Markup {
+    pub fn details(&self, found: &DiagnosedState, inventory: &str) -> Markup {
         let due = self.board.cluster(inventory, &found.survey).and_then(|one| DueDuties::of(one, self.board));
-        let is_replaced = |one: &Advised| due.as_ref().is_some_and(|due| due.replaces(one));
+        let is_replaced = |one: &AdvisedRecovery| due.as_ref().is_some_and(|due| due.replaces(one));
         html! {
             @if let Some(due) = &due {
                 div.advice {
@@ -198,7 +198,7 @@ impl Lead<'_> {
     }
 
     /// A recovery that `follows` open duties does not compete with their button.
-    fn recovery(&self, one: &Advised, inventory: &str, is_best: bool, follows: bool) -> Markup {
+    fn recovery(&self, one: &AdvisedRecovery, inventory: &str, is_best: bool, follows: bool) -> Markup {
         let look = if one.loses.is_some() {
             "danger"
         } else if is_best && !follows {

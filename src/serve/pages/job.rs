@@ -12,7 +12,7 @@ use super::live::{self, Section};
 use super::parts::{self, moment};
 use crate::jobs::{Job, JobState, Work};
 use crate::problem::Problem;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_base::words::count;
 use refloat_journal::Listed;
 use refloat_report::html::{badge, section, text, tone};
@@ -92,7 +92,7 @@ async fn content(Visit { app, caller, .. }: &Visit, job: &Job, runs: &[Listed]) 
         (JobState::Queued, _) => (Mark::Start, "Queued".to_owned()),
         (JobState::Running, _) => (Mark::Start, "Running".to_owned()),
         (JobState::Ended, Some(0)) => (Mark::Good, "Done".to_owned()),
-        (JobState::Ended, _) if job.code == Some(Code::Cancelled) => (Mark::Skip, "Cancelled".to_owned()),
+        (JobState::Ended, _) if job.code == Some(ReasonCode::Cancelled) => (Mark::Skip, "Cancelled".to_owned()),
         (JobState::Ended, Some(1)) if matches!(job.work, Work::Check { .. } | Work::Diagnose { .. }) => {
             (Mark::Bad, "Ended: not all are ready".to_owned())
         }

@@ -18,7 +18,7 @@ use crate::last_checks::{self, LastCheck};
 use crate::offer::restriction::is_restricted;
 use crate::problem::Problem;
 use refloat_base::clock::{Clock as _, SystemClock};
-use refloat_base::health::{Diagnosed, Health};
+use refloat_base::health::{DiagnosedState, Health};
 use refloat_runbook::Risk;
 use refloat_view::{Readiness, ReadinessRow, diagnoses};
 
@@ -58,7 +58,7 @@ pub struct Finding {
     pub checked: Timestamp,
     /// The last check that has found the same state.
     pub run: Option<String>,
-    pub found: Diagnosed,
+    pub found: DiagnosedState,
 }
 
 /// A runbook on an inventory.

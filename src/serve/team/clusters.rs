@@ -18,7 +18,7 @@ use crate::problem::Problem;
 use crate::watch::{Timing, WatchSettings};
 use refloat_base::clock::{self, Clock as _, SystemClock};
 use refloat_base::digest::Digest;
-use refloat_base::health::{Diagnosed, Health, area, service};
+use refloat_base::health::{DiagnosedState, Health, area, service};
 use refloat_base::secret::Redactor;
 use refloat_base::words::clip;
 use refloat_journal::{Filter, Listed, PastDiagnosis, Reading, places};
@@ -35,7 +35,7 @@ pub struct Cluster {
     pub inventory: String,
     pub survey: String,
     /// Its last reading; null if it was never read.
-    pub found: Option<Diagnosed>,
+    pub found: Option<DiagnosedState>,
     /// The start of that survey.
     #[schemars(with = "Option<String>")]
     pub read: Option<Timestamp>,

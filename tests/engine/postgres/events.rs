@@ -6,7 +6,7 @@ use std::sync::Arc;
 use refloat::base::clock::SystemClock;
 use refloat::base::digest::Digest;
 use refloat::base::ids::RunId;
-use refloat::base::reason::Code;
+use refloat::base::reason::ReasonCode;
 use refloat::base::secret::{Redacted, RedactedJson, Redactor};
 use refloat::event::{BlobRef, Closed, EventKind, Mode, Note, Opened, Phase, Resumed, Unit, UnitStart, Verdict};
 use refloat::journal::{Journal, Location, RunLog};
@@ -109,7 +109,7 @@ pub fn note(words: &str) -> Vec<EventKind> {
 pub fn closed(verdict: Verdict) -> Vec<EventKind> {
     let closed = Closed {
         verdict,
-        reason: Redactor::default().reason(Code::Done, "over"),
+        reason: Redactor::default().reason(ReasonCode::Done, "over"),
         step: None,
         next: Vec::new(),
         outputs: RedactedJson::default(),

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 use crate::login::{BuiltInScript, StepLogin};
 use crate::words::{clip, seconds};
 use refloat_base::BoxFuture;
-use refloat_base::service::Services;
+use refloat_base::service::ServiceDescriptions;
 use refloat_facts::{Host, Pod, Unread};
 use refloat_transport::{Command, HostReader, LinkError, Run};
 
@@ -37,7 +37,7 @@ impl<'a> Reader<'a> {
 }
 
 impl Host for Reader<'_> {
-    fn services(&self) -> Services {
+    fn services(&self) -> ServiceDescriptions {
         self.login.services.clone()
     }
 

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use indexmap::{IndexMap, IndexSet};
 use serde_json::{Value as Json, json};
 
-use refloat_base::privilege::{Method, Password, Privilege};
+use refloat_base::privilege::{BecomeMethod, PasswordSource, Privilege};
 use refloat_inventory::{ConnectSettings, Host, HostName, Inventory, Via, is_name};
 use refloat_report::escape;
 use refloat_template::Value;
@@ -151,8 +151,8 @@ fn settings(host: &Host, ssh_config: Option<String>) -> Values<'static> {
         ("drill", connect.drill.then(|| json!(true))),
         ("become", by_default.then(|| json!(true))),
         ("become_user", user.as_ref().map(|user| json!(user))),
-        ("become_method", (*method != Method::Sudo).then(|| json!(method))),
-        ("become_password", password.as_ref().filter(|p| !matches!(p, Password::Literal(_))).map(|p| json!(p))),
+        ("become_method", (*method != BecomeMethod::Sudo).then(|| json!(method))),
+        ("become_password", password.as_ref().filter(|p| !matches!(p, PasswordSource::Literal(_))).map(|p| json!(p))),
     ])
 }
 

@@ -10,7 +10,7 @@ use std::path::{Component, Path, PathBuf};
 use crate::ui::print;
 use refloat_base::diag::Diagnostics;
 use refloat_base::exit::Exit;
-use refloat_base::privilege::Password;
+use refloat_base::privilege::PasswordSource;
 use refloat_base::span::Sources;
 use refloat_controller as controller;
 use refloat_inventory::Inventory;
@@ -110,7 +110,7 @@ fn tests_and_drills() -> Vec<PathBuf> {
 pub fn password_files(inventory: &Inventory) -> Vec<PathBuf> {
     let home = controller::home().unwrap_or_default();
     let files = inventory.hosts().filter_map(|host| match &host.connect.privilege.password {
-        Some(Password::File(path)) => Some(home.join(path.strip_prefix("~/").unwrap_or(path))),
+        Some(PasswordSource::File(path)) => Some(home.join(path.strip_prefix("~/").unwrap_or(path))),
         _ => None,
     });
     files.collect()

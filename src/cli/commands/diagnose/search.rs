@@ -17,7 +17,7 @@ use crate::ui::{files, print};
 use refloat_base::exit::Exit;
 use refloat_base::health::Health;
 use refloat_base::nearest::nearest;
-use refloat_base::service::{Service, Services};
+use refloat_base::service::{ServiceDescription, ServiceDescriptions};
 use refloat_check::{Diagnoser, Diagnosis, Found, NoSurvey, Start, System};
 use refloat_discovery::host_list;
 use refloat_project::{self as project, Listed, Survey};
@@ -135,12 +135,15 @@ impl<'a> Search<'a> {
     }
 
     /// The services that run on a host. They come from that host, so they never have commands.
-    fn services(&self, host: &str) -> Services {
+    fn services(&self, host: &str) -> ServiceDescriptions {
         let all = self.systems.iter().flat_map(|system| &system.services);
         let own = all.filter(|(of, seen)| of == host && refloat_base::service::is_name(&seen.name));
         let path = |path: &Option<String>| path.clone().filter(|path| path.starts_with('/'));
-        let kept =
-            |service: &Service| Service { program: path(&service.program), data: path(&service.data), commands: None };
+        let kept = |service: &ServiceDescription| ServiceDescription {
+            program: path(&service.program),
+            data: path(&service.data),
+            commands: None,
+        };
         own.map(|(_, seen)| (seen.name.clone(), kept(&seen.service))).collect()
     }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_journal::JournalError;
 use refloat_runbook::{Step, Wait};
 use refloat_watch::Followed;
@@ -58,7 +58,8 @@ impl Active {
 
     fn said_never(&self) -> Result<(), Halt> {
         let Some((_, found)) = self.matcher.never().next() else { return Ok(()) };
-        Err(Stop::new(StopKind::Failed, Code::LogForbidden, format!("{}: {}", found.host, found.forbidden())).into())
+        Err(Stop::new(StopKind::Failed, ReasonCode::LogForbidden, format!("{}: {}", found.host, found.forbidden()))
+            .into())
     }
 
     /// Reads until every readable log is caught up to this moment.

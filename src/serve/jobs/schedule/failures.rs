@@ -8,7 +8,7 @@ use crate::folder::Folder;
 use crate::jobs::job::{Job, Work};
 use crate::jobs::records::Records;
 use refloat_base::exit::Exit;
-use refloat_base::reason::Code;
+use refloat_base::reason::ReasonCode;
 use refloat_journal::JournalError;
 
 const KIND: &str = "failed schedule";
@@ -25,7 +25,7 @@ pub(in crate::jobs) async fn record(records: &Records, job: &Job) -> Result<(), 
     let (Work::Check { inventory, .. }, true) = (&job.work, job.by.starts_with(PREFIX)) else { return Ok(()) };
     let (kind, key) = (records.kind(KIND), json!([job.by, inventory]).to_string());
     // the check itself reports invalid files
-    if !job.runs.is_empty() || job.exit == Some(Exit::Text.code()) || job.code == Some(Code::Cancelled) {
+    if !job.runs.is_empty() || job.exit == Some(Exit::Text.code()) || job.code == Some(ReasonCode::Cancelled) {
         return records.journal.remove(&kind, &key).await;
     }
     let why = job.error.clone().unwrap_or_else(|| "The server's log says why.".to_owned());
