@@ -2,8 +2,8 @@
 
 use std::collections::{HashMap, HashSet};
 
-use super::checked::Checked;
-use super::select::Plans;
+use super::checked::CheckedRunbook;
+use super::select::RunbookPlans;
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::health::Health;
 use refloat_base::reason::Reason;
@@ -14,7 +14,7 @@ use refloat_project as project;
 use refloat_view::{Readiness, ReadinessView};
 
 /// The checks of one call. Messages link to the pages of `server`.
-pub fn round<'a>(checked: &'a [Checked], table: &'a ReadinessView, server: Option<&'a Server>) -> Round<'a> {
+pub fn round<'a>(checked: &'a [CheckedRunbook], table: &'a ReadinessView, server: Option<&'a Server>) -> Round<'a> {
     let rows = |state| table.runbooks.iter().filter(move |row| row.state == state);
     let checks = checked.iter().filter_map(|one| {
         let result = if let Ok(state) = &one.state {
@@ -36,7 +36,7 @@ pub fn round<'a>(checked: &'a [Checked], table: &'a ReadinessView, server: Optio
 }
 
 /// The places of the checks that a message about an outage needs: for each survey those that it proposes, or else one.
-pub fn urgent(plans: &Plans) -> Vec<usize> {
+pub fn urgent(plans: &RunbookPlans) -> Vec<usize> {
     let mut surveys: HashMap<&str, Vec<(usize, bool)>> = HashMap::new();
     for (at, (_, planned)) in plans.iter().enumerate() {
         let found = planned.as_ref().ok().and_then(|planned| planned.diagnosis.as_ref());
@@ -52,13 +52,13 @@ pub fn urgent(plans: &Plans) -> Vec<usize> {
 }
 
 /// The first checks of a call that goes on.
-pub fn early_round<'a>(checked: &'a [Checked], inventory: &[String], server: Option<&'a Server>) -> Round<'a> {
+pub fn early_round<'a>(checked: &'a [CheckedRunbook], inventory: &[String], server: Option<&'a Server>) -> Round<'a> {
     let checks = checked.iter().filter_map(|one| Some(check(one, Ok(one.state.as_ref().ok()?)))).collect();
     let (inventory, at) = (inventory.to_vec(), SystemClock::default().now());
     Round { inventory, checks, left_out: HashSet::new(), at, server, is_busy: false }
 }
 
-fn check<'a>(one: &'a Checked, result: Result<&'a RunState, Reason<String>>) -> Check<'a> {
+fn check<'a>(one: &'a CheckedRunbook, result: Result<&'a RunState, Reason<String>>) -> Check<'a> {
     let file = project::find(&one.runbook, ".yaml");
     Check { runbook: &one.name, file: std::path::absolute(&file).unwrap_or(file).display().to_string(), result }
 }

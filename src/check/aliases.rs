@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use futures_util::future::join_all;
 
-use super::clusters::Member;
+use super::clusters::FoundMember;
 use refloat_controller as controller;
 use refloat_inventory::{self as inventory, SshConfig};
 use refloat_transport::destination::lookup_on;
@@ -49,7 +49,7 @@ impl Aliases {
     }
 
     /// The alias that is a member's address, or else the first that leads there.
-    pub(super) fn of(&self, Member { address, .. }: &Member) -> Option<&(String, Vec<String>)> {
+    pub(super) fn of(&self, FoundMember { address, .. }: &FoundMember) -> Option<&(String, Vec<String>)> {
         let leading = self.all.iter().find(|(_, names)| names.iter().any(|name| name.eq_ignore_ascii_case(address)));
         self.all.iter().find(|(alias, _)| alias == address).or(leading)
     }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use serde_json::Value;
 
-use super::planned::Planned;
+use super::planned::PlannedRunbook;
 use refloat_base::exit::Exit;
 use refloat_event::{RunState, Verdict};
 use refloat_project as project;
@@ -13,7 +13,7 @@ use refloat_report::{self as report, Unchecked};
 use refloat_view::{ReadinessView, diagnoses};
 
 /// The result of one runbook.
-pub struct Checked {
+pub struct CheckedRunbook {
     pub runbook: PathBuf,
     /// Its name, or its file if the name cannot be read.
     pub name: String,
@@ -25,9 +25,9 @@ pub struct Checked {
     pub since: Option<Value>,
 }
 
-impl Checked {
+impl CheckedRunbook {
     /// A runbook without a dry run.
-    pub fn not(runbook: PathBuf, planned: &Result<Planned, Exit>, exit: Exit, why: Unchecked) -> Self {
+    pub fn not(runbook: PathBuf, planned: &Result<PlannedRunbook, Exit>, exit: Exit, why: Unchecked) -> Self {
         let name = match planned {
             Ok(planned) => planned.plan.runbook.name.value.clone(),
             Err(_) => project::runbook_name(&runbook),
@@ -42,12 +42,12 @@ impl Checked {
 }
 
 /// The names of the runbooks. Two files may hold runbooks of the same name.
-pub fn unique_names(checked: &[Checked]) -> Vec<String> {
+pub fn unique_names(checked: &[CheckedRunbook]) -> Vec<String> {
     let mut seen = HashMap::new();
     for one in checked {
         *seen.entry(one.name.as_str()).or_insert(0) += 1;
     }
-    let name = |one: &Checked| match seen[one.name.as_str()] {
+    let name = |one: &CheckedRunbook| match seen[one.name.as_str()] {
         1 => one.name.clone(),
         _ => format!("{} ({})", one.name, one.runbook.display()),
     };
@@ -55,7 +55,7 @@ pub fn unique_names(checked: &[Checked]) -> Vec<String> {
 }
 
 /// The exit code of several checks, and of invalid settings, is the worst one. Having checked nothing is no success.
-pub fn worst(checked: &[Checked], settings: Option<Exit>) -> Exit {
+pub fn worst(checked: &[CheckedRunbook], settings: Option<Exit>) -> Exit {
     const ORDER: [Exit; 8] = [
         Exit::Bug,
         Exit::Attention,
@@ -80,7 +80,7 @@ pub fn exit(verdict: Verdict) -> Exit {
     }
 }
 
-pub fn document(checked: &[Checked], table: &ReadinessView, exit: Exit) -> serde_json::Value {
+pub fn document(checked: &[CheckedRunbook], table: &ReadinessView, exit: Exit) -> serde_json::Value {
     let each = checked.iter().map(|one| {
         let result = one.state.as_ref().ok().map(report::check_json);
         serde_json::json!({

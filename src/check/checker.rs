@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use super::planned::Planned;
-use super::since_last::{Earlier, SinceLast};
+use super::planned::PlannedRunbook;
+use super::since_last::{EarlierChecks, SinceLast};
 use refloat_base::clock::SystemClock;
 use refloat_base::ids::RunId;
 use refloat_base::reason::{Reason, ReasonCode};
@@ -12,24 +12,24 @@ use refloat_exec::{Dry, Engine, EngineError, NewRun, Roles, Session};
 use refloat_journal::{Journal, JournalError};
 
 /// The journal and the earlier checks, which all runbooks of one call share.
-pub struct Checker<'a> {
+pub struct RunbookChecker<'a> {
     journal: Journal,
     /// The name of the server's job.
     job: Option<&'a str>,
     /// The checks that an interrupted process of the same job has finished.
     finished: Vec<RunState>,
     /// Read on first use.
-    earlier: Option<Earlier>,
+    earlier: Option<EarlierChecks>,
 }
 
 /// A dry run.
-pub enum Started {
+pub enum StartedCheck {
     /// An earlier process of the job has made it.
     Finished(Box<RunState>),
     New(Box<Session<Closed>>),
 }
 
-impl<'a> Checker<'a> {
+impl<'a> RunbookChecker<'a> {
     /// `finished` has the IDs of the checks that the job need not repeat.
     pub async fn new(journal: Journal, job: Option<&'a str>, finished: &[String]) -> Result<Self, JournalError> {
         let mut states = Vec::new();
@@ -40,16 +40,16 @@ impl<'a> Checker<'a> {
     }
 
     /// Opens the dry run of a plan. The caller executes it.
-    pub async fn start(&self, planned: Planned, dry: Dry) -> Result<Started, EngineError> {
+    pub async fn start(&self, planned: PlannedRunbook, dry: Dry) -> Result<StartedCheck, EngineError> {
         let untrusted = planned.check_owners().err();
         let refused = Vec::from_iter(untrusted.map(|why| Reason::new(ReasonCode::UntrustedFile, why.to_string())));
-        let Planned { plan, origin, diagnosis, rehearsed, other_roles, .. } = planned;
+        let PlannedRunbook { plan, origin, diagnosis, rehearsed, other_roles, .. } = planned;
         if let Some(state) = self.finished.iter().find(|state| state.header().plan == plan.digest) {
-            return Ok(Started::Finished(Box::new(state.clone())));
+            return Ok(StartedCheck::Finished(Box::new(state.clone())));
         }
         let engine = Engine::new(self.journal.clone(), Arc::new(SystemClock::default()));
         let new = NewRun { reason: self.job, origin: Some(origin), ..NewRun::default() };
-        Ok(Started::New(Box::new(
+        Ok(StartedCheck::New(Box::new(
             engine
                 .check(plan, new, Dry { refused, diagnosis, rehearsed, roles: Roles::First(other_roles), ..dry })
                 .await?,
@@ -60,7 +60,7 @@ impl<'a> Checker<'a> {
     pub async fn compare(&mut self, state: &RunState) -> Result<SinceLast, JournalError> {
         let earlier = match &mut self.earlier {
             Some(earlier) => earlier,
-            none => none.insert(Earlier::of(&self.journal).await?),
+            none => none.insert(EarlierChecks::of(&self.journal).await?),
         };
         Ok(SinceLast::new(state, earlier.last(&self.journal, state).await?.as_ref()))
     }

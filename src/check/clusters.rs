@@ -8,17 +8,18 @@ use serde::Deserialize;
 
 /// An entry of the output `servers` of a runbook `AREA/members`.
 #[derive(Clone, Debug, Default, Deserialize)]
-pub struct Server {
+#[serde(expecting = "struct Server")]
+pub struct FoundServer {
     pub host: String,
     pub id: Option<String>,
     /// A text that is the same only for two names of one machine.
     pub machine: Option<String>,
     /// The names and addresses by which the others may know it.
     pub addresses: Vec<String>,
-    pub members: Vec<Member>,
+    pub members: Vec<FoundMember>,
     /// The machines that may be the members which it lacks.
     #[serde(default)]
-    pub hints: Vec<Member>,
+    pub hints: Vec<FoundMember>,
     /// The number of servers that there should be.
     #[serde(default)]
     pub expected: usize,
@@ -29,12 +30,13 @@ pub struct Server {
     #[serde(default)]
     pub uses: Vec<String>,
     #[serde(default)]
-    pub service: Option<Seen>,
+    pub service: Option<FoundService>,
 }
 
 /// The service of a server that runs.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Seen {
+#[serde(expecting = "struct Seen")]
+pub struct FoundService {
     pub name: String,
     #[serde(flatten)]
     pub service: refloat_base::service::ServiceDescription,
@@ -42,7 +44,8 @@ pub struct Seen {
 
 /// A member as a server knows it.
 #[derive(Clone, Debug, Deserialize, PartialEq, Eq)]
-pub struct Member {
+#[serde(expecting = "struct Member")]
+pub struct FoundMember {
     pub id: Option<String>,
     pub name: Option<String>,
     /// A host name or an IP address, also with a port or as a URL.
@@ -50,13 +53,13 @@ pub struct Member {
 }
 
 #[derive(Debug, PartialEq, Eq)]
-pub struct Cluster {
+pub struct FoundCluster {
     /// The hosts with its servers.
     pub hosts: Vec<String>,
     /// The members on none of these hosts, with a bare address.
-    pub missing: Vec<Member>,
+    pub missing: Vec<FoundMember>,
     /// The hints of the same kind, if the cluster lacks servers even with `missing`.
-    pub hinted: Vec<Member>,
+    pub hinted: Vec<FoundMember>,
     pub expected: usize,
     /// Each host with a name, address or ID by which the cluster knows it.
     pub known_as: Vec<(String, String)>,
@@ -66,13 +69,13 @@ pub struct Cluster {
     pub uses_host_names: bool,
 }
 
-impl Cluster {
+impl FoundCluster {
     /// The cluster of which only clients were found. Its servers are hints, since a client may know a load balancer.
-    pub fn named_by_clients(servers: &[Member]) -> Option<Self> {
-        let mut hinted: Vec<Member> = Vec::new();
+    pub fn named_by_clients(servers: &[FoundMember]) -> Option<Self> {
+        let mut hinted: Vec<FoundMember> = Vec::new();
         for member in servers
             .iter()
-            .map(|member| Member { address: HostPort::parse(&member.address).host.to_owned(), ..member.clone() })
+            .map(|member| FoundMember { address: HostPort::parse(&member.address).host.to_owned(), ..member.clone() })
         {
             if !is_local(&member.address) && !hinted.iter().any(|other| other.is(&member)) {
                 hinted.push(member);
@@ -95,7 +98,7 @@ fn is_local(address: &str) -> bool {
     address == "localhost" || address.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback() || ip.is_unspecified())
 }
 
-impl Member {
+impl FoundMember {
     /// Its bare address, name and ID.
     pub fn names(&self) -> Vec<String> {
         let all = [Some(HostPort::parse(&self.address).host), self.name.as_deref(), self.id.as_deref()];
@@ -113,7 +116,7 @@ impl Member {
     }
 }
 
-impl Server {
+impl FoundServer {
     fn is_at(&self, address: &str) -> bool {
         !is_local(HostPort::parse(address).host)
             && self
@@ -123,9 +126,10 @@ impl Server {
     }
 
     /// Whether it has the ID of a member, and is not shown to be another one that has copied it.
-    fn has_id_of(&self, member: &Member) -> bool {
-        let is_own =
-            |member: &&Member| self.is_at(&member.address) && member.name.as_ref().is_some_and(|name| self.is_at(name));
+    fn has_id_of(&self, member: &FoundMember) -> bool {
+        let is_own = |member: &&FoundMember| {
+            self.is_at(&member.address) && member.name.as_ref().is_some_and(|name| self.is_at(name))
+        };
         member.id.is_some()
             && self.id == member.id
             && self.members.iter().find(is_own).is_none_or(|member| member.id == self.id)
@@ -137,13 +141,13 @@ impl Server {
 }
 
 /// The position of a member's server: by its ID, or else by its address.
-fn position(member: &Member, servers: &[Server]) -> Option<usize> {
+fn position(member: &FoundMember, servers: &[FoundServer]) -> Option<usize> {
     let fits = servers.iter().map(|server| (server.has_id_of(member), server.is_at(&member.address)));
     fits.enumerate().rev().filter(|(_, fit)| *fit != (false, false)).max_by_key(|(_, fit)| *fit).map(|(at, _)| at)
 }
 
 /// Keeps each server under the first name of its machine, and returns the other names.
-pub fn merge_twins(servers: &mut Vec<Server>) -> Vec<String> {
+pub fn merge_twins(servers: &mut Vec<FoundServer>) -> Vec<String> {
     let mut twins = Vec::new();
     for server in std::mem::take(servers) {
         match servers
@@ -161,8 +165,8 @@ pub fn merge_twins(servers: &mut Vec<Server>) -> Vec<String> {
 }
 
 /// Removes each cluster that serves another one, such as the Vault of a transit seal, and returns its hosts.
-pub fn remove_used(servers: &mut Vec<Server>) -> Vec<String> {
-    let uses = |user: &Server, at: usize| {
+pub fn remove_used(servers: &mut Vec<FoundServer>) -> Vec<String> {
+    let uses = |user: &FoundServer, at: usize| {
         let (other, own) = (&servers[at], named(user, servers));
         let is_meant = |address: &String| other.is_at(address) || HostPort::parse(address).host == other.host;
         user.host != other.host && !own.contains(&at) && user.uses.iter().any(is_meant)
@@ -175,25 +179,25 @@ pub fn remove_used(servers: &mut Vec<Server>) -> Vec<String> {
 }
 
 /// The members on none of the hosts, each once and with a bare address.
-fn absent<'a>(members: impl Iterator<Item = &'a Member>, servers: &[Server]) -> Vec<Member> {
+fn absent<'a>(members: impl Iterator<Item = &'a FoundMember>, servers: &[FoundServer]) -> Vec<FoundMember> {
     let others = members.filter(|member| position(member, servers).is_none());
-    let mut others: Vec<Member> = others
-        .map(|member| Member { address: HostPort::parse(&member.address).host.into(), ..member.clone() })
+    let mut others: Vec<FoundMember> = others
+        .map(|member| FoundMember { address: HostPort::parse(&member.address).host.into(), ..member.clone() })
         .collect();
     others.retain(|member| !is_local(&member.address) && !member.address.is_empty());
     others.sort_by_key(|member| (member.address.clone(), member.name.is_none()));
-    let is_first = |(at, member): &(usize, &Member)| !others[..*at].iter().any(|earlier| earlier.is(member));
+    let is_first = |(at, member): &(usize, &FoundMember)| !others[..*at].iter().any(|earlier| earlier.is(member));
     others.iter().enumerate().filter(is_first).map(|(_, member)| member.clone()).collect()
 }
 
 /// The servers that one names. A hint does not tie a server with members to a cluster that is whole without it.
-fn named(server: &Server, servers: &[Server]) -> Vec<usize> {
+fn named(server: &FoundServer, servers: &[FoundServer]) -> Vec<usize> {
     let hinted = server.hints.iter().filter_map(|hint| position(hint, servers));
     let hinted = hinted.filter(|other| server.partial || !servers[*other].is_whole());
     server.members.iter().filter_map(|member| position(member, servers)).chain(hinted).collect()
 }
 
-fn cluster(own: &[&Server], servers: &[Server]) -> Cluster {
+fn cluster(own: &[&FoundServer], servers: &[FoundServer]) -> FoundCluster {
     let (members, hints) = (own.iter().flat_map(|server| &server.members), own.iter().flat_map(|server| &server.hints));
     let (missing, mut hinted) = (absent(members.clone(), servers), absent(hints, servers));
     let is_complete = own.iter().any(|server| !server.partial);
@@ -202,7 +206,7 @@ fn cluster(own: &[&Server], servers: &[Server]) -> Cluster {
     hinted.retain(|hint| is_short && !missing.iter().any(|member| member.is(hint)));
     let mut found = members.filter_map(|member| Some((&servers[position(member, servers)?].host, member)));
     let known_as = found.clone().flat_map(|(host, member)| member.names().into_iter().map(|name| (host.clone(), name)));
-    Cluster {
+    FoundCluster {
         hosts: own.iter().map(|server| server.host.clone()).collect(),
         missing,
         hinted,
@@ -214,7 +218,7 @@ fn cluster(own: &[&Server], servers: &[Server]) -> Cluster {
 }
 
 /// Servers are of one cluster if one names the other, or both name the same member. One that knows none joins the first.
-pub fn clusters(servers: &[Server]) -> Vec<Cluster> {
+pub fn clusters(servers: &[FoundServer]) -> Vec<FoundCluster> {
     let missing: Vec<_> = servers.iter().map(|server| absent(server.members.iter(), servers)).collect();
     let mut labels: Vec<usize> = (0..servers.len()).collect();
     let mut join = |one: usize, other: usize| {
@@ -241,26 +245,27 @@ mod tests {
     use super::*;
 
     /// A server at `10.0.0.N`, which names the servers with these numbers.
-    fn server(number: u8, members: &[u8]) -> Server {
-        let member = |n: &u8| Member { id: Some(format!("id-{n}")), name: None, address: format!("10.0.0.{n}:8300") };
-        Server {
+    fn server(number: u8, members: &[u8]) -> FoundServer {
+        let member =
+            |n: &u8| FoundMember { id: Some(format!("id-{n}")), name: None, address: format!("10.0.0.{n}:8300") };
+        FoundServer {
             host: format!("h{number}"),
             id: Some(format!("id-{number}")),
             addresses: vec![format!("10.0.0.{number}")],
             members: members.iter().map(member).collect(),
             partial: members.is_empty(),
-            ..Server::default()
+            ..FoundServer::default()
         }
     }
 
     /// The same with hints, in a cluster that should have three servers.
-    fn hinting(number: u8, members: &[u8], hints: &[u8]) -> Server {
-        Server { hints: server(number, hints).members, expected: 3, ..server(number, members) }
+    fn hinting(number: u8, members: &[u8], hints: &[u8]) -> FoundServer {
+        FoundServer { hints: server(number, hints).members, expected: 3, ..server(number, members) }
     }
 
     /// Each cluster as `HOSTS + MISSING`.
-    fn sorted(servers: &[Server]) -> Vec<String> {
-        let missing = |cluster: &Cluster| {
+    fn sorted(servers: &[FoundServer]) -> Vec<String> {
+        let missing = |cluster: &FoundCluster| {
             cluster.missing.iter().chain(&cluster.hinted).map(|one| one.address.clone()).collect::<Vec<_>>()
         };
         clusters(servers).iter().map(|one| format!("{} + {}", one.hosts.join(" "), missing(one).join(" "))).collect()
@@ -273,12 +278,13 @@ mod tests {
 
     #[test]
     fn clients_only_hint_at_servers() {
-        let at = |address: &str| Member { id: None, name: None, address: address.to_owned() };
+        let at = |address: &str| FoundMember { id: None, name: None, address: address.to_owned() };
         let named =
-            Cluster::named_by_clients(&["10.0.0.1:4647", "10.0.0.1:8300", "127.0.0.1", "10.0.0.2"].map(at)).unwrap();
+            FoundCluster::named_by_clients(&["10.0.0.1:4647", "10.0.0.1:8300", "127.0.0.1", "10.0.0.2"].map(at))
+                .unwrap();
         assert_eq!(named.hinted.iter().map(|member| &member.address).collect::<Vec<_>>(), ["10.0.0.1", "10.0.0.2"]);
         assert!(named.missing.is_empty() && !named.is_complete);
-        assert!(Cluster::named_by_clients(&[at("localhost:8301")]).is_none());
+        assert!(FoundCluster::named_by_clients(&[at("localhost:8301")]).is_none());
     }
 
     #[test]
@@ -298,8 +304,8 @@ mod tests {
 
     #[test]
     fn moved_and_wiped_servers_are_not_missing() {
-        let moved = Server { addresses: vec!["10.9.9.9".to_owned()], ..server(1, &[1, 2]) };
-        let wiped = Server { id: Some("new".to_owned()), ..server(2, &[]) };
+        let moved = FoundServer { addresses: vec!["10.9.9.9".to_owned()], ..server(1, &[1, 2]) };
+        let wiped = FoundServer { id: Some("new".to_owned()), ..server(2, &[]) };
         assert_eq!(sorted(&[moved, wiped]), ["h1 h2 + "]);
     }
 
@@ -330,7 +336,7 @@ mod tests {
 
     #[test]
     fn a_copied_id_hides_no_member() {
-        let mut clone = Server { id: Some("id-2".into()), ..server(1, &[1, 2]) };
+        let mut clone = FoundServer { id: Some("id-2".into()), ..server(1, &[1, 2]) };
         clone.addresses.push("h1".into());
         clone.members[0].name = Some("h1".into());
         assert_eq!(sorted(&[clone]), ["h1 + 10.0.0.2"]);
@@ -338,7 +344,7 @@ mod tests {
 
     #[test]
     fn only_names_of_one_machine_are_merged() {
-        let on = |host: &str, machine: Option<&str>| Server {
+        let on = |host: &str, machine: Option<&str>| FoundServer {
             host: host.into(),
             machine: machine.map(Into::into),
             ..server(1, &[1])
@@ -350,8 +356,8 @@ mod tests {
 
     #[test]
     fn used_cluster_is_left_out() {
-        let sealed = |address: &str| Server { uses: vec![address.into()], ..server(1, &[1, 2]) };
-        let removed = |mut all: Vec<Server>| (remove_used(&mut all).join(" "), sorted(&all).join("; "));
+        let sealed = |address: &str| FoundServer { uses: vec![address.into()], ..server(1, &[1, 2]) };
+        let removed = |mut all: Vec<FoundServer>| (remove_used(&mut all).join(" "), sorted(&all).join("; "));
         let alone = vec![sealed("http://h7:8200"), server(2, &[1, 2]), server(7, &[])];
         assert_eq!(removed(alone), ("h7".into(), "h1 h2 + ".into()));
         let pair = vec![sealed("https://10.0.0.7:8200"), server(7, &[7, 8]), server(8, &[7, 8])];

@@ -22,12 +22,12 @@ pub(super) struct Last {
 
 /// The runbooks that one command has checked, by name.
 #[derive(Default)]
-pub struct Coverage {
+pub struct CheckCoverage {
     key: String,
     pub(super) runbooks: BTreeMap<String, Last>,
 }
 
-impl Coverage {
+impl CheckCoverage {
     /// Reads that of a command in the working directory, without the runbooks that were forgotten since.
     pub async fn read(
         journal: &Journal,

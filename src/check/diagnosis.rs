@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use futures_util::future::join_all;
 
-use super::planned::Scope;
+use super::planned::PlanningScope;
 use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
 use refloat_base::health::Health;
 use refloat_base::reason::{Reason, ReasonCode};
@@ -26,7 +26,7 @@ pub struct Diagnoser<'a> {
     pub inventory: Inventory,
     /// The files that the inventory was read from.
     pub sources: Sources,
-    pub scope: Scope<'a>,
+    pub scope: PlanningScope<'a>,
 }
 
 /// The result of surveys.
@@ -34,7 +34,7 @@ pub struct Diagnosis {
     /// The findings of each survey.
     pub findings: Vec<Findings>,
     /// The recoveries that fit, by survey: each after those that it waits for, and of each the mildest first.
-    pub fits: Vec<Fit>,
+    pub fits: Vec<FittingRecovery>,
     /// Those that fit and lack a param, and a reset after them; each with the position of its survey.
     needs_input: Vec<(usize, Rc<Recovery>, Proposed)>,
     /// For each survey, the secret params that it or a recovery needs.
@@ -63,7 +63,7 @@ pub enum NoSurvey {
 }
 
 /// The surveys of a diagnosis.
-pub enum Chosen {
+pub enum ChosenSurveys {
     /// They apply to the inventory.
     Applying(Vec<Survey>),
     /// None applies, and these can find their servers. The error is for the case that they find none.
@@ -71,7 +71,7 @@ pub enum Chosen {
 }
 
 /// The surveys of an area for the inventory, and warnings about runbooks that cannot take part.
-pub fn applicable(area: Option<&str>, diagnoser: &Diagnoser<'_>) -> (Result<Chosen, NoSurvey>, Vec<String>) {
+pub fn applicable(area: Option<&str>, diagnoser: &Diagnoser<'_>) -> (Result<ChosenSurveys, NoSurvey>, Vec<String>) {
     let params = diagnoser.scope.params;
     let (surveys, warnings) = project::surveys(match area {
         Some(area) => project::area(area),
@@ -99,8 +99,8 @@ pub fn applicable(area: Option<&str>, diagnoser: &Diagnoser<'_>) -> (Result<Chos
     }
     let none = NoSurvey::Applies(unmet.concat());
     let chosen = match (applying.is_empty(), searching.is_empty()) {
-        (false, _) => Ok(Chosen::Applying(applying)),
-        (true, false) => Ok(Chosen::Searching(searching, none)),
+        (false, _) => Ok(ChosenSurveys::Applying(applying)),
+        (true, false) => Ok(ChosenSurveys::Searching(searching, none)),
         (true, true) => Err(none),
     };
     (chosen, warnings)
@@ -156,7 +156,7 @@ pub(super) fn failure(surveyed: &Surveyed) -> Option<String> {
 }
 
 /// A recovery that fits, and has a plan.
-pub struct Fit {
+pub struct FittingRecovery {
     /// The position of its survey.
     pub survey: usize,
     survey_name: String,
@@ -217,7 +217,7 @@ impl Diagnoser<'_> {
                 Ok(Some(proposed)) => match self.plan(&recovery.file, &proposed.params) {
                     Ok(made) => {
                         let (survey_name, recovery) = (surveys[survey].name.clone(), Rc::clone(recovery));
-                        fits.push(Fit { survey, survey_name, recovery, proposed, made });
+                        fits.push(FittingRecovery { survey, survey_name, recovery, proposed, made });
                     }
                     Err(error) => {
                         let is_required =
@@ -259,7 +259,7 @@ impl Diagnoser<'_> {
     }
 }
 
-impl Fit {
+impl FittingRecovery {
     /// The recommendation, with a command for these inventories.
     pub fn recommendation(&self, inventory: &[String]) -> Recommendation {
         recommendation(&self.survey_name, &self.recovery, &self.proposed, inventory)

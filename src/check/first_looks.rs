@@ -14,7 +14,7 @@ use refloat_template::Sketch;
 use refloat_transport::Transport;
 use refloat_view::{AlertFindings, AlertVerdict};
 
-use super::planned::Planned;
+use super::planned::PlannedRunbook;
 
 /// A runbook with the params of an alert, or its findings if nothing can run.
 pub struct AlertPlan {
@@ -43,7 +43,8 @@ impl AlertPlan {
             unlooked(verdict, errors.first().map_or_else(|| why.to_string(), |error| error.message.clone()))
         });
         // nobody is there to read the commands before they run
-        let untrusted = filled.iter().find_map(|filled| Planned::new(filled.made.clone(), inputs).check_owners().err());
+        let untrusted =
+            filled.iter().find_map(|filled| PlannedRunbook::new(filled.made.clone(), inputs).check_owners().err());
         let filled = untrusted.map_or(filled, |why| Err(unlooked(AlertVerdict::Invalid, why.to_string())));
         Self { filled, errors }
     }

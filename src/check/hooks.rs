@@ -23,12 +23,12 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 const TEXT: &str = "REFLOAT_CHANGE";
 
 #[derive(Clone, Copy)]
-pub enum Hook<'a> {
+pub enum NotifyHook<'a> {
     Command(&'a str),
     Url(&'a str),
 }
 
-impl Hook<'_> {
+impl NotifyHook<'_> {
     /// The variable that holds the key of the signature.
     pub const SECRET: &'static str = "REFLOAT_WEBHOOK_SECRET";
 

@@ -1,6 +1,6 @@
 //! Checks of several runbooks, and diagnoses. Both return data and print nothing.
 //!
-//! A check goes [`Selector`] → [`Ungrouped`] → [`apply_surveys`] → [`Checker`], once for each runbook → [`Table`] → [`round`], for alerts.
+//! A check goes [`RunbookSelector`] → [`UngroupedRunbooks`] → [`apply_surveys`] → [`RunbookChecker`], once for each runbook → [`CheckTable`] → [`round`], for alerts.
 //! A diagnosis goes [`applicable`] → [`Diagnoser::search`], without groups → [`Diagnoser::diagnose`].
 
 mod alert_rules;
@@ -36,25 +36,25 @@ mod ungrouped;
 pub use alert_rules::{AlertingRules, RulesError};
 pub use alerts::{early_round, is_busy, round, urgent};
 pub use by_hand::ByHand;
-pub use checked::{Checked, document, exit, unique_names, worst};
-pub use checker::{Checker, Started};
+pub use checked::{CheckedRunbook, document, exit, unique_names, worst};
+pub use checker::{RunbookChecker, StartedCheck};
 pub use copies::copies_runbook;
-pub use coverage::Coverage;
-pub use diagnosis::{Chosen, Diagnoser, Diagnosis, Fit, NoSurvey, applicable};
+pub use coverage::CheckCoverage;
+pub use diagnosis::{ChosenSurveys, Diagnoser, Diagnosis, FittingRecovery, NoSurvey, applicable};
 pub use duties::{duties, has_inventory, name_open_fences};
 pub use failed::failed_run;
 pub use files::{has_own, is_one, runbooks};
 pub use first_looks::AlertPlan;
-pub use hooks::Hook;
+pub use hooks::NotifyHook;
 pub use invalid::InvalidRunbooks;
-pub use members::{Found, SearchError, Start, System};
-pub use next::{Offer, first_of_each, gist, offers, order};
+pub use members::{FoundSystem, SearchError, SearchResult, SearchStart};
+pub use next::{OfferedChange, first_of_each, gist, offers, order};
 pub use open_runs::open_runs;
-pub use past::Past;
-pub use planned::{Attempt, Planned, Scope, origin};
+pub use past::DiagnosisHistory;
+pub use planned::{PlanAttempt, PlannedRunbook, PlanningScope, origin};
 pub use risks::risk_exit;
-pub use select::{Occasion, Plans, Selection, Selector};
+pub use select::{CheckOccasion, RunbookPlans, RunbookSelection, RunbookSelector};
 pub use since_last::SinceLast;
 pub use surveys::apply_surveys;
-pub use table::{Dropped, Table};
-pub use ungrouped::{Servers, Ungrouped};
+pub use table::{CheckTable, DroppedRunbooks};
+pub use ungrouped::{StandInServers, UngroupedRunbooks};

@@ -8,7 +8,7 @@ use futures_util::future::join_all;
 use serde::Deserialize;
 
 use super::aliases::Aliases;
-use super::clusters::{Cluster, Member, Seen, Server, clusters, merge_twins, remove_used};
+use super::clusters::{FoundCluster, FoundMember, FoundServer, FoundService, clusters, merge_twins, remove_used};
 use super::diagnosis::{Diagnoser, failure, read, read_early};
 use refloat_exec::{self as exec, Cancel};
 use refloat_inventory::{self as inventory, Host, HostName};
@@ -22,7 +22,7 @@ use refloat_transport::hasty::Hasty;
 const MOST: usize = 200;
 
 /// The servers of one system.
-pub struct System {
+pub struct FoundSystem {
     /// The position of its survey.
     pub survey: usize,
     /// The hosts of the inventory that are its members.
@@ -38,14 +38,14 @@ pub struct System {
     /// Each host with a name, address or ID by which the cluster knows it.
     pub known_as: Vec<(String, String)>,
     /// The hosts on which it runs, each with its service.
-    pub services: Vec<(String, Seen)>,
+    pub services: Vec<(String, FoundService)>,
     /// Whether a server has told all members.
     pub is_complete: bool,
     /// Why the members may be incomplete all the same.
     pub caveat: Option<String>,
 }
 
-impl System {
+impl FoundSystem {
     /// Whether it may have members that nobody has named.
     pub fn is_short(&self) -> bool {
         !self.is_complete || self.hosts.len() + self.missing.len() < self.expected
@@ -54,8 +54,8 @@ impl System {
 
 /// The systems that were found, and why others may be missing.
 #[derive(Default)]
-pub struct Found {
-    pub systems: Vec<System>,
+pub struct SearchResult {
+    pub systems: Vec<FoundSystem>,
     pub failures: Vec<String>,
     /// The hosts that are another name of an earlier one.
     pub twins: Vec<String>,
@@ -90,7 +90,7 @@ impl SearchError {
 /// The outputs of a runbook `AREA/members`.
 #[derive(Default, Deserialize)]
 struct Outputs {
-    servers: Vec<Server>,
+    servers: Vec<FoundServer>,
     /// The hosts that were asked, and have no server.
     #[serde(default)]
     without: Vec<String>,
@@ -103,12 +103,12 @@ struct Outputs {
 #[derive(Deserialize)]
 struct Client {
     host: String,
-    servers: Vec<Member>,
+    servers: Vec<FoundMember>,
 }
 
 /// The hosts that a person has named for a search.
 #[derive(Clone, Copy)]
-pub enum Start<'a> {
+pub enum SearchStart<'a> {
     /// All hosts of an inventory. The search logs in nowhere else.
     Inventory,
     /// All but these, which the search has added. If none of them has a server, their clients lead on.
@@ -118,7 +118,7 @@ pub enum Start<'a> {
 /// A member that is on no host with a server.
 struct Absent {
     survey: usize,
-    member: Member,
+    member: FoundMember,
     is_hint: bool,
     /// Its name for ssh, and the addresses to which that leads.
     ssh_name: String,
@@ -130,7 +130,13 @@ struct Absent {
 impl Absent {
     /// Takes its name in the cluster if ssh knows it by that, since keys and settings go by names. Otherwise an alias
     /// for its address, or that address.
-    async fn of(survey: usize, member: &Member, cluster: &Cluster, like: Option<&Host>, aliases: &Aliases) -> Self {
+    async fn of(
+        survey: usize,
+        member: &FoundMember,
+        cluster: &FoundCluster,
+        like: Option<&Host>,
+        aliases: &Aliases,
+    ) -> Self {
         let leads_to = async |name: &String| {
             let mut host = exec::address(&HostName::new(name.as_str()), like);
             host.address.clone_from(name);
@@ -153,7 +159,7 @@ impl Absent {
 
     /// The one name of its machine, which another system may know by name where this one has an address.
     fn machine<'a>(&'a self, all: &'a [Self]) -> &'a String {
-        let covers = |one: &Self, Self { member: Member { address, .. }, .. }: &Self| {
+        let covers = |one: &Self, Self { member: FoundMember { address, .. }, .. }: &Self| {
             [&one.member.address, &one.ssh_name].contains(&address) || one.destination.contains(address)
         };
         let same = all.iter().filter(|other| covers(self, other) || covers(other, self));
@@ -169,9 +175,9 @@ impl Diagnoser<'_> {
         surveys: &[Survey],
         transport: Arc<dyn Transport>,
         waits: bool,
-        start: Start<'_>,
+        start: SearchStart<'_>,
         cancel: &Cancel,
-    ) -> Result<Found, SearchError> {
+    ) -> Result<SearchResult, SearchError> {
         let (mut plans, mut searched) = (Vec::new(), Vec::new());
         for survey in surveys {
             let (_, param) = survey.servers().unwrap_or_default();
@@ -190,11 +196,11 @@ impl Diagnoser<'_> {
         } else {
             read(&plans, &(Arc::new(Hasty::new(Arc::clone(&transport))) as Arc<dyn Transport>), cancel).await
         };
-        let (mut found, mut chosen, mut absent) = (Found::default(), Vec::new(), Vec::new());
-        let added = if let Start::List { added } = start { added } else { &[] };
+        let (mut found, mut chosen, mut absent) = (SearchResult::default(), Vec::new(), Vec::new());
+        let added = if let SearchStart::List { added } = start { added } else { &[] };
         let all: Vec<_> =
             read.iter().map(|surveyed| serde_json::from_value::<Outputs>(surveyed.outputs.to_json())).collect();
-        let is_from_clients = matches!(start, Start::List { .. })
+        let is_from_clients = matches!(start, SearchStart::List { .. })
             && all.iter().flatten().flat_map(|outputs| &outputs.servers).all(|server| added.contains(&server.host));
         for (survey, ((surveyed, outputs), (param, among))) in read.iter().zip(all).zip(searched).enumerate() {
             let unusable =
@@ -214,17 +220,17 @@ impl Diagnoser<'_> {
                 let params = all.iter().map(|one| format!("{param}={}", one.hosts.join(","))).collect();
                 return Err(SearchError::Several { area, params });
             }
-            let named: Vec<Member> = clients.iter().flat_map(|client| client.servers.clone()).collect();
+            let named: Vec<FoundMember> = clients.iter().flat_map(|client| client.servers.clone()).collect();
             let clients: Vec<String> = clients.into_iter().map(|client| client.host).collect();
-            if let Some(cluster) = all.pop().or_else(|| Cluster::named_by_clients(&named)) {
+            if let Some(cluster) = all.pop().or_else(|| FoundCluster::named_by_clients(&named)) {
                 let like = cluster.hosts.iter().chain(&clients).next();
                 absent.extend(self.absent(survey, &cluster, like, &*transport).await);
-                let Cluster { hosts, expected, known_as, is_complete, .. } = cluster;
+                let FoundCluster { hosts, expected, known_as, is_complete, .. } = cluster;
                 let (missing, is_hinted) = (Vec::new(), false);
                 let own = servers.iter().filter(|server| hosts.contains(&server.host));
                 let services = own.filter_map(|server| Some((server.host.clone(), server.service.clone()?))).collect();
                 chosen.push((
-                    System {
+                    FoundSystem {
                         survey,
                         hosts,
                         clients,
@@ -254,11 +260,11 @@ impl Diagnoser<'_> {
     async fn absent(
         &self,
         survey: usize,
-        cluster: &Cluster,
+        cluster: &FoundCluster,
         like: Option<&String>,
         transport: &dyn Transport,
     ) -> Vec<Absent> {
-        let members: Vec<&Member> = cluster.missing.iter().chain(&cluster.hinted).collect();
+        let members: Vec<&FoundMember> = cluster.missing.iter().chain(&cluster.hinted).collect();
         let (like, mut aliases) = (like.and_then(|name| self.inventory.host(name)), Aliases::default());
         if let Some(host) = like.filter(|_| !members.is_empty()).map(|host| exec::address(&host.name, Some(host))) {
             let link = transport.connect(&host).await.ok();
@@ -268,7 +274,7 @@ impl Diagnoser<'_> {
     }
 
     /// Looks for the absent members among the hosts on which no server was found, such as silent ones.
-    async fn place(&self, system: &mut System, absent: &[Absent], among: &[HostName], without: &[String]) {
+    async fn place(&self, system: &mut FoundSystem, absent: &[Absent], among: &[HostName], without: &[String]) {
         let own: Vec<&Absent> = absent.iter().filter(|absent| absent.survey == system.survey).collect();
         let others = among.iter().filter(|_| !own.is_empty()).filter_map(|name| self.inventory.host(name));
         let others = join_all(others.map(|host| async {

@@ -8,7 +8,7 @@ use refloat_view::{DiagnosisView, Findings};
 
 /// A change that a person can start.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Offer {
+pub enum OfferedChange {
     /// The open duties of a run on the hosts that are back.
     Duty { run: String, hosts: IndexSet<String> },
     /// A position in [`DiagnosisView::recoveries`].
@@ -17,9 +17,9 @@ pub enum Offer {
 
 /// Duties come first, since a host without its fence can do harm. Then each service's recoveries, the mildest first,
 /// unless it waits for a service that is down. `away` are the hosts without a connection.
-pub fn offers(view: &DiagnosisView, away: &[String]) -> Vec<Offer> {
+pub fn offers(view: &DiagnosisView, away: &[String]) -> Vec<OfferedChange> {
     let due: Vec<_> = view.duties.iter().filter(|duty| !away.contains(&duty.server) && !is_pause(&duty.step)).collect();
-    let duties = due.chunk_by(|one, next| one.run == next.run).map(|duties| Offer::Duty {
+    let duties = due.chunk_by(|one, next| one.run == next.run).map(|duties| OfferedChange::Duty {
         run: duties[0].run.clone(),
         hosts: duties.iter().map(|duty| duty.host.clone()).collect(),
     });
@@ -37,14 +37,15 @@ pub fn offers(view: &DiagnosisView, away: &[String]) -> Vec<Offer> {
         })
         .collect();
     recoveries.sort_unstable();
-    duties.chain(recoveries.into_iter().map(|(_, at)| Offer::Recovery(at))).collect()
+    duties.chain(recoveries.into_iter().map(|(_, at)| OfferedChange::Recovery(at))).collect()
 }
 
 /// The first recovery of each service that can begin now, as positions in [`DiagnosisView::recoveries`].
-pub fn first_of_each(view: &DiagnosisView, offers: &[Offer]) -> Vec<usize> {
+pub fn first_of_each(view: &DiagnosisView, offers: &[OfferedChange]) -> Vec<usize> {
     let mut surveys = IndexSet::new();
     let is_first = |at: &usize| view.recoveries().nth(*at).is_some_and(|one| surveys.insert(&one.survey));
-    let recoveries = offers.iter().filter_map(|offer| if let Offer::Recovery(at) = offer { Some(*at) } else { None });
+    let recoveries =
+        offers.iter().filter_map(|offer| if let OfferedChange::Recovery(at) = offer { Some(*at) } else { None });
     recoveries.filter(is_first).filter(|at| *at < view.recommended.len()).collect()
 }
 

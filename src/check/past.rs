@@ -19,7 +19,7 @@ use refloat_view::Findings;
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Default)]
-pub struct Past {
+pub struct DiagnosisHistory {
     /// The runs with open duties.
     pub owing: Vec<RunSummary>,
     pub recent: Vec<Listed>,
@@ -30,7 +30,7 @@ pub struct Past {
     location: Option<Location>,
 }
 
-impl Past {
+impl DiagnosisHistory {
     pub async fn read(location: Location) -> Result<Self, Box<dyn Error>> {
         let empty = Self { location: Some(location.clone()), ..Self::default() };
         in_time(async {

@@ -24,7 +24,7 @@ use refloat_template::Value;
 use refloat_text::built_in;
 
 /// A plan to run or check.
-pub struct Planned {
+pub struct PlannedRunbook {
     pub plan: Arc<Plan>,
     /// The files that decide what is done.
     pub files: Vec<PathBuf>,
@@ -39,7 +39,7 @@ pub struct Planned {
 
 /// The hosts and params for which runbooks are planned.
 #[derive(Clone, Copy)]
-pub struct Scope<'a> {
+pub struct PlanningScope<'a> {
     /// The files, folders or programs of the inventory.
     pub inventory: &'a [PathBuf],
     pub params: &'a Params,
@@ -48,7 +48,7 @@ pub struct Scope<'a> {
     pub read: &'a dyn Reader,
 }
 
-impl<'a> Scope<'a> {
+impl<'a> PlanningScope<'a> {
     /// The inputs of a run, with the variables and secrets of this machine.
     pub fn inputs(self, runbook: &'a Path) -> Inputs<'a> {
         let Self { inventory, params, limit, read } = self;
@@ -58,13 +58,13 @@ impl<'a> Scope<'a> {
 }
 
 /// A plan or the first error, and all findings.
-pub struct Attempt {
-    pub planned: Result<Planned, Option<Reason<String>>>,
+pub struct PlanAttempt {
+    pub planned: Result<PlannedRunbook, Option<Reason<String>>>,
     pub findings: Vec<Diagnostic>,
     pub sources: Sources,
 }
 
-impl Attempt {
+impl PlanAttempt {
     /// Makes a plan. `params` has the places of `inputs.params`.
     pub fn new(inputs: Inputs<'_>, params: &Params) -> Self {
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
@@ -75,7 +75,7 @@ impl Attempt {
         let findings = diags.into_sorted();
         let planned = match findings.iter().find(|finding| finding.severity == Severity::Error) {
             Some(error) => Err(Some(Reason { text: error.message.clone(), ..error.reason(&sources) })),
-            None => made.map(|made| Planned::new(made, inputs)).ok_or(None),
+            None => made.map(|made| PlannedRunbook::new(made, inputs)).ok_or(None),
         };
         Self { planned, findings: params.locate(findings, &mut sources), sources }
     }
@@ -97,7 +97,7 @@ impl Attempt {
     }
 }
 
-impl Planned {
+impl PlannedRunbook {
     pub(super) fn new(Made { plan, files, rehearsed }: Made, inputs: Inputs<'_>) -> Self {
         Self { origin: origin(inputs, &plan), plan, files, rehearsed, other_roles: Vec::new(), diagnosis: None }
     }

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::diagnosis::{Diagnoser, Diagnosis, Fit};
+use super::diagnosis::{Diagnoser, Diagnosis, FittingRecovery};
 use super::duties::{duties, has_inventory, name_open_fences};
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_base::health::{AdvisedRecovery, DiagnosedState, area};
@@ -71,7 +71,7 @@ impl Diagnoser<'_> {
             back.retain(|name| {
                 duties.iter().any(|duty| duty.server == *name && !refloat_base::hooks::is_pause(&duty.step))
             });
-            let fits: Vec<&Fit> = diagnosis.fits.iter().filter(|fit| fit.survey == index).collect();
+            let fits: Vec<&FittingRecovery> = diagnosis.fits.iter().filter(|fit| fit.survey == index).collect();
             let (serves, found) = (found.serves, diagnosed(&found, &fits, !fits.is_empty(), &located));
             let found = found.map(|text| Redactor::of_process().redact(text).to_string());
             journal.add_reading(Reading { unreachable, back, serves, ..Reading::new(&located, found, at) }).await?;
@@ -89,8 +89,13 @@ impl Diagnoser<'_> {
 }
 
 /// The findings in the form that is stored.
-pub(super) fn diagnosed(found: &Findings, fits: &[&Fit], proposed: bool, inventory: &[String]) -> DiagnosedState {
-    let advised = |fit: &&Fit| {
+pub(super) fn diagnosed(
+    found: &Findings,
+    fits: &[&FittingRecovery],
+    proposed: bool,
+    inventory: &[String],
+) -> DiagnosedState {
+    let advised = |fit: &&FittingRecovery| {
         let Recommendation { params, does, loses, loses_hosts, .. } = fit.recommendation(inventory);
         AdvisedRecovery { runbook: fit.recovery.book.name.value.clone(), params, does, loses, loses_hosts }
     };

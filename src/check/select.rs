@@ -5,9 +5,9 @@ use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
 use super::files;
-use super::planned::{Attempt, Planned, Scope, origin};
-use super::table::Table;
-use super::ungrouped::{Servers, Ungrouped};
+use super::planned::{PlanAttempt, PlannedRunbook, PlanningScope, origin};
+use super::table::CheckTable;
+use super::ungrouped::{StandInServers, UngroupedRunbooks};
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::exit::Exit;
 use refloat_base::span::Sources;
@@ -17,17 +17,17 @@ use refloat_runbook::Runbook;
 use refloat_view::Readiness;
 
 /// The runbook files, each with its plan or the exit code of why there is none.
-pub type Plans = Vec<(PathBuf, Result<Planned, Exit>)>;
+pub type RunbookPlans = Vec<(PathBuf, Result<PlannedRunbook, Exit>)>;
 
 /// The reason for a check. A person means the runbooks that they name; a server names all of its folder.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Occasion {
+pub enum CheckOccasion {
     Typed,
     ServerCheck,
     ServerDiagnosis,
 }
 
-impl Occasion {
+impl CheckOccasion {
     /// Whether a check may leave a runbook out if it does not apply.
     pub(super) fn may_leave_out(self, file: &PathBuf, named: &[PathBuf]) -> bool {
         !named.contains(file) || self == Self::ServerDiagnosis || (self == Self::ServerCheck && named.len() > 1)
@@ -35,33 +35,33 @@ impl Occasion {
 }
 
 /// The runbooks that apply.
-pub struct Selection {
-    pub attempts: Vec<(PathBuf, Attempt)>,
+pub struct RunbookSelection {
+    pub attempts: Vec<(PathBuf, PlanAttempt)>,
     /// Those that wait until their servers are found.
-    pub ungrouped: Ungrouped,
+    pub ungrouped: UngroupedRunbooks,
     /// A param that none of several runbooks has.
     pub unknown_param: Option<String>,
 }
 
 /// The command line of a check.
-pub struct Selector<'a> {
+pub struct RunbookSelector<'a> {
     named: &'a [PathBuf],
-    scope: Scope<'a>,
-    occasion: Occasion,
+    scope: PlanningScope<'a>,
+    occasion: CheckOccasion,
     /// Whether the params are for several runbooks.
     is_shared: bool,
     /// `None` if it is invalid, which the plans report.
     inventory: OnceCell<Option<Inventory>>,
 }
 
-impl<'a> Selector<'a> {
-    pub fn new(named: &'a [PathBuf], scope: Scope<'a>, occasion: Occasion) -> Self {
+impl<'a> RunbookSelector<'a> {
+    pub fn new(named: &'a [PathBuf], scope: PlanningScope<'a>, occasion: CheckOccasion) -> Self {
         Self { named, scope, occasion, is_shared: true, inventory: OnceCell::new() }
     }
 
     fn inventory(&self) -> Option<&Inventory> {
         let read = || {
-            let (Scope { inventory, read, .. }, diags) = (self.scope, Diagnostics::new());
+            let (PlanningScope { inventory, read, .. }, diags) = (self.scope, Diagnostics::new());
             project::inventory(inventory, read, &mut Sources::default(), &diags).filter(|_| !diags.has_errors())
         };
         self.inventory.get_or_init(read).as_ref()
@@ -76,11 +76,11 @@ impl<'a> Selector<'a> {
     fn is_asked_for(&self) -> bool {
         let names = self.named.iter().map(|one| project::runbook_name(&project::find(one, ".yaml")));
         let areas: HashSet<_> = names.map(|name| name.split('/').next().map(str::to_owned)).collect();
-        !self.named.is_empty() && (self.occasion == Occasion::Typed || areas.len() == 1)
+        !self.named.is_empty() && (self.occasion == CheckOccasion::Typed || areas.len() == 1)
     }
 
     /// Plans the runbooks that apply. Those that do not, and the invalid ones, are added to the table.
-    pub fn select(&mut self, table: &mut Table) -> Result<Selection, Vec<Diagnostic>> {
+    pub fn select(&mut self, table: &mut CheckTable) -> Result<RunbookSelection, Vec<Diagnostic>> {
         let diags = Diagnostics::new();
         let mut files = files::runbooks(self.named, self.scope.params, &diags);
         if diags.has_errors() {
@@ -89,36 +89,41 @@ impl<'a> Selector<'a> {
         self.is_shared = files.len() > 1;
         // a limit and `servers` say which hosts are meant
         let names_hosts = self.scope.limit.is_some() || self.scope.params.iter().any(|(name, _)| name == "servers");
-        let inventory = if self.occasion == Occasion::Typed && !names_hosts { self.inventory() } else { None };
-        let mut ungrouped = Ungrouped::default();
+        let inventory = if self.occasion == CheckOccasion::Typed && !names_hosts { self.inventory() } else { None };
+        let mut ungrouped = UngroupedRunbooks::default();
         if let Some(inventory) = inventory {
             let is_beside_own = self.named.is_empty() && files::has_own();
             if is_beside_own {
                 files.extend(files::of_systems(inventory, self.scope.params));
             }
-            ungrouped = Ungrouped::take(&mut files, inventory, self.is_asked_for(), is_beside_own);
+            ungrouped = UngroupedRunbooks::take(&mut files, inventory, self.is_asked_for(), is_beside_own);
             self.is_shared |= files.len() + ungrouped.len() > 1;
         }
-        let (attempts, left_out) = self.plan(files, &Servers::default(), table);
+        let (attempts, left_out) = self.plan(files, &StandInServers::default(), table);
         let others = left_out.iter().chain(ungrouped.books());
         let unknown_param = unknown_param(self.scope.params, &attempts, others).filter(|_| self.is_shared);
-        Ok(Selection { attempts, ungrouped, unknown_param })
+        Ok(RunbookSelection { attempts, ungrouped, unknown_param })
     }
 
     /// Plans the runbooks that have waited for the search.
     pub fn select_found(
         &mut self,
-        ungrouped: Ungrouped,
-        found: &Servers,
-        table: &mut Table,
-    ) -> Vec<(PathBuf, Attempt)> {
+        ungrouped: UngroupedRunbooks,
+        found: &StandInServers,
+        table: &mut CheckTable,
+    ) -> Vec<(PathBuf, PlanAttempt)> {
         let files = ungrouped.into_files(found, self.scope.params);
         self.is_shared |= files.len() > 1;
         self.plan(files, found, table).0
     }
 
     /// Also returns the runbooks that do not apply.
-    fn plan(&self, files: Vec<PathBuf>, found: &Servers, table: &mut Table) -> (Vec<(PathBuf, Attempt)>, Vec<Runbook>) {
+    fn plan(
+        &self,
+        files: Vec<PathBuf>,
+        found: &StandInServers,
+        table: &mut CheckTable,
+    ) -> (Vec<(PathBuf, PlanAttempt)>, Vec<Runbook>) {
         table.take_revisions(&files);
         let (mut attempts, mut left_out, is_asked_for) = (Vec::new(), Vec::new(), self.is_asked_for());
         for file in files {
@@ -137,9 +142,9 @@ impl<'a> Selector<'a> {
         (attempts, left_out)
     }
 
-    fn attempt(&self, file: &Path, params: &[(String, String)], table: &mut Table) -> Attempt {
+    fn attempt(&self, file: &Path, params: &[(String, String)], table: &mut CheckTable) -> PlanAttempt {
         let typed = Inputs { dry: true, shared: self.is_shared, ..self.scope.inputs(file) };
-        let mut attempt = Attempt::in_all_roles(Inputs { params, ..typed }, self.scope.params);
+        let mut attempt = PlanAttempt::in_all_roles(Inputs { params, ..typed }, self.scope.params);
         match &mut attempt.planned {
             // the origin keeps no found params, so that this check is compared with the earlier ones
             Ok(planned) => planned.origin = origin(typed, &planned.plan),
@@ -155,10 +160,11 @@ impl<'a> Selector<'a> {
 
 fn unknown_param<'a>(
     given: &[(String, String)],
-    attempts: &'a [(PathBuf, Attempt)],
+    attempts: &'a [(PathBuf, PlanAttempt)],
     others: impl Iterator<Item = &'a Runbook>,
 ) -> Option<String> {
-    let made: Option<Vec<&Planned>> = attempts.iter().map(|(_, attempt)| attempt.planned.as_ref().ok()).collect();
+    let made: Option<Vec<&PlannedRunbook>> =
+        attempts.iter().map(|(_, attempt)| attempt.planned.as_ref().ok()).collect();
     let books: Vec<&Runbook> = made?.into_iter().map(|planned| &planned.plan.runbook).chain(others).collect();
     let known = |name: &str| books.iter().any(|book| book.params.contains_key(project::param_for(book, name)));
     given.iter().map(|(name, _)| name).find(|name| !known(name)).cloned()

@@ -14,9 +14,9 @@ use refloat_report::escape;
 const PACKED: usize = 100;
 
 /// The checks by subject that are not packed, newest first. The journal is read once for all runbooks of a call.
-pub struct Earlier(HashMap<Digest, Vec<RunId>>);
+pub struct EarlierChecks(HashMap<Digest, Vec<RunId>>);
 
-impl Earlier {
+impl EarlierChecks {
     pub async fn of(journal: &Journal) -> Result<Self, JournalError> {
         let check = |opened: &Opened| (opened.mode == Mode::Check).then(|| (subject(opened), opened.run.clone()));
         let mut checks: HashMap<_, Vec<_>> = HashMap::new();

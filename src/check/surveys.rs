@@ -3,12 +3,12 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::diagnosis::{Diagnoser, Diagnosis, Fit};
-use super::planned::{Planned, Scope};
+use super::diagnosis::{Diagnoser, Diagnosis, FittingRecovery};
+use super::planned::{PlannedRunbook, PlanningScope};
 use super::readings::{diagnosed, runbooks};
-use super::select::{Occasion, Plans};
-use super::table::Table;
-use super::ungrouped::Servers;
+use super::select::{CheckOccasion, RunbookPlans};
+use super::table::CheckTable;
+use super::ungrouped::StandInServers;
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::diag::Diagnostics;
 use refloat_base::exit::Exit;
@@ -24,9 +24,9 @@ use refloat_transport::shared::Shared;
 ///
 /// A check with a limit, or with params that the survey lacks, asks about those. So it gets no survey.
 pub async fn apply_surveys(
-    (plans, table): (&mut Plans, &mut Table),
-    (named, occasion): (&[PathBuf], Occasion),
-    (scope, found): (Scope<'_>, &Servers),
+    (plans, table): (&mut RunbookPlans, &mut CheckTable),
+    (named, occasion): (&[PathBuf], CheckOccasion),
+    (scope, found): (PlanningScope<'_>, &StandInServers),
     journal: Option<&Journal>,
     transport: &Arc<Shared>,
     cancel: &Cancel,
@@ -75,10 +75,10 @@ pub async fn apply_surveys(
         let Some(index) = own.map(|fit| fit.survey).or(worst) else { continue };
         if let Some(own) = own {
             // the origin keeps no found params, so that this check is compared with the earlier ones
-            *planned = Ok(Planned::new(own.made.clone(), scope.inputs(&file)));
+            *planned = Ok(PlannedRunbook::new(own.made.clone(), scope.inputs(&file)));
         }
         if let Ok(planned) = planned {
-            let fitting: Vec<&Fit> = fits.iter().filter(|fit| fit.survey == index).collect();
+            let fitting: Vec<&FittingRecovery> = fits.iter().filter(|fit| fit.survey == index).collect();
             let found = planned.diagnosis.insert(diagnosed(&findings[index], &fitting, own.is_some(), &located));
             // every check stores this, so it stays short
             if found.state == Health::Healthy {
@@ -96,11 +96,11 @@ pub async fn apply_surveys(
 
 /// The file of a runbook with `diagnose`. On a server, one takes part even without a plan if its survey may find the
 /// params that it lacks.
-fn recovery(file: &Path, planned: &Result<Planned, Exit>, occasion: Occasion) -> Option<PathBuf> {
+fn recovery(file: &Path, planned: &Result<PlannedRunbook, Exit>, occasion: CheckOccasion) -> Option<PathBuf> {
     if let Ok(planned) = planned {
         return (!planned.plan.runbook.diagnose.is_empty()).then(|| planned.files[0].clone());
     }
-    let listed = (occasion != Occasion::Typed).then(|| Listed::read(project::find(file, ".yaml")))?;
+    let listed = (occasion != CheckOccasion::Typed).then(|| Listed::read(project::find(file, ".yaml")))?;
     let diagnoses = listed.book.as_ref().is_some_and(|book| !book.diagnose.is_empty());
     (diagnoses && listed.lacks_param(&[])).then_some(listed.file)
 }

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, HashMap};
 use std::path::{Path, PathBuf};
 
 use super::by_hand::ByHand;
-use super::checked::Checked;
-use super::coverage::{Coverage, Last};
-use super::planned::Planned;
-use super::select::Plans;
-use super::ungrouped::Servers;
+use super::checked::CheckedRunbook;
+use super::coverage::{CheckCoverage, Last};
+use super::planned::PlannedRunbook;
+use super::select::RunbookPlans;
+use super::ungrouped::StandInServers;
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::exit::Exit;
 use refloat_base::reason::ReasonCode;
@@ -22,7 +22,7 @@ use refloat_text as text;
 use refloat_view::{Readiness, ReadinessRow, ReadinessView};
 
 /// The rows of one call, each with the file of its runbook.
-pub struct Table {
+pub struct CheckTable {
     inventory: Vec<String>,
     rows: Vec<(PathBuf, ReadinessRow)>,
     /// By the file of each runbook.
@@ -31,13 +31,13 @@ pub struct Table {
 
 /// The runbooks that were checked the last time and not now, each with the reason.
 #[derive(Default)]
-pub struct Dropped {
+pub struct DroppedRunbooks {
     pub missing: Vec<(String, String)>,
     /// Those that are still there, and say why they do not apply.
     pub left_out: Vec<(String, String)>,
 }
 
-impl Table {
+impl CheckTable {
     pub fn new(inventory: &[PathBuf]) -> Self {
         let located = inventory.iter().map(|source| discovery::locate(source).display().to_string());
         Self { inventory: located.collect(), rows: Vec::new(), revisions: HashMap::new() }
@@ -62,7 +62,7 @@ impl Table {
         self.rows.iter().any(|(file, _)| *file == wanted)
     }
 
-    pub fn add_checked(&mut self, checked: &Checked) {
+    pub fn add_checked(&mut self, checked: &CheckedRunbook) {
         match &checked.state {
             Ok(state) => self.add(&checked.runbook, readiness::of_check(&Listed::of(state))),
             // it is invalid
@@ -104,8 +104,8 @@ impl Table {
     pub async fn no_longer_applying(
         &mut self,
         journal: &Journal,
-        plans: &mut Plans,
-        found: &Servers,
+        plans: &mut RunbookPlans,
+        found: &StandInServers,
     ) -> Result<Vec<(String, String)>, JournalError> {
         let made = plans.iter().filter_map(|(_, planned)| Some(&*planned.as_ref().ok()?.plan));
         let meets = |plan: &&Plan| {
@@ -131,9 +131,9 @@ impl Table {
 
     /// Compares the runbooks of this call with those of the last one, and updates `coverage`. Those that are missing become
     /// invalid, and are added to `plans`.
-    pub fn no_longer_checked(&mut self, coverage: &mut Coverage, plans: &mut Plans) -> Dropped {
-        let (mut dropped, at) = (Dropped::default(), SystemClock::default().now().into());
-        let today = |(file, planned): &(PathBuf, Result<Planned, Exit>)| {
+    pub fn no_longer_checked(&mut self, coverage: &mut CheckCoverage, plans: &mut RunbookPlans) -> DroppedRunbooks {
+        let (mut dropped, at) = (DroppedRunbooks::default(), SystemClock::default().now().into());
+        let today = |(file, planned): &(PathBuf, Result<PlannedRunbook, Exit>)| {
             let name = planned
                 .as_ref()
                 .map_or_else(|_| project::runbook_name(file), |planned| planned.plan.runbook.name.value.clone());

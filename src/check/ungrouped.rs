@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use super::diagnosis::Diagnoser;
 use super::files;
-use super::members::{Found, Start};
-use super::planned::Scope;
+use super::members::{SearchResult, SearchStart};
+use super::planned::PlanningScope;
 use refloat_base::diag::Diagnostics;
 use refloat_base::health::area;
 use refloat_base::span::Sources;
@@ -18,9 +18,9 @@ use refloat_transport::Transport;
 
 /// The hosts that stand in for groups, as values of params.
 #[derive(Default)]
-pub struct Servers(Vec<(String, String)>);
+pub struct StandInServers(Vec<(String, String)>);
 
-impl Servers {
+impl StandInServers {
     pub(super) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -41,7 +41,7 @@ impl Servers {
 
 /// The runbooks that wait for a search.
 #[derive(Default)]
-pub struct Ungrouped {
+pub struct UngroupedRunbooks {
     /// Each under the name by which it was selected.
     runbooks: Vec<(PathBuf, Runbook)>,
     /// The surveys that can find their servers.
@@ -50,7 +50,7 @@ pub struct Ungrouped {
     beside_own: Vec<Survey>,
 }
 
-impl Ungrouped {
+impl UngroupedRunbooks {
     /// Takes those runbooks out of `files` whose servers can be found. Like a diagnosis, a check searches only if the user has
     /// named the system, or if the inventory has the group of none.
     pub(super) fn take(
@@ -97,11 +97,11 @@ impl Ungrouped {
     /// Searches the hosts. `earlier` names the runbooks that were checked on this inventory before. Also returns warnings.
     pub async fn search(
         &mut self,
-        scope: Scope<'_>,
+        scope: PlanningScope<'_>,
         earlier: &[String],
         transport: Arc<dyn Transport>,
         cancel: &Cancel,
-    ) -> (Servers, Vec<String>) {
+    ) -> (StandInServers, Vec<String>) {
         let mut sources = Sources::default();
         let is_needed = !self.surveys.is_empty() || !self.beside_own.is_empty();
         let inventory =
@@ -121,20 +121,20 @@ impl Ungrouped {
         let own = self.surveys.len();
         self.surveys.append(&mut self.beside_own);
         let found = Diagnoser { inventory, sources, scope }
-            .search(&self.surveys, transport, true, Start::Inventory, cancel)
+            .search(&self.surveys, transport, true, SearchStart::Inventory, cancel)
             .await;
-        let (Found { systems, mut silent, .. }, mut warnings) = match found {
+        let (SearchResult { systems, mut silent, .. }, mut warnings) = match found {
             Ok(mut found) => {
                 let failures = std::mem::take(&mut found.failures);
                 (found, failures.into_iter().map(|why| format!("cannot look for all servers: {why}")).collect())
             }
-            Err(error) => (Found::default(), vec![error.words("check")]),
+            Err(error) => (SearchResult::default(), vec![error.words("check")]),
         };
         silent.retain(|host| !systems.iter().any(|system| system.hosts.contains(host)));
         if !silent.is_empty() {
             warnings.push(format!("cannot look for servers on {}: no answer", Vec::from_iter(silent).join(", ")));
         }
-        let mut servers = Servers::default();
+        let mut servers = StandInServers::default();
         for system in systems {
             let survey = &self.surveys[system.survey];
             if !system.missing.is_empty() {
@@ -150,7 +150,7 @@ impl Ungrouped {
     }
 
     /// The runbooks that have waited, and the built-in ones of the other systems that were found.
-    pub(super) fn into_files(self, found: &Servers, params: &[(String, String)]) -> Vec<PathBuf> {
+    pub(super) fn into_files(self, found: &StandInServers, params: &[(String, String)]) -> Vec<PathBuf> {
         let built_in = self.beside_own.iter().filter(|survey| found.has(survey));
         let built_in = built_in.flat_map(|survey| files::built_in_of(area(&survey.name), params));
         self.runbooks.iter().map(|(file, _)| file.clone()).chain(built_in).collect()

@@ -10,7 +10,7 @@ use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_base::process::withhold_from_children;
 use refloat_base::reason::ReasonCode;
-use refloat_check::Occasion;
+use refloat_check::CheckOccasion;
 use refloat_controller as controller;
 use refloat_event::RunState;
 use refloat_notify::{Handover, Server};
@@ -53,11 +53,11 @@ impl Caller {
         Some(&self.assignment.as_ref()?.label)
     }
 
-    pub fn occasion(&self) -> Occasion {
+    pub fn occasion(&self) -> CheckOccasion {
         match &self.assignment {
-            None => Occasion::Typed,
-            Some(job) if job.diagnosis => Occasion::ServerDiagnosis,
-            Some(_) => Occasion::ServerCheck,
+            None => CheckOccasion::Typed,
+            Some(job) if job.diagnosis => CheckOccasion::ServerDiagnosis,
+            Some(_) => CheckOccasion::ServerCheck,
         }
     }
 

@@ -18,7 +18,7 @@ use super::caller::Caller;
 use super::ui::help_text;
 pub use params::Params;
 use refloat_base::ids::RunId;
-use refloat_check::Scope;
+use refloat_check::PlanningScope;
 use refloat_discovery::Refresh;
 use refloat_project::Inputs;
 
@@ -105,8 +105,8 @@ impl Subject {
 }
 
 /// The scope of a command line. Dynamic inventories are asked anew.
-pub fn scope<'a>(inventory: &'a [PathBuf], params: &'a Params, limit: Option<&'a str>) -> Scope<'a> {
-    Scope { inventory, params, limit, read: &load::Interactive(Refresh::Now) }
+pub fn scope<'a>(inventory: &'a [PathBuf], params: &'a Params, limit: Option<&'a str>) -> PlanningScope<'a> {
+    PlanningScope { inventory, params, limit, read: &load::Interactive(Refresh::Now) }
 }
 
 /// A malformed value of an option that several verbs have.

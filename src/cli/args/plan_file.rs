@@ -12,7 +12,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::exit::Exit;
 use refloat_base::secret::Redactor;
 use refloat_base::span::Sources;
-use refloat_check::{self as check, Planned};
+use refloat_check::{self as check, PlannedRunbook};
 use refloat_controller as controller;
 use refloat_plan::{self as plan, Plan, PlanFile};
 use refloat_project::{self as project, Inputs};
@@ -64,7 +64,7 @@ pub fn tell(file: &Path, plan: &Plan) {
 }
 
 /// Reads a saved plan, and refuses one that is damaged or out of date. `params` may set secrets only.
-pub fn take(file: &Path, params: &[(String, String)], common: &Common) -> Result<Planned, Exit> {
+pub fn take(file: &Path, params: &[(String, String)], common: &Common) -> Result<PlannedRunbook, Exit> {
     let wrong = |why: &dyn std::fmt::Display| {
         print::error(format!("cannot use plan {}: {why}", file.display()));
         Exit::Text
@@ -91,7 +91,14 @@ pub fn take(file: &Path, params: &[(String, String)], common: &Common) -> Result
     }
     let mut files = vec![file.to_owned()];
     files.extend(plan.inventory.hosts().filter_map(|host| host.connect.ssh_config.clone()));
-    Ok(Planned { plan, files, rehearsed: Vec::new(), other_roles: Vec::new(), diagnosis: None, origin: saved.origin })
+    Ok(PlannedRunbook {
+        plan,
+        files,
+        rehearsed: Vec::new(),
+        other_roles: Vec::new(),
+        diagnosis: None,
+        origin: saved.origin,
+    })
 }
 
 /// Refuses a plan if its files would now do something else.

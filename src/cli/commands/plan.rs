@@ -4,7 +4,7 @@ use crate::args::{Common, Output, PlanArgs, load, plan_file, planned};
 use crate::ui::plan_text::text;
 use crate::ui::print;
 use refloat_base::exit::Exit;
-use refloat_check::Attempt;
+use refloat_check::PlanAttempt;
 use refloat_controller::secrets;
 use refloat_discovery::Refresh;
 use refloat_plan as plan;
@@ -21,7 +21,7 @@ pub fn run(args: &PlanArgs, common: &Common) -> Result<Exit, Exit> {
     // a server may have no cache, and its run must have the same hosts
     let refresh = if common.caller.is_server() { Refresh::Now } else { Refresh::Never };
     let inputs = Inputs { read: &load::Interactive(refresh), secrets: &unasked, ..args.subject.inputs() };
-    let plan = planned::show(Attempt::new(inputs, &args.subject.param), common)?.plan;
+    let plan = planned::show(PlanAttempt::new(inputs, &args.subject.param), common)?.plan;
     let steps = plan::preview(&plan);
     if let Some(file) = &args.out {
         plan_file::write(file, &plan, &args.subject)?;

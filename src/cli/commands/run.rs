@@ -15,7 +15,7 @@ use crate::ui::{help_text, operator, print, space};
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
-use refloat_check::{Attempt, Planned};
+use refloat_check::{PlanAttempt, PlannedRunbook};
 use refloat_controller::git::{self, Checkout};
 use refloat_event::Origin;
 use refloat_exec::{Engine, NewRun};
@@ -106,10 +106,10 @@ fn prepare(args: &RunArgs, common: &Common) -> Result<Prepared, Exit> {
     let planned = if let Some(file) = &args.plan {
         plan_file::take(file, &args.param, common)?
     } else {
-        planned::show(Attempt::new(args.subject().inputs(), &args.param), common)?
+        planned::show(PlanAttempt::new(args.subject().inputs(), &args.param), common)?
     };
     planned.check_owners().map_err(|why| print::refusal(ReasonCode::UntrustedFile, why))?;
-    let Planned { plan, origin, files, .. } = planned;
+    let PlannedRunbook { plan, origin, files, .. } = planned;
     // a saved plan may be of another commit
     let checkout = args.plan.is_none().then(|| git::checkout(&files)).flatten();
     common.caller.check_plan(&plan)?;

@@ -11,7 +11,10 @@ use crate::ui::progress::Progress;
 use crate::ui::signals::CancelHandle;
 use refloat_base::exit::Exit;
 use refloat_base::span::Sources;
-use refloat_check::{self as check, Attempt, Coverage, Occasion, Plans, Selector, Servers, Table, Ungrouped};
+use refloat_check::{
+    self as check, CheckCoverage, CheckOccasion, CheckTable, PlanAttempt, RunbookPlans, RunbookSelector,
+    StandInServers, UngroupedRunbooks,
+};
 use refloat_journal::Journal;
 use refloat_report::readiness;
 use refloat_transport::shared::Shared;
@@ -19,18 +22,18 @@ use refloat_transport::shared::Shared;
 pub(super) struct Choice<'a> {
     args: &'a CheckArgs,
     common: &'a Common,
-    selector: Selector<'a>,
-    ungrouped: Ungrouped,
+    selector: RunbookSelector<'a>,
+    ungrouped: UngroupedRunbooks,
 }
 
 impl<'a> Choice<'a> {
     pub(super) fn new(args: &'a CheckArgs, common: &'a Common) -> Self {
-        let selector = Selector::new(&args.runbooks, args.scope(), common.caller.occasion());
-        Self { args, common, selector, ungrouped: Ungrouped::default() }
+        let selector = RunbookSelector::new(&args.runbooks, args.scope(), common.caller.occasion());
+        Self { args, common, selector, ungrouped: UngroupedRunbooks::default() }
     }
 
     /// Plans the runbooks for which no host must be asked.
-    pub(super) fn plans(&mut self, table: &mut Table) -> Result<Plans, Exit> {
+    pub(super) fn plans(&mut self, table: &mut CheckTable) -> Result<RunbookPlans, Exit> {
         let selection = self
             .selector
             .select(table)
@@ -44,7 +47,7 @@ impl<'a> Choice<'a> {
     }
 
     /// Prints the findings of plans that come beside so many `others`.
-    fn shown(&self, attempts: Vec<(PathBuf, Attempt)>, others: usize) -> Plans {
+    fn shown(&self, attempts: Vec<(PathBuf, PlanAttempt)>, others: usize) -> RunbookPlans {
         let for_people = self.common.for_people();
         let show =
             if self.args.shows_steps(attempts.len() + others, self.common) { planned::show } else { planned::take };
@@ -54,14 +57,14 @@ impl<'a> Choice<'a> {
     /// Adds the runbooks whose servers it finds, runs the surveys, and compares the choice with that of the last time.
     pub(super) async fn complete(
         mut self,
-        (plans, table): (&mut Plans, &mut Table),
+        (plans, table): (&mut RunbookPlans, &mut CheckTable),
         journal: Option<&Journal>,
         transport: &Arc<Shared>,
         handle: &CancelHandle,
     ) {
         let (args, occasion) = (self.args, self.common.caller.occasion());
         let mut coverage = self.coverage(journal, table).await;
-        let mut earlier = coverage.as_ref().map(Coverage::names).unwrap_or_default();
+        let mut earlier = coverage.as_ref().map(CheckCoverage::names).unwrap_or_default();
         if let Some(journal) = journal {
             let applied = readiness::applied(journal, table.inventory(), &[]).await;
             earlier.extend(applied.inspect_err(|error| print::failure(error)).unwrap_or_default());
@@ -92,15 +95,17 @@ impl<'a> Choice<'a> {
     }
 
     /// The runbooks that the same command has checked before, if it chooses them by itself.
-    async fn coverage(&self, journal: Option<&Journal>, table: &Table) -> Option<Coverage> {
-        let chooses =
-            self.common.caller.occasion() == Occasion::Typed && self.args.limit.is_none() && !self.args.is_of_one();
+    async fn coverage(&self, journal: Option<&Journal>, table: &CheckTable) -> Option<CheckCoverage> {
+        let chooses = self.common.caller.occasion() == CheckOccasion::Typed
+            && self.args.limit.is_none()
+            && !self.args.is_of_one();
         let journal = journal.filter(|_| chooses && self.selector.knows_hosts())?;
-        let coverage = Coverage::read(journal, &self.args.runbooks, table.inventory(), self.args.scope().params).await;
+        let coverage =
+            CheckCoverage::read(journal, &self.args.runbooks, table.inventory(), self.args.scope().params).await;
         coverage.inspect_err(|error| print::failure(error)).ok()
     }
 
-    async fn search(&mut self, earlier: &[String], transport: &Arc<Shared>, handle: &CancelHandle) -> Servers {
+    async fn search(&mut self, earlier: &[String], transport: &Arc<Shared>, handle: &CancelHandle) -> StandInServers {
         let is_shown = !self.ungrouped.is_empty() && self.common.output == Output::Text;
         let progress = is_shown.then(|| Progress::show("Looking for servers"));
         let (found, warnings) =

@@ -30,7 +30,8 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_check::{
-    self as check, ByHand, Checked, Checker, InvalidRunbooks, Planned, Plans, Scope, SinceLast, Started, Table,
+    self as check, ByHand, CheckTable, CheckedRunbook, InvalidRunbooks, PlannedRunbook, PlanningScope, RunbookChecker,
+    RunbookPlans, SinceLast, StartedCheck,
 };
 use refloat_event::RunState;
 use refloat_exec::Dry;
@@ -83,7 +84,7 @@ impl CheckArgs {
         check::runbooks(&self.runbooks, &self.param, &Diagnostics::new())
     }
 
-    fn scope(&self) -> Scope<'_> {
+    fn scope(&self) -> PlanningScope<'_> {
         scope(&self.inventory, &self.param, self.limit.as_deref())
     }
 
@@ -124,7 +125,7 @@ pub fn run(args: &CheckArgs, common: &Common) -> Result<Exit, Exit> {
         return survey::run(errand, &args.runbooks, args.scope(), &args.password, common);
     }
     args.notify.can_sign()?;
-    let mut table = Table::new(&args.inventory);
+    let mut table = CheckTable::new(&args.inventory);
     let mut choice = Choice::new(args, common);
     let plans = match &args.plan {
         Some(file) => vec![(file.clone(), plan_file::take(file, &args.param, &common.for_people()))],
@@ -136,8 +137,8 @@ pub fn run(args: &CheckArgs, common: &Common) -> Result<Exit, Exit> {
 async fn check_all(
     args: &CheckArgs,
     common: &Common,
-    mut table: Table,
-    (choice, mut plans): (Choice<'_>, Plans),
+    mut table: CheckTable,
+    (choice, mut plans): (Choice<'_>, RunbookPlans),
 ) -> Result<Exit, Exit> {
     let handle = CancelHandle::new();
     let passwords = args.password.read(&handle).await?;
@@ -149,7 +150,7 @@ async fn check_all(
     let invalid = InvalidRunbooks::read(env::state(common).ok().filter(|_| args.compares()));
     let mut checker = None;
     if let Some(journal) = &journal {
-        let new = Checker::new(journal.clone(), common.caller.job(), common.caller.finished());
+        let new = RunbookChecker::new(journal.clone(), common.caller.job(), common.caller.finished());
         checker = Some(new.await.or_exit(Exit::Unreachable)?);
         space::warn(journal).await;
     }
@@ -188,7 +189,7 @@ fn journal(common: &Common) -> Option<Journal> {
     Journal::write_at(&location).map_err(|error| print::failure(&error)).ok()
 }
 
-fn summary(args: &CheckArgs, common: &Common, checked: &[Checked], table: &ReadinessView, exit: Exit) {
+fn summary(args: &CheckArgs, common: &Common, checked: &[CheckedRunbook], table: &ReadinessView, exit: Exit) {
     match common.output {
         Output::Json => print::json(&check::document(checked, table, exit)),
         // the report of one named runbook needs no table
@@ -225,7 +226,7 @@ struct Terminal<'a> {
     /// The commands of probes that ran since the last report.
     commands: Arc<AtomicU32>,
     /// None if the journal cannot be opened; the error was printed.
-    checker: Option<Checker<'a>>,
+    checker: Option<RunbookChecker<'a>>,
     invalid: InvalidRunbooks,
 }
 
@@ -233,10 +234,10 @@ impl Terminal<'_> {
     /// Checks the recoveries of an outage first, and tells the channels before it goes on.
     async fn check_each(
         &mut self,
-        plans: Plans,
+        plans: RunbookPlans,
         (channels, inventory): (Option<&Notifier>, &[String]),
-    ) -> Vec<Checked> {
-        let mut checked: Vec<Checked> = Vec::new();
+    ) -> Vec<CheckedRunbook> {
+        let mut checked: Vec<CheckedRunbook> = Vec::new();
         let (all, urgent) = (plans.len(), if channels.is_some() { check::urgent(&plans) } else { Vec::new() });
         let mut plans: Vec<_> = plans.into_iter().enumerate().collect();
         plans.sort_by_key(|(at, _)| !urgent.contains(at));
@@ -248,7 +249,7 @@ impl Terminal<'_> {
             }
             let broken = checked.last().is_some_and(|last| last.exit == Exit::Bug || last.is_left());
             checked.push(if broken || self.handle.is_cancelled() {
-                Checked::not(runbook, &planned, Exit::Cancelled, Unchecked::Ended)
+                CheckedRunbook::not(runbook, &planned, Exit::Cancelled, Unchecked::Ended)
             } else {
                 let name = planned.as_ref().map_or("", |planned| &planned.plan.runbook.name.value);
                 let is_quiet = self.common.output == Output::Text && !self.shows_steps;
@@ -261,7 +262,7 @@ impl Terminal<'_> {
         }
         let mut checked: Vec<_> = places.into_iter().zip(checked).collect();
         checked.sort_by_key(|(at, _)| *at);
-        let checked: Vec<Checked> = checked.into_iter().map(|(_, one)| one).collect();
+        let checked: Vec<CheckedRunbook> = checked.into_iter().map(|(_, one)| one).collect();
         self.transport.close().await;
         if let Err(why) = self.invalid.write() {
             print::error(format!("--since-last: {why}"));
@@ -273,7 +274,7 @@ impl Terminal<'_> {
         checked
     }
 
-    async fn check(&mut self, runbook: PathBuf, planned: Result<Planned, Exit>) -> Checked {
+    async fn check(&mut self, runbook: PathBuf, planned: Result<PlannedRunbook, Exit>) -> CheckedRunbook {
         let mut since = None;
         if let Some(change) = self.invalid.change(&runbook, planned.is_err()) {
             if self.shows_changes() {
@@ -281,27 +282,27 @@ impl Terminal<'_> {
             }
             since = Some(self.announce(change).await);
         }
-        let none = Checked::not(runbook, &planned, Exit::Unreachable, Unchecked::NotBegun);
+        let none = CheckedRunbook::not(runbook, &planned, Exit::Unreachable, Unchecked::NotBegun);
         let planned = match planned {
             Ok(planned) => planned,
-            Err(exit) => return Checked { exit, since, ..none },
+            Err(exit) => return CheckedRunbook { exit, since, ..none },
         };
         let rehearsed = planned.rehearsed.clone();
-        let Some((exit, state)) = self.dry_run(planned).await else { return Checked { rehearsed, ..none } };
+        let Some((exit, state)) = self.dry_run(planned).await else { return CheckedRunbook { rehearsed, ..none } };
         let since = if self.args.compares() && state.ready().is_some() { self.compare(&state).await } else { None };
-        Checked { exit, state: Ok(state), rehearsed, since, ..none }
+        CheckedRunbook { exit, state: Ok(state), rehearsed, since, ..none }
     }
 
     /// Makes the dry run. None if it cannot start; the error was printed.
-    async fn dry_run(&self, planned: Planned) -> Option<(Exit, RunState)> {
+    async fn dry_run(&self, planned: PlannedRunbook) -> Option<(Exit, RunState)> {
         let Shown { diff, explain } = self.args.shown;
         let detail =
             Detail { diff, explain, rehearsed: planned.rehearsed.clone(), commands: Arc::clone(&self.commands) };
         let started =
             self.checker.as_ref()?.start(planned, Dry { now: self.args.now, explain, ..Dry::default() }).await;
         let session = match started.map_err(|error| Stop::from(error).exit(runtime::no_journal)).ok()? {
-            Started::Finished(state) => return Some((check::exit(state.closed()?.1.verdict), *state)),
-            Started::New(session) => *session,
+            StartedCheck::Finished(state) => return Some((check::exit(state.closed()?.1.verdict), *state)),
+            StartedCheck::New(session) => *session,
         };
         let reporter: Box<dyn report::Reporter> = match self.common.output {
             Output::Text if self.shows_steps => Box::new(Checks::new(std::io::stdout(), print::look(), detail)),

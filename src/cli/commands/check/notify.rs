@@ -12,7 +12,7 @@ use crate::commands::notify::{ConfigArg, context, journal, send_news, warn, warn
 use crate::runtime::OrExit as _;
 use crate::ui::{print, space};
 use refloat_base::exit::Exit;
-use refloat_check::{self as check, Hook};
+use refloat_check::{self as check, NotifyHook};
 use refloat_controller as controller;
 use refloat_exec::{Cancel, CancelLevel};
 use refloat_notify::{Handover, Notifier, Round, Status, check_url, space_warnings};
@@ -45,8 +45,8 @@ impl Notify {
         self.hooks().next().is_some()
     }
 
-    fn hooks(&self) -> impl Iterator<Item = Hook<'_>> {
-        self.command.as_deref().map(Hook::Command).into_iter().chain(self.webhook.as_deref().map(Hook::Url))
+    fn hooks(&self) -> impl Iterator<Item = NotifyHook<'_>> {
+        self.command.as_deref().map(NotifyHook::Command).into_iter().chain(self.webhook.as_deref().map(NotifyHook::Url))
     }
 
     /// Whether the key of the signature is set, if it is needed. A wrong URL is reported now, and not with the first change.
@@ -54,11 +54,12 @@ impl Notify {
         if let Some(Err(why)) = self.webhook.as_deref().map(check_url) {
             print::error(format!("--webhook: {why}"));
         }
-        match (&self.webhook, controller::var(Hook::SECRET)) {
-            (Some(_), None) => {
-                Err(format!("--webhook signs its requests; set {} to a key that the receiver knows", Hook::SECRET))
-                    .or_exit(Exit::Usage)
-            }
+        match (&self.webhook, controller::var(NotifyHook::SECRET)) {
+            (Some(_), None) => Err(format!(
+                "--webhook signs its requests; set {} to a key that the receiver knows",
+                NotifyHook::SECRET
+            ))
+            .or_exit(Exit::Usage),
             _ => Ok(()),
         }
     }

@@ -11,7 +11,7 @@ use crate::ui::print;
 use crate::ui::signals::CancelHandle;
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
-use refloat_check::{Diagnoser, Scope};
+use refloat_check::{Diagnoser, PlanningScope};
 use refloat_journal::Journal;
 use refloat_serve::jobs::Errand;
 use refloat_transport::shared::Shared;
@@ -20,7 +20,7 @@ use refloat_transport::ssh::Options;
 pub fn run(
     errand: &Errand,
     files: &[PathBuf],
-    scope: Scope<'_>,
+    scope: PlanningScope<'_>,
     password: &PasswordArgs,
     common: &Common,
 ) -> Result<Exit, Exit> {

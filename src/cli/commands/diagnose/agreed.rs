@@ -5,7 +5,7 @@ use indexmap::IndexMap;
 use super::look::Look;
 use refloat_base::hooks::is_hook;
 use refloat_base::ids::RunId;
-use refloat_check::Offer;
+use refloat_check::OfferedChange;
 use refloat_runbook::Risk;
 use refloat_view::Recommendation;
 
@@ -55,14 +55,14 @@ impl Agreed {
     }
 
     /// Whether an offer needs no question. The duty of a destructive run has its own, unless it only lifts a pause.
-    pub fn covers(&self, look: &Look, offer: &Offer) -> bool {
+    pub fn covers(&self, look: &Look, offer: &OfferedChange) -> bool {
         match offer {
-            Offer::Recovery(at) => look
+            OfferedChange::Recovery(at) => look
                 .view
                 .recommended
                 .get(*at)
                 .is_some_and(|recommendation| self.recoveries.contains(&recommendation.into())),
-            Offer::Duty { run, hosts } => {
+            OfferedChange::Duty { run, hosts } => {
                 let mut duties = look.view.duties.iter().filter(|duty| duty.run == *run && hosts.contains(&duty.host));
                 let asks = duties.any(|duty| !is_hook(&duty.step));
                 let mut own = look.past.owing.iter().filter(|owing| self.runs.contains(owing.run()));
@@ -72,9 +72,9 @@ impl Agreed {
     }
 
     /// The same, and uses the agreement to a recovery up.
-    pub fn take(&mut self, look: &Look, offer: &Offer) -> bool {
+    pub fn take(&mut self, look: &Look, offer: &OfferedChange) -> bool {
         let covers = self.covers(look, offer);
-        if let Offer::Recovery(at) = offer {
+        if let OfferedChange::Recovery(at) = offer {
             self.recoveries.retain(|recovery| look.view.recommended.get(*at).is_none_or(|one| *recovery != one.into()));
         }
         covers

@@ -19,7 +19,7 @@ use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_base::exit::Exit;
 use refloat_base::health::Health;
 use refloat_base::ids::RunId;
-use refloat_check::{self as check, Diagnoser, Diagnosis, Past};
+use refloat_check::{self as check, Diagnoser, Diagnosis, DiagnosisHistory};
 use refloat_controller as controller;
 use refloat_journal::Listed;
 use refloat_project::Survey;
@@ -50,7 +50,7 @@ pub(super) struct Looker<'a> {
 pub(super) struct Look {
     pub diagnosis: Diagnosis,
     pub view: DiagnosisView,
-    pub past: Past,
+    pub past: DiagnosisHistory,
     /// The hosts without a connection.
     pub away: Vec<String>,
     /// The ID of a run that takes the connections over.
@@ -118,7 +118,8 @@ impl<'a> Looker<'a> {
     ) -> Result<Look, Exit> {
         let names: Vec<&str> = self.surveys.iter().map(|survey| survey.name.as_str()).collect();
         let progress = with_progress.then(|| Progress::show(&format!("Reading the hosts with {}", names.join(", "))));
-        let (at, past) = (SystemClock::default().now(), async { Past::read(env::location(self.common)?).await });
+        let (at, past) =
+            (SystemClock::default().now(), async { DiagnosisHistory::read(env::location(self.common)?).await });
         let (mut diagnosis, past) =
             tokio::join!(diagnoser.diagnose(&self.surveys, links.clone(), &self.handle.cancel), past);
         if self.handle.is_cancelled() {
@@ -131,7 +132,7 @@ impl<'a> Looker<'a> {
         self.search.doubt(&mut diagnosis, &links);
         let past = past.unwrap_or_else(|why| {
             diagnosis.warnings.push(format!("cannot list open duties: {why}"));
-            Past::default()
+            DiagnosisHistory::default()
         });
         // the table says that a silent host cannot be reached, and not why another one is out of reach
         diagnosis.warnings.extend(no_login(&links, is_shut_out));

@@ -24,7 +24,7 @@ use look::{Look, Looker};
 use refloat_base::exit::Exit;
 use refloat_base::health::Health;
 use refloat_base::ids::RunId;
-use refloat_check::{self as check, Chosen, Diagnoser, NoSurvey};
+use refloat_check::{self as check, ChosenSurveys, Diagnoser, NoSurvey};
 use refloat_report::escape;
 use refloat_transport::shared::Shared;
 
@@ -77,8 +77,10 @@ fn with_servers<'a>(
         let mut looker = Looker::new(args, common, handle, passwords, warnings.is_empty());
         let (run, links) = looker.connections();
         let surveys = match chosen {
-            Chosen::Applying(surveys) => Ok(surveys),
-            Chosen::Searching(surveys, none) => looker.search.servers(&mut diagnoser, surveys, &none, &links).await,
+            ChosenSurveys::Applying(surveys) => Ok(surveys),
+            ChosenSurveys::Searching(surveys, none) => {
+                looker.search.servers(&mut diagnoser, surveys, &none, &links).await
+            }
         };
         let exit = match surveys {
             Ok(surveys) => {

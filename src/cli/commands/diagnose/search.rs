@@ -18,7 +18,7 @@ use refloat_base::exit::Exit;
 use refloat_base::health::Health;
 use refloat_base::nearest::nearest;
 use refloat_base::service::{ServiceDescription, ServiceDescriptions};
-use refloat_check::{Diagnoser, Diagnosis, Found, NoSurvey, Start, System};
+use refloat_check::{Diagnoser, Diagnosis, FoundSystem, NoSurvey, SearchResult, SearchStart};
 use refloat_discovery::host_list;
 use refloat_project::{self as project, Listed, Survey};
 use refloat_report::escape;
@@ -32,7 +32,7 @@ pub struct Search<'a> {
     /// The hosts, if they come as a list and not from files.
     list: Option<String>,
     /// One for each survey that has servers.
-    systems: Vec<System>,
+    systems: Vec<FoundSystem>,
     /// The hosts of the list that the servers have named, and the user has not.
     added: Vec<String>,
     /// The hosts that are another name of an earlier one.
@@ -156,13 +156,13 @@ impl<'a> Search<'a> {
         waits: bool,
     ) -> Result<Vec<String>, Exit> {
         let progress = Progress::show("Looking for servers");
-        let start = if self.list.is_some() { Start::List { added: &self.added } } else { Start::Inventory };
+        let start = if self.list.is_some() { SearchStart::List { added: &self.added } } else { SearchStart::Inventory };
         let found = diagnoser.search(surveys, links.clone(), waits, start, &self.handle.cancel).await;
         if self.handle.is_cancelled() {
             return Err(Exit::Cancelled);
         }
         progress.erase();
-        let Found { systems, failures, twins, .. } = found.or_exit(Exit::Text)?;
+        let SearchResult { systems, failures, twins, .. } = found.or_exit(Exit::Text)?;
         let mut positions = 0..;
         surveys.retain(|_| positions.next().is_some_and(|at| systems.iter().any(|system| system.survey == at)));
         (self.systems, self.twins) = (systems, twins);
@@ -183,7 +183,7 @@ impl<'a> Search<'a> {
     /// Asks for the members that no server knows, once for all systems. Returns the list with them, if the user names some.
     async fn with_named(&mut self) -> Result<Option<String>, Exit> {
         let Some(list) = self.list.as_ref().filter(|_| terminal::is_attended(self.common)) else { return Ok(None) };
-        let is_open = |system: &&mut System| !system.is_complete && system.missing.is_empty();
+        let is_open = |system: &&mut FoundSystem| !system.is_complete && system.missing.is_empty();
         if let Some(system) = self.systems.iter_mut().find(is_open).filter(|_| !self.is_told) {
             errln!("Found {}. None of them knows all members.", escape(&system.hosts.join(", ")));
             let typed = terminal::line("Name the other servers, or type none (Enter skips): ", &self.handle).await?;

@@ -17,7 +17,7 @@ use crate::ui::terminal::{agrees, value};
 use refloat_base::exit::Exit;
 use refloat_base::health::{Health, area};
 use refloat_base::ids::RunId;
-use refloat_check::{self as check, Offer};
+use refloat_check::{self as check, OfferedChange};
 use refloat_controller as controller;
 use refloat_report::escape;
 use refloat_runbook::ValueType;
@@ -130,15 +130,18 @@ impl Sitting<'_> {
         if !offers.is_empty() && !self.may_act(look).await? {
             offers.clear();
         }
-        if offers.first().is_some_and(|offer| matches!(offer, Offer::Recovery(_)) && !self.agreed.covers(look, offer)) {
+        if offers
+            .first()
+            .is_some_and(|offer| matches!(offer, OfferedChange::Recovery(_)) && !self.agreed.covers(look, offer))
+        {
             self.offer_order(look, &offers).await?;
         }
         for offer in offers {
             self.waits = false;
             let is_agreed = self.agreed.take(look, &offer);
             let choice = match offer {
-                Offer::Duty { run, hosts } => self.offer_duty(look, run, hosts, is_agreed).await?,
-                Offer::Recovery(at) => self.offer_recovery(look, at, is_agreed).await?,
+                OfferedChange::Duty { run, hosts } => self.offer_duty(look, run, hosts, is_agreed).await?,
+                OfferedChange::Recovery(at) => self.offer_recovery(look, at, is_agreed).await?,
             };
             if let Some(choice) = choice {
                 return Ok(choice);
@@ -163,7 +166,7 @@ impl Sitting<'_> {
     }
 
     /// Shows the whole order if several services are in trouble, and asks once for the recoveries that can begin.
-    async fn offer_order(&mut self, look: &Look, offers: &[Offer]) -> Result<(), Exit> {
+    async fn offer_order(&mut self, look: &Look, offers: &[OfferedChange]) -> Result<(), Exit> {
         if look.view.surveys.iter().filter(|survey| survey.state != Health::Healthy).count() < 2 {
             return Ok(());
         }
@@ -172,7 +175,7 @@ impl Sitting<'_> {
         for (n, step) in check::order(&look.view, &firsts, &host_list(&look.away, HOSTS)).iter().enumerate() {
             errln!("  {}. {}", n + 1, escape(step));
         }
-        firsts.retain(|at| !self.agreed.covers(look, &Offer::Recovery(*at)));
+        firsts.retain(|at| !self.agreed.covers(look, &OfferedChange::Recovery(*at)));
         firsts.truncate(firsts.iter().take_while(|at| Agreed::may_cover(look, **at)).count());
         let names: Vec<&str> = firsts.iter().map(|at| look.view.recommended[*at].runbook.as_str()).collect();
         let question = format!("Start {}? A no offers them one by one.", escape(&names.join(", then ")));

@@ -14,7 +14,7 @@ use crate::commands::check::CheckArgs;
 use crate::runtime::OrExit as _;
 use crate::ui::print;
 use refloat_base::exit::Exit;
-use refloat_check::{Checked, document, exit, worst};
+use refloat_check::{CheckedRunbook, document, exit, worst};
 use refloat_event::RunState;
 use refloat_journal::Listed;
 use refloat_report::{self as report, CheckedBook, Checks, Detail, Reporter, Silent, Unchecked, escape, readiness};
@@ -115,7 +115,7 @@ async fn follow(
     }
 }
 
-fn results(job: &Job, mut states: HashMap<String, RunState>, board: Board) -> (Vec<Checked>, ReadinessView) {
+fn results(job: &Job, mut states: HashMap<String, RunState>, board: Board) -> (Vec<CheckedRunbook>, ReadinessView) {
     let is_ours = |row: &BoardRow| matches!(&job.work, Work::Check { inventory, .. } if *inventory == row.inventory);
     let known: HashMap<String, Last> =
         board.rows.into_iter().filter(is_ours).filter_map(|row| Some((row.runbook, row.last?))).collect();
@@ -130,7 +130,14 @@ fn results(job: &Job, mut states: HashMap<String, RunState>, board: Board) -> (V
         };
         if row.state != Readiness::LeftOut {
             let (runbook, state) = (PathBuf::from(name), state.ok_or(Unchecked::NotBegun));
-            checked.push(Checked { runbook, name: name.clone(), exit, state, rehearsed: Vec::new(), since: None });
+            checked.push(CheckedRunbook {
+                runbook,
+                name: name.clone(),
+                exit,
+                state,
+                rehearsed: Vec::new(),
+                since: None,
+            });
         }
         rows.push(row);
     }
