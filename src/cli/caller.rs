@@ -23,13 +23,13 @@ const GRACE: Duration = Duration::from_secs(20);
 
 /// The default is a person at a terminal.
 #[derive(Clone, Debug, Default)]
-pub struct Caller {
+pub struct CliCaller {
     /// The person for whom a server has started this process.
     pub served_for: Option<String>,
     assignment: Option<Arc<Assignment>>,
 }
 
-impl Caller {
+impl CliCaller {
     /// Reads the environment. The process of a job reports errors as JSON from here on, and ends with its server.
     pub fn of_process() -> Self {
         let json = controller::var(Assignment::VARIABLE);

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use super::args::Common;
+use super::args::CommonArgs;
 use refloat_base::crash;
 use refloat_base::ids::RunId;
 use refloat_base::process::withhold_from_children;
@@ -19,7 +19,7 @@ use refloat_transport::ssh::Options;
 pub struct NoHome;
 
 /// The folder of the journal: `--state`, else refloat in `XDG_STATE_HOME`, else in `~/.local/state`.
-pub fn state(common: &Common) -> Result<PathBuf, NoHome> {
+pub fn state(common: &CommonArgs) -> Result<PathBuf, NoHome> {
     common.state.clone().or_else(controller::user_state).ok_or(NoHome)
 }
 
@@ -28,7 +28,7 @@ pub const STORE: &str = "REFLOAT_STORE";
 
 /// Treats an empty store as unset. Steps and inventory programs inherit neither its URL, which may hold a password, nor
 /// the variables that identify this process.
-pub fn settle_store(common: &mut Common) {
+pub fn settle_store(common: &mut CommonArgs) {
     common.store.take_if(|url| url.trim().is_empty());
     for name in [STORE, "REFLOAT_TOKEN", controller::SERVED_FOR] {
         withhold_from_children(name);
@@ -36,7 +36,7 @@ pub fn settle_store(common: &mut Common) {
 }
 
 /// The journal's location: `--store`, else the state folder.
-pub fn location(common: &Common) -> Result<Location, NoHome> {
+pub fn location(common: &CommonArgs) -> Result<Location, NoHome> {
     let patience = if common.caller.is_server() { Patience::Always } else { Patience::OnceOpen };
     Ok(Location { folder: state(common)?, store: common.store.clone(), patience })
 }
@@ -63,7 +63,7 @@ pub fn machine() -> Machine {
 /// The variable that shows every event of a run, as `-v` does, but leaves the log as it is.
 pub const EVENTS: &str = "REFLOAT_EVENTS";
 
-pub fn verbosity(common: &Common) -> Verbosity {
+pub fn verbosity(common: &CommonArgs) -> Verbosity {
     let all = common.verbose > 0 || controller::var(EVENTS).is_some_and(|events| events == "all");
     if all { Verbosity::Events } else { Verbosity::Steps }
 }

@@ -15,8 +15,8 @@ use clap::FromArgMatches as _;
 use clap::error::{ContextKind, ContextValue};
 use include_dir::Dir;
 
-use args::Output;
-use caller::Caller;
+use args::OutputFormat;
+use caller::CliCaller;
 use commands::{Cli, Verb, complete, manual, remote};
 use refloat_base::exit::Exit;
 pub use ui::limits::limits;
@@ -41,7 +41,7 @@ pub fn main(version: &'static str, manual: &Dir<'_>) -> ExitCode {
     if let Some((complete::ASK, rest)) = words.split_first().map(|(first, rest)| (first.as_str(), rest)) {
         return ExitCode::from(complete::answer(rest, commands::command(version), manual).code());
     }
-    let caller = Caller::of_process();
+    let caller = CliCaller::of_process();
     let parsed = verb_groups::grouped(commands::command(version))
         .try_get_matches()
         .and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches)));
@@ -69,7 +69,7 @@ pub fn main(version: &'static str, manual: &Dir<'_>) -> ExitCode {
     };
     cli.common.caller = caller;
     env::settle_store(&mut cli.common);
-    let log_format = if let Some(Verb::Serve(args)) = &cli.verb { args.log_format } else { Output::Text };
+    let log_format = if let Some(Verb::Serve(args)) = &cli.verb { args.log_format } else { OutputFormat::Text };
     logging::init(cli.common.verbose, log_format);
     env::crash_points();
     if let Err(error) = refloat_controller::connect_timeout() {

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use futures_util::future::LocalBoxFuture;
 use tokio::runtime::Builder;
 
-use super::args::Common;
+use super::args::CommonArgs;
 use super::env;
 use super::ui::print;
 use refloat_base::exit::Exit;
@@ -15,37 +15,37 @@ use refloat_exec::EngineError;
 use refloat_journal::{Journal, JournalError, Location};
 
 /// Why the work of a verb stops.
-pub enum Stop {
+pub enum VerbStop {
     /// The reason was printed.
     Exit(Exit),
     Engine(EngineError),
 }
 
-impl From<Exit> for Stop {
+impl From<Exit> for VerbStop {
     fn from(exit: Exit) -> Self {
         Self::Exit(exit)
     }
 }
 
-impl From<EngineError> for Stop {
+impl From<EngineError> for VerbStop {
     fn from(error: EngineError) -> Self {
         Self::Engine(error)
     }
 }
 
-impl From<JournalError> for Stop {
+impl From<JournalError> for VerbStop {
     fn from(error: JournalError) -> Self {
         Self::Engine(EngineError::Journal(error))
     }
 }
 
-impl From<refloat_event::Illegal> for Stop {
+impl From<refloat_event::Illegal> for VerbStop {
     fn from(error: refloat_event::Illegal) -> Self {
         JournalError::from(error).into()
     }
 }
 
-impl Stop {
+impl VerbStop {
     /// The exit code. `print` prints an error of the journal, and chooses its code.
     pub fn exit(self, print: impl FnOnce(&JournalError) -> Exit) -> Exit {
         match self {
@@ -78,11 +78,11 @@ impl<T, E: Display> OrExit<T> for Result<T, E> {
     }
 }
 
-pub fn location(common: &Common) -> Result<Location, Exit> {
+pub fn location(common: &CommonArgs) -> Result<Location, Exit> {
     env::location(common).or_exit(Exit::Unreachable)
 }
 
-pub fn state(common: &Common) -> Result<PathBuf, Exit> {
+pub fn state(common: &CommonArgs) -> Result<PathBuf, Exit> {
     env::state(common).or_exit(Exit::Unreachable)
 }
 
@@ -103,7 +103,10 @@ pub fn not_continued(error: &JournalError) -> Exit {
 }
 
 /// Runs a verb that needs the journal and no host.
-pub fn with_journal<T>(common: &Common, work: impl AsyncFnOnce(&Location) -> Result<T, Stop>) -> Result<T, Exit> {
+pub fn with_journal<T>(
+    common: &CommonArgs,
+    work: impl AsyncFnOnce(&Location) -> Result<T, VerbStop>,
+) -> Result<T, Exit> {
     let location = location(common)?;
     block_on(work(&location))?.map_err(|stop| stop.exit(no_journal))
 }

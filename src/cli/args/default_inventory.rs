@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::{Common, Output};
+use super::{CommonArgs, OutputFormat};
 use crate::runtime::OrExit as _;
 use crate::ui::print;
 use refloat_base::diag::{Diagnostic, Diagnostics};
@@ -20,7 +20,7 @@ pub const SAVED: &str = "inventory.yaml";
 
 /// The effect of a verb on hosts. One that leads to changes takes no inventory by its name alone.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Use {
+pub enum InventoryUse {
     Reads,
     Changes,
 }
@@ -66,7 +66,7 @@ fn var(name: &str) -> Option<String> {
 }
 
 /// Prints any errors. An invalid `refloat.yaml` does not fall back to `ansible.cfg`: its key may only be misspelt.
-fn find(common: &Common) -> Result<Vec<PathBuf>, Exit> {
+fn find(common: &CommonArgs) -> Result<Vec<PathBuf>, Exit> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let named = named(&mut sources, &diags);
     if !named.is_empty() {
@@ -84,21 +84,21 @@ fn find(common: &Common) -> Result<Vec<PathBuf>, Exit> {
 }
 
 /// For a verb that cannot do without an inventory.
-pub fn require(given: &mut Vec<PathBuf>, usage: Use, common: &Common) -> Result<(), Exit> {
+pub fn require(given: &mut Vec<PathBuf>, usage: InventoryUse, common: &CommonArgs) -> Result<(), Exit> {
     fill(given, usage, &format!("no inventory; {HOW}"), common)
 }
 
 /// The same for a verb that only reads, and has another way.
-pub fn require_or(given: &mut Vec<PathBuf>, other: &str, common: &Common) -> Result<(), Exit> {
-    fill(given, Use::Reads, &format!("no inventory; {other}\nIf you have an inventory, {HOW}"), common)
+pub fn require_or(given: &mut Vec<PathBuf>, other: &str, common: &CommonArgs) -> Result<(), Exit> {
+    fill(given, InventoryUse::Reads, &format!("no inventory; {other}\nIf you have an inventory, {HOW}"), common)
 }
 
 /// For runbooks. Those that need no host but the controller get no inventory.
 pub fn require_for(
     given: &mut Vec<PathBuf>,
     runbooks: &[impl AsRef<Path>],
-    usage: Use,
-    common: &Common,
+    usage: InventoryUse,
+    common: &CommonArgs,
 ) -> Result<(), Exit> {
     let needy = || runbooks.iter().map(AsRef::as_ref).find(|file| project::needs_inventory(file));
     let Some(file) = given.is_empty().then(needy).flatten() else { return Ok(()) };
@@ -106,14 +106,14 @@ pub fn require_for(
     fill(given, usage, &format!("no inventory, and {name} needs hosts; {HOW}"), common)
 }
 
-fn fill(given: &mut Vec<PathBuf>, usage: Use, missing: &str, common: &Common) -> Result<(), Exit> {
+fn fill(given: &mut Vec<PathBuf>, usage: InventoryUse, missing: &str, common: &CommonArgs) -> Result<(), Exit> {
     if given.is_empty() {
         *given = find(common)?;
         let saved = root().unwrap_or_default().join(SAVED);
-        if given.is_empty() && usage == Use::Reads && saved.is_file() {
+        if given.is_empty() && usage == InventoryUse::Reads && saved.is_file() {
             given.push(saved);
         }
-        if !given.is_empty() && common.output != Output::Json {
+        if !given.is_empty() && common.output != OutputFormat::Json {
             let names: Vec<String> = given.iter().map(|path| escape(&path.to_string_lossy())).collect();
             errln!("Using the inventory {}.", names.join(", "));
         }

@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::{Common, Output};
+use super::{CommonArgs, OutputFormat};
 use crate::ui::{print, vault};
 use refloat_base::diag::Diagnostics;
 use refloat_base::exit::Exit;
@@ -18,9 +18,9 @@ use refloat_text::{self as text, built_in};
 pub use refloat_project::runbook;
 
 /// Reads inventories for a person, who sees notices and can type the password of a vault.
-pub struct Interactive(pub Refresh);
+pub struct InteractiveReader(pub Refresh);
 
-impl Reader for Interactive {
+impl Reader for InteractiveReader {
     fn read(&self, path: &Path, earlier: &[PathBuf]) -> io::Result<String> {
         discovery::read(path, earlier, self.0, |line| errln!("{line}"))
     }
@@ -41,11 +41,11 @@ pub fn inventory<P: AsRef<Path>>(
     sources: &mut Sources,
     diags: &Diagnostics,
 ) -> Option<Inventory> {
-    project::inventory(paths, &Interactive(refresh), sources, diags)
+    project::inventory(paths, &InteractiveReader(refresh), sources, diags)
 }
 
 /// Loads an inventory as it is now, with its texts, and prints the findings.
-pub fn fresh(paths: &[PathBuf], common: &Common) -> Result<(Inventory, Sources), Exit> {
+pub fn fresh(paths: &[PathBuf], common: &CommonArgs) -> Result<(Inventory, Sources), Exit> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let inventory = inventory(paths, Refresh::Now, &mut sources, &diags);
     let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
@@ -53,8 +53,8 @@ pub fn fresh(paths: &[PathBuf], common: &Common) -> Result<(Inventory, Sources),
 }
 
 /// Prints which file a runbook is read from, if a user might expect another one.
-pub fn tell_which(path: &Path, name: &str, common: &Common) {
-    if common.output == Output::Json {
+pub fn tell_which(path: &Path, name: &str, common: &CommonArgs) {
+    if common.output == OutputFormat::Json {
         return;
     }
     if built_in::is_below(path) {

@@ -14,9 +14,9 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 
-use super::caller::Caller;
+use super::caller::CliCaller;
 use super::ui::help_text;
-pub use params::Params;
+pub use params::ParamArgs;
 use refloat_base::ids::RunId;
 use refloat_check::PlanningScope;
 use refloat_discovery::Refresh;
@@ -25,10 +25,10 @@ use refloat_project::Inputs;
 /// The options of every verb.
 #[derive(Args, Debug, Clone)]
 #[command(next_help_heading = "Global options")]
-pub struct Common {
+pub struct CommonArgs {
     /// Output format.
-    #[arg(long, global = true, value_enum, default_value_t = Output::Text)]
-    pub output: Output,
+    #[arg(long, global = true, value_enum, default_value_t = OutputFormat::Text)]
+    pub output: OutputFormat,
     /// Folder of the journal [default: ~/.local/state/refloat].
     #[arg(long, global = true, value_name = "FOLDER", env = "REFLOAT_STATE")]
     pub state: Option<PathBuf>,
@@ -42,27 +42,27 @@ pub struct Common {
     #[arg(short, long, global = true, action = clap::ArgAction::Count)]
     pub verbose: u8,
     #[arg(skip)]
-    pub caller: Caller,
+    pub caller: CliCaller,
 }
 
-impl Common {
+impl CommonArgs {
     /// The same options with text output, for messages beside a command's one JSON document.
     pub fn for_people(&self) -> Self {
-        Self { output: Output::Text, ..self.clone() }
+        Self { output: OutputFormat::Text, ..self.clone() }
     }
 }
 
 // A comment on a value of an enum would end up in `--help`, and stretch it to three lines an option.
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Output {
+pub enum OutputFormat {
     Text,
     Json,
 }
 
 /// The formats of a report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Format {
+pub enum ReportFormat {
     Text,
     Markdown,
     Json,
@@ -70,13 +70,13 @@ pub enum Format {
 
 /// The option that stretches time limits.
 #[derive(Args, Debug, Default)]
-pub struct Patience {
+pub struct PatienceArgs {
     /// Multiply the time limits of steps by this whole number.
     #[arg(long, value_name = "FACTOR", value_parser = clap::value_parser!(u32).range(1..=1000))]
     patience: Option<u32>,
 }
 
-impl Patience {
+impl PatienceArgs {
     pub fn apply(&self) {
         self.patience.into_iter().for_each(refloat_base::patience::set);
     }
@@ -84,7 +84,7 @@ impl Patience {
 
 /// A runbook, its hosts and its params.
 #[derive(Args, Debug)]
-pub struct Subject {
+pub struct SubjectArgs {
     /// Runbook file, or a name from `refloat runbooks`.
     #[arg(value_name = "RUNBOOK")]
     pub runbook: PathBuf,
@@ -92,21 +92,21 @@ pub struct Subject {
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Vec<PathBuf>,
     #[command(flatten)]
-    pub param: Params,
+    pub param: ParamArgs,
     /// Limit the steps to these hosts, such as `web:!web-3`.
     #[arg(short, long, value_name = "SELECTOR")]
     pub limit: Option<String>,
 }
 
-impl Subject {
+impl SubjectArgs {
     pub fn inputs(&self) -> Inputs<'_> {
         scope(&self.inventory, &self.param, self.limit.as_deref()).inputs(&self.runbook)
     }
 }
 
 /// The scope of a command line. Dynamic inventories are asked anew.
-pub fn scope<'a>(inventory: &'a [PathBuf], params: &'a Params, limit: Option<&'a str>) -> PlanningScope<'a> {
-    PlanningScope { inventory, params, limit, read: &load::Interactive(Refresh::Now) }
+pub fn scope<'a>(inventory: &'a [PathBuf], params: &'a ParamArgs, limit: Option<&'a str>) -> PlanningScope<'a> {
+    PlanningScope { inventory, params, limit, read: &load::InteractiveReader(Refresh::Now) }
 }
 
 /// A malformed value of an option that several verbs have.
@@ -140,7 +140,7 @@ pub fn value_at_plan(text: &str) -> Result<(String, String), InvalidArg> {
 #[command(after_help = help_text::PLAN)]
 pub struct PlanArgs {
     #[command(flatten)]
-    pub subject: Subject,
+    pub subject: SubjectArgs,
     /// Save the plan, for `refloat run --plan`.
     #[arg(long, value_name = "FILE")]
     pub out: Option<PathBuf>,

@@ -96,9 +96,9 @@ impl Word {
 
 /// All `-p` of a command line.
 #[derive(Clone, Debug, Default)]
-pub struct Params(pub refloat_project::Params);
+pub struct ParamArgs(pub refloat_project::Params);
 
-impl std::ops::Deref for Params {
+impl std::ops::Deref for ParamArgs {
     type Target = refloat_project::Params;
 
     fn deref(&self) -> &Self::Target {
@@ -106,13 +106,13 @@ impl std::ops::Deref for Params {
     }
 }
 
-impl FromIterator<(String, String)> for Params {
+impl FromIterator<(String, String)> for ParamArgs {
     fn from_iter<I: IntoIterator<Item = (String, String)>>(pairs: I) -> Self {
         Self(pairs.into_iter().collect())
     }
 }
 
-impl Params {
+impl ParamArgs {
     /// A later word wins, but two pairs of one name are a mistake.
     fn of<'a>(words: impl IntoIterator<Item = &'a Word>) -> Result<Self, ParamError> {
         let (mut values, mut places, mut numbers) = (IndexMap::new(), IndexMap::new(), IndexMap::new());
@@ -145,7 +145,7 @@ pub fn of_secrets(arg: Arg) -> Arg {
     arg.help("Set a secret, as `NAME=VALUE`, `HOST/NAME=VALUE` or `@FILE`; repeatable")
 }
 
-impl Args for Params {
+impl Args for ParamArgs {
     fn augment_args(command: Command) -> Command {
         let arg = Arg::new(ID).short('p').long(ID).value_name("NAME=VALUE").action(ArgAction::Append);
         command.arg(arg.value_parser(Word::parse).help("Set a param, or those in `@FILE`; repeatable"))
@@ -156,7 +156,7 @@ impl Args for Params {
     }
 }
 
-impl FromArgMatches for Params {
+impl FromArgMatches for ParamArgs {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
         let params = Self::of(matches.get_many(ID).into_iter().flatten());
         params.map_err(|why| clap::Error::raw(ErrorKind::ArgumentConflict, format!("{why}\n")))

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::stored;
-use super::{Common, Output, Subject};
+use super::{CommonArgs, OutputFormat, SubjectArgs};
 use crate::runtime::OrExit as _;
 use crate::ui::{drift, print};
 use refloat_base::diag::Diagnostics;
@@ -23,7 +23,7 @@ use refloat_runbook::{Body, ValueType, Wants};
 const SHOWN: usize = 20;
 
 /// Writes a plan to a file, atomically.
-pub fn write(file: &Path, plan: &Arc<Plan>, subject: &Subject) -> Result<(), Exit> {
+pub fn write(file: &Path, plan: &Arc<Plan>, subject: &SubjectArgs) -> Result<(), Exit> {
     let shown = file.display();
     let origin = check::origin(subject.inputs(), plan);
     let bytes = PlanFile::new(plan, origin, &subject.param, &controller::var, env!("CARGO_PKG_VERSION")).bytes();
@@ -64,7 +64,7 @@ pub fn tell(file: &Path, plan: &Plan) {
 }
 
 /// Reads a saved plan, and refuses one that is damaged or out of date. `params` may set secrets only.
-pub fn take(file: &Path, params: &[(String, String)], common: &Common) -> Result<PlannedRunbook, Exit> {
+pub fn take(file: &Path, params: &[(String, String)], common: &CommonArgs) -> Result<PlannedRunbook, Exit> {
     let wrong = |why: &dyn std::fmt::Display| {
         print::error(format!("cannot use plan {}: {why}", file.display()));
         Exit::Text
@@ -83,7 +83,7 @@ pub fn take(file: &Path, params: &[(String, String)], common: &Common) -> Result
     }
     match missing {
         None => check_files(&saved, &plan, params, file, common)?,
-        Some(missing) if common.output == Output::Text => {
+        Some(missing) if common.output == OutputFormat::Text => {
             let missing = escape(missing);
             outln!("Cannot read {missing}, so the plan is used as saved, without comparing it to its files.\n");
         }
@@ -107,11 +107,11 @@ fn check_files(
     plan: &Arc<Plan>,
     params: &[(String, String)],
     file: &Path,
-    common: &Common,
+    common: &CommonArgs,
 ) -> Result<(), Exit> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let of_the_run = params.iter().filter(|(name, _)| !name.contains('/')).cloned();
-    let subject = Subject {
+    let subject = SubjectArgs {
         runbook: saved.origin.runbook.as_str().into(),
         inventory: saved.origin.inventory.iter().map(|path| path.as_str().into()).collect(),
         param: saved.params.clone().into_iter().chain(of_the_run).collect(),

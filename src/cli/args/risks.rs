@@ -2,7 +2,7 @@
 
 use clap::Args;
 
-use super::Common;
+use super::CommonArgs;
 use crate::ui::print;
 use refloat_base::exit::Exit;
 use refloat_base::health::Health;
@@ -19,7 +19,7 @@ pub struct RiskArgs {
 
 impl RiskArgs {
     /// The exit code of a check. A server shows the mistakes on its pages, and its job must not fail for them.
-    pub fn of_check(&self, exit: Exit, table: &ReadinessView, common: &Common) -> Exit {
+    pub fn of_check(&self, exit: Exit, table: &ReadinessView, common: &CommonArgs) -> Exit {
         let surveys = diagnoses(&table.runbooks).into_iter().map(|(_, found)| (found.state, &*found.risks));
         if common.caller.job().is_some() { exit } else { self.judge(exit, surveys) }
     }

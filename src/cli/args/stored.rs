@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::Common;
+use super::CommonArgs;
 use super::host_secrets::HostSecrets;
 use crate::ui::print;
 use refloat_base::diag::Diagnostics;
@@ -22,7 +22,7 @@ pub fn restore(
     digest: Digest,
     origin: Option<&Origin>,
     params: &[(String, String)],
-    common: &Common,
+    common: &CommonArgs,
 ) -> Result<Arc<Plan>, Exit> {
     let (mut of_hosts, mut params) = (HostSecrets::new(origin), params.to_vec());
     if let Ok(stored) = serde_json::from_slice::<Stored>(stored) {
@@ -49,7 +49,7 @@ pub fn restore_run(
     stored: &[u8],
     run: &RunState,
     params: &[(String, String)],
-    common: &Common,
+    common: &CommonArgs,
 ) -> Result<Arc<Plan>, Exit> {
     let plan = restore(stored, run.header().plan, run.header().origin.as_ref(), params, common)?;
     let first = run.header().origin.iter().flat_map(|origin| &origin.params).map(Redacted::as_str);

@@ -3,7 +3,7 @@
 use clap::Args;
 use serde_json::{Value, json};
 
-use crate::args::{Common, Output};
+use crate::args::{CommonArgs, OutputFormat};
 use crate::ui::{help_text, print};
 use refloat_base::exit::Exit;
 use refloat_base::nearest::nearest;
@@ -18,12 +18,12 @@ pub struct ActionsArgs {
     pub name: Option<String>,
 }
 
-pub fn run(args: &ActionsArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &ActionsArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     let all = bodies();
     let Some(name) = &args.name else {
         match common.output {
-            Output::Json => print::json(&json!({ "actions": all.iter().map(document).collect::<Vec<_>>() })),
-            Output::Text => {
+            OutputFormat::Json => print::json(&json!({ "actions": all.iter().map(document).collect::<Vec<_>>() })),
+            OutputFormat::Text => {
                 for about in &all {
                     outln!("{:11} {}", about.key, about.about);
                 }
@@ -40,8 +40,8 @@ pub fn run(args: &ActionsArgs, common: &Common) -> Result<Exit, Exit> {
         return Err(Exit::Usage);
     };
     match common.output {
-        Output::Json => print::json(&document(about)),
-        Output::Text => outln!("{}", text(about)),
+        OutputFormat::Json => print::json(&document(about)),
+        OutputFormat::Text => outln!("{}", text(about)),
     }
     Ok(Exit::Ok)
 }

@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use clap::Args;
 
-use crate::args::default_inventory::{self, Use};
-use crate::args::{Common, Output, Params, load, scope};
+use crate::args::default_inventory::{self, InventoryUse};
+use crate::args::{CommonArgs, OutputFormat, ParamArgs, load, scope};
 use crate::env;
 use crate::runtime::{self, OrExit as _};
 use crate::ui::passwords::PasswordArgs;
-use crate::ui::progress::Progress;
+use crate::ui::progress::ProgressLine;
 use crate::ui::signals::CancelHandle;
 use crate::ui::{help_text, print};
 use refloat_base::diag::Diagnostics;
@@ -64,7 +64,7 @@ struct Candidate {
     rule: AlertRule,
 }
 
-pub fn run(args: &AlertArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &AlertArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     let candidates = candidates(&args.runbook, common)?;
     if !args.rules.is_empty() {
         return compare(&args.rules, &candidates, common);
@@ -72,21 +72,21 @@ pub fn run(args: &AlertArgs, common: &Common) -> Result<Exit, Exit> {
     let labels = labels(&args.labels)?;
     let fitting: Vec<&Candidate> = candidates.iter().filter(|one| one.rule.fits(&labels)).collect();
     if fitting.is_empty() {
-        if common.output == Output::Json {
+        if common.output == OutputFormat::Json {
             print::json(&serde_json::json!(AlertReport::default()));
         }
         return Err(no_runbook(&labels, &candidates)).or_exit(Exit::Failed);
     }
     let (files, mut paths): (Vec<_>, _) = (fitting.iter().map(|one| &one.file).collect(), args.inventory.clone());
-    default_inventory::require_for(&mut paths, &files, Use::Reads, common)?;
+    default_inventory::require_for(&mut paths, &files, InventoryUse::Reads, common)?;
     let (inventory, mut sources) = match paths.as_slice() {
         [] => (Inventory::of_hosts("none", Vec::new(), &[]), Sources::default()),
         paths => load::fresh(paths, common)?,
     };
-    let no_params = Params::default();
+    let no_params = ParamArgs::default();
     let plan = |file: &PathBuf| {
         let plan = AlertPlan::new(scope(&paths, &no_params, None).inputs(file), &inventory, &labels, &mut sources);
-        if common.output == Output::Text && !plan.errors.is_empty() {
+        if common.output == OutputFormat::Text && !plan.errors.is_empty() {
             print::findings(&sources, &plan.errors, common);
         }
         plan
@@ -99,14 +99,14 @@ async fn look<'a>(
     plans: impl Iterator<Item = (AlertPlan, &'a Candidate)>,
     inventory: &[PathBuf],
     args: &AlertArgs,
-    common: &Common,
+    common: &CommonArgs,
 ) -> Result<Exit, Exit> {
     let handle = CancelHandle::quiet();
     let options = Options { passwords: args.password.read(&handle).await?, ..env::ssh_options(RunId::generate()) };
     let (links, mut all) = (Arc::new(Shared::new(options, None)), AlertReport::default());
     for (plan, candidate) in plans {
-        let is_text = common.output == Output::Text;
-        let progress = is_text.then(|| Progress::show(&format!("Looking with {}", escape(&candidate.name))));
+        let is_text = common.output == OutputFormat::Text;
+        let progress = is_text.then(|| ProgressLine::show(&format!("Looking with {}", escape(&candidate.name))));
         let found = Box::pin(plan.look(Arc::clone(&links) as _, handle.cancel.clone())).await;
         if let Some(progress) = progress {
             progress.erase();
@@ -116,14 +116,14 @@ async fn look<'a>(
         all.runbooks.push(found);
     }
     links.close().await;
-    if common.output == Output::Json {
+    if common.output == OutputFormat::Json {
         print::json(&serde_json::json!(all));
     }
     Ok(if handle.is_cancelled() { Exit::Cancelled } else { exit(&all.runbooks) })
 }
 
 /// The runbooks that have `alert`. One that cannot be read might be the one for an alert, so it is named.
-fn candidates(named: &[PathBuf], common: &Common) -> Result<Vec<Candidate>, Exit> {
+fn candidates(named: &[PathBuf], common: &CommonArgs) -> Result<Vec<Candidate>, Exit> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let files = if named.is_empty() && !project::runbooks_folder().exists() && project::libraries().is_empty() {
         Vec::new()
@@ -196,12 +196,12 @@ fn exit(all: &[AlertFindings]) -> Exit {
     }
 }
 
-fn compare(files: &[PathBuf], candidates: &[Candidate], common: &Common) -> Result<Exit, Exit> {
+fn compare(files: &[PathBuf], candidates: &[Candidate], common: &CommonArgs) -> Result<Exit, Exit> {
     let rules = AlertingRules::read(files).map_err(|why| escape(&why.to_string())).or_exit(Exit::Text)?;
     let coverage = rules.compare(&candidates.iter().map(|one| (one.name.as_str(), &one.rule)).collect::<Vec<_>>());
     match common.output {
-        Output::Json => print::json(&serde_json::json!(coverage)),
-        Output::Text => out!("{}", report::coverage_text(&coverage, print::look())),
+        OutputFormat::Json => print::json(&serde_json::json!(coverage)),
+        OutputFormat::Text => out!("{}", report::coverage_text(&coverage, print::look())),
     }
     Ok(if coverage.misfits.is_empty() { Exit::Ok } else { Exit::Failed })
 }

@@ -6,9 +6,9 @@ use clap::Args;
 use futures_util::future::join_all;
 use serde_json::json;
 
-use crate::args::{Common, Output};
+use crate::args::{CommonArgs, OutputFormat};
 use crate::runtime::{self, OrExit as _};
-use crate::ui::operator::Lines;
+use crate::ui::operator::TypedLines;
 use crate::ui::{help_text, print};
 use refloat_base::exit::Exit;
 use refloat_controller::{self as controller, login};
@@ -37,7 +37,7 @@ pub struct ApproveArgs {
     pub reason: Option<String>,
 }
 
-pub fn run(args: &ApproveArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &ApproveArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     args.reason.as_deref().map_or(Ok(()), Ballot::check_reason).or_exit(Exit::Usage)?;
     let sockets = Socket::all().map_err(|error| format!("cannot list the sockets of this machine in /proc: {error}"));
     let sockets = Vec::from_iter(sockets.or_exit(Exit::Unreachable)?);
@@ -47,7 +47,7 @@ pub fn run(args: &ApproveArgs, common: &Common) -> Result<Exit, Exit> {
     }
 }
 
-async fn list(sockets: &[Socket], common: &Common) -> Exit {
+async fn list(sockets: &[Socket], common: &CommonArgs) -> Exit {
     let replies = join_all(sockets.iter().map(|socket| socket.call(None))).await;
     let gates = sockets.iter().zip(replies).filter(|(_, reply)| !matches!(reply, Err(CallError::Gone)));
     let gates = gates.map(|(socket, reply)| {
@@ -58,11 +58,11 @@ async fn list(sockets: &[Socket], common: &Common) -> Exit {
 }
 
 /// A gate, or its run and why it cannot be read.
-pub type Gate = Result<ApprovalView, (String, String)>;
+pub type GateResult = Result<ApprovalView, (String, String)>;
 
 /// Lists the gates of a machine or a server. Hints start with `command`.
-pub fn print_gates(gates: Vec<Gate>, place: &str, command: &str, common: &Common) {
-    if common.output == Output::Json {
+pub fn print_gates(gates: Vec<GateResult>, place: &str, command: &str, common: &CommonArgs) {
+    if common.output == OutputFormat::Json {
         let rows = gates.iter().map(|gate| match gate {
             Ok(view) => json!(view),
             Err((run, why)) => json!({ "run": run, "cannot_approve": why }),
@@ -101,7 +101,7 @@ fn of_run(mut sockets: Vec<Socket>, run: &str) -> Result<Vec<Socket>, Exit> {
     }
 }
 
-async fn approve(sockets: &[Socket], args: &ApproveArgs, common: &Common) -> Result<Exit, Exit> {
+async fn approve(sockets: &[Socket], args: &ApproveArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     // the run checks this too, unless /proc hides other users' processes from it
     login::check_own_login("self", rustix::process::geteuid().as_raw()).or_exit(Exit::Refused)?;
     let (socket, waiting) = choose(sockets, args).await?;
@@ -112,8 +112,8 @@ async fn approve(sockets: &[Socket], args: &ApproveArgs, common: &Common) -> Res
 }
 
 /// Shows a gate, and takes the decision from the options or the terminal.
-pub async fn decide(waiting: &Waiting, args: &ApproveArgs, command: &str, common: &Common) -> Result<Ballot, Exit> {
-    let text = common.output == Output::Text;
+pub async fn decide(waiting: &Waiting, args: &ApproveArgs, command: &str, common: &CommonArgs) -> Result<Ballot, Exit> {
+    let text = common.output == OutputFormat::Text;
     if text {
         show(waiting);
     }
@@ -132,9 +132,9 @@ pub async fn decide(waiting: &Waiting, args: &ApproveArgs, command: &str, common
 }
 
 /// Prints the state of a gate after a vote.
-pub fn print_vote(after: &Waiting, approved: bool, common: &Common) {
+pub fn print_vote(after: &Waiting, approved: bool, common: &CommonArgs) {
     let run = escape(&after.view.run);
-    match (common.output == Output::Text, approved, after.view.missing) {
+    match (common.output == OutputFormat::Text, approved, after.view.missing) {
         (false, ..) => print::json(&json!(after)),
         (_, false, _) => outln!("Refused. Run {run} does not pass this gate."),
         (_, true, 0) => outln!("Approved. Run {run} continues."),
@@ -196,7 +196,7 @@ fn show(Waiting { view, plan }: &Waiting) {
 
 /// Asks at the terminal. `None`: the user left without a decision.
 async fn ask(reason: Option<&str>) -> Option<Ballot> {
-    let lines = Lines::here();
+    let lines = TypedLines::here();
     lines.discard().await;
     let approved = loop {
         print::tell("Type approve or refuse (Ctrl-C to decide later): ");

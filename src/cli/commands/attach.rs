@@ -4,9 +4,9 @@ use clap::Args;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 
-use crate::args::{Common, Output};
+use crate::args::{CommonArgs, OutputFormat};
 use crate::env;
-use crate::runtime::{self, Stop};
+use crate::runtime::{self, VerbStop};
 use crate::ui::{help_text, live_output, print, usual_time};
 use refloat_base::clock::SystemClock;
 use refloat_base::exit::Exit;
@@ -25,18 +25,22 @@ pub struct AttachArgs {
     pub from_now: bool,
 }
 
-pub fn run(args: &AttachArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &AttachArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     runtime::with_journal(common, async |location| watch_run(args, common, location).await)
 }
 
-async fn watch_run(args: &AttachArgs, common: &Common, location: &Location) -> Result<Exit, Stop> {
+async fn watch_run(args: &AttachArgs, common: &CommonArgs, location: &Location) -> Result<Exit, VerbStop> {
     let journal = Journal::read_at(location)?;
     let run = runtime::find_run(&journal, args.run.as_deref()).await?;
     let known = if args.from_now { Some(RunState::fold(&journal.events(&run).await?)?) } else { None };
     let events = journal.follow(&run, known.as_ref().map_or(1, |state| state.last_seq() + 1));
     let activity = watch::Sender::default();
-    let mut reporter =
-        report::for_stdout(common.output == Output::Json, env::supports_cursor(), env::verbosity(common), &activity);
+    let mut reporter = report::for_stdout(
+        common.output == OutputFormat::Json,
+        env::supports_cursor(),
+        env::verbosity(common),
+        &activity,
+    );
     let summary = if activity.is_closed() { None } else { journal.summary(&run).await.ok() };
     let _usual = summary.map(|run| usual_time::look_up(location, &run.state.header().runbook, &activity));
     let (questions, _) = watch::channel(0);

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use clap::Args;
 
-use crate::args::Common;
+use crate::args::CommonArgs;
 use crate::runtime;
 use crate::ui::{help_text, print};
 use refloat_base::exit::Exit;
@@ -38,7 +38,7 @@ pub struct NoteArgs {
 /// A live process answers within a fraction of a second.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 
-pub fn cancel(args: &CancelArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn cancel(args: &CancelArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     runtime::with_journal(common, async |location| {
         let (journal, run) = find(location, &args.run).await?;
         let reply = journal.ask(&run, &sender(), &Want::Cancel { now: args.now }, ANSWER_TIMEOUT).await?;
@@ -58,7 +58,7 @@ pub fn cancel(args: &CancelArgs, common: &Common) -> Result<Exit, Exit> {
     })
 }
 
-pub fn note(args: &NoteArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn note(args: &NoteArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     runtime::with_journal(common, async |location| {
         let (journal, run) = find(location, &args.run).await?;
         let want = Want::Note { text: args.text.join(" ") };

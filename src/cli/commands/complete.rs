@@ -7,8 +7,8 @@ use clap_complete::Shell;
 use include_dir::Dir;
 
 use super::manual;
-use crate::args::{Common, Output};
-use crate::caller::Caller;
+use crate::args::{CommonArgs, OutputFormat};
+use crate::caller::CliCaller;
 use crate::ui::help_text;
 use crate::{env, runtime};
 use refloat_base::exit::Exit;
@@ -162,8 +162,14 @@ fn runs(line: &Line<'_>) -> Option<Vec<String>> {
     let state =
         line.value(|arg| arg.get_id() == "state").map(str::to_owned).or_else(|| controller::var("REFLOAT_STATE"));
     let state = state.map(Into::into);
-    let common =
-        Common { output: Output::Text, state, store: None, server: None, verbose: 0, caller: Caller::default() };
+    let common = CommonArgs {
+        output: OutputFormat::Text,
+        state,
+        store: None,
+        server: None,
+        verbose: 0,
+        caller: CliCaller::default(),
+    };
     let journal = Journal::read_at(&env::location(&common).ok()?).ok()?;
     let filter = Filter { mode: Some(Mode::Run), limit: Some(RUNS), ..Filter::default() };
     let runs = runtime::block_on(journal.list(&filter)).ok()?.ok()?;

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use clap::Args;
 
-use crate::args::{Common, Output};
+use crate::args::{CommonArgs, OutputFormat};
 use crate::ui::{print, space};
 use crate::{env, runtime};
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
@@ -55,7 +55,7 @@ impl Finding {
     }
 }
 
-pub fn run(args: &DoctorArgs, common: &Common) -> Exit {
+pub fn run(args: &DoctorArgs, common: &CommonArgs) -> Exit {
     let mut runs = vec![ssh(), agent(), state(common), state_files(common), files(), processes()];
     runs.extend(room(common));
     runs.extend(kept(common).into_iter().flatten());
@@ -63,7 +63,7 @@ pub fn run(args: &DoctorArgs, common: &Common) -> Exit {
     let purposes = [("runbooks", runs), ("labs", labs())];
     let all = || purposes.iter().flat_map(|(purpose, findings)| findings.iter().map(move |one| (purpose, one)));
     match common.output {
-        Output::Json => {
+        OutputFormat::Json => {
             let row = |(purpose, one): (&&str, &Finding)| {
                 let (Ok(text) | Err(text)) = &one.found;
                 serde_json::json!({
@@ -73,7 +73,7 @@ pub fn run(args: &DoctorArgs, common: &Common) -> Exit {
             };
             print::json(&all().map(row).collect());
         }
-        Output::Text => print(&purposes),
+        OutputFormat::Text => print(&purposes),
     }
     if all().all(|(_, one)| one.found.is_ok() || one.is_optional) { Exit::Ok } else { Exit::Failed }
 }
@@ -122,7 +122,7 @@ fn agent() -> Finding {
     Finding::new("ssh agent", found)
 }
 
-fn state(common: &Common) -> Finding {
+fn state(common: &CommonArgs) -> Finding {
     if let Some(location) = env::location(common).ok().filter(|location| location.store.is_some()) {
         let opened = refloat_journal::Journal::read_at(&location).map_err(|error| error.to_string());
         return Finding::new("store", opened.map(|_| location.to_string()));
@@ -141,14 +141,14 @@ fn state(common: &Common) -> Finding {
 }
 
 /// A finding only if the journal is running out of space.
-fn room(common: &Common) -> Option<Finding> {
+fn room(common: &CommonArgs) -> Option<Finding> {
     let journal = refloat_journal::Journal::read_at(&env::location(common).ok()?).ok()?;
     let shortage = runtime::block_on(space::shortage(&journal)).ok()??;
     Some(Finding::new("space", Err(format!("{}. {}", shortage.what, Shortage::ADVICE))))
 }
 
 /// Finds the files that hosts keep for runs that have not ended well. No later run frees them.
-fn kept(common: &Common) -> Option<Vec<Finding>> {
+fn kept(common: &CommonArgs) -> Option<Vec<Finding>> {
     let journal = refloat_journal::Journal::read_at(&env::location(common).ok()?).ok()?;
     let findings = async {
         let runs =
@@ -165,7 +165,7 @@ fn kept(common: &Common) -> Option<Vec<Finding>> {
 }
 
 /// Checks the journal's file system, which must support locking and flushing.
-fn state_files(common: &Common) -> Finding {
+fn state_files(common: &CommonArgs) -> Finding {
     let existing = |folder: PathBuf| folder.ancestors().find(|folder| folder.exists()).map(Path::to_owned);
     let found = env::state(common).map_err(|error| error.to_string()).and_then(|folder| {
         let Some(there) = existing(std::path::absolute(&folder).unwrap_or(folder)) else {

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use clap::{ArgGroup, Args};
 
 use super::{record, runs};
-use crate::args::{Common, Output, Params, load, params, stored, value_at_plan};
-use crate::runtime::{self, Stop};
-use crate::ui::execute::{self, Answers};
+use crate::args::{CommonArgs, OutputFormat, ParamArgs, load, params, stored, value_at_plan};
+use crate::runtime::{self, VerbStop};
+use crate::ui::execute::{self, AnswerArgs};
 use crate::ui::passwords::PasswordArgs;
 use crate::ui::signals::CancelHandle;
 use crate::ui::{help_text, operator, print};
@@ -38,7 +38,7 @@ pub struct DutyArgs {
     #[arg(short, long, value_name = "FILE", requires = "run")]
     pub inventory: Vec<PathBuf>,
     #[command(flatten)]
-    pub param: Params,
+    pub param: ParamArgs,
     /// Confirm without asking, unless the runbook is destructive.
     #[arg(long)]
     pub yes: bool,
@@ -55,7 +55,7 @@ pub struct DutyArgs {
     pub password: PasswordArgs,
 }
 
-pub fn run(args: &DutyArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &DutyArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     if args.run.is_none() {
         return runs::duties(common);
     }
@@ -66,7 +66,7 @@ pub fn run(args: &DutyArgs, common: &Common) -> Result<Exit, Exit> {
 }
 
 /// Finishes the duties of a run, with the passwords that a diagnosis has asked for.
-pub async fn run_with(args: &DutyArgs, common: &Common, passwords: Option<Arc<Passwords>>) -> Result<Exit, Exit> {
+pub async fn run_with(args: &DutyArgs, common: &CommonArgs, passwords: Option<Arc<Passwords>>) -> Result<Exit, Exit> {
     let (location, run) = (runtime::location(common)?, args.run.as_deref().unwrap_or_default());
     let now = (!args.inventory.is_empty()).then(|| load::fresh(&args.inventory, common)).transpose();
     // a page cannot leave -i out, so a job goes by the stored addresses while the inventory is down
@@ -81,7 +81,7 @@ pub async fn run_with(args: &DutyArgs, common: &Common, passwords: Option<Arc<Pa
 }
 
 /// Closes duties of one run that the servers show to be done.
-pub async fn close_done(done: &[DutyView], common: &Common) -> Result<(), Box<dyn std::error::Error>> {
+pub async fn close_done(done: &[DutyView], common: &CommonArgs) -> Result<(), Box<dyn std::error::Error>> {
     let engine = Engine::open(&crate::env::location(common)?, None)?;
     let run = engine.load(&done[0].run).await?;
     let is_done = |duty: &&Duty| done.iter().any(|finished| finished.host == duty.host && finished.step == duty.step);
@@ -97,9 +97,9 @@ async fn finish_duties(
     args: &DutyArgs,
     (run, now): (&str, Option<Inventory>),
     passwords: Option<Arc<Passwords>>,
-    common: &Common,
+    common: &CommonArgs,
     location: &Location,
-) -> Result<Exit, Stop> {
+) -> Result<Exit, VerbStop> {
     let engine = Engine::open(location, common.caller.job())?;
     let run = engine.load(run).await?;
     common.caller.check_sessions(&run.state)?;
@@ -114,14 +114,14 @@ async fn finish_duties(
     if duties.extract_if(.., |duty| !owes_work && !is_hook(&duty.step)).count() > 0 {
         let line = format!("Run {id} has left no change, so it owes no work until it is resumed.");
         match common.output {
-            Output::Text => outln!("{line}"),
-            Output::Json => errln!("{line}"),
+            OutputFormat::Text => outln!("{line}"),
+            OutputFormat::Json => errln!("{line}"),
         }
     }
     // a pause stays unless it is named
     let stays: Vec<Duty> =
         duties.extract_if(.., |duty| duty.is_pause() && !args.close && !args.duties.contains(&duty.name())).collect();
-    for duty in stays.iter().filter(|_| duties.is_empty() && common.output == Output::Text) {
+    for duty in stays.iter().filter(|_| duties.is_empty() && common.output == OutputFormat::Text) {
         let name = escape(&duty.name());
         outln!("{name}: stays until the host is back in service. To lift it now: refloat duty {id} {name}");
     }
@@ -158,7 +158,7 @@ async fn finish_duties(
         reasons.extend(follow(plan, &now)?);
     }
     let reason = (!reasons.is_empty()).then(|| reasons.join("; "));
-    let answers = Answers::checked(&plan, &args.confirm, args.yes)?;
+    let answers = AnswerArgs::checked(&plan, &args.confirm, args.yes)?;
     // other answers are for the questions of the runbook
     let is_confirmed = args.confirm.iter().any(|(answer, _)| answer == "duty");
     let attended = operator::has_terminal() || is_confirmed || common.caller.job().is_some();
@@ -169,7 +169,7 @@ async fn finish_duties(
     };
     let session = engine.duty(plan, run, duties, reason.as_deref(), attended).await?;
     let (served, in_doubt) = execute::attend(session, answers, passwords, handle, common).await?;
-    if common.output == Output::Text {
+    if common.output == OutputFormat::Text {
         print(&served, &id);
     }
     Ok(if in_doubt && exit(&served) != Exit::Detached { Exit::Attention } else { exit(&served) })
@@ -190,13 +190,13 @@ fn follow(plan: &mut Plan, now: &Inventory) -> Result<Vec<String>, Exit> {
 }
 
 /// Names the runs that have replaced the wanted duties.
-fn print_replaced(run: &StoredRun, wanted: &[String], common: &Common) {
+fn print_replaced(run: &StoredRun, wanted: &[String], common: &CommonArgs) {
     for duty in run.replaced(wanted) {
         let Some(later) = duty.replaced_by() else { continue };
         let line = format!("{}: replaced by run {later}, so it is not done", escape(&duty.name()));
         match common.output {
-            Output::Text => outln!("{line}"),
-            Output::Json => errln!("{line}"),
+            OutputFormat::Text => outln!("{line}"),
+            OutputFormat::Json => errln!("{line}"),
         }
     }
 }

@@ -7,7 +7,7 @@ use std::process::Stdio;
 use clap::builder::ArgPredicate;
 use clap::{Args, Subcommand};
 
-use crate::args::Common;
+use crate::args::CommonArgs;
 use crate::env;
 use crate::ui::{help_text, print};
 use refloat_base::diag::Diagnostics;
@@ -103,7 +103,7 @@ fn kit_lines() -> String {
 }
 
 /// Runs `refloat lab`.
-pub fn run(args: &LabArgs, common: &Common) -> Exit {
+pub fn run(args: &LabArgs, common: &CommonArgs) -> Exit {
     let kit = match &args.verb {
         LabVerb::Up { kit, bare, .. } => load_kit(if *bare { "bare" } else { kit }, common),
         _ => Ok(Kit::default()),
@@ -114,7 +114,7 @@ pub fn run(args: &LabArgs, common: &Common) -> Exit {
     kit.and_then(|kit| execute(args, kit).map_err(|error| failed(&error))).err().unwrap_or(Exit::Ok)
 }
 
-fn load_kit(name: &str, common: &Common) -> Result<Kit, Exit> {
+fn load_kit(name: &str, common: &CommonArgs) -> Result<Kit, Exit> {
     let (mut sources, diags, here) = (Sources::default(), Diagnostics::new(), Path::new(built_in::ROOT));
     let name = Sp::new(name.to_owned(), Span::new(sources.add("--kit", name), 0..name.len()));
     let kit = Kit::named(&name, here, &mut sources, &diags);

@@ -36,9 +36,9 @@ mod why;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
 
-use super::args::{Common, PlanArgs, Subject, default_inventory};
+use super::args::{CommonArgs, PlanArgs, SubjectArgs, default_inventory};
 use super::ui::{help_text, print};
-use crate::args::default_inventory::Use;
+use crate::args::default_inventory::InventoryUse;
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::exit::Exit;
 use refloat_base::span::Sources;
@@ -50,7 +50,7 @@ pub struct Cli {
     #[command(subcommand)]
     pub verb: Option<Verb>,
     #[command(flatten)]
-    pub common: Common,
+    pub common: CommonArgs,
 }
 
 pub fn command(version: &'static str) -> clap::Command {
@@ -132,7 +132,7 @@ pub enum Verb {
 impl Verb {
     /// Refuses a verb that takes all runbooks if a library is missing or clashes. One that names a runbook only warns: in an
     /// outage, that runbook may be all that is needed.
-    pub fn find_libraries(&self, common: &Common) -> Result<(), Exit> {
+    pub fn find_libraries(&self, common: &CommonArgs) -> Result<(), Exit> {
         let takes_all = match self {
             Self::Runbooks(args) => args.what.is_none(),
             Self::Bundle(_) => true,
@@ -158,18 +158,18 @@ impl Verb {
     }
 
     /// Fills in a missing `-i`. A server finds its inventories itself, since it follows its settings.
-    pub fn find_inventory(&mut self, common: &Common) -> Result<(), Exit> {
+    pub fn find_inventory(&mut self, common: &CommonArgs) -> Result<(), Exit> {
         match self {
-            Self::Hosts(args) => default_inventory::require(&mut args.inventory, Use::Reads, common),
-            Self::Bundle(args) => default_inventory::require(&mut args.inventory, Use::Changes, common),
+            Self::Hosts(args) => default_inventory::require(&mut args.inventory, InventoryUse::Reads, common),
+            Self::Bundle(args) => default_inventory::require(&mut args.inventory, InventoryUse::Changes, common),
             Self::Diagnose(args) => args.find_inventory(common),
-            Self::Plan(PlanArgs { subject: Subject { inventory, runbook, .. }, .. })
+            Self::Plan(PlanArgs { subject: SubjectArgs { inventory, runbook, .. }, .. })
             | Self::Run(run::RunArgs { inventory, runbook: Some(runbook), .. }) => {
-                default_inventory::require_for(inventory, &[runbook], Use::Changes, common)
+                default_inventory::require_for(inventory, &[runbook], InventoryUse::Changes, common)
             }
             Self::Check(args) if args.inventory.is_empty() && args.plan.is_none() => {
                 let runbooks = args.files();
-                default_inventory::require_for(&mut args.inventory, &runbooks, Use::Reads, common)?;
+                default_inventory::require_for(&mut args.inventory, &runbooks, InventoryUse::Reads, common)?;
                 if args.inventory.is_empty() && args.runbooks.is_empty() {
                     // the built-in runbooks may apply to it
                     args.inventory = default_inventory::of_project();
@@ -188,7 +188,7 @@ impl Verb {
     }
 
     /// Runs the verb. An `Err` is an exit code too, whose reason is already printed.
-    pub fn run(&self, common: &Common, version: &'static str) -> Result<Exit, Exit> {
+    pub fn run(&self, common: &CommonArgs, version: &'static str) -> Result<Exit, Exit> {
         match self {
             Self::Diagnose(args) => diagnose::run(args, common),
             Self::Alert(args) => alert::run(args, common),

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use serde_json::json;
 
-use crate::args::{Common, Output};
+use crate::args::{CommonArgs, OutputFormat};
 use crate::env;
 use crate::runtime::{self, OrExit as _};
 use crate::ui::{help_text, print};
@@ -46,7 +46,7 @@ pub struct ConfigArg {
 
 impl ConfigArg {
     /// Loads the usable channels, if any. Prints the file's errors, and returns their exit code.
-    pub fn notifier(&self, common: &Common) -> (Option<Notifier>, Exit) {
+    pub fn notifier(&self, common: &CommonArgs) -> (Option<Notifier>, Exit) {
         let Some(file) = self.config.clone().or_else(project::config) else { return (None, Exit::Ok) };
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
         let config = read(&file, &mut sources, &diags);
@@ -76,13 +76,13 @@ pub fn read(file: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<C
     Config::parse(project::read(file, sources, diags)?, sources, diags)
 }
 
-pub fn run(args: &NotifyArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &NotifyArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     let none = "no channels are set; add one to refloat.yaml, as `refloat notify --help` shows";
     // standard output gets one JSON document: the deliveries
     let (mut notifier, settings) = match args.config.notifier(&common.for_people()) {
         (notifier, Exit::Ok) => (notifier.ok_or(none).or_exit(Exit::Text)?, Exit::Ok),
         (Some(notifier), exit) => (notifier, exit),
-        (None, exit) if common.output == Output::Text => return Err(exit),
+        (None, exit) if common.output == OutputFormat::Text => return Err(exit),
         // without a usable channel, the diagnostics are that document
         (None, _) => return Err(args.config.notifier(common).1),
     };
@@ -97,7 +97,7 @@ pub fn run(args: &NotifyArgs, common: &Common) -> Result<Exit, Exit> {
     if !args.channels.is_empty() {
         notifier.keep(&args.channels);
     }
-    if common.output == Output::Text {
+    if common.output == OutputFormat::Text {
         errln!("Sending to {}", escape(&notifier.names().collect::<Vec<_>>().join(", ")));
     }
     let deliveries = if args.test {
@@ -115,7 +115,7 @@ pub fn run(args: &NotifyArgs, common: &Common) -> Result<Exit, Exit> {
 }
 
 /// Notifies the channels of `refloat.yaml` of a run's changes after `since`. A server does this for its jobs.
-pub async fn tell_of_run(row: Listed, since: Timestamp, common: &Common) {
+pub async fn tell_of_run(row: Listed, since: Timestamp, common: &CommonArgs) {
     if common.caller.job().is_some() || row.kind() != "run" {
         return;
     }
@@ -167,12 +167,12 @@ pub fn warn_of_all(deliveries: &[(&str, Delivery)]) {
 }
 
 /// The journal, which has the outboxes.
-pub fn journal(common: &Common) -> Result<Journal, Box<dyn std::error::Error>> {
+pub fn journal(common: &CommonArgs) -> Result<Journal, Box<dyn std::error::Error>> {
     Ok(Journal::write_at(&env::location(common)?)?)
 }
 
-fn show(deliveries: &[(&str, Delivery)], common: &Common) {
-    if common.output == Output::Json {
+fn show(deliveries: &[(&str, Delivery)], common: &CommonArgs) {
+    if common.output == OutputFormat::Json {
         let each = deliveries.iter().map(|(name, one)| {
             let error = one.failure.as_ref().map(ToString::to_string);
             json!({ "name": name, "sent": one.sent, "waiting": one.waiting, "error": error })

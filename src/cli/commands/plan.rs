@@ -1,6 +1,6 @@
 //! `refloat plan`: shows the hosts and rendered commands of a run, offline.
 
-use crate::args::{Common, Output, PlanArgs, load, plan_file, planned};
+use crate::args::{CommonArgs, OutputFormat, PlanArgs, load, plan_file, planned};
 use crate::ui::plan_text::text;
 use crate::ui::print;
 use refloat_base::exit::Exit;
@@ -12,7 +12,7 @@ use refloat_project::Inputs;
 use refloat_report::stages_text;
 use refloat_runbook::SecretFrom;
 
-pub fn run(args: &PlanArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &PlanArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     // a preview needs no secret from a command
     let unasked = |from: &SecretFrom| match from {
         SecretFrom::Command(_) => Ok(None),
@@ -20,23 +20,23 @@ pub fn run(args: &PlanArgs, common: &Common) -> Result<Exit, Exit> {
     };
     // a server may have no cache, and its run must have the same hosts
     let refresh = if common.caller.is_server() { Refresh::Now } else { Refresh::Never };
-    let inputs = Inputs { read: &load::Interactive(refresh), secrets: &unasked, ..args.subject.inputs() };
+    let inputs = Inputs { read: &load::InteractiveReader(refresh), secrets: &unasked, ..args.subject.inputs() };
     let plan = planned::show(PlanAttempt::new(inputs, &args.subject.param), common)?.plan;
     let steps = plan::preview(&plan);
     if let Some(file) = &args.out {
         plan_file::write(file, &plan, &args.subject)?;
     }
     match common.output {
-        Output::Json => print::json(&serde_json::json!(plan::outline(&plan, steps))),
-        Output::Text if args.full || plan.runbook.stages().is_empty() => out!("{}", text(&plan, &steps)),
-        Output::Text => out!(
+        OutputFormat::Json => print::json(&serde_json::json!(plan::outline(&plan, steps))),
+        OutputFormat::Text if args.full || plan.runbook.stages().is_empty() => out!("{}", text(&plan, &steps)),
+        OutputFormat::Text => out!(
             "{}{}",
             text(&plan, &[]),
             plan.redactor()
                 .redact(stages_text(&plan::procedure(&plan.runbook, &plan::preview_for_review(&plan)), true))
         ),
     }
-    if let (Some(file), Output::Text) = (&args.out, common.output) {
+    if let (Some(file), OutputFormat::Text) = (&args.out, common.output) {
         plan_file::tell(file, &plan);
     }
     Ok(Exit::Ok)

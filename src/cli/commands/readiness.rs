@@ -5,7 +5,7 @@ use std::time::Duration;
 use clap::Args;
 
 use super::runs::filter;
-use crate::args::{Common, Output};
+use crate::args::{CommonArgs, OutputFormat};
 use crate::runtime;
 use crate::ui::{help_text, print};
 use refloat_base::clock::{Clock as _, SystemClock};
@@ -29,7 +29,7 @@ pub struct ReadinessArgs {
     forget: bool,
 }
 
-pub fn run(args: &ReadinessArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &ReadinessArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     runtime::with_journal(common, async |location| {
         let now = SystemClock::default().now().into();
         let mut rows = match Journal::read_at(location) {
@@ -51,11 +51,11 @@ pub fn run(args: &ReadinessArgs, common: &Common) -> Result<Exit, Exit> {
         }
         let view = ReadinessView::new(now, rows);
         match common.output {
-            Output::Json => print::json(&serde_json::json!(view)),
-            Output::Text if view.runbooks.is_empty() => {
+            OutputFormat::Json => print::json(&serde_json::json!(view)),
+            OutputFormat::Text if view.runbooks.is_empty() => {
                 outln!("No checks yet in {}. Make one: refloat check -i INVENTORY", escape(&location.to_string()));
             }
-            Output::Text => out!("{}", readiness_text(&view, print::look())),
+            OutputFormat::Text => out!("{}", readiness_text(&view, print::look())),
         }
         Ok(if view.ready { Exit::Ok } else { Exit::Failed })
     })

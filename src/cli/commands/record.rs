@@ -5,7 +5,7 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 
 use super::duty::DutyArgs;
-use crate::args::{Common, load};
+use crate::args::{CommonArgs, load};
 use crate::env;
 use crate::runtime::{self, OrExit as _};
 use crate::ui::print;
@@ -21,7 +21,7 @@ use refloat_transport::Transport as _;
 use refloat_transport::shared::Shared;
 use refloat_transport::ssh::Options;
 
-pub async fn close(args: &DutyArgs, common: &Common) -> Result<Exit, Exit> {
+pub async fn close(args: &DutyArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     let (name, reason) = (args.run.as_deref().unwrap_or_default(), args.reason.as_deref().unwrap_or_default());
     if reason.trim().is_empty() {
         return Err("--reason is empty; say why nothing is left to do").or_exit(Exit::Usage);

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use clap::Args;
 
-use crate::args::{Common, Output, Params, Patience, owner, params, stored, value_at_plan};
-use crate::commands::diagnose::Recovered;
-use crate::runtime::{self, Stop};
-use crate::ui::execute::{self, Answers};
+use crate::args::{CommonArgs, OutputFormat, ParamArgs, PatienceArgs, owner, params, stored, value_at_plan};
+use crate::commands::diagnose::RecoveredCluster;
+use crate::runtime::{self, VerbStop};
+use crate::ui::execute::{self, AnswerArgs};
 use crate::ui::passwords::PasswordArgs;
 use crate::ui::signals::CancelHandle;
 use crate::ui::{drift, help_text, operator, print, terminal};
@@ -35,7 +35,7 @@ pub struct ResumeArgs {
     #[arg(long, value_name = "UNIT=OUTCOME", value_parser = unit_and_outcome)]
     pub mark: Vec<(String, Mark)>,
     #[command(flatten)]
-    pub param: Params,
+    pub param: ParamArgs,
     /// Ask before each change.
     #[arg(long)]
     pub step: bool,
@@ -52,7 +52,7 @@ pub struct ResumeArgs {
     #[arg(long, value_name = "TEXT")]
     pub reason: Option<String>,
     #[command(flatten)]
-    pub patience: Patience,
+    pub patience: PatienceArgs,
     #[command(flatten)]
     pub password: PasswordArgs,
 }
@@ -65,14 +65,14 @@ fn unit_and_outcome(text: &str) -> Result<(String, Mark), String> {
     }
 }
 
-pub fn run(args: &ResumeArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &ResumeArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     args.patience.apply();
     operator::can_ask(args.step)?;
     runtime::block_on_hosts(run_with(args, common, None))?
 }
 
 /// The same with the passwords that a diagnosis has asked for.
-pub async fn run_with(args: &ResumeArgs, common: &Common, passwords: Option<Arc<Passwords>>) -> Result<Exit, Exit> {
+pub async fn run_with(args: &ResumeArgs, common: &CommonArgs, passwords: Option<Arc<Passwords>>) -> Result<Exit, Exit> {
     let location = runtime::location(common)?;
     Box::pin(resume_run(args, passwords, common, &location)).await.map_err(|stop| stop.exit(runtime::not_continued))
 }
@@ -80,9 +80,9 @@ pub async fn run_with(args: &ResumeArgs, common: &Common, passwords: Option<Arc<
 async fn resume_run(
     args: &ResumeArgs,
     passwords: Option<Arc<Passwords>>,
-    common: &Common,
+    common: &CommonArgs,
     location: &Location,
-) -> Result<Exit, Stop> {
+) -> Result<Exit, VerbStop> {
     let handle = CancelHandle::new();
     let engine = Engine::open(location, common.caller.job())?;
     let (run, found) = engine.load_resumable(args.run.as_deref()).await?;
@@ -97,7 +97,7 @@ async fn resume_run(
             return Ok(Exit::Refused);
         }
     }
-    if args.run.is_none() && common.output == Output::Text {
+    if args.run.is_none() && common.output == OutputFormat::Text {
         let ended = found.verdict.map(|verdict| format!("it ended with the result: {}", verdict.words()));
         let why = ended.as_deref().unwrap_or("it was interrupted");
         outln!("Resuming run {} ({}): {why}", run.id, escape(&run.state.header().runbook));
@@ -121,7 +121,7 @@ async fn resume_run(
         return Ok(Exit::Refused);
     }
     resumption.check_skips(&plan, &run.id)?;
-    let answers = Answers::checked(&plan, &args.confirm, args.yes)?.by_step(args.step);
+    let answers = AnswerArgs::checked(&plan, &args.confirm, args.yes)?.by_step(args.step);
     drift::tell(&plan, run.state.header(), &plan.redactor(), common);
     let is_by_name = passwords.is_none();
     let passwords = match passwords {
@@ -129,7 +129,7 @@ async fn resume_run(
         None => args.password.read(&handle).await?,
     };
     let origin = run.state.header().origin.as_ref().filter(|_| is_by_name);
-    let recovered = origin.and_then(|origin| Recovered::of(&plan, origin, &args.param, &passwords));
+    let recovered = origin.and_then(|origin| RecoveredCluster::of(&plan, origin, &args.param, &passwords));
     let session = engine.resume(plan, run, resumption).await?;
     let exit = execute::attend(session, answers, passwords, handle, common).await?.verdict.exit();
     if let Some(recovered) = recovered.filter(|_| exit == Exit::Ok) {

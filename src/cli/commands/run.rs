@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use clap::Args;
 
-use crate::args::{Common, Params, Patience, Subject, owner, plan_file, planned, value_at_plan};
-use crate::commands::diagnose::Recovered;
-use crate::runtime::{self, Stop};
-use crate::ui::execute::{self, Answers};
+use crate::args::{CommonArgs, ParamArgs, PatienceArgs, SubjectArgs, owner, plan_file, planned, value_at_plan};
+use crate::commands::diagnose::RecoveredCluster;
+use crate::runtime::{self, VerbStop};
+use crate::ui::execute::{self, AnswerArgs};
 use crate::ui::passwords::PasswordArgs;
 use crate::ui::signals::CancelHandle;
 use crate::ui::{help_text, operator, print, space};
@@ -33,7 +33,7 @@ pub struct RunArgs {
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Vec<PathBuf>,
     #[command(flatten)]
-    pub param: Params,
+    pub param: ParamArgs,
     /// Limit the steps to these hosts, such as `web:!web-3`.
     #[arg(short, long, value_name = "SELECTOR", conflicts_with = "plan")]
     pub limit: Option<String>,
@@ -59,23 +59,23 @@ pub struct RunArgs {
     #[arg(long, value_name = "TEXT")]
     pub reason: Option<String>,
     #[command(flatten)]
-    pub patience: Patience,
+    pub patience: PatienceArgs,
     #[command(flatten)]
     pub password: PasswordArgs,
 }
 
 impl RunArgs {
     /// The subject of the plan, without `--plan`.
-    pub fn subject(&self) -> Subject {
+    pub fn subject(&self) -> SubjectArgs {
         let runbook = self.runbook.clone().unwrap_or_default();
-        Subject { runbook, inventory: self.inventory.clone(), param: self.param.clone(), limit: self.limit.clone() }
+        SubjectArgs { runbook, inventory: self.inventory.clone(), param: self.param.clone(), limit: self.limit.clone() }
     }
 }
 
 const USAGE: &str = "refloat run [OPTIONS] <RUNBOOK>\n       refloat run [OPTIONS] --plan <FILE>";
 
 /// The connections that a diagnosis passes on to the run that it recommends.
-pub struct Connected {
+pub struct OpenConnections {
     /// The ID that the links were opened with.
     pub run: RunId,
     pub links: Arc<Shared>,
@@ -89,19 +89,19 @@ struct Prepared {
     checkout: Option<Checkout>,
 }
 
-pub fn run(args: &RunArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &RunArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     args.patience.apply();
     let prepared = prepare(args, common)?;
     runtime::block_on_hosts(execute_run(args, common, prepared, None))?.map_err(|stop| stop.exit(runtime::no_journal))
 }
 
 /// The same over the connections of a diagnosis.
-pub async fn run_connected(args: &RunArgs, common: &Common, connected: Connected) -> Result<Exit, Exit> {
+pub async fn run_connected(args: &RunArgs, common: &CommonArgs, connected: OpenConnections) -> Result<Exit, Exit> {
     let prepared = prepare(args, common)?;
     Box::pin(execute_run(args, common, prepared, Some(connected))).await.map_err(|stop| stop.exit(runtime::no_journal))
 }
 
-fn prepare(args: &RunArgs, common: &Common) -> Result<Prepared, Exit> {
+fn prepare(args: &RunArgs, common: &CommonArgs) -> Result<Prepared, Exit> {
     operator::can_ask(args.step)?;
     let planned = if let Some(file) = &args.plan {
         plan_file::take(file, &args.param, common)?
@@ -142,10 +142,10 @@ fn begin_at(plan: &Arc<Plan>, step: &str) -> Result<(), Exit> {
 
 async fn execute_run(
     args: &RunArgs,
-    common: &Common,
+    common: &CommonArgs,
     Prepared { plan, origin, checkout }: Prepared,
-    connected: Option<Connected>,
-) -> Result<Exit, Stop> {
+    connected: Option<OpenConnections>,
+) -> Result<Exit, VerbStop> {
     let (handle, is_by_name) = (CancelHandle::new(), connected.is_none());
     let passwords = match &connected {
         Some(connected) => Arc::clone(&connected.passwords),
@@ -158,9 +158,9 @@ async fn execute_run(
     let connected = connected.filter(|connected| newest.is_none_or(|newest| newest < connected.run));
     let id = connected.as_ref().map(|connected| connected.run.clone()).or_else(|| common.caller.run());
     let (reason, from, takeover) = (args.reason.as_deref(), args.from.clone(), args.takeover.clone());
-    let answers = Answers::new(&plan, &args.confirm, args.yes).by_step(args.step);
+    let answers = AnswerArgs::new(&plan, &args.confirm, args.yes).by_step(args.step);
     let approvers = common.caller.approvers(&plan.runbook);
-    let recovered = Recovered::of(&plan, &origin, &args.param, &passwords).filter(|_| is_by_name);
+    let recovered = RecoveredCluster::of(&plan, &origin, &args.param, &passwords).filter(|_| is_by_name);
     let new = NewRun { id, reason, origin: Some(origin), checkout, from, takeover, approvers, drill: false };
     let session = engine.start(plan, new).await?;
     let closed = match connected {

@@ -7,7 +7,7 @@ use clap::{Args, Subcommand};
 use serde_json::json;
 use unicode_width::UnicodeWidthStr as _;
 
-use crate::args::{Common, Output};
+use crate::args::{CommonArgs, OutputFormat};
 use crate::ui::last_runs::LastRuns;
 use crate::ui::{files, help_text, print};
 use refloat_base::diag::Diagnostics;
@@ -27,14 +27,14 @@ use refloat_text::built_in;
 #[command(after_help = help_text::RUNBOOKS)]
 pub struct RunbooksArgs {
     #[command(subcommand)]
-    pub what: Option<What>,
+    pub what: Option<RunbooksVerb>,
     /// Also list the surveys, and the runbooks that they and the recoveries use.
     #[arg(long)]
     pub all: bool,
 }
 
 #[derive(Subcommand, Debug)]
-pub enum What {
+pub enum RunbooksVerb {
     /// Copy a built-in runbook with what it includes, its templates, tests and drills.
     Copy(CopyArgs),
 }
@@ -52,9 +52,9 @@ pub struct CopyArgs {
     pub to: PathBuf,
 }
 
-pub fn run(args: &RunbooksArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &RunbooksArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     match &args.what {
-        Some(What::Copy(args)) => copy(args, common),
+        Some(RunbooksVerb::Copy(args)) => copy(args, common),
         None => Ok(list(args.all, common)),
     }
 }
@@ -66,9 +66,9 @@ fn inner(all: &[Listed]) -> HashSet<String> {
     all.iter().map(Listed::name).filter(|name| surveys.clone().any(|survey| project::is_inner(name, survey))).collect()
 }
 
-fn list(with_inner: bool, common: &Common) -> Exit {
+fn list(with_inner: bool, common: &CommonArgs) -> Exit {
     let (mut all, last_runs) = (project::catalog(), LastRuns::read(common));
-    if common.output == Output::Json {
+    if common.output == OutputFormat::Json {
         let each = all.iter().map(|one| {
             json!({
                 "runbook": one.book.as_ref().map(|book| &book.name.value),
@@ -122,7 +122,7 @@ fn list(with_inner: bool, common: &Common) -> Exit {
     Exit::Ok
 }
 
-fn copy(args: &CopyArgs, common: &Common) -> Result<Exit, Exit> {
+fn copy(args: &CopyArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     let name = args.name.as_str();
     let runbook = project::built_in_runbook(name);
     let Some(digest) = project::built_in_digest(name) else {
@@ -166,8 +166,8 @@ fn copy(args: &CopyArgs, common: &Common) -> Result<Exit, Exit> {
     files::create(&files)?;
     let files: Vec<PathBuf> = files.into_iter().map(|(file, _)| file).collect();
     match common.output {
-        Output::Json => print::json(&json!({ "runbook": new_name, "files": files })),
-        Output::Text => {
+        OutputFormat::Json => print::json(&json!({ "runbook": new_name, "files": files })),
+        OutputFormat::Text => {
             for file in &files {
                 outln!("wrote {}", escape(&file.display().to_string()));
             }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use indexmap::IndexMap;
 
-use crate::args::{Common, Output, Params, load};
+use crate::args::{CommonArgs, OutputFormat, ParamArgs, load};
 use crate::ui::last_runs::LastRuns;
 use crate::ui::print;
 use refloat_base::diag::{Diagnostic, Diagnostics};
@@ -32,7 +32,7 @@ pub struct ShowArgs {
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Vec<PathBuf>,
     #[command(flatten)]
-    pub param: Params,
+    pub param: ParamArgs,
     /// Show every param, guard and command, however long that is.
     #[arg(long)]
     pub full: bool,
@@ -53,7 +53,7 @@ Exit codes:
   · 2    invalid command line
   · 3    invalid runbook, inventory or param";
 
-pub fn run(args: &ShowArgs, common: &Common) -> Exit {
+pub fn run(args: &ShowArgs, common: &CommonArgs) -> Exit {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let inventory = load::inventory(&args.inventory, Refresh::Never, &mut sources, &diags);
     let loaded = load::runbook(&args.runbook, inventory.as_ref(), &mut sources, &diags);
@@ -75,10 +75,10 @@ pub fn run(args: &ShowArgs, common: &Common) -> Exit {
     view.past = LastRuns::read(common).of(&book.name.value);
     let urls = Redactor::default();
     match common.output {
-        Output::Json => print::json(urls.redact_json(runbook_json(&view)).as_value()),
-        Output::Text if args.markdown => out!("{}", urls.redact(runbook_markdown(&view))),
-        Output::Text if args.full => out!("{}", urls.redact(runbook_text(&view))),
-        Output::Text => out!("{}", urls.redact(runbook_overview(&view, &procedure(book, &view.steps)))),
+        OutputFormat::Json => print::json(urls.redact_json(runbook_json(&view)).as_value()),
+        OutputFormat::Text if args.markdown => out!("{}", urls.redact(runbook_markdown(&view))),
+        OutputFormat::Text if args.full => out!("{}", urls.redact(runbook_text(&view))),
+        OutputFormat::Text => out!("{}", urls.redact(runbook_overview(&view, &procedure(book, &view.steps)))),
     }
     Exit::Ok
 }

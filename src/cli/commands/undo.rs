@@ -2,9 +2,9 @@
 
 use clap::Args;
 
-use crate::args::{Common, Output, Params, owner, params, stored, value_at_plan};
-use crate::runtime::{self, Stop};
-use crate::ui::execute::{self, Answers};
+use crate::args::{CommonArgs, OutputFormat, ParamArgs, owner, params, stored, value_at_plan};
+use crate::runtime::{self, VerbStop};
+use crate::ui::execute::{self, AnswerArgs};
 use crate::ui::help_text;
 use crate::ui::passwords::PasswordArgs;
 use crate::ui::print;
@@ -32,7 +32,7 @@ pub struct UndoArgs {
     #[arg(long, value_name = "VALUE@PLAN", value_parser = value_at_plan, allow_hyphen_values = true)]
     pub confirm: Vec<(String, String)>,
     #[command(flatten)]
-    pub param: Params,
+    pub param: ParamArgs,
     /// Take over hosts locked by another run.
     #[arg(long, value_name = "OWNER", value_parser = owner)]
     pub takeover: Option<RunId>,
@@ -43,12 +43,12 @@ pub struct UndoArgs {
     pub password: PasswordArgs,
 }
 
-pub fn run(args: &UndoArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &UndoArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     let location = runtime::location(common)?;
     runtime::block_on_hosts(undo_run(args, common, &location))?.map_err(|stop| stop.exit(runtime::not_continued))
 }
 
-async fn undo_run(args: &UndoArgs, common: &Common, location: &Location) -> Result<Exit, Stop> {
+async fn undo_run(args: &UndoArgs, common: &CommonArgs, location: &Location) -> Result<Exit, VerbStop> {
     let handle = CancelHandle::new();
     let engine = Engine::open(location, common.caller.job())?;
     let run = engine.load_idle(&args.run).await?;
@@ -72,7 +72,7 @@ async fn undo_run(args: &UndoArgs, common: &Common, location: &Location) -> Resu
         outln!("Run {} has no changes that can be undone.", run.id);
         return Ok(Exit::Ok);
     }
-    let answers = Answers::checked(&plan, &args.confirm, args.yes)?;
+    let answers = AnswerArgs::checked(&plan, &args.confirm, args.yes)?;
     let passwords = args.password.read(&handle).await?;
     let session = if args.discard {
         engine.discard(plan, run, args.reason.as_deref()).await?
@@ -83,7 +83,7 @@ async fn undo_run(args: &UndoArgs, common: &Common, location: &Location) -> Resu
 }
 
 /// Prints why nothing was undone, which the last event of the run does not say.
-fn finish(undone: &Undone, common: &Common) -> Exit {
+fn finish(undone: &Undone, common: &CommonArgs) -> Exit {
     let (verdict, why, next) = match undone {
         Undone::Whole => return Exit::Ok,
         Undone::Discarded { missed } if missed.is_empty() => return Exit::Ok,
@@ -97,7 +97,7 @@ fn finish(undone: &Undone, common: &Common) -> Exit {
         Undone::Partly => return Exit::Attention,
         Undone::Untouched { verdict, why, next } => (verdict, why, next),
     };
-    if common.output == Output::Text {
+    if common.output == OutputFormat::Text {
         outln!("\nNothing was undone: {}", escape(why));
         for line in next {
             outln!("{}", escape(line));

@@ -6,7 +6,7 @@ use clap::Args;
 
 use super::notify;
 use super::serve::{ServerWarnings, usual_inventory};
-use crate::args::{Common, Output, load};
+use crate::args::{CommonArgs, OutputFormat, load};
 use crate::ui::{help_text, print};
 use refloat_base::codes::CODES;
 use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
@@ -36,7 +36,7 @@ pub struct ValidateArgs {
     pub codes: bool,
 }
 
-pub fn run(args: &ValidateArgs, common: &Common) -> Exit {
+pub fn run(args: &ValidateArgs, common: &CommonArgs) -> Exit {
     if args.codes {
         return codes(common);
     }
@@ -86,7 +86,7 @@ pub fn run(args: &ValidateArgs, common: &Common) -> Exit {
     }
     let findings = diags.into_sorted();
     let exit = print::findings(&sources, &findings, common);
-    if exit == Exit::Ok && common.output == Output::Text {
+    if exit == Exit::Ok && common.output == OutputFormat::Text {
         for file in &files {
             outln!("{}: valid", file.display());
         }
@@ -127,15 +127,15 @@ fn warn_of_unusable_vars(runbook: &Runbook, inventory: &Inventory, diags: &Diagn
 }
 
 /// Lists the codes of findings, by which a file can allow a warning.
-fn codes(common: &Common) -> Exit {
+fn codes(common: &CommonArgs) -> Exit {
     match common.output {
-        Output::Json => {
+        OutputFormat::Json => {
             let all = CODES.iter().map(|code| {
                 serde_json::json!({ "code": code.name, "severity": code.severity.word(), "meaning": code.meaning })
             });
             print::json(&serde_json::json!({ "codes": all.collect::<Vec<_>>() }));
         }
-        Output::Text => {
+        OutputFormat::Text => {
             for severity in [Severity::Error, Severity::Warning] {
                 outln!("{}s", severity.word());
                 for code in CODES.iter().filter(|code| code.severity == severity) {

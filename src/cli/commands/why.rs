@@ -2,8 +2,8 @@
 
 use clap::Args;
 
-use crate::args::{Common, Output};
-use crate::runtime::{self, OrExit as _, Stop};
+use crate::args::{CommonArgs, OutputFormat};
+use crate::runtime::{self, OrExit as _, VerbStop};
 use crate::ui::{help_text, print};
 use refloat_base::exit::Exit;
 use refloat_event::RunState;
@@ -18,7 +18,7 @@ pub struct WhyArgs {
     pub words: Vec<String>,
 }
 
-pub fn run(args: &WhyArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &WhyArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     let (run, unit) = match args.words.as_slice() {
         [run, unit] => (Some(run.as_str()), unit.as_str()),
         // a run without a step
@@ -29,18 +29,18 @@ pub fn run(args: &WhyArgs, common: &Common) -> Result<Exit, Exit> {
     runtime::with_journal(common, async |location| explain(run, unit, common, location).await)
 }
 
-async fn explain(run: Option<&str>, unit: &str, common: &Common, location: &Location) -> Result<Exit, Stop> {
+async fn explain(run: Option<&str>, unit: &str, common: &CommonArgs, location: &Location) -> Result<Exit, VerbStop> {
     let journal = Journal::read_at(location)?;
     let run = runtime::find_run(&journal, run).await?;
     let events = journal.events(&run).await?;
     let state = RunState::fold(&events)?;
     let found = why(unit, &events, &state).map_err(|none| format!("run {run}: {none}")).or_exit(Exit::Usage)?;
     match common.output {
-        Output::Json => {
+        OutputFormat::Json => {
             let chains: Vec<_> = found.iter().map(why_json).collect();
             print::json(&serde_json::json!({ "run": run, "unit": unit, "chains": chains }));
         }
-        Output::Text => {
+        OutputFormat::Text => {
             outln!("run {run} of {}", refloat_report::escape(&state.header().runbook));
             for chain in &found {
                 out!("\n{}", why_text(chain));

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::args::{Common, Output, load};
+use crate::args::{CommonArgs, OutputFormat, load};
 use refloat_base::diag::Diagnostics;
 use refloat_base::secret::{Redacted, Redactor};
 use refloat_base::span::Sources;
@@ -29,8 +29,8 @@ pub fn shown(drift: &Drift) -> String {
 }
 
 /// Prints how the files differ from the plan of the run.
-pub fn tell(plan: &Plan, header: &Opened, redactor: &Redactor, common: &Common) {
-    let (Output::Text, Some(origin)) = (common.output, &header.origin) else { return };
+pub fn tell(plan: &Plan, header: &Opened, redactor: &Redactor, common: &CommonArgs) {
+    let (OutputFormat::Text, Some(origin)) = (common.output, &header.origin) else { return };
     let runbook = origin.runbook.as_str();
     let inventory: Vec<&str> = origin.inventory.iter().map(Redacted::as_str).collect();
     let (None, Ok(text)) = (missing(origin), text::read(Path::new(runbook))) else {

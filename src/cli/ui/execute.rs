@@ -4,11 +4,11 @@ use std::sync::{Arc, Mutex};
 
 use tokio::sync::watch;
 
-use super::hidden_input::{self, Muted};
-use super::operator::{Lines, TerminalOperator};
+use super::hidden_input::{self, MutedEcho};
+use super::operator::{TerminalOperator, TypedLines};
 use super::signals::CancelHandle;
 use super::{live_output, print, usual_time};
-use crate::args::{Common, Output};
+use crate::args::{CommonArgs, OutputFormat};
 use crate::commands::notify::tell_of_run;
 use crate::env;
 use refloat_base::clock::{Clock as _, SystemClock};
@@ -27,14 +27,14 @@ use refloat_transport::ssh::Options;
 
 /// Answers to questions that need no terminal.
 #[derive(Default)]
-pub struct Answers {
+pub struct AnswerArgs {
     given: Vec<String>,
     yes: bool,
     defaults: bool,
     asking: Asking,
 }
 
-impl Answers {
+impl AnswerArgs {
     /// From `--confirm` and `--yes`.
     pub fn new(plan: &Plan, confirm: &[(String, String)], yes: bool) -> Self {
         let destructive = plan.runbook.risk.value == Risk::Destructive;
@@ -61,10 +61,10 @@ impl Answers {
 /// Executes a session over its own connections, shows it in the way that fits standard output, and notifies of its end.
 pub async fn attend<T: Send + 'static>(
     session: Session<T>,
-    answers: Answers,
+    answers: AnswerArgs,
     passwords: Arc<Passwords>,
     handle: CancelHandle,
-    common: &Common,
+    common: &CommonArgs,
 ) -> Result<T, Exit> {
     let transport = Routes::new(Options { passwords, ..env::ssh_options(session.run.log.run().clone()) });
     Box::pin(attend_over(session, answers, Arc::new(transport), handle, common)).await
@@ -73,14 +73,14 @@ pub async fn attend<T: Send + 'static>(
 /// The same over a given transport.
 pub async fn attend_over<T: Send + 'static>(
     session: Session<T>,
-    answers: Answers,
+    answers: AnswerArgs,
     transport: Arc<dyn Transport>,
     handle: CancelHandle,
-    common: &Common,
+    common: &CommonArgs,
 ) -> Result<T, Exit> {
     let log = &session.run.log;
     let reporter = report::for_stdout(
-        common.output == Output::Json,
+        common.output == OutputFormat::Json,
         env::supports_cursor(),
         env::verbosity(common),
         log.activity(),
@@ -96,11 +96,11 @@ pub async fn attend_over<T: Send + 'static>(
 /// Executes a session. If it breaks off, prints why and returns the exit code.
 pub async fn attend_with<T: Send + 'static>(
     mut session: Session<T>,
-    answers: Answers,
+    answers: AnswerArgs,
     transport: Arc<dyn Transport>,
     reporter: Box<dyn Reporter>,
     handle: CancelHandle,
-    common: &Common,
+    common: &CommonArgs,
 ) -> Result<T, Exit> {
     let (before, verb) = (session.run.before.take(), session.verb);
     let Claimed { plan, log, clock, .. } = &session.run;
@@ -118,7 +118,7 @@ pub async fn attend_with<T: Send + 'static>(
     let hides =
         log.with_state(|state| state.header().mode == Mode::Run) && plan.runbook.sensitive_asks().next().is_some();
     let operator = Arc::new(TerminalOperator {
-        muted: hides.then(Muted::new).flatten(),
+        muted: hides.then(MutedEcho::new).flatten(),
         given: Mutex::new(answers.given.into()),
         yes: answers.yes,
         attended: super::terminal::is_attended(common),
@@ -127,7 +127,7 @@ pub async fn attend_with<T: Send + 'static>(
         plan: Arc::clone(plan),
         shown: asked,
         asked: Mutex::new(0),
-        lines: Lines::here(),
+        lines: TypedLines::here(),
         canceller: canceller.clone(),
     });
     let (asking, requests, is_served) = (answers.asking, Some(canceller), common.caller.is_server());

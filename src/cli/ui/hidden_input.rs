@@ -14,13 +14,13 @@ pub fn is_possible() -> bool {
     stdin().is_terminal() && !tcgetpgrp(stdin()).is_ok_and(|group| group != rustix::process::getpgrp())
 }
 
-/// The terminal's modes from before [`Muted`].
+/// The terminal's modes from before [`MutedEcho`].
 static AUDIBLE: Mutex<Option<Termios>> = Mutex::new(None);
 
 /// Turns off echo while it is held, so that an answer typed ahead stays hidden too.
-pub struct Muted(());
+pub struct MutedEcho(());
 
-impl Muted {
+impl MutedEcho {
     /// None without a terminal.
     pub fn new() -> Option<Self> {
         let modes = tcgetattr(stdin()).ok().filter(|_| is_possible())?;
@@ -44,13 +44,13 @@ impl Muted {
     }
 }
 
-impl Drop for Muted {
+impl Drop for MutedEcho {
     fn drop(&mut self) {
         unmute();
     }
 }
 
-/// Ends [`Muted`], also for a process that exits without unwinding. Discards unread input, which must not reach the shell.
+/// Ends [`MutedEcho`], also for a process that exits without unwinding. Discards unread input, which must not reach the shell.
 pub fn unmute() {
     let modes = AUDIBLE.lock().unwrap_or_else(PoisonError::into_inner).take();
     if let Some(modes) = modes.filter(|_| is_possible()) {

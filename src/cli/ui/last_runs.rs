@@ -1,6 +1,6 @@
 //! Summarizes the last drill, check and run of a runbook on this machine.
 
-use crate::args::Common;
+use crate::args::CommonArgs;
 use crate::{env, runtime};
 use refloat_event::Mode;
 use refloat_journal::{DrillResult, Filter, Journal};
@@ -13,7 +13,7 @@ pub struct LastRuns {
 
 impl LastRuns {
     /// Empty when the journal cannot be read.
-    pub fn read(common: &Common) -> Self {
+    pub fn read(common: &CommonArgs) -> Self {
         let journal = env::location(common).ok().and_then(|location| Journal::read_at(&location).ok());
         let drills = journal.as_ref().and_then(|journal| runtime::block_on(journal.drills()).ok()?.ok());
         Self { journal, drills: drills.unwrap_or_default() }

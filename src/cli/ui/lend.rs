@@ -5,19 +5,19 @@ use std::io::stdin;
 use rustix::termios::{OptionalActions, Termios, tcgetattr, tcsetattr};
 use tokio::sync::RwLockWriteGuard;
 
-use super::hidden_input::{self, Muted};
+use super::hidden_input::{self, MutedEcho};
 use super::{live_output, signals};
 
 /// The terminal while a command has it.
-pub struct Lent {
+pub struct LentTerminal {
     /// The modes to come back to.
     modes: Option<Termios>,
     _screen: RwLockWriteGuard<'static, ()>,
 }
 
-impl Lent {
+impl LentTerminal {
     /// Waits until the event `seq` is shown, and says below it who gets the terminal.
-    pub async fn new(seq: u64, heading: &str, muted: Option<&Muted>) -> Self {
+    pub async fn new(seq: u64, heading: &str, muted: Option<&MutedEcho>) -> Self {
         live_output::until_shown(seq).await;
         let screen = live_output::pause().await;
         let modes = tcgetattr(stdin()).ok();
@@ -31,7 +31,7 @@ impl Lent {
     }
 }
 
-impl Drop for Lent {
+impl Drop for LentTerminal {
     fn drop(&mut self) {
         if let Some(modes) = self.modes.as_ref().filter(|_| hidden_input::is_possible()) {
             // what was typed for the command must not answer a later question

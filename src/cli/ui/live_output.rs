@@ -62,18 +62,18 @@ pub async fn show(
 }
 
 /// The events of a run, in order.
-pub trait Events {
+pub trait EventSource {
     /// `None` after the last one that can be read. Cancel safe.
     fn next_event(&mut self) -> impl Future<Output = Option<Event>> + Send;
 }
 
-impl Events for Follower {
+impl EventSource for Follower {
     async fn next_event(&mut self) -> Option<Event> {
         self.next().await.ok().flatten()
     }
 }
 
-impl Events for mpsc::Receiver<Event> {
+impl EventSource for mpsc::Receiver<Event> {
     async fn next_event(&mut self) -> Option<Event> {
         self.recv().await
     }
@@ -81,7 +81,7 @@ impl Events for mpsc::Receiver<Event> {
 
 /// Shows events until there are no more or, with `to_the_end`, until the run has ended. Returns the last state.
 pub async fn follow(
-    mut events: impl Events,
+    mut events: impl EventSource,
     known: Option<RunState>,
     clock: &dyn Clock,
     reporter: &mut dyn Reporter,

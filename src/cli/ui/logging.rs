@@ -6,7 +6,7 @@ use tracing::Metadata;
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::fmt::MakeWriter;
 
-use crate::args::Output;
+use crate::args::OutputFormat;
 use crate::env;
 use refloat_base::secret::Redactor;
 use refloat_report::{CLEAR, escape, inert};
@@ -16,10 +16,10 @@ const MODULE: &str = "refloat::";
 const CRATE: &str = "refloat_";
 
 /// Sets up the log, by `-v`, `-vv` or `REFLOAT_LOG`.
-pub fn init(verbose: u8, format: Output) {
+pub fn init(verbose: u8, format: OutputFormat) {
     let level = match (verbose, format) {
-        (0, Output::Text) => "warn",
-        (0, Output::Json) => "warn,refloat=info",
+        (0, OutputFormat::Text) => "warn",
+        (0, OutputFormat::Json) => "warn,refloat=info",
         (1, _) => "refloat=debug",
         _ => "refloat=trace",
     };
@@ -32,12 +32,12 @@ pub fn init(verbose: u8, format: Output) {
         .with_env_filter(filter)
         .with_writer(Lines(format));
     match format {
-        Output::Text => log.without_time().init(),
-        Output::Json => log.json().flatten_event(true).with_current_span(false).init(),
+        OutputFormat::Text => log.without_time().init(),
+        OutputFormat::Json => log.json().flatten_event(true).with_current_span(false).init(),
     }
 }
 
-struct Lines(Output);
+struct Lines(OutputFormat);
 
 impl MakeWriter<'_> for Lines {
     type Writer = Line;
@@ -53,7 +53,7 @@ impl MakeWriter<'_> for Lines {
 
 /// Takes one whole line in each write.
 struct Line {
-    format: Output,
+    format: OutputFormat,
     target: String,
 }
 
@@ -75,9 +75,9 @@ impl Write for Line {
 }
 
 /// JSON is masked value by value, so that it stays JSON whatever the secret is.
-fn safe(line: &str, format: Output, redactor: &Redactor) -> String {
+fn safe(line: &str, format: OutputFormat, redactor: &Redactor) -> String {
     match (format, serde_json::from_str(line)) {
-        (Output::Json, Ok(json)) => inert(&redactor.redact_json(json).as_value().to_string()),
+        (OutputFormat::Json, Ok(json)) => inert(&redactor.redact_json(json).as_value().to_string()),
         _ => escape(redactor.redact(line).as_str()),
     }
 }
@@ -94,9 +94,9 @@ mod tests {
         redactor.learn(&secret.into());
         redactor.learn(&"\",\"n\"".into());
         let text = format!("{secret} {secret:?} \u{1b}[2J\n");
-        assert_eq!(safe(&text, Output::Text, &redactor), "[secret] \"[secret]\" \\u{1b}[2J\\n");
+        assert_eq!(safe(&text, OutputFormat::Text, &redactor), "[secret] \"[secret]\" \\u{1b}[2J\\n");
 
-        let line = safe(&json!({ "message": text + "\u{9b}", "n": 1 }).to_string(), Output::Json, &redactor);
+        let line = safe(&json!({ "message": text + "\u{9b}", "n": 1 }).to_string(), OutputFormat::Json, &redactor);
         assert!(!line.contains(char::is_control), "{line}");
         let masked = json!({ "message": "[secret] \"[secret]\" \u{1b}[2J\n\u{9b}", "n": 1 });
         assert_eq!(serde_json::from_str::<Value>(&line).expect("JSON"), masked);

@@ -11,8 +11,8 @@ use rustix::io::Errno;
 use rustix::termios::{QueueSelector, tcflush, tcgetattr};
 use tokio::sync::watch;
 
-use super::hidden_input::{self, Muted};
-use super::lend::Lent;
+use super::hidden_input::{self, MutedEcho};
+use super::lend::LentTerminal;
 use super::{plan_text, print};
 use refloat_base::BoxFuture;
 use refloat_base::exit::Exit;
@@ -48,9 +48,9 @@ pub struct TerminalOperator {
     /// The number of questions asked.
     pub asked: Mutex<usize>,
     /// The lines that the user types.
-    pub lines: Lines,
+    pub lines: TypedLines,
     /// Turns off echo, if the runbook has a sensitive `ask`.
-    pub muted: Option<Muted>,
+    pub muted: Option<MutedEcho>,
     /// To detach if the terminal is closed at a question.
     pub canceller: Canceller,
 }
@@ -139,7 +139,7 @@ impl Operator for TerminalOperator {
     }
 
     fn lend_terminal<'a>(&'a self, seq: u64, heading: &'a str) -> BoxFuture<'a, Box<dyn Send + 'a>> {
-        Box::pin(async move { Box::new(Lent::new(seq, heading, self.muted.as_ref()).await) as Box<dyn Send> })
+        Box::pin(async move { Box::new(LentTerminal::new(seq, heading, self.muted.as_ref()).await) as Box<dyn Send> })
     }
 
     /// The answers of `--confirm` go to the same questions, with a terminal or without.
@@ -202,10 +202,10 @@ impl Operator for TerminalOperator {
 }
 
 /// Sets echo for the answer to one question, and turns it off afterwards.
-struct Echo<'a>(&'a Muted);
+struct Echo<'a>(&'a MutedEcho);
 
 impl<'a> Echo<'a> {
-    fn new(muted: &'a Muted, shown: bool) -> Self {
+    fn new(muted: &'a MutedEcho, shown: bool) -> Self {
         muted.set(!shown);
         Self(muted)
     }
@@ -251,13 +251,13 @@ fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
 }
 
 /// The lines that the user types. Nothing reads between questions, so a withdrawn question takes no later answer.
-pub struct Lines {
+pub struct TypedLines {
     terminal: Option<File>,
     /// Input that is no whole line yet.
     typed: tokio::sync::Mutex<Vec<u8>>,
 }
 
-impl Lines {
+impl TypedLines {
     /// The lines at this program's terminal.
     pub fn here() -> Self {
         Self::at(std::io::stdin().as_fd().try_clone_to_owned().ok().map(File::from))
@@ -316,7 +316,7 @@ mod tests {
             .open(name)
             .expect("the other end");
         let mut keys = File::from(keys);
-        let typed = Lines::at(Some(screen));
+        let typed = TypedLines::at(Some(screen));
         keys.write_all(b"ahead\n").expect("typed");
         typed.discard().await;
         keys.write_all(b"after\n").expect("typed");

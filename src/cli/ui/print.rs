@@ -11,7 +11,7 @@ use refloat_journal::JournalError;
 use refloat_report::{Look, diagnostics, escape, escape_lines, inert};
 use refloat_serve::jobs::ErrorLine;
 
-use crate::args::{Common, Output};
+use crate::args::{CommonArgs, OutputFormat};
 
 /// Prints a line to standard output.
 macro_rules! outln {
@@ -75,14 +75,14 @@ pub fn failure(failed: &(dyn std::error::Error + 'static)) {
 const WIDTH: usize = 100;
 
 /// Prints findings; the exit code tells whether one is an error.
-pub fn findings(sources: &Sources, findings: &[Diagnostic], common: &Common) -> Exit {
+pub fn findings(sources: &Sources, findings: &[Diagnostic], common: &CommonArgs) -> Exit {
     match common.output {
-        Output::Json => {
+        OutputFormat::Json => {
             json(&serde_json::json!({ "diagnostics": diagnostics::json(sources, findings) }));
         }
-        Output::Text if findings.is_empty() => {}
+        OutputFormat::Text if findings.is_empty() => {}
         // without the lines of files, which are not for everyone who sees a job
-        Output::Text if JSON_ERRORS.load(Ordering::Relaxed) => {
+        OutputFormat::Text if JSON_ERRORS.load(Ordering::Relaxed) => {
             let errors = findings.iter().filter(|finding| finding.severity == Severity::Error);
             for error in errors {
                 let place = |span: Span| format!("{}:{}: ", sources.get(span.source).name, sources.position(span).0);
@@ -90,7 +90,7 @@ pub fn findings(sources: &Sources, findings: &[Diagnostic], common: &Common) -> 
                 reason(Reason { text: place + &error.message, ..error.reason(sources) });
             }
         }
-        Output::Text => {
+        OutputFormat::Text => {
             let color = anstream::stderr().current_choice() != anstream::ColorChoice::Never;
             tell(&diagnostics::render(sources, findings, WIDTH, color));
         }
@@ -140,7 +140,7 @@ pub fn json(document: &serde_json::Value) {
 
 /// Prints findings before the output of a command. With `--output json` only errors are printed, as the single
 /// document.
-pub fn findings_of_a_plan(sources: &Sources, all: &[Diagnostic], common: &Common) -> Exit {
+pub fn findings_of_a_plan(sources: &Sources, all: &[Diagnostic], common: &CommonArgs) -> Exit {
     let wrong = all.iter().any(|finding| finding.severity == Severity::Error);
-    if common.output == Output::Json && !wrong { Exit::Ok } else { findings(sources, all, common) }
+    if common.output == OutputFormat::Json && !wrong { Exit::Ok } else { findings(sources, all, common) }
 }

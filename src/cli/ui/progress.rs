@@ -6,11 +6,11 @@ use crate::env;
 use refloat_report::escape;
 
 /// A line on a terminal that says what takes time.
-pub struct Progress {
+pub struct ProgressLine {
     can_erase: bool,
 }
 
-impl Progress {
+impl ProgressLine {
     pub fn show(text: &str) -> Self {
         let is_terminal = std::io::stderr().is_terminal();
         if is_terminal {

@@ -4,8 +4,8 @@ use std::io::IsTerminal as _;
 
 use secrecy::ExposeSecret as _;
 
-use crate::args::{Common, Output};
-use crate::ui::operator::{self, Lines};
+use crate::args::{CommonArgs, OutputFormat};
+use crate::ui::operator::{self, TypedLines};
 use crate::ui::signals::CancelHandle;
 use crate::ui::{hidden_input, print};
 use refloat_base::exit::Exit;
@@ -14,8 +14,8 @@ use refloat_runbook::{Param, ValueType};
 use refloat_template::Value;
 
 /// Whether a person reads the output, and can answer.
-pub fn is_attended(common: &Common) -> bool {
-    common.output == Output::Text && operator::has_terminal() && std::io::stdout().is_terminal()
+pub fn is_attended(common: &CommonArgs) -> bool {
+    common.output == OutputFormat::Text && operator::has_terminal() && std::io::stdout().is_terminal()
 }
 
 /// Asks for yes or no. An empty line gives the default, and the end of the input means no.
@@ -51,7 +51,7 @@ pub async fn value(user: &str, param: &Param, handle: &CancelHandle) -> Result<O
 
 /// The line that is typed after a prompt; none at the end of the input.
 pub async fn line(prompt: &str, handle: &CancelHandle) -> Result<Option<String>, Exit> {
-    let lines = Lines::here();
+    let lines = TypedLines::here();
     lines.discard().await;
     print::tell(prompt);
     let line = handle.unless_cancelled(lines.line()).await;

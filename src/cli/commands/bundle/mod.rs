@@ -21,9 +21,9 @@ use serde_json::json;
 
 use inventory::PortableInventory;
 use project::ProjectFiles;
-use ssh::Ssh;
+use ssh::BundledSsh;
 
-use crate::args::{Common, Output, load};
+use crate::args::{CommonArgs, OutputFormat, load};
 use crate::runtime::OrExit as _;
 use crate::ui::{help_text, print};
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
@@ -88,14 +88,14 @@ struct Bundle {
     is_static: bool,
 }
 
-pub fn run(args: &BundleArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &BundleArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     refuse_other(&args.file)?;
     let bundle = Bundle::make(args, common)?;
     let written = bundle.archive().and_then(|archive| controller::files::replace(&args.file, &archive, 0o600));
     written.map_err(|error| failed(&args.file, &error))?;
     match common.output {
-        Output::Json => print::json(&bundle.json(&args.file)),
-        Output::Text => bundle.print(&args.file),
+        OutputFormat::Json => print::json(&bundle.json(&args.file)),
+        OutputFormat::Text => bundle.print(&args.file),
     }
     Ok(Exit::Ok)
 }
@@ -121,7 +121,7 @@ fn refuse_other(file: &Path) -> Result<(), Exit> {
 }
 
 impl Bundle {
-    fn make(args: &BundleArgs, common: &Common) -> Result<Self, Exit> {
+    fn make(args: &BundleArgs, common: &CommonArgs) -> Result<Self, Exit> {
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
         let inventory = load::inventory(&args.inventory, Refresh::Now, &mut sources, &diags);
         let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
@@ -135,7 +135,7 @@ impl Bundle {
             vec![args.file.clone()],
         ];
         let project = ProjectFiles::read(&secret.concat())?;
-        let ssh = Ssh::of(&inventory).or_exit(Exit::Unreachable)?;
+        let ssh = BundledSsh::of(&inventory).or_exit(Exit::Unreachable)?;
         let is_secret = |name: &str| project.runbooks.iter().filter_map(|book| book.var_is_secret(name)).max();
         let portable = PortableInventory::new(&inventory, is_secret, |host| ssh.config_of(host));
 

@@ -17,7 +17,7 @@ pub const FOLDER: &str = "inventory";
 
 /// The host keys, and the settings of the inventory for ssh.
 #[derive(Debug, Default)]
-pub struct Ssh {
+pub struct BundledSsh {
     keys: BTreeSet<String>,
     /// Caches, by `ssh -G` command line, whether the host's key is known.
     asked: HashMap<Vec<String>, bool>,
@@ -27,7 +27,7 @@ pub struct Ssh {
     pub unknown: Vec<String>,
 }
 
-impl Ssh {
+impl BundledSsh {
     /// Collects the keys and configs of the hosts that are reached by ssh.
     pub fn of(inventory: &Inventory) -> Result<Self, ProgramError> {
         let mut this = Self::default();

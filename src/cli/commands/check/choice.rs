@@ -4,10 +4,10 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use super::CheckArgs;
-use crate::args::{Common, Output, planned};
+use crate::args::{CommonArgs, OutputFormat, planned};
 use crate::runtime::OrExit as _;
 use crate::ui::print;
-use crate::ui::progress::Progress;
+use crate::ui::progress::ProgressLine;
 use crate::ui::signals::CancelHandle;
 use refloat_base::exit::Exit;
 use refloat_base::span::Sources;
@@ -21,13 +21,13 @@ use refloat_transport::shared::Shared;
 
 pub(super) struct Choice<'a> {
     args: &'a CheckArgs,
-    common: &'a Common,
+    common: &'a CommonArgs,
     selector: RunbookSelector<'a>,
     ungrouped: UngroupedRunbooks,
 }
 
 impl<'a> Choice<'a> {
-    pub(super) fn new(args: &'a CheckArgs, common: &'a Common) -> Self {
+    pub(super) fn new(args: &'a CheckArgs, common: &'a CommonArgs) -> Self {
         let selector = RunbookSelector::new(&args.runbooks, args.scope(), common.caller.occasion());
         Self { args, common, selector, ungrouped: UngroupedRunbooks::default() }
     }
@@ -106,11 +106,11 @@ impl<'a> Choice<'a> {
     }
 
     async fn search(&mut self, earlier: &[String], transport: &Arc<Shared>, handle: &CancelHandle) -> StandInServers {
-        let is_shown = !self.ungrouped.is_empty() && self.common.output == Output::Text;
-        let progress = is_shown.then(|| Progress::show("Looking for servers"));
+        let is_shown = !self.ungrouped.is_empty() && self.common.output == OutputFormat::Text;
+        let progress = is_shown.then(|| ProgressLine::show("Looking for servers"));
         let (found, warnings) =
             self.ungrouped.search(self.args.scope(), earlier, transport.clone(), &handle.cancel).await;
-        progress.into_iter().for_each(Progress::erase);
+        progress.into_iter().for_each(ProgressLine::erase);
         print::warnings(&warnings);
         found
     }

@@ -14,7 +14,7 @@ use refloat_view::ReadinessRow;
 
 /// The files to write.
 #[derive(Args, Debug)]
-pub struct Exports {
+pub struct ExportArgs {
     /// Write metrics for the textfile collector of Prometheus.
     #[arg(long, value_name = "FILE")]
     textfile: Option<PathBuf>,
@@ -22,7 +22,7 @@ pub struct Exports {
     junit: Option<PathBuf>,
 }
 
-impl Exports {
+impl ExportArgs {
     /// Whether there is a file to write.
     pub fn is_set(&self) -> bool {
         self.textfile.is_some() || self.junit.is_some()

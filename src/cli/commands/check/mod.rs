@@ -14,16 +14,16 @@ use clap::Args;
 use serde_json::Value;
 
 use choice::Choice;
-use exports::Exports;
-use notify::Notify;
+use exports::ExportArgs;
+use notify::CheckNotifyArgs;
 
 use crate::args::risks::RiskArgs;
-use crate::args::{Common, Output, Params, plan_file, scope};
+use crate::args::{CommonArgs, OutputFormat, ParamArgs, plan_file, scope};
 use crate::env;
-use crate::runtime::{self, OrExit as _, Stop};
-use crate::ui::execute::{self, Answers};
+use crate::runtime::{self, OrExit as _, VerbStop};
+use crate::ui::execute::{self, AnswerArgs};
 use crate::ui::passwords::PasswordArgs;
-use crate::ui::progress::Progress;
+use crate::ui::progress::ProgressLine;
 use crate::ui::signals::CancelHandle;
 use crate::ui::{help_text, print, space};
 use refloat_base::diag::Diagnostics;
@@ -53,7 +53,7 @@ pub struct CheckArgs {
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Vec<PathBuf>,
     #[command(flatten)]
-    pub param: Params,
+    pub param: ParamArgs,
     /// Limit the steps to these hosts, such as `web:!web-3`.
     #[arg(short, long, value_name = "SELECTOR", conflicts_with = "plan")]
     pub limit: Option<String>,
@@ -61,7 +61,7 @@ pub struct CheckArgs {
     #[arg(long)]
     pub now: bool,
     #[command(flatten)]
-    pub shown: Shown,
+    pub shown: CheckDetailArgs,
     /// Check a plan saved by `refloat plan --out`.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["runbooks", "inventory"])]
     pub plan: Option<PathBuf>,
@@ -73,9 +73,9 @@ pub struct CheckArgs {
     #[command(flatten)]
     pub password: PasswordArgs,
     #[command(flatten)]
-    pub notify: Notify,
+    pub notify: CheckNotifyArgs,
     #[command(flatten)]
-    pub exports: Exports,
+    pub exports: ExportArgs,
 }
 
 impl CheckArgs {
@@ -93,12 +93,12 @@ impl CheckArgs {
     }
 
     /// Whether the steps of so many dry runs are shown. Otherwise the table says it all.
-    fn shows_steps(&self, runbooks: usize, common: &Common) -> bool {
+    fn shows_steps(&self, runbooks: usize, common: &CommonArgs) -> bool {
         runbooks <= 1 || self.shown.diff || self.shown.explain || env::verbosity(common) == Verbosity::Events
     }
 
     /// The command line, unless a server has made it or it has an option for schedules.
-    fn by_hand(&self, common: &Common) -> Option<ByHand<'_>> {
+    fn by_hand(&self, common: &CommonArgs) -> Option<ByHand<'_>> {
         let is_scheduled = self.compares() || self.exports.is_set() || common.caller.job().is_some();
         (!is_scheduled).then(|| ByHand { named: &self.runbooks, params: &self.scope().params.pairs })
     }
@@ -111,7 +111,7 @@ impl CheckArgs {
 
 /// Details beside the results.
 #[derive(Args, Debug)]
-pub struct Shown {
+pub struct CheckDetailArgs {
     /// Show how files would change, without secrets and binary files.
     #[arg(long)]
     pub diff: bool,
@@ -120,7 +120,7 @@ pub struct Shown {
     pub explain: bool,
 }
 
-pub fn run(args: &CheckArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &CheckArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     if let Some(errand) = common.caller.errand() {
         return survey::run(errand, &args.runbooks, args.scope(), &args.password, common);
     }
@@ -136,14 +136,14 @@ pub fn run(args: &CheckArgs, common: &Common) -> Result<Exit, Exit> {
 
 async fn check_all(
     args: &CheckArgs,
-    common: &Common,
+    common: &CommonArgs,
     mut table: CheckTable,
     (choice, mut plans): (Choice<'_>, RunbookPlans),
 ) -> Result<Exit, Exit> {
     let handle = CancelHandle::new();
     let passwords = args.password.read(&handle).await?;
     let commands = Arc::default();
-    let observer = explain::observe(&commands, args.shown.explain && common.output == Output::Text);
+    let observer = explain::observe(&commands, args.shown.explain && common.output == OutputFormat::Text);
     let options = Options { passwords, ..env::ssh_options(RunId::generate()) };
     let transport = Arc::new(Shared::new(options, Some(observer)).with_memory());
     let journal = journal(common);
@@ -184,24 +184,24 @@ async fn check_all(
     written.map(|()| exit)
 }
 
-fn journal(common: &Common) -> Option<Journal> {
+fn journal(common: &CommonArgs) -> Option<Journal> {
     let location = runtime::location(common).ok()?;
     Journal::write_at(&location).map_err(|error| print::failure(&error)).ok()
 }
 
-fn summary(args: &CheckArgs, common: &Common, checked: &[CheckedRunbook], table: &ReadinessView, exit: Exit) {
+fn summary(args: &CheckArgs, common: &CommonArgs, checked: &[CheckedRunbook], table: &ReadinessView, exit: Exit) {
     match common.output {
-        Output::Json => print::json(&check::document(checked, table, exit)),
+        OutputFormat::Json => print::json(&check::document(checked, table, exit)),
         // the report of one named runbook needs no table
-        Output::Text if args.is_of_one() => {
+        OutputFormat::Text if args.is_of_one() => {
             for (_, found) in diagnoses(&table.runbooks) {
                 out!("\n{}", report::diagnosed_text(found, print::look()));
             }
         }
-        Output::Text if args.shows_steps(checked.len(), common) => {
+        OutputFormat::Text if args.shows_steps(checked.len(), common) => {
             out!("\n{}", report::readiness_text(table, print::look()));
         }
-        Output::Text => {
+        OutputFormat::Text => {
             out!("{}", report::readiness_text(table, print::look()));
             if table.runbooks.iter().any(|row| row.state == Readiness::NotReady) {
                 outln!("For every step and reason, check one runbook, or add -v.");
@@ -219,7 +219,7 @@ fn summary(args: &CheckArgs, common: &Common, checked: &[CheckedRunbook], table:
 /// Shows the dry runs of one call as they happen.
 struct Terminal<'a> {
     args: &'a CheckArgs,
-    common: &'a Common,
+    common: &'a CommonArgs,
     shows_steps: bool,
     handle: &'a CancelHandle,
     transport: Arc<Shared>,
@@ -252,11 +252,14 @@ impl Terminal<'_> {
                 CheckedRunbook::not(runbook, &planned, Exit::Cancelled, Unchecked::Ended)
             } else {
                 let name = planned.as_ref().map_or("", |planned| &planned.plan.runbook.name.value);
-                let is_quiet = self.common.output == Output::Text && !self.shows_steps;
-                let progress = is_quiet.then(|| Progress::show(&format!("Checking {number} of {all}: {name}")));
+                let is_quiet = self.common.output == OutputFormat::Text && !self.shows_steps;
+                let progress = is_quiet.then(|| ProgressLine::show(&format!("Checking {number} of {all}: {name}")));
                 let one = self.check(runbook, planned).await;
                 // lines below it must stay
-                progress.filter(|_| !self.shows_changes() && one.state.is_ok()).into_iter().for_each(Progress::erase);
+                progress
+                    .filter(|_| !self.shows_changes() && one.state.is_ok())
+                    .into_iter()
+                    .for_each(ProgressLine::erase);
                 one
             });
         }
@@ -295,21 +298,22 @@ impl Terminal<'_> {
 
     /// Makes the dry run. None if it cannot start; the error was printed.
     async fn dry_run(&self, planned: PlannedRunbook) -> Option<(Exit, RunState)> {
-        let Shown { diff, explain } = self.args.shown;
+        let CheckDetailArgs { diff, explain } = self.args.shown;
         let detail =
             Detail { diff, explain, rehearsed: planned.rehearsed.clone(), commands: Arc::clone(&self.commands) };
         let started =
             self.checker.as_ref()?.start(planned, Dry { now: self.args.now, explain, ..Dry::default() }).await;
-        let session = match started.map_err(|error| Stop::from(error).exit(runtime::no_journal)).ok()? {
+        let session = match started.map_err(|error| VerbStop::from(error).exit(runtime::no_journal)).ok()? {
             StartedCheck::Finished(state) => return Some((check::exit(state.closed()?.1.verdict), *state)),
             StartedCheck::New(session) => *session,
         };
         let reporter: Box<dyn report::Reporter> = match self.common.output {
-            Output::Text if self.shows_steps => Box::new(Checks::new(std::io::stdout(), print::look(), detail)),
-            Output::Text | Output::Json => Box::new(report::Silent),
+            OutputFormat::Text if self.shows_steps => Box::new(Checks::new(std::io::stdout(), print::look(), detail)),
+            OutputFormat::Text | OutputFormat::Json => Box::new(report::Silent),
         };
         let (log, transport, handle) = (session.run.log.clone(), Arc::clone(&self.transport), self.handle.clone());
-        let ended = execute::attend_with(session, Answers::default(), transport, reporter, handle, self.common).await;
+        let ended =
+            execute::attend_with(session, AnswerArgs::default(), transport, reporter, handle, self.common).await;
         Some((ended.map_or_else(|exit| exit, |closed| check::exit(closed.verdict)), log.state()))
     }
 
@@ -337,6 +341,6 @@ impl Terminal<'_> {
     }
 
     fn shows_changes(&self) -> bool {
-        self.args.since_last && self.common.output == Output::Text
+        self.args.since_last && self.common.output == OutputFormat::Text
     }
 }

@@ -7,7 +7,7 @@ use clap::Args;
 use futures_util::future::{join, join_all};
 use serde_json::Value;
 
-use crate::args::Common;
+use crate::args::CommonArgs;
 use crate::commands::notify::{ConfigArg, context, journal, send_news, warn, warn_of_all};
 use crate::runtime::OrExit as _;
 use crate::ui::{print, space};
@@ -20,7 +20,7 @@ use refloat_report::escape;
 
 /// The receivers of a change.
 #[derive(Args, Debug)]
-pub struct Notify {
+pub struct CheckNotifyArgs {
     #[command(flatten)]
     config: ConfigArg,
     /// Do not notify the channels of refloat.yaml.
@@ -39,7 +39,7 @@ const GRACE: Duration = Duration::from_secs(3);
 
 type Error = Box<dyn std::error::Error>;
 
-impl Notify {
+impl CheckNotifyArgs {
     /// Whether there is a hook.
     pub fn is_set(&self) -> bool {
         self.hooks().next().is_some()
@@ -65,7 +65,7 @@ impl Notify {
     }
 
     /// Stores the change of a runbook for the hooks. Without a journal, sends it at once.
-    pub async fn queue(&self, change: &Value, common: &Common) {
+    pub async fn queue(&self, change: &Value, common: &CommonArgs) {
         for hook in self.hooks() {
             let queued = async { Ok::<_, Error>(hook.queue(change, &journal(common)?).await?) };
             if queued.await.is_err() {
@@ -75,7 +75,7 @@ impl Notify {
     }
 
     /// The channels that can be used, and the exit code of their file, whose mistakes it prints.
-    pub fn channels(&self, common: &Common) -> (Option<Notifier>, Exit) {
+    pub fn channels(&self, common: &CommonArgs) -> (Option<Notifier>, Exit) {
         if common.caller.job().is_some() {
             let take_over = |handover: &Handover| Notifier::take_over(handover, context(handover.file.clone()));
             return (common.caller.channels().and_then(take_over), Exit::Ok);
@@ -84,7 +84,7 @@ impl Notify {
     }
 
     /// Sends what is new, and what failed before. Failures are printed, and do not affect the exit code.
-    pub async fn send(&self, channels: Option<&Notifier>, round: &mut Round<'_>, cancel: &Cancel, common: &Common) {
+    pub async fn send(&self, channels: Option<&Notifier>, round: &mut Round<'_>, cancel: &Cancel, common: &CommonArgs) {
         let to_channels = async {
             if let Some(notifier) = channels
                 && let Err(why) = tell(notifier, round, common).await
@@ -113,7 +113,7 @@ async fn cancelled(cancel: &Cancel) {
     tokio::time::sleep(GRACE).await;
 }
 
-async fn tell(notifier: &Notifier, round: &mut Round<'_>, common: &Common) -> Result<(), Error> {
+async fn tell(notifier: &Notifier, round: &mut Round<'_>, common: &CommonArgs) -> Result<(), Error> {
     let journal = journal(common)?;
     round.is_busy = check::is_busy(&journal, round).await?;
     let mut news = notifier.observe(&journal, round).await?;

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use crate::args::{Common, load};
+use crate::args::{CommonArgs, load};
 use crate::env;
 use crate::runtime::{self, OrExit as _};
 use crate::ui::passwords::PasswordArgs;
@@ -22,7 +22,7 @@ pub fn run(
     files: &[PathBuf],
     scope: PlanningScope<'_>,
     password: &PasswordArgs,
-    common: &Common,
+    common: &CommonArgs,
 ) -> Result<Exit, Exit> {
     let (inventory, sources) = load::fresh(scope.inventory, common)?;
     let survey = match errand {

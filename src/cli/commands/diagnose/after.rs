@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::args::DiagnoseArgs;
 use super::look::Looker;
-use crate::args::{Common, Output, Params};
+use crate::args::{CommonArgs, OutputFormat, ParamArgs};
 use crate::ui::signals::CancelHandle;
 use refloat_event::Origin;
 use refloat_plan::Plan;
@@ -14,16 +14,16 @@ use refloat_runbook::ValueType;
 use refloat_transport::passwords::Passwords;
 
 /// The cluster of a recovery that has succeeded.
-pub struct Recovered {
+pub struct RecoveredCluster {
     survey: String,
     inventory: Vec<PathBuf>,
     params: Vec<(String, String)>,
     passwords: Arc<Passwords>,
 }
 
-impl Recovered {
+impl RecoveredCluster {
     /// `None` for a runbook that names no survey. `typed` has the secrets, which `origin` lacks.
-    pub fn of(plan: &Plan, origin: &Origin, typed: &Params, passwords: &Arc<Passwords>) -> Option<Self> {
+    pub fn of(plan: &Plan, origin: &Origin, typed: &ParamArgs, passwords: &Arc<Passwords>) -> Option<Self> {
         let stored = origin.params.iter().filter_map(|pair| {
             let (name, value) = pair.as_str().split_once('=')?;
             let is_plain = plan.runbook.params.get(name)?.limits.kind.value != ValueType::Secret;
@@ -38,8 +38,8 @@ impl Recovered {
     }
 
     /// Shows what its survey finds now. That changes no exit code, and a program diagnoses by itself.
-    pub async fn show(self, common: &Common) {
-        if common.output == Output::Json || common.caller.is_server() {
+    pub async fn show(self, common: &CommonArgs) {
+        if common.output == OutputFormat::Json || common.caller.is_server() {
             return;
         }
         let (surveys, _) = project::surveys(project::catalog_for(|survey| survey.name.value == self.survey));

@@ -5,11 +5,11 @@ use std::path::PathBuf;
 use clap::Args;
 
 use crate::args::risks::RiskArgs;
-use crate::args::{Common, Params, Patience, default_inventory};
+use crate::args::{CommonArgs, ParamArgs, PatienceArgs, default_inventory};
 use crate::runtime::OrExit as _;
 use crate::ui::help_text;
 use crate::ui::passwords::PasswordArgs;
-use crate::ui::progress::Progress;
+use crate::ui::progress::ProgressLine;
 use refloat_base::exit::Exit;
 use refloat_discovery::charts;
 use refloat_project as project;
@@ -35,7 +35,7 @@ pub struct DiagnoseArgs {
     #[arg(long, value_name = "NAME", conflicts_with_all = ["inventory", "hosts"])]
     pub(super) context: Option<String>,
     #[command(flatten)]
-    pub(super) param: Params,
+    pub(super) param: ParamArgs,
     /// Log in to the other members that these servers name, without asking.
     #[arg(long)]
     pub(super) all_members: bool,
@@ -51,18 +51,18 @@ pub struct DiagnoseArgs {
     #[command(flatten)]
     pub(super) risks: RiskArgs,
     #[command(flatten)]
-    pub(super) patience: Patience,
+    pub(super) patience: PatienceArgs,
     #[command(flatten)]
     pub(super) password: PasswordArgs,
 }
 
 impl DiagnoseArgs {
-    pub(super) fn of(inventory: Vec<PathBuf>, param: Params) -> Self {
+    pub(super) fn of(inventory: Vec<PathBuf>, param: ParamArgs) -> Self {
         Self { inventory, param, ..Self::default() }
     }
 
     /// Makes a list of the named hosts, or else finds the inventory. The first word is a host unless it is an area.
-    pub fn find_inventory(&mut self, common: &Common) -> Result<(), Exit> {
+    pub fn find_inventory(&mut self, common: &CommonArgs) -> Result<(), Exit> {
         let is_host = |word: &mut String| self.inventory.is_empty() && project::area(word).is_empty();
         let hosts: Vec<String> = self.area.take_if(is_host).into_iter().chain(self.hosts.drain(..)).collect();
         if let Some(path) = hosts.iter().find(|host| host.contains('/') || std::path::Path::new(host).is_file()) {
@@ -73,7 +73,7 @@ impl DiagnoseArgs {
             if let Some(word) = hosts.first() {
                 return Err(format!("`{}` is no area; pods need not be named", escape(word))).or_exit(Exit::Usage);
             }
-            let progress = Progress::show("Looking for pods");
+            let progress = ProgressLine::show("Looking for pods");
             let found = charts::find(self.area.as_deref(), self.namespace.as_deref(), self.context.as_deref());
             progress.erase();
             self.inventory = found.map_err(|why| escape(&why.to_string())).or_exit(Exit::Text)?;

@@ -7,10 +7,10 @@ use clap::Args;
 
 use super::args::DiagnoseArgs;
 use super::look::Looker;
-use crate::args::{Common, Output, Params};
+use crate::args::{CommonArgs, OutputFormat, ParamArgs};
 use crate::runtime;
 use crate::ui::passwords::PasswordArgs;
-use crate::ui::progress::Progress;
+use crate::ui::progress::ProgressLine;
 use crate::ui::{help_text, print};
 use refloat_base::exit::Exit;
 use refloat_check::copies_runbook;
@@ -38,7 +38,7 @@ pub struct CopiesArgs {
     #[arg(long, value_name = "NAME", conflicts_with_all = ["inventory", "hosts"])]
     context: Option<String>,
     #[command(flatten)]
-    param: Params,
+    param: ParamArgs,
     /// Log in to the other members that these servers name, without asking.
     #[arg(long)]
     all_members: bool,
@@ -49,7 +49,7 @@ pub struct CopiesArgs {
     password: PasswordArgs,
 }
 
-pub fn run(args: &CopiesArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &CopiesArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     let mut servers = DiagnoseArgs {
         area: args.area.clone(),
         hosts: args.hosts.clone(),
@@ -62,7 +62,7 @@ pub fn run(args: &CopiesArgs, common: &Common) -> Result<Exit, Exit> {
     servers.find_inventory(common)?;
     let names = args.delete.iter().map(|name| from_journal(name, common)).collect::<Result<Vec<_>, _>>()?;
     super::with_servers(&servers, common, async |looker, mut diagnoser, (_, links)| {
-        let progress = Progress::show("Looking for kept copies");
+        let progress = ProgressLine::show("Looking for kept copies");
         let all = diagnoser.copies(&looker.surveys, links.clone(), &looker.handle.cancel).await;
         progress.erase();
         if looker.handle.is_cancelled() {
@@ -72,8 +72,8 @@ pub fn run(args: &CopiesArgs, common: &Common) -> Result<Exit, Exit> {
             return Box::pin(delete(&looker, &all, &names)).await;
         }
         match common.output {
-            Output::Json => print::json(&serde_json::json!({ "services": all })),
-            Output::Text => out!("{}", copies_text(&all, print::look())),
+            OutputFormat::Json => print::json(&serde_json::json!({ "services": all })),
+            OutputFormat::Text => out!("{}", copies_text(&all, print::look())),
         }
         let is_whole = looker.search.has_all_members() && all.iter().all(|copies| copies.unread.is_empty());
         if is_whole { Exit::Ok } else { Exit::Failed }
@@ -81,7 +81,7 @@ pub fn run(args: &CopiesArgs, common: &Common) -> Result<Exit, Exit> {
 }
 
 /// Replaces `@N` with the ID of that run. Other names need no journal, since a colleague's run may have kept the copy.
-fn from_journal(name: &str, common: &Common) -> Result<String, Exit> {
+fn from_journal(name: &str, common: &CommonArgs) -> Result<String, Exit> {
     if !name.starts_with('@') {
         return Ok(name.to_owned());
     }

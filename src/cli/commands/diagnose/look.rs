@@ -5,14 +5,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::args::DiagnoseArgs;
-use super::search::Search;
+use super::search::ClusterSearch;
 use super::unreached::{dead_jump_host, is_shut_out, no_login};
-use crate::args::{Common, Output, Params, load, scope};
+use crate::args::{CommonArgs, OutputFormat, ParamArgs, load, scope};
 use crate::commands::duty;
-use crate::commands::run::{self, Connected, RunArgs};
+use crate::commands::run::{self, OpenConnections, RunArgs};
 use crate::env;
 use crate::ui::print;
-use crate::ui::progress::Progress;
+use crate::ui::progress::ProgressLine;
 use crate::ui::signals::CancelHandle;
 use crate::ui::terminal::is_attended;
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
@@ -35,10 +35,10 @@ const KEEP: Duration = Duration::from_mins(10);
 /// The servers and settings that stay the same from one look to the next.
 pub(super) struct Looker<'a> {
     pub args: &'a DiagnoseArgs,
-    pub common: &'a Common,
+    pub common: &'a CommonArgs,
     pub handle: CancelHandle,
     pub passwords: Arc<Passwords>,
-    pub search: Search<'a>,
+    pub search: ClusterSearch<'a>,
     pub surveys: Vec<Survey>,
     /// The inventory that the hosts were saved as.
     pub saved: Option<PathBuf>,
@@ -76,12 +76,12 @@ impl Look {
 impl<'a> Looker<'a> {
     pub fn new(
         args: &'a DiagnoseArgs,
-        common: &'a Common,
+        common: &'a CommonArgs,
         handle: CancelHandle,
         passwords: Arc<Passwords>,
         is_complete: bool,
     ) -> Self {
-        let search = Search::new(args, common, handle.clone());
+        let search = ClusterSearch::new(args, common, handle.clone());
         Self { args, common, handle, passwords, search, surveys: Vec::new(), saved: None, is_complete }
     }
 
@@ -92,11 +92,11 @@ impl<'a> Looker<'a> {
     }
 
     /// Runs a runbook on the same hosts.
-    pub async fn run(&self, runbook: &str, param: Params) -> Exit {
+    pub async fn run(&self, runbook: &str, param: ParamArgs) -> Exit {
         let args =
             RunArgs { runbook: Some(runbook.into()), inventory: self.search.inventory(), param, ..RunArgs::default() };
         let (run, links) = self.connections();
-        let connected = Connected { run, links: Arc::clone(&links), passwords: Arc::clone(&self.passwords) };
+        let connected = OpenConnections { run, links: Arc::clone(&links), passwords: Arc::clone(&self.passwords) };
         let (Ok(ended) | Err(ended)) = run::run_connected(&args, self.common, connected).await;
         links.close().await;
         ended
@@ -117,7 +117,8 @@ impl<'a> Looker<'a> {
         with_progress: bool,
     ) -> Result<Look, Exit> {
         let names: Vec<&str> = self.surveys.iter().map(|survey| survey.name.as_str()).collect();
-        let progress = with_progress.then(|| Progress::show(&format!("Reading the hosts with {}", names.join(", "))));
+        let progress =
+            with_progress.then(|| ProgressLine::show(&format!("Reading the hosts with {}", names.join(", "))));
         let (at, past) =
             (SystemClock::default().now(), async { DiagnosisHistory::read(env::location(self.common)?).await });
         let (mut diagnosis, past) =
@@ -170,8 +171,8 @@ impl<'a> Looker<'a> {
     pub fn show(&self, look: &Look) {
         print::warnings(&look.diagnosis.warnings);
         match self.common.output {
-            Output::Json => print::json(&serde_json::json!(look.view)),
-            Output::Text => out!("{}", report::diagnosis_text(&look.view, print::look())),
+            OutputFormat::Json => print::json(&serde_json::json!(look.view)),
+            OutputFormat::Text => out!("{}", report::diagnosis_text(&look.view, print::look())),
         }
     }
 

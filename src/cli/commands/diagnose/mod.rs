@@ -13,12 +13,12 @@ mod write;
 
 use std::sync::Arc;
 
-use crate::args::{Common, Output, load, scope};
+use crate::args::{CommonArgs, OutputFormat, load, scope};
 use crate::runtime::{self, OrExit as _};
 use crate::ui::print;
 use crate::ui::signals::CancelHandle;
 use crate::ui::terminal;
-pub use after::Recovered;
+pub use after::RecoveredCluster;
 pub use args::DiagnoseArgs;
 use look::{Look, Looker};
 use refloat_base::exit::Exit;
@@ -28,13 +28,13 @@ use refloat_check::{self as check, ChosenSurveys, Diagnoser, NoSurvey};
 use refloat_report::escape;
 use refloat_transport::shared::Shared;
 
-pub fn run(args: &DiagnoseArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &DiagnoseArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     args.patience.apply();
     if let Some(file) = args.save.iter().chain(&args.save_inventory).find(|file| file.symlink_metadata().is_ok()) {
         return Err(format!("{} exists already; name a new file", escape(&file.display().to_string())))
             .or_exit(Exit::Usage);
     }
-    if args.try_write && common.output == Output::Json {
+    if args.try_write && common.output == OutputFormat::Json {
         return Err("--try-write prints a run after the diagnosis; for JSON, use `refloat run AREA/try-write`")
             .or_exit(Exit::Usage);
     }
@@ -60,7 +60,7 @@ pub fn run(args: &DiagnoseArgs, common: &Common) -> Result<Exit, Exit> {
 /// Finds the servers and their surveys, and gives them to `work` with the connections.
 fn with_servers<'a>(
     args: &'a DiagnoseArgs,
-    common: &'a Common,
+    common: &'a CommonArgs,
     work: impl AsyncFnOnce(Looker<'a>, Diagnoser<'a>, (RunId, &Arc<Shared>)) -> Exit,
 ) -> Result<Exit, Exit> {
     let (inventory, sources) = load::fresh(&args.inventory, common)?;

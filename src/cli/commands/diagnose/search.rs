@@ -8,9 +8,9 @@ use indexmap::IndexSet;
 use super::args::DiagnoseArgs;
 use super::unreached::{is_shut_out, no_login};
 use crate::args::default_inventory::SAVED;
-use crate::args::{Common, load};
+use crate::args::{CommonArgs, load};
 use crate::runtime::OrExit as _;
-use crate::ui::progress::Progress;
+use crate::ui::progress::ProgressLine;
 use crate::ui::signals::CancelHandle;
 use crate::ui::terminal;
 use crate::ui::{files, print};
@@ -25,9 +25,9 @@ use refloat_report::escape;
 use refloat_transport::shared::Shared;
 
 /// The state of the search. It stays empty for an inventory with groups.
-pub struct Search<'a> {
+pub struct ClusterSearch<'a> {
     args: &'a DiagnoseArgs,
-    common: &'a Common,
+    common: &'a CommonArgs,
     handle: CancelHandle,
     /// The hosts, if they come as a list and not from files.
     list: Option<String>,
@@ -41,8 +41,8 @@ pub struct Search<'a> {
     is_told: bool,
 }
 
-impl<'a> Search<'a> {
-    pub fn new(args: &'a DiagnoseArgs, common: &'a Common, handle: CancelHandle) -> Self {
+impl<'a> ClusterSearch<'a> {
+    pub fn new(args: &'a DiagnoseArgs, common: &'a CommonArgs, handle: CancelHandle) -> Self {
         let list = if let [only] = &args.inventory[..] { host_list::of(only).map(str::to_owned) } else { None };
         Self { args, common, handle, list, systems: Vec::new(), added: Vec::new(), twins: Vec::new(), is_told: false }
     }
@@ -155,7 +155,7 @@ impl<'a> Search<'a> {
         links: &Arc<Shared>,
         waits: bool,
     ) -> Result<Vec<String>, Exit> {
-        let progress = Progress::show("Looking for servers");
+        let progress = ProgressLine::show("Looking for servers");
         let start = if self.list.is_some() { SearchStart::List { added: &self.added } } else { SearchStart::Inventory };
         let found = diagnoser.search(surveys, links.clone(), waits, start, &self.handle.cancel).await;
         if self.handle.is_cancelled() {

@@ -8,11 +8,11 @@ use indexmap::IndexSet;
 
 use super::agreed::Agreed;
 use super::look::{Look, Looker};
-use crate::args::Params;
+use crate::args::ParamArgs;
 use crate::commands::duty::{self, DutyArgs};
 use crate::commands::resume::{self, ResumeArgs};
-use crate::commands::run::{self, Connected, RunArgs};
-use crate::ui::operator::Lines;
+use crate::commands::run::{self, OpenConnections, RunArgs};
+use crate::ui::operator::TypedLines;
 use crate::ui::terminal::{agrees, value};
 use refloat_base::exit::Exit;
 use refloat_base::health::{Health, area};
@@ -85,7 +85,8 @@ impl Sitting<'_> {
                 Choice::LookAgain | Choice::Wait => None,
                 Choice::Run(args) => {
                     self.agreed.has_started(look.run.clone());
-                    let connected = Connected { run: look.run.clone(), links: Arc::clone(&look.links), passwords };
+                    let connected =
+                        OpenConnections { run: look.run.clone(), links: Arc::clone(&look.links), passwords };
                     Some(run::run_connected(self.started.insert(args), common, connected).await)
                 }
                 Choice::Resume(args) => Some(resume::run_with(&args, common, Some(passwords)).await),
@@ -307,7 +308,7 @@ impl Sitting<'_> {
     }
 
     /// The secret params of a recovery. Its run has stored all others.
-    fn secrets(&self, runbook: &str) -> Params {
+    fn secrets(&self, runbook: &str) -> ParamArgs {
         let secrets = self.looker.surveys.iter().find_map(|survey| {
             let (recovery, _) = survey.proposals.iter().find(|(recovery, _)| recovery.book.name.value == runbook)?;
             let is_secret = |name: &String| {
@@ -320,7 +321,7 @@ impl Sitting<'_> {
 
     /// Looks until something has changed, or the person presses Enter.
     async fn wait(&self, before: &Look) -> Result<Look, Exit> {
-        let (gist, lines, [mut pause, longest]) = (check::gist(&before.view, &before.away), Lines::here(), PAUSES);
+        let (gist, lines, [mut pause, longest]) = (check::gist(&before.view, &before.away), TypedLines::here(), PAUSES);
         lines.discard().await;
         errln!("Waiting for {}. Enter looks now; Ctrl-C leaves.", awaited(before));
         loop {

@@ -8,7 +8,7 @@ use refloat_lab::drill::{Case, Drill, History, Times};
 use refloat_report::escape;
 
 use super::progress::name;
-use crate::args::Format;
+use crate::args::ReportFormat;
 use crate::runtime::{self, OrExit as _};
 use crate::ui::print;
 
@@ -30,7 +30,7 @@ pub fn add(location: &Location, result: &DrillResult) -> Result<History, Exit> {
 }
 
 /// Shows how long past drills took.
-pub fn run(files: &[PathBuf], format: Format, location: &Location) -> Result<Exit, Exit> {
+pub fn run(files: &[PathBuf], format: ReportFormat, location: &Location) -> Result<Exit, Exit> {
     let history = load(location)?;
     let wanted = |times: &Times| {
         let named = |path: &PathBuf| path.display().to_string().contains(times.drill.as_str());
@@ -38,10 +38,10 @@ pub fn run(files: &[PathBuf], format: Format, location: &Location) -> Result<Exi
     };
     let times: Vec<Times> = history.times().into_iter().filter(wanted).collect();
     match format {
-        Format::Json => print::json(&times.iter().map(json).collect()),
-        Format::Markdown => out!("{}", markdown(&times)),
-        Format::Text if times.is_empty() => outln!("No drills yet."),
-        Format::Text => out!("{}", text(&times)),
+        ReportFormat::Json => print::json(&times.iter().map(json).collect()),
+        ReportFormat::Markdown => out!("{}", markdown(&times)),
+        ReportFormat::Text if times.is_empty() => outln!("No drills yet."),
+        ReportFormat::Text => out!("{}", text(&times)),
     }
     Ok(Exit::Ok)
 }

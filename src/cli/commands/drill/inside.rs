@@ -8,7 +8,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 
 use super::progress;
-use crate::args::Common;
+use crate::args::CommonArgs;
 use crate::commands::lab;
 use crate::env;
 use crate::runtime::{self, OrExit as _};
@@ -39,7 +39,7 @@ pub fn run(
     file: &Path,
     variant: Option<&str>,
     (quiet, is_kept): (bool, bool),
-    common: &Common,
+    common: &CommonArgs,
     dir: &Path,
 ) -> Result<Exit, Exit> {
     if common.caller.is_server() {

@@ -17,7 +17,7 @@ use std::sync::Arc;
 use clap::Args;
 
 use super::lab;
-use crate::args::{Common, Format, Output};
+use crate::args::{CommonArgs, OutputFormat, ReportFormat};
 use crate::env;
 use crate::runtime::{self, OrExit as _};
 use crate::ui::{help_text, print};
@@ -68,8 +68,8 @@ pub struct DrillArgs {
     #[arg(long, conflicts_with_all = ["variant", "keep", "quiet", "times"])]
     pub history: bool,
     /// History format.
-    #[arg(long, value_enum, default_value_t = Format::Text, requires = "history")]
-    pub format: Format,
+    #[arg(long, value_enum, default_value_t = ReportFormat::Text, requires = "history")]
+    pub format: ReportFormat,
     #[command(flatten)]
     pub random: random::RandomArgs,
     /// The folder of a running lab, whose network this process has joined.
@@ -77,7 +77,7 @@ pub struct DrillArgs {
     pub inside: Option<PathBuf>,
 }
 
-pub fn run(args: &DrillArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &DrillArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     if let Some(dir) = &args.inside {
         let _ = rustix::process::set_parent_process_death_signal(Some(rustix::process::Signal::TERM));
         let _held = job_labs::hold(dir);
@@ -89,7 +89,7 @@ pub fn run(args: &DrillArgs, common: &Common) -> Result<Exit, Exit> {
     }
     let location = runtime::location(common)?;
     if args.history {
-        let format = if common.output == Output::Json { Format::Json } else { args.format };
+        let format = if common.output == OutputFormat::Json { ReportFormat::Json } else { args.format };
         return history::run(&args.files, format, &location);
     }
     let selected = choose(args, common)?;
@@ -111,7 +111,7 @@ impl Selected {
 }
 
 /// Reads and checks every drill, and selects the variant.
-fn choose(args: &DrillArgs, common: &Common) -> Result<Vec<Selected>, Exit> {
+fn choose(args: &DrillArgs, common: &CommonArgs) -> Result<Vec<Selected>, Exit> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let (mut selected, mut files, mut destructive) = (Vec::new(), Vec::new(), false);
     for path in project::files_of(FileKind::Drill, &args.files, &diags) {
@@ -159,7 +159,7 @@ fn choose(args: &DrillArgs, common: &Common) -> Result<Vec<Selected>, Exit> {
 
 struct Runner<'a> {
     args: &'a DrillArgs,
-    common: &'a Common,
+    common: &'a CommonArgs,
     location: Location,
     interrupt: &'a Interrupt,
 }
@@ -189,7 +189,7 @@ impl Runner<'_> {
                 }
             }
         }
-        if self.common.output == Output::Json {
+        if self.common.output == OutputFormat::Json {
             print::json(&progress::document(&outcomes, all));
         } else if all > 1 && self.args.lab.is_none() {
             history::print(&self.location, selected.iter().map(|one| (&*one.drill, &one.case)));
@@ -199,7 +199,7 @@ impl Runner<'_> {
 
     /// Whether only the result of each drill is shown.
     fn quiet(&self) -> bool {
-        self.args.quiet || self.common.output == Output::Json
+        self.args.quiet || self.common.output == OutputFormat::Json
     }
 
     fn run_one(&self, selected: &Selected) -> Result<Outcome, LabError> {

@@ -9,7 +9,7 @@ use refloat_lab::Lab;
 use refloat_lab::drill::{Case, Drill, MAIN, Outcome, Times};
 use refloat_report::escape;
 
-use crate::args::{Common, Output};
+use crate::args::{CommonArgs, OutputFormat};
 
 /// The name of a case.
 pub fn name(drill: &str, variant: &str) -> String {
@@ -61,7 +61,7 @@ pub fn phase(quiet: bool, name: &str, what: &str, took: Duration) {
 }
 
 /// Prints commands for using a kept lab.
-pub fn kept(common: &Common, dir: &Path, lab: &Lab, file: &Path, variant: &str) {
+pub fn kept(common: &CommonArgs, dir: &Path, lab: &Lab, file: &Path, variant: &str) {
     let quoted = |word: &str| shlex::try_quote(word).map_or_else(|_| word.to_owned(), String::from);
     let host = lab.hosts().first().map(|host| host.name.as_str()).unwrap_or_default();
     let text = format!(
@@ -74,19 +74,19 @@ pub fn kept(common: &Common, dir: &Path, lab: &Lab, file: &Path, variant: &str) 
         inventory = lab.inventory_path().display(),
     );
     match common.output {
-        Output::Text => outln!("{text}"),
-        Output::Json => errln!("{text}"),
+        OutputFormat::Text => outln!("{text}"),
+        OutputFormat::Json => errln!("{text}"),
     }
 }
 
 /// Prints the state of a reused lab.
-pub fn reused(common: &Common, is_set_up: bool, state: &[String]) {
+pub fn reused(common: &CommonArgs, is_set_up: bool, state: &[String]) {
     let setup = if is_set_up { "; its setup does not run again" } else { "" };
     let head = format!("  lab      used as it is, and nothing is reset{setup}");
     let text = state.iter().fold(head, |text, line| text + "\n           " + &escape(line));
     match common.output {
-        Output::Text => outln!("{text}"),
-        Output::Json => errln!("{text}"),
+        OutputFormat::Text => outln!("{text}"),
+        OutputFormat::Json => errln!("{text}"),
     }
 }
 
@@ -96,7 +96,7 @@ pub fn line(outcome: &Outcome, times: Option<&Times>) -> String {
 }
 
 /// Prints the result of a drill.
-pub fn finish(common: &Common, outcome: &Outcome, times: Option<&Times>) {
+pub fn finish(common: &CommonArgs, outcome: &Outcome, times: Option<&Times>) {
     let mut lines = vec![escape(&line(outcome, times))];
     lines.extend(outcome.notes.iter().flat_map(|note| note.lines()).map(|line| format!("  {}", escape(line))));
     lines.extend(outcome.unmet.iter().map(|why| format!("  - {}", escape(why))));
@@ -105,8 +105,8 @@ pub fn finish(common: &Common, outcome: &Outcome, times: Option<&Times>) {
     }
     let text = lines.join("\n");
     match common.output {
-        Output::Text => outln!("{text}"),
-        Output::Json => errln!("{text}"),
+        OutputFormat::Text => outln!("{text}"),
+        OutputFormat::Json => errln!("{text}"),
     }
 }
 

@@ -11,7 +11,7 @@ use serde_json::json;
 use tempfile::TempDir;
 
 use super::interrupt::Interrupt;
-use crate::args::{Common, Output};
+use crate::args::{CommonArgs, OutputFormat};
 use crate::commands::lab;
 use crate::env;
 use crate::runtime::{self, OrExit as _};
@@ -79,7 +79,7 @@ struct Played {
     variant: Option<String>,
 }
 
-pub fn run(files: &[PathBuf], args: &RandomArgs, keep: bool, common: &Common) -> Result<Exit, Exit> {
+pub fn run(files: &[PathBuf], args: &RandomArgs, keep: bool, common: &CommonArgs) -> Result<Exit, Exit> {
     let [file] = files else {
         print::error("name one drill to generate outages from, such as `consul/outages`");
         return Err(Exit::Usage);
@@ -99,7 +99,7 @@ pub fn run(files: &[PathBuf], args: &RandomArgs, keep: bool, common: &Common) ->
     let all = player.play_all(outages).or_exit(Exit::Unreachable)?;
     let count = |such: &dyn Fn(&Judgement) -> bool| all.iter().filter(|one| such(&one.judgement)).count();
     let counts = Verdict::ALL.map(|verdict| (verdict, count(&|found| found.verdict == verdict)));
-    if common.output == Output::Json {
+    if common.output == OutputFormat::Json {
         let counts: IndexMap<_, _> = counts.into();
         print::json(&json!({ "drill": drill, "counts": counts, "outages": all }));
     } else {
@@ -132,7 +132,7 @@ pub fn run(files: &[PathBuf], args: &RandomArgs, keep: bool, common: &Common) ->
 }
 
 /// The name of a drill, and its key `random`.
-fn load(file: &Path, common: &Common) -> Result<(String, Random), Exit> {
+fn load(file: &Path, common: &CommonArgs) -> Result<(String, Random), Exit> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let drill = load_drill(file, &mut sources, &diags).map(|loaded| loaded.drill);
     if let Some(drill) = drill.as_ref().filter(|drill| drill.random.is_none() && !diags.has_errors()) {
@@ -178,7 +178,7 @@ struct Player<'a> {
     args: &'a RandomArgs,
     /// Whether the files of good outages stay too.
     keep: bool,
-    common: &'a Common,
+    common: &'a CommonArgs,
 }
 
 impl Player<'_> {
@@ -254,8 +254,8 @@ impl Player<'_> {
     /// Prints lines in one piece.
     fn tell(&self, lines: &[String]) {
         match self.common.output {
-            Output::Text => outln!("{}", lines.join("\n")),
-            Output::Json => errln!("{}", lines.join("\n")),
+            OutputFormat::Text => outln!("{}", lines.join("\n")),
+            OutputFormat::Json => errln!("{}", lines.join("\n")),
         }
     }
 }

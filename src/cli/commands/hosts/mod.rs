@@ -11,8 +11,8 @@ use futures_util::future::join_all;
 use indexmap::IndexSet;
 use serde_json::json;
 
-use self::table::{Column, table};
-use crate::args::{Common, Output, load};
+use self::table::{ColumnFit, table};
+use crate::args::{CommonArgs, OutputFormat, load};
 use crate::ui::{help_text, print};
 use crate::{env, runtime};
 use refloat_base::diag::Diagnostics;
@@ -61,7 +61,7 @@ struct Failure {
     help: Option<String>,
 }
 
-pub fn run(args: &HostsArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &HostsArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let refresh = if args.ping { Refresh::Now } else { Refresh::IfMissing };
     let mut inventory = load::inventory(&args.inventory, refresh, &mut sources, &diags);
@@ -74,8 +74,8 @@ pub fn run(args: &HostsArgs, common: &Common) -> Result<Exit, Exit> {
     if args.convert {
         let text = convert::text(inventory, &sources);
         match common.output {
-            Output::Json => print::json(&json!({ "inventory": inventory.name(), "text": text })),
-            Output::Text => out!("{text}"),
+            OutputFormat::Json => print::json(&json!({ "inventory": inventory.name(), "text": text })),
+            OutputFormat::Text => out!("{text}"),
         }
         return Ok(Exit::Ok);
     }
@@ -86,9 +86,9 @@ pub fn run(args: &HostsArgs, common: &Common) -> Result<Exit, Exit> {
         runtime::block_on(ping(&mut rows))?;
     }
     match common.output {
-        Output::Json => print_json(&rows, &sources),
-        Output::Text if rows.is_empty() && args.selector.is_none() => outln!("The inventory has no hosts."),
-        Output::Text => out!("{}{}{}", text(&rows), failures(&rows), details(args, &rows, &sources)),
+        OutputFormat::Json => print_json(&rows, &sources),
+        OutputFormat::Text if rows.is_empty() && args.selector.is_none() => outln!("The inventory has no hosts."),
+        OutputFormat::Text => out!("{}{}{}", text(&rows), failures(&rows), details(args, &rows, &sources)),
     }
     Ok(if rows.iter().any(|row| matches!(row.pinged, Some(Err(_)))) { Exit::Unreachable } else { Exit::Ok })
 }
@@ -164,9 +164,9 @@ fn text(rows: &[Row<'_>]) -> String {
         [row.host.name.to_string(), address.to_owned(), groups, user, way, row.source.clone(), answers]
     }));
     let [address, groups, user, via] =
-        ["255.255.255.255", "groups", "deployer", "ssh, port 65535"].map(|usual| Column::Cut(usual.len()));
+        ["255.255.255.255", "groups", "deployer", "ssh, port 65535"].map(|usual| ColumnFit::Cut(usual.len()));
     let columns =
-        &[Column::Name, address, groups, user, via, Column::Origin, Column::Folded][..6 + usize::from(pinged)];
+        &[ColumnFit::Name, address, groups, user, via, ColumnFit::Origin, ColumnFit::Folded][..6 + usize::from(pinged)];
     table(columns, &cells.iter().map(|row| row[..columns.len()].to_vec()).collect::<Vec<_>>(), width)
 }
 
@@ -184,14 +184,14 @@ fn failures(rows: &[Row<'_>]) -> String {
 
 /// Below the table: the values of a host that the selector names, else why hosts are not supported.
 fn details(args: &HostsArgs, rows: &[Row<'_>], sources: &Sources) -> String {
-    let shown = |columns: &[Column], rows: &[Vec<String>]| {
+    let shown = |columns: &[ColumnFit], rows: &[Vec<String>]| {
         if rows.len() > 1 { format!("\n{}", table(columns, rows, print::look().width)) } else { String::new() }
     };
     let reasons: IndexSet<_> = rows.iter().flat_map(|row| &row.host.details.unusable).collect();
     let (values, notes) = match rows {
         [row] if !args.ping && args.selector.as_deref() == Some(&row.host.name) => {
             let tables = values::tables(row.host, sources);
-            let values = tables.map(|rows| shown(&[Column::Name, Column::Origin, Column::Folded], &rows));
+            let values = tables.map(|rows| shown(&[ColumnFit::Name, ColumnFit::Origin, ColumnFit::Folded], &rows));
             (values.concat(), values::notes(row.host).collect())
         }
         _ => (String::new(), reasons.iter().map(|why| (why.as_str(), why.span)).collect::<Vec<_>>()),
@@ -199,7 +199,7 @@ fn details(args: &HostsArgs, rows: &[Row<'_>], sources: &Sources) -> String {
     let notes = notes.into_iter().map(|(reason, span)| vec![values::origin(span, sources), reason.to_owned()]);
     let notes: Vec<_> = std::iter::once(vec!["from".to_owned(), "not supported".to_owned()]).chain(notes).collect();
     let help = if reasons.is_empty() { String::new() } else { format!("\nTo use such a host, {SECOND_INVENTORY}.\n") };
-    values + &shown(&[Column::Origin, Column::Folded], &notes) + &help
+    values + &shown(&[ColumnFit::Origin, ColumnFit::Folded], &notes) + &help
 }
 
 /// Prints one host at a time: together they may repeat the same vars thousands of times.

@@ -11,7 +11,7 @@ const NARROW: usize = 5;
 
 /// The way in which a column shrinks.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Column {
+pub enum ColumnFit {
     /// Cut last.
     Name,
     /// Keeps this width while another column can shrink.
@@ -23,10 +23,10 @@ pub enum Column {
 }
 
 /// The first row has the headings.
-pub fn table(columns: &[Column], rows: &[Vec<String>], width: usize) -> String {
+pub fn table(columns: &[ColumnFit], rows: &[Vec<String>], width: usize) -> String {
     let mut cells: Vec<Vec<String>> = rows.iter().map(|row| row.iter().map(|cell| escape(cell)).collect()).collect();
     let mut files = vec![String::new(); cells.len()];
-    let origin = columns.iter().position(|column| *column == Column::Origin);
+    let origin = columns.iter().position(|column| *column == ColumnFit::Origin);
     if let Some(at) = origin.filter(|_| total(&widest(&cells)) > width) {
         "line".clone_into(&mut cells[0][at]);
         for (row, file) in cells.iter_mut().zip(&mut files).skip(1) {
@@ -43,14 +43,14 @@ pub fn table(columns: &[Column], rows: &[Vec<String>], width: usize) -> String {
     parts.iter().map(|(file, rows)| above(file) + rows).collect()
 }
 
-fn lines(columns: &[Column], row: &[String], widths: &[usize]) -> String {
+fn lines(columns: &[ColumnFit], row: &[String], widths: &[usize]) -> String {
     let (Some((end, row)), Some(room)) = (row.split_last(), widths.last()) else { return String::new() };
     let padded = |(cell, width): (&String, &usize)| {
         let cell = cut(cell, *width);
         format!("{cell}{}{GAP}", " ".repeat(width.saturating_sub(cell.width())))
     };
     let (mut text, mut start) = (String::new(), row.iter().zip(widths).map(padded).collect::<String>());
-    let lines = if columns.ends_with(&[Column::Folded]) { folded(end, *room) } else { vec![cut(end, *room)] };
+    let lines = if columns.ends_with(&[ColumnFit::Folded]) { folded(end, *room) } else { vec![cut(end, *room)] };
     for line in lines {
         text.extend([(start.clone() + &line).trim_end(), "\n"]);
         start = " ".repeat(start.width());
@@ -67,18 +67,18 @@ fn total(widths: &[usize]) -> usize {
 }
 
 /// Shrinks the columns to fit `width`: by priority, and the widest first.
-fn fitted(columns: &[Column], widths: Vec<usize>, width: usize) -> Vec<usize> {
+fn fitted(columns: &[ColumnFit], widths: Vec<usize>, width: usize) -> Vec<usize> {
     let mut widths: Vec<usize> = widths.into_iter().map(|wide| wide.min(width)).collect();
     let floor = |at: usize| match columns[at] {
-        Column::Name => width * 2 / 3,
-        Column::Cut(floor) => floor,
-        Column::Origin => NARROW,
-        Column::Folded => width / 3,
+        ColumnFit::Name => width * 2 / 3,
+        ColumnFit::Cut(floor) => floor,
+        ColumnFit::Origin => NARROW,
+        ColumnFit::Folded => width / 3,
     };
     while total(&widths) > width {
         let rank = |at: &usize| {
             let wide = widths[*at];
-            (wide > floor(*at), columns[*at] != Column::Name && wide > NARROW, wide)
+            (wide > floor(*at), columns[*at] != ColumnFit::Name && wide > NARROW, wide)
         };
         let Some(at) = (0..widths.len()).filter(|at| widths[*at] > 1).max_by_key(rank) else { break };
         widths[at] -= 1;
@@ -111,7 +111,7 @@ fn folded(mut text: &str, width: usize) -> Vec<String> {
 mod tests {
     use super::*;
 
-    const COLUMNS: [Column; 4] = [Column::Name, Column::Cut(8), Column::Origin, Column::Folded];
+    const COLUMNS: [ColumnFit; 4] = [ColumnFit::Name, ColumnFit::Cut(8), ColumnFit::Origin, ColumnFit::Folded];
 
     fn rows() -> Vec<Vec<String>> {
         let rows = [
@@ -123,7 +123,7 @@ mod tests {
 
     #[test]
     fn no_line_is_wider_than_the_terminal() {
-        for (width, last) in (16..100).flat_map(|width| [(width, Column::Cut(8)), (width, Column::Folded)]) {
+        for (width, last) in (16..100).flat_map(|width| [(width, ColumnFit::Cut(8)), (width, ColumnFit::Folded)]) {
             let text = table(&[&COLUMNS[..3], &[last]].concat(), &rows(), width);
             assert!(text.lines().all(|line| line.width() <= width), "{width}\n{text}");
         }

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use super::editor;
-use crate::args::{Common, Output};
+use crate::args::{CommonArgs, OutputFormat};
 use crate::commands::schema::SchemaOf;
 use crate::ui::{files, print, welcome};
 use refloat_base::exit::Exit;
@@ -11,7 +11,7 @@ use refloat_base::words::count;
 use refloat_runbook::page::{self, Draft, Markup, PageError};
 use refloat_text as text;
 
-pub(super) fn run(name: &str, path: &Path, hosts: Option<&str>, common: &Common) -> Result<Exit, Exit> {
+pub(super) fn run(name: &str, path: &Path, hosts: Option<&str>, common: &CommonArgs) -> Result<Exit, Exit> {
     let refuse = |why: &dyn std::fmt::Display| {
         print::error(format!("{}: {why}; nothing was written", path.display()));
         Exit::Text
@@ -29,8 +29,8 @@ pub(super) fn run(name: &str, path: &Path, hosts: Option<&str>, common: &Common)
     editor::write_schemas(&[SchemaOf::Runbook]);
     print::warnings(&warnings(path, markup, &draft));
     match common.output {
-        Output::Json => print::json(&serde_json::json!({ "runbook": name, "files": [file] })),
-        Output::Text => print_next_steps(name, &file, &draft, hosts.is_some()),
+        OutputFormat::Json => print::json(&serde_json::json!({ "runbook": name, "files": [file] })),
+        OutputFormat::Text => print_next_steps(name, &file, &draft, hosts.is_some()),
     }
     Ok(Exit::Ok)
 }

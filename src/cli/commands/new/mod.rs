@@ -12,7 +12,7 @@ use std::path::PathBuf;
 use clap::{Args, ValueEnum};
 
 use super::schema::SchemaOf;
-use crate::args::{Common, Output};
+use crate::args::{CommonArgs, OutputFormat};
 use crate::runtime::OrExit as _;
 use crate::ui::{files, help_text, print, welcome};
 use refloat_base::exit::Exit;
@@ -30,7 +30,7 @@ pub struct NewArgs {
     pub name: String,
     /// Start from this pattern. Default: the one that NAME ends with, or `restart`.
     #[arg(long, value_enum, value_name = "PATTERN")]
-    pub pattern: Option<Pattern>,
+    pub pattern: Option<RunbookPattern>,
     /// Start from a Markdown page instead. Its prose becomes notes, and its commands `manual` steps.
     #[arg(long, value_name = "PAGE", conflicts_with_all = ["pattern", "service"])]
     pub from: Option<PathBuf>,
@@ -44,7 +44,7 @@ pub struct NewArgs {
 
 /// The pattern for a new runbook.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Pattern {
+pub enum RunbookPattern {
     /// Restart a service where it is down.
     Restart,
     /// Move a service from a failed host to a standby.
@@ -68,7 +68,7 @@ macro_rules! files_of {
     };
 }
 
-impl Pattern {
+impl RunbookPattern {
     fn files(self) -> [&'static str; 3] {
         match self {
             Self::Restart => files_of!("restart"),
@@ -93,7 +93,7 @@ struct Subject {
     hosts: String,
 }
 
-pub fn run(args: &NewArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &NewArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     if let Some(page) = &args.from {
         return from_page::run(&args.name, page, args.hosts.as_deref(), common);
     }
@@ -114,20 +114,20 @@ pub fn run(args: &NewArgs, common: &Common) -> Result<Exit, Exit> {
     files::create(&written.collect::<Vec<_>>())?;
     editor::write_schemas(&kinds);
     match common.output {
-        Output::Json => print::json(&serde_json::json!({ "runbook": subject.name, "files": files })),
-        Output::Text => print_next_steps(&subject.name, &files),
+        OutputFormat::Json => print::json(&serde_json::json!({ "runbook": subject.name, "files": files })),
+        OutputFormat::Text => print_next_steps(&subject.name, &files),
     }
     Ok(Exit::Ok)
 }
 
 /// Asks for missing options at a terminal, else uses the defaults. The error names the option to give.
-fn complete(args: &NewArgs, common: &Common) -> Result<(Pattern, Subject), String> {
-    let asks = common.output == Output::Text && io::stdin().is_terminal() && io::stderr().is_terminal();
+fn complete(args: &NewArgs, common: &CommonArgs) -> Result<(RunbookPattern, Subject), String> {
+    let asks = common.output == OutputFormat::Text && io::stdin().is_terminal() && io::stderr().is_terminal();
     let area = args.name.split('/').next().unwrap_or_default();
     let question = "Pattern: restart, fail-over, roll-back, disk-full or quorum-loss?";
     let pattern = match args.pattern {
         Some(pattern) => pattern,
-        None => answer(asks, question, Pattern::of(&args.name), pattern)?,
+        None => answer(asks, question, RunbookPattern::of(&args.name), pattern)?,
     };
     let service = match &args.service {
         Some(service) => service.clone(),
@@ -192,8 +192,8 @@ fn answer<T>(asks: bool, question: &str, default: &str, read: fn(&str) -> Result
     }
 }
 
-fn pattern(text: &str) -> Result<Pattern, String> {
-    Pattern::from_str(text, true).map_err(|_| format!("there is no pattern `{text}`"))
+fn pattern(text: &str) -> Result<RunbookPattern, String> {
+    RunbookPattern::from_str(text, true).map_err(|_| format!("there is no pattern `{text}`"))
 }
 
 /// A malformed name of a runbook, with a well-formed one that is like it.
@@ -278,7 +278,7 @@ mod tests {
     #[test]
     fn every_placeholder_is_filled_in() {
         let subject = Subject { name: "a/b".to_owned(), service: "x@hosts@".to_owned(), hosts: "Web_x".to_owned() };
-        for pattern in Pattern::value_variants() {
+        for pattern in RunbookPattern::value_variants() {
             for text in pattern.files() {
                 let text = subject.fill_in(text).replace("x@hosts@", "");
                 assert!(!text.contains('@') && text.lines().all(|line| line.chars().count() <= 120), "{text}");
@@ -292,7 +292,7 @@ mod tests {
     fn a_name_can_name_its_pattern() {
         for (name, pattern) in [("web/roll-back", "roll-back"), ("web/is-down", "restart"), ("disk-full/x", "restart")]
         {
-            assert_eq!(Pattern::of(name), pattern);
+            assert_eq!(RunbookPattern::of(name), pattern);
         }
     }
 }

@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use super::client::Client;
-use crate::args::Common;
+use super::client::ApiClient;
+use crate::args::CommonArgs;
 use crate::commands::approve::{ApproveArgs, decide, other_question, print_gates, print_vote};
 use crate::runtime::OrExit as _;
 use crate::ui::plan_text;
@@ -13,7 +13,7 @@ use refloat_exec::approval_socket::Waiting;
 use refloat_serve::team::{Approvals, NewVote};
 use refloat_view::PendingApproval;
 
-pub async fn run(client: &Client, args: &ApproveArgs, common: &Common) -> Result<Exit, Exit> {
+pub async fn run(client: &ApiClient, args: &ApproveArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     args.reason.as_deref().map_or(Ok(()), Ballot::check_reason).or_exit(Exit::Usage)?;
     let command = client.command();
     let Some(run) = &args.run else {

@@ -2,9 +2,9 @@
 
 use tokio::sync::watch;
 
-use super::client::Client;
+use super::client::ApiClient;
 use super::events;
-use crate::args::{Common, Output};
+use crate::args::{CommonArgs, OutputFormat};
 use crate::commands::attach::AttachArgs;
 use crate::env;
 use crate::runtime::OrExit as _;
@@ -13,7 +13,7 @@ use refloat_base::exit::Exit;
 use refloat_report as report;
 use refloat_serve::api::RunPage;
 
-pub async fn run(client: &Client, args: &AttachArgs, common: &Common) -> Result<Exit, Exit> {
+pub async fn run(client: &ApiClient, args: &AttachArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     let found = if let Some(id) = &args.run {
         client.run(id).await?
     } else {
@@ -22,9 +22,13 @@ pub async fn run(client: &Client, args: &AttachArgs, common: &Common) -> Result<
     };
     let (run, skip) = (client.run_id(found.run.as_str())?, if args.from_now { found.seq } else { 0 });
     let (page, activity) = (format!("{}/runs/{run}", client.url), watch::Sender::default());
-    let mut reporter =
-        report::for_stdout(common.output == Output::Json, env::supports_cursor(), env::verbosity(common), &activity);
-    if common.output == Output::Text {
+    let mut reporter = report::for_stdout(
+        common.output == OutputFormat::Json,
+        env::supports_cursor(),
+        env::verbosity(common),
+        &activity,
+    );
+    if common.output == OutputFormat::Text {
         errln!("Watching {page}");
     }
     let state = tokio::select! {

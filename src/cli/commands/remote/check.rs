@@ -7,9 +7,9 @@ use jiff::Timestamp;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::client::Client;
+use super::client::ApiClient;
 use super::events;
-use crate::args::{Common, Output};
+use crate::args::{CommonArgs, OutputFormat};
 use crate::commands::check::CheckArgs;
 use crate::runtime::OrExit as _;
 use crate::ui::print;
@@ -46,7 +46,7 @@ struct Last {
     drill: Option<LastDrill>,
 }
 
-pub async fn run(client: &Client, args: &CheckArgs, common: &Common) -> Result<Exit, Exit> {
+pub async fn run(client: &ApiClient, args: &CheckArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     if args.inventory.len() > 1 {
         return Err("with a server, -i takes the name of one of its inventories").or_exit(Exit::Usage);
     }
@@ -58,7 +58,7 @@ pub async fn run(client: &Client, args: &CheckArgs, common: &Common) -> Result<E
     };
     let job: Job = client.post("/checks", &json!(new)).await.map_err(|failure| failure.exit(Exit::Text))?;
     let page = format!("{}/jobs/{}", client.url, escape(&job.id));
-    if common.output == Output::Text {
+    if common.output == OutputFormat::Text {
         errln!("Queued {page}");
     }
     let (job, states) = tokio::select! {
@@ -70,9 +70,9 @@ pub async fn run(client: &Client, args: &CheckArgs, common: &Common) -> Result<E
     };
     let (checked, table) = results(&job, states, client.poll("/board").await?);
     match common.output {
-        Output::Json => print::json(&document(&checked, &table, worst(&checked, None))),
-        Output::Text if args.runbooks.len() == 1 && job.runs.len() == 1 => {}
-        Output::Text => out!("\n{}", report::readiness_text(&table, print::look())),
+        OutputFormat::Json => print::json(&document(&checked, &table, worst(&checked, None))),
+        OutputFormat::Text if args.runbooks.len() == 1 && job.runs.len() == 1 => {}
+        OutputFormat::Text => out!("\n{}", report::readiness_text(&table, print::look())),
     }
     if let Some(why) = &job.error {
         print::error(format!("on the server: {why}"));
@@ -88,10 +88,10 @@ pub async fn run(client: &Client, args: &CheckArgs, common: &Common) -> Result<E
 
 /// Returns the job once it has ended, and its checks by runbook.
 async fn follow(
-    client: &Client,
+    client: &ApiClient,
     id: &str,
     args: &CheckArgs,
-    common: &Common,
+    common: &CommonArgs,
 ) -> Result<(Job, HashMap<String, RunState>), Exit> {
     let mut shown: HashMap<String, RunState> = HashMap::new();
     loop {
@@ -100,8 +100,8 @@ async fn follow(
         for run in new {
             let detail = Detail { diff: args.shown.diff, ..Detail::default() };
             let mut reporter: Box<dyn Reporter> = match common.output {
-                Output::Json => Box::new(Silent),
-                Output::Text => Box::new(Checks::new(std::io::stdout(), print::look(), detail)),
+                OutputFormat::Json => Box::new(Silent),
+                OutputFormat::Text => Box::new(Checks::new(std::io::stdout(), print::look(), detail)),
             };
             shown.insert(run.clone(), events::show(client, &client.run_id(run)?, 0, &mut *reporter).await?);
         }

@@ -28,20 +28,20 @@ const MAX_ANSWER: usize = 64 << 20;
 
 const NO_TOKEN: &str = "set REFLOAT_TOKEN or REFLOAT_TOKEN_FILE; to make a token: refloat serve token NAME";
 
-pub struct Client {
+pub struct ApiClient {
     /// Without a slash at its end.
     pub url: String,
     token: String,
     ca: Option<PathBuf>,
 }
 
-pub struct Failure {
+pub struct ApiFailure {
     /// None without an answer.
     status: Option<u16>,
     message: String,
 }
 
-impl Failure {
+impl ApiFailure {
     /// Prints the failure. `missing` is the exit code for status 404.
     pub fn exit(self, missing: Exit) -> Exit {
         print::error(self.message);
@@ -59,13 +59,13 @@ impl Failure {
 }
 
 /// Prints the failure, since a verb returns only its exit code.
-impl From<Failure> for Exit {
-    fn from(failure: Failure) -> Self {
+impl From<ApiFailure> for Exit {
+    fn from(failure: ApiFailure) -> Self {
         failure.exit(Self::Unreachable)
     }
 }
 
-impl Client {
+impl ApiClient {
     pub fn new(url: &str) -> Result<Self, Exit> {
         let (url, token) = (address(url).or_exit(Exit::Usage)?, token().or_exit(Exit::Usage)?);
         Ok(Self { url, token, ca: controller::var("REFLOAT_SERVER_CA").map(PathBuf::from) })
@@ -76,17 +76,17 @@ impl Client {
         format!("refloat --server {}", shlex::try_quote(&self.url).unwrap_or_default())
     }
 
-    pub async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Failure> {
+    pub async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, ApiFailure> {
         self.decode(&self.send("GET", path, None).await?)
     }
 
     /// Never repeated: the first request may have had its effect.
-    pub async fn post<T: DeserializeOwned>(&self, path: &str, body: &Value) -> Result<T, Failure> {
+    pub async fn post<T: DeserializeOwned>(&self, path: &str, body: &Value) -> Result<T, ApiFailure> {
         self.decode(&self.send("POST", path, Some(body.to_string())).await?)
     }
 
     /// Like [`Self::get`], but retries temporary failures.
-    pub async fn poll<T: DeserializeOwned>(&self, path: &str) -> Result<T, Failure> {
+    pub async fn poll<T: DeserializeOwned>(&self, path: &str) -> Result<T, ApiFailure> {
         let (clock, mut lost) = (SystemClock::default(), false);
         loop {
             match self.send("GET", path, None).await {
@@ -119,7 +119,7 @@ impl Client {
         RunId::parse(&id.to_lowercase()).ok_or_else(wrong).or_exit(Exit::Usage)
     }
 
-    async fn send(&self, method: &'static str, path: &str, body: Option<String>) -> Result<String, Failure> {
+    async fn send(&self, method: &'static str, path: &str, body: Option<String>) -> Result<String, ApiFailure> {
         let mut headers = vec![("authorization".to_owned(), format!("Bearer {}", self.token))];
         headers.extend(body.is_some().then(|| ("content-type".to_owned(), "application/json".to_owned())));
         let url = format!("{}{BASE}{path}", self.url);
@@ -129,7 +129,7 @@ impl Client {
             // the advice is written for files, which have this key
             let why =
                 why.to_string().replace(" on the host with `ca`", " with `ca`").replace("`ca`", "REFLOAT_SERVER_CA");
-            Failure { status: None, message: format!("cannot reach the server at {why}") }
+            ApiFailure { status: None, message: format!("cannot reach the server at {why}") }
         })?;
         if status == 200 {
             return Ok(body);
@@ -139,11 +139,11 @@ impl Client {
             (_, Ok(refusal)) => refusal.error,
             (_, Err(_)) => format!("{} answered with status {status}, and not as a refloat server", self.url),
         };
-        Err(Failure { status: Some(status), message })
+        Err(ApiFailure { status: Some(status), message })
     }
 
-    fn decode<T: DeserializeOwned>(&self, body: &str) -> Result<T, Failure> {
-        serde_json::from_str(body).map_err(|error| Failure {
+    fn decode<T: DeserializeOwned>(&self, body: &str) -> Result<T, ApiFailure> {
+        serde_json::from_str(body).map_err(|error| ApiFailure {
             status: Some(200),
             message: format!("cannot read the answer of {}: {error}; check the URL and the server's version", self.url),
         })

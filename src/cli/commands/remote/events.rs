@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tokio::sync::{mpsc, watch};
 
-use super::client::{Client, Failure};
+use super::client::{ApiClient, ApiFailure};
 use crate::runtime::OrExit as _;
 use crate::ui::live_output;
 use refloat_base::clock::SystemClock;
@@ -20,7 +20,7 @@ use refloat_serve::api::EventPage;
 pub const PAUSE: Duration = Duration::from_millis(250);
 
 /// Shows the events after the first `skip`, until no more can come. Returns the last state.
-pub async fn show(client: &Client, run: &RunId, skip: u64, reporter: &mut dyn Reporter) -> Result<RunState, Exit> {
+pub async fn show(client: &ApiClient, run: &RunId, skip: u64, reporter: &mut dyn Reporter) -> Result<RunState, Exit> {
     let (sender, receiver) = mpsc::channel(256);
     let (head, state) = tokio::join!(fetch(client, run, sender), report(receiver, skip, &mut *reporter));
     reporter.pause();
@@ -35,7 +35,11 @@ pub async fn show(client: &Client, run: &RunId, skip: u64, reporter: &mut dyn Re
 }
 
 /// Returns the number of events and their digest. `None`: an event does not fit the run.
-async fn fetch(client: &Client, run: &RunId, sender: mpsc::Sender<Event>) -> Result<Option<(u64, Digest)>, Failure> {
+async fn fetch(
+    client: &ApiClient,
+    run: &RunId,
+    sender: mpsc::Sender<Event>,
+) -> Result<Option<(u64, Digest)>, ApiFailure> {
     let mut after = 0;
     loop {
         let page: EventPage = client.poll(&format!("/runs/{run}/events?after={after}&wait=true")).await?;

@@ -11,9 +11,9 @@ use clap::parser::ValueSource;
 use clap::{ArgMatches, CommandFactory as _};
 
 use super::{Cli, Verb};
-use crate::args::Common;
+use crate::args::CommonArgs;
 use crate::runtime::{self, OrExit as _};
-use client::Client;
+use client::ApiClient;
 use refloat_base::exit::Exit;
 
 /// The verbs and their options. A new option is refused until it is listed, so none is ever ignored.
@@ -27,7 +27,7 @@ const SUPPORTED: [(&str, &[&str]); 4] = [
 const WORK_LOCALLY: &str = "to work without the server, use --server ''";
 
 /// The server that a command line is for, if any.
-pub fn server<'a>(matches: &ArgMatches, common: &'a Common) -> Result<Option<&'a str>, Exit> {
+pub fn server<'a>(matches: &ArgMatches, common: &'a CommonArgs) -> Result<Option<&'a str>, Exit> {
     let url = common.server.as_deref().filter(|url| !url.is_empty());
     let (Some(url), Some((verb, matches))) = (url, matches.subcommand()) else { return Ok(None) };
     let typed = |id: &str| matches.value_source(id) == Some(ValueSource::CommandLine);
@@ -50,8 +50,8 @@ pub fn server<'a>(matches: &ArgMatches, common: &'a Common) -> Result<Option<&'a
 }
 
 /// Runs a verb that [`server`] has accepted.
-pub fn run(url: &str, verb: &Verb, common: &Common) -> Result<Exit, Exit> {
-    let client = Client::new(url)?;
+pub fn run(url: &str, verb: &Verb, common: &CommonArgs) -> Result<Exit, Exit> {
+    let client = ApiClient::new(url)?;
     let done = runtime::block_on(async {
         match verb {
             Verb::Runs(args) => runs::run(&client, args, common).await,

@@ -2,13 +2,13 @@
 
 use url::form_urlencoded::Serializer;
 
-use super::client::Client;
-use crate::args::{Common, Output};
+use super::client::ApiClient;
+use crate::args::{CommonArgs, OutputFormat};
 use crate::commands::runs::{RunsArgs, is_interrupted, print_chart, print_list};
 use refloat_base::exit::Exit;
 use refloat_serve::api::{MAX_LIMIT, RecoveryList, RunPage};
 
-pub async fn run(client: &Client, args: &RunsArgs, common: &Common) -> Result<Exit, Exit> {
+pub async fn run(client: &ApiClient, args: &RunsArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     let mut before = match &args.filter.before {
         Some(id) => Some(client.run(id).await?.run.to_string()),
         None => None,
@@ -35,7 +35,7 @@ pub async fn run(client: &Client, args: &RunsArgs, common: &Common) -> Result<Ex
     }
     // without numbers: `refloat cancel @1` would mean another run
     print_list(&runs, &[], &args.filter, args.duties, common);
-    if let Some(run) = runs.iter().find(|run| common.output == Output::Text && is_interrupted(run)) {
+    if let Some(run) = runs.iter().find(|run| common.output == OutputFormat::Text && is_interrupted(run)) {
         outln!("\nContinue the interrupted run: {}/runs/{}", client.url, client.run_id(run.run.as_str())?);
     }
     Ok(Exit::Ok)

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use indexmap::IndexMap;
 
-use crate::args::{Common, Output};
-use crate::runtime::Stop;
+use crate::args::{CommonArgs, OutputFormat};
+use crate::runtime::VerbStop;
 use crate::ui::{files, print};
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
@@ -14,7 +14,7 @@ use refloat_journal::{ARTIFACT, Journal};
 use refloat_report::escape;
 
 /// The files are for this user only: secrets in them are not masked.
-pub async fn save(journal: &Journal, run: &RunId, folder: &Path, common: &Common) -> Result<Exit, Stop> {
+pub async fn save(journal: &Journal, run: &RunId, folder: &Path, common: &CommonArgs) -> Result<Exit, VerbStop> {
     let events = journal.events(run).await?;
     let blobs = events.iter().filter_map(|event| event.kind.blob());
     let downloads: IndexMap<_, _> = blobs.filter_map(|blob| Some((blob.file.strip_prefix(ARTIFACT)?, blob))).collect();
@@ -31,9 +31,9 @@ pub async fn save(journal: &Journal, run: &RunId, folder: &Path, common: &Common
         saved.push(file.display().to_string());
     }
     match common.output {
-        Output::Json => print::json(&serde_json::json!(saved)),
-        Output::Text if saved.is_empty() => outln!("No downloads to save."),
-        Output::Text => outln!("{}", saved.iter().map(|file| escape(file)).collect::<Vec<_>>().join("\n")),
+        OutputFormat::Json => print::json(&serde_json::json!(saved)),
+        OutputFormat::Text if saved.is_empty() => outln!("No downloads to save."),
+        OutputFormat::Text => outln!("{}", saved.iter().map(|file| escape(file)).collect::<Vec<_>>().join("\n")),
     }
     Ok(exit)
 }

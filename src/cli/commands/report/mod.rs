@@ -6,8 +6,8 @@ mod shown;
 use clap::{Args, ValueEnum};
 
 use super::test::from_run;
-use crate::args::{Common, Output};
-use crate::runtime::{self, OrExit as _, Stop};
+use crate::args::{CommonArgs, OutputFormat};
+use crate::runtime::{self, OrExit as _, VerbStop};
 use crate::ui::{help_text, print};
 use refloat_base::exit::Exit;
 use refloat_journal::{Damage, Journal, JournalError, Location};
@@ -15,7 +15,7 @@ use refloat_report::{Recorded, html, incident, markdown, run_junit};
 
 /// The formats of the report of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Format {
+pub enum RunReportFormat {
     Text,
     Markdown,
     Json,
@@ -31,8 +31,8 @@ pub struct ReportArgs {
     #[arg(value_name = "RUN")]
     pub run: Option<String>,
     /// Report format.
-    #[arg(long, value_enum, default_value_t = Format::Text)]
-    pub format: Format,
+    #[arg(long, value_enum, default_value_t = RunReportFormat::Text)]
+    pub format: RunReportFormat,
     /// Print a test that simulates the hosts as this run found them.
     #[arg(long, conflicts_with_all = ["verify", "format"])]
     pub as_test: bool,
@@ -53,7 +53,7 @@ pub struct ReportArgs {
     pub incident: bool,
 }
 
-pub fn run(args: &ReportArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &ReportArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     if args.as_test {
         out!("{}", from_run::read(args.run.as_deref(), common)?.text);
         return Ok(Exit::Ok);
@@ -61,9 +61,9 @@ pub fn run(args: &ReportArgs, common: &Common) -> Result<Exit, Exit> {
     runtime::with_journal(common, async |location| show_run(args, common, location).await)
 }
 
-async fn show_run(args: &ReportArgs, common: &Common, location: &Location) -> Result<Exit, Stop> {
+async fn show_run(args: &ReportArgs, common: &CommonArgs, location: &Location) -> Result<Exit, VerbStop> {
     let journal = Journal::read_at(location)?;
-    let format = if common.output == Output::Json { Format::Json } else { args.format };
+    let format = if common.output == OutputFormat::Json { RunReportFormat::Json } else { args.format };
     if args.incident {
         return show_incident(&journal, args.run.as_deref(), format).await;
     }
@@ -96,18 +96,18 @@ async fn show_run(args: &ReportArgs, common: &Common, location: &Location) -> Re
     }
     let recorded = Recorded::read(&journal, &run).await?;
     match format {
-        Format::Text => out!("{}", recorded.report().text()),
-        Format::Json => print::json(&recorded.report().json()),
-        Format::Markdown => out!("{}", markdown(&recorded.view(&journal).await?)),
-        Format::Html => out!("{}", html::document(&recorded.view(&journal).await?).into_string()),
-        Format::Junit => out!("{}", run_junit(&recorded.view(&journal).await?)),
+        RunReportFormat::Text => out!("{}", recorded.report().text()),
+        RunReportFormat::Json => print::json(&recorded.report().json()),
+        RunReportFormat::Markdown => out!("{}", markdown(&recorded.view(&journal).await?)),
+        RunReportFormat::Html => out!("{}", html::document(&recorded.view(&journal).await?).into_string()),
+        RunReportFormat::Junit => out!("{}", run_junit(&recorded.view(&journal).await?)),
     }
     let Some(damage) = recorded.damage else { return Ok(Exit::Ok) };
     print::error(format!("the history of run {run} is corrupt; the report covers only the part before that: {damage}"));
     Ok(Exit::Failed)
 }
 
-async fn show_incident(journal: &Journal, run: Option<&str>, format: Format) -> Result<Exit, Stop> {
+async fn show_incident(journal: &Journal, run: Option<&str>, format: RunReportFormat) -> Result<Exit, VerbStop> {
     let run = match run {
         Some(run) => Some(journal.find(run).await?),
         None => None,
@@ -115,11 +115,11 @@ async fn show_incident(journal: &Journal, run: Option<&str>, format: Format) -> 
     let none = "found no incident; one begins with a run, or with a diagnosis that finds trouble";
     let view = incident::load(journal, run.as_ref()).await?.ok_or(none).or_exit(Exit::Unreachable)?;
     match format {
-        Format::Text => out!("{}", incident::text(&view, print::look())),
-        Format::Json => print::json(&serde_json::json!(view)),
-        Format::Markdown => out!("{}", incident::markdown(&view)),
-        Format::Html => out!("{}", incident::html(&view).into_string()),
-        Format::Junit => {
+        RunReportFormat::Text => out!("{}", incident::text(&view, print::look())),
+        RunReportFormat::Json => print::json(&serde_json::json!(view)),
+        RunReportFormat::Markdown => out!("{}", incident::markdown(&view)),
+        RunReportFormat::Html => out!("{}", incident::html(&view).into_string()),
+        RunReportFormat::Junit => {
             Err("an incident has no JUnit format; use text, markdown, html or json").or_exit(Exit::Usage)?;
         }
     }

@@ -2,8 +2,8 @@
 
 use indexmap::IndexMap;
 
-use crate::args::{Common, Output};
-use crate::runtime::Stop;
+use crate::args::{CommonArgs, OutputFormat};
+use crate::runtime::VerbStop;
 use crate::ui::print;
 use refloat_base::digest::Digest;
 use refloat_base::exit::Exit;
@@ -12,7 +12,7 @@ use refloat_journal::Journal;
 use refloat_report::{escape, shown_lines, shown_view};
 use refloat_view::ShownView;
 
-pub async fn print(journal: &Journal, run: &RunId, common: &Common) -> Result<Exit, Stop> {
+pub async fn print(journal: &Journal, run: &RunId, common: &CommonArgs) -> Result<Exit, VerbStop> {
     let (events, mut all, mut exit) = (journal.events(run).await?, Vec::new(), Exit::Ok);
     for (step, shown, text) in events.iter().filter_map(|event| event.kind.shown()) {
         let mut view = shown_view(step, shown, text);
@@ -27,9 +27,11 @@ pub async fn print(journal: &Journal, run: &RunId, common: &Common) -> Result<Ex
         all.push(view);
     }
     match common.output {
-        Output::Json => print::json(&serde_json::json!(all)),
-        Output::Text if all.is_empty() => outln!("No step has shown output; a `look` does, and so does `show: true`."),
-        Output::Text => {
+        OutputFormat::Json => print::json(&serde_json::json!(all)),
+        OutputFormat::Text if all.is_empty() => {
+            outln!("No step has shown output; a `look` does, and so does `show: true`.")
+        }
+        OutputFormat::Text => {
             for view in merged(all) {
                 outln!("--- {}\n{}", escape(&view.heading()), shown_lines(&view.text).join("\n"));
             }

@@ -5,8 +5,8 @@ use std::path::Path;
 use serde_json::{Value, json};
 
 use super::prune::progress;
-use crate::args::{Common, Output};
-use crate::runtime::{self, Stop};
+use crate::args::{CommonArgs, OutputFormat};
+use crate::runtime::{self, VerbStop};
 use crate::ui::print;
 use refloat_base::exit::Exit;
 use refloat_base::words::count;
@@ -14,14 +14,14 @@ use refloat_journal::{Journal, Location};
 use refloat_report::escape;
 
 /// Keeps a copy with damage: the rest of it may be all that is left.
-pub fn run(folder: &Path, common: &Common) -> Result<Exit, Exit> {
+pub fn run(folder: &Path, common: &CommonArgs) -> Result<Exit, Exit> {
     if common.store.is_some() {
         print::error("--backup is for the journal of the state folder; back up PostgreSQL with pg_dump");
         return Err(Exit::Usage);
     }
     runtime::with_journal(common, async |location| {
         let runs = Journal::read_at(location)?.back_up(folder).await?;
-        if common.output == Output::Text {
+        if common.output == OutputFormat::Text {
             outln!("Copied the journal with {} to {}.", count(runs, "run"), folder.display());
         }
         let copy = Journal::read_at(&Location::local(folder))?;
@@ -29,20 +29,20 @@ pub fn run(folder: &Path, common: &Common) -> Result<Exit, Exit> {
     })
 }
 
-pub fn verify(common: &Common) -> Result<Exit, Exit> {
+pub fn verify(common: &CommonArgs) -> Result<Exit, Exit> {
     runtime::with_journal(common, async |location| verify_all(&Journal::read_at(location)?, json!({}), common).await)
 }
 
-async fn verify_all(journal: &Journal, mut document: Value, common: &Common) -> Result<Exit, Stop> {
+async fn verify_all(journal: &Journal, mut document: Value, common: &CommonArgs) -> Result<Exit, VerbStop> {
     let (runs, damaged) = journal.verify_all(progress()).await?;
     match common.output {
-        Output::Json => {
+        OutputFormat::Json => {
             document["runs"] = json!(runs);
             document["damaged"] =
                 damaged.iter().map(|(run, why)| json!({ "run": run, "damage": why.to_string() })).collect();
             print::json(&document);
         }
-        Output::Text => {
+        OutputFormat::Text => {
             for (run, why) in &damaged {
                 outln!("run {run} is corrupt: {}", escape(&why.to_string()));
             }

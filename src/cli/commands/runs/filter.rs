@@ -15,7 +15,7 @@ use refloat_journal::{Filter, Journal, JournalError, Listed};
 /// Filters for the list of runs.
 #[derive(Args, Debug, Default, PartialEq)]
 #[group(conflicts_with_all = ["export", "import", "repair", "backup"])]
-pub struct RunFilter {
+pub struct RunFilterArgs {
     /// Only runs of the runbook with this name.
     #[arg(value_name = "RUNBOOK")]
     runbook: Option<String>,
@@ -61,7 +61,7 @@ enum Kind {
     Drill,
 }
 
-impl RunFilter {
+impl RunFilterArgs {
     pub fn is_set(&self) -> bool {
         *self != Self::default()
     }

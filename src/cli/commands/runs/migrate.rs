@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::args::{Common, Output};
+use crate::args::{CommonArgs, OutputFormat};
 use crate::runtime;
 use crate::ui::print;
 use refloat_base::clock::{Clock as _, SystemClock};
@@ -15,7 +15,7 @@ use refloat_journal::migrate::Migrated;
 /// The time between two lines of progress.
 const PROGRESS: Duration = Duration::from_secs(2);
 
-pub fn run(filtered: bool, common: &Common) -> Result<Exit, Exit> {
+pub fn run(filtered: bool, common: &CommonArgs) -> Result<Exit, Exit> {
     if filtered || common.store.is_none() {
         print::error("--migrate needs a store and takes no filter: refloat runs --migrate --store URL");
         return Err(Exit::Usage);
@@ -31,7 +31,7 @@ pub fn run(filtered: bool, common: &Common) -> Result<Exit, Exit> {
             }
         };
         let Migrated { copied, present, skipped, documents } = from.migrate(&to, progress).await?;
-        if common.output == Output::Json {
+        if common.output == OutputFormat::Json {
             let skipped: Vec<Value> =
                 skipped.iter().map(|(run, why)| json!({ "run": run, "reason": why.to_string() })).collect();
             print::json(&json!({ "copied": copied, "present": present, "skipped": skipped, "documents": documents }));

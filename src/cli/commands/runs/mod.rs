@@ -11,11 +11,11 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 
-use crate::args::{Common, Output};
+use crate::args::{CommonArgs, OutputFormat};
 use crate::commands::notify::tell_of_run;
 use crate::runtime;
 use crate::ui::{help_text, print};
-use filter::RunFilter;
+use filter::RunFilterArgs;
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
@@ -31,7 +31,7 @@ use refloat_view::RecoveryTimes;
 #[expect(clippy::struct_excessive_bools, reason = "flags of the command line")]
 pub struct RunsArgs {
     #[command(flatten)]
-    pub filter: RunFilter,
+    pub filter: RunFilterArgs,
     /// Show recovery times by month, from runs and drills.
     #[arg(long, conflicts_with_all = ["duties", "limit", "export", "import", "repair"])]
     pub chart: bool,
@@ -73,7 +73,7 @@ pub struct RunsArgs {
     pub dismiss: Option<String>,
 }
 
-pub fn run(args: &RunsArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &RunsArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     if args.prune {
         return prune::run(&args.filter, args.dry_run, common);
     }
@@ -109,7 +109,7 @@ pub fn run(args: &RunsArgs, common: &Common) -> Result<Exit, Exit> {
     })
 }
 
-fn dismiss(run: &str, common: &Common) -> Result<Exit, Exit> {
+fn dismiss(run: &str, common: &CommonArgs) -> Result<Exit, Exit> {
     runtime::with_journal(common, async |location| {
         let journal = Journal::read_at(location)?;
         let row = journal.summary(&journal.find(run).await?).await?.listed();
@@ -119,8 +119,8 @@ fn dismiss(run: &str, common: &Common) -> Result<Exit, Exit> {
         }
         Journal::write_at(location)?.dismiss(&row).await?;
         match common.output {
-            Output::Json => print::json(&serde_json::json!({ "dismissed": row.run })),
-            Output::Text => outln!("Dismissed the failure of run {}.", row.run),
+            OutputFormat::Json => print::json(&serde_json::json!({ "dismissed": row.run })),
+            OutputFormat::Text => outln!("Dismissed the failure of run {}.", row.run),
         }
         tell_of_run(row, SystemClock::default().now(), common).await;
         Ok(Exit::Ok)
@@ -128,12 +128,12 @@ fn dismiss(run: &str, common: &Common) -> Result<Exit, Exit> {
 }
 
 /// Repairs the journal, and prints how much of each run was saved.
-fn repair(state: &Path, common: &Common) -> Result<Exit, Exit> {
+fn repair(state: &Path, common: &CommonArgs) -> Result<Exit, Exit> {
     let repaired = Journal::repair(state).map_err(|error| {
         print::failure(&error);
         if matches!(error, JournalError::Alive { .. }) { Exit::Refused } else { Exit::Unreachable }
     })?;
-    if common.output == Output::Json {
+    if common.output == OutputFormat::Json {
         print::json(&repaired_json(repaired.as_ref()));
         return Ok(Exit::Ok);
     }
@@ -250,7 +250,7 @@ impl MoveError {
     }
 }
 
-fn chart(chosen: &RunFilter, common: &Common) -> Result<Exit, Exit> {
+fn chart(chosen: &RunFilterArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     runtime::with_journal(common, async |location| {
         let journal = Journal::read_at(location)?;
         let all = recovery_times::load(&journal, &chosen.resolve(&journal).await?, |_| true).await?;
@@ -259,22 +259,22 @@ fn chart(chosen: &RunFilter, common: &Common) -> Result<Exit, Exit> {
     })
 }
 
-pub fn print_chart(all: &[RecoveryTimes], common: &Common) {
+pub fn print_chart(all: &[RecoveryTimes], common: &CommonArgs) {
     let charts = all.iter().map(|times| recovery_times::chart(times, print::look()));
     match common.output {
-        Output::Json => print::json(&serde_json::json!(all)),
-        Output::Text if all.is_empty() => outln!("No successful runs or drills to show."),
-        Output::Text => out!("{}", charts.collect::<Vec<_>>().join("\n")),
+        OutputFormat::Json => print::json(&serde_json::json!(all)),
+        OutputFormat::Text if all.is_empty() => outln!("No successful runs or drills to show."),
+        OutputFormat::Text => out!("{}", charts.collect::<Vec<_>>().join("\n")),
     }
 }
 
 /// Lists all open duties.
-pub fn duties(common: &Common) -> Result<Exit, Exit> {
-    list(&RunFilter::default(), usize::MAX, true, common)
+pub fn duties(common: &CommonArgs) -> Result<Exit, Exit> {
+    list(&RunFilterArgs::default(), usize::MAX, true, common)
 }
 
 /// Lists the runs; with `duties`, only runs with open duties, and those duties.
-fn list(chosen: &RunFilter, limit: usize, duties: bool, common: &Common) -> Result<Exit, Exit> {
+fn list(chosen: &RunFilterArgs, limit: usize, duties: bool, common: &CommonArgs) -> Result<Exit, Exit> {
     /// Older runs are shown by their ID only.
     const NUMBERED: usize = 99;
     runtime::with_journal(common, async |location| {
@@ -288,7 +288,7 @@ fn list(chosen: &RunFilter, limit: usize, duties: bool, common: &Common) -> Resu
         };
         let newest = journal.ids(if duties || chosen.is_set() { NUMBERED } else { limit.min(NUMBERED) }).await?;
         print_list(&runs, &newest, chosen, duties, common);
-        if common.output == Output::Text && !runs.is_empty() {
+        if common.output == OutputFormat::Text && !runs.is_empty() {
             print_hints(&runs, &newest, duties);
         }
         Ok(Exit::Ok)
@@ -296,12 +296,12 @@ fn list(chosen: &RunFilter, limit: usize, duties: bool, common: &Common) -> Resu
 }
 
 /// Prints runs. Those among `newest` get a number.
-pub fn print_list(runs: &[Listed], newest: &[RunId], chosen: &RunFilter, duties: bool, common: &Common) {
+pub fn print_list(runs: &[Listed], newest: &[RunId], chosen: &RunFilterArgs, duties: bool, common: &CommonArgs) {
     match common.output {
-        Output::Json => print::json(&runs.iter().map(run_list::json).collect()),
-        Output::Text if runs.is_empty() && chosen.is_set() => outln!("No runs match."),
-        Output::Text if runs.is_empty() => outln!("{}", if duties { "No open duties." } else { "No runs yet." }),
-        Output::Text => print_rows(runs, newest, duties),
+        OutputFormat::Json => print::json(&runs.iter().map(run_list::json).collect()),
+        OutputFormat::Text if runs.is_empty() && chosen.is_set() => outln!("No runs match."),
+        OutputFormat::Text if runs.is_empty() => outln!("{}", if duties { "No open duties." } else { "No runs yet." }),
+        OutputFormat::Text => print_rows(runs, newest, duties),
     }
 }
 

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::filter::RunFilter;
-use crate::args::{Common, Output};
+use super::filter::RunFilterArgs;
+use crate::args::{CommonArgs, OutputFormat};
 use crate::commands::serve;
 use crate::runtime;
 use crate::ui::print;
@@ -23,7 +23,7 @@ use refloat_serve::upkeep;
 /// The time between two lines of progress.
 const PROGRESS: Duration = Duration::from_secs(2);
 
-pub fn run(chosen: &RunFilter, dry: bool, common: &Common) -> Result<Exit, Exit> {
+pub fn run(chosen: &RunFilterArgs, dry: bool, common: &CommonArgs) -> Result<Exit, Exit> {
     if chosen.is_until_minutes() {
         print::error("`m` means minutes here; for months write `mo`, as in `--until 6mo`, and for minutes `min`");
         return Err(Exit::Usage);
@@ -47,8 +47,8 @@ pub fn run(chosen: &RunFilter, dry: bool, common: &Common) -> Result<Exit, Exit>
         Ok((pruning, acts.len()))
     })?;
     match common.output {
-        Output::Json => print::json(&document(&pruning, acts, dry)),
-        Output::Text => print_text(&pruning, acts, dry),
+        OutputFormat::Json => print::json(&document(&pruning, acts, dry)),
+        OutputFormat::Text => print_text(&pruning, acts, dry),
     }
     if !dry && common.store.is_none() {
         match Journal::shrink(&runtime::state(common)?) {
@@ -74,7 +74,7 @@ pub(super) fn progress() -> impl FnMut(usize, usize) {
 }
 
 /// Nothing is deleted by default.
-fn setting(common: &Common) -> Result<Retention, Exit> {
+fn setting(common: &CommonArgs) -> Result<Retention, Exit> {
     let settings = project::server_settings().map(|file| serve::load(&file, common)).transpose()?;
     settings.and_then(|settings| settings.retention).filter(|kept| kept.shortest().is_some()).ok_or_else(|| {
         print::error("--prune needs an age, such as `--until 30d`, or `retention` in serve.yaml");

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use tokio_util::sync::CancellationToken;
 
-use crate::args::Common;
+use crate::args::CommonArgs;
 use crate::runtime::OrExit as _;
 use refloat_base::exit::Exit;
 use refloat_journal::Journal;
@@ -22,7 +22,7 @@ pub async fn open(
     journal: &Journal,
     channels: &Arc<Channels>,
     stopping: &CancellationToken,
-    common: &Common,
+    common: &CommonArgs,
 ) -> Result<Jobs, Exit> {
     let state = common.state.iter().map(|state| ("REFLOAT_STATE", OsString::from(state)));
     let store = common.store.as_deref();

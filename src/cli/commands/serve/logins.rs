@@ -6,7 +6,7 @@ use clap::Subcommand;
 use secrecy::{ExposeSecret as _, SecretString};
 use serde_json::json;
 
-use crate::args::{Common, Output};
+use crate::args::{CommonArgs, OutputFormat};
 use crate::commands::notify;
 use crate::runtime::{self, OrExit as _};
 use crate::ui::{hidden_input, print};
@@ -44,7 +44,7 @@ fn valid_name(text: &str) -> Result<String, &'static str> {
 pub fn run(
     command: &LoginCommand,
     settings: impl FnOnce() -> Result<Settings, Exit>,
-    common: &Common,
+    common: &CommonArgs,
 ) -> Result<Exit, Exit> {
     let (json, text) = match command {
         LoginCommand::Link => {
@@ -64,7 +64,7 @@ pub fn run(
         LoginCommand::Token { name, user } => {
             let token = format!("refloat_{}", secrets::random());
             let sha256 = Digest::of(&token);
-            if common.output == Output::Text {
+            if common.output == OutputFormat::Text {
                 let user = user.as_ref().map(|user| format!(", user: \"{user}\"")).unwrap_or_default();
                 errln!("Add this to serve.yaml, and check `roles`:\n");
                 errln!("tokens:\n  \"{name}\": {{ sha256: \"{sha256}\"{user} }}\n");
@@ -73,7 +73,7 @@ pub fn run(
             (json!({ "name": name, "user": user, "token": token, "sha256": sha256 }), token)
         }
     };
-    if common.output == Output::Json {
+    if common.output == OutputFormat::Json {
         print::json(&json);
     } else {
         outln!("{text}");

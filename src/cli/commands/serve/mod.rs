@@ -15,7 +15,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
 use super::notify;
-use crate::args::{Common, Output};
+use crate::args::{CommonArgs, OutputFormat};
 use crate::runtime::{self, OrExit as _};
 use crate::ui::{print, space};
 use logins::LoginCommand;
@@ -57,8 +57,8 @@ pub struct ServeArgs {
     #[arg(long, value_name = "ADDRESS")]
     listen: Option<std::net::SocketAddr>,
     /// Format of the log on standard error.
-    #[arg(long, value_enum, value_name = "FORMAT", default_value_t = Output::Text, env = "REFLOAT_LOG_FORMAT")]
-    pub log_format: Output,
+    #[arg(long, value_enum, value_name = "FORMAT", default_value_t = OutputFormat::Text, env = "REFLOAT_LOG_FORMAT")]
+    pub log_format: OutputFormat,
 }
 
 const HELP: &str = "\
@@ -73,7 +73,7 @@ Exit codes:
   · 3    invalid settings
   · 6    cannot listen, or cannot use the journal";
 
-pub fn run(args: &ServeArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &ServeArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     let file = args.config.clone().or_else(project::server_settings);
     // only the journal knows whether an area is misspelt, or has lost its runbooks
     let settings = || file.as_deref().map_or_else(|| Ok(Settings::default()), |file| load_but(file, common, |_| true));
@@ -96,11 +96,16 @@ pub fn run(args: &ServeArgs, common: &Common) -> Result<Exit, Exit> {
     let folder = Folder::new(link, inventories, settings.runbook_choice());
     // the journal stays where it is when the working folder changes
     let state = common.state.as_ref().map(|state| std::path::absolute(state).unwrap_or_else(|_| state.clone()));
-    let common = &Common { state, ..common.clone() };
+    let common = &CommonArgs { state, ..common.clone() };
     runtime::block_on_hosts(serve(args, common, &settings, Arc::new(folder)))?
 }
 
-async fn serve(args: &ServeArgs, common: &Common, settings: &Arc<Settings>, folder: Arc<Folder>) -> Result<Exit, Exit> {
+async fn serve(
+    args: &ServeArgs,
+    common: &CommonArgs,
+    settings: &Arc<Settings>,
+    folder: Arc<Folder>,
+) -> Result<Exit, Exit> {
     let listener = Listener::bind(site(args, settings)?).await.or_exit(Exit::Unreachable)?;
     let stopping = on_signal().or_exit(Exit::Unreachable)?;
     let file = args.config.clone().or_else(project::server_settings).unwrap_or_else(|| "serve.yaml".into());
@@ -145,8 +150,8 @@ async fn serve(args: &ServeArgs, common: &Common, settings: &Arc<Settings>, fold
 
     let stopping = "Stopping. Open jobs continue on the next server.";
     match args.log_format {
-        Output::Text => errln!("{stopping}"),
-        Output::Json => tracing::info!("{stopping}"),
+        OutputFormat::Text => errln!("{stopping}"),
+        OutputFormat::Json => tracing::info!("{stopping}"),
     }
     app.jobs.detached().await;
     Ok(Exit::Ok)
@@ -181,7 +186,7 @@ fn site(args: &ServeArgs, settings: &Settings) -> Result<Site, Exit> {
 }
 
 /// Refuses a role for an area in which this project has never had a runbook.
-async fn require_areas(file: &Path, settings: &Settings, folder: &Folder, common: &Common) -> Result<(), Exit> {
+async fn require_areas(file: &Path, settings: &Settings, folder: &Folder, common: &CommonArgs) -> Result<(), Exit> {
     let mut unknown = Vec::new();
     for named in settings.areas() {
         if !folder.has_offered(|runbook| area(runbook) == named.value).await.or_exit(Exit::Unreachable)? {
@@ -191,12 +196,12 @@ async fn require_areas(file: &Path, settings: &Settings, folder: &Folder, common
     if unknown.is_empty() { Ok(()) } else { load_but(file, common, |area| !unknown.contains(&area)).map(drop) }
 }
 
-pub(super) fn load(file: &Path, common: &Common) -> Result<Settings, Exit> {
+pub(super) fn load(file: &Path, common: &CommonArgs) -> Result<Settings, Exit> {
     load_but(file, common, |_| false)
 }
 
 /// Leaves out the errors about the areas that are `forgiven`.
-fn load_but(file: &Path, common: &Common, forgiven: impl Fn(&str) -> bool) -> Result<Settings, Exit> {
+fn load_but(file: &Path, common: &CommonArgs, forgiven: impl Fn(&str) -> bool) -> Result<Settings, Exit> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let settings = Settings::read(file, &mut sources, &diags);
     let mut found = diags.into_sorted();

@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
-use crate::args::Common;
-use crate::runtime::{self, OrExit as _, Stop};
+use crate::args::CommonArgs;
+use crate::runtime::{self, OrExit as _, VerbStop};
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_event::RunState;
@@ -18,12 +18,12 @@ pub struct TestFromRun {
     pub state: RunState,
 }
 
-pub fn read(run: Option<&str>, common: &Common) -> Result<TestFromRun, Exit> {
+pub fn read(run: Option<&str>, common: &CommonArgs) -> Result<TestFromRun, Exit> {
     let location = runtime::location(common)?;
     runtime::block_on(make(&location, run))?.map_err(|stop| stop.exit(runtime::no_journal))
 }
 
-async fn make(location: &Location, run: Option<&str>) -> Result<TestFromRun, Stop> {
+async fn make(location: &Location, run: Option<&str>) -> Result<TestFromRun, VerbStop> {
     let journal = Journal::read_at(location)?;
     let run = runtime::find_run(&journal, run).await?;
     let events = journal.events(&run).await?;

@@ -9,7 +9,7 @@ use clap::Args;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
-use crate::args::{Common, Output};
+use crate::args::{CommonArgs, OutputFormat};
 use crate::runtime::OrExit as _;
 use crate::ui::{help_text, live_output, print};
 use refloat_base::clock::{Clock, SystemClock};
@@ -52,7 +52,7 @@ struct Selected {
     written: (PathBuf, Option<Tree>),
 }
 
-pub fn run(args: &TestArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(args: &TestArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     if let Some(run) = &args.from {
         return replay(run, args, common);
     }
@@ -63,7 +63,7 @@ pub fn run(args: &TestArgs, common: &Common) -> Result<Exit, Exit> {
     let mut of = String::new();
     let mut wrong = Vec::new();
     for Selected { runbook, name, ready, written } in selected {
-        if of != runbook && common.output == Output::Text {
+        if of != runbook && common.output == OutputFormat::Text {
             outln!("{}{}", if of.is_empty() { "" } else { "\n" }, escape(&runbook));
         }
         of.clone_from(&runbook);
@@ -72,8 +72,8 @@ pub fn run(args: &TestArgs, common: &Common) -> Result<Exit, Exit> {
             .or_exit(Exit::Bug)?;
         failed += usize::from(!ended.unmet.is_empty());
         match common.output {
-            Output::Text => out!("{}", text(&name, &ended)),
-            Output::Json => documents.push(document(&runbook, &name, &ended)),
+            OutputFormat::Text => out!("{}", text(&name, &ended)),
+            OutputFormat::Json => documents.push(document(&runbook, &name, &ended)),
         }
         if let ((file, Some(expect)), false) = (written, ended.unmet.is_empty()) {
             wrong.push((file, expect, ended));
@@ -84,11 +84,11 @@ pub fn run(args: &TestArgs, common: &Common) -> Result<Exit, Exit> {
     }
     let took = clock.elapsed().as_secs_f64();
     match common.output {
-        Output::Json => {
+        OutputFormat::Json => {
             print::json(&serde_json::json!({ "passed": all - failed, "failed": failed, "cases": documents }));
         }
-        Output::Text if failed == 0 => outln!("\n{all} passed in {took:.2} s"),
-        Output::Text => outln!("\n{} passed, {failed} FAILED in {took:.2} s", all - failed),
+        OutputFormat::Text if failed == 0 => outln!("\n{all} passed in {took:.2} s"),
+        OutputFormat::Text => outln!("\n{} passed, {failed} FAILED in {took:.2} s", all - failed),
     }
     Ok(if failed == 0 { Exit::Ok } else { Exit::Failed })
 }
@@ -104,7 +104,7 @@ fn update(wrong: &[(PathBuf, Tree, CaseResult)]) -> Result<(), String> {
 }
 
 /// Runs a runbook on hosts that are simulated from a past run.
-fn replay(run: &str, args: &TestArgs, common: &Common) -> Result<Exit, Exit> {
+fn replay(run: &str, args: &TestArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     let made = from_run::read(Some(run), common)?;
     let runbook = match args.files.as_slice() {
         [] => made.runbook(),
@@ -124,11 +124,11 @@ fn replay(run: &str, args: &TestArgs, common: &Common) -> Result<Exit, Exit> {
     let differences = test::differences(&made.state, &ended.state);
     let shown = escape(&runbook.display().to_string());
     match common.output {
-        Output::Json => {
+        OutputFormat::Json => {
             let unknown: std::collections::BTreeMap<_, _> = ended.unknown.iter().cloned().collect();
             print::json(&serde_json::json!({ "run": made.run, "differences": differences, "unknown": unknown }));
         }
-        Output::Text if differences.is_empty() => {
+        OutputFormat::Text if differences.is_empty() => {
             outln!("{shown} behaves as in run {}", made.run);
             // a file that was not read did not exist, but the output of a command cannot be known
             let asked = ended.unknown.iter().flat_map(|(host, all)| all.iter().map(move |what| (host, what)));
@@ -138,7 +138,7 @@ fn replay(run: &str, args: &TestArgs, common: &Common) -> Result<Exit, Exit> {
             }
             asked.for_each(|(host, what)| outln!("  {}: {}", escape(host), escape(what)));
         }
-        Output::Text => {
+        OutputFormat::Text => {
             outln!("{shown} differs from run {}:", made.run);
             for one in &differences {
                 outln!("  {}", escape(one));
@@ -150,7 +150,7 @@ fn replay(run: &str, args: &TestArgs, common: &Common) -> Result<Exit, Exit> {
 }
 
 /// Reads and checks every test, and selects the cases.
-fn choose(args: &TestArgs, common: &Common) -> Result<Vec<Selected>, Exit> {
+fn choose(args: &TestArgs, common: &CommonArgs) -> Result<Vec<Selected>, Exit> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let (mut selected, mut known) = (Vec::new(), Vec::new());
     for path in project::files_of(FileKind::Test, &args.files, &diags) {
