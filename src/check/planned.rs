@@ -103,13 +103,13 @@ impl PlannedRunbook {
     }
 
     /// Refuses a destructive plan if others can write its files.
-    pub fn check_owners(&self) -> Result<(), trust::Untrusted> {
+    pub fn check_owners(&self) -> Result<(), trust::DistrustReason> {
         let destructive = self.plan.runbook.risk.value == Risk::Destructive;
         if !destructive {
             return Ok(());
         }
         // without the user's own project, the run would lack its hooks
-        if let Some(error @ trust::Untrusted::Writable { .. }) = project::untrusted() {
+        if let Some(error @ trust::DistrustReason::Writable { .. }) = project::untrusted() {
             return Err(error);
         }
         let sources: Vec<PathBuf> = self.origin.inventory.iter().map(|path| path.as_str().into()).collect();

@@ -34,7 +34,7 @@ pub fn checkout(files: &[PathBuf]) -> Option<Checkout> {
     git.args(["-c", "core.fsmonitor=false", "--no-optional-locks", "--literal-pathspecs", "status", "--porcelain=v2"]);
     git.args(["-z", "--branch", "--no-ahead-behind", "--no-renames", "--untracked-files=all", "--ignored", "--"]);
     git.args(files.iter().filter_map(|file| file.strip_prefix(root).ok()));
-    let status = program::run(&mut git, TIMEOUT).and_then(program::Finished::success);
+    let status = program::run(&mut git, TIMEOUT).and_then(program::FinishedProgram::success);
     let status = status.inspect_err(|error| tracing::warn!("cannot read the commit of {}: {error}", root.display()));
     parse(&String::from_utf8_lossy(&status.ok()?), first.strip_prefix(root).ok()?)
 }

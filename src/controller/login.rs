@@ -47,13 +47,13 @@ pub fn check_own_login(process: &str, uid: u32) -> Result<(), NotApprover> {
 }
 
 /// An entry of the user database.
-pub struct Account {
+pub struct LocalAccount {
     pub name: String,
     uid: u32,
     shell: String,
 }
 
-impl Account {
+impl LocalAccount {
     /// Refuses an ID without an entry: with user namespaces, one user has thousands of IDs.
     pub async fn find(uid: u32) -> Result<Self, NotApprover> {
         match entry("passwd", 2, &uid.to_string()).await.as_deref() {

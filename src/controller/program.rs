@@ -14,14 +14,14 @@ pub const TIMEOUT: Duration = Duration::from_mins(2);
 /// The most that is read of each stream.
 const MAX_MIB: u64 = 64;
 
-pub struct Finished {
+pub struct FinishedProgram {
     program: String,
     pub status: ExitStatus,
     pub stdout: Vec<u8>,
     pub stderr: String,
 }
 
-impl Finished {
+impl FinishedProgram {
     /// Its standard output if it succeeded. That is never part of the error.
     pub fn success(self) -> Result<Vec<u8>, ProgramError> {
         if self.status.success() {
@@ -39,7 +39,7 @@ pub fn output(words: &[String]) -> Result<Vec<u8>, ProgramError> {
 }
 
 /// Runs a command to its end, or kills it after the timeout.
-pub fn run(command: &mut std::process::Command, timeout: Duration) -> Result<Finished, ProgramError> {
+pub fn run(command: &mut std::process::Command, timeout: Duration) -> Result<FinishedProgram, ProgramError> {
     let program = command.get_program().display().to_string();
     let child = command.spawn().map_err(|error| ProgramError::Io(program.clone(), error))?;
     let (pid, name) = (Pid::from_child(&child), program.clone());
@@ -52,13 +52,13 @@ pub fn run(command: &mut std::process::Command, timeout: Duration) -> Result<Fin
     finished.map_err(|error| ProgramError::Io(program, error))
 }
 
-fn wait(mut child: Child, program: String) -> io::Result<Finished> {
+fn wait(mut child: Child, program: String) -> io::Result<FinishedProgram> {
     let stderr = child.stderr.take();
     let stderr = std::thread::spawn(move || read(stderr));
     let stdout = read(child.stdout.take()).inspect_err(|_| drop(child.kill()));
     let (status, stdout) = (child.wait()?, stdout?);
     let stderr = stderr.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
-    Ok(Finished { program, status, stdout, stderr: String::from_utf8_lossy(&stderr).into_owned() })
+    Ok(FinishedProgram { program, status, stdout, stderr: String::from_utf8_lossy(&stderr).into_owned() })
 }
 
 fn read(stream: Option<impl Read>) -> io::Result<Vec<u8>> {

@@ -16,7 +16,7 @@ const STICKY: u32 = 0o1000;
 
 /// Why others could change a file.
 #[derive(Debug, thiserror::Error)]
-pub enum Untrusted {
+pub enum DistrustReason {
     #[error("{path} belongs to another user (uid {uid}); {consequence}")]
     Owner { path: PathBuf, uid: u32, consequence: &'static str },
     #[error("{path} is writable by {who}; {consequence}. To fix it, run: chmod {fix} {}",
@@ -34,7 +34,7 @@ struct Owners {
 }
 
 /// Checks every file and the folders above it. The error contains the consequence and the command that fixes it.
-pub fn check(files: &[PathBuf], consequence: &'static str) -> Result<(), Untrusted> {
+pub fn check(files: &[PathBuf], consequence: &'static str) -> Result<(), DistrustReason> {
     let owners = Owners {
         uid: rustix::process::getuid().as_raw(),
         gid: rustix::process::getgid().as_raw(),
@@ -54,7 +54,7 @@ fn root_here() -> Option<u32> {
 }
 
 impl Owners {
-    fn check_all(&self, files: &[PathBuf]) -> Result<(), Untrusted> {
+    fn check_all(&self, files: &[PathBuf]) -> Result<(), DistrustReason> {
         let (mut nearest, mut folders) = (BTreeSet::new(), BTreeSet::new());
         for file in files {
             // a missing file is harmless
@@ -77,10 +77,10 @@ impl Owners {
         Ok(())
     }
 
-    fn check(&self, path: &Path, meta: &Metadata, open: u32) -> Result<(), Untrusted> {
+    fn check(&self, path: &Path, meta: &Metadata, open: u32) -> Result<(), DistrustReason> {
         let (path, consequence) = (path.to_owned(), self.consequence);
         if ![self.uid, self.root, 0].contains(&meta.uid()) {
-            return Err(Untrusted::Owner { path, uid: meta.uid(), consequence });
+            return Err(DistrustReason::Owner { path, uid: meta.uid(), consequence });
         }
         // a user's private group has the user's ID; many machines then use the umask 002
         let private = meta.gid() == self.gid && self.gid == self.uid;
@@ -91,7 +91,7 @@ impl Owners {
             0o002 => ("all users", "o-w"),
             _ => ("all users", "go-w"),
         };
-        Err(Untrusted::Writable { path, who, fix, consequence })
+        Err(DistrustReason::Writable { path, who, fix, consequence })
     }
 }
 

@@ -11,7 +11,7 @@ use serde_json::{Map, Value as Json, json};
 
 use super::error::{Result, SourceError};
 use refloat_base::process;
-use refloat_controller::program::{self, Finished};
+use refloat_controller::program::{self, FinishedProgram};
 use refloat_text as text;
 
 /// The top-level keys of refloat's format.
@@ -39,7 +39,7 @@ pub fn is_program(path: &Path) -> Result<bool> {
 /// Runs the program. Returns refloat's YAML, or Ansible's JSON with `_meta`.
 pub fn run(path: &Path, timeout: Duration) -> Result<String> {
     let call = |arguments: &[&str]| program::run(process::blocking(path).args(arguments), timeout);
-    let printed = |finished: Finished| -> Result<String> { Ok(text::from_bytes(&finished.success()?)?) };
+    let printed = |finished: FinishedProgram| -> Result<String> { Ok(text::from_bytes(&finished.success()?)?) };
     let plain = printed(call(&[])?);
     if plain.as_deref().is_ok_and(is_native) {
         return plain;

@@ -131,7 +131,7 @@ pub enum LabError {
     },
     /// Others could have changed the kit.
     #[error(transparent)]
-    Untrusted(#[from] refloat_controller::trust::Untrusted),
+    Untrusted(#[from] refloat_controller::trust::DistrustReason),
     /// A drill cannot use this running lab.
     #[error("this drill cannot use the lab in {}: {why}", dir.display())]
     Unfit {

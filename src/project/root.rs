@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use super::files::{CONFIG, FileKind};
-use refloat_controller::trust::{self, Untrusted};
+use refloat_controller::trust::{self, DistrustReason};
 
 const RUNBOOKS: &str = "runbooks";
 
@@ -13,7 +13,7 @@ pub(super) fn is_config(file: &Path) -> bool {
 }
 
 /// The nearest settings. Nobody has chosen those of a folder above, so they count only if others cannot write them.
-fn nearest() -> Result<Option<PathBuf>, Untrusted> {
+fn nearest() -> Result<Option<PathBuf>, DistrustReason> {
     if is_config(Path::new(CONFIG)) {
         return Ok(Some(CONFIG.into()));
     }
@@ -31,7 +31,7 @@ pub fn config() -> Option<PathBuf> {
 }
 
 /// Why the project above the working folder is not used.
-pub fn untrusted() -> Option<Untrusted> {
+pub fn untrusted() -> Option<DistrustReason> {
     nearest().err()
 }
 

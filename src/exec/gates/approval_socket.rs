@@ -19,7 +19,7 @@ use tokio::time::timeout;
 
 use crate::operator::{Ballot, Call, Calls, NoApprovers, Person, Reading};
 use refloat_base::ids::{self, RunId};
-use refloat_controller::login::{self, Account};
+use refloat_controller::login::{self, LocalAccount};
 use refloat_runbook::Approvers;
 use refloat_view::{ApprovalView, StepView};
 
@@ -82,7 +82,7 @@ async fn identify(
     let ballot = ballot.map_err(|error| format!("invalid request: {error}"))?;
     let peer = stream.peer_cred().map_err(|error| format!("cannot tell who you are: {error}"))?;
     let uid = peer.uid();
-    let account = Account::find(uid).await?;
+    let account = LocalAccount::find(uid).await?;
     // the owner of the run can read all of it in the journal anyway
     if ballot.is_some() || uid != rustix::process::geteuid().as_raw() {
         peer.pid().map_or(Ok(()), |pid| login::check_own_login(&pid.to_string(), uid))?;
@@ -147,7 +147,7 @@ impl Socket {
         let reply: Result<Waiting, String> = receive(&mut stream, MAX_REPLY, RUN_TIMEOUT).await?;
         let mut waiting = reply.map_err(CallError::Refused)?;
         // the kernel vouches only for the account; all other facts come from that process
-        let name = Account::find(uid).await.map_or_else(|_| "unknown".to_owned(), |account| account.name);
+        let name = LocalAccount::find(uid).await.map_or_else(|_| "unknown".to_owned(), |account| account.name);
         waiting.view.facts.shift_insert(0, "account".to_owned(), format!("{name} (uid {uid})"));
         Ok(waiting)
     }

@@ -13,7 +13,7 @@ use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::digest::Digest;
 use refloat_base::nearest::suggest;
 use refloat_base::span::{SourceId, Sources, Span};
-use refloat_controller::trust::{self, Untrusted};
+use refloat_controller::trust::{self, DistrustReason};
 use refloat_project as project;
 use refloat_template::Text;
 use refloat_text::{self as text, Node, Sp, Tree, built_in};
@@ -40,7 +40,7 @@ impl Kit {
     }
 
     /// Refuses a kit that others could have written, unless it is a copy of a built-in one.
-    pub(crate) fn check_owners(&self) -> Result<(), Untrusted> {
+    pub(crate) fn check_owners(&self) -> Result<(), DistrustReason> {
         trust::check(&self.files, "a kit runs commands on this machine, so labs refuse it").or_else(|error| {
             let built_in =
                 Self::load(&project::built_in_kit(self.name()), &mut Sources::default(), &Diagnostics::new());
