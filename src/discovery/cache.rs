@@ -12,7 +12,7 @@ use refloat_controller as controller;
 /// The size of an answer in bytes. Cloud plugins print several KiB for each host.
 pub const MAX_ANSWER: usize = 32 << 20;
 
-pub struct Cached {
+pub struct CachedInventory {
     pub text: String,
     pub at: Timestamp,
     pub file: PathBuf,
@@ -31,7 +31,7 @@ pub fn write(file: &Path, text: &str) -> Result<()> {
     controller::files::replace(file, text.as_bytes(), 0o600)
 }
 
-impl Cached {
+impl CachedInventory {
     pub fn read(file: PathBuf) -> Option<Self> {
         let meta = file.metadata().ok().filter(|meta| meta.is_file() && meta.len() <= MAX_ANSWER as u64)?;
         let text = refloat_text::from_bytes(&std::fs::read(&file).ok()?).ok()?;

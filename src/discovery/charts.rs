@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use super::error::{Result, SourceError};
-use super::kubernetes::Pods;
+use super::kubernetes::PodQuery;
 use super::{TIMEOUT, source};
 use refloat_text::{self as text, built_in};
 
@@ -15,9 +15,9 @@ pub(super) fn split(argument: &Path) -> Option<(&str, &str)> {
     argument.to_str()?.split_once(',').filter(|(chart, _)| CHARTS.contains(chart))
 }
 
-pub(super) fn pods(chart: &str, settings: &str) -> Result<Pods> {
+pub(super) fn pods(chart: &str, settings: &str) -> Result<PodQuery> {
     let file = Path::new(built_in::ROOT).join("runbooks").join(chart);
-    let mut pods: Pods = source::settings(&text::read(&file).unwrap_or_default())?;
+    let mut pods: PodQuery = source::settings(&text::read(&file).unwrap_or_default())?;
     for setting in settings.split_terminator(',') {
         match setting.split_once('=').filter(|(_, value)| !value.is_empty()) {
             Some(("namespace", value)) => pods.namespace = Some(value.to_owned()),

@@ -10,7 +10,7 @@ use serde_json::{Map, Value as Json, json};
 use tokio::runtime::Builder;
 
 use super::error::{Result, SourceError};
-use super::notice::Tell;
+use super::notice::NoticePrinter;
 use refloat_action::{StepLogin, reach};
 use refloat_controller as controller;
 use refloat_inventory::host_name;
@@ -19,7 +19,7 @@ use refloat_transport::HostReader;
 
 /// Which Consul to ask. Token and TLS come from the variables that `consul` itself reads.
 #[derive(Deserialize, Serialize)]
-pub struct Catalog {
+pub struct ConsulCatalog {
     inventory: Option<String>,
     address: Option<String>,
     datacenter: Option<String>,
@@ -35,14 +35,14 @@ struct Node {
     address: String,
 }
 
-impl Catalog {
+impl ConsulCatalog {
     /// The address of the API, unless it is Consul's default.
     pub fn address(&self) -> Option<String> {
         self.address.clone().or_else(|| controller::var("CONSUL_HTTP_ADDR"))
     }
 
     /// Asks Consul. Returns refloat's format, as JSON; `last` is the previous answer.
-    pub fn list(&self, last: Option<&str>, timeout: Duration, tell: Tell) -> Result<String> {
+    pub fn list(&self, last: Option<&str>, timeout: Duration, tell: NoticePrinter) -> Result<String> {
         let login = StepLogin {
             env: self.address().map(|address| ("CONSUL_HTTP_ADDR".to_owned(), address.into())).into_iter().collect(),
             // the variables may name files by relative paths
@@ -57,7 +57,7 @@ impl Catalog {
         self.inventory(servers?)
     }
 
-    async fn servers(&self, api: &Api<'_>, last: Option<&str>, tell: Tell) -> Result<Vec<Node>> {
+    async fn servers(&self, api: &Api<'_>, last: Option<&str>, tell: NoticePrinter) -> Result<Vec<Node>> {
         let datacenter = self.datacenter.as_ref().map(|name| format!("&dc={}", percent(name))).unwrap_or_default();
         let why = match api.get(&format!("/v1/catalog/service/consul?stale{datacenter}")).await {
             Err(why) if why.to_string().contains("No cluster leader") => why,

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json, json};
 
 use super::error::{Result, SourceError};
-use super::notice::Tell;
+use super::notice::NoticePrinter;
 use refloat_base::process;
 use refloat_controller::{self as controller, program};
 use refloat_inventory::MAX_NAMES;
@@ -17,7 +17,7 @@ use refloat_transport::{PodStatus, Run, is_node_down};
 
 /// Which pods, and how to enter them.
 #[derive(Deserialize, Serialize)]
-pub struct Pods {
+pub struct PodQuery {
     inventory: Option<String>,
     pub(super) context: Option<String>,
     pub(super) namespace: Option<String>,
@@ -49,13 +49,13 @@ impl Cluster {
     }
 }
 
-impl Pods {
+impl PodQuery {
     pub(super) fn choose_release(&mut self, name: &str) {
         self.selector.extend(self.release_label.as_ref().map(|label| format!(",{label}={name}")));
     }
 
     /// Asks kubectl. Returns refloat's YAML.
-    pub fn list(&self, timeout: Duration, tell: Tell) -> Result<String> {
+    pub fn list(&self, timeout: Duration, tell: NoticePrinter) -> Result<String> {
         let cluster = self.cluster(timeout)?;
         let (namespace, selector) = (cluster.namespace.as_str(), self.selector.as_str());
         let get = |kind: &str, scope: &[&str]| {

@@ -21,11 +21,11 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
-use cache::Cached;
+use cache::CachedInventory;
 pub use cache::MAX_ANSWER;
 use error::SourceError;
-use notice::Tell;
-use source::Source;
+use notice::NoticePrinter;
+use source::DynamicSource;
 
 use refloat_base::clock::Timestamp;
 use refloat_controller::{self as controller, program, trust};
@@ -42,7 +42,7 @@ const QUIET: Duration = Duration::from_secs(3);
 
 /// Whether dynamic inventories are run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Refresh {
+pub enum RefreshPolicy {
     /// They are run.
     Now,
     /// They are run if no output is cached.
@@ -70,15 +70,15 @@ impl Outputs {
 }
 
 /// The text of an inventory source. `earlier` are the sources before it.
-pub fn read(path: &Path, earlier: &[PathBuf], refresh: Refresh, tell: Tell) -> Result<String> {
+pub fn read(path: &Path, earlier: &[PathBuf], refresh: RefreshPolicy, tell: NoticePrinter) -> Result<String> {
     if let Some(list) = host_list::of(path) {
         return host_list::inventory(list).map_err(Error::other);
     }
     let Some(dynamic) = Dynamic::of(path, earlier)? else { return text::read(path) };
     OUTPUTS.get(&dynamic.file, || match refresh {
-        Refresh::Now => dynamic.refresh(tell),
-        Refresh::IfMissing if dynamic.cached().is_err() => dynamic.refresh(tell),
-        Refresh::IfMissing | Refresh::Never => dynamic.recall(tell),
+        RefreshPolicy::Now => dynamic.refresh(tell),
+        RefreshPolicy::IfMissing if dynamic.cached().is_err() => dynamic.refresh(tell),
+        RefreshPolicy::IfMissing | RefreshPolicy::Never => dynamic.recall(tell),
     })
 }
 
@@ -111,7 +111,7 @@ pub fn answered(arguments: &[PathBuf]) -> BTreeMap<PathBuf, Result<Timestamp>> {
 
 /// A source and its files.
 struct Dynamic {
-    source: Source,
+    source: DynamicSource,
     file: PathBuf,
     cache: Option<PathBuf>,
     /// Its name in messages.
@@ -120,7 +120,7 @@ struct Dynamic {
 
 impl Dynamic {
     fn of(path: &Path, earlier: &[PathBuf]) -> Result<Option<Self>> {
-        let source = Source::of(&project::find(path, ""), earlier.iter().map(|path| locate(path)));
+        let source = DynamicSource::of(&project::find(path, ""), earlier.iter().map(|path| locate(path)));
         Ok(source.map_err(Error::other)?.map(|source| {
             let file = locate(path);
             Self {
@@ -132,22 +132,22 @@ impl Dynamic {
         }))
     }
 
-    fn cached(&self) -> Result<Cached> {
-        self.cache.clone().and_then(Cached::read).ok_or_else(|| {
+    fn cached(&self) -> Result<CachedInventory> {
+        self.cache.clone().and_then(CachedInventory::read).ok_or_else(|| {
             let shown = &self.shown;
             Error::other(format!("no cached result for this dynamic inventory; run: refloat hosts -i {shown} --ping"))
         })
     }
 
-    fn recall(&self, tell: Tell) -> Result<String> {
+    fn recall(&self, tell: NoticePrinter) -> Result<String> {
         let cached = self.cached()?;
         tell(&format!("Using the cached result of {}, {} old.", self.shown, cached.age()));
         Ok(cached.text)
     }
 
-    fn refresh(&self, tell: Tell) -> Result<String> {
+    fn refresh(&self, tell: NoticePrinter) -> Result<String> {
         let mut files = Vec::from_iter((!is_inline(&self.file)).then(|| self.file.clone()));
-        if let Source::Plugin(_, inputs) = &self.source {
+        if let DynamicSource::Plugin(_, inputs) = &self.source {
             files.extend_from_slice(inputs);
         }
         trust::check(&files, "refloat does not run it").map_err(Error::other)?;
@@ -190,17 +190,17 @@ impl Dynamic {
         }
     }
 
-    fn timeout(&self, last: Option<&Cached>) -> Result<Duration> {
+    fn timeout(&self, last: Option<&CachedInventory>) -> Result<Duration> {
         if let Some(value) = controller::var(TIMEOUT_VARIABLE) {
             let timeout = value.parse::<Dur>().map_err(|error| Error::other(format!("{TIMEOUT_VARIABLE}: {error}")));
             return timeout.map(Duration::from);
         }
-        let is_patient = last.is_none() && matches!(self.source, Source::Program | Source::Plugin(..));
+        let is_patient = last.is_none() && matches!(self.source, DynamicSource::Program | DynamicSource::Plugin(..));
         Ok(if is_patient { program::TIMEOUT } else { TIMEOUT })
     }
 
     /// Asks on a thread of its own, since this one reports progress and may be inside an async runtime.
-    fn ask(&self, last: Option<&Cached>, timeout: Duration, tell: Tell) -> error::Result<String> {
+    fn ask(&self, last: Option<&CachedInventory>, timeout: Duration, tell: NoticePrinter) -> error::Result<String> {
         let text = std::thread::scope(|threads| {
             let (running, ended) = mpsc::channel::<()>();
             let asking = threads.spawn(move || {

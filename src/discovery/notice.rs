@@ -1,4 +1,4 @@
 //! Warnings and progress of dynamic inventories.
 
 /// Shows a line to the user.
-pub type Tell = fn(&str);
+pub type NoticePrinter = fn(&str);

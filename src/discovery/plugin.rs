@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde_json::{Map, Value as Json};
 
 use super::error::{Result, SourceError};
-use super::notice::Tell;
+use super::notice::NoticePrinter;
 use refloat_base::process;
 use refloat_controller::{self as controller, program};
 use refloat_inventory::Inventory;
@@ -29,7 +29,7 @@ pub const ACCOUNT: [&str; 9] = [
 const PROGRAM: &str = "ansible-inventory";
 
 /// Asks the plugin, after the sources that it builds on. Returns Ansible's JSON.
-pub fn list(config: &Path, inputs: &[PathBuf], timeout: Duration, tell: Tell) -> Result<String> {
+pub fn list(config: &Path, inputs: &[PathBuf], timeout: Duration, tell: NoticePrinter) -> Result<String> {
     if process::find(PROGRAM, &controller::path()).is_none() {
         return Err(SourceError::NoAnsible);
     }

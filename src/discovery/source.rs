@@ -6,10 +6,10 @@ use std::time::Duration;
 use serde::de::DeserializeOwned;
 use serde_json::{Value as Json, json};
 
-use super::consul::Catalog;
+use super::consul::ConsulCatalog;
 use super::error::{Result, SourceError};
-use super::kubernetes::Pods;
-use super::notice::Tell;
+use super::kubernetes::PodQuery;
+use super::notice::NoticePrinter;
 use super::{charts, plugin, script};
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Sources;
@@ -17,15 +17,15 @@ use refloat_controller as controller;
 use refloat_text as text;
 
 /// Something that is asked for hosts.
-pub enum Source {
+pub enum DynamicSource {
     Program,
     /// A plugin of Ansible: the lines of its configuration, and the sources that it builds on.
     Plugin(Vec<String>, Vec<PathBuf>),
-    Kubernetes(Pods),
-    Consul(Catalog),
+    Kubernetes(PodQuery),
+    Consul(ConsulCatalog),
 }
 
-impl Source {
+impl DynamicSource {
     /// The kind of a file; `None` if it lists hosts itself. `earlier` are the sources before it.
     pub fn of(file: &Path, earlier: impl Iterator<Item = PathBuf>) -> Result<Option<Self>> {
         if let Some((chart, settings)) = charts::split(file) {
@@ -49,7 +49,7 @@ impl Source {
     }
 
     /// Asks for the hosts. `last` is the last good answer.
-    pub fn ask(&self, file: &Path, last: Option<&str>, timeout: Duration, tell: Tell) -> Result<String> {
+    pub fn ask(&self, file: &Path, last: Option<&str>, timeout: Duration, tell: NoticePrinter) -> Result<String> {
         match self {
             Self::Program => script::run(file, timeout),
             Self::Plugin(_, inputs) => plugin::list(file, inputs, timeout, tell),

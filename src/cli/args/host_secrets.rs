@@ -10,7 +10,7 @@ use refloat_base::privilege::{PasswordDecryptor, PasswordSource};
 use refloat_base::secret::SecretError;
 use refloat_base::span::Sources;
 use refloat_controller as controller;
-use refloat_discovery::Refresh;
+use refloat_discovery::RefreshPolicy;
 use refloat_event::Origin;
 use refloat_inventory::{InVault, Inventory, Need, Vars};
 use refloat_plan::Stored;
@@ -40,7 +40,7 @@ impl HostSecrets {
                 ));
                 return None;
             }
-            load::inventory(&paths, Refresh::Now, &mut Sources::default(), &Diagnostics::new())
+            load::inventory(&paths, RefreshPolicy::Now, &mut Sources::default(), &Diagnostics::new())
         };
         Self { inventory: Arc::new(LazyLock::new(Box::new(load))), read: Vec::new() }
     }

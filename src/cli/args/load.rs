@@ -9,7 +9,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::exit::Exit;
 use refloat_base::span::Sources;
 use refloat_controller as controller;
-use refloat_discovery::{self as discovery, Refresh};
+use refloat_discovery::{self as discovery, RefreshPolicy};
 use refloat_inventory::{Decrypt, Environment, Inventory, Reader};
 use refloat_project as project;
 use refloat_report::escape;
@@ -18,7 +18,7 @@ use refloat_text::{self as text, built_in};
 pub use refloat_project::runbook;
 
 /// Reads inventories for a person, who sees notices and can type the password of a vault.
-pub struct InteractiveReader(pub Refresh);
+pub struct InteractiveReader(pub RefreshPolicy);
 
 impl Reader for InteractiveReader {
     fn read(&self, path: &Path, earlier: &[PathBuf]) -> io::Result<String> {
@@ -37,7 +37,7 @@ impl Reader for InteractiveReader {
 /// Reads the inventory; several files are merged.
 pub fn inventory<P: AsRef<Path>>(
     paths: &[P],
-    refresh: Refresh,
+    refresh: RefreshPolicy,
     sources: &mut Sources,
     diags: &Diagnostics,
 ) -> Option<Inventory> {
@@ -47,7 +47,7 @@ pub fn inventory<P: AsRef<Path>>(
 /// Loads an inventory as it is now, with its texts, and prints the findings.
 pub fn fresh(paths: &[PathBuf], common: &CommonArgs) -> Result<(Inventory, Sources), Exit> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-    let inventory = inventory(paths, Refresh::Now, &mut sources, &diags);
+    let inventory = inventory(paths, RefreshPolicy::Now, &mut sources, &diags);
     let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
     Ok((inventory.filter(|_| exit == Exit::Ok).ok_or(Exit::Text)?, sources))
 }

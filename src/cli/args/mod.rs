@@ -19,7 +19,7 @@ use super::ui::help_text;
 pub use params::ParamArgs;
 use refloat_base::ids::RunId;
 use refloat_check::PlanningScope;
-use refloat_discovery::Refresh;
+use refloat_discovery::RefreshPolicy;
 use refloat_project::Inputs;
 
 /// The options of every verb.
@@ -106,7 +106,7 @@ impl SubjectArgs {
 
 /// The scope of a command line. Dynamic inventories are asked anew.
 pub fn scope<'a>(inventory: &'a [PathBuf], params: &'a ParamArgs, limit: Option<&'a str>) -> PlanningScope<'a> {
-    PlanningScope { inventory, params, limit, read: &load::InteractiveReader(Refresh::Now) }
+    PlanningScope { inventory, params, limit, read: &load::InteractiveReader(RefreshPolicy::Now) }
 }
 
 /// A malformed value of an option that several verbs have.

@@ -6,7 +6,7 @@ use crate::ui::print;
 use refloat_base::exit::Exit;
 use refloat_check::PlanAttempt;
 use refloat_controller::secrets;
-use refloat_discovery::Refresh;
+use refloat_discovery::RefreshPolicy;
 use refloat_plan as plan;
 use refloat_project::Inputs;
 use refloat_report::stages_text;
@@ -19,7 +19,7 @@ pub fn run(args: &PlanArgs, common: &CommonArgs) -> Result<Exit, Exit> {
         _ => secrets::read(from),
     };
     // a server may have no cache, and its run must have the same hosts
-    let refresh = if common.caller.is_server() { Refresh::Now } else { Refresh::Never };
+    let refresh = if common.caller.is_server() { RefreshPolicy::Now } else { RefreshPolicy::Never };
     let inputs = Inputs { read: &load::InteractiveReader(refresh), secrets: &unasked, ..args.subject.inputs() };
     let plan = planned::show(PlanAttempt::new(inputs, &args.subject.param), common)?.plan;
     let steps = plan::preview(&plan);

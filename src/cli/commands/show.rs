@@ -13,7 +13,7 @@ use refloat_base::exit::Exit;
 use refloat_base::nearest::nearest;
 use refloat_base::secret::Redactor;
 use refloat_base::span::{Sources, Span};
-use refloat_discovery::Refresh;
+use refloat_discovery::RefreshPolicy;
 use refloat_inventory::Selector;
 use refloat_plan::{InventoryTargets, describe, listed, procedure};
 use refloat_project::Loaded;
@@ -55,7 +55,7 @@ Exit codes:
 
 pub fn run(args: &ShowArgs, common: &CommonArgs) -> Exit {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-    let inventory = load::inventory(&args.inventory, Refresh::Never, &mut sources, &diags);
+    let inventory = load::inventory(&args.inventory, RefreshPolicy::Never, &mut sources, &diags);
     let loaded = load::runbook(&args.runbook, inventory.as_ref(), &mut sources, &diags);
     let given = loaded.as_ref().map(|loaded| given(&args.param, &loaded.runbook, &mut sources, &diags));
     if args.inventory.is_empty() && given.as_ref().is_some_and(|(hosts, _)| !hosts.is_empty()) {

@@ -12,7 +12,7 @@ use refloat_base::codes::CODES;
 use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
 use refloat_base::exit::Exit;
 use refloat_base::span::Sources;
-use refloat_discovery::Refresh;
+use refloat_discovery::RefreshPolicy;
 use refloat_inventory::Inventory;
 use refloat_lab::Kit;
 use refloat_lab::drill::{Stage, load_drill};
@@ -41,7 +41,7 @@ pub fn run(args: &ValidateArgs, common: &CommonArgs) -> Exit {
         return codes(common);
     }
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-    let inventory = load::inventory(&args.inventory, Refresh::Never, &mut sources, &diags);
+    let inventory = load::inventory(&args.inventory, RefreshPolicy::Never, &mut sources, &diags);
     let files = files(args, &diags);
     let (mut surveys, mut unread) = (SurveyCheck::default(), Vec::new());
     for file in &files {
@@ -70,7 +70,7 @@ pub fn run(args: &ValidateArgs, common: &CommonArgs) -> Exit {
                 unread.extend(warnings.unread);
             }
             FileKind::Inventory => {
-                load::inventory(std::slice::from_ref(file), Refresh::Never, &mut sources, &diags);
+                load::inventory(std::slice::from_ref(file), RefreshPolicy::Never, &mut sources, &diags);
             }
             FileKind::Runbook => {
                 let loaded = project::runbook(file, inventory.as_ref(), &mut sources, &diags);

@@ -6,7 +6,7 @@ use crate::args::{CommonArgs, OutputFormat, load};
 use refloat_base::diag::Diagnostics;
 use refloat_base::secret::{Redacted, Redactor};
 use refloat_base::span::Sources;
-use refloat_discovery::{self as discovery, Refresh};
+use refloat_discovery::{self as discovery, RefreshPolicy};
 use refloat_event::{Opened, Origin};
 use refloat_plan::{self as plan, Drift, Now, Plan};
 use refloat_report::escape;
@@ -39,7 +39,7 @@ pub fn tell(plan: &Plan, header: &Opened, redactor: &Redactor, common: &CommonAr
         return;
     };
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-    let known = load::inventory(&inventory, Refresh::Now, &mut sources, &diags);
+    let known = load::inventory(&inventory, RefreshPolicy::Now, &mut sources, &diags);
     let loaded = load::runbook(Path::new(runbook), known.as_ref(), &mut sources, &diags);
     let now = Now {
         text: &text,

@@ -33,7 +33,7 @@ use refloat_base::secret::Redactor;
 use refloat_base::span::Sources;
 use refloat_base::words::count;
 use refloat_controller as controller;
-use refloat_discovery::{self as discovery, Refresh};
+use refloat_discovery::{self as discovery, RefreshPolicy};
 use refloat_inventory::Inventory;
 use refloat_report::escape;
 use refloat_text::built_in;
@@ -123,7 +123,7 @@ fn refuse_other(file: &Path) -> Result<(), Exit> {
 impl Bundle {
     fn make(args: &BundleArgs, common: &CommonArgs) -> Result<Self, Exit> {
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-        let inventory = load::inventory(&args.inventory, Refresh::Now, &mut sources, &diags);
+        let inventory = load::inventory(&args.inventory, RefreshPolicy::Now, &mut sources, &diags);
         let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
         let (Some(inventory), Exit::Ok) = (inventory, exit) else { return Err(Exit::Text) };
         // a source that is down has given an older answer

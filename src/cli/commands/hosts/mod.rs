@@ -19,7 +19,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_base::span::{Sources, Span};
-use refloat_discovery::Refresh;
+use refloat_discovery::RefreshPolicy;
 use refloat_exec as exec;
 use refloat_inventory::{Host, HostName, Inventory, Selector, Via};
 use refloat_project as project;
@@ -63,7 +63,7 @@ struct Failure {
 
 pub fn run(args: &HostsArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-    let refresh = if args.ping { Refresh::Now } else { Refresh::IfMissing };
+    let refresh = if args.ping { RefreshPolicy::Now } else { RefreshPolicy::IfMissing };
     let mut inventory = load::inventory(&args.inventory, refresh, &mut sources, &diags);
     if let Some(inventory) = &mut inventory {
         inventory.hide(&project::secret_vars());

@@ -6,7 +6,7 @@ use super::folder;
 use crate::args::load;
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::span::Sources;
-use refloat_discovery::Refresh;
+use refloat_discovery::RefreshPolicy;
 use refloat_serve::folder::entries;
 use refloat_serve::offer::{InventorySystems, OfferTerms, restriction};
 use refloat_serve::settings::Settings;
@@ -31,7 +31,7 @@ impl ServerWarnings {
             folder::written(given, &settings).unwrap_or_else(|_| vec![("default".to_owned(), Vec::new())]);
         for (name, paths) in inventories {
             let diags = Diagnostics::new();
-            let inventory = load::inventory(&paths, Refresh::Never, &mut Sources::default(), &diags);
+            let inventory = load::inventory(&paths, RefreshPolicy::Never, &mut Sources::default(), &diags);
             if let Some(inventory) = inventory.filter(|_| !diags.has_errors()) {
                 let (found, warnings) = OfferTerms::new(&settings, &name).validate(&inventory, sources);
                 all.found.extend(warnings);
