@@ -7,7 +7,7 @@ use super::since_last::{EarlierChecks, SinceLast};
 use refloat_base::clock::SystemClock;
 use refloat_base::ids::RunId;
 use refloat_base::reason::{Reason, ReasonCode};
-use refloat_event::{Closed, RunState};
+use refloat_event::{RunEnd, RunState};
 use refloat_exec::{Dry, Engine, EngineError, NewRun, Roles, Session};
 use refloat_journal::{Journal, JournalError};
 
@@ -26,7 +26,7 @@ pub struct RunbookChecker<'a> {
 pub enum StartedCheck {
     /// An earlier process of the job has made it.
     Finished(Box<RunState>),
-    New(Box<Session<Closed>>),
+    New(Box<Session<RunEnd>>),
 }
 
 impl<'a> RunbookChecker<'a> {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
 use refloat_base::span::Sources;
 use refloat_base::words::shorten;
-use refloat_event::{Forecast, Foreseen, RunState, SkipReason, Symptom};
+use refloat_event::{Forecast, ForeseenUnit, RunState, SkipReason, Symptom};
 use refloat_exec::{Cancel, first_looks};
 use refloat_inventory::Inventory;
 use refloat_project::{self as project, Filled, Inputs, Unfilled};
@@ -65,13 +65,13 @@ impl AlertPlan {
 
 fn findings(book: &Runbook, state: &RunState) -> AlertFindings {
     let steps = book.all_steps();
-    let step_of = |one: &Foreseen| steps.iter().copied().find(|step| step.path == one.unit.step);
+    let step_of = |one: &ForeseenUnit| steps.iter().copied().find(|step| step.path == one.unit.step);
     let is_passed =
-        |one: &Foreseen| matches!(one.forecast, Forecast::Skipped { code, .. } if code != SkipReason::Unreachable);
+        |one: &ForeseenUnit| matches!(one.forecast, Forecast::Skipped { code, .. } if code != SkipReason::Unreachable);
     let met = state.forecasts().iter().filter(|one| !is_passed(one));
-    let met: Vec<(&Step, &Foreseen)> = met.filter_map(|one| Some((step_of(one)?, one))).collect();
+    let met: Vec<(&Step, &ForeseenUnit)> = met.filter_map(|one| Some((step_of(one)?, one))).collect();
     // a run would end at a symptom that is absent
-    let goes_on = |(_, one): &&(&Step, &Foreseen)| {
+    let goes_on = |(_, one): &&(&Step, &ForeseenUnit)| {
         state.symptom() != Some(Symptom::Absent) || !matches!(one.forecast, Forecast::Absent { .. })
     };
     let reached = || met.iter().take_while(goes_on);
@@ -116,7 +116,7 @@ fn findings(book: &Runbook, state: &RunState) -> AlertFindings {
 }
 
 /// Why a step has found no symptom, or no answer.
-fn reason(step: &Step, one: &Foreseen) -> Option<String> {
+fn reason(step: &Step, one: &ForeseenUnit) -> Option<String> {
     let words = match &one.forecast {
         Forecast::Absent { reason } | Forecast::Blocked { reason } => reason.text.to_string(),
         Forecast::Skipped { reason, .. } => reason.to_string(),

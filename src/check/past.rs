@@ -11,7 +11,7 @@ use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
 use refloat_base::secret::Redactor;
 use refloat_discovery as discovery;
-use refloat_event::{Resumed, RunState, Verdict};
+use refloat_event::{RunState, RunTakeover, Verdict};
 use refloat_journal::{Journal, JournalError, Listed, Location, PastDiagnosis, RunSummary, places};
 use refloat_view::Findings;
 
@@ -124,7 +124,7 @@ impl DiagnosisHistory {
 
 /// Whether a failed run was resumed in vain, or can no longer trust what it has read.
 fn needs_new_run(state: &RunState) -> bool {
-    state.sessions().iter().any(|(_, session)| session.verb == Resumed::RESUME)
+    state.sessions().iter().any(|(_, session)| session.verb == RunTakeover::RESUME)
         || state.closed().is_some_and(|(_, end)| {
             matches!(end.reason.code, Some(ReasonCode::ServiceStarted | ReasonCode::HandedOver))
         })

@@ -13,7 +13,7 @@ use refloat_base::secret::Redactor;
 use refloat_base::span::Sources;
 use refloat_controller::{self as controller, secrets, trust};
 use refloat_discovery as discovery;
-use refloat_event::Origin;
+use refloat_event::RunOrigin;
 use refloat_exec::Rehearsal;
 use refloat_inventory::{Inventory, Reader};
 use refloat_notify::Config;
@@ -34,7 +34,7 @@ pub struct PlannedRunbook {
     pub other_roles: Vec<Rehearsal>,
     /// The findings of its survey, for a check.
     pub diagnosis: Option<DiagnosedState>,
-    pub origin: Origin,
+    pub origin: RunOrigin,
 }
 
 /// The hosts and params for which runbooks are planned.
@@ -131,7 +131,7 @@ fn names_files(file: &Path) -> bool {
 }
 
 /// The absolute paths and params of a plan, without secrets.
-pub fn origin(inputs: Inputs<'_>, plan: &Arc<Plan>) -> Origin {
+pub fn origin(inputs: Inputs<'_>, plan: &Arc<Plan>) -> RunOrigin {
     let redactor = Redactor::default();
     for secret in plan.secrets() {
         redactor.learn(&secret);
@@ -149,7 +149,7 @@ pub fn origin(inputs: Inputs<'_>, plan: &Arc<Plan>) -> Origin {
         param.and_then(|param| param.default.as_ref()).is_some_and(|tree| as_typed(&Value::as_written(tree)) == *value)
     };
     let vars = Inventory::vars_folders(inputs.inventory, &controller::environment());
-    Origin {
+    RunOrigin {
         runbook: whole(&project::find(inputs.runbook, ".yaml")),
         inventory,
         vars: vars.iter().map(|folder| whole(folder)).collect(),

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use refloat_base::digest::Digest;
 use refloat_base::ids::RunId;
-use refloat_event::{BlockedStep, Change, Mode, Opened, RunState, Symptom};
+use refloat_event::{BlockedStep, ReadinessChange, RunHeader, RunMode, RunState, Symptom};
 use refloat_journal::{Journal, JournalError};
 use refloat_report::escape;
 
@@ -18,7 +18,7 @@ pub struct EarlierChecks(HashMap<Digest, Vec<RunId>>);
 
 impl EarlierChecks {
     pub async fn of(journal: &Journal) -> Result<Self, JournalError> {
-        let check = |opened: &Opened| (opened.mode == Mode::Check).then(|| (subject(opened), opened.run.clone()));
+        let check = |opened: &RunHeader| (opened.mode == RunMode::Check).then(|| (subject(opened), opened.run.clone()));
         let mut checks: HashMap<_, Vec<_>> = HashMap::new();
         for (subject, run) in journal.openings(check).await? {
             checks.entry(subject).or_default().push(run);
@@ -48,7 +48,7 @@ impl EarlierChecks {
 }
 
 /// The key of comparable checks: runbook, inventory and params.
-fn subject(opened: &Opened) -> Digest {
+fn subject(opened: &RunHeader) -> Digest {
     Digest::of(json!([opened.runbook, opened.origin]).to_string())
 }
 
@@ -67,7 +67,7 @@ impl SinceLast {
     }
 }
 
-fn lines(change: &Change, last: Option<&RunState>) -> Vec<String> {
+fn lines(change: &ReadinessChange, last: Option<&RunState>) -> Vec<String> {
     let since = last.map_or_else(|| "first check".to_owned(), |last| format!("since {}", last.opened().rfc3339()));
     if change.is_empty() {
         return vec![format!("{since}: no changes")];
@@ -89,7 +89,7 @@ fn lines(change: &Change, last: Option<&RunState>) -> Vec<String> {
     blocked.chain(recovered).chain(symptom).chain(spread).collect()
 }
 
-fn document(change: &Change, now: &RunState, last: Option<&RunState>) -> Value {
+fn document(change: &ReadinessChange, now: &RunState, last: Option<&RunState>) -> Value {
     json!({
         "runbook": now.header().runbook,
         "run": now.header().run,

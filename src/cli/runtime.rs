@@ -39,8 +39,8 @@ impl From<JournalError> for VerbStop {
     }
 }
 
-impl From<refloat_event::Illegal> for VerbStop {
-    fn from(error: refloat_event::Illegal) -> Self {
+impl From<refloat_event::IllegalEvent> for VerbStop {
+    fn from(error: refloat_event::IllegalEvent) -> Self {
         JournalError::from(error).into()
     }
 }

@@ -7,7 +7,7 @@ use refloat_base::secret::Redacted;
 
 /// A snapshot of the process that executes a run.
 #[derive(Clone, Debug, Default)]
-pub struct Activity {
+pub struct RunActivity {
     /// The hosts that have not answered yet.
     pub connecting: BTreeSet<String>,
     /// The hosts whose connection is lost.

@@ -6,10 +6,10 @@ use indexmap::IndexSet;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::findings::{Gap, Unchecked};
+use super::findings::{UncheckedReason, UncheckedStep};
 use super::legacy;
 use super::outcome::Forecast;
-use super::records::{Foreseen, HostStatus};
+use super::records::{ForeseenUnit, HostStatus};
 use super::run::Verdict;
 use super::state::RunState;
 use refloat_base::health::{DiagnosedState, Health};
@@ -63,7 +63,7 @@ pub struct Obstacle<'a> {
 
 /// Changes since the previous check.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub struct Change {
+pub struct ReadinessChange {
     /// Steps that are newly blocked.
     pub blocked: Vec<BlockedStep>,
     /// Steps that are no longer blocked.
@@ -76,7 +76,7 @@ pub struct Change {
     pub spread: Vec<String>,
 }
 
-impl Change {
+impl ReadinessChange {
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }
@@ -103,7 +103,7 @@ impl BlockedStep {
 impl RunState {
     /// The changes since an earlier dry run, or since a clean one if there is none. Compares causes by code and subject, so a
     /// different observed value is no change.
-    pub fn change_since(&self, before: Option<&Self>) -> Change {
+    pub fn change_since(&self, before: Option<&Self>) -> ReadinessChange {
         let places = |state: &Self| -> Vec<BlockedStep> {
             let all = state.obstacles().into_iter().map(|obstacle| BlockedStep {
                 step: obstacle.step.to_owned(),
@@ -122,10 +122,10 @@ impl RunState {
         let symptom = (was != self.symptom()).then(|| (was, self.symptom()));
         let had = before.map(Self::symptom_hosts).unwrap_or_default();
         let spread = self.symptom_hosts().into_iter().filter(|host| !had.is_empty() && !had.contains(host)).collect();
-        Change { blocked, recovered, symptom, spread }
+        ReadinessChange { blocked, recovered, symptom, spread }
     }
 
-    pub fn forecasts(&self) -> &[Foreseen] {
+    pub fn forecasts(&self) -> &[ForeseenUnit] {
         &self.forecasts
     }
 
@@ -179,7 +179,8 @@ impl RunState {
                 _ => Symptom::Unknown,
             });
             // the walk does not enter a group or runbook whose hosts only an alert gives
-            let is_awaited = || self.unchecked.0.iter().any(|one| one.step == *step && one.code == Gap::NoAlert);
+            let is_awaited =
+                || self.unchecked.0.iter().any(|one| one.step == *step && one.code == UncheckedReason::NoAlert);
             each.reduce(Symptom::and).or_else(|| is_awaited().then_some(Symptom::Unknown))
         };
         let asks = self.header.outline.iter().filter(|known| known.action == "symptom");
@@ -204,7 +205,7 @@ impl RunState {
     }
 
     /// The steps that the dry run could not look at, and the number of its changing steps.
-    pub fn unchecked(&self) -> (&[Unchecked], usize) {
+    pub fn unchecked(&self) -> (&[UncheckedStep], usize) {
         (&self.unchecked.0, self.unchecked.1)
     }
 

@@ -6,10 +6,10 @@ use refloat_base::secret::Redacted;
 
 use super::dry_run::Symptom;
 use super::outcome::StepOutcome;
-use super::run::{Mode, Verdict};
+use super::run::{RunMode, Verdict};
 use super::state::RunState;
 use super::step::UnitState;
-use super::unit::Phase;
+use super::unit::UnitPhase;
 
 /// The words for a good end after which the symptom is still there.
 pub const SYMPTOM_REMAINS: &str = "symptom remains";
@@ -24,7 +24,7 @@ pub struct EarlyEnd {
 
 /// A symptom that is present or unknown after the last step.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Lingering {
+pub struct LingeringSymptom {
     pub step: String,
     pub symptom: Symptom,
     /// A sentence that names it.
@@ -59,14 +59,14 @@ impl RunState {
         let outcomes: Vec<&StepOutcome> = openings.filter_map(|opening| opening.outcome.as_ref()).collect();
         let has_stopped =
             |outcome: &StepOutcome| matches!(outcome, StepOutcome::Refused { .. } | StepOutcome::Failed { .. });
-        self.header().mode == Mode::Run
+        self.header().mode == RunMode::Run
             && outcomes.contains(&&StepOutcome::Ok)
             && (!outcomes.into_iter().any(has_stopped) || self.units().any(UnitState::is_change))
     }
 
     fn good_words(&self) -> &'static str {
         let header = self.header();
-        let applied = |unit: &&UnitState| unit.start.unit.phase == Phase::Apply;
+        let applied = |unit: &&UnitState| unit.start.unit.phase == UnitPhase::Apply;
         good_end(
             header.risk == "destructive" || header.outline.iter().any(|step| step.action == "symptom"),
             header.risk != "read-only" && self.units().any(|unit| applied(&unit)),
@@ -78,14 +78,14 @@ impl RunState {
         self.early_end.as_ref()
     }
 
-    pub fn lingering(&self) -> Option<&Lingering> {
+    pub fn lingering(&self) -> Option<&LingeringSymptom> {
         self.lingering.as_ref()
     }
 
     /// Keeps an `end` that ends the whole run. In a used runbook, `done` ends only that runbook.
     pub(super) fn note_early_end(&mut self, step: Option<&str>, handed_over: bool, message: &Redacted) {
         let Some(step) = step else { return };
-        let mut around = step.match_indices('/').filter_map(|(end, _)| self.step(&step[..end], Phase::Apply));
+        let mut around = step.match_indices('/').filter_map(|(end, _)| self.step(&step[..end], UnitPhase::Apply));
         if handed_over || !around.any(|outer| outer.action == "use") {
             self.early_end = Some(EarlyEnd { step: step.to_owned(), handed_over, message: message.clone() });
         }

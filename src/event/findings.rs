@@ -20,15 +20,15 @@ pub struct SymptomHosts {
 
 /// A step that a check could not look at, or only in part: a change, or a reading that needs the labels of an alert.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Unchecked {
+pub struct UncheckedStep {
     pub step: String,
     /// Empty if it can run on no host.
     pub hosts: Vec<String>,
-    pub code: Gap,
+    pub code: UncheckedReason,
     pub reason: Redacted,
 }
 
-impl Unchecked {
+impl UncheckedStep {
     /// The number of steps among these. A step may have several reasons.
     pub fn count(all: &[Self]) -> usize {
         all.iter().map(|one| &one.step).collect::<IndexSet<_>>().len()
@@ -36,7 +36,7 @@ impl Unchecked {
 
     /// `2 of 5 changing steps`.
     pub fn words(all: &[Self], changing: usize) -> String {
-        if all.iter().any(|one| one.code == Gap::NoAlert) {
+        if all.iter().any(|one| one.code == UncheckedReason::NoAlert) {
             return count(Self::count(all), "step");
         }
         format!("{} of {}", Self::count(all), count(changing, "changing step"))
@@ -46,7 +46,8 @@ impl Unchecked {
 /// Why a step is unchecked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Gap {
+#[schemars(rename = "Gap")]
+pub enum UncheckedReason {
     RuledOut,
     Unreachable,
     UnknownValues,
@@ -57,7 +58,7 @@ pub enum Gap {
     InDoubt,
 }
 
-impl Gap {
+impl UncheckedReason {
     pub fn words(self) -> &'static str {
         match self {
             Self::RuledOut => "no host can run it with these params and vars",

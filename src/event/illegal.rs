@@ -4,7 +4,7 @@ use refloat_base::ids::UnitKey;
 
 /// An event that the state does not allow: a bug in the writer, or a damaged journal.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Illegal {
+pub enum IllegalEvent {
     #[error("event {got} where event {expected} must come")]
     Sequence { expected: u64, got: u64 },
     #[error("the first event does not open the run")]

@@ -6,11 +6,11 @@ use serde::{Deserialize, Serialize};
 
 use super::approval::Vote;
 use super::blob::BlobRef;
-use super::note::{Note, Shown};
+use super::note::{NoteCode, ShownOrigin};
 use super::outcome::{Forecast, Outcome, StepOutcome};
 use super::question_key::QuestionKey;
-use super::run::{Closed, Opened, Resumed};
-use super::unit::{Phase, Stream, Unit, UnitStart};
+use super::run::{RunEnd, RunHeader, RunTakeover};
+use super::unit::{OutputStream, Unit, UnitPhase, UnitStart};
 use refloat_base::clock::Timestamp;
 use refloat_base::digest::Digest;
 use refloat_base::ids::{RunId, UnitKey};
@@ -31,9 +31,9 @@ pub struct Event {
 #[serde(tag = "event", rename_all = "snake_case")]
 pub enum EventKind {
     /// The run began. Always the first event.
-    RunOpened(Box<Opened>),
+    RunOpened(Box<RunHeader>),
     /// Another process took the run over: after a crash, a detach, or an end that left something to do.
-    RunResumed(Resumed),
+    RunResumed(RunTakeover),
     /// A host answered with its facts.
     HostReached { host: String, facts: BTreeMap<String, Redacted> },
     /// A host did not answer. `help` suggests a fix.
@@ -49,7 +49,7 @@ pub enum EventKind {
     /// batches), outermost first.
     StepOpened {
         step: String,
-        phase: Phase,
+        phase: UnitPhase,
         title: Redacted,
         why: Option<Redacted>,
         action: String,
@@ -79,7 +79,7 @@ pub enum EventKind {
         cursor: RedactedJson,
     },
     /// A unit's output. `omitted` bytes between head and tail were dropped, on the host or since the disk here is full.
-    UnitOutput { key: UnitKey, stream: Stream, blob: BlobRef, omitted: u64, tail: Redacted },
+    UnitOutput { key: UnitKey, stream: OutputStream, blob: BlobRef, omitted: u64, tail: Redacted },
     /// A unit ended. Later steps may read `outputs`; `millis` is measured where it ran.
     UnitEnded {
         key: UnitKey,
@@ -162,7 +162,7 @@ pub enum EventKind {
         markdown: Vec<Redacted>,
     },
     /// The answer.
-    Answered { step: String, by: String, answer: Answer, text: Redacted },
+    Answered { step: String, by: String, answer: GateAnswer, text: Redacted },
     /// A gate waits for `missing` more approvals of a `question`: `from` these people on `controller`, `except` those.
     ApprovalAsked {
         step: String,
@@ -196,7 +196,7 @@ pub enum EventKind {
         by: Option<String>,
         text: Redacted,
         #[serde(flatten)]
-        note: Option<Note>,
+        note: Option<NoteCode>,
         /// The text in pieces, as in [`EventKind::Asked`].
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         markdown: Vec<Redacted>,
@@ -214,7 +214,7 @@ pub enum EventKind {
     /// A step ended. `reads`: the values that made its `when` false, by host (`""` without a host).
     StepClosed {
         step: String,
-        phase: Phase,
+        phase: UnitPhase,
         #[serde(flatten)]
         outcome: StepOutcome,
         #[serde(default, skip_serializing_if = "RedactedJson::is_empty")]
@@ -233,7 +233,7 @@ pub enum EventKind {
         replaced_by: Option<RunId>,
     },
     /// The run ended. Only [`EventKind::RunResumed`] and the notes of people may follow.
-    RunClosed(Box<Closed>),
+    RunClosed(Box<RunEnd>),
 }
 
 impl EventKind {
@@ -271,9 +271,9 @@ impl EventKind {
         }
     }
 
-    /// The step, origin and text of a [`Note::Shown`].
-    pub fn shown(&self) -> Option<(&str, &Shown, &Redacted)> {
-        let Self::Noted { step: Some(step), text, note: Some(Note::Shown(shown)), .. } = self else { return None };
+    /// The step, origin and text of a [`NoteCode::Shown`].
+    pub fn shown(&self) -> Option<(&str, &ShownOrigin, &Redacted)> {
+        let Self::Noted { step: Some(step), text, note: Some(NoteCode::Shown(shown)), .. } = self else { return None };
         Some((step, shown, text))
     }
 
@@ -282,7 +282,7 @@ impl EventKind {
         match self {
             Self::RunOpened(opened) => Some(&opened.stored),
             Self::UnitOutput { blob, .. } => Some(blob),
-            Self::Noted { note: Some(Note::Shown(shown)), .. } => shown.whole.as_ref(),
+            Self::Noted { note: Some(NoteCode::Shown(shown)), .. } => shown.whole.as_ref(),
             Self::RunResumed(_)
             | Self::HostReached { .. }
             | Self::HostUnreachable { .. }
@@ -313,7 +313,7 @@ impl EventKind {
 
 /// A unit's outputs, for later steps.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Outputs {
+pub struct UnitOutputs {
     pub values: RedactedJson,
     /// Why values are unknown, by JSON pointer.
     pub unknown: BTreeMap<String, Redacted>,
@@ -323,7 +323,7 @@ pub struct Outputs {
     pub untouched: bool,
 }
 
-impl From<RedactedJson> for Outputs {
+impl From<RedactedJson> for UnitOutputs {
     fn from(values: RedactedJson) -> Self {
         Self { values, ..Self::default() }
     }
@@ -341,7 +341,7 @@ pub enum GuardVerdict {
 /// A person's answer to a question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Answer {
+pub enum GateAnswer {
     Accepted,
     Refused,
     /// No answer came before the deadline.

@@ -10,9 +10,9 @@ use indexmap::IndexMap;
 use regex::Regex;
 
 use super::kind::EventKind;
-use super::note::Note;
+use super::note::NoteCode;
 use super::outcome::{Forecast, SkipReason, StepOutcome};
-use super::run::Resumed;
+use super::run::RunTakeover;
 use refloat_base::digest::Digest;
 use refloat_base::reason::Reason;
 use refloat_base::secret::{Redacted, Redactor};
@@ -24,13 +24,13 @@ pub fn upgrade(event: &mut EventKind) {
         EventKind::RunOpened(opened) if opened.origin.is_none() => {
             opened.drill |= opened.reason.as_ref().is_some_and(|reason| reason.as_str().starts_with("drill "));
         }
-        EventKind::RunResumed(Resumed { reason: Some(reason), job: job @ None, .. }) => {
+        EventKind::RunResumed(RunTakeover { reason: Some(reason), job: job @ None, .. }) => {
             let label =
                 reason.as_str().trim_start_matches("the server resumed ").trim_end_matches(" after an interruption");
             *job = label.starts_with("job ").then(|| label.to_owned());
         }
         EventKind::Noted { by, text, note: note @ None, .. } => {
-            *note = Some(note_code(by.as_deref(), text.as_str()).unwrap_or(Note::Plain));
+            *note = Some(note_code(by.as_deref(), text.as_str()).unwrap_or(NoteCode::Plain));
         }
         EventKind::StepClosed { outcome: StepOutcome::Skipped { code: code @ SkipReason::Other, reason }, .. }
         | EventKind::UnitForeseen { forecast: Forecast::Skipped { code: code @ SkipReason::Other, reason }, .. } => {
@@ -45,22 +45,22 @@ pub fn reads_as_cancel(text: &str) -> bool {
     text.starts_with("another process asked to cancel")
 }
 
-fn note_code(by: Option<&str>, text: &str) -> Option<Note> {
+fn note_code(by: Option<&str>, text: &str) -> Option<NoteCode> {
     let part = |text: &str| Redactor::default().redact(text);
     match by {
-        Some("the drill") => return Some(Note::DrillFailed),
-        Some(_) => return reads_as_cancel(text).then_some(Note::CancelRequested),
+        Some("the drill") => return Some(NoteCode::DrillFailed),
+        Some(_) => return reads_as_cancel(text).then_some(NoteCode::CancelRequested),
         None => {}
     }
     let (head, rest) = text.split_once(": ")?;
     if let Some(run) = head.strip_prefix("taken over from run ") {
-        return Some(Note::TakenOver { run: run.to_owned(), pauses: Vec::new() });
+        return Some(NoteCode::TakenOver { run: run.to_owned(), pauses: Vec::new() });
     }
     if let Some(host) = head.strip_prefix("left out, ") {
-        return Some(Note::HostSkipped { host: host.to_owned(), reason: part(rest) });
+        return Some(NoteCode::HostSkipped { host: host.to_owned(), reason: part(rest) });
     }
     let lines = rest.trim_start_matches("the ").strip_prefix("last lines of the log:\n")?;
-    Some(Note::LogTail { host: head.to_owned(), lines: part(lines) })
+    Some(NoteCode::LogTail { host: head.to_owned(), lines: part(lines) })
 }
 
 fn skip_code(reason: &str) -> SkipReason {

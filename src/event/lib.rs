@@ -28,23 +28,23 @@ mod step;
 mod undo;
 mod unit;
 
-pub use activity::Activity;
+pub use activity::RunActivity;
 pub use approval::Vote;
 pub use blob::BlobRef;
-pub use dry_run::{BlockedStep, Change, Obstacle, Symptom, WORDING};
-pub use end::{EarlyEnd, Lingering, SYMPTOM_REMAINS};
-pub use findings::{Gap, SymptomHosts, Unchecked};
-pub use illegal::Illegal;
-pub use kind::{Answer, Event, EventKind, GuardVerdict, Outputs};
-pub use note::{InheritedPause, Note, RoundEnd, Shown};
+pub use dry_run::{BlockedStep, Obstacle, ReadinessChange, Symptom, WORDING};
+pub use end::{EarlyEnd, LingeringSymptom, SYMPTOM_REMAINS};
+pub use findings::{SymptomHosts, UncheckedReason, UncheckedStep};
+pub use illegal::IllegalEvent;
+pub use kind::{Event, EventKind, GateAnswer, GuardVerdict, UnitOutputs};
+pub use note::{InheritedPause, NoteCode, RoundEnd, ShownOrigin};
 pub use outcome::{Forecast, Outcome, SkipReason, StepOutcome};
-pub use question::Question;
+pub use question::RecordedQuestion;
 pub use question_key::{QuestionKey, QuestionKind};
-pub use records::{Duty, DutyEnd, Foreseen, HostStatus, Left, Matched, Recovery};
-pub use run::{Closed, Commit, HeldLocks, Mode, Opened, Origin, PlannedStep, Resumed, Verdict};
+pub use records::{Duty, DutyEnd, ForeseenUnit, HostStatus, LeftHost, MatchedLine, RecoveryRecord};
+pub use run::{Commit, HeldLocks, PlannedStep, RunEnd, RunHeader, RunMode, RunOrigin, RunTakeover, Verdict};
 pub use state::RunState;
-pub use step::{Opening, Output, Stage, StepState, UnitEnd, UnitState};
-pub use unit::{Phase, Stream, Unit, UnitStart};
+pub use step::{StepOpening, StepStage, StepState, UnitEnd, UnitOutput, UnitState};
+pub use unit::{OutputStream, Unit, UnitPhase, UnitStart};
 
 #[cfg(test)]
 mod tests;

@@ -6,14 +6,14 @@ use serde::{Deserialize, Serialize};
 
 use super::blob::BlobRef;
 use super::dry_run::Symptom;
-use super::findings::{SymptomHosts, Unchecked};
+use super::findings::{SymptomHosts, UncheckedStep};
 use super::kind::EventKind;
 use refloat_base::secret::Redacted;
 
 /// The `code` of a note, with its values. Decisions read this, and people read the text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "code", rename_all = "kebab-case")]
-pub enum Note {
+pub enum NoteCode {
     /// Text for people only; no decision reads it.
     Plain,
     /// Another process asked to cancel the run.
@@ -39,7 +39,7 @@ pub enum Note {
     /// The drill around the run found something that it did not expect.
     DrillFailed,
     /// The text is for showing as it is: the output of a step, or the lines that an edit has changed.
-    Shown(Shown),
+    Shown(ShownOrigin),
     /// A round of a `repeat` ended, and how for each host (`""`: of a step without hosts). The first has the index 0.
     RoundEnded { index: u32, hosts: BTreeMap<String, RoundEnd> },
     /// A person has agreed that writes which only these hosts have may be lost.
@@ -49,7 +49,7 @@ pub enum Note {
     /// The result of a `symptom` step in a check, unless all its hosts lack the symptom.
     Symptom(SymptomHosts),
     /// The steps that a check could not look at, among so many that change hosts.
-    Unchecked { steps: Vec<Unchecked>, changing: usize },
+    Unchecked { steps: Vec<UncheckedStep>, changing: usize },
     /// An `end` step has taken effect. The text is its message.
     Ended { handed_over: bool },
     /// After the last step, the symptom of the step `of` is present or unknown.
@@ -80,7 +80,7 @@ pub enum RoundEnd {
 
 /// The origin of a shown text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Shown {
+pub struct ShownOrigin {
     pub host: String,
     /// The stream, the probe, or the edited file.
     pub name: Redacted,
@@ -97,8 +97,8 @@ pub struct Shown {
     pub whole: Option<BlobRef>,
 }
 
-impl Note {
-    /// The prefix of the text of [`Note::CancelRequested`].
+impl NoteCode {
+    /// The prefix of the text of [`NoteCode::CancelRequested`].
     pub const CANCEL_TEXT: &str = "another process asked to cancel";
 
     /// The event of a note that the run makes, in a step or outside.

@@ -5,18 +5,18 @@ use indexmap::IndexMap;
 use super::approval::Vote;
 use super::note::InheritedPause;
 use super::outcome::StepOutcome;
-use super::question::Question;
-use super::records::{Duty, HostStatus, Left, Matched, Recovery};
-use super::run::{Closed, Mode, Opened, Resumed};
+use super::question::RecordedQuestion;
+use super::records::{Duty, HostStatus, LeftHost, MatchedLine, RecoveryRecord};
+use super::run::{RunEnd, RunHeader, RunMode, RunTakeover};
 use super::state::RunState;
-use super::step::{Opening, StepState, UnitState};
-use super::unit::{Phase, Unit};
+use super::step::{StepOpening, StepState, UnitState};
+use super::unit::{Unit, UnitPhase};
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::{RunId, UnitKey};
 use refloat_base::secret::{Redacted, RedactedJson};
 
 impl RunState {
-    pub fn header(&self) -> &Opened {
+    pub fn header(&self) -> &RunHeader {
         &self.header
     }
 
@@ -34,13 +34,13 @@ impl RunState {
     }
 
     /// The processes that took the run over, in order.
-    pub fn sessions(&self) -> &[(Timestamp, Resumed)] {
+    pub fn sessions(&self) -> &[(Timestamp, RunTakeover)] {
         &self.sessions
     }
 
     /// Whether the last of them came for the duties.
     pub fn is_in_duty(&self) -> bool {
-        self.sessions.last().is_some_and(|(_, session)| session.verb == Resumed::DUTY)
+        self.sessions.last().is_some_and(|(_, session)| session.verb == RunTakeover::DUTY)
     }
 
     /// The steps, in the order in which they were first opened.
@@ -48,7 +48,7 @@ impl RunState {
         self.steps.values()
     }
 
-    pub fn step(&self, step: &str, phase: Phase) -> Option<&StepState> {
+    pub fn step(&self, step: &str, phase: UnitPhase) -> Option<&StepState> {
         self.steps.get(&(step.to_owned(), phase))
     }
 
@@ -86,7 +86,7 @@ impl RunState {
     }
 
     /// The questions, answered and open.
-    pub fn questions(&self) -> &[Question] {
+    pub fn questions(&self) -> &[RecordedQuestion] {
         &self.questions
     }
 
@@ -96,9 +96,9 @@ impl RunState {
     }
 
     /// Whether a question is in a loop that goes on, so that it may be asked again.
-    pub fn asks_in_rounds(&self, asked: &Question) -> bool {
+    pub fn asks_in_rounds(&self, asked: &RecordedQuestion) -> bool {
         let is_in_loop = |step: &&StepState| step.openings.iter().any(|opening| !opening.pass.is_empty());
-        let step = |path: &str| self.step(path, Phase::Apply);
+        let step = |path: &str| self.step(path, UnitPhase::Apply);
         // the loop itself is the innermost group that is in none
         let mut around = asked.step.rmatch_indices('/').filter_map(|(end, _)| step(&asked.step[..end]));
         step(&asked.step).as_ref().is_some_and(is_in_loop)
@@ -148,7 +148,7 @@ impl RunState {
     /// Whether a change of the recovery may be in effect. An unknown outcome counts, and so does work by hand.
     pub fn leaves_changes(&self) -> bool {
         let by_hand = |step: &StepState| {
-            let is_skipped = |opening: &Opening| matches!(opening.outcome, Some(StepOutcome::Skipped { .. }));
+            let is_skipped = |opening: &StepOpening| matches!(opening.outcome, Some(StepOutcome::Skipped { .. }));
             let is_due = self.has_asked(&step.step) && !step.openings.iter().all(is_skipped);
             step.action == "manual" && !refloat_base::hooks::is_hook(&step.step) && is_due
         };
@@ -160,24 +160,24 @@ impl RunState {
         self.units().filter(|unit| {
             let of = &unit.start.unit;
             let reads = || self.step(&of.step, of.phase).is_some_and(|step| step.gathers() || step.action == "inspect");
-            of.phase == Phase::Apply && unit.is_change() && !reads() && !self.is_undone(of)
+            of.phase == UnitPhase::Apply && unit.is_change() && !reads() && !self.is_undone(of)
         })
     }
 
     /// Its output `keep_away`: how to keep the lost hosts away. It ends with the last of its duties.
     pub fn keep_away(&self) -> Option<&str> {
         let is_due = self.own_duties().next().is_none() || self.own_duties().any(|duty| duty.end.is_none());
-        let text = self.closed()?.1.outputs.as_value().get(Closed::KEEP_AWAY)?.as_str()?;
-        (is_due && self.header().mode == Mode::Run && !text.is_empty()).then_some(text)
+        let text = self.closed()?.1.outputs.as_value().get(RunEnd::KEEP_AWAY)?.as_str()?;
+        (is_due && self.header().mode == RunMode::Run && !text.is_empty()).then_some(text)
     }
 
     /// The hosts that failed and were left behind, in order, without those that were retried since.
-    pub fn left(&self) -> &[Left] {
+    pub fn left(&self) -> &[LeftHost] {
         &self.left
     }
 
     /// The matched lines of watched logs, in order.
-    pub fn matched(&self) -> &[Matched] {
+    pub fn matched(&self) -> &[MatchedLine] {
         &self.matched
     }
 
@@ -213,7 +213,7 @@ impl RunState {
     /// The folders that are set aside for an undo: the host, the path, and the present place of each.
     pub fn set_aside(&self) -> Vec<[&str; 3]> {
         let kept = self.standing().filter_map(|unit| {
-            self.step(&unit.start.unit.step, Phase::Apply).filter(|step| step.action == "directory")?;
+            self.step(&unit.start.unit.step, UnitPhase::Apply).filter(|step| step.action == "directory")?;
             let output = |name: &str| unit.end.as_ref()?.outputs.as_value().get(name)?.as_str();
             Some([unit.start.unit.on.as_deref().unwrap_or(unit.start.unit.host()), output("path")?, output("aside")?])
         });
@@ -231,17 +231,17 @@ impl RunState {
     }
 
     /// The time and result of the run's end. None: it is still running, or was cut off.
-    pub fn closed(&self) -> Option<(Timestamp, &Closed)> {
+    pub fn closed(&self) -> Option<(Timestamp, &RunEnd)> {
         self.closed.as_ref().map(|(at, closed)| (*at, closed))
     }
 
     /// The good end that the run has had, unless it was undone since.
-    pub fn recovery(&self) -> Option<&Recovery> {
+    pub fn recovery(&self) -> Option<&RecoveryRecord> {
         self.recovery.as_deref()
     }
 
     /// The same, if a duty has changed a host and the run's proof has not held since.
-    pub fn unproved(&self) -> Option<&Recovery> {
+    pub fn unproved(&self) -> Option<&RecoveryRecord> {
         self.recovery().filter(|recovery| !recovery.is_proved)
     }
 

@@ -1,12 +1,12 @@
 //! Questions to people, and their answers.
 
-use super::kind::{Answer, EventKind};
+use super::kind::{EventKind, GateAnswer};
 use super::legacy;
 use super::question_key::QuestionKey;
 use refloat_base::secret::Redacted;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Question {
+pub struct RecordedQuestion {
     pub step: String,
     /// None: an earlier version asked it.
     pub key: Option<QuestionKey>,
@@ -22,10 +22,10 @@ pub struct Question {
     /// Whether the answer is a secret. Earlier versions did not record it.
     pub sensitive: bool,
     /// The person, their answer and its text. None: it is still open.
-    pub answer: Option<(String, Answer, Redacted)>,
+    pub answer: Option<(String, GateAnswer, Redacted)>,
 }
 
-impl Question {
+impl RecordedQuestion {
     /// Whether its answer counts for a question that is due now.
     pub fn is_same(&self, due: &Self) -> bool {
         self.step == due.step
@@ -35,12 +35,14 @@ impl Question {
     /// The person and the text of the answer, if it was accepted.
     pub fn accepted(&self) -> Option<(&str, &str)> {
         let (by, answer, text) = self.answer.as_ref()?;
-        (*answer == Answer::Accepted).then_some((by.as_str(), text.as_str()))
+        (*answer == GateAnswer::Accepted).then_some((by.as_str(), text.as_str()))
     }
 }
 
-impl From<Question> for EventKind {
-    fn from(Question { step, key, message, markdown, expects, choices, several, sensitive, .. }: Question) -> Self {
+impl From<RecordedQuestion> for EventKind {
+    fn from(
+        RecordedQuestion { step, key, message, markdown, expects, choices, several, sensitive, .. }: RecordedQuestion,
+    ) -> Self {
         Self::Asked { step, message, expects, choices, several, question_key: key, sensitive, markdown }
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::outcome::Forecast;
-use super::run::Closed;
+use super::run::RunEnd;
 use super::unit::Unit;
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
@@ -31,7 +31,7 @@ impl HostStatus {
 
 /// A host that failed and was left behind by the others.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Left {
+pub struct LeftHost {
     pub step: String,
     pub host: String,
     pub reason: Reason,
@@ -41,7 +41,7 @@ pub struct Left {
 
 /// A matched line of a watched log.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Matched {
+pub struct MatchedLine {
     pub step: String,
     /// The item that it was done for.
     pub item: Option<u32>,
@@ -114,16 +114,16 @@ impl Duty {
 
 /// The good end of a run, and the effect of later duties on it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Recovery {
-    pub end: Closed,
+pub struct RecoveryRecord {
+    pub end: RunEnd,
     /// Whether the run's proof has held since a host was last changed.
     pub is_proved: bool,
     /// The last end since then that needs attention.
-    pub doubt: Option<Closed>,
+    pub doubt: Option<RunEnd>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Foreseen {
+pub struct ForeseenUnit {
     pub unit: Unit,
     pub forecast: Forecast,
     /// The step that must run before this unit's `when` is known.

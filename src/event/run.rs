@@ -13,7 +13,7 @@ use refloat_base::secret::{Redacted, RedactedJson};
 
 /// The header of a run, fixed when it begins.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Opened {
+pub struct RunHeader {
     pub run: RunId,
     pub runbook: String,
     /// Its title, rendered.
@@ -32,7 +32,7 @@ pub struct Opened {
     pub uids: Vec<u32>,
     /// The host name of the controller.
     pub controller: String,
-    pub mode: Mode,
+    pub mode: RunMode,
     pub version: String,
     /// [`WORDING`](super::WORDING) of that version; earlier ones had none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -41,7 +41,7 @@ pub struct Opened {
     pub reason: Option<Redacted>,
     /// The files that it was planned from; runs of drills have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub origin: Option<Origin>,
+    pub origin: Option<RunOrigin>,
     /// The git commit of those files, for a run on real hosts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub commit: Option<Commit>,
@@ -64,7 +64,7 @@ pub struct Opened {
     pub locks: Option<HeldLocks>,
 }
 
-impl Opened {
+impl RunHeader {
     pub fn planned(&self, step: &str) -> Option<&PlannedStep> {
         self.outline.iter().find(|planned| planned.step == step)
     }
@@ -95,7 +95,7 @@ impl HeldLocks {
 
 /// The files that a run was planned from, as whole paths on the controller.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Origin {
+pub struct RunOrigin {
     pub runbook: Redacted,
     pub inventory: Vec<Redacted>,
     /// The folders whose `group_vars` and `host_vars` it has read. They depend on the working folder.
@@ -152,7 +152,7 @@ pub struct PlannedStep {
 
 /// A process that took the run over.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Resumed {
+pub struct RunTakeover {
     pub operator: String,
     /// Their user IDs, as the kernel has them; none of these can approve a gate of the run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -171,7 +171,7 @@ pub struct Resumed {
     pub reason: Option<Redacted>,
 }
 
-impl Resumed {
+impl RunTakeover {
     /// The verb of a process that continues the run.
     pub const RESUME: &str = "resume";
     /// The verb of a process that undoes the run.
@@ -182,7 +182,7 @@ impl Resumed {
 
 /// The end of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Closed {
+pub struct RunEnd {
     /// The verdict, which decides the exit code.
     pub verdict: Verdict,
     #[serde(flatten)]
@@ -194,7 +194,7 @@ pub struct Closed {
     pub outputs: RedactedJson,
 }
 
-impl Closed {
+impl RunEnd {
     /// The output that says how to keep the lost hosts away.
     pub const KEEP_AWAY: &str = "keep_away";
 }
@@ -202,14 +202,15 @@ impl Closed {
 /// Run or dry run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-pub enum Mode {
+#[schemars(rename = "Mode")]
+pub enum RunMode {
     /// Changes hosts.
     Run,
     /// Reads only; a run of this mode is never granted a permit.
     Check,
 }
 
-impl Mode {
+impl RunMode {
     pub fn word(self) -> &'static str {
         match self {
             Self::Run => "run",

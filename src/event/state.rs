@@ -27,17 +27,17 @@ use std::collections::{BTreeSet, HashMap};
 use indexmap::{IndexMap, IndexSet};
 
 use super::approval::Vote;
-use super::end::{EarlyEnd, Lingering};
-use super::findings::{SymptomHosts, Unchecked};
-use super::illegal::Illegal;
+use super::end::{EarlyEnd, LingeringSymptom};
+use super::findings::{SymptomHosts, UncheckedStep};
+use super::illegal::IllegalEvent;
 use super::kind::{Event, EventKind, GuardVerdict};
-use super::note::{InheritedPause, Note};
+use super::note::{InheritedPause, NoteCode};
 use super::outcome::{Forecast, Outcome, StepOutcome};
-use super::question::Question;
-use super::records::{Duty, DutyEnd, Foreseen, HostStatus, Left, Matched, Recovery};
-use super::run::{Closed, Mode, Opened, Resumed, Verdict};
-use super::step::{Opening, Output, Stage, StepState, UnitEnd, UnitState};
-use super::unit::{Phase, Unit, UnitStart};
+use super::question::RecordedQuestion;
+use super::records::{Duty, DutyEnd, ForeseenUnit, HostStatus, LeftHost, MatchedLine, RecoveryRecord};
+use super::run::{RunEnd, RunHeader, RunMode, RunTakeover, Verdict};
+use super::step::{StepOpening, StepStage, StepState, UnitEnd, UnitOutput, UnitState};
+use super::unit::{Unit, UnitPhase, UnitStart};
 use refloat_base::clock::Timestamp;
 use refloat_base::hooks::is_hook;
 use refloat_base::ids::UnitKey;
@@ -46,27 +46,27 @@ use refloat_base::secret::{Redacted, RedactedJson};
 /// The state of a run, folded from its events by [`RunState::open`] or [`RunState::fold`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunState {
-    pub(super) header: Opened,
+    pub(super) header: RunHeader,
     pub(super) opened: Timestamp,
     pub(super) last_seq: u64,
     pub(super) last_at: Timestamp,
-    pub(super) sessions: Vec<(Timestamp, Resumed)>,
-    pub(super) steps: IndexMap<(String, Phase), StepState>,
+    pub(super) sessions: Vec<(Timestamp, RunTakeover)>,
+    pub(super) steps: IndexMap<(String, UnitPhase), StepState>,
     pub(super) units: IndexMap<UnitKey, UnitState>,
     /// The indices of the units without an outcome.
     pub(super) open: BTreeSet<usize>,
     /// The indices of undo units, by the first attempt of the unit that they undo.
     pub(super) undos: HashMap<Unit, Vec<usize>>,
-    pub(super) forecasts: Vec<Foreseen>,
+    pub(super) forecasts: Vec<ForeseenUnit>,
     /// The hosts of each `symptom` step of a dry run, once for each batch.
     pub(super) symptoms: Vec<(String, SymptomHosts)>,
     /// The steps that a dry run could not look at, and the number of its changing steps.
-    pub(super) unchecked: (Vec<Unchecked>, usize),
+    pub(super) unchecked: (Vec<UncheckedStep>, usize),
     pub(super) hosts: IndexMap<String, HostStatus>,
     /// The hosts that any process of the run could not reach.
     pub(super) ever_unreachable: IndexSet<String>,
     pub(super) targets: IndexMap<String, (Vec<String>, Redacted)>,
-    pub(super) questions: Vec<Question>,
+    pub(super) questions: Vec<RecordedQuestion>,
     /// The steps that have asked, also if no answer came.
     pub(super) askers: BTreeSet<String>,
     pub(super) asked: usize,
@@ -74,13 +74,13 @@ pub struct RunState {
     pub(super) duties: Vec<Duty>,
     /// The indices of the open duties, by step and host.
     owed: HashMap<(String, String), usize>,
-    pub(super) left: Vec<Left>,
+    pub(super) left: Vec<LeftHost>,
     /// The guards' observations by step and host; `None` if a log line marked the point.
     pub(super) no_return: IndexMap<(String, String), Option<Redacted>>,
-    pub(super) matched: Vec<Matched>,
+    pub(super) matched: Vec<MatchedLine>,
     /// By the step of the watch, the pass and the host.
     pub(super) noted: IndexMap<(String, Vec<u32>, String), RedactedJson>,
-    pub(super) closed: Option<(Timestamp, Closed)>,
+    pub(super) closed: Option<(Timestamp, RunEnd)>,
     /// When it was last closed, other than after a duty.
     pub(super) ended: Option<Timestamp>,
     /// Whether a person has had it undone, and nothing of it was begun anew since.
@@ -89,7 +89,7 @@ pub struct RunState {
     pub(super) over: IndexSet<String>,
     /// The pauses that it has inherited, each with the run that began it.
     pub(super) inherited: Vec<(String, InheritedPause)>,
-    /// Whether it has noted [`Note::WhollyUndone`], and was not resumed since.
+    /// Whether it has noted [`NoteCode::WhollyUndone`], and was not resumed since.
     pub(super) wholly_undone: bool,
     /// The hosts that were silent when it took its locks.
     pub(super) not_locked: IndexSet<String>,
@@ -102,19 +102,19 @@ pub struct RunState {
     /// The `end` step that has ended the run.
     pub(super) early_end: Option<EarlyEnd>,
     /// The symptom that was not seen to be gone after the last step.
-    pub(super) lingering: Option<Lingering>,
+    pub(super) lingering: Option<LingeringSymptom>,
     /// Set once the run has recovered.
-    pub(super) recovery: Option<Box<Recovery>>,
+    pub(super) recovery: Option<Box<RecoveryRecord>>,
     /// The number of units when it last ended, other than by detaching.
     pub(super) settled: usize,
 }
 
 impl RunState {
-    pub fn open(first: &Event) -> Result<Self, Illegal> {
+    pub fn open(first: &Event) -> Result<Self, IllegalEvent> {
         if first.seq != 1 {
-            return Err(Illegal::Sequence { expected: 1, got: first.seq });
+            return Err(IllegalEvent::Sequence { expected: 1, got: first.seq });
         }
-        let EventKind::RunOpened(header) = &first.kind else { return Err(Illegal::NotOpened) };
+        let EventKind::RunOpened(header) = &first.kind else { return Err(IllegalEvent::NotOpened) };
         Ok(Self {
             header: (**header).clone(),
             opened: first.at,
@@ -159,9 +159,9 @@ impl RunState {
     }
 
     /// The state after all of these events.
-    pub fn fold<'a>(events: impl IntoIterator<Item = &'a Event>) -> Result<Self, Illegal> {
+    pub fn fold<'a>(events: impl IntoIterator<Item = &'a Event>) -> Result<Self, IllegalEvent> {
         let mut events = events.into_iter();
-        let mut state = Self::open(events.next().ok_or(Illegal::NotOpened)?)?;
+        let mut state = Self::open(events.next().ok_or(IllegalEvent::NotOpened)?)?;
         for event in events {
             state.apply(event)?;
         }
@@ -178,15 +178,15 @@ impl RunState {
     }
 
     /// The next event. A refused one leaves the state as it was.
-    pub fn apply(&mut self, event: &Event) -> Result<(), Illegal> {
+    pub fn apply(&mut self, event: &Event) -> Result<(), IllegalEvent> {
         let expected = self.last_seq + 1;
         if event.seq != expected {
-            return Err(Illegal::Sequence { expected, got: event.seq });
+            return Err(IllegalEvent::Sequence { expected, got: event.seq });
         }
         let at_any_time =
             matches!(event.kind, EventKind::RunResumed(_) | EventKind::Noted { step: None, by: Some(_), .. });
         if self.closed.is_some() && !at_any_time {
-            return Err(Illegal::Closed);
+            return Err(IllegalEvent::Closed);
         }
         self.transition(event)?;
         self.last_seq = event.seq;
@@ -195,10 +195,10 @@ impl RunState {
     }
 
     #[expect(clippy::too_many_lines, reason = "one arm for each event: the table above")]
-    fn transition(&mut self, event: &Event) -> Result<(), Illegal> {
+    fn transition(&mut self, event: &Event) -> Result<(), IllegalEvent> {
         let at = event.at;
         match &event.kind {
-            EventKind::RunOpened(_) => return Err(Illegal::OpenedTwice),
+            EventKind::RunOpened(_) => return Err(IllegalEvent::OpenedTwice),
             EventKind::RunResumed(resumed) => self.resume(at, resumed),
             EventKind::HostReached { host, facts } => {
                 self.hosts.insert(host.clone(), HostStatus::Reached(facts.clone()));
@@ -219,7 +219,7 @@ impl RunState {
                     items: *items,
                     retries: *retries,
                     opened: at,
-                    stage: Stage::Open,
+                    stage: StepStage::Open,
                     reopened: None,
                     units: Vec::new(),
                     by_item: HashMap::new(),
@@ -227,23 +227,23 @@ impl RunState {
                     by_pass: HashMap::new(),
                     current: 0,
                 };
-                let opening = Opening {
+                let opening = StepOpening {
                     pass: pass.clone(),
                     hosts: hosts.clone(),
                     list: list.clone(),
                     unknown: unknown.clone(),
                     units_before: self.units.len(),
-                    ..Opening::default()
+                    ..StepOpening::default()
                 };
                 self.open_step(opened, opening)?;
                 self.early_end.take_if(|end| end.step == *step);
                 if is_hook(step) {
                     return Ok(());
                 }
-                let by_a_person = self.sessions.last().is_some_and(|(_, session)| session.verb == Resumed::UNDO);
-                self.undone = *phase == Phase::Undo && (self.undone || by_a_person);
+                let by_a_person = self.sessions.last().is_some_and(|(_, session)| session.verb == RunTakeover::UNDO);
+                self.undone = *phase == UnitPhase::Undo && (self.undone || by_a_person);
                 self.recovery.take_if(|_| self.undone);
-                self.backed_up.retain(|_| *phase != Phase::Undo);
+                self.backed_up.retain(|_| *phase != UnitPhase::Undo);
             }
             EventKind::UnitsStarted { units } => self.start_units(at, units)?,
             EventKind::CursorTaken { key, log, cursor } => {
@@ -253,7 +253,7 @@ impl RunState {
                 self.noted.insert((step.clone(), pass.clone(), host.clone()), cursor.clone());
             }
             EventKind::UnitOutput { key, stream, blob, omitted, tail } => {
-                let output = Output { stream: *stream, blob: blob.clone(), omitted: *omitted, tail: tail.clone() };
+                let output = UnitOutput { stream: *stream, blob: blob.clone(), omitted: *omitted, tail: tail.clone() };
                 self.running(key)?.output.push(output);
             }
             EventKind::UnitEnded { key, outcome, outputs, unknown, whole, untouched, millis } => {
@@ -272,8 +272,8 @@ impl RunState {
             }
             EventKind::UnitMarked { key, outcome, by } => self.mark(at, key, outcome, by)?,
             EventKind::UnitForeseen { unit, forecast, perhaps, sends } => {
-                if self.header.mode != Mode::Check {
-                    return Err(Illegal::ForecastInRun(unit.step.clone()));
+                if self.header.mode != RunMode::Check {
+                    return Err(IllegalEvent::ForecastInRun(unit.step.clone()));
                 }
                 let is_planned = || self.header.outline.iter().any(|planned| planned.step == unit.step);
                 if !(matches!(forecast, Forecast::Blocked { .. }) && is_planned()) {
@@ -281,12 +281,13 @@ impl RunState {
                 }
                 let (unit, forecast) = (unit.clone(), forecast.clone());
                 let (perhaps, sends) = (perhaps.clone(), sends.clone());
-                self.forecasts.push(Foreseen { unit, forecast, perhaps, sends });
+                self.forecasts.push(ForeseenUnit { unit, forecast, perhaps, sends });
             }
             EventKind::GuardJudged { step, silent, guard, host, verdict, seen, values, .. } => {
                 self.known(step)?;
-                let judges =
-                    self.step(step, Phase::Apply).is_some_and(|step| ["require", "symptom"].contains(&&*step.action));
+                let judges = self
+                    .step(step, UnitPhase::Apply)
+                    .is_some_and(|step| ["require", "symptom"].contains(&&*step.action));
                 if let Some(opening) = self.open_now(step) {
                     opening.silent.extend(silent.iter().cloned());
                     if judges && *verdict == GuardVerdict::Holds {
@@ -306,7 +307,7 @@ impl RunState {
                 let (step, key, message, expects) =
                     (step.clone(), question_key.clone(), message.clone(), expects.clone());
                 let (choices, several, sensitive, markdown) = (choices.clone(), *several, *sensitive, markdown.clone());
-                self.ask(Question {
+                self.ask(RecordedQuestion {
                     step,
                     key,
                     message,
@@ -320,7 +321,7 @@ impl RunState {
             }
             EventKind::Answered { step, by, answer, text } => {
                 let question = self.questions.iter_mut().find(|q| q.step == *step && q.answer.is_none());
-                let question = question.ok_or_else(|| Illegal::NotAsked(step.clone()))?;
+                let question = question.ok_or_else(|| IllegalEvent::NotAsked(step.clone()))?;
                 question.answer = Some((by.clone(), *answer, text.clone()));
                 let question = question.clone();
                 if let Some(opening) = self.open_now(step) {
@@ -334,8 +335,8 @@ impl RunState {
             }
             EventKind::LogMatched { step, host, no_return, entry, line, offset, .. } => {
                 self.known(step)?;
-                let last = self.step(step, Phase::Apply).and_then(|step| self.unit(step.units.last()?));
-                let matched = Matched {
+                let last = self.step(step, UnitPhase::Apply).and_then(|step| self.unit(step.units.last()?));
+                let matched = MatchedLine {
                     step: step.clone(),
                     item: last.and_then(|unit| unit.start.unit.item),
                     host: host.clone(),
@@ -358,37 +359,40 @@ impl RunState {
             EventKind::Noted { step, by, text, note, markdown: _ } => {
                 step.iter().try_for_each(|step| self.known(step))?;
                 match note {
-                    Some(Note::Symptom(hosts)) => self.symptoms.extend(step.clone().map(|step| (step, hosts.clone()))),
-                    Some(Note::Unchecked { steps, changing }) => self.unchecked = (steps.clone(), *changing),
-                    Some(Note::TakenOver { run, pauses }) => {
+                    Some(NoteCode::Symptom(hosts)) => {
+                        self.symptoms.extend(step.clone().map(|step| (step, hosts.clone())))
+                    }
+                    Some(NoteCode::Unchecked { steps, changing }) => self.unchecked = (steps.clone(), *changing),
+                    Some(NoteCode::TakenOver { run, pauses }) => {
                         self.over.insert(run.clone());
                         self.inherited.extend(pauses.iter().map(|pause| (run.clone(), pause.clone())));
                     }
-                    Some(Note::Ended { handed_over }) => self.note_early_end(step.as_deref(), *handed_over, text),
-                    Some(Note::Lingers { of, symptom }) => {
-                        self.lingering = Some(Lingering { step: of.clone(), symptom: *symptom, text: text.clone() });
+                    Some(NoteCode::Ended { handed_over }) => self.note_early_end(step.as_deref(), *handed_over, text),
+                    Some(NoteCode::Lingers { of, symptom }) => {
+                        self.lingering =
+                            Some(LingeringSymptom { step: of.clone(), symptom: *symptom, text: text.clone() });
                     }
-                    Some(Note::WhollyUndone) => self.wholly_undone = true,
-                    Some(Note::NotLocked { hosts }) => self.not_locked.extend(hosts.iter().cloned()),
-                    Some(Note::Discarded { hosts }) => self.discarded.extend(hosts.iter().cloned()),
-                    Some(Note::LossAccepted { hosts }) => self.given_up.extend(hosts.iter().cloned()),
-                    Some(Note::BackedUp { hosts }) => self.backed_up.extend(hosts.iter().cloned()),
+                    Some(NoteCode::WhollyUndone) => self.wholly_undone = true,
+                    Some(NoteCode::NotLocked { hosts }) => self.not_locked.extend(hosts.iter().cloned()),
+                    Some(NoteCode::Discarded { hosts }) => self.discarded.extend(hosts.iter().cloned()),
+                    Some(NoteCode::LossAccepted { hosts }) => self.given_up.extend(hosts.iter().cloned()),
+                    Some(NoteCode::BackedUp { hosts }) => self.backed_up.extend(hosts.iter().cloned()),
                     _ => {}
                 }
                 if let (None, Some(opening)) = (by, step.as_ref().and_then(|step| self.open_now(step))) {
-                    opening.notes.push((note.clone().unwrap_or(Note::Plain), text.clone()));
+                    opening.notes.push((note.clone().unwrap_or(NoteCode::Plain), text.clone()));
                 }
             }
             EventKind::HostLeft { step, host, reason, pass } => {
                 self.known(step)?;
                 let (step, host) = (step.clone(), host.clone());
-                self.left.push(Left { step, host, reason: reason.clone(), pass: pass.clone() });
+                self.left.push(LeftHost { step, host, reason: reason.clone(), pass: pass.clone() });
             }
             EventKind::StepClosed { step, phase, outcome, reads: _ } => self.close_step(at, step, *phase, outcome)?,
             EventKind::DutyOpened { step, host, reason } => self.open_duty(at, step, host, reason)?,
             EventKind::DutyClosed { step, host, by, reason, done, replaced_by } => {
                 let duty = self.owed.remove(&(step.clone(), host.clone())).map(|place| &mut self.duties[place]);
-                let duty = duty.ok_or_else(|| Illegal::NoDuty { step: step.clone(), host: host.clone() })?;
+                let duty = duty.ok_or_else(|| IllegalEvent::NoDuty { step: step.clone(), host: host.clone() })?;
                 let (by, reason, replaced_by) = (by.clone(), reason.clone(), replaced_by.clone());
                 duty.end = Some(DutyEnd { done: *done, by, reason, replaced_by });
                 if *done && !is_hook(step) {
@@ -397,12 +401,12 @@ impl RunState {
             }
             EventKind::RunClosed(closed) => {
                 if !self.open.is_empty() && !closed.verdict.leaves_units_open() {
-                    return Err(Illegal::RunHasOpenUnits(closed.verdict.words()));
+                    return Err(IllegalEvent::RunHasOpenUnits(closed.verdict.words()));
                 }
                 self.closed = Some((at, (**closed).clone()));
                 self.note_end(closed);
                 let verb = self.sessions.last().map(|(_, session)| session.verb.as_str());
-                if matches!(verb, None | Some(Resumed::RESUME | Resumed::UNDO)) {
+                if matches!(verb, None | Some(RunTakeover::RESUME | RunTakeover::UNDO)) {
                     self.ended = Some(at);
                 }
             }
@@ -411,11 +415,11 @@ impl RunState {
     }
 
     /// Opens a duty. One that was replaced is the same duty again.
-    fn open_duty(&mut self, at: Timestamp, step: &str, host: &str, reason: &Redacted) -> Result<(), Illegal> {
+    fn open_duty(&mut self, at: Timestamp, step: &str, host: &str, reason: &Redacted) -> Result<(), IllegalEvent> {
         self.known(step)?;
         let (step, host) = (step.to_owned(), host.to_owned());
         if self.owed.contains_key(&(step.clone(), host.clone())) {
-            return Err(Illegal::DutyOpen { step, host });
+            return Err(IllegalEvent::DutyOpen { step, host });
         }
         let is_same = |duty: &Duty| duty.replaced_by().is_some() && duty.step == step && duty.host == host;
         // only a later process can meet a replaced duty
@@ -433,13 +437,13 @@ impl RunState {
         Ok(())
     }
 
-    fn note_end(&mut self, closed: &Closed) {
+    fn note_end(&mut self, closed: &RunEnd) {
         if closed.verdict != Verdict::Detached {
             self.settled = self.units.len();
         }
         match (closed.verdict, &mut self.recovery) {
             (Verdict::Recovered, recovery) => {
-                *recovery = Some(Box::new(Recovery { end: closed.clone(), is_proved: true, doubt: None }));
+                *recovery = Some(Box::new(RecoveryRecord { end: closed.clone(), is_proved: true, doubt: None }));
             }
             (Verdict::NeedsAttention, Some(recovery)) => recovery.doubt = Some(closed.clone()),
             _ => {}
@@ -453,29 +457,29 @@ impl RunState {
         }
     }
 
-    fn resume(&mut self, at: Timestamp, resumed: &Resumed) {
+    fn resume(&mut self, at: Timestamp, resumed: &RunTakeover) {
         self.closed = None;
-        self.wholly_undone &= resumed.verb != Resumed::RESUME;
-        self.lingering.take_if(|_| resumed.verb == Resumed::RESUME);
+        self.wholly_undone &= resumed.verb != RunTakeover::RESUME;
+        self.lingering.take_if(|_| resumed.verb == RunTakeover::RESUME);
         for step in self.steps.values_mut().filter(|step| step.stage.is_open()) {
-            step.stage = Stage::Interrupted;
+            step.stage = StepStage::Interrupted;
         }
         // An open question ends with the process that asked it.
         self.questions.retain(|question| question.answer.is_some());
         self.sessions.push((at, resumed.clone()));
     }
 
-    fn open_step(&mut self, mut opened: StepState, opening: Opening) -> Result<(), Illegal> {
+    fn open_step(&mut self, mut opened: StepState, opening: StepOpening) -> Result<(), IllegalEvent> {
         let Some(known) = self.steps.get_mut(&(opened.step.clone(), opened.phase)) else {
             opened.open(opening);
             self.steps.insert((opened.step.clone(), opened.phase), opened);
             return Ok(());
         };
         if known.stage.is_open() {
-            return Err(Illegal::StepOpen(opened.step));
+            return Err(IllegalEvent::StepOpen(opened.step));
         }
-        if opened.phase == Phase::Apply && self.sessions.last().is_some_and(|(_, session)| session.retry_failed) {
-            let here = |left: &Left| left.step == opened.step && left.pass.starts_with(&opening.pass);
+        if opened.phase == UnitPhase::Apply && self.sessions.last().is_some_and(|(_, session)| session.retry_failed) {
+            let here = |left: &LeftHost| left.step == opened.step && left.pass.starts_with(&opening.pass);
             self.left.retain(|left| !(here(left) && opening.hosts.contains(&left.host)));
         }
         for host in opened.hosts {
@@ -486,20 +490,26 @@ impl RunState {
         known.open(opening);
         known.items = opened.items.or(known.items);
         known.opened = opened.opened;
-        if let Stage::Closed { outcome, .. } = std::mem::replace(&mut known.stage, Stage::Open) {
+        if let StepStage::Closed { outcome, .. } = std::mem::replace(&mut known.stage, StepStage::Open) {
             known.reopened = Some((outcome, self.units.len()));
         }
         Ok(())
     }
 
-    fn close_step(&mut self, at: Timestamp, step: &str, phase: Phase, how: &StepOutcome) -> Result<(), Illegal> {
+    fn close_step(
+        &mut self,
+        at: Timestamp,
+        step: &str,
+        phase: UnitPhase,
+        how: &StepOutcome,
+    ) -> Result<(), IllegalEvent> {
         self.open_step_of(step, phase)?;
         let mut open = self.open.iter().map(|&place| &self.units[place].start.unit);
         if open.any(|unit| unit.step == step && unit.phase == phase) {
-            return Err(Illegal::UnitsOpen(step.to_owned()));
+            return Err(IllegalEvent::UnitsOpen(step.to_owned()));
         }
         if let Some(state) = self.steps.get_mut(&(step.to_owned(), phase)) {
-            state.stage = Stage::Closed { outcome: how.clone(), at };
+            state.stage = StepStage::Closed { outcome: how.clone(), at };
             if let Some(opening) = state.now() {
                 opening.outcome = Some(how.clone());
             }
@@ -507,24 +517,24 @@ impl RunState {
         Ok(())
     }
 
-    fn start_units(&mut self, at: Timestamp, starts: &[UnitStart]) -> Result<(), Illegal> {
+    fn start_units(&mut self, at: Timestamp, starts: &[UnitStart]) -> Result<(), IllegalEvent> {
         let mut new = IndexSet::new();
         for start in starts {
             let UnitStart { unit, key, .. } = start;
-            if self.header.mode == Mode::Check {
-                return Err(Illegal::StartInCheck(*key));
+            if self.header.mode == RunMode::Check {
+                return Err(IllegalEvent::StartInCheck(*key));
             }
             if unit.key() != *key || unit.run != self.header.run || unit.attempt == 0 {
-                return Err(Illegal::WrongKey(*key));
+                return Err(IllegalEvent::WrongKey(*key));
             }
             self.open_step_of(&unit.step, unit.phase)?;
             if self.units.contains_key(key) || !new.insert(*key) {
-                return Err(Illegal::StartedTwice(*key));
+                return Err(IllegalEvent::StartedTwice(*key));
             }
             if let Some(previous) = unit.previous_attempt()
                 && self.units.get(&previous.key()).is_none_or(|previous| previous.end.is_none())
             {
-                return Err(Illegal::AttemptOutOfOrder { step: unit.step.clone(), attempt: unit.attempt });
+                return Err(IllegalEvent::AttemptOutOfOrder { step: unit.step.clone(), attempt: unit.attempt });
             }
         }
         let commands: HashMap<_, _> = starts.iter().filter_map(|one| Some((one.body, one.command.as_ref()?))).collect();
@@ -549,17 +559,17 @@ impl RunState {
             };
             let (place, _) = self.units.insert_full(start.key, unit);
             self.open.insert(place);
-            if start.unit.phase == Phase::Undo {
+            if start.unit.phase == UnitPhase::Undo {
                 self.undos.entry(start.unit.done()).or_default().push(place);
             }
         }
         Ok(())
     }
 
-    fn mark(&mut self, at: Timestamp, key: &UnitKey, outcome: &Outcome, by: &str) -> Result<(), Illegal> {
-        let unit = self.units.get_mut(key).ok_or(Illegal::NotStarted(*key))?;
+    fn mark(&mut self, at: Timestamp, key: &UnitKey, outcome: &Outcome, by: &str) -> Result<(), IllegalEvent> {
+        let unit = self.units.get_mut(key).ok_or(IllegalEvent::NotStarted(*key))?;
         if !unit.is_unresolved() {
-            return Err(Illegal::Ended(*key));
+            return Err(IllegalEvent::Ended(*key));
         }
         let before = unit.end.take();
         let (outputs, unknown, millis) =
@@ -578,10 +588,10 @@ impl RunState {
         }
     }
 
-    fn ask(&mut self, question: Question) -> Result<(), Illegal> {
+    fn ask(&mut self, question: RecordedQuestion) -> Result<(), IllegalEvent> {
         self.known(&question.step)?;
         if self.questions.iter().any(|q| q.step == question.step && q.answer.is_none()) {
-            return Err(Illegal::AlreadyAsking(question.step));
+            return Err(IllegalEvent::AlreadyAsking(question.step));
         }
         self.askers.insert(question.step.clone());
         self.questions.push(question);
@@ -589,24 +599,24 @@ impl RunState {
         Ok(())
     }
 
-    fn open_now(&mut self, step: &str) -> Option<&mut Opening> {
-        let open = self.steps.get_mut(&(step.to_owned(), Phase::Apply))?;
+    fn open_now(&mut self, step: &str) -> Option<&mut StepOpening> {
+        let open = self.steps.get_mut(&(step.to_owned(), UnitPhase::Apply))?;
         if open.stage.is_open() { open.now() } else { None }
     }
 
-    fn open_step_of(&self, step: &str, phase: Phase) -> Result<&StepState, Illegal> {
+    fn open_step_of(&self, step: &str, phase: UnitPhase) -> Result<&StepState, IllegalEvent> {
         let found = self.step(step, phase).filter(|found| found.stage.is_open());
-        found.ok_or_else(|| Illegal::StepNotOpen(step.to_owned()))
+        found.ok_or_else(|| IllegalEvent::StepNotOpen(step.to_owned()))
     }
 
-    fn known(&self, step: &str) -> Result<(), Illegal> {
-        let known = self.step(step, Phase::Apply).or_else(|| self.step(step, Phase::Undo)).is_some();
-        if known { Ok(()) } else { Err(Illegal::StepNotOpen(step.to_owned())) }
+    fn known(&self, step: &str) -> Result<(), IllegalEvent> {
+        let known = self.step(step, UnitPhase::Apply).or_else(|| self.step(step, UnitPhase::Undo)).is_some();
+        if known { Ok(()) } else { Err(IllegalEvent::StepNotOpen(step.to_owned())) }
     }
 
     /// A unit that can still get events. That includes a unit that ended `unknown`, since its host can be asked again.
-    fn running(&mut self, key: &UnitKey) -> Result<&mut UnitState, Illegal> {
-        let unit = self.units.get_mut(key).ok_or(Illegal::NotStarted(*key))?;
-        if unit.is_unresolved() { Ok(unit) } else { Err(Illegal::Ended(*key)) }
+    fn running(&mut self, key: &UnitKey) -> Result<&mut UnitState, IllegalEvent> {
+        let unit = self.units.get_mut(key).ok_or(IllegalEvent::NotStarted(*key))?;
+        if unit.is_unresolved() { Ok(unit) } else { Err(IllegalEvent::Ended(*key)) }
     }
 }

@@ -9,18 +9,18 @@ use refloat_base::ids::UnitKey;
 use refloat_base::secret::{Redacted, RedactedJson};
 
 use super::blob::BlobRef;
-use super::note::Note;
+use super::note::NoteCode;
 use super::outcome::{Outcome, SkipReason, StepOutcome};
-use super::question::Question;
-use super::records::Matched;
-use super::unit::{Phase, Stream, UnitStart};
+use super::question::RecordedQuestion;
+use super::records::MatchedLine;
+use super::unit::{OutputStream, UnitPhase, UnitStart};
 
 /// A step that was opened at least once. The steps of a rolling group are opened once a batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StepState {
     /// Its path.
     pub step: String,
-    pub phase: Phase,
+    pub phase: UnitPhase,
     pub title: Redacted,
     pub why: Option<Redacted>,
     pub action: String,
@@ -34,7 +34,7 @@ pub struct StepState {
     pub retries: bool,
     /// When it was opened last.
     pub opened: Timestamp,
-    pub stage: Stage,
+    pub stage: StepStage,
     /// How it had ended before it was last opened again, and how many units the run had at that opening.
     pub reopened: Option<(StepOutcome, usize)>,
     /// The units started for it, in order.
@@ -43,7 +43,7 @@ pub struct StepState {
     pub(super) by_item: HashMap<Option<u32>, Vec<UnitKey>>,
     /// Each time it was opened: once for each pass of the loops around it, and once more when it was opened for other
     /// hosts.
-    pub openings: Vec<Opening>,
+    pub openings: Vec<StepOpening>,
     /// Indices into `openings`, by pass.
     pub(super) by_pass: HashMap<Vec<u32>, Vec<usize>>,
     /// The index of the latest opening.
@@ -53,7 +53,7 @@ pub struct StepState {
 /// One opening of a step, with the data that a resume needs. If another process reopens the step in the same pass for the same
 /// hosts, it is the same opening.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Opening {
+pub struct StepOpening {
     /// The pass of the loops around it.
     pub pass: Vec<u32>,
     pub hosts: Vec<String>,
@@ -70,12 +70,12 @@ pub struct Opening {
     /// The targets that were picked in it.
     pub picked: Vec<(String, Vec<String>)>,
     /// The notes that the runbook made in it.
-    pub notes: Vec<(Note, Redacted)>,
-    pub answers: Vec<Question>,
+    pub notes: Vec<(NoteCode, Redacted)>,
+    pub answers: Vec<RecordedQuestion>,
     /// The hosts that were silent in it, and are not proved dead.
     pub silent: Vec<String>,
     /// The log lines that matched in it.
-    pub matched: Vec<Matched>,
+    pub matched: Vec<MatchedLine>,
     /// The observations for which the guards of a `require` or `symptom` have held, by guard and host.
     pub seen: IndexMap<(Redacted, Option<String>), Redacted>,
 }
@@ -91,11 +91,11 @@ impl StepState {
     }
 
     /// The openings in this pass, in order.
-    pub fn openings_in(&self, pass: &[u32]) -> impl Iterator<Item = &Opening> {
+    pub fn openings_in(&self, pass: &[u32]) -> impl Iterator<Item = &StepOpening> {
         self.by_pass.get(pass).into_iter().flatten().filter_map(|&at| self.openings.get(at))
     }
 
-    pub fn opening(&self, pass: &[u32], hosts: &[String]) -> Option<&Opening> {
+    pub fn opening(&self, pass: &[u32], hosts: &[String]) -> Option<&StepOpening> {
         self.openings_in(pass).find(|opening| opening.hosts == hosts)
     }
 
@@ -105,7 +105,7 @@ impl StepState {
     }
 
     /// Adds an opening, or reopens the one with the same pass and hosts.
-    pub(super) fn open(&mut self, new: Opening) {
+    pub(super) fn open(&mut self, new: StepOpening) {
         let here = self.by_pass.entry(new.pass.clone()).or_default();
         let before = here.iter().copied().find(|&at| self.openings[at].hosts == new.hosts);
         if let Some(before) = before {
@@ -120,13 +120,13 @@ impl StepState {
     }
 
     /// The latest opening.
-    pub(super) fn now(&mut self) -> Option<&mut Opening> {
+    pub(super) fn now(&mut self) -> Option<&mut StepOpening> {
         self.openings.get_mut(self.current)
     }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Stage {
+pub enum StepStage {
     /// It runs.
     Open,
     /// It ran when the process that ran it ended; another process may open it again.
@@ -135,7 +135,7 @@ pub enum Stage {
     Closed { outcome: StepOutcome, at: Timestamp },
 }
 
-impl Stage {
+impl StepStage {
     pub fn is_open(&self) -> bool {
         matches!(self, Self::Open)
     }
@@ -161,14 +161,14 @@ pub struct UnitState {
     pub boot: Option<String>,
     /// The logs it watches, with the cursor of each.
     pub cursors: Vec<(Redacted, RedactedJson)>,
-    pub output: Vec<Output>,
+    pub output: Vec<UnitOutput>,
     /// None: it may have run, and its outcome is unknown.
     pub end: Option<UnitEnd>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Output {
-    pub stream: Stream,
+pub struct UnitOutput {
+    pub stream: OutputStream,
     pub blob: BlobRef,
     /// Bytes that were dropped between head and tail.
     pub omitted: u64,

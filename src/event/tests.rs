@@ -34,8 +34,8 @@ fn blob() -> BlobRef {
     BlobRef { file: "output".into(), offset: 7, len: 3, digest: Digest::of("abc") }
 }
 
-fn opened(mode: Mode) -> EventKind {
-    EventKind::RunOpened(Box::new(Opened {
+fn opened(mode: RunMode) -> EventKind {
+    EventKind::RunOpened(Box::new(RunHeader {
         run: run_id(),
         runbook: "consul/quorum".into(),
         title: text("Bring it back"),
@@ -68,7 +68,7 @@ fn unit(step: &str, host: &str, attempt: u32) -> Unit {
         item: None,
         about: Some(host.into()),
         on: Some(host.into()),
-        phase: Phase::Apply,
+        phase: UnitPhase::Apply,
         attempt,
         entry: None,
     }
@@ -94,7 +94,7 @@ fn end(unit: &Unit, outcome: Outcome) -> EventKind {
 fn open_step(step: &str, hosts: &[&str]) -> EventKind {
     EventKind::StepOpened {
         step: step.into(),
-        phase: Phase::Apply,
+        phase: UnitPhase::Apply,
         title: text("Title"),
         why: None,
         action: "run".into(),
@@ -110,14 +110,14 @@ fn open_step(step: &str, hosts: &[&str]) -> EventKind {
 fn close_step(step: &str) -> EventKind {
     EventKind::StepClosed {
         step: step.into(),
-        phase: Phase::Apply,
+        phase: UnitPhase::Apply,
         outcome: StepOutcome::Ok,
         reads: RedactedJson::default(),
     }
 }
 
 fn close(verdict: Verdict) -> EventKind {
-    EventKind::RunClosed(Box::new(Closed {
+    EventKind::RunClosed(Box::new(RunEnd {
         verdict,
         reason: failure("all is well"),
         step: None,
@@ -127,7 +127,7 @@ fn close(verdict: Verdict) -> EventKind {
 }
 
 fn resumed() -> EventKind {
-    EventKind::RunResumed(Resumed {
+    EventKind::RunResumed(RunTakeover {
         operator: "bob".into(),
         uids: Vec::new(),
         controller: "lap".into(),
@@ -153,7 +153,7 @@ fn asked(step: &str) -> EventKind {
 }
 
 fn answered(step: &str) -> EventKind {
-    EventKind::Answered { step: step.into(), by: "ada".into(), answer: Answer::Accepted, text: text("yes") }
+    EventKind::Answered { step: step.into(), by: "ada".into(), answer: GateAnswer::Accepted, text: text("yes") }
 }
 
 fn noted(step: Option<&str>) -> EventKind {
@@ -161,7 +161,7 @@ fn noted(step: Option<&str>) -> EventKind {
         step: step.map(str::to_owned),
         by: None,
         text: text("note"),
-        note: Some(Note::Plain),
+        note: Some(NoteCode::Plain),
         markdown: Vec::new(),
     }
 }
@@ -172,7 +172,7 @@ fn by_a_person() -> EventKind {
         step: None,
         by: Some("ada".into()),
         text: text("note"),
-        note: Some(Note::Plain),
+        note: Some(NoteCode::Plain),
         markdown: Vec::new(),
     }
 }
@@ -190,12 +190,12 @@ fn number(kinds: Vec<EventKind>) -> Vec<Event> {
     numbered.map(|(kind, seq)| Event { seq, at: Timestamp(1000 + i64::try_from(seq).expect("small")), kind }).collect()
 }
 
-fn fold(kinds: Vec<EventKind>) -> Result<RunState, Illegal> {
+fn fold(kinds: Vec<EventKind>) -> Result<RunState, IllegalEvent> {
     RunState::fold(&number(kinds))
 }
 
 /// Folds everything but the last event, which must be refused and leave the state as it was.
-fn refusal(mut kinds: Vec<EventKind>) -> Illegal {
+fn refusal(mut kinds: Vec<EventKind>) -> IllegalEvent {
     let last = kinds.pop().expect("an event");
     let mut state = fold(kinds).expect("legal up to the last");
     let before = state.clone();
@@ -210,12 +210,18 @@ fn a_whole_run_folds() {
     let (a, b) = (unit("stop", "a", 1), unit("stop", "b", 1));
     let again = unit("stop", "b", 2);
     let state = fold(vec![
-        opened(Mode::Run),
+        opened(RunMode::Run),
         EventKind::HostReached { host: "a".into(), facts: BTreeMap::from([("os".into(), text("linux"))]) },
         EventKind::HostUnreachable { host: "c".into(), reason: failure("timed out"), help: None },
         open_step("stop", &["a", "b"]),
         start(&[a.clone(), b.clone()]),
-        EventKind::UnitOutput { key: a.key(), stream: Stream::Stdout, blob: blob(), omitted: 0, tail: text("bye") },
+        EventKind::UnitOutput {
+            key: a.key(),
+            stream: OutputStream::Stdout,
+            blob: blob(),
+            omitted: 0,
+            tail: text("bye"),
+        },
         end(&a, Outcome::Changed),
         end(&b, Outcome::Failed { reason: failure("exit 1") }),
         start(std::slice::from_ref(&again)),
@@ -257,7 +263,7 @@ fn each_illegal_transition_is_refused_and_changes_nothing() {
     let a = unit("s", "a", 1);
     let key = a.key();
     let begun = |rest: Vec<EventKind>| {
-        let mut kinds = vec![opened(Mode::Run), open_step("s", &["a"])];
+        let mut kinds = vec![opened(RunMode::Run), open_step("s", &["a"])];
         kinds.extend(rest);
         kinds
     };
@@ -267,7 +273,8 @@ fn each_illegal_transition_is_refused_and_changes_nothing() {
         units: vec![UnitStart { key: unit("s", "b", 1).key(), ..UnitStart::new(a.clone(), Digest::of(""), text("")) }],
     };
     let foreign = Unit { run: RunId::parse("r2").expect("an id"), ..a.clone() };
-    let output = || EventKind::UnitOutput { key, stream: Stream::Stderr, blob: blob(), omitted: 1, tail: text("") };
+    let output =
+        || EventKind::UnitOutput { key, stream: OutputStream::Stderr, blob: blob(), omitted: 1, tail: text("") };
     let forecast =
         || EventKind::UnitForeseen { unit: a.clone(), forecast: Forecast::Holds, perhaps: None, sends: None };
     let duty_closed = || EventKind::DutyClosed {
@@ -280,65 +287,71 @@ fn each_illegal_transition_is_refused_and_changes_nothing() {
     };
     let duty_opened = || EventKind::DutyOpened { step: step(), host: "a".into(), reason: text("") };
     let table = [
-        (vec![opened(Mode::Run), opened(Mode::Run)], Illegal::OpenedTwice),
-        (vec![opened(Mode::Run), close(Verdict::Failed), noted(None)], Illegal::Closed),
-        (vec![opened(Mode::Run), by_a_person(), close(Verdict::Failed), by_a_person(), noted(None)], Illegal::Closed),
-        (vec![opened(Mode::Run), close(Verdict::Failed), close(Verdict::Failed)], Illegal::Closed),
-        (begun(vec![open_step("s", &["b"])]), Illegal::StepOpen(step())),
-        (vec![opened(Mode::Run), one()], Illegal::StepNotOpen(step())),
-        (begun(vec![close_step("s"), one()]), Illegal::StepNotOpen(step())),
-        (begun(vec![resumed(), one()]), Illegal::StepNotOpen(step())),
-        (begun(vec![start(&[Unit { phase: Phase::Undo, ..a.clone() }])]), Illegal::StepNotOpen(step())),
-        (vec![opened(Mode::Check), open_step("s", &["a"]), one()], Illegal::StartInCheck(key)),
-        (begun(vec![forecast()]), Illegal::ForecastInRun(step())),
-        (vec![opened(Mode::Check), forecast()], Illegal::StepNotOpen(step())),
-        (begun(vec![wrong_key]), Illegal::WrongKey(unit("s", "b", 1).key())),
-        (begun(vec![start(std::slice::from_ref(&foreign))]), Illegal::WrongKey(foreign.key())),
-        (begun(vec![one(), one()]), Illegal::StartedTwice(key)),
-        (begun(vec![start(&[a.clone(), a.clone()])]), Illegal::StartedTwice(key)),
-        (begun(vec![one(), end(&a, Outcome::Ok), one()]), Illegal::StartedTwice(key)),
-        (begun(vec![start(&[unit("s", "a", 2)])]), Illegal::AttemptOutOfOrder { step: step(), attempt: 2 }),
-        (begun(vec![one(), start(&[unit("s", "a", 2)])]), Illegal::AttemptOutOfOrder { step: step(), attempt: 2 }),
-        (begun(vec![end(&a, Outcome::Ok)]), Illegal::NotStarted(key)),
-        (begun(vec![one(), end(&a, Outcome::Ok), end(&a, Outcome::Ok)]), Illegal::Ended(key)),
-        (begun(vec![output()]), Illegal::NotStarted(key)),
-        (begun(vec![one(), end(&a, Outcome::Ok), output()]), Illegal::Ended(key)),
-        (begun(vec![marked(&a)]), Illegal::NotStarted(key)),
-        (begun(vec![one(), end(&a, Outcome::Ok), marked(&a)]), Illegal::Ended(key)),
-        (begun(vec![one(), close_step("s")]), Illegal::UnitsOpen(step())),
-        (begun(vec![one(), close(Verdict::Failed)]), Illegal::RunHasOpenUnits("failed")),
-        (begun(vec![close_step("s"), close_step("s")]), Illegal::StepNotOpen(step())),
-        (begun(vec![asked("t")]), Illegal::StepNotOpen("t".into())),
-        (begun(vec![asked("s"), asked("s")]), Illegal::AlreadyAsking(step())),
-        (begun(vec![answered("s")]), Illegal::NotAsked(step())),
-        (begun(vec![asked("s"), answered("s"), answered("s")]), Illegal::NotAsked(step())),
-        (begun(vec![asked("s"), resumed(), answered("s")]), Illegal::NotAsked(step())),
-        (begun(vec![noted(Some("t"))]), Illegal::StepNotOpen("t".into())),
-        (begun(vec![duty_closed()]), Illegal::NoDuty { step: step(), host: "a".into() }),
-        (begun(vec![duty_opened(), duty_opened()]), Illegal::DutyOpen { step: step(), host: "a".into() }),
-        (begun(vec![duty_opened(), duty_closed(), duty_closed()]), Illegal::NoDuty { step: step(), host: "a".into() }),
+        (vec![opened(RunMode::Run), opened(RunMode::Run)], IllegalEvent::OpenedTwice),
+        (vec![opened(RunMode::Run), close(Verdict::Failed), noted(None)], IllegalEvent::Closed),
+        (
+            vec![opened(RunMode::Run), by_a_person(), close(Verdict::Failed), by_a_person(), noted(None)],
+            IllegalEvent::Closed,
+        ),
+        (vec![opened(RunMode::Run), close(Verdict::Failed), close(Verdict::Failed)], IllegalEvent::Closed),
+        (begun(vec![open_step("s", &["b"])]), IllegalEvent::StepOpen(step())),
+        (vec![opened(RunMode::Run), one()], IllegalEvent::StepNotOpen(step())),
+        (begun(vec![close_step("s"), one()]), IllegalEvent::StepNotOpen(step())),
+        (begun(vec![resumed(), one()]), IllegalEvent::StepNotOpen(step())),
+        (begun(vec![start(&[Unit { phase: UnitPhase::Undo, ..a.clone() }])]), IllegalEvent::StepNotOpen(step())),
+        (vec![opened(RunMode::Check), open_step("s", &["a"]), one()], IllegalEvent::StartInCheck(key)),
+        (begun(vec![forecast()]), IllegalEvent::ForecastInRun(step())),
+        (vec![opened(RunMode::Check), forecast()], IllegalEvent::StepNotOpen(step())),
+        (begun(vec![wrong_key]), IllegalEvent::WrongKey(unit("s", "b", 1).key())),
+        (begun(vec![start(std::slice::from_ref(&foreign))]), IllegalEvent::WrongKey(foreign.key())),
+        (begun(vec![one(), one()]), IllegalEvent::StartedTwice(key)),
+        (begun(vec![start(&[a.clone(), a.clone()])]), IllegalEvent::StartedTwice(key)),
+        (begun(vec![one(), end(&a, Outcome::Ok), one()]), IllegalEvent::StartedTwice(key)),
+        (begun(vec![start(&[unit("s", "a", 2)])]), IllegalEvent::AttemptOutOfOrder { step: step(), attempt: 2 }),
+        (begun(vec![one(), start(&[unit("s", "a", 2)])]), IllegalEvent::AttemptOutOfOrder { step: step(), attempt: 2 }),
+        (begun(vec![end(&a, Outcome::Ok)]), IllegalEvent::NotStarted(key)),
+        (begun(vec![one(), end(&a, Outcome::Ok), end(&a, Outcome::Ok)]), IllegalEvent::Ended(key)),
+        (begun(vec![output()]), IllegalEvent::NotStarted(key)),
+        (begun(vec![one(), end(&a, Outcome::Ok), output()]), IllegalEvent::Ended(key)),
+        (begun(vec![marked(&a)]), IllegalEvent::NotStarted(key)),
+        (begun(vec![one(), end(&a, Outcome::Ok), marked(&a)]), IllegalEvent::Ended(key)),
+        (begun(vec![one(), close_step("s")]), IllegalEvent::UnitsOpen(step())),
+        (begun(vec![one(), close(Verdict::Failed)]), IllegalEvent::RunHasOpenUnits("failed")),
+        (begun(vec![close_step("s"), close_step("s")]), IllegalEvent::StepNotOpen(step())),
+        (begun(vec![asked("t")]), IllegalEvent::StepNotOpen("t".into())),
+        (begun(vec![asked("s"), asked("s")]), IllegalEvent::AlreadyAsking(step())),
+        (begun(vec![answered("s")]), IllegalEvent::NotAsked(step())),
+        (begun(vec![asked("s"), answered("s"), answered("s")]), IllegalEvent::NotAsked(step())),
+        (begun(vec![asked("s"), resumed(), answered("s")]), IllegalEvent::NotAsked(step())),
+        (begun(vec![noted(Some("t"))]), IllegalEvent::StepNotOpen("t".into())),
+        (begun(vec![duty_closed()]), IllegalEvent::NoDuty { step: step(), host: "a".into() }),
+        (begun(vec![duty_opened(), duty_opened()]), IllegalEvent::DutyOpen { step: step(), host: "a".into() }),
+        (
+            begun(vec![duty_opened(), duty_closed(), duty_closed()]),
+            IllegalEvent::NoDuty { step: step(), host: "a".into() },
+        ),
     ];
     for (kinds, expected) in table {
         assert_eq!(refusal(kinds), expected);
     }
-    assert_eq!(fold(vec![]), Err(Illegal::NotOpened));
-    assert_eq!(fold(vec![noted(None)]), Err(Illegal::NotOpened));
+    assert_eq!(fold(vec![]), Err(IllegalEvent::NotOpened));
+    assert_eq!(fold(vec![noted(None)]), Err(IllegalEvent::NotOpened));
 }
 
 #[test]
 fn numbers_have_no_gap_and_no_repetition() {
-    let events = number(vec![opened(Mode::Run), noted(None), noted(None)]);
+    let events = number(vec![opened(RunMode::Run), noted(None), noted(None)]);
     let gap = [&events[0], &events[2]];
-    assert_eq!(RunState::fold(gap), Err(Illegal::Sequence { expected: 2, got: 3 }));
+    assert_eq!(RunState::fold(gap), Err(IllegalEvent::Sequence { expected: 2, got: 3 }));
     let twice = [&events[0], &events[1], &events[1]];
-    assert_eq!(RunState::fold(twice), Err(Illegal::Sequence { expected: 3, got: 2 }));
-    assert_eq!(RunState::fold(&events[1..]), Err(Illegal::Sequence { expected: 1, got: 2 }));
+    assert_eq!(RunState::fold(twice), Err(IllegalEvent::Sequence { expected: 3, got: 2 }));
+    assert_eq!(RunState::fold(&events[1..]), Err(IllegalEvent::Sequence { expected: 1, got: 2 }));
 }
 
 #[test]
 fn what_was_open_when_the_process_ended_can_be_taken_up_again() {
     let a = unit("s", "a", 1);
-    let left = vec![opened(Mode::Run), open_step("s", &["a"]), start(std::slice::from_ref(&a))];
+    let left = vec![opened(RunMode::Run), open_step("s", &["a"]), start(std::slice::from_ref(&a))];
     let state = fold(left.clone()).expect("legal");
     assert_eq!(state.open_units().map(|unit| unit.start.key).collect::<Vec<_>>(), [a.key()]);
 
@@ -355,7 +368,7 @@ fn what_was_open_when_the_process_ended_can_be_taken_up_again() {
     let state = fold(on).expect("legal");
     let end = state.unit(&a.key()).and_then(|unit| unit.end.clone()).expect("ended");
     assert_eq!((end.outcome, end.marked_by.as_deref(), end.millis), (Outcome::Ok, Some("ada"), 5));
-    assert_eq!(state.step("s", Phase::Apply).expect("known").hosts, ["a", "b"]);
+    assert_eq!(state.step("s", UnitPhase::Apply).expect("known").hosts, ["a", "b"]);
     assert_eq!(state.sessions().len(), 1);
 }
 
@@ -416,8 +429,8 @@ proptest! {
     #[test]
     fn random_histories_fold_as_the_oracle_says(choices in prop::collection::vec((any::<u8>(), 0_usize..9), 0..80)) {
         let mut oracle = Oracle::default();
-        let mut state = fold(vec![opened(Mode::Run)]).expect("legal");
-        let mut kept = number(vec![opened(Mode::Run)]);
+        let mut state = fold(vec![opened(RunMode::Run)]).expect("legal");
+        let mut kept = number(vec![opened(RunMode::Run)]);
         for (choice, which) in choices {
             let (kind, legal) = oracle.next(choice, which);
             let event = Event { seq: state.last_seq() + 1, at: Timestamp(5), kind };
@@ -492,7 +505,7 @@ fn any_unit() -> impl Strategy<Value = Unit> {
     let host = || prop::option::of(any::<String>());
     (any::<String>(), prop::option::of(any::<u32>()), host(), host(), any::<bool>(), any::<u32>()).prop_map(
         |(step, item, about, on, undo, attempt)| {
-            let phase = if undo { Phase::Undo } else { Phase::Apply };
+            let phase = if undo { UnitPhase::Undo } else { UnitPhase::Apply };
             Unit { run: run_id(), step, item, about, on, phase, attempt, entry: None }
         },
     )
@@ -510,7 +523,7 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
         let list = vec![name.clone(), "other".into()];
         let maybe = n.is_multiple_of(2).then(|| one.clone());
         match which {
-            0 => opened(if n.is_multiple_of(2) { Mode::Run } else { Mode::Check }),
+            0 => opened(if n.is_multiple_of(2) { RunMode::Run } else { RunMode::Check }),
             1 => resumed(),
             2 => EventKind::HostReached { host: name.clone(), facts: BTreeMap::from([(name, one)]) },
             3 => EventKind::HostUnreachable { host: name, reason: detailed(one), help: maybe },
@@ -529,7 +542,7 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
             },
             5 => EventKind::UnitsStarted { units: vec![UnitStart::new(unit, Digest::of(name), one)] },
             6 => EventKind::CursorTaken { key, log: one, cursor: value },
-            7 => EventKind::UnitOutput { key, stream: Stream::Stderr, blob: blob(), omitted: n, tail: one },
+            7 => EventKind::UnitOutput { key, stream: OutputStream::Stderr, blob: blob(), omitted: n, tail: one },
             8 => EventKind::UnitEnded {
                 key,
                 outcome,
@@ -565,7 +578,7 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
                 sensitive: false,
                 markdown: Vec::new(),
             },
-            15 => EventKind::Answered { step: name.clone(), by: name, answer: Answer::Expired, text: one },
+            15 => EventKind::Answered { step: name.clone(), by: name, answer: GateAnswer::Expired, text: one },
             16 => EventKind::LogMatched {
                 step: name.clone(),
                 host: name,
@@ -579,7 +592,7 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
                 step: unit.about,
                 by: unit.on,
                 text: one,
-                note: Some(Note::Plain),
+                note: Some(NoteCode::Plain),
                 markdown: Vec::new(),
             },
             18 => {
@@ -603,7 +616,7 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
             },
             22 => close(Verdict::NeedsAttention),
             23 => EventKind::NoReturn { step: name.clone(), host: name, seen: one },
-            _ => EventKind::RunClosed(Box::new(Closed {
+            _ => EventKind::RunClosed(Box::new(RunEnd {
                 verdict: Verdict::Failed,
                 reason: detailed(one),
                 step: unit.about,
@@ -633,11 +646,11 @@ fn a_history_of_the_form_before_loads() {
     let kinds: Vec<EventKind> =
         [began, judged, left].into_iter().map(|json| serde_json::from_value(json).expect("it loads")).collect();
     let events: Vec<Event> = (1..)
-        .zip([opened(Mode::Run)].into_iter().chain(kinds))
+        .zip([opened(RunMode::Run)].into_iter().chain(kinds))
         .map(|(seq, kind)| Event { seq, at: Timestamp(0), kind })
         .collect();
     let state = RunState::fold(&events).expect("a history");
-    let step = state.step("restart", Phase::Apply).expect("known");
+    let step = state.step("restart", UnitPhase::Apply).expect("known");
     assert_eq!(step.opening(&[], &["a".to_owned()]).expect("opened").outcome, None);
     assert_eq!(state.left()[0].pass, Vec::<u32>::new());
 }

@@ -1,10 +1,10 @@
 //! Queries on which units were undone and which changes remain.
 
 use super::outcome::Outcome;
-use super::run::Resumed;
+use super::run::RunTakeover;
 use super::state::RunState;
 use super::step::UnitState;
-use super::unit::{Phase, Unit};
+use super::unit::{Unit, UnitPhase};
 use refloat_base::ids::UnitKey;
 
 impl RunState {
@@ -14,9 +14,11 @@ impl RunState {
             self.undos(unit).last().is_some_and(|undo| undo.end.as_ref().is_some_and(|end| end.outcome.is_good()));
         // an undo can have several entries: it has ended when its step was closed
         let pass: Vec<u32> = unit.item.into_iter().collect();
-        let openings = self.step(&unit.step, Phase::Undo).into_iter().flat_map(|step| step.openings_in(&pass));
+        let openings = self.step(&unit.step, UnitPhase::Undo).into_iter().flat_map(|step| step.openings_in(&pass));
         let mut open = openings.filter(|opening| opening.outcome.is_none());
-        unit.phase == Phase::Apply && ended && !open.any(|opening| opening.hosts.iter().any(|host| host == unit.host()))
+        unit.phase == UnitPhase::Apply
+            && ended
+            && !open.any(|opening| opening.hosts.iter().any(|host| host == unit.host()))
     }
 
     /// Whether its undo has begun and did not come to its end.
@@ -30,7 +32,7 @@ impl RunState {
             let of = &unit.start.unit;
             let unknown = unit.end.as_ref().is_some_and(|end| matches!(end.outcome, Outcome::Unknown { .. }));
             let last = self.last_attempt(&Unit { attempt: 1, ..of.clone() });
-            of.phase == Phase::Undo && unknown && last.is_some_and(|last| last.start.key == unit.start.key)
+            of.phase == UnitPhase::Undo && unknown && last.is_some_and(|last| last.start.key == unit.start.key)
         })
     }
 
@@ -67,7 +69,7 @@ impl RunState {
 
     /// Whether the last process wanted to undo the run, and has undone nothing: the run stands as it ended before.
     pub fn undo_was_refused(&self) -> bool {
-        !self.undone && self.sessions.last().is_some_and(|(_, resumed)| resumed.verb == Resumed::UNDO)
+        !self.undone && self.sessions.last().is_some_and(|(_, resumed)| resumed.verb == RunTakeover::UNDO)
     }
 
     /// The units that changed a host and were not undone, in order. Only the last attempt counts, and no hook does.
@@ -76,7 +78,7 @@ impl RunState {
         self.units().filter(move |unit| {
             let of = &unit.start.unit;
             let changed = unit.end.as_ref().is_some_and(|end| end.outcome == Outcome::Changed);
-            of.phase == Phase::Apply && changed && !unit.is_of_hook() && !again(of) && !self.is_undone(of)
+            of.phase == UnitPhase::Apply && changed && !unit.is_of_hook() && !again(of) && !self.is_undone(of)
         })
     }
 }

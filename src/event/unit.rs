@@ -12,12 +12,12 @@ use refloat_base::secret::{Redacted, RedactedJson};
 /// Whether a unit does its step or undoes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Phase {
+pub enum UnitPhase {
     Apply,
     Undo,
 }
 
-impl Phase {
+impl UnitPhase {
     /// The name in the journal and in a unit's key.
     pub fn name(self) -> &'static str {
         match self {
@@ -27,7 +27,7 @@ impl Phase {
     }
 }
 
-impl fmt::Display for Phase {
+impl fmt::Display for UnitPhase {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name())
     }
@@ -45,7 +45,7 @@ pub struct Unit {
     pub about: Option<String>,
     /// The host it runs on; none for the controller.
     pub on: Option<String>,
-    pub phase: Phase,
+    pub phase: UnitPhase,
     /// From 1.
     pub attempt: u32,
     /// Which entry of an `undo` list it is, from 0.
@@ -64,7 +64,7 @@ impl Unit {
 
     /// The first attempt of the unit that this one applies or undoes.
     pub fn done(&self) -> Self {
-        Self { phase: Phase::Apply, attempt: 1, entry: None, ..self.clone() }
+        Self { phase: UnitPhase::Apply, attempt: 1, entry: None, ..self.clone() }
     }
 
     /// The key under which a host claims this unit: the digest of its identity. Absent and empty parts differ.
@@ -127,7 +127,7 @@ impl UnitStart {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Stream {
+pub enum OutputStream {
     Stdout,
     Stderr,
 }
@@ -150,7 +150,7 @@ mod tests {
             item: None,
             about: Some("a".into()),
             on: Some("a".into()),
-            phase: Phase::Apply,
+            phase: UnitPhase::Apply,
             attempt: 1,
             entry: None,
         };
@@ -161,7 +161,7 @@ mod tests {
             Unit { about: None, ..unit.clone() },
             Unit { about: Some(String::new()), ..unit.clone() },
             Unit { on: Some("b".into()), ..unit.clone() },
-            Unit { phase: Phase::Undo, ..unit.clone() },
+            Unit { phase: UnitPhase::Undo, ..unit.clone() },
             Unit { attempt: 2, ..unit.clone() },
             Unit { entry: Some(0), ..unit.clone() },
         ];

@@ -4,9 +4,11 @@ use refloat_base::clock::Timestamp;
 use refloat_base::digest::Digest;
 use refloat_base::ids::RunId;
 use refloat_base::secret::{RedactedJson, Redactor};
-use refloat_event::{BlobRef, Event, EventKind, Mode, Opened, Outcome, Phase, RunState, StepOutcome, Unit, UnitStart};
+use refloat_event::{
+    BlobRef, Event, EventKind, Outcome, RunHeader, RunMode, RunState, StepOutcome, Unit, UnitPhase, UnitStart,
+};
 
-pub(super) fn unit(step: &str, host: &str, phase: Phase) -> Unit {
+pub(super) fn unit(step: &str, host: &str, phase: UnitPhase) -> Unit {
     Unit {
         run: RunId::parse("r1").expect("an id"),
         step: step.to_owned(),
@@ -25,7 +27,7 @@ pub(super) struct History(RunState);
 impl History {
     pub(super) fn opened() -> Self {
         let text = Redactor::default().redact("");
-        let opened = Opened {
+        let opened = RunHeader {
             run: RunId::parse("r1").expect("an id"),
             runbook: "test/test".to_owned(),
             title: text,
@@ -36,7 +38,7 @@ impl History {
             operator: "ada".to_owned(),
             uids: Vec::new(),
             controller: "desk".to_owned(),
-            mode: Mode::Run,
+            mode: RunMode::Run,
             version: String::new(),
             wording: None,
             reason: None,
@@ -62,7 +64,7 @@ impl History {
         self.0.apply(&Event { seq, at: Timestamp(0), kind }).expect("legal");
     }
 
-    pub(super) fn step(&mut self, step: &str, phase: Phase, hosts: &[&str]) {
+    pub(super) fn step(&mut self, step: &str, phase: UnitPhase, hosts: &[&str]) {
         self.push(EventKind::StepOpened {
             step: step.to_owned(),
             phase,
@@ -78,7 +80,7 @@ impl History {
         });
     }
 
-    pub(super) fn close(&mut self, step: &str, phase: Phase, outcome: StepOutcome) {
+    pub(super) fn close(&mut self, step: &str, phase: UnitPhase, outcome: StepOutcome) {
         self.push(EventKind::StepClosed { step: step.to_owned(), phase, outcome, reads: RedactedJson::default() });
     }
 

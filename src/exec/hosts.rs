@@ -14,7 +14,7 @@ use refloat_action::{ControllerOutcome, PreparedAction};
 use refloat_base::ids::RunId;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::sync::Mutex;
-use refloat_event::{EventKind, Mode, Note, RunState};
+use refloat_event::{EventKind, NoteCode, RunMode, RunState};
 use refloat_inventory::{Host, HostName, Via};
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::Plan;
@@ -136,7 +136,7 @@ pub(super) async fn connect(
 ) -> Result<Links, JournalError> {
     let (hear, inventory) = (super::recorder::hear(log), &plan.inventory);
     // a dry run shares its connections with the checks and runs of other runbooks
-    let is_dry = log.with_state(|state| state.header().mode == Mode::Check);
+    let is_dry = log.with_state(|state| state.header().mode == RunMode::Check);
     let only_reads = !is_dry && !may_lock(plan);
     log.activity().send_modify(|activity| activity.connecting = hosts.iter().map(ToString::to_string).collect());
     let ssh_ports: BTreeSet<u16> = inventory.hosts().filter_map(|host| host.port.or(host.connect.port)).collect();
@@ -231,7 +231,7 @@ fn noted(host: &str, notice: &Notice, log: &RunLog) -> EventKind {
         Notice::Back => format!("{host}: connection restored"),
         Notice::Forbidden { why } => format!("{host}: {why}; ports and http are checked on the host itself"),
     };
-    Note::Plain.in_step(None, log.redactor().redact(text))
+    NoteCode::Plain.in_step(None, log.redactor().redact(text))
 }
 
 /// Builds the transport address of a host. The controller is this machine, whether or not the inventory names it.

@@ -10,7 +10,7 @@ use super::error::JournalError;
 use super::listed::Filter;
 use super::store::blocking;
 use refloat_base::ids::RunId;
-use refloat_event::{Mode, Verdict};
+use refloat_event::{RunMode, Verdict};
 
 pub(super) const KIND: &str = "drill";
 
@@ -69,7 +69,7 @@ impl Journal {
         if all.is_empty() {
             return Ok(all);
         }
-        let runs = self.list(&Filter { mode: Some(Mode::Run), ..Filter::default() }).await?;
+        let runs = self.list(&Filter { mode: Some(RunMode::Run), ..Filter::default() }).await?;
         let runs: HashMap<_, _> = runs.iter().map(|run| (run.run.as_str(), run)).collect();
         for result in &mut all {
             let Some(run) = result.run.as_deref().and_then(|run| runs.get(run)) else { continue };

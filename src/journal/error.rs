@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use refloat_base::ids::RunId;
-use refloat_event::Illegal;
+use refloat_event::IllegalEvent;
 
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum JournalError {
@@ -115,7 +115,7 @@ pub enum JournalError {
     NotReclaimable(refloat_base::ids::UnitKey),
     /// An event that the state machine refuses: a bug.
     #[error("refused an event that is impossible here; this is a bug in refloat")]
-    Illegal(#[from] Illegal),
+    Illegal(#[from] IllegalEvent),
     /// A run's history fails verification.
     #[error("the history of run {run} is corrupt; it can be read but not resumed")]
     Damaged {
@@ -138,7 +138,7 @@ pub enum Damage {
     Unreadable { seq: u64, reason: String },
     /// The history is not one that a run can have.
     #[error("event {seq} cannot have happened: {illegal}")]
-    Impossible { seq: u64, illegal: Illegal },
+    Impossible { seq: u64, illegal: IllegalEvent },
     /// Bytes beside the journal are missing or changed.
     #[error("the output named by event {seq} ({file}) is missing or changed")]
     Blob { seq: u64, file: String },

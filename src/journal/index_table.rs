@@ -10,7 +10,7 @@ use super::listed::{Filter, Indexed, Listed};
 use super::pack_table::all_runs;
 use super::queries::{self, BEHIND, has_table, number};
 use refloat_base::ids::RunId;
-use refloat_event::Mode;
+use refloat_event::RunMode;
 
 const TABLES: &str = "
     CREATE TABLE runs (
@@ -114,7 +114,7 @@ fn stale(connection: &Connection, filter: &Filter) -> rusqlite::Result<Vec<RunId
     let field =
         |name: &str, value: Option<&str>| value.map(|value| format!("\"{name}\":\"{value}\"")).unwrap_or_default();
     let runbook = field("runbook", filter.runbook.as_deref());
-    let mode = field("mode", filter.mode.map(Mode::word));
+    let mode = field("mode", filter.mode.map(RunMode::word));
     let mut select = connection.prepare(
         "SELECT run FROM stale_runs WHERE run < ?1 AND (?2 || ?3 = '' OR NOT EXISTS (
             SELECT 1 FROM events WHERE run = stale_runs.run AND seq = 1 AND NOT (instr(json, ?2) AND instr(json, ?3))

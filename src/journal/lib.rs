@@ -97,7 +97,7 @@ use refloat_base::clock::{Clock, SystemClock};
 use refloat_base::digest::Digest;
 use refloat_base::ids::RunId;
 use refloat_base::secret::Redactor;
-use refloat_event::{BlobRef, Event, EventKind, Note, Opened, Resumed, RunState};
+use refloat_event::{BlobRef, Event, EventKind, NoteCode, RunHeader, RunState, RunTakeover};
 
 /// A journal. Cheap to clone.
 #[derive(Clone)]
@@ -170,7 +170,7 @@ impl Journal {
     }
 
     /// Begins a run: stores the plan, then writes the first event. `opened.stored` is filled in here.
-    pub async fn begin(&self, mut opened: Opened, plan: &[u8]) -> Result<RunLog, JournalError> {
+    pub async fn begin(&self, mut opened: RunHeader, plan: &[u8]) -> Result<RunLog, JournalError> {
         let run = opened.run.clone();
         let lock = self.lock(&run).await?;
         if !self.store.rows(&run, 1).await?.is_empty() {
@@ -191,17 +191,22 @@ impl Journal {
 
     /// Takes a run over: its lock, its verified history, and the right to go on. Refused while another process executes
     /// it, and when its history is damaged.
-    pub async fn resume(&self, run: &RunId, resumed: Resumed) -> Result<RunLog, JournalError> {
+    pub async fn resume(&self, run: &RunId, resumed: RunTakeover) -> Result<RunLog, JournalError> {
         self.take_over(run, None, resumed).await
     }
 
     /// [`Journal::resume`] for a caller that acts on a state it read earlier. Refused if another process has resumed the run
     /// since.
-    pub async fn resume_from(&self, read: &RunState, resumed: Resumed) -> Result<RunLog, JournalError> {
+    pub async fn resume_from(&self, read: &RunState, resumed: RunTakeover) -> Result<RunLog, JournalError> {
         self.take_over(&read.header().run, Some(read), resumed).await
     }
 
-    async fn take_over(&self, run: &RunId, read: Option<&RunState>, resumed: Resumed) -> Result<RunLog, JournalError> {
+    async fn take_over(
+        &self,
+        run: &RunId,
+        read: Option<&RunState>,
+        resumed: RunTakeover,
+    ) -> Result<RunLog, JournalError> {
         let lock = self.own(run).await?;
         let (state, head) = sound(run, self.history(run).await?)?;
         if read.is_some_and(|read| read.sessions().len() != state.sessions().len()) {
@@ -216,11 +221,11 @@ impl Journal {
 
     /// Adds a person's note to a run that no process executes, ended or not.
     pub async fn note(&self, run: &RunId, by: &str, text: &str) -> Result<(), JournalError> {
-        self.note_as(run, Note::Plain, by, text).await
+        self.note_as(run, NoteCode::Plain, by, text).await
     }
 
     /// The same for a note that means something to programs.
-    pub async fn note_as(&self, run: &RunId, note: Note, by: &str, text: &str) -> Result<(), JournalError> {
+    pub async fn note_as(&self, run: &RunId, note: NoteCode, by: &str, text: &str) -> Result<(), JournalError> {
         let lock = self.own(run).await?;
         let (state, head) = sound(run, self.history(run).await?)?;
         let files = lock.open().await?;

@@ -11,7 +11,7 @@ use refloat_base::health::DiagnosedState;
 use refloat_base::ids::RunId;
 use refloat_base::reason::{ReasonCode, stored_code};
 use refloat_base::secret::Redacted;
-use refloat_event::{Mode, RunState, Symptom, Unchecked, UnitState, Verdict};
+use refloat_event::{RunMode, RunState, Symptom, UncheckedStep, UnitState, Verdict};
 
 /// A word that is none of [`Listed::STATES`].
 #[derive(Debug, thiserror::Error)]
@@ -30,7 +30,7 @@ pub struct Listed {
     /// The name of its runbook.
     pub runbook: String,
     /// Run or check.
-    pub mode: Mode,
+    pub mode: RunMode,
     /// Whether it is the run of a drill.
     pub drill: bool,
     /// Whether `--limit` or `--from` left something out.
@@ -129,7 +129,7 @@ pub struct CheckResult {
 
 impl CheckResult {
     fn of(state: &RunState) -> Option<Self> {
-        let (_, closed) = state.closed().filter(|_| state.header().mode == Mode::Check)?;
+        let (_, closed) = state.closed().filter(|_| state.header().mode == RunMode::Check)?;
         let failed = matches!(closed.verdict, Verdict::Failed | Verdict::Unreachable | Verdict::Bug);
         if state.ready().is_none() && !failed {
             return None;
@@ -153,7 +153,7 @@ impl CheckResult {
             more: obstacles.len().saturating_sub(1),
             symptom: state.symptom(),
             symptom_hosts: state.symptom_hosts(),
-            unchecked_steps: Unchecked::count(state.unchecked().0),
+            unchecked_steps: UncheckedStep::count(state.unchecked().0),
             diagnosis: state.diagnosis(),
         })
     }
@@ -338,7 +338,7 @@ pub struct Filter {
     pub areas: Option<Vec<String>>,
     pub runbook: Option<String>,
     /// Runs, those of drills included, or checks.
-    pub mode: Option<Mode>,
+    pub mode: Option<RunMode>,
     /// Only the runs of drills, or none of them.
     pub drill: Option<bool>,
     /// Any of these [`Listed::STATES`].
@@ -361,7 +361,7 @@ pub struct Filter {
 impl Filter {
     /// The runs on real hosts: no checks, and no drills.
     pub fn real_runs() -> Self {
-        Self { mode: Some(Mode::Run), drill: Some(false), ..Self::default() }
+        Self { mode: Some(RunMode::Run), drill: Some(false), ..Self::default() }
     }
 
     pub fn matches(&self, run: &Listed) -> bool {

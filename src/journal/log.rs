@@ -21,7 +21,7 @@ use refloat_base::permit::Permit;
 use refloat_base::secret::Redactor;
 use refloat_base::sync::Mutex;
 use refloat_event::{
-    Activity, BlobRef, Event, EventKind, Note, Outcome, Outputs, RunState, UnitStart, UnitState, Verdict,
+    BlobRef, Event, EventKind, NoteCode, Outcome, RunActivity, RunState, UnitOutputs, UnitStart, UnitState, Verdict,
 };
 
 /// The number of events that a follower may lag behind before it reads from the store instead.
@@ -53,7 +53,7 @@ struct Inner {
     concealed: AtomicUsize,
     front: Mutex<Front>,
     committed: broadcast::Sender<Arc<Event>>,
-    activity: watch::Sender<Activity>,
+    activity: watch::Sender<RunActivity>,
     held: Arc<dyn HeldRun>,
 }
 
@@ -104,7 +104,7 @@ impl RunLog {
     }
 
     /// Live progress besides the events. It has receivers only while a live display runs.
-    pub fn activity(&self) -> &watch::Sender<Activity> {
+    pub fn activity(&self) -> &watch::Sender<RunActivity> {
         &self.0.activity
     }
 
@@ -136,7 +136,7 @@ impl RunLog {
 
     /// Records a note about a step, or about the run.
     pub async fn note(&self, step: Option<&str>, text: impl Into<String>) -> Result<(), JournalError> {
-        self.write([Note::Plain.in_step(step, self.redactor().redact(text))]).await
+        self.write([NoteCode::Plain.in_step(step, self.redactor().redact(text))]).await
     }
 
     /// Writes down the intent to start these units, in one commit, and grants a permit for each, in the same order. The
@@ -178,10 +178,10 @@ impl RunLog {
         &self,
         key: UnitKey,
         outcome: Outcome,
-        outputs: impl Into<Outputs>,
+        outputs: impl Into<UnitOutputs>,
         millis: u64,
     ) -> Result<Event, JournalError> {
-        let Outputs { values: outputs, unknown, whole, untouched } = outputs.into();
+        let UnitOutputs { values: outputs, unknown, whole, untouched } = outputs.into();
         let ended = EventKind::UnitEnded { key, outcome, outputs, unknown, whole, untouched, millis };
         let mut events = self.record(vec![ended]).await?;
         Ok(events.remove(0))

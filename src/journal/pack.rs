@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use super::delta::{self, read_number, write_number};
 use refloat_base::digest::Digest;
 use refloat_base::ids::RunId;
-use refloat_event::Opened;
+use refloat_event::RunHeader;
 
 /// The uses of a base are counted up to this number.
 pub(super) const USES: usize = 16;
@@ -46,7 +46,7 @@ pub struct Pack {
 }
 
 /// The ID prefix of bases for runs of the same mode, runbook, inventory and params.
-pub(super) fn subject(opened: &Opened) -> String {
+pub(super) fn subject(opened: &RunHeader) -> String {
     format!(
         "{:.16}",
         Digest::of(serde_json::json!([opened.mode, opened.runbook, opened.origin]).to_string()).to_string()
@@ -54,13 +54,13 @@ pub(super) fn subject(opened: &Opened) -> String {
 }
 
 /// The same for those that also have the same plan.
-pub(super) fn family(opened: &Opened) -> String {
+pub(super) fn family(opened: &RunHeader) -> String {
     format!("{}{:.16}", subject(opened), opened.stored.digest.to_string())
 }
 
 impl Contents {
     /// The pack, and its base if that is a new one. None if the contents are too large, or would not come back.
-    pub(super) fn pack(&self, opened: &Opened, newest: Option<Base>) -> Option<(Pack, Option<Vec<u8>>)> {
+    pub(super) fn pack(&self, opened: &RunHeader, newest: Option<Base>) -> Option<(Pack, Option<Vec<u8>>)> {
         let text = Some(self.text()).filter(|text| text.len() <= delta::LONGEST)?;
         let against = |base: &[u8]| {
             let base = delta::decode(&[], base)?;

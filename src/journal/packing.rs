@@ -11,7 +11,7 @@ use super::pack::{self, Contents};
 use super::store::{Store, blocking};
 use super::transcript;
 use refloat_base::ids::RunId;
-use refloat_event::{BlobRef, Mode, RunState};
+use refloat_event::{BlobRef, RunMode, RunState};
 
 /// The files that a pack can hold. Only that of a check has the last.
 pub(super) const PACKED: [&str; 3] = [PLAN, transcript::NAME, OUTPUT];
@@ -27,7 +27,7 @@ impl Packing {
     /// searches and repairs. A run that cannot be packed stays as it is.
     pub async fn pack(&self, state: RunState, held: &dyn HeldRun) {
         let run = RunSummary::new(state, false);
-        let is_check = run.state.header().mode == Mode::Check;
+        let is_check = run.state.header().mode == RunMode::Check;
         if run.state.closed().is_some()
             && (is_check || !run.can_continue())
             && let Err(error) = self.move_to_pack(&run.state, is_check, held).await

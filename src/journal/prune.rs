@@ -18,7 +18,7 @@ use super::locks::{Lock, LockName};
 use super::store::blocking;
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
-use refloat_event::{Mode, RunState, Verdict};
+use refloat_event::{RunMode, RunState, Verdict};
 
 /// The number of runs listed at once.
 const PAGE: usize = 2_000;
@@ -104,7 +104,7 @@ impl Journal {
     /// open jobs. Nothing is changed.
     pub async fn plan_prune(&self, filters: &[Filter], busy: &[RunId]) -> Result<Pruning, JournalError> {
         let (shown, mut pruning) = (self.readiness_runs().await?, Pruning::default());
-        let runs = self.list(&Filter { mode: Some(Mode::Run), drill: Some(false), ..Filter::default() }).await?;
+        let runs = self.list(&Filter { mode: Some(RunMode::Run), drill: Some(false), ..Filter::default() }).await?;
         let settlements = self.settlements(&runs, |run| run.inventory.clone()).await?;
         for filter in filters {
             let mut page = Filter { limit: Some(PAGE), ..filter.clone() };
@@ -140,7 +140,7 @@ impl Journal {
 
     /// The checks that give each runbook its state and the time since when, and the last run of each drill.
     async fn readiness_runs(&self) -> Result<HashSet<String>, JournalError> {
-        let checks = self.list(&Filter { mode: Some(Mode::Check), last_answers: true, ..Filter::default() }).await?;
+        let checks = self.list(&Filter { mode: Some(RunMode::Check), last_answers: true, ..Filter::default() }).await?;
         let drills = self.drills().await?.into_iter().map(|result| ((result.drill, result.variant), result.run));
         let drills = drills.collect::<HashMap<_, _>>().into_values().flatten();
         // the results of earlier versions are read with the help of their runs

@@ -5,7 +5,7 @@ use super::error::JournalError;
 use super::history::{RunSummary, decode};
 use super::pack;
 use refloat_base::ids::RunId;
-use refloat_event::{Duty, Event, EventKind, Opened};
+use refloat_event::{Duty, Event, EventKind, RunHeader};
 
 const DUTY_OPENED: &str = "\"event\":\"duty_opened\"";
 
@@ -47,7 +47,7 @@ impl Journal {
     }
 
     /// Maps the header of each run with `keep`, newest first. Packed checks and unreadable runs are left out.
-    pub async fn openings<T>(&self, mut keep: impl FnMut(&Opened) -> Option<T>) -> Result<Vec<T>, JournalError> {
+    pub async fn openings<T>(&self, mut keep: impl FnMut(&RunHeader) -> Option<T>) -> Result<Vec<T>, JournalError> {
         const AT_ONCE: usize = 500;
         let (mut kept, mut before) = (Vec::new(), None);
         loop {
@@ -65,7 +65,7 @@ impl Journal {
     }
 
     /// The packed runs of the same mode, runbook, inventory and params as this one, newest first, at most `limit`.
-    pub async fn packed_like(&self, opened: &Opened, limit: usize) -> Result<Vec<RunId>, JournalError> {
+    pub async fn packed_like(&self, opened: &RunHeader, limit: usize) -> Result<Vec<RunId>, JournalError> {
         self.upkeep()?.alike(&pack::subject(opened), limit).await
     }
 

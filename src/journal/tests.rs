@@ -12,7 +12,7 @@ use refloat_base::clock::Timestamp;
 use refloat_base::ids::UnitKey;
 use refloat_base::reason::ReasonCode;
 use refloat_base::secret::{Redacted, RedactedJson};
-use refloat_event::{Closed, Mode, Outcome, Phase, Stream, Unit, UnitStart, Verdict};
+use refloat_event::{Outcome, OutputStream, RunEnd, RunMode, Unit, UnitPhase, UnitStart, Verdict};
 
 /// Each look at it is one second later.
 #[derive(Default)]
@@ -57,8 +57,8 @@ fn text(text: &str) -> Redacted {
     Redactor::default().redact(text)
 }
 
-fn opened(name: &str) -> Opened {
-    Opened {
+fn opened(name: &str) -> RunHeader {
+    RunHeader {
         run: run(name),
         runbook: "consul/quorum".into(),
         title: text("Bring it back"),
@@ -69,7 +69,7 @@ fn opened(name: &str) -> Opened {
         operator: "ada".into(),
         uids: Vec::new(),
         controller: "desk".into(),
-        mode: Mode::Run,
+        mode: RunMode::Run,
         version: "0.1.0".into(),
         wording: None,
         reason: None,
@@ -84,8 +84,8 @@ fn opened(name: &str) -> Opened {
     }
 }
 
-fn resumed() -> Resumed {
-    Resumed {
+fn resumed() -> RunTakeover {
+    RunTakeover {
         operator: "bob".into(),
         uids: Vec::new(),
         controller: "lap".into(),
@@ -104,7 +104,7 @@ fn unit(name: &str, step: &str, host: &str) -> UnitStart {
         item: None,
         about: Some(host.into()),
         on: Some(host.into()),
-        phase: Phase::Apply,
+        phase: UnitPhase::Apply,
         attempt: 1,
         entry: None,
     };
@@ -114,7 +114,7 @@ fn unit(name: &str, step: &str, host: &str) -> UnitStart {
 fn step(step: &str) -> EventKind {
     EventKind::StepOpened {
         step: step.into(),
-        phase: Phase::Apply,
+        phase: UnitPhase::Apply,
         title: text("Stop it"),
         why: None,
         action: "run".into(),
@@ -128,11 +128,11 @@ fn step(step: &str) -> EventKind {
 }
 
 fn note(words: &str) -> EventKind {
-    EventKind::Noted { step: None, by: None, text: text(words), note: Some(Note::Plain), markdown: Vec::new() }
+    EventKind::Noted { step: None, by: None, text: text(words), note: Some(NoteCode::Plain), markdown: Vec::new() }
 }
 
 fn closed() -> EventKind {
-    EventKind::RunClosed(Box::new(Closed {
+    EventKind::RunClosed(Box::new(RunEnd {
         verdict: Verdict::Recovered,
         reason: Redactor::default().reason(ReasonCode::Done, "done"),
         step: None,
@@ -319,7 +319,8 @@ async fn output_is_redacted_kept_and_checked() {
     log.start(vec![start.clone()]).await.expect("starts");
     let (blob, omitted) = log.blob(b"password=hunter2\n".to_vec()).await.expect("kept");
     let tail = log.redactor().redact("password=hunter2");
-    let output = EventKind::UnitOutput { key: start.key, stream: Stream::Stdout, blob: blob.clone(), omitted, tail };
+    let output =
+        EventKind::UnitOutput { key: start.key, stream: OutputStream::Stdout, blob: blob.clone(), omitted, tail };
     record(&log, output).await;
     let kept = journal.blob(&run("r1"), &blob).await.expect("readable").expect("there");
     assert_eq!(kept, b"password=[secret]\n");
@@ -525,7 +526,7 @@ async fn a_run_is_carried_to_another_machine_and_only_if_it_is_whole_and_the_sam
     let elsewhere = TempJournal::new();
     let other = elsewhere.open();
     other.import(file.clone()).await.expect("new");
-    let log = other.resume(&run("r1"), Resumed { verb: "duty".into(), ..resumed() }).await.expect("taken over");
+    let log = other.resume(&run("r1"), RunTakeover { verb: "duty".into(), ..resumed() }).await.expect("taken over");
     drop(log);
     assert!(matches!(other.import(back).await, Err(JournalError::Diverged { .. })));
     // any changed byte and any end before the end is found

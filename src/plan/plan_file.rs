@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::stored::VERSIONS;
 use super::{Plan, Stored};
 use refloat_base::digest::Digest;
-use refloat_event::Origin;
+use refloat_event::RunOrigin;
 use refloat_runbook::{Runbook, SecretFrom, ValueType};
 
 /// The version of the file format.
@@ -31,7 +31,7 @@ pub struct PlanFile {
     /// The plan's digest.
     pub plan: Digest,
     /// The plan's source files.
-    pub origin: Origin,
+    pub origin: RunOrigin,
     /// The supplied params, without secrets.
     pub params: BTreeMap<String, String>,
     /// The environment variables that the runbook reads, including unset ones, without secrets.
@@ -56,7 +56,7 @@ impl PlanFile {
     /// Omits secret params and variables.
     pub fn new(
         plan: &Plan,
-        origin: Origin,
+        origin: RunOrigin,
         given: &[(String, String)],
         env: &dyn Fn(&str) -> Option<String>,
         version: &str,

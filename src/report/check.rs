@@ -13,7 +13,7 @@ use super::evidence::Evidence;
 use super::run_view::{foreseen, run_view, status};
 use super::shown::{shown, shown_in, shown_lines};
 use super::style::{BOLD, DIM, Look, between, cut};
-use refloat_event::{Event, EventKind, Note, Phase, RunState, Unchecked};
+use refloat_event::{Event, EventKind, NoteCode, RunState, UncheckedStep, UnitPhase};
 use refloat_journal::Head;
 use refloat_view::{Answer, HostView, Mark, TextKind};
 
@@ -86,7 +86,8 @@ impl<W: Write + Send> Checks<W> {
             // hosts that are sent different texts are not grouped
             let sends = view.sends.clone().filter(|_| self.detail.explain).unwrap_or_default();
             // an author's message is always shown in full
-            let told = state.step(&unit.step, Phase::Apply).is_some_and(|step| matches!(&*step.action, "note" | "end"));
+            let told =
+                state.step(&unit.step, UnitPhase::Apply).is_some_and(|step| matches!(&*step.action, "note" | "end"));
             let text = if told { view.what.clone() } else { self.wanted(&view) };
             groups.entry([view.step.clone(), view.outcome.clone(), text, sends]).or_default().push(view);
         }
@@ -165,7 +166,7 @@ impl<W: Write + Send> Reporter for Checks<W> {
                 let text = escape_lines(&format!("{host}: {reason}{help}")).join("\n      ");
                 self.line(&format!("  {}", self.look.marked(Mark::Bad, &text)));
             }
-            EventKind::Noted { note: Some(Note::Unchecked { .. }), .. } => {}
+            EventKind::Noted { note: Some(NoteCode::Unchecked { .. }), .. } => {}
             EventKind::Noted { step: None, by: None, text, .. } => {
                 self.line(&format!("  {}", self.look.marked(Mark::Doubt, &escape(text.as_str()))));
             }
@@ -239,7 +240,7 @@ pub fn check_json(state: &RunState) -> serde_json::Value {
         "reasons": state.obstacles(),
         "symptom": state.symptom(),
         "symptom_hosts": state.symptom_hosts(),
-        "unchecked_steps": Unchecked::count(state.unchecked().0),
+        "unchecked_steps": UncheckedStep::count(state.unchecked().0),
         "unchecked": state.unchecked().0,
         "millis": closed.map(|_| millis(state)),
         "foreseen": foreseen.collect::<Vec<_>>(),

@@ -6,7 +6,9 @@ use refloat_base::clock::Timestamp;
 use refloat_base::exit::Exit;
 use refloat_base::ids::UnitKey;
 use refloat_base::secret::Redacted;
-use refloat_event::{Answer, Event, EventKind, Forecast, GuardVerdict, Note, Phase, RunState, Stream, Unit, Verdict};
+use refloat_event::{
+    Event, EventKind, Forecast, GateAnswer, GuardVerdict, NoteCode, OutputStream, RunState, Unit, UnitPhase, Verdict,
+};
 use refloat_view::{EventView, Mark};
 
 /// The view of an event, without its time.
@@ -53,10 +55,10 @@ pub(super) fn unit_step(unit: &Unit) -> String {
     format!("{}{item}{}{entry}", unit.step, phase_words(unit.phase))
 }
 
-pub(super) fn phase_words(phase: Phase) -> &'static str {
+pub(super) fn phase_words(phase: UnitPhase) -> &'static str {
     match phase {
-        Phase::Apply => "",
-        Phase::Undo => " (undo)",
+        UnitPhase::Apply => "",
+        UnitPhase::Undo => " (undo)",
     }
 }
 
@@ -117,8 +119,8 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
         EventKind::LogNoted { step, host, .. } => Words::new(Mark::Fact, step, host, "saves its position in the log"),
         EventKind::UnitOutput { key, stream, blob, omitted, .. } => {
             let stream = match stream {
-                Stream::Stdout => "stdout",
-                Stream::Stderr => "stderr",
+                OutputStream::Stdout => "stdout",
+                OutputStream::Stderr => "stderr",
             };
             let cut = if *omitted == 0 { String::new() } else { format!(", {omitted} bytes left out") };
             of_unit(Mark::Fact, key, state, format!("{stream}: {} bytes{cut}", blob.len))
@@ -164,18 +166,18 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
         EventKind::Answered { step, by, answer, text } => {
             let (mark, said) = match answer {
                 // only later steps know whether a value is the right one
-                Answer::Accepted if state.header().planned(step).is_some_and(|step| step.action == "ask") => {
+                GateAnswer::Accepted if state.header().planned(step).is_some_and(|step| step.action == "ask") => {
                     (Mark::Good, "answered")
                 }
-                Answer::Accepted
+                GateAnswer::Accepted
                     if text.as_str() == "skip"
                         && state.header().planned(step).is_some_and(|step| step.action == "manual") =>
                 {
                     (Mark::Skip, "answered")
                 }
-                Answer::Accepted => (Mark::Good, "accepted"),
-                Answer::Refused => (Mark::Bad, "refused"),
-                Answer::Expired => (Mark::Bad, "no answer in time"),
+                GateAnswer::Accepted => (Mark::Good, "accepted"),
+                GateAnswer::Refused => (Mark::Bad, "refused"),
+                GateAnswer::Expired => (Mark::Bad, "no answer in time"),
             };
             Words::new(mark, step, "", format!("{said} by {by}")).with(text)
         }
@@ -200,7 +202,7 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
         EventKind::NoReturn { step, host, seen } => {
             Words::new(Mark::Doubt, step, host, "past the point of no return: nothing is undone").with(seen)
         }
-        EventKind::Noted { step, text, note: Some(Note::Shown(shown)), .. } => {
+        EventKind::Noted { step, text, note: Some(NoteCode::Shown(shown)), .. } => {
             Words(block(&shown_view(step.as_deref().unwrap_or(""), shown, text), Timestamp::default()))
         }
         EventKind::Noted { step, by, text, markdown, .. } => {

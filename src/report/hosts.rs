@@ -9,14 +9,14 @@ use indexmap::IndexMap;
 
 use super::events::unit_step;
 use super::style::time_of_day;
-use refloat_event::{Duty, Left, Outcome, Phase, RunState, Stage, StepOutcome, StepState, UnitState};
+use refloat_event::{Duty, LeftHost, Outcome, RunState, StepOutcome, StepStage, StepState, UnitPhase, UnitState};
 use refloat_view::{HostState, HostView};
 
 /// The host name for work without a host.
 pub(super) const CONTROLLER: &str = "controller";
 
 /// Identifies a unit across its attempts.
-type UnitSlot<'a> = (&'a str, Phase, Option<u32>, Option<u32>, Option<&'a str>, Option<&'a str>);
+type UnitSlot<'a> = (&'a str, UnitPhase, Option<u32>, Option<u32>, Option<&'a str>, Option<&'a str>);
 
 /// The rows of a run, by state and then in the order in which the steps began. Steps that never began follow the plan.
 pub(super) fn hosts(state: &RunState) -> Vec<HostView> {
@@ -59,7 +59,7 @@ pub(super) fn without_units(state: &RunState) -> Vec<HostView> {
         of_step(step, state, &index, &mut rows);
     }
     for planned in state.header().outline.iter().filter(|planned| !groups.contains(planned.step.as_str())) {
-        let opened = state.step(&planned.step, Phase::Apply);
+        let opened = state.step(&planned.step, UnitPhase::Apply);
         let never = |host: &str| row(&planned.step, host, HostState::NotStarted, planned.title.as_str());
         if planned.hosts.is_empty() && opened.is_none() {
             rows.push(never(CONTROLLER));
@@ -75,9 +75,9 @@ pub(super) fn without_units(state: &RunState) -> Vec<HostView> {
 
 /// Lookup tables by step and host.
 struct Index<'a> {
-    foreseen: HashSet<(&'a str, Phase, &'a str)>,
+    foreseen: HashSet<(&'a str, UnitPhase, &'a str)>,
     duties: HashSet<(&'a str, &'a str)>,
-    left: HashMap<(&'a str, &'a str), &'a Left>,
+    left: HashMap<(&'a str, &'a str), &'a LeftHost>,
 }
 
 impl<'a> Index<'a> {
@@ -146,7 +146,7 @@ pub(super) fn of_unit(unit: &UnitState) -> HostView {
         what = format!("{what}{}{reason}", if what.contains('\n') { "\n" } else { ": " });
     }
     let state = match &end.outcome {
-        outcome if of.phase == Phase::Undo && outcome.is_good() => HostState::Undone,
+        outcome if of.phase == UnitPhase::Undo && outcome.is_good() => HostState::Undone,
         Outcome::Ok | Outcome::Changed => HostState::Done,
         Outcome::Skipped { .. } => HostState::Skipped,
         Outcome::Failed { .. } | Outcome::TimedOut { .. } | Outcome::Unreachable { .. } | Outcome::Cancelled { .. } => {
@@ -173,22 +173,22 @@ fn of_step(step: &StepState, state: &RunState, index: &Index<'_>, rows: &mut Vec
     let units = step.units.iter().filter_map(|key| state.unit(key)).map(|unit| &unit.start.unit);
     let seen: HashSet<(&str, Option<u32>)> = units.map(|unit| (unit.host(), unit.item)).collect();
     let ran_on: HashSet<&str> = seen.iter().map(|(host, _)| *host).collect();
-    let undo = if step.phase == Phase::Undo { " (undo)" } else { "" };
+    let undo = if step.phase == UnitPhase::Undo { " (undo)" } else { "" };
     let controller = [CONTROLLER.to_owned()];
     let hosts = if step.hosts.is_empty() && seen.is_empty() { &controller[..] } else { &step.hosts[..] };
     let items: Vec<Option<u32>> = step.items.map_or_else(|| vec![None], |items| (0..items).map(Some).collect());
     let foreseen = |host: &str| index.foreseen.contains(&(&*step.step, step.phase, host));
     for host in hosts.iter().filter(|host| !foreseen(host) && !index.is_owed(&step.step, host)) {
-        let left = index.left.get(&(&*step.step, host.as_str())).filter(|_| step.phase == Phase::Apply);
+        let left = index.left.get(&(&*step.step, host.as_str())).filter(|_| step.phase == UnitPhase::Apply);
         let (became, outcome, reason) = match (left, &step.stage) {
             (Some(left), _) => (HostState::Failed, "failed", Some(&left.reason.text)),
-            (None, Stage::Open | Stage::Interrupted) => (HostState::NotStarted, "", None),
+            (None, StepStage::Open | StepStage::Interrupted) => (HostState::NotStarted, "", None),
             // the step went on or stopped without this host
-            (None, Stage::Closed { outcome, .. }) if !seen.is_empty() => {
+            (None, StepStage::Closed { outcome, .. }) if !seen.is_empty() => {
                 (if outcome.is_good() { HostState::Skipped } else { HostState::NotStarted }, "", None)
             }
             // a guard or a gate has no units: the outcome is the step's
-            (None, Stage::Closed { outcome, .. }) => {
+            (None, StepStage::Closed { outcome, .. }) => {
                 let became = match outcome {
                     StepOutcome::Skipped { .. } => HostState::Skipped,
                     outcome if outcome.is_good() => HostState::Done,

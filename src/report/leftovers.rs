@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use super::events::{event_views, lines};
-use refloat_event::{Closed, Duty, Event, EventKind, Phase, RunState, Verdict};
+use refloat_event::{Duty, Event, EventKind, RunEnd, RunState, UnitPhase, Verdict};
 use refloat_view::{EventView, Mark};
 
 /// The views of the wanted events, each with the leftovers at its time. `state` is the fold over all events.
@@ -33,8 +33,8 @@ pub(super) fn with_leftovers(view: EventView, event: &Event, state: &RunState) -
             if state.open_duties().next().is_some() || !state.left().is_empty() { Mark::Doubt } else { view.mark };
         return EventView { mark, more: lines(&end_reason(closed, state)).collect(), ..view };
     }
-    let EventKind::StepClosed { step, phase: Phase::Apply, .. } = &event.kind else { return view };
-    let opening = state.step(step, Phase::Apply).and_then(|step| step.openings.get(step.current));
+    let EventKind::StepClosed { step, phase: UnitPhase::Apply, .. } = &event.kind else { return view };
+    let opening = state.step(step, UnitPhase::Apply).and_then(|step| step.openings.get(step.current));
     let Some(opening) = opening.filter(|_| view.mark == Mark::Good) else { return view };
     let inside = format!("{step}/");
     let left = state.left().iter().filter(|left| left.step == *step || left.step.starts_with(&inside));
@@ -50,7 +50,7 @@ pub(super) fn with_leftovers(view: EventView, event: &Event, state: &RunState) -
 }
 
 /// Why a run ended. The stored reason, which programs read, counts a duty that was only closed as done.
-pub(super) fn end_reason(closed: &Closed, state: &RunState) -> String {
+pub(super) fn end_reason(closed: &RunEnd, state: &RunState) -> String {
     let dropped = state.duties().iter().filter(|duty| duty.end.as_ref().is_some_and(|end| !end.done));
     let dropped: Vec<String> = dropped.map(Duty::name).collect();
     if closed.verdict != Verdict::Recovered || dropped.is_empty() {

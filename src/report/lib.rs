@@ -59,7 +59,7 @@ use std::io::IsTerminal as _;
 
 use tokio::sync::watch;
 
-use refloat_event::Activity;
+use refloat_event::RunActivity;
 
 pub use alert::{alert_text, coverage_text};
 pub use check::{Checks, Detail, Silent, check_json};
@@ -97,7 +97,7 @@ pub fn for_stdout(
     json: bool,
     supports_cursor: bool,
     verbosity: Verbosity,
-    activity: &watch::Sender<Activity>,
+    activity: &watch::Sender<RunActivity>,
 ) -> Box<dyn Reporter> {
     let out = std::io::stdout();
     if json {

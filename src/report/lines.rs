@@ -16,7 +16,7 @@ use super::step_lines::StepLines;
 use super::style::Look;
 use super::summary::Summary;
 use refloat_base::clock::Timestamp;
-use refloat_event::{Activity, Event, EventKind, Note, RunState};
+use refloat_event::{Event, EventKind, NoteCode, RunActivity, RunState};
 use refloat_journal::Head;
 use refloat_view::EventView;
 
@@ -25,7 +25,7 @@ pub struct Plain<W> {
     out: W,
     /// None: every event has its line.
     steps: Option<StepLines>,
-    progress: Option<(ProgressLines, watch::Receiver<Activity>)>,
+    progress: Option<(ProgressLines, watch::Receiver<RunActivity>)>,
     blocks: Blocks,
     summary: Summary,
     terminal: Option<Look>,
@@ -43,7 +43,7 @@ impl<W: Write + Send> Plain<W> {
     }
 
     /// Also reports the progress of long-running work.
-    pub fn with_progress(self, activity: watch::Receiver<Activity>) -> Self {
+    pub fn with_progress(self, activity: watch::Receiver<RunActivity>) -> Self {
         Self { progress: Some((ProgressLines::default(), activity)), ..self }
     }
 
@@ -85,7 +85,8 @@ impl<W: Write + Send> Reporter for Plain<W> {
             Some(steps) => steps.event(event, state),
             None => event_views(event, state).map(|view| with_leftovers(view, event, state)).collect(),
         };
-        let is_prose = matches!(event.kind, EventKind::Asked { .. } | EventKind::Noted { note: Some(Note::Plain), .. });
+        let is_prose =
+            matches!(event.kind, EventKind::Asked { .. } | EventKind::Noted { note: Some(NoteCode::Plain), .. });
         self.write(views, (is_prose && self.steps.is_some()) || event.kind.shown().is_some());
     }
 

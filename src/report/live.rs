@@ -22,7 +22,7 @@ use super::routine::Verbosity;
 use super::style::Look;
 use super::summary::Summary;
 use refloat_base::clock::Timestamp;
-use refloat_event::{Activity, Event, EventKind, RunState};
+use refloat_event::{Event, EventKind, RunActivity, RunState};
 use refloat_journal::Head;
 
 use history::History;
@@ -36,7 +36,7 @@ const WRAP: &str = "\x1b[?7h";
 pub struct Live<W: Write> {
     out: W,
     look: Box<dyn Fn() -> Look + Send>,
-    activity: watch::Receiver<Activity>,
+    activity: watch::Receiver<RunActivity>,
     history: History,
     summary: Summary,
     /// The lines of the panel on the screen.
@@ -51,7 +51,7 @@ impl<W: Write> Live<W> {
         out: W,
         look: impl Fn() -> Look + Send + 'static,
         verbosity: Verbosity,
-        activity: watch::Receiver<Activity>,
+        activity: watch::Receiver<RunActivity>,
     ) -> Self {
         let (history, summary) = (History::new(verbosity), Summary::default());
         Self { out, look: Box::new(look), activity, history, summary, panel: Vec::new(), asking: false }

@@ -12,7 +12,7 @@ use super::run_view::{shown, status};
 use super::steps::urgency;
 use refloat_base::ids::RunId;
 use refloat_base::secret::Redactor;
-use refloat_event::{Event, Output, RunState, Stream};
+use refloat_event::{Event, OutputStream, RunState, UnitOutput};
 use refloat_journal::{Damage, Head, History, Journal, JournalError, RunStatus};
 use refloat_view::{InventoryHost, Named, OutputView, RunView};
 
@@ -88,8 +88,13 @@ impl Recorded {
     }
 }
 
-async fn read_output(journal: &Journal, run: &RunId, output: &Output, fits: bool) -> Result<OutputView, JournalError> {
-    let Output { blob, omitted, .. } = output;
+async fn read_output(
+    journal: &Journal,
+    run: &RunId,
+    output: &UnitOutput,
+    fits: bool,
+) -> Result<OutputView, JournalError> {
+    let UnitOutput { blob, omitted, .. } = output;
     let (tail, bytes) = (output.tail.to_string(), blob.len + omitted);
     if blob.file != "output" {
         return Ok(OutputView { stream: "download", bytes, text: tail, note: None });
@@ -105,8 +110,8 @@ async fn read_output(journal: &Journal, run: &RunId, output: &Output, fits: bool
         (tail, Some("only the end: the stored output is missing or corrupt"))
     };
     let stream = match output.stream {
-        Stream::Stdout => "stdout",
-        Stream::Stderr => "stderr",
+        OutputStream::Stdout => "stdout",
+        OutputStream::Stderr => "stderr",
     };
     Ok(OutputView { stream, bytes, text: without_colours(&text), note })
 }

@@ -6,7 +6,7 @@ use super::run::{Report, event_words};
 use super::shown::{shown_lines, shown_view};
 use refloat_base::ids::RunId;
 use refloat_base::words::bytes;
-use refloat_event::{BlobRef, Event, EventKind, Phase, StepState, Stream};
+use refloat_event::{BlobRef, Event, EventKind, OutputStream, StepState, UnitPhase};
 use refloat_journal::{ARTIFACT, Journal, JournalError};
 use refloat_view::{DownloadView, LiveOutput};
 
@@ -85,7 +85,7 @@ impl Report<'_> {
             // a download is not masked
             EventKind::UnitOutput { key, stream, blob, omitted, tail } if !blob.file.starts_with(ARTIFACT) => {
                 let unit = &self.state.unit(key)?.start.unit;
-                let name = if *stream == Stream::Stdout { "stdout" } else { "stderr" };
+                let name = if *stream == OutputStream::Stdout { "stdout" } else { "stderr" };
                 let gap =
                     if *omitted == 0 { String::new() } else { format!(", without {} of its middle", bytes(*omitted)) };
                 (unit_step(unit), unit.host(), format!("{name}{gap}"), Some(blob), tail)
@@ -93,7 +93,7 @@ impl Report<'_> {
             kind => {
                 let (step, shown, text) = kind.shown()?;
                 // the text that a command shows is already in its output
-                let gathers = self.state.step(step, Phase::Apply).is_some_and(StepState::gathers);
+                let gathers = self.state.step(step, UnitPhase::Apply).is_some_and(StepState::gathers);
                 (shown.diff || gathers).then_some((
                     step.to_owned(),
                     &*shown.host,

@@ -9,7 +9,7 @@ use super::escape::inert;
 use refloat_base::clock::Timestamp;
 use refloat_base::health::{DiagnosedState, Health};
 use refloat_base::unmet::lasting;
-use refloat_event::{RunState, Symptom, Unchecked};
+use refloat_event::{RunState, Symptom, UncheckedStep};
 use refloat_journal::{Listed, Settlements};
 use refloat_view::{Readiness, ReadinessRow, diagnoses};
 
@@ -150,7 +150,7 @@ impl Gauges {
             }
         }
         if let Ok(state) = book.state {
-            self.findings([runbook, inventory], &state.symptom_hosts(), Unchecked::count(state.unchecked().0));
+            self.findings([runbook, inventory], &state.symptom_hosts(), UncheckedStep::count(state.unchecked().0));
         }
         if let Some(ended) = book.ended() {
             self.set(CHECKED, &[runbook, inventory], &seconds(ended.0.unsigned_abs()));

@@ -7,7 +7,7 @@ use indexmap::{IndexMap, IndexSet};
 use super::fold::LIST;
 use super::leftovers::past_views;
 use refloat_base::hooks::is_pause;
-use refloat_event::{Event, EventKind, GuardVerdict, Mode, RunState, StepOutcome};
+use refloat_event::{Event, EventKind, GuardVerdict, RunMode, RunState, StepOutcome};
 use refloat_view::{EventView, Mark, host_list};
 
 #[derive(PartialEq)]
@@ -17,7 +17,7 @@ enum Weight {
     Person,
 }
 
-fn weight(kind: &EventKind, mode: Mode) -> Weight {
+fn weight(kind: &EventKind, mode: RunMode) -> Weight {
     let routine_if = |routine| if routine { Weight::Routine } else { Weight::Milestone };
     match kind {
         // it has a section of its own
@@ -44,7 +44,7 @@ fn weight(kind: &EventKind, mode: Mode) -> Weight {
         | EventKind::RunClosed(_) => Weight::Milestone,
         EventKind::UnitEnded { outcome, .. } => routine_if(outcome.is_good()),
         // in a dry run, guards fail that wait for a change
-        EventKind::GuardJudged { verdict, .. } => routine_if(*verdict == GuardVerdict::Holds || mode == Mode::Check),
+        EventKind::GuardJudged { verdict, .. } => routine_if(*verdict == GuardVerdict::Holds || mode == RunMode::Check),
         EventKind::StepClosed { outcome, .. } => {
             routine_if(matches!(outcome, StepOutcome::Ok | StepOutcome::Skipped { .. }))
         }

@@ -8,20 +8,23 @@ use super::escape::without_colours;
 use super::style::outcome_words;
 use refloat_base::clock::Timestamp;
 use refloat_base::secret::Redacted;
-use refloat_event::{Activity, HostStatus, Phase, PlannedStep, RunState, Stage, StepOutcome, StepState, UnitState};
+use refloat_event::{
+    HostStatus, PlannedStep, RunActivity, RunState, StepOutcome, StepStage, StepState, UnitPhase, UnitState,
+};
 use refloat_view::{HostGroup, HostLine, Mark, Progress, RunningStep, is_group};
 
 /// The progress of a run at `now`.
-pub fn progress(state: &RunState, activity: &Activity, now: Timestamp) -> Progress {
+pub fn progress(state: &RunState, activity: &RunActivity, now: Timestamp) -> Progress {
     let planned: Vec<&PlannedStep> = state.header().outline.iter().filter(|step| !is_group(&step.action)).collect();
-    let started = |step: &PlannedStep| state.step(&step.step, Phase::Apply);
+    let started = |step: &PlannedStep| state.step(&step.step, UnitPhase::Apply);
     let open: Vec<&StepState> = state.steps().filter(|step| step.stage.is_open() && !is_group(&step.action)).collect();
     let latest = || planned.iter().filter_map(|step| started(step)).max_by_key(|step| step.opened);
     let current = open.last().copied().or_else(latest);
     let step = current.and_then(|current| planned.iter().position(|step| step.step == current.step));
     let step = step.map_or(0, |index| index + 1);
-    let is_done =
-        |step: &&StepState| matches!(step.stage, Stage::Closed { outcome: StepOutcome::Ok | StepOutcome::Changed, .. });
+    let is_done = |step: &&StepState| {
+        matches!(step.stage, StepStage::Closed { outcome: StepOutcome::Ok | StepOutcome::Changed, .. })
+    };
     let done = planned[..step].iter().filter_map(|step| started(step)).filter(is_done);
     let resumed = state.sessions().last().map(|(at, _)| *at);
     let goes_on = !activity.cancelling && current.is_none_or(leads_on) && !state.was_undone();
@@ -56,10 +59,10 @@ pub fn progress(state: &RunState, activity: &Activity, now: Timestamp) -> Progre
 /// Whether the next step of the plan is expected after this one.
 fn leads_on(step: &StepState) -> bool {
     match &step.stage {
-        _ if step.phase == Phase::Undo => false,
-        Stage::Open => true,
-        Stage::Interrupted => false,
-        Stage::Closed { outcome, .. } => outcome.is_good(),
+        _ if step.phase == UnitPhase::Undo => false,
+        StepStage::Open => true,
+        StepStage::Interrupted => false,
+        StepStage::Closed { outcome, .. } => outcome.is_good(),
     }
 }
 
@@ -78,7 +81,7 @@ fn millis(from: Timestamp, to: Timestamp) -> u64 {
 /// A host's mark, state and line of detail.
 type Doing<'a> = (Mark, String, Option<&'a str>);
 
-fn connections(state: &RunState, activity: &Activity) -> Vec<HostGroup> {
+fn connections(state: &RunState, activity: &RunActivity) -> Vec<HostGroup> {
     if activity.connecting.is_empty() {
         return Vec::new();
     }
@@ -90,12 +93,12 @@ fn connections(state: &RunState, activity: &Activity) -> Vec<HostGroup> {
     grouped(answered.chain(awaited).collect())
 }
 
-fn running(step: &StepState, state: &RunState, activity: &Activity, now: Timestamp) -> RunningStep {
+fn running(step: &StepState, state: &RunState, activity: &RunActivity, now: Timestamp) -> RunningStep {
     let opening = step.openings.get(step.current);
     let units: Vec<&UnitState> =
         opening.iter().flat_map(|opening| &opening.units).filter_map(|key| state.unit(key)).collect();
     let word = match step.action.as_str() {
-        _ if step.phase == Phase::Undo => "undoing",
+        _ if step.phase == UnitPhase::Undo => "undoing",
         "wait" | "watch" | "pause" | "confirm" | "ask" | "manual" => "waiting",
         _ if units.iter().any(|unit| unit.end.is_none()) => "running",
         _ => "checking",
@@ -121,7 +124,7 @@ fn running(step: &StepState, state: &RunState, activity: &Activity, now: Timesta
     RunningStep { step: step.step.clone(), title, state: word, millis, hosts: grouped(hosts) }
 }
 
-fn doing<'a>(unit: &'a UnitState, activity: &'a Activity) -> Doing<'a> {
+fn doing<'a>(unit: &'a UnitState, activity: &'a RunActivity) -> Doing<'a> {
     let Some(end) = &unit.end else {
         let line = activity.progress.get(&unit.start.key).or_else(|| activity.last_lines.get(&unit.start.key));
         return (Mark::Start, "running".to_owned(), line.map(Redacted::as_str));

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::events::unit_step;
 use refloat_base::clock::Timestamp;
-use refloat_event::{Activity, RunState};
+use refloat_event::{RunActivity, RunState};
 use refloat_view::{EventView, Mark};
 
 /// The pause before the next lines is a quarter of the time that the work has taken, within these limits.
@@ -19,7 +19,7 @@ pub(super) struct ProgressLines {
 
 impl ProgressLines {
     /// A line for each unit at long work, if it is time for them; none: there is no such work.
-    pub(super) fn tick(&mut self, now: Timestamp, state: &RunState, activity: &Activity) -> Option<Vec<EventView>> {
+    pub(super) fn tick(&mut self, now: Timestamp, state: &RunState, activity: &RunActivity) -> Option<Vec<EventView>> {
         if activity.progress.is_empty() {
             self.seen = None;
             return None;

@@ -10,7 +10,7 @@ use serde_json::json;
 
 use refloat_base::digest::Digest;
 use refloat_base::reason::ReasonCode;
-use refloat_event::{Mode, Symptom};
+use refloat_event::{RunMode, Symptom};
 use refloat_journal::{DrillResult, Filter, Journal, JournalError, Listed};
 use refloat_view::{LastDrill, Readiness, ReadinessRow, ReadinessView};
 
@@ -50,7 +50,7 @@ struct Skipped {
 
 /// The last state of each runbook on each inventory, by inventory and name. Checks with `--limit` do not count.
 pub async fn load(journal: &Journal, now: Timestamp, max_age: Duration) -> Result<ReadinessView, JournalError> {
-    let checks = journal.list(&Filter { mode: Some(Mode::Check), last_answers: true, ..Filter::default() }).await?;
+    let checks = journal.list(&Filter { mode: Some(RunMode::Check), last_answers: true, ..Filter::default() }).await?;
     let mut rows = merge(&checks, documents::<Skipped>(journal, SKIPPED).await?.into_values());
     let forgotten = forgotten(journal).await?;
     rows.retain(|row| forgotten.get(&row.runbook).is_none_or(|at| row.checked > *at));

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashSet};
 use super::columns::columns;
 use super::escape::escape;
 use super::style::{BOLD, DIM, Look, took};
-use refloat_event::{Mode, Verdict};
+use refloat_event::{RunMode, Verdict};
 use refloat_journal::{Filter, Journal, JournalError, Listed};
 use refloat_view::{Durations, RecoveryMonth, RecoveryTimes};
 
@@ -16,7 +16,8 @@ pub async fn load(
     filter: &Filter,
     counts: impl Fn(&Listed) -> bool,
 ) -> Result<Vec<RecoveryTimes>, JournalError> {
-    let runs = journal.list(&Filter { mode: filter.mode.or(Some(Mode::Run)), limit: None, ..filter.clone() }).await?;
+    let runs =
+        journal.list(&Filter { mode: filter.mode.or(Some(RunMode::Run)), limit: None, ..filter.clone() }).await?;
     let failed = journal.drills().await?.into_iter().filter(|drill| !drill.as_expected);
     let failed: HashSet<String> = failed.filter_map(|drill| drill.run).collect();
     let mut all: BTreeMap<String, BTreeMap<String, [Vec<u64>; 2]>> = BTreeMap::new();

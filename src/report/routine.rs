@@ -1,7 +1,7 @@
 //! Classifies routine events, and folds steps into their stage, and those of a part into its `use` step.
 
 use refloat_base::hooks::is_pause;
-use refloat_event::{EventKind, GuardVerdict, Note, Outcome, Phase, RunState, SkipReason, StepOutcome};
+use refloat_event::{EventKind, GuardVerdict, NoteCode, Outcome, RunState, SkipReason, StepOutcome, UnitPhase};
 
 /// The level of detail while a run executes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,9 +22,9 @@ pub(super) fn is_routine(kind: &EventKind) -> bool {
         | EventKind::LogNoted { .. }
         | EventKind::TargetPicked { .. }
         // the end of the run says it
-        | EventKind::Noted { note: Some(Note::Lingers { .. }), .. } => true,
+        | EventKind::Noted { note: Some(NoteCode::Lingers { .. }), .. } => true,
         EventKind::DutyOpened { step, .. } | EventKind::DutyClosed { step, done: true, .. } if is_pause(step) => true,
-        EventKind::Noted { note: Some(Note::Shown(shown)), .. } => shown.diff,
+        EventKind::Noted { note: Some(NoteCode::Shown(shown)), .. } => shown.diff,
         EventKind::UnitOutput { omitted, .. } => *omitted == 0,
         EventKind::UnitEnded { outcome, .. } => outcome.is_good(),
         EventKind::GuardJudged { verdict, .. } => *verdict == GuardVerdict::Holds,
@@ -59,8 +59,8 @@ pub(super) fn is_attempt(kind: &EventKind, state: &RunState) -> bool {
 }
 
 /// The stage under which a step is shown. An undo has none.
-pub(super) fn stage<'a>(step: &str, phase: Phase, state: &'a RunState) -> Option<&'a str> {
-    state.header().stage_of(step).filter(|_| phase == Phase::Apply)
+pub(super) fn stage<'a>(step: &str, phase: UnitPhase, state: &'a RunState) -> Option<&'a str> {
+    state.header().stage_of(step).filter(|_| phase == UnitPhase::Apply)
 }
 
 /// Whether an event of a step in a stage is for the report only: the end of its step says the same, or it is the engine's
@@ -69,7 +69,7 @@ pub(super) fn is_inner(kind: &EventKind, state: &RunState) -> bool {
     let step = match kind {
         EventKind::GuardJudged { step, .. }
         | EventKind::StepClosed { step, outcome: StepOutcome::Skipped { code: SkipReason::Unreachable, .. }, .. }
-        | EventKind::Noted { step: Some(step), note: Some(Note::RoundEnded { .. }), .. } => step,
+        | EventKind::Noted { step: Some(step), note: Some(NoteCode::RoundEnded { .. }), .. } => step,
         // the summary follows
         EventKind::RunClosed(closed) => return closed.verdict.is_good() && state.header().has_stages(),
         _ => return false,
@@ -78,8 +78,8 @@ pub(super) fn is_inner(kind: &EventKind, state: &RunState) -> bool {
 }
 
 /// The step under which this one is shown: the outermost open `use` around it, or else itself. An undo is never folded.
-pub(super) fn shown_as<'a>(step: &'a str, phase: Phase, state: &RunState) -> &'a str {
+pub(super) fn shown_as<'a>(step: &'a str, phase: UnitPhase, state: &RunState) -> &'a str {
     let uses = |path: &&str| state.step(path, phase).is_some_and(|step| step.action == "use" && step.stage.is_open());
     let mut around = step.match_indices('/').map(|(end, _)| &step[..end]);
-    around.find(uses).filter(|_| phase == Phase::Apply).unwrap_or(step)
+    around.find(uses).filter(|_| phase == UnitPhase::Apply).unwrap_or(step)
 }

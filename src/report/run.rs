@@ -16,7 +16,7 @@ use super::shown::{shown, shown_lines};
 use super::steps::{Printed, matrix, steps};
 use super::style::{between, pad, time_of_day, took};
 use refloat_base::clock::Timestamp;
-use refloat_event::{Event, EventKind, HostStatus, Mode, Note, Phase, Resumed, RunState, Verdict};
+use refloat_event::{Event, EventKind, HostStatus, NoteCode, RunMode, RunState, RunTakeover, UnitPhase, Verdict};
 use refloat_journal::{Head, RunStatus};
 use refloat_view::{EventView, HostState, HostView, Named, RunKind, RunView, StageRun, host_list, is_group, only};
 
@@ -71,7 +71,7 @@ impl<'a> Report<'a> {
         view.facts.extend(view.recovery_millis.map(|millis| Named::new("recovery", took(millis))));
         view.journal = self.head.map(|head| format!("{} after {} events", head.digest, head.seq));
         for event in self.events {
-            if let EventKind::Noted { note: Some(Note::DrillFailed), text, .. } = &event.kind {
+            if let EventKind::Noted { note: Some(NoteCode::DrillFailed), text, .. } = &event.kind {
                 view.warnings.push(text.to_string());
             }
         }
@@ -83,7 +83,7 @@ impl<'a> Report<'a> {
         let (mut own, mut end) = (true, None);
         for event in self.events {
             if let EventKind::RunResumed(resumed) = &event.kind {
-                own = resumed.verb == Resumed::RESUME;
+                own = resumed.verb == RunTakeover::RESUME;
                 end = end.filter(|_| !own);
             } else if own && matches!(event.kind, EventKind::RunClosed(_)) {
                 end = Some(event.at);
@@ -105,7 +105,7 @@ impl<'a> Report<'a> {
             (None, None) => Named::new("Until the last event", between(view.started, self.state.last_at())),
         };
         let planned = || self.state.header().outline.iter().filter(|step| !is_group(&step.action));
-        let started = planned().filter(|step| self.state.step(&step.step, Phase::Apply).is_some()).count();
+        let started = planned().filter(|step| self.state.step(&step.step, UnitPhase::Apply).is_some()).count();
         let hosts: Vec<_> = self.state.hosts().iter().filter(|(name, _)| name.as_str() != CONTROLLER).collect();
         let reached = hosts.iter().filter(|(_, host)| matches!(host, HostStatus::Reached(_))).count();
         let steps = if view.kind == RunKind::Check { "Steps checked" } else { "Steps reached" };
@@ -129,7 +129,7 @@ impl<'a> Report<'a> {
 
     /// The rows grouped by state. After a bad end, the three lists that decide the next action appear even if they are empty.
     fn sections<'v>(&self, view: &'v RunView) -> Vec<(&'static str, Vec<&'v HostView>)> {
-        let (well, check) = (self.is_good(), self.state.header().mode == Mode::Check);
+        let (well, check) = (self.is_good(), self.state.header().mode == RunMode::Check);
         let always = !well && !check;
         let open = if self.status == RunStatus::Alive { "running" } else { "may have run" };
         let sections = [

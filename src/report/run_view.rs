@@ -14,7 +14,7 @@ use refloat_base::hooks::is_hook;
 use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{
-    Closed, Duty, Forecast, Foreseen, HostStatus, Mode, Opened, RunState, Symptom, Unchecked, Verdict,
+    Duty, Forecast, ForeseenUnit, HostStatus, RunEnd, RunHeader, RunMode, RunState, Symptom, UncheckedStep, Verdict,
 };
 use refloat_journal::RunStatus;
 use refloat_view::{Answer, HostView, Mark, Named, RunKind, RunView, TextKind, host_list};
@@ -36,7 +36,10 @@ pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence)
         exit: closed.map(|closed| end_exit(state, closed.verdict)),
         why: closed.map(|closed| end_reason(closed, state)).unwrap_or_default(),
         code: closed.and_then(|closed| closed.reason.code),
-        answers: closed.filter(|_| header.mode == Mode::Check).map(|closed| answers(state, closed)).unwrap_or_default(),
+        answers: closed
+            .filter(|_| header.mode == RunMode::Check)
+            .map(|closed| answers(state, closed))
+            .unwrap_or_default(),
         kept: Vec::new(),
         outputs: Vec::new(),
         next: Vec::new(),
@@ -53,7 +56,7 @@ pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence)
         view.outputs = outputs.map(|(name, value)| Named::new(name, shown(value))).collect();
         view.next.extend(closed.next.iter().map(ToString::to_string));
         let refuses = state.was_undone() || state.doubtful_undos().next().is_some();
-        let goes_on = header.mode == Mode::Run && !refuses && state.unproved().is_none();
+        let goes_on = header.mode == RunMode::Run && !refuses && state.unproved().is_none();
         view.next.extend(way_on(&header.run, closed).filter(|_| goes_on));
     } else if status != RunStatus::Alive {
         (view.state, view.mark) = ("interrupted: the process that ran it has died", Mark::Doubt);
@@ -68,11 +71,11 @@ pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence)
     view
 }
 
-pub(super) fn kind(header: &Opened) -> RunKind {
+pub(super) fn kind(header: &RunHeader) -> RunKind {
     match header.mode {
-        Mode::Check => RunKind::Check,
-        Mode::Run if header.drill => RunKind::Drill,
-        Mode::Run => RunKind::Run,
+        RunMode::Check => RunKind::Check,
+        RunMode::Run if header.drill => RunKind::Drill,
+        RunMode::Run => RunKind::Run,
     }
 }
 
@@ -84,7 +87,7 @@ pub(super) fn status(state: &RunState) -> RunStatus {
 /// Facts about the whole run.
 fn facts(state: &RunState) -> Vec<Named> {
     let header = state.header();
-    let dry = if header.mode == Mode::Check { ", dry run" } else { "" };
+    let dry = if header.mode == RunMode::Check { ", dry run" } else { "" };
     let mut facts = vec![
         Named::new("risk", format!("{}{dry}", header.risk)),
         Named::new("plan", header.plan.to_string()),
@@ -108,7 +111,7 @@ fn facts(state: &RunState) -> Vec<Named> {
 }
 
 /// The answers of a dry run.
-fn answers(state: &RunState, closed: &Closed) -> Vec<Answer> {
+fn answers(state: &RunState, closed: &RunEnd) -> Vec<Answer> {
     let obstacles = state.obstacles();
     let (mark, words) = match closed.verdict {
         Verdict::Ready => (Mark::Good, "yes"),
@@ -171,13 +174,13 @@ fn unchecked(state: &RunState) -> Option<Answer> {
     (!steps.is_empty()).then(|| Answer {
         name: "unchecked",
         mark: Mark::Doubt,
-        words: Unchecked::words(steps, changing),
+        words: UncheckedStep::words(steps, changing),
         why,
     })
 }
 
 /// A forecast as a row.
-pub(super) fn foreseen(foreseen: &Foreseen) -> HostView {
+pub(super) fn foreseen(foreseen: &ForeseenUnit) -> HostView {
     let (outcome, what) = forecast_words(&foreseen.forecast, foreseen.perhaps.as_deref());
     let unit = &foreseen.unit;
     HostView {
@@ -212,7 +215,7 @@ fn after_a_cut(state: &RunState) -> Vec<String> {
     if state.was_undone() {
         return vec![format!("to continue its undo: refloat undo {run}")];
     }
-    if state.header().mode == Mode::Check {
+    if state.header().mode == RunMode::Check {
         return vec!["nothing was changed: check again".to_owned()];
     }
     if state.is_in_duty() {
@@ -227,7 +230,7 @@ fn after_a_cut(state: &RunState) -> Vec<String> {
 }
 
 /// The command that continues an ended run. None if it cannot continue, or its end already names the command.
-fn way_on(run: &RunId, closed: &Closed) -> Option<String> {
+fn way_on(run: &RunId, closed: &RunEnd) -> Option<String> {
     let resume = format!("refloat resume {run}");
     let duty = format!("refloat duty {run}");
     if closed.next.iter().any(|next| next.as_str().contains(&resume) || next.as_str().contains(&duty)) {

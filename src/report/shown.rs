@@ -8,7 +8,7 @@ use super::escape::{escape_lines, without_colours};
 use super::events::lines;
 use refloat_base::clock::Timestamp;
 use refloat_base::secret::Redacted;
-use refloat_event::{Event, Note, Phase, RunState, Shown, StepState};
+use refloat_event::{Event, NoteCode, RunState, ShownOrigin, StepState, UnitPhase};
 use refloat_view::{EventView, Mark, ShownView, host_list};
 
 /// The most columns of the hosts of a block.
@@ -26,7 +26,7 @@ pub(super) fn shown_in(state: &RunState) -> Vec<ShownView> {
     grouped(state.steps().flat_map(|step| {
         let notes = step.openings.iter().flat_map(|opening| &opening.notes);
         notes.filter_map(
-            |(note, text)| if let Note::Shown(shown) = note { Some((&*step.step, shown, text)) } else { None },
+            |(note, text)| if let NoteCode::Shown(shown) = note { Some((&*step.step, shown, text)) } else { None },
         )
     }))
 }
@@ -41,7 +41,7 @@ pub fn shown_unkept(state: &RunState) -> Vec<ShownView> {
     all
 }
 
-fn grouped<'a>(all: impl Iterator<Item = (&'a str, &'a Shown, &'a Redacted)>) -> Vec<ShownView> {
+fn grouped<'a>(all: impl Iterator<Item = (&'a str, &'a ShownOrigin, &'a Redacted)>) -> Vec<ShownView> {
     let mut same: IndexMap<_, ShownView> = IndexMap::new();
     for (step, shown, text) in all {
         // two long texts may differ only in the part that is cut
@@ -58,7 +58,7 @@ fn grouped<'a>(all: impl Iterator<Item = (&'a str, &'a Shown, &'a Redacted)>) ->
 }
 
 /// The view of one note.
-pub fn shown_view(step: &str, shown: &Shown, text: &Redacted) -> ShownView {
+pub fn shown_view(step: &str, shown: &ShownOrigin, text: &Redacted) -> ShownView {
     ShownView {
         step: step.to_owned(),
         hosts: vec![shown.host.clone()],
@@ -90,7 +90,7 @@ pub(super) struct Blocks(Vec<Event>);
 impl Blocks {
     /// Keeps the event if it is such a note.
     pub(super) fn hold(&mut self, event: &Event, state: &RunState) -> bool {
-        let step = event.kind.shown().and_then(|(step, ..)| state.step(step, Phase::Apply));
+        let step = event.kind.shown().and_then(|(step, ..)| state.step(step, UnitPhase::Apply));
         let is_held = step.is_some_and(StepState::gathers);
         self.0.extend(is_held.then(|| event.clone()));
         is_held

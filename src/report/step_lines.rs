@@ -9,7 +9,7 @@ use super::leftovers::with_leftovers;
 use super::routine::{is_attempt, is_inner, is_routine, shown_as, stage};
 use super::style::between;
 use refloat_base::clock::Timestamp;
-use refloat_event::{Event, EventKind, Outcome, Phase, RunState, StepState};
+use refloat_event::{Event, EventKind, Outcome, RunState, StepState, UnitPhase};
 use refloat_view::{EventView, Mark, host_list};
 
 /// A step is named again after half of its age in silence, within these limits.
@@ -20,7 +20,7 @@ const MOST_SILENCE: Duration = Duration::from_mins(5);
 #[derive(Default)]
 pub(super) struct StepLines {
     /// The hosts that each open step has changed.
-    changed: HashMap<(String, Phase), BTreeSet<String>>,
+    changed: HashMap<(String, UnitPhase), BTreeSet<String>>,
     /// The first tick after the last line.
     silent_since: Option<Timestamp>,
     /// The stage that was named last.

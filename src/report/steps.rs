@@ -9,7 +9,7 @@ use super::evidence::Evidence;
 use super::hosts::{CONTROLLER, of_unit, path, without_units, work};
 use super::routine::stage;
 use super::run_view::foreseen;
-use refloat_event::{Event, EventKind, Mode, Output, Phase, RunState, Stage, StepState};
+use refloat_event::{Event, EventKind, RunMode, RunState, StepStage, StepState, UnitOutput, UnitPhase};
 use refloat_view::{Cell, HostColumn, HostState, HostView, Mark, Period, ResultView, StepRun, TextKind};
 
 /// Up to so many hosts each have a column of their own.
@@ -19,14 +19,14 @@ const UNGROUPED: usize = 6;
 pub(super) struct Printed<'a> {
     pub step: usize,
     pub result: usize,
-    pub outputs: &'a [Output],
+    pub outputs: &'a [UnitOutput],
 }
 
 /// One attempt on one host.
 struct Row<'a> {
     view: HostView,
     retried: bool,
-    outputs: &'a [Output],
+    outputs: &'a [UnitOutput],
 }
 
 /// The steps in the order of the plan, then their undos. `alive`: a process executes the run.
@@ -38,14 +38,15 @@ pub(super) fn steps<'a>(
 ) -> (Vec<StepRun>, Vec<Printed<'a>>) {
     let outline = &state.header().outline;
     let titles: HashMap<_, _> = outline.iter().map(|planned| (&*planned.step, planned.title.as_str())).collect();
-    let planned = outline.iter().map(|planned| (planned.step.clone(), Phase::Apply));
+    let planned = outline.iter().map(|planned| (planned.step.clone(), UnitPhase::Apply));
     let opened = state.steps().map(|step| (step.step.clone(), step.phase));
     let mut by_step: IndexMap<_, Vec<Row<'a>>> = planned.chain(opened).map(|key| (key, Vec::new())).collect();
     // unless a step names it, the controller stands for no host
     let named = outline.iter().flat_map(|planned| &planned.hosts).any(|host| host == CONTROLLER);
     for mut row in attempts(state, alive).chain(other_rows(state, evidence)) {
         row.view.host.take_if(|host| host == CONTROLLER && !named);
-        let phase = if row.view.step.contains(phase_words(Phase::Undo)) { Phase::Undo } else { Phase::Apply };
+        let phase =
+            if row.view.step.contains(phase_words(UnitPhase::Undo)) { UnitPhase::Undo } else { UnitPhase::Apply };
         by_step.entry((path(&row.view).to_owned(), phase)).or_default().push(row);
     }
     let (mut periods, mut steps, mut printed) = (periods(events), Vec::new(), Vec::new());
@@ -65,7 +66,7 @@ pub(super) fn steps<'a>(
             result,
             outputs,
         }));
-        let (mark, outcome, reason) = verdict(&results, opened.filter(|_| state.header().mode == Mode::Run), alive);
+        let (mark, outcome, reason) = verdict(&results, opened.filter(|_| state.header().mode == RunMode::Run), alive);
         steps.push(StepRun {
             step: format!("{path}{}", phase_words(key.1)),
             title: if path.rsplit('/').next() == Some(title) { String::new() } else { title.to_owned() },
@@ -126,7 +127,7 @@ fn other_rows<'a>(state: &RunState, evidence: &Evidence) -> Vec<Row<'a>> {
             HostState::NotStarted => {
                 // a guard or a gate has no result before its step ends
                 let open = state
-                    .step(path(&row), Phase::Apply)
+                    .step(path(&row), UnitPhase::Apply)
                     .is_some_and(|step| !step.stage.is_closed() && step.units.is_empty());
                 row.outcome.push_str(if open { "no result" } else { "not started" });
             }
@@ -150,7 +151,7 @@ pub(super) fn urgency(mark: Mark) -> u8 {
 }
 
 /// One result for the hosts that did and printed the same; failures first.
-fn grouped(rows: Vec<Row<'_>>) -> Vec<(ResultView, &[Output])> {
+fn grouped(rows: Vec<Row<'_>>) -> Vec<(ResultView, &[UnitOutput])> {
     let mut groups = IndexMap::new();
     for Row { view, retried, outputs } in rows {
         let HostView { step, host, state, mark, outcome, millis, what, text, .. } = view;
@@ -190,10 +191,10 @@ fn verdict(results: &[ResultView], opened: Option<&StepState>, alive: bool) -> (
     let mark = results.first().map(|result| result.mark).unwrap_or_default();
     let troubled = matches!(mark, Mark::Bad | Mark::Doubt);
     match opened.map(|step| &step.stage).filter(|_| !troubled) {
-        Some(Stage::Open) if alive => (Mark::Start, "running".to_owned(), None),
-        Some(Stage::Open | Stage::Interrupted) => (Mark::Doubt, "interrupted".to_owned(), None),
+        Some(StepStage::Open) if alive => (Mark::Start, "running".to_owned(), None),
+        Some(StepStage::Open | StepStage::Interrupted) => (Mark::Doubt, "interrupted".to_owned(), None),
         // its commands succeeded, but a wait failed
-        Some(Stage::Closed { outcome, .. }) if !outcome.is_good() => {
+        Some(StepStage::Closed { outcome, .. }) if !outcome.is_good() => {
             (Mark::from(outcome), outcome.name().to_owned(), outcome.reason().map(ToString::to_string))
         }
         _ => (mark, words.collect::<Vec<_>>().join(", "), None),
@@ -201,7 +202,7 @@ fn verdict(results: &[ResultView], opened: Option<&StepState>, alive: bool) -> (
 }
 
 /// When each step ran. The clock stands still while no process executes the run, and never goes back.
-fn periods(events: &[Event]) -> HashMap<(String, Phase), Vec<Period>> {
+fn periods(events: &[Event]) -> HashMap<(String, UnitPhase), Vec<Period>> {
     let (mut periods, mut open) = (HashMap::<_, Vec<Period>>::new(), HashMap::new());
     let mut end = |(key, from), to| periods.entry(key).or_default().push(Period { from, to });
     let (mut now, mut last) = (0, events.first().map(|event| event.at).unwrap_or_default());

@@ -12,7 +12,7 @@ use super::fold::{FEW, LIST, causes, similar};
 use super::run_view::{run_view, status};
 use super::sections::{Keep, LABEL, Section, fit};
 use super::style::{BOLD, DIM, Look, cut, style, took, wrap};
-use refloat_event::{Closed, Event, EventKind, Note, Phase, RunState, Stream, UnitState};
+use refloat_event::{Event, EventKind, NoteCode, OutputStream, RunEnd, RunState, UnitPhase, UnitState};
 use refloat_journal::Head;
 use refloat_view::{HostState, HostView, Mark, RunView, host_list, is_group};
 
@@ -36,9 +36,9 @@ pub(super) struct Summary {
 impl Summary {
     pub(super) fn event(&mut self, event: &Event) {
         self.evidence.event(event);
-        if let EventKind::Noted { step: Some(step), note: Some(Note::LogTail { host, lines }), .. } = &event.kind {
+        if let EventKind::Noted { step: Some(step), note: Some(NoteCode::LogTail { host, lines }), .. } = &event.kind {
             self.logs.insert((step.clone(), host.clone()), escape_lines(&without_colours(lines.as_str())));
-        } else if let EventKind::StepOpened { step, phase: Phase::Apply, .. } = &event.kind {
+        } else if let EventKind::StepOpened { step, phase: UnitPhase::Apply, .. } = &event.kind {
             self.logs.retain(|(of, _), _| of != step);
         }
     }
@@ -72,7 +72,7 @@ impl Summary {
             .outputs
             .iter()
             .filter(|output| !is_brief || output.words != "null")
-            .filter(|output| output.name != Closed::KEEP_AWAY)
+            .filter(|output| output.name != RunEnd::KEEP_AWAY)
             .map(|output| format!("{} = {}", output.name, output.words));
         let journal = head.map(|head| match terminal {
             Some(_) => head.digest.to_string(),
@@ -115,7 +115,7 @@ impl Summary {
             Section::labelled("journal", DIM, Keep::All, journal),
         ];
         if let Some(step) = failed {
-            let title = state.step(step, Phase::Apply).map_or(step, |step| step.title.as_str());
+            let title = state.step(step, UnitPhase::Apply).map_or(step, |step| step.title.as_str());
             sections.push(Section::heading(view.mark, if title.is_empty() { "Before the first step" } else { title }));
             sections.push(Section::indented(2, Keep::Cause, cause));
             sections.extend(self.failure(step, &view.why, state));
@@ -133,7 +133,7 @@ impl Summary {
         let logs = self.logs.iter().filter(|((of, _), _)| within(of));
         let logs: Vec<(&str, Vec<String>)> = logs.map(|((_, host), lines)| (host.as_str(), lines.clone())).collect();
         // where a watch or a guard has failed, the command itself has succeeded
-        let own = |unit: &&UnitState| unit.start.unit.step == step && unit.start.unit.phase == Phase::Apply;
+        let own = |unit: &&UnitState| unit.start.unit.step == step && unit.start.unit.phase == UnitPhase::Apply;
         let units = if bad.is_empty() { good.into_iter().filter(own).collect() } else { bad };
         let outputs = units.iter().map(|unit| (unit.start.unit.host(), output_lines(unit))).collect();
         let blamed: IndexSet<&str> = why.split([' ', ',', ':', ';', '(', ')']).collect();
@@ -162,8 +162,8 @@ fn examples(what: &str, mut texts: Vec<(&str, Vec<String>)>, blamed: &IndexSet<&
 pub(super) fn output_lines(unit: &UnitState) -> Vec<String> {
     let lines = unit.output.iter().flat_map(|output| {
         let name = match output.stream {
-            Stream::Stdout => "stdout",
-            Stream::Stderr => "stderr",
+            OutputStream::Stdout => "stdout",
+            OutputStream::Stderr => "stderr",
         };
         let lines = escape_lines(without_colours(output.tail.as_str()).trim_end());
         let earlier = lines.len().saturating_sub(TAIL);
@@ -212,7 +212,7 @@ fn kept(state: &RunState) -> Vec<String> {
 fn not_run(state: &RunState) -> Option<String> {
     let planned = state.header().outline.iter().filter(|step| !is_group(&step.action));
     let steps: Vec<&str> =
-        planned.map(|step| step.step.as_str()).filter(|step| state.step(step, Phase::Apply).is_none()).collect();
+        planned.map(|step| step.step.as_str()).filter(|step| state.step(step, UnitPhase::Apply).is_none()).collect();
     match steps.len() {
         0 => None,
         1..=3 => Some(steps.join(", ")),

@@ -10,8 +10,8 @@ use refloat_base::ids::RunId;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::secret::{Redacted, RedactedJson, Redactor};
 use refloat_event::{
-    Answer, BlobRef, Closed, Event, EventKind, Forecast, GuardVerdict, Mode, Note, Opened, Outcome, Phase, PlannedStep,
-    Resumed, RunState, SkipReason, StepOutcome, Stream, Unit, UnitStart, Verdict,
+    BlobRef, Event, EventKind, Forecast, GateAnswer, GuardVerdict, NoteCode, Outcome, OutputStream, PlannedStep,
+    RunEnd, RunHeader, RunMode, RunState, RunTakeover, SkipReason, StepOutcome, Unit, UnitPhase, UnitStart, Verdict,
 };
 use refloat_journal::{Head, RunStatus};
 use refloat_view::HostState;
@@ -53,8 +53,8 @@ fn planned(step: &str, title: &str, hosts: &[&str]) -> PlannedStep {
     PlannedStep { step: step.into(), title: text(title), action: "run".into(), hosts: owned(hosts), stage: None }
 }
 
-fn opened(mode: Mode) -> EventKind {
-    EventKind::RunOpened(Box::new(Opened {
+fn opened(mode: RunMode) -> EventKind {
+    EventKind::RunOpened(Box::new(RunHeader {
         run: RunId::parse("01jd0000").expect("an id"),
         runbook: "consul/quorum".into(),
         title: text("Bring the cluster back"),
@@ -87,7 +87,7 @@ fn opened(mode: Mode) -> EventKind {
     }))
 }
 
-fn step(step: &str, title: &str, why: Option<&str>, hosts: &[&str], phase: Phase) -> EventKind {
+fn step(step: &str, title: &str, why: Option<&str>, hosts: &[&str], phase: UnitPhase) -> EventKind {
     EventKind::StepOpened {
         step: step.into(),
         phase,
@@ -104,7 +104,7 @@ fn step(step: &str, title: &str, why: Option<&str>, hosts: &[&str], phase: Phase
 }
 
 fn close(step: &str, outcome: StepOutcome) -> EventKind {
-    EventKind::StepClosed { step: step.into(), phase: Phase::Apply, outcome, reads: RedactedJson::default() }
+    EventKind::StepClosed { step: step.into(), phase: UnitPhase::Apply, outcome, reads: RedactedJson::default() }
 }
 
 fn unit(step: &str, host: &str, attempt: u32) -> Unit {
@@ -114,7 +114,7 @@ fn unit(step: &str, host: &str, attempt: u32) -> Unit {
         item: None,
         about: Some(host.into()),
         on: Some(host.into()),
-        phase: Phase::Apply,
+        phase: UnitPhase::Apply,
         attempt,
         entry: None,
     }
@@ -138,7 +138,7 @@ fn end(step: &str, host: &str, outcome: Outcome, millis: u64) -> EventKind {
 }
 
 fn end_run(verdict: Verdict, reason: &str, at: Option<&str>, next: &[&str]) -> EventKind {
-    EventKind::RunClosed(Box::new(Closed {
+    EventKind::RunClosed(Box::new(RunEnd {
         verdict,
         reason: failure(reason),
         step: at.map(str::to_owned),
@@ -163,21 +163,21 @@ fn half() -> Vec<EventKind> {
     };
     let stderr = EventKind::UnitOutput {
         key: unit("recover/stop", "c-2", 1).key(),
-        stream: Stream::Stderr,
+        stream: OutputStream::Stderr,
         blob: BlobRef { file: "output".into(), offset: 0, len: 31, digest: Digest::of("x") },
         omitted: 0,
         tail: text("Failed to stop consul.service\n\u{1b}[2Jevil\n"),
     };
     let facts = BTreeMap::from([("login".to_owned(), text("ops"))]);
     vec![
-        opened(Mode::Run),
+        opened(RunMode::Run),
         EventKind::HostReached { host: "c-1".into(), facts },
         EventKind::HostUnreachable { host: "c-4".into(), reason: failure("connect: timed out after 5 s"), help: None },
-        step("no-leader", "Is the leader gone?", None, &["c-1", "c-2"], Phase::Apply),
+        step("no-leader", "Is the leader gone?", None, &["c-1", "c-2"], UnitPhase::Apply),
         guard("c-1", GuardVerdict::Holds, "\"\""),
         guard("c-2", GuardVerdict::Holds, "\"\""),
         close("no-leader", StepOutcome::Ok),
-        step("agree", "Do we agree?", None, &[], Phase::Apply),
+        step("agree", "Do we agree?", None, &[], UnitPhase::Apply),
         EventKind::Asked {
             question_key: None,
             sensitive: false,
@@ -188,15 +188,15 @@ fn half() -> Vec<EventKind> {
             choices: Vec::new(),
             several: false,
         },
-        EventKind::Answered { step: "agree".into(), by: "ada".into(), answer: Answer::Accepted, text: text("dc1") },
+        EventKind::Answered { step: "agree".into(), by: "ada".into(), answer: GateAnswer::Accepted, text: text("dc1") },
         close("agree", StepOutcome::Ok),
-        step("recover", "Recover", None, &["c-1", "c-2", "c-3"], Phase::Apply),
+        step("recover", "Recover", None, &["c-1", "c-2", "c-3"], UnitPhase::Apply),
         step(
             "recover/stop",
             "Stop the survivors",
             Some("nobody may write while the peers are changed"),
             &["c-1", "c-2", "c-3"],
-            Phase::Apply,
+            UnitPhase::Apply,
         ),
         start("recover/stop", &["c-1", "c-2", "c-3"], "systemctl stop consul"),
         end("recover/stop", "c-1", Outcome::Changed, 1234),
@@ -236,7 +236,7 @@ fn recovered() -> Vec<Event> {
         end("recover/stop", "c-2", Outcome::Ok, 5),
         end("recover/stop", "c-3", Outcome::Changed, 61_000),
         close("recover/stop", StepOutcome::Changed),
-        step("recover/write", "Write the peers", None, &["c-1", "c-2", "c-3"], Phase::Apply),
+        step("recover/write", "Write the peers", None, &["c-1", "c-2", "c-3"], UnitPhase::Apply),
         close("recover/write", StepOutcome::Skipped { code: SkipReason::WhenFalse, reason: text("`when` is false") }),
         close("recover", StepOutcome::Changed),
         EventKind::TargetPicked {
@@ -245,7 +245,7 @@ fn recovered() -> Vec<Event> {
             why: text("highest index: 812"),
             reads: RedactedJson::default(),
         },
-        step("prove", "Is there a leader?", None, &["c-2"], Phase::Apply),
+        step("prove", "Is there a leader?", None, &["c-2"], UnitPhase::Apply),
         EventKind::LogMatched {
             step: "prove".into(),
             host: "c-2".into(),
@@ -259,7 +259,7 @@ fn recovered() -> Vec<Event> {
             step: None,
             by: Some("ada".into()),
             text: text("phoned the customer"),
-            note: Some(Note::Plain),
+            note: Some(NoteCode::Plain),
             markdown: Vec::new(),
         },
         close("prove", StepOutcome::Ok),
@@ -277,8 +277,8 @@ fn check() -> Vec<Event> {
         sends: None,
     };
     number(vec![
-        opened(Mode::Check),
-        step("recover/write", "Write the peers", None, &["c-1", "c-2", "c-3"], Phase::Apply),
+        opened(RunMode::Check),
+        step("recover/write", "Write the peers", None, &["c-1", "c-2", "c-3"], UnitPhase::Apply),
         foreseen("c-1", Forecast::WouldChange { diff: text("-[]\n+[{\"id\": 1}]\n") }),
         foreseen("c-2", Forecast::Holds),
         foreseen("c-3", Forecast::UnknownUntil { step: "recover/stop".into(), reason: text("reads its pid") }),
@@ -343,7 +343,7 @@ fn the_sections_of_a_run_that_was_cut_off_are_exact() {
     kinds.extend([
         end("recover/stop", "c-3", Outcome::Changed, 5),
         close("recover/stop", StepOutcome::Failed { reason: failure("c-2") }),
-        EventKind::RunResumed(Resumed {
+        EventKind::RunResumed(RunTakeover {
             operator: "bob".into(),
             uids: Vec::new(),
             controller: "lap".into(),
@@ -353,7 +353,7 @@ fn the_sections_of_a_run_that_was_cut_off_are_exact() {
             job: None,
             reason: None,
         }),
-        step("recover/stop", "Stop the survivors", None, &["c-2"], Phase::Apply),
+        step("recover/stop", "Stop the survivors", None, &["c-2"], UnitPhase::Apply),
         EventKind::UnitsStarted {
             units: vec![UnitStart::new(unit("recover/stop", "c-2", 2), Digest::of("body"), text("stop"))],
         },
@@ -375,13 +375,13 @@ fn the_sections_of_a_run_that_was_cut_off_are_exact() {
 fn a_batch_that_was_not_reached_and_items_that_were_not_are_not_started() {
     let mut each = unit("recover/stop", "c-1", 1);
     each.item = Some(0);
-    let mut opened_step = step("recover/stop", "Stop", None, &["c-1"], Phase::Apply);
+    let mut opened_step = step("recover/stop", "Stop", None, &["c-1"], UnitPhase::Apply);
     if let EventKind::StepOpened { items, .. } = &mut opened_step {
         *items = Some(3);
     }
     let key = each.key();
     let kinds = vec![
-        opened(Mode::Run),
+        opened(RunMode::Run),
         opened_step,
         EventKind::UnitsStarted { units: vec![UnitStart::new(each, Digest::of("body"), text("stop"))] },
         EventKind::UnitEnded {
@@ -460,7 +460,7 @@ fn in_silence(events: &[Event], seconds: i64) -> Vec<String> {
 
 #[test]
 fn long_step_shows_life() {
-    let events = number(vec![opened(Mode::Run), step("prove", "Is there a leader?", None, &[], Phase::Apply)]);
+    let events = number(vec![opened(RunMode::Run), step("prove", "Is there a leader?", None, &[], UnitPhase::Apply)]);
     assert_eq!(in_silence(&events, 4), [""; 0]);
     assert_eq!(in_silence(&events, 5), ["14:00:05.500Z ▸ prove  still running (5.0 s) | Is there a leader?"]);
     assert!((5..12).contains(&in_silence(&events, 600).len()));
@@ -506,8 +506,8 @@ fn another_value_that_was_found_is_no_other_series() {
     let metrics = |found: &str| {
         let reason = failure(&format!("wrong version (expected alpha, found {found})"));
         let events = number(vec![
-            opened(Mode::Check),
-            step("agree", "Do we agree?", None, &["c-1"], Phase::Apply),
+            opened(RunMode::Check),
+            step("agree", "Do we agree?", None, &["c-1"], UnitPhase::Apply),
             EventKind::UnitForeseen {
                 unit: unit("agree", "c-1", 1),
                 forecast: Forecast::Blocked { reason },

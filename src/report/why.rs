@@ -12,7 +12,9 @@ use refloat_base::clock::Timestamp;
 use refloat_base::nearest::nearest;
 use refloat_base::secret::{Redacted, RedactedJson};
 use refloat_base::words::last_segment;
-use refloat_event::{Answer, Event, EventKind, GuardVerdict, Phase, RunState, Stage, StepState, Unit, UnitState};
+use refloat_event::{
+    Event, EventKind, GateAnswer, GuardVerdict, RunState, StepStage, StepState, Unit, UnitPhase, UnitState,
+};
 
 use super::escape::escape_lines;
 use super::events::awaited;
@@ -136,7 +138,7 @@ impl Chain<'_> {
             },
         );
         let attempt = if of.attempt > 1 { format!(", attempt {}", of.attempt) } else { String::new() };
-        let undo = if of.phase == Phase::Undo { " (undo)" } else { "" };
+        let undo = if of.phase == UnitPhase::Undo { " (undo)" } else { "" };
         let because = [
             vec![Because::new(None, format!("what was done: {}", start.summary))],
             self.titled(step),
@@ -152,11 +154,11 @@ impl Chain<'_> {
     /// The chain behind a step as a whole.
     fn step(&self, path: &str) -> Because {
         let steps: Vec<&StepState> =
-            [Phase::Apply, Phase::Undo].iter().filter_map(|phase| self.state.step(path, *phase)).collect();
+            [UnitPhase::Apply, UnitPhase::Undo].iter().filter_map(|phase| self.state.step(path, *phase)).collect();
         let ended = steps.iter().map(|step| match &step.stage {
-            Stage::Open => "running".to_owned(),
-            Stage::Interrupted => "interrupted".to_owned(),
-            Stage::Closed { outcome, .. } => format!("{}{}", outcome.name(), reason(outcome.reason())),
+            StepStage::Open => "running".to_owned(),
+            StepStage::Interrupted => "interrupted".to_owned(),
+            StepStage::Closed { outcome, .. } => format!("{}{}", outcome.name(), reason(outcome.reason())),
         });
         let at = steps.first().map(|step| step.opened);
         let units = steps.iter().flat_map(|step| &step.units).filter_map(|key| self.state.unit(key));
@@ -181,7 +183,7 @@ impl Chain<'_> {
     }
 
     fn titled(&self, path: &str) -> Vec<Because> {
-        let Some(step) = self.state.step(path, Phase::Apply) else { return Vec::new() };
+        let Some(step) = self.state.step(path, UnitPhase::Apply) else { return Vec::new() };
         let title = Some(step.title.to_string()).filter(|title| title != last_segment(path));
         let words: Vec<String> = title.into_iter().chain(step.why.as_ref().map(|why| format!("why: {why}"))).collect();
         if words.is_empty() { Vec::new() } else { vec![Because::new(None, words.join("\n"))] }
@@ -191,7 +193,7 @@ impl Chain<'_> {
     fn before(&self, path: &str, began: Timestamp) -> Vec<Because> {
         let decided = |step: &&StepState| DECIDE.contains(&step.action.as_str()) && step.step != path;
         let passed = self.state.steps().filter(decided).filter_map(|step| match &step.stage {
-            Stage::Closed { outcome, at } if *at <= began => {
+            StepStage::Closed { outcome, at } if *at <= began => {
                 let who = self.answers(&step.step).pop().map(|said| format!(", {}", said.what)).unwrap_or_default();
                 let what = format!("before it, {} was {}{who}", step.step, outcome.name());
                 Some(Because::new(*at, what).on(self.approvals(&step.step)))
@@ -219,9 +221,9 @@ impl Chain<'_> {
         self.each(|event| match event {
             EventKind::Answered { step, by, answer, text } if step == path => {
                 let word = match answer {
-                    Answer::Accepted => "accepted by",
-                    Answer::Refused => "refused by",
-                    Answer::Expired => "not answered in time:",
+                    GateAnswer::Accepted => "accepted by",
+                    GateAnswer::Refused => "refused by",
+                    GateAnswer::Expired => "not answered in time:",
                 };
                 Some(format!("{word} {by}: {text}"))
             }
@@ -298,7 +300,7 @@ impl Chain<'_> {
 
     /// The targets that were picked in a step.
     fn picked_in(&self, path: &str) -> Vec<Because> {
-        let openings = self.state.step(path, Phase::Apply).into_iter().flat_map(|step| &step.openings);
+        let openings = self.state.step(path, UnitPhase::Apply).into_iter().flat_map(|step| &step.openings);
         let names: Vec<&String> = openings.flat_map(|opening| opening.picked.iter().map(|(name, _)| name)).collect();
         self.events.iter().filter_map(|event| self.picked(event, 0, |name, _| names.contains(&name))).collect()
     }

@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 use refloat_base::clock::{Timestamp, millis};
 use refloat_base::diag::{Diagnostic, Diagnostics};
-use refloat_event::Mode;
+use refloat_event::RunMode;
 use refloat_journal::{Filter, Journal, JournalError};
 use refloat_text::{Age, Dur, Sp};
 
@@ -68,10 +68,13 @@ impl Retention {
 
     /// A filter for the old runs of each kind, within `chosen`.
     pub fn filters(&self, chosen: &Filter, now: Timestamp) -> Vec<Filter> {
-        let kinds =
-            [(self.runs(), Mode::Run, false), (self.drills(), Mode::Run, true), (self.checks(), Mode::Check, false)];
-        let filter = |(kept, mode, drill): (Option<Dur>, Mode, bool)| {
-            let drill = (mode == Mode::Run).then_some(drill);
+        let kinds = [
+            (self.runs(), RunMode::Run, false),
+            (self.drills(), RunMode::Run, true),
+            (self.checks(), RunMode::Check, false),
+        ];
+        let filter = |(kept, mode, drill): (Option<Dur>, RunMode, bool)| {
+            let drill = (mode == RunMode::Run).then_some(drill);
             let is_chosen = chosen.mode.is_none_or(|only| only == mode)
                 && chosen.drill.zip(drill).is_none_or(|(only, drill)| only == drill);
             let until = Some(before(now, kept?));

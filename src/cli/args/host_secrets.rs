@@ -11,7 +11,7 @@ use refloat_base::secret::SecretError;
 use refloat_base::span::Sources;
 use refloat_controller as controller;
 use refloat_discovery::RefreshPolicy;
-use refloat_event::Origin;
+use refloat_event::RunOrigin;
 use refloat_inventory::{InVault, Inventory, Need, Vars};
 use refloat_plan::Stored;
 use refloat_report::escape;
@@ -26,7 +26,7 @@ pub struct HostSecrets {
 }
 
 impl HostSecrets {
-    pub fn new(origin: Option<&Origin>) -> Self {
+    pub fn new(origin: Option<&RunOrigin>) -> Self {
         let paths: Vec<String> = origin.iter().flat_map(|origin| &origin.inventory).map(ToString::to_string).collect();
         // its findings are reported when the plan is compared with its files
         let then: Vec<PathBuf> =

@@ -11,7 +11,7 @@ use refloat_base::exit::Exit;
 use refloat_base::secret::Redacted;
 use refloat_base::span::Sources;
 use refloat_controller::{self as controller, secrets};
-use refloat_event::{Origin, RunState};
+use refloat_event::{RunOrigin, RunState};
 use refloat_plan::{self as plan, Given, Plan, Stored};
 use refloat_report::escape;
 
@@ -20,7 +20,7 @@ use refloat_report::escape;
 pub fn restore(
     stored: &[u8],
     digest: Digest,
-    origin: Option<&Origin>,
+    origin: Option<&RunOrigin>,
     params: &[(String, String)],
     common: &CommonArgs,
 ) -> Result<Arc<Plan>, Exit> {

@@ -13,7 +13,7 @@ use crate::ui::help_text;
 use crate::{env, runtime};
 use refloat_base::exit::Exit;
 use refloat_controller as controller;
-use refloat_event::Mode;
+use refloat_event::RunMode;
 use refloat_journal::{Filter, Journal};
 use refloat_project::{self as project, Listed};
 
@@ -171,7 +171,7 @@ fn runs(line: &Line<'_>) -> Option<Vec<String>> {
         caller: CliCaller::default(),
     };
     let journal = Journal::read_at(&env::location(&common).ok()?).ok()?;
-    let filter = Filter { mode: Some(Mode::Run), limit: Some(RUNS), ..Filter::default() };
+    let filter = Filter { mode: Some(RunMode::Run), limit: Some(RUNS), ..Filter::default() };
     let runs = runtime::block_on(journal.list(&filter)).ok()?.ok()?;
     Some(runs.iter().map(|one| one.run.to_string()).collect())
 }

@@ -15,7 +15,7 @@ use refloat_base::exit::Exit;
 use refloat_base::process;
 use refloat_controller as controller;
 use refloat_discovery as discovery;
-use refloat_event::{Mode, Verdict};
+use refloat_event::{RunMode, Verdict};
 use refloat_exec as exec;
 use refloat_inventory::Inventory;
 use refloat_journal::{Filter, Listed, file_system};
@@ -152,7 +152,7 @@ fn kept(common: &CommonArgs) -> Option<Vec<Finding>> {
     let journal = refloat_journal::Journal::read_at(&env::location(common).ok()?).ok()?;
     let findings = async {
         let runs =
-            journal.list(&Filter { mode: Some(Mode::Run), drill: Some(false), ..Filter::default() }).await.ok()?;
+            journal.list(&Filter { mode: Some(RunMode::Run), drill: Some(false), ..Filter::default() }).await.ok()?;
         let is_open = |run: &&Listed| run.verdict != Some(Verdict::Recovered) || !run.duties.is_empty();
         let mut findings = Vec::new();
         for run in runs.iter().filter(is_open).filter(|run| !run.untouched && run.state != Listed::RUNNING) {

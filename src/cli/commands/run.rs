@@ -17,7 +17,7 @@ use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
 use refloat_check::{PlanAttempt, PlannedRunbook};
 use refloat_controller::git::{self, Checkout};
-use refloat_event::Origin;
+use refloat_event::RunOrigin;
 use refloat_exec::{Engine, NewRun};
 use refloat_plan::{Plan, StartStepError};
 use refloat_transport::passwords::Passwords;
@@ -85,7 +85,7 @@ pub struct OpenConnections {
 /// A plan that may start.
 struct Prepared {
     plan: Arc<Plan>,
-    origin: Origin,
+    origin: RunOrigin,
     checkout: Option<Checkout>,
 }
 

@@ -11,7 +11,7 @@ use crate::ui::print;
 use crate::ui::signals::CancelHandle;
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
-use refloat_event::{Mode, UnitState};
+use refloat_event::{RunMode, UnitState};
 use refloat_exec::{self as exec, Engine, Undone};
 use refloat_journal::Location;
 use refloat_report::escape;
@@ -53,7 +53,7 @@ async fn undo_run(args: &UndoArgs, common: &CommonArgs, location: &Location) -> 
     let engine = Engine::open(location, common.caller.job())?;
     let run = engine.load_idle(&args.run).await?;
     common.caller.check_sessions(&run.state)?;
-    if run.state.header().mode == Mode::Check {
+    if run.state.header().mode == RunMode::Check {
         outln!("Run {} was a check; there is nothing to undo.", run.id);
         return Ok(Exit::Ok);
     }

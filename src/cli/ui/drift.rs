@@ -7,13 +7,13 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::secret::{Redacted, Redactor};
 use refloat_base::span::Sources;
 use refloat_discovery::{self as discovery, RefreshPolicy};
-use refloat_event::{Opened, Origin};
+use refloat_event::{RunHeader, RunOrigin};
 use refloat_plan::{self as plan, Drift, Now, Plan};
 use refloat_report::escape;
 use refloat_text::{self as text, built_in};
 
 /// The first file of an origin that is missing or cannot be read.
-pub fn missing(origin: &Origin) -> Option<&str> {
+pub fn missing(origin: &RunOrigin) -> Option<&str> {
     let all = std::iter::once(&origin.runbook).chain(&origin.inventory).map(Redacted::as_str);
     // opening a pipe may block
     let is_here = |file: &Path| file.metadata().is_ok_and(|meta| meta.is_file() || meta.is_dir());
@@ -29,7 +29,7 @@ pub fn shown(drift: &Drift) -> String {
 }
 
 /// Prints how the files differ from the plan of the run.
-pub fn tell(plan: &Plan, header: &Opened, redactor: &Redactor, common: &CommonArgs) {
+pub fn tell(plan: &Plan, header: &RunHeader, redactor: &Redactor, common: &CommonArgs) {
     let (OutputFormat::Text, Some(origin)) = (common.output, &header.origin) else { return };
     let runbook = origin.runbook.as_str();
     let inventory: Vec<&str> = origin.inventory.iter().map(Redacted::as_str).collect();

@@ -14,7 +14,7 @@ use crate::env;
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::exit::Exit;
 use refloat_base::task;
-use refloat_event::Mode;
+use refloat_event::RunMode;
 use refloat_exec::{Asking, CancelLevel, Claimed, Session, Wiring};
 use refloat_journal::Listed;
 use refloat_plan::Plan;
@@ -116,7 +116,7 @@ pub async fn attend_with<T: Send + 'static>(
     });
     let reporter = task::spawn(live_output::show(log.clone(), before, Arc::clone(clock), reporter, shown));
     let hides =
-        log.with_state(|state| state.header().mode == Mode::Run) && plan.runbook.sensitive_asks().next().is_some();
+        log.with_state(|state| state.header().mode == RunMode::Run) && plan.runbook.sensitive_asks().next().is_some();
     let operator = Arc::new(TerminalOperator {
         muted: hides.then(MutedEcho::new).flatten(),
         given: Mutex::new(answers.given.into()),

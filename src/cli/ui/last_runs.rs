@@ -2,7 +2,7 @@
 
 use crate::args::CommonArgs;
 use crate::{env, runtime};
-use refloat_event::Mode;
+use refloat_event::RunMode;
 use refloat_journal::{DrillResult, Filter, Journal};
 
 /// The history of all runbooks.
@@ -26,12 +26,12 @@ impl LastRuns {
             let how = if drill.as_expected { "passed" } else { "failed" };
             format!("Last drill {}: {how}{took} on {} hosts.", drill.at, drill.hosts)
         });
-        let latest = |mode: Mode, word: &str| {
+        let latest = |mode: RunMode, word: &str| {
             let runbook = Some(runbook.to_owned());
             let filter = Filter { runbook, mode: Some(mode), drill: Some(false), limit: Some(1), ..Filter::default() };
             let run = runtime::block_on(self.journal.as_ref()?.list(&filter)).ok()?.ok()?.pop()?;
             Some(format!("Last {word} {}: {}.", run.opened.rfc3339(), run.state))
         };
-        [drill, latest(Mode::Check, "checked"), latest(Mode::Run, "run")].into_iter().flatten().collect()
+        [drill, latest(RunMode::Check, "checked"), latest(RunMode::Run, "run")].into_iter().flatten().collect()
     }
 }

@@ -4,14 +4,14 @@ use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
 use refloat_base::task;
-use refloat_event::{Activity, Mode};
+use refloat_event::{RunActivity, RunMode};
 use refloat_journal::{Filter, Journal, Location};
 
 /// The number of runs, and of drills, in a median.
 const LATEST: usize = 10;
 
 /// Gives a live display the usual times. The run does not wait for them, and without a display nothing is read.
-pub fn look_up(location: &Location, runbook: &str, activity: &watch::Sender<Activity>) -> AbortOnDropHandle<()> {
+pub fn look_up(location: &Location, runbook: &str, activity: &watch::Sender<RunActivity>) -> AbortOnDropHandle<()> {
     let (location, runbook, activity) = (location.clone(), runbook.to_owned(), activity.clone());
     task::spawn_owned(async move {
         // a connection of its own: the run's writes must not queue behind it
@@ -27,7 +27,7 @@ pub fn look_up(location: &Location, runbook: &str, activity: &watch::Sender<Acti
 async fn median(journal: &Journal, runbook: &str, drill: bool) -> Option<u64> {
     let filter = Filter {
         runbook: Some(runbook.to_owned()),
-        mode: Some(Mode::Run),
+        mode: Some(RunMode::Run),
         drill: Some(drill),
         states: vec!["recovered".to_owned(), "done".to_owned()],
         limit: Some(LATEST),

@@ -7,7 +7,7 @@ use crate::legacy::gist;
 fn blocked(reason: &Reason<String>) -> RunState {
     let forecast = Forecast::Blocked { reason: reason.redact(&Redactor::default()) };
     let foreseen = EventKind::UnitForeseen { unit: unit("s", "a", 1), forecast, perhaps: None, sends: None };
-    fold(vec![opened(Mode::Check), open_step("s", &["a"]), foreseen]).expect("legal")
+    fold(vec![opened(RunMode::Check), open_step("s", &["a"]), foreseen]).expect("legal")
 }
 
 #[test]

@@ -23,7 +23,7 @@ use refloat_base::hooks::is_hook;
 use refloat_base::ids::UnitKey;
 use refloat_base::reason::ReasonCode;
 use refloat_base::words::needs_terminal;
-use refloat_event::{Closed, Duty, EventKind, Note, Phase, RunState, UnitState, Verdict};
+use refloat_event::{Duty, EventKind, NoteCode, RunEnd, RunState, UnitPhase, UnitState, Verdict};
 use refloat_inventory::HostName;
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan as plan;
@@ -61,7 +61,7 @@ pub struct Service {
     /// May be empty, to repeat only the proof.
     pub duties: Vec<Duty>,
     /// The run's own end; `None` if it was interrupted.
-    pub before: Option<Closed>,
+    pub before: Option<RunEnd>,
     /// Whether an operator can answer questions.
     pub attended: bool,
 }
@@ -118,7 +118,7 @@ pub async fn close_duties(
     duties: &[Duty],
     by: &str,
     reason: &str,
-    before: Option<Closed>,
+    before: Option<RunEnd>,
 ) -> Result<(), JournalError> {
     let closed = duties.iter().map(|duty| EventKind::DutyClosed {
         step: duty.step.clone(),
@@ -135,7 +135,7 @@ pub async fn close_duties(
 pub(crate) async fn record_duties(
     log: &RunLog,
     events: Vec<EventKind>,
-    before: Option<Closed>,
+    before: Option<RunEnd>,
 ) -> Result<(), JournalError> {
     log.record(events).await?;
     log.record(vec![EventKind::RunClosed(Box::new(end(log, as_before(log, before, SERVED), &[])))]).await.map(|_| ())
@@ -175,7 +175,7 @@ impl Run {
         service: &Service,
         proof: &Proof<'_>,
         by: &str,
-    ) -> Result<(Closed, Vec<(Duty, Served)>), JournalError> {
+    ) -> Result<(RunEnd, Vec<(Duty, Served)>), JournalError> {
         let denied = match self.preflight().become_users(at).await {
             Ok(denied) => denied,
             // cancelled; each duty checks for that below
@@ -214,7 +214,7 @@ impl Run {
             // the output of a server's job is not shown, so record a note
             if served != Served::Done && self.operator.is_served() {
                 let text = self.redactor().redact(format!("{}: {}", duty.name(), served.words()));
-                self.record([Note::Setback.in_step(None, text)]).await?;
+                self.record([NoteCode::Setback.in_step(None, text)]).await?;
             }
             all.push((duty.clone(), served));
         }
@@ -282,7 +282,7 @@ impl Run {
     /// Runs a step in each pass of its enclosing loops that was opened for `host`. Returns the reason if all were skipped.
     async fn each_pass(&self, at: &Place, step: &Step, host: &str) -> Result<Option<String>, (String, Halt)> {
         let (plan, state) = (Arc::clone(&self.plan), self.log.state());
-        let openings = state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.openings);
+        let openings = state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
         let of_host = openings.filter(|opening| opening.hosts.iter().any(|known| known == host));
         let passes: IndexSet<&[u32]> = of_host.map(|opening| &*opening.pass).collect();
         let around = loop_around(&plan.runbook, step);
@@ -334,13 +334,13 @@ fn loop_around<'a>(book: &'a Runbook, step: &Step) -> Option<(&'a Step, usize)> 
 
 /// Returns the closing event of a reopened run: its earlier end, unless its proof is in doubt. For an interrupted run, `since`
 /// describes the work after the interruption.
-pub(crate) fn as_before(log: &RunLog, before: Option<Closed>, since: &str) -> Closed {
+pub(crate) fn as_before(log: &RunLog, before: Option<RunEnd>, since: &str) -> RunEnd {
     if let Some(recovery) = log.with_state(|state| state.unproved().cloned()) {
         let unasked =
             || unproved(log, None, "a duty has changed hosts, and the verification of this run was not repeated");
         return recovery.doubt.unwrap_or_else(unasked);
     }
-    before.unwrap_or_else(|| Closed {
+    before.unwrap_or_else(|| RunEnd {
         verdict: Verdict::Detached,
         reason: log.redactor().reason(ReasonCode::Detached, format!("the run was interrupted; since then {since}")),
         step: None,
@@ -350,7 +350,7 @@ pub(crate) fn as_before(log: &RunLog, before: Option<Closed>, since: &str) -> Cl
 }
 
 /// Updates the run's `end` after its duties. A duty that needs attention overrides the verdict.
-fn end(log: &RunLog, mut end: Closed, served: &[(Duty, Served)]) -> Closed {
+fn end(log: &RunLog, mut end: RunEnd, served: &[(Duty, Served)]) -> RunEnd {
     if end.verdict == Verdict::Recovered {
         end.reason = conclusion(log);
     }

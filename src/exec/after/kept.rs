@@ -2,7 +2,7 @@
 
 use indexmap::IndexSet;
 
-use refloat_event::{Phase, RunState, UnitState};
+use refloat_event::{RunState, UnitPhase, UnitState};
 
 /// The actions that keep what they replace.
 const KEEPING: [&str; 7] = ["copy", "directory", "edit", "file", "link", "move", "permissions"];
@@ -10,7 +10,7 @@ const KEEPING: [&str; 7] = ["copy", "directory", "edit", "file", "link", "move",
 /// Describes the files that the hosts keep, and the command that frees them; `None` if they keep nothing.
 pub fn kept(state: &RunState) -> Option<String> {
     let keeps = |unit: &&UnitState| {
-        state.step(&unit.start.unit.step, Phase::Apply).is_some_and(|step| KEEPING.contains(&step.action.as_str()))
+        state.step(&unit.start.unit.step, UnitPhase::Apply).is_some_and(|step| KEEPING.contains(&step.action.as_str()))
     };
     let on = state.standing().filter(keeps).map(|unit| unit.start.unit.on.as_deref().unwrap_or(unit.start.unit.host()));
     let hosts: IndexSet<&str> = on.filter(|host| !state.has_discarded(host)).collect();

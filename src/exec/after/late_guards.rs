@@ -13,7 +13,7 @@ use crate::walk::place::Place;
 use refloat_action::guard::GuardTruth;
 use refloat_base::reason::ReasonCode;
 use refloat_base::words::clip;
-use refloat_event::{Duty, Phase, QuestionKind, Stage};
+use refloat_event::{Duty, QuestionKind, StepStage, UnitPhase};
 use refloat_plan::{self as plan, View};
 use refloat_runbook::{Body, Judge, Reach, Risk, Step};
 
@@ -49,8 +49,8 @@ impl Run {
         }
         let bare = at.scope.around(&late.path).book().unguarded_change(late).is_some();
         let was_asked = |step: &Step| {
-            let stage = self.log.with_state(|state| Some(state.step(&step.path, Phase::Apply)?.stage.clone()));
-            let skipped = stage.as_ref().and_then(Stage::skipped).is_some();
+            let stage = self.log.with_state(|state| Some(state.step(&step.path, UnitPhase::Apply)?.stage.clone()));
+            let skipped = stage.as_ref().and_then(StepStage::skipped).is_some();
             // a guard in a loop or in another duty applies only to that item or duty
             let is_apart = book.around(step).iter().any(|outer| outer.flow.has_items() || outer.is_late());
             stage.is_some() && !is_apart && !step.flow.has_items() && (!skipped || step.reach != Reach::Required)

@@ -4,7 +4,7 @@ use crate::run::Run;
 use crate::walk::halt::{Stop, StopKind};
 use crate::walk::place::Place;
 use refloat_base::reason::ReasonCode;
-use refloat_event::{Outcome, Phase, RunState, Stage, StepOutcome, UnitState};
+use refloat_event::{Outcome, RunState, StepOutcome, StepStage, UnitPhase, UnitState};
 use refloat_plan as plan;
 use refloat_runbook::{Body, Step};
 
@@ -53,9 +53,9 @@ impl Run {
     /// a guard or a proof is never suggested.
     fn can_skip(&self, at: &Place, state: &RunState, path: &str) -> bool {
         let has_failed = |step: &&Step| {
-            let stage = state.step(&step.path, Phase::Apply).map(|known| &known.stage);
+            let stage = state.step(&step.path, UnitPhase::Apply).map(|known| &known.stage);
             step.members().is_empty()
-                && matches!(stage, Some(Stage::Closed { outcome: StepOutcome::Failed { .. }, .. }))
+                && matches!(stage, Some(StepStage::Closed { outcome: StepOutcome::Failed { .. }, .. }))
         };
         let failed: Vec<&Step> = self.plan.runbook.all_steps().into_iter().filter(has_failed).collect();
         let [step] = failed[..] else { return false };
@@ -75,7 +75,7 @@ pub(crate) fn has_to_retry(state: &RunState) -> bool {
     let stands_failed = |unit: &UnitState| {
         let of = &unit.start.unit;
         let outcome = state.last_attempt(of).and_then(|last| Some(&last.end.as_ref()?.outcome));
-        let passed = |stage: &Stage| matches!(stage, Stage::Closed { outcome, .. } if outcome.is_good());
+        let passed = |stage: &StepStage| matches!(stage, StepStage::Closed { outcome, .. } if outcome.is_good());
         matches!(outcome, Some(Outcome::Failed { .. } | Outcome::TimedOut { .. } | Outcome::Cancelled { .. }))
             && state.step(&of.step, of.phase).is_some_and(|step| !step.gathers() && !passed(&step.stage))
     };

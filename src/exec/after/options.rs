@@ -8,7 +8,7 @@ use crate::locks::hosts::claims;
 use crate::undo::{can_be_undone, undoable_hosts};
 use crate::walk::progress::changes;
 use refloat_base::clock::Timestamp;
-use refloat_event::{Phase, RunState, Stage, StepOutcome, UnitState, Verdict};
+use refloat_event::{RunState, StepOutcome, StepStage, UnitPhase, UnitState, Verdict};
 use refloat_plan::Plan;
 use refloat_runbook::{Body, Step};
 use refloat_transport::Claims;
@@ -75,7 +75,7 @@ impl Options {
         let is_done = (state.recovery().is_some() || is_handed_over) && unknown.is_empty();
         if !is_done && !state.was_undone() && state.doubtful_undos().next().is_none() {
             // an interrupted undo must finish first
-            let is_free = state.open_units().all(|unit| unit.start.unit.phase == Phase::Apply);
+            let is_free = state.open_units().all(|unit| unit.start.unit.phase == UnitPhase::Apply);
             let failed =
                 state.steps().any(|step| matches!(outcome(state, &step.step), Some(StepOutcome::Failed { .. })));
             let retries = is_free && (failed || has_to_retry(state));
@@ -132,15 +132,16 @@ fn cleanup(state: &RunState) -> Option<Claims> {
 }
 
 fn last_changes(state: &RunState) -> IndexMap<String, Timestamp> {
-    let acts = |unit: &UnitState| state.step(&unit.start.unit.step, Phase::Apply).is_some_and(|step| !step.gathers());
+    let acts =
+        |unit: &UnitState| state.step(&unit.start.unit.step, UnitPhase::Apply).is_some_and(|step| !step.gathers());
     let units = state.units().filter(|unit| acts(unit) && unit.is_change());
     units.map(|unit| (unit.start.unit.host().to_owned(), unit.started)).collect()
 }
 
 fn outcome<'a>(state: &'a RunState, step: &str) -> Option<&'a StepOutcome> {
-    match &state.step(step, Phase::Apply)?.stage {
-        Stage::Closed { outcome, .. } => Some(outcome),
-        Stage::Open | Stage::Interrupted => None,
+    match &state.step(step, UnitPhase::Apply)?.stage {
+        StepStage::Closed { outcome, .. } => Some(outcome),
+        StepStage::Open | StepStage::Interrupted => None,
     }
 }
 
@@ -189,7 +190,7 @@ fn unknown(state: &RunState) -> Vec<UnknownStep> {
     let is_open = |unit: &&UnitState| {
         let of = &unit.start.unit;
         let is_last = state.last_attempt(of).is_some_and(|last| last.start.key == unit.start.key);
-        has_asked && of.phase == Phase::Apply && unit.is_unresolved() && is_last && !state.is_undone(of)
+        has_asked && of.phase == UnitPhase::Apply && unit.is_unresolved() && is_last && !state.is_undone(of)
     };
     let named = |unit: &UnitState| UnknownStep {
         key: unit.start.key.to_string(),

@@ -15,7 +15,7 @@ use crate::walk::place::{Place, Redo};
 use refloat_action::guard::{Guard, GuardTruth};
 use refloat_base::hooks::is_hook;
 use refloat_base::reason::ReasonCode;
-use refloat_event::{Closed, Phase, RunState, SkipReason, Stage, Verdict};
+use refloat_event::{RunEnd, RunState, SkipReason, StepStage, UnitPhase, Verdict};
 use refloat_journal::{JournalError, RunLog};
 use refloat_runbook::{Body, Judge, Reach, Runbook, Step};
 
@@ -36,7 +36,7 @@ impl<'a> Proof<'a> {
     pub(crate) fn of(book: &'a Runbook, state: &RunState) -> Self {
         let Some(recovery) = state.recovery() else { return Self::default() };
         let failed = recovery.doubt.as_ref().and_then(|doubt| doubt.step.as_ref());
-        let stage = |step: &Step| state.step(&step.path, Phase::Apply).map(|known| &known.stage);
+        let stage = |step: &Step| state.step(&step.path, UnitPhase::Apply).map(|known| &known.stage);
         let ran =
             |step: &Step| stage(step).is_some_and(|stage| stage.skipped().is_none()) || failed == Some(&step.path);
         let in_loop = |step: &Step| book.around(step).iter().any(|group| group.flow.has_items());
@@ -48,7 +48,7 @@ impl<'a> Proof<'a> {
         };
         let counts = |step: &&Step| step.reach != Reach::Later && ran(step) && !in_loop(step);
         let repeats = |step: &&Step| {
-            only_reads(step) && !matches!(stage(step).and_then(Stage::skipped), Some((SkipReason::ByOperator, _)))
+            only_reads(step) && !matches!(stage(step).and_then(StepStage::skipped), Some((SkipReason::ByOperator, _)))
         };
         let mut proof = Self::default();
         for step in all[last + 1..].iter().copied().filter(counts) {
@@ -100,7 +100,7 @@ impl Run {
     }
 
     /// Repeats the proof and the `earlier` checks if a duty has changed a host since. Returns the run's new end if that fails.
-    pub(crate) async fn prove_again(&self, at: &Place, earlier: &[String]) -> Result<Option<Closed>, JournalError> {
+    pub(crate) async fn prove_again(&self, at: &Place, earlier: &[String]) -> Result<Option<RunEnd>, JournalError> {
         let Some(recovery) = self.log.with_state(|state| state.unproved().cloned()) else { return Ok(None) };
         let mut proof = self.log.with_state(|state| Proof::of(&self.plan.runbook, state));
         let failed = recovery.doubt.and_then(|doubt| doubt.step);
@@ -155,7 +155,7 @@ impl Run {
 
     /// Returns the hosts on which a step proved its result; `None` if it has `hosts` and none of them remains.
     fn proved_on(&self, step: &Step) -> Option<Vec<String>> {
-        let mut hosts = self.log.with_state(|state| Some(state.step(&step.path, Phase::Apply)?.hosts.clone()))?;
+        let mut hosts = self.log.with_state(|state| Some(state.step(&step.path, UnitPhase::Apply)?.hosts.clone()))?;
         let aside = self.set_aside();
         hosts.retain(|host| !aside.contains(host));
         (step.hosts.is_none() || !hosts.is_empty()).then_some(hosts)
@@ -170,16 +170,16 @@ impl Run {
             return Err((path, stop.into()));
         }
         Ok(self.log.with_state(|state| {
-            let (code, why) = state.step(&step.path, Phase::Apply)?.stage.skipped()?;
+            let (code, why) = state.step(&step.path, UnitPhase::Apply)?.stage.skipped()?;
             Some((code, why.to_string()))
         }))
     }
 }
 
 /// The end of a run whose proof has not held since a duty.
-pub(crate) fn unproved(log: &RunLog, step: Option<String>, reason: &str) -> Closed {
+pub(crate) fn unproved(log: &RunLog, step: Option<String>, reason: &str) -> RunEnd {
     let next = format!("check the hosts; to repeat the verification: refloat duty {}", log.run());
-    Closed {
+    RunEnd {
         verdict: Verdict::NeedsAttention,
         reason: log.redactor().reason(ReasonCode::Unproved, reason),
         step,

@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use crate::walk::halt::Halt;
-use refloat_event::{Forecast, Gap, RunState};
+use refloat_event::{Forecast, RunState, UncheckedReason};
 use refloat_plan::PlacedStep;
 use refloat_runbook::Step;
 
@@ -23,8 +23,9 @@ impl Check<'_> {
             if !waiting.iter().any(|path| super::is_within(&step.path, path)) {
                 continue;
             }
-            gaps.retain(|(path, gap, _), _| *path != step.path || *gap != Gap::UnknownValues);
-            gaps.entry((&step.path, Gap::NoAlert, Gap::NoAlert.words().to_owned())).or_default();
+            gaps.retain(|(path, gap, _), _| *path != step.path || *gap != UncheckedReason::UnknownValues);
+            gaps.entry((&step.path, UncheckedReason::NoAlert, UncheckedReason::NoAlert.words().to_owned()))
+                .or_default();
             self.add_unreachable(step, placed, gaps).await?;
         }
         Ok(())
@@ -58,7 +59,8 @@ impl Check<'_> {
                 let why = self.run.hosts.why_not(&at.subject, std::slice::from_ref(&at.executor));
                 self.run.record([self.foreseen_for_sure(step, at, &why)]).await?;
             } else {
-                let key = (step.path.as_str(), Gap::Unreachable, Gap::Unreachable.words().to_owned());
+                let key =
+                    (step.path.as_str(), UncheckedReason::Unreachable, UncheckedReason::Unreachable.words().to_owned());
                 gaps.entry(key).or_default().insert(at.subject.clone());
             }
         }

@@ -30,7 +30,7 @@ use refloat_base::BoxFuture;
 use refloat_base::health::Health;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::secret::Redacted;
-use refloat_event::{Closed, EventKind, Forecast, RunState, SkipReason, StepOutcome, Unit, Verdict};
+use refloat_event::{EventKind, Forecast, RunEnd, RunState, SkipReason, StepOutcome, Unit, Verdict};
 use refloat_journal::JournalError;
 use refloat_plan::{Need, View};
 use refloat_runbook::{Body, Reach, Step};
@@ -314,7 +314,7 @@ impl Driver for DryRun {
         })
     }
 
-    fn closed(&self, run: &Run, at: &Place) -> Closed {
+    fn closed(&self, run: &Run, at: &Place) -> RunEnd {
         let check = self.check(run, at);
         self.outputs.get_or_init(|| check.outputs());
         check.closed()
@@ -388,10 +388,10 @@ impl Check<'_> {
     }
 
     /// Builds the closing event: ready, or every obstacle to a run.
-    fn closed(&self) -> Closed {
+    fn closed(&self) -> RunEnd {
         let done = self.run.done(self.at);
         let now = self.dry.now;
-        let end = |verdict, reason: Reason<String>, step| Closed {
+        let end = |verdict, reason: Reason<String>, step| RunEnd {
             verdict,
             reason: reason.redact(self.run.redactor()),
             step,

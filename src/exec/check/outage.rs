@@ -16,7 +16,7 @@ use refloat_action::probe::{Probe, ProbeKind};
 use refloat_base::digest::Digest;
 use refloat_base::health::Health;
 use refloat_base::reason::Reason;
-use refloat_event::{Forecast, Gap, Note, RunState, Symptom, Unchecked};
+use refloat_event::{Forecast, NoteCode, RunState, Symptom, UncheckedReason, UncheckedStep};
 use refloat_plan::{self as plan, Needed, PlacedStep, Role, View};
 use refloat_runbook::{Body, Step};
 
@@ -54,7 +54,7 @@ fn walked(state: &RunState) -> HashMap<(String, String), Today> {
 }
 
 /// The reasons for which steps are unchecked, each with its hosts.
-pub(super) type Gaps<'a> = IndexMap<(&'a str, Gap, String), IndexSet<String>>;
+pub(super) type Gaps<'a> = IndexMap<(&'a str, UncheckedReason, String), IndexSet<String>>;
 
 impl Check<'_> {
     pub(super) async fn look_at_outage(&self) -> Result<(), Halt> {
@@ -81,7 +81,7 @@ impl Check<'_> {
             match self.doubt(&lack).or_else(|| is_spared.then(|| "a run can start without it".to_owned())) {
                 _ if matches!(lack.unless, Unless::Expected) => {}
                 Some(doubt) => {
-                    let key = (of.step.path.as_str(), Gap::InDoubt, format!("{why}; {doubt}"));
+                    let key = (of.step.path.as_str(), UncheckedReason::InDoubt, format!("{why}; {doubt}"));
                     gaps.entry(key).or_default().insert(of.placement.subject.clone());
                 }
                 None if told.insert((&of.step.path, &of.placement, why.text.clone())) => {
@@ -206,16 +206,17 @@ impl Check<'_> {
         let mut gaps = Gaps::new();
         let placed: HashSet<&str> = all.iter().map(|one| one.step.path.as_str()).collect();
         for step in changing.iter().filter(|step| !is_real && !placed.contains(step.path.as_str())) {
-            gaps.entry((&step.path, Gap::RuledOut, Gap::RuledOut.words().to_owned())).or_default();
+            gaps.entry((&step.path, UncheckedReason::RuledOut, UncheckedReason::RuledOut.words().to_owned()))
+                .or_default();
         }
         for one in all.iter().filter(|one| one.is_own() && !one.reads) {
             let gap = match &one.action {
-                _ if self.run.hosts.link(&one.placement.executor).is_none() => Gap::Unreachable,
+                _ if self.run.hosts.link(&one.placement.executor).is_none() => UncheckedReason::Unreachable,
                 // a command is looked at by its programs alone
                 _ if one.step.body.key() == "run" && !one.may_need.1 => continue,
-                Some(_) if one.step.body.key() == "run" => Gap::UnknownPrograms,
+                Some(_) if one.step.body.key() == "run" => UncheckedReason::UnknownPrograms,
                 Some(_) => continue,
-                None => Gap::UnknownValues,
+                None => UncheckedReason::UnknownValues,
             };
             gaps.entry((&one.step.path, gap, gap.words().to_owned()))
                 .or_default()
@@ -226,17 +227,17 @@ impl Check<'_> {
 
     async fn note_unchecked(&self, gaps: Gaps<'_>, changing: usize) -> Result<(), Halt> {
         let redact = |text: String| self.run.redactor().redact(text);
-        let steps = gaps.into_iter().map(|((step, gap, reason), hosts)| Unchecked {
+        let steps = gaps.into_iter().map(|((step, gap, reason), hosts)| UncheckedStep {
             step: step.to_owned(),
             hosts: hosts.into_iter().collect(),
             code: gap,
             reason: redact(reason),
         });
-        let steps: Vec<Unchecked> = steps.collect();
+        let steps: Vec<UncheckedStep> = steps.collect();
         if steps.is_empty() {
             return Ok(());
         }
-        let text = redact(format!("unchecked: {}", Unchecked::words(&steps, changing)));
-        Ok(self.run.record([Note::Unchecked { steps, changing }.in_step(None, text)]).await?)
+        let text = redact(format!("unchecked: {}", UncheckedStep::words(&steps, changing)));
+        Ok(self.run.record([NoteCode::Unchecked { steps, changing }.in_step(None, text)]).await?)
     }
 }

@@ -17,7 +17,7 @@ use refloat_base::clock::{Clock, SystemClock};
 use refloat_base::reason::Reason;
 use refloat_base::secret::Redactor;
 use refloat_base::{BoxFuture, task};
-use refloat_event::{Closed, Forecast, Foreseen, Phase, RunState, Verdict};
+use refloat_event::{Forecast, ForeseenUnit, RunEnd, RunState, UnitPhase, Verdict};
 use refloat_inventory::HostName;
 use refloat_journal::Journal;
 use refloat_plan::{self as plan, Plan};
@@ -86,7 +86,7 @@ pub(super) async fn in_memory(
     dry: Dry,
     transport: Arc<dyn Transport>,
     cancel: Cancel,
-) -> Result<(Closed, RunState), SurveyError> {
+) -> Result<(RunEnd, RunState), SurveyError> {
     let (engine, _folder) = engine()?;
     let session = engine.check(plan, NewRun::default(), dry).await?;
     let log = session.run.log.clone();
@@ -107,9 +107,9 @@ pub async fn survey(plan: Arc<Plan>, transport: Arc<dyn Transport>, cancel: Canc
 
 fn readings(state: &RunState) -> Vec<serde_json::Value> {
     let is_probe = |step: &str| {
-        state.step(step, Phase::Apply).is_some_and(|step| ["gather", "inspect"].contains(&step.action.as_str()))
+        state.step(step, UnitPhase::Apply).is_some_and(|step| ["gather", "inspect"].contains(&step.action.as_str()))
     };
-    let reading = |Foreseen { unit, forecast, .. }: &Foreseen| {
+    let reading = |ForeseenUnit { unit, forecast, .. }: &ForeseenUnit| {
         let text = match forecast {
             Forecast::Known { what } if is_probe(&unit.step) && unit.about.is_some() => what,
             Forecast::Blocked { reason } => &reason.text,

@@ -5,7 +5,7 @@ use indexmap::{IndexMap, IndexSet};
 use crate::guards::partial::advice;
 use crate::walk::halt::Halt;
 use refloat_action::guard::{GuardJudgement, GuardTruth};
-use refloat_event::{Forecast, Note, SymptomHosts};
+use refloat_event::{Forecast, NoteCode, SymptomHosts};
 use refloat_runbook::Step;
 
 use super::Check;
@@ -98,7 +98,7 @@ impl Check<'_> {
         let said =
             said.iter().filter(|(_, on)| !on.is_empty()).map(|(word, on)| format!("{word} on {}", on.join(", ")));
         let text = self.run.redactor().redact(said.collect::<Vec<_>>().join("; "));
-        self.run.record([Note::Symptom(hosts).in_step(Some(&step.path), text)]).await?;
+        self.run.record([NoteCode::Symptom(hosts).in_step(Some(&step.path), text)]).await?;
         Ok(found)
     }
 }

@@ -25,7 +25,9 @@ use refloat_base::reason::ReasonCode;
 use refloat_base::secret::Redactor;
 use refloat_controller::git::Checkout;
 use refloat_controller::{self as controller, login, project};
-use refloat_event::{BlobRef, Closed, Commit, Duty, Mode, Opened, Origin, PlannedStep, Resumed, RunState, WORDING};
+use refloat_event::{
+    BlobRef, Commit, Duty, PlannedStep, RunEnd, RunHeader, RunMode, RunOrigin, RunState, RunTakeover, WORDING,
+};
 use refloat_journal::{Filter, Journal, JournalError, Location, RunStatus};
 use refloat_plan::{Plan, RunFacts, RunScope};
 use refloat_transport::Link;
@@ -56,7 +58,7 @@ pub struct NewRun<'a> {
     /// By default, the next ID of the journal.
     pub id: Option<RunId>,
     pub reason: Option<&'a str>,
-    pub origin: Option<Origin>,
+    pub origin: Option<RunOrigin>,
     pub checkout: Option<Checkout>,
     pub from: Option<String>,
     /// The run to take over hosts from.
@@ -87,18 +89,18 @@ impl Engine {
         Self { locks, ..self }
     }
 
-    pub async fn start(&self, plan: Arc<Plan>, new: NewRun<'_>) -> Result<Session<Closed>, EngineError> {
+    pub async fn start(&self, plan: Arc<Plan>, new: NewRun<'_>) -> Result<Session<RunEnd>, EngineError> {
         let takeover = new.takeover.clone();
         let unfinished = if new.drill { None } else { self.unfinished(&plan, new.origin.as_ref()).await };
         let claimed = self.begin(plan, new, None).await?;
         if let Some(note) = unfinished {
             claimed.log.note(None, note).await?;
         }
-        Ok(claimed.session(Resumed::RESUME, |setup| Box::pin(execute(Setup { takeover, ..setup }))))
+        Ok(claimed.session(RunTakeover::RESUME, |setup| Box::pin(execute(Setup { takeover, ..setup }))))
     }
 
     /// Warns if the last run that changed these hosts stopped halfway: a new run skips what follows only from a change.
-    async fn unfinished(&self, plan: &Plan, origin: Option<&Origin>) -> Option<String> {
+    async fn unfinished(&self, plan: &Plan, origin: Option<&RunOrigin>) -> Option<String> {
         let inventory: Vec<String> = origin?.inventory.iter().map(ToString::to_string).collect();
         let filter = Filter { runbook: Some(plan.runbook.name.value.clone()), limit: Some(50), ..Filter::real_runs() };
         let mut runs = self.journal.list(&filter).await.ok()?;
@@ -120,7 +122,7 @@ impl Engine {
     }
 
     /// Starts a dry run. It takes no locks, but reports those that would refuse a run.
-    pub async fn check(&self, plan: Arc<Plan>, new: NewRun<'_>, mut dry: Dry) -> Result<Session<Closed>, EngineError> {
+    pub async fn check(&self, plan: Arc<Plan>, new: NewRun<'_>, mut dry: Dry) -> Result<Session<RunEnd>, EngineError> {
         let claimed = self.begin(plan, new, Some(&mut dry)).await?;
         Ok(claimed.session("check", |setup| Box::pin(execute(Setup { dry, ..setup }))))
     }
@@ -141,14 +143,14 @@ impl Engine {
         plan: Arc<Plan>,
         run: StoredRun,
         resumption: Resumption<'_>,
-    ) -> Result<Session<Closed>, EngineError> {
+    ) -> Result<Session<RunEnd>, EngineError> {
         let Resumption { request: ResumeRequest { retry_failed, reason, takeover, .. }, options, marks } = resumption;
-        let claimed = self.reopen(plan, run.state, Resumed::RESUME, reason, retry_failed).await?;
+        let claimed = self.reopen(plan, run.state, RunTakeover::RESUME, reason, retry_failed).await?;
         if !marks.is_empty() {
             claimed.log.record(marks).await?;
         }
         let again = Some(options);
-        Ok(claimed.session(Resumed::RESUME, |setup| Box::pin(execute(Setup { again, takeover, ..setup }))))
+        Ok(claimed.session(RunTakeover::RESUME, |setup| Box::pin(execute(Setup { again, takeover, ..setup }))))
     }
 
     /// Undoes the changes of a run.
@@ -160,10 +162,10 @@ impl Engine {
         takeover: Option<RunId>,
     ) -> Result<Session<Undone>, EngineError> {
         let StoredRun { state, end, .. } = run;
-        let claimed = self.reopen(plan, state, Resumed::UNDO, reason, false).await?;
+        let claimed = self.reopen(plan, state, RunTakeover::UNDO, reason, false).await?;
         // retry the steps that an earlier undo could not undo
         let again = Some(ResumeOptions { retry_failed: true, ..ResumeOptions::default() });
-        Ok(claimed.session(Resumed::UNDO, |setup| Box::pin(undo_run(Setup { again, takeover, ..setup }, end))))
+        Ok(claimed.session(RunTakeover::UNDO, |setup| Box::pin(undo_run(Setup { again, takeover, ..setup }, end))))
     }
 
     /// Deletes what the hosts keep for the undo of a run.
@@ -173,9 +175,9 @@ impl Engine {
         run: StoredRun,
         reason: Option<&str>,
     ) -> Result<Session<Undone>, EngineError> {
-        let claimed = self.reopen(plan, run.state, Resumed::UNDO, reason, false).await?;
+        let claimed = self.reopen(plan, run.state, RunTakeover::UNDO, reason, false).await?;
         let again = Some(ResumeOptions::default());
-        Ok(claimed.session(Resumed::UNDO, |setup| Box::pin(discard(Setup { again, ..setup }, run.end))))
+        Ok(claimed.session(RunTakeover::UNDO, |setup| Box::pin(discard(Setup { again, ..setup }, run.end))))
     }
 
     /// Finishes duties of a run. The session returns the result of each, and whether the run's proof is in doubt.
@@ -188,14 +190,14 @@ impl Engine {
         reason: Option<&str>,
         attended: bool,
     ) -> Result<Session<(Vec<(Duty, Served)>, bool)>, EngineError> {
-        let claimed = self.reopen(plan, run.state, Resumed::DUTY, reason, false).await?;
+        let claimed = self.reopen(plan, run.state, RunTakeover::DUTY, reason, false).await?;
         let service = Service { duties, before: run.end, attended };
-        Ok(claimed.session(Resumed::DUTY, |setup| Box::pin(serve_duties(setup, service))))
+        Ok(claimed.session(RunTakeover::DUTY, |setup| Box::pin(serve_duties(setup, service))))
     }
 
     /// Closes duties without touching a host.
     pub async fn close_duties(&self, run: StoredRun, duties: &[Duty], reason: &str) -> Result<(), EngineError> {
-        let resumed = self.resumed(Resumed::DUTY, Some(reason), &Redactor::default());
+        let resumed = self.resumed(RunTakeover::DUTY, Some(reason), &Redactor::default());
         let log = self.journal.resume_from(&run.state, resumed).await?;
         Ok(close_duties(&log, duties, &controller::operator(), reason, run.end).await?)
     }
@@ -204,7 +206,7 @@ impl Engine {
     /// they do not know the locks of a run that an earlier version began.
     pub async fn close_replaced(&self, plan: &Arc<Plan>, run: StoredRun) -> Result<StoredRun, EngineError> {
         let Some(locks) = runbook::recorded(plan).filter(|_| !run.state.header().drill) else { return Ok(run) };
-        let process = self.resumed(Resumed::DUTY, None, &Redactor::default());
+        let process = self.resumed(RunTakeover::DUTY, None, &Redactor::default());
         if replacement::update(&self.journal, &run.id, &locks, process).await? {
             return Ok(StoredRun::read(&self.journal, run.id).await?);
         }
@@ -246,7 +248,7 @@ impl Engine {
     async fn begin(&self, plan: Arc<Plan>, new: NewRun<'_>, dry: Option<&mut Dry>) -> Result<Claimed, EngineError> {
         let NewRun { id, reason, origin, checkout, from, approvers, drill, .. } = new;
         let (redactor, clock) = (plan.redactor(), Arc::clone(&self.clock));
-        let mode = if dry.is_some() { Mode::Check } else { Mode::Run };
+        let mode = if dry.is_some() { RunMode::Check } else { RunMode::Run };
         let diagnosis = dry.as_ref().and_then(|dry| dry.diagnosis.as_ref());
         let diagnosis = diagnosis.map(|found| found.map(|text| redactor.redact(text)));
         if let (Some(dry), Some(locks)) = (dry, &self.locks) {
@@ -257,14 +259,14 @@ impl Engine {
             None => self.journal.new_run().await?,
         };
         // lock before the first event, so that a refused run leaves no trace
-        let lock = if mode == Mode::Run { self.lock(&plan, &run).await? } else { None };
+        let lock = if mode == RunMode::Run { self.lock(&plan, &run).await? } else { None };
         let file = plan.file.as_deref().or(origin.as_ref().map(|origin| origin.runbook.as_str()));
         let folder = file.and_then(project::folder_of).and_then(project::here);
         let facts = RunFacts {
             folder: folder.clone(),
             id: run.to_string(),
             started_at: clock.now().rfc3339(),
-            mode: if mode == Mode::Run { "run" } else { "check" },
+            mode: if mode == RunMode::Run { "run" } else { "check" },
             operator: controller::operator(),
         };
         let scope = RunScope::new(Arc::clone(&plan), facts.clone());
@@ -276,7 +278,7 @@ impl Engine {
             action: step.body.key().to_owned(),
             hosts: step.hosts.as_ref().and_then(|selector| scope.subjects(selector).ok()).unwrap_or_default(),
         });
-        let opened = Opened {
+        let opened = RunHeader {
             run,
             runbook: plan.runbook.name.value.clone(),
             title: redactor.redact(plan.runbook.title.clone().unwrap_or_default()),
@@ -309,7 +311,7 @@ impl Engine {
         Ok(Claimed { plan, log, before: None, facts, clock, lock, successor, neighbours: self.neighbours() })
     }
 
-    fn successor(&self, run: &Opened) -> Option<Successor> {
+    fn successor(&self, run: &RunHeader) -> Option<Successor> {
         let locks = replacement::locks_of_recovery(run)?.clone();
         let Neighbours { journal, process } = self.neighbours();
         Some(Successor { journal, run: run.run.clone(), locks, process })
@@ -317,12 +319,12 @@ impl Engine {
 
     fn neighbours(&self) -> Neighbours {
         // the job of a server works for this run, and not for the earlier ones
-        let process = Resumed { job: None, ..self.resumed(Resumed::DUTY, None, &Redactor::default()) };
+        let process = RunTakeover { job: None, ..self.resumed(RunTakeover::DUTY, None, &Redactor::default()) };
         Neighbours { journal: self.journal.clone(), process }
     }
 
-    fn resumed(&self, verb: &str, reason: Option<&str>, redactor: &Redactor) -> Resumed {
-        Resumed {
+    fn resumed(&self, verb: &str, reason: Option<&str>, redactor: &Redactor) -> RunTakeover {
+        RunTakeover {
             operator: controller::operator(),
             uids: login::own_uids(),
             controller: controller::name(),
@@ -343,14 +345,14 @@ impl Engine {
         reason: Option<&str>,
         retry_failed: bool,
     ) -> Result<Claimed, EngineError> {
-        let Opened { run, operator, folder, .. } = state.header();
+        let RunHeader { run, operator, folder, .. } = state.header();
         let redactor = plan.redactor();
         let lock = self.lock(&plan, run).await?;
         // templates see the same facts when another user resumes the run
         let (started_at, operator) = (state.opened().rfc3339(), operator.clone());
         let folder = folder.as_ref().and_then(|folder| project::here(folder.as_str().into()));
         let facts = RunFacts { id: run.to_string(), started_at, mode: "run", operator, folder };
-        let resumed = Resumed { retry_failed, ..self.resumed(verb, reason, &redactor) };
+        let resumed = RunTakeover { retry_failed, ..self.resumed(verb, reason, &redactor) };
         let log = self.journal.with(redactor).resume_from(&state, resumed).await?;
         let successor = self.successor(state.header());
         Ok(Claimed {

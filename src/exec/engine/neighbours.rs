@@ -5,7 +5,7 @@ use crate::pauses::duties::Duties;
 use refloat_base::hooks;
 use refloat_base::ids::RunId;
 use refloat_base::secret::Redactor;
-use refloat_event::{Duty, Opened, Phase, Resumed};
+use refloat_event::{Duty, RunHeader, RunTakeover, UnitPhase};
 use refloat_journal::{Journal, JournalError};
 
 use super::stored::StoredRun;
@@ -14,7 +14,7 @@ use super::stored::StoredRun;
 pub struct Neighbours {
     pub(super) journal: Journal,
     /// This process, as the other runs record it.
-    pub(super) process: Resumed,
+    pub(super) process: RunTakeover,
 }
 
 /// The open pause of another run.
@@ -26,20 +26,20 @@ pub(crate) struct OtherPause {
 }
 
 /// Two inventories may have the same names for their hosts.
-fn shares_hosts(one: &Opened, other: &Opened) -> bool {
+fn shares_hosts(one: &RunHeader, other: &RunHeader) -> bool {
     let names = one.locks.as_ref().zip(other.locks.as_ref()).map(|(one, other)| one.inventory == other.inventory);
     let files = one.origin.as_ref().zip(other.origin.as_ref()).map(|(one, other)| one.inventory == other.inventory);
     !one.drill && !other.drill && (names == Some(true) || files == Some(true))
 }
 
-fn shares_service(one: &Opened, other: &Opened) -> bool {
+fn shares_service(one: &RunHeader, other: &RunHeader) -> bool {
     one.runbook.split('/').next() == other.runbook.split('/').next()
         || one.locks.as_ref().zip(other.locks.as_ref()).is_some_and(|(one, other)| one.overlaps(other))
 }
 
 impl Neighbours {
     /// The pauses of other runs on the hosts of this one, which has brought these hosts `back`.
-    pub(crate) async fn pauses(&self, own: &Opened, back: &[String]) -> Result<Vec<OtherPause>, JournalError> {
+    pub(crate) async fn pauses(&self, own: &RunHeader, back: &[String]) -> Result<Vec<OtherPause>, JournalError> {
         let mut all = Vec::new();
         for other in self.journal.owing(usize::MAX).await? {
             let header = other.state.header();
@@ -76,7 +76,7 @@ impl Neighbours {
         let (host, by) = (other.duty.host.as_str(), self.process.operator.clone());
         let duties = Duties { state: &state, hook, host, by, redactor: &redactor };
         // a host that has been silent ever since was never paused
-        let pause = state.step(&other.duty.step, Phase::Apply);
+        let pause = state.step(&other.duty.step, UnitPhase::Apply);
         let is_owed = !is_taken && pause.is_some_and(|pause| pause.hosts.contains(&other.duty.host));
         let events = if is_owed { duties.owe_lift(&why) } else { duties.end(&why) };
         record_duties(&self.journal.resume_from(&state, self.process.clone()).await?, events, end).await?;

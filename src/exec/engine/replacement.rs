@@ -7,7 +7,7 @@
 use crate::after::duty::record_duties;
 use refloat_base::ids::RunId;
 use refloat_base::secret::Redactor;
-use refloat_event::{Duty, EventKind, HeldLocks, Opened, Resumed, RunState};
+use refloat_event::{Duty, EventKind, HeldLocks, RunHeader, RunState, RunTakeover};
 use refloat_journal::{Journal, JournalError};
 use refloat_runbook::Risk;
 
@@ -19,7 +19,7 @@ pub(super) struct Successor {
     pub(super) run: RunId,
     pub(super) locks: HeldLocks,
     /// This process, as the earlier runs record it.
-    pub(super) process: Resumed,
+    pub(super) process: RunTakeover,
 }
 
 impl Successor {
@@ -36,7 +36,7 @@ impl Successor {
 }
 
 /// The locks of a run that may replace duties. Dry runs and drills record none.
-pub(super) fn locks_of_recovery(run: &Opened) -> Option<&HeldLocks> {
+pub(super) fn locks_of_recovery(run: &RunHeader) -> Option<&HeldLocks> {
     run.locks.as_ref().filter(|_| run.risk == Risk::Destructive.word())
 }
 
@@ -45,10 +45,10 @@ pub(super) async fn update(
     journal: &Journal,
     run: &RunId,
     locks: &HeldLocks,
-    process: Resumed,
+    process: RunTakeover,
 ) -> Result<bool, JournalError> {
     let is_later =
-        |other: &Opened| other.run > *run && locks_of_recovery(other).is_some_and(|theirs| theirs.overlaps(locks));
+        |other: &RunHeader| other.run > *run && locks_of_recovery(other).is_some_and(|theirs| theirs.overlaps(locks));
     let mut later = Vec::new();
     for id in journal.openings(|other| is_later(other).then(|| other.run.clone())).await?.iter().rev() {
         later.push(journal.summary(id).await?.state);

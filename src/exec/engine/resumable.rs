@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashMap};
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
-use refloat_event::{Mode, RunState, Verdict};
+use refloat_event::{RunMode, RunState, Verdict};
 use refloat_inventory::HostName;
 use refloat_journal::{Journal, RunStatus, RunSummary};
 
@@ -32,7 +32,7 @@ pub async fn find(journal: &Journal, run: Option<&str>) -> Result<(RunId, Resuma
     };
     let (mut others, mut can) = (Vec::new(), None);
     // skips dry runs, which cannot be resumed
-    for run in journal.openings(|opened| (opened.mode == Mode::Run).then(|| opened.run.clone())).await? {
+    for run in journal.openings(|opened| (opened.mode == RunMode::Run).then(|| opened.run.clone())).await? {
         let Ok(summary) = journal.summary(&run).await else { continue };
         // a refused run is resumed only by its ID
         let refused = summary.status == RunStatus::Closed(Verdict::Refused);
@@ -103,7 +103,7 @@ fn changed(state: &RunState) -> HashMap<&str, Timestamp> {
 fn can_resume(summary: &RunSummary) -> Result<Option<Verdict>, EngineError> {
     let state = &summary.state;
     let error = match summary.status {
-        _ if state.header().mode == Mode::Check => EngineError::WasCheck,
+        _ if state.header().mode == RunMode::Check => EngineError::WasCheck,
         RunStatus::Alive => EngineError::Running,
         RunStatus::Closed(Verdict::Cancelled) if state.was_undone() => EngineError::WasUndone,
         _ if state.was_undone() => EngineError::UndoIncomplete,

@@ -8,7 +8,7 @@ use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
 use refloat_base::secret::Redactor;
 use refloat_controller as controller;
-use refloat_event::{EventKind, Outcome, Phase, RunState, UnitState};
+use refloat_event::{EventKind, Outcome, RunState, UnitPhase, UnitState};
 use refloat_plan::Plan;
 
 use super::error::EngineError;
@@ -60,7 +60,7 @@ impl<'a> Resumption<'a> {
         let name = |unit: &UnitState| format!("{} on {}", unit.start.unit.step, unit.start.unit.host());
         if request.retry_failed || !request.skip.is_empty() {
             let run = state.header().run.clone();
-            if let Some(undo) = unfinished().find(|unit| unit.start.unit.phase == Phase::Undo) {
+            if let Some(undo) = unfinished().find(|unit| unit.start.unit.phase == UnitPhase::Undo) {
                 return Err(EngineError::UndoInterrupted { run, unit: name(undo) });
             }
             if let Some(undo) = state.doubtful_undos().next() {

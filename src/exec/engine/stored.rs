@@ -1,7 +1,7 @@
 //! A run that was read from the journal, for a process that continues it.
 
 use refloat_base::ids::RunId;
-use refloat_event::{Closed, Duty, Event, EventKind, Resumed, RunState};
+use refloat_event::{Duty, Event, EventKind, RunEnd, RunState, RunTakeover};
 use refloat_journal::{Journal, JournalError};
 
 use super::error::EngineError;
@@ -11,7 +11,7 @@ pub struct StoredRun {
     pub id: RunId,
     pub state: RunState,
     /// The run's own end, ignoring later duties.
-    pub(super) end: Option<Closed>,
+    pub(super) end: Option<RunEnd>,
 }
 
 impl StoredRun {
@@ -41,12 +41,12 @@ fn is_wanted(duty: &Duty, wanted: &[String]) -> bool {
 }
 
 /// Returns the run's own end, ignoring the sessions of `refloat duty`.
-fn own_end(events: &[Event]) -> Option<Closed> {
+fn own_end(events: &[Event]) -> Option<RunEnd> {
     let mut duty = false;
     let mut end = None;
     for event in events {
         match &event.kind {
-            EventKind::RunResumed(resumed) => duty = resumed.verb == Resumed::DUTY,
+            EventKind::RunResumed(resumed) => duty = resumed.verb == RunTakeover::DUTY,
             EventKind::RunClosed(closed) if !duty => end = Some((**closed).clone()),
             _ => {}
         }

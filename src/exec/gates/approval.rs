@@ -22,7 +22,9 @@ use refloat_action::seconds;
 use refloat_base::digest::Digest;
 use refloat_base::reason::ReasonCode;
 use refloat_base::secret::Redacted;
-use refloat_event::{Commit, EventKind, Opening, Phase, Question, RunState, SkipReason, StepOutcome, Vote, legacy};
+use refloat_event::{
+    Commit, EventKind, RecordedQuestion, RunState, SkipReason, StepOpening, StepOutcome, UnitPhase, Vote, legacy,
+};
 use refloat_journal::RunLog;
 use refloat_plan::Plan;
 use refloat_runbook::{Approvers, Body, Step};
@@ -36,7 +38,7 @@ pub(crate) struct Request<'a> {
     pub(crate) step: &'a Step,
     pub(crate) approvers: &'a Approvers,
     pub(crate) hosts: &'a [String],
-    pub(crate) asked: Question,
+    pub(crate) asked: RecordedQuestion,
     /// The operator's answer to an `ask`.
     pub(crate) answer: Option<&'a str>,
     /// The answer as the value that later steps read.
@@ -128,11 +130,11 @@ impl Approvals<'_> {
 
     /// Whether the operator skipped a step, in this process or an earlier one.
     fn is_skipped_by_user(&self, step: &Step) -> bool {
-        let by_user = |opening: &Opening| {
+        let by_user = |opening: &StepOpening| {
             matches!(&opening.outcome, Some(StepOutcome::Skipped { code: SkipReason::ByOperator, .. }))
         };
         let before = |state: &RunState| {
-            state.step(&step.path, Phase::Apply).is_some_and(|known| known.openings.iter().any(by_user))
+            state.step(&step.path, UnitPhase::Apply).is_some_and(|known| known.openings.iter().any(by_user))
         };
         self.skips.reason(step).is_some() || self.log.with_state(before)
     }

@@ -9,7 +9,7 @@ use crate::walk::place::Place;
 use crate::walk::skip::Skips;
 use refloat_base::secret::{MASK, Redacted};
 use refloat_base::words::clip;
-use refloat_event::{Opened, Phase, QuestionKind, RunState};
+use refloat_event::{QuestionKind, RunHeader, RunState, UnitPhase};
 use refloat_journal::RunLog;
 use refloat_plan::{self as plan, AtGate, Plan};
 use refloat_runbook::{ANSWER, Step, as_typed};
@@ -44,7 +44,7 @@ impl Briefing {
         let all = plan.runbook.all_steps();
         let before: HashSet<&str> = all.iter().map(|step| &*step.path).take_while(|path| *path != gate.path).collect();
         // with `parallel_steps`, a step before the gate may still be pending
-        let has_ended = |path: &str| state.step(path, Phase::Apply).is_some_and(|step| step.stage.is_closed());
+        let has_ended = |path: &str| state.step(path, UnitPhase::Apply).is_some_and(|step| step.stage.is_closed());
         let is_over =
             |step: &Step| skips.reason(step).is_some() || before.contains(&*step.path) && has_ended(&step.path);
         let place = AtGate { step: &gate.path, items: at.scope.items(), batch: at.batch.as_deref(), is_over: &is_over };
@@ -67,12 +67,12 @@ impl Briefing {
 }
 
 /// The params that the operator gave, as `name=value`.
-pub(super) fn given(header: &Opened) -> Vec<&str> {
+pub(super) fn given(header: &RunHeader) -> Vec<&str> {
     header.origin.iter().flat_map(|origin| &origin.params).map(Redacted::as_str).collect()
 }
 
 /// Says what a run changes from here on. A procedure also repeats its params: a diagnosis has chosen them.
-pub(super) fn changes(blast: &BlastRadius, header: &Opened) -> Vec<String> {
+pub(super) fn changes(blast: &BlastRadius, header: &RunHeader) -> Vec<String> {
     let params = Some(given(header)).filter(|given| header.has_stages() && !given.is_empty());
     params.map(|given| clip(&format!("Params: {}", given.join(" ")))).into_iter().chain([blast.changed()]).collect()
 }
@@ -95,7 +95,7 @@ fn params(plan: &Plan) -> impl Iterator<Item = (&String, String)> {
 
 /// Returns the last result of a step on each host.
 fn done(path: &str, state: &RunState) -> Vec<HostView> {
-    let keys = state.step(path, Phase::Apply).into_iter().flat_map(|step| &step.units);
+    let keys = state.step(path, UnitPhase::Apply).into_iter().flat_map(|step| &step.units);
     let mut last = IndexMap::new();
     for unit in keys.filter_map(|key| state.unit(key)) {
         let (start, failed) =

@@ -15,7 +15,7 @@ use refloat_action::guard::GuardJudgement;
 use refloat_action::{ControllerOutcome, PlaceholderPolicy};
 use refloat_base::reason::ReasonCode;
 use refloat_base::words::names;
-use refloat_event::{Answer, EventKind, Note, QuestionKind};
+use refloat_event::{EventKind, GateAnswer, NoteCode, QuestionKind};
 use refloat_journal::RunLog;
 use refloat_plan::View;
 use refloat_runbook::{ANSWER, Approvers, Gate, Step, Wants, as_typed};
@@ -52,7 +52,7 @@ enum Opened {
 
 /// The decision at a gate.
 struct Decided {
-    answer: Answer,
+    answer: GateAnswer,
     by: String,
     text: String,
     /// The accepted value, or the reason for the refusal.
@@ -195,7 +195,7 @@ impl Gates<'_> {
 
     async fn note_loss(&self, step: &Step, hosts: Vec<String>) -> Result<(), Halt> {
         let text = self.log.redactor().redact(format!("agreed to lose writes that only {} may have", hosts.join(", ")));
-        let note = (!hosts.is_empty()).then(|| Note::LossAccepted { hosts }.in_step(Some(&step.path), text));
+        let note = (!hosts.is_empty()).then(|| NoteCode::LossAccepted { hosts }.in_step(Some(&step.path), text));
         Ok(self.log.write(note).await?)
     }
 
@@ -460,14 +460,14 @@ fn decide(question: &Question, opened: Opened) -> Decided {
     let not = question.expects.refused();
     match opened {
         Opened::By(Reply::Typed { text, by }) => match question.expects.accepts(&text) {
-            Ok(value) => Decided { answer: Answer::Accepted, by, text, value: Ok(value) },
-            Err(why) => Decided { answer: Answer::Refused, by, text, value: Err(format!("{not}: {why}")) },
+            Ok(value) => Decided { answer: GateAnswer::Accepted, by, text, value: Ok(value) },
+            Err(why) => Decided { answer: GateAnswer::Refused, by, text, value: Err(format!("{not}: {why}")) },
         },
-        Opened::By(Reply::Nobody(why)) => nobody(Answer::Refused, format!("{not}: {why}")),
+        Opened::By(Reply::Nobody(why)) => nobody(GateAnswer::Refused, format!("{not}: {why}")),
         Opened::Itself(_) => {
             let (by, text) = ("its `done_when`".to_owned(), "it holds".to_owned());
-            Decided { answer: Answer::Accepted, by, text, value: Ok(None) }
+            Decided { answer: GateAnswer::Accepted, by, text, value: Ok(None) }
         }
-        Opened::Expired => nobody(Answer::Expired, format!("{not} in time")),
+        Opened::Expired => nobody(GateAnswer::Expired, format!("{not} in time")),
     }
 }

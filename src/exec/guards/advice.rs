@@ -6,7 +6,7 @@ use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
 use refloat_action::guard::GuardTruth;
 use refloat_base::reason::ReasonCode;
-use refloat_event::{Note, Phase, RunState, SkipReason, Stage, StepOutcome};
+use refloat_event::{NoteCode, RunState, SkipReason, StepOutcome, StepStage, UnitPhase};
 use refloat_quorum::{self as quorum, Due};
 use refloat_runbook::Step;
 
@@ -14,7 +14,8 @@ use super::Guards;
 
 /// Whether the run has gone through a step, or has started behind it.
 fn has_passed(state: &RunState, step: &Step) -> bool {
-    let Some(Stage::Closed { outcome, .. }) = state.step(&step.path, Phase::Apply).map(|known| &known.stage) else {
+    let Some(StepStage::Closed { outcome, .. }) = state.step(&step.path, UnitPhase::Apply).map(|known| &known.stage)
+    else {
         return false;
     };
     matches!(outcome, StepOutcome::Ok | StepOutcome::Skipped { code: SkipReason::BeforeStart, .. })
@@ -22,7 +23,7 @@ fn has_passed(state: &RunState, step: &Step) -> bool {
 
 /// Whether the last attempt of a step has failed on a host, for any item. What it left there may be half of a backup.
 fn has_failed(state: &RunState, step: &Step, host: &str) -> bool {
-    let keys = state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.units);
+    let keys = state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.units);
     let there = keys.filter_map(|key| state.unit(key)).filter(|unit| unit.start.unit.about.as_deref() == Some(host));
     let last: BTreeMap<_, _> = there.map(|unit| (unit.start.unit.item, &unit.end)).collect();
     last.into_values().flatten().any(|end| end.outcome.failure().is_some())
@@ -109,7 +110,7 @@ impl Guards<'_> {
             .redactor()
             .redact(format!("a copy of the data of {} is kept, in case it has other writes", kept.join(", ")));
         self.log
-            .write((!kept.is_empty()).then(|| Note::BackedUp { hosts: kept }.in_step(Some(&step.path), text)))
+            .write((!kept.is_empty()).then(|| NoteCode::BackedUp { hosts: kept }.in_step(Some(&step.path), text)))
             .await?;
         Ok(lacking)
     }

@@ -5,7 +5,7 @@ use indexmap::IndexSet;
 use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_base::secret::MASK;
 use refloat_base::secret::Redacted;
-use refloat_event::Opened;
+use refloat_event::RunHeader;
 use refloat_plan::{self as plan, Plan};
 use refloat_runbook::Step;
 use refloat_text::built_in;
@@ -23,7 +23,7 @@ pub(super) fn split(judgements: &[GuardJudgement]) -> Option<(Vec<String>, Vec<S
 }
 
 /// Says how to run the runbook for the `sick` hosts of a symptom step, without its `other` hosts.
-pub(crate) fn advice(plan: &Plan, header: &Opened, step: &Step, sick: &[String], others: &[String]) -> String {
+pub(crate) fn advice(plan: &Plan, header: &RunHeader, step: &Step, sick: &[String], others: &[String]) -> String {
     let names = sick.join(", ");
     match command(plan, header, step, sick, others) {
         Some(command) => format!("for {names} alone: {}", command.line()),
@@ -31,7 +31,7 @@ pub(crate) fn advice(plan: &Plan, header: &Opened, step: &Step, sick: &[String],
     }
 }
 
-fn command(plan: &Plan, header: &Opened, step: &Step, sick: &[String], others: &[String]) -> Option<CommandLine> {
+fn command(plan: &Plan, header: &RunHeader, step: &Step, sick: &[String], others: &[String]) -> Option<CommandLine> {
     let origin = header.origin.as_ref()?;
     let is_built_in = built_in::is_below(origin.runbook.as_str().as_ref());
     let mut line = CommandLine::default().with(&["refloat", "run"]);

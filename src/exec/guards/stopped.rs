@@ -10,7 +10,7 @@ use refloat_action::fleet::Placement;
 use refloat_action::guard::GuardTruth;
 use refloat_base::hooks;
 use refloat_base::reason::ReasonCode;
-use refloat_event::{Phase, RunState};
+use refloat_event::{RunState, UnitPhase};
 use refloat_runbook::{Body, Step};
 
 fn service(step: &Step) -> Option<&ServiceAction> {
@@ -33,7 +33,7 @@ fn guards(stop: &Step, step: &Step) -> bool {
 fn stands(state: &RunState, stop: &Step, starts: &[&Step], host: &str) -> bool {
     let units = state.units().filter(|unit| {
         let of = &unit.start.unit;
-        of.phase == Phase::Apply
+        of.phase == UnitPhase::Apply
             && of.on.as_deref() == Some(host)
             && (of.step == stop.path || starts.iter().any(|start| start.path == of.step))
             && !state.is_undone(of)

@@ -14,7 +14,7 @@ use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
 use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
-use refloat_event::{HostStatus, Note, Phase, RunState, UnitState, Verdict};
+use refloat_event::{HostStatus, NoteCode, RunState, UnitPhase, UnitState, Verdict};
 use refloat_inventory::HostName;
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::Plan;
@@ -23,7 +23,7 @@ use refloat_transport::{Claims, Holder, Link, LinkError, Locked, Locks, Ticket};
 /// Decides the cleanup of a run's claims and backups on its hosts, given its verdict.
 pub(crate) fn claims(state: &RunState, verdict: Verdict, changed: bool) -> Claims {
     let stands = || {
-        let mut applied = state.units().filter(|unit| unit.start.unit.phase == Phase::Apply);
+        let mut applied = state.units().filter(|unit| unit.start.unit.phase == UnitPhase::Apply);
         applied.any(|unit| unit.is_change() && !state.is_undone(&unit.start.unit))
     };
     match verdict {
@@ -161,7 +161,9 @@ impl HostLocks<'_> {
         }
         if !silent.is_empty() {
             let text = format!("{}: no answer; will be locked before its first change", silent.join(", "));
-            self.log.write([Note::NotLocked { hosts: silent }.in_step(None, self.log.redactor().redact(text))]).await?;
+            self.log
+                .write([NoteCode::NotLocked { hosts: silent }.in_step(None, self.log.redactor().redact(text))])
+                .await?;
         }
         if let (Some(run), false) = (&ticket.over, over.is_empty()) {
             let mut text = format!("taken over from run {run}: {}", over.join(", "));
@@ -175,7 +177,7 @@ impl HostLocks<'_> {
                 );
             }
             self.log
-                .write([Note::TakenOver { run: run.clone(), pauses: Vec::new() }
+                .write([NoteCode::TakenOver { run: run.clone(), pauses: Vec::new() }
                     .in_step(None, self.log.redactor().redact(text))])
                 .await?;
         }

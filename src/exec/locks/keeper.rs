@@ -12,7 +12,7 @@ use tokio::time::timeout;
 use super::hosts::HostLocks;
 use super::record::{Pause, Record, predecessors};
 use refloat_base::hooks::{HookMoment, is_hook};
-use refloat_event::{InheritedPause, Note, RunState};
+use refloat_event::{InheritedPause, NoteCode, RunState};
 use refloat_journal::JournalError;
 use refloat_transport::{Claims, Link, RunRecord};
 
@@ -86,7 +86,7 @@ impl HostLocks<'_> {
         }
         let notes = heritage.into_iter().map(|(other, heritage)| {
             let text = self.log.redactor().redact(heritage.words(other));
-            Note::TakenOver { run: other.to_owned(), pauses: heritage.taken }.in_step(None, text)
+            NoteCode::TakenOver { run: other.to_owned(), pauses: heritage.taken }.in_step(None, text)
         });
         // a pause is in the journal and the record of this run before it leaves the other record
         self.log.record(notes.collect()).await?;

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::pauses::holds;
 use refloat_base::hooks::{self, HookMoment, is_hook};
-use refloat_event::{Phase, RunState};
+use refloat_event::{RunState, UnitPhase};
 use refloat_inventory::HostName;
 use refloat_runbook::{Body, Runbook};
 use refloat_transport::RunRecord;
@@ -111,7 +111,7 @@ impl Record {
 /// The data that a run has moved out of the way: the host, and where it is now.
 fn set_aside(state: &RunState) -> Vec<(&str, &str)> {
     let run = state.header().run.as_str();
-    let steps = state.steps().filter(|step| step.phase == Phase::Apply && step.action == "move");
+    let steps = state.steps().filter(|step| step.phase == UnitPhase::Apply && step.action == "move");
     let units = steps.flat_map(|step| &step.units).filter_map(|key| state.unit(key));
     let moved = units.filter(|unit| unit.is_change() && !state.is_undone(&unit.start.unit)).filter_map(|unit| {
         let (from, to) = refloat_action::moved(unit.start.summary.as_str())?;

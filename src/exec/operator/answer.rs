@@ -6,7 +6,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::cancel::{CancelLevel, Canceller};
 use crate::units::last_line::live_output;
-use refloat_event::Note;
+use refloat_event::NoteCode;
 use refloat_journal::{Answer, JournalError, Request, RunLog, Want};
 
 use super::Ballot;
@@ -53,11 +53,12 @@ async fn one(log: &RunLog, canceller: &Canceller, remote: &Remote, request: &Req
                 _ => "running steps are stopped on the hosts; no new step starts",
             };
             // the cancel already applies; only the reply waits for the journal
-            let note = noted(log, request, Note::CancelRequested, format!("{}: {words}", Note::CANCEL_TEXT)).await;
+            let note =
+                noted(log, request, NoteCode::CancelRequested, format!("{}: {words}", NoteCode::CANCEL_TEXT)).await;
             note.map_or_else(|error| refused(&error), |()| Answer::Accepted(words.to_owned()))
         }
         Want::Note { text } => {
-            let note = noted(log, request, Note::Plain, text.clone()).await;
+            let note = noted(log, request, NoteCode::Plain, text.clone()).await;
             note.map_or_else(|error| refused(&error), |()| Answer::Accepted("noted".to_owned()))
         }
         Want::Answer { question, text } => reply(remote.answer(log, &request.by, *question, text).await),
@@ -75,7 +76,7 @@ async fn one(log: &RunLog, canceller: &Canceller, remote: &Remote, request: &Req
     }
 }
 
-async fn noted(log: &RunLog, request: &Request, note: Note, text: String) -> Result<(), JournalError> {
+async fn noted(log: &RunLog, request: &Request, note: NoteCode, text: String) -> Result<(), JournalError> {
     log.record(vec![note.by(&request.by, log.redactor().redact(text))]).await.map(drop)
 }
 

@@ -42,10 +42,10 @@ pub struct Question {
 
 impl Question {
     /// The question as the journal keeps it, in this pass of the loops around it.
-    pub(super) fn stored(&self, pass: &[u32], redactor: &Redactor) -> event::Question {
+    pub(super) fn stored(&self, pass: &[u32], redactor: &Redactor) -> event::RecordedQuestion {
         // a secret could be guessed from its digest
         let values = Digest::of(redactor.redact_json(self.values.clone()).as_value().to_string());
-        event::Question {
+        event::RecordedQuestion {
             step: self.step.clone(),
             key: Some(QuestionKey { kind: self.kind, pass: pass.to_vec(), values }),
             message: redactor.redact(&self.message),

@@ -19,7 +19,7 @@ use refloat_action::{Action, RerunEffect};
 use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
 use refloat_base::span::Span;
-use refloat_event::{Answer, EventKind, QuestionKind, Unit, Verdict};
+use refloat_event::{EventKind, GateAnswer, QuestionKind, Unit, Verdict};
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan as plan;
 use refloat_runbook::{Body, Limits, OnFailure, Step, ValueType};
@@ -144,7 +144,7 @@ impl Prompts<'_> {
             Reply::Nobody(why) => (why, "nobody".to_owned()),
         };
         let goes_on = question.expects.accepts(&text).is_ok() && text != Expects::STOP;
-        let answer = if goes_on { Answer::Accepted } else { Answer::Refused };
+        let answer = if goes_on { GateAnswer::Accepted } else { GateAnswer::Refused };
         let (step, typed) = (question.step.clone(), self.log.redactor().redact(&text));
         self.log.write([EventKind::Answered { step, by: by.clone(), answer, text: typed }]).await?;
         Ok(match text.as_str() {
@@ -208,13 +208,13 @@ impl Prompts<'_> {
         self.silences.forget();
         self.gaps.waited(Awaited::Task, began, self.log);
         let (answer, by, text) = match reply {
-            Reply::Typed { text, by } if question.expects.accepts(&text).is_ok() => (Answer::Accepted, by, text),
-            Reply::Typed { text, by } => (Answer::Refused, by, text),
-            Reply::Nobody(why) => (Answer::Refused, "nobody".to_owned(), why),
+            Reply::Typed { text, by } if question.expects.accepts(&text).is_ok() => (GateAnswer::Accepted, by, text),
+            Reply::Typed { text, by } => (GateAnswer::Refused, by, text),
+            Reply::Nobody(why) => (GateAnswer::Refused, "nobody".to_owned(), why),
         };
         let decision = match (answer, text.as_str()) {
-            (Answer::Accepted, UNDO) => OnFailure::Undo,
-            (Answer::Accepted, CONTINUE) => OnFailure::Continue,
+            (GateAnswer::Accepted, UNDO) => OnFailure::Undo,
+            (GateAnswer::Accepted, CONTINUE) => OnFailure::Continue,
             _ => OnFailure::Stop,
         };
         let text = self.log.redactor().redact(text);

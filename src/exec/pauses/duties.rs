@@ -2,7 +2,7 @@
 
 use refloat_base::hooks::HookMoment;
 use refloat_base::secret::{RedactedJson, Redactor};
-use refloat_event::{EventKind, Phase, RunState};
+use refloat_event::{EventKind, RunState, UnitPhase};
 
 use crate::walk::skip::Skip;
 
@@ -51,7 +51,7 @@ impl Duties<'_> {
 
     /// The pause is to be lifted, and this process cannot do it.
     pub(crate) fn owe_lift(&self, why: &str) -> Vec<EventKind> {
-        let (step, phase) = (HookMoment::Lift.path(self.hook), Phase::Apply);
+        let (step, phase) = (HookMoment::Lift.path(self.hook), UnitPhase::Apply);
         // only a step that was opened can have a duty
         let unknown = self.state.step(&step, phase).is_none().then(|| {
             let outcome = Skip::Unreachable(vec![self.host.to_owned()]).outcome(self.redactor);

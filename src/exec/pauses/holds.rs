@@ -6,7 +6,7 @@ use indexmap::{IndexMap, IndexSet};
 
 use crate::walk::place::is_within;
 use refloat_base::hooks::{self, HookMoment};
-use refloat_event::{Phase, RunState, UnitState};
+use refloat_event::{RunState, UnitPhase, UnitState};
 use refloat_runbook::{Body, Risk, Runbook, Step, Undo};
 
 /// Why a host stays paused.
@@ -31,7 +31,7 @@ impl Hold {
 
 /// Whether the recovery of a run has come to its end, and was not undone.
 pub(super) fn has_finished(book: &Runbook, state: &RunState) -> bool {
-    let is_proving = book.hooks_at(HookMoment::Proof).any(|proof| state.step(&proof.path, Phase::Apply).is_some());
+    let is_proving = book.hooks_at(HookMoment::Proof).any(|proof| state.step(&proof.path, UnitPhase::Apply).is_some());
     !state.was_undone() && (state.recovery().is_some() || is_proving)
 }
 
@@ -40,7 +40,7 @@ fn work<'a>(book: &'a Runbook, state: &'a RunState) -> impl Iterator<Item = (&'a
     let steps = book.all_steps().into_iter().filter(|step| step.changes_hosts() && !hooks::is_hook(&step.path));
     let steps: HashMap<&str, &Step> = steps.map(|step| (step.path.as_str(), step)).collect();
     let units =
-        state.units().filter(|unit| unit.start.unit.phase == Phase::Apply && !state.is_undone(&unit.start.unit));
+        state.units().filter(|unit| unit.start.unit.phase == UnitPhase::Apply && !state.is_undone(&unit.start.unit));
     units.filter_map(move |unit| Some((*steps.get(unit.start.unit.step.as_str())?, unit)))
 }
 
@@ -87,14 +87,14 @@ fn is_passed(state: &RunState, unit: &UnitState) -> bool {
     let mut here = state.units().filter(|other| other.start.unit.host() == unit.start.unit.host());
     let earlier = here.by_ref().take_while(|other| other.start.key != unit.start.key);
     let earlier: HashSet<_> = earlier.map(|other| other.start.unit.done()).collect();
-    here.any(|later| later.start.unit.phase == Phase::Undo && earlier.contains(&later.start.unit.done()))
+    here.any(|later| later.start.unit.phase == UnitPhase::Undo && earlier.contains(&later.start.unit.done()))
 }
 
 /// Whether a step with `undo: none` leaves nothing half done: a backup, a note in a file, or a step that an undo has passed.
 fn is_harmless(book: &Runbook, state: &RunState, step: &Step, unit: &UnitState) -> bool {
     let host = unit.start.unit.host();
     let later = state.units().skip_while(|other| other.start.key != unit.start.key);
-    let mut undos = later.filter(|other| other.start.unit.phase == Phase::Undo && other.start.unit.host() == host);
+    let mut undos = later.filter(|other| other.start.unit.phase == UnitPhase::Undo && other.start.unit.host() == host);
     matches!(step.undo, Undo::None)
         && (book.risk.value == Risk::Reversible
             || !step.backed_up.is_empty()
@@ -134,7 +134,7 @@ pub(crate) fn was_paused(state: &RunState, pause: &Step, host: &str) -> bool {
     if state.inherited_pauses().iter().any(|(_, inherited)| inherited.step == pause.path && inherited.host == host) {
         return true;
     }
-    let Some(known) = state.step(&pause.path, Phase::Apply) else { return false };
+    let Some(known) = state.step(&pause.path, UnitPhase::Apply) else { return false };
     let is_its_host = |host: &str| known.hosts.iter().any(|own| own == host);
     if pause.hosts.is_some() && !is_its_host(host) {
         return false;

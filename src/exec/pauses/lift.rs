@@ -13,7 +13,7 @@ use crate::walk::halt::StopKind;
 use crate::walk::place::Place;
 use refloat_base::hooks::{self, HookMoment};
 use refloat_base::ids::RunId;
-use refloat_event::{Duty, Phase, RunState, Verdict};
+use refloat_event::{Duty, RunState, UnitPhase, Verdict};
 use refloat_inventory::HostName;
 use refloat_journal::JournalError;
 use refloat_runbook::Step;
@@ -46,7 +46,7 @@ impl<'a> Ending<'a> {
         let other = self.others.iter().find(|other| is_it(&other.duty) && !other.is_back && !is_asked);
         if !is_due && !duties.is_open(HookMoment::Pause) {
             // a silent host gets its pause with its fence
-            let is_first = state.step(&pause.path, Phase::Apply).is_some() && !state.duties().iter().any(is_it);
+            let is_first = state.step(&pause.path, UnitPhase::Apply).is_some() && !state.duties().iter().any(is_it);
             return hold.filter(|hold| *hold == Hold::Owed && is_first).map(Fate::Stays);
         }
         Some(match (hold, other) {

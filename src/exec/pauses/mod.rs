@@ -19,7 +19,7 @@ use crate::walk::place::{Place, Redo, is_within};
 use crate::walk::when::{self, When};
 use refloat_base::hooks::{self, HookMoment};
 use refloat_base::reason::ReasonCode;
-use refloat_event::{Closed, EventKind, Note, Phase, RunState, Verdict};
+use refloat_event::{EventKind, NoteCode, RunEnd, RunState, UnitPhase, Verdict};
 use refloat_inventory::HostName;
 use refloat_journal::JournalError;
 use refloat_plan::{self as plan, Items};
@@ -170,7 +170,8 @@ impl Run {
         let Some(lift) = self.lift_of(pause) else { return Ok(()) };
         if self.log.with_state(|state| state.open_units().any(|unit| is_within(&unit.start.unit.step, &lift.path))) {
             let mut hosts = Self::hosts_of(at, lift);
-            let last = |state: &RunState| Some(state.step(&lift.path, Phase::Apply)?.openings.last()?.hosts.clone());
+            let last =
+                |state: &RunState| Some(state.step(&lift.path, UnitPhase::Apply)?.openings.last()?.hosts.clone());
             let begun = self.log.with_state(last).unwrap_or_default();
             hosts.retain(|host| begun.is_empty() || begun.contains(host));
             self.run_hook(at, lift, hosts, is_silence).await?;
@@ -219,7 +220,7 @@ impl Run {
     }
 
     /// Runs the proofs and lifts after the walk, and corrects the run's end.
-    pub(crate) async fn end_hooks(&mut self, at: &Place, mut closed: Closed) -> Result<Closed, JournalError> {
+    pub(crate) async fn end_hooks(&mut self, at: &Place, mut closed: RunEnd) -> Result<RunEnd, JournalError> {
         if !self.driver.changes_hosts() {
             return Ok(closed);
         }
@@ -228,7 +229,7 @@ impl Run {
             self.locks().inherit().await?;
         } else if self.log.with_state(|state| holds::is_wholly_undone(&self.plan.runbook, state)) {
             let text = self.redactor().redact("only backups and notes are left of the run's changes");
-            self.record([Note::WhollyUndone.in_step(None, text)]).await?;
+            self.record([NoteCode::WhollyUndone.in_step(None, text)]).await?;
         }
         if is_finished && let Some((hook, Setback { path, stop, .. })) = self.run_proofs(at).await? {
             closed = self.unproved_by(&hook, path, stop, closed);
@@ -259,7 +260,7 @@ impl Run {
     }
 
     /// The end of a finished recovery whose proof has stopped.
-    fn unproved_by(&self, hook: &str, path: String, stop: Stop, closed: Closed) -> Closed {
+    fn unproved_by(&self, hook: &str, path: String, stop: Stop, closed: RunEnd) -> RunEnd {
         let resume = format!("refloat resume {}", self.log.run());
         let ways = [
             format!("nothing is undone; to repeat the verification: {resume}"),
@@ -267,7 +268,7 @@ impl Run {
         ];
         let verdict = stop.verdict(true, false);
         let reason = stop.reason.prefixed(format!("the recovery is done, but not its verification `{hook}`"));
-        Closed {
+        RunEnd {
             verdict,
             reason: reason.redact(self.redactor()),
             step: Some(path),

@@ -11,7 +11,7 @@ use std::collections::HashSet;
 
 use refloat_base::clock::Clock;
 use refloat_base::sync::Mutex;
-use refloat_event::Phase;
+use refloat_event::UnitPhase;
 use refloat_journal::RunLog;
 use refloat_plan::Plan;
 use refloat_runbook::Step;
@@ -44,7 +44,7 @@ impl Preflight<'_> {
     pub(super) fn is_over(&self, at: &Place, step: &Step) -> bool {
         let over = || {
             let open =
-                self.log.with_state(|state| state.step(&step.path, Phase::Apply).map(|step| step.stage.is_open()));
+                self.log.with_state(|state| state.step(&step.path, UnitPhase::Apply).map(|step| step.stage.is_open()));
             at.pass.is_empty() && open == Some(false)
         };
         self.skips.reason(step).is_some() || over()

@@ -17,7 +17,7 @@ use crate::walk::place::{Place, Redo};
 use refloat_action::ServiceAction;
 use refloat_action::guard::Guard;
 use refloat_base::reason::ReasonCode;
-use refloat_event::{Outcome, Phase, RunState, Unit, UnitState};
+use refloat_event::{Outcome, RunState, Unit, UnitPhase, UnitState};
 use refloat_plan::View;
 use refloat_runbook::{Body, Step};
 use refloat_template::AnyText;
@@ -47,7 +47,7 @@ fn copies_before(state: &RunState, unit: &Unit) -> usize {
 
 /// The last units with which a step has succeeded in a pass.
 fn last_copies<'s>(state: &'s RunState, step: &Step, pass: &[u32]) -> Vec<&'s UnitState> {
-    let openings = state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.openings);
+    let openings = state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
     let keys = openings.filter(|opening| pass.starts_with(&opening.pass)).flat_map(|opening| &opening.units);
     let mut made: Vec<_> = keys.filter_map(|key| state.unit(key)).filter(|unit| has_copied(state, unit)).collect();
     made.sort_by_key(|unit| unit.start.unit.attempt);
@@ -86,7 +86,7 @@ impl<'a> Recheck<'a> {
     fn is_at_rest(&self, state: &RunState, backup: &Step, host: &str, index: usize) -> bool {
         let (before, after) = self.all.split_at(self.position(&backup.path));
         let acted = |step: &&Step| {
-            let keys = state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.units);
+            let keys = state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.units);
             let there = keys.filter_map(|key| state.unit(key)).filter(|unit| unit.start.unit.host() == host);
             there.filter(|unit| has_copied(state, unit)).filter_map(|unit| state.place_of(&unit.start.key)).max()
         };

@@ -10,7 +10,7 @@ use crate::walk::place::Place;
 use refloat_action::check::{EffectReach, HostEffects};
 use refloat_action::fleet::Placement;
 use refloat_action::probe::{Probe, ProbeKind};
-use refloat_event::{Outcome, Phase, RunState, StepOutcome, UnitState};
+use refloat_event::{Outcome, RunState, StepOutcome, UnitPhase, UnitState};
 use refloat_plan::View;
 use refloat_runbook::{Body, Gate, Step, Wants};
 use refloat_template::{Plain, Text};
@@ -91,7 +91,7 @@ impl Subject {
 
 /// The units of a step in a pass that have changed a host, or may have, and were not undone.
 fn standing<'s>(state: &'s RunState, step: &Step, pass: &[u32]) -> impl Iterator<Item = &'s UnitState> {
-    let openings = state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.openings);
+    let openings = state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
     let here = openings.filter(move |opening| opening.pass.starts_with(pass) || pass.starts_with(&opening.pass));
     let units = here.flat_map(|opening| &opening.units).filter_map(|key| state.unit(key));
     units.filter(|unit| unit.is_change() && !state.is_undone(&unit.start.unit))

@@ -9,7 +9,7 @@ use crate::walk::halt::Halt;
 use crate::walk::place::Place;
 use crate::walk::progress::changes;
 use refloat_action::guard::{Guard, GuardKind, GuardTruth};
-use refloat_event::{Opening, Phase, RunState, SkipReason, StepOutcome};
+use refloat_event::{RunState, SkipReason, StepOpening, StepOutcome, UnitPhase};
 use refloat_runbook::{Body, Judge, Runbook, Step, Use, is_live, names_in};
 use refloat_template::{AnyText, Expr};
 
@@ -50,12 +50,12 @@ impl Ground<'_> {
 }
 
 /// The latest opening of a step on the way to this place.
-pub(super) fn opening<'s>(state: &'s RunState, at: &Place, step: &Step) -> Option<&'s Opening> {
-    state.step(&step.path, Phase::Apply)?.openings.iter().rfind(|opening| at.pass.starts_with(&opening.pass))
+pub(super) fn opening<'s>(state: &'s RunState, at: &Place, step: &Step) -> Option<&'s StepOpening> {
+    state.step(&step.path, UnitPhase::Apply)?.openings.iter().rfind(|opening| at.pass.starts_with(&opening.pass))
 }
 
 /// Whether a step has let the run go on, also by its `when`.
-fn has_passed(opening: &Opening) -> bool {
+fn has_passed(opening: &StepOpening) -> bool {
     matches!(opening.outcome, Some(StepOutcome::Ok | StepOutcome::Skipped { code: SkipReason::WhenFalse, .. }))
 }
 
@@ -155,7 +155,7 @@ impl<'a> Recheck<'a> {
         let run = self.run;
         let (hosts, pass) = run.log.with_state(|state| {
             // a backup counts also if the attempt to repeat it has failed
-            let counts = |opening: &&Opening| match &opening.outcome {
+            let counts = |opening: &&StepOpening| match &opening.outcome {
                 Some(StepOutcome::Skipped { code: SkipReason::ByOperator, .. }) => false,
                 _ => is_condition || step.changes_hosts() || has_passed(opening),
             };

@@ -12,7 +12,7 @@ use crate::walk::halt::Halt;
 use crate::walk::place::Place;
 use crate::walk::{hosts_with, when};
 use refloat_action::guard::{Guard, GuardJudgement, GuardKind, GuardTruth};
-use refloat_event::Phase;
+use refloat_event::UnitPhase;
 use refloat_runbook::{Body, Judge, Reach, Step, is_live};
 
 /// A judgement, with its guard and the place at which it was made.
@@ -199,7 +199,7 @@ impl<'a> Recheck<'a> {
             let seen =
                 seen.map(|((_, host), seen)| host.as_ref().map_or(seen.to_string(), |host| format!("{host}: {seen}")));
             let seen = Some(seen.collect::<Vec<_>>().join("; ")).filter(|seen| !seen.is_empty());
-            let opened = state.step(&step.path, Phase::Apply)?.opened.rfc3339();
+            let opened = state.step(&step.path, UnitPhase::Apply)?.opened.rfc3339();
             Some(format!("{} [seen at {opened}]", seen.as_deref().unwrap_or("it held")))
         });
         let why = failures(std::slice::from_ref(now), unmet_code(step), run.clock.now()).unwrap_or_default();

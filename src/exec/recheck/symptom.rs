@@ -17,7 +17,7 @@ use crate::walk::place::Place;
 use crate::walk::{hosts_with, when};
 use refloat_action::guard::{self, Guard, GuardJudgement, GuardObservation, GuardTruth};
 use refloat_base::patience::stretch;
-use refloat_event::{Note, Opening, Phase, RunState, StepOutcome, Symptom};
+use refloat_event::{NoteCode, RunState, StepOpening, StepOutcome, Symptom, UnitPhase};
 use refloat_inventory::{HostName, Selector};
 use refloat_journal::JournalError;
 use refloat_plan::{Items, RunScope};
@@ -99,7 +99,7 @@ impl Run {
             .tell(&left, GuardTruth::Unknown)
             .map(|(name, seen)| format!("cannot tell whether the symptom {name} is gone: {seen}"));
         let text = self.redactor().redact(present.chain(unknown).collect::<Vec<_>>().join("; "));
-        self.record([Note::Lingers { of: worst.step.path.clone(), symptom }.in_step(None, text)]).await
+        self.record([NoteCode::Lingers { of: worst.step.path.clone(), symptom }.in_step(None, text)]).await
     }
 
     /// The name of each symptom with this answer, and what was seen of it in all its passes.
@@ -135,7 +135,7 @@ impl Run {
 
 impl<'a> Recheck<'a> {
     /// Judges the step again where it has held. Returns the pass of that opening too.
-    async fn ask(&self, opening: Opening) -> (Vec<u32>, Asked<'a>) {
+    async fn ask(&self, opening: StepOpening) -> (Vec<u32>, Asked<'a>) {
         let step = self.step;
         let guards: Vec<&Guard> = step.own_guards().iter().filter(|guard| self.can_ask(guard)).collect();
         let scope =
@@ -178,7 +178,7 @@ impl<'a> Recheck<'a> {
     }
 
     /// Judges the guards on the hosts of an opening, for each item of the step.
-    async fn judge_anew(&self, guards: &[&'a Guard], then: &Place, opening: &Opening) -> Result<Vec<Answer>, Stop> {
+    async fn judge_anew(&self, guards: &[&'a Guard], then: &Place, opening: &StepOpening) -> Result<Vec<Answer>, Stop> {
         let step = self.step;
         let sources: IndexSet<&str> =
             guards.iter().flat_map(|guard| self.sources_of(guard)).map(|step| &*step.path).collect();
@@ -239,8 +239,8 @@ fn is_loop(step: &Step) -> bool {
 }
 
 /// The openings in which a step has held.
-fn held(state: &RunState, step: &Step) -> Vec<Opening> {
-    let all = state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.openings);
+fn held(state: &RunState, step: &Step) -> Vec<StepOpening> {
+    let all = state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
     all.filter(|opening| opening.outcome == Some(StepOutcome::Ok)).cloned().collect()
 }
 

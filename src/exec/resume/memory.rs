@@ -12,7 +12,9 @@ use crate::walk::place::{Group, Place, is_within};
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
 use refloat_base::secret::{MASK, Redacted};
-use refloat_event::{Left, Matched, Opening, Phase, Question, RunState, StepOutcome, Unit, UnitState};
+use refloat_event::{
+    LeftHost, MatchedLine, RecordedQuestion, RunState, StepOpening, StepOutcome, Unit, UnitPhase, UnitState,
+};
 use refloat_plan::Items;
 use refloat_runbook::Step;
 use refloat_template::Value;
@@ -48,8 +50,8 @@ pub(crate) struct Memory {
 
 impl Memory {
     /// Returns the earlier opening of a step, whatever its outcome.
-    pub(crate) fn opening(&self, step: &str, pass: &[u32], hosts: &[String]) -> Option<&Opening> {
-        self.state.step(step, Phase::Apply)?.opening(pass, hosts)
+    pub(crate) fn opening(&self, step: &str, pass: &[u32], hosts: &[String]) -> Option<&StepOpening> {
+        self.state.step(step, UnitPhase::Apply)?.opening(pass, hosts)
     }
 
     /// Whether an opening ended well and no part of it must run again.
@@ -68,10 +70,10 @@ impl Memory {
     /// Whether the run continued after a failure inside a step, or a host left this nested step. Hosts that left a group which
     /// still ended well are not retried.
     fn has_failed_inside(&self, step: &str, pass: &[u32]) -> bool {
-        let failed = |opening: &Opening| {
+        let failed = |opening: &StepOpening| {
             opening.pass.starts_with(pass) && opening.outcome.as_ref().is_some_and(|outcome| !outcome.is_good())
         };
-        let inside = self.state.steps().filter(|known| known.phase == Phase::Apply && is_within(&known.step, step));
+        let inside = self.state.steps().filter(|known| known.phase == UnitPhase::Apply && is_within(&known.step, step));
         let mut left = self.state.left().iter().filter(|left| left.step == step && step.contains('/'));
         inside.flat_map(|known| &known.openings).any(failed) || left.any(|left| left.pass.starts_with(pass))
     }
@@ -85,7 +87,7 @@ impl Memory {
     }
 
     /// Returns the operator's earlier decision after a failure, unless failed steps are retried.
-    pub(crate) fn decided(&self, due: &Question) -> Option<&str> {
+    pub(crate) fn decided(&self, due: &RecordedQuestion) -> Option<&str> {
         let asked =
             self.state.questions().iter().rfind(|asked| asked.is_same(due)).filter(|_| !self.again.retry_failed)?;
         asked.accepted().map(|(_, text)| text)
@@ -97,12 +99,12 @@ impl Memory {
     }
 
     pub(crate) fn is_open(&self, step: &str) -> bool {
-        self.state.step(step, Phase::Apply).is_some_and(|step| !step.stage.is_closed())
+        self.state.step(step, UnitPhase::Apply).is_some_and(|step| !step.stage.is_closed())
     }
 }
 
 /// Returns the recorded items of an opening, and whether all are fully known.
-fn items_of(opening: &Opening) -> Option<(Vec<Items>, bool)> {
+fn items_of(opening: &StepOpening) -> Option<(Vec<Items>, bool)> {
     let mut whole = opening.unknown.as_ref().is_none_or(BTreeMap::is_empty);
     let mut item = |index: u32, host: &String, item: &serde_json::Value| match &opening.unknown {
         Some(unknown) => outputs::restore(item, &outputs::below(&format!("/{index}"), host), unknown),
@@ -129,12 +131,12 @@ fn passes_failure_on(step: &Step, path: &str) -> bool {
 }
 
 /// Rebuilds the stop with which a host left a step.
-pub(crate) fn again(left: &Left) -> Stop {
+pub(crate) fn again(left: &LeftHost) -> Stop {
     Stop::of(StopKind::Failed, left.reason.draft()).on([&left.host])
 }
 
 /// Returns the items of a step as recorded at its opening. If they hold secrets, evaluates them again where possible.
-pub(crate) fn listed_in(at: &Place, opening: &Opening, step: &Step) -> Option<Vec<Items>> {
+pub(crate) fn listed_in(at: &Place, opening: &StepOpening, step: &Step) -> Option<Vec<Items>> {
     let (items, whole) = items_of(opening)?;
     let now = || Items::of(step, &opening.hosts, &at.scope).ok().flatten();
     Some(if whole { items } else { now().filter(|now| now.len() == items.len()).unwrap_or(items) })
@@ -142,7 +144,7 @@ pub(crate) fn listed_in(at: &Place, opening: &Opening, step: &Step) -> Option<Ve
 
 /// Returns the last attempt of each unit of a step, for these hosts and the current item.
 pub(crate) fn last_units<'a>(state: &'a RunState, at: &Place, step: &Step, hosts: &[String]) -> Vec<&'a UnitState> {
-    let Some(known) = state.step(&step.path, Phase::Apply) else { return Vec::new() };
+    let Some(known) = state.step(&step.path, UnitPhase::Apply) else { return Vec::new() };
     let meant = |unit: &&UnitState| unit.start.unit.about.as_ref().is_none_or(|about| hosts.contains(about));
     let last = |unit: &&UnitState| {
         let next = Unit { attempt: unit.start.unit.attempt + 1, ..unit.start.unit.clone() };
@@ -161,7 +163,7 @@ impl Memory {
 
     /// Whether a step ended well in every pass within this place, and must not run again.
     pub(crate) fn is_finished(&self, at: &Place, step: &Step) -> bool {
-        let openings = self.state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.openings);
+        let openings = self.state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
         let mut here = openings
             .filter(|opening| opening.pass.starts_with(&at.pass) || at.pass.starts_with(&opening.pass))
             .peekable();
@@ -170,14 +172,15 @@ impl Memory {
 
     /// Whether a finished round has work left: a unit without an outcome, or a tolerated failure that is now retried or skipped.
     pub(crate) fn reopens_round(&self, at: &Place, step: &Step) -> bool {
-        let mut open = self.state.open_units().map(|unit| &unit.start.unit).filter(|unit| unit.phase == Phase::Apply);
+        let mut open =
+            self.state.open_units().map(|unit| &unit.start.unit).filter(|unit| unit.phase == UnitPhase::Apply);
         open.any(|unit| is_within(&unit.step, &step.path) && unit.item == at.scope.index())
             || self.again.goes_on() && self.has_failed_inside(&step.path, &at.pass)
     }
 
     /// Whether a host is retried that failed inside a step, and so left a group around it.
     fn retries_inside(&self, at: &Place, step: &Step) -> bool {
-        let retried = |left: &Left| {
+        let retried = |left: &LeftHost| {
             left.pass.starts_with(&at.pass)
                 && at.may_tolerate(std::slice::from_ref(&left.host))
                 && passes_failure_on(step, &left.step)
@@ -207,20 +210,23 @@ impl Memory {
     }
 
     /// Returns who has answered a question in this pass, and what. A step with `for_each` asks again for each item.
-    pub(crate) fn answered(&self, at: &Place, step: &Step, due: &Question) -> Option<(&str, &str)> {
+    pub(crate) fn answered(&self, at: &Place, step: &Step, due: &RecordedQuestion) -> Option<(&str, &str)> {
         self.said(at, due).filter(|_| step.flow.for_each.is_none())
     }
 
     /// Returns the author and text of the accepted answer, for a question that identifies its item.
-    pub(crate) fn said(&self, at: &Place, due: &Question) -> Option<(&str, &str)> {
-        let openings = &self.state.step(&due.step, Phase::Apply)?.openings;
+    pub(crate) fn said(&self, at: &Place, due: &RecordedQuestion) -> Option<(&str, &str)> {
+        let openings = &self.state.step(&due.step, UnitPhase::Apply)?.openings;
         let here = openings.iter().filter(|opening| at.pass.starts_with(&opening.pass) && opening.outcome.is_none());
-        here.flat_map(|opening| &opening.answers).rev().filter(|asked| asked.is_same(due)).find_map(Question::accepted)
+        here.flat_map(|opening| &opening.answers)
+            .rev()
+            .filter(|asked| asked.is_same(due))
+            .find_map(RecordedQuestion::accepted)
     }
 
     /// Returns the hosts that an interrupted opening of the step picked.
     pub(crate) fn picked(&self, at: &Place, step: &Step, name: &str) -> Option<Vec<String>> {
-        let openings = &self.state.step(&step.path, Phase::Apply)?.openings;
+        let openings = &self.state.step(&step.path, UnitPhase::Apply)?.openings;
         let opening = openings.iter().rev().find(|opening| at.pass.starts_with(&opening.pass))?;
         // a failed pick is evaluated again
         let open = opening.outcome.is_none() && step.flow.for_each.is_none();
@@ -230,7 +236,7 @@ impl Memory {
 
     /// Whether the journal already has this log match.
     pub(crate) fn has_matched(&self, step: &Step, entry: &Redacted, line: &Redacted, found: &Match) -> bool {
-        let same = |before: &Matched| {
+        let same = |before: &MatchedLine| {
             before.step == step.path
                 && before.host == found.host
                 && before.offset == found.offset
@@ -242,7 +248,7 @@ impl Memory {
 
     /// Whether the step already wrote this note in this pass.
     pub(crate) fn has_noted(&self, at: &Place, step: &Step, text: &Redacted) -> bool {
-        let known = self.state.step(&step.path, Phase::Apply);
+        let known = self.state.step(&step.path, UnitPhase::Apply);
         let mut openings = known.into_iter().flat_map(|known| &known.openings);
         openings
             .any(|opening| at.pass.starts_with(&opening.pass) && opening.notes.iter().any(|(_, noted)| noted == text))
@@ -263,9 +269,9 @@ mod tests {
         let of = |item: &str| Value::map([("a", Value::str(item))]);
         let opening = |items: [&str; 2]| {
             let (list, unknown) = outputs::kept(&items.map(of).into_iter().collect(), &redactor);
-            Opening { list: Some(list), unknown: Some(unknown), ..Opening::default() }
+            StepOpening { list: Some(list), unknown: Some(unknown), ..StepOpening::default() }
         };
-        let items = |opening: &Opening| {
+        let items = |opening: &StepOpening| {
             let (items, whole) = items_of(opening).expect("a list");
             (items.into_iter().map(|items| items.of["a"].clone()).collect::<Vec<_>>(), whole)
         };
@@ -274,7 +280,7 @@ mod tests {
         let secret = opening(["hunter2", "b"]);
         assert_eq!(items(&secret), (vec![Value::unasked(HIDDEN), Value::str("b")], false));
         // an earlier version wrote the same for both
-        let earlier = Opening { unknown: None, ..plain };
+        let earlier = StepOpening { unknown: None, ..plain };
         assert_eq!(items(&earlier), items(&secret));
     }
 }

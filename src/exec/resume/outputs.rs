@@ -11,7 +11,7 @@ use serde_json::Value as Json;
 use crate::walk::halt::Stop;
 use crate::walk::place::Place;
 use refloat_base::secret::{MASK, Redacted, RedactedJson, Redactor};
-use refloat_event::{Outputs, UnitEnd};
+use refloat_event::{UnitEnd, UnitOutputs};
 use refloat_runbook::{Body, Step};
 use refloat_template::{UnknownReason, Value};
 
@@ -27,10 +27,13 @@ pub(crate) fn none(redactor: &Redactor) -> RedactedJson {
 }
 
 /// Converts the outputs of a unit for the journal.
-pub(crate) fn written<'a>(values: impl IntoIterator<Item = (&'a String, &'a Value)>, redactor: &Redactor) -> Outputs {
+pub(crate) fn written<'a>(
+    values: impl IntoIterator<Item = (&'a String, &'a Value)>,
+    redactor: &Redactor,
+) -> UnitOutputs {
     let values = Value::map(values.into_iter().map(|(name, value)| (name.clone(), value.clone())));
     let (values, unknown) = kept(&values, redactor);
-    Outputs { values, unknown, whole: true, untouched: false }
+    UnitOutputs { values, unknown, whole: true, untouched: false }
 }
 
 /// Converts a value for the journal. Also returns the reason for each unknown part, by JSON pointer.
@@ -45,8 +48,8 @@ pub(crate) fn kept(value: &Value, redactor: &Redactor) -> (RedactedJson, BTreeMa
 }
 
 /// Returns the outputs of a unit that succeeded, but whose outputs could not be evaluated.
-pub(crate) fn untold(why: &str, redactor: &Redactor) -> Outputs {
-    Outputs { unknown: BTreeMap::from([(String::new(), redactor.redact(why))]), ..written([], redactor) }
+pub(crate) fn untold(why: &str, redactor: &Redactor) -> UnitOutputs {
+    UnitOutputs { unknown: BTreeMap::from([(String::new(), redactor.redact(why))]), ..written([], redactor) }
 }
 
 /// Converts a value to JSON, and adds its unknown parts to `unknown` by JSON pointer.
@@ -170,8 +173,8 @@ mod tests {
     use refloat_base::clock::Timestamp;
     use refloat_event::Outcome;
 
-    fn ended(found: Outputs) -> UnitEnd {
-        let Outputs { values: outputs, unknown, whole, untouched } = found;
+    fn ended(found: UnitOutputs) -> UnitEnd {
+        let UnitOutputs { values: outputs, unknown, whole, untouched } = found;
         let (outcome, at) = (Outcome::Ok, Timestamp(0));
         UnitEnd { outcome, outputs, unknown, whole, untouched, millis: 1, at, marked_by: None }
     }

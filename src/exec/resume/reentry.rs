@@ -12,7 +12,7 @@ use crate::walk::halt::{Stop, StopKind};
 use crate::walk::place::{Place, Redo, is_within};
 use refloat_action::RerunEffect;
 use refloat_base::reason::ReasonCode;
-use refloat_event::{Phase, RunState, UnitState};
+use refloat_event::{RunState, UnitPhase, UnitState};
 use refloat_runbook::{Body, Step};
 
 /// A unit that was to change a host, with its step.
@@ -30,7 +30,7 @@ fn ended_well(unit: &UnitState) -> bool {
 pub(super) fn work_in<'a>(state: &'a RunState, at: &Place, within: &'a [Step]) -> Vec<Work<'a>> {
     let mut steps = std::collections::HashMap::new();
     for step in within.iter().flat_map(Step::and_inside).filter(|step| effect(step) != RerunEffect::Reads) {
-        let openings = state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.openings);
+        let openings = state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
         let here = openings.filter(|opening| opening.pass.starts_with(&at.pass));
         steps.extend(here.flat_map(|opening| &opening.units).map(|key| (key, step)));
     }

@@ -20,7 +20,7 @@ use crate::walk::{hosts_with, ids_within, nobody_picked};
 use refloat_action::fleet::Placement;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::secret::Redacted;
-use refloat_event::{Note, Opening, Outcome, Phase, RunState, StepOutcome, UnitState};
+use refloat_event::{NoteCode, Outcome, RunState, StepOpening, StepOutcome, UnitPhase, UnitState};
 use refloat_plan::Items;
 use refloat_runbook::{Body, OnFailure, Step, Use};
 use refloat_template::Value;
@@ -38,8 +38,8 @@ impl Run {
 
     /// Replays a step in the current loop pass. Does nothing if the run never reached it.
     pub(crate) fn replay_step(&self, at: &Place, state: &RunState, step: &Step) {
-        let Some(known) = state.step(&step.path, Phase::Apply) else { return };
-        let openings: Vec<&Opening> = known.openings_in(&at.pass).collect();
+        let Some(known) = state.step(&step.path, UnitPhase::Apply) else { return };
+        let openings: Vec<&StepOpening> = known.openings_in(&at.pass).collect();
         let Some(last) = openings.last() else { return };
         self.remember_symptom(at, step);
         let hosts: IndexSet<&String> = openings.iter().flat_map(|opening| &opening.hosts).collect();
@@ -130,7 +130,7 @@ impl Run {
             }
         }
         let item = at.scope.index();
-        let known = state.step(&step.path, Phase::Apply);
+        let known = state.step(&step.path, UnitPhase::Apply);
         // a leaf is opened once for all of its own items and batches
         let around = if step.flow.has_items() { at.pass.len().saturating_sub(1) } else { at.pass.len() };
         let around = at.pass[..around].to_vec();
@@ -228,7 +228,7 @@ fn stops_at(state: &RunState, at: &Place, step: &Step) -> Vec<Stop> {
 }
 
 /// Merges the items of a step's openings. Later openings add those of other hosts.
-fn lists_of(at: &Place, openings: &[&Opening], step: &Step) -> Option<Vec<Items>> {
+fn lists_of(at: &Place, openings: &[&StepOpening], step: &Step) -> Option<Vec<Items>> {
     let mut all: Option<Vec<Items>> = None;
     for lists in openings.iter().filter_map(|opening| listed_in(at, opening, step)) {
         let all = all.get_or_insert_default();
@@ -253,9 +253,11 @@ fn batches(state: &RunState, step: &Step, around: &[u32]) -> BTreeSet<Option<u32
 }
 
 /// Returns the unreachable hosts that an opening skipped, with the reasons.
-fn left_out(opening: &Opening) -> impl Iterator<Item = (&str, &str)> {
+fn left_out(opening: &StepOpening) -> impl Iterator<Item = (&str, &str)> {
     opening.notes.iter().filter_map(|(note, _)| match note {
-        Note::HostSkipped { host, reason } if opening.hosts.contains(host) => Some((host.as_str(), reason.as_str())),
+        NoteCode::HostSkipped { host, reason } if opening.hosts.contains(host) => {
+            Some((host.as_str(), reason.as_str()))
+        }
         _ => None,
     })
 }

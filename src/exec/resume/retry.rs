@@ -11,7 +11,7 @@ use crate::after::next::has_to_retry;
 use crate::run::Run;
 use crate::walk::place::{Place, Redo, is_within};
 use refloat_action::RerunEffect;
-use refloat_event::{Opening, Outcome, Phase, RunState, SkipReason, StepOutcome, Unit};
+use refloat_event::{Outcome, RunState, SkipReason, StepOpening, StepOutcome, Unit, UnitPhase};
 use refloat_runbook::{Body, OnFailure, Step};
 
 /// Whether an action makes its host match a description, and so finds out by itself if it has anything to do.
@@ -98,9 +98,9 @@ impl<'a> Undone<'a> {
     }
 
     /// The openings of a step from before the undo. One that a person or an unreachable host has skipped stays so.
-    fn old_openings(&self, step: &Step) -> Vec<&'a Opening> {
-        let all = self.state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.openings);
-        let is_open_to_change = |opening: &&Opening| match &opening.outcome {
+    fn old_openings(&self, step: &Step) -> Vec<&'a StepOpening> {
+        let all = self.state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
+        let is_open_to_change = |opening: &&StepOpening| match &opening.outcome {
             Some(StepOutcome::Skipped { code, .. }) => *code == SkipReason::WhenFalse,
             _ => true,
         };
@@ -129,7 +129,7 @@ impl<'a> Undone<'a> {
                 Body::Judge(..) => *follows && !old.is_empty() && !self.precedes_command(step),
                 Body::Gather(_) => !old.is_empty() && !self.precedes_command(step),
                 Body::Group(_) | Body::Use(_) => {
-                    let is_new = |member: &Step| self.state.step(&member.path, Phase::Apply).is_none();
+                    let is_new = |member: &Step| self.state.step(&member.path, UnitPhase::Apply).is_none();
                     let had_nothing_to_do = !old.is_empty() && step.members().iter().all(is_new);
                     self.add_states(step.members(), follows, redo) || had_nothing_to_do
                 }
@@ -142,14 +142,14 @@ impl<'a> Undone<'a> {
     }
 
     /// Adds the units of an action that are judged anew. Returns whether it has any, or had nothing to do on a host.
-    fn add_units(&self, step: &Step, old: &[&Opening], redo: &mut Redo) -> bool {
+    fn add_units(&self, step: &Step, old: &[&StepOpening], redo: &mut Redo) -> bool {
         let is_old = |(_, unit): &&Work<'_>| {
             let place = self.state.place_of(&unit.start.key);
             describes_state(step) && place.is_some_and(|place| self.is_after(Some(unit.start.unit.host()), place))
         };
         let units: Vec<_> = self.units_of(step).filter(is_old).collect();
         redo.add_units(units.iter().copied());
-        let was_idle = |opening: &&Opening| {
+        let was_idle = |opening: &&StepOpening| {
             let items = opening.list.as_ref().and_then(|list| list.as_value().as_array()).map_or(1, Vec::len);
             let has_all =
                 |host: &String| self.units_of(step).filter(|(_, unit)| unit.start.unit.host() == host).count() >= items;
@@ -161,7 +161,7 @@ impl<'a> Undone<'a> {
     /// Adds all steps after the last one whose change, answer or choice still stands.
     fn add_last_steps(&self, steps: &[Step], redo: &mut Redo) {
         let stands = |step: &Step| match step.body {
-            Body::Gate(_) | Body::Pick(_) => !step.sensitive && self.state.step(&step.path, Phase::Apply).is_some(),
+            Body::Gate(_) | Body::Pick(_) => !step.sensitive && self.state.step(&step.path, UnitPhase::Apply).is_some(),
             _ => self
                 .units_of(step)
                 .any(|(_, unit)| unit.may_have_had_an_effect() && !self.state.is_undone(&unit.start.unit)),

@@ -2,7 +2,7 @@
 
 use crate::run::Run;
 use crate::walk::place::Place;
-use refloat_event::Phase;
+use refloat_event::UnitPhase;
 use refloat_plan as plan;
 use refloat_runbook::{Body, Gate, Step, Wants};
 
@@ -27,7 +27,7 @@ impl Run {
         if !(source.sensitive && gives) {
             return false;
         }
-        let stage = self.log.with_state(|state| Some(state.step(&source.path, Phase::Apply)?.stage.clone()));
+        let stage = self.log.with_state(|state| Some(state.step(&source.path, UnitPhase::Apply)?.stage.clone()));
         if stage.is_none_or(|stage| stage.skipped().is_some()) {
             return false;
         }

@@ -15,7 +15,7 @@ use refloat_action::fleet::Placement;
 use refloat_action::{ControllerAction, ControllerOutcome};
 use refloat_base::digest::Digest;
 use refloat_base::secret::Redacted;
-use refloat_event::{EventKind, Note, Outcome, Unit, UnitStart};
+use refloat_event::{EventKind, NoteCode, Outcome, Unit, UnitStart};
 use refloat_journal::RunLog;
 use refloat_plan::View;
 use refloat_runbook::{Body, Step};
@@ -80,7 +80,7 @@ impl Run {
                 markdown = [vec![Redacted::default(), self.redactor().redact(hosts)], markdown].concat();
             }
             let step = Some(step.path.clone());
-            events.push(EventKind::Noted { step, by: None, text, note: Some(Note::Plain), markdown });
+            events.push(EventKind::Noted { step, by: None, text, note: Some(NoteCode::Plain), markdown });
         }
         self.record(events).await?;
         Ok(())

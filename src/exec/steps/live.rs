@@ -19,7 +19,7 @@ use crate::walk::place::Place;
 use crate::walk::when;
 use refloat_base::BoxFuture;
 use refloat_base::reason::Reason;
-use refloat_event::{Closed, EventKind, Note, QuestionKind, RunState};
+use refloat_event::{EventKind, NoteCode, QuestionKind, RunEnd, RunState};
 use refloat_runbook::{Body, Reach, Step};
 use refloat_template::UnknownReason;
 use refloat_transport::Claims;
@@ -137,7 +137,7 @@ impl Driver for Live {
         Box::pin(async move { run.guards().follow_up(at, step, done.to_vec(), open.to_vec()).await })
     }
 
-    fn closed(&self, run: &Run, at: &Place) -> Closed {
+    fn closed(&self, run: &Run, at: &Place) -> RunEnd {
         run.done(at)
     }
 
@@ -204,7 +204,8 @@ impl Run {
             Reach::BestEffort => {
                 let noted = |(host, why): (&&String, &Reason<String>)| {
                     let text = self.redactor().redact(format!("left out, {host}: {why}"));
-                    let note = Note::HostSkipped { host: (*host).clone(), reason: self.redactor().redact(&why.text) };
+                    let note =
+                        NoteCode::HostSkipped { host: (*host).clone(), reason: self.redactor().redact(&why.text) };
                     note.in_step(Some(&step.path), text)
                 };
                 whys.iter().map(noted).collect()

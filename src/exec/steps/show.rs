@@ -9,7 +9,7 @@ use refloat_action::ActionOutput;
 use refloat_action::probe::Probe;
 use refloat_base::secret::Redactor;
 use refloat_base::words::{count, shorten};
-use refloat_event::{EventKind, Note, Shown};
+use refloat_event::{EventKind, NoteCode, ShownOrigin};
 use refloat_journal::{JournalError, RunLog};
 use refloat_runbook::Step;
 use refloat_template::{UnknownReason, Value};
@@ -26,7 +26,7 @@ const WIDTH: usize = 400;
 /// Records the diff and the output of an action on a host.
 pub(crate) async fn printed(log: &RunLog, step: &Step, host: &str, printed: &ActionOutput) -> Result<(), JournalError> {
     if let Some((path, diff)) = printed.diff.as_ref().filter(|_| !step.sensitive) {
-        log.write([note(log, step, Shown { diff: true, ..origin(log, host, path) }, diff).await?]).await?;
+        log.write([note(log, step, ShownOrigin { diff: true, ..origin(log, host, path) }, diff).await?]).await?;
     }
     for (name, bytes) in [("stdout", &printed.stdout), ("stderr", &printed.stderr)] {
         if step.show && !bytes.is_empty() {
@@ -51,7 +51,7 @@ pub(crate) async fn readings(
     let notes = all.into_iter().map(async |(host, name, reading)| {
         let probe = &probes[name];
         let ending = ending(reading, probe.in_look).map(|ending| log.redactor().redact(ending));
-        let shown = Shown {
+        let shown = ShownOrigin {
             ending,
             failed: reading.trouble.is_some(),
             ..origin(log, host, reading.title.as_deref().unwrap_or(name))
@@ -89,13 +89,13 @@ fn text(redactor: &Redactor, reading: &Reading) -> String {
     Some(main).filter(|main| !main.is_empty()).into_iter().chain(errors).collect::<Vec<_>>().join("\n")
 }
 
-fn origin(log: &RunLog, host: &str, name: &str) -> Shown {
+fn origin(log: &RunLog, host: &str, name: &str) -> ShownOrigin {
     let name = log.redactor().redact(name);
-    Shown { host: host.to_owned(), name, diff: false, ending: None, failed: false, whole: None }
+    ShownOrigin { host: host.to_owned(), name, diff: false, ending: None, failed: false, whole: None }
 }
 
 /// Builds the note of a text, and stores the text if the note has only a part of it.
-async fn note(log: &RunLog, step: &Step, shown: Shown, bytes: &[u8]) -> Result<EventKind, JournalError> {
+async fn note(log: &RunLog, step: &Step, shown: ShownOrigin, bytes: &[u8]) -> Result<EventKind, JournalError> {
     let masked = String::from_utf8_lossy(&log.redactor().redact_bytes(bytes)).into_owned();
     let (text, whole) = match cut(&masked) {
         None => (masked.trim_end().to_owned(), None),
@@ -104,7 +104,7 @@ async fn note(log: &RunLog, step: &Step, shown: Shown, bytes: &[u8]) -> Result<E
             (format!("{part}\n… to see all of it: refloat report {} --shown", log.run()), Some(whole))
         }
     };
-    Ok(Note::Shown(Shown { whole, ..shown }).in_step(Some(&step.path), log.redactor().redact(text)))
+    Ok(NoteCode::Shown(ShownOrigin { whole, ..shown }).in_step(Some(&step.path), log.redactor().redact(text)))
 }
 
 /// Shortens a long text to its two ends; `None` if it fits.

@@ -27,7 +27,7 @@ use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
 use refloat_base::secret::MASK;
-use refloat_event::{EventKind, Matched, Note, Phase};
+use refloat_event::{EventKind, MatchedLine, NoteCode, UnitPhase};
 use refloat_inventory::HostName;
 use refloat_journal::JournalError;
 use refloat_plan::{self as plan, View};
@@ -173,7 +173,7 @@ impl Run {
         let Memory { state, again } = self.memory.as_ref()?;
         let (changed, run) = again.changed.get(host)?;
         let unit = || Some(state.last_attempt(&at.unit(self.log.run(), step, &Placement::at(host)))?.started);
-        let opened = |step: &Step| Some(state.step(&step.path, Phase::Apply)?.opened);
+        let opened = |step: &Step| Some(state.step(&step.path, UnitPhase::Apply)?.opened);
         let since = || opened(at.scope.book().step(&watch.since.as_ref()?.value)?);
         let began = unit().or_else(|| opened(step)).or_else(since)?;
         (*changed > began).then_some(run)
@@ -527,7 +527,7 @@ impl Active {
             let lines: Vec<&str> = self.last[host].iter().map(|line| line.trim()).collect();
             let lines = run.redactor().redact(lines.join("\n"));
             let text = run.redactor().redact(format!("{host}: last lines of the log:\n{lines}"));
-            run.record([Note::LogTail { host: host.clone(), lines }.in_step(Some(&step.path), text)]).await?;
+            run.record([NoteCode::LogTail { host: host.clone(), lines }.in_step(Some(&step.path), text)]).await?;
         }
         Ok(())
     }
@@ -548,7 +548,7 @@ fn watched(at: &Place, watch: &Watch, about: &[String]) -> Result<Vec<String>, S
 }
 
 /// Restores the named groups of a step's watch from recorded lines.
-pub(crate) fn groups_of<'a>(at: &Place, step: &Step, lines: impl IntoIterator<Item = &'a Matched>) {
+pub(crate) fn groups_of<'a>(at: &Place, step: &Step, lines: impl IntoIterator<Item = &'a MatchedLine>) {
     let Some(watch) = &step.watch else { return };
     for matched in lines {
         let view = View::new(&at.scope, Some(&matched.host), None);

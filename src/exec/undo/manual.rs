@@ -5,7 +5,7 @@ use crate::walk::place::Place;
 use refloat_action::fleet::Placement;
 use refloat_base::ids::UnitKey;
 use refloat_base::reason::ReasonCode;
-use refloat_event::{Phase, RunState, UnitState};
+use refloat_event::{RunState, UnitPhase, UnitState};
 use refloat_runbook::{Body, Step, Undo, UndoEntry};
 
 use super::no_return::Past;
@@ -90,7 +90,7 @@ impl Undoer<'_> {
     ) -> Option<String> {
         let step = back.step;
         let Undo::List(entries) = &step.undo else { return None };
-        let units = state.step(&step.path, Phase::Apply)?.units.iter().filter_map(|key| state.unit(key));
+        let units = state.step(&step.path, UnitPhase::Apply)?.units.iter().filter_map(|key| state.unit(key));
         let here =
             |unit: &&UnitState| unit.start.unit.host() == placement.subject && unit.start.unit.item == at.scope.index();
         let applied: Vec<&UnitState> = units.filter(here).collect();

@@ -21,7 +21,7 @@ use refloat_base::digest::Digest;
 use refloat_base::ids::UnitKey;
 use refloat_base::reason::ReasonCode;
 use refloat_base::secret::RedactedJson;
-use refloat_event::{EventKind, Outcome, Phase, RunState, StepOutcome, Unit, UnitStart, UnitState};
+use refloat_event::{EventKind, Outcome, RunState, StepOutcome, Unit, UnitPhase, UnitStart, UnitState};
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::Plan;
 use refloat_runbook::{Body, Risk, Step, Undo, UndoEntry};
@@ -102,7 +102,7 @@ impl Undoer<'_> {
         }
         let state = self.log.state();
         let meant = |unit: &&UnitState| !left.contains_key(unit.start.unit.host());
-        if state.open_units().filter(meant).any(|unit| unit.start.unit.phase == Phase::Apply) {
+        if state.open_units().filter(meant).any(|unit| unit.start.unit.phase == UnitPhase::Apply) {
             // a unit may still be running
             return Ok(stop);
         }
@@ -225,7 +225,7 @@ impl Undoer<'_> {
         let names = abouts(placements.iter().map(|(placement, _)| placement));
         let opened = EventKind::StepOpened {
             step: step.path.clone(),
-            phase: Phase::Undo,
+            phase: UnitPhase::Undo,
             title: self.log.redactor().redact(step.heading()),
             why: None,
             action: step.body.key().to_owned(),
@@ -252,7 +252,7 @@ impl Undoer<'_> {
             StepOutcome::Failed { reason: self.log.redactor().reason(ReasonCode::UndoFailed, why.join("; ")) }
         };
         let (path, reads) = (step.path.clone(), RedactedJson::default());
-        let closed = EventKind::StepClosed { step: path, phase: Phase::Undo, outcome, reads };
+        let closed = EventKind::StepClosed { step: path, phase: UnitPhase::Undo, outcome, reads };
         self.log.write([closed]).await
     }
 
@@ -363,7 +363,7 @@ impl Undoer<'_> {
         let memory = self.memory.filter(|memory| !memory.again.retry_failed)?;
         let of = |unit: &&UnitState| {
             let of = &unit.start.unit;
-            of.phase == Phase::Undo
+            of.phase == UnitPhase::Undo
                 && is_within(&of.step, &step.path)
                 && of.item == at.scope.index()
                 && of.host() == placement.subject
@@ -384,13 +384,13 @@ impl Undoer<'_> {
         entry: Option<u32>,
         since: &[UnitKey],
     ) -> bool {
-        let first = Unit { phase: Phase::Undo, entry, ..at.unit(self.log.run(), back.step, placement) };
+        let first = Unit { phase: UnitPhase::Undo, entry, ..at.unit(self.log.run(), back.step, placement) };
         self.log.with_state(|state| {
             // a repeat counts only if no file was restored after it
             let is_outdated = || {
                 let files = self.plan.runbook.all_steps().into_iter().take_while(|step| step.path != back.step.path);
                 let files =
-                    files.filter(|step| step.writes_files()).filter_map(|step| state.step(&step.path, Phase::Undo));
+                    files.filter(|step| step.writes_files()).filter_map(|step| state.step(&step.path, UnitPhase::Undo));
                 let keys = files.flat_map(|step| &step.units).copied();
                 let here = keys.filter(|key| state.unit(key).is_some_and(|unit| unit.start.unit.on == first.on));
                 !state.is_done_since(&first, &here.collect::<Vec<_>>())

@@ -12,7 +12,7 @@ use crate::walk::place::is_within;
 use refloat_action::PreparedAction;
 use refloat_action::fleet::Placement;
 use refloat_base::ids::UnitKey;
-use refloat_event::{Phase, RunState, UnitState};
+use refloat_event::{RunState, UnitPhase, UnitState};
 use refloat_runbook::{Body, Step, Undo};
 
 /// A step to undo for one item, on hosts that ran it consecutively.
@@ -230,7 +230,7 @@ impl Part<'_> {
 }
 
 fn parts<'a>(state: &RunState, step: &'a Step, only: Option<&[String]>, undone: bool) -> Vec<Part<'a>> {
-    let Some(began) = state.step(&step.path, Phase::Apply) else { return Vec::new() };
+    let Some(began) = state.step(&step.path, UnitPhase::Apply) else { return Vec::new() };
     let mut places: IndexMap<(Option<u32>, Placement), Vec<&UnitState>> = IndexMap::new();
     for unit in began.units.iter().filter_map(|key| state.unit(key)) {
         let of = &unit.start.unit;
@@ -297,7 +297,7 @@ steps:
     }
 
     /// A step, a phase, and the outcome on each host.
-    type Row<'a> = (&'a str, Phase, &'a [(&'a str, Outcome)]);
+    type Row<'a> = (&'a str, UnitPhase, &'a [(&'a str, Outcome)]);
 
     fn history(rows: &[Row<'_>]) -> History {
         let mut history = History::opened();
@@ -336,11 +336,11 @@ steps:
         let away = Outcome::Unreachable { reason: why() };
         let timed_out = Outcome::TimedOut { after_ms: 1, reason: why() };
         let history = history(&[
-            ("before", Phase::Apply, &[("a", Outcome::Changed)]),
-            ("recover/stop", Phase::Apply, &[("a", Outcome::Changed), ("b", Outcome::Changed), ("c", Outcome::Ok)]),
-            ("recover/look", Phase::Apply, &[("a", failed.clone())]),
-            ("recover/write", Phase::Apply, &[("a", Outcome::Changed), ("b", away), ("c", timed_out)]),
-            ("recover/start", Phase::Apply, &[("a", failed), ("b", unknown)]),
+            ("before", UnitPhase::Apply, &[("a", Outcome::Changed)]),
+            ("recover/stop", UnitPhase::Apply, &[("a", Outcome::Changed), ("b", Outcome::Changed), ("c", Outcome::Ok)]),
+            ("recover/look", UnitPhase::Apply, &[("a", failed.clone())]),
+            ("recover/write", UnitPhase::Apply, &[("a", Outcome::Changed), ("b", away), ("c", timed_out)]),
+            ("recover/start", UnitPhase::Apply, &[("a", failed), ("b", unknown)]),
         ]);
         assert_eq!(undone(&history, None), ["start a b", "write a c", "stop a b"]);
         assert_eq!(undone(&history, Some(&["b"])), ["start b", "stop b"]);
@@ -350,19 +350,19 @@ steps:
     #[test]
     fn what_was_put_back_is_not_put_back_again_unless_it_was_done_again() {
         let mut rows: Vec<Row<'_>> = vec![
-            ("recover/stop", Phase::Apply, &[("a", Outcome::Changed), ("b", Outcome::Changed)]),
-            ("recover/stop", Phase::Undo, &[("a", Outcome::Changed)]),
+            ("recover/stop", UnitPhase::Apply, &[("a", Outcome::Changed), ("b", Outcome::Changed)]),
+            ("recover/stop", UnitPhase::Undo, &[("a", Outcome::Changed)]),
         ];
         assert_eq!(undone(&history(&rows), None), ["stop b"]);
         let failed = [("b", Outcome::Failed { reason: why() })];
-        rows.push(("recover/stop", Phase::Undo, &failed));
+        rows.push(("recover/stop", UnitPhase::Undo, &failed));
         assert_eq!(undone(&history(&rows), None), ["stop b"], "a failed undo has to be done");
-        rows.push(("recover/stop", Phase::Apply, &[("a", Outcome::Changed)]));
+        rows.push(("recover/stop", UnitPhase::Apply, &[("a", Outcome::Changed)]));
         let history = history(&rows);
         assert_eq!(undone(&history, None), ["stop b a"]);
         let runbook = runbook();
         let backs = unwind(history.state(), &[runbook.step("recover").expect("there")], None);
-        let second = Unit { attempt: 2, ..unit("recover/stop", "a", Phase::Apply) };
+        let second = Unit { attempt: 2, ..unit("recover/stop", "a", UnitPhase::Apply) };
         assert_eq!(backs[0].placements[&Placement::at("a")], [second.key()], "only what was done since");
     }
 
@@ -370,16 +370,16 @@ steps:
     fn each_host_goes_back_the_way_it_came() {
         let failed = Outcome::Failed { reason: why() };
         let history = history(&[
-            ("recover/stop", Phase::Apply, &[("a", Outcome::Changed)]),
-            ("recover/write", Phase::Apply, &[("a", Outcome::Changed)]),
-            ("recover/stop", Phase::Apply, &[("b", Outcome::Changed), ("c", failed)]),
+            ("recover/stop", UnitPhase::Apply, &[("a", Outcome::Changed)]),
+            ("recover/write", UnitPhase::Apply, &[("a", Outcome::Changed)]),
+            ("recover/stop", UnitPhase::Apply, &[("b", Outcome::Changed), ("c", failed)]),
         ]);
         assert_eq!(undone(&history, None), ["stop b c", "write a", "stop a"]);
     }
 
     #[test]
     fn a_point_of_no_return_counts_for_the_group_in_which_it_is() {
-        let mut history = history(&[("recover/start", Phase::Apply, &[("a", Outcome::Changed)])]);
+        let mut history = history(&[("recover/start", UnitPhase::Apply, &[("a", Outcome::Changed)])]);
         let runbook = runbook();
         let (group, other) = (runbook.step("recover").expect("there"), runbook.step("before").expect("there"));
         assert!(past(history.state(), &[group]).is_empty());
@@ -409,10 +409,10 @@ steps:
         let runbook = runbook::parse(source, &sources, &diags).expect("a runbook");
         let failed = Outcome::Failed { reason: why() };
         let history = history(&[
-            ("recover/stop", Phase::Apply, &[("a", Outcome::Changed), ("b", Outcome::Changed), ("c", Outcome::Ok)]),
-            ("recover/write", Phase::Apply, &[("a", Outcome::Changed), ("b", failed)]),
-            ("recover/start", Phase::Apply, &[("a", Outcome::Changed), ("d", Outcome::Changed)]),
-            ("recover/start", Phase::Undo, &[("d", Outcome::Changed)]),
+            ("recover/stop", UnitPhase::Apply, &[("a", Outcome::Changed), ("b", Outcome::Changed), ("c", Outcome::Ok)]),
+            ("recover/write", UnitPhase::Apply, &[("a", Outcome::Changed), ("b", failed)]),
+            ("recover/start", UnitPhase::Apply, &[("a", Outcome::Changed), ("d", Outcome::Changed)]),
+            ("recover/start", UnitPhase::Undo, &[("d", Outcome::Changed)]),
         ]);
         let steps: Vec<&Step> = runbook.steps.iter().collect();
         let asked = points(history.state(), &steps);

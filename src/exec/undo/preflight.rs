@@ -12,7 +12,7 @@ use refloat_action::{Action, PreparedAction};
 use refloat_base::digest::Digest;
 use refloat_base::ids::UnitKey;
 use refloat_base::reason::ReasonCode;
-use refloat_event::{Outcome, Phase, RunState, UnitState};
+use refloat_event::{Outcome, RunState, UnitPhase, UnitState};
 use refloat_journal::JournalError;
 use refloat_runbook::{Body, Step, Undo, UndoEntry};
 use refloat_transport::{Command, LinkError, Record};
@@ -47,7 +47,7 @@ pub(super) enum UndoError {
 
 /// Returns the applied units whose outcome is unknown, unless they are undone.
 pub(super) fn open(state: &RunState) -> impl Iterator<Item = &UnitState> {
-    let applied = state.units().filter(|unit| unit.start.unit.phase == Phase::Apply && unit.is_unresolved());
+    let applied = state.units().filter(|unit| unit.start.unit.phase == UnitPhase::Apply && unit.is_unresolved());
     applied.filter(|unit| !state.is_undone(&unit.start.unit))
 }
 

@@ -26,7 +26,7 @@ use refloat_action::fleet::Placement;
 use refloat_base::hooks::is_hook;
 use refloat_base::reason::ReasonCode;
 use refloat_base::words::needs_terminal;
-use refloat_event::{Closed, EventKind, Note, QuestionKind, RunState, UnitStart, Verdict};
+use refloat_event::{EventKind, NoteCode, QuestionKind, RunEnd, RunState, UnitStart, Verdict};
 use refloat_inventory::HostName;
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::{self as plan, Plan, RunScope};
@@ -65,7 +65,7 @@ pub fn can_be_undone(plan: &Plan, state: &RunState) -> bool {
 }
 
 /// Undoes a run, newest step first. `setup.log` is the run's reopened journal; `before` is its end, if it has one.
-pub async fn undo_run(setup: Setup, before: Option<Closed>) -> Result<Undone, Broken> {
+pub async fn undo_run(setup: Setup, before: Option<RunEnd>) -> Result<Undone, Broken> {
     let (plan, log) = (Arc::clone(&setup.plan), setup.log.clone());
     let state = log.state();
     let steps: Vec<&Step> = plan.runbook.steps.iter().collect();
@@ -116,7 +116,7 @@ pub async fn undo_run(setup: Setup, before: Option<Closed>) -> Result<Undone, Br
 }
 
 /// Deletes what the hosts keep for the undo of a run that has ended, and leaves the run as it is.
-pub async fn discard(setup: Setup, before: Option<Closed>) -> Result<Undone, Broken> {
+pub async fn discard(setup: Setup, before: Option<RunEnd>) -> Result<Undone, Broken> {
     let (plan, log) = (Arc::clone(&setup.plan), setup.log.clone());
     let (state, broken) = (log.state(), |error| Broken { error, changed: false });
     let (mut run, at) = Run::new(setup, Box::new(Live));
@@ -134,7 +134,7 @@ pub async fn discard(setup: Setup, before: Option<Closed>) -> Result<Undone, Bro
     run.locks().release(Claims::Remove, true).await.map_err(broken)?;
     let hosts: Vec<String> = hosts.iter().map(ToString::to_string).filter(|host| !missed.contains(host)).collect();
     let text = log.redactor().redact(format!("deleted what was kept for an undo on {}", hosts.join(", ")));
-    let note = (!hosts.is_empty()).then(|| Note::Discarded { hosts }.in_step(None, text));
+    let note = (!hosts.is_empty()).then(|| NoteCode::Discarded { hosts }.in_step(None, text));
     let mut closed = unchanged(&log, before);
     closed.next.retain(|line| !missed.is_empty() || !line.as_str().contains("refloat undo "));
     log.record(note.into_iter().chain([EventKind::RunClosed(Box::new(closed))]).collect()).await.map_err(broken)?;
@@ -175,8 +175,8 @@ impl UndoRequest<'_> {
         at: &Place,
         steps: &[&Step],
         state: &RunState,
-        before: Option<Closed>,
-    ) -> Result<(Closed, Undone), JournalError> {
+        before: Option<RunEnd>,
+    ) -> Result<(RunEnd, Undone), JournalError> {
         let left = match self.approve(at, steps, state).await {
             Ok(left) => left,
             Err(Halt::Journal(error)) => return Err(error),
@@ -206,7 +206,7 @@ impl UndoRequest<'_> {
         } else {
             (Verdict::NeedsAttention, ReasonCode::UndoFailed, stop.reason.text, stop.next)
         };
-        let closed = Closed {
+        let closed = RunEnd {
             verdict,
             reason: self.log.redactor().reason(code, reason),
             step: None,
@@ -224,13 +224,13 @@ impl UndoRequest<'_> {
         &self,
         verdict: Verdict,
         stop: Stop,
-        before: Option<Closed>,
-    ) -> Result<(Closed, Undone), JournalError> {
+        before: Option<RunEnd>,
+    ) -> Result<(RunEnd, Undone), JournalError> {
         let (why, next) = (stop.reason.text, stop.next);
         if self.gates.operator.is_served() {
             let advice = next.iter().filter(|line| !needs_terminal(line)).cloned();
             let lines: Vec<String> = std::iter::once(format!("Nothing was undone: {why}")).chain(advice).collect();
-            self.log.write([Note::Setback.in_step(None, self.log.redactor().redact(lines.join("\n")))]).await?;
+            self.log.write([NoteCode::Setback.in_step(None, self.log.redactor().redact(lines.join("\n")))]).await?;
         }
         Ok((unchanged(self.log, before), Undone::Untouched { verdict, why, next }))
     }
@@ -360,11 +360,11 @@ impl UndoRequest<'_> {
 
 impl Run {
     /// Builds the result of an undo after a detach.
-    fn left_undoing(&self, before: Option<Closed>) -> (Closed, Undone) {
+    fn left_undoing(&self, before: Option<RunEnd>) -> (RunEnd, Undone) {
         let next = format!("to continue the undo: refloat undo {}", self.log.run());
         let why = "detached before everything was undone".to_owned();
         let closed = if self.log.with_state(RunState::was_undone) {
-            Closed {
+            RunEnd {
                 reason: self.redactor().reason(ReasonCode::Detached, &why),
                 next: vec![self.redactor().redact(&*next)],
                 ..self.detached()
@@ -376,6 +376,6 @@ impl Run {
     }
 }
 
-fn unchanged(log: &RunLog, before: Option<Closed>) -> Closed {
+fn unchanged(log: &RunLog, before: Option<RunEnd>) -> RunEnd {
     as_before(log, before, "an undo was requested, and changed nothing")
 }

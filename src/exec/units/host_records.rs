@@ -12,7 +12,7 @@ use crate::walk::place::Place;
 use refloat_action::fleet::Placement;
 use refloat_action::{Action, PreparedAction, RerunEffect};
 use refloat_base::reason::ReasonCode;
-use refloat_event::{Outcome, Phase, RunState, Stage, Unit, UnitState};
+use refloat_event::{Outcome, RunState, StepStage, Unit, UnitPhase, UnitState};
 use refloat_runbook::{Body, Step};
 use refloat_transport::{Command, LinkError, Record};
 
@@ -33,13 +33,13 @@ impl Preflight<'_> {
         let steps: HashMap<&str, &Step> =
             self.plan.runbook.all_steps().into_iter().map(|step| (step.path.as_str(), step)).collect();
         let effect = |unit: &UnitState| match &steps.get(unit.start.unit.step.as_str())?.body {
-            Body::Action(action) if unit.start.unit.phase == Phase::Apply => Some(action.effect()),
+            Body::Action(action) if unit.start.unit.phase == UnitPhase::Apply => Some(action.effect()),
             _ => None,
         };
         let acts = |unit: &UnitState| effect(unit).is_some_and(|effect| effect != RerunEffect::Reads);
         let outcome = |step: &Step| {
-            let known = state.step(&step.path, Phase::Apply)?;
-            if let Stage::Closed { outcome, .. } = &known.stage {
+            let known = state.step(&step.path, UnitPhase::Apply)?;
+            if let StepStage::Closed { outcome, .. } = &known.stage {
                 return Some(outcome.is_good());
             }
             // a resume opens a failed step again, but only new work makes new records: until then the earlier end stands

@@ -19,7 +19,7 @@ use refloat_base::digest::Digest;
 use refloat_base::permit::Permit;
 use refloat_base::reason::ReasonCode;
 use refloat_base::secret::Redactor;
-use refloat_event::{EventKind, Outcome, Outputs, Stream, Unit, UnitStart};
+use refloat_event::{EventKind, Outcome, OutputStream, Unit, UnitOutputs, UnitStart};
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::{Plan, View};
 use refloat_runbook::{Step, ValueType};
@@ -201,13 +201,13 @@ impl<'a> Units<'a> {
                 (outcome, outputs::written(exit.iter().filter(|_| !step.sensitive), self.log.redactor()), &**printed)
             }
             Err(ActionError::Cancelled { reason: why, printed }) => {
-                (Outcome::Cancelled { reason: self.log.redactor().redact(why) }, Outputs::default(), &**printed)
+                (Outcome::Cancelled { reason: self.log.redactor().redact(why) }, UnitOutputs::default(), &**printed)
             }
             Err(ActionError::TimedOut { after, reason: why, printed }) => {
                 let after_ms = u64::try_from(after.as_millis()).unwrap_or(u64::MAX);
                 (
                     Outcome::TimedOut { after_ms, reason: self.log.redactor().reason(ReasonCode::TimedOut, why) },
-                    Outputs::default(),
+                    UnitOutputs::default(),
                     &**printed,
                 )
             }
@@ -218,11 +218,11 @@ impl<'a> Units<'a> {
                     error if error.not_started() => Outcome::Failed { reason },
                     _ => Outcome::Unknown { reason },
                 };
-                (outcome, Outputs::default(), &nothing)
+                (outcome, UnitOutputs::default(), &nothing)
             }
         };
         let key = *part.writer.key();
-        let streams = [(Stream::Stdout, &printed.stdout), (Stream::Stderr, &printed.stderr)];
+        let streams = [(OutputStream::Stdout, &printed.stdout), (OutputStream::Stderr, &printed.stderr)];
         for ((stream, bytes), left_out) in streams.into_iter().zip(printed.omitted) {
             if bytes.is_empty() || step.sensitive {
                 continue;
@@ -248,10 +248,10 @@ impl<'a> Units<'a> {
             let name = format!("{}.{}.{name}", part.placement.subject, &key.to_string()[..8]);
             let blob = self.log.artifact(name, bytes.clone()).await?;
             let tail = self.log.redactor().redact(format!("{} bytes kept as {}", blob.len, blob.file));
-            let kept = EventKind::UnitOutput { key, stream: Stream::Stdout, blob, omitted: 0, tail };
+            let kept = EventKind::UnitOutput { key, stream: OutputStream::Stdout, blob, omitted: 0, tail };
             self.log.write([kept]).await?;
         }
-        self.log.end(key, outcome, Outputs { untouched, ..outputs }, millis).await.map(|_| ())
+        self.log.end(key, outcome, UnitOutputs { untouched, ..outputs }, millis).await.map(|_| ())
     }
 
     /// Stages all parts. If one fails, unstages the others and returns the stop.

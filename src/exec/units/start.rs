@@ -278,22 +278,22 @@ mod tests {
     use crate::history::{History, unit};
     use refloat_base::ids::RunId;
     use refloat_base::secret::Redactor;
-    use refloat_event::Phase;
+    use refloat_event::UnitPhase;
 
     use super::*;
 
     fn after(outcomes: &[Option<Outcome>], effect: RerunEffect) -> ResumeDecision {
         let mut history = History::opened();
-        history.step("fence", Phase::Apply, &["a"]);
+        history.step("fence", UnitPhase::Apply, &["a"]);
         for (n, outcome) in (1..).zip(outcomes) {
-            let unit = Unit { attempt: n, ..unit("fence", "a", Phase::Apply) };
+            let unit = Unit { attempt: n, ..unit("fence", "a", UnitPhase::Apply) };
             history.start(&unit);
             if let Some(outcome) = outcome {
                 history.end(&unit, outcome.clone());
             }
         }
-        assert_eq!(unit("fence", "a", Phase::Apply).run, RunId::parse("r1").expect("an id"));
-        turn(history.state(), &unit("fence", "a", Phase::Apply), effect)
+        assert_eq!(unit("fence", "a", UnitPhase::Apply).run, RunId::parse("r1").expect("an id"));
+        turn(history.state(), &unit("fence", "a", UnitPhase::Apply), effect)
     }
 
     #[test]

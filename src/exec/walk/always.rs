@@ -3,7 +3,7 @@
 use super::halt::{Failed, Halt, StopKind};
 use super::place::{Place, Redo, is_within};
 use crate::run::Run;
-use refloat_event::Phase;
+use refloat_event::UnitPhase;
 use refloat_runbook::{Body, Step};
 
 /// Adds the result of an `always` step to that of its group.
@@ -70,7 +70,7 @@ impl Run {
             let here = state.units().enumerate().filter(|(_, unit)| {
                 let of = &unit.start.unit;
                 let meant = of.about.as_ref().is_none_or(|about| batch.contains(about) || !all.contains(about));
-                of.phase == Phase::Apply && of.item == item && meant && is_within(&of.step, &step.path)
+                of.phase == UnitPhase::Apply && of.item == item && meant && is_within(&of.step, &step.path)
             });
             let (after, before): (Vec<_>, Vec<_>) = here.partition(|(_, unit)| always(&unit.start.unit.step));
             let latest = before.last().map(|(place, _)| *place);

@@ -5,7 +5,7 @@ use indexmap::{IndexMap, IndexSet};
 use crate::operator::Expects;
 use refloat_base::hooks::is_hook;
 use refloat_base::reason::{Reason, ReasonCode};
-use refloat_event::{Duty, Note, RunState, SkipReason, Symptom};
+use refloat_event::{Duty, NoteCode, RunState, SkipReason, Symptom};
 use refloat_journal::RunLog;
 
 /// The reason of a good end.
@@ -53,7 +53,7 @@ fn unseen(state: &RunState) -> IndexSet<String> {
     let openings = state.steps().filter(|step| step.action == "look").flat_map(|step| &step.openings);
     let notes = openings.flat_map(|opening| &opening.notes);
     notes
-        .filter_map(|(note, _)| if let Note::HostSkipped { host, .. } = note { Some(host.clone()) } else { None })
+        .filter_map(|(note, _)| if let NoteCode::HostSkipped { host, .. } = note { Some(host.clone()) } else { None })
         .collect()
 }
 

@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 use crate::preflight::privilege::Denied;
 use crate::run::Run;
 use refloat_base::BoxFuture;
-use refloat_event::{Closed, StepOutcome};
+use refloat_event::{RunEnd, StepOutcome};
 use refloat_runbook::Step;
 use refloat_template::UnknownReason;
 use refloat_transport::Claims;
@@ -162,7 +162,7 @@ pub(crate) trait Driver: Send + Sync {
     }
 
     /// Builds the last event of a completed walk.
-    fn closed(&self, run: &Run, at: &Place) -> Closed;
+    fn closed(&self, run: &Run, at: &Place) -> RunEnd;
 
     /// Returns the cleanup for the run's claims on its hosts; `None` if it holds none.
     fn claims(&self, claims: Claims) -> Option<Claims>;

@@ -11,7 +11,7 @@ use crate::run::Run;
 use crate::steps::controller::merged_notes;
 use refloat_action::{ControllerOutcome, RunEnding};
 use refloat_base::reason::ReasonCode;
-use refloat_event::{Closed, Note, Opening, RunState, Verdict};
+use refloat_event::{NoteCode, RunEnd, RunState, StepOpening, Verdict};
 use refloat_runbook::Step;
 
 use super::conclusion::leftovers;
@@ -48,7 +48,7 @@ impl End {
     }
 
     /// Restores an end from an earlier process.
-    pub(crate) fn replay(&self, step: &Step, opening: &Opening) {
+    pub(crate) fn replay(&self, step: &Step, opening: &StepOpening) {
         let has_ended = opening.outcome == Some(refloat_event::StepOutcome::Ok);
         if let Some(ending) = step.ending().filter(|_| has_ended) {
             self.reach(&step.path, ending);
@@ -80,7 +80,7 @@ impl Run {
             [one] if !others.is_empty() => format!("{hosts}: {one}"),
             several => several.join("\n"),
         };
-        let note = Note::Ended { handed_over: ending == RunEnding::HandedOver };
+        let note = NoteCode::Ended { handed_over: ending == RunEnding::HandedOver };
         self.record([note.in_step(Some(&step.path), self.redactor().redact(text))]).await?;
         at.end.reach(&step.path, ending);
         Ok(())
@@ -96,13 +96,13 @@ impl Run {
     }
 
     /// Builds the closing event of a hand-over. `failed` are the failures that the run went on after.
-    pub(super) async fn handed_over(&self, at: &Place, failed: &[(String, Stop)]) -> Closed {
+    pub(super) async fn handed_over(&self, at: &Place, failed: &[(String, Stop)]) -> RunEnd {
         let failed: IndexSet<&str> = failed.iter().map(|(path, _)| path.as_str()).collect();
         let failed = (!failed.is_empty()).then(|| format!("failed: {}", Vec::from_iter(failed).join(", ")));
         let words = self.log.with_state(|state| [message(state), Vec::from_iter(failed), leftovers(state)].concat());
         let undo = format!("to undo the changes: refloat undo {}", self.log.run());
         let undo = self.undoer().would_work(at).await.then(|| self.redactor().redact(undo));
-        Closed {
+        RunEnd {
             verdict: Verdict::HandedOver,
             reason: self.redactor().reason(ReasonCode::HandedOver, super::conclusion::joined(&words)),
             step: at.end.step().map(str::to_owned),

@@ -9,7 +9,7 @@ use crate::run::{Run, Setup};
 use crate::steps::live::Live;
 
 use refloat_base::reason::ReasonCode;
-use refloat_event::{Closed, EventKind, Mode, Resumed, RunState, Verdict};
+use refloat_event::{EventKind, RunEnd, RunMode, RunState, RunTakeover, Verdict};
 use refloat_journal::JournalError;
 use refloat_plan::{self as plan, View};
 use refloat_runbook::{HOSTS, OnFailure, outputs_of_hosts};
@@ -32,9 +32,9 @@ pub struct Broken {
 }
 
 /// Executes a plan and returns its closing event. No work starts after a journal error.
-pub async fn execute(setup: Setup) -> Result<Closed, Broken> {
+pub async fn execute(setup: Setup) -> Result<RunEnd, Broken> {
     let plan = Arc::clone(&setup.plan);
-    let is_dry = setup.log.with_state(|state| state.header().mode == Mode::Check);
+    let is_dry = setup.log.with_state(|state| state.header().mode == RunMode::Check);
     let driver: Box<dyn Driver> = if is_dry { Box::new(DryRun::new(setup.dry.clone())) } else { Box::new(Live) };
     let hosts = if is_dry { plan::touched_in_outage(&plan, &setup.dry.rehearsed) } else { plan::touched(&plan) };
     let (mut run, at) = Run::new(setup, driver);
@@ -78,13 +78,13 @@ pub async fn execute(setup: Setup) -> Result<Closed, Broken> {
 }
 
 impl Run {
-    async fn with_hooks(&mut self, at: &Place) -> Result<Closed, JournalError> {
+    async fn with_hooks(&mut self, at: &Place) -> Result<RunEnd, JournalError> {
         let closed = Box::pin(self.everything(at)).await?;
         Box::pin(self.end_hooks(at, closed)).await
     }
 
     /// Runs the initial checks and all steps, and builds the closing event.
-    async fn everything(&mut self, at: &Place) -> Result<Closed, JournalError> {
+    async fn everything(&mut self, at: &Place) -> Result<RunEnd, JournalError> {
         if let Some((path, stop)) = self.preflight().unreachable_work() {
             return Ok(self.stopped(at, &path, &stop).await);
         }
@@ -142,7 +142,7 @@ impl Run {
     }
 
     /// Builds the closing event of a run that finished every step.
-    pub(crate) fn done(&self, at: &Place) -> Closed {
+    pub(crate) fn done(&self, at: &Place) -> RunEnd {
         let book = &self.plan.runbook;
         let of = |expression: &Expr, host: Option<&str>| {
             let value = expression.eval(&View::new(&at.scope, host, None));
@@ -161,7 +161,7 @@ impl Run {
             (name.clone(), value)
         });
         let outputs = serde_json::Value::Object(outputs.collect());
-        Closed {
+        RunEnd {
             verdict: Verdict::Recovered,
             reason: conclusion(&self.log),
             step: None,
@@ -171,15 +171,15 @@ impl Run {
     }
 
     /// Builds the closing event after a detach.
-    pub(crate) fn detached(&self) -> Closed {
+    pub(crate) fn detached(&self) -> RunEnd {
         let (run, open) = (self.log.run(), self.log.with_state(|state| state.open_units().count()));
-        let verb = if self.log.with_state(RunState::is_in_duty) { Resumed::DUTY } else { Resumed::RESUME };
+        let verb = if self.log.with_state(RunState::is_in_duty) { RunTakeover::DUTY } else { RunTakeover::RESUME };
         let reason = match open {
             0 => "detached; nothing runs on the hosts".to_owned(),
             1 => "detached; one step still runs on its host".to_owned(),
             open => format!("detached; {open} steps still run on their hosts"),
         };
-        Closed {
+        RunEnd {
             verdict: Verdict::Detached,
             reason: self.redactor().reason(ReasonCode::Detached, reason),
             step: self.log.with_state(|state| state.steps().rfind(|s| s.stage.is_open()).map(|s| s.step.clone())),
@@ -188,13 +188,13 @@ impl Run {
         }
     }
 
-    async fn stopped(&self, at: &Place, path: &str, stop: &Stop) -> Closed {
+    async fn stopped(&self, at: &Place, path: &str, stop: &Stop) -> RunEnd {
         let past_return = !self.progress.no_return.lock().is_empty();
         // a unit of an earlier process is still open, or a duty has put the proof in doubt
         let open = self.log.with_state(|state| state.open_units().next().is_some() || state.unproved().is_some());
         let verdict = if open { Verdict::NeedsAttention } else { stop.verdict(self.has_changed_hosts(), past_return) };
         let next = self.next(at, path, stop).await;
-        Closed {
+        RunEnd {
             verdict,
             reason: stop.reason.redact(self.redactor()),
             step: Some(path.to_owned()),

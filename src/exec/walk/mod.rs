@@ -26,7 +26,7 @@ use tracing::{Instrument as _, debug_span};
 use refloat_base::BoxFuture;
 use refloat_base::reason::ReasonCode;
 use refloat_base::secret::RedactedJson;
-use refloat_event::{EventKind, Phase, StepOutcome};
+use refloat_event::{EventKind, StepOutcome, UnitPhase};
 use refloat_plan::Items;
 use refloat_runbook::{Body, OnFailure, Step};
 use refloat_template::Value;
@@ -96,7 +96,7 @@ impl Run {
         let (list, unknown) = known.map(|lists| outputs::kept(&as_value(lists), self.redactor())).unzip();
         let opened = EventKind::StepOpened {
             step: step.path.clone(),
-            phase: Phase::Apply,
+            phase: UnitPhase::Apply,
             title: self.redactor().redact(step.heading()),
             why: step.why.as_deref().map(|why| self.redactor().redact(why)),
             action: step.body.key().to_owned(),
@@ -151,7 +151,7 @@ impl Run {
             let unwanted = matches!(&ended, Ok(Ended::Skipped(Skip::WhenFalse)));
             let reads =
                 if unwanted { evidence::read_when(self.redactor(), at, step, &own) } else { RedactedJson::default() };
-            let closed = EventKind::StepClosed { step: step.path.clone(), phase: Phase::Apply, outcome, reads };
+            let closed = EventKind::StepClosed { step: step.path.clone(), phase: UnitPhase::Apply, outcome, reads };
             self.record([closed]).await.map_err(|error| here(error.into()))?;
         }
         match ended {

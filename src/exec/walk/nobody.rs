@@ -2,7 +2,7 @@
 
 use crate::run::Run;
 use refloat_base::reason::{Reason, ReasonCode};
-use refloat_event::{Phase, RunState, SkipReason};
+use refloat_event::{RunState, SkipReason, UnitPhase};
 use refloat_inventory::HostName;
 use refloat_runbook::{Reach, Risk, Step};
 
@@ -43,7 +43,8 @@ impl Run {
         if is_survey || self.hosts.links.keys().filter(is_host).any(|host| self.hosts.link(host).is_some()) {
             return None;
         }
-        let skipped = |state: &RunState, step: &Step| Some(state.step(&step.path, Phase::Apply)?.stage.skipped()?.0);
+        let skipped =
+            |state: &RunState, step: &Step| Some(state.step(&step.path, UnitPhase::Apply)?.stage.skipped()?.0);
         let lacks_hosts = |step: &&Step| {
             let asks = step.and_inside().iter().any(|one| one.touches_hosts());
             asks && matches!(

@@ -14,7 +14,7 @@ use crate::operator::Asking;
 use crate::operator::prompts::on_failure;
 use crate::resume::memory::{Memory, last_units};
 use crate::run::Run;
-use refloat_event::{Opening, Phase};
+use refloat_event::{StepOpening, UnitPhase};
 use refloat_runbook::{OnFailure, Step};
 
 use super::branch::Fork;
@@ -122,8 +122,8 @@ pub(crate) async fn sibling_failed(at: &Place) {
 
 impl Memory {
     /// The opening of a step in this pass, unless the step is to start anew.
-    fn taken_up(&self, at: &Place, step: &Step) -> Option<&Opening> {
-        let opening = self.state.step(&step.path, Phase::Apply)?.openings_in(&at.pass).last()?;
+    fn taken_up(&self, at: &Place, step: &Step) -> Option<&StepOpening> {
+        let opening = self.state.step(&step.path, UnitPhase::Apply)?.openings_in(&at.pass).last()?;
         let anew = self.again.goes_on()
             && step.members().is_empty()
             && opening.outcome.is_some()
@@ -132,7 +132,7 @@ impl Memory {
     }
 
     /// The place of a step that is taken up. It keeps its hosts, whichever branch is replayed first.
-    fn place_again(&self, at: &Place, step: &Step, opening: &Opening) -> Place {
+    fn place_again(&self, at: &Place, step: &Step, opening: &StepOpening) -> Place {
         let beside = |path: &str| at.branches.iter().any(|branch| is_within(path, &branch.fork.path));
         let before = self.state.left().iter().filter(|left| beside(&left.step));
         let before: Vec<String> = before.map(|left| left.host.clone()).collect();
@@ -150,10 +150,10 @@ impl Memory {
     /// Whether a step or one of its members failed in this pass.
     fn had_failure(&self, at: &Place, step: &Step) -> bool {
         let inside =
-            self.state.steps().filter(|known| known.phase == Phase::Apply && is_within(&known.step, &step.path));
+            self.state.steps().filter(|known| known.phase == UnitPhase::Apply && is_within(&known.step, &step.path));
         let mut openings =
             inside.flat_map(|known| &known.openings).filter(|opening| opening.pass.starts_with(&at.pass));
-        let failed = |opening: &Opening| {
+        let failed = |opening: &StepOpening| {
             let mut ends = opening.units.iter().filter_map(|key| self.state.unit(key)?.end.as_ref());
             let unit_failed = ends.any(|end| !end.outcome.is_good());
             opening.outcome.as_ref().map_or(unit_failed, |outcome| !outcome.is_good())

@@ -9,7 +9,7 @@ use refloat_action::fleet::Placement;
 use refloat_action::{Action, PlaceholderPolicy, PreparedAction, StepLogin};
 use refloat_base::ids::{RunId, UnitKey};
 use refloat_base::sync::Mutex;
-use refloat_event::{Phase, Unit};
+use refloat_event::{Unit, UnitPhase};
 use refloat_plan::{self as plan, Items, RunScope};
 use refloat_runbook::Step;
 use refloat_template::EvalError;
@@ -26,7 +26,7 @@ pub(crate) struct Place {
     pub(crate) scope: RunScope,
     /// The indexes of the enclosing items and batches, outermost first.
     pub(crate) pass: Vec<u32>,
-    pub(crate) phase: Phase,
+    pub(crate) phase: UnitPhase,
     /// The index in an `undo` list.
     pub(crate) entry: Option<u32>,
     pub(crate) redo: Arc<Redo>,
@@ -61,7 +61,7 @@ impl Place {
         Self {
             scope,
             pass: Vec::new(),
-            phase: Phase::Apply,
+            phase: UnitPhase::Apply,
             entry: None,
             redo: Arc::default(),
             batch: None,
@@ -173,7 +173,7 @@ impl Place {
     }
 
     pub(crate) fn undoing(&self) -> Self {
-        Self { phase: Phase::Undo, ..self.same() }
+        Self { phase: UnitPhase::Undo, ..self.same() }
     }
 
     /// Enters an entry of an `undo` list.

@@ -7,7 +7,7 @@ use tokio::time::Instant;
 
 use refloat_action::{RerunEffect, ServiceChange};
 use refloat_base::sync::Mutex;
-use refloat_event::{Phase, RunState, UnitState};
+use refloat_event::{RunState, UnitPhase, UnitState};
 use refloat_plan::{Items, Plan, RunScope};
 use refloat_runbook::{Body, Step};
 use refloat_transport::{Cursor, LinkError};
@@ -95,7 +95,7 @@ impl Loops {
 pub(crate) fn changes<'a>(plan: &Plan, state: &'a RunState) -> impl Iterator<Item = &'a UnitState> {
     let acts = |step: &&Step| matches!(&step.body, Body::Action(action) if action.effect() != RerunEffect::Reads);
     let acting = plan.runbook.all_steps().into_iter().filter(acts);
-    let known: Vec<_> = acting.filter_map(|step| state.step(&step.path, Phase::Apply)).collect();
+    let known: Vec<_> = acting.filter_map(|step| state.step(&step.path, UnitPhase::Apply)).collect();
     let units = known.into_iter().flat_map(|known| &known.units).filter_map(|key| state.unit(key));
     units.filter(|unit| unit.is_change())
 }

@@ -14,7 +14,7 @@ use crate::run::Run;
 use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_base::reason::ReasonCode;
 use refloat_base::words::count;
-use refloat_event::{Left, Note, Outcome, Phase, RoundEnd, RunState};
+use refloat_event::{LeftHost, NoteCode, Outcome, RoundEnd, RunState, UnitPhase};
 use refloat_plan::Items;
 use refloat_runbook::{Body, Repeat, Step};
 
@@ -32,9 +32,9 @@ impl Rounds {
     /// Reads the rounds of a step in one loop pass from the journal.
     pub(crate) fn of(state: &RunState, step: &Step, pass: &[u32]) -> Self {
         let mut rounds = Self::default();
-        let openings = state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| known.openings_in(pass));
+        let openings = state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| known.openings_in(pass));
         for (note, _) in openings.flat_map(|opening| &opening.notes) {
-            if let Note::RoundEnded { index, hosts } = note {
+            if let NoteCode::RoundEnded { index, hosts } = note {
                 for (host, end) in hosts {
                     rounds.add(*index, host, *end);
                 }
@@ -180,8 +180,8 @@ impl Run {
 
     /// The hosts that have failed in a round where that is tolerated, and why.
     fn left_in_round(&self, at: &Place, step: &Step) -> IndexMap<String, String> {
-        let here = |left: &&Left| is_within(&left.step, &step.path) && left.pass.starts_with(&at.pass);
-        let told = |left: &Left| (left.host.clone(), left.reason.text.to_string());
+        let here = |left: &&LeftHost| is_within(&left.step, &step.path) && left.pass.starts_with(&at.pass);
+        let told = |left: &LeftHost| (left.host.clone(), left.reason.text.to_string());
         self.log.with_state(|state| state.left().iter().filter(here).map(told).collect())
     }
 
@@ -249,7 +249,7 @@ impl Run {
             None => ("no round is left".to_owned(), index),
         };
         let text = format!("round {} of at most {}: {said}", index + 1, limit(last, repeat.at_most));
-        let note = Note::RoundEnded { index, hosts: hosts.into_iter().collect() };
+        let note = NoteCode::RoundEnded { index, hosts: hosts.into_iter().collect() };
         Ok(self.record([note.in_step(Some(&step.path), self.redactor().redact(text))]).await?)
     }
 
@@ -275,7 +275,7 @@ impl Run {
 
 /// Whether the step's own action has changed one of these hosts in a round.
 fn has_changed(state: &RunState, step: &Step, index: u32, hosts: &[String]) -> bool {
-    let keys = state.step(&step.path, Phase::Apply).map_or(&[][..], |known| known.units_for(Some(index)));
+    let keys = state.step(&step.path, UnitPhase::Apply).map_or(&[][..], |known| known.units_for(Some(index)));
     keys.iter().filter_map(|key| state.unit(key)).any(|unit| {
         hosts.iter().any(|host| host == unit.start.unit.host())
             && unit.end.as_ref().is_some_and(|end| end.outcome == Outcome::Changed)

@@ -5,7 +5,7 @@ use sqlx::AssertSqlSafe;
 use super::statement::{Statement, bigint, sql, text};
 use crate::listed::{Filter, Indexed, Listed};
 use refloat_base::ids::RunId;
-use refloat_event::Mode;
+use refloat_event::RunMode;
 
 const SAVE: &str = "
     UPDATE runs SET runbook = new.runbook, mode = new.mode, drill = new.drill, state = new.state, operator = new.operator,
@@ -86,7 +86,7 @@ pub fn select(filter: &Filter) -> Statement {
         .bind(filter.run.as_ref().map(RunId::as_str))
         .bind(filter.before.as_ref().map(RunId::as_str))
         .bind(filter.runbook.as_deref().map(text))
-        .bind(filter.mode.map(Mode::word))
+        .bind(filter.mode.map(RunMode::word))
         .bind(filter.areas.as_deref().map(texts))
         .bind(filter.drill)
         .bind(filter.who.as_deref().map(text))

@@ -9,7 +9,7 @@ use crate::answers::Answers;
 use crate::{Fault, Lab};
 use refloat_base::clock::Clock;
 use refloat_base::secret::Redactor;
-use refloat_event::{Closed, Event, Mode, RunState, Verdict};
+use refloat_event::{Event, RunEnd, RunMode, RunState, Verdict};
 use refloat_exec::{Cancel, CancelLevel, Canceller, Dry, Hook, Idle, Operator, Wiring};
 use refloat_journal::JournalError;
 use refloat_plan::Plan;
@@ -71,7 +71,7 @@ struct RunningDrill<'a> {
 
 /// The result of a part.
 struct Ran {
-    closed: Closed,
+    closed: RunEnd,
     state: RunState,
     events: Vec<Event>,
     took: Duration,
@@ -176,7 +176,7 @@ impl RunningDrill<'_> {
     }
 
     fn judge(&mut self, expect: &Expect, ran: &Ran, surprised: bool) {
-        let Closed { verdict, reason, step, outputs, .. } = &ran.closed;
+        let RunEnd { verdict, reason, step, outputs, .. } = &ran.closed;
         let outcome = &mut self.outcome;
         outcome.run = Some(ran.state.header().run.to_string());
         outcome.verdict = Some(verdict.words().to_owned());
@@ -229,7 +229,7 @@ impl RunningDrill<'_> {
         hook: Arc<dyn Hook>,
     ) -> Result<Ran, String> {
         self.go_on()?;
-        let mode = if dry.is_some() { Mode::Check } else { Mode::Run };
+        let mode = if dry.is_some() { RunMode::Check } else { RunMode::Run };
         self.observer.phase(&Phase::Steps(part, mode));
         let began = self.clock.elapsed();
         let what: Vec<&str> = plan.runbook.steps.iter().map(|step| step.id.value.as_str()).collect();
@@ -246,8 +246,8 @@ impl RunningDrill<'_> {
         let all = read(&mut events).await.map_err(|error| error.to_string())?;
         let state = RunState::fold(&all).map_err(|error| error.to_string())?;
         match mode {
-            Mode::Run => self.done(part.word(), &what, began),
-            Mode::Check => self.done("check", &DryRun::new(&closed, &state).line(closed.verdict), began),
+            RunMode::Run => self.done(part.word(), &what, began),
+            RunMode::Check => self.done("check", &DryRun::new(&closed, &state).line(closed.verdict), began),
         }
         Ok(Ran { closed, state, events: all, took })
     }
@@ -277,7 +277,7 @@ async fn read(follower: &mut refloat_journal::Follower) -> Result<Vec<Event>, Jo
     Ok(all)
 }
 
-fn well(part: Part, closed: &Closed) -> Result<(), String> {
+fn well(part: Part, closed: &RunEnd) -> Result<(), String> {
     if closed.verdict == Verdict::Recovered {
         return Ok(());
     }

@@ -9,7 +9,7 @@ use super::expect::{Expect, Wanted};
 use crate::sim::fits;
 use refloat_base::reason::Reason;
 use refloat_base::words::last_segment;
-use refloat_event::{Forecast, Foreseen, Phase, RunState, Stage, StepOutcome, Verdict};
+use refloat_event::{Forecast, ForeseenUnit, RunState, StepOutcome, StepStage, UnitPhase, Verdict};
 use refloat_text::Sp;
 
 /// The result of a run.
@@ -25,8 +25,8 @@ pub struct Seen<'a> {
 
 impl Seen<'_> {
     /// The paths of the steps with some outcome.
-    fn steps(&self, phase: Phase, wanted: fn(&StepOutcome) -> bool) -> Vec<String> {
-        let ended = |stage: &Stage| matches!(stage, Stage::Closed { outcome, .. } if wanted(outcome));
+    fn steps(&self, phase: UnitPhase, wanted: fn(&StepOutcome) -> bool) -> Vec<String> {
+        let ended = |stage: &StepStage| matches!(stage, StepStage::Closed { outcome, .. } if wanted(outcome));
         self.state.steps().filter(|s| s.phase == phase && ended(&s.stage)).map(|s| s.step.clone()).collect()
     }
 
@@ -82,9 +82,9 @@ impl Expect {
             unmet.push(format!("expected recovery within {within:.1} s, but it took {took:.1} s"));
         }
         let done = |wanted: fn(&StepOutcome) -> bool, phase| seen.steps(phase, wanted);
-        let changed = done(|outcome| matches!(outcome, StepOutcome::Changed), Phase::Apply);
-        let skipped = done(|outcome| matches!(outcome, StepOutcome::Skipped { .. }), Phase::Apply);
-        let undone = done(|outcome| matches!(outcome, StepOutcome::Changed | StepOutcome::Ok), Phase::Undo);
+        let changed = done(|outcome| matches!(outcome, StepOutcome::Changed), UnitPhase::Apply);
+        let skipped = done(|outcome| matches!(outcome, StepOutcome::Skipped { .. }), UnitPhase::Apply);
+        let undone = done(|outcome| matches!(outcome, StepOutcome::Changed | StepOutcome::Ok), UnitPhase::Undo);
         for (what, wanted, had) in
             [("changed", &self.changed, changed), ("skipped", &self.skipped, skipped), ("undone", &self.undone, undone)]
         {
@@ -174,7 +174,7 @@ fn agrees(wanted: &Value, found: &Value) -> bool {
 }
 
 /// The step that makes an unknown result known.
-fn open_until(foreseen: &Foreseen) -> Option<&str> {
+fn open_until(foreseen: &ForeseenUnit) -> Option<&str> {
     match &foreseen.forecast {
         Forecast::UnknownUntil { step, .. } => Some(step),
         _ => foreseen.perhaps.as_deref(),

@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use refloat_event::{Closed, RunState, Symptom, Verdict};
+use refloat_event::{RunEnd, RunState, Symptom, Verdict};
 
 /// The result of a dry run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,7 +20,7 @@ pub struct DryRun {
 }
 
 impl DryRun {
-    pub(super) fn new(closed: &Closed, state: &RunState) -> Self {
+    pub(super) fn new(closed: &RunEnd, state: &RunState) -> Self {
         let outline = &state.header().outline;
         let waits = |step: &str| outline.iter().any(|known| known.step == step && known.action == "wait");
         let in_time = closed.verdict == Verdict::NotReady && state.obstacles().iter().all(|one| waits(one.step));

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::prepare::Part;
 use refloat_base::BoxFuture;
-use refloat_event::{Closed, Mode};
+use refloat_event::{RunEnd, RunMode};
 use refloat_exec::{Dry, EngineError, Session};
 use refloat_plan::Plan;
 use refloat_transport::Transport;
@@ -14,7 +14,7 @@ use refloat_transport::Transport;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Phase {
     /// Steps are starting.
-    Steps(Part, Mode),
+    Steps(Part, RunMode),
     /// A fault is caused.
     Broken {
         /// Its description.
@@ -33,7 +33,7 @@ pub enum Phase {
 
 /// The executor's inputs for one part.
 pub struct Begin {
-    pub session: Session<Closed>,
+    pub session: Session<RunEnd>,
     /// The connections to hosts.
     pub transport: Arc<dyn Transport>,
     /// The task that shows the run, until its last event.

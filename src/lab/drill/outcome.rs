@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::dry_run::DryRun;
 use refloat_base::reason::ReasonCode;
-use refloat_event::{Event, EventKind, Phase, RunState, Stage};
+use refloat_event::{Event, EventKind, RunState, StepStage, UnitPhase};
 
 /// The result of a drill, also of one that stopped early.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -68,7 +68,7 @@ pub struct StepTime {
     /// Its path.
     pub step: String,
     /// `apply` or `undo`.
-    pub phase: Phase,
+    pub phase: UnitPhase,
     pub outcome: String,
     /// Its duration in seconds.
     pub seconds: f64,
@@ -91,13 +91,13 @@ impl Outcome {
 /// The duration of the steps of a run.
 pub(super) fn step_times(state: &RunState) -> Vec<StepTime> {
     let time = |step: &refloat_event::StepState| match &step.stage {
-        Stage::Closed { outcome, at } => Some(StepTime {
+        StepStage::Closed { outcome, at } => Some(StepTime {
             step: step.step.clone(),
             phase: step.phase,
             outcome: outcome.name().to_owned(),
             seconds: at.since(step.opened).as_secs_f64(),
         }),
-        Stage::Open | Stage::Interrupted => None,
+        StepStage::Open | StepStage::Interrupted => None,
     };
     state.steps().filter_map(time).collect()
 }

@@ -17,7 +17,7 @@ use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::exit::Exit;
 use refloat_base::process;
 use refloat_base::words::last_segment;
-use refloat_event::{Answer, Event, EventKind, Note, QuestionKind, StepOutcome};
+use refloat_event::{Event, EventKind, GateAnswer, NoteCode, QuestionKind, StepOutcome};
 use refloat_exec::Expects;
 
 use super::act::{How, Moment};
@@ -108,8 +108,8 @@ impl Typist {
         };
     }
 
-    fn answered(&mut self, step: String, answer: Answer, ended: &mut Ended) {
-        let consent = self.answer.take().filter(|(_, is_consent)| *is_consent && answer == Answer::Accepted);
+    fn answered(&mut self, step: String, answer: GateAnswer, ended: &mut Ended) {
+        let consent = self.answer.take().filter(|(_, is_consent)| *is_consent && answer == GateAnswer::Accepted);
         let told = || Told { step: step.clone(), text: std::mem::take(&mut self.message), is_loss: false };
         ended.told.extend(consent.is_some().then(told));
         ended.answers.extend(consent.map(|(text, _)| (step, text)));
@@ -262,7 +262,7 @@ impl<'a> Running<'a> {
                 self.due = Duration::ZERO;
             }
             EventKind::Answered { step, answer, .. } => self.typist.answered(step, answer, &mut self.ended),
-            EventKind::Noted { step, note: Some(Note::LossAccepted { hosts }), .. } => {
+            EventKind::Noted { step, note: Some(NoteCode::LossAccepted { hosts }), .. } => {
                 let step = step.unwrap_or_default();
                 self.ended.told.pop_if(|told| told.step == step);
                 self.ended.told.push(Told { step, text: hosts.join(" "), is_loss: true });
@@ -351,7 +351,7 @@ mod tests {
         for (step, kind, expects) in questions {
             typist.asked(step, Some(*kind), expects, &mut ended);
             all.push(typist.answer.clone().unwrap().0);
-            typist.answered((*step).to_owned(), Answer::Accepted, &mut ended);
+            typist.answered((*step).to_owned(), GateAnswer::Accepted, &mut ended);
         }
         (all, ended)
     }

@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 use secrecy::ExposeSecret as _;
 
 use crate::stored::Stored;
-use refloat_event::{Event, EventKind, Phase, StepOutcome};
+use refloat_event::{Event, EventKind, StepOutcome, UnitPhase};
 use refloat_journal::{Journal, JournalError, Location};
 
 use super::program::Halt;
@@ -35,7 +35,7 @@ pub(super) fn steps(runs: &[Run]) -> IndexMap<String, IndexMap<String, bool>> {
         for planned in opened.outline.iter().filter(|planned| CHANGING.contains(&planned.action.as_str())) {
             *steps.entry(planned.step.clone()).or_default() |= events.iter().any(|event| {
                 matches!(&event.kind, EventKind::StepClosed {
-                    step, phase: Phase::Apply, outcome: StepOutcome::Ok | StepOutcome::Changed, ..
+                    step, phase: UnitPhase::Apply, outcome: StepOutcome::Ok | StepOutcome::Changed, ..
                 } if *step == planned.step)
             });
         }

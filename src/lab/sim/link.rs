@@ -18,7 +18,7 @@ use refloat_base::BoxFuture;
 use refloat_base::clock::Clock as _;
 use refloat_base::ids::UnitKey;
 use refloat_base::permit::Permit;
-use refloat_event::Phase;
+use refloat_event::UnitPhase;
 use refloat_transport::log::LogPosition;
 use refloat_transport::{
     Answer, Bulk, Claims, Command, Cursor, Dialed, Done, Facts, HostReader, Link, LinkError, Locked, LogSource, Record,
@@ -121,7 +121,7 @@ impl SimLink {
             // the receiver may be gone
             let _ = started.send(Started { cursors });
         }
-        let step = unit.as_ref().filter(|unit| unit.phase == Phase::Apply).map(|unit| unit.step.as_str());
+        let step = unit.as_ref().filter(|unit| unit.phase == UnitPhase::Apply).map(|unit| unit.step.as_str());
         let answer = if step.is_some_and(|step| host.refuses(step)) {
             Answer { exit: 1, stderr: b"the test lists this step under `refuses`\n".to_vec(), ..Answer::default() }
         } else if work.call.is_empty() {
@@ -134,9 +134,9 @@ impl SimLink {
         let worked = answer.exit == if work.call == "request" { REQUEST_SENT } else { 0 };
         match &unit {
             Some(unit) if worked && !ASIDE.iter().any(|aside| work.part.starts_with(aside)) => match unit.phase {
-                Phase::Apply if host.counted.insert(*key) => host.after(&unit.step, &work.cursors),
-                Phase::Apply => {}
-                Phase::Undo => host.undone(&unit.step),
+                UnitPhase::Apply if host.counted.insert(*key) => host.after(&unit.step, &work.cursors),
+                UnitPhase::Apply => {}
+                UnitPhase::Undo => host.undone(&unit.step),
             },
             _ => {}
         }

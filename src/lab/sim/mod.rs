@@ -26,7 +26,7 @@ use refloat_base::BoxFuture;
 use refloat_base::clock::{Clock, Timestamp};
 use refloat_base::diag::Diagnostics;
 use refloat_base::ids::UnitKey;
-use refloat_event::{Phase, Stage, StepOutcome, StepState, Unit};
+use refloat_event::{StepOutcome, StepStage, StepState, Unit, UnitPhase};
 use refloat_exec::Hook;
 use refloat_inventory::{HostName, Inventory};
 use refloat_journal::RunLog;
@@ -131,7 +131,7 @@ impl Hosts {
     /// Asks the journal about a step that has begun.
     fn with_step<T>(&self, step: &str, ask: impl FnOnce(&StepState) -> T) -> Option<T> {
         let log = self.log.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
-        log.with_state(|state| state.step(step, Phase::Apply).map(ask))
+        log.with_state(|state| state.step(step, UnitPhase::Apply).map(ask))
     }
 
     /// The time since the run started, as all hosts did.
@@ -183,7 +183,7 @@ impl Hook for Hosts {
 
     fn after<'a>(&'a self, step: &'a str) -> BoxFuture<'a, ()> {
         let went_well = |known: &StepState| {
-            matches!(known.stage, Stage::Closed { outcome: StepOutcome::Ok | StepOutcome::Changed, .. })
+            matches!(known.stage, StepStage::Closed { outcome: StepOutcome::Ok | StepOutcome::Changed, .. })
                 .then(|| (self.about(known), known.items.unwrap_or(1)))
         };
         if let Some((about, times)) = self.with_step(step, went_well).flatten() {

@@ -12,7 +12,7 @@ use crate::drill::Seen;
 use crate::sim::{Hosts, Simulated};
 use refloat_base::clock::Clock;
 use refloat_base::secret::Redactor;
-use refloat_event::{Closed, Mode, RunState};
+use refloat_event::{RunEnd, RunMode, RunState};
 use refloat_exec::{Broken, Cancel, Dry, Engine, EngineError, NewRun, Wiring};
 use refloat_journal::{Journal, RunLog};
 
@@ -20,7 +20,7 @@ use refloat_journal::{Journal, RunLog};
 #[derive(Debug)]
 pub struct CaseResult {
     /// The result of the run.
-    pub closed: Closed,
+    pub closed: RunEnd,
     /// The state of the run.
     pub state: RunState,
     /// The simulated duration.
@@ -60,8 +60,8 @@ async fn simulate(ready: Ready, journal: &Path, show: Option<Show>) -> Result<Ca
     let engine = Engine::new(journal, Arc::clone(&clock)).with_locks(None);
     let new = NewRun { id: Some(run), ..NewRun::default() };
     let session = match mode.into() {
-        Mode::Run => engine.start(plan, new).await?,
-        Mode::Check => engine.check(plan, new, Dry::default()).await?,
+        RunMode::Run => engine.start(plan, new).await?,
+        RunMode::Check => engine.check(plan, new, Dry::default()).await?,
     };
     let log = session.run.log.clone();
     let shown = show.map(|show| show(&log, clock));

@@ -2,18 +2,18 @@
 
 use indexmap::IndexMap;
 
-use refloat_event::{Phase, RunState, Stage};
+use refloat_event::{RunState, StepStage, UnitPhase};
 
 /// The outcomes of a run by step.
 type Way = IndexMap<(String, &'static str), String>;
 
 fn way(state: &RunState) -> Way {
-    let ended = |stage: &Stage| match stage {
-        Stage::Closed { outcome, .. } => outcome.name().to_owned(),
-        Stage::Open | Stage::Interrupted => "not ended".to_owned(),
+    let ended = |stage: &StepStage| match stage {
+        StepStage::Closed { outcome, .. } => outcome.name().to_owned(),
+        StepStage::Open | StepStage::Interrupted => "not ended".to_owned(),
     };
     let step = |step: &refloat_event::StepState| {
-        let phase = if step.phase == Phase::Undo { " (undone)" } else { "" };
+        let phase = if step.phase == UnitPhase::Undo { " (undone)" } else { "" };
         ((step.step.clone(), phase), ended(&step.stage))
     };
     state.steps().map(step).collect()

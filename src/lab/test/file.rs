@@ -79,7 +79,7 @@ pub enum TestMode {
     Check,
 }
 
-impl From<TestMode> for event::Mode {
+impl From<TestMode> for event::RunMode {
     fn from(mode: TestMode) -> Self {
         match mode {
             TestMode::Run => Self::Run,

@@ -17,8 +17,8 @@ use crate::drill::Wanted;
 use refloat_action::REQUEST_SENT;
 use refloat_base::secret::Redactor;
 use refloat_event::{
-    Event, EventKind, Mode, Outcome, Phase, QuestionKey, QuestionKind, Resumed, RunState, Stage, StepOutcome, Unit,
-    UnitState,
+    Event, EventKind, Outcome, QuestionKey, QuestionKind, RunMode, RunState, RunTakeover, StepOutcome, StepStage, Unit,
+    UnitPhase, UnitState,
 };
 use refloat_exec::Expects;
 use refloat_plan::Plan;
@@ -39,7 +39,7 @@ pub struct Recorded<'a> {
 
 /// The events of the run itself, without those of a later undo or duty.
 pub fn own(events: &[Event]) -> &[Event] {
-    let later = |event: &Event| matches!(&event.kind, EventKind::RunResumed(by) if by.verb != Resumed::RESUME);
+    let later = |event: &Event| matches!(&event.kind, EventKind::RunResumed(by) if by.verb != RunTakeover::RESUME);
     &events[..events.iter().position(later).unwrap_or(events.len())]
 }
 
@@ -63,7 +63,7 @@ impl Recorded<'_> {
             }
         }
         let mut case = json!({ "name": case });
-        if header.mode == Mode::Check {
+        if header.mode == RunMode::Check {
             case["mode"] = "check".into();
         }
         case["expect"] = self.expect();
@@ -114,7 +114,7 @@ impl Recorded<'_> {
         }
         // a test has no terminal, so its person runs such a command by hand
         for step in self.plan.runbook.all_steps().into_iter().filter(|step| step.flow.terminal) {
-            if self.state.step(&step.path, Phase::Apply).is_some() {
+            if self.state.step(&step.path, UnitPhase::Apply).is_some() {
                 all.insert(self.name(&step.path), vec![Expects::DONE]);
             }
         }
@@ -154,17 +154,17 @@ impl Recorded<'_> {
         if let Some(step) = &closed.step {
             expect["step"] = self.name(step).into();
         }
-        let steps = |phase: Phase, wanted: fn(&StepOutcome) -> bool| -> Vec<String> {
-            let ended = |stage: &Stage| matches!(stage, Stage::Closed { outcome, .. } if wanted(outcome));
+        let steps = |phase: UnitPhase, wanted: fn(&StepOutcome) -> bool| -> Vec<String> {
+            let ended = |stage: &StepStage| matches!(stage, StepStage::Closed { outcome, .. } if wanted(outcome));
             state.steps().filter(|s| s.phase == phase && ended(&s.stage)).map(|s| self.name(&s.step)).collect()
         };
         let changed = |outcome: &StepOutcome| matches!(outcome, StepOutcome::Changed);
         let undone = |outcome: &StepOutcome| matches!(outcome, StepOutcome::Changed | StepOutcome::Ok);
         let duties: Vec<String> =
             state.open_duties().map(|duty| format!("{}/{}", duty.host, self.name(&duty.step))).collect();
-        if state.header().mode == Mode::Run {
-            expect["changed"] = steps(Phase::Apply, changed).into();
-            expect["undone"] = steps(Phase::Undo, undone).into();
+        if state.header().mode == RunMode::Run {
+            expect["changed"] = steps(UnitPhase::Apply, changed).into();
+            expect["undone"] = steps(UnitPhase::Undo, undone).into();
             expect["duties"] = duties.into();
         }
         expect
@@ -194,7 +194,7 @@ impl Recorded<'_> {
             let Some(unit) = unit.map(|unit| &unit.start.unit) else { continue };
             // a file that is in place has no commit
             let aside = told["part"].as_str().is_some_and(|part| part.contains("stage")) && told["stdout"] != "same\n";
-            if unit.phase == Phase::Apply && !aside && has_worked(told) {
+            if unit.phase == UnitPhase::Apply && !aside && has_worked(told) {
                 after = Some(self.name(&unit.step));
             }
         }
@@ -223,7 +223,7 @@ impl Recorded<'_> {
         let key = unit.start.key.to_string();
         let own =
             |line: &Value| line["told"]["unit"] == *key && line["told"]["call"] != "" && !has_worked(&line["told"]);
-        unit.start.unit.phase == Phase::Apply
+        unit.start.unit.phase == UnitPhase::Apply
             && self.state.last_attempt(&first).is_some_and(has_failed)
             && self.heard.iter().any(own)
     }

@@ -2,7 +2,7 @@
 //! never `files` and `commands`.
 
 use crate::drill::Wanted;
-use refloat_event::{Forecast, Phase, RunState, Stage, StepOutcome};
+use refloat_event::{Forecast, RunState, StepOutcome, StepStage, UnitPhase};
 use refloat_text::{Node, Tree, yaml};
 
 use super::CaseResult;
@@ -67,10 +67,10 @@ fn seen(key: &str, ended: &CaseResult) -> Option<Seen> {
         "step" => word(ended.closed.step.as_deref().map_or("null".to_owned(), id)),
         "code" => word(ended.closed.reason.code?.to_string()),
         "message" => Seen::Words(ended.closed.reason.as_str().lines().next().unwrap_or_default().to_owned()),
-        "changed" => list(steps(state, Phase::Apply, |outcome| matches!(outcome, StepOutcome::Changed))),
-        "skipped" => list(steps(state, Phase::Apply, |outcome| matches!(outcome, StepOutcome::Skipped { .. }))),
+        "changed" => list(steps(state, UnitPhase::Apply, |outcome| matches!(outcome, StepOutcome::Changed))),
+        "skipped" => list(steps(state, UnitPhase::Apply, |outcome| matches!(outcome, StepOutcome::Skipped { .. }))),
         "undone" => {
-            list(steps(state, Phase::Undo, |outcome| matches!(outcome, StepOutcome::Changed | StepOutcome::Ok)))
+            list(steps(state, UnitPhase::Undo, |outcome| matches!(outcome, StepOutcome::Changed | StepOutcome::Ok)))
         }
         "duties" => list(state.open_duties().map(|duty| format!("{}/{}", duty.host, id(&duty.step))).collect()),
         "absent" => list(foreseen(state, |forecast| matches!(forecast, Forecast::Absent { .. }))),
@@ -83,8 +83,8 @@ fn id(path: &str) -> String {
     path.rsplit('/').next().unwrap_or(path).to_owned()
 }
 
-fn steps(state: &RunState, phase: Phase, wanted: fn(&StepOutcome) -> bool) -> Vec<String> {
-    let ended = |stage: &Stage| matches!(stage, Stage::Closed { outcome, .. } if wanted(outcome));
+fn steps(state: &RunState, phase: UnitPhase, wanted: fn(&StepOutcome) -> bool) -> Vec<String> {
+    let ended = |stage: &StepStage| matches!(stage, StepStage::Closed { outcome, .. } if wanted(outcome));
     state.steps().filter(|step| step.phase == phase && ended(&step.stage)).map(|step| id(&step.step)).collect()
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use indexmap::IndexMap;
 use serde_json::{Map, Value, json};
 
-use refloat_event::{Phase, UnitState};
+use refloat_event::{UnitPhase, UnitState};
 use refloat_plan::Plan;
 
 /// From this size in bytes on, a JSON response is shortened.
@@ -144,7 +144,7 @@ impl<'a> World<'a> {
                 seen.set(after, "ports", port, told["state"].clone());
             }
         } else if text("call").is_empty() {
-            let undone = unit.is_some_and(|unit| unit.start.unit.phase == Phase::Undo);
+            let undone = unit.is_some_and(|unit| unit.start.unit.phase == UnitPhase::Undo);
             let command = command(told);
             let seen = self.host(host);
             // changes by the step itself show in later responses

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use refloat_base::clock::Timestamp;
 use refloat_base::health::{Health, area, service};
-use refloat_event::Mode;
+use refloat_event::RunMode;
 use refloat_journal::{Listed, PastDiagnosis, places};
 
 /// The time without news after which new trouble is a new incident.
@@ -47,7 +47,7 @@ impl Entry {
 
 /// The diagnoses in their order. If a run starts during a survey, good news may be its work, and counts from the survey's end.
 pub(super) fn dated(mut all: Vec<PastDiagnosis>, rows: &[Listed]) -> Vec<PastDiagnosis> {
-    let runs: Vec<&Listed> = rows.iter().filter(|row| row.mode == Mode::Run).collect();
+    let runs: Vec<&Listed> = rows.iter().filter(|row| row.mode == RunMode::Run).collect();
     for one in all.iter_mut().filter(|one| matches!(one.state, Health::Healthy | Health::Degraded)) {
         let Some(ended) = one.ended else { continue };
         let is_here = |run: &Listed| places(&run.inventory).iter().any(|place| one.places.contains(place));

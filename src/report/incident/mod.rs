@@ -13,7 +13,7 @@ use refloat_base::clock::{Timestamp, millis};
 use refloat_base::health::service;
 use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
-use refloat_event::{Event, EventKind, Mode, Note, Resumed, RunState, Vote};
+use refloat_event::{Event, EventKind, NoteCode, RunMode, RunState, RunTakeover, Vote};
 use refloat_journal::{Filter, Journal, JournalError, Listed, PastDiagnosis, places};
 use refloat_view::{IncidentCopy, IncidentEvent, IncidentView, Mark, OutageView};
 
@@ -89,7 +89,7 @@ pub async fn load_among(
 
 /// A run, or the diagnosis that a check has made.
 fn entry(row: Listed) -> Option<Entry> {
-    if row.mode == Mode::Run {
+    if row.mode == RunMode::Run {
         return Some(Entry::Run(Box::new(row)));
     }
     let found = row.check?.diagnosis?;
@@ -163,17 +163,19 @@ fn ran(run: &Listed, events: &[Event]) -> Vec<IncidentEvent> {
         what,
         more: Vec::new(),
     };
-    let (book, mut verb) = (&run.runbook, Resumed::RESUME);
+    let (book, mut verb) = (&run.runbook, RunTakeover::RESUME);
     let mut own = line(run.opened, "run", "started", Mark::Start, format!("{} started {book}", run.operator));
     own.more = run.reason.iter().map(ToString::to_string).chain([format!("refloat report {}", run.run)]).collect();
     let later = events.iter().filter_map(|event| match &event.kind {
         EventKind::RunResumed(session) => {
             verb = &session.verb;
             let what = format!("{} began to {verb} {book}", session.operator);
-            [Resumed::RESUME, Resumed::UNDO].contains(&verb).then(|| line(event.at, "run", verb, Mark::Start, what))
+            [RunTakeover::RESUME, RunTakeover::UNDO]
+                .contains(&verb)
+                .then(|| line(event.at, "run", verb, Mark::Start, what))
         }
         // other sessions end as the run did before
-        EventKind::RunClosed(closed) if verb == Resumed::RESUME => {
+        EventKind::RunClosed(closed) if verb == RunTakeover::RESUME => {
             let lingers = closed.reason.code == Some(ReasonCode::SymptomRemains);
             let then =
                 lingers.then(|| RunState::fold(events.iter().take_while(|earlier| earlier.seq <= event.seq)).ok());
@@ -185,7 +187,7 @@ fn ran(run: &Listed, events: &[Event]) -> Vec<IncidentEvent> {
             let end = line(event.at, "run", state, mark, format!("{book}: {state}"));
             Some(IncidentEvent { more: why.map(str::to_owned).into_iter().collect(), ..end })
         }
-        EventKind::Noted { note: Some(Note::LossAccepted { .. }), text, .. } => {
+        EventKind::Noted { note: Some(NoteCode::LossAccepted { .. }), text, .. } => {
             Some(line(event.at, "loss", "accepted", Mark::Doubt, text.to_string()))
         }
         EventKind::Noted { by: Some(by), text, .. } => {

@@ -14,7 +14,7 @@ use crate::style::{BOLD, DIM, Look, columns, cut, outcome_words, time_of_day, to
 use crate::summary::output_lines;
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::UnitKey;
-use refloat_event::{Event, EventKind, GuardVerdict, Outcome, Phase, RunState, Unit, Vote};
+use refloat_event::{Event, EventKind, GuardVerdict, Outcome, RunState, Unit, UnitPhase, Vote};
 use refloat_view::{EventView, Mark, host_list};
 
 /// The lines that are not written yet.
@@ -69,7 +69,7 @@ impl History {
     fn add_blocks(&mut self, state: &RunState) -> bool {
         let views = self.blocks.take();
         let Some(first) = views.first() else { return false };
-        let under = Some(heading(&first.step, Phase::Apply, self.folds, state));
+        let under = Some(heading(&first.step, UnitPhase::Apply, self.folds, state));
         self.held.entry(under.clone()).or_default();
         self.shown.entry(under).or_default().extend(views);
         true
@@ -113,8 +113,8 @@ impl History {
             | EventKind::HostLeft { step, .. }
             | EventKind::DutyOpened { step, .. }
             | EventKind::DutyClosed { step, .. } => Some(heading(step, open_phase(step, state), state)),
-            EventKind::Noted { step: Some(step), .. } if is_open(step, Phase::Apply, state) => {
-                Some(heading(step, Phase::Apply, state))
+            EventKind::Noted { step: Some(step), .. } if is_open(step, UnitPhase::Apply, state) => {
+                Some(heading(step, UnitPhase::Apply, state))
             }
             EventKind::HostUnreachable { .. }
             | EventKind::UnitMarked { .. }
@@ -183,7 +183,7 @@ impl History {
                     .is_some_and(|of| in_part(&of.step, of.phase) || is_look(of))
             }
             EventKind::TargetPicked { name, hosts, .. } => {
-                hosts.is_empty() || state.header().has_stages() || in_part(name, Phase::Apply)
+                hosts.is_empty() || state.header().has_stages() || in_part(name, UnitPhase::Apply)
             }
             kind => kind.shown().is_some(),
         };
@@ -245,21 +245,21 @@ fn banner(state: &RunState) -> (String, String) {
     (run.title.to_string(), format!("{what}\nrun {} · {}@{}", run.run, run.operator, run.controller))
 }
 
-fn is_open(step: &str, phase: Phase, state: &RunState) -> bool {
+fn is_open(step: &str, phase: UnitPhase, state: &RunState) -> bool {
     state.step(step, phase).is_some_and(|step| step.stage.is_open())
 }
 
-fn open_phase(step: &str, state: &RunState) -> Phase {
-    if is_open(step, Phase::Undo, state) { Phase::Undo } else { Phase::Apply }
+fn open_phase(step: &str, state: &RunState) -> UnitPhase {
+    if is_open(step, UnitPhase::Undo, state) { UnitPhase::Undo } else { UnitPhase::Apply }
 }
 
 /// `folds`: a stage stands for its steps.
-fn heading(step: &str, phase: Phase, folds: bool, state: &RunState) -> Heading {
+fn heading(step: &str, phase: UnitPhase, folds: bool, state: &RunState) -> Heading {
     if let Some(stage) = stage(step, phase, state).filter(|_| folds) {
         return Heading { title: escape(stage), path: escape(stage) };
     }
     let title = escape(state.step(step, phase).map_or(step, |step| step.title.as_str()));
-    Heading { title: if phase == Phase::Undo { format!("{title} (undo)") } else { title }, path: escape(step) }
+    Heading { title: if phase == UnitPhase::Undo { format!("{title} (undo)") } else { title }, path: escape(step) }
 }
 
 impl Heading {

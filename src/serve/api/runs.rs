@@ -10,7 +10,7 @@ use crate::problem::Problem;
 use crate::team::{Approvals, FollowUps, NewAnswer, NewDuties, NewResume, NewUndo, NewVote, OpenQuestion};
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
-use refloat_event::Mode;
+use refloat_event::RunMode;
 use refloat_journal::{Filter, Listed};
 use refloat_report::load_view;
 use refloat_view::{PendingApproval, RecoveryTimes, RunView};
@@ -53,7 +53,7 @@ impl RunFilter {
         let before = |id: String| RunId::parse(&id).ok_or_else(|| Problem::invalid("before: expected the ID of a run"));
         Ok(Filter {
             runbook: self.runbook,
-            mode: self.kind.map(|kind| if kind == Kind::Check { Mode::Check } else { Mode::Run }),
+            mode: self.kind.map(|kind| if kind == Kind::Check { RunMode::Check } else { RunMode::Run }),
             drill: self.kind.map(|kind| kind == Kind::Drill),
             states: states.map_err(|why| Problem::invalid(format!("status: {why}")))?,
             who: self.by,

@@ -3,7 +3,7 @@
 use super::job::{Lane, Work};
 use super::records::Record;
 use refloat_base::clock::Timestamp;
-use refloat_event::{Event, EventKind, Mode, Note, Verdict};
+use refloat_event::{Event, EventKind, NoteCode, RunMode, Verdict};
 use refloat_journal::{Filter, Journal, JournalError, Listed};
 
 /// The allowed clock skew between controllers, in milliseconds.
@@ -78,7 +78,7 @@ impl Progress {
 
     async fn of_checks(journal: &Journal, record: &Record) -> Result<Self, JournalError> {
         let since = Some(Timestamp(record.job.queued.as_millisecond() - SKEW));
-        let filter = Filter { mode: Some(Mode::Check), text: Some(record.job.label()), since, ..Filter::default() };
+        let filter = Filter { mode: Some(RunMode::Check), text: Some(record.job.label()), since, ..Filter::default() };
         let mut progress = Self::default();
         for check in journal.list(&filter).await?.into_iter().rev() {
             match check.verdict {
@@ -121,7 +121,7 @@ fn stage(events: &[Event], record: &Record) -> (Stage, usize) {
             // events from before the job
             (_, Stage::Idle) => Stage::Idle,
             (EventKind::RunClosed(closed), _) if closed.verdict != Verdict::Detached => Stage::Ended(closed.verdict),
-            (EventKind::Noted { note: Some(Note::CancelRequested), .. }, _) => Stage::Cancelling,
+            (EventKind::Noted { note: Some(NoteCode::CancelRequested), .. }, _) => Stage::Cancelling,
             (_, same) => same,
         };
     }

@@ -13,7 +13,7 @@ use crate::team::Act;
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
 use refloat_base::words::count;
-use refloat_event::Mode;
+use refloat_event::RunMode;
 use refloat_journal::{Filter, Listed};
 use refloat_report::html::{badge, names, text};
 use refloat_report::took;
@@ -94,10 +94,10 @@ fn filter(fields: &Fields) -> Result<Filter, Problem> {
     let zone = fields.get("zone").and_then(|name| TimeZone::get(name).ok()).unwrap_or(TimeZone::UTC);
     let (mode, drill) = match fields.get("kind") {
         // checks would bury the runs, but only they have these states
-        None if !["ready", "not ready"].contains(&fields.text("state")) => (Some(Mode::Run), None),
+        None if !["ready", "not ready"].contains(&fields.text("state")) => (Some(RunMode::Run), None),
         None | Some("all") => (None, None),
-        Some("check") => (Some(Mode::Check), None),
-        Some(kind @ ("run" | "drill")) => (Some(Mode::Run), Some(kind == "drill")),
+        Some("check") => (Some(RunMode::Check), None),
+        Some(kind @ ("run" | "drill")) => (Some(RunMode::Run), Some(kind == "drill")),
         Some(other) => return Err(Problem::invalid(format!("expected run, check, drill or all, got `{other}`"))),
     };
     Ok(Filter {

@@ -12,7 +12,7 @@ use crate::caller::{Caller, Role, Scope};
 use crate::team::OpenQuestion;
 use refloat_base::secret::Redacted;
 use refloat_base::words::count;
-use refloat_event::{Event, EventKind, Note, Phase, Question};
+use refloat_event::{Event, EventKind, NoteCode, RecordedQuestion, UnitPhase};
 use refloat_exec::Expects;
 use refloat_journal::Listed;
 use refloat_report::Report;
@@ -186,9 +186,9 @@ impl Status {
 }
 
 /// A question, with the notes and the `why` that lead to it.
-fn words(run: &Report<'_>, asked: &Question) -> Markup {
+fn words(run: &Report<'_>, asked: &RecordedQuestion) -> Markup {
     let remarks = remarks_since_answer(run.events, &asked.step);
-    let why = run.state.step(&asked.step, Phase::Apply).and_then(|step| step.why.as_ref());
+    let why = run.state.step(&asked.step, UnitPhase::Apply).and_then(|step| step.why.as_ref());
     html! {
         div.remarks {
             @for remark in &remarks { div.error { (remark) } }
@@ -208,7 +208,7 @@ fn message(whole: &Redacted, parts: &[Redacted]) -> Markup {
 }
 
 fn note(event: &Event) -> Option<Markup> {
-    let EventKind::Noted { step: Some(_), by: None, note: Some(Note::Plain), text, markdown } = &event.kind else {
+    let EventKind::Noted { step: Some(_), by: None, note: Some(NoteCode::Plain), text, markdown } = &event.kind else {
         return None;
     };
     Some(message(text, markdown))

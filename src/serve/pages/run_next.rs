@@ -15,7 +15,7 @@ use crate::caller::{Caller, Role};
 use crate::problem::Problem;
 use crate::team::{FollowUps, NewDuties, NewResume};
 use refloat_base::words::needs_terminal;
-use refloat_event::{EventKind, Note, Verdict};
+use refloat_event::{EventKind, NoteCode, Verdict};
 use refloat_exec::{FailedStep, Mark as Outcome, Options, Resumes};
 use refloat_journal::{Listed, OpenDuty};
 use refloat_report::Report;
@@ -87,7 +87,7 @@ fn setbacks(run: &Report<'_>) -> Vec<String> {
     }
     let session = run.events.rsplit(|event| matches!(event.kind, EventKind::RunResumed(_))).next().unwrap_or_default();
     let notes = session.iter().filter_map(|event| match &event.kind {
-        EventKind::Noted { text, note: Some(Note::Setback), .. } => Some(text.to_string()),
+        EventKind::Noted { text, note: Some(NoteCode::Setback), .. } => Some(text.to_string()),
         _ => None,
     });
     notes.collect()

@@ -6,7 +6,7 @@ use super::live::Section;
 use super::parts::{moment, runbook_link};
 use super::run_output;
 use refloat_base::clock::{Clock as _, SystemClock};
-use refloat_event::{Activity, Event, EventKind};
+use refloat_event::{Event, EventKind, RunActivity};
 use refloat_journal::RunStatus;
 use refloat_report::html::{self as report, badge, names, text};
 use refloat_report::{Report, progress as progress_of};
@@ -115,7 +115,7 @@ pub(super) fn progress(run: &Report<'_>) -> Section {
     let now = SystemClock::default().now();
     Section::new(
         "progress",
-        &html! { @if is_running(run) { (panel(&progress_of(run.state, &Activity::default(), now))) } },
+        &html! { @if is_running(run) { (panel(&progress_of(run.state, &RunActivity::default(), now))) } },
     )
 }
 

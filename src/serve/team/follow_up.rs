@@ -16,7 +16,7 @@ use crate::jobs::{Job, Work};
 use crate::problem::Problem;
 use refloat_base::hooks::is_pause;
 use refloat_base::secret::MASK;
-use refloat_event::{Mode, Opened, RunState, Verdict};
+use refloat_event::{RunHeader, RunMode, RunState, Verdict};
 use refloat_exec::{Mark, Options, Resumes};
 use refloat_journal::{Filter, Listed, RunStatus};
 use refloat_plan as plan;
@@ -91,7 +91,8 @@ impl App {
     /// Withdraws the offer of an undo whose backups a later run has removed.
     pub(crate) async fn consider_later_runs(&self, run: &Listed, options: &mut Options) -> Result<(), Problem> {
         let Some(since) = options.backups_since() else { return Ok(()) };
-        let filter = Filter { mode: Some(Mode::Run), drill: Some(false), limit: Some(LATER_RUNS), ..Filter::default() };
+        let filter =
+            Filter { mode: Some(RunMode::Run), drill: Some(false), limit: Some(LATER_RUNS), ..Filter::default() };
         let inventory = self.folder.inventory_name(&run.inventory);
         for other in self.journal.list(&filter).await? {
             let is_later = other.run != run.run && other.verdict.is_some() && other.updated > since;
@@ -213,7 +214,7 @@ impl App {
 
     /// Resuming a run from a terminal that has changed nothing would start its runbook past the restriction, and past the rules.
     async fn refuse_hidden_start(&self, state: &RunState) -> Result<(), Problem> {
-        let Opened { run, runbook, approvers, .. } = state.header();
+        let RunHeader { run, runbook, approvers, .. } = state.header();
         let entry = self.folder.runbook(runbook).await;
         let needs_rule = entry.is_ok_and(|entry| entry.needs_rule());
         if needs_rule && approvers.is_none() && !state.leaves_changes() && !self.jobs.has_started(run).await? {

@@ -10,7 +10,7 @@ use crate::app::App;
 use crate::caller::{Caller, Role};
 use crate::problem::Problem;
 use refloat_base::sealed::OneTimeKey;
-use refloat_event::{Mode, Question, RunState};
+use refloat_event::{RecordedQuestion, RunMode, RunState};
 use refloat_exec::Ballot;
 use refloat_journal::{Filter, Listed, Want};
 use refloat_view::PendingApproval;
@@ -42,10 +42,10 @@ impl OpenQuestion {
         Some(Self::new(state.asked(), last))
     }
 
-    pub fn new(number: usize, last: &Question) -> Self {
+    pub fn new(number: usize, last: &RecordedQuestion) -> Self {
         let (message, expects) = (last.message.to_string(), last.expects.to_string());
         let choices = last.choices.iter().map(ToString::to_string).collect();
-        let Question { several, sensitive, .. } = *last;
+        let RecordedQuestion { several, sensitive, .. } = *last;
         Self { question: number, step: last.step.clone(), message, expects, choices, several, sensitive }
     }
 }
@@ -157,5 +157,10 @@ impl App {
 
 /// The runs on real hosts that a process executes now.
 pub(super) fn running() -> Filter {
-    Filter { mode: Some(Mode::Run), drill: Some(false), states: vec![Listed::RUNNING.to_owned()], ..Filter::default() }
+    Filter {
+        mode: Some(RunMode::Run),
+        drill: Some(false),
+        states: vec![Listed::RUNNING.to_owned()],
+        ..Filter::default()
+    }
 }

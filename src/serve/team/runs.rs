@@ -9,7 +9,7 @@ use crate::caller::{Caller, Role, Scope};
 use crate::jobs::{Job, JobState, Work};
 use crate::problem::Problem;
 use refloat_base::ids::RunId;
-use refloat_event::{Note, legacy};
+use refloat_event::{NoteCode, legacy};
 use refloat_journal::{Answer, Filter, Listed, Reply, RunSummary, Want};
 use refloat_report::recovery_times;
 use refloat_view::RecoveryTimes;
@@ -94,8 +94,8 @@ impl App {
             match self.ask(&caller.name, run, &Want::Cancel { now }).await {
                 Err(problem) if problem.status.is_client_error() && found.is_cut_off() => {
                     let words = "the run is interrupted, and no server will resume it on its own";
-                    let text = format!("{}: {words}", Note::CANCEL_TEXT);
-                    self.journal.note_as(run, Note::CancelRequested, &caller.name, &text).await?;
+                    let text = format!("{}: {words}", NoteCode::CANCEL_TEXT);
+                    self.journal.note_as(run, NoteCode::CancelRequested, &caller.name, &text).await?;
                     Ok(words.to_owned())
                 }
                 asked => asked,
@@ -117,7 +117,7 @@ impl App {
                 return Err(Problem::invalid("the note is empty"));
             }
             if legacy::reads_as_cancel(&text) {
-                return Err(Problem::invalid(format!("a note cannot start with `{}`", Note::CANCEL_TEXT)));
+                return Err(Problem::invalid(format!("a note cannot start with `{}`", NoteCode::CANCEL_TEXT)));
             }
             takes_requests(&found)?;
             match self.ask(&caller.name, &run, &Want::Note { text: text.clone() }).await {

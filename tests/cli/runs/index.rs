@@ -6,7 +6,7 @@ use std::sync::Arc;
 use refloat::base::clock::SystemClock;
 use refloat::base::ids::RunId;
 use refloat::base::secret::Redactor;
-use refloat::event::{EventKind, Resumed};
+use refloat::event::{EventKind, RunTakeover};
 use refloat::journal::Journal;
 use serde_json::json;
 
@@ -53,7 +53,7 @@ async fn a_row_follows_its_run_through_a_duty_and_an_import() {
     assert_eq!(json(&other, 0, "runs"), ended);
     let (journal, run) = (open(&env), RunId::parse(&id).expect("an ID"));
     let end: EventKind = journal.events(&run).await.expect("events").pop().expect("an end").kind;
-    let duty: Resumed =
+    let duty: RunTakeover =
         serde_json::from_value(json!({ "operator": "", "controller": "", "version": "", "verb": "duty" }))
             .expect("a session");
     let log = journal.resume(&run, duty).await.expect("resumes");

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use refloat::base::clock::Timestamp;
-use refloat::event::{BlobRef, EventKind, Mode, Opened, Stream, Verdict};
+use refloat::event::{BlobRef, EventKind, OutputStream, RunHeader, RunMode, Verdict};
 use refloat::journal::{Answer, Filter, Journal, JournalError, Location, LockName, Reply, RunStatus, Want};
 use serde_json::json;
 
@@ -108,7 +108,7 @@ async fn bundles(one: &Journal, other: &Journal) -> Outcome {
     let (run, log) = (id("r1"), begin(one, "r1").await);
     let key = *log.start(unit("r1")).await?[0].key();
     let output = |(blob, omitted): (BlobRef, u64)| {
-        vec![EventKind::UnitOutput { key, stream: Stream::Stdout, blob, omitted, tail: text("") }]
+        vec![EventKind::UnitOutput { key, stream: OutputStream::Stdout, blob, omitted, tail: text("") }]
     };
     log.record(output(log.blob(b"here".to_vec()).await?)).await?;
     drop(log);
@@ -133,9 +133,13 @@ async fn listed(journal: &Journal, filter: &Filter) -> String {
 }
 
 async fn lists(one: &Journal, other: &Journal) -> Outcome {
-    let of_bob =
-        Opened { runbook: "db/vacuum".into(), operator: "bob".into(), reason: Some(text("100% FÜLL")), ..opened("b") };
-    let check = Opened { mode: Mode::Check, ..opened("c") };
+    let of_bob = RunHeader {
+        runbook: "db/vacuum".into(),
+        operator: "bob".into(),
+        reason: Some(text("100% FÜLL")),
+        ..opened("b")
+    };
+    let check = RunHeader { mode: RunMode::Check, ..opened("c") };
     for (first, verdict) in [(opened("a"), Verdict::Recovered), (of_bob, Verdict::Failed), (check, Verdict::Ready)] {
         one.begin(first, b"").await?.record(closed(verdict)).await?;
     }
@@ -147,7 +151,7 @@ async fn lists(one: &Journal, other: &Journal) -> Outcome {
         (all(), "edcba"),
         (Filter { before: Some(id("e")), limit: Some(2), ..all() }, "dc"),
         (Filter { run: Some(id("b")), ..all() }, "b"),
-        (Filter { runbook: Some("web/restart".into()), mode: Some(Mode::Run), ..all() }, "eda"),
+        (Filter { runbook: Some("web/restart".into()), mode: Some(RunMode::Run), ..all() }, "eda"),
         (Filter { areas: Some(vec!["db".into()]), limit: Some(1), ..all() }, "b"),
         (Filter { areas: Some(Vec::new()), ..all() }, ""),
         (Filter { who: Some("bob".into()), drill: Some(false), limit: Some(1), ..all() }, "b"),
@@ -170,7 +174,7 @@ async fn lists(one: &Journal, other: &Journal) -> Outcome {
 async fn last_answers(one: &Journal, other: &Journal) -> Outcome {
     for run in ["a", "b", "c", "d", "e", "f", "g", "h"] {
         let runbook = if run == "f" { "db/vacuum" } else { "web/restart" }.to_owned();
-        let log = one.begin(Opened { mode: Mode::Check, runbook, ..opened(run) }, b"").await?;
+        let log = one.begin(RunHeader { mode: RunMode::Check, runbook, ..opened(run) }, b"").await?;
         log.record(closed(if matches!(run, "b" | "c") { Verdict::Failed } else { Verdict::Ready })).await?;
     }
     assert_eq!(listed(other, &Filter { last_answers: true, ..Filter::default() }).await, "hfdc");

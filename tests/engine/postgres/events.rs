@@ -8,7 +8,9 @@ use refloat::base::digest::Digest;
 use refloat::base::ids::RunId;
 use refloat::base::reason::ReasonCode;
 use refloat::base::secret::{Redacted, RedactedJson, Redactor};
-use refloat::event::{BlobRef, Closed, EventKind, Mode, Note, Opened, Phase, Resumed, Unit, UnitStart, Verdict};
+use refloat::event::{
+    BlobRef, EventKind, NoteCode, RunEnd, RunHeader, RunMode, RunTakeover, Unit, UnitPhase, UnitStart, Verdict,
+};
 use refloat::journal::{Journal, Location, RunLog};
 
 /// As a server opens it.
@@ -28,8 +30,8 @@ pub fn text(text: &str) -> Redacted {
     Redactor::default().redact(text)
 }
 
-pub fn opened(run: &str) -> Opened {
-    Opened {
+pub fn opened(run: &str) -> RunHeader {
+    RunHeader {
         run: id(run),
         runbook: "web/restart".into(),
         title: text("Restart"),
@@ -40,7 +42,7 @@ pub fn opened(run: &str) -> Opened {
         operator: "ada".into(),
         uids: Vec::new(),
         controller: "desk".into(),
-        mode: Mode::Run,
+        mode: RunMode::Run,
         version: "0.1.0".into(),
         wording: None,
         reason: None,
@@ -60,7 +62,7 @@ pub async fn begin(journal: &Journal, run: &str) -> RunLog {
     let log = journal.begin(opened(run), b"plan").await.expect("begins");
     let step = EventKind::StepOpened {
         step: "stop".into(),
-        phase: Phase::Apply,
+        phase: UnitPhase::Apply,
         title: text("Stop"),
         why: None,
         action: "run".into(),
@@ -78,13 +80,21 @@ pub async fn begin(journal: &Journal, run: &str) -> RunLog {
 /// The unit of that step.
 pub fn unit(run: &str) -> Vec<UnitStart> {
     let (about, on) = (Some("a".into()), Some("a".into()));
-    let unit =
-        Unit { run: id(run), step: "stop".into(), item: None, about, on, phase: Phase::Apply, attempt: 1, entry: None };
+    let unit = Unit {
+        run: id(run),
+        step: "stop".into(),
+        item: None,
+        about,
+        on,
+        phase: UnitPhase::Apply,
+        attempt: 1,
+        entry: None,
+    };
     vec![UnitStart::new(unit, Digest::of("body"), text("stop"))]
 }
 
-pub fn resumed() -> Resumed {
-    Resumed {
+pub fn resumed() -> RunTakeover {
+    RunTakeover {
         operator: "bob".into(),
         uids: Vec::new(),
         controller: "laptop".into(),
@@ -101,13 +111,13 @@ pub fn note(words: &str) -> Vec<EventKind> {
         step: None,
         by: Some("ada".into()),
         text: text(words),
-        note: Some(Note::Plain),
+        note: Some(NoteCode::Plain),
         markdown: Vec::new(),
     }]
 }
 
 pub fn closed(verdict: Verdict) -> Vec<EventKind> {
-    let closed = Closed {
+    let closed = RunEnd {
         verdict,
         reason: Redactor::default().reason(ReasonCode::Done, "over"),
         step: None,

@@ -2,7 +2,7 @@
 
 use refloat::base::clock::Timestamp;
 use refloat::base::digest::Digest;
-use refloat::event::{EventKind, Mode, Opened, Stream, Verdict};
+use refloat::event::{EventKind, OutputStream, RunHeader, RunMode, Verdict};
 use refloat::journal::prune::{Kept, OldRun};
 use refloat::journal::{DrillResult, Filter, Journal, JournalError, RunLog};
 use serde_json::json;
@@ -23,7 +23,7 @@ async fn end(log: RunLog, verdict: Verdict) -> Outcome {
 }
 
 async fn check(journal: &Journal, run: &str, verdict: Verdict) -> Outcome {
-    let log = journal.begin(Opened { mode: Mode::Check, ..opened(run) }, &plan()).await?;
+    let log = journal.begin(RunHeader { mode: RunMode::Check, ..opened(run) }, &plan()).await?;
     log.transcribe(|_, _| json!(run));
     end(log, verdict).await
 }
@@ -33,14 +33,15 @@ async fn changing(journal: &Journal, run: &str) -> Result<RunLog, JournalError> 
     let log = begin(journal, run).await;
     let key = *log.start(unit(run)).await?[0].key();
     let (blob, omitted) = log.blob(b"output".to_vec()).await?;
-    log.record(vec![EventKind::UnitOutput { key, stream: Stream::Stdout, blob, omitted, tail: text("") }]).await?;
+    log.record(vec![EventKind::UnitOutput { key, stream: OutputStream::Stdout, blob, omitted, tail: text("") }])
+        .await?;
     log.end(key, refloat::event::Outcome::Changed, refloat::base::secret::RedactedJson::default(), 1).await?;
     Ok(log)
 }
 
 pub async fn packs(one: &Journal, other: &Journal) -> Outcome {
     check(one, "c1", Verdict::Ready).await?;
-    let (run, log) = (id("c2"), one.begin(Opened { mode: Mode::Check, ..opened("c2") }, &plan()).await?);
+    let (run, log) = (id("c2"), one.begin(RunHeader { mode: RunMode::Check, ..opened("c2") }, &plan()).await?);
     log.transcribe(|_, _| json!("ü"));
     log.record([note("a\nb \0"), closed(Verdict::Ready)].concat()).await?;
     let (events, state, head) = (other.events(&run).await?, log.state(), log.head());
@@ -55,7 +56,7 @@ pub async fn packs(one: &Journal, other: &Journal) -> Outcome {
 
     other.note(&run, "ada", "seen").await?;
     assert_eq!(one.verify(&run, Some(head.digest)).await?.seq, head.seq + 1);
-    assert_eq!(one.list(&Filter { mode: Some(Mode::Check), ..Filter::default() }).await?.len(), 2);
+    assert_eq!(one.list(&Filter { mode: Some(RunMode::Check), ..Filter::default() }).await?.len(), 2);
     assert_eq!(one.blob(&run, &state.header().stored).await?, Some(plan()));
     assert_eq!(one.transcript(&run).await?, Some(vec![json!("ü")]));
 
@@ -64,7 +65,7 @@ pub async fn packs(one: &Journal, other: &Journal) -> Outcome {
     log.transcribe(|_, _| json!(1));
     end(log, Verdict::Recovered).await?;
     assert_eq!(other.packed_like(other.summary(&run).await?.state.header(), 9).await?, [id("r1")]);
-    let log = other.resume(&run, refloat::event::Resumed { verb: "undo".into(), ..resumed() }).await?;
+    let log = other.resume(&run, refloat::event::RunTakeover { verb: "undo".into(), ..resumed() }).await?;
     log.transcribe(|_, _| json!(2));
     end(log, Verdict::Recovered).await?;
     assert_eq!(one.transcript(&run).await?, Some(vec![json!(1), json!(2)]));
@@ -92,7 +93,7 @@ pub async fn prunes(one: &Journal, other: &Journal) -> Outcome {
         check(one, run, Verdict::Ready).await?;
     }
     for run in ["d1", "d2"] {
-        end(one.begin(Opened { drill: true, ..opened(run) }, b"plan").await?, Verdict::NeedsAttention).await?;
+        end(one.begin(RunHeader { drill: true, ..opened(run) }, b"plan").await?, Verdict::NeedsAttention).await?;
         one.add_drill(&DrillResult { at: run.to_owned(), run: Some(run.to_owned()), ..DrillResult::default() }).await?;
     }
     let until = |at| [Filter { until: Some(Timestamp(at)), ..Filter::default() }];

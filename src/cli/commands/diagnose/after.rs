@@ -7,7 +7,7 @@ use super::args::DiagnoseArgs;
 use super::look::Looker;
 use crate::args::{CommonArgs, OutputFormat, ParamArgs};
 use crate::ui::signals::CancelHandle;
-use refloat_event::Origin;
+use refloat_event::RunOrigin;
 use refloat_plan::Plan;
 use refloat_project as project;
 use refloat_runbook::ValueType;
@@ -23,7 +23,7 @@ pub struct RecoveredCluster {
 
 impl RecoveredCluster {
     /// `None` for a runbook that names no survey. `typed` has the secrets, which `origin` lacks.
-    pub fn of(plan: &Plan, origin: &Origin, typed: &ParamArgs, passwords: &Arc<Passwords>) -> Option<Self> {
+    pub fn of(plan: &Plan, origin: &RunOrigin, typed: &ParamArgs, passwords: &Arc<Passwords>) -> Option<Self> {
         let stored = origin.params.iter().filter_map(|pair| {
             let (name, value) = pair.as_str().split_once('=')?;
             let is_plain = plan.runbook.params.get(name)?.limits.kind.value != ValueType::Secret;

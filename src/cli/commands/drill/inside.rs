@@ -19,7 +19,7 @@ use refloat_base::exit::Exit;
 use refloat_base::secret::Redactor;
 use refloat_base::span::Sources;
 use refloat_base::{BoxFuture, task};
-use refloat_event::{Mode, Note};
+use refloat_event::{NoteCode, RunMode};
 use refloat_exec::{Cancel, Canceller, Claimed, Dry, Engine, EngineError, NewRun};
 use refloat_journal::{Journal, JournalError, Location};
 use refloat_lab::Lab;
@@ -138,7 +138,7 @@ impl Observer {
         let Some(run) = outcome.run.as_ref().filter(|_| !outcome.unmet.is_empty()) else { return Ok(()) };
         let text = format!("the drill was not as expected: {}", outcome.unmet.join("; "));
         let journal = Journal::open_at(&self.location, Arc::clone(&self.clock), secrets)?;
-        journal.note_as(&journal.find(run).await?, Note::DrillFailed, "the drill", &text).await
+        journal.note_as(&journal.find(run).await?, NoteCode::DrillFailed, "the drill", &text).await
     }
 }
 
@@ -175,11 +175,11 @@ impl DrillObserver for Observer {
 
     fn phase(&self, phase: &Phase) {
         match phase {
-            Phase::Steps(Part::Recover, Mode::Run) => {
+            Phase::Steps(Part::Recover, RunMode::Run) => {
                 progress::clear(self.quiet);
             }
-            Phase::Steps(part, Mode::Run) => progress::step(self.quiet, part.word()),
-            Phase::Steps(_, Mode::Check) => progress::step(self.quiet, "check"),
+            Phase::Steps(part, RunMode::Run) => progress::step(self.quiet, part.word()),
+            Phase::Steps(_, RunMode::Check) => progress::step(self.quiet, "check"),
             Phase::Broken { words } => progress::broken(self.quiet, words),
             Phase::Done { name, what, took } => {
                 progress::clear(self.quiet);

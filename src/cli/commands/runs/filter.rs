@@ -9,7 +9,7 @@ use jiff::{Span, SpanRelativeTo};
 
 use crate::args::InvalidArg;
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
-use refloat_event::Mode;
+use refloat_event::RunMode;
 use refloat_journal::{Filter, Journal, JournalError, Listed};
 
 /// Filters for the list of runs.
@@ -91,7 +91,7 @@ impl RunFilterArgs {
     pub async fn resolve(&self, journal: &Journal) -> Result<Filter, JournalError> {
         Ok(Filter {
             runbook: self.runbook.clone(),
-            mode: self.kind.map(|kind| if kind == Kind::Check { Mode::Check } else { Mode::Run }),
+            mode: self.kind.map(|kind| if kind == Kind::Check { RunMode::Check } else { RunMode::Run }),
             drill: self.kind.map(|kind| kind == Kind::Drill),
             states: self.status.clone(),
             who: self.by.clone(),

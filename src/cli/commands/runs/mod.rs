@@ -21,7 +21,7 @@ use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_base::secret::Redactor;
 use refloat_controller as controller;
-use refloat_event::{Mode, Verdict};
+use refloat_event::{RunMode, Verdict};
 use refloat_journal::{Filter, Journal, JournalError, Listed, Location, Repaired, RunSummary, Saved};
 use refloat_report::{escape, recovery_times, run_list};
 use refloat_view::RecoveryTimes;
@@ -317,7 +317,7 @@ fn print_rows(runs: &[Listed], newest: &[RunId], duties: bool) {
 }
 
 pub fn is_interrupted(run: &Listed) -> bool {
-    run.mode == Mode::Run && run.state != Listed::RUNNING && matches!(run.verdict, None | Some(Verdict::Detached))
+    run.mode == RunMode::Run && run.state != Listed::RUNNING && matches!(run.verdict, None | Some(Verdict::Detached))
 }
 
 fn print_hints(runs: &[Listed], newest: &[RunId], duties: bool) {
