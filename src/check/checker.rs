@@ -8,7 +8,7 @@ use refloat_base::clock::SystemClock;
 use refloat_base::ids::RunId;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::{RunEnd, RunState};
-use refloat_exec::{Dry, Engine, EngineError, NewRun, Roles, Session};
+use refloat_exec::{DryRunOptions, Engine, EngineError, NewRun, RehearsalRole, RunSession};
 use refloat_journal::{Journal, JournalError};
 
 /// The journal and the earlier checks, which all runbooks of one call share.
@@ -26,7 +26,7 @@ pub struct RunbookChecker<'a> {
 pub enum StartedCheck {
     /// An earlier process of the job has made it.
     Finished(Box<RunState>),
-    New(Box<Session<RunEnd>>),
+    New(Box<RunSession<RunEnd>>),
 }
 
 impl<'a> RunbookChecker<'a> {
@@ -40,7 +40,7 @@ impl<'a> RunbookChecker<'a> {
     }
 
     /// Opens the dry run of a plan. The caller executes it.
-    pub async fn start(&self, planned: PlannedRunbook, dry: Dry) -> Result<StartedCheck, EngineError> {
+    pub async fn start(&self, planned: PlannedRunbook, dry: DryRunOptions) -> Result<StartedCheck, EngineError> {
         let untrusted = planned.check_owners().err();
         let refused = Vec::from_iter(untrusted.map(|why| Reason::new(ReasonCode::UntrustedFile, why.to_string())));
         let PlannedRunbook { plan, origin, diagnosis, rehearsed, other_roles, .. } = planned;
@@ -51,7 +51,11 @@ impl<'a> RunbookChecker<'a> {
         let new = NewRun { reason: self.job, origin: Some(origin), ..NewRun::default() };
         Ok(StartedCheck::New(Box::new(
             engine
-                .check(plan, new, Dry { refused, diagnosis, rehearsed, roles: Roles::First(other_roles), ..dry })
+                .check(
+                    plan,
+                    new,
+                    DryRunOptions { refused, diagnosis, rehearsed, roles: RehearsalRole::First(other_roles), ..dry },
+                )
                 .await?,
         )))
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::diagnosis::{Diagnoser, failure, read};
 use refloat_base::health::area;
-use refloat_exec::Cancel;
+use refloat_exec::CancelSignal;
 use refloat_project::{self as project, Survey};
 use refloat_transport::Transport;
 use refloat_view::KeptCopies;
@@ -21,7 +21,7 @@ impl Diagnoser<'_> {
         &mut self,
         surveys: &[Survey],
         transport: Arc<dyn Transport>,
-        cancel: &Cancel,
+        cancel: &CancelSignal,
     ) -> Vec<KeptCopies> {
         let mut plans = Vec::new();
         for survey in surveys {

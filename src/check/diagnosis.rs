@@ -11,7 +11,7 @@ use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
 use refloat_base::health::Health;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::span::Sources;
-use refloat_exec::{self as exec, Cancel, CancelLevel, Surveyed};
+use refloat_exec::{self as exec, CancelLevel, CancelSignal, SurveyResult};
 use refloat_inventory::Inventory;
 use refloat_project::{self as project, Inputs, Made, Recovery, Survey};
 use refloat_report as report;
@@ -110,9 +110,9 @@ pub fn applicable(area: Option<&str>, diagnoser: &Diagnoser<'_>) -> (Result<Chos
 pub(super) async fn read(
     plans: &[Result<Made, Diagnostic>],
     transport: &Arc<dyn Transport>,
-    cancel: &Cancel,
-) -> Vec<Surveyed> {
-    let failed = |why: String| Surveyed {
+    cancel: &CancelSignal,
+) -> Vec<SurveyResult> {
+    let failed = |why: String| SurveyResult {
         outputs: Value::Null,
         failure: Some(Reason::new(ReasonCode::Invalid, why)),
         readings: Vec::new(),
@@ -130,15 +130,15 @@ pub(super) async fn read(
 pub(super) async fn read_early(
     plans: &[Result<Made, Diagnostic>],
     transport: &Arc<dyn Transport>,
-    cancel: &Cancel,
-) -> Vec<Surveyed> {
+    cancel: &CancelSignal,
+) -> Vec<SurveyResult> {
     let hasty = Arc::new(Hasty::new(Arc::clone(transport)));
     let early = read(plans, &(Arc::clone(&hasty) as Arc<dyn Transport>), cancel).await;
     if stands(&hasty, &early, cancel).await { early } else { read(plans, transport, cancel).await }
 }
 
 /// Waits for the hosts that an early reading has skipped. Returns whether it was right to do so.
-async fn stands(hasty: &Hasty, early: &[Surveyed], cancel: &Cancel) -> bool {
+async fn stands(hasty: &Hasty, early: &[SurveyResult], cancel: &CancelSignal) -> bool {
     // a failure should name the real error of a host
     let has_failed = hasty.has_skipped() && early.iter().any(|one| one.failure.is_some());
     tokio::select! {
@@ -148,7 +148,7 @@ async fn stands(hasty: &Hasty, early: &[Surveyed], cancel: &Cancel) -> bool {
 }
 
 /// The first line of a failure, with the way on.
-pub(super) fn failure(surveyed: &Surveyed) -> Option<String> {
+pub(super) fn failure(surveyed: &SurveyResult) -> Option<String> {
     let reason = surveyed.failure.as_ref()?;
     let line = reason.text.lines().next().unwrap_or_default();
     let lacks_password = reason.code == Some(ReasonCode::PasswordNeeded) && !line.contains("-K");
@@ -167,7 +167,12 @@ pub struct FittingRecovery {
 
 impl Diagnoser<'_> {
     /// Runs all surveys at once. While silent hosts time out, it plans the recoveries, and gives the first a head start.
-    pub async fn diagnose(&mut self, surveys: &[Survey], transport: Arc<dyn Transport>, cancel: &Cancel) -> Diagnosis {
+    pub async fn diagnose(
+        &mut self,
+        surveys: &[Survey],
+        transport: Arc<dyn Transport>,
+        cancel: &CancelSignal,
+    ) -> Diagnosis {
         let params: Vec<_> = surveys.iter().map(|survey| survey.params(self.scope.params)).collect();
         let plans: Vec<_> =
             surveys.iter().zip(&params).map(|(one, params)| self.plan(&one.listed.file, params)).collect();
@@ -185,7 +190,7 @@ impl Diagnoser<'_> {
     }
 
     /// Plans the recoveries that fit the readings.
-    fn conclude(&mut self, surveys: &[Survey], params: &[Vec<(String, String)>], read: &[Surveyed]) -> Diagnosis {
+    fn conclude(&mut self, surveys: &[Survey], params: &[Vec<(String, String)>], read: &[SurveyResult]) -> Diagnosis {
         let (mut findings, mut proposals, mut misfits) = (Vec::new(), Vec::new(), Vec::new());
         for (index, (survey, surveyed)) in surveys.iter().zip(read).enumerate() {
             let mut found = survey.findings(&surveyed.outputs, failure(surveyed).as_deref());

@@ -6,7 +6,7 @@ use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
 use refloat_base::span::Sources;
 use refloat_base::words::shorten;
 use refloat_event::{Forecast, ForeseenUnit, RunState, SkipReason, Symptom};
-use refloat_exec::{Cancel, first_looks};
+use refloat_exec::{CancelSignal, first_looks};
 use refloat_inventory::Inventory;
 use refloat_project::{self as project, Filled, Inputs, Unfilled};
 use refloat_runbook::{Body, Judge, LabelError, LabelFault, Labels, Runbook, Step};
@@ -49,7 +49,7 @@ impl AlertPlan {
         Self { filled, errors }
     }
 
-    pub async fn look(self, transport: Arc<dyn Transport>, cancel: Cancel) -> AlertFindings {
+    pub async fn look(self, transport: Arc<dyn Transport>, cancel: CancelSignal) -> AlertFindings {
         let Filled { made, params } = match self.filled {
             Ok(filled) => filled,
             Err(findings) => return *findings,

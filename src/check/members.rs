@@ -10,7 +10,7 @@ use serde::Deserialize;
 use super::aliases::Aliases;
 use super::clusters::{FoundCluster, FoundMember, FoundServer, FoundService, clusters, merge_twins, remove_used};
 use super::diagnosis::{Diagnoser, failure, read, read_early};
-use refloat_exec::{self as exec, Cancel};
+use refloat_exec::{self as exec, CancelSignal};
 use refloat_inventory::{self as inventory, Host, HostName};
 use refloat_plan as plan;
 use refloat_project::Survey;
@@ -176,7 +176,7 @@ impl Diagnoser<'_> {
         transport: Arc<dyn Transport>,
         waits: bool,
         start: SearchStart<'_>,
-        cancel: &Cancel,
+        cancel: &CancelSignal,
     ) -> Result<SearchResult, SearchError> {
         let (mut plans, mut searched) = (Vec::new(), Vec::new());
         for survey in surveys {

@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use indexmap::{IndexMap, IndexSet};
 
 use refloat_base::ids::RunId;
-use refloat_exec::Record;
+use refloat_exec::UnfinishedRun;
 use refloat_transport::{Link, Locks, RunRecord};
 use refloat_view::{OpenRun, PauseView};
 
@@ -31,8 +31,8 @@ fn merge<'a>(hosts: impl Iterator<Item = (&'a str, Locks)>) -> Vec<OpenRun> {
             (open.stopped, open.owner) = (false, holder.owner.clone());
             open.age_seconds = open.age_seconds.max(holder.since.map(|since| since.as_secs()));
         }
-        for kept in locks.records.iter().filter(|kept| Record::parse(kept).is_open()) {
-            let (heir, record) = (heir(kept, &locks), Record::parse(kept));
+        for kept in locks.records.iter().filter(|kept| UnfinishedRun::parse(kept).is_open()) {
+            let (heir, record) = (heir(kept, &locks), UnfinishedRun::parse(kept));
             let open = on(&mut all, heir, host);
             add_leftovers(open, &record, host);
             if heir == kept.run && open.runbook.is_none() && !record.runbook.is_empty() {
@@ -63,7 +63,7 @@ fn add<T: PartialEq>(list: &mut Vec<T>, item: T) {
 fn heir<'a>(mut kept: &'a RunRecord, locks: &'a Locks) -> &'a str {
     for _ in &locks.records {
         let is_next = |record: &&RunRecord| {
-            kept.successor.as_ref() == Some(&record.run) && Record::parse(record).closed.is_none()
+            kept.successor.as_ref() == Some(&record.run) && UnfinishedRun::parse(record).closed.is_none()
         };
         let Some(next) = locks.records.iter().find(is_next) else { break };
         kept = next;
@@ -71,7 +71,7 @@ fn heir<'a>(mut kept: &'a RunRecord, locks: &'a Locks) -> &'a str {
     &kept.run
 }
 
-fn add_leftovers(open: &mut OpenRun, record: &Record, host: &str) {
+fn add_leftovers(open: &mut OpenRun, record: &UnfinishedRun, host: &str) {
     for path in &record.set_aside {
         add(&mut open.set_aside, format!("{host}:{path}"));
     }
@@ -81,8 +81,8 @@ fn add_leftovers(open: &mut OpenRun, record: &Record, host: &str) {
     }
 }
 
-fn describe(open: &mut OpenRun, record: Record) {
-    let Record { runbook, owner, stage, owed, given_up, backed_up, closed, handed_over, .. } = record;
+fn describe(open: &mut OpenRun, record: UnfinishedRun) {
+    let UnfinishedRun { runbook, owner, stage, owed, given_up, backed_up, closed, handed_over, .. } = record;
     open.handed_over = handed_over;
     (open.runbook, open.stage, open.backed_up, open.closed) = (Some(runbook), stage, backed_up, closed);
     open.given_up = owed.into_iter().chain(given_up).collect::<IndexSet<_>>().into_iter().collect();

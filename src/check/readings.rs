@@ -9,7 +9,7 @@ use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_base::health::{AdvisedRecovery, DiagnosedState, area};
 use refloat_base::secret::Redactor;
 use refloat_discovery as discovery;
-use refloat_exec::{Cancel, CancelLevel};
+use refloat_exec::{CancelLevel, CancelSignal};
 use refloat_journal::{Journal, JournalError, Reading, RunSummary};
 use refloat_project::{self as project, Listed};
 use refloat_report as report;
@@ -23,7 +23,7 @@ impl Diagnoser<'_> {
         (name, files): (&str, &[PathBuf]),
         journal: &Journal,
         links: &Arc<Shared>,
-        cancel: &Cancel,
+        cancel: &CancelSignal,
     ) -> Result<(), JournalError> {
         let (at, catalog) = (SystemClock::default().now(), project::catalog_for(|survey| survey.name.value == name));
         let survey = project::surveys(runbooks(files.iter(), catalog)).0.into_iter().rfind(|one| one.name == name);
@@ -53,7 +53,7 @@ impl Diagnoser<'_> {
         (diagnosis, at): (&Diagnosis, Timestamp),
         journal: &Journal,
         links: &Shared,
-        cancel: &Cancel,
+        cancel: &CancelSignal,
     ) -> Result<(), JournalError> {
         if cancel.level() > CancelLevel::Go || !self.scope.params.is_empty() {
             return Ok(());

@@ -14,7 +14,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::exit::Exit;
 use refloat_base::health::Health;
 use refloat_base::span::Sources;
-use refloat_exec::Cancel;
+use refloat_exec::CancelSignal;
 use refloat_journal::Journal;
 use refloat_project::{self as project, Listed, Survey};
 use refloat_transport::shared::Shared;
@@ -29,7 +29,7 @@ pub async fn apply_surveys(
     (scope, found): (PlanningScope<'_>, &StandInServers),
     journal: Option<&Journal>,
     transport: &Arc<Shared>,
-    cancel: &Cancel,
+    cancel: &CancelSignal,
 ) -> Vec<String> {
     if scope.limit.is_some() {
         return Vec::new();

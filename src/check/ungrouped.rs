@@ -10,7 +10,7 @@ use super::planned::PlanningScope;
 use refloat_base::diag::Diagnostics;
 use refloat_base::health::area;
 use refloat_base::span::Sources;
-use refloat_exec::Cancel;
+use refloat_exec::CancelSignal;
 use refloat_inventory::Inventory;
 use refloat_project::{self as project, Listed, Survey};
 use refloat_runbook::Runbook;
@@ -100,7 +100,7 @@ impl UngroupedRunbooks {
         scope: PlanningScope<'_>,
         earlier: &[String],
         transport: Arc<dyn Transport>,
-        cancel: &Cancel,
+        cancel: &CancelSignal,
     ) -> (StandInServers, Vec<String>) {
         let mut sources = Sources::default();
         let is_needed = !self.surveys.is_empty() || !self.beside_own.is_empty();

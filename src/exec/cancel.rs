@@ -5,7 +5,7 @@
 
 use tokio::sync::watch;
 
-use super::walk::halt::Stop;
+use super::walk::halt::RunStop;
 
 /// The level of a cancellation. Each level includes the previous ones.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,9 +27,9 @@ pub struct Canceller(watch::Sender<CancelLevel>);
 
 /// The receiving side of a cancellation.
 #[derive(Clone, Debug)]
-pub struct Cancel(watch::Receiver<CancelLevel>);
+pub struct CancelSignal(watch::Receiver<CancelLevel>);
 
-impl Cancel {
+impl CancelSignal {
     pub fn pair() -> (Canceller, Self) {
         let (sender, receiver) = watch::channel(CancelLevel::Go);
         (Canceller(sender), Self(receiver))
@@ -61,10 +61,10 @@ impl Cancel {
     }
 
     /// Awaits work that only reads. A cancel drops it, since it has no effect to wait for.
-    pub(super) async fn unless_stopped<T>(&self, reads: impl Future<Output = T>) -> Result<T, Stop> {
+    pub(super) async fn unless_stopped<T>(&self, reads: impl Future<Output = T>) -> Result<T, RunStop> {
         tokio::select! {
             biased;
-            () = self.reached(CancelLevel::StopHosts) => Err(Stop::cancelled("cancelled")),
+            () = self.reached(CancelLevel::StopHosts) => Err(RunStop::cancelled("cancelled")),
             read = reads => Ok(read),
         }
     }
@@ -103,7 +103,7 @@ mod tests {
 
     #[tokio::test]
     async fn each_call_asks_for_more_and_a_waiter_hears_it() {
-        let (canceller, cancel) = Cancel::pair();
+        let (canceller, cancel) = CancelSignal::pair();
         assert_eq!(cancel.level(), CancelLevel::Go);
         assert_eq!(canceller.more(), (CancelLevel::Go, CancelLevel::NoNewWork));
         cancel.reached(CancelLevel::NoNewWork).await;
@@ -121,7 +121,7 @@ mod tests {
 
     #[tokio::test]
     async fn to_leave_ends_nothing_by_itself() {
-        let (canceller, cancel) = Cancel::pair();
+        let (canceller, cancel) = CancelSignal::pair();
         assert!(!cancel.ends().await);
         let _ = canceller.more();
         assert!(cancel.ends().await);

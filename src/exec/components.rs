@@ -1,7 +1,7 @@
 //! Builds the components of the executor from the fields of a [`Run`].
 
 use super::gates::Gates;
-use super::gates::approval::Approvals;
+use super::gates::approval::VoteCollector;
 use super::guards::Guards;
 use super::locks::hosts::HostLocks;
 use super::operator::prompts::Prompts;
@@ -9,18 +9,18 @@ use super::preflight::Preflight;
 use super::run::Run;
 use super::undo::Undoer;
 use super::units::Units;
-use super::walk::progress::Progress;
+use super::walk::progress::WalkProgress;
 
 impl Run {
     pub(super) fn guards(&self) -> Guards<'_> {
         let Self { plan, log, hosts, cancel, .. } = self;
-        let Progress { silent, services, .. } = &self.progress;
+        let WalkProgress { silent, services, .. } = &self.progress;
         Guards { plan, log, hosts, clock: &*self.clock, cancel, silent, services }
     }
 
     pub(super) fn preflight(&self) -> Preflight<'_> {
         let Self { plan, log, hosts, cancel, skips, .. } = self;
-        let Progress { loops, looked_at, bare, .. } = &self.progress;
+        let WalkProgress { loops, looked_at, bare, .. } = &self.progress;
         let (clock, memory) = (&*self.clock, self.memory.as_ref());
         Preflight { plan, log, hosts, clock, cancel, memory, skips, loops, looked_at, bare, guards: self.guards() }
     }
@@ -36,9 +36,9 @@ impl Run {
         Units { plan, log, hosts, clock, cancel, memory, locks: self.locks() }
     }
 
-    fn approvals(&self) -> Approvals<'_> {
+    fn approvals(&self) -> VoteCollector<'_> {
         let Self { plan, log, cancel, skips, .. } = self;
-        Approvals { plan, log, operator: &*self.operator, cancel, skips, loops: &self.progress.loops }
+        VoteCollector { plan, log, operator: &*self.operator, cancel, skips, loops: &self.progress.loops }
     }
 
     pub(super) fn gates(&self) -> Gates<'_> {
@@ -56,7 +56,7 @@ impl Run {
 
     pub(super) fn undoer(&self) -> Undoer<'_> {
         let Self { plan, log, hosts, .. } = self;
-        let Progress { loops, no_return, bare, .. } = &self.progress;
+        let WalkProgress { loops, no_return, bare, .. } = &self.progress;
         let (guards, units) = (self.guards(), self.units());
         Undoer { plan, log, hosts, memory: self.memory.as_ref(), loops, no_return, bare, guards, units }
     }

@@ -12,7 +12,7 @@ use refloat_plan::View;
 use refloat_runbook::{Body, Pick, Step};
 use refloat_template::{Expr, Reference};
 
-use super::walk::place::Place;
+use super::walk::place::WalkPosition;
 
 /// Maximum characters kept of a value. The step that produced it has the full value.
 const LONGEST: usize = 400;
@@ -23,7 +23,7 @@ const KEPT: [&str; 6] = ["params", "vars", "outputs", "outcomes", "targets", "it
 type Values = serde_json::Map<String, serde_json::Value>;
 
 /// Adds the values that a step reads to the start of a unit, evaluated for the unit's host.
-pub(super) fn with_reads(redactor: &Redactor, at: &Place, step: &Step, start: UnitStart) -> UnitStart {
+pub(super) fn with_reads(redactor: &Redactor, at: &WalkPosition, step: &Step, start: UnitStart) -> UnitStart {
     let mut values = Values::new();
     if let (false, Body::Action(action)) = (step.sensitive, &step.body) {
         let host = start.unit.about.as_deref();
@@ -36,7 +36,7 @@ pub(super) fn with_reads(redactor: &Redactor, at: &Place, step: &Step, start: Un
 /// Returns the requests that `gather` sends to a host, by probe name.
 pub(super) fn asks(
     redactor: &Redactor,
-    at: &Place,
+    at: &WalkPosition,
     probes: &IndexMap<String, Probe>,
     step: &Step,
     host: &str,
@@ -47,7 +47,7 @@ pub(super) fn asks(
 }
 
 /// Returns the values that a pick reads, by candidate host; none for a sensitive step.
-pub(super) fn read_by(redactor: &Redactor, at: &Place, step: &Step, pick: &Pick) -> RedactedJson {
+pub(super) fn read_by(redactor: &Redactor, at: &WalkPosition, step: &Step, pick: &Pick) -> RedactedJson {
     if step.sensitive {
         return RedactedJson::default();
     }
@@ -63,7 +63,7 @@ pub(super) fn read_by(redactor: &Redactor, at: &Place, step: &Step, pick: &Pick)
 }
 
 /// Returns the values that a step's `when` reads, by host (`""`: no host).
-pub(super) fn read_when(redactor: &Redactor, at: &Place, step: &Step, hosts: &[String]) -> RedactedJson {
+pub(super) fn read_when(redactor: &Redactor, at: &WalkPosition, step: &Step, hosts: &[String]) -> RedactedJson {
     let nobody = [String::new()];
     let mut all = Values::new();
     for host in if hosts.is_empty() { &nobody } else { hosts } {
@@ -78,7 +78,7 @@ pub(super) fn read_when(redactor: &Redactor, at: &Place, step: &Step, hosts: &[S
 }
 
 /// Adds to an observation the values that its guard reads on that host, and the probe's request.
-pub(super) fn with_evidence(at: &Place, guard: &Guard, seen: &mut GuardObservation, about: Option<&str>) {
+pub(super) fn with_evidence(at: &WalkPosition, guard: &Guard, seen: &mut GuardObservation, about: Option<&str>) {
     let host = seen.host.as_deref().or(about);
     let mut values = Values::new();
     for expression in expressions(&guard.kind) {
@@ -92,7 +92,7 @@ pub(super) fn with_evidence(at: &Place, guard: &Guard, seen: &mut GuardObservati
     seen.reads = values.into();
 }
 
-fn read(at: &Place, references: &[Reference], host: Option<&str>, into: &mut Values) {
+fn read(at: &WalkPosition, references: &[Reference], host: Option<&str>, into: &mut Values) {
     let view = View::new(&at.scope, host, None);
     for reference in references {
         let root = reference.path.first().map_or("", String::as_str);

@@ -12,10 +12,10 @@ use tokio::time::Instant;
 use super::cancel::CancelLevel;
 use super::hosts::{self, Inspected, Links};
 use super::resume::outputs;
-use super::run::{Run, Setup};
-use super::steps::inspect::Given;
-use super::steps::live::Live;
-use super::walk::place::Place;
+use super::run::{Run, RunSetup};
+use super::steps::inspect::InspectionArguments;
+use super::steps::live::LiveDriver;
+use super::walk::place::WalkPosition;
 use super::walk::when;
 use refloat_action::guard::{Guard, GuardKind};
 use refloat_action::{ControllerAction, ControllerOutcome};
@@ -55,15 +55,19 @@ pub(super) fn checks_ports(plan: &Plan) -> bool {
 }
 
 /// Takes a head start for a run that may follow. Only the silences of the transport remain of it.
-pub(super) async fn before_run(setup: Setup, reached: Vec<Arc<dyn Link>>) {
-    let (mut run, at) = Run::new(setup, Box::new(Live));
+pub(super) async fn before_run(setup: RunSetup, reached: Vec<Arc<dyn Link>>) {
+    let (mut run, at) = Run::new(setup, Box::new(LiveDriver));
     let links = reached.into_iter().map(|link| (link.host().to_owned(), Ok(link))).collect();
     run.head_start(&at, &refloat_plan::touched(&run.plan), links).await;
 }
 
 impl Run {
     /// Connects like [`Run::connect`]. A run that begins with its first step takes a head start.
-    pub(super) async fn connect_with_head_start(&mut self, at: &Place, names: &[HostName]) -> Result<(), JournalError> {
+    pub(super) async fn connect_with_head_start(
+        &mut self,
+        at: &WalkPosition,
+        names: &[HostName],
+    ) -> Result<(), JournalError> {
         let is_new = self.memory.is_none() && self.log.with_state(|state| state.header().from.is_none());
         let (plan, transport) = (Arc::clone(&self.plan), Arc::clone(&self.hosts.transport));
         let (log, cancel, (sender, early)) = (self.log.clone(), self.cancel.clone(), oneshot::channel());
@@ -92,11 +96,11 @@ impl Run {
     }
 
     /// Takes hosts without a link for unreachable. Ends at the first failure, which the run will meet and report by itself.
-    async fn head_start(&mut self, at: &Place, names: &[HostName], mut links: Links) -> Option<()> {
+    async fn head_start(&mut self, at: &WalkPosition, names: &[HostName], mut links: Links) -> Option<()> {
         let late = || Err(LinkError::Unreachable { reason: "no answer yet".to_owned() });
         let link = |name: &HostName| (name.to_string(), links.swap_remove(name.as_str()).unwrap_or_else(late));
         self.hosts.links = names.iter().map(link).collect();
-        let at = &Place::start(RunScope::new(Arc::clone(&self.plan), at.scope.run().clone()));
+        let at = &WalkPosition::start(RunScope::new(Arc::clone(&self.plan), at.scope.run().clone()));
         for step in opening(&self.plan).collect::<Vec<_>>() {
             if self.cancel.level() != CancelLevel::Go {
                 break;
@@ -127,13 +131,13 @@ impl Run {
 
     async fn set_early(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         action: &dyn ControllerAction,
         step: &Step,
         host: Option<&str>,
     ) -> Option<()> {
         let outcome = if let Some(inspect) = action.inspection() {
-            let found = self.inspect(at, inspect, step, Given::of(at, inspect, host).ok()?).await.ok()?;
+            let found = self.inspect(at, inspect, step, InspectionArguments::of(at, inspect, host).ok()?).await.ok()?;
             // the run may yet ask for a password, and earlier steps may give it other values
             if !found.lacks_password && self.plan.runbook.steps[0].path == step.path {
                 let (step, outcome) = (step.path.clone(), found.outcome.clone());

@@ -4,7 +4,7 @@ use refloat_base::BoxFuture;
 use refloat_plan::RunScope;
 
 /// Awaited at the boundaries of each step and each group, in the order of the run.
-pub trait Hook: Send + Sync {
+pub trait StepHook: Send + Sync {
     /// Called before a step is opened, so before any of its guards or actions.
     fn before<'a>(&'a self, step: &'a str) -> BoxFuture<'a, ()>;
     /// Called after a step is closed, whatever its outcome.
@@ -15,9 +15,9 @@ pub trait Hook: Send + Sync {
 
 /// A hook that does nothing.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Idle;
+pub struct IdleHook;
 
-impl Hook for Idle {
+impl StepHook for IdleHook {
     fn before<'a>(&'a self, _step: &'a str) -> BoxFuture<'a, ()> {
         Box::pin(std::future::ready(()))
     }

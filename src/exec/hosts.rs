@@ -24,7 +24,7 @@ use refloat_transport::recording_link::recording;
 use refloat_transport::silences::Silences;
 use refloat_transport::{self as transport, Connect, HostAddr, Link, LinkError, Notice, Ticket, Transport, hasty};
 
-use super::cancel::{Cancel, CancelLevel};
+use super::cancel::{CancelLevel, CancelSignal};
 
 /// Maximum number of running commands whose output is read at once. Each needs a second shell on its host.
 pub(super) const READERS: usize = 5;
@@ -51,7 +51,7 @@ pub(super) struct Hosts {
     /// Whether the lock is shared with other logins.
     pub(super) shares_lock: AtomicBool,
     /// The record that each host has got.
-    pub(super) records: Mutex<BTreeMap<String, crate::Record>>,
+    pub(super) records: Mutex<BTreeMap<String, crate::UnfinishedRun>>,
     /// A permit for each of the [`READERS`].
     pub(super) readers: Semaphore,
     /// Ports that did not answer.
@@ -131,7 +131,7 @@ pub(super) async fn connect(
     plan: &Plan,
     transport: &dyn Transport,
     log: &RunLog,
-    cancel: &Cancel,
+    cancel: &CancelSignal,
     mut early: Option<oneshot::Sender<Links>>,
 ) -> Result<Links, JournalError> {
     let (hear, inventory) = (super::recorder::hear(log), &plan.inventory);

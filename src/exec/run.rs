@@ -16,46 +16,46 @@ use refloat_runbook::Step;
 use refloat_template::Value;
 use refloat_transport::Transport;
 
-use super::cancel::Cancel;
-use super::engine::neighbours::Neighbours;
-use super::hook::Hook;
+use super::cancel::CancelSignal;
+use super::engine::neighbours::OtherRuns;
+use super::hook::StepHook;
 use super::hosts::{self, Hosts, Links};
-use super::operator::{Asking, Operator};
-use super::resume::memory::{Memory, ResumeOptions};
+use super::operator::{Operator, PromptPolicy};
+use super::resume::memory::{ResumeMemory, ResumeOptions};
 use super::resume::outputs;
-use super::walk::driver::Driver;
+use super::walk::driver::StepDriver;
 use super::walk::halt::Halt;
-use super::walk::place::Place;
-use super::walk::progress::{Progress, changes};
-use super::walk::skip::Skips;
+use super::walk::place::WalkPosition;
+use super::walk::progress::{WalkProgress, changes};
+use super::walk::skip::SkippedSteps;
 use super::walk::when;
-use super::walk::when::When;
+use super::walk::when::WhenResult;
 
 /// Inputs of a run.
-pub struct Setup {
+pub struct RunSetup {
     pub plan: Arc<Plan>,
     /// The run's journal, with its first event written.
     pub log: RunLog,
     pub transport: Arc<dyn Transport>,
     pub operator: Arc<dyn Operator>,
     pub clock: Arc<dyn Clock>,
-    pub cancel: Cancel,
+    pub cancel: CancelSignal,
     /// The values of `run.*`.
     pub facts: RunFacts,
-    pub hook: Arc<dyn Hook>,
+    pub hook: Arc<dyn StepHook>,
     /// `None` for a new run.
     pub again: Option<ResumeOptions>,
     /// The run to take over hosts from.
     pub takeover: Option<RunId>,
-    pub dry: Dry,
-    pub asking: Asking,
-    pub neighbours: Neighbours,
+    pub dry: DryRunOptions,
+    pub asking: PromptPolicy,
+    pub neighbours: OtherRuns,
 }
 
 /// Options of a dry run.
 #[derive(Clone, Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
-pub struct Dry {
+pub struct DryRunOptions {
     /// Expects the outage now: an absent symptom refuses the run.
     pub now: bool,
     /// Also records the requests that a run would send.
@@ -70,7 +70,7 @@ pub struct Dry {
     pub diagnosis: Option<DiagnosedState>,
     /// The params that `rehearse` set.
     pub rehearsed: Vec<String>,
-    pub roles: crate::Roles,
+    pub roles: crate::RehearsalRole,
     /// Receives the outputs at the end. Unlike the journal, it distinguishes unknown values from strings.
     pub outputs: Arc<OnceLock<Value>>,
 }
@@ -81,22 +81,22 @@ pub(super) struct Run {
     pub(super) log: RunLog,
     pub(super) hosts: Hosts,
     pub(super) operator: Arc<dyn Operator>,
-    pub(super) asking: Asking,
+    pub(super) asking: PromptPolicy,
     pub(super) clock: Arc<dyn Clock>,
-    pub(super) cancel: Cancel,
-    pub(super) hook: Arc<dyn Hook>,
-    pub(super) driver: Box<dyn Driver>,
+    pub(super) cancel: CancelSignal,
+    pub(super) hook: Arc<dyn StepHook>,
+    pub(super) driver: Box<dyn StepDriver>,
     /// The state that an earlier process left.
-    pub(super) memory: Option<Memory>,
-    pub(super) skips: Skips,
-    pub(super) progress: Progress,
-    pub(super) neighbours: Neighbours,
+    pub(super) memory: Option<ResumeMemory>,
+    pub(super) skips: SkippedSteps,
+    pub(super) progress: WalkProgress,
+    pub(super) neighbours: OtherRuns,
 }
 
 impl Run {
     /// Creates an unconnected run, and the place of its first step.
-    pub(super) fn new(setup: Setup, driver: Box<dyn Driver>) -> (Self, Place) {
-        let Setup {
+    pub(super) fn new(setup: RunSetup, driver: Box<dyn StepDriver>) -> (Self, WalkPosition) {
+        let RunSetup {
             plan,
             log,
             transport,
@@ -111,7 +111,7 @@ impl Run {
             neighbours,
             ..
         } = setup;
-        let at = Place::start(RunScope::new(Arc::clone(&plan), facts));
+        let at = WalkPosition::start(RunScope::new(Arc::clone(&plan), facts));
         let ticket = log.with_state(|state| hosts::ticket(state, takeover.as_ref()));
         let hosts = Hosts {
             links: Links::new(),
@@ -126,14 +126,14 @@ impl Run {
             inspected: Mutex::default(),
             destinations: Mutex::default(),
         };
-        let memory = again.map(|again| Memory { state: log.state(), again });
+        let memory = again.map(|again| ResumeMemory { state: log.state(), again });
         let no_return = memory.iter().flat_map(|memory| memory.state.no_return().keys()).map(|(_, host)| host.clone());
-        let progress = Progress::default();
+        let progress = WalkProgress::default();
         progress.no_return.lock().extend(no_return);
         if let Some(memory) = &memory {
             progress.gaps.resumed(&memory.state);
         }
-        let skips = log.with_state(|state| Skips::new(&plan, state.header().from.as_deref(), memory.as_ref()));
+        let skips = log.with_state(|state| SkippedSteps::new(&plan, state.header().from.as_deref(), memory.as_ref()));
         (
             Self {
                 plan,
@@ -154,7 +154,7 @@ impl Run {
         )
     }
 
-    pub(super) async fn connect(&mut self, at: &Place, hosts: &[HostName]) -> Result<(), JournalError> {
+    pub(super) async fn connect(&mut self, at: &WalkPosition, hosts: &[HostName]) -> Result<(), JournalError> {
         self.hosts.links =
             hosts::connect(hosts, &self.plan, &*self.hosts.transport, &self.log, &self.cancel, None).await?;
         self.preflight().restore_users(at);
@@ -183,12 +183,17 @@ impl Run {
         self.log.with_state(|state| changes(&self.plan, state).next().is_some())
     }
 
-    pub(super) fn filter_by_when(&self, at: &Place, step: &Step, hosts: Vec<String>) -> Result<Vec<String>, Halt> {
+    pub(super) fn filter_by_when(
+        &self,
+        at: &WalkPosition,
+        step: &Step,
+        hosts: Vec<String>,
+    ) -> Result<Vec<String>, Halt> {
         when::filter(hosts, |host| self.when(at, step, Some(host)))
     }
 
-    pub(super) fn when(&self, at: &Place, step: &Step, host: Option<&str>) -> Result<bool, Halt> {
-        let When::Open(unknown) = when::eval(at, step, host)? else { return Ok(false) };
+    pub(super) fn when(&self, at: &WalkPosition, step: &Step, host: Option<&str>) -> Result<bool, Halt> {
+        let WhenResult::Open(unknown) = when::eval(at, step, host)? else { return Ok(false) };
         self.driver.wanted(step, host, unknown.as_ref())?;
         Ok(true)
     }

@@ -10,7 +10,10 @@ use serde::Deserialize;
 use super::times::Times;
 use refloat_base::BoxFuture;
 use refloat_base::words::{count, last_segment};
-use refloat_exec::{Ballot, Call, Calls, Expects, NoApprovers, Operator, Person, Question, Reply};
+use refloat_exec::{
+    ApproverCall, ApproverCalls, AuthenticatedUser, Ballot, ExpectedAnswer, NoApprovers, Operator, OperatorQuestion,
+    OperatorReply,
+};
 use refloat_runbook::Approvers;
 use refloat_text::Sp;
 
@@ -81,9 +84,9 @@ impl Operator for Answers {
         self.given.contains_key(step)
     }
 
-    fn approvers<'a>(&'a self, step: &'a str, _approvers: &'a Approvers) -> Calls<'a> {
-        let call = |(name, decision): (&Sp<String>, &Decision)| Call {
-            person: Person { name: format!("{} ({})", name.value, self.by), uid: None },
+    fn approvers<'a>(&'a self, step: &'a str, _approvers: &'a Approvers) -> ApproverCalls<'a> {
+        let call = |(name, decision): (&Sp<String>, &Decision)| ApproverCall {
+            person: AuthenticatedUser { name: format!("{} ({})", name.value, self.by), uid: None },
             question: None,
             ballot: Some(Ballot { approved: *decision == Decision::Approve, reason: "simulated".to_owned() }),
             reply: Box::new(|_| Box::pin(async {})),
@@ -94,20 +97,20 @@ impl Operator for Answers {
         stream::iter(calls.chain([Err(end)]).collect::<Vec<_>>()).boxed()
     }
 
-    fn ask<'a>(&'a self, question: &'a Question) -> BoxFuture<'a, Reply> {
-        let typed = |text: &String| Reply::Typed { text: text.clone(), by: self.by.to_owned() };
+    fn ask<'a>(&'a self, question: &'a OperatorQuestion) -> BoxFuture<'a, OperatorReply> {
+        let typed = |text: &String| OperatorReply::Typed { text: text.clone(), by: self.by.to_owned() };
         let reply = match self.given.get(&question.step) {
             Some(Times::Any(text)) => typed(text),
             Some(Times::Each(all)) => {
-                let none_left = || Reply::Nobody(self.too_few(&question.step, all.len()));
+                let none_left = || OperatorReply::Nobody(self.too_few(&question.step, all.len()));
                 all.get(self.turn(&question.step)).map_or_else(none_left, typed)
             }
-            None if let Expects::Answer { default: Some(text), .. } = &question.expects => {
-                Reply::Typed { text: text.clone(), by: format!("{} (the default)", self.by) }
+            None if let ExpectedAnswer::Answer { default: Some(text), .. } = &question.expects => {
+                OperatorReply::Typed { text: text.clone(), by: format!("{} (the default)", self.by) }
             }
             None => {
                 let id = question.step.rsplit('/').next().unwrap_or_default();
-                Reply::Nobody(format!("{} has no answer for this step; add `answers: {{ {id}: … }}`", self.by))
+                OperatorReply::Nobody(format!("{} has no answer for this step; add `answers: {{ {id}: … }}`", self.by))
             }
         };
         Box::pin(std::future::ready(reply))

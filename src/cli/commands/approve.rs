@@ -13,7 +13,7 @@ use crate::ui::{help_text, print};
 use refloat_base::exit::Exit;
 use refloat_controller::{self as controller, login};
 use refloat_exec::Ballot;
-use refloat_exec::approval_socket::{CallError, Socket, Waiting};
+use refloat_exec::approval_socket::{CallError, GateSocket, WaitingGate};
 use refloat_report::{escape, escape_lines, question_details, question_lead};
 use refloat_view::ApprovalView;
 
@@ -39,7 +39,8 @@ pub struct ApproveArgs {
 
 pub fn run(args: &ApproveArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     args.reason.as_deref().map_or(Ok(()), Ballot::check_reason).or_exit(Exit::Usage)?;
-    let sockets = Socket::all().map_err(|error| format!("cannot list the sockets of this machine in /proc: {error}"));
+    let sockets =
+        GateSocket::all().map_err(|error| format!("cannot list the sockets of this machine in /proc: {error}"));
     let sockets = Vec::from_iter(sockets.or_exit(Exit::Unreachable)?);
     match &args.run {
         None => runtime::block_on(list(&sockets, common)),
@@ -47,7 +48,7 @@ pub fn run(args: &ApproveArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     }
 }
 
-async fn list(sockets: &[Socket], common: &CommonArgs) -> Exit {
+async fn list(sockets: &[GateSocket], common: &CommonArgs) -> Exit {
     let replies = join_all(sockets.iter().map(|socket| socket.call(None))).await;
     let gates = sockets.iter().zip(replies).filter(|(_, reply)| !matches!(reply, Err(CallError::Gone)));
     let gates = gates.map(|(socket, reply)| {
@@ -87,7 +88,7 @@ pub fn print_gates(gates: Vec<GateResult>, place: &str, command: &str, common: &
 }
 
 /// The sockets of the single run whose ID starts with `run`.
-fn of_run(mut sockets: Vec<Socket>, run: &str) -> Result<Vec<Socket>, Exit> {
+fn of_run(mut sockets: Vec<GateSocket>, run: &str) -> Result<Vec<GateSocket>, Exit> {
     let list = "list the runs that wait: refloat approve";
     if run.is_empty() || run.starts_with('@') {
         return Err(format!("expected the ID of a run, since numbers differ by user; {list}")).or_exit(Exit::Usage);
@@ -101,7 +102,7 @@ fn of_run(mut sockets: Vec<Socket>, run: &str) -> Result<Vec<Socket>, Exit> {
     }
 }
 
-async fn approve(sockets: &[Socket], args: &ApproveArgs, common: &CommonArgs) -> Result<Exit, Exit> {
+async fn approve(sockets: &[GateSocket], args: &ApproveArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     // the run checks this too, unless /proc hides other users' processes from it
     login::check_own_login("self", rustix::process::geteuid().as_raw()).or_exit(Exit::Refused)?;
     let (socket, waiting) = choose(sockets, args).await?;
@@ -112,7 +113,12 @@ async fn approve(sockets: &[Socket], args: &ApproveArgs, common: &CommonArgs) ->
 }
 
 /// Shows a gate, and takes the decision from the options or the terminal.
-pub async fn decide(waiting: &Waiting, args: &ApproveArgs, command: &str, common: &CommonArgs) -> Result<Ballot, Exit> {
+pub async fn decide(
+    waiting: &WaitingGate,
+    args: &ApproveArgs,
+    command: &str,
+    common: &CommonArgs,
+) -> Result<Ballot, Exit> {
     let text = common.output == OutputFormat::Text;
     if text {
         show(waiting);
@@ -132,7 +138,7 @@ pub async fn decide(waiting: &Waiting, args: &ApproveArgs, command: &str, common
 }
 
 /// Prints the state of a gate after a vote.
-pub fn print_vote(after: &Waiting, approved: bool, common: &CommonArgs) {
+pub fn print_vote(after: &WaitingGate, approved: bool, common: &CommonArgs) {
     let run = escape(&after.view.run);
     match (common.output == OutputFormat::Text, approved, after.view.missing) {
         (false, ..) => print::json(&json!(after)),
@@ -149,8 +155,8 @@ pub fn other_question(view: &ApprovalView, args: &ApproveArgs, command: &str) ->
 }
 
 /// The question of `--confirm`, else the first one that the user can approve.
-async fn choose<'a>(sockets: &'a [Socket], args: &ApproveArgs) -> Result<(&'a Socket, Waiting), Exit> {
-    let meant = |waiting: Waiting| match other_question(&waiting.view, args, LOCAL) {
+async fn choose<'a>(sockets: &'a [GateSocket], args: &ApproveArgs) -> Result<(&'a GateSocket, WaitingGate), Exit> {
+    let meant = |waiting: WaitingGate| match other_question(&waiting.view, args, LOCAL) {
         Some(why) => Err(CallError::Refused(why)),
         None => Ok(waiting),
     };
@@ -162,7 +168,7 @@ async fn choose<'a>(sockets: &'a [Socket], args: &ApproveArgs) -> Result<(&'a So
     Ok((socket, reply.map_err(|error| failed(socket, &error))?))
 }
 
-fn failed(socket: &Socket, error: &CallError) -> Exit {
+fn failed(socket: &GateSocket, error: &CallError) -> Exit {
     print::error(format!("run {}: {error}", socket.run));
     if matches!(error, CallError::Silent(_)) { Exit::Unreachable } else { Exit::Refused }
 }
@@ -172,7 +178,7 @@ fn heading(ApprovalView { run, runbook, step, missing, .. }: &ApprovalView) -> S
 }
 
 /// Prints the plan first, so that the question stays on the screen.
-fn show(Waiting { view, plan }: &Waiting) {
+fn show(WaitingGate { view, plan }: &WaitingGate) {
     outln!("{}\n\n{}", escape_lines(plan).join("\n"), escape(&heading(view)));
     let facts = view.facts.iter().map(|(name, words)| (name.as_str(), words));
     for (name, words) in facts.chain([("question", &view.question)]).chain(view.votes.iter().map(|vote| ("vote", vote)))

@@ -16,7 +16,7 @@ use refloat_base::exit::Exit;
 use refloat_base::hooks::is_hook;
 use refloat_base::ids::RunId;
 use refloat_event::{Duty, Verdict};
-use refloat_exec::{Engine, Served, StoredRun};
+use refloat_exec::{DutyResult, Engine, StoredRun};
 use refloat_inventory::Inventory;
 use refloat_journal::{Listed, Location};
 use refloat_plan::Plan;
@@ -201,12 +201,12 @@ fn print_replaced(run: &StoredRun, wanted: &[String], common: &CommonArgs) {
     }
 }
 
-fn print(served: &[(Duty, Served)], run: &RunId) {
+fn print(served: &[(Duty, DutyResult)], run: &RunId) {
     outln!();
     for (duty, served) in served {
         outln!("{}: {}", escape(&duty.name()), escape(&served.words()));
     }
-    let open = served.iter().filter(|(_, served)| *served != Served::Done);
+    let open = served.iter().filter(|(_, served)| *served != DutyResult::Done);
     let open: Vec<String> = open.map(|(duty, _)| escape(&duty.name())).collect();
     if !open.is_empty() {
         let which = if let [one] = open.as_slice() { one } else { "HOST/STEP" };
@@ -217,7 +217,7 @@ fn print(served: &[(Duty, Served)], run: &RunId) {
 }
 
 /// The worst exit code of all.
-fn exit(served: &[(Duty, Served)]) -> Exit {
+fn exit(served: &[(Duty, DutyResult)]) -> Exit {
     let rank = |exit: &Exit| match exit {
         Exit::Bug => 8,
         Exit::Attention => 7,
@@ -229,10 +229,10 @@ fn exit(served: &[(Duty, Served)]) -> Exit {
         Exit::Text | Exit::Usage => 1,
         Exit::Ok => 0,
     };
-    let of = |served: &Served| match served {
-        Served::Done => Verdict::Recovered.exit(),
-        Served::Unreachable(_) => Verdict::Unreachable.exit(),
-        Served::Stopped(verdict, _) => verdict.exit(),
+    let of = |served: &DutyResult| match served {
+        DutyResult::Done => Verdict::Recovered.exit(),
+        DutyResult::Unreachable(_) => Verdict::Unreachable.exit(),
+        DutyResult::Stopped(verdict, _) => verdict.exit(),
     };
     served.iter().map(|(_, served)| of(served)).max_by_key(rank).unwrap_or(Exit::Ok)
 }

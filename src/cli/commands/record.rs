@@ -14,7 +14,7 @@ use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_base::secret::Redactor;
 use refloat_controller as controller;
-use refloat_exec::{self as exec, Closing};
+use refloat_exec::{self as exec, CloseRequest};
 use refloat_journal::{Journal, JournalError, Location, RunStatus};
 use refloat_report::escape;
 use refloat_transport::Transport as _;
@@ -40,7 +40,7 @@ pub async fn close(args: &DutyArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     let links = Shared::new(Options { passwords: Arc::clone(&passwords), ..env::ssh_options(own.clone()) }, None);
     let by = format!("{} on {}", controller::operator(), controller::name());
     let reason = Redactor::of_process().redact(reason);
-    let closing = Closing { run: &run, own: &own, by: &by, reason: reason.as_str() };
+    let closing = CloseRequest { run: &run, own: &own, by: &by, reason: reason.as_str() };
     let each = inventory.hosts().map(async |host| {
         let closed = async { closing.on(&*links.connect(&exec::address(&host.name, Some(host))).await?).await };
         (host.name.as_str(), closed.await)

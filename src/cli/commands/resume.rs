@@ -13,7 +13,7 @@ use crate::ui::signals::CancelHandle;
 use crate::ui::{drift, help_text, operator, print, terminal};
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
-use refloat_exec::{Engine, EngineError, Mark, ResumeRequest, Resumption};
+use refloat_exec::{Engine, EngineError, MarkedOutcome, ResumeRequest, Resumption};
 use refloat_journal::Location;
 use refloat_report::escape;
 use refloat_runbook::Risk;
@@ -33,7 +33,7 @@ pub struct ResumeArgs {
     pub skip: Vec<String>,
     /// Set the outcome of an unknown step; repeatable.
     #[arg(long, value_name = "UNIT=OUTCOME", value_parser = unit_and_outcome)]
-    pub mark: Vec<(String, Mark)>,
+    pub mark: Vec<(String, MarkedOutcome)>,
     #[command(flatten)]
     pub param: ParamArgs,
     /// Ask before each change.
@@ -57,10 +57,10 @@ pub struct ResumeArgs {
     pub password: PasswordArgs,
 }
 
-fn unit_and_outcome(text: &str) -> Result<(String, Mark), String> {
+fn unit_and_outcome(text: &str) -> Result<(String, MarkedOutcome), String> {
     match text.rsplit_once('=') {
-        Some((unit, "ok")) if !unit.is_empty() => Ok((unit.to_owned(), Mark::Ok)),
-        Some((unit, "failed")) if !unit.is_empty() => Ok((unit.to_owned(), Mark::Failed)),
+        Some((unit, "ok")) if !unit.is_empty() => Ok((unit.to_owned(), MarkedOutcome::Ok)),
+        Some((unit, "failed")) if !unit.is_empty() => Ok((unit.to_owned(), MarkedOutcome::Failed)),
         _ => Err("expected STEP@HOST=ok or STEP@HOST=failed".to_owned()),
     }
 }

@@ -12,7 +12,7 @@ use crate::ui::signals::CancelHandle;
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_event::{RunMode, UnitState};
-use refloat_exec::{self as exec, Engine, Undone};
+use refloat_exec::{self as exec, Engine, UndoResult};
 use refloat_journal::Location;
 use refloat_report::escape;
 
@@ -83,19 +83,19 @@ async fn undo_run(args: &UndoArgs, common: &CommonArgs, location: &Location) -> 
 }
 
 /// Prints why nothing was undone, which the last event of the run does not say.
-fn finish(undone: &Undone, common: &CommonArgs) -> Exit {
+fn finish(undone: &UndoResult, common: &CommonArgs) -> Exit {
     let (verdict, why, next) = match undone {
-        Undone::Whole => return Exit::Ok,
-        Undone::Discarded { missed } if missed.is_empty() => return Exit::Ok,
-        Undone::Discarded { missed } => {
+        UndoResult::Whole => return Exit::Ok,
+        UndoResult::Discarded { missed } if missed.is_empty() => return Exit::Ok,
+        UndoResult::Discarded { missed } => {
             print::error(format!(
                 "cannot delete it on {}; repeat the command when you can log in there",
                 escape(&missed.join(", "))
             ));
             return Exit::Failed;
         }
-        Undone::Partly => return Exit::Attention,
-        Undone::Untouched { verdict, why, next } => (verdict, why, next),
+        UndoResult::Partly => return Exit::Attention,
+        UndoResult::Untouched { verdict, why, next } => (verdict, why, next),
     };
     if common.output == OutputFormat::Text {
         outln!("\nNothing was undone: {}", escape(why));

@@ -15,7 +15,7 @@ use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::exit::Exit;
 use refloat_base::task;
 use refloat_event::RunMode;
-use refloat_exec::{Asking, CancelLevel, Claimed, Session, Wiring};
+use refloat_exec::{CancelLevel, ClaimedRun, PromptPolicy, RunSession, SessionWiring};
 use refloat_journal::Listed;
 use refloat_plan::Plan;
 use refloat_report::{self as report, Reporter};
@@ -31,7 +31,7 @@ pub struct AnswerArgs {
     given: Vec<String>,
     yes: bool,
     defaults: bool,
-    asking: Asking,
+    asking: PromptPolicy,
 }
 
 impl AnswerArgs {
@@ -39,7 +39,7 @@ impl AnswerArgs {
     pub fn new(plan: &Plan, confirm: &[(String, String)], yes: bool) -> Self {
         let destructive = plan.runbook.risk.value == Risk::Destructive;
         let given = confirm.iter().map(|(value, _)| value.clone()).collect();
-        Self { given, yes: yes && !destructive, defaults: !destructive, asking: Asking::AtGates }
+        Self { given, yes: yes && !destructive, defaults: !destructive, asking: PromptPolicy::AtGates }
     }
 
     /// The same for a run that continues. Refuses a `--confirm` for another plan.
@@ -54,13 +54,13 @@ impl AnswerArgs {
 
     /// Whether to ask before each change.
     pub fn by_step(self, by_step: bool) -> Self {
-        Self { asking: if by_step { Asking::AtEachChange } else { Asking::AtGates }, ..self }
+        Self { asking: if by_step { PromptPolicy::AtEachChange } else { PromptPolicy::AtGates }, ..self }
     }
 }
 
 /// Executes a session over its own connections, shows it in the way that fits standard output, and notifies of its end.
 pub async fn attend<T: Send + 'static>(
-    session: Session<T>,
+    session: RunSession<T>,
     answers: AnswerArgs,
     passwords: Arc<Passwords>,
     handle: CancelHandle,
@@ -72,7 +72,7 @@ pub async fn attend<T: Send + 'static>(
 
 /// The same over a given transport.
 pub async fn attend_over<T: Send + 'static>(
-    session: Session<T>,
+    session: RunSession<T>,
     answers: AnswerArgs,
     transport: Arc<dyn Transport>,
     handle: CancelHandle,
@@ -95,7 +95,7 @@ pub async fn attend_over<T: Send + 'static>(
 
 /// Executes a session. If it breaks off, prints why and returns the exit code.
 pub async fn attend_with<T: Send + 'static>(
-    mut session: Session<T>,
+    mut session: RunSession<T>,
     answers: AnswerArgs,
     transport: Arc<dyn Transport>,
     reporter: Box<dyn Reporter>,
@@ -103,7 +103,7 @@ pub async fn attend_with<T: Send + 'static>(
     common: &CommonArgs,
 ) -> Result<T, Exit> {
     let (before, verb) = (session.run.before.take(), session.verb);
-    let Claimed { plan, log, clock, .. } = &session.run;
+    let ClaimedRun { plan, log, clock, .. } = &session.run;
     let CancelHandle { canceller, cancel, signals } = handle;
     let run = log.run().clone();
     let (shown, asked) = watch::channel(0);
@@ -131,7 +131,7 @@ pub async fn attend_with<T: Send + 'static>(
         canceller: canceller.clone(),
     });
     let (asking, requests, is_served) = (answers.asking, Some(canceller), common.caller.is_server());
-    let wiring = Wiring { asking, requests, is_served, ..Wiring::new(transport, operator, cancel) };
+    let wiring = SessionWiring { asking, requests, is_served, ..SessionWiring::new(transport, operator, cancel) };
     // its own task, so that a panic can be reported
     let ended = task::spawn(session.execute(wiring)).await;
     hidden_input::unmute();

@@ -20,7 +20,7 @@ use refloat_base::ids::RunId;
 use refloat_controller as controller;
 use refloat_event::QuestionKind;
 use refloat_exec::approval_socket;
-use refloat_exec::{Calls, CancelLevel, Canceller, Expects, Operator, Question, Reply};
+use refloat_exec::{ApproverCalls, CancelLevel, Canceller, ExpectedAnswer, Operator, OperatorQuestion, OperatorReply};
 use refloat_plan::Plan;
 use refloat_runbook::Approvers;
 use refloat_view::QuestionParts;
@@ -68,7 +68,7 @@ impl TerminalOperator {
     }
 
     /// Prompts for a line, and again whenever the reporter has written below the prompt.
-    async fn line(&self, expects: &Expects, has_details: bool) -> Option<String> {
+    async fn line(&self, expects: &ExpectedAnswer, has_details: bool) -> Option<String> {
         let mut shown = self.shown.clone();
         shown.mark_unchanged();
         loop {
@@ -81,46 +81,46 @@ impl TerminalOperator {
     }
 
     /// The place of the `--confirm` that is meant for a question. A recheck takes only its own word, never an earlier answer.
-    fn place_of_given(&self, question: &Question) -> Option<usize> {
+    fn place_of_given(&self, question: &OperatorQuestion) -> Option<usize> {
         let is_meant = |text: &String| question.kind != QuestionKind::Recheck || question.expects.accepts(text).is_ok();
         lock(&self.given).iter().position(is_meant)
     }
 
-    fn take_given(&self, question: &Question) -> Option<String> {
+    fn take_given(&self, question: &OperatorQuestion) -> Option<String> {
         let place = self.place_of_given(question)?;
         lock(&self.given).remove(place)
     }
 
     /// The answer, if it needs no terminal.
-    fn unattended(&self, question: &Question) -> Option<Reply> {
+    fn unattended(&self, question: &OperatorQuestion) -> Option<OperatorReply> {
         let by = |how: &str| format!("{} ({how})", controller::operator());
-        if let Expects::Way { .. } = question.expects {
+        if let ExpectedAnswer::Way { .. } = question.expects {
             // `--confirm` answers only the questions of the runbook
-            return if has_terminal() { None } else { Some(Reply::Nobody("no terminal to ask at".to_owned())) };
+            return if has_terminal() { None } else { Some(OperatorReply::Nobody("no terminal to ask at".to_owned())) };
         }
         if let Some(text) = self.take_given(question) {
-            return Some(Reply::Typed { text, by: by("--confirm") });
+            return Some(OperatorReply::Typed { text, by: by("--confirm") });
         }
         let terminal = has_terminal();
         match &question.expects {
-            Expects::Consent(text) if self.yes && question.kind != QuestionKind::Recheck => {
-                Some(Reply::Typed { text: text.clone(), by: by("--yes") })
+            ExpectedAnswer::Consent(text) if self.yes && question.kind != QuestionKind::Recheck => {
+                Some(OperatorReply::Typed { text: text.clone(), by: by("--yes") })
             }
-            Expects::Answer { default: Some(text), .. } if self.yes || (self.defaults && !terminal) => {
-                Some(Reply::Typed { text: text.clone(), by: by("the default") })
+            ExpectedAnswer::Answer { default: Some(text), .. } if self.yes || (self.defaults && !terminal) => {
+                Some(OperatorReply::Typed { text: text.clone(), by: by("the default") })
             }
             _ if terminal => None,
             expects => {
                 let value = match expects {
-                    Expects::Answer { .. } => "VALUE".to_owned(),
-                    Expects::Deed { .. } => Expects::DONE.to_owned(),
-                    Expects::Consent(_) | Expects::Way { .. } => expects.words().replace('\'', r"'\''"),
+                    ExpectedAnswer::Answer { .. } => "VALUE".to_owned(),
+                    ExpectedAnswer::Deed { .. } => ExpectedAnswer::DONE.to_owned(),
+                    ExpectedAnswer::Consent(_) | ExpectedAnswer::Way { .. } => expects.words().replace('\'', r"'\''"),
                 };
                 let option = |value: &str| format!("--confirm '{value}@{}'", self.plan.digest.short());
-                let skip =
-                    matches!(expects, Expects::Deed { skip: true }).then(|| format!(", or {}", option(Expects::SKIP)));
+                let skip = matches!(expects, ExpectedAnswer::Deed { skip: true })
+                    .then(|| format!(", or {}", option(ExpectedAnswer::SKIP)));
                 let why = format!("no terminal to ask at; answer with {}{}", option(&value), skip.unwrap_or_default());
-                Some(Reply::Nobody(why))
+                Some(OperatorReply::Nobody(why))
             }
         }
     }
@@ -135,7 +135,7 @@ impl Operator for TerminalOperator {
     fn lends_terminal(&self) -> bool {
         self.attended
             && hidden_input::is_possible()
-            && lock(&self.given).front().is_none_or(|answer| answer != Expects::DONE)
+            && lock(&self.given).front().is_none_or(|answer| answer != ExpectedAnswer::DONE)
     }
 
     fn lend_terminal<'a>(&'a self, seq: u64, heading: &'a str) -> BoxFuture<'a, Box<dyn Send + 'a>> {
@@ -147,22 +147,24 @@ impl Operator for TerminalOperator {
         has_terminal() || !lock(&self.given).is_empty()
     }
 
-    fn has_answer(&self, question: &Question) -> bool {
+    fn has_answer(&self, question: &OperatorQuestion) -> bool {
         match &question.expects {
-            Expects::Way { .. } => false,
+            ExpectedAnswer::Way { .. } => false,
             _ if self.place_of_given(question).is_some() => true,
-            Expects::Consent(_) => self.yes && question.kind != QuestionKind::Recheck,
-            Expects::Answer { default, .. } => default.is_some() && (self.yes || self.defaults && !has_terminal()),
-            Expects::Deed { .. } => false,
+            ExpectedAnswer::Consent(_) => self.yes && question.kind != QuestionKind::Recheck,
+            ExpectedAnswer::Answer { default, .. } => {
+                default.is_some() && (self.yes || self.defaults && !has_terminal())
+            }
+            ExpectedAnswer::Deed { .. } => false,
         }
     }
 
-    fn approvers<'a>(&'a self, _step: &'a str, approvers: &'a Approvers) -> Calls<'a> {
+    fn approvers<'a>(&'a self, _step: &'a str, approvers: &'a Approvers) -> ApproverCalls<'a> {
         let plan = Arc::clone(&self.plan);
         approval_socket::listen(&self.run, approvers, Arc::new(move |steps| plan_text::text(&plan, steps)))
     }
 
-    fn ask<'a>(&'a self, question: &'a Question) -> BoxFuture<'a, Reply> {
+    fn ask<'a>(&'a self, question: &'a OperatorQuestion) -> BoxFuture<'a, OperatorReply> {
         Box::pin(async move {
             if let Some(reply) = self.unattended(question) {
                 self.until_shown().await;
@@ -173,7 +175,7 @@ impl Operator for TerminalOperator {
             let sensitive = question.is_sensitive(&self.plan.runbook);
             let _echo = self.muted.as_ref().map(|muted| Echo::new(muted, !sensitive));
             self.until_shown().await;
-            let is_word = matches!(&question.expects, Expects::Consent(word) if word == DETAILS);
+            let is_word = matches!(&question.expects, ExpectedAnswer::Consent(word) if word == DETAILS);
             let parts = QuestionParts::asked(&question.markdown);
             let details =
                 parts.map(|parts| refloat_report::question_details(&parts, print::look())).unwrap_or_default();
@@ -185,13 +187,13 @@ impl Operator for TerminalOperator {
                         let _ = self.canceller.at_least(CancelLevel::Leave);
                         return std::future::pending().await;
                     }
-                    return Reply::Nobody("the terminal was closed".to_owned());
+                    return OperatorReply::Nobody("the terminal was closed".to_owned());
                 };
                 match question.expects.typed(&text) {
                     _ if has_details && text.trim() == DETAILS => {
                         drop(writeln!(anstream::stderr(), "{}", details.join("\n")))
                     }
-                    Ok(text) => return Reply::Typed { text, by: controller::operator() },
+                    Ok(text) => return OperatorReply::Typed { text, by: controller::operator() },
                     // the reason would quote the input
                     Err(_) if sensitive && !text.is_empty() => errln!("This answer does not fit."),
                     Err(why) => drop(writeln!(anstream::stderr(), "{}", refloat_report::escape(&why.to_string()))),
@@ -231,15 +233,17 @@ pub fn has_terminal() -> bool {
     std::io::stdin().is_terminal()
 }
 
-fn prompt(expects: &Expects, has_details: bool) {
+fn prompt(expects: &ExpectedAnswer, has_details: bool) {
     let words = refloat_report::escape(&expects.words());
     let asked = match expects {
-        Expects::Consent(text) if text == "no" => "Type no to continue, or press Ctrl-C to stop".to_owned(),
-        Expects::Consent(_) => format!("Type {words} to continue, or no to stop"),
-        Expects::Deed { skip: true } => "Type done when it is done, skip to leave it out, or no to stop".to_owned(),
-        Expects::Deed { skip: false } => format!("Type {words} when it is done, or no to stop"),
-        Expects::Answer { .. } if words == Expects::ANY => "Your answer".to_owned(),
-        Expects::Answer { .. } | Expects::Way { .. } => format!("Type {words}"),
+        ExpectedAnswer::Consent(text) if text == "no" => "Type no to continue, or press Ctrl-C to stop".to_owned(),
+        ExpectedAnswer::Consent(_) => format!("Type {words} to continue, or no to stop"),
+        ExpectedAnswer::Deed { skip: true } => {
+            "Type done when it is done, skip to leave it out, or no to stop".to_owned()
+        }
+        ExpectedAnswer::Deed { skip: false } => format!("Type {words} when it is done, or no to stop"),
+        ExpectedAnswer::Answer { .. } if words == ExpectedAnswer::ANY => "Your answer".to_owned(),
+        ExpectedAnswer::Answer { .. } | ExpectedAnswer::Way { .. } => format!("Type {words}"),
     };
     let details = if has_details { format!(" ({DETAILS} for details)") } else { String::new() };
     let mut err = anstream::stderr();

@@ -12,14 +12,14 @@ use tokio_util::task::AbortOnDropHandle;
 use super::{hidden_input, live_output};
 use refloat_base::exit::Exit;
 use refloat_base::task;
-use refloat_exec::{Cancel, CancelLevel, Canceller};
+use refloat_exec::{CancelLevel, CancelSignal, Canceller};
 
 /// Cancels the work on a signal. Take it first: from then on, until the last clone is dropped, a signal ends the run
 /// with a verdict.
 #[derive(Clone)]
 pub struct CancelHandle {
     pub canceller: Canceller,
-    pub cancel: Cancel,
+    pub cancel: CancelSignal,
     /// Listens as long as it is held.
     pub signals: Arc<AbortOnDropHandle<()>>,
 }
@@ -35,7 +35,7 @@ impl CancelHandle {
     }
 
     fn with(announce: fn(&'static str)) -> Self {
-        let (canceller, cancel) = Cancel::pair();
+        let (canceller, cancel) = CancelSignal::pair();
         let signals = Arc::new(listen(canceller.clone(), announce));
         Self { canceller, cancel, signals }
     }

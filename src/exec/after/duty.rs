@@ -12,12 +12,12 @@ use crate::cancel::CancelLevel;
 use crate::locks::hosts;
 use crate::resume::memory::again;
 use crate::resume::outputs;
-use crate::run::{Run, Setup};
-use crate::steps::live::Live;
+use crate::run::{Run, RunSetup};
+use crate::steps::live::LiveDriver;
 use crate::walk::conclusion::conclusion;
-use crate::walk::execute::Broken;
-use crate::walk::halt::{Failed, Halt, StopKind};
-use crate::walk::place::Place;
+use crate::walk::execute::JournalBreakdown;
+use crate::walk::halt::{Halt, HaltedStep, StopKind};
+use crate::walk::place::WalkPosition;
 use crate::walk::progress::changes;
 use refloat_base::hooks::is_hook;
 use refloat_base::ids::UnitKey;
@@ -30,14 +30,14 @@ use refloat_plan as plan;
 use refloat_runbook::{Runbook, Step};
 use refloat_transport::Claims;
 
-use super::proof::{Proof, unproved};
+use super::proof::{ProofSteps, unproved};
 
 /// Ends the closing reason of an interrupted run; see [`as_before`].
 const SERVED: &str = "only duties were served";
 
 /// Result of a duty.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Served {
+pub enum DutyResult {
     /// The duty succeeded and is closed.
     Done,
     /// The host is still unreachable. The duty stays open.
@@ -46,7 +46,7 @@ pub enum Served {
     Stopped(Verdict, String),
 }
 
-impl Served {
+impl DutyResult {
     pub fn words(&self) -> String {
         match self {
             Self::Done => "done".to_owned(),
@@ -57,7 +57,7 @@ impl Served {
 }
 
 /// A request to run duties.
-pub struct Service {
+pub struct DutyRequest {
     /// May be empty, to repeat only the proof.
     pub duties: Vec<Duty>,
     /// The run's own end; `None` if it was interrupted.
@@ -69,19 +69,23 @@ pub struct Service {
 /// Runs duties in order. A failure blocks only the later duties of the same host. `setup.log` is the run's reopened journal.
 ///
 /// Returns the result of each duty, and whether the run's proof is in doubt afterwards.
-pub async fn serve_duties(setup: Setup, service: Service) -> Result<(Vec<(Duty, Served)>, bool), Broken> {
+pub async fn serve_duties(
+    setup: RunSetup,
+    service: DutyRequest,
+) -> Result<(Vec<(Duty, DutyResult)>, bool), JournalBreakdown> {
     let plan = Arc::clone(&setup.plan);
     let (log, by, duties) = (setup.log.clone(), setup.facts.operator.clone(), &service.duties.clone());
     let (lifts, own): (Vec<Duty>, Vec<Duty>) = service.duties.into_iter().partition(|duty| is_hook(&duty.step));
-    let service = Service { duties: own, ..service };
-    let (mut run, at) = Run::new(setup, Box::new(Live));
+    let service = DutyRequest { duties: own, ..service };
+    let (mut run, at) = Run::new(setup, Box::new(LiveDriver));
     run.replay(&at, &log.state(), &plan.runbook.steps);
-    let proof = log.with_state(|state| Proof::of(&plan.runbook, state));
-    let proof = if service.duties.is_empty() && log.state().unproved().is_none() { Proof::default() } else { proof };
+    let proof = log.with_state(|state| ProofSteps::of(&plan.runbook, state));
+    let proof =
+        if service.duties.is_empty() && log.state().unproved().is_none() { ProofSteps::default() } else { proof };
     let mut hosts = run.hosts_for(&at, &service.duties, &proof);
     hosts.extend(lifts.iter().map(|duty| duty.host.as_str().into()).chain(run.hosts_for_hooks(&at)));
     let hosts = Vec::from_iter(hosts);
-    run.connect(&at, &hosts).await.map_err(|error| Broken { error, changed: false })?;
+    run.connect(&at, &hosts).await.map_err(|error| JournalBreakdown { error, changed: false })?;
     let cancel = run.cancel.clone();
     let work = async {
         let (closed, mut served) = Box::pin(run.serve(&at, &service, &proof, &by)).await?;
@@ -109,7 +113,7 @@ pub async fn serve_duties(setup: Setup, service: Service) -> Result<(Vec<(Duty, 
         Err(error) => Err(error),
     };
     let in_doubt = log.with_state(|state| state.unproved().is_some());
-    result.map(|served| (served, in_doubt)).map_err(|error| Broken { error, changed })
+    result.map(|served| (served, in_doubt)).map_err(|error| JournalBreakdown { error, changed })
 }
 
 /// Closes duties without running them.
@@ -147,9 +151,9 @@ impl Run {
     }
 
     /// The hosts of the duties, of their guards, and of the proof.
-    fn hosts_for(&self, at: &Place, duties: &[Duty], proof: &Proof<'_>) -> IndexSet<HostName> {
+    fn hosts_for(&self, at: &WalkPosition, duties: &[Duty], proof: &ProofSteps<'_>) -> IndexSet<HostName> {
         let mut hosts: IndexSet<HostName> = duties.iter().map(|duty| duty.host.as_str().into()).collect();
-        let mut add = |at: &Place, step: &Step| {
+        let mut add = |at: &WalkPosition, step: &Step| {
             let scope = at.scope.around(&step.path);
             let still = step.still.iter().filter_map(|id| scope.book().step(&id.value));
             for (n, step) in std::iter::once(step).chain(still).enumerate() {
@@ -171,11 +175,11 @@ impl Run {
 
     async fn serve(
         &self,
-        at: &Place,
-        service: &Service,
-        proof: &Proof<'_>,
+        at: &WalkPosition,
+        service: &DutyRequest,
+        proof: &ProofSteps<'_>,
         by: &str,
-    ) -> Result<(RunEnd, Vec<(Duty, Served)>), JournalError> {
+    ) -> Result<(RunEnd, Vec<(Duty, DutyResult)>), JournalError> {
         let denied = match self.preflight().become_users(at).await {
             Ok(denied) => denied,
             // cancelled; each duty checks for that below
@@ -185,34 +189,36 @@ impl Run {
         let obstacle = |duty: &Duty| match self.hosts.links.get(&duty.host) {
             Some(Ok(_)) => {
                 let one = denied.iter().find(|one| duty.covers(&one.of.step.path, &one.of.placement.subject))?;
-                Some(Served::Stopped(Verdict::Refused, format!("{}: {}", one.of.step.path, one.error)))
+                Some(DutyResult::Stopped(Verdict::Refused, format!("{}: {}", one.of.step.path, one.error)))
             }
-            Some(Err(error)) => Some(Served::Unreachable(error.to_string())),
-            None => Some(Served::Unreachable("not connected".to_owned())),
+            Some(Err(error)) => Some(DutyResult::Unreachable(error.to_string())),
+            None => Some(DutyResult::Unreachable("not connected".to_owned())),
         };
         let due = service.duties.iter().filter(|duty| obstacle(duty).is_none());
         let due: Vec<(&Duty, &Step)> = due.filter_map(|duty| Some((duty, self.step_of(duty)?))).collect();
         let (refusal, results) = match self.prepare(at, &due, service.attended).await {
             Ok(()) if due.is_empty() => (None, Vec::new()),
             Ok(()) => (None, self.results_that_hold(at, &proof.earlier).await),
-            Err(Halt::Stop(stop)) => (Some(Served::Stopped(stop.verdict(false, false), stop.reason.text)), Vec::new()),
+            Err(Halt::Stop(stop)) => {
+                (Some(DutyResult::Stopped(stop.verdict(false, false), stop.reason.text)), Vec::new())
+            }
             Err(Halt::Journal(error)) => return Err(error),
         };
         let (mut all, mut held_up) = (Vec::new(), HashMap::new());
         for duty in &service.duties {
             let served = match obstacle(duty).or_else(|| refusal.clone()).or_else(|| held_up.get(&duty.host).cloned()) {
                 _ if self.cancel.ends().await => {
-                    Served::Stopped(Verdict::Cancelled, "cancelled before it started".to_owned())
+                    DutyResult::Stopped(Verdict::Cancelled, "cancelled before it started".to_owned())
                 }
                 Some(served) => served,
                 None => self.serve_one(at, duty, by).await?,
             };
-            if let Served::Stopped(verdict, _) = &served {
-                let waits = Served::Stopped(*verdict, format!("not started: it comes after `{}`", duty.step));
+            if let DutyResult::Stopped(verdict, _) = &served {
+                let waits = DutyResult::Stopped(*verdict, format!("not started: it comes after `{}`", duty.step));
                 held_up.entry(duty.host.clone()).or_insert(waits);
             }
             // the output of a server's job is not shown, so record a note
-            if served != Served::Done && self.operator.is_served() {
+            if served != DutyResult::Done && self.operator.is_served() {
                 let text = self.redactor().redact(format!("{}: {}", duty.name(), served.words()));
                 self.record([NoteCode::Setback.in_step(None, text)]).await?;
             }
@@ -227,22 +233,22 @@ impl Run {
     }
 
     /// Asks for confirmation and for sensitive values before the duties start.
-    async fn prepare(&self, at: &Place, due: &[(&Duty, &Step)], attended: bool) -> Result<(), Halt> {
+    async fn prepare(&self, at: &WalkPosition, due: &[(&Duty, &Step)], attended: bool) -> Result<(), Halt> {
         self.may_serve(at, due, attended).await?;
         let steps: Vec<&Step> = due.iter().map(|(_, step)| *step).collect();
         self.ask_for_secrets(at, &steps).await.map_err(|(_, halt)| halt)
     }
 
     /// Returns the results of the duties after a detach.
-    fn unserved(&self, duties: &[Duty]) -> Vec<(Duty, Served)> {
+    fn unserved(&self, duties: &[Duty]) -> Vec<(Duty, DutyResult)> {
         let done = |duty: &&Duty| self.log.with_state(|state| !state.open_duties().any(|open| open == *duty));
-        let left = || Served::Stopped(Verdict::Detached, "detached".to_owned());
-        duties.iter().map(|duty| (duty.clone(), if done(&duty) { Served::Done } else { left() })).collect()
+        let left = || DutyResult::Stopped(Verdict::Detached, "detached".to_owned());
+        duties.iter().map(|duty| (duty.clone(), if done(&duty) { DutyResult::Done } else { left() })).collect()
     }
 
-    async fn serve_one(&self, at: &Place, duty: &Duty, by: &str) -> Result<Served, JournalError> {
+    async fn serve_one(&self, at: &WalkPosition, duty: &Duty, by: &str) -> Result<DutyResult, JournalError> {
         let Some(step) = self.step_of(duty) else {
-            return Ok(Served::Stopped(Verdict::Refused, format!("the run's plan has no step `{}`", duty.step)));
+            return Ok(DutyResult::Stopped(Verdict::Refused, format!("the run's plan has no step `{}`", duty.step)));
         };
         let at = self.place_of_duty(at, duty, step);
         let changed = || -> HashSet<UnitKey> {
@@ -253,7 +259,7 @@ impl Run {
         };
         let before = changed();
         match self.each_pass(&at, step, &duty.host).await {
-            Ok(Some(why)) => Ok(Served::Stopped(Verdict::Refused, format!("{}: {why}", step.path))),
+            Ok(Some(why)) => Ok(DutyResult::Stopped(Verdict::Refused, format!("{}: {why}", step.path))),
             Ok(None) => {
                 let closed = EventKind::DutyClosed {
                     step: duty.step.clone(),
@@ -264,7 +270,7 @@ impl Run {
                     replaced_by: None,
                 };
                 self.record([closed]).await?;
-                Ok(Served::Done)
+                Ok(DutyResult::Done)
             }
             Err((path, Halt::Stop(stop))) => {
                 let verdict =
@@ -273,14 +279,14 @@ impl Run {
                 let ways = stop.next.iter().filter(|_| stop.kind == StopKind::Unknown);
                 let ways = ways.filter(|way| !(self.operator.is_served() && needs_terminal(way)));
                 let why = ways.fold(format!("{path}: {}", stop.reason), |why, way| format!("{why}; {way}"));
-                Ok(Served::Stopped(verdict, why))
+                Ok(DutyResult::Stopped(verdict, why))
             }
             Err((_, Halt::Journal(error))) => Err(error),
         }
     }
 
     /// Runs a step in each pass of its enclosing loops that was opened for `host`. Returns the reason if all were skipped.
-    async fn each_pass(&self, at: &Place, step: &Step, host: &str) -> Result<Option<String>, (String, Halt)> {
+    async fn each_pass(&self, at: &WalkPosition, step: &Step, host: &str) -> Result<Option<String>, (String, Halt)> {
         let (plan, state) = (Arc::clone(&self.plan), self.log.state());
         let openings = state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
         let of_host = openings.filter(|opening| opening.hosts.iter().any(|known| known == host));
@@ -314,7 +320,7 @@ impl Run {
     }
 
     /// Asks again for the sensitive values that the `late` steps or their members read.
-    async fn ask_for_secrets(&self, at: &Place, late: &[&Step]) -> Result<(), Failed> {
+    async fn ask_for_secrets(&self, at: &WalkPosition, late: &[&Step]) -> Result<(), HaltedStep> {
         let is_late = |step: &Step| late.iter().any(|late| late.path == step.path || late.encloses(&step.path));
         for source in self.plan.runbook.all_steps() {
             if !is_late(source) && self.is_read(at, source, &is_late) {
@@ -350,13 +356,13 @@ pub(crate) fn as_before(log: &RunLog, before: Option<RunEnd>, since: &str) -> Ru
 }
 
 /// Updates the run's `end` after its duties. A duty that needs attention overrides the verdict.
-fn end(log: &RunLog, mut end: RunEnd, served: &[(Duty, Served)]) -> RunEnd {
+fn end(log: &RunLog, mut end: RunEnd, served: &[(Duty, DutyResult)]) -> RunEnd {
     if end.verdict == Verdict::Recovered {
         end.reason = conclusion(log);
     }
     let doubt = served.iter().find_map(|(duty, served)| match served {
-        Served::Stopped(Verdict::NeedsAttention, why) => Some((duty, why)),
-        Served::Done | Served::Unreachable(_) | Served::Stopped(..) => None,
+        DutyResult::Stopped(Verdict::NeedsAttention, why) => Some((duty, why)),
+        DutyResult::Done | DutyResult::Unreachable(_) | DutyResult::Stopped(..) => None,
     });
     if let Some((duty, why)) = doubt {
         end.verdict = Verdict::NeedsAttention;

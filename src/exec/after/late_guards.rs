@@ -6,10 +6,10 @@
 use indexmap::{IndexMap, IndexSet};
 
 use crate::guards::{failures, no_longer_holds};
-use crate::operator::{Expects, Question};
+use crate::operator::{ExpectedAnswer, OperatorQuestion};
 use crate::run::Run;
 use crate::walk::halt::Halt;
-use crate::walk::place::Place;
+use crate::walk::place::WalkPosition;
 use refloat_action::guard::GuardTruth;
 use refloat_base::reason::ReasonCode;
 use refloat_base::words::clip;
@@ -21,7 +21,7 @@ use refloat_runbook::{Body, Judge, Reach, Risk, Step};
 const DUTY: &str = "duty";
 
 /// An earlier `require` or `symptom` step that applies to a duty.
-pub(crate) struct Earlier<'a> {
+pub(crate) struct EarlierGuard<'a> {
     pub(crate) step: &'a Step,
     /// Whether a failure on any host counts, not only on the duty's host.
     whole: bool,
@@ -30,7 +30,7 @@ pub(crate) struct Earlier<'a> {
 impl Run {
     /// Returns the guards that apply to a late step: those named by `still`, plus all earlier `require` steps if it has no guard
     /// of its own.
-    pub(crate) fn earlier_guards(&self, at: &Place, late: &Step) -> Vec<Earlier<'_>> {
+    pub(crate) fn earlier_guards(&self, at: &WalkPosition, late: &Step) -> Vec<EarlierGuard<'_>> {
         let book = &self.plan.runbook;
         let mut named = IndexSet::new();
         for (step, own) in book
@@ -60,14 +60,19 @@ impl Run {
         let counts = before.filter_map(|step| {
             let general = bare && matches!(step.body, Body::Judge(Judge::Require, _)) && was_asked(step);
             let named = named.contains(&step.path);
-            (named || general).then_some(Earlier { step, whole: named || destructive })
+            (named || general).then_some(EarlierGuard { step, whole: named || destructive })
         });
         counts.collect()
     }
 
     /// Asks for confirmation before duties change hosts: if an earlier guard no longer holds, or if the run is destructive and
     /// attended.
-    pub(crate) async fn may_serve(&self, at: &Place, duties: &[(&Duty, &Step)], attended: bool) -> Result<(), Halt> {
+    pub(crate) async fn may_serve(
+        &self,
+        at: &WalkPosition,
+        duties: &[(&Duty, &Step)],
+        attended: bool,
+    ) -> Result<(), Halt> {
         let (mut changes, mut doubts) = (IndexMap::<_, Vec<&str>>::new(), IndexSet::new());
         for &(duty, late) in duties {
             let at = self.place_of_duty(at, duty, late);
@@ -92,9 +97,9 @@ impl Run {
             lines.extend(own.iter().map(|change| format!("- {change}")));
         }
         lines.extend(doubts.iter().cloned());
-        let expects = Expects::Consent(DUTY.to_owned());
+        let expects = ExpectedAnswer::Consent(DUTY.to_owned());
         let values = duties.iter().map(|(duty, _)| duty.name()).collect();
-        let question = Question {
+        let question = OperatorQuestion {
             step: first.path.clone(),
             kind: QuestionKind::Duty,
             values,
@@ -111,9 +116,9 @@ impl Run {
     }
 
     /// Describes the earlier guards of a duty that no longer hold.
-    async fn doubts(&self, at: &Place, duty: &Duty, late: &Step) -> Result<Vec<String>, Halt> {
+    async fn doubts(&self, at: &WalkPosition, duty: &Duty, late: &Step) -> Result<Vec<String>, Halt> {
         let mut doubts = Vec::new();
-        for Earlier { step, whole } in self.earlier_guards(at, late) {
+        for EarlierGuard { step, whole } in self.earlier_guards(at, late) {
             let counts =
                 |host: &str| step.reach == Reach::Required || at.includes(host) && self.hosts.link(host).is_some();
             let mut judgements = self.guards().judge_again(&at.later_at(step), step, counts).await?;
@@ -128,7 +133,7 @@ impl Run {
     }
 
     /// Returns the place of a duty, like a batch of its host alone. Inner steps that target other hosts still run on those.
-    pub(crate) fn place_of_duty(&self, at: &Place, duty: &Duty, step: &Step) -> Place {
+    pub(crate) fn place_of_duty(&self, at: &WalkPosition, duty: &Duty, step: &Step) -> WalkPosition {
         let at = at.later_at(step);
         let mut others = step.hosts.as_ref().and_then(|hosts| at.scope.subjects(hosts).ok()).unwrap_or_default();
         self.log.with_state(|state| others.extend(state.left().iter().map(|left| left.host.clone())));
@@ -137,7 +142,7 @@ impl Run {
 }
 
 /// Describes the changes that a late step may make for a host. The title of a step or group stands for its commands.
-fn changes_of(at: &Place, late: &Step, host: &str) -> Vec<String> {
+fn changes_of(at: &WalkPosition, late: &Step, host: &str) -> Vec<String> {
     let (all, mut lines) = (late.and_inside(), IndexSet::new());
     for &step in all.iter().filter(|step| step.changes_hosts()) {
         let (at, Body::Action(action), Some(selector)) = (at.later_at(step), &step.body, &step.hosts) else { continue };

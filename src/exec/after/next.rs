@@ -1,8 +1,8 @@
 //! Suggests commands after a run has stopped: only those that can work, the best first.
 
 use crate::run::Run;
-use crate::walk::halt::{Stop, StopKind};
-use crate::walk::place::Place;
+use crate::walk::halt::{RunStop, StopKind};
+use crate::walk::place::WalkPosition;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{Outcome, RunState, StepOutcome, StepStage, UnitPhase, UnitState};
 use refloat_plan as plan;
@@ -10,7 +10,7 @@ use refloat_runbook::{Body, Step};
 
 impl Run {
     /// Builds the `next` lines of a stopped run. Commands that the stop itself names come first.
-    pub(crate) async fn next(&self, at: &Place, path: &str, stop: &Stop) -> Vec<String> {
+    pub(crate) async fn next(&self, at: &WalkPosition, path: &str, stop: &RunStop) -> Vec<String> {
         let (run, state) = (self.log.run(), self.log.state());
         let names = |command: &str| stop.next.iter().any(|line| line.contains(command));
         let (resume, undo) = (format!("refloat resume {run}"), format!("refloat undo {run}"));
@@ -51,7 +51,7 @@ impl Run {
 
     /// Whether the run can succeed without this step: it is an action, the only failure, and no step reads its outputs. Skipping
     /// a guard or a proof is never suggested.
-    fn can_skip(&self, at: &Place, state: &RunState, path: &str) -> bool {
+    fn can_skip(&self, at: &WalkPosition, state: &RunState, path: &str) -> bool {
         let has_failed = |step: &&Step| {
             let stage = state.step(&step.path, UnitPhase::Apply).map(|known| &known.stage);
             step.members().is_empty()

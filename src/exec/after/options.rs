@@ -17,9 +17,10 @@ use super::next::has_to_retry;
 
 /// The actions that a run allows now, according to the journal. The state of the hosts may still prevent them.
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]
-pub struct Options {
+#[schemars(rename = "Options")]
+pub struct RunOptions {
     /// The default mode of a resume; null if there is nothing to resume.
-    pub resume: Option<Resumes>,
+    pub resume: Option<ResumeMode>,
     /// The failed steps that a resume can skip.
     pub skip: Vec<FailedStep>,
     /// The steps whose outcome a resume can set.
@@ -38,7 +39,8 @@ pub struct Options {
 /// The mode of a resume.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-pub enum Resumes {
+#[schemars(rename = "Resumes")]
+pub enum ResumeMode {
     /// Continues where the run stopped.
     Continue,
     /// Runs the failed steps again.
@@ -64,7 +66,7 @@ pub struct UnknownStep {
     pub summary: String,
 }
 
-impl Options {
+impl RunOptions {
     /// Without its plan, a run has nothing to skip or undo.
     pub fn of(plan: Option<&Plan>, state: &RunState) -> Self {
         let duties = !state.was_undone() && (state.owed_duties().next().is_some() || state.unproved().is_some());
@@ -79,7 +81,7 @@ impl Options {
             let failed =
                 state.steps().any(|step| matches!(outcome(state, &step.step), Some(StepOutcome::Failed { .. })));
             let retries = is_free && (failed || has_to_retry(state));
-            options.resume = Some(if retries { Resumes::Retry } else { Resumes::Continue });
+            options.resume = Some(if retries { ResumeMode::Retry } else { ResumeMode::Continue });
             options.skip = plan.filter(|_| is_free).map(|plan| skippable(plan, state)).unwrap_or_default();
             options.unknown = unknown;
         }

@@ -10,8 +10,8 @@ use tracing::{Instrument as _, debug_span};
 
 use crate::resume::outputs;
 use crate::run::Run;
-use crate::walk::halt::{Failed, Halt, Stop, StopKind};
-use crate::walk::place::{Place, Redo};
+use crate::walk::halt::{Halt, HaltedStep, RunStop, StopKind};
+use crate::walk::place::{RedoWork, WalkPosition};
 use refloat_action::guard::{Guard, GuardTruth};
 use refloat_base::hooks::is_hook;
 use refloat_base::reason::ReasonCode;
@@ -24,14 +24,14 @@ const GLANCE: Duration = Duration::from_secs(15);
 
 /// The steps that prove a run's result.
 #[derive(Default)]
-pub(crate) struct Proof<'a> {
+pub(crate) struct ProofSteps<'a> {
     /// The steps after the last change, in order.
     pub(crate) last: Vec<&'a Step>,
     /// The steps before them with a `wait` or a `verify`.
     pub(crate) earlier: Vec<&'a Step>,
 }
 
-impl<'a> Proof<'a> {
+impl<'a> ProofSteps<'a> {
     /// Empty unless the run has recovered.
     pub(crate) fn of(book: &'a Runbook, state: &RunState) -> Self {
         let Some(recovery) = state.recovery() else { return Self::default() };
@@ -81,14 +81,14 @@ fn only_reads(step: &Step) -> bool {
         }
 }
 
-/// Returns the guards of a step in [`Proof::earlier`].
+/// Returns the guards of a step in [`ProofSteps::earlier`].
 fn result(step: &Step) -> &[Guard] {
     if let Body::Wait(wait) = &step.body { &wait.until } else { &step.verify }
 }
 
 impl Run {
     /// The paths of the earlier steps whose result holds now, before any duty.
-    pub(crate) async fn results_that_hold(&self, at: &Place, earlier: &[&Step]) -> Vec<String> {
+    pub(crate) async fn results_that_hold(&self, at: &WalkPosition, earlier: &[&Step]) -> Vec<String> {
         let asked = earlier.iter().map(|&step| async move {
             let (at, hosts) = (at.later_at(step), self.proved_on(step)?);
             let guards = self.guards();
@@ -100,9 +100,13 @@ impl Run {
     }
 
     /// Repeats the proof and the `earlier` checks if a duty has changed a host since. Returns the run's new end if that fails.
-    pub(crate) async fn prove_again(&self, at: &Place, earlier: &[String]) -> Result<Option<RunEnd>, JournalError> {
+    pub(crate) async fn prove_again(
+        &self,
+        at: &WalkPosition,
+        earlier: &[String],
+    ) -> Result<Option<RunEnd>, JournalError> {
         let Some(recovery) = self.log.with_state(|state| state.unproved().cloned()) else { return Ok(None) };
-        let mut proof = self.log.with_state(|state| Proof::of(&self.plan.runbook, state));
+        let mut proof = self.log.with_state(|state| ProofSteps::of(&self.plan.runbook, state));
         let failed = recovery.doubt.and_then(|doubt| doubt.step);
         proof.earlier.retain(|step| earlier.contains(&step.path) || failed.as_ref() == Some(&step.path));
         let (path, stop) = match self.prove(at, &proof).await {
@@ -118,7 +122,7 @@ impl Run {
         Ok(Some(unproved(&self.log, Some(path), &reason)))
     }
 
-    async fn prove(&self, at: &Place, proof: &Proof<'_>) -> Result<(), Failed> {
+    async fn prove(&self, at: &WalkPosition, proof: &ProofSteps<'_>) -> Result<(), HaltedStep> {
         for &step in &proof.earlier {
             let (at, Some(hosts)) = (at.later_at(step), self.proved_on(step)) else { continue };
             let held = match &step.body {
@@ -128,12 +132,12 @@ impl Run {
             held.map_err(|halt| (step.path.clone(), halt))?;
         }
         for &step in &proof.last {
-            let here = |kind, code, why: &str| (step.path.clone(), Halt::from(Stop::new(kind, code, why)));
+            let here = |kind, code, why: &str| (step.path.clone(), Halt::from(RunStop::new(kind, code, why)));
             if self.cancel.ends().await {
                 return Err(here(StopKind::Cancelled, ReasonCode::Cancelled, "cancelled"));
             }
             let steps = step.and_inside().iter().map(|inner| inner.path.clone()).collect();
-            let at = at.later_at(step).doing_again(Redo { steps, ..Redo::default() }).without(self.set_aside());
+            let at = at.later_at(step).doing_again(RedoWork { steps, ..RedoWork::default() }).without(self.set_aside());
             // hosts that an enclosing group excluded stay excluded
             let hosts = step.hosts.as_ref().and_then(|hosts| at.scope.subjects(hosts).ok()).unwrap_or_default();
             let proved = self.proved_on(step).unwrap_or_default();
@@ -162,7 +166,11 @@ impl Run {
     }
 
     /// Runs a step after the end of the run. Returns the reason if it was skipped.
-    pub(crate) async fn step_again(&self, at: &Place, step: &Step) -> Result<Option<(SkipReason, String)>, Failed> {
+    pub(crate) async fn step_again(
+        &self,
+        at: &WalkPosition,
+        step: &Step,
+    ) -> Result<Option<(SkipReason, String)>, HaltedStep> {
         let went_on = self.progress.went_on.lock().len();
         Box::pin(self.step(at, step)).instrument(debug_span!("step", path = %step.path)).await?;
         // a run continues after some failures, but here they still count

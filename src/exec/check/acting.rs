@@ -18,7 +18,7 @@ use refloat_runbook::Step;
 use refloat_template::{EvalError, Value};
 
 use super::asking::Asked;
-use super::{Change, Check};
+use super::{Check, PredictedChange};
 
 /// The result of rendering an action at a placement.
 enum Rendered {
@@ -82,8 +82,15 @@ impl Check<'_> {
             Some(until) => {
                 let root = self.by_root(step, &placement);
                 let (step, makes) = (step.id.value.clone(), self.unrendered(action));
-                let change =
-                    Change { step, makes, body: None, blocked: false, perhaps: true, root, only_if: Vec::new() };
+                let change = PredictedChange {
+                    step,
+                    makes,
+                    body: None,
+                    blocked: false,
+                    perhaps: true,
+                    root,
+                    only_if: Vec::new(),
+                };
                 self.would_act(&placement, &change, action.effect());
                 let reason = self.run.redactor().redact("`done_when` holds now");
                 Forecast::UnknownUntil { step: until, reason }
@@ -173,8 +180,15 @@ impl Check<'_> {
                 let makes = makes.unwrap_or_else(|| self.unrendered(action));
                 let perhaps = self.is_perhaps(step, &placement.subject);
                 let root = self.by_root(step, placement);
-                let change =
-                    Change { step: step.id.value.clone(), makes, body, blocked, perhaps, root, only_if: Vec::new() };
+                let change = PredictedChange {
+                    step: step.id.value.clone(),
+                    makes,
+                    body,
+                    blocked,
+                    perhaps,
+                    root,
+                    only_if: Vec::new(),
+                };
                 self.would_act(placement, &change, action.effect());
             }
         }
@@ -267,7 +281,7 @@ impl Check<'_> {
     }
 
     /// Notes that a step would run: its outputs become unknown, and so do later observations of the host.
-    fn would_act(&self, placement: &Placement, change: &Change, effect: RerunEffect) {
+    fn would_act(&self, placement: &Placement, change: &PredictedChange, effect: RerunEffect) {
         self.at.scope.foresee(&change.step, &placement.subject);
         if effect != RerunEffect::Reads {
             self.dry.known().changes.add(placement, change);

@@ -3,7 +3,7 @@
 use crate::evidence;
 use crate::guards::NOT_SHOWN;
 use crate::resume::outputs;
-use crate::steps::inspect::{Found, Given};
+use crate::steps::inspect::{InspectionArguments, InspectionOutcome};
 use crate::walk::halt::Halt;
 use refloat_action::check::ObservedChanges;
 use refloat_action::fleet::Placement;
@@ -134,7 +134,8 @@ impl Check<'_> {
         place: Option<&str>,
     ) -> Result<Result<ControllerOutcome, EvalError>, Halt> {
         let until = |step: String| Ok(Err(EvalError::unknown(0..0, &UnknownReason::Until(step.into()))));
-        let given = match (self.at.scope.waits_for(&inspect.servers), Given::of(self.at, inspect, place)) {
+        let given = match (self.at.scope.waits_for(&inspect.servers), InspectionArguments::of(self.at, inspect, place))
+        {
             (Some(step), _) => return until(step),
             (_, Err(error)) => return Ok(Err(error)),
             (_, Ok(given)) => given,
@@ -143,7 +144,7 @@ impl Check<'_> {
             return until(step);
         }
         let found = self.run.inspect(self.at, inspect, step, given).await;
-        let Found { outcome: said, evidence, .. } =
+        let InspectionOutcome { outcome: said, evidence, .. } =
             found.inspect_err(|_| self.at.scope.foresee(&step.id.value, place.unwrap_or_default()))?;
         for (host, answers) in evidence.into_iter().filter(|_| self.dry.whole_values) {
             let what = self.run.redactor().redact(format!("answers = {answers}"));

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use crate::cancel::Cancel;
-use crate::run::Dry;
+use crate::cancel::CancelSignal;
+use crate::run::DryRunOptions;
 use refloat_action::RunEnding;
 use refloat_event::{Forecast, RunState};
 use refloat_plan::Plan;
@@ -18,9 +18,9 @@ use super::survey::{SurveyError, in_memory};
 pub async fn first_looks(
     plan: Arc<Plan>,
     transport: Arc<dyn Transport>,
-    cancel: Cancel,
+    cancel: CancelSignal,
 ) -> Result<RunState, SurveyError> {
-    let dry = Dry { first_looks: true, ..Dry::default() };
+    let dry = DryRunOptions { first_looks: true, ..DryRunOptions::default() };
     Ok(Box::pin(in_memory(plan, dry, transport, cancel)).await?.1)
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::preflight::requirements::{Said, missing};
+use crate::preflight::requirements::{RequirementsReport, missing};
 use crate::walk::halt::Halt;
 use refloat_action::fleet::Placement;
 use refloat_base::reason::Reason;
@@ -44,7 +44,8 @@ impl Check<'_> {
         if needs.is_empty() {
             return Ok(IndexSet::new());
         }
-        let Said { lacks, notes, .. } = self.run.preflight().check_requirements(needs.clone(), None).await?;
+        let RequirementsReport { lacks, notes, .. } =
+            self.run.preflight().check_requirements(needs.clone(), None).await?;
         let is_met = |need: &&Need| {
             lacks.get(&(need.step.clone(), need.on.clone())).is_none_or(|all| !all.contains_key(&need.what))
         };

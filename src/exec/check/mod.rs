@@ -37,14 +37,14 @@ use refloat_runbook::{Body, Reach, Step};
 use refloat_template::{UnknownReason, Value};
 use refloat_transport::Claims;
 
-use self::roles::Roles;
-use super::preflight::changes::{Change, Changes, Excuses};
-use super::preflight::requirements::Lacks;
+use self::roles::RehearsalRole;
+use super::preflight::changes::{ExcusingChanges, PredictedChange, PredictedChanges};
+use super::preflight::requirements::UnmetRequirements;
 use super::resume::outputs;
-use super::run::{Dry, Run};
-use super::walk::driver::{Driver, Ended, Unreachable};
-use super::walk::halt::{Failed, Halt, Stop, StopKind};
-use super::walk::place::{Place, is_within};
+use super::run::{DryRunOptions, Run};
+use super::walk::driver::{StepDriver, StepSuccess, UnreachableExecutors};
+use super::walk::halt::{Halt, HaltedStep, RunStop, StopKind};
+use super::walk::place::{WalkPosition, is_within};
 use super::walk::{Wanted, ids_within};
 
 /// Codes whose subject defaults to the step.
@@ -72,16 +72,16 @@ const OF_TODAY: [ReasonCode; 9] = [
 /// The predictions so far that affect the forecasts of later steps.
 #[derive(Debug)]
 pub(super) struct Foresight {
-    changes: Changes,
+    changes: PredictedChanges,
     /// The changes of pauses, while the recovery is judged without them.
-    paused: Changes,
+    paused: PredictedChanges,
     /// Maps a step and host (`""`: no host) with an unknown `when` to the step that decides it.
     perhaps: HashMap<(String, String), String>,
     /// The IDs of the `end` steps that hold today, each with the path of the `use` that it finishes, if not the whole run.
     ends: Vec<(String, Option<String>)>,
     /// The requirements checked so far; `lacks` has the unmet ones.
     asked: HashSet<Need>,
-    lacks: Lacks,
+    lacks: UnmetRequirements,
     /// The actions that have met no obstacle, by [`outage::subject`].
     passed: HashSet<(String, String)>,
     /// Why a run would be refused on this machine.
@@ -121,20 +121,20 @@ pub(super) struct DryRun {
     has_stopped: AtomicBool,
     /// The params that `rehearse` set.
     rehearsed: Vec<String>,
-    roles: Roles,
+    roles: RehearsalRole,
     outputs: Arc<OnceLock<Value>>,
     foresight: Mutex<Foresight>,
 }
 
 impl DryRun {
-    pub(super) fn new(dry: Dry) -> Self {
+    pub(super) fn new(dry: DryRunOptions) -> Self {
         let foresight = Foresight {
-            changes: Changes::new(Excuses::Likely),
-            paused: Changes::new(Excuses::Likely),
+            changes: PredictedChanges::new(ExcusingChanges::Likely),
+            paused: PredictedChanges::new(ExcusingChanges::Likely),
             perhaps: HashMap::new(),
             ends: Vec::new(),
-            asked: if let Roles::Other(met) = &dry.roles { met.clone() } else { HashSet::new() },
-            lacks: Lacks::new(),
+            asked: if let RehearsalRole::Other(met) = &dry.roles { met.clone() } else { HashSet::new() },
+            lacks: UnmetRequirements::new(),
             passed: HashSet::new(),
             refused: dry.refused,
         };
@@ -151,7 +151,7 @@ impl DryRun {
         }
     }
 
-    fn check<'a>(&'a self, run: &'a Run, at: &'a Place) -> Check<'a> {
+    fn check<'a>(&'a self, run: &'a Run, at: &'a WalkPosition) -> Check<'a> {
         Check { run, at, dry: self }
     }
 
@@ -164,21 +164,21 @@ impl DryRun {
 #[derive(Clone, Copy)]
 struct Check<'a> {
     run: &'a Run,
-    at: &'a Place,
+    at: &'a WalkPosition,
     dry: &'a DryRun,
 }
 
-impl Driver for DryRun {
-    fn start<'a>(&'a self, run: &'a Run, at: &'a Place) -> BoxFuture<'a, Result<(), Halt>> {
+impl StepDriver for DryRun {
+    fn start<'a>(&'a self, run: &'a Run, at: &'a WalkPosition) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(async move { if self.first_looks { Ok(()) } else { self.check(run, at).look_around().await } })
     }
 
-    fn begin<'a>(&'a self, _run: &'a Run, _at: &'a Place, step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
+    fn begin<'a>(&'a self, _run: &'a Run, _at: &'a WalkPosition, step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
         self.known().recall_pauses(step);
         Box::pin(async { Ok(()) })
     }
 
-    fn picked_later(&self, at: &Place, step: &Step) -> Option<String> {
+    fn picked_later(&self, at: &WalkPosition, step: &Step) -> Option<String> {
         let given = match &step.body {
             Body::Use(uses) => uses.params.values().filter_map(|argument| argument.hosts.as_ref()).collect(),
             _ => Vec::new(),
@@ -186,7 +186,7 @@ impl Driver for DryRun {
         step.hosts.iter().chain(given).find_map(|selector| at.scope.waits_for(selector))
     }
 
-    fn awaits_outage(&self, run: &Run, at: &Place, step: &Step) -> bool {
+    fn awaits_outage(&self, run: &Run, at: &WalkPosition, step: &Step) -> bool {
         let is_healthy = run.log.with_state(|state| !self.check(run, at).is_real_outage(state));
         is_healthy && step.hosts.as_ref().is_some_and(|hosts| at.scope.may_be_empty(hosts))
     }
@@ -194,10 +194,10 @@ impl Driver for DryRun {
     fn step<'a>(
         &'a self,
         run: &'a Run,
-        at: &'a Place,
+        at: &'a WalkPosition,
         step: &'a Step,
         hosts: Vec<String>,
-    ) -> BoxFuture<'a, Result<Ended, Halt>> {
+    ) -> BoxFuture<'a, Result<StepSuccess, Halt>> {
         Box::pin(async move { self.check(run, at).step(step, hosts).await })
     }
 
@@ -205,26 +205,26 @@ impl Driver for DryRun {
     fn end<'a>(
         &'a self,
         run: &'a Run,
-        at: &'a Place,
+        at: &'a WalkPosition,
         step: &'a Step,
-        ended: Result<Ended, Failed>,
-    ) -> BoxFuture<'a, Result<Ended, Failed>> {
+        ended: Result<StepSuccess, HaltedStep>,
+    ) -> BoxFuture<'a, Result<StepSuccess, HaltedStep>> {
         Box::pin(async move {
             let (check, here) = (self.check(run, at), |halt: Halt| (step.path.clone(), halt));
             match ended {
-                Ok(Ended::Skipped(why)) => {
+                Ok(StepSuccess::Skipped(why)) => {
                     let (code, reason) = why.explain(run.redactor());
                     check
                         .foresee(step, None, Forecast::Skipped { code, reason })
                         .await
                         .map_err(|error| here(error.into()))?;
-                    Ok(Ended::Skipped(why))
+                    Ok(StepSuccess::Skipped(why))
                 }
                 Err((_, Halt::Stop(stop))) if stop.kind != StopKind::Cancelled => {
                     if self.first_looks && !first_looks::only_informs(step) {
                         check.stop_looking(step);
                     }
-                    check.obstructed(step, stop.into()).await.map(|()| Ended::Ok).map_err(here)
+                    check.obstructed(step, stop.into()).await.map(|()| StepSuccess::Ok).map_err(here)
                 }
                 ended => ended,
             }
@@ -232,7 +232,7 @@ impl Driver for DryRun {
     }
 
     /// Marks the overall result of an action, group or part as unknown.
-    fn keep(&self, at: &Place, step: &Step, hosts: &[String], outcome: &StepOutcome) {
+    fn keep(&self, at: &WalkPosition, step: &Step, hosts: &[String], outcome: &StepOutcome) {
         let id = &step.id.value;
         at.scope.outcome(id, "", outcome.name());
         self.known().set_pause_aside(step);
@@ -254,9 +254,9 @@ impl Driver for DryRun {
     fn unreachable<'a>(
         &'a self,
         run: &'a Run,
-        at: &'a Place,
+        at: &'a WalkPosition,
         step: &'a Step,
-        missing: &'a Unreachable,
+        missing: &'a UnreachableExecutors,
     ) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(async move {
             let whys: IndexMap<&String, Reason<String>> =
@@ -272,7 +272,7 @@ impl Driver for DryRun {
     }
 
     /// Treats an unknown `when` as true, and remembers which step decides it.
-    fn wanted(&self, step: &Step, host: Option<&str>, unknown: Option<&UnknownReason>) -> Result<(), Stop> {
+    fn wanted(&self, step: &Step, host: Option<&str>, unknown: Option<&UnknownReason>) -> Result<(), RunStop> {
         let key = (step.path.clone(), host.unwrap_or_default().to_owned());
         let perhaps = &mut self.known().perhaps;
         match unknown.and_then(UnknownReason::step) {
@@ -285,7 +285,7 @@ impl Driver for DryRun {
     fn repeats<'a>(
         &'a self,
         run: &'a Run,
-        at: &'a Place,
+        at: &'a WalkPosition,
         step: &'a Step,
         hosts: &'a [String],
     ) -> BoxFuture<'a, Result<bool, Halt>> {
@@ -298,7 +298,7 @@ impl Driver for DryRun {
         })
     }
 
-    fn finish<'a>(&'a self, run: &'a Run, at: &'a Place) -> BoxFuture<'a, Result<(), Failed>> {
+    fn finish<'a>(&'a self, run: &'a Run, at: &'a WalkPosition) -> BoxFuture<'a, Result<(), HaltedStep>> {
         Box::pin(async move {
             let check = self.check(run, at);
             if self.first_looks {
@@ -308,13 +308,13 @@ impl Driver for DryRun {
                 let blocked = check.foresee(step, None, check.blocked(&stop.reason)).await;
                 blocked.map_err(|error| (step.path.clone(), error.into()))?;
             }
-            let Roles::First(other_roles) = &self.roles else { return Ok(()) };
+            let RehearsalRole::First(other_roles) = &self.roles else { return Ok(()) };
             check.look_at_outage().await.map_err(|halt| (String::new(), halt))?;
             check.look_at_other_roles(other_roles).await.map_err(|halt| (String::new(), halt))
         })
     }
 
-    fn closed(&self, run: &Run, at: &Place) -> RunEnd {
+    fn closed(&self, run: &Run, at: &WalkPosition) -> RunEnd {
         let check = self.check(run, at);
         self.outputs.get_or_init(|| check.outputs());
         check.closed()
@@ -328,22 +328,22 @@ impl Driver for DryRun {
 
 impl Check<'_> {
     /// Checks a leaf step. Only a cancel or a journal error ends the walk.
-    async fn step(&self, step: &Step, hosts: Vec<String>) -> Result<Ended, Halt> {
+    async fn step(&self, step: &Step, hosts: Vec<String>) -> Result<StepSuccess, Halt> {
         // report the reasons that would refuse a run before its first step
         let refused = std::mem::take(&mut self.dry.known().refused);
         for reason in refused {
             self.foresee(step, None, self.blocked(&reason)).await?;
         }
         if self.dry.has_stopped.load(Ordering::Relaxed) {
-            return Ok(Ended::Ok);
+            return Ok(StepSuccess::Ok);
         }
         let checked = match self.run.wanted(self.at, step, hosts).await {
-            Ok(Wanted::No(why)) => return Ok(Ended::Skipped(why)),
+            Ok(Wanted::No(why)) => return Ok(StepSuccess::Skipped(why)),
             _ if self.dry.first_looks && step.needs_person() => {
                 self.stop_looking(step);
                 let (until, reason) = ("a person starts a run".to_owned(), self.run.redactor().redact("not looked at"));
                 self.foresee(step, None, Forecast::UnknownUntil { step: until, reason }).await?;
-                return Ok(Ended::Ok);
+                return Ok(StepSuccess::Ok);
             }
             Ok(Wanted::Yes(hosts)) => self.check_step(step, &hosts).await,
             Err(halt) => Err(halt),
@@ -354,7 +354,7 @@ impl Check<'_> {
         if self.dry.first_looks {
             self.stop_like_a_run(step);
         }
-        Ok(Ended::Ok)
+        Ok(StepSuccess::Ok)
     }
 
     async fn check_step(&self, step: &Step, hosts: &[String]) -> Result<(), Halt> {
@@ -566,12 +566,12 @@ impl Check<'_> {
     /// Returns the last step that would change the running processes of any host.
     fn decided_afar(&self) -> Option<String> {
         let known = self.dry.known();
-        let runs = |change: &&Change| !change.blocked && change.makes.may_show(ObservedChanges::Running);
+        let runs = |change: &&PredictedChange| !change.blocked && change.makes.may_show(ObservedChanges::Running);
         known.changes.all().find(runs).map(|change| change.step.clone())
     }
 }
 
 /// Returns the stop for an expression that cannot be evaluated.
 fn stop(reason: impl Into<String>) -> Halt {
-    Stop::new(StopKind::Refused, ReasonCode::BadExpression, reason).into()
+    RunStop::new(StopKind::Refused, ReasonCode::BadExpression, reason).into()
 }

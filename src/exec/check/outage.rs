@@ -6,8 +6,8 @@ use std::collections::{HashMap, HashSet};
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::preflight::changes::Excuses;
-use crate::preflight::lack::{Answers, Lack, Unless, lacks};
+use crate::preflight::changes::ExcusingChanges;
+use crate::preflight::lack::{EarlierRemedy, PreflightAnswers, StepObstacle, lacks};
 use crate::walk::halt::Halt;
 use refloat_action::PreparedAction;
 use refloat_action::check::{MissingResource, Prediction};
@@ -79,7 +79,7 @@ impl Check<'_> {
             let is_spared =
                 is_real && (matches!(of.role, Role::Undo | Role::MainPath) || today(of) == Some(Today::MayRun));
             match self.doubt(&lack).or_else(|| is_spared.then(|| "a run can start without it".to_owned())) {
-                _ if matches!(lack.unless, Unless::Expected) => {}
+                _ if matches!(lack.unless, EarlierRemedy::Expected) => {}
                 Some(doubt) => {
                     let key = (of.step.path.as_str(), UncheckedReason::InDoubt, format!("{why}; {doubt}"));
                     gaps.entry(key).or_default().insert(of.placement.subject.clone());
@@ -107,7 +107,7 @@ impl Check<'_> {
     }
 
     /// Asks the hosts about the needs and actions that the walk has not asked about.
-    async fn ask<'a>(&self, all: &'a [PlacedStep<'a>]) -> Result<Vec<Lack<'a>>, Halt> {
+    async fn ask<'a>(&self, all: &'a [PlacedStep<'a>]) -> Result<Vec<StepObstacle<'a>>, Halt> {
         let mut needs = plan::needs(&self.run.plan, all.iter());
         // a lock passes, and the walk has noted what is wrong with an address or with sudo's log
         needs.retain(|need| {
@@ -132,12 +132,15 @@ impl Check<'_> {
         let counts = |(n, verdict): &(usize, Prediction)| matches!(verdict, Prediction::Blocked(_, missing) if all[*n].role != Role::Guards || *missing == MissingResource::Service);
         let verdicts = verdicts.filter(counts).collect();
         let is_root = |one: &PlacedStep<'_>| preflight.is_root(one.user.as_deref(), &one.placement.executor);
-        let found =
-            lacks(all, Answers { unmet: &self.dry.known().lacks, verdicts, is_root: &is_root }, Excuses::Likely);
+        let found = lacks(
+            all,
+            PreflightAnswers { unmet: &self.dry.known().lacks, verdicts, is_root: &is_root },
+            ExcusingChanges::Likely,
+        );
         Ok(found.into_iter().map(|(_, lack)| lack).collect())
     }
 
-    fn in_words(&self, lack: &Lack<'_>) -> Reason<String> {
+    fn in_words(&self, lack: &StepObstacle<'_>) -> Reason<String> {
         let mut why = lack.why.redact(self.run.redactor()).draft();
         if lack.of.placement.executor != lack.of.placement.subject {
             why = why.prefixed(format!("on {}", lack.of.placement.executor));
@@ -150,8 +153,8 @@ impl Check<'_> {
     }
 
     /// Why something that a host lacks today may not stop a run.
-    fn doubt(&self, lack: &Lack<'_>) -> Option<String> {
-        let Lack { of, missing, unless, .. } = lack;
+    fn doubt(&self, lack: &StepObstacle<'_>) -> Option<String> {
+        let StepObstacle { of, missing, unless, .. } = lack;
         let makes = of.action.as_ref().map(|action| action.makes()).unwrap_or_default();
         let is_lasting = match missing {
             Some(MissingResource::Room | MissingResource::Source) => false,
@@ -175,7 +178,7 @@ impl Check<'_> {
         };
         match unless {
             _ if of.role == Role::Branch => Some("the command may not get there".to_owned()),
-            Unless::Perhaps(step) => Some(format!("`{step}` may change that")),
+            EarlierRemedy::Perhaps(step) => Some(format!("`{step}` may change that")),
             _ => (!is_lasting).then(|| "an outage may change that".to_owned()),
         }
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use futures_util::future::join_all;
 
-use crate::run::Dry;
+use crate::run::DryRunOptions;
 use crate::walk::halt::Halt;
 use refloat_action::fleet::Placement;
 use refloat_base::health::Health;
@@ -27,14 +27,14 @@ pub struct Rehearsal {
 
 /// The place of a dry run among the rehearsals of one check.
 #[derive(Clone, Debug)]
-pub enum Roles {
+pub enum RehearsalRole {
     /// It speaks for the check, so it also looks at the steps of an outage, and at these other rehearsals.
     First(Vec<Rehearsal>),
     /// One of those. It has the requirements that the first has found to be met.
     Other(HashSet<Need>),
 }
 
-impl Default for Roles {
+impl Default for RehearsalRole {
     fn default() -> Self {
         Self::First(Vec::new())
     }
@@ -94,7 +94,7 @@ impl Check<'_> {
 
     /// Whether guards can show no obstacle that the first rehearsal has missed: a symptom, or the proof of an earlier change.
     pub(super) fn adds_nothing(&self, asked: Asked) -> bool {
-        matches!(self.dry.roles, Roles::Other(_))
+        matches!(self.dry.roles, RehearsalRole::Other(_))
             && match asked {
                 Asked::Judge(judge) => judge == Judge::Symptom,
                 Asked::Wait(_) | Asked::Afterwards | Asked::Until => self.dry.known().changes.all().next().is_some(),
@@ -108,7 +108,11 @@ impl Check<'_> {
             Err(why) => return failed(why.clone()),
         };
         let met = self.dry.known().asked.iter().filter(|need| need.step.is_empty()).cloned().collect();
-        let dry = Dry { rehearsed: self.dry.rehearsed.clone(), roles: Roles::Other(met), ..Dry::default() };
+        let dry = DryRunOptions {
+            rehearsed: self.dry.rehearsed.clone(),
+            roles: RehearsalRole::Other(met),
+            ..DryRunOptions::default()
+        };
         match Box::pin(survey::in_memory(plan, dry, Arc::clone(&self.run.hosts.transport), self.run.cancel.clone()))
             .await
         {

@@ -7,11 +7,11 @@ use std::sync::Arc;
 use futures_util::StreamExt as _;
 use tempfile::TempDir;
 
-use crate::cancel::Cancel;
-use crate::engine::{Engine, EngineError, NewRun, Wiring};
-use crate::operator::{Calls, Operator, Question, Reply};
-use crate::run::Dry;
-use crate::walk::execute::Broken;
+use crate::cancel::CancelSignal;
+use crate::engine::{Engine, EngineError, NewRun, SessionWiring};
+use crate::operator::{ApproverCalls, Operator, OperatorQuestion, OperatorReply};
+use crate::run::DryRunOptions;
+use crate::walk::execute::JournalBreakdown;
 use crate::{head_start, hosts};
 use refloat_base::clock::{Clock, SystemClock};
 use refloat_base::reason::Reason;
@@ -26,7 +26,7 @@ use refloat_template::Value;
 use refloat_transport::{Link, Transport};
 
 /// Result of a survey.
-pub struct Surveyed {
+pub struct SurveyResult {
     /// A map of its outputs, without secrets; null if it did not reach its end.
     pub outputs: Value,
     /// Why the outputs cannot be relied on.
@@ -43,7 +43,7 @@ pub enum SurveyError {
     #[error(transparent)]
     Engine(#[from] EngineError),
     #[error(transparent)]
-    Broken(#[from] Broken),
+    Broken(#[from] JournalBreakdown),
 }
 
 /// An engine whose journal is in memory, and the folder for its blobs.
@@ -64,7 +64,7 @@ pub async fn find_silences(
     plan: Arc<Plan>,
     transport: Arc<dyn Transport>,
     mut reached: Vec<Arc<dyn Link>>,
-    cancel: Cancel,
+    cancel: CancelSignal,
 ) {
     let controller = HostName::from(HostName::CONTROLLER.to_owned());
     let is_reached = |host: &HostName| *host == controller || reached.iter().any(|link| link.host() == host.as_str());
@@ -76,29 +76,33 @@ pub async fn find_silences(
     if let Ok((engine, _folder)) = engine()
         && let Ok(session) = engine.head_start(plan, reached).await
     {
-        task::spawn(session.execute(Wiring::new(transport, Arc::new(Nobody), cancel)));
+        task::spawn(session.execute(SessionWiring::new(transport, Arc::new(Nobody), cancel)));
     }
 }
 
 /// Makes a dry run that no journal keeps.
 pub(super) async fn in_memory(
     plan: Arc<Plan>,
-    dry: Dry,
+    dry: DryRunOptions,
     transport: Arc<dyn Transport>,
-    cancel: Cancel,
+    cancel: CancelSignal,
 ) -> Result<(RunEnd, RunState), SurveyError> {
     let (engine, _folder) = engine()?;
     let session = engine.check(plan, NewRun::default(), dry).await?;
     let log = session.run.log.clone();
-    let closed = session.execute(Wiring::new(transport, Arc::new(Nobody), cancel)).await?;
+    let closed = session.execute(SessionWiring::new(transport, Arc::new(Nobody), cancel)).await?;
     Ok((closed, log.state()))
 }
 
-pub async fn survey(plan: Arc<Plan>, transport: Arc<dyn Transport>, cancel: Cancel) -> Result<Surveyed, SurveyError> {
-    let dry = Dry { whole_values: true, ..Dry::default() };
+pub async fn survey(
+    plan: Arc<Plan>,
+    transport: Arc<dyn Transport>,
+    cancel: CancelSignal,
+) -> Result<SurveyResult, SurveyError> {
+    let dry = DryRunOptions { whole_values: true, ..DryRunOptions::default() };
     let outputs = Arc::clone(&dry.outputs);
     let (closed, state) = Box::pin(in_memory(plan, dry, transport, cancel)).await?;
-    Ok(Surveyed {
+    Ok(SurveyResult {
         outputs: outputs.get().cloned().unwrap_or(Value::Null),
         failure: (closed.verdict != Verdict::Ready).then(|| closed.reason.draft()),
         readings: readings(&state),
@@ -133,11 +137,11 @@ fn values(text: &str) -> serde_json::Value {
 struct Nobody;
 
 impl Operator for Nobody {
-    fn ask<'a>(&'a self, _question: &'a Question) -> BoxFuture<'a, Reply> {
-        Box::pin(async { Reply::Nobody("a survey cannot ask".to_owned()) })
+    fn ask<'a>(&'a self, _question: &'a OperatorQuestion) -> BoxFuture<'a, OperatorReply> {
+        Box::pin(async { OperatorReply::Nobody("a survey cannot ask".to_owned()) })
     }
 
-    fn approvers<'a>(&'a self, _step: &'a str, _approvers: &'a Approvers) -> Calls<'a> {
+    fn approvers<'a>(&'a self, _step: &'a str, _approvers: &'a Approvers) -> ApproverCalls<'a> {
         futures_util::stream::empty().boxed()
     }
 }

@@ -1,4 +1,4 @@
-//! The entry to the executor. [`Engine`] opens a run in the journal, takes its locks, and returns a [`Session`] that
+//! The entry to the executor. [`Engine`] opens a run in the journal, takes its locks, and returns a [`RunSession`] that
 //! executes it. The command line, tests and drills all go this way.
 
 mod error;
@@ -14,9 +14,9 @@ use std::sync::Arc;
 use futures_util::FutureExt as _;
 
 pub use error::EngineError;
-pub use resumable::Resumable;
-pub use resumption::{Mark, ResumeRequest, Resumption};
-pub use session::{Claimed, Session, Wiring};
+pub use resumable::ResumableRun;
+pub use resumption::{MarkedOutcome, ResumeRequest, Resumption};
+pub use session::{ClaimedRun, RunSession, SessionWiring};
 pub use stored::StoredRun;
 
 use refloat_base::clock::{Clock, SystemClock};
@@ -32,15 +32,15 @@ use refloat_journal::{Filter, Journal, JournalError, Location, RunStatus};
 use refloat_plan::{Plan, RunFacts, RunScope};
 use refloat_transport::Link;
 
-use super::after::duty::{Served, Service, close_duties, serve_duties};
+use super::after::duty::{DutyRequest, DutyResult, close_duties, serve_duties};
 use super::head_start;
 use super::locks::runbook::{self, RunbookLock};
 use super::resume::memory::ResumeOptions;
-use super::run::{Dry, Setup};
-use super::undo::{Undone, discard, undo_run};
+use super::run::{DryRunOptions, RunSetup};
+use super::undo::{UndoResult, discard, undo_run};
 use super::walk::execute::execute;
 
-use neighbours::Neighbours;
+use neighbours::OtherRuns;
 use replacement::Successor;
 
 /// Starts and continues the runs of a journal.
@@ -89,14 +89,14 @@ impl Engine {
         Self { locks, ..self }
     }
 
-    pub async fn start(&self, plan: Arc<Plan>, new: NewRun<'_>) -> Result<Session<RunEnd>, EngineError> {
+    pub async fn start(&self, plan: Arc<Plan>, new: NewRun<'_>) -> Result<RunSession<RunEnd>, EngineError> {
         let takeover = new.takeover.clone();
         let unfinished = if new.drill { None } else { self.unfinished(&plan, new.origin.as_ref()).await };
         let claimed = self.begin(plan, new, None).await?;
         if let Some(note) = unfinished {
             claimed.log.note(None, note).await?;
         }
-        Ok(claimed.session(RunTakeover::RESUME, |setup| Box::pin(execute(Setup { takeover, ..setup }))))
+        Ok(claimed.session(RunTakeover::RESUME, |setup| Box::pin(execute(RunSetup { takeover, ..setup }))))
     }
 
     /// Warns if the last run that changed these hosts stopped halfway: a new run skips what follows only from a change.
@@ -122,9 +122,14 @@ impl Engine {
     }
 
     /// Starts a dry run. It takes no locks, but reports those that would refuse a run.
-    pub async fn check(&self, plan: Arc<Plan>, new: NewRun<'_>, mut dry: Dry) -> Result<Session<RunEnd>, EngineError> {
+    pub async fn check(
+        &self,
+        plan: Arc<Plan>,
+        new: NewRun<'_>,
+        mut dry: DryRunOptions,
+    ) -> Result<RunSession<RunEnd>, EngineError> {
         let claimed = self.begin(plan, new, Some(&mut dry)).await?;
-        Ok(claimed.session("check", |setup| Box::pin(execute(Setup { dry, ..setup }))))
+        Ok(claimed.session("check", |setup| Box::pin(execute(RunSetup { dry, ..setup }))))
     }
 
     /// Takes the head start of a run that may follow, over these links.
@@ -132,8 +137,8 @@ impl Engine {
         &self,
         plan: Arc<Plan>,
         links: Vec<Arc<dyn Link>>,
-    ) -> Result<Session<()>, EngineError> {
-        let claimed = self.begin(plan, NewRun::default(), Some(&mut Dry::default())).await?;
+    ) -> Result<RunSession<()>, EngineError> {
+        let claimed = self.begin(plan, NewRun::default(), Some(&mut DryRunOptions::default())).await?;
         Ok(claimed.session("check", |setup| Box::pin(head_start::before_run(setup, links).map(Ok))))
     }
 
@@ -143,14 +148,14 @@ impl Engine {
         plan: Arc<Plan>,
         run: StoredRun,
         resumption: Resumption<'_>,
-    ) -> Result<Session<RunEnd>, EngineError> {
+    ) -> Result<RunSession<RunEnd>, EngineError> {
         let Resumption { request: ResumeRequest { retry_failed, reason, takeover, .. }, options, marks } = resumption;
         let claimed = self.reopen(plan, run.state, RunTakeover::RESUME, reason, retry_failed).await?;
         if !marks.is_empty() {
             claimed.log.record(marks).await?;
         }
         let again = Some(options);
-        Ok(claimed.session(RunTakeover::RESUME, |setup| Box::pin(execute(Setup { again, takeover, ..setup }))))
+        Ok(claimed.session(RunTakeover::RESUME, |setup| Box::pin(execute(RunSetup { again, takeover, ..setup }))))
     }
 
     /// Undoes the changes of a run.
@@ -160,12 +165,12 @@ impl Engine {
         run: StoredRun,
         reason: Option<&str>,
         takeover: Option<RunId>,
-    ) -> Result<Session<Undone>, EngineError> {
+    ) -> Result<RunSession<UndoResult>, EngineError> {
         let StoredRun { state, end, .. } = run;
         let claimed = self.reopen(plan, state, RunTakeover::UNDO, reason, false).await?;
         // retry the steps that an earlier undo could not undo
         let again = Some(ResumeOptions { retry_failed: true, ..ResumeOptions::default() });
-        Ok(claimed.session(RunTakeover::UNDO, |setup| Box::pin(undo_run(Setup { again, takeover, ..setup }, end))))
+        Ok(claimed.session(RunTakeover::UNDO, |setup| Box::pin(undo_run(RunSetup { again, takeover, ..setup }, end))))
     }
 
     /// Deletes what the hosts keep for the undo of a run.
@@ -174,10 +179,10 @@ impl Engine {
         plan: Arc<Plan>,
         run: StoredRun,
         reason: Option<&str>,
-    ) -> Result<Session<Undone>, EngineError> {
+    ) -> Result<RunSession<UndoResult>, EngineError> {
         let claimed = self.reopen(plan, run.state, RunTakeover::UNDO, reason, false).await?;
         let again = Some(ResumeOptions::default());
-        Ok(claimed.session(RunTakeover::UNDO, |setup| Box::pin(discard(Setup { again, ..setup }, run.end))))
+        Ok(claimed.session(RunTakeover::UNDO, |setup| Box::pin(discard(RunSetup { again, ..setup }, run.end))))
     }
 
     /// Finishes duties of a run. The session returns the result of each, and whether the run's proof is in doubt.
@@ -189,9 +194,9 @@ impl Engine {
         duties: Vec<Duty>,
         reason: Option<&str>,
         attended: bool,
-    ) -> Result<Session<(Vec<(Duty, Served)>, bool)>, EngineError> {
+    ) -> Result<RunSession<(Vec<(Duty, DutyResult)>, bool)>, EngineError> {
         let claimed = self.reopen(plan, run.state, RunTakeover::DUTY, reason, false).await?;
-        let service = Service { duties, before: run.end, attended };
+        let service = DutyRequest { duties, before: run.end, attended };
         Ok(claimed.session(RunTakeover::DUTY, |setup| Box::pin(serve_duties(setup, service))))
     }
 
@@ -229,7 +234,7 @@ impl Engine {
     }
 
     /// Reads the run to resume: the named one, else the newest that can be resumed.
-    pub async fn load_resumable(&self, run: Option<&str>) -> Result<(StoredRun, Resumable), EngineError> {
+    pub async fn load_resumable(&self, run: Option<&str>) -> Result<(StoredRun, ResumableRun), EngineError> {
         let (id, found) = resumable::find(&self.journal, run).await?;
         Ok((StoredRun::read(&self.journal, id).await?, found))
     }
@@ -245,7 +250,12 @@ impl Engine {
     }
 
     /// Records the first event of a run, or of a dry run.
-    async fn begin(&self, plan: Arc<Plan>, new: NewRun<'_>, dry: Option<&mut Dry>) -> Result<Claimed, EngineError> {
+    async fn begin(
+        &self,
+        plan: Arc<Plan>,
+        new: NewRun<'_>,
+        dry: Option<&mut DryRunOptions>,
+    ) -> Result<ClaimedRun, EngineError> {
         let NewRun { id, reason, origin, checkout, from, approvers, drill, .. } = new;
         let (redactor, clock) = (plan.redactor(), Arc::clone(&self.clock));
         let mode = if dry.is_some() { RunMode::Check } else { RunMode::Run };
@@ -308,19 +318,19 @@ impl Engine {
         };
         let successor = self.successor(&opened);
         let log = self.journal.with(redactor).begin(opened, &plan.stored).await?;
-        Ok(Claimed { plan, log, before: None, facts, clock, lock, successor, neighbours: self.neighbours() })
+        Ok(ClaimedRun { plan, log, before: None, facts, clock, lock, successor, neighbours: self.neighbours() })
     }
 
     fn successor(&self, run: &RunHeader) -> Option<Successor> {
         let locks = replacement::locks_of_recovery(run)?.clone();
-        let Neighbours { journal, process } = self.neighbours();
+        let OtherRuns { journal, process } = self.neighbours();
         Some(Successor { journal, run: run.run.clone(), locks, process })
     }
 
-    fn neighbours(&self) -> Neighbours {
+    fn neighbours(&self) -> OtherRuns {
         // the job of a server works for this run, and not for the earlier ones
         let process = RunTakeover { job: None, ..self.resumed(RunTakeover::DUTY, None, &Redactor::default()) };
-        Neighbours { journal: self.journal.clone(), process }
+        OtherRuns { journal: self.journal.clone(), process }
     }
 
     fn resumed(&self, verb: &str, reason: Option<&str>, redactor: &Redactor) -> RunTakeover {
@@ -344,7 +354,7 @@ impl Engine {
         verb: &str,
         reason: Option<&str>,
         retry_failed: bool,
-    ) -> Result<Claimed, EngineError> {
+    ) -> Result<ClaimedRun, EngineError> {
         let RunHeader { run, operator, folder, .. } = state.header();
         let redactor = plan.redactor();
         let lock = self.lock(&plan, run).await?;
@@ -355,7 +365,7 @@ impl Engine {
         let resumed = RunTakeover { retry_failed, ..self.resumed(verb, reason, &redactor) };
         let log = self.journal.with(redactor).resume_from(&state, resumed).await?;
         let successor = self.successor(state.header());
-        Ok(Claimed {
+        Ok(ClaimedRun {
             plan,
             log,
             before: Some(state),

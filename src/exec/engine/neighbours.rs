@@ -1,7 +1,7 @@
 //! The pauses that other runs hold. A run leaves them in place, and ends those of the hosts that it has brought back.
 
 use crate::after::duty::record_duties;
-use crate::pauses::duties::Duties;
+use crate::pauses::duties::HookDuties;
 use refloat_base::hooks;
 use refloat_base::ids::RunId;
 use refloat_base::secret::Redactor;
@@ -11,7 +11,7 @@ use refloat_journal::{Journal, JournalError};
 use super::stored::StoredRun;
 
 /// The other runs of a journal.
-pub struct Neighbours {
+pub struct OtherRuns {
     pub(super) journal: Journal,
     /// This process, as the other runs record it.
     pub(super) process: RunTakeover,
@@ -37,7 +37,7 @@ fn shares_service(one: &RunHeader, other: &RunHeader) -> bool {
         || one.locks.as_ref().zip(other.locks.as_ref()).is_some_and(|(one, other)| one.overlaps(other))
 }
 
-impl Neighbours {
+impl OtherRuns {
     /// The pauses of other runs on the hosts of this one, which has brought these hosts `back`.
     pub(crate) async fn pauses(&self, own: &RunHeader, back: &[String]) -> Result<Vec<OtherPause>, JournalError> {
         let mut all = Vec::new();
@@ -74,7 +74,7 @@ impl Neighbours {
         let (hook, _) = hooks::of(&other.duty.step).unwrap_or(("", hooks::HookMoment::Pause));
         let (redactor, why) = (Redactor::default(), format!("run {by} has brought the host back"));
         let (host, by) = (other.duty.host.as_str(), self.process.operator.clone());
-        let duties = Duties { state: &state, hook, host, by, redactor: &redactor };
+        let duties = HookDuties { state: &state, hook, host, by, redactor: &redactor };
         // a host that has been silent ever since was never paused
         let pause = state.step(&other.duty.step, UnitPhase::Apply);
         let is_owed = !is_taken && pause.is_some_and(|pause| pause.hosts.contains(&other.duty.host));

@@ -12,7 +12,7 @@ use refloat_journal::{Journal, RunStatus, RunSummary};
 use super::error::EngineError;
 
 /// The end of a resumable run, and the hosts that other runs have changed since.
-pub struct Resumable {
+pub struct ResumableRun {
     /// `None` if the run was interrupted.
     pub verdict: Option<Verdict>,
     /// Whether the user named no run, and a newer one was passed over.
@@ -20,7 +20,7 @@ pub struct Resumable {
     pub(super) changed: Changed,
 }
 
-pub async fn find(journal: &Journal, run: Option<&str>) -> Result<(RunId, Resumable), EngineError> {
+pub async fn find(journal: &Journal, run: Option<&str>) -> Result<(RunId, ResumableRun), EngineError> {
     let named = match run {
         Some(run) => {
             let summary = journal.summary(&journal.find(run).await?).await?;
@@ -52,7 +52,7 @@ pub async fn find(journal: &Journal, run: Option<&str>) -> Result<(RunId, Resuma
     let run = summary.run();
     let changed = changed_since(&summary.state, &others);
     if named.is_some() {
-        return Ok((run.clone(), Resumable { verdict, is_older, changed }));
+        return Ok((run.clone(), ResumableRun { verdict, is_older, changed }));
     }
     let named = |other: &RunSummary| format!("run {} ({})", other.run(), other.state.header().runbook.escape_debug());
     let later = others.iter().find(|other| changed.values().any(|(_, run)| run == other.run()));
@@ -66,7 +66,7 @@ pub async fn find(journal: &Journal, run: Option<&str>) -> Result<(RunId, Resuma
         let runbook = summary.state.header().runbook.escape_debug().to_string();
         return Err(EngineError::Superseded { run: run.clone(), runbook, since });
     }
-    Ok((run.clone(), Resumable { verdict, is_older, changed }))
+    Ok((run.clone(), ResumableRun { verdict, is_older, changed }))
 }
 
 /// Hosts that another run has changed, with the start of its last change and its ID.

@@ -12,20 +12,19 @@ use refloat_event::{EventKind, Outcome, RunState, UnitPhase, UnitState};
 use refloat_plan::Plan;
 
 use super::error::EngineError;
-use super::resumable::Resumable;
+use super::resumable::ResumableRun;
 
 /// The outcome that a user found for an unknown unit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-#[schemars(rename = "MarkedOutcome")]
-pub enum Mark {
+pub enum MarkedOutcome {
     /// The step took effect.
     Ok,
     /// The step had no effect, and none of its processes still runs.
     Failed,
 }
 
-impl Mark {
+impl MarkedOutcome {
     /// The spelling for `--mark`.
     pub fn word(self) -> &'static str {
         match self {
@@ -41,7 +40,7 @@ pub struct ResumeRequest<'a> {
     /// The paths of steps to skip.
     pub skip: &'a [String],
     /// Outcomes for unknown units, by name or key.
-    pub marks: &'a [(String, Mark)],
+    pub marks: &'a [(String, MarkedOutcome)],
     pub reason: Option<&'a str>,
     /// The run to take over hosts from.
     pub takeover: Option<RunId>,
@@ -55,7 +54,7 @@ pub struct Resumption<'a> {
 }
 
 impl<'a> Resumption<'a> {
-    pub fn new(request: ResumeRequest<'a>, state: &RunState, found: Resumable) -> Result<Self, EngineError> {
+    pub fn new(request: ResumeRequest<'a>, state: &RunState, found: ResumableRun) -> Result<Self, EngineError> {
         let unfinished = || state.units().filter(|unit| unit.end.is_none());
         let name = |unit: &UnitState| format!("{} on {}", unit.start.unit.step, unit.start.unit.host());
         if request.retry_failed || !request.skip.is_empty() {
@@ -97,7 +96,7 @@ impl<'a> Resumption<'a> {
 }
 
 /// The event that sets the outcome of an unknown unit.
-fn marked(state: &RunState, name: &str, mark: Mark) -> Result<EventKind, EngineError> {
+fn marked(state: &RunState, name: &str, mark: MarkedOutcome) -> Result<EventKind, EngineError> {
     let unknown = || state.units().filter(|unit| unit.is_unresolved());
     let mut keys = unknown().filter(|unit| has_name(unit, name)).map(|unit| unit.start.key);
     let key = match (keys.next(), keys.next()) {
@@ -110,8 +109,8 @@ fn marked(state: &RunState, name: &str, mark: Mark) -> Result<EventKind, EngineE
     };
     let by = controller::operator();
     let outcome = match mark {
-        Mark::Ok => Outcome::Changed,
-        Mark::Failed => Outcome::Failed {
+        MarkedOutcome::Ok => Outcome::Changed,
+        MarkedOutcome::Failed => Outcome::Failed {
             reason: Redactor::default().reason(ReasonCode::MarkedFailed, format!("{by} marked it as failed")),
         },
     };

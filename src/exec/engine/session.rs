@@ -6,14 +6,14 @@ use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 use tracing::{Instrument as _, debug_span};
 
-use crate::cancel::{Cancel, Canceller};
-use crate::hook::{Hook, Idle};
+use crate::cancel::{CancelSignal, Canceller};
+use crate::hook::{IdleHook, StepHook};
 use crate::locks::runbook::RunbookLock;
 use crate::operator::answer::answer;
-use crate::operator::remote::Remote;
-use crate::operator::{Asking, Operator};
-use crate::run::{Dry, Setup};
-use crate::walk::execute::Broken;
+use crate::operator::remote::RemoteOperator;
+use crate::operator::{Operator, PromptPolicy};
+use crate::run::{DryRunOptions, RunSetup};
+use crate::walk::execute::JournalBreakdown;
 use refloat_base::clock::Clock;
 use refloat_base::{BoxFuture, task};
 use refloat_event::RunState;
@@ -21,35 +21,35 @@ use refloat_journal::RunLog;
 use refloat_plan::{Plan, RunFacts};
 use refloat_transport::Transport;
 
-use super::neighbours::Neighbours;
+use super::neighbours::OtherRuns;
 use super::replacement::Successor;
 
 /// Timeout for answering a pending request after the run has ended.
 const LAST_ANSWER: Duration = Duration::from_secs(5);
 
 /// The hosts and people that a session talks to.
-pub struct Wiring {
+pub struct SessionWiring {
     pub transport: Arc<dyn Transport>,
     pub operator: Arc<dyn Operator>,
-    pub cancel: Cancel,
+    pub cancel: CancelSignal,
     /// Awaited before and after each step.
-    pub hook: Arc<dyn Hook>,
-    pub asking: Asking,
+    pub hook: Arc<dyn StepHook>,
+    pub asking: PromptPolicy,
     /// With a canceller, other processes can cancel the run, add notes, answer and vote.
     pub requests: Option<Canceller>,
     /// Whether a server has started the process, so that its pages can answer questions.
     pub is_served: bool,
 }
 
-impl Wiring {
+impl SessionWiring {
     /// Asks only at gates, and takes no requests.
-    pub fn new(transport: Arc<dyn Transport>, operator: Arc<dyn Operator>, cancel: Cancel) -> Self {
+    pub fn new(transport: Arc<dyn Transport>, operator: Arc<dyn Operator>, cancel: CancelSignal) -> Self {
         Self {
             transport,
             operator,
             cancel,
-            hook: Arc::new(Idle),
-            asking: Asking::AtGates,
+            hook: Arc::new(IdleHook),
+            asking: PromptPolicy::AtGates,
             requests: None,
             is_served: false,
         }
@@ -57,7 +57,7 @@ impl Wiring {
 }
 
 /// A run that this process holds.
-pub struct Claimed {
+pub struct ClaimedRun {
     pub plan: Arc<Plan>,
     pub log: RunLog,
     /// The state in which an earlier process left the run.
@@ -66,45 +66,45 @@ pub struct Claimed {
     pub(super) facts: RunFacts,
     pub(super) lock: Option<RunbookLock>,
     pub(super) successor: Option<Successor>,
-    pub(super) neighbours: Neighbours,
+    pub(super) neighbours: OtherRuns,
 }
 
-type Work<T> = BoxFuture<'static, Result<T, Broken>>;
+type Work<T> = BoxFuture<'static, Result<T, JournalBreakdown>>;
 
-/// A run and the work to do on it. No host is touched before [`Session::execute`].
-pub struct Session<T> {
-    pub run: Claimed,
+/// A run and the work to do on it. No host is touched before [`RunSession::execute`].
+pub struct RunSession<T> {
+    pub run: ClaimedRun,
     /// The verb that continues the work if it is interrupted.
     pub verb: &'static str,
-    work: Box<dyn FnOnce(Setup) -> Work<T> + Send>,
+    work: Box<dyn FnOnce(RunSetup) -> Work<T> + Send>,
 }
 
-impl Claimed {
+impl ClaimedRun {
     pub(super) fn session<T>(
         self,
         verb: &'static str,
-        work: impl FnOnce(Setup) -> Work<T> + Send + 'static,
-    ) -> Session<T> {
-        Session { run: self, verb, work: Box::new(work) }
+        work: impl FnOnce(RunSetup) -> Work<T> + Send + 'static,
+    ) -> RunSession<T> {
+        RunSession { run: self, verb, work: Box::new(work) }
     }
 }
 
-impl<T> Session<T> {
+impl<T> RunSession<T> {
     /// Does the work, and releases the locks.
-    pub async fn execute(self, wiring: Wiring) -> Result<T, Broken> {
-        let Claimed { plan, log, facts, clock, lock: _lock, successor, neighbours, .. } = self.run;
-        let Wiring { transport, mut operator, cancel, hook, asking, requests, is_served } = wiring;
+    pub async fn execute(self, wiring: SessionWiring) -> Result<T, JournalBreakdown> {
+        let ClaimedRun { plan, log, facts, clock, lock: _lock, successor, neighbours, .. } = self.run;
+        let SessionWiring { transport, mut operator, cancel, hook, asking, requests, is_served } = wiring;
         let done = CancellationToken::new();
         let mut answering = None;
         if let Some(canceller) = requests {
-            let remote = Arc::new(Remote::new(operator, Arc::clone(&plan), is_served));
+            let remote = Arc::new(RemoteOperator::new(operator, Arc::clone(&plan), is_served));
             answering = Some(task::spawn_owned(answer(log.clone(), canceller, Arc::clone(&remote), done.clone())));
             operator = remote;
         }
         let span = debug_span!("run", id = %log.run());
         let ended_log = log.clone();
-        let (again, takeover, dry) = (None, None, Dry::default());
-        let setup = Setup {
+        let (again, takeover, dry) = (None, None, DryRunOptions::default());
+        let setup = RunSetup {
             plan,
             log,
             transport,

@@ -10,14 +10,14 @@ use futures_util::StreamExt as _;
 use indexmap::{IndexMap, IndexSet};
 use tokio::time::Instant;
 
-use crate::cancel::{Cancel, CancelLevel};
+use crate::cancel::{CancelLevel, CancelSignal};
 use crate::guards::NOT_SHOWN;
-use crate::operator::{Ballot, Call, NoApprovers, Operator, Person, Reading, VoteError};
+use crate::operator::{ApproverCall, ApproverView, AuthenticatedUser, Ballot, NoApprovers, Operator, VoteError};
 use crate::resume::outputs;
-use crate::walk::halt::{Halt, Stop, StopKind};
-use crate::walk::place::Place;
-use crate::walk::progress::Loops;
-use crate::walk::skip::Skips;
+use crate::walk::halt::{Halt, RunStop, StopKind};
+use crate::walk::place::WalkPosition;
+use crate::walk::progress::LoopItems;
+use crate::walk::skip::SkippedSteps;
 use refloat_action::seconds;
 use refloat_base::digest::Digest;
 use refloat_base::reason::ReasonCode;
@@ -31,10 +31,10 @@ use refloat_runbook::{Approvers, Body, Step};
 use refloat_template::Value;
 use refloat_view::ApprovalView;
 
-use super::briefing::{Briefing, given};
+use super::briefing::{GateBriefing, given};
 
 /// A request for approval.
-pub(crate) struct Request<'a> {
+pub(crate) struct ApprovalRequest<'a> {
     pub(crate) step: &'a Step,
     pub(crate) approvers: &'a Approvers,
     pub(crate) hosts: &'a [String],
@@ -48,7 +48,7 @@ pub(crate) struct Request<'a> {
 
 /// A request as approvers see it, without secrets.
 struct Poll<'a> {
-    request: &'a Request<'a>,
+    request: &'a ApprovalRequest<'a>,
     facts: IndexMap<String, String>,
     /// The digest of the question's key, the facts and the run.
     question: Digest,
@@ -57,28 +57,28 @@ struct Poll<'a> {
 }
 
 /// Collects the votes of approvers.
-pub(crate) struct Approvals<'a> {
+pub(crate) struct VoteCollector<'a> {
     pub(crate) plan: &'a Plan,
     pub(crate) log: &'a RunLog,
     pub(crate) operator: &'a dyn Operator,
-    pub(crate) cancel: &'a Cancel,
-    pub(crate) skips: &'a Skips,
-    pub(crate) loops: &'a Loops,
+    pub(crate) cancel: &'a CancelSignal,
+    pub(crate) skips: &'a SkippedSteps,
+    pub(crate) loops: &'a LoopItems,
 }
 
-impl Approvals<'_> {
+impl VoteCollector<'_> {
     /// Returns once enough people have approved, in this process or in an earlier one.
-    pub(crate) async fn collect(&self, at: &Place, request: &Request<'_>) -> Result<(), Halt> {
+    pub(crate) async fn collect(&self, at: &WalkPosition, request: &ApprovalRequest<'_>) -> Result<(), Halt> {
         let poll = self.open_poll(at, request);
         let missing = || self.log.with_state(|state| poll.missing(state));
         let refused = |why: String| {
             let again = format!("to ask again: refloat resume {}", self.log.run());
-            Halt::from(Stop::new(StopKind::Refused, ReasonCode::GateRefused, why).next(again))
+            Halt::from(RunStop::new(StopKind::Refused, ReasonCode::GateRefused, why).next(again))
         };
         if missing() == 0 {
             return Ok(());
         }
-        let briefing = Briefing::new(at, request.step, request.hosts, request.value, self.skips, self.log);
+        let briefing = GateBriefing::new(at, request.step, request.hosts, request.value, self.skips, self.log);
         let mut calls = self.operator.approvers(&request.step.path, request.approvers);
         let (mut announced, served) = (0, self.operator.is_served());
         while missing() > 0 {
@@ -89,7 +89,7 @@ impl Approvals<'_> {
             let call = tokio::select! {
                 biased;
                 () = self.cancel.reached(CancelLevel::NoNewWork) => {
-                    return Err(Stop::cancelled("cancelled while waiting for approval").into());
+                    return Err(RunStop::cancelled("cancelled while waiting for approval").into());
                 }
                 () = passed(request.deadline) => {
                     let needed = request.approvers.at_least;
@@ -106,8 +106,13 @@ impl Approvals<'_> {
     }
 
     /// Answers a call. A valid vote is durable before the reply.
-    async fn handle_call(&self, poll: &Poll<'_>, briefing: &Briefing, call: Call) -> Result<Option<Vote>, Halt> {
-        let Call { person, question, ballot, reply } = call;
+    async fn handle_call(
+        &self,
+        poll: &Poll<'_>,
+        briefing: &GateBriefing,
+        call: ApproverCall,
+    ) -> Result<Option<Vote>, Halt> {
+        let ApproverCall { person, question, ballot, reply } = call;
         let objection = |ballot| self.log.with_state(|state| poll.objection(state, &person, ballot));
         let outdated = question.filter(|read| *read != poll.question.short()).map(|_| VoteError::Outdated);
         if let Some(why) = outdated.or_else(|| ballot.as_ref().and_then(objection)) {
@@ -124,7 +129,7 @@ impl Approvals<'_> {
         });
         self.log.write(vote.clone().map(EventKind::Voted)).await?;
         let gate = self.log.with_state(|state| poll.view(state, briefing, &person));
-        reply(Ok(Reading { gate, steps: Arc::clone(&briefing.steps) })).await;
+        reply(Ok(ApproverView { gate, steps: Arc::clone(&briefing.steps) })).await;
         Ok(vote)
     }
 
@@ -140,14 +145,14 @@ impl Approvals<'_> {
     }
 
     /// The item of the loop around a step, as the journal has it.
-    fn describe_item(&self, at: &Place, step: &Step) -> Option<String> {
+    fn describe_item(&self, at: &WalkPosition, step: &Step) -> Option<String> {
         let items = self.loops.items_of(step, at.scope.index())?;
         let words = items.of.values().map(|item| outputs::kept(item, self.log.redactor()).0.as_value().to_string());
         Some(Vec::from_iter(words.collect::<IndexSet<_>>()).join(", "))
     }
 
-    fn open_poll<'a>(&self, at: &Place, request: &'a Request<'a>) -> Poll<'a> {
-        let Request { step, hosts, ref asked, answer, .. } = *request;
+    fn open_poll<'a>(&self, at: &WalkPosition, request: &'a ApprovalRequest<'a>) -> Poll<'a> {
+        let ApprovalRequest { step, hosts, ref asked, answer, .. } = *request;
         let hidden = |text: String| if step.sensitive { NOT_SHOWN.to_owned() } else { text };
         let steps = self.plan.runbook.all_steps();
         let skipped: Vec<&str> = steps.iter().filter(|step| self.is_skipped_by_user(step)).map(|s| &*s.path).collect();
@@ -194,7 +199,7 @@ impl Poll<'_> {
         self.request.approvers.at_least.saturating_sub(self.approvals(state).len())
     }
 
-    fn cannot_approve(&self, state: &RunState, person: &Person) -> Option<VoteError> {
+    fn cannot_approve(&self, state: &RunState, person: &AuthenticatedUser) -> Option<VoteError> {
         let name = &person.name;
         if is_operator(state, name, person.uid) {
             return Some(VoteError::Operator(name.clone()));
@@ -209,7 +214,7 @@ impl Poll<'_> {
     }
 
     /// Returns why a ballot does not count. An approver may still refuse after approving.
-    fn objection(&self, state: &RunState, person: &Person, ballot: &Ballot) -> Option<VoteError> {
+    fn objection(&self, state: &RunState, person: &AuthenticatedUser, ballot: &Ballot) -> Option<VoteError> {
         let barred = || self.cannot_approve(state, person).filter(|_| ballot.approved);
         Ballot::check_reason(&ballot.reason).err().or_else(barred)
     }
@@ -228,7 +233,7 @@ impl Poll<'_> {
         }
     }
 
-    fn view(&self, state: &RunState, briefing: &Briefing, reader: &Person) -> ApprovalView {
+    fn view(&self, state: &RunState, briefing: &GateBriefing, reader: &AuthenticatedUser) -> ApprovalView {
         let (header, step) = (state.header(), self.request.step);
         let left = |deadline: Instant| std::time::Duration::from_secs((deadline - Instant::now()).as_secs());
         let sources = header.origin.iter().flat_map(|origin| &origin.inventory).map(Redacted::as_str);

@@ -2,7 +2,7 @@
 //!
 //! Each question has an abstract Unix socket, `refloat/approve/RUN/NONCE`, so a vote reaches only the question that the voter
 //! read. The socket needs no shared folder and vanishes with its process. The kernel identifies each side to the other. A
-//! connection carries one JSON document each way: a [`Ballot`] or null, then a [`Waiting`] or an error.
+//! connection carries one JSON document each way: a [`Ballot`] or null, then a [`WaitingGate`] or an error.
 
 use std::collections::BTreeSet;
 use std::error::Error;
@@ -17,7 +17,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::time::timeout;
 
-use crate::operator::{Ballot, Call, Calls, NoApprovers, Person, Reading};
+use crate::operator::{ApproverCall, ApproverCalls, ApproverView, AuthenticatedUser, Ballot, NoApprovers};
 use refloat_base::ids::{self, RunId};
 use refloat_controller::login::{self, LocalAccount};
 use refloat_runbook::Approvers;
@@ -34,7 +34,7 @@ const MAX_REPLY: u64 = 256 << 20;
 
 /// A pending gate, with the plan of its run as text.
 #[derive(Serialize, Deserialize)]
-pub struct Waiting {
+pub struct WaitingGate {
     #[serde(flatten)]
     pub view: ApprovalView,
     pub plan: String,
@@ -44,7 +44,7 @@ pub struct Waiting {
 pub type PlanText = Arc<dyn Fn(&[StepView]) -> String + Send + Sync>;
 
 /// Listens until the stream is dropped.
-pub fn listen<'a>(run: &RunId, approvers: &'a Approvers, plan: PlanText) -> Calls<'a> {
+pub fn listen<'a>(run: &RunId, approvers: &'a Approvers, plan: PlanText) -> ApproverCalls<'a> {
     let listener = match UnixListener::bind(format!("\0{PREFIX}{run}/{}", &ids::nonce()[..20])) {
         Ok(listener) => listener,
         Err(error) => return stream::iter([Err(error.into())]).boxed(),
@@ -57,7 +57,7 @@ pub fn listen<'a>(run: &RunId, approvers: &'a Approvers, plan: PlanText) -> Call
 }
 
 /// Turns a connection into a call. An unauthorized caller gets only the reason for the rejection.
-async fn admit(mut stream: UnixStream, approvers: &Approvers, plan: PlanText) -> Option<Call> {
+async fn admit(mut stream: UnixStream, approvers: &Approvers, plan: PlanText) -> Option<ApproverCall> {
     let (person, ballot) = match identify(&mut stream, approvers).await {
         Ok(caller) => caller,
         Err(why) => {
@@ -65,8 +65,8 @@ async fn admit(mut stream: UnixStream, approvers: &Approvers, plan: PlanText) ->
             return None;
         }
     };
-    let with_plan = move |Reading { gate, steps }| Waiting { view: gate, plan: plan(&steps) };
-    Some(Call {
+    let with_plan = move |ApproverView { gate, steps }| WaitingGate { view: gate, plan: plan(&steps) };
+    Some(ApproverCall {
         person,
         question: None,
         ballot,
@@ -77,7 +77,7 @@ async fn admit(mut stream: UnixStream, approvers: &Approvers, plan: PlanText) ->
 async fn identify(
     stream: &mut UnixStream,
     approvers: &Approvers,
-) -> Result<(Person, Option<Ballot>), Box<dyn Error + Send + Sync>> {
+) -> Result<(AuthenticatedUser, Option<Ballot>), Box<dyn Error + Send + Sync>> {
     let ballot: io::Result<Option<Ballot>> = receive(stream, MAX_BALLOT, CALLER_TIMEOUT).await;
     let ballot = ballot.map_err(|error| format!("invalid request: {error}"))?;
     let peer = stream.peer_cred().map_err(|error| format!("cannot tell who you are: {error}"))?;
@@ -88,10 +88,10 @@ async fn identify(
         peer.pid().map_or(Ok(()), |pid| login::check_own_login(&pid.to_string(), uid))?;
         account.check(approvers).await?;
     }
-    Ok((Person { name: account.name, uid: Some(uid) }, ballot))
+    Ok((AuthenticatedUser { name: account.name, uid: Some(uid) }, ballot))
 }
 
-async fn respond(mut stream: UnixStream, reply: Result<Waiting, String>) {
+async fn respond(mut stream: UnixStream, reply: Result<WaitingGate, String>) {
     // a caller that has disconnected does not affect the run
     let _ = timeout(CALLER_TIMEOUT, send(&mut stream, &reply)).await;
 }
@@ -109,7 +109,7 @@ async fn receive<T: DeserializeOwned>(stream: &mut UnixStream, most: u64, within
 
 /// The socket of a pending gate.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-pub struct Socket {
+pub struct GateSocket {
     pub run: RunId,
     nonce: String,
 }
@@ -125,7 +125,7 @@ pub enum CallError {
     Silent(#[from] io::Error),
 }
 
-impl Socket {
+impl GateSocket {
     /// Lists the sockets on this machine, the oldest run first.
     pub fn all() -> io::Result<BTreeSet<Self>> {
         let table = std::fs::read("/proc/self/net/unix")?;
@@ -137,14 +137,14 @@ impl Socket {
     }
 
     /// Casts a vote, or only reads the gate if there is no ballot.
-    pub async fn call(&self, ballot: Option<&Ballot>) -> Result<Waiting, CallError> {
+    pub async fn call(&self, ballot: Option<&Ballot>) -> Result<WaitingGate, CallError> {
         let mut stream = match UnixStream::connect(format!("\0{PREFIX}{}/{}", self.run, self.nonce)).await {
             Err(error) if error.kind() == io::ErrorKind::ConnectionRefused => return Err(CallError::Gone),
             connected => connected?,
         };
         let uid = stream.peer_cred()?.uid();
         send(&mut stream, &ballot).await?;
-        let reply: Result<Waiting, String> = receive(&mut stream, MAX_REPLY, RUN_TIMEOUT).await?;
+        let reply: Result<WaitingGate, String> = receive(&mut stream, MAX_REPLY, RUN_TIMEOUT).await?;
         let mut waiting = reply.map_err(CallError::Refused)?;
         // the kernel vouches only for the account; all other facts come from that process
         let name = LocalAccount::find(uid).await.map_or_else(|_| "unknown".to_owned(), |account| account.name);

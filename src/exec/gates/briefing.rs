@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use crate::walk::place::Place;
-use crate::walk::skip::Skips;
+use crate::walk::place::WalkPosition;
+use crate::walk::skip::SkippedSteps;
 use refloat_base::secret::{MASK, Redacted};
 use refloat_base::words::clip;
 use refloat_event::{QuestionKind, RunHeader, RunState, UnitPhase};
@@ -17,7 +17,7 @@ use refloat_template::Value;
 use refloat_view::{BlastRadius, HostState, HostView, StepView};
 
 /// The context of one gate. It holds no secrets.
-pub(crate) struct Briefing {
+pub(crate) struct GateBriefing {
     pub(crate) params: IndexMap<String, String>,
     pub(crate) changes: Vec<String>,
     pub(crate) losses: Vec<String>,
@@ -25,14 +25,14 @@ pub(crate) struct Briefing {
     pub(crate) steps: Arc<[StepView]>,
 }
 
-impl Briefing {
+impl GateBriefing {
     /// `answer` is the operator's reply to an `ask` about `hosts`, which later steps will read.
     pub(crate) fn new(
-        at: &Place,
+        at: &WalkPosition,
         gate: &Step,
         hosts: &[String],
         answer: Option<&Value>,
-        skips: &Skips,
+        skips: &SkippedSteps,
         log: &RunLog,
     ) -> Self {
         let (scope, state, plan) = (at.scope.clone(), log.state(), at.scope.plan());

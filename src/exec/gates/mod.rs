@@ -22,22 +22,22 @@ use refloat_runbook::{ANSWER, Approvers, Gate, Step, Wants, as_typed};
 use refloat_template::{EvalError, Rendered, Value};
 use refloat_view::{BlastRadius, QuestionParts};
 
-use super::cancel::Cancel;
+use super::cancel::CancelSignal;
 use super::guards::{Guards, NOT_SHOWN};
 use super::markdown;
-use super::operator::{Expects, Operator, Question, Reply};
+use super::operator::{ExpectedAnswer, Operator, OperatorQuestion, OperatorReply};
 use super::preflight::Preflight;
-use super::recheck::gaps::{Awaited, Gaps};
-use super::resume::memory::{Memory, last_units};
+use super::recheck::gaps::{WaitGaps, WaitReason};
+use super::resume::memory::{ResumeMemory, last_units};
 use super::resume::outputs;
 use super::steps::controller::set_outputs;
-use super::walk::driver::Ended;
-use super::walk::halt::{Halt, Stop, StopKind};
-use super::walk::place::Place;
-use super::walk::progress::HostSet;
-use super::walk::skip::Skip;
+use super::walk::driver::StepSuccess;
+use super::walk::halt::{Halt, RunStop, StopKind};
+use super::walk::place::WalkPosition;
+use super::walk::progress::SharedHostSet;
+use super::walk::skip::SkipCause;
 
-use approval::{Approvals, Request};
+use approval::{ApprovalRequest, VoteCollector};
 use parts::AddedLines;
 
 /// Polling interval of `done_when` while a gate waits for the operator.
@@ -45,7 +45,7 @@ const SEEN_EVERY: Duration = Duration::from_secs(1);
 
 /// The event that ended the wait at a gate.
 enum Opened {
-    By(Reply),
+    By(OperatorReply),
     Itself(Vec<GuardJudgement>),
     Expired,
 }
@@ -73,34 +73,40 @@ struct Accepted {
 pub(super) struct Gates<'a> {
     pub(super) log: &'a RunLog,
     pub(super) operator: &'a dyn Operator,
-    pub(super) cancel: &'a Cancel,
-    pub(super) memory: Option<&'a Memory>,
-    pub(super) silent: &'a HostSet,
-    pub(super) gaps: &'a Gaps,
+    pub(super) cancel: &'a CancelSignal,
+    pub(super) memory: Option<&'a ResumeMemory>,
+    pub(super) silent: &'a SharedHostSet,
+    pub(super) gaps: &'a WaitGaps,
     pub(super) guards: Guards<'a>,
     pub(super) preflight: Preflight<'a>,
-    pub(super) approvals: Approvals<'a>,
+    pub(super) approvals: VoteCollector<'a>,
 }
 
 impl Gates<'_> {
     /// Why an optional confirmation is skipped. Once asked, it needs an answer: a resume must not overrule a refusal.
-    pub(super) fn waived(&self, at: &Place, gate: &Gate, step: &Step) -> Option<Skip> {
+    pub(super) fn waived(&self, at: &WalkPosition, gate: &Gate, step: &Step) -> Option<SkipCause> {
         let has_asked = || self.log.with_state(|state| state.has_asked(&step.path));
         if !gate.optional || !step.is_confirmation() || self.operator.attends(&step.path) || has_asked() {
             return None;
         }
         let message = gate.message.render(&View::new(&at.scope, None, None)).ok()?;
-        refloat_action::known(message.told()).ok().map(Skip::Unattended)
+        refloat_action::known(message.told()).ok().map(SkipCause::Unattended)
     }
 
     /// Runs a gate: asks the operator, waits for approvers, and checks the result.
-    pub(super) async fn pass(&self, at: &Place, gate: &Gate, step: &Step, hosts: &[String]) -> Result<Ended, Halt> {
+    pub(super) async fn pass(
+        &self,
+        at: &WalkPosition,
+        gate: &Gate,
+        step: &Step,
+        hosts: &[String],
+    ) -> Result<StepSuccess, Halt> {
         let done = self.guards.done_on_all(at, step, hosts).await?;
         let required = self.required().filter(|_| matches!(gate.wants, Wants::Consent(_)) && done.is_none());
         if let Some(judgements) = &done {
             self.guards.write_judgements(&step.path, judgements).await?;
             if gate.approvers.is_none() {
-                return Ok(Ended::Ok);
+                return Ok(StepSuccess::Ok);
             }
         }
         self.preflight.look_ahead(at, None).await?;
@@ -109,19 +115,19 @@ impl Gates<'_> {
         }
         let question = self.question(at, gate, step, hosts, PlaceholderPolicy::No);
         let question =
-            question.map_err(|why| Stop::new(StopKind::Failed, ReasonCode::BadExpression, why.to_string()))?;
+            question.map_err(|why| RunStop::new(StopKind::Failed, ReasonCode::BadExpression, why.to_string()))?;
         let deadline = gate.deadline.and_then(|deadline| tokio::time::Instant::now().checked_add(deadline));
         let Accepted { text, value, itself, skipped_by } = match done {
             Some(_) => Accepted { text: String::new(), value: None, itself: true, skipped_by: None },
             None => self.answer(at, &question, gate, step, hosts).await?,
         };
         if let Some(by) = skipped_by {
-            return Ok(Ended::Skipped(Skip::ByOperator(by)));
+            return Ok(StepSuccess::Skipped(SkipCause::ByOperator(by)));
         }
         if let Some(approvers) = gate.approvers.as_deref().or(required.as_ref()) {
             let (asked, answer) =
                 (question.stored(&at.pass, self.log.redactor()), value.is_some().then_some(text.as_str()));
-            let request = Request { step, approvers, hosts, asked, answer, value: value.as_ref(), deadline };
+            let request = ApprovalRequest { step, approvers, hosts, asked, answer, value: value.as_ref(), deadline };
             self.approve(at, &request).await?;
         }
         self.record_answer(at, step, hosts, &text, value).await?;
@@ -133,7 +139,7 @@ impl Gates<'_> {
         if !itself && !step.done_when.is_empty() {
             self.guards.wait_until_done(at, step, hosts).await?;
         }
-        self.guards.verify(at, step, hosts).await.map(|()| Ended::Ok)
+        self.guards.verify(at, step, hosts).await.map(|()| StepSuccess::Ok)
     }
 
     /// The approvers that the server's settings require of this run.
@@ -143,11 +149,11 @@ impl Gates<'_> {
     }
 
     /// Waits for the required approvers, unless as many have approved an earlier question of this run.
-    pub(super) async fn approve_first_change(&self, at: &Place, step: &Step) -> Result<(), Halt> {
+    pub(super) async fn approve_first_change(&self, at: &WalkPosition, step: &Step) -> Result<(), Halt> {
         let is_missing = |required: &Approvers| !self.log.with_state(|state| approval::was_given(state, required));
         let Some(approvers) = self.required().filter(is_missing) else { return Ok(()) };
         let blast = at.blast_after(&at.scope, step);
-        let question = Question {
+        let question = OperatorQuestion {
             step: step.path.clone(),
             kind: QuestionKind::Gate,
             values: serde_json::json!(blast.changes.hosts),
@@ -156,20 +162,27 @@ impl Gates<'_> {
                 self.consequences(&blast).join("\n")
             ),
             markdown: Vec::new(),
-            expects: Expects::Deed { skip: false },
+            expects: ExpectedAnswer::Deed { skip: false },
         };
         let asked = question.stored(&at.pass, self.log.redactor());
-        let request =
-            Request { step, approvers: &approvers, hosts: &[], asked, answer: None, value: None, deadline: None };
+        let request = ApprovalRequest {
+            step,
+            approvers: &approvers,
+            hosts: &[],
+            asked,
+            answer: None,
+            value: None,
+            deadline: None,
+        };
         self.approve(at, &request).await
     }
 
-    async fn approve(&self, at: &Place, request: &Request<'_>) -> Result<(), Halt> {
+    async fn approve(&self, at: &WalkPosition, request: &ApprovalRequest<'_>) -> Result<(), Halt> {
         let began = tokio::time::Instant::now();
         let approved = self.approvals.collect(at, request).await;
         self.guards.hosts.silences.forget();
         if !self.operator.is_simulated() {
-            self.gaps.waited(Awaited::Decision, began, self.log);
+            self.gaps.waited(WaitReason::Decision, began, self.log);
         }
         approved
     }
@@ -177,9 +190,9 @@ impl Gates<'_> {
     /// Asks a confirmation again, and its approvers too. A yes gives up the writes of `lost` as well.
     pub(super) async fn confirm_again(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         gate: &Gate,
-        question: &Question,
+        question: &OperatorQuestion,
         step: &Step,
         lost: Vec<String>,
     ) -> Result<(), Halt> {
@@ -187,8 +200,11 @@ impl Gates<'_> {
         if let Some(approvers) = gate.approvers.as_deref().or(self.required().as_ref()) {
             let asked = question.stored(&at.pass, self.log.redactor());
             let deadline = gate.deadline.and_then(|deadline| tokio::time::Instant::now().checked_add(deadline));
-            self.approve(at, &Request { step, approvers, hosts: &[], asked, answer: None, value: None, deadline })
-                .await?;
+            self.approve(
+                at,
+                &ApprovalRequest { step, approvers, hosts: &[], asked, answer: None, value: None, deadline },
+            )
+            .await?;
         }
         self.note_loss(step, lost).await
     }
@@ -206,8 +222,8 @@ impl Gates<'_> {
     /// Asks a gate. Later steps and their undo read the first answer for an item and host, so no other is accepted.
     async fn answer(
         &self,
-        at: &Place,
-        question: &Question,
+        at: &WalkPosition,
+        question: &OperatorQuestion,
         gate: &Gate,
         step: &Step,
         hosts: &[String],
@@ -225,11 +241,11 @@ impl Gates<'_> {
             return Ok(now);
         }
         let why = format!("this run already uses the answer `{}`; to give another, start a new run", kept.text);
-        Err(Stop::new(StopKind::Refused, ReasonCode::GateRefused, why).into())
+        Err(RunStop::new(StopKind::Refused, ReasonCode::GateRefused, why).into())
     }
 
     /// The answer to an `ask` that the journal has for this item and one of these hosts.
-    fn recorded_answer(&self, at: &Place, step: &Step, hosts: &[String]) -> Option<Accepted> {
+    fn recorded_answer(&self, at: &WalkPosition, step: &Step, hosts: &[String]) -> Option<Accepted> {
         let value = self.log.with_state(|state| {
             let mut ended = last_units(state, at, step, hosts).into_iter().filter(|unit| unit.end.is_some());
             let unit = ended.find(|unit| unit.start.unit.about.is_some() == step.hosts.is_some())?;
@@ -239,26 +255,32 @@ impl Gates<'_> {
     }
 
     /// Asks a question that belongs to no gate. Any answer but the expected one stops the run.
-    pub(super) async fn confirm(&self, at: &Place, question: &Question, step: &Step) -> Result<(), Halt> {
+    pub(super) async fn confirm(
+        &self,
+        at: &WalkPosition,
+        question: &OperatorQuestion,
+        step: &Step,
+    ) -> Result<(), Halt> {
         self.ask(at, question, None, step, &[]).await.map(|_| ())
     }
 
     /// Asks and records the answer, unless an earlier process has recorded one.
     async fn ask(
         &self,
-        at: &Place,
-        question: &Question,
+        at: &WalkPosition,
+        question: &OperatorQuestion,
         gate: Option<&Gate>,
         step: &Step,
         hosts: &[String],
     ) -> Result<Accepted, Halt> {
         let redact = |text: &str| self.log.redactor().redact(text);
         let mut due = question.stored(&at.pass, self.log.redactor());
-        due.sensitive = step.sensitive && matches!(question.expects, Expects::Answer { .. });
+        due.sensitive = step.sensitive && matches!(question.expects, ExpectedAnswer::Answer { .. });
         // the journal does not store sensitive answers
         let before = self.memory.filter(|_| !step.sensitive).and_then(|memory| memory.answered(at, step, &due));
         let skipper = |by: &str, text: &str| {
-            (matches!(question.expects, Expects::Deed { skip: true }) && text == Expects::SKIP).then(|| by.to_owned())
+            (matches!(question.expects, ExpectedAnswer::Deed { skip: true }) && text == ExpectedAnswer::SKIP)
+                .then(|| by.to_owned())
         };
         if let Some((by, text)) = before
             && let Ok(value) = question.expects.accepts(text)
@@ -275,21 +297,21 @@ impl Gates<'_> {
             let began = tokio::time::Instant::now();
             let reply = links.silences.watch_during(|vantage| Some(links.link(vantage)?.look()), reply).await;
             if !self.operator.is_simulated() {
-                self.gaps.waited(gate.map_or(Awaited::Decision, |gate| Awaited::at(gate, step)), began, self.log);
+                self.gaps.waited(gate.map_or(WaitReason::Decision, |gate| WaitReason::at(gate, step)), began, self.log);
             }
             reply
         };
         let opened = tokio::select! {
             opened = reply => opened?,
             () = self.cancel.reached(crate::CancelLevel::NoNewWork) => {
-                return Err(Stop::cancelled("cancelled at the question").into());
+                return Err(RunStop::cancelled("cancelled at the question").into());
             }
         };
         if let Opened::Itself(judgements) = &opened {
             self.guards.write_judgements(&step.path, judgements).await?;
         }
         let itself = matches!(opened, Opened::Itself(_));
-        let quotes_it = step.sensitive && matches!(opened, Opened::By(Reply::Typed { .. }));
+        let quotes_it = step.sensitive && matches!(opened, Opened::By(OperatorReply::Typed { .. }));
         let Decided { answer, by, text, value } = decide(question, opened);
         let unfit = || format!("{}: expected {}", question.expects.refused(), question.expects.words());
         let value = value.map_err(|why| if quotes_it { unfit() } else { why });
@@ -298,13 +320,13 @@ impl Gates<'_> {
         let answered = EventKind::Answered { step: step.path.clone(), by, answer, text: redact(text) };
         self.log.write([answered]).await?;
         self.silent.lock().clear();
-        let value = value.map_err(|why| Stop::new(StopKind::Refused, ReasonCode::GateRefused, why))?;
+        let value = value.map_err(|why| RunStop::new(StopKind::Refused, ReasonCode::GateRefused, why))?;
         Ok(Accepted { text: text.to_owned(), value, itself, skipped_by })
     }
 
     async fn record_answer(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         hosts: &[String],
         text: &str,
@@ -328,8 +350,8 @@ impl Gates<'_> {
     /// Waits for the operator or for `done_when`, up to the gate's deadline.
     async fn wait_for_reply(
         &self,
-        at: &Place,
-        question: &Question,
+        at: &WalkPosition,
+        question: &OperatorQuestion,
         gate: Option<&Gate>,
         step: &Step,
         hosts: &[String],
@@ -354,7 +376,7 @@ impl Gates<'_> {
                 opened = &mut itself, if watched => return opened,
             };
             match reply {
-                Reply::Nobody(_) if watched => match tokio::time::timeout(unattended, itself).await {
+                OperatorReply::Nobody(_) if watched => match tokio::time::timeout(unattended, itself).await {
                     Ok(opened) => opened,
                     Err(_) => Ok(Opened::Expired),
                 },
@@ -370,12 +392,12 @@ impl Gates<'_> {
     /// Renders the question of a gate.
     pub(super) fn question(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         gate: &Gate,
         step: &Step,
         hosts: &[String],
         holes: PlaceholderPolicy,
-    ) -> Result<Question, EvalError> {
+    ) -> Result<OperatorQuestion, EvalError> {
         let view = View::new(&at.scope, None, None);
         let render = |text: &refloat_template::Text| text.render(&view);
         let known =
@@ -417,8 +439,8 @@ impl Gates<'_> {
             (fit::fitted(message, is_host), markdown::stored(&pieces, self.log.redactor()))
         };
         let expects = match &gate.wants {
-            Wants::Consent(Some(text)) => Expects::Consent(known(render(text)?)?),
-            Wants::Consent(None) => Expects::Consent("yes".to_owned()),
+            Wants::Consent(Some(text)) => ExpectedAnswer::Consent(known(render(text)?)?),
+            Wants::Consent(None) => ExpectedAnswer::Consent("yes".to_owned()),
             Wants::Answer { limits, default, found } => {
                 let (limits, default) = match found.resolve(limits, default.as_ref(), &view) {
                     Err(error) if holes != PlaceholderPolicy::No && error.waits_for().is_some() => {
@@ -430,11 +452,11 @@ impl Gates<'_> {
                     values =
                         serde_json::json!([values, limits.values.iter().flatten().map(as_typed).collect::<Vec<_>>()]);
                 }
-                Expects::Answer { limits: Box::new(limits), default: default.as_ref().map(as_typed) }
+                ExpectedAnswer::Answer { limits: Box::new(limits), default: default.as_ref().map(as_typed) }
             }
-            Wants::Deed => Expects::Deed { skip: gate.optional },
+            Wants::Deed => ExpectedAnswer::Deed { skip: gate.optional },
         };
-        Ok(Question { step: step.path.clone(), kind: QuestionKind::Gate, values, message, markdown, expects })
+        Ok(OperatorQuestion { step: step.path.clone(), kind: QuestionKind::Gate, values, message, markdown, expects })
     }
 }
 
@@ -445,7 +467,7 @@ fn unnamed_loss(text: &str, lost: &[String]) -> Option<String> {
 }
 
 /// The hosts whose writes a confirmation about these hosts gives up.
-pub(super) fn given_up(at: &Place, gate: &Gate, hosts: &[String]) -> Result<Vec<String>, EvalError> {
+pub(super) fn given_up(at: &WalkPosition, gate: &Gate, hosts: &[String]) -> Result<Vec<String>, EvalError> {
     let places = hosts.iter().map(|host| Some(host.as_str())).chain(hosts.is_empty().then_some(None));
     let mut all = IndexSet::new();
     for (loses, host) in places.filter_map(|host| Some((gate.loses.as_ref()?, host))) {
@@ -454,16 +476,16 @@ pub(super) fn given_up(at: &Place, gate: &Gate, hosts: &[String]) -> Result<Vec<
     Ok(all.into_iter().collect())
 }
 
-fn decide(question: &Question, opened: Opened) -> Decided {
+fn decide(question: &OperatorQuestion, opened: Opened) -> Decided {
     let nobody =
         |answer, why: String| Decided { answer, by: "nobody".to_owned(), text: String::new(), value: Err(why) };
     let not = question.expects.refused();
     match opened {
-        Opened::By(Reply::Typed { text, by }) => match question.expects.accepts(&text) {
+        Opened::By(OperatorReply::Typed { text, by }) => match question.expects.accepts(&text) {
             Ok(value) => Decided { answer: GateAnswer::Accepted, by, text, value: Ok(value) },
             Err(why) => Decided { answer: GateAnswer::Refused, by, text, value: Err(format!("{not}: {why}")) },
         },
-        Opened::By(Reply::Nobody(why)) => nobody(GateAnswer::Refused, format!("{not}: {why}")),
+        Opened::By(OperatorReply::Nobody(why)) => nobody(GateAnswer::Refused, format!("{not}: {why}")),
         Opened::Itself(_) => {
             let (by, text) = ("its `done_when`".to_owned(), "it holds".to_owned());
             Decided { answer: GateAnswer::Accepted, by, text, value: Ok(None) }

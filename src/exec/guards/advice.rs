@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::walk::halt::{Halt, Stop, StopKind};
-use crate::walk::place::Place;
+use crate::walk::halt::{Halt, RunStop, StopKind};
+use crate::walk::place::WalkPosition;
 use refloat_action::guard::GuardTruth;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{NoteCode, RunState, SkipReason, StepOutcome, StepStage, UnitPhase};
@@ -29,12 +29,12 @@ fn has_failed(state: &RunState, step: &Step, host: &str) -> bool {
     last.into_values().flatten().any(|end| end.outcome.failure().is_some())
 }
 
-fn refuse(why: String) -> Stop {
-    Stop::new(StopKind::Refused, ReasonCode::AdviceUnmet, why)
+fn refuse(why: String) -> RunStop {
+    RunStop::new(StopKind::Refused, ReasonCode::AdviceUnmet, why)
 }
 
 /// The refusal for the hosts that lack a question or a backup. It names both, since `--skip` waives both.
-fn unmet(id: &str, way: &str, unasked: &[String], lacking: &[String]) -> Option<Stop> {
+fn unmet(id: &str, way: &str, unasked: &[String], lacking: &[String]) -> Option<RunStop> {
     let mut all = Vec::new();
     if !unasked.is_empty() {
         all.push((
@@ -49,12 +49,12 @@ fn unmet(id: &str, way: &str, unasked: &[String], lacking: &[String]) -> Option<
         ));
     }
     let (why, next): (Vec<String>, Vec<String>) = all.into_iter().unzip();
-    (!why.is_empty()).then(|| next.into_iter().fold(refuse(format!("this step {}", why.join("; it "))), Stop::next))
+    (!why.is_empty()).then(|| next.into_iter().fold(refuse(format!("this step {}", why.join("; it "))), RunStop::next))
 }
 
 impl Guards<'_> {
     /// Refuses a change on these hosts unless the promises of each way that the run follows are kept.
-    pub(crate) async fn keep_advice(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<(), Halt> {
+    pub(crate) async fn keep_advice(&self, at: &WalkPosition, step: &Step, hosts: &[String]) -> Result<(), Halt> {
         let mut earlier = self.plan.runbook.all_steps();
         earlier.truncate(earlier.iter().position(|other| other.path == step.path).unwrap_or_default());
         let is_in_force =
@@ -82,7 +82,7 @@ impl Guards<'_> {
     /// The hosts on which the `backed_up` of no earlier step holds. A step that failed there does not count.
     async fn without_backup(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         earlier: &[&Step],
         mut hosts: Vec<String>,

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::hosts::Hosts;
-use crate::walk::place::Place;
+use crate::walk::place::WalkPosition;
 use refloat_action::StepLogin;
 use refloat_action::fleet::{Fleet, NoLink, Placement};
 use refloat_base::BoxFuture;
@@ -19,14 +19,14 @@ use refloat_transport::silences::{Patience, Silences};
 const SSH_PORT: u16 = 22;
 
 /// The hosts of a run, seen from one step.
-pub(crate) struct Surface<'a> {
+pub(crate) struct StepFleet<'a> {
     pub(crate) inventory: &'a Inventory,
     pub(crate) hosts: &'a Hosts,
-    pub(crate) at: &'a Place,
+    pub(crate) at: &'a WalkPosition,
     pub(crate) step: &'a Step,
 }
 
-impl Fleet for Surface<'_> {
+impl Fleet for StepFleet<'_> {
     fn resolve(&self, selector: &Selector) -> Result<Vec<String>, Diagnostic> {
         self.at.scope.resolve(selector)
     }

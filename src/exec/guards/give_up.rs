@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use tokio::time::{Instant, sleep};
 
-use crate::walk::halt::{Stop, StopKind};
+use crate::walk::halt::{RunStop, StopKind};
 use refloat_action::ServiceChange;
 use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_base::reason::{Reason, ReasonCode};
@@ -38,7 +38,7 @@ impl Guards<'_> {
     }
 
     /// Returns once a started service on one of these hosts has been down for `after`. Without hosts, all count.
-    pub(super) async fn service_ends(&self, hosts: &[String], after: Duration) -> Stop {
+    pub(super) async fn service_ends(&self, hosts: &[String], after: Duration) -> RunStop {
         let mut down_since = HashMap::new();
         loop {
             sleep(EVERY).await;
@@ -53,7 +53,7 @@ impl Guards<'_> {
             for (key, why) in ended {
                 if down_since.entry(key.clone()).or_insert(began).elapsed() >= after {
                     let why = Reason::new(ReasonCode::WaitUnmet, format!("{}: {why}", key.0));
-                    return Stop::of(StopKind::Failed, why).on([key.0.as_str()]);
+                    return RunStop::of(StopKind::Failed, why).on([key.0.as_str()]);
                 }
             }
         }

@@ -10,7 +10,7 @@ use serde_json::Value as Json;
 use tokio::time::{Instant, sleep};
 
 use super::{Guards, against};
-use crate::walk::place::Place;
+use crate::walk::place::WalkPosition;
 use refloat_action::fleet::Placement;
 use refloat_action::guard::GuardJudgement;
 use refloat_action::probe::Probe;
@@ -23,7 +23,7 @@ const READ_EVERY: Duration = Duration::from_secs(5);
 /// The shortest pause between two notes on one host.
 const NOTE_EVERY: Duration = Duration::from_secs(10);
 
-pub(crate) struct Limit<'a> {
+pub(crate) struct WaitLimit<'a> {
     within: Duration,
     progress: Option<&'a Probe>,
     since: Mutex<Instant>,
@@ -31,7 +31,7 @@ pub(crate) struct Limit<'a> {
     done: Mutex<Vec<String>>,
 }
 
-impl<'a> Limit<'a> {
+impl<'a> WaitLimit<'a> {
     pub(crate) fn new(within: Duration, progress: Option<&'a Probe>) -> Self {
         Self { within, progress, since: Mutex::new(Instant::now()), done: Mutex::default() }
     }
@@ -53,7 +53,7 @@ impl<'a> Limit<'a> {
     }
 }
 
-impl fmt::Display for Limit<'_> {
+impl fmt::Display for WaitLimit<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}{}", seconds(self.within), if self.follows_progress() { " after the last progress" } else { "" })
     }
@@ -91,7 +91,13 @@ impl Highs {
 
 impl Guards<'_> {
     /// Renews the limit while one of these hosts gets further. A simulated host never does.
-    pub(crate) async fn follow(&self, at: &Place, step: &Step, hosts: &[String], limit: &Limit<'_>) -> Infallible {
+    pub(crate) async fn follow(
+        &self,
+        at: &WalkPosition,
+        step: &Step,
+        hosts: &[String],
+        limit: &WaitLimit<'_>,
+    ) -> Infallible {
         if let Some(probe) = limit.progress {
             let placements = at.placements(step, hosts).unwrap_or_default();
             let is_real = |placement: &&Placement| {
@@ -107,7 +113,14 @@ impl Guards<'_> {
         std::future::pending().await
     }
 
-    async fn follow_host(&self, at: &Place, step: &Step, probe: &Probe, host: &Placement, limit: &Limit<'_>) {
+    async fn follow_host(
+        &self,
+        at: &WalkPosition,
+        step: &Step,
+        probe: &Probe,
+        host: &Placement,
+        limit: &WaitLimit<'_>,
+    ) {
         let (surface, mut highs) = (self.surface(at, step), Highs::default());
         let (mut next_note, mut failures) = (Instant::now(), 0);
         loop {

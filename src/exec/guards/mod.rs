@@ -24,15 +24,15 @@ use refloat_journal::{JournalError, RunLog};
 use refloat_plan::Plan;
 use refloat_runbook::{Body, Judge, Step};
 
-use super::cancel::Cancel;
+use super::cancel::CancelSignal;
 use super::evidence::with_evidence;
 use super::hosts::Hosts;
-use super::walk::halt::{Halt, Stop, StopKind};
-use super::walk::place::Place;
-use super::walk::progress::{HostSet, Services};
+use super::walk::halt::{Halt, RunStop, StopKind};
+use super::walk::place::WalkPosition;
+use super::walk::progress::{SharedHostSet, StartedServices};
 use super::walk::when;
 
-use fleet::Surface;
+use fleet::StepFleet;
 
 /// Polling interval of a guard with `within`.
 const AGAIN_EVERY: Duration = Duration::from_millis(500);
@@ -51,48 +51,48 @@ pub(super) struct Guards<'a> {
     pub(super) log: &'a RunLog,
     pub(super) hosts: &'a Hosts,
     pub(super) clock: &'a dyn Clock,
-    pub(super) cancel: &'a Cancel,
-    pub(super) silent: &'a HostSet,
-    pub(super) services: &'a Services,
+    pub(super) cancel: &'a CancelSignal,
+    pub(super) silent: &'a SharedHostSet,
+    pub(super) services: &'a StartedServices,
 }
 
 impl<'a> Guards<'a> {
     /// The hosts as the guards and probes of a step see them.
-    pub(super) fn surface(&self, at: &'a Place, step: &'a Step) -> Surface<'a> {
-        Surface { inventory: &self.plan.inventory, hosts: self.hosts, at, step }
+    pub(super) fn surface(&self, at: &'a WalkPosition, step: &'a Step) -> StepFleet<'a> {
+        StepFleet { inventory: &self.plan.inventory, hosts: self.hosts, at, step }
     }
 
     /// Judges guards in the surroundings of `step`: per-host guards on each of `hosts`, the others once. A cancel interrupts it.
     /// The observations of a sensitive step are hidden.
     pub(super) async fn judge(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         guards: &[Guard],
         step: &Step,
         hosts: &[String],
-    ) -> Result<Vec<GuardJudgement>, Stop> {
+    ) -> Result<Vec<GuardJudgement>, RunStop> {
         self.judge_within(at, guards, step, hosts, |guard| guard.within).await
     }
 
     /// Like [`Self::judge`], but ignores `within`.
     pub(super) async fn judge_once(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         guards: &[Guard],
         step: &Step,
         hosts: &[String],
-    ) -> Result<Vec<GuardJudgement>, Stop> {
+    ) -> Result<Vec<GuardJudgement>, RunStop> {
         self.judge_within(at, guards, step, hosts, |_| Duration::ZERO).await
     }
 
     async fn judge_within(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         guards: &[Guard],
         step: &Step,
         hosts: &[String],
         within: fn(&Guard) -> Duration,
-    ) -> Result<Vec<GuardJudgement>, Stop> {
+    ) -> Result<Vec<GuardJudgement>, RunStop> {
         let surface = self.surface(at, step);
         let placements = at.placements(step, hosts)?;
         let asked = guards.iter().flat_map(|guard| {
@@ -169,7 +169,7 @@ impl<'a> Guards<'a> {
     /// Runs a `require` or `symptom` step.
     pub(super) async fn require(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         guards: &[Guard],
         step: &Step,
         hosts: &[String],
@@ -178,7 +178,7 @@ impl<'a> Guards<'a> {
         self.write_judgements(&step.path, &judgements).await?;
         self.note_silent(&judgements);
         let Some(why) = failures(&judgements, unmet_code(step), self.clock.now()) else { return Ok(()) };
-        let mut stop = Stop::of(StopKind::Refused, why).on(against(&judgements));
+        let mut stop = RunStop::of(StopKind::Refused, why).on(against(&judgements));
         if let Some((sick, others)) =
             partial::split(&judgements).filter(|_| unmet_code(step) == ReasonCode::SymptomAbsent)
         {
@@ -196,7 +196,7 @@ impl<'a> Guards<'a> {
 
     /// Judges the guards of `still` again, right before an action. Judges all of them, to report every failure. Skips steps whose
     /// `when` is false, as the walk did.
-    pub(super) async fn recheck_still(&self, at: &Place, step: &Step) -> Result<(), Halt> {
+    pub(super) async fn recheck_still(&self, at: &WalkPosition, step: &Step) -> Result<(), Halt> {
         let mut failed = Vec::new();
         for id in &step.still {
             let Some(earlier) = at.scope.book().step(&id.value) else { continue };
@@ -210,13 +210,13 @@ impl<'a> Guards<'a> {
             let why = failures(&judgements, unmet_code(earlier), self.clock.now());
             failed.extend(why.map(|why| why.prefixed(no_longer_holds(earlier))));
         }
-        Reason::join(failed).map_or(Ok(()), |why| Err(Stop::of(StopKind::Refused, why).into()))
+        Reason::join(failed).map_or(Ok(()), |why| Err(RunStop::of(StopKind::Refused, why).into()))
     }
 
     /// Judges the guards of an earlier `require` or `symptom` step, on those of its hosts that count.
     pub(super) async fn judge_again(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         earlier: &Step,
         counts: impl Fn(&str) -> bool + Send,
     ) -> Result<Vec<GuardJudgement>, Halt> {
@@ -226,7 +226,7 @@ impl<'a> Guards<'a> {
                 let mut hosts = at
                     .scope
                     .subjects(selector)
-                    .map_err(|why| Stop::new(StopKind::Refused, ReasonCode::BadExpression, why.message))?;
+                    .map_err(|why| RunStop::new(StopKind::Refused, ReasonCode::BadExpression, why.message))?;
                 hosts.retain(|host| counts(host));
                 let hosts = when::filter(hosts, |host| when::holds(at, earlier, Some(host)))?;
                 (!hosts.is_empty()).then_some(hosts)

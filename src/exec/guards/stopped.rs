@@ -3,8 +3,8 @@
 use futures_util::future::join_all;
 
 use super::{Guards, failures};
-use crate::walk::halt::{Halt, Stop, StopKind};
-use crate::walk::place::{Place, is_within};
+use crate::walk::halt::{Halt, RunStop, StopKind};
+use crate::walk::place::{WalkPosition, is_within};
 use refloat_action::ServiceAction;
 use refloat_action::fleet::Placement;
 use refloat_action::guard::GuardTruth;
@@ -45,7 +45,7 @@ fn stands(state: &RunState, stop: &Step, starts: &[&Step], host: &str) -> bool {
 
 impl Guards<'_> {
     /// Refuses a change on these hosts if a service runs there that must stay stopped.
-    pub(crate) async fn require_stopped(&self, at: &Place, step: &Step, hosts: &[&str]) -> Result<(), Halt> {
+    pub(crate) async fn require_stopped(&self, at: &WalkPosition, step: &Step, hosts: &[&str]) -> Result<(), Halt> {
         let (all, mut looks) = (self.plan.runbook.all_steps(), Vec::new());
         for stop in all.iter().take_while(|other| other.path != step.path).filter(|stop| guards(stop, step)) {
             let starts: Vec<&Step> = all.iter().copied().filter(|other| restarts(other, stop)).collect();
@@ -57,7 +57,7 @@ impl Guards<'_> {
     }
 
     /// Asks the service manager, and the stop's `verify` for a process that was started by hand.
-    async fn require_stopped_on(&self, at: &Place, stop: &Step, host: &str) -> Result<(), Halt> {
+    async fn require_stopped_on(&self, at: &WalkPosition, stop: &Step, host: &str) -> Result<(), Halt> {
         let (Body::Action(action), Some(link)) = (&stop.body, self.hosts.link(host)) else { return Ok(()) };
         let (at, hosts) =
             (&at.with(at.scope.around(&stop.path).of_items(at.scope.items().cloned())), [host.to_owned()]);
@@ -73,7 +73,7 @@ impl Guards<'_> {
             let why = format!("{host}: something has started {name}, which must stay stopped");
             let then =
                 if at.late { "stop it, and try the duty again" } else { "start a new run, which reads the data anew" };
-            let stop = Stop::new(StopKind::Refused, ReasonCode::ServiceStarted, why).on(hosts);
+            let stop = RunStop::new(StopKind::Refused, ReasonCode::ServiceStarted, why).on(hosts);
             return Err(stop.next(format!("pause Puppet or the like, and ask your colleagues; then {then}")).into());
         }
         let unread = runs.err().map(|error| error.to_string());
@@ -81,7 +81,7 @@ impl Guards<'_> {
             None => Ok(()),
             Some(why) => {
                 let why = format!("{host}: cannot tell whether {name} is still stopped: {why}");
-                Err(Stop::new(StopKind::Refused, ReasonCode::GuardUnknown, why).on(hosts).into())
+                Err(RunStop::new(StopKind::Refused, ReasonCode::GuardUnknown, why).on(hosts).into())
             }
         }
     }

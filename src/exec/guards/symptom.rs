@@ -1,7 +1,7 @@
 //! Makes a symptom unknown if no host could be asked. Treating it as absent would report an outage as healthy.
 
-use crate::walk::halt::{Stop, StopKind};
-use crate::walk::place::Place;
+use crate::walk::halt::{RunStop, StopKind};
+use crate::walk::place::WalkPosition;
 use refloat_action::guard::{Guard, GuardJudgement, GuardKind, GuardObservation, GuardTruth, ObservationText};
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_inventory::Selector;
@@ -14,7 +14,7 @@ const NOBODY: &str = "no host could be asked";
 
 impl Guards<'_> {
     /// Stops at a runbook's only symptom if it would hold, or be skipped, because all its hosts are unreachable.
-    pub(crate) fn require_reachable(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<(), Stop> {
+    pub(crate) fn require_reachable(&self, at: &WalkPosition, step: &Step, hosts: &[String]) -> Result<(), RunStop> {
         let is_symptom = |step: &Step| matches!(step.body, Body::Judge(Judge::Symptom, _));
         let Body::Judge(Judge::Symptom, guards) = &step.body else { return Ok(()) };
         let silent = |host: &String| self.hosts.link(host).is_none();
@@ -28,13 +28,13 @@ impl Guards<'_> {
         if nobody && step.when.is_empty() && is_alone() {
             let why =
                 Reason::new(ReasonCode::Unreachable, format!("cannot tell: {NOBODY}: {}", self.unreachable_hosts()));
-            return Err(Stop::of(StopKind::Unreachable, Reason { unreachable: self.hosts.unreachable(), ..why }));
+            return Err(RunStop::of(StopKind::Unreachable, Reason { unreachable: self.hosts.unreachable(), ..why }));
         }
         Ok(())
     }
 
     /// Turns a symptom's guard from failed to unknown if it fails only for lack of answers.
-    pub(crate) fn mark_unanswered(&self, at: &Place, guard: &Guard, judged: &mut GuardJudgement) {
+    pub(crate) fn mark_unanswered(&self, at: &WalkPosition, guard: &Guard, judged: &mut GuardJudgement) {
         if judged.verdict != GuardTruth::Fails {
             return;
         }
@@ -62,13 +62,13 @@ impl Guards<'_> {
     }
 
     /// Whether a selector is empty only because hosts are unreachable.
-    fn is_silenced(&self, at: &Place, selector: &Selector) -> bool {
+    fn is_silenced(&self, at: &WalkPosition, selector: &Selector) -> bool {
         at.scope.resolve(selector).is_ok_and(|hosts| hosts.is_empty())
             && selector.names().iter().any(|name| self.is_silent_pick(at, &name.value))
     }
 
     /// Whether a picked target is empty because all its candidates are unreachable.
-    fn is_silent_pick(&self, at: &Place, name: &str) -> bool {
+    fn is_silent_pick(&self, at: &WalkPosition, name: &str) -> bool {
         let mut picks = at.scope.book().own_steps().into_iter().flat_map(|step| match &step.body {
             Body::Pick(picks) => picks.as_slice(),
             _ => &[],
@@ -106,7 +106,7 @@ fn targets_read(guard: &Guard) -> impl Iterator<Item = &str> {
 }
 
 /// Whether a guard has read the null of an optional query that got no answer.
-fn reads_no_answer(at: &Place, seen: &GuardObservation) -> bool {
+fn reads_no_answer(at: &WalkPosition, seen: &GuardObservation) -> bool {
     let nulls = seen.reads.as_object().into_iter().flatten().filter(|(_, value)| value.is_null());
     nulls.into_iter().any(|(path, _)| {
         let ["outputs", id, name] = path.split('.').collect::<Vec<_>>()[..] else { return false };

@@ -5,10 +5,10 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use tokio::time::Instant;
 
-use super::limit::Limit;
+use super::limit::WaitLimit;
 use crate::cancel::CancelLevel;
-use crate::walk::halt::{Halt, Stop, StopKind};
-use crate::walk::place::Place;
+use crate::walk::halt::{Halt, RunStop, StopKind};
+use crate::walk::place::WalkPosition;
 use refloat_action::guard::{Guard, GuardJudgement, GuardTruth};
 use refloat_action::seconds;
 use refloat_base::reason::{Reason, ReasonCode};
@@ -22,13 +22,13 @@ const DONE_EVERY: Duration = Duration::from_millis(500);
 
 /// The timeout and interval of a poll, and the time for which the guards must hold.
 struct Patience<'a> {
-    limit: &'a Limit<'a>,
+    limit: &'a WaitLimit<'a>,
     every: Duration,
     hold: Duration,
 }
 
 impl Guards<'_> {
-    pub(crate) async fn wait(&self, at: &Place, wait: &Wait, step: &Step, hosts: &[String]) -> Result<(), Halt> {
+    pub(crate) async fn wait(&self, at: &WalkPosition, wait: &Wait, step: &Step, hosts: &[String]) -> Result<(), Halt> {
         let judgements = self.wait_until(at, wait, step, hosts).await?;
         self.note_silent(&judgements);
         Ok(())
@@ -37,12 +37,12 @@ impl Guards<'_> {
     /// Waits until the guards hold, and returns their last judgements.
     pub(crate) async fn wait_until(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         wait: &Wait,
         step: &Step,
         hosts: &[String],
     ) -> Result<Vec<GuardJudgement>, Halt> {
-        let limit = &Limit::new(wait.within, step.progress());
+        let limit = &WaitLimit::new(wait.within, step.progress());
         let patience = Patience { limit, every: wait.every, hold: wait.hold };
         let (judgements, held) = self.poll(at, &wait.until, step, hosts, patience).await?;
         self.write_judgements(&step.path, &judgements).await?;
@@ -57,23 +57,23 @@ impl Guards<'_> {
             return Err(unmet(why.prefixed("not met"), &judgements));
         }
         let kind = if limit.follows_progress() { StopKind::Stalled } else { StopKind::Failed };
-        Err(Stop::of(kind, why.prefixed(format!("not met within {limit}"))).on(against(&judgements)).into())
+        Err(RunStop::of(kind, why.prefixed(format!("not met within {limit}"))).on(against(&judgements)).into())
     }
 
     /// The judgements of `done_when`, if it holds on a host now.
     pub(crate) async fn done_on(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         host: &str,
-    ) -> Result<Option<Vec<GuardJudgement>>, Stop> {
+    ) -> Result<Option<Vec<GuardJudgement>>, RunStop> {
         let judgements = self.judge(at, &step.done_when, step, &[host.to_owned()]).await?;
         Ok(judgements.iter().all(|j| j.verdict == GuardTruth::Holds).then_some(judgements))
     }
 
     /// Waits for `done_when` after an action, up to the step's timeout, since the effect may lag.
-    pub(crate) async fn wait_until_done(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<(), Halt> {
-        let limit = &Limit::new(step.surroundings.timeout(), None);
+    pub(crate) async fn wait_until_done(&self, at: &WalkPosition, step: &Step, hosts: &[String]) -> Result<(), Halt> {
+        let limit = &WaitLimit::new(step.surroundings.timeout(), None);
         let patience = Patience { limit, every: DONE_EVERY, hold: Duration::ZERO };
         let (judgements, held) = self.poll(at, &step.done_when, step, hosts, patience).await?;
         self.write_judgements(&step.path, &judgements).await?;
@@ -88,7 +88,7 @@ impl Guards<'_> {
     /// Splits hosts into those where `done_when` already holds and the others.
     pub(crate) async fn partition_done(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         hosts: Vec<String>,
     ) -> Result<(Vec<String>, Vec<String>), Halt> {
@@ -109,7 +109,7 @@ impl Guards<'_> {
         Ok((done, open))
     }
 
-    pub(crate) async fn verify(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<(), Halt> {
+    pub(crate) async fn verify(&self, at: &WalkPosition, step: &Step, hosts: &[String]) -> Result<(), Halt> {
         if step.verify.is_empty() {
             return Ok(());
         }
@@ -122,7 +122,7 @@ impl Guards<'_> {
     /// Checks the result of a step: `done_when` where it ran, `verify` everywhere.
     pub(crate) async fn follow_up(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         done: Vec<String>,
         hosts: Vec<String>,
@@ -136,12 +136,12 @@ impl Guards<'_> {
     /// Polls guards. Returns the last judgements, and whether the guards held in time.
     async fn poll(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         guards: &[Guard],
         step: &Step,
         hosts: &[String],
         patience: Patience<'_>,
-    ) -> Result<(Vec<GuardJudgement>, bool), Stop> {
+    ) -> Result<(Vec<GuardJudgement>, bool), RunStop> {
         let limit = patience.limit;
         let give_up = step.surroundings.give_up_after;
         tokio::select! {
@@ -153,13 +153,13 @@ impl Guards<'_> {
 
     async fn judge_until_held(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         guards: &[Guard],
         step: &Step,
         hosts: &[String],
         patience: Patience<'_>,
-    ) -> Result<(Vec<GuardJudgement>, bool), Stop> {
-        let cancelled = || Stop::cancelled("cancelled while waiting");
+    ) -> Result<(Vec<GuardJudgement>, bool), RunStop> {
+        let cancelled = || RunStop::cancelled("cancelled while waiting");
         let Patience { limit, every, hold } = patience;
         let began = Instant::now();
         let mut since: Option<Instant> = None;
@@ -201,7 +201,7 @@ impl Guards<'_> {
     }
 
     /// Notes why the run waits. A journal error surfaces at the next event.
-    async fn note_waiting(&self, step: &Step, limit: &Limit<'_>, judgements: &[GuardJudgement]) {
+    async fn note_waiting(&self, step: &Step, limit: &WaitLimit<'_>, judgements: &[GuardJudgement]) {
         let why = failures(judgements, ReasonCode::WaitUnmet, self.clock.now()).unwrap_or_default();
         let _ = self.log.note(Some(&step.path), format!("waiting up to {limit}: {why}")).await;
     }
@@ -209,7 +209,7 @@ impl Guards<'_> {
     /// The judgements of `done_when`, if the step has one and it holds on all hosts now.
     pub(crate) async fn done_on_all(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         hosts: &[String],
     ) -> Result<Option<Vec<GuardJudgement>>, Halt> {
@@ -222,5 +222,5 @@ impl Guards<'_> {
 }
 
 fn unmet(why: Reason<String>, judgements: &[GuardJudgement]) -> Halt {
-    Stop::of(StopKind::Failed, why).on(against(judgements)).into()
+    RunStop::of(StopKind::Failed, why).on(against(judgements)).into()
 }

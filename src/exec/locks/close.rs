@@ -1,11 +1,11 @@
 //! Closes the record of a run on a host for a person, who needs no journal of that run.
 
-use super::record::Record;
+use super::record::UnfinishedRun;
 use refloat_base::ids::RunId;
 use refloat_transport::{Claims, Link, LinkError, Locked, Ticket};
 
 /// A person's request to close the record of a run.
-pub struct Closing<'a> {
+pub struct CloseRequest<'a> {
     pub run: &'a RunId,
     /// The ID with which the links were made.
     pub own: &'a RunId,
@@ -14,7 +14,7 @@ pub struct Closing<'a> {
     pub reason: &'a str,
 }
 
-impl Closing<'_> {
+impl CloseRequest<'_> {
     /// Closes the record, frees the run's lock, and ends the link. Returns how many steps of the run still execute there;
     /// `None` if the host has neither.
     pub async fn on(&self, link: &dyn Link) -> Result<Option<u64>, LinkError> {
@@ -34,9 +34,13 @@ impl Closing<'_> {
                 Locked::Taken => 0,
             });
         }
-        for kept in locks.records.iter().filter(|record| record.run == run && Record::parse(record).is_open()) {
+        for kept in locks.records.iter().filter(|record| record.run == run && UnfinishedRun::parse(record).is_open()) {
             let closed = Some(format!("closed by {}: {}", self.by, self.reason));
-            link.leave_record(Some(kept), &Record { closed, paused: Vec::new(), ..Record::parse(kept) }.text()).await?;
+            link.leave_record(
+                Some(kept),
+                &UnfinishedRun { closed, paused: Vec::new(), ..UnfinishedRun::parse(kept) }.text(),
+            )
+            .await?;
             found.get_or_insert(0);
         }
         // only root sees a record

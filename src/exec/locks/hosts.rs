@@ -10,8 +10,8 @@ use futures_util::future::join_all;
 use crate::hosts::{Hosts, may_lock};
 use crate::operator::prompts::Prompts;
 use crate::preflight::Preflight;
-use crate::walk::halt::{Halt, Stop, StopKind};
-use crate::walk::place::Place;
+use crate::walk::halt::{Halt, RunStop, StopKind};
+use crate::walk::place::WalkPosition;
 use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{HostStatus, NoteCode, RunState, UnitPhase, UnitState, Verdict};
@@ -60,7 +60,7 @@ pub(crate) struct HostLocks<'a> {
 impl HostLocks<'_> {
     /// Locks every inventory host that the run has reached, once. A host that does not answer now is locked before its first
     /// claim.
-    pub(crate) async fn acquire(&self, at: &Place, step: &str) -> Result<(), Halt> {
+    pub(crate) async fn acquire(&self, at: &WalkPosition, step: &str) -> Result<(), Halt> {
         self.hosts.locked.get_or_try_init(|| self.lock_all(at, step)).await.copied()
     }
 
@@ -79,7 +79,7 @@ impl HostLocks<'_> {
     }
 
     /// Refuses to resume or undo a run from which another has taken over, also after that one has ended. Its duties still count.
-    async fn require_right(&self) -> Result<(), Stop> {
+    async fn require_right(&self) -> Result<(), RunStop> {
         if !self.is_shared() || self.log.with_state(|state| state.sessions().is_empty() || state.is_in_duty()) {
             return Ok(());
         }
@@ -109,7 +109,7 @@ impl HostLocks<'_> {
         answers
     }
 
-    async fn lock_all(&self, at: &Place, step: &str) -> Result<(), Halt> {
+    async fn lock_all(&self, at: &WalkPosition, step: &str) -> Result<(), Halt> {
         self.require_right().await?;
         self.hosts.asked_to_lock.store(true, Ordering::SeqCst);
         self.preflight.look_ahead_for_all(at).await?;
@@ -155,7 +155,9 @@ impl HostLocks<'_> {
                     silent.push(host.to_owned());
                     continue;
                 }
-                Err(error) => return Err(Stop::of(StopKind::Failed, error.reason().prefixed(host)).on([host]).into()),
+                Err(error) => {
+                    return Err(RunStop::of(StopKind::Failed, error.reason().prefixed(host)).on([host]).into());
+                }
             }
             reached.push(host);
         }
@@ -220,8 +222,8 @@ impl HostLocks<'_> {
 }
 
 /// Judges the locks of the hosts for a run that goes on. A silent host counts only if no other has answered.
-fn lost_right(answers: &[(&str, Result<Locks, LinkError>)], over: Option<&String>) -> Option<Stop> {
-    let refuse = |why: String, host: &str| Stop::new(StopKind::Refused, ReasonCode::Locked, why).on([host]);
+fn lost_right(answers: &[(&str, Result<Locks, LinkError>)], over: Option<&String>) -> Option<RunStop> {
+    let refuse = |why: String, host: &str| RunStop::new(StopKind::Refused, ReasonCode::Locked, why).on([host]);
     let mut successors =
         answers.iter().filter_map(|(host, answer)| Some((host, answer.as_ref().ok()?.successor.as_ref()?)));
     if let Some((host, run)) = successors.find(|(_, run)| over != Some(run)) {
@@ -238,9 +240,9 @@ fn lost_right(answers: &[(&str, Result<Locks, LinkError>)], over: Option<&String
     Some(stop.next("repeat the command when the host answers"))
 }
 
-fn refusal(host: &str, holder: &Holder) -> Stop {
+fn refusal(host: &str, holder: &Holder) -> RunStop {
     let run = &holder.run;
-    Stop::new(StopKind::Refused, ReasonCode::Locked, format!("{host} is {holder}"))
+    RunStop::new(StopKind::Refused, ReasonCode::Locked, format!("{host} is {holder}"))
         .next(format!("to watch or resume it, where it was started: refloat attach {run}, refloat resume {run}"))
         .next(format!(
             "to take over its hosts: the same command with --takeover {run}; run {run} can start nothing more there"

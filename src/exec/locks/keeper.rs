@@ -10,7 +10,7 @@ use indexmap::{IndexMap, IndexSet};
 use tokio::time::timeout;
 
 use super::hosts::HostLocks;
-use super::record::{Pause, Record, predecessors};
+use super::record::{RecordedPause, UnfinishedRun, predecessors};
 use refloat_base::hooks::{HookMoment, is_hook};
 use refloat_event::{InheritedPause, NoteCode, RunState};
 use refloat_journal::JournalError;
@@ -19,14 +19,14 @@ use refloat_transport::{Claims, Link, RunRecord};
 /// The longest wait for a host to read or keep a record.
 const RECORD: Duration = Duration::from_secs(3);
 
-async fn replace(link: &dyn Link, kept: &RunRecord, record: &Record) {
+async fn replace(link: &dyn Link, kept: &RunRecord, record: &UnfinishedRun) {
     let _ = timeout(RECORD, link.leave_record(Some(kept), &record.text())).await;
 }
 
 impl HostLocks<'_> {
-    fn records(&self) -> HashMap<&str, Record> {
+    fn records(&self) -> HashMap<&str, UnfinishedRun> {
         let (book, owner) = (&self.plan.runbook, &self.hosts.ticket.owner);
-        self.log.with_state(|state| Record::of_each(book, state, owner, self.hosts.links.keys()))
+        self.log.with_state(|state| UnfinishedRun::of_each(book, state, owner, self.hosts.links.keys()))
     }
 
     /// The records of all runs on each host that answers.
@@ -51,7 +51,7 @@ impl HostLocks<'_> {
             let mut told = told.lock();
             let before = told.get(link.host());
             let stage = before.filter(|_| is_hook(step)).map_or(&stage, |record| &record.stage).clone();
-            let record = Record { stage, ..records.remove(link.host())? };
+            let record = UnfinishedRun { stage, ..records.remove(link.host())? };
             let text = (before != Some(&record)).then(|| record.text())?;
             told.insert(link.host().to_owned(), record);
             Some(async move { (link, timeout(RECORD, link.leave_record(None, &text)).await) })
@@ -105,7 +105,9 @@ impl HostLocks<'_> {
         let all = self.read().await;
         let each = all.iter().filter_map(|(link, all)| {
             let kept = all.iter().find(|record| record.run == self.log.run().as_str())?;
-            Some(async move { replace(*link, kept, &Record { handed_over: true, ..Record::parse(kept) }).await })
+            Some(async move {
+                replace(*link, kept, &UnfinishedRun { handed_over: true, ..UnfinishedRun::parse(kept) }).await
+            })
         });
         join_all(each.collect::<Vec<_>>()).await;
     }
@@ -128,14 +130,14 @@ impl HostLocks<'_> {
         let all = self.read().await;
         let each = all.iter().filter_map(|(link, all)| {
             let kept = all.iter().find(|record| record.run == self.log.run().as_str())?;
-            let (mut before, now) = (Record::parse(kept), records.remove(link.host())?);
+            let (mut before, now) = (UnfinishedRun::parse(kept), records.remove(link.host())?);
             let record = if before.closed.is_some() {
                 before.paused.retain(|pause| now.paused.iter().any(|still| still.hook == pause.hook));
                 before
             } else if is_open || claims == Claims::Keep {
-                Record { stage: before.stage, handed_over: before.handed_over, ..now }
+                UnfinishedRun { stage: before.stage, handed_over: before.handed_over, ..now }
             } else {
-                Record { closed: Some("it has ended".to_owned()), paused: Vec::new(), ..before }
+                UnfinishedRun { closed: Some("it has ended".to_owned()), paused: Vec::new(), ..before }
             };
             Some(async move { replace(*link, kept, &record).await })
         });
@@ -154,7 +156,7 @@ struct Heritage {
 
 impl Heritage {
     /// Takes a pause from the record on a host, if this run has the same one.
-    fn takes(&mut self, state: &RunState, pause: &Pause, host: &str) -> bool {
+    fn takes(&mut self, state: &RunState, pause: &RecordedPause, host: &str) -> bool {
         let (step, host) = (HookMoment::Pause.path(&pause.hook), pause.host(host));
         let is_own = state.open_duties().any(|duty| duty.step == step && duty.host == host);
         let inherited = InheritedPause { step, host: host.to_owned(), stopped: pause.stopped };

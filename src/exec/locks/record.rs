@@ -16,7 +16,7 @@ use refloat_transport::RunRecord;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(default)]
-pub struct Record {
+pub struct UnfinishedRun {
     pub runbook: String,
     /// The user and machine of the run; `None` in the record of an earlier version.
     pub owner: Option<String>,
@@ -31,7 +31,7 @@ pub struct Record {
     /// The paths to which it has moved data of this host.
     pub set_aside: IndexSet<String>,
     /// Its pauses of this host, and those of hooks without hosts.
-    pub paused: Vec<Pause>,
+    pub paused: Vec<RecordedPause>,
     /// Why the run is over, and who says so. Its pauses may be left.
     pub closed: Option<String>,
     /// Whether it has ended with a hand-over, and so cannot be resumed.
@@ -41,7 +41,7 @@ pub struct Record {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(default)]
-pub struct Pause {
+pub struct RecordedPause {
     pub hook: String,
     /// The runbook that ends it.
     pub lift: String,
@@ -51,14 +51,14 @@ pub struct Pause {
     pub stopped: bool,
 }
 
-impl Pause {
+impl RecordedPause {
     /// The host of its duty, if this is the record on `host`.
     pub fn host<'a>(&self, host: &'a str) -> &'a str {
         if self.once { HostName::CONTROLLER } else { host }
     }
 }
 
-impl Record {
+impl UnfinishedRun {
     /// The record for each of these hosts, without a stage. A unit counts from its start, so the record comes before its change.
     pub(super) fn of_each<'a>(
         book: &Runbook,
@@ -122,13 +122,13 @@ fn set_aside(state: &RunState) -> Vec<(&str, &str)> {
 }
 
 /// The pauses that a run may have in effect, each with its host.
-fn pauses<'a>(book: &Runbook, state: &'a RunState) -> Vec<(&'a str, Pause)> {
+fn pauses<'a>(book: &Runbook, state: &'a RunState) -> Vec<(&'a str, RecordedPause)> {
     let mut stopped = None;
     let each = state.open_duties().filter_map(|duty| {
         let (hook, _) = hooks::of(&duty.step)?;
         let (pause, lift) = (book.hook_step(hook, HookMoment::Pause)?, book.hook_step(hook, HookMoment::Lift)?);
         let Body::Use(lift) = &lift.body else { return None };
-        let own = Pause {
+        let own = RecordedPause {
             hook: hook.to_owned(),
             lift: lift.book.as_ref()?.name.value.clone(),
             once: pause.hosts.is_none(),
@@ -141,9 +141,13 @@ fn pauses<'a>(book: &Runbook, state: &'a RunState) -> Vec<(&'a str, Pause)> {
 
 /// The open records on a host in whose place a run has finished: those that it has taken over, those of its own runbook, and
 /// those that these have taken over.
-pub(super) fn predecessors<'a>(records: &'a [RunRecord], run: &str, runbook: &str) -> Vec<(&'a RunRecord, Record)> {
+pub(super) fn predecessors<'a>(
+    records: &'a [RunRecord],
+    run: &str,
+    runbook: &str,
+) -> Vec<(&'a RunRecord, UnfinishedRun)> {
     let mut others: Vec<_> =
-        records.iter().filter(|kept| kept.run != run).map(|kept| (kept, Record::parse(kept))).collect();
+        records.iter().filter(|kept| kept.run != run).map(|kept| (kept, UnfinishedRun::parse(kept))).collect();
     let (mut heirs, mut found) = (HashSet::from([run]), Vec::new());
     while let Some(at) = others.iter().position(|(kept, record)| {
         record.runbook == runbook || kept.successor.as_deref().is_some_and(|successor| heirs.contains(successor))
@@ -183,6 +187,6 @@ mod tests {
     fn old_and_damaged_records_are_open() {
         let old = r#"{"runbook":"consul/quorum-loss","stage":null,"owed":["b"],"given_up":[],"backed_up":[]}"#;
         let all = [kept("a", None, old), kept("a", None, "{ \"run"), kept("a", Some("b"), old)];
-        assert_eq!(all.map(|record| Record::parse(&record).is_open()), [true, true, false]);
+        assert_eq!(all.map(|record| UnfinishedRun::parse(&record).is_open()), [true, true, false]);
     }
 }

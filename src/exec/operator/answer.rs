@@ -10,11 +10,11 @@ use refloat_event::NoteCode;
 use refloat_journal::{Answer, JournalError, Request, RunLog, Want};
 
 use super::Ballot;
-use super::remote::{Remote, RemoteError};
+use super::remote::{RemoteError, RemoteOperator};
 
 /// Answers requests until the run is `done` or its journal is broken. A request that ends the run still gets its answer. If
 /// requests cannot be received, the run continues without them.
-pub async fn answer(log: RunLog, canceller: Canceller, remote: Arc<Remote>, done: CancellationToken) {
+pub async fn answer(log: RunLog, canceller: Canceller, remote: Arc<RemoteOperator>, done: CancellationToken) {
     let mut requests = match log.requests() {
         Ok(requests) => requests,
         Err(error) => {
@@ -30,7 +30,7 @@ pub async fn answer(log: RunLog, canceller: Canceller, remote: Arc<Remote>, done
     }
 }
 
-async fn one(log: &RunLog, canceller: &Canceller, remote: &Remote, request: &Request) -> Answer {
+async fn one(log: &RunLog, canceller: &Canceller, remote: &RemoteOperator, request: &Request) -> Answer {
     let ended = log.with_state(|state| state.closed().map(|(_, closed)| closed.verdict.words()));
     if let Some(verdict) = ended {
         return Answer::Refused(format!("the run has just ended: {verdict}"));

@@ -19,7 +19,7 @@ use refloat_view::{ApprovalView, StepView};
 
 /// The points at which a run asks the operator.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Asking {
+pub enum PromptPolicy {
     /// Only where the runbook asks.
     #[default]
     AtGates,
@@ -29,7 +29,7 @@ pub enum Asking {
 
 /// A question to the operator.
 #[derive(Clone, Debug)]
-pub struct Question {
+pub struct OperatorQuestion {
     pub step: String,
     pub kind: QuestionKind,
     /// The values that the answer depends on, without refloat's wording. If they change, the question is asked again.
@@ -37,10 +37,10 @@ pub struct Question {
     pub message: String,
     /// The start of the message in pieces: the author's words and a value, in turn. Empty for plain text.
     pub markdown: Vec<Redacted>,
-    pub expects: Expects,
+    pub expects: ExpectedAnswer,
 }
 
-impl Question {
+impl OperatorQuestion {
     /// The question as the journal keeps it, in this pass of the loops around it.
     pub(super) fn stored(&self, pass: &[u32], redactor: &Redactor) -> event::RecordedQuestion {
         // a secret could be guessed from its digest
@@ -52,7 +52,7 @@ impl Question {
             markdown: self.markdown.clone(),
             expects: redactor.redact(self.expects.words()),
             choices: self.expects.choices().into_iter().map(|choice| redactor.redact(choice)).collect(),
-            several: matches!(&self.expects, Expects::Answer { limits, .. } if limits.is_list() && limits.values.is_some()),
+            several: matches!(&self.expects, ExpectedAnswer::Answer { limits, .. } if limits.is_list() && limits.values.is_some()),
             sensitive: false,
             answer: None,
         }
@@ -66,7 +66,7 @@ impl Question {
 
 /// The answers that a question accepts.
 #[derive(Clone, Debug)]
-pub enum Expects {
+pub enum ExpectedAnswer {
     /// Exactly this text.
     Consent(String),
     /// A value within limits.
@@ -87,7 +87,7 @@ pub enum Expects {
     },
 }
 
-impl Expects {
+impl ExpectedAnswer {
     /// Confirms a manual task.
     pub const DONE: &str = "done";
     /// Runs the step.
@@ -179,7 +179,7 @@ pub enum AnswerError {
 
 /// The reply to a question.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Reply {
+pub enum OperatorReply {
     /// The typed text and its author.
     Typed { text: String, by: String },
     /// No operator is available. Holds the reason and a hint.
@@ -189,10 +189,10 @@ pub enum Reply {
 /// A source of answers and votes.
 pub trait Operator: Send + Sync {
     /// Asks a question. Any text but the expected one is a refusal. Dropping the future withdraws the question.
-    fn ask<'a>(&'a self, question: &'a Question) -> BoxFuture<'a, Reply>;
+    fn ask<'a>(&'a self, question: &'a OperatorQuestion) -> BoxFuture<'a, OperatorReply>;
 
     /// Whether the answer was given before the run began, so that no person is asked.
-    fn has_answer(&self, _question: &Question) -> bool {
+    fn has_answer(&self, _question: &OperatorQuestion) -> bool {
         false
     }
 
@@ -203,7 +203,7 @@ pub trait Operator: Send + Sync {
 
     /// Receives the calls of a gate's approvers about one question, until the stream is dropped. Implementations must
     /// authenticate callers, and forward ballots only from approvers.
-    fn approvers<'a>(&'a self, step: &'a str, approvers: &'a Approvers) -> Calls<'a>;
+    fn approvers<'a>(&'a self, step: &'a str, approvers: &'a Approvers) -> ApproverCalls<'a>;
 
     /// Whether a person sits at a terminal.
     fn is_present(&self) -> bool {
@@ -231,7 +231,7 @@ pub trait Operator: Send + Sync {
     }
 }
 
-pub type Calls<'a> = BoxStream<'a, Result<Call, NoApprovers>>;
+pub type ApproverCalls<'a> = BoxStream<'a, Result<ApproverCall, NoApprovers>>;
 
 /// Why no more approvers can call.
 #[derive(Debug, thiserror::Error)]
@@ -245,8 +245,8 @@ pub enum NoApprovers {
 }
 
 /// An approver's request to read the question or to vote on it.
-pub struct Call {
-    pub person: Person,
+pub struct ApproverCall {
+    pub person: AuthenticatedUser,
     /// The ID of the question that the caller read; `None` if the call can reach only this question.
     pub question: Option<String>,
     /// `None` if the caller only reads.
@@ -256,13 +256,13 @@ pub struct Call {
 }
 
 /// The gate and plan as an approver sees them.
-pub struct Reading {
+pub struct ApproverView {
     pub gate: ApprovalView,
     /// The steps of the run, as they are known at the gate.
     pub steps: Arc<[StepView]>,
 }
 
-type Respond = Box<dyn FnOnce(Result<Reading, VoteError>) -> BoxFuture<'static, ()> + Send>;
+type Respond = Box<dyn FnOnce(Result<ApproverView, VoteError>) -> BoxFuture<'static, ()> + Send>;
 
 /// Why a vote does not count.
 #[derive(Debug, thiserror::Error)]
@@ -281,7 +281,7 @@ pub enum VoteError {
 
 /// An authenticated user.
 #[derive(Debug)]
-pub struct Person {
+pub struct AuthenticatedUser {
     /// A unique name.
     pub name: String,
     /// The user ID on this machine.
@@ -322,25 +322,26 @@ mod tests {
             let kind = Sp::new(kind, Span::NOWHERE);
             Box::new(Limits { kind, values, min: None, max: None, pattern: None, optional: false })
         };
-        let answer = |kind, values: Option<Vec<Value>>| Expects::Answer { limits: limits(kind, values), default: None };
+        let answer =
+            |kind, values: Option<Vec<Value>>| ExpectedAnswer::Answer { limits: limits(kind, values), default: None };
         let places = || Some(vec![Value::str("live"), Value::str("trial")]);
         let rows = [
-            (Expects::Consent("dc1".to_owned()), "dc1", Some(None)),
-            (Expects::Consent("dc1".to_owned()), "dc1 ", None),
-            (Expects::Consent("dc1".to_owned()), "", None),
-            (Expects::Deed { skip: false }, "done", Some(None)),
-            (Expects::Deed { skip: false }, "skip", None),
-            (Expects::Deed { skip: true }, "skip", Some(None)),
-            (Expects::Deed { skip: true }, "yes", None),
+            (ExpectedAnswer::Consent("dc1".to_owned()), "dc1", Some(None)),
+            (ExpectedAnswer::Consent("dc1".to_owned()), "dc1 ", None),
+            (ExpectedAnswer::Consent("dc1".to_owned()), "", None),
+            (ExpectedAnswer::Deed { skip: false }, "done", Some(None)),
+            (ExpectedAnswer::Deed { skip: false }, "skip", None),
+            (ExpectedAnswer::Deed { skip: true }, "skip", Some(None)),
+            (ExpectedAnswer::Deed { skip: true }, "yes", None),
             (answer(ValueType::Int, None), "12", Some(Some(Value::Int(12)))),
             (answer(ValueType::Int, None), "twelve", None),
             (answer(ValueType::Int, None), "", None),
             (answer(ValueType::String, places()), "trial", Some(Some(Value::str("trial")))),
             (answer(ValueType::String, places()), "tria", None),
-            (Expects::Way { skip: true }, "skip", Some(None)),
-            (Expects::Way { skip: false }, "skip", None),
-            (Expects::Way { skip: false }, "stop", Some(None)),
-            (Expects::Way { skip: true }, "", None),
+            (ExpectedAnswer::Way { skip: true }, "skip", Some(None)),
+            (ExpectedAnswer::Way { skip: false }, "skip", None),
+            (ExpectedAnswer::Way { skip: false }, "stop", Some(None)),
+            (ExpectedAnswer::Way { skip: true }, "", None),
         ];
         for (expects, text, expected) in rows {
             assert_eq!(expects.accepts(text).ok(), expected, "{expects:?} {text:?}");

@@ -8,13 +8,13 @@ use indexmap::IndexMap;
 use serde_json::json;
 use tokio::time::Instant;
 
-use crate::cancel::{Cancel, CancelLevel};
-use crate::recheck::gaps::{Awaited, Gaps};
-use crate::resume::memory::Memory;
+use crate::cancel::{CancelLevel, CancelSignal};
+use crate::recheck::gaps::{WaitGaps, WaitReason};
+use crate::resume::memory::ResumeMemory;
 use crate::units::Attempt;
-use crate::walk::halt::{Halt, Stop, StopKind};
-use crate::walk::place::Place;
-use crate::walk::skip::Skip;
+use crate::walk::halt::{Halt, RunStop, StopKind};
+use crate::walk::place::WalkPosition;
+use crate::walk::skip::SkipCause;
 use refloat_action::{Action, RerunEffect};
 use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
@@ -27,7 +27,7 @@ use refloat_template::Value;
 use refloat_text::Sp;
 use refloat_transport::silences::Silences;
 
-use super::{Asking, Expects, Operator, Question, Reply};
+use super::{ExpectedAnswer, Operator, OperatorQuestion, OperatorReply, PromptPolicy};
 
 /// Maximum number of commands in a question. The report has them all.
 const SHOWN: usize = 12;
@@ -38,60 +38,66 @@ const CONTINUE: &str = "continue";
 
 /// The operator's decision on a step.
 #[derive(Debug)]
-pub(crate) enum Way {
+pub(crate) enum StepDecision {
     Go,
-    Skip(Skip),
+    Skip(SkipCause),
 }
 
 /// Asks the operator the questions that are not the runbook's.
 pub(crate) struct Prompts<'a> {
     pub(crate) log: &'a RunLog,
     pub(crate) operator: &'a dyn Operator,
-    pub(crate) asking: Asking,
-    pub(crate) cancel: &'a Cancel,
-    pub(crate) memory: Option<&'a Memory>,
+    pub(crate) asking: PromptPolicy,
+    pub(crate) cancel: &'a CancelSignal,
+    pub(crate) memory: Option<&'a ResumeMemory>,
     pub(crate) silences: &'a Silences,
-    pub(crate) gaps: &'a Gaps,
+    pub(crate) gaps: &'a WaitGaps,
 }
 
 impl Prompts<'_> {
     /// Asks whether to start these attempts. `whole`: the step has not started on any host, so it can still be skipped.
     pub(crate) async fn confirm_step(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         action: &dyn Action,
         step: &Step,
         fresh: &[Attempt],
         whole: bool,
-    ) -> Result<Way, Halt> {
-        let by_step = self.asking == Asking::AtEachChange;
+    ) -> Result<StepDecision, Halt> {
+        let by_step = self.asking == PromptPolicy::AtEachChange;
         // an earlier answer counts, even if this process runs without `--step`
         let asked = self.memory.is_some_and(|memory| memory.was_asked(&step.path));
         if fresh.is_empty() || action.effect() == RerunEffect::Reads || !(by_step || asked) || self.is_retry(fresh) {
-            return Ok(Way::Go);
+            return Ok(StepDecision::Go);
         }
         let question = shall_it(at, action, step, fresh, whole)?;
         let due = question.stored(&at.pass, self.log.redactor());
         match self.memory.and_then(|memory| memory.said(at, &due)) {
-            Some((by, Expects::SKIP)) => return Ok(Way::Skip(Skip::ByOperator(by.to_owned()))),
-            Some(_) => return Ok(Way::Go),
-            None if !by_step => return Ok(Way::Go),
+            Some((by, ExpectedAnswer::SKIP)) => return Ok(StepDecision::Skip(SkipCause::ByOperator(by.to_owned()))),
+            Some(_) => return Ok(StepDecision::Go),
+            None if !by_step => return Ok(StepDecision::Go),
             None => {}
         }
         self.ask_way(at, &question).await?.map_err(|by| {
             let run = self.log.run();
-            let stop = Stop::cancelled(format!("stopped by {by} before this step"));
+            let stop = RunStop::cancelled(format!("stopped by {by} before this step"));
             stop.next(format!("to resume step by step: refloat resume {run} --step")).into()
         })
     }
 
     /// Asks the operator, at a terminal or a server, whether to take over hosts that a finished run of this journal still locks.
-    pub(crate) async fn take_over(&self, at: &Place, step: &str, run: &RunId, hosts: &[&str]) -> Result<bool, Halt> {
+    pub(crate) async fn take_over(
+        &self,
+        at: &WalkPosition,
+        step: &str,
+        run: &RunId,
+        hosts: &[&str],
+    ) -> Result<bool, Halt> {
         if !(self.operator.is_present() || self.operator.is_served()) || !self.has_ended(run).await? {
             return Ok(false);
         }
         let report = if self.operator.is_served() { "Its page".to_owned() } else { format!("`refloat report {run}`") };
-        let question = Question {
+        let question = OperatorQuestion {
             step: step.to_owned(),
             kind: QuestionKind::Takeover,
             values: json!([run, hosts]),
@@ -100,25 +106,30 @@ impl Prompts<'_> {
                 hosts.join(", ")
             ),
             markdown: Vec::new(),
-            expects: Expects::Way { skip: false },
+            expects: ExpectedAnswer::Way { skip: false },
         };
         // the other run may have been resumed meanwhile
         Ok(self.ask_way(at, &question).await?.is_ok() && self.has_ended(run).await?)
     }
 
     /// Asks the person at a terminal whether a stalled wait goes on. Parallel branches ask nothing.
-    pub(crate) async fn keeps_waiting(&self, at: &Place, step: &Step, waited: &Result<(), Halt>) -> Result<bool, Halt> {
-        let Err(Halt::Stop(Stop { kind: StopKind::Stalled, reason, .. })) = waited else { return Ok(false) };
+    pub(crate) async fn keeps_waiting(
+        &self,
+        at: &WalkPosition,
+        step: &Step,
+        waited: &Result<(), Halt>,
+    ) -> Result<bool, Halt> {
+        let Err(Halt::Stop(RunStop { kind: StopKind::Stalled, reason, .. })) = waited else { return Ok(false) };
         if !self.operator.is_present() || !at.branches.is_empty() {
             return Ok(false);
         }
-        let question = Question {
+        let question = OperatorQuestion {
             step: step.path.clone(),
             kind: QuestionKind::Wait,
             values: json!([reason.code, reason.subject]),
             message: format!("{reason}\nKeep waiting? `stop` ends the run, and leaves the hosts as they are."),
             markdown: Vec::new(),
-            expects: Expects::Way { skip: false },
+            expects: ExpectedAnswer::Way { skip: false },
         };
         Ok(self.ask_way(at, &question).await?.is_ok())
     }
@@ -128,28 +139,32 @@ impl Prompts<'_> {
     }
 
     /// Asks whether to run, skip or stop, and records the answer. The inner error names the user who chose to stop.
-    async fn ask_way(&self, at: &Place, question: &Question) -> Result<Result<Way, String>, Halt> {
+    async fn ask_way(
+        &self,
+        at: &WalkPosition,
+        question: &OperatorQuestion,
+    ) -> Result<Result<StepDecision, String>, Halt> {
         self.log.write([question.stored(&at.pass, self.log.redactor()).into()]).await?;
         let began = Instant::now();
         let reply = tokio::select! {
             reply = self.operator.ask(question) => reply,
             () = self.cancel.reached(CancelLevel::NoNewWork) => {
-                return Err(Stop::cancelled("cancelled at the question").into());
+                return Err(RunStop::cancelled("cancelled at the question").into());
             }
         };
         self.silences.forget();
-        self.gaps.waited(Awaited::Task, began, self.log);
+        self.gaps.waited(WaitReason::Task, began, self.log);
         let (text, by) = match reply {
-            Reply::Typed { text, by } => (text, by),
-            Reply::Nobody(why) => (why, "nobody".to_owned()),
+            OperatorReply::Typed { text, by } => (text, by),
+            OperatorReply::Nobody(why) => (why, "nobody".to_owned()),
         };
-        let goes_on = question.expects.accepts(&text).is_ok() && text != Expects::STOP;
+        let goes_on = question.expects.accepts(&text).is_ok() && text != ExpectedAnswer::STOP;
         let answer = if goes_on { GateAnswer::Accepted } else { GateAnswer::Refused };
         let (step, typed) = (question.step.clone(), self.log.redactor().redact(&text));
         self.log.write([EventKind::Answered { step, by: by.clone(), answer, text: typed }]).await?;
         Ok(match text.as_str() {
-            Expects::SKIP if goes_on => Ok(Way::Skip(Skip::ByOperator(by))),
-            _ if goes_on => Ok(Way::Go),
+            ExpectedAnswer::SKIP if goes_on => Ok(StepDecision::Skip(SkipCause::ByOperator(by))),
+            _ if goes_on => Ok(StepDecision::Go),
             _ => Err(by),
         })
     }
@@ -166,11 +181,11 @@ impl Prompts<'_> {
     /// no step follows or because that would bypass approvers.
     pub(crate) async fn ask_on_failure(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         wanted: Option<OnFailure>,
         owner: Option<&str>,
         path: &str,
-        stop: &Stop,
+        stop: &RunStop,
         last: bool,
     ) -> Result<Option<OnFailure>, JournalError> {
         if wanted != Some(OnFailure::Ask) || matches!(stop.kind, StopKind::Cancelled | StopKind::Stalled) {
@@ -180,13 +195,13 @@ impl Prompts<'_> {
         let values = Some(choices.iter().map(|&choice| Value::str(choice)).collect());
         let kind = Sp::new(ValueType::String, Span::NOWHERE);
         let limits = Box::new(Limits { kind, values, min: None, max: None, pattern: None, optional: false });
-        let question = Question {
+        let question = OperatorQuestion {
             step: path.to_owned(),
             kind: QuestionKind::Failure,
             values: json!([owner, stop.reason.code, stop.reason.subject, BTreeSet::from_iter(&stop.hosts)]),
             message: format!("{path}: {}\nWhat now?", stop.reason),
             markdown: Vec::new(),
-            expects: Expects::Answer { limits, default: Some(STOP.to_owned()) },
+            expects: ExpectedAnswer::Answer { limits, default: Some(STOP.to_owned()) },
         };
         let due = question.stored(&at.pass, self.log.redactor());
         // Ask again after failed guards, which may now find more than the operator saw, and after an earlier `stop`.
@@ -203,14 +218,16 @@ impl Prompts<'_> {
         let began = Instant::now();
         let reply = tokio::select! {
             reply = self.operator.ask(&question) => reply,
-            () = self.cancel.reached(CancelLevel::NoNewWork) => Reply::Nobody("cancelled at the question".to_owned()),
+            () = self.cancel.reached(CancelLevel::NoNewWork) => OperatorReply::Nobody("cancelled at the question".to_owned()),
         };
         self.silences.forget();
-        self.gaps.waited(Awaited::Task, began, self.log);
+        self.gaps.waited(WaitReason::Task, began, self.log);
         let (answer, by, text) = match reply {
-            Reply::Typed { text, by } if question.expects.accepts(&text).is_ok() => (GateAnswer::Accepted, by, text),
-            Reply::Typed { text, by } => (GateAnswer::Refused, by, text),
-            Reply::Nobody(why) => (GateAnswer::Refused, "nobody".to_owned(), why),
+            OperatorReply::Typed { text, by } if question.expects.accepts(&text).is_ok() => {
+                (GateAnswer::Accepted, by, text)
+            }
+            OperatorReply::Typed { text, by } => (GateAnswer::Refused, by, text),
+            OperatorReply::Nobody(why) => (GateAnswer::Refused, "nobody".to_owned(), why),
         };
         let decision = match (answer, text.as_str()) {
             (GateAnswer::Accepted, UNDO) => OnFailure::Undo,
@@ -223,7 +240,13 @@ impl Prompts<'_> {
     }
 }
 
-fn shall_it(at: &Place, action: &dyn Action, step: &Step, fresh: &[Attempt], whole: bool) -> Result<Question, Halt> {
+fn shall_it(
+    at: &WalkPosition,
+    action: &dyn Action,
+    step: &Step,
+    fresh: &[Attempt],
+    whole: bool,
+) -> Result<OperatorQuestion, Halt> {
     let ready = at.prepare(action, step, fresh.iter().map(|attempt| &attempt.placement))?;
     let mut what: IndexMap<String, Vec<String>> = IndexMap::new();
     let mut bodies = Vec::new();
@@ -242,8 +265,8 @@ fn shall_it(at: &Place, action: &dyn Action, step: &Step, fresh: &[Attempt], who
         let readers: Vec<String> = readers.iter().map(|reader| format!("`{reader}`")).collect();
         lines.push(format!("It cannot be skipped: {} reads its outputs.", readers.join(", ")));
     }
-    let expects = Expects::Way { skip: whole && readers.is_empty() };
-    Ok(Question {
+    let expects = ExpectedAnswer::Way { skip: whole && readers.is_empty() };
+    Ok(OperatorQuestion {
         step: step.path.clone(),
         kind: QuestionKind::Step,
         values: bodies.into(),

@@ -19,28 +19,31 @@ use refloat_plan::{self as plan, Plan};
 use refloat_runbook::Approvers;
 use refloat_view::PendingApproval;
 
-use super::{Ballot, Call, Calls, Expects, Operator, Person, Question, Reading, Reply, VoteError};
+use super::{
+    ApproverCall, ApproverCalls, ApproverView, AuthenticatedUser, Ballot, ExpectedAnswer, Operator, OperatorQuestion,
+    OperatorReply, VoteError,
+};
 
 /// Maximum number of users who can be sending a secret at once.
 const SENDERS: usize = 16;
 
 /// Adds the approvers of a server to those of another operator. If a server started the run, questions go there too.
-pub struct Remote {
+pub struct RemoteOperator {
     local: Arc<dyn Operator>,
     served: bool,
     plan: Arc<Plan>,
     asked: Mutex<Option<Asked>>,
-    gate: Mutex<Option<(Approvers, mpsc::UnboundedSender<Call>)>>,
+    gate: Mutex<Option<(Approvers, mpsc::UnboundedSender<ApproverCall>)>>,
 }
 
 /// The question that waits for an answer from a server.
 struct Asked {
-    expects: Expects,
+    expects: ExpectedAnswer,
     sensitive: bool,
     /// The keys whose addresses were given out, oldest first.
     keys: VecDeque<OneTimeKey>,
     /// None once it is answered.
-    reply: Option<oneshot::Sender<Reply>>,
+    reply: Option<oneshot::Sender<OperatorReply>>,
 }
 
 /// Why a request from a server is refused.
@@ -66,7 +69,7 @@ pub(crate) enum RemoteError {
     Journal(#[from] JournalError),
 }
 
-impl Remote {
+impl RemoteOperator {
     pub fn new(local: Arc<dyn Operator>, plan: Arc<Plan>, served: bool) -> Self {
         Self { local, served, plan, asked: Mutex::default(), gate: Mutex::default() }
     }
@@ -145,7 +148,7 @@ impl Remote {
         self.at_question(log, question, |asked| {
             let text = read(asked)?;
             let reply = asked.reply.take().ok_or(RemoteError::NoQuestion)?;
-            reply.send(Reply::Typed { text, by: by.to_owned() }).map_err(|_| RemoteError::NoQuestion)
+            reply.send(OperatorReply::Typed { text, by: by.to_owned() }).map_err(|_| RemoteError::NoQuestion)
         })?;
         loop {
             match events.next().await?.map(|event| event.kind) {
@@ -173,18 +176,22 @@ impl Remote {
             return Err(stranger());
         }
         let (sender, replied) = oneshot::channel();
-        let (person, (question, ballot)) = (Person { name: by.to_owned(), uid: None }, vote.unzip());
-        let call =
-            Call { person, question, ballot, reply: Box::new(|view| Box::pin(async { drop(sender.send(view)) })) };
+        let (person, (question, ballot)) = (AuthenticatedUser { name: by.to_owned(), uid: None }, vote.unzip());
+        let call = ApproverCall {
+            person,
+            question,
+            ballot,
+            reply: Box::new(|view| Box::pin(async { drop(sender.send(view)) })),
+        };
         calls.send(call).map_err(|_| RemoteError::NoGate)?;
-        let Reading { mut gate, steps } = replied.await.map_err(|_| RemoteError::NoGate)??;
+        let ApproverView { mut gate, steps } = replied.await.map_err(|_| RemoteError::NoGate)??;
         gate.cannot_approve = if among { gate.cannot_approve } else { Some(stranger().to_string()) };
         let plan = plan::outline(&self.plan, steps.to_vec());
         Ok(serde_json::json!(PendingApproval { gate, may_refuse: among, plan }).to_string())
     }
 }
 
-impl Operator for Remote {
+impl Operator for RemoteOperator {
     fn is_served(&self) -> bool {
         self.served
     }
@@ -209,11 +216,11 @@ impl Operator for Remote {
         !self.served && self.local.attends(step)
     }
 
-    fn has_answer(&self, question: &Question) -> bool {
+    fn has_answer(&self, question: &OperatorQuestion) -> bool {
         !self.served && self.local.has_answer(question)
     }
 
-    fn ask<'a>(&'a self, question: &'a Question) -> BoxFuture<'a, Reply> {
+    fn ask<'a>(&'a self, question: &'a OperatorQuestion) -> BoxFuture<'a, OperatorReply> {
         if !self.served {
             return self.local.ask(question);
         }
@@ -221,11 +228,11 @@ impl Operator for Remote {
             let (sender, reply) = oneshot::channel();
             let (expects, sensitive) = (question.expects.clone(), question.is_sensitive(&self.plan.runbook));
             *self.asked.lock() = Some(Asked { expects, sensitive, keys: VecDeque::new(), reply: Some(sender) });
-            reply.await.unwrap_or_else(|_| Reply::Nobody("another question took its place".to_owned()))
+            reply.await.unwrap_or_else(|_| OperatorReply::Nobody("another question took its place".to_owned()))
         })
     }
 
-    fn approvers<'a>(&'a self, step: &'a str, approvers: &'a Approvers) -> Calls<'a> {
+    fn approvers<'a>(&'a self, step: &'a str, approvers: &'a Approvers) -> ApproverCalls<'a> {
         let (sender, mut calls) = mpsc::unbounded_channel();
         *self.gate.lock() = Some((approvers.clone(), sender));
         let remote = stream::poll_fn(move |context| calls.poll_recv(context)).map(Ok);

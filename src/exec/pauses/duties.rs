@@ -4,10 +4,10 @@ use refloat_base::hooks::HookMoment;
 use refloat_base::secret::{RedactedJson, Redactor};
 use refloat_event::{EventKind, RunState, UnitPhase};
 
-use crate::walk::skip::Skip;
+use crate::walk::skip::SkipCause;
 
 /// The duties of one hook on one host.
-pub(crate) struct Duties<'a> {
+pub(crate) struct HookDuties<'a> {
     pub(crate) state: &'a RunState,
     pub(crate) hook: &'a str,
     pub(crate) host: &'a str,
@@ -16,7 +16,7 @@ pub(crate) struct Duties<'a> {
     pub(crate) redactor: &'a Redactor,
 }
 
-impl Duties<'_> {
+impl HookDuties<'_> {
     pub(super) fn is_open(&self, moment: HookMoment) -> bool {
         let step = moment.path(self.hook);
         self.state.open_duties().any(|duty| duty.step == step && duty.host == self.host)
@@ -54,7 +54,7 @@ impl Duties<'_> {
         let (step, phase) = (HookMoment::Lift.path(self.hook), UnitPhase::Apply);
         // only a step that was opened can have a duty
         let unknown = self.state.step(&step, phase).is_none().then(|| {
-            let outcome = Skip::Unreachable(vec![self.host.to_owned()]).outcome(self.redactor);
+            let outcome = SkipCause::Unreachable(vec![self.host.to_owned()]).outcome(self.redactor);
             let opened = EventKind::StepOpened {
                 step: step.clone(),
                 phase,

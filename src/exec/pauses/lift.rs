@@ -2,15 +2,15 @@
 
 use indexmap::IndexMap;
 
-use super::duties::Duties;
+use super::duties::HookDuties;
 use super::holds::{self, Hold};
 use super::{Setback, is_silence};
-use crate::after::duty::Served;
-use crate::cancel::{Cancel, CancelLevel};
+use crate::after::duty::DutyResult;
+use crate::cancel::{CancelLevel, CancelSignal};
 use crate::engine::neighbours::OtherPause;
 use crate::run::Run;
 use crate::walk::halt::StopKind;
-use crate::walk::place::Place;
+use crate::walk::place::WalkPosition;
 use refloat_base::hooks::{self, HookMoment};
 use refloat_base::ids::RunId;
 use refloat_event::{Duty, RunState, UnitPhase, Verdict};
@@ -38,8 +38,8 @@ struct Ending<'a> {
 
 impl<'a> Ending<'a> {
     /// `None` if the run has no pause on the host, and needs none.
-    fn fate(&self, pause: &Step, duties: &Duties<'_>) -> Option<Fate<'a>> {
-        let Duties { state, host, .. } = *duties;
+    fn fate(&self, pause: &Step, duties: &HookDuties<'_>) -> Option<Fate<'a>> {
+        let HookDuties { state, host, .. } = *duties;
         let is_it = |duty: &Duty| duty.step == pause.path && duty.host == host;
         let (is_asked, is_due) = (self.asked.iter().any(is_it), duties.is_open(HookMoment::Lift));
         let hold = self.held.get(host).copied().filter(|_| pause.hosts.is_some() && !is_asked && !is_due);
@@ -60,9 +60,9 @@ impl<'a> Ending<'a> {
 }
 
 impl Run {
-    pub(super) fn duties<'a>(&'a self, state: &'a RunState, hook: &'a str, host: &'a str) -> Duties<'a> {
+    pub(super) fn duties<'a>(&'a self, state: &'a RunState, hook: &'a str, host: &'a str) -> HookDuties<'a> {
         let by = state.sessions().last().map_or(&state.header().operator, |(_, session)| &session.operator).clone();
-        Duties { state, hook, host, by, redactor: self.redactor() }
+        HookDuties { state, hook, host, by, redactor: self.redactor() }
     }
 
     /// Lifts the pauses that nothing holds, and those that a person has `asked` for. Returns the results of these duties.
@@ -71,11 +71,11 @@ impl Run {
     /// A cancel does not keep a lift from starting. One more stops it.
     pub(crate) async fn lift_pauses(
         &mut self,
-        at: &Place,
+        at: &WalkPosition,
         has_recovered: bool,
         asked: &[Duty],
-    ) -> Result<Vec<(Duty, Served)>, JournalError> {
-        let (canceller, cancel) = Cancel::pair();
+    ) -> Result<Vec<(Duty, DutyResult)>, JournalError> {
+        let (canceller, cancel) = CancelSignal::pair();
         let outer = std::mem::replace(&mut self.cancel, cancel);
         let relay = async {
             if outer.level() < CancelLevel::StopHosts {
@@ -94,10 +94,10 @@ impl Run {
 
     async fn settle(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         has_recovered: bool,
         asked: &[Duty],
-    ) -> Result<Vec<(Duty, Served)>, JournalError> {
+    ) -> Result<Vec<(Duty, DutyResult)>, JournalError> {
         let book = &self.plan.runbook;
         let back =
             if has_recovered { self.log.with_state(|state| holds::brought_back(book, state)) } else { Vec::new() };
@@ -144,7 +144,7 @@ impl Run {
         }
         let result = |duty: &Duty| {
             let why = failed.iter().find(|(hook, host, _)| is_of(duty, hook, host));
-            (duty.clone(), why.map_or(Served::Done, |(.., why)| why.clone()))
+            (duty.clone(), why.map_or(DutyResult::Done, |(.., why)| why.clone()))
         };
         Ok(asked.iter().map(result).collect())
     }
@@ -152,7 +152,7 @@ impl Run {
     /// Records the fate of each host that needs no lift now, and returns the others.
     async fn sort_out(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         hook: &str,
         pause: &Step,
         ending: &Ending<'_>,
@@ -197,33 +197,33 @@ impl Run {
     /// Lifts a pause on these hosts. Returns those on which that is left as a duty.
     async fn lift(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         hook: &str,
         lift: &Step,
         hosts: Vec<String>,
-    ) -> Result<IndexMap<String, Served>, JournalError> {
+    ) -> Result<IndexMap<String, DutyResult>, JournalError> {
         let (mut reached, mut left) = (Vec::new(), IndexMap::new());
         for host in &hosts {
             if let Some(skip) = self.skips.reason(lift) {
                 left.insert(
                     host.clone(),
-                    Served::Stopped(Verdict::Refused, skip.explain(self.redactor()).1.to_string()),
+                    DutyResult::Stopped(Verdict::Refused, skip.explain(self.redactor()).1.to_string()),
                 );
             } else if self.is_reached(host) {
                 reached.push(host.clone());
             } else {
                 left.insert(
                     host.clone(),
-                    Served::Unreachable(self.hosts.why_not(host, std::slice::from_ref(host)).text),
+                    DutyResult::Unreachable(self.hosts.why_not(host, std::slice::from_ref(host)).text),
                 );
             }
         }
         let setbacks = self.run_hook(at, lift, reached, |stop| stop.kind != StopKind::Cancelled).await?;
         for Setback { hosts, path, stop } in setbacks {
             let why = if is_silence(&stop) {
-                Served::Unreachable(stop.reason.text.clone())
+                DutyResult::Unreachable(stop.reason.text.clone())
             } else {
-                Served::Stopped(stop.verdict(true, false), format!("{path}: {}", stop.reason))
+                DutyResult::Stopped(stop.verdict(true, false), format!("{path}: {}", stop.reason))
             };
             left.extend(hosts.into_iter().map(|host| (host, why.clone())));
         }
@@ -231,7 +231,7 @@ impl Run {
             let state = self.log.state();
             let duties = self.duties(&state, hook, host);
             let events = match left.get(host) {
-                Some(Served::Unreachable(why) | Served::Stopped(_, why)) => duties.owe_lift(why),
+                Some(DutyResult::Unreachable(why) | DutyResult::Stopped(_, why)) => duties.owe_lift(why),
                 _ => duties.end("lifted"),
             };
             self.record(events).await?;

@@ -14,9 +14,9 @@ use std::collections::HashMap;
 
 use crate::run::Run;
 use crate::walk::conclusion::conclusion;
-use crate::walk::halt::{Failed, Halt, Stop, StopKind};
-use crate::walk::place::{Place, Redo, is_within};
-use crate::walk::when::{self, When};
+use crate::walk::halt::{Halt, HaltedStep, RunStop, StopKind};
+use crate::walk::place::{RedoWork, WalkPosition, is_within};
+use crate::walk::when::{self, WhenResult};
 use refloat_base::hooks::{self, HookMoment};
 use refloat_base::reason::ReasonCode;
 use refloat_event::{EventKind, NoteCode, RunEnd, RunState, UnitPhase, Verdict};
@@ -26,17 +26,17 @@ use refloat_plan::{self as plan, Items};
 use refloat_runbook::Step;
 
 /// The pauses that this process has tried, by step and host. False: the host was silent.
-pub(crate) type Tried = tokio::sync::Mutex<HashMap<(String, String), bool>>;
+pub(crate) type TriedPauses = tokio::sync::Mutex<HashMap<(String, String), bool>>;
 
 /// A step of a hook has stopped on these hosts.
 struct Setback {
     hosts: Vec<String>,
     path: String,
-    stop: Stop,
+    stop: RunStop,
 }
 
 /// Whether a step has stopped only because its own hosts do not answer.
-fn is_silence(stop: &Stop) -> bool {
+fn is_silence(stop: &RunStop) -> bool {
     stop.kind == StopKind::Unreachable
         && !stop.hosts.is_empty()
         && stop.reason.unreachable.iter().all(|host| stop.hosts.contains(host))
@@ -50,7 +50,7 @@ fn is_waived(state: &RunState, pause: &str, host: &str) -> bool {
 
 impl Run {
     /// The hosts of a hook's step. The controller stands for a hook that has none.
-    fn hosts_of(at: &Place, hook: &Step) -> Vec<String> {
+    fn hosts_of(at: &WalkPosition, hook: &Step) -> Vec<String> {
         let of = |hosts| at.scope.inside("").subjects(hosts).unwrap_or_default();
         hook.hosts.as_ref().map_or_else(|| vec![HostName::CONTROLLER.to_owned()], of)
     }
@@ -60,7 +60,7 @@ impl Run {
     }
 
     /// The hosts that hooks need besides their own, for a process that connects only to some.
-    pub(crate) fn hosts_for_hooks(&self, at: &Place) -> Vec<HostName> {
+    pub(crate) fn hosts_for_hooks(&self, at: &WalkPosition) -> Vec<HostName> {
         let (mut all, targets) = (Vec::new(), at.scope.known_targets());
         for hook in self.plan.runbook.steps.iter().filter(|step| step.hook().is_some()) {
             let own = Self::hosts_of(at, hook);
@@ -74,19 +74,19 @@ impl Run {
     }
 
     /// The place in which a hook runs on these of its hosts. All of it runs again: only the host knows what still holds.
-    fn place_of_hook(&self, at: &Place, hook: &Step, hosts: &[String]) -> Place {
+    fn place_of_hook(&self, at: &WalkPosition, hook: &Step, hosts: &[String]) -> WalkPosition {
         let steps = hook.and_inside().iter().map(|step| step.path.clone()).collect();
-        let mut redo = Redo { steps, ..Redo::default() };
+        let mut redo = RedoWork { steps, ..RedoWork::default() };
         self.log.with_state(|state| {
             let units = state.units().map(|unit| &unit.start.unit).filter(|unit| is_within(&unit.step, &hook.path));
             redo.units.extend(units.map(|unit| (unit.done(), unit.attempt)));
         });
         let others = Self::hosts_of(at, hook).into_iter().filter(|host| !hosts.contains(host));
-        Place::start(at.scope.inside("").of_items(None)).later_at(hook).doing_again(redo).without(others)
+        WalkPosition::start(at.scope.inside("").of_items(None)).later_at(hook).doing_again(redo).without(others)
     }
 
     /// The place in which the walk takes a step; `None` if it passes over it. A dry run looks at hooks where they stand.
-    pub(crate) fn place_in_walk(&self, at: &Place, step: &Step) -> Option<Place> {
+    pub(crate) fn place_in_walk(&self, at: &WalkPosition, step: &Step) -> Option<WalkPosition> {
         if step.hook().is_none() {
             return Some(at.same());
         }
@@ -97,10 +97,10 @@ impl Run {
     /// Runs a hook on these hosts. After a stop that `goes_on` accepts, it runs again without the hosts of that stop.
     async fn run_hook(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         hook: &Step,
         mut hosts: Vec<String>,
-        goes_on: fn(&Stop) -> bool,
+        goes_on: fn(&RunStop) -> bool,
     ) -> Result<Vec<Setback>, JournalError> {
         let mut setbacks = Vec::new();
         while !hosts.is_empty() {
@@ -119,25 +119,25 @@ impl Run {
     /// Runs the pauses if this step is about to change a host.
     pub(crate) async fn pause_before(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         hosts: &[String],
         items: Option<&Vec<Items>>,
-    ) -> Result<(), Failed> {
+    ) -> Result<(), HaltedStep> {
         let is_idle = items.is_some_and(Vec::is_empty) || self.skips.reason(step).is_some();
         if self.plan.runbook.hooks.is_empty() || !step.changes_hosts() || hooks::is_hook(&step.path) || is_idle {
             return Ok(());
         }
         let is_wanted = |host: &&String| {
             (step.flow.run_on.is_some() || self.is_reached(host))
-                && !matches!(when::eval(at, step, Some(host)), Ok(When::False))
+                && !matches!(when::eval(at, step, Some(host)), Ok(WhenResult::False))
         };
         let changed: Vec<String> = hosts.iter().filter(is_wanted).cloned().collect();
         if changed.is_empty() || !self.driver.changes_hosts() { Ok(()) } else { self.pause(at, &changed).await }
     }
 
     /// Pauses the hosts that answer, once in each process. A duty pauses only those that are about to be `changed`.
-    pub(crate) async fn pause(&self, at: &Place, changed: &[String]) -> Result<(), Failed> {
+    pub(crate) async fn pause(&self, at: &WalkPosition, changed: &[String]) -> Result<(), HaltedStep> {
         let mut tried = self.progress.paused.lock().await;
         for hook in self.plan.runbook.hooks_at(HookMoment::Pause) {
             let key = |host: &String| (hook.path.clone(), host.clone());
@@ -166,7 +166,7 @@ impl Run {
     }
 
     /// Waits for a lift that an earlier process has left running, since it would end the new pause.
-    async fn finish_lift(&self, at: &Place, pause: &Step) -> Result<(), JournalError> {
+    async fn finish_lift(&self, at: &WalkPosition, pause: &Step) -> Result<(), JournalError> {
         let Some(lift) = self.lift_of(pause) else { return Ok(()) };
         if self.log.with_state(|state| state.open_units().any(|unit| is_within(&unit.start.unit.step, &lift.path))) {
             let mut hosts = Self::hosts_of(at, lift);
@@ -184,7 +184,7 @@ impl Run {
     }
 
     /// Turns the stop of a pause into a refusal, to which no `on_failure` of the recovery applies.
-    fn without_pause(&self, at: &Place, pause: &Step, hosts: &[String], mut stop: Stop) -> Stop {
+    fn without_pause(&self, at: &WalkPosition, pause: &Step, hosts: &[String], mut stop: RunStop) -> RunStop {
         let (run, path) = (self.log.run(), &pause.path);
         let is_other = stop.reason.code == Some(ReasonCode::Locked)
             || stop.kind == StopKind::Unready && !stop.reason.text.contains(path.as_str());
@@ -207,7 +207,7 @@ impl Run {
     }
 
     /// Opens the duties of a pause that begins.
-    pub(crate) async fn note_pause(&self, at: &Place, step: &Step) -> Result<(), JournalError> {
+    pub(crate) async fn note_pause(&self, at: &WalkPosition, step: &Step) -> Result<(), JournalError> {
         let Some((hook, HookMoment::Pause)) = step.hook() else { return Ok(()) };
         if self.lift_of(step).is_none() || self.skips.reason(step).is_some() {
             return Ok(());
@@ -220,7 +220,7 @@ impl Run {
     }
 
     /// Runs the proofs and lifts after the walk, and corrects the run's end.
-    pub(crate) async fn end_hooks(&mut self, at: &Place, mut closed: RunEnd) -> Result<RunEnd, JournalError> {
+    pub(crate) async fn end_hooks(&mut self, at: &WalkPosition, mut closed: RunEnd) -> Result<RunEnd, JournalError> {
         if !self.driver.changes_hosts() {
             return Ok(closed);
         }
@@ -247,7 +247,7 @@ impl Run {
     }
 
     /// Runs the proofs on the hosts that are in service. Returns the first that fails, with its path.
-    async fn run_proofs(&self, at: &Place) -> Result<Option<(String, Setback)>, JournalError> {
+    async fn run_proofs(&self, at: &WalkPosition) -> Result<Option<(String, Setback)>, JournalError> {
         for hook in self.plan.runbook.hooks_at(HookMoment::Proof) {
             let held = self.log.with_state(|state| holds::held(&self.plan.runbook, state, true));
             let mut hosts = Self::hosts_of(at, hook);
@@ -260,7 +260,7 @@ impl Run {
     }
 
     /// The end of a finished recovery whose proof has stopped.
-    fn unproved_by(&self, hook: &str, path: String, stop: Stop, closed: RunEnd) -> RunEnd {
+    fn unproved_by(&self, hook: &str, path: String, stop: RunStop, closed: RunEnd) -> RunEnd {
         let resume = format!("refloat resume {}", self.log.run());
         let ways = [
             format!("nothing is undone; to repeat the verification: {resume}"),

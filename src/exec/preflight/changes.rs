@@ -13,7 +13,7 @@ use refloat_base::reason::Reason;
 
 /// The change that one step would make on one host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Change {
+pub struct PredictedChange {
     pub step: String,
     pub makes: HostEffects,
     /// The digest of the rendered action, if it is known.
@@ -30,26 +30,26 @@ pub struct Change {
 
 /// The changes in the order of their steps, each with the host that executes it. Every query gives the newest first.
 #[derive(Debug)]
-pub struct Changes {
-    by_host: IndexMap<String, Vec<(String, Change)>>,
-    excuses: Excuses,
+pub struct PredictedChanges {
+    by_host: IndexMap<String, Vec<(String, PredictedChange)>>,
+    excuses: ExcusingChanges,
 }
 
 /// The changes that excuse something that is missing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Excuses {
+pub enum ExcusingChanges {
     /// All that could supply it.
     Possible,
     /// Those that show a sign of supplying it.
     Likely,
 }
 
-impl Changes {
-    pub fn new(excuses: Excuses) -> Self {
+impl PredictedChanges {
+    pub fn new(excuses: ExcusingChanges) -> Self {
         Self { by_host: IndexMap::new(), excuses }
     }
 
-    pub fn add(&mut self, placement: &Placement, change: &Change) {
+    pub fn add(&mut self, placement: &Placement, change: &PredictedChange) {
         let entry = (placement.executor.clone(), change.clone());
         for host in [&placement.subject, &placement.executor] {
             let changes = self.by_host.entry(host.clone()).or_default();
@@ -66,32 +66,33 @@ impl Changes {
         }
     }
 
-    pub fn all(&self) -> impl Iterator<Item = &Change> {
+    pub fn all(&self) -> impl Iterator<Item = &PredictedChange> {
         self.by_host.values().flatten().rev().map(|(_, change)| change)
     }
 
     /// Returns the changes that run on a host, or on another one on its behalf.
-    pub fn about(&self, host: &str) -> impl Iterator<Item = &Change> {
+    pub fn about(&self, host: &str) -> impl Iterator<Item = &PredictedChange> {
         self.by_host.get(host).into_iter().flatten().rev().map(|(_, change)| change)
     }
 
     /// Returns the changes that run on a host.
-    pub fn on(&self, host: &str) -> impl Iterator<Item = &Change> {
+    pub fn on(&self, host: &str) -> impl Iterator<Item = &PredictedChange> {
         self.by_host.get(host).into_iter().flatten().rev().filter(move |(on, _)| on == host).map(|(_, change)| change)
     }
 
     /// Returns the changes that may provide something that a host lacks.
-    pub fn providing(&self, host: &str, missing: MissingResource<'_>) -> impl Iterator<Item = &Change> {
+    pub fn providing(&self, host: &str, missing: MissingResource<'_>) -> impl Iterator<Item = &PredictedChange> {
         self.able(host, missing).filter(move |change| self.counts(change, missing, &HostEffects::default()))
     }
 
-    fn able(&self, host: &str, missing: MissingResource<'_>) -> impl Iterator<Item = &Change> {
-        let is_able = move |change: &Change| !change.blocked && (change.root || missing != MissingResource::User);
+    fn able(&self, host: &str, missing: MissingResource<'_>) -> impl Iterator<Item = &PredictedChange> {
+        let is_able =
+            move |change: &PredictedChange| !change.blocked && (change.root || missing != MissingResource::User);
         self.on(host).filter(move |change| is_able(change) && change.makes.may_provide(missing))
     }
 
-    fn counts(&self, change: &Change, missing: MissingResource<'_>, own: &HostEffects) -> bool {
-        self.excuses == Excuses::Possible || change.makes.is_likely_to_provide(missing, own)
+    fn counts(&self, change: &PredictedChange, missing: MissingResource<'_>, own: &HostEffects) -> bool {
+        self.excuses == ExcusingChanges::Possible || change.makes.is_likely_to_provide(missing, own)
     }
 
     /// Returns the last command whose unknown program could provide something.
@@ -115,7 +116,7 @@ impl Changes {
         host: &str,
         missing: MissingResource<'_>,
         own: &HostEffects,
-    ) -> impl Iterator<Item = &Change> {
+    ) -> impl Iterator<Item = &PredictedChange> {
         self.able(host, missing)
             .filter(move |change| change.makes.may_mend(missing, own) && self.counts(change, missing, own))
     }
@@ -123,9 +124,11 @@ impl Changes {
     /// The obstacle, if an earlier step removes the path or stops the service that an action needs, and none after it may
     /// bring that back. `given` are the conditions under which the action runs.
     pub fn removal(&self, host: &str, own: &HostEffects, given: &[String]) -> Option<Reason<String>> {
-        let is_sure = |change: &&Change| !change.perhaps && change.only_if.iter().all(|one| given.contains(one));
+        let is_sure =
+            |change: &&PredictedChange| !change.perhaps && change.only_if.iter().all(|one| given.contains(one));
         let why = if own.reloads {
-            let may_start = |change: &&Change| change.makes.thing == own.thing || change.makes.may_start_services();
+            let may_start =
+                |change: &&PredictedChange| change.makes.thing == own.thing || change.makes.may_start_services();
             let last = self.on(host).find(may_start).filter(is_sure)?;
             let name = own.service_name().filter(|_| last.makes.brings == MayCreate::Nothing)?;
             format!("{name} cannot be reloaded: `{}` has stopped it", last.step)
@@ -138,7 +141,7 @@ impl Changes {
     }
 
     /// Returns the changes that may write the source of a copy.
-    pub fn feeding(&self, source: &TransferSource) -> impl Iterator<Item = &Change> {
+    pub fn feeding(&self, source: &TransferSource) -> impl Iterator<Item = &PredictedChange> {
         self.providing(&source.host, MissingResource::Path(&source.path))
     }
 }

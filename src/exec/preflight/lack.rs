@@ -6,22 +6,22 @@ use refloat_action::check::{EffectReach, MissingResource, Prediction};
 use refloat_base::reason::Reason;
 use refloat_plan::{Needed, PlacedStep};
 
-use super::changes::{Change, Changes, Excuses};
-use super::requirements::{Lacks, missing};
+use super::changes::{ExcusingChanges, PredictedChange, PredictedChanges};
+use super::requirements::{UnmetRequirements, missing};
 
 /// An obstacle to a step on a host.
-pub(crate) struct Lack<'a> {
+pub(crate) struct StepObstacle<'a> {
     pub(crate) of: &'a PlacedStep<'a>,
     pub(crate) why: Reason<String>,
     /// The missing resource, if a step could provide it.
     pub(crate) missing: Option<MissingResource<'a>>,
-    pub(crate) unless: Unless,
+    pub(crate) unless: EarlierRemedy,
     /// An earlier command that could provide it without a sign.
     pub(crate) opaque: Option<String>,
 }
 
 /// Whether an earlier step may remove an obstacle.
-pub(crate) enum Unless {
+pub(crate) enum EarlierRemedy {
     No,
     /// This step may remove it as a side effect.
     Perhaps(String),
@@ -30,18 +30,18 @@ pub(crate) enum Unless {
 }
 
 /// Judges the earlier changes that may provide something that is missing at these paths.
-fn unless<'a>(providing: impl Iterator<Item = &'a Change>, at: &[String]) -> Unless {
+fn unless<'a>(providing: impl Iterator<Item = &'a PredictedChange>, at: &[String]) -> EarlierRemedy {
     let mut all = providing.peekable();
     match all.peek().copied() {
-        None => Unless::No,
-        Some(_) if all.any(|change| change.makes.names(at)) => Unless::Expected,
-        Some(last) => Unless::Perhaps(last.step.clone()),
+        None => EarlierRemedy::No,
+        Some(_) if all.any(|change| change.makes.names(at)) => EarlierRemedy::Expected,
+        Some(last) => EarlierRemedy::Perhaps(last.step.clone()),
     }
 }
 
 /// The answers of the hosts.
-pub(crate) struct Answers<'a> {
-    pub(crate) unmet: &'a Lacks,
+pub(crate) struct PreflightAnswers<'a> {
+    pub(crate) unmet: &'a UnmetRequirements,
     /// The predictions of actions, by their index.
     pub(crate) verdicts: HashMap<usize, Prediction>,
     /// Whether a step runs as root.
@@ -51,42 +51,43 @@ pub(crate) struct Answers<'a> {
 /// The obstacles of these steps, each with the index of its step.
 pub(crate) fn lacks<'a>(
     coming: &'a [PlacedStep<'a>],
-    mut answers: Answers<'_>,
-    excuses: Excuses,
-) -> Vec<(usize, Lack<'a>)> {
-    let (mut before, mut all) = (Changes::new(excuses), Vec::new());
+    mut answers: PreflightAnswers<'_>,
+    excuses: ExcusingChanges,
+) -> Vec<(usize, StepObstacle<'a>)> {
+    let (mut before, mut all) = (PredictedChanges::new(excuses), Vec::new());
     for (n, of) in coming.iter().enumerate() {
         let (path, on) = (of.step.path.as_str(), of.placement.executor.as_str());
         let own = of.action.as_ref().map(|action| action.makes()).unwrap_or_default();
         let mut found = |why, missing: Option<MissingResource<'a>>, unless| {
             let opaque =
                 missing.and_then(|missing| before.opaque(on, missing)).filter(|step| *step != path).map(str::to_owned);
-            all.push((n, Lack { of, why, missing, unless, opaque }));
+            all.push((n, StepObstacle { of, why, missing, unless, opaque }));
         };
         let unmet = answers.unmet.get(&(path.to_owned(), on.to_owned()));
         let unmet = |need: &'a Needed| Some((missing(need), unmet?.get(need)?.clone()));
         for (missing, why) in of.needs.iter().filter_map(unmet) {
             let at = if let Some(MissingResource::Path(path)) = missing { vec![path.to_owned()] } else { Vec::new() };
             // a step that runs here for several hosts does not install its own program
-            let is_other = |change: &&Change| {
+            let is_other = |change: &&PredictedChange| {
                 change.step != path || !of.is_own() || !matches!(missing, Some(MissingResource::Program(_)))
             };
             found(
                 why,
                 missing,
-                missing.map_or(Unless::No, |missing| unless(before.providing(on, missing).filter(is_other), &at)),
+                missing
+                    .map_or(EarlierRemedy::No, |missing| unless(before.providing(on, missing).filter(is_other), &at)),
             );
         }
         if let Some(why) = of.unsendable.clone() {
-            found(why, None, Unless::No);
+            found(why, None, EarlierRemedy::No);
         }
         if let Some(why) = before.removal(on, &own, &of.only_if).filter(|_| of.is_own()) {
-            found(why, None, Unless::No);
+            found(why, None, EarlierRemedy::No);
         } else if let Some(Prediction::Blocked(why, missing)) = answers.verdicts.remove(&n) {
             let at = if let EffectReach::Paths(paths) = &own.reach { paths.clone() } else { Vec::new() };
             let mut mended = unless(before.mending(on, missing, &own), &at);
             // an earlier step may create the source, or change its size
-            if let (Unless::No, MissingResource::Source | MissingResource::Room, Some(source)) =
+            if let (EarlierRemedy::No, MissingResource::Source | MissingResource::Room, Some(source)) =
                 (&mended, missing, of.action.as_ref().and_then(|action| action.source()))
             {
                 mended = unless(before.feeding(source), std::slice::from_ref(&source.path));
@@ -97,7 +98,10 @@ pub(crate) fn lacks<'a>(
             let (step, perhaps) = (path.to_owned(), !of.certain || !of.unless.is_empty());
             let (root, only_if) = ((answers.is_root)(of), of.only_if.clone());
             let makes = if of.action.is_some() { own } else { of.unrendered() };
-            before.add(&of.placement, &Change { step, makes, perhaps, only_if, root, ..Change::default() });
+            before.add(
+                &of.placement,
+                &PredictedChange { step, makes, perhaps, only_if, root, ..PredictedChange::default() },
+            );
         }
     }
     all

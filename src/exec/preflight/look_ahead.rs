@@ -10,8 +10,8 @@ use futures_util::future::join_all;
 use indexmap::{IndexMap, IndexSet};
 
 use crate::steps::agreement::collision;
-use crate::walk::halt::{Halt, Stop, StopKind};
-use crate::walk::place::Place;
+use crate::walk::halt::{Halt, RunStop, StopKind};
+use crate::walk::place::WalkPosition;
 use crate::walk::progress::changes;
 use refloat_action::check::{CheckDepth, Prediction};
 use refloat_action::{ActionError, PreparedAction};
@@ -21,9 +21,9 @@ use refloat_runbook::{OnFailure, Step};
 use refloat_transport::{LinkError, Ticket};
 
 use super::Preflight;
-use super::changes::Excuses;
-use super::lack::{Answers, Lack, Unless, lacks};
-use super::requirements::Said;
+use super::changes::ExcusingChanges;
+use super::lack::{EarlierRemedy, PreflightAnswers, StepObstacle, lacks};
+use super::requirements::RequirementsReport;
 
 /// Suffix of a note about a step that may not run on that host.
 const IF_IT_RUNS: &str = "; it matters only if the step runs there";
@@ -31,7 +31,7 @@ const IF_IT_RUNS: &str = "; it matters only if the step runs there";
 impl Preflight<'_> {
     /// Refuses the run before its first change if a later step cannot work. A second call checks only the steps that have become
     /// known since. `lock` is the ticket of a run that is about to lock its hosts.
-    pub(crate) async fn look_ahead(&self, at: &Place, lock: Option<&Ticket>) -> Result<(), Halt> {
+    pub(crate) async fn look_ahead(&self, at: &WalkPosition, lock: Option<&Ticket>) -> Result<(), Halt> {
         if self.log.with_state(|state| state.early_end().is_some() || changes(self.plan, state).next().is_some()) {
             return Ok(());
         }
@@ -45,7 +45,7 @@ impl Preflight<'_> {
         coming.retain(|one| !one.step.body.is_look());
         let new: Vec<bool> = coming.iter().map(|one| looked_at.insert(name(one))).collect();
         let unasked = self.unasked(at, &scope);
-        let found = self.find_obstacles(&Place::start(scope), &coming, &new, lock).await;
+        let found = self.find_obstacles(&WalkPosition::start(scope), &coming, &new, lock).await;
         *self.looked_at.lock() = Some(looked_at);
         let (against, notes) = found?;
         for note in notes {
@@ -57,11 +57,11 @@ impl Preflight<'_> {
         }
         let Some(why) = Reason::join(against.into_iter().chain(unasked)) else { return Ok(()) };
         let next = "to see everything that is missing: `refloat check` with the same arguments";
-        Err(Stop::of(StopKind::Unready, why.prefixed("not ready")).next(next).into())
+        Err(RunStop::of(StopKind::Unready, why.prefixed("not ready")).next(next).into())
     }
 
     /// The guards that are certain to come, and to have no host to ask.
-    fn unasked(&self, at: &Place, scope: &RunScope) -> Vec<Reason<String>> {
+    fn unasked(&self, at: &WalkPosition, scope: &RunScope) -> Vec<Reason<String>> {
         fn certain<'s>(steps: &'s [Step], all: &mut Vec<&'s Step>) {
             for step in steps.iter().filter(|step| {
                 step.when.is_empty()
@@ -89,26 +89,28 @@ impl Preflight<'_> {
     /// Checks the steps that are `new`. Returns the certain obstacles, then the possible ones.
     async fn find_obstacles(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         coming: &[PlacedStep<'_>],
         new: &[bool],
         lock: Option<&Ticket>,
     ) -> Result<(Vec<Reason<String>>, IndexSet<String>), Halt> {
         let asked = || coming.iter().zip(new).enumerate().filter(|(_, (_, new))| **new).map(|(n, (one, _))| (n, one));
-        let Said { lacks: mut unmet, notes, silent } =
+        let RequirementsReport { lacks: mut unmet, notes, silent } =
             self.check_requirements(plan::needs(self.plan, asked().map(|(_, one)| one)), lock).await?;
         unmet.retain(|(_, on), _| !silent.contains(on));
         let is_root = |one: &PlacedStep<'_>| self.is_root(one.user.as_deref(), &one.placement.executor);
         let verdicts = self.predict(asked()).await?;
-        let is_new = |(n, lack): &(usize, Lack<'_>)| new[*n] && self.hosts.link(&lack.of.placement.executor).is_some();
-        let found = lacks(coming, Answers { unmet: &unmet, verdicts, is_root: &is_root }, Excuses::Possible)
-            .into_iter()
-            .filter(is_new);
-        let found: Vec<Lack<'_>> = self.collisions(coming).chain(found.map(|(_, lack)| lack)).collect();
+        let is_new =
+            |(n, lack): &(usize, StepObstacle<'_>)| new[*n] && self.hosts.link(&lack.of.placement.executor).is_some();
+        let found =
+            lacks(coming, PreflightAnswers { unmet: &unmet, verdicts, is_root: &is_root }, ExcusingChanges::Possible)
+                .into_iter()
+                .filter(is_new);
+        let found: Vec<StepObstacle<'_>> = self.collisions(coming).chain(found.map(|(_, lack)| lack)).collect();
         let (mut against, mut perhaps) = (IndexMap::new(), notes);
         let mut done: IndexMap<(&str, &str, Option<u32>), bool> = IndexMap::new();
         let mut candidates: IndexMap<&Choice, IndexMap<&str, Reason<String>>> = IndexMap::new();
-        for Lack { of, why, unless, .. } in found {
+        for StepObstacle { of, why, unless, .. } in found {
             let key =
                 (of.step.path.as_str(), of.placement.subject.as_str(), of.items.as_ref().map(|items| items.index));
             let is_done = match done.get(&key) {
@@ -121,14 +123,14 @@ impl Preflight<'_> {
                 continue;
             }
             match unless {
-                Unless::Expected => {}
+                EarlierRemedy::Expected => {}
                 // a run often makes the file that it fetches
-                Unless::Perhaps(_) if of.reads && of.action.is_some() => {}
+                EarlierRemedy::Perhaps(_) if of.reads && of.action.is_some() => {}
                 // a step often installs the program that proves it
-                Unless::Perhaps(step) if step == of.step.path => {}
-                Unless::Perhaps(step) => drop(perhaps.insert(format!("{why}; `{step}` may change that"))),
-                Unless::No if of.certain => drop(against.insert(why.to_string(), why)),
-                Unless::No => {
+                EarlierRemedy::Perhaps(step) if step == of.step.path => {}
+                EarlierRemedy::Perhaps(step) => drop(perhaps.insert(format!("{why}; `{step}` may change that"))),
+                EarlierRemedy::No if of.certain => drop(against.insert(why.to_string(), why)),
+                EarlierRemedy::No => {
                     if let Some(choice) = &of.if_picked {
                         candidates
                             .entry(choice)
@@ -154,7 +156,7 @@ impl Preflight<'_> {
     }
 
     /// Finds the steps whose hosts would write one file at the same time.
-    fn collisions<'a>(&self, coming: &'a [PlacedStep<'a>]) -> impl Iterator<Item = Lack<'a>> {
+    fn collisions<'a>(&self, coming: &'a [PlacedStep<'a>]) -> impl Iterator<Item = StepObstacle<'a>> {
         let item = |one: &PlacedStep<'_>| one.items.as_ref().map(|items| items.index);
         coming.chunk_by(move |a, b| a.step.path == b.step.path && item(a) == item(b)).filter_map(|all| {
             let of = all.iter().find(|one| one.certain && one.unless.is_empty() && one.is_own())?;
@@ -164,7 +166,7 @@ impl Preflight<'_> {
             }
             let certain = all.iter().filter(|one| one.certain);
             let ready: Vec<_> = certain.filter_map(|one| Some((&one.placement, one.action.as_deref()?))).collect();
-            Some(Lack { of, why: collision(&ready)?, missing: None, unless: Unless::No, opaque: None })
+            Some(StepObstacle { of, why: collision(&ready)?, missing: None, unless: EarlierRemedy::No, opaque: None })
         })
     }
 
@@ -172,7 +174,7 @@ impl Preflight<'_> {
     pub(crate) async fn predict<'a>(
         &self,
         coming: impl Iterator<Item = (usize, &'a PlacedStep<'a>)>,
-    ) -> Result<HashMap<usize, Prediction>, Stop> {
+    ) -> Result<HashMap<usize, Prediction>, RunStop> {
         let mut hosts: IndexMap<&str, Vec<(usize, &dyn PreparedAction)>> = IndexMap::new();
         for (n, one) in coming {
             if let Some(action) = &one.action {
@@ -203,7 +205,7 @@ impl Preflight<'_> {
     }
 
     /// Whether a `done_when` makes the step unnecessary.
-    async fn is_done_now(&self, at: &Place, of: &PlacedStep<'_>) -> Result<bool, Halt> {
+    async fn is_done_now(&self, at: &WalkPosition, of: &PlacedStep<'_>) -> Result<bool, Halt> {
         for step in &of.unless {
             // evaluate the guards of another part in that part's scope
             let at = &at.with(at.scope.around(&step.path).of_items(of.items.clone()));
@@ -216,7 +218,7 @@ impl Preflight<'_> {
     }
 
     /// Looks ahead before the first change. An obstacle that one branch finds refuses all branches.
-    pub(crate) async fn look_ahead_for_all(&self, at: &Place) -> Result<(), Halt> {
+    pub(crate) async fn look_ahead_for_all(&self, at: &WalkPosition) -> Result<(), Halt> {
         // do not take over hosts while the run may still be refused, and take shared locks in their order
         let is_shared = self.hosts.shares_lock.load(Ordering::SeqCst);
         let lock = Some(&self.hosts.ticket).filter(|ticket| ticket.over.is_none() && !is_shared);

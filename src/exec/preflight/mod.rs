@@ -16,13 +16,13 @@ use refloat_journal::RunLog;
 use refloat_plan::Plan;
 use refloat_runbook::Step;
 
-use super::cancel::Cancel;
+use super::cancel::CancelSignal;
 use super::guards::Guards;
 use super::hosts::Hosts;
-use super::resume::memory::Memory;
-use super::walk::place::Place;
-use super::walk::progress::{HostSet, Loops};
-use super::walk::skip::Skips;
+use super::resume::memory::ResumeMemory;
+use super::walk::place::WalkPosition;
+use super::walk::progress::{LoopItems, SharedHostSet};
+use super::walk::skip::SkippedSteps;
 
 /// Checks hosts before a run changes them.
 pub(super) struct Preflight<'a> {
@@ -30,18 +30,18 @@ pub(super) struct Preflight<'a> {
     pub(super) log: &'a RunLog,
     pub(super) hosts: &'a Hosts,
     pub(super) clock: &'a dyn Clock,
-    pub(super) cancel: &'a Cancel,
-    pub(super) memory: Option<&'a Memory>,
-    pub(super) skips: &'a Skips,
-    pub(super) loops: &'a Loops,
+    pub(super) cancel: &'a CancelSignal,
+    pub(super) memory: Option<&'a ResumeMemory>,
+    pub(super) skips: &'a SkippedSteps,
+    pub(super) loops: &'a LoopItems,
     pub(super) looked_at: &'a Mutex<Option<HashSet<String>>>,
-    pub(super) bare: &'a HostSet,
+    pub(super) bare: &'a SharedHostSet,
     pub(super) guards: Guards<'a>,
 }
 
 impl Preflight<'_> {
     /// Whether a step has ended or is skipped.
-    pub(super) fn is_over(&self, at: &Place, step: &Step) -> bool {
+    pub(super) fn is_over(&self, at: &WalkPosition, step: &Step) -> bool {
         let over = || {
             let open =
                 self.log.with_state(|state| state.step(&step.path, UnitPhase::Apply).map(|step| step.stage.is_open()));

@@ -8,8 +8,8 @@ use indexmap::IndexSet;
 
 use crate::cancel::CancelLevel;
 use crate::locks::runbook;
-use crate::walk::halt::{Halt, Stop, StopKind};
-use crate::walk::place::Place;
+use crate::walk::halt::{Halt, RunStop, StopKind};
+use crate::walk::place::WalkPosition;
 use refloat_base::reason::Reason;
 use refloat_event::{RunState, UnitState};
 use refloat_plan::{self as plan, PlacedStep};
@@ -18,7 +18,7 @@ use refloat_transport::LinkError;
 use super::Preflight;
 
 /// A step for whose user a host has no password that works.
-pub(crate) struct Denied<'a> {
+pub(crate) struct DeniedStep<'a> {
     pub(crate) of: PlacedStep<'a>,
     pub(crate) error: LinkError,
 }
@@ -26,7 +26,7 @@ pub(crate) struct Denied<'a> {
 impl<'a> Preflight<'a> {
     /// Becomes the users of all steps on the connected hosts. Returns only password failures: after other errors, an earlier step
     /// may still create the user.
-    pub(crate) async fn become_users(&self, at: &Place) -> Result<Vec<Denied<'a>>, Halt> {
+    pub(crate) async fn become_users(&self, at: &WalkPosition) -> Result<Vec<DeniedStep<'a>>, Halt> {
         let skipped = |step: &_| self.skips.reason(step).is_some();
         let steps = plan::as_other_users(&self.plan.runbook.steps, &mut at.scope.ahead(), &skipped);
         let key = |one: &PlacedStep<'_>| (one.placement.executor.clone(), one.user.clone().unwrap_or_default());
@@ -45,16 +45,16 @@ impl<'a> Preflight<'a> {
         let errors: HashMap<_, _> = tokio::select! {
             biased;
             tried = tried => tried.into_iter().flatten().collect(),
-            () = self.cancel.reached(CancelLevel::NoNewWork) => return Err(Stop::cancelled("cancelled").into()),
+            () = self.cancel.reached(CancelLevel::NoNewWork) => return Err(RunStop::cancelled("cancelled").into()),
         };
         if !errors.is_empty() {
             self.log.note(None, "to give a password, use -K or set `become_password` in the inventory").await?;
         }
-        Ok(steps.into_iter().filter_map(|of| Some(Denied { error: errors.get(&key(&of))?.clone(), of })).collect())
+        Ok(steps.into_iter().filter_map(|of| Some(DeniedStep { error: errors.get(&key(&of))?.clone(), of })).collect())
     }
 
     /// Refuses a run that lacks a password for a pending change, or for asking a host about an unresolved unit.
-    pub(crate) fn require_passwords(&self, at: &Place, denied: &[Denied<'_>]) -> Result<(), Stop> {
+    pub(crate) fn require_passwords(&self, at: &WalkPosition, denied: &[DeniedStep<'_>]) -> Result<(), RunStop> {
         let is_needed = |of: &PlacedStep<'_>| {
             let is_it = |unit: &UnitState| {
                 unit.start.unit.step == of.step.path && unit.start.unit.on.as_ref() == Some(&of.placement.executor)
@@ -68,10 +68,12 @@ impl<'a> Preflight<'a> {
         let mut told = IndexSet::new();
         let against = denied
             .iter()
-            .filter(|Denied { of, error }| is_needed(of) && told.insert((&of.placement.executor, error.to_string())))
-            .map(|Denied { of, error }| error.reason().prefixed(format!("{}, {}", of.step.path, of.placement)));
+            .filter(|DeniedStep { of, error }| {
+                is_needed(of) && told.insert((&of.placement.executor, error.to_string()))
+            })
+            .map(|DeniedStep { of, error }| error.reason().prefixed(format!("{}, {}", of.step.path, of.placement)));
         let Some(why) = Reason::join(against) else { return Ok(()) };
-        let stop = Stop::of(StopKind::Unready, why.prefixed("not ready"));
+        let stop = RunStop::of(StopKind::Unready, why.prefixed("not ready"));
         Err(match self.memory {
             Some(_) => stop.next(format!("to continue with the password: refloat resume {} -K", self.log.run())),
             None => stop.next("to see everything that is missing: `refloat check` with the same arguments"),

@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use indexmap::{IndexMap, IndexSet};
 
-use crate::walk::halt::Stop;
+use crate::walk::halt::RunStop;
 use refloat_action::check::MissingResource;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_inventory::HostName;
@@ -22,7 +22,7 @@ const SCRIPT: &str = r#"rf_ready "$@""#;
 const SKEW: u64 = 30;
 
 /// Unmet requirements, by step path and executing host.
-pub(crate) type Lacks = HashMap<(String, String), IndexMap<Needed, Reason<String>>>;
+pub(crate) type UnmetRequirements = HashMap<(String, String), IndexMap<Needed, Reason<String>>>;
 
 /// A host's answer about the requirements of one user.
 struct Asked {
@@ -38,8 +38,8 @@ struct Asked {
 }
 
 /// Result of a check of requirements.
-pub(crate) struct Said {
-    pub(crate) lacks: Lacks,
+pub(crate) struct RequirementsReport {
+    pub(crate) lacks: UnmetRequirements,
     /// Warnings that do not block a step.
     pub(crate) notes: IndexSet<String>,
     /// Hosts that did not answer, so their requirements are unchecked.
@@ -56,7 +56,11 @@ struct Unheard {
 impl Preflight<'_> {
     /// Checks the requirements on all connected hosts, once for each user. With a ticket, also locks the hosts that will change,
     /// in the same round trip.
-    pub(crate) async fn check_requirements(&self, needs: Vec<Need>, lock: Option<&Ticket>) -> Result<Said, Stop> {
+    pub(crate) async fn check_requirements(
+        &self,
+        needs: Vec<Need>,
+        lock: Option<&Ticket>,
+    ) -> Result<RequirementsReport, RunStop> {
         let mut wanted: IndexMap<(String, Option<String>), IndexMap<Needed, Vec<String>>> = IndexMap::new();
         for need in needs {
             let steps = wanted.entry((need.on, need.user)).or_default().entry(need.what).or_default();
@@ -96,7 +100,7 @@ impl Preflight<'_> {
             })
         }));
         let asked = self.cancel.unless_stopped(asked).await?;
-        let mut lacks = Lacks::new();
+        let mut lacks = UnmetRequirements::new();
         let (mut notes, mut silent) = (IndexSet::new(), HashSet::new());
         for Asked { host, needs, said, ahead, session } in asked {
             if let Some(ahead) = ahead {
@@ -130,7 +134,7 @@ impl Preflight<'_> {
                 }
             }
         }
-        Ok(Said { lacks, notes, silent })
+        Ok(RequirementsReport { lacks, notes, silent })
     }
 }
 

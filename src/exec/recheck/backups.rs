@@ -12,8 +12,8 @@ use super::grounds::{Ground, opening};
 use super::verdict::{Doubt, Finding};
 use crate::run::Run;
 use crate::units::Attempt;
-use crate::walk::halt::{Halt, Stop, StopKind};
-use crate::walk::place::{Place, Redo};
+use crate::walk::halt::{Halt, RunStop, StopKind};
+use crate::walk::place::{RedoWork, WalkPosition};
 use refloat_action::ServiceAction;
 use refloat_action::guard::Guard;
 use refloat_base::reason::ReasonCode;
@@ -57,7 +57,12 @@ fn last_copies<'s>(state: &'s RunState, step: &Step, pass: &[u32]) -> Vec<&'s Un
 
 impl Run {
     /// The place at which these attempts of a step act. A backup gets a name that its earlier copies do not have.
-    pub(crate) fn named_for<'a>(&self, at: &Place, step: &Step, attempts: impl Iterator<Item = &'a Attempt>) -> Place {
+    pub(crate) fn named_for<'a>(
+        &self,
+        at: &WalkPosition,
+        step: &Step,
+        attempts: impl Iterator<Item = &'a Attempt>,
+    ) -> WalkPosition {
         let own = || {
             let copies = self.log.with_state(|state| attempts.map(|attempt| copies_before(state, &attempt.unit)).max());
             copies.filter(|copies| *copies > 0 && self.plan.runbook.is_backup(step))
@@ -207,7 +212,7 @@ impl<'a> Recheck<'a> {
             if keys(&self.due_copies(ground)) == keys(&copies) {
                 return Err(self.not_saved(
                     backup,
-                    Stop::new(StopKind::Failed, ReasonCode::ActionFailed, "the step has made no copy").into(),
+                    RunStop::new(StopKind::Failed, ReasonCode::ActionFailed, "the step has made no copy").into(),
                 ));
             }
             self.run.progress.gaps.saved();
@@ -229,7 +234,7 @@ impl<'a> Recheck<'a> {
         units.retain(|unit, _| only.is_none_or(|only| only.contains(&unit.host())));
         let place = run.progress.loops.place_of(self.at, step, self.at.scope.index());
         let place = place.back_at(step, &pass, &units.keys().map(Unit::host).collect::<Vec<_>>());
-        let redo = Redo { steps: [step.path.clone()].into(), units, copies: Some(copies), ..Redo::default() };
+        let redo = RedoWork { steps: [step.path.clone()].into(), units, copies: Some(copies), ..RedoWork::default() };
         Box::pin(run.step(&place.doing_again(redo), step)).await.map_err(|(_, halt)| halt)
     }
 

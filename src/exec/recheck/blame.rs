@@ -6,7 +6,7 @@ use indexmap::{IndexMap, IndexSet};
 
 use super::Recheck;
 use super::grounds::Ground;
-use crate::walk::place::Place;
+use crate::walk::place::WalkPosition;
 use refloat_action::check::{EffectReach, HostEffects};
 use refloat_action::fleet::Placement;
 use refloat_action::probe::{Probe, ProbeKind};
@@ -98,7 +98,7 @@ fn standing<'s>(state: &'s RunState, step: &Step, pass: &[u32]) -> impl Iterator
 }
 
 /// The hosts on which a step, or a step inside it, has made its change on the way to this place.
-pub(super) fn hosts_done(state: &RunState, at: &Place, step: &Step) -> Vec<String> {
+pub(super) fn hosts_done(state: &RunState, at: &WalkPosition, step: &Step) -> Vec<String> {
     let changing = step.and_inside().into_iter().filter(|step| step.changes_hosts());
     let units = changing.flat_map(|step| standing(state, step, &at.pass));
     let done = units.filter(|unit| unit.end.as_ref().is_some_and(|end| end.outcome == Outcome::Changed));
@@ -174,7 +174,13 @@ impl<'a> Recheck<'a> {
     }
 
     /// Blames the new answer of a probe on a host.
-    pub(super) fn blame_probe(&self, at: &Place, probe: &Probe, host: Option<&str>, changes: &[Change<'_>]) -> Blame {
+    pub(super) fn blame_probe(
+        &self,
+        at: &WalkPosition,
+        probe: &Probe,
+        host: Option<&str>,
+        changes: &[Change<'_>],
+    ) -> Blame {
         let subject = Subject::of(probe, &View::new(&at.scope, host, None));
         let blame =
             |change: &Change<'_>| subject.blame(self.makes(change), host.is_some_and(|name| change.is_on(name)));

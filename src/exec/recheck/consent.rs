@@ -8,7 +8,7 @@ use super::Recheck;
 use super::grounds::Ground;
 use super::verdict::{Finding, Loss};
 use crate::gates::given_up;
-use crate::walk::place::Place;
+use crate::walk::place::WalkPosition;
 use crate::walk::when;
 use refloat_inventory::HostName;
 use refloat_plan::View;
@@ -28,7 +28,13 @@ struct Terms {
 
 impl Terms {
     /// The terms at a place. `picked` is the same place with the targets that go with its readings.
-    fn of(at: &Place, picked: &Place, gate: &Gate, step: &Step, hosts: &[String]) -> Result<Self, EvalError> {
+    fn of(
+        at: &WalkPosition,
+        picked: &WalkPosition,
+        gate: &Gate,
+        step: &Step,
+        hosts: &[String],
+    ) -> Result<Self, EvalError> {
         let applies = |host: Option<&str>| when::holds(at, step, host).unwrap_or(true);
         let hosts: Vec<String> = hosts.iter().filter(|host| applies(Some(host))).cloned().collect();
         if if step.hosts.is_some() { hosts.is_empty() } else { !applies(None) } {
@@ -99,7 +105,7 @@ impl<'a> Recheck<'a> {
     }
 
     /// A renewed place in which the picks that a ground reads are made again.
-    fn picked_again(&self, ground: &Ground<'_>, renewed: &Place) -> Place {
+    fn picked_again(&self, ground: &Ground<'_>, renewed: &WalkPosition) -> WalkPosition {
         let at = renewed.with(renewed.scope.clone());
         for pick in ground.sources.iter().flat_map(|step| step.picks()) {
             if let Ok((hosts, _)) = self.run.choose(&at, pick) {

@@ -19,14 +19,14 @@ pub(super) const LONG: Duration = Duration::from_mins(1);
 
 /// The reason for which a run waits for a person.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Awaited {
+pub(crate) enum WaitReason {
     /// A confirmation, a choice or an approval. Any wait for it is a gap.
     Decision,
     /// Work by hand, a secret to type, or a prompt. Only a long wait is a gap.
     Task,
 }
 
-impl Awaited {
+impl WaitReason {
     pub(crate) fn at(gate: &Gate, step: &Step) -> Self {
         if step.sensitive || matches!(gate.wants, Wants::Deed) { Self::Task } else { Self::Decision }
     }
@@ -41,7 +41,7 @@ struct Gap {
 
 /// The gaps of this process, and what was seen between them. Steps go by their paths, and times by the number of earlier gaps.
 #[derive(Debug, Default)]
-pub(crate) struct Gaps(Mutex<Known>);
+pub(crate) struct WaitGaps(Mutex<Known>);
 
 #[derive(Debug, Default)]
 struct Known {
@@ -58,16 +58,16 @@ struct Known {
     settled: HashSet<String>,
 }
 
-impl Gaps {
+impl WaitGaps {
     /// Notes that the run was interrupted in this state.
     pub(crate) fn resumed(&self, state: &RunState) {
         self.add(INTERRUPTED, state);
     }
 
     /// Notes that the run has waited for a person since `began`.
-    pub(crate) fn waited(&self, awaited: Awaited, began: Instant, log: &RunLog) {
+    pub(crate) fn waited(&self, awaited: WaitReason, began: Instant, log: &RunLog) {
         let lasted = began.elapsed().max(Duration::from_nanos(1));
-        if awaited == Awaited::Decision || lasted >= LONG {
+        if awaited == WaitReason::Decision || lasted >= LONG {
             log.with_state(|state| self.add(lasted, state));
         }
     }

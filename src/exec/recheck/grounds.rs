@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::gaps::INTERRUPTED;
 use super::{Recheck, blame};
 use crate::walk::halt::Halt;
-use crate::walk::place::Place;
+use crate::walk::place::WalkPosition;
 use crate::walk::progress::changes;
 use refloat_action::guard::{Guard, GuardKind, GuardTruth};
 use refloat_event::{RunState, SkipReason, StepOpening, StepOutcome, UnitPhase};
@@ -20,7 +20,7 @@ const INSPECT_AFTER: Duration = Duration::from_secs(2);
 pub(super) struct Ground<'a> {
     pub(super) step: &'a Step,
     /// Its place, with the values that the run has recorded.
-    pub(super) at: Place,
+    pub(super) at: WalkPosition,
     /// The hosts for which it was opened.
     pub(super) hosts: Vec<String>,
     /// The pass of the loops around it.
@@ -50,7 +50,7 @@ impl Ground<'_> {
 }
 
 /// The latest opening of a step on the way to this place.
-pub(super) fn opening<'s>(state: &'s RunState, at: &Place, step: &Step) -> Option<&'s StepOpening> {
+pub(super) fn opening<'s>(state: &'s RunState, at: &WalkPosition, step: &Step) -> Option<&'s StepOpening> {
     state.step(&step.path, UnitPhase::Apply)?.openings.iter().rfind(|opening| at.pass.starts_with(&opening.pass))
 }
 

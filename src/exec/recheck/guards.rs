@@ -9,7 +9,7 @@ use super::verdict::{Doubt, Finding};
 use crate::guards::{failures, no_longer_holds, unmet_code};
 use crate::resume::outputs::HIDDEN;
 use crate::walk::halt::Halt;
-use crate::walk::place::Place;
+use crate::walk::place::WalkPosition;
 use crate::walk::{hosts_with, when};
 use refloat_action::guard::{Guard, GuardJudgement, GuardKind, GuardTruth};
 use refloat_event::UnitPhase;
@@ -18,7 +18,7 @@ use refloat_runbook::{Body, Judge, Reach, Step, is_live};
 /// A judgement, with its guard and the place at which it was made.
 struct Judged<'a> {
     guard: &'a Guard,
-    at: Place,
+    at: WalkPosition,
     judgement: GuardJudgement,
 }
 
@@ -127,8 +127,8 @@ impl<'a> Recheck<'a> {
         &self,
         ground: &Ground<'a>,
         guard: &'a Guard,
-        at: Place,
-        renewed: &Place,
+        at: WalkPosition,
+        renewed: &WalkPosition,
         mut hosts: Vec<String>,
     ) -> Result<Vec<Judged<'a>>, Halt> {
         let (step, guards) = (ground.step, self.run.guards());

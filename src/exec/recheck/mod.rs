@@ -21,8 +21,8 @@ mod verdict;
 use futures_util::future::join_all;
 
 use crate::run::Run;
-use crate::walk::halt::{Halt, Stop};
-use crate::walk::place::{Place, is_within};
+use crate::walk::halt::{Halt, RunStop};
+use crate::walk::place::{WalkPosition, is_within};
 use refloat_base::hooks::is_hook;
 use refloat_base::ids::UnitKey;
 use refloat_runbook::{Body, Risk, Step};
@@ -33,7 +33,7 @@ use verdict::Finding;
 /// One look at the grounds of a step.
 struct Recheck<'a> {
     run: &'a Run,
-    at: &'a Place,
+    at: &'a WalkPosition,
     /// The step that is about to act, or to ask.
     step: &'a Step,
     /// The hosts on which it is about to act.
@@ -48,7 +48,7 @@ impl Run {
     /// Judges the grounds of a change that have aged, asks about what is in doubt, and repeats old backups.
     pub(crate) async fn recheck(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         hosts: &[String],
         unstarted: &[UnitKey],
@@ -91,7 +91,7 @@ impl Run {
     }
 
     /// Judges the guards before a person is asked. One that fails afterwards was then not broken by the run's earlier changes.
-    pub(crate) async fn judge_before_question(&self, at: &Place, gate: &Step) -> Result<(), Halt> {
+    pub(crate) async fn judge_before_question(&self, at: &WalkPosition, gate: &Step) -> Result<(), Halt> {
         if at.late || self.operator.is_simulated() || !self.is_careful(gate) {
             return Ok(());
         }
@@ -100,7 +100,7 @@ impl Run {
     }
 
     /// Whether a group has made a change that stands, on the way to this place.
-    pub(crate) fn has_begun(&self, at: &Place, group: &Step) -> bool {
+    pub(crate) fn has_begun(&self, at: &WalkPosition, group: &Step) -> bool {
         self.log.with_state(|state| !blame::hosts_done(state, at, group).is_empty())
     }
 
@@ -124,8 +124,8 @@ impl<'a> Recheck<'a> {
         })
     }
 
-    async fn unless_cancelled(&self) -> Result<(), Stop> {
-        if self.run.cancel.ends().await { Err(Stop::cancelled("cancelled before this step")) } else { Ok(()) }
+    async fn unless_cancelled(&self) -> Result<(), RunStop> {
+        if self.run.cancel.ends().await { Err(RunStop::cancelled("cancelled before this step")) } else { Ok(()) }
     }
 
     /// The place of a step in the order of the run.

@@ -6,9 +6,9 @@ use indexmap::IndexMap;
 use super::Recheck;
 use super::grounds::{Ground, opening};
 use crate::resume::outputs;
-use crate::steps::inspect::Given;
-use crate::walk::halt::{Halt, Stop, StopKind};
-use crate::walk::place::Place;
+use crate::steps::inspect::InspectionArguments;
+use crate::walk::halt::{Halt, RunStop, StopKind};
+use crate::walk::place::WalkPosition;
 use crate::walk::when;
 use refloat_action::ControllerAction;
 use refloat_action::inspect::InspectStep;
@@ -29,7 +29,7 @@ impl Recheck<'_> {
         Ok(())
     }
 
-    async fn read(&self, step: &Step) -> Result<(), Stop> {
+    async fn read(&self, step: &Step) -> Result<(), RunStop> {
         let at = &self.at.with(self.at.scope.around(&step.path).clone());
         self.read_into(at, step).await?;
         self.run.progress.gaps.keep_reading(&step.path, at.scope.same());
@@ -37,7 +37,7 @@ impl Recheck<'_> {
     }
 
     /// Repeats a reading, and sets its outputs in the scope of `at`.
-    pub(super) async fn read_into(&self, at: &Place, step: &Step) -> Result<(), Stop> {
+    pub(super) async fn read_into(&self, at: &WalkPosition, step: &Step) -> Result<(), RunStop> {
         let places = self.places(at, step);
         match (&step.body, step.inspection()) {
             (Body::Gather(probes), _) => {
@@ -55,7 +55,7 @@ impl Recheck<'_> {
     }
 
     /// Computes the outputs of a step such as `set` anew, in the scope of `at`.
-    pub(super) fn compute(&self, at: &Place, action: &dyn ControllerAction, step: &Step) {
+    pub(super) fn compute(&self, at: &WalkPosition, action: &dyn ControllerAction, step: &Step) {
         for host in self.places(at, step) {
             let made = action.render(&View::new(&at.scope, host.as_deref(), None));
             keep(at, step, host.as_deref(), made.map(|inspection| inspection.outputs).map_err(|why| why.to_string()));
@@ -63,7 +63,7 @@ impl Recheck<'_> {
     }
 
     /// The hosts for which an earlier step runs at this place; `None` stands for a step without hosts.
-    fn places(&self, at: &Place, step: &Step) -> Vec<Option<String>> {
+    fn places(&self, at: &WalkPosition, step: &Step) -> Vec<Option<String>> {
         let opened = self.run.log.with_state(|state| Some(opening(state, self.at, step)?.hosts.clone()));
         let all = match opened.filter(|_| self.run.skips.reason(step).is_none()) {
             None => Vec::new(),
@@ -73,7 +73,7 @@ impl Recheck<'_> {
         all.into_iter().filter(|host| when::holds(at, step, host.as_deref()).unwrap_or(false)).collect()
     }
 
-    async fn gather(&self, at: &Place, probes: &IndexMap<String, Probe>, step: &Step, host: &String) {
+    async fn gather(&self, at: &WalkPosition, probes: &IndexMap<String, Probe>, step: &Step, host: &String) {
         let placements = at.placements(step, std::slice::from_ref(host)).unwrap_or_default();
         let Some(placement) = placements.first() else { return };
         let surface = &self.run.guards().surface(at, step);
@@ -88,10 +88,16 @@ impl Recheck<'_> {
         }
     }
 
-    async fn inspect(&self, at: &Place, inspect: &InspectStep, step: &Step, host: Option<&str>) -> Result<(), Stop> {
-        let found = match Given::of(at, inspect, host) {
+    async fn inspect(
+        &self,
+        at: &WalkPosition,
+        inspect: &InspectStep,
+        step: &Step,
+        host: Option<&str>,
+    ) -> Result<(), RunStop> {
+        let found = match InspectionArguments::of(at, inspect, host) {
             Ok(given) => self.run.inspect(at, inspect, step, given).await,
-            Err(error) => Err(Stop::bad_expression(error.to_string())),
+            Err(error) => Err(RunStop::bad_expression(error.to_string())),
         };
         match found {
             Err(stop) if stop.kind == StopKind::Cancelled => return Err(stop),
@@ -101,7 +107,7 @@ impl Recheck<'_> {
     }
 
     /// The place of a ground with the new readings, and with the values that follow from them. The targets stay.
-    pub(super) fn renewed(&self, ground: &Ground<'_>) -> Place {
+    pub(super) fn renewed(&self, ground: &Ground<'_>) -> WalkPosition {
         let all = ground.at.scope.clone();
         let (mut is_renewed, gaps) = (false, &self.run.progress.gaps);
         for step in &ground.sources {
@@ -128,7 +134,7 @@ impl Recheck<'_> {
 }
 
 /// Sets the outputs of a step on a host, or the reason why they are unknown.
-fn keep(at: &Place, step: &Step, host: Option<&str>, outputs: Result<IndexMap<String, Value>, String>) {
+fn keep(at: &WalkPosition, step: &Step, host: Option<&str>, outputs: Result<IndexMap<String, Value>, String>) {
     let (id, host) = (&step.id.value, host.unwrap_or_default());
     match outputs {
         Ok(outputs) => {

@@ -12,8 +12,8 @@ use super::Recheck;
 use super::grounds::expressions_of;
 use crate::resume::memory::listed_in;
 use crate::run::Run;
-use crate::walk::halt::Stop;
-use crate::walk::place::Place;
+use crate::walk::halt::RunStop;
+use crate::walk::place::WalkPosition;
 use crate::walk::{hosts_with, when};
 use refloat_action::guard::{self, Guard, GuardJudgement, GuardObservation, GuardTruth};
 use refloat_base::patience::stretch;
@@ -56,7 +56,7 @@ impl Asked<'_> {
 
 impl Run {
     /// Keeps the item and the params with which a `symptom` step is asked. The next pass of a loop replaces them.
-    pub(crate) fn remember_symptom(&self, at: &Place, step: &Step) {
+    pub(crate) fn remember_symptom(&self, at: &WalkPosition, step: &Step) {
         if is_symptom(step) && !at.late && self.driver.changes_hosts() {
             // the end of a `for_each` turns the outputs inside it into lists
             let scope = if at.scope.items().is_some() { at.scope.clone() } else { at.scope.same() };
@@ -65,7 +65,7 @@ impl Run {
     }
 
     /// Notes the symptoms that are still there, or that are not seen to be gone.
-    pub(crate) async fn ask_symptoms_again(&self, at: &Place) -> Result<(), JournalError> {
+    pub(crate) async fn ask_symptoms_again(&self, at: &WalkPosition) -> Result<(), JournalError> {
         if !self.driver.changes_hosts() || self.is_built_in_recovery() {
             return Ok(());
         }
@@ -178,7 +178,12 @@ impl<'a> Recheck<'a> {
     }
 
     /// Judges the guards on the hosts of an opening, for each item of the step.
-    async fn judge_anew(&self, guards: &[&'a Guard], then: &Place, opening: &StepOpening) -> Result<Vec<Answer>, Stop> {
+    async fn judge_anew(
+        &self,
+        guards: &[&'a Guard],
+        then: &WalkPosition,
+        opening: &StepOpening,
+    ) -> Result<Vec<Answer>, RunStop> {
         let step = self.step;
         let sources: IndexSet<&str> =
             guards.iter().flat_map(|guard| self.sources_of(guard)).map(|step| &*step.path).collect();
@@ -193,7 +198,7 @@ impl<'a> Recheck<'a> {
         };
         let mut all = Vec::new();
         for (mut hosts, items) in passes {
-            let of_item = |at: &Place| at.with(at.scope.of_items(items.clone()));
+            let of_item = |at: &WalkPosition| at.with(at.scope.of_items(items.clone()));
             let applies = |host: Option<&str>| when::holds(&of_item(then), step, host).unwrap_or(true);
             hosts.retain(|host| {
                 (step.flow.run_on.is_some() || self.run.hosts.link(host).is_some()) && applies(Some(host))
@@ -213,7 +218,7 @@ impl<'a> Recheck<'a> {
     }
 
     /// Repeats a reading, a computation or a choice in the scope of this look.
-    async fn renew(&self, source: &Step) -> Result<(), Stop> {
+    async fn renew(&self, source: &Step) -> Result<(), RunStop> {
         match &source.body {
             _ if source.is_reading() => self.read_into(self.at, source).await?,
             Body::Controller(action) if !source.flow.has_items() => self.compute(self.at, &**action, source),

@@ -7,8 +7,8 @@ use super::blame::describe;
 use crate::after::next::has_to_retry;
 use crate::gates::parts::{AddedLines, composed};
 use crate::guards::{failures, no_longer_holds, unmet_code};
-use crate::operator::{Expects, Question};
-use crate::walk::halt::{Halt, Stop, StopKind};
+use crate::operator::{ExpectedAnswer, OperatorQuestion};
+use crate::walk::halt::{Halt, RunStop, StopKind};
 use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_base::digest::Digest;
 use refloat_base::reason::Reason;
@@ -75,14 +75,14 @@ impl Recheck<'_> {
             // a no is no failure, so `on_failure` must not undo anything
             Err(Halt::Stop(stop)) if stop.kind == StopKind::Refused => {
                 let again = format!("to answer again: {}", self.resume());
-                Err(Stop { kind: StopKind::Unready, next: [vec![again], self.ways_back().await].concat(), ..stop }
+                Err(RunStop { kind: StopKind::Unready, next: [vec![again], self.ways_back().await].concat(), ..stop }
                     .into())
             }
             asked => asked,
         }
     }
 
-    async fn refusal(&self, broken: &[(&Step, Vec<GuardJudgement>)]) -> Stop {
+    async fn refusal(&self, broken: &[(&Step, Vec<GuardJudgement>)]) -> RunStop {
         let why = |(step, judgements): &(&Step, Vec<GuardJudgement>)| {
             let is_symptom = matches!(step.body, Body::Judge(Judge::Symptom, _));
             let lead = match judgements.iter().any(|judgement| judgement.verdict == GuardTruth::Fails) {
@@ -95,11 +95,11 @@ impl Recheck<'_> {
         let why = Reason::join(broken.iter().filter_map(why)).unwrap_or_default();
         // `still` is the author's own rule for this step: its `on_failure` applies, and nothing overrules it
         if broken.iter().any(|(step, _)| self.names_in_still(self.step, step)) {
-            return Stop::of(StopKind::Refused, why);
+            return RunStop::of(StopKind::Refused, why);
         }
         let skips: Vec<String> = broken.iter().map(|(step, _)| format!("--skip {}", step.path)).collect();
         let anyway = format!("to go on anyway: refloat resume {} {}", self.run.log.run(), skips.join(" "));
-        let stop = Stop { next: self.ways_back().await, ..Stop::of(StopKind::Unready, why) };
+        let stop = RunStop { next: self.ways_back().await, ..RunStop::of(StopKind::Unready, why) };
         stop.next(format!("if this passes: {}", self.resume())).next(anyway)
     }
 
@@ -155,7 +155,7 @@ impl Recheck<'_> {
             }
             None => ([changed, vec![message.trim_end().to_owned()], more].concat().join("\n"), Vec::new()),
         };
-        let question = Question { markdown, ..self.question(step, &keys, message, &word) };
+        let question = OperatorQuestion { markdown, ..self.question(step, &keys, message, &word) };
         let at = self.at.with(self.at.scope.around(&step.path));
         self.run.gates().confirm_again(&at, gate, &question, step, hosts).await?;
         self.run.progress.gaps.settle(keys);
@@ -163,12 +163,12 @@ impl Recheck<'_> {
     }
 
     /// Builds a question whose word is new for each finding and after each change, so that no answer from before fits it.
-    fn question(&self, step: &Step, keys: &[String], message: String, word: &str) -> Question {
+    fn question(&self, step: &Step, keys: &[String], message: String, word: &str) -> OperatorQuestion {
         let values = serde_json::json!([self.run.log.run(), keys, self.changes(0, &[]).len()]);
         // a secret could be guessed from its digest
         let digest = Digest::of(self.run.redactor().redact_json(values.clone()).as_value().to_string()).short();
-        let expects = Expects::Consent(format!("{word}-{}", &digest[..4]));
-        Question {
+        let expects = ExpectedAnswer::Consent(format!("{word}-{}", &digest[..4]));
+        OperatorQuestion {
             step: step.path.clone(),
             kind: QuestionKind::Recheck,
             values,

@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, HashMap};
 
 use indexmap::IndexSet;
 
-use crate::walk::halt::{Stop, StopKind};
-use crate::walk::place::{Group, Place, is_within};
+use crate::walk::halt::{RunStop, StopKind};
+use crate::walk::place::{EnteredGroup, WalkPosition, is_within};
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
 use refloat_base::secret::{MASK, Redacted};
@@ -43,12 +43,12 @@ impl ResumeOptions {
 
 /// The run as the previous process left it.
 #[derive(Debug)]
-pub(crate) struct Memory {
+pub(crate) struct ResumeMemory {
     pub(crate) state: RunState,
     pub(crate) again: ResumeOptions,
 }
 
-impl Memory {
+impl ResumeMemory {
     /// Returns the earlier opening of a step, whatever its outcome.
     pub(crate) fn opening(&self, step: &str, pass: &[u32], hosts: &[String]) -> Option<&StepOpening> {
         self.state.step(step, UnitPhase::Apply)?.opening(pass, hosts)
@@ -127,23 +127,28 @@ fn items_of(opening: &StepOpening) -> Option<(Vec<Items>, bool)> {
 /// Whether `step` contains the step at `path`, with no group between them that counts its own failed hosts.
 fn passes_failure_on(step: &Step, path: &str) -> bool {
     let mut inside = step.members().iter().chain(&step.flow.always);
-    !Group::is_of_hosts(step) && inside.any(|inner| inner.path == path || passes_failure_on(inner, path))
+    !EnteredGroup::is_of_hosts(step) && inside.any(|inner| inner.path == path || passes_failure_on(inner, path))
 }
 
 /// Rebuilds the stop with which a host left a step.
-pub(crate) fn again(left: &LeftHost) -> Stop {
-    Stop::of(StopKind::Failed, left.reason.draft()).on([&left.host])
+pub(crate) fn again(left: &LeftHost) -> RunStop {
+    RunStop::of(StopKind::Failed, left.reason.draft()).on([&left.host])
 }
 
 /// Returns the items of a step as recorded at its opening. If they hold secrets, evaluates them again where possible.
-pub(crate) fn listed_in(at: &Place, opening: &StepOpening, step: &Step) -> Option<Vec<Items>> {
+pub(crate) fn listed_in(at: &WalkPosition, opening: &StepOpening, step: &Step) -> Option<Vec<Items>> {
     let (items, whole) = items_of(opening)?;
     let now = || Items::of(step, &opening.hosts, &at.scope).ok().flatten();
     Some(if whole { items } else { now().filter(|now| now.len() == items.len()).unwrap_or(items) })
 }
 
 /// Returns the last attempt of each unit of a step, for these hosts and the current item.
-pub(crate) fn last_units<'a>(state: &'a RunState, at: &Place, step: &Step, hosts: &[String]) -> Vec<&'a UnitState> {
+pub(crate) fn last_units<'a>(
+    state: &'a RunState,
+    at: &WalkPosition,
+    step: &Step,
+    hosts: &[String],
+) -> Vec<&'a UnitState> {
     let Some(known) = state.step(&step.path, UnitPhase::Apply) else { return Vec::new() };
     let meant = |unit: &&UnitState| unit.start.unit.about.as_ref().is_none_or(|about| hosts.contains(about));
     let last = |unit: &&UnitState| {
@@ -154,15 +159,15 @@ pub(crate) fn last_units<'a>(state: &'a RunState, at: &Place, step: &Step, hosts
     units.filter(meant).filter(last).collect()
 }
 
-impl Memory {
+impl ResumeMemory {
     /// Whether a step ended well and must not run again.
-    pub(crate) fn stands(&self, at: &Place, step: &Step, hosts: &[String]) -> bool {
+    pub(crate) fn stands(&self, at: &WalkPosition, step: &Step, hosts: &[String]) -> bool {
         let anew = self.again.skip.contains(&step.path) || at.redo.steps.contains(&step.path);
         !anew && !self.retries_inside(at, step) && self.ended_well(&step.path, &at.pass, hosts)
     }
 
     /// Whether a step ended well in every pass within this place, and must not run again.
-    pub(crate) fn is_finished(&self, at: &Place, step: &Step) -> bool {
+    pub(crate) fn is_finished(&self, at: &WalkPosition, step: &Step) -> bool {
         let openings = self.state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
         let mut here = openings
             .filter(|opening| opening.pass.starts_with(&at.pass) || at.pass.starts_with(&opening.pass))
@@ -171,7 +176,7 @@ impl Memory {
     }
 
     /// Whether a finished round has work left: a unit without an outcome, or a tolerated failure that is now retried or skipped.
-    pub(crate) fn reopens_round(&self, at: &Place, step: &Step) -> bool {
+    pub(crate) fn reopens_round(&self, at: &WalkPosition, step: &Step) -> bool {
         let mut open =
             self.state.open_units().map(|unit| &unit.start.unit).filter(|unit| unit.phase == UnitPhase::Apply);
         open.any(|unit| is_within(&unit.step, &step.path) && unit.item == at.scope.index())
@@ -179,7 +184,7 @@ impl Memory {
     }
 
     /// Whether a host is retried that failed inside a step, and so left a group around it.
-    fn retries_inside(&self, at: &Place, step: &Step) -> bool {
+    fn retries_inside(&self, at: &WalkPosition, step: &Step) -> bool {
         let retried = |left: &LeftHost| {
             left.pass.starts_with(&at.pass)
                 && at.may_tolerate(std::slice::from_ref(&left.host))
@@ -189,18 +194,18 @@ impl Memory {
     }
 
     /// Returns the items of a step as recorded at its opening.
-    pub(crate) fn items(&self, at: &Place, step: &Step, hosts: &[String]) -> Option<Vec<Items>> {
+    pub(crate) fn items(&self, at: &WalkPosition, step: &Step, hosts: &[String]) -> Option<Vec<Items>> {
         listed_in(at, self.opening(&step.path, &at.pass, hosts)?, step)
     }
 
     /// Returns the stops of the hosts that left a step in this pass; none if failures are retried.
-    pub(crate) fn left(&self, at: &Place, step: &Step) -> Vec<Stop> {
+    pub(crate) fn left(&self, at: &WalkPosition, step: &Step) -> Vec<RunStop> {
         let left = self.state.left().iter().filter(|_| !self.again.retry_failed);
         left.filter(|left| left.step == step.path && left.pass == at.pass).map(again).collect()
     }
 
     /// Whether a batch has started, judged by its number or by the units of its hosts.
-    pub(crate) fn has_begun(&self, at: &Place, step: &Step, batch: &[String], number: usize) -> bool {
+    pub(crate) fn has_begun(&self, at: &WalkPosition, step: &Step, batch: &[String], number: usize) -> bool {
         let around = [&at.pass[..], &[u32::try_from(number).unwrap_or(u32::MAX)]].concat();
         let inside = |path: &str| path != step.path && is_within(path, &step.path);
         let opened = self.state.steps().filter(|known| inside(&known.step));
@@ -210,12 +215,12 @@ impl Memory {
     }
 
     /// Returns who has answered a question in this pass, and what. A step with `for_each` asks again for each item.
-    pub(crate) fn answered(&self, at: &Place, step: &Step, due: &RecordedQuestion) -> Option<(&str, &str)> {
+    pub(crate) fn answered(&self, at: &WalkPosition, step: &Step, due: &RecordedQuestion) -> Option<(&str, &str)> {
         self.said(at, due).filter(|_| step.flow.for_each.is_none())
     }
 
     /// Returns the author and text of the accepted answer, for a question that identifies its item.
-    pub(crate) fn said(&self, at: &Place, due: &RecordedQuestion) -> Option<(&str, &str)> {
+    pub(crate) fn said(&self, at: &WalkPosition, due: &RecordedQuestion) -> Option<(&str, &str)> {
         let openings = &self.state.step(&due.step, UnitPhase::Apply)?.openings;
         let here = openings.iter().filter(|opening| at.pass.starts_with(&opening.pass) && opening.outcome.is_none());
         here.flat_map(|opening| &opening.answers)
@@ -225,7 +230,7 @@ impl Memory {
     }
 
     /// Returns the hosts that an interrupted opening of the step picked.
-    pub(crate) fn picked(&self, at: &Place, step: &Step, name: &str) -> Option<Vec<String>> {
+    pub(crate) fn picked(&self, at: &WalkPosition, step: &Step, name: &str) -> Option<Vec<String>> {
         let openings = &self.state.step(&step.path, UnitPhase::Apply)?.openings;
         let opening = openings.iter().rev().find(|opening| at.pass.starts_with(&opening.pass))?;
         // a failed pick is evaluated again
@@ -247,7 +252,7 @@ impl Memory {
     }
 
     /// Whether the step already wrote this note in this pass.
-    pub(crate) fn has_noted(&self, at: &Place, step: &Step, text: &Redacted) -> bool {
+    pub(crate) fn has_noted(&self, at: &WalkPosition, step: &Step, text: &Redacted) -> bool {
         let known = self.state.step(&step.path, UnitPhase::Apply);
         let mut openings = known.into_iter().flat_map(|known| &known.openings);
         openings

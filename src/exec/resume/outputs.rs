@@ -8,8 +8,8 @@ use indexmap::IndexMap;
 use secrecy::{ExposeSecret as _, SecretString};
 use serde_json::Value as Json;
 
-use crate::walk::halt::Stop;
-use crate::walk::place::Place;
+use crate::walk::halt::RunStop;
+use crate::walk::place::WalkPosition;
 use refloat_base::secret::{MASK, Redacted, RedactedJson, Redactor};
 use refloat_event::{UnitEnd, UnitOutputs};
 use refloat_runbook::{Body, Step};
@@ -123,7 +123,7 @@ pub(crate) fn below(place: &str, key: &str) -> String {
 }
 
 /// Sets an output of a step on a host. The output of a sensitive step becomes a secret, masked everywhere.
-pub(crate) fn found(redactor: &Redactor, at: &Place, step: &Step, host: &str, name: &str, value: Value) {
+pub(crate) fn found(redactor: &Redactor, at: &WalkPosition, step: &Step, host: &str, name: &str, value: Value) {
     let value = if step.sensitive { value.concealed() } else { value };
     mask(redactor, &value);
     at.scope.output(&step.id.value, host, name, &value);
@@ -140,7 +140,7 @@ pub(crate) fn mask(redactor: &Redactor, value: &Value) {
 }
 
 /// Makes the failure of a step on its hosts readable for later steps.
-pub(crate) fn keep_failure(redactor: &Redactor, at: &Place, step: &Step, stop: &Stop) {
+pub(crate) fn keep_failure(redactor: &Redactor, at: &WalkPosition, step: &Step, stop: &RunStop) {
     let why = redactor.redact(&stop.reason.text);
     for host in &stop.hosts {
         at.scope.failed(&step.id.value, host, why.as_str());
@@ -148,7 +148,7 @@ pub(crate) fn keep_failure(redactor: &Redactor, at: &Place, step: &Step, stop: &
 }
 
 /// Marks the outputs of a step and its members as unknown on a host.
-pub(crate) fn lose(at: &Place, step: &Step, host: &str, why: &str) {
+pub(crate) fn lose(at: &WalkPosition, step: &Step, host: &str, why: &str) {
     at.scope.lose(&step.id.value, host, why);
     for member in if let Body::Group(members) = &step.body { &members[..] } else { &[] } {
         lose(at, member, host, why);
@@ -156,7 +156,7 @@ pub(crate) fn lose(at: &Place, step: &Step, host: &str, why: &str) {
 }
 
 /// Takes back [`lose`] for a host that has returned, so that a member which is skipped now gives null.
-pub(crate) fn regain(at: &Place, step: &Step, host: &str) {
+pub(crate) fn regain(at: &WalkPosition, step: &Step, host: &str) {
     at.scope.regain(&step.id.value, host);
     let hosts = |step: &Step| step.hosts.as_ref().map(|hosts| hosts.text().clone());
     let members = if let Body::Group(members) = &step.body { &members[..] } else { &[] };

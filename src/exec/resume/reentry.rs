@@ -4,12 +4,12 @@
 
 use indexmap::IndexSet;
 
-use super::memory::Memory;
+use super::memory::ResumeMemory;
 use crate::after::next::has_to_retry;
 use crate::operator::prompts::on_failure;
 use crate::run::Run;
-use crate::walk::halt::{Stop, StopKind};
-use crate::walk::place::{Place, Redo, is_within};
+use crate::walk::halt::{RunStop, StopKind};
+use crate::walk::place::{RedoWork, WalkPosition, is_within};
 use refloat_action::RerunEffect;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{RunState, UnitPhase, UnitState};
@@ -27,7 +27,7 @@ fn ended_well(unit: &UnitState) -> bool {
 }
 
 /// The last attempts in some steps for one item and batch, oldest first.
-pub(super) fn work_in<'a>(state: &'a RunState, at: &Place, within: &'a [Step]) -> Vec<Work<'a>> {
+pub(super) fn work_in<'a>(state: &'a RunState, at: &WalkPosition, within: &'a [Step]) -> Vec<Work<'a>> {
     let mut steps = std::collections::HashMap::new();
     for step in within.iter().flat_map(Step::and_inside).filter(|step| effect(step) != RerunEffect::Reads) {
         let openings = state.step(&step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
@@ -40,7 +40,7 @@ pub(super) fn work_in<'a>(state: &'a RunState, at: &Place, within: &'a [Step]) -
     all.filter(|(_, unit)| is_last(unit)).collect()
 }
 
-impl Redo {
+impl RedoWork {
     pub(super) fn add_units<'a>(&mut self, work: impl Iterator<Item = &'a Work<'a>>) {
         self.units.extend(work.map(|(_, unit)| (unit.start.unit.done(), unit.start.unit.attempt)));
     }
@@ -52,10 +52,10 @@ impl Redo {
 
 impl Run {
     /// Returns the place from which the steps of a group run, or refuses to enter it again.
-    pub(crate) fn reenter(&self, at: &Place, group: &Step) -> Result<Place, Stop> {
+    pub(crate) fn reenter(&self, at: &WalkPosition, group: &Step) -> Result<WalkPosition, RunStop> {
         let Some(memory) = &self.memory else { return Ok(at.same()) };
         let at = &self.retrying(at, on_failure(group), group.members(), group.hosts.is_some());
-        let (work, mut redo) = (work_in(&memory.state, at, std::slice::from_ref(group)), Redo::clone(&at.redo));
+        let (work, mut redo) = (work_in(&memory.state, at, std::slice::from_ref(group)), RedoWork::clone(&at.redo));
         self.after_always(memory, at, group, &work, &mut redo)?;
         Ok(at.doing_again(redo))
     }
@@ -63,13 +63,13 @@ impl Run {
     /// `always` may have released what any step before it took, such as a lock. So all of those run again, or no step does.
     fn after_always(
         &self,
-        memory: &Memory,
-        at: &Place,
+        memory: &ResumeMemory,
+        at: &WalkPosition,
         group: &Step,
         work: &[Work<'_>],
-        redo: &mut Redo,
-    ) -> Result<(), Stop> {
-        let Memory { state, again } = memory;
+        redo: &mut RedoWork,
+    ) -> Result<(), RunStop> {
+        let ResumeMemory { state, again } = memory;
         let is_always = |step: &Step| group.flow.always.iter().any(|last| is_within(&step.path, &last.path));
         let Some(release) = work.iter().rposition(|(step, unit)| is_always(step) && unit.may_have_had_an_effect())
         else {
@@ -95,7 +95,7 @@ impl Run {
             .map(|(step, _)| step.path.as_str())
             .collect();
         let (run, (last, unit)) = (self.log.run(), work[release]);
-        let refuse = |why: String| Stop::new(StopKind::Unready, ReasonCode::ActionBlocked, why);
+        let refuse = |why: String| RunStop::new(StopKind::Unready, ReasonCode::ActionBlocked, why);
         if unit.end.is_none() && again.goes_on() && before().next().is_some() {
             return Err(refuse(format!("`{}` may still run", last.path))
                 .next(format!("to finish it first: refloat resume {run}")));

@@ -13,9 +13,9 @@ use crate::operator::prompts::on_failure;
 use crate::run::Run;
 use crate::steps::watching::groups_of;
 use crate::units::named_outputs;
-use crate::walk::halt::{Stop, StopKind};
-use crate::walk::place::{Group, Place, Tally, is_within};
-use crate::walk::rounds::Rounds;
+use crate::walk::halt::{RunStop, StopKind};
+use crate::walk::place::{EnteredGroup, FailureTally, WalkPosition, is_within};
+use crate::walk::rounds::RoundEnds;
 use crate::walk::{hosts_with, ids_within, nobody_picked};
 use refloat_action::fleet::Placement;
 use refloat_base::reason::{Reason, ReasonCode};
@@ -30,14 +30,14 @@ use super::outputs::{self, HIDDEN};
 
 impl Run {
     /// Replays steps in order, since each may read the outputs of earlier ones.
-    pub(crate) fn replay(&self, at: &Place, state: &RunState, steps: &[Step]) {
+    pub(crate) fn replay(&self, at: &WalkPosition, state: &RunState, steps: &[Step]) {
         for step in steps {
             self.replay_step(at, state, step);
         }
     }
 
     /// Replays a step in the current loop pass. Does nothing if the run never reached it.
-    pub(crate) fn replay_step(&self, at: &Place, state: &RunState, step: &Step) {
+    pub(crate) fn replay_step(&self, at: &WalkPosition, state: &RunState, step: &Step) {
         let Some(known) = state.step(&step.path, UnitPhase::Apply) else { return };
         let openings: Vec<&StepOpening> = known.openings_in(&at.pass).collect();
         let Some(last) = openings.last() else { return };
@@ -56,7 +56,7 @@ impl Run {
         if matches!(last.outcome, Some(StepOutcome::Skipped { .. })) && stops_at(state, at, step).is_empty() {
             nobody_picked(at, step);
         } else if step.flow.repeat.is_some() {
-            for round in Rounds::of(state, step, &at.pass).reached(step, &hosts) {
+            for round in RoundEnds::of(state, step, &at.pass).reached(step, &hosts) {
                 let meant = hosts_with(step, &hosts, &round);
                 self.replay_batches(&self.enter_round(at, step, &hosts, round), state, step, &meant);
             }
@@ -79,27 +79,27 @@ impl Run {
         if let Some(outcome) = &last.outcome {
             at.scope.outcome(id, "", outcome.name());
             if let (StepOutcome::Failed { reason }, Some(OnFailure::Continue)) = (outcome, on_failure(step)) {
-                self.progress.went_on.lock().push((step.path.clone(), Stop::of(StopKind::Failed, reason.draft())));
+                self.progress.went_on.lock().push((step.path.clone(), RunStop::of(StopKind::Failed, reason.draft())));
             }
         }
     }
 
     /// Replays a step for one item, or a step without items.
-    pub(crate) fn replay_batches(&self, at: &Place, state: &RunState, step: &Step, hosts: &[String]) {
-        let mut tally = Tally::new(step.flow.tolerate, hosts.len());
+    pub(crate) fn replay_batches(&self, at: &WalkPosition, state: &RunState, step: &Step, hosts: &[String]) {
+        let mut tally = FailureTally::new(step.flow.tolerate, hosts.len());
         let left = stops_at(state, at, step);
         match &step.body {
             Body::Group(members) => {
-                let at = at.inside(Group::default());
+                let at = at.inside(EnteredGroup::default());
                 self.leave_again(&at, step, &mut tally, &left);
-                let at = at.inside(Group::new(step, hosts, tally));
+                let at = at.inside(EnteredGroup::new(step, hosts, tally));
                 for batch in batches(state, step, &at.pass) {
                     let at = batch.map_or_else(|| at.same(), |number| at.in_pass([&at.pass[..], &[number]].concat()));
                     self.replay(&at, state, members);
                     self.replay(&at, state, &step.flow.always);
                 }
             }
-            Body::Use(uses) => self.replay_part(&at.inside(Group::default()), state, step, uses, hosts),
+            Body::Use(uses) => self.replay_part(&at.inside(EnteredGroup::default()), state, step, uses, hosts),
             _ => {
                 self.replay_units(at, state, step, hosts);
                 self.leave_again(at, step, &mut tally, &left);
@@ -107,7 +107,7 @@ impl Run {
         }
     }
 
-    fn replay_part(&self, at: &Place, state: &RunState, step: &Step, uses: &Use, hosts: &[String]) {
+    fn replay_part(&self, at: &WalkPosition, state: &RunState, step: &Step, uses: &Use, hosts: &[String]) {
         // keep a host whose `when` can no longer be evaluated: it could be in the original run
         let meant = |host: &&String| self.when(at, step, Some(host)).unwrap_or(true);
         let meant: Vec<String> = hosts.iter().filter(meant).cloned().collect();
@@ -120,7 +120,7 @@ impl Run {
     }
 
     /// Replays a leaf step for the current item.
-    fn replay_units(&self, at: &Place, state: &RunState, step: &Step, hosts: &[String]) {
+    fn replay_units(&self, at: &WalkPosition, state: &RunState, step: &Step, hosts: &[String]) {
         let id = &step.id.value;
         // with several executors for one host, the first one's outputs count
         for unit in last_units(state, at, step, hosts).into_iter().rev() {
@@ -155,7 +155,7 @@ impl Run {
     }
 
     /// Rebuilds the stop for an attempt that failed in an earlier process.
-    pub(crate) fn failed_before(&self, step: &Step, unit: &UnitState, outcome: &Outcome) -> Stop {
+    pub(crate) fn failed_before(&self, step: &Step, unit: &UnitState, outcome: &Outcome) -> RunStop {
         let of = &unit.start.unit;
         let cancelled = || Reason::new(ReasonCode::Cancelled, outcome.reason().map_or("it failed", Redacted::as_str));
         let why = outcome.failure().map_or_else(cancelled, Reason::draft);
@@ -165,17 +165,17 @@ impl Run {
         };
         let exit = unit.end.as_ref().and_then(|end| end.outputs.as_value().get("exit")?.as_i64());
         let interrupted = self.memory.as_ref().is_some_and(|memory| memory.is_open(&step.path));
-        Stop {
+        RunStop {
             exits: vec![exit.and_then(|exit| i32::try_from(exit).ok())],
             // a closed step has used all its attempts
             tried: if interrupted { of.attempt } else { u32::MAX },
-            ..Stop::of(StopKind::Failed, why.prefixed(placement))
+            ..RunStop::of(StopKind::Failed, why.prefixed(placement))
         }
         .on([of.host()])
     }
 
     /// Removes the hosts that left a step earlier, without recording new events.
-    pub(crate) fn leave_again(&self, at: &Place, step: &Step, tally: &mut Tally, left: &[Stop]) {
+    pub(crate) fn leave_again(&self, at: &WalkPosition, step: &Step, tally: &mut FailureTally, left: &[RunStop]) {
         for stop in left {
             if at.tolerates(step, tally, &stop.hosts, &stop.reason.text) {
                 outputs::keep_failure(self.redactor(), at, step, stop);
@@ -185,7 +185,7 @@ impl Run {
 }
 
 /// Restores the outcome and outputs of a unit. Fails if its outputs could not be evaluated.
-pub(crate) fn replay_unit(at: &Place, step: &Step, unit: &UnitState) -> Result<(), Stop> {
+pub(crate) fn replay_unit(at: &WalkPosition, step: &Step, unit: &UnitState) -> Result<(), RunStop> {
     let (of, Some(end)) = (&unit.start.unit, &unit.end) else { return Ok(()) };
     let id = &step.id.value;
     // a unit without a host uses the empty name
@@ -202,7 +202,7 @@ pub(crate) fn replay_unit(at: &Place, step: &Step, unit: &UnitState) -> Result<(
         return Ok(());
     }
     if let Some(why) = outputs::why_untold(end) {
-        return Err(Stop::new(StopKind::Failed, ReasonCode::BadOutput, why).on([host.as_str()]));
+        return Err(RunStop::new(StopKind::Failed, ReasonCode::BadOutput, why).on([host.as_str()]));
     }
     let mut found = outputs::read(end);
     // earlier versions stored neither `changed` nor the named outputs
@@ -222,13 +222,13 @@ pub(crate) fn replay_unit(at: &Place, step: &Step, unit: &UnitState) -> Result<(
 }
 
 /// Rebuilds the stops of the hosts that left at a step, in this pass or within it.
-fn stops_at(state: &RunState, at: &Place, step: &Step) -> Vec<Stop> {
+fn stops_at(state: &RunState, at: &WalkPosition, step: &Step) -> Vec<RunStop> {
     let here = state.left().iter().filter(|left| left.step == step.path && left.pass.starts_with(&at.pass));
     here.map(again).collect()
 }
 
 /// Merges the items of a step's openings. Later openings add those of other hosts.
-fn lists_of(at: &Place, openings: &[&StepOpening], step: &Step) -> Option<Vec<Items>> {
+fn lists_of(at: &WalkPosition, openings: &[&StepOpening], step: &Step) -> Option<Vec<Items>> {
     let mut all: Option<Vec<Items>> = None;
     for lists in openings.iter().filter_map(|opening| listed_in(at, opening, step)) {
         let all = all.get_or_insert_default();

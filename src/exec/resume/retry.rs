@@ -5,11 +5,11 @@
 
 use std::collections::HashMap;
 
-use super::memory::Memory;
+use super::memory::ResumeMemory;
 use super::reentry::{Work, effect, work_in};
 use crate::after::next::has_to_retry;
 use crate::run::Run;
-use crate::walk::place::{Place, Redo, is_within};
+use crate::walk::place::{RedoWork, WalkPosition, is_within};
 use refloat_action::RerunEffect;
 use refloat_event::{Outcome, RunState, SkipReason, StepOpening, StepOutcome, Unit, UnitPhase};
 use refloat_runbook::{Body, OnFailure, Step};
@@ -32,13 +32,19 @@ struct Undone<'a> {
 
 impl Run {
     /// Returns the place from which these steps run, given the `on_failure` around them. `by_host`: it undoes only failed hosts.
-    pub(crate) fn retrying(&self, at: &Place, on_failure: Option<OnFailure>, steps: &[Step], by_host: bool) -> Place {
+    pub(crate) fn retrying(
+        &self,
+        at: &WalkPosition,
+        on_failure: Option<OnFailure>,
+        steps: &[Step],
+        by_host: bool,
+    ) -> WalkPosition {
         let undoes = matches!(on_failure, Some(OnFailure::Undo | OnFailure::Ask));
-        let Some(Memory { state, again }) = self.memory.as_ref().filter(|_| undoes) else { return at.same() };
+        let Some(ResumeMemory { state, again }) = self.memory.as_ref().filter(|_| undoes) else { return at.same() };
         if !again.goes_on() && has_to_retry(state) {
             return at.same();
         }
-        let (work, mut redo) = (work_in(state, at, steps), Redo::clone(&at.redo));
+        let (work, mut redo) = (work_in(state, at, steps), RedoWork::clone(&at.redo));
         let mut undone = Undone::of(state, &at.pass, &work, by_host);
         if again.retry_failed && on_failure == Some(OnFailure::Undo) {
             undone.add_idle_undo();
@@ -115,7 +121,7 @@ impl<'a> Undone<'a> {
 
     /// Adds the steps that describe a state or had nothing to do, and the waits, guards and readings among them. Returns whether there are any.
     /// `follows`: the last action so far runs again.
-    fn add_states(&self, steps: &[Step], follows: &mut bool, redo: &mut Redo) -> bool {
+    fn add_states(&self, steps: &[Step], follows: &mut bool, redo: &mut RedoWork) -> bool {
         let mut any = false;
         for step in steps.iter().filter(|step| step.hook().is_none() && !step.is_late()) {
             let old = self.old_openings(step);
@@ -142,7 +148,7 @@ impl<'a> Undone<'a> {
     }
 
     /// Adds the units of an action that are judged anew. Returns whether it has any, or had nothing to do on a host.
-    fn add_units(&self, step: &Step, old: &[&StepOpening], redo: &mut Redo) -> bool {
+    fn add_units(&self, step: &Step, old: &[&StepOpening], redo: &mut RedoWork) -> bool {
         let is_old = |(_, unit): &&Work<'_>| {
             let place = self.state.place_of(&unit.start.key);
             describes_state(step) && place.is_some_and(|place| self.is_after(Some(unit.start.unit.host()), place))
@@ -159,7 +165,7 @@ impl<'a> Undone<'a> {
     }
 
     /// Adds all steps after the last one whose change, answer or choice still stands.
-    fn add_last_steps(&self, steps: &[Step], redo: &mut Redo) {
+    fn add_last_steps(&self, steps: &[Step], redo: &mut RedoWork) {
         let stands = |step: &Step| match step.body {
             Body::Gate(_) | Body::Pick(_) => !step.sensitive && self.state.step(&step.path, UnitPhase::Apply).is_some(),
             _ => self

@@ -1,14 +1,14 @@
 //! Finds the sensitive values that a resumed run must ask for again, since the journal does not store them.
 
 use crate::run::Run;
-use crate::walk::place::Place;
+use crate::walk::place::WalkPosition;
 use refloat_event::UnitPhase;
 use refloat_plan as plan;
 use refloat_runbook::{Body, Gate, Step, Wants};
 
 impl Run {
     /// Whether a finished step provides a sensitive value that a pending step reads.
-    pub(crate) fn is_needed_again(&self, at: &Place, step: &Step) -> bool {
+    pub(crate) fn is_needed_again(&self, at: &WalkPosition, step: &Step) -> bool {
         let Some(memory) = &self.memory else { return false };
         step.and_inside().into_iter().any(|source| {
             // a reader inside a group is not finished before that group is
@@ -22,7 +22,7 @@ impl Run {
     }
 
     /// Whether `source` provided a sensitive value that a `wanted` step reads, directly or through a sensitive `set`.
-    pub(crate) fn is_read(&self, at: &Place, source: &Step, wanted: &(dyn Fn(&Step) -> bool + Sync)) -> bool {
+    pub(crate) fn is_read(&self, at: &WalkPosition, source: &Step, wanted: &(dyn Fn(&Step) -> bool + Sync)) -> bool {
         let gives = matches!(source.body, Body::Controller(_) | Body::Gate(Gate { wants: Wants::Answer { .. }, .. }));
         if !(source.sensitive && gives) {
             return false;

@@ -4,31 +4,32 @@ use futures_util::future::join_all;
 use indexmap::IndexMap;
 use tokio_util::sync::CancellationToken;
 
-use crate::operator::prompts::Way;
+use crate::operator::prompts::StepDecision;
 use crate::run::Run;
-use crate::units::start::Turns;
+use crate::units::start::SortedPlacements;
 use crate::units::{Attempt, Done, Part, keep_outputs, stop_of};
-use crate::walk::driver::Ended;
-use crate::walk::halt::{Halt, Stop, StopKind, add};
-use crate::walk::place::Place;
+use crate::walk::driver::StepSuccess;
+use crate::walk::halt::{Halt, RunStop, StopKind, add};
+use crate::walk::place::WalkPosition;
 use refloat_action::{Action, LogsToMark, RerunEffect};
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_journal::JournalError;
 use refloat_runbook::Step;
 
 use super::agreement::agree;
-use super::watching::{Cuts, Watching};
+use super::watching::{HostCancelTokens, RunningWatch};
 
 impl Run {
     pub(crate) async fn act(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         action: &dyn Action,
         step: &Step,
         hosts: Vec<String>,
-    ) -> Result<Ended, Halt> {
+    ) -> Result<StepSuccess, Halt> {
         let placements = at.placements(step, &hosts)?;
-        let Turns { fresh, asked, changed, mut failed } = self.turns(at, step, placements, action.effect()).await?;
+        let SortedPlacements { fresh, asked, changed, mut failed } =
+            self.turns(at, step, placements, action.effect()).await?;
         let at = &self.named_for(at, step, fresh.iter().chain(&asked));
         // judge `done_when` only on hosts where the step has not started
         let begun = |host: &String| !fresh.iter().any(|attempt| attempt.placement.subject == *host);
@@ -44,8 +45,9 @@ impl Run {
         }
         let open = |attempt: &Attempt| !done.contains(&attempt.placement.subject);
         let fresh: Vec<Attempt> = fresh.into_iter().filter(open).collect();
-        if let Way::Skip(why) = self.prompts().confirm_step(at, action, step, &fresh, begun.is_empty()).await? {
-            return Ok(Ended::Skipped(why));
+        if let StepDecision::Skip(why) = self.prompts().confirm_step(at, action, step, &fresh, begun.is_empty()).await?
+        {
+            return Ok(StepSuccess::Skipped(why));
         }
         if !fresh.is_empty() && action.effect() != RerunEffect::Reads {
             Box::pin(self.gates().approve_first_change(at, step)).await?;
@@ -54,7 +56,7 @@ impl Run {
         let claimed = self.before_it_acts(at, action, step, &fresh, &asked).await?;
         let begun = [vec![false; fresh.len()], claimed].concat();
         let mut attempts = [fresh, asked].concat();
-        let ended = if changed { Ended::Changed } else { Ended::Ok };
+        let ended = if changed { StepSuccess::Changed } else { StepSuccess::Ok };
         if attempts.is_empty() && (step.watch.is_none() || failed.is_some() || hosts.is_empty()) {
             // still verify the work that this or an earlier process did
             return match failed {
@@ -69,7 +71,7 @@ impl Run {
                 Box::pin(self.at_terminal(at, action, step, attempt, ready)).await?;
             }
             failed.map_or(Ok(()), Err)?;
-            return self.guards().follow_up(at, step, done, hosts).await.map(|()| Ended::Changed);
+            return self.guards().follow_up(at, step, done, hosts).await.map(|()| StepSuccess::Changed);
         }
         self.units().restage(&mut attempts, &ready, &begun).await?;
         let elsewhere = attempts.iter().any(|attempt| attempt.placement.is_elsewhere());
@@ -79,7 +81,8 @@ impl Run {
         let logs: Vec<LogsToMark> = parts.iter().map(|part| watching.logs(&part.placement.subject)).collect();
         // an action that waits for a state can stop early when its log shows a forbidden line
         let waits = action.effect() == RerunEffect::Idempotent;
-        let cuts: Cuts = hosts.iter().filter(|_| waits).map(|host| (host.clone(), CancellationToken::new())).collect();
+        let cuts: HostCancelTokens =
+            hosts.iter().filter(|_| waits).map(|host| (host.clone(), CancellationToken::new())).collect();
         let work = join_all(parts.iter().zip(logs).map(|(part, logs)| {
             let cut = cuts.get(&part.placement.subject).cloned().unwrap_or_default();
             async move {
@@ -99,18 +102,18 @@ impl Run {
         }
         watching.until_settled(self, at, step, &hosts).await?;
         self.guards().follow_up(at, step, done, hosts).await?;
-        Ok(if changed { Ended::Changed } else { ended })
+        Ok(if changed { StepSuccess::Changed } else { ended })
     }
 
     /// Keeps the outputs and the outcome of each host, and adds the failures to `failed`. Returns whether a host has changed.
     async fn keep_results(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         action: &dyn Action,
         step: &Step,
         results: Vec<(&Attempt, &Part<'_>, Result<Done, JournalError>)>,
-        watching: &Watching,
-        failed: &mut Option<Stop>,
+        watching: &RunningWatch,
+        failed: &mut Option<RunStop>,
     ) -> Result<bool, Halt> {
         let mut outcomes: IndexMap<&str, &'static str> = IndexMap::new();
         for (attempt, part, done) in results {
@@ -155,7 +158,7 @@ impl Run {
     /// Returns whether each `asked` attempt has started on its host.
     async fn before_it_acts(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         action: &dyn Action,
         step: &Step,
         fresh: &[Attempt],

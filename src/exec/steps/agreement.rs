@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use crate::walk::halt::{Halt, Stop, StopKind};
+use crate::walk::halt::{Halt, RunStop, StopKind};
 use refloat_action::PreparedAction;
 use refloat_action::check::normal;
 use refloat_action::fleet::Placement;
@@ -12,7 +12,7 @@ use refloat_base::reason::{Reason, ReasonCode};
 pub(crate) fn agree<'a>(ready: impl Iterator<Item = (&'a Placement, &'a dyn PreparedAction)>) -> Result<(), Halt> {
     let ready: Vec<_> = ready.collect();
     match difference(&ready).or_else(|| collision(&ready)) {
-        Some(why) => Err(Stop::of(StopKind::Refused, why).into()),
+        Some(why) => Err(RunStop::of(StopKind::Refused, why).into()),
         None => Ok(()),
     }
 }

@@ -9,8 +9,8 @@ use crate::markdown;
 use crate::resume::outputs;
 use crate::resume::replay::replay_unit;
 use crate::run::Run;
-use crate::walk::halt::{Halt, Stop};
-use crate::walk::place::Place;
+use crate::walk::halt::{Halt, RunStop};
+use crate::walk::place::WalkPosition;
 use refloat_action::fleet::Placement;
 use refloat_action::{ControllerAction, ControllerOutcome};
 use refloat_base::digest::Digest;
@@ -21,13 +21,13 @@ use refloat_plan::View;
 use refloat_runbook::{Body, Step};
 use refloat_template::{EvalError, Value};
 
-use super::inspect::Given;
+use super::inspect::InspectionArguments;
 
 impl Run {
     /// Runs a controller action once, or once for each host of its step.
     pub(crate) async fn controller(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         action: &dyn ControllerAction,
         step: &Step,
         hosts: &[String],
@@ -35,13 +35,15 @@ impl Run {
         let mut all = Vec::new();
         for place in places(step, hosts) {
             let wrong = |error: EvalError| {
-                Stop::bad_expression(place.map_or_else(|| error.to_string(), |host| format!("{host}: {error}")))
+                RunStop::bad_expression(place.map_or_else(|| error.to_string(), |host| format!("{host}: {error}")))
             };
             let said = match action.inspection() {
                 Some(inspect) => match self.inspected(step) {
                     Some(early) => early,
                     None => {
-                        self.inspect(at, inspect, step, Given::of(at, inspect, place).map_err(wrong)?).await?.outcome
+                        self.inspect(at, inspect, step, InspectionArguments::of(at, inspect, place).map_err(wrong)?)
+                            .await?
+                            .outcome
                     }
                 },
                 None => action.render(&View::new(&at.scope, place, None)).map_err(wrong)?,
@@ -60,13 +62,13 @@ impl Run {
         tokio::select! {
             () = tokio::time::sleep(pause) => Ok(()),
             () = self.cancel.reached(CancelLevel::NoNewWork) => {
-                Err(Stop::cancelled("cancelled during the pause").into())
+                Err(RunStop::cancelled("cancelled during the pause").into())
             }
         }
     }
 
     /// Records the notes of a step.
-    async fn say(&self, at: &Place, step: &Step, all: &[(Option<&str>, ControllerOutcome)]) -> Result<(), Halt> {
+    async fn say(&self, at: &WalkPosition, step: &Step, all: &[(Option<&str>, ControllerOutcome)]) -> Result<(), Halt> {
         let mut events = Vec::new();
         for (whole, parts) in merged_notes(all) {
             let text = self.redactor().redact(&whole);
@@ -105,7 +107,7 @@ pub(crate) fn merged_notes<'a>(all: &'a [(Option<&str>, ControllerOutcome)]) -> 
 /// Sets the outputs of a controller step, and records them as one unit for each host.
 pub(crate) async fn set_outputs(
     log: &RunLog,
-    at: &Place,
+    at: &WalkPosition,
     step: &Step,
     all: &[(Option<&str>, ControllerOutcome)],
 ) -> Result<(), Halt> {

@@ -4,13 +4,13 @@ use futures_util::future::join_all;
 use indexmap::IndexMap;
 
 use crate::evidence;
-use crate::guards::fleet::Surface;
+use crate::guards::fleet::StepFleet;
 use crate::guards::not_shown;
 use crate::resume::outputs;
 use crate::run::Run;
 use crate::units::millis_since;
-use crate::walk::halt::{Halt, Stop, StopKind};
-use crate::walk::place::Place;
+use crate::walk::halt::{Halt, RunStop, StopKind};
+use crate::walk::place::WalkPosition;
 use refloat_action::fleet::{Fleet as _, Placement};
 use refloat_action::guard;
 use refloat_action::probe::{NoAnswerReason, Probe, ProbeError, ProbeResult, RawProbeAnswer};
@@ -29,7 +29,7 @@ type Values = IndexMap<String, Value>;
 impl Run {
     pub(crate) async fn gather(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         probes: &IndexMap<String, Probe>,
         step: &Step,
         hosts: &[String],
@@ -111,12 +111,12 @@ impl Run {
         }
         let Some(why) = Reason::join(failed) else { return Ok(()) };
         let kind = if lost { StopKind::Unreachable } else { StopKind::Failed };
-        Err(Stop::of(kind, why).on(on).into())
+        Err(RunStop::of(kind, why).on(on).into())
     }
 }
 
 /// The answer to one probe on one host.
-pub(crate) struct Reading {
+pub(crate) struct ProbeReading {
     /// In a look, a failure is an unknown value, and no error.
     pub(crate) value: Result<Value, ProbeError>,
     pub(crate) heard: Option<RawProbeAnswer>,
@@ -133,7 +133,7 @@ struct NoValue {
     is_lost: bool,
 }
 
-impl Surface<'_> {
+impl StepFleet<'_> {
     /// Builds the reason for a probe that returned no value on a host.
     pub(crate) fn failure(&self, probe: &Probe, error: &ProbeError, host: &str) -> Reason<String> {
         let mut why = error.reason();
@@ -149,8 +149,13 @@ impl Surface<'_> {
     }
 
     /// The values of all probes on a host, or the first failure.
-    fn values(&self, probes: &IndexMap<String, Probe>, readings: &[Reading], host: &str) -> Result<Values, NoValue> {
-        let value = |((name, probe), reading): ((&String, &Probe), &Reading)| match &reading.value {
+    fn values(
+        &self,
+        probes: &IndexMap<String, Probe>,
+        readings: &[ProbeReading],
+        host: &str,
+    ) -> Result<Values, NoValue> {
+        let value = |((name, probe), reading): ((&String, &Probe), &ProbeReading)| match &reading.value {
             Ok(value) => Ok((name.clone(), value.clone())),
             Err(error) => Err(NoValue {
                 why: Box::new(self.failure(probe, error, host).prefixed(name)),
@@ -160,7 +165,7 @@ impl Surface<'_> {
         probes.iter().zip(readings).map(value).collect()
     }
 
-    pub(crate) async fn read(&self, name: &str, probe: &Probe, placement: &Placement) -> Reading {
+    pub(crate) async fn read(&self, name: &str, probe: &Probe, placement: &Placement) -> ProbeReading {
         let mut heard = None;
         let found = guard::listen(probe, self, placement, probe.gathered(), &mut heard).await;
         let seen = found.as_ref().ok().filter(|found| !found.success).map(|found| found.seen.clone());
@@ -180,7 +185,7 @@ impl Surface<'_> {
             format!("{name} for {}", clip(&item.to_text().unwrap_or_else(|| item.to_json().to_string())))
         };
         let title = title.or_else(|| item.filter(|_| probe.in_look).map(of_item));
-        Reading { value, heard: heard.filter(|_| self.step.show), title, trouble }
+        ProbeReading { value, heard: heard.filter(|_| self.step.show), title, trouble }
     }
 
     fn value(&self, name: &str, probe: &Probe, host: &str, found: ProbeResult) -> Result<Value, ProbeError> {

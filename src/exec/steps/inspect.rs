@@ -6,8 +6,8 @@ use serde_json::{Map, Value as Json};
 
 use super::own_machine::OwnMachine;
 use crate::run::Run;
-use crate::walk::halt::{Stop, StopKind};
-use crate::walk::place::Place;
+use crate::walk::halt::{RunStop, StopKind};
+use crate::walk::place::WalkPosition;
 use refloat_action::fleet::{Fleet as _, Placement};
 use refloat_action::inspect::{InspectStep, LinkAsker, revealed};
 use refloat_action::{ControllerOutcome, clip, invalid};
@@ -25,7 +25,7 @@ use refloat_transport::LinkError;
 const MOST_SERVERS: usize = 32;
 
 /// The values that a runbook gives to an inspection.
-pub(crate) struct Given {
+pub(crate) struct InspectionArguments {
     /// The hosts, each with its vars.
     pub(crate) hosts: IndexMap<String, Json>,
     params: Json,
@@ -34,7 +34,7 @@ pub(crate) struct Given {
 }
 
 /// The result of an inspection.
-pub(crate) struct Found {
+pub(crate) struct InspectionOutcome {
     pub(crate) outcome: ControllerOutcome,
     /// The answers of each host.
     pub(crate) evidence: Vec<(String, Json)>,
@@ -46,9 +46,9 @@ fn known(value: &Value) -> Result<Json, EvalError> {
     value.gap().map_or_else(|| Ok(revealed(value)), |gap| Err(EvalError::unknown(0..0, gap)))
 }
 
-impl Given {
+impl InspectionArguments {
     /// Takes the runbook's params and vars whose names the product knows. `subject` is the host of the step.
-    pub(crate) fn of(at: &Place, inspect: &InspectStep, subject: Option<&str>) -> Result<Self, EvalError> {
+    pub(crate) fn of(at: &WalkPosition, inspect: &InspectStep, subject: Option<&str>) -> Result<Self, EvalError> {
         let read = |host: Option<&str>, path: [&str; 2]| {
             View::new(&at.scope, host, None).read(Base::Root, &path).map(|read| read.value).map_err(invalid)
         };
@@ -95,7 +95,7 @@ impl Given {
 
 impl Run {
     /// The other hosts of the runbook's group, or else of the smallest group with all these servers.
-    async fn left_out(&self, at: &Place, servers: &IndexMap<String, Json>) -> IndexMap<String, Vec<String>> {
+    async fn left_out(&self, at: &WalkPosition, servers: &IndexMap<String, Json>) -> IndexMap<String, Vec<String>> {
         let inventory = &self.plan.inventory;
         let has_all = |group: &&Group| servers.keys().all(|name| group.hosts.iter().any(|host| *host == **name));
         let is_usual =
@@ -115,18 +115,18 @@ impl Run {
 
     pub(crate) async fn inspect(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         inspect: &InspectStep,
         step: &Step,
-        given: Given,
-    ) -> Result<Found, Stop> {
+        given: InspectionArguments,
+    ) -> Result<InspectionOutcome, RunStop> {
         let (fleet, mut all) = (self.guards().surface(at, step), Vec::new());
         let others = self.left_out(at, &given.hosts).await;
         let is_check = inspect.way.is_some() && !self.driver.changes_hosts();
         let context = Context { others, is_check, ..given.context };
         for (name, vars) in given.hosts {
             let login =
-                fleet.login(&Placement::at(&name)).map_err(|why| Stop::bad_expression(format!("{name}: {why}")))?;
+                fleet.login(&Placement::at(&name)).map_err(|why| RunStop::bad_expression(format!("{name}: {why}")))?;
             let asker = fleet
                 .link(&name)
                 .ok()
@@ -157,7 +157,7 @@ impl Run {
         };
         let found = self.cancel.unless_stopped(inspect.system.inspect(input)).await?;
         let Output { outputs, needs, .. } = found.map_err(|why| {
-            Stop::bad_expression(format!("`inspect` cannot use a param, a var or an earlier output: {why}"))
+            RunStop::bad_expression(format!("`inspect` cannot use a param, a var or an earlier output: {why}"))
         })?;
         let (mut evidence, mut failed, mut kind) = (Vec::new(), IndexMap::new(), StopKind::Unreachable);
         let silent = all.iter().filter(|(.., asker, _)| asker.is_none()).map(|(_, name, ..)| name.clone()).collect();
@@ -177,7 +177,7 @@ impl Run {
         if let Some(why) = Reason::join(failed.iter().map(|(host, why)| why.clone().prefixed(host))) {
             // one reason names all silent servers, so that they make one alert
             let unreachable = if failed.values().all(|why| why.unreachable.is_empty()) { Vec::new() } else { silent };
-            return Err(Stop::of(kind, Reason { unreachable, ..why }).on(failed.keys()));
+            return Err(RunStop::of(kind, Reason { unreachable, ..why }).on(failed.keys()));
         }
         let summary = clip(outputs["summary"].as_str().filter(|text| !text.is_empty()).unwrap_or("reads the servers"));
         let outputs = inspect
@@ -188,6 +188,6 @@ impl Run {
             .map(|name| (name.to_owned(), Value::from_json(&outputs[name])))
             .collect();
         let outcome = ControllerOutcome { summary, outputs, ..ControllerOutcome::default() };
-        Ok(Found { outcome, evidence, lacks_password })
+        Ok(InspectionOutcome { outcome, evidence, lacks_password })
     }
 }

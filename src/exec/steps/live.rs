@@ -5,17 +5,17 @@ use std::collections::BTreeSet;
 use indexmap::IndexMap;
 
 use crate::cancel::CancelLevel;
-use crate::operator::{Expects, Question};
-use crate::preflight::privilege::Denied;
-use crate::recheck::gaps::Awaited;
+use crate::operator::{ExpectedAnswer, OperatorQuestion};
+use crate::preflight::privilege::DeniedStep;
+use crate::recheck::gaps::WaitReason;
 use crate::resume::memory::last_units;
 use crate::resume::outputs;
 use crate::run::Run;
 use crate::walk::Wanted;
-use crate::walk::driver::{Batches, Driver, Ended, Unreachable};
-use crate::walk::halt::{Halt, Stop, StopKind};
+use crate::walk::driver::{BatchProgress, StepDriver, StepSuccess, UnreachableExecutors};
+use crate::walk::halt::{Halt, RunStop, StopKind};
 use crate::walk::parallel::sibling_failed;
-use crate::walk::place::Place;
+use crate::walk::place::WalkPosition;
 use crate::walk::when;
 use refloat_base::BoxFuture;
 use refloat_base::reason::Reason;
@@ -25,10 +25,10 @@ use refloat_template::UnknownReason;
 use refloat_transport::Claims;
 
 /// Executes steps on the hosts.
-pub(crate) struct Live;
+pub(crate) struct LiveDriver;
 
-impl Driver for Live {
-    fn denied(&self, run: &Run, at: &Place, denied: &[Denied<'_>]) -> Result<(), Stop> {
+impl StepDriver for LiveDriver {
+    fn denied(&self, run: &Run, at: &WalkPosition, denied: &[DeniedStep<'_>]) -> Result<(), RunStop> {
         run.preflight().require_passwords(at, denied)
     }
 
@@ -40,7 +40,7 @@ impl Driver for Live {
         true
     }
 
-    fn begin<'a>(&'a self, run: &'a Run, at: &'a Place, step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
+    fn begin<'a>(&'a self, run: &'a Run, at: &'a WalkPosition, step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(async move {
             // a `set` or an `inspect` that is opened again keeps the values of its unit
             let has_values = |state: &RunState| !last_units(state, at, step, &[]).is_empty();
@@ -55,14 +55,14 @@ impl Driver for Live {
     fn step<'a>(
         &'a self,
         run: &'a Run,
-        at: &'a Place,
+        at: &'a WalkPosition,
         step: &'a Step,
         hosts: Vec<String>,
-    ) -> BoxFuture<'a, Result<Ended, Halt>> {
+    ) -> BoxFuture<'a, Result<StepSuccess, Halt>> {
         Box::pin(async move {
             let hosts = match run.wanted(at, step, hosts).await? {
                 Wanted::Yes(hosts) => hosts,
-                Wanted::No(why) => return Ok(Ended::Skipped(why)),
+                Wanted::No(why) => return Ok(StepSuccess::Skipped(why)),
             };
             match &step.body {
                 Body::Action(action) => return run.act(at, &**action, step, hosts).await,
@@ -77,10 +77,10 @@ impl Driver for Live {
                 },
                 Body::Watch => run.watch_alone(at, step, &hosts).await,
                 Body::Gate(gate) if let Some(skip) = run.gates().waived(at, gate, step) => {
-                    return Ok(Ended::Skipped(skip));
+                    return Ok(StepSuccess::Skipped(skip));
                 }
                 Body::Gate(gate) => {
-                    if Awaited::at(gate, step) == Awaited::Decision {
+                    if WaitReason::at(gate, step) == WaitReason::Decision {
                         Box::pin(run.judge_before_question(at, step)).await?;
                     }
                     return run.gates().pass(at, gate, step, &hosts).await;
@@ -88,35 +88,35 @@ impl Driver for Live {
                 Body::Controller(action) => run.controller(at, &**action, step, &hosts).await,
                 Body::Use(_) | Body::Group(_) => Ok(()),
             }
-            .map(|()| Ended::Ok)
+            .map(|()| StepSuccess::Ok)
         })
     }
 
     fn unreachable<'a>(
         &'a self,
         run: &'a Run,
-        at: &'a Place,
+        at: &'a WalkPosition,
         step: &'a Step,
-        missing: &'a Unreachable,
+        missing: &'a UnreachableExecutors,
     ) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(run.go_on_without(at, step, missing))
     }
 
-    fn wanted(&self, _step: &Step, _host: Option<&str>, unknown: Option<&UnknownReason>) -> Result<(), Stop> {
+    fn wanted(&self, _step: &Step, _host: Option<&str>, unknown: Option<&UnknownReason>) -> Result<(), RunStop> {
         unknown.map_or(Ok(()), |gap| Err(when::is_unknown(gap)))
     }
 
     fn pause<'a>(
         &'a self,
         run: &'a Run,
-        at: &'a Place,
+        at: &'a WalkPosition,
         step: &'a Step,
-        batches: Batches<'a>,
+        batches: BatchProgress<'a>,
     ) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(run.between_batches(at, step, batches))
     }
 
-    fn still<'a>(&'a self, run: &'a Run, at: &'a Place, step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
+    fn still<'a>(&'a self, run: &'a Run, at: &'a WalkPosition, step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(async move {
             // the group's own changes may have broken its guards; the recheck before its next change tells
             if run.memory.is_some() && !at.late && run.is_careful(step) && run.has_begun(at, step) {
@@ -129,7 +129,7 @@ impl Driver for Live {
     fn follow_up<'a>(
         &'a self,
         run: &'a Run,
-        at: &'a Place,
+        at: &'a WalkPosition,
         step: &'a Step,
         done: &'a [String],
         open: &'a [String],
@@ -137,7 +137,7 @@ impl Driver for Live {
         Box::pin(async move { run.guards().follow_up(at, step, done.to_vec(), open.to_vec()).await })
     }
 
-    fn closed(&self, run: &Run, at: &Place) -> RunEnd {
+    fn closed(&self, run: &Run, at: &WalkPosition) -> RunEnd {
         run.done(at)
     }
 
@@ -148,9 +148,9 @@ impl Driver for Live {
 
 impl Run {
     /// Asks for the confirmation of `confirm_after`, and pauses between two batches.
-    async fn between_batches(&self, at: &Place, step: &Step, batches: Batches<'_>) -> Result<(), Halt> {
+    async fn between_batches(&self, at: &WalkPosition, step: &Step, batches: BatchProgress<'_>) -> Result<(), Halt> {
         let Some(rolling) = &step.flow.rolling else { return Ok(()) };
-        let Batches { done, all, rest } = batches;
+        let BatchProgress { done, all, rest } = batches;
         let next = rolling.sizes(rest.len()).first().copied().unwrap_or_default();
         let next = &rest[..next.min(rest.len())];
         if self.memory.as_ref().is_some_and(|memory| memory.has_begun(at, step, next, done)) {
@@ -158,9 +158,9 @@ impl Run {
         }
         if rolling.confirm_after == Some(done) {
             let message = format!("{done} of {all} batches done. Continue with {}?", rest.join(", "));
-            let expects = Expects::Consent("yes".to_owned());
+            let expects = ExpectedAnswer::Consent("yes".to_owned());
             let values = serde_json::json!([done, rest]);
-            let question = Question {
+            let question = OperatorQuestion {
                 step: step.path.clone(),
                 kind: QuestionKind::Batch,
                 values,
@@ -174,7 +174,7 @@ impl Run {
             () = tokio::time::sleep(rolling.pause) => Ok(()),
             () = sibling_failed(at) => Ok(()),
             () = self.cancel.reached(CancelLevel::NoNewWork) => {
-                Err(Stop::cancelled("cancelled between batches").into())
+                Err(RunStop::cancelled("cancelled between batches").into())
             }
         }
     }
@@ -192,14 +192,16 @@ impl Run {
     }
 
     /// Handles unreachable hosts by the step's `reach`: fails, skips them, or opens duties.
-    async fn go_on_without(&self, at: &Place, step: &Step, missing: &Unreachable) -> Result<(), Halt> {
+    async fn go_on_without(&self, at: &WalkPosition, step: &Step, missing: &UnreachableExecutors) -> Result<(), Halt> {
         let whys: IndexMap<&String, Reason<String>> =
             missing.iter().map(|(host, on)| (host, self.hosts.why_not(host, on))).collect();
         let events: Vec<EventKind> = match self.reach(step) {
             Reach::Required => {
                 let why = Reason::join(whys.into_iter().map(|(host, why)| why.prefixed(host))).unwrap_or_default();
                 let unreachable = missing.values().flatten().cloned().collect::<BTreeSet<_>>().into_iter().collect();
-                return Err(Stop::of(StopKind::Unreachable, Reason { unreachable, ..why }).on(missing.keys()).into());
+                return Err(RunStop::of(StopKind::Unreachable, Reason { unreachable, ..why })
+                    .on(missing.keys())
+                    .into());
             }
             Reach::BestEffort => {
                 let noted = |(host, why): (&&String, &Reason<String>)| {
@@ -230,7 +232,7 @@ impl Run {
     }
 
     /// Marks the outputs of a step as unknown on unreachable hosts.
-    pub(crate) fn lose_unreachable(&self, at: &Place, step: &Step, whys: &IndexMap<&String, Reason<String>>) {
+    pub(crate) fn lose_unreachable(&self, at: &WalkPosition, step: &Step, whys: &IndexMap<&String, Reason<String>>) {
         for (host, why) in whys {
             outputs::lose(at, step, host, self.redactor().redact(&why.text).as_str());
         }

@@ -4,8 +4,8 @@ use std::cmp::Ordering;
 
 use crate::evidence;
 use crate::run::Run;
-use crate::walk::halt::{Halt, Stop, StopKind};
-use crate::walk::place::Place;
+use crate::walk::halt::{Halt, RunStop, StopKind};
+use crate::walk::place::WalkPosition;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::EventKind;
 use refloat_inventory::HostName;
@@ -14,7 +14,7 @@ use refloat_runbook::{Pick, Ranking, Step};
 use refloat_template::{EvalError, Value};
 
 impl Run {
-    pub(crate) async fn pick(&self, at: &Place, picks: &[Pick], step: &Step) -> Result<(), Halt> {
+    pub(crate) async fn pick(&self, at: &WalkPosition, picks: &[Pick], step: &Step) -> Result<(), Halt> {
         for pick in picks {
             let picked = self.memory.as_ref().and_then(|memory| memory.picked(at, step, &pick.name.value));
             if let Some(hosts) = picked {
@@ -36,18 +36,18 @@ impl Run {
     }
 
     /// Returns the picked hosts and an explanation of the choice.
-    pub(crate) fn choose(&self, at: &Place, pick: &Pick) -> Result<(Vec<String>, String), Stop> {
+    pub(crate) fn choose(&self, at: &WalkPosition, pick: &Pick) -> Result<(Vec<String>, String), RunStop> {
         self.candidates(at, pick).map_err(|why| {
             let (from, mut unreachable) = (at.scope.resolve(&pick.from).unwrap_or_default(), self.hosts.unreachable());
             // only `where` and a ranking read values of hosts
             let reads = !pick.r#where.is_empty() || pick.ranking.is_some();
             unreachable.retain(|host| reads && pick.reachable != Some(true) && from.contains(host));
             let why = Reason::new(ReasonCode::PickFailed, why).about(&pick.name.value);
-            Stop::of(StopKind::Refused, Reason { unreachable, ..why })
+            RunStop::of(StopKind::Refused, Reason { unreachable, ..why })
         })
     }
 
-    fn candidates(&self, at: &Place, pick: &Pick) -> Result<(Vec<String>, String), String> {
+    fn candidates(&self, at: &WalkPosition, pick: &Pick) -> Result<(Vec<String>, String), String> {
         let name = &pick.name.value;
         let all = at.scope.resolve(&pick.from).map_err(|why| why.message)?;
         let mut hosts = all.clone();
@@ -79,7 +79,7 @@ impl Run {
     }
 }
 
-fn all_true(at: &Place, pick: &Pick, host: &str) -> Result<bool, String> {
+fn all_true(at: &WalkPosition, pick: &Pick, host: &str) -> Result<bool, String> {
     for expression in &pick.r#where {
         let view = View::new(&at.scope, Some(host), None);
         match expression.eval(&view).map_err(|error| format!("{host}: {error}"))? {
@@ -96,7 +96,7 @@ fn all_true(at: &Place, pick: &Pick, host: &str) -> Result<bool, String> {
 
 /// Returns the best host. A tie goes to the first in the inventory, and the explanation mentions it.
 fn rank(
-    at: &Place,
+    at: &WalkPosition,
     ranking: &Ranking,
     hosts: Vec<String>,
     mut why: Vec<String>,

@@ -14,7 +14,7 @@ use refloat_journal::{JournalError, RunLog};
 use refloat_runbook::Step;
 use refloat_template::{UnknownReason, Value};
 
-use super::gather::Reading;
+use super::gather::ProbeReading;
 use super::layout;
 
 /// Lines shown from each end of a long text.
@@ -41,7 +41,7 @@ pub(crate) async fn readings(
     log: &RunLog,
     step: &Step,
     probes: &IndexMap<String, Probe>,
-    all: &[(&str, &str, &Reading)],
+    all: &[(&str, &str, &ProbeReading)],
 ) -> Result<(), JournalError> {
     if !step.show || all.is_empty() {
         return Ok(());
@@ -62,7 +62,7 @@ pub(crate) async fn readings(
 }
 
 /// How a probe has ended. A `gather` mentions only a failure.
-fn ending(Reading { heard, trouble, .. }: &Reading, in_look: bool) -> Option<String> {
+fn ending(ProbeReading { heard, trouble, .. }: &ProbeReading, in_look: bool) -> Option<String> {
     match (heard, trouble) {
         (Some(heard), _) if heard.failed => Some(heard.ending.clone()),
         (Some(heard), Some(trouble)) => Some(format!("{}, but {trouble}", heard.ending)),
@@ -72,7 +72,7 @@ fn ending(Reading { heard, trouble, .. }: &Reading, in_look: bool) -> Option<Str
 }
 
 /// The value of a probe, or else what it has printed; and then its standard error.
-fn text(redactor: &Redactor, reading: &Reading) -> String {
+fn text(redactor: &Redactor, reading: &ProbeReading) -> String {
     let masked = |bytes: &[u8]| String::from_utf8_lossy(&redactor.redact_bytes(bytes)).trim_end().to_owned();
     let laid_out = |value: &Value| {
         value.to_text().unwrap_or_else(|| layout::written(redactor.redact_json(value.to_json()).as_value()))

@@ -6,12 +6,12 @@ use secrecy::ExposeSecret as _;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use crate::operator::{Expects, Question};
-use crate::recheck::gaps::Awaited;
+use crate::operator::{ExpectedAnswer, OperatorQuestion};
+use crate::recheck::gaps::WaitReason;
 use crate::run::Run;
 use crate::units::{Attempt, Done, Part, keep_outputs, stop_of};
-use crate::walk::halt::{Halt, Stop, StopKind};
-use crate::walk::place::Place;
+use crate::walk::halt::{Halt, RunStop, StopKind};
+use crate::walk::place::WalkPosition;
 use refloat_action::{Action, ActionError, ActionOutput, ActionResult, PreparedAction, RerunEffect};
 use refloat_base::patience::stretch;
 use refloat_base::reason::ReasonCode;
@@ -26,14 +26,14 @@ impl Run {
     /// Runs one attempt of the step, which has not started before.
     pub(super) async fn at_terminal(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         action: &dyn Action,
         step: &Step,
         attempt: &Attempt,
         ready: Box<dyn PreparedAction>,
     ) -> Result<(), Halt> {
         let (placement, host) = (&attempt.placement, attempt.placement.subject.as_str());
-        let command = ready.command().ok_or_else(|| Stop::bad_expression("only `run` can have a terminal"))?;
+        let command = ready.command().ok_or_else(|| RunStop::bad_expression("only `run` can have a terminal"))?;
         let task = task(at, step, attempt, &command, &ready.in_full());
         // a person who has said that it is done must not get it a second time
         let due = task.stored(&at.pass, self.redactor());
@@ -77,7 +77,7 @@ impl Run {
         let exit = part.writer.at_terminal(command, step.surroundings.timeout.map(stretch)).await;
         drop(lent);
         self.hosts.silences.forget();
-        self.progress.gaps.waited(Awaited::Task, began, &self.log);
+        self.progress.gaps.waited(WaitReason::Task, began, &self.log);
         let exit = exit?;
         if action.invoked().is_some_and(|invoked| invoked.ok_codes.contains(&exit)) {
             return Ok(applied(Some(exit)));
@@ -101,19 +101,19 @@ fn place(host: &str, command: &Command) -> String {
 }
 
 /// The question that has a person run the command.
-fn task(at: &Place, step: &Step, attempt: &Attempt, command: &Command, text: &str) -> Question {
+fn task(at: &WalkPosition, step: &Step, attempt: &Attempt, command: &Command, text: &str) -> OperatorQuestion {
     let view = View::new(&at.scope, Some(&attempt.placement.subject), None);
     let is_secret = |name: &str| {
         step.surroundings.env.get(name).is_none_or(|text| text.render(&view).is_ok_and(|rendered| rendered.secret))
     };
     let line = to_copy(command, text, is_secret);
-    Question {
+    OperatorQuestion {
         step: step.path.clone(),
         kind: QuestionKind::Gate,
         values: serde_json::json!([attempt.unit.key(), line]),
         message: format!("Run this in a terminal {}:\n\n{line}", place(&attempt.placement.executor, command)),
         markdown: Vec::new(),
-        expects: Expects::Deed { skip: false },
+        expects: ExpectedAnswer::Deed { skip: false },
     }
 }
 

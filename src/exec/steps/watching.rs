@@ -12,13 +12,13 @@ use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use crate::cancel::CancelLevel;
-use crate::guards::limit::Limit;
-use crate::resume::memory::Memory;
+use crate::guards::limit::WaitLimit;
+use crate::resume::memory::ResumeMemory;
 use crate::resume::outputs::HIDDEN;
 use crate::run::Run;
 use crate::units::Part;
-use crate::walk::halt::{Halt, Stop, StopKind};
-use crate::walk::place::Place;
+use crate::walk::halt::{Halt, RunStop, StopKind};
+use crate::walk::place::WalkPosition;
 use crate::walk::progress::CursorError;
 use refloat_action::fleet::Placement;
 use refloat_action::{LogsToMark, OutputText, known};
@@ -49,11 +49,11 @@ const AGAIN: Duration = Duration::from_millis(500);
 const QUEUE: usize = 1024;
 
 /// Tokens that stop the work on each host early.
-pub(crate) type Cuts = HashMap<String, CancellationToken>;
+pub(crate) type HostCancelTokens = HashMap<String, CancellationToken>;
 
 /// A running watch; empty if the step has none.
 #[derive(Default)]
-pub(crate) struct Watching(Option<Active>);
+pub(crate) struct RunningWatch(Option<Active>);
 
 struct Active {
     hosts: Vec<String>,
@@ -89,13 +89,13 @@ impl Run {
     /// Elsewhere the watch starts at the position from when the action or the `since` step began, or at the current end.
     pub(crate) async fn watch(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         about: &[String],
         acting: &[String],
-    ) -> Result<Watching, Halt> {
-        let Some(watch) = &step.watch else { return Ok(Watching::default()) };
-        let failed = |error: String| Halt::from(Stop::bad_expression(error));
+    ) -> Result<RunningWatch, Halt> {
+        let Some(watch) = &step.watch else { return Ok(RunningWatch::default()) };
+        let failed = |error: String| Halt::from(RunStop::bad_expression(error));
         let hosts = watched(at, watch, about).map_err(failed)?;
         let spec = plan::watch_spec(watch, &hosts, &at.scope).map_err(|error| failed(error.to_string()))?;
         let entries = watch.expect.iter().map(|entry| (name(entry), entry.no_return)).collect::<Vec<_>>();
@@ -157,11 +157,11 @@ impl Run {
             blind: HashMap::new(),
             no_return: Vec::new(),
         };
-        Ok(Watching(Some(active)))
+        Ok(RunningWatch(Some(active)))
     }
 
     /// Returns the log position recorded at the start of the action on a host, if any.
-    fn taken(&self, at: &Place, step: &Step, host: &str) -> Option<Result<Cursor, CursorError>> {
+    fn taken(&self, at: &WalkPosition, step: &Step, host: &str) -> Option<Result<Cursor, CursorError>> {
         let unit = at.unit(self.log.run(), step, &Placement::at(host));
         let cursor =
             self.log.with_state(|state| state.last_attempt(&unit)?.cursors.first().map(|(_, at)| at.clone()))?;
@@ -169,8 +169,8 @@ impl Run {
     }
 
     /// Returns the run that has changed a host since an earlier process began the watch there.
-    fn changed_by(&self, at: &Place, step: &Step, watch: &Watch, host: &str) -> Option<&RunId> {
-        let Memory { state, again } = self.memory.as_ref()?;
+    fn changed_by(&self, at: &WalkPosition, step: &Step, watch: &Watch, host: &str) -> Option<&RunId> {
+        let ResumeMemory { state, again } = self.memory.as_ref()?;
         let (changed, run) = again.changed.get(host)?;
         let unit = || Some(state.last_attempt(&at.unit(self.log.run(), step, &Placement::at(host)))?.started);
         let opened = |step: &Step| Some(state.step(&step.path, UnitPhase::Apply)?.opened);
@@ -182,7 +182,7 @@ impl Run {
     /// Returns the log position at the start of a watch: from an earlier process, or else the current one, which it records.
     async fn stood(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         watch: &Watch,
         host: &str,
@@ -210,13 +210,13 @@ impl Run {
     }
 
     /// Returns the time at which an earlier process started the step on a host.
-    fn began_before(&self, at: &Place, step: &Step, host: &str) -> Option<String> {
+    fn began_before(&self, at: &WalkPosition, step: &Step, host: &str) -> Option<String> {
         let unit = at.unit(self.log.run(), step, &Placement::at(host));
         Some(self.memory.as_ref()?.state.last_attempt(&unit)?.started.rfc3339())
     }
 
     /// Notes the log positions for the watches whose `since` is the step that now begins.
-    pub(crate) async fn mark_logs(&self, at: &Place, began: &Step) -> Result<(), Halt> {
+    pub(crate) async fn mark_logs(&self, at: &WalkPosition, began: &Step) -> Result<(), Halt> {
         let since = |step: &&Step| {
             let since = step.watch.as_ref().and_then(|watch| watch.since.as_ref());
             since.is_some_and(|since| since.value == began.id.value)
@@ -225,7 +225,7 @@ impl Run {
             let Some(watch) = &step.watch else { continue };
             let failed = |why: String| {
                 let why = format!("cannot mark the log of `{}` when `{}` starts: {why}", step.path, began.path);
-                Halt::from(Stop::bad_expression(why))
+                Halt::from(RunStop::bad_expression(why))
             };
             let about = step.hosts.as_ref().map(|selector| at.scope.subjects(selector));
             let about = about.transpose().map_err(|why| failed(why.message))?;
@@ -248,7 +248,7 @@ impl Run {
     }
 
     /// Runs a watch that has no action.
-    pub(crate) async fn watch_alone(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<(), Halt> {
+    pub(crate) async fn watch_alone(&self, at: &WalkPosition, step: &Step, hosts: &[String]) -> Result<(), Halt> {
         let watching = self.watch(at, step, hosts, &[]).await?;
         watching.until_settled(self, at, step, hosts).await
     }
@@ -281,7 +281,7 @@ impl Run {
     }
 }
 
-impl Watching {
+impl RunningWatch {
     /// Takes the logs whose ends the action on a host must note.
     pub(crate) fn logs(&mut self, host: &str) -> LogsToMark {
         self.0.as_mut().and_then(|active| active.logs.remove(host)).unwrap_or_default()
@@ -293,7 +293,7 @@ impl Watching {
         run: &Run,
         step: &Step,
         work: impl Future<Output = T>,
-        cuts: &Cuts,
+        cuts: &HostCancelTokens,
     ) -> Result<T, JournalError> {
         let Some(active) = &mut self.0 else { return Ok(work.await) };
         tokio::pin!(work);
@@ -321,7 +321,7 @@ impl Watching {
     pub(crate) async fn until_settled(
         mut self,
         run: &Run,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         hosts: &[String],
     ) -> Result<(), Halt> {
@@ -382,15 +382,15 @@ impl Watching {
 
 impl Active {
     /// Waits until the log lines pass or fail the watch.
-    async fn by_lines(&mut self, run: &Run, at: &Place, step: &Step, watch: &Watch) -> Result<(), Halt> {
-        let (limit, guards, hosts) = (Limit::new(watch.within, step.progress()), run.guards(), self.hosts.clone());
+    async fn by_lines(&mut self, run: &Run, at: &WalkPosition, step: &Step, watch: &Watch) -> Result<(), Halt> {
+        let (limit, guards, hosts) = (WaitLimit::new(watch.within, step.progress()), run.guards(), self.hosts.clone());
         tokio::select! {
             decided = self.match_lines(run, step, watch, &limit) => decided,
             never = Box::pin(guards.follow(at, step, &hosts, &limit)) => match never {},
         }
     }
 
-    async fn match_lines(&mut self, run: &Run, step: &Step, watch: &Watch, within: &Limit<'_>) -> Result<(), Halt> {
+    async fn match_lines(&mut self, run: &Run, step: &Step, watch: &Watch, within: &WaitLimit<'_>) -> Result<(), Halt> {
         if matches!(self.matcher.verdict(run.moment()), Progress::Pending { .. }) {
             let what = self.matcher.open().unwrap_or_else(|| {
                 format!("the log is as expected, and must stay so for {}", refloat_action::seconds(watch.settle))
@@ -414,7 +414,7 @@ impl Active {
                     }
                 }
                 () = run.cancel.reached(CancelLevel::NoNewWork) => {
-                    return Err(Stop::cancelled("cancelled while waiting for log lines").into());
+                    return Err(RunStop::cancelled("cancelled while waiting for log lines").into());
                 }
             }
         };
@@ -431,7 +431,7 @@ impl Active {
         let is_stalled = within.follows_progress()
             && code != ReasonCode::LogForbidden
             && tokio::time::Instant::now() >= within.deadline();
-        Err(Stop::new(if is_stalled { StopKind::Stalled } else { kind }, code, why).into())
+        Err(RunStop::new(if is_stalled { StopKind::Stalled } else { kind }, code, why).into())
     }
 
     /// Reads until each host has passed a point of no return or logged a forbidden line, or until the deadline. Returns at once
@@ -533,7 +533,7 @@ impl Active {
     }
 }
 
-fn log_of(at: &Place, step: &Step, watch: &Watch, host: &str) -> Result<Log, EvalError> {
+fn log_of(at: &WalkPosition, step: &Step, watch: &Watch, host: &str) -> Result<Log, EvalError> {
     let (text, source) = plan::log_of(watch, host, &at.scope)?;
     if matches!(source, LogSource::Container(_)) {
         return Ok(Log { text, source, at: HostName::CONTROLLER.to_owned(), user: None });
@@ -542,13 +542,13 @@ fn log_of(at: &Place, step: &Step, watch: &Watch, host: &str) -> Result<Log, Eva
     Ok(Log { text, source, at: host.to_owned(), user })
 }
 
-fn watched(at: &Place, watch: &Watch, about: &[String]) -> Result<Vec<String>, String> {
+fn watched(at: &WalkPosition, watch: &Watch, about: &[String]) -> Result<Vec<String>, String> {
     let Some(selector) = &watch.hosts else { return Ok(about.to_vec()) };
     at.scope.resolve(selector).map_err(|why| why.message)
 }
 
 /// Restores the named groups of a step's watch from recorded lines.
-pub(crate) fn groups_of<'a>(at: &Place, step: &Step, lines: impl IntoIterator<Item = &'a MatchedLine>) {
+pub(crate) fn groups_of<'a>(at: &WalkPosition, step: &Step, lines: impl IntoIterator<Item = &'a MatchedLine>) {
     let Some(watch) = &step.watch else { return };
     for matched in lines {
         let view = View::new(&at.scope, Some(&matched.host), None);

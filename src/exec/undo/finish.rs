@@ -6,8 +6,8 @@
 use std::sync::Arc;
 
 use crate::run::Run;
-use crate::walk::halt::{Halt, Stop, StopKind};
-use crate::walk::place::Place;
+use crate::walk::halt::{Halt, RunStop, StopKind};
+use crate::walk::place::WalkPosition;
 use refloat_base::reason::ReasonCode;
 use refloat_event::RunState;
 use refloat_runbook::Step;
@@ -28,7 +28,7 @@ fn half_way<'a>(state: &RunState, steps: &[&'a Step]) -> Vec<UndoBatch<'a>> {
 
 impl Run {
     /// Completes partial undos if the operator wants the run to continue. Stops the run if that fails.
-    pub(crate) async fn finish_undo(&mut self, at: &Place) -> Result<(), Halt> {
+    pub(crate) async fn finish_undo(&mut self, at: &WalkPosition) -> Result<(), Halt> {
         let Some(memory) = self.memory.as_ref().filter(|memory| memory.again.goes_on()) else { return Ok(()) };
         let plan = Arc::clone(&self.plan);
         let steps: Vec<&Step> = plan.runbook.steps.iter().collect();
@@ -48,10 +48,10 @@ impl Run {
             let why = format!("`{path}` was only partly undone, so the run cannot continue from there");
             let stop = self
                 .undoer()
-                .undo(&there, &[back.step], Some(&hosts), Stop::new(StopKind::Unknown, ReasonCode::UndoFailed, why))
+                .undo(&there, &[back.step], Some(&hosts), RunStop::new(StopKind::Unknown, ReasonCode::UndoFailed, why))
                 .await?;
             if !half_way(&self.log.state(), &[back.step]).is_empty() {
-                return Err(Stop { kind: StopKind::Unknown, ..stop }.into());
+                return Err(RunStop { kind: StopKind::Unknown, ..stop }.into());
             }
         }
         let now = self.log.state();

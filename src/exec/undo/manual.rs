@@ -1,7 +1,7 @@
 //! Writes instructions for undoing a run by hand.
 
-use crate::walk::halt::{Stop, StopKind};
-use crate::walk::place::Place;
+use crate::walk::halt::{RunStop, StopKind};
+use crate::walk::place::WalkPosition;
 use refloat_action::fleet::Placement;
 use refloat_base::ids::UnitKey;
 use refloat_base::reason::ReasonCode;
@@ -14,7 +14,7 @@ use super::{Undoer, numbered};
 
 impl Undoer<'_> {
     /// The instructions for undoing all batches by hand, in order.
-    pub(super) fn manual_steps(&self, at: &Place, state: &RunState, backs: &[UndoBatch<'_>]) -> Vec<String> {
+    pub(super) fn manual_steps(&self, at: &WalkPosition, state: &RunState, backs: &[UndoBatch<'_>]) -> Vec<String> {
         let mut all = Vec::new();
         for back in backs {
             let at = &self.loops.place_of(at, back.step, back.item);
@@ -26,11 +26,11 @@ impl Undoer<'_> {
     /// Adds to `stop` that nothing is undone, and how to undo by hand.
     pub(super) fn refuse_past_return(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         state: &RunState,
         steps: &[&Step],
         past: &Past,
-        stop: &mut Stop,
+        stop: &mut RunStop,
     ) {
         let gone = past.hosts().join(", ");
         // replace the refusal of an inner group with that of the enclosing steps
@@ -47,19 +47,25 @@ impl Undoer<'_> {
     }
 
     /// The stop for a host that passed the point of no return while this step was undone.
-    pub(super) fn stop_past_return(&self, undone: &UndoBatch<'_>, past: &Past, stop: Stop) -> Stop {
+    pub(super) fn stop_past_return(&self, undone: &UndoBatch<'_>, past: &Past, stop: RunStop) -> RunStop {
         let step = &undone.step.path;
         let reason = format!("{}; while undoing `{step}`: {}", stop.reason, past.words());
-        Stop { kind: StopKind::Unknown, ..stop.saying(reason) }
+        RunStop { kind: StopKind::Unknown, ..stop.saying(reason) }
             .next(format!("`{step}` was undone; earlier steps were not, and the hosts need them now"))
             .next(format!("fix the cause, then: refloat resume {} --retry-failed", self.log.run()))
     }
 
     /// The refusal of `refloat undo` past the point of no return.
-    pub(super) fn refuse_request(&self, at: &Place, state: &RunState, backs: &[UndoBatch<'_>], past: &Past) -> Stop {
+    pub(super) fn refuse_request(
+        &self,
+        at: &WalkPosition,
+        state: &RunState,
+        backs: &[UndoBatch<'_>],
+        past: &Past,
+    ) -> RunStop {
         let gone = past.hosts().join(", ");
         let why = format!("{}; undoing only the other hosts would leave the cluster inconsistent", past.words());
-        let mut stop = Stop::new(StopKind::Refused, ReasonCode::NoReturn, why)
+        let mut stop = RunStop::new(StopKind::Refused, ReasonCode::NoReturn, why)
             .next(format!("EITHER continue from here: refloat report {} lists what was done", self.log.run()));
         stop.next.extend(self.way_back(at, state, backs, ("OR ", &gone)));
         stop
@@ -68,7 +74,7 @@ impl Undoer<'_> {
     /// The runbook's own advice past the point of no return, or else the undo by hand. `lead` begins the first line.
     fn way_back(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         state: &RunState,
         backs: &[UndoBatch<'_>],
         (lead, gone): (&str, &str),
@@ -83,7 +89,7 @@ impl Undoer<'_> {
     /// The instruction for undoing a step on one host by hand.
     pub(super) fn manual_step(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         state: &RunState,
         back: &UndoBatch<'_>,
         placement: &Placement,
@@ -113,7 +119,7 @@ impl Undoer<'_> {
     /// The instruction that replaces the action's own undo.
     fn manual_action(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         unit: &UnitState,
         back: &UndoBatch<'_>,
         placement: &Placement,

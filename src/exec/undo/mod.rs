@@ -29,15 +29,15 @@ use refloat_transport::HostWriter;
 
 use super::guards::Guards;
 use super::hosts::Hosts;
-use super::resume::memory::Memory;
+use super::resume::memory::ResumeMemory;
 use super::units::{Part, Units};
-use super::walk::halt::{Halt, Stop, StopKind};
-use super::walk::place::{Place, is_within};
-use super::walk::progress::{HostSet, Loops};
-use super::walk::skip::Skip;
+use super::walk::halt::{Halt, RunStop, StopKind};
+use super::walk::place::{WalkPosition, is_within};
+use super::walk::progress::{LoopItems, SharedHostSet};
+use super::walk::skip::SkipCause;
 use order::{UndoBatch, named, undone, unwind};
 
-pub use requested::{Undone, can_be_undone, discard, undo_run};
+pub use requested::{UndoResult, can_be_undone, discard, undo_run};
 
 /// Hosts whose changes cannot be undone, with the reasons.
 pub(super) type Left = IndexMap<String, String>;
@@ -68,10 +68,10 @@ pub(super) struct Undoer<'a> {
     pub(super) plan: &'a Plan,
     pub(super) log: &'a RunLog,
     pub(super) hosts: &'a Hosts,
-    pub(super) memory: Option<&'a Memory>,
-    pub(super) loops: &'a Loops,
-    pub(super) no_return: &'a HostSet,
-    pub(super) bare: &'a HostSet,
+    pub(super) memory: Option<&'a ResumeMemory>,
+    pub(super) loops: &'a LoopItems,
+    pub(super) no_return: &'a SharedHostSet,
+    pub(super) bare: &'a SharedHostSet,
     pub(super) guards: Guards<'a>,
     pub(super) units: Units<'a>,
 }
@@ -80,23 +80,23 @@ impl Undoer<'_> {
     /// Undoes these steps, on all hosts or `only` on some, and adds the result to `stop`.
     pub(super) async fn undo(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         steps: &[&Step],
         only: Option<&[String]>,
-        stop: Stop,
-    ) -> Result<Stop, JournalError> {
+        stop: RunStop,
+    ) -> Result<RunStop, JournalError> {
         self.undo_except(at, steps, only, Left::new(), stop).await
     }
 
     /// Like [`Self::undo`], but leaves the hosts in `left` alone.
     pub(super) async fn undo_except(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         steps: &[&Step],
         only: Option<&[String]>,
         mut left: Left,
-        mut stop: Stop,
-    ) -> Result<Stop, JournalError> {
+        mut stop: RunStop,
+    ) -> Result<RunStop, JournalError> {
         if stop.kind == StopKind::Cancelled {
             return Ok(stop);
         }
@@ -154,7 +154,7 @@ impl Undoer<'_> {
                 let (steps, hosts) = named(&kept);
                 told.extend((!kept.is_empty()).then(|| format!("{steps} on {hosts} {words}")));
             }
-            return Ok(told.into_iter().fold(stop, Stop::next));
+            return Ok(told.into_iter().fold(stop, RunStop::next));
         }
         let why: Vec<String> = left.iter().map(|(host, why)| format!("{host}: {why}")).collect();
         stop.kind = StopKind::Unknown;
@@ -166,7 +166,12 @@ impl Undoer<'_> {
     }
 
     /// Leaves out the hosts on which an undo would move data under a service that something has started.
-    async fn leave_started(&self, at: &Place, backs: &[UndoBatch<'_>], left: &mut Left) -> Result<(), JournalError> {
+    async fn leave_started(
+        &self,
+        at: &WalkPosition,
+        backs: &[UndoBatch<'_>],
+        left: &mut Left,
+    ) -> Result<(), JournalError> {
         for back in backs.iter().filter(|back| back.step.body.key() == "move" && back.step.undo.has_auto()) {
             let at = &self.loops.place_of(at, back.step, back.item);
             for Placement { subject, executor } in back.placements.keys() {
@@ -198,7 +203,7 @@ impl Undoer<'_> {
     }
 
     /// Whether `refloat undo` would undo something, as far as that is known without trying.
-    pub(super) async fn would_work(&self, at: &Place) -> bool {
+    pub(super) async fn would_work(&self, at: &WalkPosition) -> bool {
         let (state, steps) = (self.log.state(), self.plan.runbook.steps.iter().collect::<Vec<_>>());
         undoable_hosts(self.plan, &state).keys().any(|host| !self.bare.lock().contains(host))
             && self.no_return.lock().is_empty()
@@ -206,7 +211,7 @@ impl Undoer<'_> {
     }
 
     /// Undoes one step on the hosts where everything newer is undone.
-    async fn undo_step(&self, at: &Place, back: &UndoBatch<'_>, left: &mut Left) -> Result<(), JournalError> {
+    async fn undo_step(&self, at: &WalkPosition, back: &UndoBatch<'_>, left: &mut Left) -> Result<(), JournalError> {
         let step = back.step;
         for placement in back.placements.keys() {
             if let Some(why) = self.earlier_failure(at, step, placement) {
@@ -239,7 +244,7 @@ impl Undoer<'_> {
         self.log.write([opened]).await?;
         let before = left.len();
         let outcome = match &step.undo {
-            Undo::None => Skip::NoUndo(step.why.clone().unwrap_or_default()).outcome(self.log.redactor()),
+            Undo::None => SkipCause::NoUndo(step.why.clone().unwrap_or_default()).outcome(self.log.redactor()),
             Undo::List(entries) => {
                 self.undo_list(at, back, entries, placements, left).await?;
                 StepOutcome::Changed
@@ -259,7 +264,7 @@ impl Undoer<'_> {
     /// Runs the action's own undo.
     async fn undo_action(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         action: &dyn Action,
         back: &UndoBatch<'_>,
         placements: &[(Placement, Vec<UnitKey>)],
@@ -315,7 +320,7 @@ impl Undoer<'_> {
     /// Runs the entries of a step's `undo` in order.
     async fn undo_list(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         back: &UndoBatch<'_>,
         entries: &[UndoEntry],
         mut placements: Vec<(Placement, Vec<UnitKey>)>,
@@ -359,7 +364,7 @@ impl Undoer<'_> {
 
     /// Why an earlier process failed to undo the step. Only `--retry-failed` tries again: a person may have undone it
     /// by hand.
-    fn earlier_failure(&self, at: &Place, step: &Step, placement: &Placement) -> Option<String> {
+    fn earlier_failure(&self, at: &WalkPosition, step: &Step, placement: &Placement) -> Option<String> {
         let memory = self.memory.filter(|memory| !memory.again.retry_failed)?;
         let of = |unit: &&UnitState| {
             let of = &unit.start.unit;
@@ -378,7 +383,7 @@ impl Undoer<'_> {
     /// Whether this entry of an undo has succeeded since the units in `since`.
     fn is_undone(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         back: &UndoBatch<'_>,
         placement: &Placement,
         entry: Option<u32>,

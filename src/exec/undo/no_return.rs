@@ -2,7 +2,7 @@
 
 use indexmap::IndexMap;
 
-use crate::walk::place::Place;
+use crate::walk::place::WalkPosition;
 use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_event::{EventKind, RunState};
 use refloat_journal::JournalError;
@@ -52,7 +52,7 @@ impl Past {
 impl Undoer<'_> {
     /// Judges the `no_return` guards of the started steps. A host that is past the point stays so, even for a later `refloat
     /// undo`.
-    pub(super) async fn check_no_return(&self, at: &Place, steps: &[&Step]) -> Result<Past, JournalError> {
+    pub(super) async fn check_no_return(&self, at: &WalkPosition, steps: &[&Step]) -> Result<Past, JournalError> {
         let state = self.log.state();
         let mut found = Past::known(&state, steps);
         for point in points(&state, steps) {
@@ -63,7 +63,7 @@ impl Undoer<'_> {
     }
 
     /// Whether a point of no return would refuse an undo of these steps now. Records nothing.
-    pub(super) async fn seems_past_return(&self, at: &Place, state: &RunState, steps: &[&Step]) -> bool {
+    pub(super) async fn seems_past_return(&self, at: &WalkPosition, state: &RunState, steps: &[&Step]) -> bool {
         if !Past::known(state, steps).is_empty() {
             return true;
         }
@@ -78,7 +78,11 @@ impl Undoer<'_> {
     }
 
     /// Judges the guards again after a service was stopped, since it kept running after the first check.
-    pub(super) async fn recheck_no_return(&self, at: &Place, back: &UndoBatch<'_>) -> Result<Past, JournalError> {
+    pub(super) async fn recheck_no_return(
+        &self,
+        at: &WalkPosition,
+        back: &UndoBatch<'_>,
+    ) -> Result<Past, JournalError> {
         let mut found = Past::default();
         let stopped = matches!(&back.step.body, Body::Action(action) if action.key() == "service");
         if stopped && back.step.undo.is_auto() && !back.step.no_return.is_empty() {
@@ -91,7 +95,7 @@ impl Undoer<'_> {
         Ok(found)
     }
 
-    async fn judge_point(&self, at: &Place, point: &Point<'_>, found: &mut Past) -> Result<(), JournalError> {
+    async fn judge_point(&self, at: &WalkPosition, point: &Point<'_>, found: &mut Past) -> Result<(), JournalError> {
         let step = point.step;
         let at = &self.loops.place_of(at, step, point.item);
         let mut events = Vec::new();

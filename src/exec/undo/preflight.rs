@@ -6,7 +6,7 @@ use futures_util::future::join_all;
 
 use crate::resume::outputs;
 use crate::walk::halt::Halt;
-use crate::walk::place::Place;
+use crate::walk::place::WalkPosition;
 use refloat_action::fleet::Placement;
 use refloat_action::{Action, PreparedAction};
 use refloat_base::digest::Digest;
@@ -55,7 +55,7 @@ impl Undoer<'_> {
     /// Describes the remaining undo entries at a placement; `None` if the step stays as it is.
     pub(super) fn describe(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         back: &UndoBatch<'_>,
         placement: &Placement,
         since: &[UnitKey],
@@ -79,7 +79,7 @@ impl Undoer<'_> {
     /// Renders the action's own undo, with its summary.
     pub(super) fn prepare(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         action: &dyn Action,
         back: &UndoBatch<'_>,
         placement: &Placement,
@@ -107,7 +107,7 @@ impl Undoer<'_> {
     }
 
     /// The hosts on which something cannot be undone, and why.
-    pub(super) async fn obstacles(&self, at: &Place, backs: &[UndoBatch<'_>]) -> Left {
+    pub(super) async fn obstacles(&self, at: &WalkPosition, backs: &[UndoBatch<'_>]) -> Left {
         let mut left = Left::new();
         for back @ UndoBatch { step, item, placements, .. } in backs {
             let (step, at) = (*step, &self.loops.place_of(at, step, *item));
@@ -164,7 +164,12 @@ impl Undoer<'_> {
 
     /// Ends units with an unknown outcome, on their hosts and in the journal, so that none runs during the undo. Skips
     /// the hosts in `left`.
-    pub(super) async fn settle(&self, at: &Place, state: &RunState, left: &mut Left) -> Result<(), JournalError> {
+    pub(super) async fn settle(
+        &self,
+        at: &WalkPosition,
+        state: &RunState,
+        left: &mut Left,
+    ) -> Result<(), JournalError> {
         let all = self.plan.runbook.all_steps();
         for unit in open(state) {
             let of = &unit.start.unit;

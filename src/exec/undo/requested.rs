@@ -13,15 +13,15 @@ use crate::cancel::CancelLevel;
 use crate::gates::Gates;
 use crate::locks::hosts;
 use crate::locks::hosts::HostLocks;
-use crate::operator::{Expects, Question};
+use crate::operator::{ExpectedAnswer, OperatorQuestion};
 use crate::preflight::Preflight;
-use crate::preflight::privilege::Denied;
+use crate::preflight::privilege::DeniedStep;
 use crate::resume::outputs;
-use crate::run::{Run, Setup};
-use crate::steps::live::Live;
-use crate::walk::execute::Broken;
-use crate::walk::halt::{Halt, Stop, StopKind};
-use crate::walk::place::Place;
+use crate::run::{Run, RunSetup};
+use crate::steps::live::LiveDriver;
+use crate::walk::execute::JournalBreakdown;
+use crate::walk::halt::{Halt, RunStop, StopKind};
+use crate::walk::place::WalkPosition;
 use refloat_action::fleet::Placement;
 use refloat_base::hooks::is_hook;
 use refloat_base::reason::ReasonCode;
@@ -40,7 +40,7 @@ use super::{Left, Undoer};
 const UNDO: &str = "undo";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Undone {
+pub enum UndoResult {
     /// Everything is undone, except steps with `undo: none`.
     Whole,
     /// Some changes remain. The run's last event lists them, with manual instructions.
@@ -65,11 +65,11 @@ pub fn can_be_undone(plan: &Plan, state: &RunState) -> bool {
 }
 
 /// Undoes a run, newest step first. `setup.log` is the run's reopened journal; `before` is its end, if it has one.
-pub async fn undo_run(setup: Setup, before: Option<RunEnd>) -> Result<Undone, Broken> {
+pub async fn undo_run(setup: RunSetup, before: Option<RunEnd>) -> Result<UndoResult, JournalBreakdown> {
     let (plan, log) = (Arc::clone(&setup.plan), setup.log.clone());
     let state = log.state();
     let steps: Vec<&Step> = plan.runbook.steps.iter().collect();
-    let (mut run, at) = Run::new(setup, Box::new(Live));
+    let (mut run, at) = Run::new(setup, Box::new(LiveDriver));
     run.replay(&at, &state, &plan.runbook.steps);
     // past the point of no return the undo is refused, so its hosts need no connection
     let all = || unwind(&state, &steps, None).into_iter().chain(undone(&state, &steps, None)).collect();
@@ -81,7 +81,7 @@ pub async fn undo_run(setup: Setup, before: Option<RunEnd>) -> Result<Undone, Br
         hosts.extend(paused.chain(run.hosts_for_hooks(&at)).chain(hosts::with_record(&plan, &state)));
     }
     let hosts = Vec::from_iter(hosts);
-    run.connect(&at, &hosts).await.map_err(|error| Broken { error, changed: false })?;
+    run.connect(&at, &hosts).await.map_err(|error| JournalBreakdown { error, changed: false })?;
     let over = before.as_ref().map(|closed| hosts::claims(&state, closed.verdict, true));
     if over == Some(Claims::Remove) {
         run.progress.bare.lock().extend(state.units().map(|unit| unit.start.unit.host().to_owned()));
@@ -105,21 +105,21 @@ pub async fn undo_run(setup: Setup, before: Option<RunEnd>) -> Result<Undone, Br
     });
     let claims = match &ended {
         Err(_) => Claims::Keep,
-        Ok((_, Undone::Whole)) => Claims::Remove,
+        Ok((_, UndoResult::Whole)) => Claims::Remove,
         Ok((closed, _)) => run.log.with_state(|state| hosts::claims(state, closed.verdict, true)),
     };
     let result = match run.locks().release(claims, claims == Claims::Remove).await.and(ended) {
         Ok((closed, undone)) => run.record([EventKind::RunClosed(Box::new(closed))]).await.map(|()| undone),
         Err(error) => Err(error),
     };
-    result.map_err(|error| Broken { error, changed: true })
+    result.map_err(|error| JournalBreakdown { error, changed: true })
 }
 
 /// Deletes what the hosts keep for the undo of a run that has ended, and leaves the run as it is.
-pub async fn discard(setup: Setup, before: Option<RunEnd>) -> Result<Undone, Broken> {
+pub async fn discard(setup: RunSetup, before: Option<RunEnd>) -> Result<UndoResult, JournalBreakdown> {
     let (plan, log) = (Arc::clone(&setup.plan), setup.log.clone());
-    let (state, broken) = (log.state(), |error| Broken { error, changed: false });
-    let (mut run, at) = Run::new(setup, Box::new(Live));
+    let (state, broken) = (log.state(), |error| JournalBreakdown { error, changed: false });
+    let (mut run, at) = Run::new(setup, Box::new(LiveDriver));
     run.replay(&at, &state, &plan.runbook.steps);
     let hosts: IndexSet<&str> = state.standing().filter_map(|unit| unit.start.unit.on.as_deref()).collect();
     let hosts: Vec<HostName> = hosts.into_iter().filter(|host| !state.has_discarded(host)).map(Into::into).collect();
@@ -138,7 +138,7 @@ pub async fn discard(setup: Setup, before: Option<RunEnd>) -> Result<Undone, Bro
     let mut closed = unchanged(&log, before);
     closed.next.retain(|line| !missed.is_empty() || !line.as_str().contains("refloat undo "));
     log.record(note.into_iter().chain([EventKind::RunClosed(Box::new(closed))]).collect()).await.map_err(broken)?;
-    Ok(Undone::Discarded { missed: missed.into_iter().collect() })
+    Ok(UndoResult::Discarded { missed: missed.into_iter().collect() })
 }
 
 /// Returns the hosts to connect to: those of the undo, and those that its guards or the `no_return` guards of `asking` read.
@@ -172,11 +172,11 @@ struct UndoRequest<'a> {
 impl UndoRequest<'_> {
     async fn execute(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         steps: &[&Step],
         state: &RunState,
         before: Option<RunEnd>,
-    ) -> Result<(RunEnd, Undone), JournalError> {
+    ) -> Result<(RunEnd, UndoResult), JournalError> {
         let left = match self.approve(at, steps, state).await {
             Ok(left) => left,
             Err(Halt::Journal(error)) => return Err(error),
@@ -192,7 +192,7 @@ impl UndoRequest<'_> {
                 steps,
                 None,
                 left,
-                Stop::new(StopKind::Failed, ReasonCode::Undone, format!("undone by {by}")),
+                RunStop::new(StopKind::Failed, ReasonCode::Undone, format!("undone by {by}")),
             )
             .await?;
         if !self.undoer.no_return.lock().is_empty() && stop.kind != StopKind::Unknown {
@@ -216,33 +216,33 @@ impl UndoRequest<'_> {
         if whole {
             self.close_duties(&by).await?;
         }
-        Ok((closed, if whole { Undone::Whole } else { Undone::Partly }))
+        Ok((closed, if whole { UndoResult::Whole } else { UndoResult::Partly }))
     }
 
     /// Ends an undo that changed nothing. The output of a server's job is not shown, so a note gives the reason.
     async fn untouched(
         &self,
         verdict: Verdict,
-        stop: Stop,
+        stop: RunStop,
         before: Option<RunEnd>,
-    ) -> Result<(RunEnd, Undone), JournalError> {
+    ) -> Result<(RunEnd, UndoResult), JournalError> {
         let (why, next) = (stop.reason.text, stop.next);
         if self.gates.operator.is_served() {
             let advice = next.iter().filter(|line| !needs_terminal(line)).cloned();
             let lines: Vec<String> = std::iter::once(format!("Nothing was undone: {why}")).chain(advice).collect();
             self.log.write([NoteCode::Setback.in_step(None, self.log.redactor().redact(lines.join("\n")))]).await?;
         }
-        Ok((unchanged(self.log, before), Undone::Untouched { verdict, why, next }))
+        Ok((unchanged(self.log, before), UndoResult::Untouched { verdict, why, next }))
     }
 
     /// Checks all obstacles, asks the operator, and locks the hosts. Returns the hosts to leave alone.
-    async fn approve(&self, at: &Place, steps: &[&Step], state: &RunState) -> Result<Left, Halt> {
+    async fn approve(&self, at: &WalkPosition, steps: &[&Step], state: &RunState) -> Result<Left, Halt> {
         let backs = unwind(state, steps, None);
-        for Denied { of, error } in self.preflight.become_users(at).await? {
+        for DeniedStep { of, error } in self.preflight.become_users(at).await? {
             let is_it =
                 |back: &UndoBatch<'_>| back.step.path == of.step.path && back.placements.contains_key(&of.placement);
             if !matches!(of.step.undo, Undo::None) && backs.iter().any(is_it) {
-                return Err(Stop::of(StopKind::Unready, error.reason().prefixed(&of.placement)).into());
+                return Err(RunStop::of(StopKind::Unready, error.reason().prefixed(&of.placement)).into());
             }
         }
         let past = self.undoer.check_no_return(at, steps).await?;
@@ -262,7 +262,7 @@ impl UndoRequest<'_> {
             let kind = if placements.iter().all(out_of_reach) { StopKind::Unreachable } else { StopKind::Refused };
             let why: Vec<String> = left.iter().map(|(host, why)| format!("{host}: {why}")).collect();
             let mut stop =
-                Stop::new(kind, ReasonCode::UndoFailed, why.join("; ")).next("to undo by hand, in this order:");
+                RunStop::new(kind, ReasonCode::UndoFailed, why.join("; ")).next("to undo by hand, in this order:");
             stop.next.extend(self.undoer.manual_steps(at, state, &backs));
             return Err(stop.into());
         }
@@ -281,7 +281,7 @@ impl UndoRequest<'_> {
         Ok(left)
     }
 
-    fn question(&self, at: &Place, state: &RunState, backs: &[UndoBatch<'_>], left: &Left) -> Question {
+    fn question(&self, at: &WalkPosition, state: &RunState, backs: &[UndoBatch<'_>], left: &Left) -> OperatorQuestion {
         let mut lines = vec!["This is undone, newest first:".to_owned()];
         let (mut stays, mut needless, all) = (Vec::new(), Vec::new(), backs.iter().collect::<Vec<_>>());
         for back in backs {
@@ -327,13 +327,13 @@ impl UndoRequest<'_> {
         let step = backs.first().map_or_else(String::new, |back| back.step.path.clone());
         let values =
             backs.iter().flat_map(|back| back.placements.values().flatten()).map(ToString::to_string).collect();
-        Question {
+        OperatorQuestion {
             step,
             kind: QuestionKind::Undo,
             values,
             message: lines.join("\n"),
             markdown: Vec::new(),
-            expects: Expects::Consent(UNDO.to_owned()),
+            expects: ExpectedAnswer::Consent(UNDO.to_owned()),
         }
     }
 
@@ -360,7 +360,7 @@ impl UndoRequest<'_> {
 
 impl Run {
     /// Builds the result of an undo after a detach.
-    fn left_undoing(&self, before: Option<RunEnd>) -> (RunEnd, Undone) {
+    fn left_undoing(&self, before: Option<RunEnd>) -> (RunEnd, UndoResult) {
         let next = format!("to continue the undo: refloat undo {}", self.log.run());
         let why = "detached before everything was undone".to_owned();
         let closed = if self.log.with_state(RunState::was_undone) {
@@ -372,7 +372,7 @@ impl Run {
         } else {
             unchanged(&self.log, before)
         };
-        (closed, Undone::Untouched { verdict: Verdict::Detached, why, next: vec![next] })
+        (closed, UndoResult::Untouched { verdict: Verdict::Detached, why, next: vec![next] })
     }
 }
 

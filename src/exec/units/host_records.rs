@@ -7,8 +7,8 @@ use indexmap::{IndexMap, IndexSet};
 
 use crate::preflight::Preflight;
 use crate::resume::outputs;
-use crate::walk::halt::{Halt, Stop, StopKind};
-use crate::walk::place::Place;
+use crate::walk::halt::{Halt, RunStop, StopKind};
+use crate::walk::place::WalkPosition;
 use refloat_action::fleet::Placement;
 use refloat_action::{Action, PreparedAction, RerunEffect};
 use refloat_base::reason::ReasonCode;
@@ -28,7 +28,7 @@ const TIDIED: i32 = 3;
 impl Preflight<'_> {
     /// Stops a run that the journal has as interrupted while its hosts say that it has ended, as after a restore of the
     /// journal. Nothing on the hosts would keep its steps from running twice.
-    pub(crate) async fn ended_elsewhere(&self) -> Option<(String, Stop)> {
+    pub(crate) async fn ended_elsewhere(&self) -> Option<(String, RunStop)> {
         let state = &self.memory?.state;
         let steps: HashMap<&str, &Step> =
             self.plan.runbook.all_steps().into_iter().map(|step| (step.path.as_str(), step)).collect();
@@ -87,14 +87,14 @@ impl Preflight<'_> {
         let doubtful = hosts.values().flatten().filter(|unit| in_doubt(unit));
         let marks: IndexSet<String> = doubtful.map(|unit| format!(" --mark {}=ok", unit.start.unit.name())).collect();
         let marks: String = marks.into_iter().collect();
-        let stop = Stop::new(StopKind::Unknown, ReasonCode::Conflict, why).next(format!("check on {names} which steps took effect")).next(
+        let stop = RunStop::new(StopKind::Unknown, ReasonCode::Conflict, why).next(format!("check on {names} which steps took effect")).next(
             format!("to run the remaining steps all the same, with --skip for those that have run: refloat resume {run}{marks}"),
         );
         Some((pending.map_or(&first.step, |step| &step.path).clone(), stop))
     }
 
     /// Tells the links which users earlier processes worked as, so that their files are removed at the end.
-    pub(crate) fn restore_users(&self, at: &Place) {
+    pub(crate) fn restore_users(&self, at: &WalkPosition) {
         let Some(memory) = &self.memory else { return };
         let steps: HashMap<&str, &Step> =
             self.plan.runbook.all_steps().into_iter().map(|step| (step.path.as_str(), step)).collect();
@@ -109,7 +109,7 @@ impl Preflight<'_> {
     }
 
     /// Stops a run if an earlier process left units without an outcome on hosts that are now unreachable.
-    pub(crate) fn unreachable_work(&self) -> Option<(String, Stop)> {
+    pub(crate) fn unreachable_work(&self) -> Option<(String, RunStop)> {
         let state = &self.memory?.state;
         let in_hand = |unit: &&UnitState| {
             let of = &unit.start.unit;
@@ -133,7 +133,7 @@ impl Preflight<'_> {
         let why = format!("the outcome of {units} is unknown, and cannot be asked for now: {error}");
         let first = &first.start.unit;
         let mark = format!("--mark {}", first.name());
-        let stop = Stop::new(StopKind::Unknown, ReasonCode::OutcomeUnknown, why)
+        let stop = RunStop::new(StopKind::Unknown, ReasonCode::OutcomeUnknown, why)
             .next(format!("when {hosts} can be reached: refloat resume {run}"))
             .next(format!(
                 "if that never happens, set each outcome yourself: refloat resume {run} {mark}=ok (or =failed)"
@@ -155,7 +155,7 @@ impl Units<'_> {
     }
 
     /// The host's record of an attempt, if the host can be asked.
-    pub(crate) async fn host_record(&self, at: &Place, step: &Step, attempt: &Attempt) -> Option<Record> {
+    pub(crate) async fn host_record(&self, at: &WalkPosition, step: &Step, attempt: &Attempt) -> Option<Record> {
         if step.flow.terminal {
             return None;
         }
@@ -170,7 +170,12 @@ impl Units<'_> {
 
     /// Refuses to retry an attempt that a person marked as failed if its host says that it runs or succeeded. Fences
     /// it otherwise.
-    pub(crate) async fn check_marked_attempts(&self, at: &Place, step: &Step, fresh: &[Attempt]) -> Result<(), Halt> {
+    pub(crate) async fn check_marked_attempts(
+        &self,
+        at: &WalkPosition,
+        step: &Step,
+        fresh: &[Attempt],
+    ) -> Result<(), Halt> {
         for Attempt { placement, unit } in fresh {
             let Some(former) = unit.previous_attempt() else { continue };
             let key = former.key();
@@ -193,7 +198,7 @@ impl Units<'_> {
             let attempt = former.attempt;
             let why =
                 format!("{placement}: {by} marked attempt {attempt} as failed, but the host reports that it {seen}");
-            let stop = Stop::new(StopKind::Unknown, ReasonCode::Conflict, why)
+            let stop = RunStop::new(StopKind::Unknown, ReasonCode::Conflict, why)
                 .next(format!("check on {} what `{path}` did", placement.executor))
                 .next(next);
             return Err(stop.on([placement.subject.clone()]).into());
@@ -202,7 +207,7 @@ impl Units<'_> {
     }
 
     /// Whether each attempt is claimed on its host. Then it has begun there, whatever guards see now.
-    pub(crate) async fn claimed(&self, at: &Place, step: &Step, attempts: &[Attempt]) -> Vec<bool> {
+    pub(crate) async fn claimed(&self, at: &WalkPosition, step: &Step, attempts: &[Attempt]) -> Vec<bool> {
         let asked = attempts.iter().map(|attempt| async move {
             let executor = &attempt.placement.executor;
             let Ok(login) = at.login(step, &attempt.placement) else { return false };

@@ -26,16 +26,16 @@ use refloat_runbook::{Step, ValueType};
 use refloat_template::Value;
 use refloat_transport::{HostWriter, Link, LinkError};
 
-use super::cancel::{Cancel, CancelLevel};
+use super::cancel::{CancelLevel, CancelSignal};
 use super::evidence;
 use super::guards::{NOT_SHOWN, not_shown};
 use super::hosts::Hosts;
 use super::locks::hosts::HostLocks;
-use super::resume::memory::Memory;
+use super::resume::memory::ResumeMemory;
 use super::resume::outputs;
 use super::steps::show;
-use super::walk::halt::{Halt, Stop, StopKind, add};
-use super::walk::place::Place;
+use super::walk::halt::{Halt, RunStop, StopKind, add};
+use super::walk::place::WalkPosition;
 
 /// Bytes of output kept in the event. The full output is stored beside the journal.
 const TAIL: usize = 400;
@@ -69,8 +69,8 @@ pub(super) struct Units<'a> {
     pub(super) log: &'a RunLog,
     pub(super) hosts: &'a Hosts,
     pub(super) clock: &'a dyn Clock,
-    pub(super) cancel: &'a Cancel,
-    pub(super) memory: Option<&'a Memory>,
+    pub(super) cancel: &'a CancelSignal,
+    pub(super) memory: Option<&'a ResumeMemory>,
     pub(super) locks: HostLocks<'a>,
 }
 
@@ -96,7 +96,7 @@ impl<'a> Units<'a> {
                 };
                 let why = format!("{}: the step has changed since it was started there{fetched}", start.unit.host());
                 let next = format!("check on {} whether `{}` took effect", start.unit.host(), step.path);
-                return Err(Stop::new(StopKind::Unknown, ReasonCode::PlanChanged, why)
+                return Err(RunStop::new(StopKind::Unknown, ReasonCode::PlanChanged, why)
                     .next(next)
                     .on([start.unit.host()])
                     .into());
@@ -121,7 +121,7 @@ impl<'a> Units<'a> {
     /// Awaits the work of a part and records its outcome. A cancel or `cut` stops it on the host.
     pub(super) async fn perform(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         part: &Part<'_>,
         work: BoxFuture<'_, Done>,
@@ -176,7 +176,7 @@ impl<'a> Units<'a> {
     /// Records the output and the outcome. `untouched`: the host is as it was before.
     pub(super) async fn record_end(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         part: &Part<'_>,
         done: &Done,
@@ -255,7 +255,12 @@ impl<'a> Units<'a> {
     }
 
     /// Stages all parts. If one fails, unstages the others and returns the stop.
-    pub(super) async fn stage(&self, at: &Place, step: &Step, parts: &[Part<'_>]) -> Result<Option<Stop>, Halt> {
+    pub(super) async fn stage(
+        &self,
+        at: &WalkPosition,
+        step: &Step,
+        parts: &[Part<'_>],
+    ) -> Result<Option<RunStop>, Halt> {
         // the previous process already staged the parts that have begun
         let parts: Vec<&Part<'_>> = parts.iter().filter(|part| !part.begun && part.ready.two_phase()).collect();
         if parts.is_empty() {
@@ -273,7 +278,7 @@ impl<'a> Units<'a> {
             |staged: &Result<(), ActionError>| matches!(staged, Err(ActionError::Link(LinkError::Unreachable { .. })));
         let failed = !staged.iter().all(gave_up);
         let only_cut_off = failed && staged.iter().all(|staged| gave_up(staged) || cut_off(staged));
-        let mut stop: Option<Stop> = None;
+        let mut stop: Option<RunStop> = None;
         for (part, staged) in parts.into_iter().zip(staged) {
             let done = match staged {
                 Err(error) if !failed || !matches!(error, ActionError::Cancelled { .. }) => {
@@ -299,7 +304,7 @@ impl<'a> Units<'a> {
             };
             self.record_end(at, step, part, &done, millis_since(self.clock, part.since), true).await?;
         }
-        let stop = stop.unwrap_or_else(|| Stop::new(StopKind::Failed, ReasonCode::ActionFailed, "staging failed"));
+        let stop = stop.unwrap_or_else(|| RunStop::new(StopKind::Failed, ReasonCode::ActionFailed, "staging failed"));
         let text = format!("{} (this step changed no host)", stop.reason);
         Ok(Some(stop.saying(text)))
     }
@@ -337,7 +342,7 @@ impl<'a> Units<'a> {
     /// Records the start of all attempts, then stages actions that have two phases.
     pub(super) async fn begin(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         action: &dyn Action,
         step: &Step,
         attempts: &'a [Attempt],
@@ -373,7 +378,7 @@ impl<'a> Units<'a> {
     /// Applies an action without guards, watches or retries.
     pub(super) async fn apply(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         action: &dyn Action,
         step: &Step,
         placements: &[Placement],
@@ -396,7 +401,7 @@ impl<'a> Units<'a> {
             self.perform(at, step, part, work, CancellationToken::new())
         }))
         .await;
-        let mut failed: Option<Stop> = None;
+        let mut failed: Option<RunStop> = None;
         for (placement, done) in placements.iter().zip(ended) {
             if let Err(error) = done? {
                 let stop = stop_of(placement, &error, &step.path);
@@ -410,7 +415,7 @@ impl<'a> Units<'a> {
 /// Stores the outputs of a step on a host in the scope.
 pub(super) fn keep_outputs(
     redactor: &Redactor,
-    at: &Place,
+    at: &WalkPosition,
     step: &Step,
     host: &str,
     applied: &ActionResult,
@@ -427,7 +432,12 @@ pub(super) fn millis_since(clock: &dyn Clock, began: Duration) -> u64 {
 }
 
 /// Evaluates a step's outputs on a host: the action's own, and those that `outputs` names.
-fn outputs(at: &Place, step: &Step, host: &str, applied: &ActionResult) -> Result<IndexMap<String, Value>, Stop> {
+fn outputs(
+    at: &WalkPosition,
+    step: &Step,
+    host: &str,
+    applied: &ActionResult,
+) -> Result<IndexMap<String, Value>, RunStop> {
     let mut all = match &applied.result {
         Value::Map(result) => IndexMap::clone(result),
         _ => IndexMap::new(),
@@ -439,12 +449,12 @@ fn outputs(at: &Place, step: &Step, host: &str, applied: &ActionResult) -> Resul
                 "{host}: cannot parse the output: {} bytes in its middle were dropped; print less",
                 applied.printed.omitted[0]
             );
-            return Err(Stop::new(StopKind::Failed, ReasonCode::BadOutput, why).on([host]));
+            return Err(RunStop::new(StopKind::Failed, ReasonCode::BadOutput, why).on([host]));
         }
         let output = refloat_action::OutputText::new(&applied.printed.stdout);
         let told = |why: ParseError| if step.sensitive { NOT_SHOWN.to_owned() } else { why.to_string() };
         let value = parse.read(&output).map_err(|why| {
-            Stop::new(StopKind::Failed, ReasonCode::BadOutput, format!("{host}: {}", told(why))).on([host])
+            RunStop::new(StopKind::Failed, ReasonCode::BadOutput, format!("{host}: {}", told(why))).on([host])
         })?;
         all.insert("value".to_owned(), value);
     }
@@ -454,10 +464,15 @@ fn outputs(at: &Place, step: &Step, host: &str, applied: &ActionResult) -> Resul
 }
 
 /// Evaluates the step's `outputs` against the result of its action.
-pub(super) fn named_outputs(at: &Place, step: &Step, host: &str, result: &Value) -> Result<Vec<(String, Value)>, Stop> {
+pub(super) fn named_outputs(
+    at: &WalkPosition,
+    step: &Step,
+    host: &str,
+    result: &Value,
+) -> Result<Vec<(String, Value)>, RunStop> {
     let named = step.outputs.iter().map(|(name, expression)| {
         let value = expression.eval(&View::new(&at.scope, Some(host), Some(result.clone())));
-        let failed = |error| Stop::bad_expression(format!("{host}: output `{name}`: {error}")).on([host]);
+        let failed = |error| RunStop::bad_expression(format!("{host}: output `{name}`: {error}")).on([host]);
         Ok((name.clone(), value.map_err(failed)?))
     });
     named.collect()
@@ -477,8 +492,8 @@ fn kept_quiet(step: &Step, done: Done) -> Done {
     }
 }
 
-pub(super) fn stop_of(placement: &Placement, error: &ActionError, path: &str) -> Stop {
-    let stop = |kind| Stop::of(kind, error.reason().prefixed(placement));
+pub(super) fn stop_of(placement: &Placement, error: &ActionError, path: &str) -> RunStop {
+    let stop = |kind| RunStop::of(kind, error.reason().prefixed(placement));
     let stop = match error {
         ActionError::Link(LinkError::Lost { .. } | LinkError::Unknown { .. }) => {
             stop(StopKind::Unknown).next(format!("check on {} whether `{path}` took effect", placement.executor))
@@ -491,6 +506,6 @@ pub(super) fn stop_of(placement: &Placement, error: &ActionError, path: &str) ->
         ActionError::Failed { exit, .. } => *exit,
         _ => None,
     };
-    let stop = Stop { exits: vec![exit], ..stop };
+    let stop = RunStop { exits: vec![exit], ..stop };
     stop.on([placement.subject.as_str()])
 }

@@ -1,11 +1,11 @@
 //! Decides from the journal, for each unit of a step, whether to start it, ask its host, keep its outcome, or ask the operator.
 
-use crate::resume::memory::Memory;
+use crate::resume::memory::ResumeMemory;
 use crate::resume::outputs;
 use crate::resume::replay::replay_unit;
 use crate::run::Run;
-use crate::walk::halt::{Halt, Stop, StopKind, worse};
-use crate::walk::place::{Place, Redo};
+use crate::walk::halt::{Halt, RunStop, StopKind, worse};
+use crate::walk::place::{RedoWork, WalkPosition};
 use refloat_action::fleet::Placement;
 use refloat_action::{ActionError, RerunEffect};
 use refloat_base::reason::ReasonCode;
@@ -61,7 +61,7 @@ pub(crate) fn lost_terminal(log: &RunLog) -> Outcome {
 
 /// The placements of a step, sorted by their state in the journal.
 #[derive(Default)]
-pub(crate) struct Turns {
+pub(crate) struct SortedPlacements {
     /// Attempts to start.
     pub(crate) fresh: Vec<Attempt>,
     /// Started attempts whose outcome the host must report.
@@ -69,19 +69,19 @@ pub(crate) struct Turns {
     /// Whether a finished unit made a change.
     pub(crate) changed: bool,
     /// The merged failures from earlier processes.
-    pub(crate) failed: Option<Stop>,
+    pub(crate) failed: Option<RunStop>,
 }
 
 impl Run {
     /// Decides on each placement of a step, and replays the units that are done.
     pub(crate) async fn turns(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         placements: Vec<Placement>,
         effect: RerunEffect,
-    ) -> Result<Turns, Halt> {
-        let mut turns = Turns::default();
+    ) -> Result<SortedPlacements, Halt> {
+        let mut turns = SortedPlacements::default();
         for placement in placements {
             let first = at.unit(self.log.run(), step, &placement);
             let mut turn = self.units().decide(at, &first, effect);
@@ -110,7 +110,7 @@ impl Run {
                     outputs::keep_failure(self.redactor(), at, step, &stop);
                     turns.failed = Some(match turns.failed.take() {
                         None => stop,
-                        Some(first) => Stop { tried: first.tried.max(stop.tried), ..worse(first, stop) },
+                        Some(first) => RunStop { tried: first.tried.max(stop.tried), ..worse(first, stop) },
                     });
                 }
                 ResumeDecision::Doubt(attempt) => match self.units().host_record(at, step, &nth(attempt)).await {
@@ -131,7 +131,7 @@ impl Run {
     }
 
     /// Whether `done_when` shows that a unit with an unknown outcome took effect. If so, records that.
-    pub(crate) async fn is_seen_done(&self, at: &Place, step: &Step, attempt: &Attempt) -> Result<bool, Halt> {
+    pub(crate) async fn is_seen_done(&self, at: &WalkPosition, step: &Step, attempt: &Attempt) -> Result<bool, Halt> {
         if step.done_when.is_empty() {
             return Ok(false);
         }
@@ -148,7 +148,7 @@ impl Run {
     /// Like [`Self::is_seen_done`], for a unit whose outcome was just lost. Waits for `done_when`, since the effect may lag.
     pub(crate) async fn turns_out_done(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         attempt: &Attempt,
         error: &ActionError,
@@ -168,11 +168,11 @@ impl Run {
     }
 
     /// Builds the stop for an attempt that may have run, which only the operator can resolve.
-    fn doubt(&self, step: &Step, placement: &Placement, attempt: u32) -> Stop {
+    fn doubt(&self, step: &Step, placement: &Placement, attempt: u32) -> RunStop {
         let why = format!("{placement}: attempt {attempt} may have run; retrying could apply it twice");
         let seen = if step.done_when.is_empty() { "" } else { "; its `done_when` does not hold now" };
-        let stop = Stop::new(StopKind::Unknown, ReasonCode::OutcomeUnknown, format!("{why}{seen}"));
-        Stop { next: self.ways_on(step, placement, RerunEffect::Once), ..stop }.on([placement.subject.clone()])
+        let stop = RunStop::new(StopKind::Unknown, ReasonCode::OutcomeUnknown, format!("{why}{seen}"));
+        RunStop { next: self.ways_on(step, placement, RerunEffect::Once), ..stop }.on([placement.subject.clone()])
     }
 
     /// Suggests how to resolve a unit with an unknown outcome.
@@ -196,7 +196,7 @@ impl Run {
 
 impl Units<'_> {
     /// Returns the unfinished attempt of a repeatable unit, or else its next attempt.
-    pub(crate) fn next_attempt(&self, at: &Place, step: &Step, placement: &Placement) -> Attempt {
+    pub(crate) fn next_attempt(&self, at: &WalkPosition, step: &Step, placement: &Placement) -> Attempt {
         let first = at.unit(self.log.run(), step, placement);
         let attempt = match self.decide(at, &first, RerunEffect::Reads) {
             ResumeDecision::Start(attempt)
@@ -208,7 +208,7 @@ impl Units<'_> {
         Attempt { placement: placement.clone(), unit: Unit { attempt, ..first } }
     }
 
-    fn decide(&self, at: &Place, first: &Unit, effect: RerunEffect) -> ResumeDecision {
+    fn decide(&self, at: &WalkPosition, first: &Unit, effect: RerunEffect) -> ResumeDecision {
         let turn = self.log.with_state(|state| turn(state, first, effect));
         match turn {
             ResumeDecision::Start(_) | ResumeDecision::Done(_) if self.was_for_another_batch(at, first) => {
@@ -227,7 +227,7 @@ impl Units<'_> {
 
     /// Whether the last attempt was for another batch of a rolling group. A host outside of the batches, such as a load
     /// balancer, has its turn in each.
-    fn was_for_another_batch(&self, at: &Place, first: &Unit) -> bool {
+    fn was_for_another_batch(&self, at: &WalkPosition, first: &Unit) -> bool {
         let outside = |batch: &[String]| first.about.as_ref().is_some_and(|subject| !batch.contains(subject));
         at.batch.as_deref().is_some_and(outside)
             && self.log.with_state(|state| {
@@ -244,9 +244,9 @@ impl Units<'_> {
     }
 
     /// Returns the outcome that stands if an earlier process ended the attempt and no retry was requested.
-    fn earlier_decision(&self, at: &Place, first: &Unit, attempt: u32) -> Option<ResumeDecision> {
+    fn earlier_decision(&self, at: &WalkPosition, first: &Unit, attempt: u32) -> Option<ResumeDecision> {
         // a hook runs anew each time
-        let Memory { state, again } = self.memory.filter(|_| !refloat_base::hooks::is_hook(&first.step))?;
+        let ResumeMemory { state, again } = self.memory.filter(|_| !refloat_base::hooks::is_hook(&first.step))?;
         let unit = state.unit(&Unit { attempt, ..first.clone() }.key())?;
         let outcome = &unit.end.as_ref()?.outcome;
         match outcome {
@@ -260,8 +260,8 @@ impl Units<'_> {
     }
 
     /// Returns the units that a retry repeats: those that failed in an earlier process, or ended well while their step failed.
-    pub(crate) fn units_to_retry(&self, at: &Place, step: &Step, stop: &Stop) -> Result<Redo, Halt> {
-        let mut again = Redo::clone(&at.redo);
+    pub(crate) fn units_to_retry(&self, at: &WalkPosition, step: &Step, stop: &RunStop) -> Result<RedoWork, Halt> {
+        let mut again = RedoWork::clone(&at.redo);
         for placement in at.placements(step, &stop.hosts)? {
             let first = at.unit(self.log.run(), step, &placement);
             let last = self.last_attempt(&first);

@@ -1,13 +1,13 @@
 //! Runs the `always` steps of a group, which release what its other steps have locked or paused.
 
-use super::halt::{Failed, Halt, StopKind};
-use super::place::{Place, Redo, is_within};
+use super::halt::{Halt, HaltedStep, StopKind};
+use super::place::{RedoWork, WalkPosition, is_within};
 use crate::run::Run;
 use refloat_event::UnitPhase;
 use refloat_runbook::{Body, Step};
 
 /// Adds the result of an `always` step to that of its group.
-fn merge(result: Result<(), Failed>, after: Result<(), Failed>) -> Result<(), Failed> {
+fn merge(result: Result<(), HaltedStep>, after: Result<(), HaltedStep>) -> Result<(), HaltedStep> {
     match (result, after) {
         (Ok(()), after) => after,
         (Err((_, Halt::Stop(stop))), Err(failed)) if stop.kind == StopKind::Sibling => Err(failed),
@@ -28,16 +28,16 @@ impl Run {
     /// Runs each `always` step, also after another has failed. A cancel, a stalled wait or a journal error starts none.
     pub(super) async fn always(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         hosts: (&[String], &[String]),
-        mut result: Result<(), Failed>,
-    ) -> Result<(), Failed> {
+        mut result: Result<(), HaltedStep>,
+    ) -> Result<(), HaltedStep> {
         if step.flow.always.is_empty() {
             return result;
         }
         let at = at.doing_again(self.overtaken(at, step, hosts));
-        let kind = |result: &Result<(), Failed>| match result {
+        let kind = |result: &Result<(), HaltedStep>| match result {
             Err((_, Halt::Stop(stop))) => Some(stop.kind),
             _ => None,
         };
@@ -59,8 +59,8 @@ impl Run {
     }
 
     /// Returns the `always` steps to repeat, because `--retry-failed` restarted a step of the group after they ran.
-    fn overtaken(&self, at: &Place, step: &Step, (batch, all): (&[String], &[String])) -> Redo {
-        let mut again = Redo::clone(&at.redo);
+    fn overtaken(&self, at: &WalkPosition, step: &Step, (batch, all): (&[String], &[String])) -> RedoWork {
+        let mut again = RedoWork::clone(&at.redo);
         if self.memory.is_none() {
             return again;
         }
@@ -88,7 +88,7 @@ impl Run {
 }
 
 /// Says how to do an `always` action that was left out.
-fn by_hand(at: &Place, group: &Step, step: &Step) -> Option<String> {
+fn by_hand(at: &WalkPosition, group: &Step, step: &Step) -> Option<String> {
     let Body::Action(action) = &step.body else { return None };
     let at = at.with(at.scope.around(&step.path));
     let mut hosts = step.hosts.as_ref().and_then(|hosts| at.scope.subjects(hosts).ok()).unwrap_or_default();

@@ -7,15 +7,15 @@ use tokio::sync::watch;
 
 use refloat_base::reason::ReasonCode;
 
-use super::halt::{Stop, StopKind};
+use super::halt::{RunStop, StopKind};
 
 /// One pass through a group with `parallel_steps`.
 #[derive(Debug)]
-pub(crate) struct Fork {
+pub(crate) struct ParallelFork {
     /// The path of the group.
     pub(crate) path: String,
     /// Why the hosts are not ready. One branch looks ahead, and its answer counts for all.
-    pub(crate) unready: OnceLock<Stop>,
+    pub(crate) unready: OnceLock<RunStop>,
     state: watch::Sender<State>,
 }
 
@@ -27,7 +27,7 @@ struct State {
     behind: HashSet<usize>,
 }
 
-impl Fork {
+impl ParallelFork {
     pub(crate) fn new(path: &str, behind: HashSet<usize>) -> Arc<Self> {
         let state = watch::Sender::new(State { failed: None, behind });
         Arc::new(Self { path: path.to_owned(), unready: OnceLock::new(), state })
@@ -46,9 +46,9 @@ impl Fork {
     }
 
     /// Fails if a step has failed, so that no new work may start.
-    pub(crate) fn check(&self) -> Result<(), Stop> {
+    pub(crate) fn check(&self) -> Result<(), RunStop> {
         match &self.state.borrow().failed {
-            Some(step) => Err(Stop::new(
+            Some(step) => Err(RunStop::new(
                 StopKind::Sibling,
                 ReasonCode::Cancelled,
                 format!("stopped, since `{step}` did not succeed"),
@@ -75,8 +75,8 @@ impl Fork {
 
 /// The branch of a fork that the walk is in.
 #[derive(Clone, Debug)]
-pub(crate) struct Branch {
-    pub(crate) fork: Arc<Fork>,
+pub(crate) struct ForkBranch {
+    pub(crate) fork: Arc<ParallelFork>,
     pub(crate) number: usize,
     /// The number of enclosing groups, including that of the fork.
     pub(crate) depth: usize,

@@ -2,7 +2,7 @@
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::operator::Expects;
+use crate::operator::ExpectedAnswer;
 use refloat_base::hooks::is_hook;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::{Duty, NoteCode, RunState, SkipReason, Symptom};
@@ -65,7 +65,7 @@ fn skipped(state: &RunState) -> IndexMap<String, IndexSet<String>> {
             all.entry(reason.to_string()).or_default().insert(step.step.clone());
         }
         let answers = step.openings.iter().filter(|_| step.action == "manual").flat_map(|opening| &opening.answers);
-        for (by, _) in answers.filter_map(|asked| asked.accepted()).filter(|(_, text)| *text == Expects::SKIP) {
+        for (by, _) in answers.filter_map(|asked| asked.accepted()).filter(|(_, text)| *text == ExpectedAnswer::SKIP) {
             all.entry(format!("skipped by {by}")).or_default().insert(step.step.clone());
         }
     }

@@ -1,10 +1,10 @@
 //! The operations in which a run and a dry run differ.
 //!
-//! [`crate::steps::live::Live`] applies steps, and [`crate::check::DryRun`] predicts them.
+//! [`crate::steps::live::LiveDriver`] applies steps, and [`crate::check::DryRun`] predicts them.
 
 use indexmap::IndexMap;
 
-use crate::preflight::privilege::Denied;
+use crate::preflight::privilege::DeniedStep;
 use crate::run::Run;
 use refloat_base::BoxFuture;
 use refloat_event::{RunEnd, StepOutcome};
@@ -12,19 +12,19 @@ use refloat_runbook::Step;
 use refloat_template::UnknownReason;
 use refloat_transport::Claims;
 
-use super::halt::{Failed, Halt, Stop};
-use super::place::Place;
-use super::skip::Skip;
+use super::halt::{Halt, HaltedStep, RunStop};
+use super::place::WalkPosition;
+use super::skip::SkipCause;
 
 /// The outcome of a successful step.
 #[derive(Clone, Debug)]
-pub(crate) enum Ended {
+pub(crate) enum StepSuccess {
     Ok,
     Changed,
-    Skipped(Skip),
+    Skipped(SkipCause),
 }
 
-impl Ended {
+impl StepSuccess {
     /// Merges with the outcome of the step's previous part: changed if either is, skipped if both are.
     pub(crate) fn after(self, before: Option<Self>) -> Self {
         match (before, self) {
@@ -37,27 +37,27 @@ impl Ended {
 }
 
 /// Maps each host of a step to its unreachable executors.
-pub(crate) type Unreachable = IndexMap<String, Vec<String>>;
+pub(crate) type UnreachableExecutors = IndexMap<String, Vec<String>>;
 
 /// Executes or predicts the steps that the walk reaches.
-pub(crate) trait Driver: Send + Sync {
+pub(crate) trait StepDriver: Send + Sync {
     /// Handles steps that lack a password. A dry run continues, and reports it at each step.
-    fn denied(&self, _run: &Run, _at: &Place, _denied: &[Denied<'_>]) -> Result<(), Stop> {
+    fn denied(&self, _run: &Run, _at: &WalkPosition, _denied: &[DeniedStep<'_>]) -> Result<(), RunStop> {
         Ok(())
     }
 
     /// Called before the first step.
-    fn start<'a>(&'a self, _run: &'a Run, _at: &'a Place) -> BoxFuture<'a, Result<(), Halt>> {
+    fn start<'a>(&'a self, _run: &'a Run, _at: &'a WalkPosition) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(async { Ok(()) })
     }
 
     /// Returns the step that picks this step's hosts, if they are still unknown. Only a dry run has such steps.
-    fn picked_later(&self, _at: &Place, _step: &Step) -> Option<String> {
+    fn picked_later(&self, _at: &WalkPosition, _step: &Step) -> Option<String> {
         None
     }
 
     /// Whether only an outage gives a step its hosts, as the first of a `pick` that has chosen none. A dry run skips it.
-    fn awaits_outage(&self, _run: &Run, _at: &Place, _step: &Step) -> bool {
+    fn awaits_outage(&self, _run: &Run, _at: &WalkPosition, _step: &Step) -> bool {
         false
     }
 
@@ -72,7 +72,7 @@ pub(crate) trait Driver: Send + Sync {
     }
 
     /// Called when a step begins.
-    fn begin<'a>(&'a self, _run: &'a Run, _at: &'a Place, _step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
+    fn begin<'a>(&'a self, _run: &'a Run, _at: &'a WalkPosition, _step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(async { Ok(()) })
     }
 
@@ -80,24 +80,24 @@ pub(crate) trait Driver: Send + Sync {
     fn step<'a>(
         &'a self,
         run: &'a Run,
-        at: &'a Place,
+        at: &'a WalkPosition,
         step: &'a Step,
         hosts: Vec<String>,
-    ) -> BoxFuture<'a, Result<Ended, Halt>>;
+    ) -> BoxFuture<'a, Result<StepSuccess, Halt>>;
 
     /// Called when a step ends; may replace its result.
     fn end<'a>(
         &'a self,
         _run: &'a Run,
-        _at: &'a Place,
+        _at: &'a WalkPosition,
         _step: &'a Step,
-        ended: Result<Ended, Failed>,
-    ) -> BoxFuture<'a, Result<Ended, Failed>> {
+        ended: Result<StepSuccess, HaltedStep>,
+    ) -> BoxFuture<'a, Result<StepSuccess, HaltedStep>> {
         Box::pin(async { ended })
     }
 
     /// Stores a step's outcome for later steps to read.
-    fn keep(&self, at: &Place, step: &Step, _hosts: &[String], outcome: &StepOutcome) {
+    fn keep(&self, at: &WalkPosition, step: &Step, _hosts: &[String], outcome: &StepOutcome) {
         at.scope.outcome(&step.id.value, "", outcome.name());
     }
 
@@ -105,22 +105,22 @@ pub(crate) trait Driver: Send + Sync {
     fn unreachable<'a>(
         &'a self,
         run: &'a Run,
-        at: &'a Place,
+        at: &'a WalkPosition,
         step: &'a Step,
-        missing: &'a Unreachable,
+        missing: &'a UnreachableExecutors,
     ) -> BoxFuture<'a, Result<(), Halt>>;
 
     /// Called when no condition of `when` is false for a host. `unknown` is set if a condition depends on a step that has not
     /// run.
-    fn wanted(&self, step: &Step, host: Option<&str>, unknown: Option<&UnknownReason>) -> Result<(), Stop>;
+    fn wanted(&self, step: &Step, host: Option<&str>, unknown: Option<&UnknownReason>) -> Result<(), RunStop>;
 
     /// Called between two batches.
     fn pause<'a>(
         &'a self,
         _run: &'a Run,
-        _at: &'a Place,
+        _at: &'a WalkPosition,
         _step: &'a Step,
-        _batches: Batches<'a>,
+        _batches: BatchProgress<'a>,
     ) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(async { Ok(()) })
     }
@@ -130,7 +130,7 @@ pub(crate) trait Driver: Send + Sync {
     fn repeats<'a>(
         &'a self,
         _run: &'a Run,
-        _at: &'a Place,
+        _at: &'a WalkPosition,
         _step: &'a Step,
         _hosts: &'a [String],
     ) -> BoxFuture<'a, Result<bool, Halt>> {
@@ -138,7 +138,7 @@ pub(crate) trait Driver: Send + Sync {
     }
 
     /// Checks the guards of `still` right before a step.
-    fn still<'a>(&'a self, _run: &'a Run, _at: &'a Place, _step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
+    fn still<'a>(&'a self, _run: &'a Run, _at: &'a WalkPosition, _step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(async { Ok(()) })
     }
 
@@ -146,7 +146,7 @@ pub(crate) trait Driver: Send + Sync {
     fn follow_up<'a>(
         &'a self,
         _run: &'a Run,
-        _at: &'a Place,
+        _at: &'a WalkPosition,
         _step: &'a Step,
         _done: &'a [String],
         _open: &'a [String],
@@ -155,14 +155,14 @@ pub(crate) trait Driver: Send + Sync {
     }
 
     /// Called after the last step.
-    fn finish<'a>(&'a self, run: &'a Run, at: &'a Place) -> BoxFuture<'a, Result<(), Failed>> {
+    fn finish<'a>(&'a self, run: &'a Run, at: &'a WalkPosition) -> BoxFuture<'a, Result<(), HaltedStep>> {
         Box::pin(
             async move { run.reached_nobody(at).map_or(Ok(()), |(step, stop)| Err((step.path.clone(), stop.into()))) },
         )
     }
 
     /// Builds the last event of a completed walk.
-    fn closed(&self, run: &Run, at: &Place) -> RunEnd;
+    fn closed(&self, run: &Run, at: &WalkPosition) -> RunEnd;
 
     /// Returns the cleanup for the run's claims on its hosts; `None` if it holds none.
     fn claims(&self, claims: Claims) -> Option<Claims>;
@@ -170,7 +170,7 @@ pub(crate) trait Driver: Send + Sync {
 
 /// The progress of a rolling step.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Batches<'a> {
+pub(crate) struct BatchProgress<'a> {
     /// The number of finished batches.
     pub(crate) done: usize,
     pub(crate) all: usize,

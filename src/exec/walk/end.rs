@@ -1,6 +1,6 @@
 //! Ends a run early, at an `end` step. The later steps are recorded as skipped, so their outputs are null.
 //!
-//! A [`Place`] knows the `end` that cuts it off. `always` steps, duties and hooks get a place of their own, and so does a used
+//! A [`WalkPosition`] knows the `end` that cuts it off. `always` steps, duties and hooks get a place of their own, and so does a used
 //! runbook, which passes only a hand-over on to its caller.
 
 use std::sync::{Arc, OnceLock};
@@ -15,14 +15,14 @@ use refloat_event::{NoteCode, RunEnd, RunState, StepOpening, Verdict};
 use refloat_runbook::Step;
 
 use super::conclusion::leftovers;
-use super::halt::{Halt, Stop, StopKind};
-use super::place::Place;
+use super::halt::{Halt, RunStop, StopKind};
+use super::place::WalkPosition;
 
 /// The path of the `end` step that the walk has reached, and how it ends.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct End(Arc<OnceLock<(String, RunEnding)>>);
+pub(crate) struct ReachedEnd(Arc<OnceLock<(String, RunEnding)>>);
 
-impl End {
+impl ReachedEnd {
     /// The path of the step, once it is reached.
     pub(crate) fn step(&self) -> Option<&str> {
         self.0.get().map(|(step, _)| step.as_str())
@@ -60,7 +60,7 @@ impl Run {
     /// Runs an `end` step. `said` has its message for each host on which its `when` holds.
     pub(crate) async fn end_early(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         ending: RunEnding,
         said: &[(Option<&str>, ControllerOutcome)],
@@ -71,7 +71,7 @@ impl Run {
         // `validate` refuses this where it knows that there are several hosts
         if ending == RunEnding::Done && others.iter().any(|host| at.includes(host)) {
             let why = format!("`end` as `done` holds only for {hosts}, and not for {}", others.join(", "));
-            return Err(Stop::new(StopKind::Refused, ReasonCode::GuardFailed, why).into());
+            return Err(RunStop::new(StopKind::Refused, ReasonCode::GuardFailed, why).into());
         }
         let notes: Vec<String> = merged_notes(said).into_iter().map(|(text, _)| text).collect();
         let text = match notes.as_slice() {
@@ -87,7 +87,7 @@ impl Run {
     }
 
     /// Adds the message of a hand-over to a stop that keeps the run from ending as one.
-    pub(super) fn with_hand_over(&self, at: &Place, mut stop: Stop) -> Stop {
+    pub(super) fn with_hand_over(&self, at: &WalkPosition, mut stop: RunStop) -> RunStop {
         if let Some(step) = at.end.step().filter(|_| at.end.is_hand_over()) {
             let said = self.log.with_state(message).concat();
             stop.reason.text = format!("{}; the run was to be handed over at `{step}`: {said}", stop.reason.text);
@@ -96,7 +96,7 @@ impl Run {
     }
 
     /// Builds the closing event of a hand-over. `failed` are the failures that the run went on after.
-    pub(super) async fn handed_over(&self, at: &Place, failed: &[(String, Stop)]) -> RunEnd {
+    pub(super) async fn handed_over(&self, at: &WalkPosition, failed: &[(String, RunStop)]) -> RunEnd {
         let failed: IndexSet<&str> = failed.iter().map(|(path, _)| path.as_str()).collect();
         let failed = (!failed.is_empty()).then(|| format!("failed: {}", Vec::from_iter(failed).join(", ")));
         let words = self.log.with_state(|state| [message(state), Vec::from_iter(failed), leftovers(state)].concat());

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use crate::cancel::CancelLevel;
 use crate::check::DryRun;
 use crate::locks::hosts;
-use crate::run::{Run, Setup};
-use crate::steps::live::Live;
+use crate::run::{Run, RunSetup};
+use crate::steps::live::LiveDriver;
 
 use refloat_base::reason::ReasonCode;
 use refloat_event::{EventKind, RunEnd, RunMode, RunState, RunTakeover, Verdict};
@@ -17,14 +17,14 @@ use refloat_template::Expr;
 use refloat_transport::Claims;
 
 use super::conclusion::conclusion;
-use super::driver::Driver;
-use super::halt::{Halt, Stop, StopKind};
-use super::place::Place;
+use super::driver::StepDriver;
+use super::halt::{Halt, RunStop, StopKind};
+use super::place::WalkPosition;
 
 /// A journal error that ended the run.
 #[derive(Debug, thiserror::Error)]
 #[error("{error}")]
-pub struct Broken {
+pub struct JournalBreakdown {
     #[source]
     pub error: JournalError,
     /// Whether a host may have been changed before the error.
@@ -32,15 +32,16 @@ pub struct Broken {
 }
 
 /// Executes a plan and returns its closing event. No work starts after a journal error.
-pub async fn execute(setup: Setup) -> Result<RunEnd, Broken> {
+pub async fn execute(setup: RunSetup) -> Result<RunEnd, JournalBreakdown> {
     let plan = Arc::clone(&setup.plan);
     let is_dry = setup.log.with_state(|state| state.header().mode == RunMode::Check);
-    let driver: Box<dyn Driver> = if is_dry { Box::new(DryRun::new(setup.dry.clone())) } else { Box::new(Live) };
+    let driver: Box<dyn StepDriver> =
+        if is_dry { Box::new(DryRun::new(setup.dry.clone())) } else { Box::new(LiveDriver) };
     let hosts = if is_dry { plan::touched_in_outage(&plan, &setup.dry.rehearsed) } else { plan::touched(&plan) };
     let (mut run, at) = Run::new(setup, driver);
     let connected =
         if is_dry { run.connect(&at, &hosts).await } else { run.connect_with_head_start(&at, &hosts).await };
-    connected.map_err(|error| Broken { error, changed: false })?;
+    connected.map_err(|error| JournalBreakdown { error, changed: false })?;
     *run.progress.looked_at.lock() = Some(std::collections::HashSet::new());
     let (cancel, lost) = (run.cancel.clone(), run.log.lost());
     let ended = tokio::select! {
@@ -74,17 +75,17 @@ pub async fn execute(setup: Setup) -> Result<RunEnd, Broken> {
         Ok(closed) => run.log.record(vec![EventKind::RunClosed(Box::new(closed.clone()))]).await.map(|_| closed),
         Err(error) => Err(error),
     };
-    result.map_err(|error| Broken { error, changed })
+    result.map_err(|error| JournalBreakdown { error, changed })
 }
 
 impl Run {
-    async fn with_hooks(&mut self, at: &Place) -> Result<RunEnd, JournalError> {
+    async fn with_hooks(&mut self, at: &WalkPosition) -> Result<RunEnd, JournalError> {
         let closed = Box::pin(self.everything(at)).await?;
         Box::pin(self.end_hooks(at, closed)).await
     }
 
     /// Runs the initial checks and all steps, and builds the closing event.
-    async fn everything(&mut self, at: &Place) -> Result<RunEnd, JournalError> {
+    async fn everything(&mut self, at: &WalkPosition) -> Result<RunEnd, JournalError> {
         if let Some((path, stop)) = self.preflight().unreachable_work() {
             return Ok(self.stopped(at, &path, &stop).await);
         }
@@ -120,7 +121,7 @@ impl Run {
         if ended.is_ok() && at.end.is_hand_over() && is_known() {
             return Ok(self.handed_over(at, &went_on).await);
         }
-        let ended = match (ended, Stop::after_all(went_on)) {
+        let ended = match (ended, RunStop::after_all(went_on)) {
             (Ok(()), Some((path, stop))) => Err((path, stop.into())),
             (Ok(()), None) => self.driver.finish(self, at).await,
             (ended, _) => ended,
@@ -142,7 +143,7 @@ impl Run {
     }
 
     /// Builds the closing event of a run that finished every step.
-    pub(crate) fn done(&self, at: &Place) -> RunEnd {
+    pub(crate) fn done(&self, at: &WalkPosition) -> RunEnd {
         let book = &self.plan.runbook;
         let of = |expression: &Expr, host: Option<&str>| {
             let value = expression.eval(&View::new(&at.scope, host, None));
@@ -188,7 +189,7 @@ impl Run {
         }
     }
 
-    async fn stopped(&self, at: &Place, path: &str, stop: &Stop) -> RunEnd {
+    async fn stopped(&self, at: &WalkPosition, path: &str, stop: &RunStop) -> RunEnd {
         let past_return = !self.progress.no_return.lock().is_empty();
         // a unit of an earlier process is still open, or a duty has put the proof in doubt
         let open = self.log.with_state(|state| state.open_units().next().is_some() || state.unproved().is_some());
@@ -204,7 +205,7 @@ impl Run {
     }
 
     /// Applies the runbook's own `on_failure`.
-    async fn on_run_failure(&self, at: &Place, path: &str, stop: Stop) -> Result<Stop, JournalError> {
+    async fn on_run_failure(&self, at: &WalkPosition, path: &str, stop: RunStop) -> Result<RunStop, JournalError> {
         if stop.kind == StopKind::Unready {
             return Ok(stop);
         }

@@ -12,10 +12,10 @@ use refloat_base::reason::ReasonCode;
 use refloat_event::EventKind;
 use refloat_runbook::{OnFailure, Step, Use};
 
-use super::driver::Ended;
-use super::halt::{Failed, Halt, Stop, StopKind};
-use super::place::{Group, Place, Tally};
-use super::skip::Skip;
+use super::driver::StepSuccess;
+use super::halt::{Halt, HaltedStep, RunStop, StopKind};
+use super::place::{EnteredGroup, FailureTally, WalkPosition};
+use super::skip::SkipCause;
 
 /// Result of the checks before the first step of a group.
 enum Before {
@@ -29,22 +29,22 @@ impl Run {
     /// Runs a group for one batch. `all` are the hosts of the whole group.
     pub(crate) async fn group(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         members: &[Step],
         batch: &[String],
         all: &[String],
-        tally: &mut Tally,
-    ) -> Result<Ended, Failed> {
+        tally: &mut FailureTally,
+    ) -> Result<StepSuccess, HaltedStep> {
         let here = |halt: Halt| (step.path.clone(), halt);
         let at = at.without(all.iter().filter(|host| !batch.contains(host)).cloned());
         let Before::Todo { done, open } = self.before_first(&at, step, batch).await.map_err(here)? else {
-            return Ok(Ended::Ok);
+            return Ok(StepSuccess::Ok);
         };
         let at = at.without(done.iter().cloned());
         // hosts that leave the group still run its `always` steps
-        let last = at.inside(Group::default()).regardless_of_siblings().with_own_end();
-        let inside = self.reenter(&at, step).map_err(|stop| here(stop.into()))?.inside(Group::new(
+        let last = at.inside(EnteredGroup::default()).regardless_of_siblings().with_own_end();
+        let inside = self.reenter(&at, step).map_err(|stop| here(stop.into()))?.inside(EnteredGroup::new(
             step,
             batch,
             std::mem::take(tally),
@@ -57,62 +57,69 @@ impl Run {
         if result.is_ok() && !at.end.is_reached() {
             result = match self.after_last(&inside, step, &done, &open).await {
                 // a host that fails the final checks leaves the group, as after a failed step
-                Err(Halt::Stop(stop)) if Group::is_of_hosts(step) => {
-                    let left = self.tolerates(&inside, step, &mut Tally::default(), &stop).await.map_err(here)?;
+                Err(Halt::Stop(stop)) if EnteredGroup::is_of_hosts(step) => {
+                    let left =
+                        self.tolerates(&inside, step, &mut FailureTally::default(), &stop).await.map_err(here)?;
                     if left { Ok(()) } else { Err(here(stop.into())) }
                 }
                 other => other.map_err(here),
             };
         }
         let left = inside.leaving();
-        if Group::is_of_hosts(step) {
+        if EnteredGroup::is_of_hosts(step) {
             if result.is_ok() && left.tally.is_exceeded() && !left.failed.is_empty() {
-                let stop =
-                    Stop::new(StopKind::Failed, ReasonCode::TooManyFailures, left.tally.words()).on(left.failed.keys());
+                let stop = RunStop::new(StopKind::Failed, ReasonCode::TooManyFailures, left.tally.words())
+                    .on(left.failed.keys());
                 result = Err((left.at, stop.into()));
             }
             *tally = left.tally;
         }
         let result = result.inspect_err(|failed| self.stop_siblings(&at, step, failed));
         let result = self.undo_failed(&at, step, batch, left.failed, result).await;
-        self.always(&last, step, (batch, all), result).await.map(|()| Ended::Ok)
+        self.always(&last, step, (batch, all), result).await.map(|()| StepSuccess::Ok)
     }
 
     /// Runs the steps of another runbook, in its own scope.
-    pub(crate) async fn part(&self, at: &Place, step: &Step, uses: &Use, hosts: Vec<String>) -> Result<Ended, Failed> {
+    pub(crate) async fn part(
+        &self,
+        at: &WalkPosition,
+        step: &Step,
+        uses: &Use,
+        hosts: Vec<String>,
+    ) -> Result<StepSuccess, HaltedStep> {
         let here = |halt: Halt| (step.path.clone(), halt);
-        let failed = |why: String| here(Stop::bad_expression(why).into());
+        let failed = |why: String| here(RunStop::bad_expression(why).into());
         let meant = if step.hosts.is_some() {
             self.filter_by_when(at, step, hosts).map_err(here)?
         } else if self.when(at, step, None).map_err(here)? {
             hosts
         } else {
-            return Ok(Ended::Skipped(Skip::WhenFalse));
+            return Ok(StepSuccess::Skipped(SkipCause::WhenFalse));
         };
         if step.hosts.is_some() && meant.is_empty() {
             super::nobody::require_hosts(at, step).map_err(|stop| here(stop.into()))?;
-            return Ok(Ended::Skipped(Skip::NoHostsForPart));
+            return Ok(StepSuccess::Skipped(SkipCause::NoHostsForPart));
         }
         let Before::Todo { done, open } = self.before_first(at, step, &meant).await.map_err(here)? else {
-            return Ok(Ended::Ok);
+            return Ok(StepSuccess::Ok);
         };
         at.scope.begin(&step.path, uses.hosts.map(|_| open.clone())).map_err(|why| failed(why.to_string()))?;
-        let at = at.inside(Group::default()).without(done.iter().cloned());
+        let at = at.inside(EnteredGroup::default()).without(done.iter().cloned());
         let inside = at.with(at.scope.inside(&step.path)).with_own_end();
         let inside = self.retrying(&inside, on_failure(step), uses.steps(), false);
         let walked = self.steps(&inside, uses.steps()).await;
         at.end.inherit(&inside.end);
         walked?;
         if at.end.is_reached() {
-            return Ok(Ended::Ok);
+            return Ok(StepSuccess::Ok);
         }
         at.scope.end(&step.path, &step.id.value).map_err(|why| failed(why.to_string()))?;
         self.after_last(&at, step, &done, &open).await.map_err(here)?;
-        Ok(Ended::Ok)
+        Ok(StepSuccess::Ok)
     }
 
     /// Checks `done_when` and `still` right before the first step.
-    async fn before_first(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<Before, Halt> {
+    async fn before_first(&self, at: &WalkPosition, step: &Step, hosts: &[String]) -> Result<Before, Halt> {
         let (done, open) = if step.hosts.is_some() {
             self.guards().partition_done(at, step, hosts.to_vec()).await?
         } else if let Some(judgements) = self.guards().done_on_all(at, step, &[]).await? {
@@ -131,7 +138,7 @@ impl Run {
     }
 
     /// Checks `done_when` and `verify` after the last step, on the hosts that are still in the group.
-    async fn after_last(&self, at: &Place, step: &Step, done: &[String], open: &[String]) -> Result<(), Halt> {
+    async fn after_last(&self, at: &WalkPosition, step: &Step, done: &[String], open: &[String]) -> Result<(), Halt> {
         let left = at.left_beside();
         let stayed = open.iter().filter(|host| at.includes(host) && !left.contains(host)).cloned().collect::<Vec<_>>();
         if step.hosts.is_some() && stayed.is_empty() && done.is_empty() {
@@ -143,10 +150,10 @@ impl Run {
     /// Whether the run continues without the failed hosts. If so, records that they left.
     pub(crate) async fn tolerates(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
-        tally: &mut Tally,
-        stop: &Stop,
+        tally: &mut FailureTally,
+        stop: &RunStop,
     ) -> Result<bool, Halt> {
         let failed = matches!(stop.kind, StopKind::Failed | StopKind::Refused | StopKind::Unreachable)
             && stop.reason.code != Some(ReasonCode::ServiceStarted);
@@ -169,7 +176,13 @@ impl Run {
     }
 
     /// On resume, drops the hosts that had already left this step.
-    pub(crate) fn leave_as_before(&self, at: &Place, step: &Step, hosts: &mut Vec<String>, tally: &mut Tally) {
+    pub(crate) fn leave_as_before(
+        &self,
+        at: &WalkPosition,
+        step: &Step,
+        hosts: &mut Vec<String>,
+        tally: &mut FailureTally,
+    ) {
         let left = self.memory.as_ref().map(|memory| memory.left(at, step)).unwrap_or_default();
         self.leave_again(at, step, tally, &left);
         hosts.retain(|host| !left.iter().any(|stop| stop.hosts.contains(host)));
@@ -178,12 +191,12 @@ impl Run {
     /// Applies `on_failure: undo` of a group with `hosts` to the hosts that failed.
     pub(crate) async fn undo_failed(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         batch: &[String],
         left: IndexMap<String, String>,
-        result: Result<(), Failed>,
-    ) -> Result<(), Failed> {
+        result: Result<(), HaltedStep>,
+    ) -> Result<(), HaltedStep> {
         let undo = step.on_failure.as_ref().is_some_and(|on_failure| on_failure.value == OnFailure::Undo);
         if !undo || step.hosts.is_none() {
             return result;
@@ -194,7 +207,7 @@ impl Run {
             Ok(()) => {
                 let hosts: Vec<String> = left.keys().cloned().collect();
                 let reasons: Vec<&str> = left.values().map(String::as_str).collect();
-                let stop = Stop::new(StopKind::Failed, ReasonCode::ActionFailed, reasons.join("; ")).on(&hosts);
+                let stop = RunStop::new(StopKind::Failed, ReasonCode::ActionFailed, reasons.join("; ")).on(&hosts);
                 let stop = self.undoer().undo(at, &[step], Some(&hosts), stop).await.map_err(here)?;
                 // a failed undo is never tolerated
                 if stop.kind == StopKind::Unknown { Err((step.path.clone(), stop.into())) } else { Ok(()) }

@@ -8,7 +8,7 @@ use refloat_journal::JournalError;
 
 /// Why a step ended the run.
 #[derive(Clone, Debug)]
-pub(crate) struct Stop {
+pub(crate) struct RunStop {
     pub(crate) kind: StopKind,
     pub(crate) reason: Box<Reason<String>>,
     /// Suggested commands or manual steps.
@@ -43,12 +43,12 @@ pub(crate) enum StopKind {
 /// A stop, or a journal error, which ends all work.
 #[derive(Debug)]
 pub(crate) enum Halt {
-    Stop(Stop),
+    Stop(RunStop),
     Journal(JournalError),
 }
 
 /// The path of the step that halted, and the reason.
-pub(crate) type Failed = (String, Halt);
+pub(crate) type HaltedStep = (String, Halt);
 
 impl From<JournalError> for Halt {
     fn from(error: JournalError) -> Self {
@@ -56,7 +56,7 @@ impl From<JournalError> for Halt {
     }
 }
 
-impl Stop {
+impl RunStop {
     pub(crate) fn new(kind: StopKind, code: ReasonCode, text: impl Into<String>) -> Self {
         Self::of(kind, Reason::new(code, text))
     }
@@ -147,14 +147,14 @@ impl Stop {
     }
 }
 
-impl From<Stop> for Halt {
-    fn from(stop: Stop) -> Self {
+impl From<RunStop> for Halt {
+    fn from(stop: RunStop) -> Self {
         Self::Stop(stop)
     }
 }
 
 /// Merges a stop into `stops`, keeping the most severe kind.
-pub(crate) fn add(stops: &mut Option<Stop>, stop: Stop) {
+pub(crate) fn add(stops: &mut Option<RunStop>, stop: RunStop) {
     *stops = Some(match stops.take() {
         None => stop,
         Some(first) => worse(first, stop),
@@ -162,8 +162,8 @@ pub(crate) fn add(stops: &mut Option<Stop>, stop: Stop) {
 }
 
 /// Merges two stops, keeping the more severe kind and both messages.
-pub(crate) fn worse(a: Stop, b: Stop) -> Stop {
-    let rank = |stop: &Stop| match stop.kind {
+pub(crate) fn worse(a: RunStop, b: RunStop) -> RunStop {
+    let rank = |stop: &RunStop| match stop.kind {
         StopKind::Unknown => 5,
         StopKind::Stalled => 4,
         StopKind::Failed => 3,
@@ -194,7 +194,7 @@ mod tests {
             (Cancelled, [Verdict::Cancelled, Verdict::Cancelled]),
         ];
         for (kind, [before, after]) in rows {
-            let stop = Stop::of(kind, Reason::default());
+            let stop = RunStop::of(kind, Reason::default());
             assert_eq!(stop.verdict(false, false), before, "{kind:?} before");
             assert_eq!(stop.verdict(true, false), after, "{kind:?} after");
             assert_eq!(stop.verdict(true, true), Verdict::NeedsAttention, "{kind:?} past no return");

@@ -37,28 +37,32 @@ use super::operator::prompts::on_failure;
 use super::resume::{looks, outputs};
 use super::run::Run;
 
-use driver::{Batches, Ended, Unreachable};
-use halt::{Failed, Halt, Stop, StopKind};
+use driver::{BatchProgress, StepSuccess, UnreachableExecutors};
+use halt::{Halt, HaltedStep, RunStop, StopKind};
 use parallel::sibling_failed;
-use place::{Group, Place, Tally, is_within};
-use skip::Skip;
+use place::{EnteredGroup, FailureTally, WalkPosition, is_within};
+use skip::SkipCause;
 
 /// The hosts that a step runs for, or the reason to skip it.
 pub(super) enum Wanted {
     Yes(Vec<String>),
-    No(Skip),
+    No(SkipCause),
 }
 
 impl Run {
     /// Runs steps in order.
-    pub(super) fn steps<'a>(&'a self, at: &'a Place, steps: &'a [Step]) -> BoxFuture<'a, Result<(), Failed>> {
+    pub(super) fn steps<'a>(
+        &'a self,
+        at: &'a WalkPosition,
+        steps: &'a [Step],
+    ) -> BoxFuture<'a, Result<(), HaltedStep>> {
         Box::pin(async move {
             for step in steps {
                 let Some(at) = &self.place_in_walk(at, step) else { continue };
                 let at = &self.admit(at, step).await.map_err(|stop| (step.path.clone(), stop.into()))?;
                 self.hook.before(&step.path).await;
                 if self.cancel.ends().await {
-                    let stop = Stop::cancelled("cancelled before this step");
+                    let stop = RunStop::cancelled("cancelled before this step");
                     return Err((step.path.clone(), stop.into()));
                 }
                 let ended = Box::pin(self.step(at, step)).instrument(debug_span!("step", path = %step.path)).await;
@@ -70,7 +74,7 @@ impl Run {
         })
     }
 
-    pub(super) async fn step(&self, at: &Place, step: &Step) -> Result<(), Failed> {
+    pub(super) async fn step(&self, at: &WalkPosition, step: &Step) -> Result<(), HaltedStep> {
         let here = |halt: Halt| (step.path.clone(), halt);
         self.remember_symptom(at, step);
         let picked_later = self.driver.picked_later(at, step).is_some();
@@ -89,7 +93,7 @@ impl Run {
             None => Items::of(step, &hosts, &at.scope),
         };
         let known = lists.as_ref().ok().and_then(Option::as_ref);
-        let cut_off = at.end.step().map(|end| Skip::Ended(end.to_owned()));
+        let cut_off = at.end.step().map(|end| SkipCause::Ended(end.to_owned()));
         if cut_off.is_none() {
             Box::pin(self.pause_before(at, step, &hosts, known)).await?;
         }
@@ -116,15 +120,17 @@ impl Run {
         }
         let begun = if cut_off.is_none() { self.driver.begin(self, at, step).await } else { Ok(()) };
         let ended = match (begun, cut_off.or_else(|| self.skips.reason(step)), lists) {
-            (_, Some(why), _) => Ok(Ended::Skipped(why)),
-            _ if picked_later => {
-                Err(here(Stop::new(StopKind::Refused, ReasonCode::BadExpression, "its hosts are not known yet").into()))
+            (_, Some(why), _) => Ok(StepSuccess::Skipped(why)),
+            _ if picked_later => Err(here(
+                RunStop::new(StopKind::Refused, ReasonCode::BadExpression, "its hosts are not known yet").into(),
+            )),
+            _ if unresolved.is_some() && self.driver.awaits_outage(self, at, step) => {
+                Ok(StepSuccess::Skipped(SkipCause::NoHosts))
             }
-            _ if unresolved.is_some() && self.driver.awaits_outage(self, at, step) => Ok(Ended::Skipped(Skip::NoHosts)),
-            _ if let Some(why) = unresolved => Err(here(Stop::bad_expression(why).into())),
+            _ if let Some(why) = unresolved => Err(here(RunStop::bad_expression(why).into())),
             (Err(halt), ..) => Err(here(halt)),
             _ if let Err(stop) = nobody::require_named(at, step, &hosts) => Err(here(stop.into())),
-            (_, _, Err(none)) => Err(here(Stop::bad_expression(none.to_string()).on(none.host).into())),
+            (_, _, Err(none)) => Err(here(RunStop::bad_expression(none.to_string()).on(none.host).into())),
             (Ok(()), None, Ok(lists)) => {
                 let _secret = step.sensitive.then(|| self.log.conceal());
                 match &step.flow.repeat {
@@ -135,9 +141,9 @@ impl Run {
         };
         let ended = self.driver.end(self, at, step, ended).await;
         let outcome = match &ended {
-            Ok(Ended::Ok) => StepOutcome::Ok,
-            Ok(Ended::Changed) => StepOutcome::Changed,
-            Ok(Ended::Skipped(why)) => {
+            Ok(StepSuccess::Ok) => StepOutcome::Ok,
+            Ok(StepSuccess::Changed) => StepOutcome::Changed,
+            Ok(StepSuccess::Skipped(why)) => {
                 nobody_picked(at, step);
                 why.outcome(self.redactor())
             }
@@ -148,7 +154,7 @@ impl Run {
         self.driver.keep(at, step, &own, &outcome);
         // keep the step open while a unit of an earlier process has no outcome
         if !self.log.with_state(|state| state.open_units().any(|unit| unit.start.unit.step == step.path)) {
-            let unwanted = matches!(&ended, Ok(Ended::Skipped(Skip::WhenFalse)));
+            let unwanted = matches!(&ended, Ok(StepSuccess::Skipped(SkipCause::WhenFalse)));
             let reads =
                 if unwanted { evidence::read_when(self.redactor(), at, step, &own) } else { RedactedJson::default() };
             let closed = EventKind::StepClosed { step: step.path.clone(), phase: UnitPhase::Apply, outcome, reads };
@@ -161,7 +167,7 @@ impl Run {
     }
 
     /// Applies the step's `on_failure`.
-    async fn failed(&self, at: &Place, step: &Step, path: String, stop: Stop) -> Result<(), Failed> {
+    async fn failed(&self, at: &WalkPosition, step: &Step, path: String, stop: RunStop) -> Result<(), HaltedStep> {
         if matches!(stop.kind, StopKind::Unready | StopKind::Sibling) {
             return Err((path, stop.into()));
         }
@@ -188,7 +194,7 @@ impl Run {
                 Ok(())
             }
             // a leaf step has already checked this in each wave
-            _ if group => match self.tolerates(at, step, &mut Tally::default(), &stop).await {
+            _ if group => match self.tolerates(at, step, &mut FailureTally::default(), &stop).await {
                 Ok(true) => Ok(()),
                 Ok(false) => Err((path, stop.into())),
                 Err(halt) => Err((path, halt)),
@@ -200,19 +206,19 @@ impl Run {
     /// Runs a step for each of its items.
     async fn items(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         hosts: Vec<String>,
         lists: Option<Vec<Items>>,
-    ) -> Result<Ended, Failed> {
-        let tally = |hosts: &[String]| Tally::new(step.flow.tolerate, hosts.len());
+    ) -> Result<StepSuccess, HaltedStep> {
+        let tally = |hosts: &[String]| FailureTally::new(step.flow.tolerate, hosts.len());
         let Some(lists) = lists else { return self.batches(at, step, hosts.clone(), &mut tally(&hosts)).await };
         if lists.is_empty() {
-            return Ok(Ended::Skipped(Skip::NoItems));
+            return Ok(StepSuccess::Skipped(SkipCause::NoItems));
         }
         self.progress.loops.insert(&step.path, lists.clone());
         let ids = ids_within(at, step);
-        let mut ended: Result<Option<Ended>, Failed> = Ok(None);
+        let mut ended: Result<Option<StepSuccess>, HaltedStep> = Ok(None);
         for items in lists {
             let (index, meant) = (items.index, hosts_with(step, &hosts, &items));
             let item = at.of_item(items);
@@ -234,27 +240,27 @@ impl Run {
         for id in &ids {
             at.scope.end_items(id);
         }
-        Ok(ended?.unwrap_or(Ended::Ok))
+        Ok(ended?.unwrap_or(StepSuccess::Ok))
     }
 
     /// Runs the batches of a step for one item. `tally` counts the failed hosts.
     pub(super) async fn batches(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         mut hosts: Vec<String>,
-        tally: &mut Tally,
-    ) -> Result<Ended, Failed> {
+        tally: &mut FailureTally,
+    ) -> Result<StepSuccess, HaltedStep> {
         if !matches!(step.body, Body::Group(_)) {
             return self.each_batch(at, step, &hosts, tally).await;
         }
         let here = |halt: Halt| (step.path.clone(), halt);
-        let at = at.inside(Group::default());
+        let at = at.inside(EnteredGroup::default());
         self.leave_as_before(&at, step, &mut hosts, tally);
         let meant = match self.wanted(&at, step, hosts.clone()).await {
             // drops the hosts whose `when` is false, and unreachable hosts where `reach` allows it
             Ok(Wanted::Yes(meant)) => meant,
-            Ok(Wanted::No(why)) => return Ok(Ended::Skipped(why)),
+            Ok(Wanted::No(why)) => return Ok(StepSuccess::Skipped(why)),
             // unreachable hosts count as failed before the first batch
             Err(Halt::Stop(stop)) if self.tolerates(&at, step, tally, &stop).await.map_err(here)? => {
                 let reached = hosts.iter().filter(|host| !stop.hosts.contains(host)).cloned().collect();
@@ -266,16 +272,22 @@ impl Run {
         self.each_batch(&at, step, &meant, tally).await
     }
 
-    async fn each_batch(&self, at: &Place, step: &Step, hosts: &[String], tally: &mut Tally) -> Result<Ended, Failed> {
+    async fn each_batch(
+        &self,
+        at: &WalkPosition,
+        step: &Step,
+        hosts: &[String],
+        tally: &mut FailureTally,
+    ) -> Result<StepSuccess, HaltedStep> {
         let here = |halt: Halt| (step.path.clone(), halt);
         let sizes = step.flow.rolling.as_ref().map(|rolling| rolling.sizes(hosts.len()));
         // a step without hosts still gets one pass
         let sizes = sizes.filter(|sizes| !sizes.is_empty()).unwrap_or_else(|| vec![hosts.len()]);
         let mut rest = hosts;
-        let mut ended: Option<Ended> = None;
+        let mut ended: Option<StepSuccess> = None;
         for (n, size) in sizes.iter().enumerate() {
             if n > 0 {
-                let batches = Batches { done: n, all: sizes.len(), rest };
+                let batches = BatchProgress { done: n, all: sizes.len(), rest };
                 self.driver.pause(self, at, step, batches).await.map_err(here)?;
             }
             let (batch, later) = rest.split_at(*size);
@@ -295,15 +307,21 @@ impl Run {
                 break;
             }
         }
-        Ok(ended.unwrap_or(Ended::Ok))
+        Ok(ended.unwrap_or(StepSuccess::Ok))
     }
 
     /// Runs a leaf step for one batch, in waves.
-    async fn waves(&self, at: &Place, step: &Step, batch: &[String], tally: &mut Tally) -> Result<Ended, Halt> {
+    async fn waves(
+        &self,
+        at: &WalkPosition,
+        step: &Step,
+        batch: &[String],
+        tally: &mut FailureTally,
+    ) -> Result<StepSuccess, Halt> {
         let most = step.flow.parallel.unwrap_or(usize::MAX).max(1);
         // a step without hosts still gets one wave
         let waves: Vec<&[String]> = if batch.is_empty() { vec![batch] } else { batch.chunks(most).collect() };
-        let mut ended: Option<Ended> = None;
+        let mut ended: Option<StepSuccess> = None;
         for wave in waves {
             if ended.is_some() {
                 self.may_continue(at, step, wave).await?;
@@ -311,10 +329,16 @@ impl Run {
             let now = self.wave(at, step, wave.to_vec(), tally).await?;
             ended = Some(now.after(ended));
         }
-        Ok(ended.unwrap_or(Ended::Ok))
+        Ok(ended.unwrap_or(StepSuccess::Ok))
     }
 
-    async fn wave(&self, at: &Place, step: &Step, mut hosts: Vec<String>, tally: &mut Tally) -> Result<Ended, Halt> {
+    async fn wave(
+        &self,
+        at: &WalkPosition,
+        step: &Step,
+        mut hosts: Vec<String>,
+        tally: &mut FailureTally,
+    ) -> Result<StepSuccess, Halt> {
         self.leave_as_before(at, step, &mut hosts, tally);
         let mut at = at.same();
         let mut attempt = 1;
@@ -328,7 +352,7 @@ impl Run {
                 Err(Halt::Stop(stop)) if self.tolerates(&at, step, tally, &stop).await? => {
                     hosts.retain(|host| !stop.hosts.contains(host));
                     if hosts.is_empty() {
-                        return Ok(Ended::Ok);
+                        return Ok(StepSuccess::Ok);
                     }
                     attempt = 1;
                 }
@@ -338,7 +362,7 @@ impl Run {
     }
 
     /// Whether to retry a failed step. Waits for the retry delay before it returns true.
-    async fn tries_again(&self, at: &Place, step: &Step, attempt: u32, stop: &Stop) -> Result<bool, Halt> {
+    async fn tries_again(&self, at: &WalkPosition, step: &Step, attempt: u32, stop: &RunStop) -> Result<bool, Halt> {
         let Some(retry) = &step.flow.retry else { return Ok(false) };
         let code = |exit: &Option<i32>| exit.is_some_and(|exit| retry.exit_codes.contains(&exit));
         let meant = retry.exit_codes.is_empty() || (!stop.exits.is_empty() && stop.exits.iter().all(code));
@@ -356,29 +380,29 @@ impl Run {
             () = tokio::time::sleep(pause) => Ok(true),
             () = sibling_failed(at) => Ok(false),
             () = self.cancel.reached(CancelLevel::NoNewWork) => {
-                Err(Stop::cancelled("cancelled between attempts").into())
+                Err(RunStop::cancelled("cancelled between attempts").into())
             }
         }
     }
 
     /// Selects the hosts that a step runs for, by `when` and reachability.
-    pub(super) async fn wanted(&self, at: &Place, step: &Step, hosts: Vec<String>) -> Result<Wanted, Halt> {
+    pub(super) async fn wanted(&self, at: &WalkPosition, step: &Step, hosts: Vec<String>) -> Result<Wanted, Halt> {
         self.guards().require_reachable(at, step, &hosts)?;
         if step.hosts.is_none() {
-            return Ok(if self.when(at, step, None)? { Wanted::Yes(hosts) } else { Wanted::No(Skip::WhenFalse) });
+            return Ok(if self.when(at, step, None)? { Wanted::Yes(hosts) } else { Wanted::No(SkipCause::WhenFalse) });
         }
         if hosts.is_empty() {
             nobody::require_hosts(at, step)?;
-            return Ok(Wanted::No(Skip::NoHosts));
+            return Ok(Wanted::No(SkipCause::NoHosts));
         }
         let meant = self.filter_by_when(at, step, hosts)?;
         if meant.is_empty() {
-            return Ok(Wanted::No(Skip::WhenFalse));
+            return Ok(Wanted::No(SkipCause::WhenFalse));
         }
         if matches!(&step.body, Body::Controller(action) if !action.needs_link()) {
             return Ok(Wanted::Yes(meant));
         }
-        let mut missing = Unreachable::new();
+        let mut missing = UnreachableExecutors::new();
         for placement in at.placements(step, &meant)? {
             if self.hosts.link(&placement.executor).is_none() {
                 missing.entry(placement.subject).or_default().push(placement.executor);
@@ -390,14 +414,14 @@ impl Run {
         }
         if reached.is_empty() {
             let on: IndexSet<String> = missing.into_values().flatten().collect();
-            return Ok(Wanted::No(Skip::Unreachable(on.into_iter().collect())));
+            return Ok(Wanted::No(SkipCause::Unreachable(on.into_iter().collect())));
         }
         Ok(Wanted::Yes(reached))
     }
 }
 
 /// Sets the targets of a skipped `pick` to no hosts.
-pub(super) fn nobody_picked(at: &Place, step: &Step) {
+pub(super) fn nobody_picked(at: &WalkPosition, step: &Step) {
     if let Body::Pick(picks) = &step.body {
         for pick in picks {
             at.scope.pick(&pick.name.value, Vec::new());
@@ -406,7 +430,7 @@ pub(super) fn nobody_picked(at: &Place, step: &Step) {
 }
 
 /// Returns the IDs of a step and its members, whose outputs are kept for each item.
-pub(super) fn ids_within<'a>(at: &'a Place, step: &Step) -> Vec<&'a str> {
+pub(super) fn ids_within<'a>(at: &'a WalkPosition, step: &Step) -> Vec<&'a str> {
     let within = at.scope.book().own_steps().into_iter().filter(|other| is_within(&other.path, &step.path));
     within.map(|other| other.id.value.as_str()).collect()
 }

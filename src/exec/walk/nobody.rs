@@ -6,22 +6,22 @@ use refloat_event::{RunState, SkipReason, UnitPhase};
 use refloat_inventory::HostName;
 use refloat_runbook::{Reach, Risk, Step};
 
-use super::halt::{Stop, StopKind};
-use super::place::Place;
+use super::halt::{RunStop, StopKind};
+use super::place::WalkPosition;
 
 /// Stops at a step without hosts if it only asks, unless the runbook allows none.
-pub(super) fn require_hosts(at: &Place, step: &Step) -> Result<(), Stop> {
+pub(super) fn require_hosts(at: &WalkPosition, step: &Step) -> Result<(), RunStop> {
     refuse(step, at.scope.unasked(step))
 }
 
 /// Stops at a guard that narrows its hosts to an empty group.
-pub(super) fn require_named(at: &Place, step: &Step, hosts: &[String]) -> Result<(), Stop> {
+pub(super) fn require_named(at: &WalkPosition, step: &Step, hosts: &[String]) -> Result<(), RunStop> {
     refuse(step, at.scope.nobody_named(step).filter(|_| step.hosts.is_none() || !hosts.is_empty()))
 }
 
-fn refuse(step: &Step, why: Option<String>) -> Result<(), Stop> {
+fn refuse(step: &Step, why: Option<String>) -> Result<(), RunStop> {
     why.map_or(Ok(()), |why| {
-        Err(Stop::of(
+        Err(RunStop::of(
             StopKind::Refused,
             Reason::new(ReasonCode::GuardUnknown, format!("cannot tell: {why}")).about(&step.path),
         ))
@@ -30,13 +30,13 @@ fn refuse(step: &Step, why: Option<String>) -> Result<(), Stop> {
 
 impl Run {
     /// Whether a guard asks a host that its batch or the `when` of its group leaves out. One that has failed stays out.
-    pub(super) fn asks_anyway(&self, at: &Place, step: &Step, host: &str) -> bool {
+    pub(super) fn asks_anyway(&self, at: &WalkPosition, step: &Step, host: &str) -> bool {
         let names_it = step.names_hosts && !step.own_guards().is_empty() && !at.late && step.reach != Reach::Later;
         names_it && !self.log.with_state(|state| state.left().iter().any(|left| left.host == host))
     }
 
     /// The first step that lacked its hosts, if the run has reached no host and has nothing to show for that.
-    pub(crate) fn reached_nobody(&self, at: &Place) -> Option<(&Step, Stop)> {
+    pub(crate) fn reached_nobody(&self, at: &WalkPosition) -> Option<(&Step, RunStop)> {
         let is_host = |host: &&String| *host != HostName::CONTROLLER;
         // to a survey, silence is a finding
         let is_survey = self.plan.runbook.risk.value == Risk::ReadOnly && !self.plan.runbook.outputs.is_empty();
@@ -76,7 +76,7 @@ impl Run {
             let (step, hosts) =
                 steps.into_iter().find_map(|step| Some((step, vacant(step)?))).filter(|_| !has_worked)?;
             let why = format!("no host was reached: `{hosts}` has none; check the inventory");
-            return Some((step, Stop::new(StopKind::Refused, ReasonCode::NoHosts, why)));
+            return Some((step, RunStop::new(StopKind::Refused, ReasonCode::NoHosts, why)));
         }
         let is_owed = steps.iter().any(|step| step.reach == Reach::Later);
         let acts_here = |step: &Step| {
@@ -89,6 +89,6 @@ impl Run {
             ReasonCode::Unreachable,
             format!("no host was reached: unreachable: {}", unreachable.join(", ")),
         );
-        Some((step, Stop::of(StopKind::Unreachable, Reason { unreachable, ..why })))
+        Some((step, RunStop::of(StopKind::Unreachable, Reason { unreachable, ..why })))
     }
 }

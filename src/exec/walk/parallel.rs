@@ -10,26 +10,26 @@ use std::collections::HashSet;
 
 use futures_util::future::{join_all, select_all};
 
-use crate::operator::Asking;
+use crate::operator::PromptPolicy;
 use crate::operator::prompts::on_failure;
-use crate::resume::memory::{Memory, last_units};
+use crate::resume::memory::{ResumeMemory, last_units};
 use crate::run::Run;
 use refloat_event::{StepOpening, UnitPhase};
 use refloat_runbook::{OnFailure, Step};
 
-use super::branch::Fork;
-use super::halt::{Failed, Halt, Stop, StopKind, worse};
-use super::place::{Place, Redo, is_within};
+use super::branch::ParallelFork;
+use super::halt::{Halt, HaltedStep, RunStop, StopKind, worse};
+use super::place::{RedoWork, WalkPosition, is_within};
 
 impl Run {
-    pub(crate) async fn parallel(&self, at: &Place, group: &Step) -> Result<(), Failed> {
+    pub(crate) async fn parallel(&self, at: &WalkPosition, group: &Step) -> Result<(), HaltedStep> {
         let members = group.members();
         // a person answers one question at a time
-        let overlap = self.driver.overlaps() && self.asking != Asking::AtEachChange;
+        let overlap = self.driver.overlaps() && self.asking != PromptPolicy::AtEachChange;
         let memory = self.memory.as_ref().filter(|memory| overlap && !memory.again.retry_failed);
         let behind = (0..members.len()).filter(|n| memory.is_some_and(|memory| memory.had_failure(at, &members[*n])));
-        let fork = &Fork::new(&group.path, behind.collect());
-        let places: &Vec<Place> = &(0..members.len()).map(|n| at.in_branch(fork, n)).collect();
+        let fork = &ParallelFork::new(&group.path, behind.collect());
+        let places: &Vec<WalkPosition> = &(0..members.len()).map(|n| at.in_branch(fork, n)).collect();
         let branches = (0..members.len()).map(|n| async move {
             let ended = self.steps(&places[n], &members[n..=n]).await;
             if let Err((path, _)) = &ended {
@@ -51,7 +51,7 @@ impl Run {
     }
 
     /// Returns the place of the next step, without the hosts that left in other branches. Fails if the step must not start.
-    pub(crate) async fn admit(&self, at: &Place, step: &Step) -> Result<Place, Stop> {
+    pub(crate) async fn admit(&self, at: &WalkPosition, step: &Step) -> Result<WalkPosition, RunStop> {
         if let Some(memory) = self.memory.as_ref().filter(|_| !at.branches.is_empty())
             && let Some(opening) = memory.taken_up(at, step)
         {
@@ -63,12 +63,12 @@ impl Run {
     }
 
     /// Checks that a step may start its next item, batch or wave on these hosts.
-    pub(crate) async fn may_continue(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<(), Stop> {
+    pub(crate) async fn may_continue(&self, at: &WalkPosition, step: &Step, hosts: &[String]) -> Result<(), RunStop> {
         // a group stops before its next step
         if step.members().is_empty() && self.cancel.ends().await {
-            return Err(Stop::cancelled("cancelled before its remaining items or hosts"));
+            return Err(RunStop::cancelled("cancelled before its remaining items or hosts"));
         }
-        let begun = |memory: &Memory| {
+        let begun = |memory: &ResumeMemory| {
             !last_units(&memory.state, at, step, hosts).is_empty()
                 || step.members().iter().any(|member| memory.taken_up(at, member).is_some())
         };
@@ -79,7 +79,7 @@ impl Run {
     }
 
     /// Checks that a step may start new work.
-    pub(crate) async fn may_start(&self, at: &Place, step: &Step) -> Result<(), Stop> {
+    pub(crate) async fn may_start(&self, at: &WalkPosition, step: &Step) -> Result<(), RunStop> {
         // to reach a unit that still runs, the walk may have to pass items that had no work
         let runs =
             || self.log.with_state(|state| state.open_units().any(|unit| is_within(&unit.start.unit.step, &step.path)));
@@ -95,7 +95,7 @@ impl Run {
     }
 
     /// Stops the other branches after a failure, before any `always` runs, unless an enclosing group may still tolerate it.
-    pub(crate) fn stop_siblings(&self, at: &Place, step: &Step, (path, halt): &Failed) {
+    pub(crate) fn stop_siblings(&self, at: &WalkPosition, step: &Step, (path, halt): &HaltedStep) {
         let Halt::Stop(stop) = halt else { return };
         if stop.kind == StopKind::Sibling || at.may_tolerate(&stop.hosts) {
             return;
@@ -113,16 +113,16 @@ impl Run {
 }
 
 /// Waits until a step in another branch has failed. Never returns outside a branch.
-pub(crate) async fn sibling_failed(at: &Place) {
+pub(crate) async fn sibling_failed(at: &WalkPosition) {
     if at.branches.is_empty() {
         return std::future::pending().await;
     }
     select_all(at.branches.iter().map(|branch| Box::pin(branch.fork.failed()))).await;
 }
 
-impl Memory {
+impl ResumeMemory {
     /// The opening of a step in this pass, unless the step is to start anew.
-    fn taken_up(&self, at: &Place, step: &Step) -> Option<&StepOpening> {
+    fn taken_up(&self, at: &WalkPosition, step: &Step) -> Option<&StepOpening> {
         let opening = self.state.step(&step.path, UnitPhase::Apply)?.openings_in(&at.pass).last()?;
         let anew = self.again.goes_on()
             && step.members().is_empty()
@@ -132,11 +132,11 @@ impl Memory {
     }
 
     /// The place of a step that is taken up. It keeps its hosts, whichever branch is replayed first.
-    fn place_again(&self, at: &Place, step: &Step, opening: &StepOpening) -> Place {
+    fn place_again(&self, at: &WalkPosition, step: &Step, opening: &StepOpening) -> WalkPosition {
         let beside = |path: &str| at.branches.iter().any(|branch| is_within(path, &branch.fork.path));
         let before = self.state.left().iter().filter(|left| beside(&left.step));
         let before: Vec<String> = before.map(|left| left.host.clone()).collect();
-        let mut redo = Redo::clone(&at.redo);
+        let mut redo = RedoWork::clone(&at.redo);
         // a group that ended well went on without the hosts that are now retried
         if self.again.retry_failed && !step.members().is_empty() && at.may_tolerate(&before) {
             redo.steps.insert(step.path.clone());
@@ -148,7 +148,7 @@ impl Memory {
     }
 
     /// Whether a step or one of its members failed in this pass.
-    fn had_failure(&self, at: &Place, step: &Step) -> bool {
+    fn had_failure(&self, at: &WalkPosition, step: &Step) -> bool {
         let inside =
             self.state.steps().filter(|known| known.phase == UnitPhase::Apply && is_within(&known.step, &step.path));
         let mut openings =
@@ -164,7 +164,7 @@ impl Memory {
 }
 
 /// Merges the results of branches. The group fails at the first failed step in written order, with all reasons.
-fn merge(branches: Vec<Result<(), Failed>>) -> Result<(), Failed> {
+fn merge(branches: Vec<Result<(), HaltedStep>>) -> Result<(), HaltedStep> {
     let mut stops = Vec::new();
     for (path, halt) in branches.into_iter().filter_map(Result::err) {
         match halt {

@@ -15,13 +15,13 @@ use refloat_runbook::Step;
 use refloat_template::EvalError;
 use refloat_text::Amount;
 
-use super::branch::{Branch, Fork};
-use super::end::End;
-use super::halt::{Halt, Stop};
+use super::branch::{ForkBranch, ParallelFork};
+use super::end::ReachedEnd;
+use super::halt::{Halt, RunStop};
 
 /// A position in the walk.
 #[derive(Debug)]
-pub(crate) struct Place {
+pub(crate) struct WalkPosition {
     /// The values that templates read here.
     pub(crate) scope: RunScope,
     /// The indexes of the enclosing items and batches, outermost first.
@@ -29,23 +29,23 @@ pub(crate) struct Place {
     pub(crate) phase: UnitPhase,
     /// The index in an `undo` list.
     pub(crate) entry: Option<u32>,
-    pub(crate) redo: Arc<Redo>,
+    pub(crate) redo: Arc<RedoWork>,
     /// The hosts of the innermost batch; `None` outside a rolling step.
     pub(crate) batch: Option<Arc<[String]>>,
     /// The enclosing branches of `parallel_steps`, outermost first.
-    pub(crate) branches: Vec<Branch>,
+    pub(crate) branches: Vec<ForkBranch>,
     /// Whether this is a duty or its proof, after the end of the run. Then `set` runs again, and symptoms are not rechecked.
     pub(crate) late: bool,
     /// The `end` that cuts off the steps here.
-    pub(crate) end: End,
+    pub(crate) end: ReachedEnd,
     excluded: Arc<IndexSet<String>>,
     /// The enclosing groups, outermost first.
-    groups: Vec<Arc<Group>>,
+    groups: Vec<Arc<EnteredGroup>>,
 }
 
 /// Finished work that must run again.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Redo {
+pub(crate) struct RedoWork {
     /// Paths of steps that repeat because earlier work has run again.
     pub(crate) steps: HashSet<String>,
     /// Maps a unit's first attempt to the attempt that ended well while its step failed.
@@ -56,7 +56,7 @@ pub(crate) struct Redo {
     pub(crate) copies: Option<usize>,
 }
 
-impl Place {
+impl WalkPosition {
     pub(crate) fn start(scope: RunScope) -> Self {
         Self {
             scope,
@@ -67,7 +67,7 @@ impl Place {
             batch: None,
             branches: Vec::new(),
             late: false,
-            end: End::default(),
+            end: ReachedEnd::default(),
             excluded: Arc::default(),
             groups: Vec::new(),
         }
@@ -98,7 +98,7 @@ impl Place {
 
     /// Returns a place that no `end` around it cuts off, and whose own `end` reaches no further.
     pub(crate) fn with_own_end(&self) -> Self {
-        Self { end: End::default(), ..self.same() }
+        Self { end: ReachedEnd::default(), ..self.same() }
     }
 
     /// The changes from a step on. In a duty, its other hosts have their own turn.
@@ -126,16 +126,16 @@ impl Place {
     }
 
     /// Enters a group, which hosts can leave.
-    pub(crate) fn inside(&self, group: Group) -> Self {
+    pub(crate) fn inside(&self, group: EnteredGroup) -> Self {
         let groups = self.groups.iter().cloned().chain([Arc::new(group)]).collect();
         let gone = self.gone();
         Self { groups, ..if gone.is_empty() { self.same() } else { self.without(gone) } }
     }
 
     /// Enters a branch of the innermost group.
-    pub(crate) fn in_branch(&self, fork: &Arc<Fork>, number: usize) -> Self {
-        let mut place = self.inside(Group::default());
-        place.branches.push(Branch { fork: Arc::clone(fork), number, depth: self.groups.len() });
+    pub(crate) fn in_branch(&self, fork: &Arc<ParallelFork>, number: usize) -> Self {
+        let mut place = self.inside(EnteredGroup::default());
+        place.branches.push(ForkBranch { fork: Arc::clone(fork), number, depth: self.groups.len() });
         place
     }
 
@@ -168,7 +168,7 @@ impl Place {
         Self { excluded, groups: Vec::new(), ..self.in_pass(pass.to_vec()) }
     }
 
-    pub(crate) fn doing_again(&self, redo: Redo) -> Self {
+    pub(crate) fn doing_again(&self, redo: RedoWork) -> Self {
         Self { redo: Arc::new(redo), ..self.same() }
     }
 
@@ -182,13 +182,13 @@ impl Place {
     }
 
     /// Returns the placements of a step for these hosts: on each host itself, or on every host of `run_on`.
-    pub(crate) fn placements(&self, step: &Step, hosts: &[String]) -> Result<Vec<Placement>, Stop> {
+    pub(crate) fn placements(&self, step: &Step, hosts: &[String]) -> Result<Vec<Placement>, RunStop> {
         let Some(run_on) = &step.flow.run_on else {
             return Ok(hosts.iter().map(|host| Placement::at(host.as_str())).collect());
         };
-        let runners = self.scope.resolve(run_on).map_err(|why| Stop::bad_expression(why.message))?;
+        let runners = self.scope.resolve(run_on).map_err(|why| RunStop::bad_expression(why.message))?;
         if runners.is_empty() && !hosts.is_empty() {
-            return Err(Stop::bad_expression(format!("`run_on: {}` matches no host", run_on.text())));
+            return Err(RunStop::bad_expression(format!("`run_on: {}` matches no host", run_on.text())));
         }
         let on_each = |subject: &String| {
             let on = |executor: &String| Placement { subject: subject.clone(), executor: executor.clone() };
@@ -206,7 +206,7 @@ impl Place {
     ) -> Result<Vec<Box<dyn PreparedAction>>, Halt> {
         let one = |placement: &Placement| {
             plan::prepare(action, step, placement, &self.scope, PlaceholderPolicy::No).map_err(|error| {
-                let stop = Stop::bad_expression(format!("{placement}: {error}"));
+                let stop = RunStop::bad_expression(format!("{placement}: {error}"));
                 stop.on([placement.subject.as_str()]).into()
             })
         };
@@ -247,7 +247,7 @@ impl Place {
     }
 
     /// Takes the failures of the innermost group after its end.
-    pub(crate) fn leaving(&self) -> Leaving {
+    pub(crate) fn leaving(&self) -> DepartedHosts {
         self.groups.last().map(|group| std::mem::take(&mut *group.state.lock())).unwrap_or_default()
     }
 
@@ -258,7 +258,7 @@ impl Place {
 
     /// Whether these hosts may fail at a step, by its own tally or that of the innermost group that tracks them. If so, they are
     /// excluded from the rest of that group.
-    pub(crate) fn tolerates(&self, step: &Step, tally: &mut Tally, hosts: &[String], why: &str) -> bool {
+    pub(crate) fn tolerates(&self, step: &Step, tally: &mut FailureTally, hosts: &[String], why: &str) -> bool {
         let around = self.groups.iter().rposition(|group| hosts.iter().all(|host| group.hosts.contains(host)));
         let own = tally.bears(hosts);
         tally.fail(hosts, why);
@@ -275,19 +275,19 @@ impl Place {
 
 /// A group that the walk is in.
 #[derive(Debug, Default)]
-pub(crate) struct Group {
+pub(crate) struct EnteredGroup {
     /// The hosts of its batch, if they fail independently: a failed host leaves the group.
     hosts: Vec<String>,
     /// Whether the other hosts finish the batch after too many failures.
     to_the_end: bool,
-    state: Mutex<Leaving>,
+    state: Mutex<DepartedHosts>,
 }
 
 /// The hosts that have left a group.
 #[derive(Debug, Default)]
-pub(crate) struct Leaving {
+pub(crate) struct DepartedHosts {
     /// The failures over all batches.
-    pub(crate) tally: Tally,
+    pub(crate) tally: FailureTally,
     /// The failed hosts of this batch, with the reasons.
     pub(crate) failed: IndexMap<String, String>,
     /// The path of the step of the last failure.
@@ -296,18 +296,18 @@ pub(crate) struct Leaving {
     gone: IndexSet<String>,
 }
 
-impl Group {
+impl EnteredGroup {
     /// Whether the hosts of a group fail independently.
     pub(crate) fn is_of_hosts(step: &Step) -> bool {
         step.hosts.is_some() && (step.flow.rolling.is_some() || step.flow.tolerate.is_some())
     }
 
     /// Creates the group for one batch.
-    pub(crate) fn new(step: &Step, batch: &[String], tally: Tally) -> Self {
+    pub(crate) fn new(step: &Step, batch: &[String], tally: FailureTally) -> Self {
         if !Self::is_of_hosts(step) {
             return Self::default();
         }
-        let state = Leaving { tally, at: step.path.clone(), ..Leaving::default() };
+        let state = DepartedHosts { tally, at: step.path.clone(), ..DepartedHosts::default() };
         Self { hosts: batch.to_vec(), to_the_end: step.flow.rolling.is_some(), state: Mutex::new(state) }
     }
 
@@ -332,12 +332,12 @@ pub(crate) fn is_within(step: &str, around: &str) -> bool {
 
 /// Counts failed hosts against the limit of `tolerate`.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Tally {
+pub(crate) struct FailureTally {
     allowed: usize,
     failed: IndexMap<String, String>,
 }
 
-impl Tally {
+impl FailureTally {
     /// Starts a count of failures among `all` hosts.
     pub(crate) fn new(tolerate: Option<Amount>, all: usize) -> Self {
         Self { allowed: tolerate.map_or(0, |amount| amount.of(all)), failed: IndexMap::new() }
@@ -384,7 +384,7 @@ mod tests {
         /// Compares the tally with a plain count of distinct failed hosts.
         #[test]
         fn so_many_may_fail(amount in amount(), all in 0..20usize, failures in prop::collection::vec(prop::collection::vec(0..20u8, 0..4), 0..8)) {
-            let mut tally = Tally::new(Some(amount), all);
+            let mut tally = FailureTally::new(Some(amount), all);
             let allowed = match amount {
                 Amount::Number(n) => n as usize,
                 Amount::Percent(share) => (1..=all).filter(|n| n * 100 <= all * usize::from(share)).count(),
@@ -402,7 +402,7 @@ mod tests {
 
     #[test]
     fn without_a_word_none_may_fail() {
-        let mut tally = Tally::new(None, 12);
+        let mut tally = FailureTally::new(None, 12);
         assert!(tally.bears(&[]) && !tally.bears(&["a".to_owned()]));
         tally.fail(&["a".to_owned()], "a: exit 1");
         assert_eq!(tally.words(), "1 host failed, tolerated 0: a: exit 1");

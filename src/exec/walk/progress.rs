@@ -12,25 +12,25 @@ use refloat_plan::{Items, Plan, RunScope};
 use refloat_runbook::{Body, Step};
 use refloat_transport::{Cursor, LinkError};
 
-use super::halt::Stop;
-use super::place::{Place, is_within};
+use super::halt::RunStop;
+use super::place::{WalkPosition, is_within};
 
 #[derive(Debug, Default)]
-pub(crate) struct Progress {
+pub(crate) struct WalkProgress {
     /// The failures that the run continued after.
-    pub(crate) went_on: Mutex<Vec<(String, Stop)>>,
+    pub(crate) went_on: Mutex<Vec<(String, RunStop)>>,
     /// Hosts that are, or may be, past a point of no return.
-    pub(crate) no_return: HostSet,
+    pub(crate) no_return: SharedHostSet,
     /// Hosts that were silent since the last confirmation: not proved dead.
-    pub(crate) silent: HostSet,
+    pub(crate) silent: SharedHostSet,
     /// Hosts that no longer have the backups of this run.
-    pub(crate) bare: HostSet,
-    pub(crate) gaps: crate::recheck::gaps::Gaps,
+    pub(crate) bare: SharedHostSet,
+    pub(crate) gaps: crate::recheck::gaps::WaitGaps,
     /// Held during a recheck, so that parallel branches wait for its result.
     pub(crate) rechecking: tokio::sync::Mutex<()>,
-    pub(crate) paused: crate::pauses::Tried,
-    pub(crate) loops: Loops,
-    pub(crate) services: Services,
+    pub(crate) paused: crate::pauses::TriedPauses,
+    pub(crate) loops: LoopItems,
+    pub(crate) services: StartedServices,
     pub(crate) symptoms: Mutex<SymptomScopes>,
     /// Log positions from the start of each watch's `since` step.
     pub(crate) marked_logs: Mutex<MarkedLogs>,
@@ -38,10 +38,10 @@ pub(crate) struct Progress {
     pub(crate) looked_at: Mutex<Option<HashSet<String>>>,
 }
 
-pub(crate) type HostSet = Mutex<IndexSet<String>>;
+pub(crate) type SharedHostSet = Mutex<IndexSet<String>>;
 
 /// The services that this process has started and not stopped, by host and name, each with the time of its start.
-pub(crate) type Services = Mutex<IndexMap<(String, String), (ServiceChange, Instant)>>;
+pub(crate) type StartedServices = Mutex<IndexMap<(String, String), (ServiceChange, Instant)>>;
 
 /// The scope in which each `symptom` step was asked, by its path and pass.
 pub(crate) type SymptomScopes = HashMap<(String, Vec<u32>), RunScope>;
@@ -62,9 +62,9 @@ pub(crate) enum CursorError {
 
 /// The items of each `for_each` and the rounds of each `repeat` so far, by the path of its step.
 #[derive(Debug, Default)]
-pub(crate) struct Loops(Mutex<HashMap<String, Vec<Items>>>);
+pub(crate) struct LoopItems(Mutex<HashMap<String, Vec<Items>>>);
 
-impl Loops {
+impl LoopItems {
     /// Adds items, in order. Those of an earlier batch stay, since its hosts may be undone.
     pub(crate) fn insert(&self, path: &str, lists: impl IntoIterator<Item = Items>) {
         let mut loops = self.0.lock();
@@ -78,7 +78,7 @@ impl Loops {
     }
 
     /// Returns the place in the scope of a step, for one of its items.
-    pub(crate) fn place_of(&self, at: &Place, step: &Step, item: Option<u32>) -> Place {
+    pub(crate) fn place_of(&self, at: &WalkPosition, step: &Step, item: Option<u32>) -> WalkPosition {
         at.with(at.scope.around(&step.path).of_items(self.items_of(step, item)))
     }
 

@@ -18,17 +18,17 @@ use refloat_event::{LeftHost, NoteCode, Outcome, RoundEnd, RunState, UnitPhase};
 use refloat_plan::Items;
 use refloat_runbook::{Body, Repeat, Step};
 
-use super::driver::Ended;
-use super::halt::{Failed, Halt, Stop, StopKind};
+use super::driver::StepSuccess;
+use super::halt::{Halt, HaltedStep, RunStop, StopKind};
 use super::parallel::sibling_failed;
-use super::place::{Group, Place, Tally, is_within};
+use super::place::{EnteredGroup, FailureTally, WalkPosition, is_within};
 use super::{Wanted, hosts_with, ids_within};
 
 /// The ends of a step's rounds so far, by host (`""`: no host).
 #[derive(Debug, Default)]
-pub(crate) struct Rounds(HashMap<String, Vec<RoundEnd>>);
+pub(crate) struct RoundEnds(HashMap<String, Vec<RoundEnd>>);
 
-impl Rounds {
+impl RoundEnds {
     /// Reads the rounds of a step in one loop pass from the journal.
     pub(crate) fn of(state: &RunState, step: &Step, pass: &[u32]) -> Self {
         let mut rounds = Self::default();
@@ -85,37 +85,37 @@ struct Looping<'a> {
     step: &'a Step,
     repeat: &'a Repeat,
     /// The rounds that earlier processes recorded.
-    before: Rounds,
+    before: RoundEnds,
     /// The hosts that have failed, over all rounds.
-    tally: Tally,
+    tally: FailureTally,
 }
 
 impl Run {
     /// Repeats a step until its guards hold for each of its hosts.
     pub(crate) async fn rounds(
         &self,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         repeat: &Repeat,
         hosts: Vec<String>,
-    ) -> Result<Ended, Failed> {
+    ) -> Result<StepSuccess, HaltedStep> {
         let here = |halt: Halt| (step.path.clone(), halt);
         let first = at.of_item(Items::first_round(step, &hosts));
         // the guards are not asked for hosts that the step leaves out
         let meant = match self.wanted(&first, step, hosts.clone()).await {
             Ok(Wanted::Yes(meant)) => meant,
-            Ok(Wanted::No(why)) => return Ok(Ended::Skipped(why)),
+            Ok(Wanted::No(why)) => return Ok(StepSuccess::Skipped(why)),
             // the first round hits this stop again, and may tolerate it
             Err(Halt::Stop(_)) => hosts.clone(),
             Err(halt) => return Err(here(halt)),
         };
         let undone = self.memory.as_ref().is_some_and(|memory| memory.is_wanted_again(&step.path));
         let before = if undone || at.redo.steps.contains(&step.path) {
-            Rounds::default()
+            RoundEnds::default()
         } else {
-            self.log.with_state(|state| Rounds::of(state, step, &at.pass))
+            self.log.with_state(|state| RoundEnds::of(state, step, &at.pass))
         };
-        let mut looping = Looping { step, repeat, before, tally: Tally::new(step.flow.tolerate, hosts.len()) };
+        let mut looping = Looping { step, repeat, before, tally: FailureTally::new(step.flow.tolerate, hosts.len()) };
         let (mut round, mut ended) = (Items::first_round(step, &meant), None);
         while !round.of.is_empty() {
             let at = &self.enter_round(at, step, &hosts, round.clone());
@@ -132,11 +132,11 @@ impl Run {
             }
             round = self.end_round(at, &mut looping, &round).await?;
         }
-        Ok(ended.unwrap_or(Ended::Ok))
+        Ok(ended.unwrap_or(StepSuccess::Ok))
     }
 
     /// The place of a round. Of the step's `hosts`, only those of the round take part.
-    pub(crate) fn enter_round(&self, at: &Place, step: &Step, hosts: &[String], round: Items) -> Place {
+    pub(crate) fn enter_round(&self, at: &WalkPosition, step: &Step, hosts: &[String], round: Items) -> WalkPosition {
         self.progress.loops.insert(&step.path, [round.clone()]);
         let own = hosts_with(step, hosts, &round);
         let at = at.of_item(round).without(hosts.iter().filter(|host| !own.contains(host)).cloned());
@@ -147,7 +147,12 @@ impl Run {
     }
 
     /// Runs a round, or replays it if it has already ended.
-    async fn round(&self, at: &Place, looping: &mut Looping<'_>, round: &Items) -> Result<Ended, Failed> {
+    async fn round(
+        &self,
+        at: &WalkPosition,
+        looping: &mut Looping<'_>,
+        round: &Items,
+    ) -> Result<StepSuccess, HaltedStep> {
         let Looping { step, before, tally, .. } = looping;
         let hosts: Vec<String> = round.of.keys().filter(|_| step.hosts.is_some()).cloned().collect();
         let left: Vec<String> = self.left_in_round(at, step).into_keys().collect();
@@ -166,7 +171,7 @@ impl Run {
                 self.replay_batches(at, state, step, &hosts);
                 has_changed(state, step, round.index, &hosts)
             });
-            return Ok(if changed { Ended::Changed } else { Ended::Ok });
+            return Ok(if changed { StepSuccess::Changed } else { StepSuccess::Ok });
         }
         if round.index > 0 {
             self.may_continue(at, step, &hosts).await.map_err(|stop| (step.path.clone(), stop.into()))?;
@@ -179,14 +184,19 @@ impl Run {
     }
 
     /// The hosts that have failed in a round where that is tolerated, and why.
-    fn left_in_round(&self, at: &Place, step: &Step) -> IndexMap<String, String> {
+    fn left_in_round(&self, at: &WalkPosition, step: &Step) -> IndexMap<String, String> {
         let here = |left: &&LeftHost| is_within(&left.step, &step.path) && left.pass.starts_with(&at.pass);
         let told = |left: &LeftHost| (left.host.clone(), left.reason.text.to_string());
         self.log.with_state(|state| state.left().iter().filter(here).map(told).collect())
     }
 
     /// Judges the guards after a round and records the result. Returns the next round, which may have no hosts.
-    async fn end_round(&self, at: &Place, looping: &mut Looping<'_>, round: &Items) -> Result<Items, Failed> {
+    async fn end_round(
+        &self,
+        at: &WalkPosition,
+        looping: &mut Looping<'_>,
+        round: &Items,
+    ) -> Result<Items, HaltedStep> {
         let (step, repeat, index) = (looping.step, looping.repeat, round.index);
         let here = |halt: Halt| (step.path.clone(), halt);
         let recorded = |host: &String| looping.before.end(index, host);
@@ -216,7 +226,7 @@ impl Run {
         self.record_round(looping, index, ends, (&told, &not_yet)).await.map_err(here)?;
         if let Some(why) = failures(&told, ReasonCode::RepeatUnmet, self.clock.now()) {
             let why = why.prefixed(format!("still not done after {}", count(index as usize + 1, "round")));
-            let stop = Stop::of(StopKind::Failed, why).on(spent.into_iter().filter(|_| step.hosts.is_some()));
+            let stop = RunStop::of(StopKind::Failed, why).on(spent.into_iter().filter(|_| step.hosts.is_some()));
             self.give_up(at, looping, stop).await?;
         }
         if pauses {
@@ -224,7 +234,7 @@ impl Run {
                 () = tokio::time::sleep(repeat.delay) => {}
                 () = sibling_failed(at) => {}
                 () = self.cancel.reached(CancelLevel::NoNewWork) => {
-                    return Err(here(Stop::cancelled("cancelled between rounds").into()));
+                    return Err(here(RunStop::cancelled("cancelled between rounds").into()));
                 }
             }
         }
@@ -254,10 +264,10 @@ impl Run {
     }
 
     /// Fails the hosts that have no round left, like any other failure.
-    async fn give_up(&self, at: &Place, looping: &mut Looping<'_>, stop: Stop) -> Result<(), Failed> {
+    async fn give_up(&self, at: &WalkPosition, looping: &mut Looping<'_>, stop: RunStop) -> Result<(), HaltedStep> {
         let step = looping.step;
         let is_group = matches!(step.body, Body::Group(_));
-        let at = &if is_group { at.inside(Group::default()) } else { at.same() };
+        let at = &if is_group { at.inside(EnteredGroup::default()) } else { at.same() };
         if self.tolerates(at, step, &mut looping.tally, &stop).await.map_err(|halt| (step.path.clone(), halt))? {
             return self.undo_spent(at, step, |host| stop.hosts.contains(host)).await;
         }
@@ -266,7 +276,12 @@ impl Run {
     }
 
     /// Applies a group's `on_failure: undo` to hosts that left it after their last round.
-    async fn undo_spent(&self, at: &Place, step: &Step, is_spent: impl Fn(&String) -> bool) -> Result<(), Failed> {
+    async fn undo_spent(
+        &self,
+        at: &WalkPosition,
+        step: &Step,
+        is_spent: impl Fn(&String) -> bool,
+    ) -> Result<(), HaltedStep> {
         let mut left = self.left_in_round(at, step);
         left.retain(|host, _| is_spent(host) && matches!(step.body, Body::Group(_)));
         self.undo_failed(at, step, &[], left, Ok(())).await
@@ -298,7 +313,7 @@ mod tests {
 
     #[test]
     fn a_round_that_ends_anew_drops_the_later_ones() {
-        let mut rounds = Rounds::default();
+        let mut rounds = RoundEnds::default();
         for (index, end) in [(0, RoundEnd::Again), (1, RoundEnd::Spent), (0, RoundEnd::Done)] {
             rounds.add(index, "a", end);
         }

@@ -3,36 +3,36 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use crate::resume::memory::Memory;
+use crate::resume::memory::ResumeMemory;
 use refloat_base::secret::{Redacted, Redactor};
 use refloat_event::{SkipReason, StepOutcome};
 use refloat_plan::{self as plan, Plan};
 use refloat_runbook::Step;
 
 /// The steps that a run leaves out whatever their `when` says, by path.
-pub(crate) struct Skips(HashMap<String, Skip>);
+pub(crate) struct SkippedSteps(HashMap<String, SkipCause>);
 
-impl Skips {
+impl SkippedSteps {
     /// Collects the steps before the run's `from` step, and those that `resume --skip` names.
-    pub(crate) fn new(plan: &Arc<Plan>, from: Option<&str>, memory: Option<&Memory>) -> Self {
+    pub(crate) fn new(plan: &Arc<Plan>, from: Option<&str>, memory: Option<&ResumeMemory>) -> Self {
         let mut skips = HashMap::new();
         if let Some(from) = from {
             let before = plan::from(plan, from).unwrap_or_default();
-            skips.extend(before.into_iter().map(|path| (path, Skip::BeforeStart(from.to_owned()))));
+            skips.extend(before.into_iter().map(|path| (path, SkipCause::BeforeStart(from.to_owned()))));
         }
-        if let Some(Memory { again, .. }) = memory {
-            skips.extend(again.skip.iter().map(|path| (path.clone(), Skip::ByOperator(again.skipped_by.clone()))));
+        if let Some(ResumeMemory { again, .. }) = memory {
+            skips.extend(again.skip.iter().map(|path| (path.clone(), SkipCause::ByOperator(again.skipped_by.clone()))));
         }
         Self(skips)
     }
 
-    pub(crate) fn reason(&self, step: &Step) -> Option<Skip> {
+    pub(crate) fn reason(&self, step: &Step) -> Option<SkipCause> {
         self.0.get(&step.path).cloned()
     }
 }
 
 #[derive(Clone, Debug)]
-pub(crate) enum Skip {
+pub(crate) enum SkipCause {
     WhenFalse,
     NoHosts,
     /// A part has no hosts left after its `when`.
@@ -52,7 +52,7 @@ pub(crate) enum Skip {
     Ended(String),
 }
 
-impl Skip {
+impl SkipCause {
     pub(crate) fn explain(&self, redactor: &Redactor) -> (SkipReason, Redacted) {
         let (code, sentence) = match self {
             Self::WhenFalse => (SkipReason::WhenFalse, "`when` is false".to_owned()),

@@ -4,41 +4,41 @@ use refloat_plan::View;
 use refloat_runbook::Step;
 use refloat_template::{UnknownReason, Value};
 
-use super::halt::{Halt, Stop};
-use super::place::Place;
+use super::halt::{Halt, RunStop};
+use super::place::WalkPosition;
 
-pub(crate) enum When {
+pub(crate) enum WhenResult {
     False,
     /// No condition is false. One may be unknown until another step has run.
     Open(Option<UnknownReason>),
 }
 
-pub(crate) fn eval(at: &Place, step: &Step, host: Option<&str>) -> Result<When, Stop> {
+pub(crate) fn eval(at: &WalkPosition, step: &Step, host: Option<&str>) -> Result<WhenResult, RunStop> {
     let mut unknown: Option<UnknownReason> = None;
     for expression in &step.when {
         match expression.eval(&View::new(&at.scope, host, None)) {
             Ok(Value::Bool(true)) => {}
-            Ok(Value::Bool(false)) => return Ok(When::False),
+            Ok(Value::Bool(false)) => return Ok(WhenResult::False),
             Ok(Value::Unknown(gap @ UnknownReason::Until(_))) => unknown = unknown.or(Some(gap)),
             Ok(Value::Unknown(gap)) => return Err(is_unknown(&gap)),
             Ok(other) => {
                 let why = format!("`when` must be true or false, found {}", other.kind());
-                return Err(Stop::bad_expression(why));
+                return Err(RunStop::bad_expression(why));
             }
             Err(error) => {
-                return Err(Stop::bad_expression(format!("`when`: {error}")));
+                return Err(RunStop::bad_expression(format!("`when`: {error}")));
             }
         }
     }
-    Ok(When::Open(unknown))
+    Ok(WhenResult::Open(unknown))
 }
 
 /// Whether `when` holds in a live run, where it must be known.
-pub(crate) fn holds(at: &Place, step: &Step, host: Option<&str>) -> Result<bool, Halt> {
+pub(crate) fn holds(at: &WalkPosition, step: &Step, host: Option<&str>) -> Result<bool, Halt> {
     match eval(at, step, host)? {
-        When::False => Ok(false),
-        When::Open(None) => Ok(true),
-        When::Open(Some(reason)) => Err(is_unknown(&reason).into()),
+        WhenResult::False => Ok(false),
+        WhenResult::Open(None) => Ok(true),
+        WhenResult::Open(Some(reason)) => Err(is_unknown(&reason).into()),
     }
 }
 
@@ -46,6 +46,6 @@ pub(crate) fn filter(hosts: Vec<String>, holds: impl Fn(&str) -> Result<bool, Ha
     hosts.into_iter().filter_map(|host| holds(&host).map(|holds| holds.then_some(host)).transpose()).collect()
 }
 
-pub(crate) fn is_unknown(reason: &UnknownReason) -> Stop {
-    Stop::bad_expression(format!("`when` is {reason}"))
+pub(crate) fn is_unknown(reason: &UnknownReason) -> RunStop {
+    RunStop::bad_expression(format!("`when` is {reason}"))
 }

@@ -10,7 +10,7 @@ use crate::{Fault, Lab};
 use refloat_base::clock::Clock;
 use refloat_base::secret::Redactor;
 use refloat_event::{Event, RunEnd, RunMode, RunState, Verdict};
-use refloat_exec::{Cancel, CancelLevel, Canceller, Dry, Hook, Idle, Operator, Wiring};
+use refloat_exec::{CancelLevel, CancelSignal, Canceller, DryRunOptions, IdleHook, Operator, SessionWiring, StepHook};
 use refloat_journal::JournalError;
 use refloat_plan::Plan;
 use refloat_template::Value;
@@ -44,7 +44,7 @@ pub async fn carry_out(
     (ready, setup): (Ready, Setup<'_>),
     lab: &Lab,
     clock: Arc<dyn Clock>,
-    (canceller, cancel): (Arc<Canceller>, Cancel),
+    (canceller, cancel): (Arc<Canceller>, CancelSignal),
 ) -> Outcome {
     let mut drill = RunningDrill { observer, lab, clock, canceller, cancel, outcome: Outcome::new(drill, case) };
     let ended = Box::pin(drill.all(case, ready, setup)).await;
@@ -65,7 +65,7 @@ struct RunningDrill<'a> {
     lab: &'a Lab,
     clock: Arc<dyn Clock>,
     canceller: Arc<Canceller>,
-    cancel: Cancel,
+    cancel: CancelSignal,
     outcome: Outcome,
 }
 
@@ -109,15 +109,16 @@ impl RunningDrill<'_> {
             .with_approvals(prepare::approvals(&case.approvals, &recover.runbook));
         let (first, later): (Vec<_>, Vec<_>) = faults.into_iter().partition(|(when, ..)| *when == When::First);
         if !first.is_empty() && expect.outcome == Wanted::Ok {
-            self.outcome.whole = Some(self.dry_run(&night, Dry::default()).await?);
+            self.outcome.whole = Some(self.dry_run(&night, DryRunOptions::default()).await?);
         }
         self.break_first(first).await?;
         let surprised = !later.is_empty();
-        self.outcome.broken = Some(self.dry_run(&recover, Dry { now: true, ..Dry::default() }).await?);
+        self.outcome.broken =
+            Some(self.dry_run(&recover, DryRunOptions { now: true, ..DryRunOptions::default() }).await?);
         let ran = Box::pin(self.recover(recover, later, answers)).await?;
         let well_done = ran.closed.verdict == Verdict::Recovered;
         self.judge(&expect, &ran, surprised);
-        let verified = Box::pin(self.steps(Part::Verify, &verify, &given, Arc::new(Idle))).await?;
+        let verified = Box::pin(self.steps(Part::Verify, &verify, &given, Arc::new(IdleHook))).await?;
         if let Some(ran) = &verified {
             self.outcome.after = findings(&ran.events);
             well(Part::Verify, &ran.closed)?;
@@ -157,7 +158,8 @@ impl RunningDrill<'_> {
         });
         let operator = Arc::new(answers);
         let ran =
-            Box::pin(self.execute(Part::Recover, None, plan, operator, Arc::clone(&breaker) as Arc<dyn Hook>)).await?;
+            Box::pin(self.execute(Part::Recover, None, plan, operator, Arc::clone(&breaker) as Arc<dyn StepHook>))
+                .await?;
         let todo = breaker.todo.lock().unwrap_or_else(PoisonError::into_inner);
         let missed = todo.waiting.iter().map(|(when, words, _)| match when {
             When::Before(step) => format!("fault not caused: {words}: the run never reached `{}`", step.value),
@@ -169,9 +171,10 @@ impl RunningDrill<'_> {
     }
 
     /// Makes a dry run.
-    async fn dry_run(&mut self, plan: &Arc<Plan>, dry: Dry) -> Result<DryRun, String> {
+    async fn dry_run(&mut self, plan: &Arc<Plan>, dry: DryRunOptions) -> Result<DryRun, String> {
         let nobody = Arc::new(Answers::new(IndexMap::new(), "the drill"));
-        let ran = Box::pin(self.execute(Part::Recover, Some(dry), Arc::clone(plan), nobody, Arc::new(Idle))).await?;
+        let ran =
+            Box::pin(self.execute(Part::Recover, Some(dry), Arc::clone(plan), nobody, Arc::new(IdleHook))).await?;
         Ok(DryRun::new(&ran.closed, &ran.state))
     }
 
@@ -209,7 +212,7 @@ impl RunningDrill<'_> {
         part: Part,
         plan: &Arc<Plan>,
         given: &GivenAnswers,
-        hook: Arc<dyn Hook>,
+        hook: Arc<dyn StepHook>,
     ) -> Result<Option<Ran>, String> {
         if plan.runbook.steps.is_empty() {
             return Ok(None);
@@ -223,10 +226,10 @@ impl RunningDrill<'_> {
     async fn execute(
         &mut self,
         part: Part,
-        dry: Option<Dry>,
+        dry: Option<DryRunOptions>,
         plan: Arc<Plan>,
         operator: Arc<dyn Operator>,
-        hook: Arc<dyn Hook>,
+        hook: Arc<dyn StepHook>,
     ) -> Result<Ran, String> {
         self.go_on()?;
         let mode = if dry.is_some() { RunMode::Check } else { RunMode::Run };
@@ -237,7 +240,7 @@ impl RunningDrill<'_> {
         let begun = self.observer.begin(part, dry, plan).await;
         let Begin { session, transport, shown } = begun.map_err(|error| error.to_string())?;
         let mut events = session.run.log.subscribe(1);
-        let wiring = Wiring { hook, ..Wiring::new(transport, operator, self.cancel.clone()) };
+        let wiring = SessionWiring { hook, ..SessionWiring::new(transport, operator, self.cancel.clone()) };
         let closed = session.execute(wiring).await.map_err(|broken| format!("{}: {}", part.word(), broken.error))?;
         let took = self.clock.elapsed().saturating_sub(began);
         if let Some(shown) = shown {

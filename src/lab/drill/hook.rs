@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use crate::{Fault, Lab, LabError};
 use refloat_base::BoxFuture;
-use refloat_exec::{Cancel, CancelLevel, Canceller, Hook};
+use refloat_exec::{CancelLevel, CancelSignal, Canceller, StepHook};
 
 use super::fault::When;
 use super::observer::{DrillObserver, Phase};
@@ -14,7 +14,7 @@ pub(super) struct Breaker {
     pub lab: Lab,
     pub observer: Arc<dyn DrillObserver>,
     pub canceller: Arc<Canceller>,
-    pub cancel: Cancel,
+    pub cancel: CancelSignal,
     pub todo: Mutex<PendingFaults>,
 }
 
@@ -43,7 +43,7 @@ impl Breaker {
     }
 }
 
-impl Hook for Breaker {
+impl StepHook for Breaker {
     fn before<'a>(&'a self, step: &'a str) -> BoxFuture<'a, ()> {
         Box::pin(self.at(move |when| matches!(when, When::Before(path) if path.value == step)))
     }
@@ -54,7 +54,7 @@ impl Hook for Breaker {
 }
 
 /// Causes faults, and waits for them. Commands and waits end when the drill is cancelled.
-pub(super) async fn apply(lab: &Lab, faults: Vec<Fault>, cancel: &Cancel) -> Result<(), LabError> {
+pub(super) async fn apply(lab: &Lab, faults: Vec<Fault>, cancel: &CancelSignal) -> Result<(), LabError> {
     let (lab, cancel) = (lab.clone(), cancel.clone());
     tokio::task::spawn_blocking(move || lab.faults_unless(&faults, &|| cancel.level() != CancelLevel::Go)).await?
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::prepare::Part;
 use refloat_base::BoxFuture;
 use refloat_event::{RunEnd, RunMode};
-use refloat_exec::{Dry, EngineError, Session};
+use refloat_exec::{DryRunOptions, EngineError, RunSession};
 use refloat_plan::Plan;
 use refloat_transport::Transport;
 
@@ -33,7 +33,7 @@ pub enum Phase {
 
 /// The executor's inputs for one part.
 pub struct Begin {
-    pub session: Session<RunEnd>,
+    pub session: RunSession<RunEnd>,
     /// The connections to hosts.
     pub transport: Arc<dyn Transport>,
     /// The task that shows the run, until its last event.
@@ -43,7 +43,12 @@ pub struct Begin {
 /// The caller of a drill.
 pub trait DrillObserver: Send + Sync {
     /// Starts the run of a part, or its dry run.
-    fn begin(&self, part: Part, dry: Option<Dry>, plan: Arc<Plan>) -> BoxFuture<'_, Result<Begin, EngineError>>;
+    fn begin(
+        &self,
+        part: Part,
+        dry: Option<DryRunOptions>,
+        plan: Arc<Plan>,
+    ) -> BoxFuture<'_, Result<Begin, EngineError>>;
     /// Shows the progress.
     fn phase(&self, phase: &Phase);
 }

@@ -6,7 +6,7 @@ use indexmap::IndexMap;
 
 use refloat_base::BoxFuture;
 use refloat_base::secret::Redactor;
-use refloat_exec::Hook;
+use refloat_exec::StepHook;
 use refloat_plan::{RunScope, View};
 use refloat_runbook::{Body, Runbook, Step};
 use refloat_template::{Base, Scope as _, Value};
@@ -35,7 +35,7 @@ impl Taker {
     }
 }
 
-impl Hook for Taker {
+impl StepHook for Taker {
     fn before<'a>(&'a self, _step: &'a str) -> BoxFuture<'a, ()> {
         Box::pin(std::future::ready(()))
     }

@@ -18,7 +18,7 @@ use refloat_base::exit::Exit;
 use refloat_base::process;
 use refloat_base::words::last_segment;
 use refloat_event::{Event, EventKind, GateAnswer, NoteCode, QuestionKind, StepOutcome};
-use refloat_exec::Expects;
+use refloat_exec::ExpectedAnswer;
 
 use super::act::{How, Moment};
 use super::record::{Ended, Told};
@@ -92,19 +92,20 @@ impl Typist {
         let id = last_segment(step);
         self.answer = match (kind, self.given.get(id)) {
             // a takeover confirms no loss
-            (Some(QuestionKind::Takeover), _) => Some((Expects::GO.to_owned(), false)),
-            (Some(QuestionKind::Wait), _) => Some((Expects::STOP.to_owned(), false)),
+            (Some(QuestionKind::Takeover), _) => Some((ExpectedAnswer::GO.to_owned(), false)),
+            (Some(QuestionKind::Wait), _) => Some((ExpectedAnswer::STOP.to_owned(), false)),
             (Some(QuestionKind::Gate), Some(all)) => {
                 let turn = ended.asked.entry(id.to_owned()).or_default();
                 *turn += 1;
                 all.iter().cycle().nth(*turn - 1).map(|text| (text.clone(), text == expects))
             }
             // a confirmation that is asked again has its own word, and a doubt has `go`
-            (Some(QuestionKind::Recheck), _) => Some((expects.to_owned(), !expects.starts_with(Expects::GO))),
+            (Some(QuestionKind::Recheck), _) => Some((expects.to_owned(), !expects.starts_with(ExpectedAnswer::GO))),
             // any other question of refloat itself confirms no loss, such as the one before each duty
-            _ => {
-                Some((expects.to_owned(), expects != Expects::GO && kind.is_none_or(|kind| kind == QuestionKind::Gate)))
-            }
+            _ => Some((
+                expects.to_owned(),
+                expects != ExpectedAnswer::GO && kind.is_none_or(|kind| kind == QuestionKind::Gate),
+            )),
         };
     }
 

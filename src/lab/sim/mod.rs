@@ -27,7 +27,7 @@ use refloat_base::clock::{Clock, Timestamp};
 use refloat_base::diag::Diagnostics;
 use refloat_base::ids::UnitKey;
 use refloat_event::{StepOutcome, StepStage, StepState, Unit, UnitPhase};
-use refloat_exec::Hook;
+use refloat_exec::StepHook;
 use refloat_inventory::{HostName, Inventory};
 use refloat_journal::RunLog;
 use refloat_transport::{HostAddr, Link, LinkError, Transport};
@@ -175,7 +175,7 @@ impl Transport for Simulated {
 }
 
 /// When a step has succeeded, applies its `after` changes on all hosts, not only on those where it ran.
-impl Hook for Hosts {
+impl StepHook for Hosts {
     fn before<'a>(&'a self, step: &'a str) -> BoxFuture<'a, ()> {
         self.all.keys().filter_map(|name| self.look(name)).for_each(|mut host| host.before(step));
         Box::pin(std::future::ready(()))

@@ -13,7 +13,7 @@ use crate::sim::{Hosts, Simulated};
 use refloat_base::clock::Clock;
 use refloat_base::secret::Redactor;
 use refloat_event::{RunEnd, RunMode, RunState};
-use refloat_exec::{Broken, Cancel, Dry, Engine, EngineError, NewRun, Wiring};
+use refloat_exec::{CancelSignal, DryRunOptions, Engine, EngineError, JournalBreakdown, NewRun, SessionWiring};
 use refloat_journal::{Journal, RunLog};
 
 /// The result of a case.
@@ -39,7 +39,7 @@ pub enum CaseError {
     #[error(transparent)]
     Engine(#[from] EngineError),
     #[error(transparent)]
-    Broken(#[from] Broken),
+    Broken(#[from] JournalBreakdown),
 }
 
 /// Starts a task that shows a run until its last event.
@@ -61,16 +61,16 @@ async fn simulate(ready: Ready, journal: &Path, show: Option<Show>) -> Result<Ca
     let new = NewRun { id: Some(run), ..NewRun::default() };
     let session = match mode.into() {
         RunMode::Run => engine.start(plan, new).await?,
-        RunMode::Check => engine.check(plan, new, Dry::default()).await?,
+        RunMode::Check => engine.check(plan, new, DryRunOptions::default()).await?,
     };
     let log = session.run.log.clone();
     let shown = show.map(|show| show(&log, clock));
     hosts.attach(log.clone());
     // kept until the end, so that nothing cancels the run
-    let (_canceller, cancel) = Cancel::pair();
+    let (_canceller, cancel) = CancelSignal::pair();
     let person = Arc::new(Person { answers, hosts: Arc::clone(&hosts) });
-    let wiring = Wiring::new(Arc::new(Simulated(Arc::clone(&hosts))), Arc::clone(&person) as _, cancel);
-    let closed = session.execute(Wiring { hook: Arc::clone(&hosts) as _, ..wiring }).await?;
+    let wiring = SessionWiring::new(Arc::new(Simulated(Arc::clone(&hosts))), Arc::clone(&person) as _, cancel);
+    let closed = session.execute(SessionWiring { hook: Arc::clone(&hosts) as _, ..wiring }).await?;
     hosts.detach();
     let state = log.state();
     let took = Clock::elapsed(&*hosts);

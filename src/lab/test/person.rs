@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::answers::Answers;
 use crate::sim::Hosts;
 use refloat_base::BoxFuture;
-use refloat_exec::{Calls, Expects, Operator, Question, Reply};
+use refloat_exec::{ApproverCalls, ExpectedAnswer, Operator, OperatorQuestion, OperatorReply};
 use refloat_runbook::Approvers;
 
 pub(super) struct Person {
@@ -22,16 +22,16 @@ impl Operator for Person {
         self.answers.attends(step)
     }
 
-    fn approvers<'a>(&'a self, step: &'a str, approvers: &'a Approvers) -> Calls<'a> {
+    fn approvers<'a>(&'a self, step: &'a str, approvers: &'a Approvers) -> ApproverCalls<'a> {
         self.answers.approvers(step, approvers)
     }
 
-    fn ask<'a>(&'a self, question: &'a Question) -> BoxFuture<'a, Reply> {
+    fn ask<'a>(&'a self, question: &'a OperatorQuestion) -> BoxFuture<'a, OperatorReply> {
         Box::pin(async move {
             let reply = self.answers.ask(question).await;
             // with `done_when`, the person need not say that it is done
-            let refuses = matches!(&reply, Reply::Typed { text, .. } if text != Expects::DONE);
-            if matches!(question.expects, Expects::Deed { .. }) && !refuses {
+            let refuses = matches!(&reply, OperatorReply::Typed { text, .. } if text != ExpectedAnswer::DONE);
+            if matches!(question.expects, ExpectedAnswer::Deed { .. }) && !refuses {
                 self.hosts.done_by_hand(&question.step);
             }
             reply

@@ -20,7 +20,7 @@ use refloat_event::{
     Event, EventKind, Outcome, QuestionKey, QuestionKind, RunMode, RunState, RunTakeover, StepOutcome, StepStage, Unit,
     UnitPhase, UnitState,
 };
-use refloat_exec::Expects;
+use refloat_exec::ExpectedAnswer;
 use refloat_plan::Plan;
 use refloat_template as template;
 use refloat_text::yaml;
@@ -106,8 +106,8 @@ impl Recorded<'_> {
         let mut all: IndexMap<String, Vec<&str>> = IndexMap::new();
         for (step, text) in asked.filter_map(|asked| Some((&asked.step, asked.accepted()?.1))) {
             // `done_when` may have answered instead of the person
-            all.entry(self.name(step)).or_default().push(if self.is_manual(step) && text != Expects::SKIP {
-                Expects::DONE
+            all.entry(self.name(step)).or_default().push(if self.is_manual(step) && text != ExpectedAnswer::SKIP {
+                ExpectedAnswer::DONE
             } else {
                 text
             });
@@ -115,7 +115,7 @@ impl Recorded<'_> {
         // a test has no terminal, so its person runs such a command by hand
         for step in self.plan.runbook.all_steps().into_iter().filter(|step| step.flow.terminal) {
             if self.state.step(&step.path, UnitPhase::Apply).is_some() {
-                all.insert(self.name(&step.path), vec![Expects::DONE]);
+                all.insert(self.name(&step.path), vec![ExpectedAnswer::DONE]);
             }
         }
         let given = |texts: Vec<&str>| match texts.as_slice() {

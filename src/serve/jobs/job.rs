@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::ids::RunId;
 use refloat_base::reason::{ReasonCode, stored_code};
-use refloat_exec::Mark;
+use refloat_exec::MarkedOutcome;
 
 /// The work of a job. Runbooks and inventories have the names that the server gives them. It holds no secret.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -32,7 +32,7 @@ pub enum Work {
         skip: Vec<String>,
         /// The outcomes that it sets, by the keys of unknown steps.
         #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
-        marks: IndexMap<String, Mark>,
+        marks: IndexMap<String, MarkedOutcome>,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         reason: Option<String>,
     },

@@ -13,7 +13,7 @@ use crate::team::OpenQuestion;
 use refloat_base::secret::Redacted;
 use refloat_base::words::count;
 use refloat_event::{Event, EventKind, NoteCode, RecordedQuestion, UnitPhase};
-use refloat_exec::Expects;
+use refloat_exec::ExpectedAnswer;
 use refloat_journal::Listed;
 use refloat_report::Report;
 use refloat_report::html::{badge, markdown, text};
@@ -118,7 +118,7 @@ impl Status {
         let before = typed.get("answer").filter(|_| typed.text("question") == number);
         let prompt = html! {
             @if !self.asks_value { "To continue, type " kbd { (text(&asked.expects)) } }
-            @else if asked.expects == Expects::ANY { "Your answer" }
+            @else if asked.expects == ExpectedAnswer::ANY { "Your answer" }
             @else { "Your answer: " (text(&asked.expects)) }
         };
         let fields = html! {

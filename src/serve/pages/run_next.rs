@@ -16,7 +16,7 @@ use crate::problem::Problem;
 use crate::team::{FollowUps, NewDuties, NewResume};
 use refloat_base::words::needs_terminal;
 use refloat_event::{EventKind, NoteCode, Verdict};
-use refloat_exec::{FailedStep, Mark as Outcome, Options, Resumes};
+use refloat_exec::{FailedStep, MarkedOutcome, ResumeMode, RunOptions};
 use refloat_journal::{Listed, OpenDuty};
 use refloat_report::Report;
 use refloat_report::html::{badge, text};
@@ -95,7 +95,7 @@ fn setbacks(run: &Report<'_>) -> Vec<String> {
 
 pub(super) fn resume(fields: &Fields) -> Result<NewResume, Problem> {
     let marks = fields.all().filter_map(|(name, word)| Some((name.strip_prefix(MARK)?, word))).map(|(key, word)| {
-        let outcome = [Outcome::Ok, Outcome::Failed].into_iter().find(|one| one.word() == word);
+        let outcome = [MarkedOutcome::Ok, MarkedOutcome::Failed].into_iter().find(|one| one.word() == word);
         Ok((key.to_owned(), outcome.ok_or_else(|| Problem::invalid("expected the outcome `ok` or `failed`"))?))
     });
     Ok(NewResume {
@@ -112,7 +112,7 @@ pub(super) fn duties(fields: &Fields) -> NewDuties {
 
 struct Forms<'a> {
     run: &'a Listed,
-    options: &'a Options,
+    options: &'a RunOptions,
     caller: &'a Caller,
     /// The fields of a refused form.
     typed: &'a Fields,
@@ -120,7 +120,7 @@ struct Forms<'a> {
 
 impl Forms<'_> {
     fn ways(&self, may: bool) -> Markup {
-        let Options { resume, skip, unknown, undo, no_undo, .. } = self.options;
+        let RunOptions { resume, skip, unknown, undo, no_undo, .. } = self.options;
         html! {
             @if resume.is_some() || (may && *undo) {
                 section.card #next {
@@ -139,17 +139,17 @@ impl Forms<'_> {
         }
     }
 
-    fn resume(&self, how: Resumes) -> Markup {
+    fn resume(&self, how: ResumeMode) -> Markup {
         let was_stopped = matches!(self.run.verdict, None | Some(Verdict::Detached | Verdict::Cancelled));
         let (label, effect) = match how {
-            Resumes::Retry => ("Retry", "Fix the cause first. Failed steps run again; finished ones are kept."),
-            Resumes::Continue if was_stopped || !self.options.unknown.is_empty() => {
+            ResumeMode::Retry => ("Retry", "Fix the cause first. Failed steps run again; finished ones are kept."),
+            ResumeMode::Continue if was_stopped || !self.options.unknown.is_empty() => {
                 ("Resume", "Finished steps are kept. Unfinished ones are checked on their hosts.")
             }
-            Resumes::Continue => ("Retry", "Fix the cause first. The run continues at the step that stopped it."),
+            ResumeMode::Continue => ("Retry", "Fix the cause first. The run continues at the step that stopped it."),
         };
         let fields = html! {
-            @if how == Resumes::Retry { (hidden("retry_failed", "on")) }
+            @if how == ResumeMode::Retry { (hidden("retry_failed", "on")) }
             div.way { button.primary { (label) } p.meta { (effect) } }
         };
         self.post("resume", &fields)
@@ -185,7 +185,7 @@ impl Forms<'_> {
                     (text(&one.name)) " " code.meta { (text(&one.summary)) }
                     select name=(name) required {
                         option value="" {}
-                        @for (mark, words) in [(Outcome::Ok, "It took effect"), (Outcome::Failed, "It had no effect, and no longer runs")] {
+                        @for (mark, words) in [(MarkedOutcome::Ok, "It took effect"), (MarkedOutcome::Failed, "It had no effect, and no longer runs")] {
                             option value=(mark.word()) selected[self.typed.get(&name) == Some(mark.word())] { (words) }
                         }
                     }

@@ -17,7 +17,7 @@ use crate::problem::Problem;
 use refloat_base::hooks::is_pause;
 use refloat_base::secret::MASK;
 use refloat_event::{RunHeader, RunMode, RunState, Verdict};
-use refloat_exec::{Mark, Options, Resumes};
+use refloat_exec::{MarkedOutcome, ResumeMode, RunOptions};
 use refloat_journal::{Filter, Listed, RunStatus};
 use refloat_plan as plan;
 
@@ -28,7 +28,7 @@ const LATER_RUNS: usize = 200;
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]
 pub struct FollowUps {
     #[serde(flatten)]
-    pub options: Options,
+    pub options: RunOptions,
     /// The subject to plan in order to run it again with the same params.
     pub again: Option<Subject>,
 }
@@ -45,7 +45,7 @@ pub struct NewResume {
     pub skip: Vec<String>,
     /// The outcomes of unknown steps, by key or name.
     #[serde(default)]
-    pub marks: IndexMap<String, Mark>,
+    pub marks: IndexMap<String, MarkedOutcome>,
     pub reason: Option<String>,
 }
 
@@ -89,7 +89,7 @@ impl App {
     }
 
     /// Withdraws the offer of an undo whose backups a later run has removed.
-    pub(crate) async fn consider_later_runs(&self, run: &Listed, options: &mut Options) -> Result<(), Problem> {
+    pub(crate) async fn consider_later_runs(&self, run: &Listed, options: &mut RunOptions) -> Result<(), Problem> {
         let Some(since) = options.backups_since() else { return Ok(()) };
         let filter =
             Filter { mode: Some(RunMode::Run), drill: Some(false), limit: Some(LATER_RUNS), ..Filter::default() };
@@ -106,12 +106,12 @@ impl App {
         Ok(())
     }
 
-    async fn options(&self, state: &RunState) -> Result<Options, Problem> {
+    async fn options(&self, state: &RunState) -> Result<RunOptions, Problem> {
         let state = state.clone();
         let stored = self.journal.blob(&state.header().run, &state.header().stored).await?;
         blocking(move || {
             let plan = stored.and_then(|stored| plan::restore_shown(&stored, state.header().plan));
-            Options::of(plan.as_ref(), &state)
+            RunOptions::of(plan.as_ref(), &state)
         })
         .await
     }
@@ -166,7 +166,7 @@ impl App {
     }
 
     /// The job names each duty, so it does only those that are open now.
-    fn duty_work(&self, run: &Listed, options: &Options, new: NewDuties, close: bool) -> Result<Work, Problem> {
+    fn duty_work(&self, run: &Listed, options: &RunOptions, new: NewDuties, close: bool) -> Result<Work, Problem> {
         if !options.duties {
             return Err(Problem::conflict("this run has no open duties"));
         }
@@ -188,7 +188,7 @@ impl App {
         caller: &Caller,
         id: &str,
         what: &str,
-        decide: impl FnOnce(&Listed, &Options) -> Result<Work, Problem> + Send,
+        decide: impl FnOnce(&Listed, &RunOptions) -> Result<Work, Problem> + Send,
     ) -> Result<Job, Problem> {
         let found = self.run(caller, id).await?;
         let scope = self.scope(&found);
@@ -231,7 +231,7 @@ fn is_running(state: &RunState, status: RunStatus) -> bool {
     status == RunStatus::Alive && state.closed().is_none()
 }
 
-fn resumption(run: &Listed, options: &Options, new: NewResume) -> Result<Work, Problem> {
+fn resumption(run: &Listed, options: &RunOptions, new: NewResume) -> Result<Work, Problem> {
     let NewResume { retry_failed, mut skip, marks, reason } = new;
     if run.undone || run.verdict.is_some_and(Verdict::is_final) {
         return Err(Problem::conflict(format!("this run cannot be resumed; its state: {}", run.state)));
@@ -243,11 +243,12 @@ fn resumption(run: &Listed, options: &Options, new: NewResume) -> Result<Work, P
     }
     skip.sort();
     skip.dedup();
-    let marks: IndexMap<String, Mark> = marks
+    let marks: IndexMap<String, MarkedOutcome> = marks
         .into_iter()
         .map(|(name, mark)| Ok((unknown_key(options, &name)?, mark)))
         .collect::<Result<_, Problem>>()?;
-    let would_stop = options.resume == Some(Resumes::Retry) || marks.values().any(|mark| *mark == Mark::Failed);
+    let would_stop =
+        options.resume == Some(ResumeMode::Retry) || marks.values().any(|mark| *mark == MarkedOutcome::Failed);
     let by_default = would_stop && !(skip.is_empty() && marks.is_empty());
     Ok(Work::Resume {
         runbook: run.runbook.clone(),
@@ -259,7 +260,7 @@ fn resumption(run: &Listed, options: &Options, new: NewResume) -> Result<Work, P
     })
 }
 
-fn unknown_key(options: &Options, name: &str) -> Result<String, Problem> {
+fn unknown_key(options: &RunOptions, name: &str) -> Result<String, Problem> {
     match options.unknown.iter().filter(|one| one.key == name || one.name == name).collect::<Vec<_>>()[..] {
         [one] => Ok(one.key.clone()),
         [] => {

@@ -104,7 +104,7 @@ async fn queue_questions(app: &App, notifier: &Notifier, url: &str, at: Timestam
         let before = if is_open || state.asks_in_rounds(asked) { sent.remove(&key) } else { None };
         let is_for_anybody =
             state.header().planned(&asked.step).is_some_and(|step| ["ask", "manual"].contains(&&*step.action))
-                || asked.expects.as_str() == refloat_exec::Expects::DONE;
+                || asked.expects.as_str() == refloat_exec::ExpectedAnswer::DONE;
         if is_open && (before.is_some() || is_for_anybody || at.since(row.updated) >= UNATTENDED) {
             let place = app.inventory_of(row).map(|name| format!(" on {name}")).unwrap_or_default();
             let subject = escape(&format!("{} waits for an answer{place}", row.runbook));

@@ -34,7 +34,7 @@ use refloat_check::{
     RunbookPlans, SinceLast, StartedCheck,
 };
 use refloat_event::RunState;
-use refloat_exec::Dry;
+use refloat_exec::DryRunOptions;
 use refloat_journal::Journal;
 use refloat_notify::Notifier;
 use refloat_report::{self as report, CheckedBook, Checks, Detail, Unchecked, Verbosity, escape};
@@ -301,8 +301,11 @@ impl Terminal<'_> {
         let CheckDetailArgs { diff, explain } = self.args.shown;
         let detail =
             Detail { diff, explain, rehearsed: planned.rehearsed.clone(), commands: Arc::clone(&self.commands) };
-        let started =
-            self.checker.as_ref()?.start(planned, Dry { now: self.args.now, explain, ..Dry::default() }).await;
+        let started = self
+            .checker
+            .as_ref()?
+            .start(planned, DryRunOptions { now: self.args.now, explain, ..DryRunOptions::default() })
+            .await;
         let session = match started.map_err(|error| VerbStop::from(error).exit(runtime::no_journal)).ok()? {
             StartedCheck::Finished(state) => return Some((check::exit(state.closed()?.1.verdict), *state)),
             StartedCheck::New(session) => *session,

@@ -14,7 +14,7 @@ use crate::ui::{print, space};
 use refloat_base::exit::Exit;
 use refloat_check::{self as check, NotifyHook};
 use refloat_controller as controller;
-use refloat_exec::{Cancel, CancelLevel};
+use refloat_exec::{CancelLevel, CancelSignal};
 use refloat_notify::{Handover, Notifier, Round, Status, check_url, space_warnings};
 use refloat_report::escape;
 
@@ -84,7 +84,13 @@ impl CheckNotifyArgs {
     }
 
     /// Sends what is new, and what failed before. Failures are printed, and do not affect the exit code.
-    pub async fn send(&self, channels: Option<&Notifier>, round: &mut Round<'_>, cancel: &Cancel, common: &CommonArgs) {
+    pub async fn send(
+        &self,
+        channels: Option<&Notifier>,
+        round: &mut Round<'_>,
+        cancel: &CancelSignal,
+        common: &CommonArgs,
+    ) {
         let to_channels = async {
             if let Some(notifier) = channels
                 && let Err(why) = tell(notifier, round, common).await
@@ -105,7 +111,7 @@ impl CheckNotifyArgs {
     }
 }
 
-async fn cancelled(cancel: &Cancel) {
+async fn cancelled(cancel: &CancelSignal) {
     tokio::select! {
         () = cancel.reached(CancelLevel::NoNewWork) => {}
         () = cancel.reached(CancelLevel::Leave) => {}

@@ -20,7 +20,7 @@ use refloat_base::secret::Redactor;
 use refloat_base::span::Sources;
 use refloat_base::{BoxFuture, task};
 use refloat_event::{NoteCode, RunMode};
-use refloat_exec::{Cancel, Canceller, Claimed, Dry, Engine, EngineError, NewRun};
+use refloat_exec::{CancelSignal, Canceller, ClaimedRun, DryRunOptions, Engine, EngineError, NewRun};
 use refloat_journal::{Journal, JournalError, Location};
 use refloat_lab::Lab;
 use refloat_lab::drill::{Begin, DrillObserver, Kept, Outcome, Part, Phase, Setup, Stage, carry_out, load_drill};
@@ -67,7 +67,7 @@ pub fn run(
         recovering: AtomicBool::new(false),
     });
     let outcome = runtime::block_on_hosts(async {
-        let (canceller, cancel) = Cancel::pair();
+        let (canceller, cancel) = CancelSignal::pair();
         let canceller = Arc::new(canceller);
         let _signals = task::spawn_owned(obey(Arc::clone(&canceller)));
         let secrets = Redactor::default();
@@ -143,7 +143,12 @@ impl Observer {
 }
 
 impl DrillObserver for Observer {
-    fn begin(&self, part: Part, dry: Option<Dry>, plan: Arc<Plan>) -> BoxFuture<'_, Result<Begin, EngineError>> {
+    fn begin(
+        &self,
+        part: Part,
+        dry: Option<DryRunOptions>,
+        plan: Arc<Plan>,
+    ) -> BoxFuture<'_, Result<Begin, EngineError>> {
         Box::pin(async move {
             let real = part == Part::Recover && dry.is_none();
             self.recovering.fetch_or(real, Ordering::SeqCst);
@@ -157,7 +162,7 @@ impl DrillObserver for Observer {
                 Some(dry) => engine.check(plan, new, dry).await?,
                 None => engine.start(plan, new).await?,
             };
-            let Claimed { plan, log, .. } = &session.run;
+            let ClaimedRun { plan, log, .. } = &session.run;
             let transport = Arc::new(Routes::new(env::ssh_options(log.run().clone())));
             let shown = (real && !self.quiet).then(|| {
                 let (questions, _) = watch::channel(0);

@@ -9,7 +9,7 @@ use crate::runtime::OrExit as _;
 use crate::ui::plan_text;
 use refloat_base::exit::Exit;
 use refloat_exec::Ballot;
-use refloat_exec::approval_socket::Waiting;
+use refloat_exec::approval_socket::WaitingGate;
 use refloat_serve::team::{Approvals, NewVote};
 use refloat_view::PendingApproval;
 
@@ -34,6 +34,6 @@ pub async fn run(client: &ApiClient, args: &ApproveArgs, common: &CommonArgs) ->
     Ok(Exit::Ok)
 }
 
-fn with_text(pending: PendingApproval) -> Waiting {
-    Waiting { plan: plan_text::outline(&pending.plan), view: pending.gate }
+fn with_text(pending: PendingApproval) -> WaitingGate {
+    WaitingGate { plan: plan_text::outline(&pending.plan), view: pending.gate }
 }

@@ -11,7 +11,7 @@ use refloat_journal::JournalError;
 use refloat_runbook::{Step, Wait};
 use refloat_watch::Followed;
 
-use super::{Active, Halt, Place, Run, Stop, StopKind};
+use super::{Active, Halt, Run, RunStop, StopKind, WalkPosition};
 
 /// Timeout for reading the lines that were logged before the guards held.
 const LAG: Duration = Duration::from_secs(3);
@@ -24,7 +24,7 @@ impl Active {
     pub(super) async fn beside_guards(
         &mut self,
         run: &Run,
-        at: &Place,
+        at: &WalkPosition,
         step: &Step,
         until: &Wait,
         hosts: &[String],
@@ -58,7 +58,7 @@ impl Active {
 
     fn said_never(&self) -> Result<(), Halt> {
         let Some((_, found)) = self.matcher.never().next() else { return Ok(()) };
-        Err(Stop::new(StopKind::Failed, ReasonCode::LogForbidden, format!("{}: {}", found.host, found.forbidden()))
+        Err(RunStop::new(StopKind::Failed, ReasonCode::LogForbidden, format!("{}: {}", found.host, found.forbidden()))
             .into())
     }
 
