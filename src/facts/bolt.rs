@@ -1,11 +1,11 @@
 //! Bolt databases, read by byte ranges.
 //!
-//! A server may write meanwhile. So neither an answer nor a [`Fault::Damaged`] counts if [`Bolt::changed`] afterwards.
+//! A server may write meanwhile. So neither an answer nor a [`FormatFault::Damaged`] counts if [`BoltTransaction::changed`] afterwards.
 
 use std::collections::{HashMap, HashSet, VecDeque};
 
-use super::disk::Disk;
-use super::{Fault, Unread};
+use super::disk::FileReader;
+use super::{FormatFault, ReadFailure};
 
 pub(super) const MAGIC: u64 = 0xed0c_daed;
 const VERSION: u64 = 2;
@@ -30,18 +30,18 @@ const MAX_TAKEN: u64 = 1 << 30;
 const MIN_PIECE: u64 = 64;
 
 /// One transaction of a Bolt database.
-pub struct Bolt<'a> {
+pub struct BoltTransaction<'a> {
     blocks: Blocks<'a>,
     meta: Meta,
 }
 
 /// A tree of keys with their values.
 #[derive(Clone, Copy, Debug)]
-pub struct Bucket(Node);
+pub struct BoltBucket(Node);
 
 /// A walk through a bucket, from its last key to its first.
 #[derive(Debug)]
-pub struct Cursor {
+pub struct BoltCursor {
     /// The pages from the root, each with the number of elements that are left.
     path: Vec<(Node, u64)>,
     seen: HashSet<u64>,
@@ -76,26 +76,26 @@ struct Meta {
     transaction: u64,
 }
 
-impl Bucket {
-    /// A cursor behind the last key, for [`Bolt::previous`].
-    pub fn backwards(&self) -> Cursor {
-        Cursor { path: vec![(self.0, self.0.count)], seen: HashSet::from([self.0.at]) }
+impl BoltBucket {
+    /// A cursor behind the last key, for [`BoltTransaction::previous`].
+    pub fn backwards(&self) -> BoltCursor {
+        BoltCursor { path: vec![(self.0, self.0.count)], seen: HashSet::from([self.0.at]) }
     }
 }
 
-impl<'a> Bolt<'a> {
+impl<'a> BoltTransaction<'a> {
     /// Opens the last transaction of a file that was listed with `size`. An empty file is damaged here, though Bolt
     /// would start afresh on it.
-    pub async fn open(disk: &'a dyn Disk, path: &str, size: u64) -> Result<Self, Fault> {
+    pub async fn open(disk: &'a dyn FileReader, path: &str, size: u64) -> Result<Self, FormatFault> {
         Self::open_by(BLOCK, disk, path, size).await
     }
 
     /// Opens a file to look up a few keys. It may see the transaction before the last.
-    pub async fn glance(disk: &'a dyn Disk, path: &str, size: u64) -> Result<Self, Fault> {
+    pub async fn glance(disk: &'a dyn FileReader, path: &str, size: u64) -> Result<Self, FormatFault> {
         Self::open_by(SMALL_BLOCK, disk, path, size).await
     }
 
-    async fn open_by(unit: u64, disk: &'a dyn Disk, path: &str, size: u64) -> Result<Self, Fault> {
+    async fn open_by(unit: u64, disk: &'a dyn FileReader, path: &str, size: u64) -> Result<Self, FormatFault> {
         let mut blocks = Blocks {
             disk,
             unit,
@@ -110,7 +110,7 @@ impl<'a> Bolt<'a> {
         let meta = latest_meta(blocks.held.get(&0).map_or(&[], Vec::as_slice));
         let meta = meta.ok_or_else(|| damaged(path, "is not a database: it has no valid meta page"))?;
         if meta.version != VERSION {
-            return Err(Unread(format!("{path} has the unknown BoltDB version {}", meta.version)).into());
+            return Err(ReadFailure(format!("{path} has the unknown BoltDB version {}", meta.version)).into());
         }
         // The file may have grown since it was listed.
         let needed = meta.pages.checked_mul(meta.page_size).filter(|needed| (1..1 << 48).contains(needed));
@@ -123,18 +123,18 @@ impl<'a> Bolt<'a> {
     }
 
     /// Whether a transaction was committed since the file was opened.
-    pub async fn changed(&self) -> Result<bool, Fault> {
+    pub async fn changed(&self) -> Result<bool, FormatFault> {
         let head = self.blocks.disk.read(&self.blocks.path, 0, narrow(self.meta.page_size * 2)).await?;
         Ok(latest_meta(&head) != Some(self.meta))
     }
 
     /// Whether the file has no bucket at all.
-    pub async fn is_blank(&mut self) -> Result<bool, Fault> {
+    pub async fn is_blank(&mut self) -> Result<bool, FormatFault> {
         Ok(self.node(self.meta.root).await?.count == 0)
     }
 
     /// A bucket at the top.
-    pub async fn bucket(&mut self, name: &[u8]) -> Result<Option<Bucket>, Fault> {
+    pub async fn bucket(&mut self, name: &[u8]) -> Result<Option<BoltBucket>, FormatFault> {
         let root = self.node(self.meta.root).await?;
         let Some(element) = self.find(root, name).await? else { return Ok(None) };
         let (at, length) = element.value;
@@ -151,11 +151,11 @@ impl<'a> Bolt<'a> {
             }
             page => self.node(page).await?,
         };
-        Ok(Some(Bucket(node)))
+        Ok(Some(BoltBucket(node)))
     }
 
     /// The value of a key.
-    pub async fn get(&mut self, bucket: &Bucket, key: &[u8]) -> Result<Option<Vec<u8>>, Fault> {
+    pub async fn get(&mut self, bucket: &BoltBucket, key: &[u8]) -> Result<Option<Vec<u8>>, FormatFault> {
         match self.find(bucket.0, key).await? {
             Some(element) if !element.is_bucket => Ok(Some(self.blocks.take(element.value).await?)),
             _ => Ok(None),
@@ -163,7 +163,7 @@ impl<'a> Bolt<'a> {
     }
 
     /// Moves the cursor back, and returns that key with its value.
-    pub async fn previous(&mut self, cursor: &mut Cursor) -> Result<Option<(Vec<u8>, Vec<u8>)>, Fault> {
+    pub async fn previous(&mut self, cursor: &mut BoltCursor) -> Result<Option<(Vec<u8>, Vec<u8>)>, FormatFault> {
         while let Some((node, left)) = cursor.path.pop() {
             let Some(place) = left.checked_sub(1) else { continue };
             cursor.path.push((node, place));
@@ -181,7 +181,7 @@ impl<'a> Bolt<'a> {
     }
 
     /// The first key of a bucket; `None` if its first leaf is empty.
-    pub async fn first_key(&mut self, bucket: &Bucket) -> Result<Option<Vec<u8>>, Fault> {
+    pub async fn first_key(&mut self, bucket: &BoltBucket) -> Result<Option<Vec<u8>>, FormatFault> {
         let mut node = bucket.0;
         for _ in 0..MAX_DEPTH {
             if node.count == 0 {
@@ -197,7 +197,7 @@ impl<'a> Bolt<'a> {
     }
 
     /// Checks the page that lists the free pages, if the file keeps one. Bolt panics at its start on a bad one.
-    pub async fn check_freelist(&mut self) -> Result<(), Fault> {
+    pub async fn check_freelist(&mut self) -> Result<(), FormatFault> {
         if self.meta.freelist == u64::MAX {
             return Ok(());
         }
@@ -205,7 +205,7 @@ impl<'a> Bolt<'a> {
         if little(&header, 8, 2) == FREELIST { Ok(()) } else { Err(self.bad_page(at)) }
     }
 
-    async fn find(&mut self, mut node: Node, key: &[u8]) -> Result<Option<Element>, Fault> {
+    async fn find(&mut self, mut node: Node, key: &[u8]) -> Result<Option<Element>, FormatFault> {
         for _ in 0..MAX_DEPTH {
             // Search the last element that is not above the key.
             let (mut low, mut high, mut found) = (0, node.count, None);
@@ -230,7 +230,7 @@ impl<'a> Bolt<'a> {
     }
 
     /// The header of a page, with its start and end.
-    async fn page(&mut self, id: u64) -> Result<(Vec<u8>, u64, u64), Fault> {
+    async fn page(&mut self, id: u64) -> Result<(Vec<u8>, u64, u64), FormatFault> {
         if !(2..self.meta.pages).contains(&id) {
             return Err(damaged(&self.blocks.path, &format!("refers to page {id}, which it does not have")));
         }
@@ -243,12 +243,12 @@ impl<'a> Bolt<'a> {
         Ok((header, at, next * self.meta.page_size))
     }
 
-    async fn node(&mut self, id: u64) -> Result<Node, Fault> {
+    async fn node(&mut self, id: u64) -> Result<Node, FormatFault> {
         let (header, at, end) = self.page(id).await?;
         Node::new(&header, at, end).ok_or_else(|| self.bad_page(at))
     }
 
-    async fn element(&mut self, node: Node, place: u64) -> Result<Element, Fault> {
+    async fn element(&mut self, node: Node, place: u64) -> Result<Element, FormatFault> {
         let at = node.at + HEADER * (place + 1);
         let bytes = self.blocks.take((at, HEADER)).await?;
         let word = |place: usize| little(&bytes, place * 4, 4);
@@ -261,7 +261,7 @@ impl<'a> Bolt<'a> {
         Ok(Element { key, value, is_bucket: word(0) & 1 == 1, child: little(&bytes, 8, 8) })
     }
 
-    fn bad_page(&self, at: u64) -> Fault {
+    fn bad_page(&self, at: u64) -> FormatFault {
         damaged(&self.blocks.path, &format!("is corrupt in page {}", at / self.meta.page_size))
     }
 }
@@ -276,7 +276,7 @@ impl Node {
 
 /// A cache of a file, which bounds the memory and the work of all that is read through it.
 struct Blocks<'a> {
-    disk: &'a dyn Disk,
+    disk: &'a dyn FileReader,
     path: String,
     /// The size of a block.
     unit: u64,
@@ -288,7 +288,7 @@ struct Blocks<'a> {
 }
 
 impl Blocks<'_> {
-    async fn take(&mut self, (mut at, length): Span) -> Result<Vec<u8>, Fault> {
+    async fn take(&mut self, (mut at, length): Span) -> Result<Vec<u8>, FormatFault> {
         self.taken += length.max(MIN_PIECE);
         if length > MAX_VALUE || self.taken > MAX_TAKEN {
             return Err(self.too_large().into());
@@ -301,14 +301,16 @@ impl Blocks<'_> {
             }
             let to = self.unit.min(from + end - at);
             let piece = self.held.get(&block).and_then(|held| held.get(narrow(from)..narrow(to)));
-            bytes.extend_from_slice(piece.ok_or_else(|| Unread(format!("{} shrank while it was read", self.path)))?);
+            bytes.extend_from_slice(
+                piece.ok_or_else(|| ReadFailure(format!("{} shrank while it was read", self.path)))?,
+            );
             at += to - from;
         }
         Ok(bytes)
     }
 
     /// Fetches a block. After the first few, its neighbours come too: a long walk needs them.
-    async fn fetch(&mut self, block: u64) -> Result<(), Unread> {
+    async fn fetch(&mut self, block: u64) -> Result<(), ReadFailure> {
         let count = 1 << self.misses.saturating_sub(5).min(4);
         let first = block - block % count;
         self.misses += 1;
@@ -328,8 +330,8 @@ impl Blocks<'_> {
         Ok(())
     }
 
-    fn too_large(&self) -> Unread {
-        Unread(format!("{} has more to read than refloat takes", self.path))
+    fn too_large(&self) -> ReadFailure {
+        ReadFailure(format!("{} has more to read than refloat takes", self.path))
     }
 }
 
@@ -372,6 +374,6 @@ fn narrow(number: u64) -> usize {
     usize::try_from(number).unwrap_or(usize::MAX)
 }
 
-fn damaged(path: &str, how: &str) -> Fault {
-    Fault::Damaged(format!("{path} {how}"))
+fn damaged(path: &str, how: &str) -> FormatFault {
+    FormatFault::Damaged(format!("{path} {how}"))
 }

@@ -13,8 +13,8 @@ use x509_cert::der::oid::ObjectIdentifier;
 use x509_cert::ext::pkix::name::GeneralName;
 use x509_cert::ext::pkix::{AuthorityKeyIdentifier, ExtendedKeyUsage, SubjectAltName, SubjectKeyIdentifier};
 
-use super::disk::{Disk as _, Files};
-use super::{Host, Unread};
+use super::disk::{FileReader as _, HostFiles};
+use super::{FactHost, ReadFailure};
 use refloat_base::ByteStream;
 use refloat_base::tls::TlsVerification;
 
@@ -52,13 +52,13 @@ pub struct Certificate {
     pub for_clients: Option<bool>,
     /// This certificate and those after it, each with `subject`, `issuer`, `key_id`, `issuer_key_id`, `not_after` and
     /// `expired`. Empty if one of them cannot be read.
-    pub chain: Vec<Link>,
+    pub chain: Vec<ChainCertificate>,
 }
 
 /// A certificate in a chain or a bundle.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Link {
+pub struct ChainCertificate {
     pub subject: String,
     pub issuer: String,
     pub key_id: Option<String>,
@@ -68,19 +68,19 @@ pub struct Link {
 }
 
 /// Reads the certificates of a file in PEM or DER.
-pub async fn in_file(host: &dyn Host, path: &str) -> Certificate {
-    judged(host, path, Files(host).read(path, 0, LIMIT).await.map(split)).await
+pub async fn in_file(host: &dyn FactHost, path: &str) -> Certificate {
+    judged(host, path, HostFiles(host).read(path, 0, LIMIT).await.map(split)).await
 }
 
 /// Describes a chain in DER by the clock of the host. `place` is its origin, for messages.
-pub async fn judged(host: &dyn Host, place: &str, der: Result<Vec<Vec<u8>>, Unread>) -> Certificate {
+pub async fn judged(host: &dyn FactHost, place: &str, der: Result<Vec<Vec<u8>>, ReadFailure>) -> Certificate {
     let read = async {
         let der = der?;
         let now = String::from_utf8_lossy(&host.run("date +%s", &[]).await?).trim().parse();
-        let now = now.map_err(|_| Unread("`date +%s` does not give the time".to_owned()))?;
-        describe(&der, now).map_err(|_| Unread(format!("{place} has no certificate in PEM or DER")))
+        let now = now.map_err(|_| ReadFailure("`date +%s` does not give the time".to_owned()))?;
+        describe(&der, now).map_err(|_| ReadFailure(format!("{place} has no certificate in PEM or DER")))
     };
-    read.await.unwrap_or_else(|Unread(why)| Certificate { error: Some(why), ..Certificate::default() })
+    read.await.unwrap_or_else(|ReadFailure(why)| Certificate { error: Some(why), ..Certificate::default() })
 }
 
 /// The certificates of a PEM text; any other bytes stay as they are.
@@ -91,12 +91,12 @@ fn split(bytes: Vec<u8>) -> Vec<Vec<u8>> {
     if all.is_empty() { vec![bytes] } else { all }
 }
 
-fn link(der: &[u8], now: i64) -> Result<Link, x509_cert::der::Error> {
+fn link(der: &[u8], now: i64) -> Result<ChainCertificate, x509_cert::der::Error> {
     let certificate = x509_cert::Certificate::from_der(der)?;
     let inner = certificate.tbs_certificate();
     let hex = |id: &[u8]| id.iter().map(|byte| format!("{byte:02X}")).collect::<Vec<_>>().join(":");
     let issuer = inner.get_extension::<AuthorityKeyIdentifier>()?.and_then(|(_, extension)| extension.key_identifier);
-    Ok(Link {
+    Ok(ChainCertificate {
         subject: inner.subject().to_string(),
         issuer: inner.issuer().to_string(),
         key_id: inner.get_extension::<SubjectKeyIdentifier>()?.map(|(_, id)| hex(id.0.as_bytes())),
@@ -142,8 +142,8 @@ pub async fn from_handshake(
     mut stream: Box<dyn ByteStream>,
     address: &str,
     name: Option<&str>,
-) -> Result<Vec<Vec<u8>>, Unread> {
-    let failed = |why: &dyn std::fmt::Display| Unread(format!("{address} shows no certificate: {why}"));
+) -> Result<Vec<Vec<u8>>, ReadFailure> {
+    let failed = |why: &dyn std::fmt::Display| ReadFailure(format!("{address} shows no certificate: {why}"));
     let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']);
     let name = ServerName::try_from(name.unwrap_or(host).to_owned()).map_err(|why| failed(&why))?;
     let config = TlsVerification::Nothing.client().map_err(|why| failed(&why))?.with_no_client_auth();
@@ -172,7 +172,7 @@ pub async fn from_handshake(
 }
 
 /// Has the host's `openssl` fetch the certificate, where connections cannot be forwarded.
-pub async fn from_openssl(host: &dyn Host, address: &str, name: Option<&str>) -> Result<Vec<Vec<u8>>, Unread> {
+pub async fn from_openssl(host: &dyn FactHost, address: &str, name: Option<&str>) -> Result<Vec<Vec<u8>>, ReadFailure> {
     const SCRIPT: &str = r#"
 command -v openssl >/dev/null || { echo "the host forwards no connections, and has no openssl" >&2; exit 1; }
 openssl s_client -showcerts -connect "$1" ${2:+-servername "$2"} </dev/null 2>/dev/null || :

@@ -1,31 +1,31 @@
 //! Folders and byte ranges of files on a host.
 
-use super::{Host, Unread};
+use super::{FactHost, ReadFailure};
 use refloat_base::BoxFuture;
 
-/// The most bytes that one [`Disk::read`] returns.
+/// The most bytes that one [`FileReader::read`] returns.
 pub const MAX_RANGE: usize = 8 << 20;
 
 /// An entry of a folder. Links are followed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Entry {
+pub struct FolderEntry {
     pub name: String,
     pub is_folder: bool,
     pub size: u64,
 }
 
 /// Read access to files. Each call is a round trip, so read large ranges.
-pub trait Disk: Sync {
+pub trait FileReader: Sync {
     /// The entries of a folder, sorted by name; `None` if nothing exists at that path. Fails if the folder or an
     /// ancestor cannot be searched, if it is a file, or if it is or holds a link to nothing.
-    fn list<'a>(&'a self, folder: &'a str) -> BoxFuture<'a, Result<Option<Vec<Entry>>, Unread>>;
+    fn list<'a>(&'a self, folder: &'a str) -> BoxFuture<'a, Result<Option<Vec<FolderEntry>>, ReadFailure>>;
 
     /// The bytes of a file from `offset`, at most [`MAX_RANGE`]. They are fewer than `length` only at its end.
-    fn read<'a>(&'a self, file: &'a str, offset: u64, length: usize) -> BoxFuture<'a, Result<Vec<u8>, Unread>>;
+    fn read<'a>(&'a self, file: &'a str, offset: u64, length: usize) -> BoxFuture<'a, Result<Vec<u8>, ReadFailure>>;
 }
 
 /// The files of a host.
-pub struct Files<'a>(pub &'a dyn Host);
+pub struct HostFiles<'a>(pub &'a dyn FactHost);
 
 /// Prints `none`, or `MODE SIZE ./NAME` for each entry. A missing path is `none` only below a folder that can be searched.
 const LIST: &str = r#"
@@ -56,22 +56,22 @@ const READ: &str = r#"
 { said=$(dd if="$1" bs=65536 skip="$2" count="$3" 2>&1 >&3); } 3>&1 || { echo "$said" | sed 's/^dd: //; q' >&2; exit 1; }
 "#;
 
-impl Disk for Files<'_> {
-    fn list<'a>(&'a self, folder: &'a str) -> BoxFuture<'a, Result<Option<Vec<Entry>>, Unread>> {
+impl FileReader for HostFiles<'_> {
+    fn list<'a>(&'a self, folder: &'a str) -> BoxFuture<'a, Result<Option<Vec<FolderEntry>>, ReadFailure>> {
         Box::pin(async move {
             let said = self.0.run(LIST, &[folder]).await?;
             let said = String::from_utf8_lossy(&said);
             if said == "none\n" {
                 return Ok(None);
             }
-            let entries: Option<Vec<Entry>> = said.lines().map(entry).collect();
-            let mut entries = entries.ok_or_else(|| Unread(format!("{folder} has a name with a line break")))?;
+            let entries: Option<Vec<FolderEntry>> = said.lines().map(entry).collect();
+            let mut entries = entries.ok_or_else(|| ReadFailure(format!("{folder} has a name with a line break")))?;
             entries.sort_by(|one, other| one.name.cmp(&other.name));
             Ok(Some(entries))
         })
     }
 
-    fn read<'a>(&'a self, file: &'a str, offset: u64, length: usize) -> BoxFuture<'a, Result<Vec<u8>, Unread>> {
+    fn read<'a>(&'a self, file: &'a str, offset: u64, length: usize) -> BoxFuture<'a, Result<Vec<u8>, ReadFailure>> {
         Box::pin(async move {
             let length = length.min(MAX_RANGE);
             let before = usize::try_from(offset % BLOCK as u64).unwrap_or(0);
@@ -84,11 +84,11 @@ impl Disk for Files<'_> {
     }
 }
 
-fn entry(line: &str) -> Option<Entry> {
+fn entry(line: &str) -> Option<FolderEntry> {
     let (mode, rest) = line.split_once(' ')?;
     let (size, name) = rest.split_once(" ./")?;
     let is_folder = u32::from_str_radix(mode, 16).ok()? & 0o170_000 == 0o040_000;
-    Some(Entry { name: name.to_owned(), is_folder, size: size.parse().ok()? })
+    Some(FolderEntry { name: name.to_owned(), is_folder, size: size.parse().ok()? })
 }
 
 #[cfg(test)]
@@ -102,7 +102,7 @@ mod tests {
         let (path, all) = (folder.path().join("a file"), (0..=250).cycle().take(200_000).collect::<Vec<u8>>());
         std::fs::write(&path, &all).unwrap();
         for (offset, length) in [(0, 1), (65_535, 2), (70_000, 100_000), (199_990, 50), (300_000, 8), (7, 0)] {
-            let read = finish(Files(&Local).read(path.to_str().unwrap(), offset as u64, length)).unwrap();
+            let read = finish(HostFiles(&Local).read(path.to_str().unwrap(), offset as u64, length)).unwrap();
             assert_eq!(read, all[offset.min(all.len())..(offset + length).min(all.len())], "at {offset}");
         }
     }
@@ -111,16 +111,16 @@ mod tests {
     fn missing_is_not_unreadable() {
         let folder = tempfile::tempdir().unwrap();
         let at = |name: &str| format!("{}/{name}", folder.path().display());
-        let list = |name: &str| finish(Files(&Local).list(&at(name)));
+        let list = |name: &str| finish(HostFiles(&Local).list(&at(name)));
         std::fs::create_dir_all(at("full/inner")).unwrap();
         std::fs::write(at("full/a b"), "abc").unwrap();
         std::os::unix::fs::symlink(at("gone"), at("link")).unwrap();
         assert_eq!(list("gone/deeper"), Ok(None));
         assert_eq!(list("full/inner"), Ok(Some(Vec::new())));
-        assert_eq!(list("full").unwrap().unwrap()[0], Entry { name: "a b".into(), is_folder: false, size: 3 });
-        assert_eq!(list("link/raft"), Err(Unread(format!("{} is a link to nothing", at("link")))));
-        assert_eq!(list("full/a b"), Err(Unread(format!("{} is not a folder", at("full/a b")))));
+        assert_eq!(list("full").unwrap().unwrap()[0], FolderEntry { name: "a b".into(), is_folder: false, size: 3 });
+        assert_eq!(list("link/raft"), Err(ReadFailure(format!("{} is a link to nothing", at("link")))));
+        assert_eq!(list("full/a b"), Err(ReadFailure(format!("{} is not a folder", at("full/a b")))));
         assert!(list("").is_err());
-        assert!(finish(Files(&Local).read(&at("gone"), 0, 1)).unwrap_err().0.contains("No such file"));
+        assert!(finish(HostFiles(&Local).read(&at("gone"), 0, 1)).unwrap_err().0.contains("No such file"));
     }
 }

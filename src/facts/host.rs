@@ -7,10 +7,10 @@ use refloat_base::BoxFuture;
 use refloat_base::service::ServiceDescriptions;
 
 /// A host that runs read-only scripts.
-pub trait Host: Sync {
+pub trait FactHost: Sync {
     /// Runs POSIX shell text with `-e`, and returns its output. Fails on an exit code other than 0, on a timeout, and
     /// on more than 16 MiB. The output is never recorded, so it may hold secrets.
-    fn run<'a>(&'a self, script: &'a str, args: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, Unread>>;
+    fn run<'a>(&'a self, script: &'a str, args: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, ReadFailure>>;
 
     /// What its inventory says about its services.
     fn services(&self) -> ServiceDescriptions {
@@ -18,14 +18,14 @@ pub trait Host: Sync {
     }
 
     /// The pod that this host is, as the API has it now; `None` for any other host.
-    fn pod(&self, _with_log: bool) -> BoxFuture<'_, Option<Result<Pod, Unread>>> {
+    fn pod(&self, _with_log: bool) -> BoxFuture<'_, Option<Result<PodFacts, ReadFailure>>> {
         Box::pin(async { None })
     }
 }
 
 /// The container of a pod.
 #[derive(Clone, Debug)]
-pub struct Pod {
+pub struct PodFacts {
     /// Its entry in the pod's `spec`.
     pub spec: Value,
     /// Its entry in the pod's `status`.
@@ -38,20 +38,20 @@ pub struct Pod {
     /// Its state, node and restarts, for people.
     pub words: String,
     /// The end of its latest log.
-    pub log: Result<String, Unread>,
+    pub log: Result<String, ReadFailure>,
 }
 
 /// The reason why something could not be read. It says nothing about the thing itself.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
-pub struct Unread(pub String);
+pub struct ReadFailure(pub String);
 
 /// The reason why a stored format gives no answer.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Fault {
+pub enum FormatFault {
     /// The bytes could not be had, or are in a format that refloat does not know.
     #[error(transparent)]
-    Unread(#[from] Unread),
+    Unread(#[from] ReadFailure),
     /// The bytes were read, and break the rules of a known format.
     #[error("{0}")]
     Damaged(String),

@@ -17,7 +17,7 @@ pub mod settings;
 mod testing;
 pub mod volume;
 
-pub use host::{Fault, Host, LogState, Pod, Unread};
+pub use host::{FactHost, FormatFault, LogState, PodFacts, ReadFailure};
 
 /// The shell functions that find a service below any running runsvdir.
 pub const RUNSVDIRS: &str = include_str!("runsvdirs.sh");

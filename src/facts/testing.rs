@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use futures_util::FutureExt as _;
 use proptest::prelude::ProptestConfig;
 
-use super::disk::{Disk, Entry, MAX_RANGE};
-use super::{Host, Unread};
+use super::disk::{FileReader, FolderEntry, MAX_RANGE};
+use super::{FactHost, ReadFailure};
 use refloat_base::BoxFuture;
 
 /// The settings of a property test: few cases, unless `PROPTEST_CASES` names a number.
@@ -25,10 +25,10 @@ pub(super) fn finish<T>(reading: impl Future<Output = T>) -> T {
 /// This machine.
 pub(super) struct Local;
 
-impl Host for Local {
-    fn run<'a>(&'a self, script: &'a str, args: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, Unread>> {
+impl FactHost for Local {
+    fn run<'a>(&'a self, script: &'a str, args: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, ReadFailure>> {
         let said = refloat_base::process::blocking("sh").args(["-ec", script, "sh"]).args(args).output().unwrap();
-        let error = || Unread(String::from_utf8_lossy(&said.stderr).trim().to_owned());
+        let error = || ReadFailure(String::from_utf8_lossy(&said.stderr).trim().to_owned());
         let result = if said.status.success() { Ok(said.stdout.clone()) } else { Err(error()) };
         Box::pin(async { result })
     }
@@ -57,28 +57,31 @@ impl Memory {
     }
 }
 
-impl Disk for Memory {
-    fn list<'a>(&'a self, folder: &'a str) -> BoxFuture<'a, Result<Option<Vec<Entry>>, Unread>> {
+impl FileReader for Memory {
+    fn list<'a>(&'a self, folder: &'a str) -> BoxFuture<'a, Result<Option<Vec<FolderEntry>>, ReadFailure>> {
         self.requests.fetch_add(1, Ordering::Relaxed);
         let prefix = format!("{}/", folder.trim_end_matches('/'));
         let below = self.files.iter().filter_map(|(path, bytes)| {
             let rest = path.strip_prefix(&prefix)?;
             let name = rest.split('/').next()?;
             let is_folder = name != rest;
-            Some((name, Entry { name: name.into(), is_folder, size: if is_folder { 0 } else { bytes.len() as u64 } }))
+            Some((
+                name,
+                FolderEntry { name: name.into(), is_folder, size: if is_folder { 0 } else { bytes.len() as u64 } },
+            ))
         });
-        let entries: Vec<Entry> = below.collect::<BTreeMap<_, _>>().into_values().collect();
+        let entries: Vec<FolderEntry> = below.collect::<BTreeMap<_, _>>().into_values().collect();
         let result = match entries.is_empty() {
-            _ if self.files.contains_key(folder) => Err(Unread(format!("{folder} is not a folder"))),
+            _ if self.files.contains_key(folder) => Err(ReadFailure(format!("{folder} is not a folder"))),
             true => Ok(None),
             false => Ok(Some(entries)),
         };
         Box::pin(async { result })
     }
 
-    fn read<'a>(&'a self, file: &'a str, offset: u64, length: usize) -> BoxFuture<'a, Result<Vec<u8>, Unread>> {
+    fn read<'a>(&'a self, file: &'a str, offset: u64, length: usize) -> BoxFuture<'a, Result<Vec<u8>, ReadFailure>> {
         self.requests.fetch_add(1, Ordering::Relaxed);
-        let result = self.files.get(file).ok_or_else(|| Unread(format!("{file}: no such file"))).map(|all| {
+        let result = self.files.get(file).ok_or_else(|| ReadFailure(format!("{file}: no such file"))).map(|all| {
             let rest = all.get(usize::try_from(offset).unwrap()..).unwrap_or_default();
             rest[..length.min(MAX_RANGE).min(rest.len())].to_vec()
         });

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Host, Unread};
+use super::{FactHost, ReadFailure};
 
 const SCRIPT: &str = include_str!("volume.sh");
 
@@ -47,19 +47,19 @@ pub struct Volume {
 }
 
 /// Reads the volume of a path. With a `user`, it also looks for a file that this user cannot read.
-pub async fn read(host: &dyn Host, path: &str, user: Option<&str>) -> Volume {
+pub async fn read(host: &dyn FactHost, path: &str, user: Option<&str>) -> Volume {
     match survey(host, &[path], user).await {
         Ok(survey) => survey.volume(),
-        Err(Unread(why)) => Volume { error: Some(why), ..Volume::default() },
+        Err(ReadFailure(why)) => Volume { error: Some(why), ..Volume::default() },
     }
 }
 
 /// A mount point that should hold some of these folders, and is not mounted.
-pub async fn unmounted(host: &dyn Host, folders: &[&str]) -> Result<Option<String>, Unread> {
+pub async fn unmounted(host: &dyn FactHost, folders: &[&str]) -> Result<Option<String>, ReadFailure> {
     Ok(survey(host, folders, None).await?.unmounted())
 }
 
-async fn survey(host: &dyn Host, paths: &[&str], user: Option<&str>) -> Result<Survey, Unread> {
+async fn survey(host: &dyn FactHost, paths: &[&str], user: Option<&str>) -> Result<Survey, ReadFailure> {
     let mut survey = Survey::parse(&host.run(SCRIPT, &[&["links", user.unwrap_or_default()], paths].concat()).await?);
     if !survey.missing.is_empty() {
         // a mount point may be named through a link
@@ -210,8 +210,8 @@ mod tests {
     /// This machine, with more lines in its tables.
     struct With(String);
 
-    impl Host for With {
-        fn run<'a>(&'a self, script: &'a str, args: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, Unread>> {
+    impl FactHost for With {
+        fn run<'a>(&'a self, script: &'a str, args: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, ReadFailure>> {
             Box::pin(async move { Ok([Local.run(script, args).await?, self.0.clone().into_bytes()].concat()) })
         }
     }

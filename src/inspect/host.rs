@@ -11,7 +11,7 @@ use serde_json::{Value as Json, json};
 use crate::fact::Fact;
 use crate::settings::{Keys, Sources};
 use refloat_base::BoxFuture;
-use refloat_facts::settings::Settings;
+use refloat_facts::settings::FoundSettings;
 
 /// Answers the questions to one host.
 pub trait Asker: Sync {
@@ -284,10 +284,10 @@ impl<'a> Host<'a> {
         Ok(typed(self.probe::<Json>(json!({ "process": name })).await?["pids"].take())?)
     }
 
-    pub async fn settings<T: Keys>(&self, sources: &Sources) -> (Settings, T) {
+    pub async fn settings<T: Keys>(&self, sources: &Sources) -> (FoundSettings, T) {
         let mut sources = json!(sources);
         T::add_to(&mut sources);
-        let mut settings: Settings = self.probe_or_error(json!({ "settings": sources })).await;
+        let mut settings: FoundSettings = self.probe_or_error(json!({ "settings": sources })).await;
         let mut values = Json::Object(std::mem::take(&mut settings.values));
         // a test may describe a number without quotes
         each_value(&mut values, &|value| {

@@ -9,7 +9,7 @@ use crate::findings::Findings;
 use crate::host::{Host, Printed, Script};
 use crate::text::distinct;
 use crate::trouble::VAGUE;
-use refloat_facts::settings::Settings;
+use refloat_facts::settings::FoundSettings;
 
 const TRAITS: Script = Script { name: "traits.sh", text: include_str!("traits.sh") };
 const OPEN_FILES: &str = "the limit of open files";
@@ -46,7 +46,12 @@ pub struct Difference {
 
 impl Traits {
     /// `settings` is `None` for a product whose settings are in .conf files. `more` are further files that a start reads.
-    pub async fn read(host: &Host<'_>, subject: &Subject, settings: Option<&Settings>, more: &[Option<&str>]) -> Self {
+    pub async fn read(
+        host: &Host<'_>,
+        subject: &Subject,
+        settings: Option<&FoundSettings>,
+        more: &[Option<&str>],
+    ) -> Self {
         let [pid, age] =
             [subject.pid.map(u64::from), subject.age_seconds].map(|number| number.unwrap_or(0).to_string());
         let program = settings.and_then(|settings| settings.launch.program.as_deref());

@@ -3,14 +3,14 @@
 //! A chain is followed by names and key IDs, without signatures. What cannot be read is no fault.
 
 use super::address::ip;
-use refloat_facts::certificate::{Certificate, Link};
+use refloat_facts::certificate::{Certificate, ChainCertificate};
 
 /// The certificates of one server, for one purpose.
 #[derive(Clone, Debug, Default)]
 pub struct Tls {
     pub own: Certificate,
     /// The authorities that it accepts of the others. Empty if they are unknown.
-    pub trusted: Vec<Link>,
+    pub trusted: Vec<ChainCertificate>,
     pub name: Name,
 }
 
@@ -24,12 +24,12 @@ pub enum Name {
     Likely(String),
 }
 
-fn has_issued(issuer: &Link, link: &Link) -> bool {
+fn has_issued(issuer: &ChainCertificate, link: &ChainCertificate) -> bool {
     issuer.subject == link.issuer && issuer.key_id.iter().zip(&link.issuer_key_id).all(|(own, named)| own == named)
 }
 
 /// The first certificate of a chain, and its issuers up to a trusted one. Of several, a valid one counts.
-pub fn path<'a>(chain: &'a [Link], trusted: &'a [Link]) -> Vec<&'a Link> {
+pub fn path<'a>(chain: &'a [ChainCertificate], trusted: &'a [ChainCertificate]) -> Vec<&'a ChainCertificate> {
     let mut path = Vec::from_iter(chain.first());
     while let Some(last) = path.last().filter(|last| !trusted.contains(last)) {
         let issuers = trusted.iter().chain(chain).filter(|issuer| has_issued(issuer, last) && !path.contains(issuer));
@@ -41,7 +41,7 @@ pub fn path<'a>(chain: &'a [Link], trusted: &'a [Link]) -> Vec<&'a Link> {
 
 /// Says when a certificate or an intermediate one has expired. A bundle of authorities is good while one of them is.
 pub fn expiry(found: &Certificate) -> Option<String> {
-    let is_root = |link: &Link| has_issued(link, link);
+    let is_root = |link: &ChainCertificate| has_issued(link, link);
     if found.chain.first().is_some_and(is_root) && found.chain.iter().any(|link| !link.expired) {
         return None;
     }

@@ -7,7 +7,7 @@ use super::findings::Findings;
 use super::host::{Answer, Host, Response};
 use super::text::mentions;
 use crate::cause::common::Common;
-use refloat_facts::last_exit::{LastExit, Logged};
+use refloat_facts::last_exit::{LastExit, LoggedLine};
 
 /// Errors that follow from any outage, and explain none. In lower case.
 const SYMPTOMS: &str = "no cluster leader|no leader|election timeout|heartbeat timeout|dial tcp|failed to contact|\
@@ -104,7 +104,7 @@ fn explains(line: &str) -> bool {
 pub async fn logged_since(host: &Host<'_>, subject: &Subject, before: Option<&LastExit>) -> Option<String> {
     let before = before.filter(|before| before.error.is_none())?;
     let now = host.within(10).fact(LastExitOf { service: &subject.service, log: subject.log.as_deref() }).await;
-    let is_new = |logged: &Logged| {
+    let is_new = |logged: &LoggedLine| {
         before.latest.first().is_none_or(|last| logged.time >= last.time) && !before.latest.contains(logged)
     };
     now.latest.into_iter().filter(is_new).map(|logged| logged.text).find(|line| explains(line))

@@ -6,7 +6,7 @@ use serde_json::{Value as Json, json};
 
 use crate::host::{Answer, Host, Printed, Script};
 use crate::text::mentions;
-use refloat_facts::settings::Settings;
+use refloat_facts::settings::FoundSettings;
 
 /// Runs a command with the first argument as its input.
 const FED: Script = Script { name: "fed.sh", text: r#"input=$1 && shift && printf %s "$input" | "$@""# };
@@ -45,8 +45,8 @@ pub struct Validator {
 
 impl Validator {
     /// The command, for the files and folders that the server was started with.
-    pub fn of(settings: &Settings, command: &Command, flags: &[Flag]) -> Option<Self> {
-        let Settings { launch, files, folders, defaults, malformed_file, error, .. } = settings;
+    pub fn of(settings: &FoundSettings, command: &Command, flags: &[Flag]) -> Option<Self> {
+        let FoundSettings { launch, files, folders, defaults, malformed_file, error, .. } = settings;
         let is_apart = |file: &&String| !folders.iter().any(|folder| Path::new(file).starts_with(folder));
         let apart = files.iter().chain(malformed_file).filter(is_apart);
         let places: Vec<String> = folders.iter().chain(apart).cloned().collect();
@@ -82,7 +82,7 @@ impl Validator {
 }
 
 /// The flags that no file sets, in JSON. The parsers of HCL read that too.
-fn as_file(settings: &Settings, flags: &[Flag]) -> Option<String> {
+fn as_file(settings: &FoundSettings, flags: &[Flag]) -> Option<String> {
     let mut file = json!({});
     for Flag { key, value, .. } in flags.iter().filter(|flag| !settings.outline.contains_key(flag.key)) {
         if let Some(value) = value {
@@ -93,7 +93,7 @@ fn as_file(settings: &Settings, flags: &[Flag]) -> Option<String> {
 }
 
 /// The arguments that add the input to the files. That needs all their names, and perhaps one format.
-fn with_input(Settings { files, error, .. }: &Settings, command: &Command) -> Option<Vec<String>> {
+fn with_input(FoundSettings { files, error, .. }: &FoundSettings, command: &Command) -> Option<Vec<String>> {
     let is_of_all = |format: &&str| {
         files.iter().all(|file| Path::new(file).extension().is_some_and(|extension| extension == *format))
     };

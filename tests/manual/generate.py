@@ -40,7 +40,7 @@ FILES = {
 # The heading, the file below `src` and the type of each table of outputs.
 TYPES = [
     ("## launch", "facts/launch/model.rs", "Launch"),
-    ("## settings", "facts/settings/mod.rs", "Settings"),
+    ("## settings", "facts/settings/mod.rs", "FoundSettings"),
     ("## volume", "facts/volume.rs", "Volume"),
     ("## certificate", "facts/certificate.rs", "Certificate"),
     ("## last_exit", "facts/last_exit/fact.rs", "LastExit"),

@@ -1,9 +1,9 @@
 //! The database `snap/db`. Only its bookkeeping and the way to its newest key are read.
 
 use super::members::Members;
-use crate::bolt::Bolt;
-use crate::disk::Disk;
-use crate::{Fault, Unread};
+use crate::bolt::BoltTransaction;
+use crate::disk::FileReader;
+use crate::{FormatFault, ReadFailure};
 
 /// The most bytes in the bucket of members.
 const MAX_MEMBERS: usize = 1 << 20;
@@ -23,11 +23,11 @@ pub(super) struct Database {
     pub members: Members,
 }
 
-pub(super) async fn read(disk: &dyn Disk, path: &str, size: u64) -> Result<Database, Fault> {
+pub(super) async fn read(disk: &dyn FileReader, path: &str, size: u64) -> Result<Database, FormatFault> {
     if size == 0 {
         return Ok(Database::default());
     }
-    let mut bolt = Bolt::open(disk, path, size).await?;
+    let mut bolt = BoltTransaction::open(disk, path, size).await?;
     let found = inspect(&mut bolt, path).await;
     if !bolt.changed().await? {
         return found;
@@ -35,8 +35,8 @@ pub(super) async fn read(disk: &dyn Disk, path: &str, size: u64) -> Result<Datab
     Ok(Database { busy: true, ..found.unwrap_or_else(|_| Database { used: true, ..Database::default() }) })
 }
 
-async fn inspect(bolt: &mut Bolt<'_>, path: &str) -> Result<Database, Fault> {
-    let foreign = |what: &str| Unread(format!("{path} has {what} in a format that refloat does not know"));
+async fn inspect(bolt: &mut BoltTransaction<'_>, path: &str) -> Result<Database, FormatFault> {
+    let foreign = |what: &str| ReadFailure(format!("{path} has {what} in a format that refloat does not know"));
     let mut found = Database::default();
     if let Some(version) = value(bolt, b"cluster", b"clusterVersion").await? {
         let version = String::from_utf8_lossy(&version);
@@ -63,7 +63,7 @@ async fn inspect(bolt: &mut Bolt<'_>, path: &str) -> Result<Database, Fault> {
     Ok(found)
 }
 
-async fn value(bolt: &mut Bolt<'_>, bucket: &[u8], key: &[u8]) -> Result<Option<Vec<u8>>, Fault> {
+async fn value(bolt: &mut BoltTransaction<'_>, bucket: &[u8], key: &[u8]) -> Result<Option<Vec<u8>>, FormatFault> {
     let Some(bucket) = bolt.bucket(bucket).await? else { return Ok(None) };
     bolt.get(&bucket, key).await
 }

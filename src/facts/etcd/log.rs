@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::members::{ADD_LEARNER, Attributes, Change, REMOVE};
 use super::record::{self, CHAIN, ENTRY, METADATA, Record, SNAPSHOT, STATE};
-use crate::{Fault, Unread};
+use crate::{FormatFault, ReadFailure};
 
 /// The kinds of entries.
 pub(super) const NORMAL: u64 = 0;
@@ -22,7 +22,7 @@ const MAX_TERMS: usize = 64;
 /// A place in the log. Raft compares the term first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Point {
+pub struct WalPosition {
     pub term: u64,
     pub index: u64,
 }
@@ -30,20 +30,20 @@ pub struct Point {
 #[derive(Debug, Default)]
 pub(super) struct Log {
     /// The snapshot from which the log is read.
-    base: Point,
+    base: WalPosition,
     saw_base: bool,
     /// The IDs of the member and its cluster.
     pub ids: Option<[u64; 2]>,
-    entry: Point,
+    entry: WalPosition,
     /// The first entry that was read of each of the last terms.
-    pub terms: Vec<Point>,
+    pub terms: Vec<WalPosition>,
     /// The term that the member is in.
     pub term: u64,
     pub commit: u64,
     /// The newest snapshot that is committed.
-    pub snapshot: Point,
+    pub snapshot: WalPosition,
     /// A snapshot that does not count before it is committed.
-    pending: Point,
+    pending: WalPosition,
     /// The index of the first snapshot after the base that came from a leader, in place of entries.
     leap: Option<u64>,
     /// Whether entries were left unread, since the database has them.
@@ -53,7 +53,7 @@ pub(super) struct Log {
     /// The index and the first bytes of the first entry with data.
     pub mark: Option<(u64, String)>,
     /// The same for each of the last terms.
-    pub marks: Vec<(Point, String)>,
+    pub marks: Vec<(WalPosition, String)>,
     changes: Vec<Change>,
     changes_size: usize,
     /// The checksum of the last record, and its end in its segment.
@@ -62,12 +62,12 @@ pub(super) struct Log {
 }
 
 impl Log {
-    pub fn after(base: Point) -> Self {
+    pub fn after(base: WalPosition) -> Self {
         Self { base, ..Self::default() }
     }
 
     /// The last entry, which may be that of a snapshot.
-    pub fn last(&self) -> Point {
+    pub fn last(&self) -> WalPosition {
         self.entry.max(self.snapshot)
     }
 
@@ -102,14 +102,14 @@ impl Log {
     }
 
     /// The committed entries that remove a member, by its ID.
-    pub fn removed(&self) -> BTreeMap<String, Point> {
+    pub fn removed(&self) -> BTreeMap<String, WalPosition> {
         let all = self.changes.iter().filter(|change| change.kind == REMOVE && change.index <= self.commit);
-        all.map(|change| (format!("{:x}", change.id), Point { term: change.term, index: change.index })).collect()
+        all.map(|change| (format!("{:x}", change.id), WalPosition { term: change.term, index: change.index })).collect()
     }
 
     /// Adds the next record. A fault says what the segment has, as in "a gap".
-    pub fn add(&mut self, record: &Record) -> Result<(), Fault> {
-        let damaged = |how: &str| Err(Fault::Damaged(how.into()));
+    pub fn add(&mut self, record: &Record) -> Result<(), FormatFault> {
+        let damaged = |how: &str| Err(FormatFault::Damaged(how.into()));
         if (record.kind == CHAIN) != (self.end == 0) {
             return damaged("a record out of place");
         }
@@ -134,7 +134,7 @@ impl Log {
             }
             SNAPSHOT => {
                 let ([index, term], _) = record::parse(record.data).ok_or_else(foreign)?;
-                self.add_snapshot(Point { term, index });
+                self.add_snapshot(WalPosition { term, index });
             }
             _ => return Err(foreign()),
         }
@@ -145,7 +145,7 @@ impl Log {
         Ok(())
     }
 
-    fn add_snapshot(&mut self, at: Point) {
+    fn add_snapshot(&mut self, at: WalPosition) {
         self.saw_base |= at == self.base;
         if at.index > self.base.index && (at.index > self.entry.index || at.term > self.entry.term) {
             self.leap.get_or_insert(at.index);
@@ -157,17 +157,17 @@ impl Log {
         }
     }
 
-    fn add_entry(&mut self, entry: &[u8]) -> Result<(), Fault> {
+    fn add_entry(&mut self, entry: &[u8]) -> Result<(), FormatFault> {
         let ([kind, term, index], data) = record::parse(entry).ok_or_else(foreign)?;
         let before = index.checked_sub(1).ok_or_else(foreign)?;
         if [self.entry, self.base, self.snapshot, self.pending].iter().all(|known| known.index < before) {
-            return Err(Fault::Damaged(format!("a gap before entry {index}")));
+            return Err(FormatFault::Damaged(format!("a gap before entry {index}")));
         }
         // A new leader replaces entries, and all that follow them.
         self.changes.truncate(self.changes.partition_point(|change| change.index < index));
         self.mark.take_if(|(at, _)| *at >= index);
-        self.pending = if self.pending.index >= index { Point::default() } else { self.pending };
-        self.entry = Point { term, index };
+        self.pending = if self.pending.index >= index { WalPosition::default() } else { self.pending };
+        self.entry = WalPosition { term, index };
         self.terms.truncate(self.terms.partition_point(|first| first.index < index));
         if self.terms.last().is_none_or(|first| first.term != term) {
             self.terms.push(self.entry);
@@ -184,7 +184,7 @@ impl Log {
             CHANGE => {
                 self.changes_size += entry.len();
                 if self.changes_size > MAX_CHANGES {
-                    return Err(Unread("more changes of members than refloat takes".into()).into());
+                    return Err(ReadFailure("more changes of members than refloat takes".into()).into());
                 }
                 self.changes.push(change(self.entry, data).ok_or_else(foreign)?);
             }
@@ -194,7 +194,7 @@ impl Log {
     }
 }
 
-fn change(Point { term, index }: Point, data: &[u8]) -> Option<Change> {
+fn change(WalPosition { term, index }: WalPosition, data: &[u8]) -> Option<Change> {
     let ([_, kind, id], json) = record::parse(data)?;
     let to = if kind == REMOVE { Attributes::default() } else { serde_json::from_slice(json).ok()? };
     (kind <= ADD_LEARNER).then_some(Change { term, index, kind, id, to })
@@ -208,6 +208,6 @@ fn hex(data: &[u8]) -> String {
 }
 
 /// The fault of a record that has the right checksum.
-fn foreign() -> Fault {
-    Unread("a record in a format that refloat does not know".into()).into()
+fn foreign() -> FormatFault {
+    ReadFailure("a record in a format that refloat does not know".into()).into()
 }

@@ -12,7 +12,7 @@ pub(super) const ADD_LEARNER: u64 = 3;
 /// A member in the configuration. IDs are hexadecimal, as `etcdctl member list` prints them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Member {
+pub struct WalMember {
     pub id: String,
     pub name: String,
     pub urls: Vec<String>,
@@ -48,11 +48,11 @@ pub(super) fn after<'a>(
     mut members: Members,
     changes: impl Iterator<Item = &'a Change>,
     stored: &Members,
-) -> Vec<Member> {
+) -> Vec<WalMember> {
     for change in changes {
         apply(&mut members, change, stored);
     }
-    let member = |(id, attributes): (u64, Attributes)| Member {
+    let member = |(id, attributes): (u64, Attributes)| WalMember {
         id: format!("{id:x}"),
         name: stored
             .get(&id)

@@ -14,12 +14,12 @@ mod wal;
 
 use serde::{Deserialize, Serialize};
 
-use super::disk::Disk;
-use super::{Fault, LogState};
+use super::disk::FileReader;
+use super::{FormatFault, LogState};
 use folder::Folder;
-pub use log::Point;
-pub use members::Member;
-pub use takeover::Takeover;
+pub use log::WalPosition;
+pub use members::WalMember;
+pub use takeover::WalTakeover;
 
 /// The most readings that are made to get the same fault twice.
 const READINGS: usize = 4;
@@ -45,7 +45,7 @@ pub struct EtcdLog {
     /// The index of the last entry.
     pub index: Option<u64>,
     /// The start of each of the last 64 terms, as `{ term, index }`.
-    pub terms: Vec<Point>,
+    pub terms: Vec<WalPosition>,
     /// The last index that is known to be committed.
     pub commit: Option<u64>,
     /// The index of its newest snapshot, or 0.
@@ -58,9 +58,9 @@ pub struct EtcdLog {
     /// back in time, and a term was elected twice.
     pub marks: std::collections::BTreeMap<String, String>,
     /// The `{ term, index }` of each committed entry that removes a member, by the member's ID.
-    pub removed: std::collections::BTreeMap<String, Point>,
+    pub removed: std::collections::BTreeMap<String, WalPosition>,
     /// The latest configuration, as a list of `{ id, name, urls, learner }`.
-    pub members: Option<Vec<Member>>,
+    pub members: Option<Vec<WalMember>>,
     /// Whether the database has data and is intact.
     pub db: Option<bool>,
     /// The index of the last entry in the database, if that has data and is intact.
@@ -74,11 +74,11 @@ pub struct EtcdLog {
     /// The bytes of the database.
     pub db_size: Option<u64>,
     /// Records that promote the member and commit its whole log, with their place: `{ file, offset, base64 }`.
-    pub takeover: Option<Takeover>,
+    pub takeover: Option<WalTakeover>,
 }
 
 /// Reads the member in the data folder. `wal` is the folder of its WAL, if that lies elsewhere.
-pub async fn read(disk: &dyn Disk, data: &str, wal: Option<&str>) -> EtcdLog {
+pub async fn read(disk: &dyn FileReader, data: &str, wal: Option<&str>) -> EtcdLog {
     // A member that runs can be caught in the middle of a write. So a fault counts only if all stays as it is.
     let mut before = None;
     for _ in 0..READINGS {
@@ -126,11 +126,11 @@ fn describe(folder: &Folder) -> EtcdLog {
     let (log, members) = (&folder.log, verdict::members(folder));
     let (state, error, damage) = match verdict::state(folder, members.as_deref()) {
         Ok(state) => (state, None, None),
-        Err(Fault::Unread(unread)) => (LogState::Unknown, Some(unread.0), None),
-        Err(Fault::Damaged(how)) => (LogState::Damaged, None, Some(how)),
+        Err(FormatFault::Unread(unread)) => (LogState::Unknown, Some(unread.0), None),
+        Err(FormatFault::Damaged(how)) => (LogState::Damaged, None, Some(how)),
     };
     let last = match state {
-        LogState::Empty => Some(Point::default()),
+        LogState::Empty => Some(WalPosition::default()),
         _ => (verdict::whole_log(folder).is_ok() && verdict::has_entries(folder)).then(|| log.last()),
     };
     // With an error, a part of the log must not pass for all of it.
@@ -152,14 +152,14 @@ fn describe(folder: &Folder) -> EtcdLog {
         members: members.filter(|_| known).or_else(|| error.is_none().then(Vec::new)),
         db: match &folder.db {
             Ok(db) => Some(db.used),
-            Err(Fault::Damaged(_)) => Some(false),
-            Err(Fault::Unread(_)) => None,
+            Err(FormatFault::Damaged(_)) => Some(false),
+            Err(FormatFault::Unread(_)) => None,
         },
         applied: folder.db.as_ref().ok().filter(|db| db.used).map(|db| db.applied),
         auth: match &folder.db {
             Ok(db) => Some(db.auth),
-            Err(Fault::Damaged(_)) => Some(false),
-            Err(Fault::Unread(_)) => None,
+            Err(FormatFault::Damaged(_)) => Some(false),
+            Err(FormatFault::Unread(_)) => None,
         },
         started: known.then_some(log.mark.is_some()),
         size: Some(files.fold(0, |sum: u64, file| sum.saturating_add(file.size))),

@@ -4,35 +4,39 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-use super::log::Point;
+use super::log::WalPosition;
 use super::members::{Attributes, Members};
 use super::{record, wal};
-use crate::Unread;
-use crate::disk::{Disk, Entry};
+use crate::ReadFailure;
+use crate::disk::{FileReader, FolderEntry};
 use crate::protobuf::{self, Field};
 
 const MAX_SIZE: usize = 64 << 20;
 
 #[derive(Debug)]
 pub(super) struct Snapshot {
-    pub at: Point,
+    pub at: WalPosition,
     /// `None` if the file does not have them.
     pub members: Option<Members>,
 }
 
 /// The snapshot files in a folder, newest first.
-pub(super) fn newest(files: &[Entry]) -> impl Iterator<Item = &Entry> {
+pub(super) fn newest(files: &[FolderEntry]) -> impl Iterator<Item = &FolderEntry> {
     files.iter().rev().filter(|file| wal::numbers(&file.name, ".snap").is_some())
 }
 
 /// Reads a file; `None` if it is corrupt or half written. etcd passes over such a file too.
-pub(super) async fn read(disk: &dyn Disk, folder: &str, file: &Entry) -> Result<Option<Snapshot>, Unread> {
+pub(super) async fn read(
+    disk: &dyn FileReader,
+    folder: &str,
+    file: &FolderEntry,
+) -> Result<Option<Snapshot>, ReadFailure> {
     let path = format!("{folder}/{}", file.name);
     let size = usize::try_from(file.size).ok().filter(|size| *size <= MAX_SIZE);
-    let size = size.ok_or_else(|| Unread(format!("{path} is larger than refloat takes")))?;
+    let size = size.ok_or_else(|| ReadFailure(format!("{path} is larger than refloat takes")))?;
     let bytes = wal::read(disk, &path, 0, size).await?;
     let Some(checked) = checked(&bytes) else { return Ok(None) };
-    parse(checked).map(Some).ok_or_else(|| Unread(format!("{path} has a format that refloat does not know")))
+    parse(checked).map(Some).ok_or_else(|| ReadFailure(format!("{path} has a format that refloat does not know")))
 }
 
 fn checked(mut bytes: &[u8]) -> Option<&[u8]> {
@@ -41,7 +45,7 @@ fn checked(mut bytes: &[u8]) -> Option<&[u8]> {
 }
 
 fn parse(snapshot: &[u8]) -> Option<Snapshot> {
-    let (mut store, mut at) = (&[][..], Point::default());
+    let (mut store, mut at) = (&[][..], WalPosition::default());
     for field in protobuf::fields(snapshot)? {
         match field {
             (1, Field::Bytes(bytes)) => store = bytes,

@@ -13,7 +13,7 @@ use super::record::{ENTRY, STATE, encode, message};
 /// Records that promote this member and commit its whole log, and their place in the WAL.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Takeover {
+pub struct WalTakeover {
     /// The name of the segment.
     pub file: String,
     /// A multiple of 8. The segment must end after the records.
@@ -22,11 +22,11 @@ pub struct Takeover {
 }
 
 /// The records for a log that ends in the segment `file`.
-pub(super) fn of(log: &Log, file: &str) -> Option<Takeover> {
+pub(super) fn of(log: &Log, file: &str) -> Option<WalTakeover> {
     let ([id, _], mut crc) = (log.ids?, log.crc);
     let (term, index) = (log.term.max(log.last().term), log.last().index.checked_add(1)?);
     let promotion = message(&[0, ADD, id], format!(r#"{{"id":{id},"isPromote":true}}"#).as_bytes());
     let mut bytes = encode(ENTRY, &message(&[CHANGE, term, index], &promotion), &mut crc);
     bytes.extend(encode(STATE, &message(&[term, 0, index], &[]), &mut crc));
-    Some(Takeover { file: file.into(), offset: log.end, base64: base64::prelude::BASE64_STANDARD.encode(bytes) })
+    Some(WalTakeover { file: file.into(), offset: log.end, base64: base64::prelude::BASE64_STANDARD.encode(bytes) })
 }

@@ -2,8 +2,8 @@
 
 use super::log::Log;
 use super::record::{self, Frame};
-use crate::disk::{Disk, Entry, MAX_RANGE};
-use crate::{Fault, Unread};
+use crate::disk::{FileReader, FolderEntry, MAX_RANGE};
+use crate::{FormatFault, ReadFailure};
 
 /// The first range of the last segment. The next ones grow, so that few of its unused zeros are read.
 const FIRST_RANGE: usize = 256 << 10;
@@ -28,8 +28,8 @@ pub(super) fn numbers(name: &str, suffix: &str) -> Option<(u64, u64)> {
 }
 
 /// The segments among the files of a folder.
-pub(super) fn segments(files: &[Entry]) -> Vec<Segment> {
-    let segment = |file: &Entry| {
+pub(super) fn segments(files: &[FolderEntry]) -> Vec<Segment> {
+    let segment = |file: &FolderEntry| {
         let (sequence, index) = numbers(&file.name, ".wal")?;
         Some(Segment { name: file.name.clone(), sequence, index, size: file.size })
     };
@@ -43,12 +43,12 @@ pub(super) fn since(segments: &[Segment], index: u64) -> Option<&[Segment]> {
 
 /// Adds the records of the segments to `log`, up to the first fault. The database has the entries up to `applied`.
 pub(super) async fn scan(
-    disk: &dyn Disk,
+    disk: &dyn FileReader,
     folder: &str,
     segments: &[Segment],
     applied: u64,
     log: &mut Log,
-) -> Result<(), Fault> {
+) -> Result<(), FormatFault> {
     for (place, segment) in segments.iter().enumerate() {
         let (path, next) = (format!("{folder}/{}", segment.name), segments.get(place + 1));
         let skip_to = next.map(|next| next.index).filter(|index| *index <= applied && segment.size >= LARGE);
@@ -64,13 +64,13 @@ pub(super) async fn scan(
 }
 
 async fn scan_segment(
-    disk: &dyn Disk,
+    disk: &dyn FileReader,
     path: &str,
     size: u64,
     is_last: bool,
     skip_to: Option<u64>,
     log: &mut Log,
-) -> Result<(), Fault> {
+) -> Result<(), FormatFault> {
     let (mut range, mut needed) = (if is_last || skip_to.is_some() { FIRST_RANGE } else { MAX_RANGE }, 0);
     log.end = 0;
     // The listed size ends the chase of a member that writes.
@@ -86,15 +86,15 @@ async fn scan_segment(
         let place = |what: &str| format!("{path} has {what} at byte {}", log.end);
         match stop {
             Ok(Frame::Short(more)) if more > MAX_RECORD => {
-                return Err(Unread(place("a larger record than refloat takes")).into());
+                return Err(ReadFailure(place("a larger record than refloat takes")).into());
             }
             Ok(Frame::Short(more)) if bytes.len() == length => needed = more,
             Ok(Frame::Short(_) | Frame::Torn) if !is_last && log.end < size => {
                 return Err(damaged(&place("half a record")));
             }
             Ok(Frame::Bad(what)) => return Err(damaged(&place(what))),
-            Err(Fault::Damaged(what)) => return Err(damaged(&place(&what))),
-            Err(Fault::Unread(what)) => return Err(Unread(place(&what.0)).into()),
+            Err(FormatFault::Damaged(what)) => return Err(damaged(&place(&what))),
+            Err(FormatFault::Unread(what)) => return Err(ReadFailure(place(&what.0)).into()),
             Ok(_) => break,
         }
         range = (range * 4).min(MAX_RANGE);
@@ -103,7 +103,7 @@ async fn scan_segment(
 }
 
 /// Adds the whole records at the front of `bytes` to `log`, and returns what follows them.
-fn consume<'a>(mut bytes: &'a [u8], log: &mut Log) -> Result<Frame<'a>, Fault> {
+fn consume<'a>(mut bytes: &'a [u8], log: &mut Log) -> Result<Frame<'a>, FormatFault> {
     loop {
         let frame = record::decode(bytes, log.end, log.crc);
         let Frame::Whole(record, size) = frame else { return Ok(frame) };
@@ -114,7 +114,12 @@ fn consume<'a>(mut bytes: &'a [u8], log: &mut Log) -> Result<Frame<'a>, Fault> {
 }
 
 /// A range of any length.
-pub(super) async fn read(disk: &dyn Disk, path: &str, offset: u64, length: usize) -> Result<Vec<u8>, Unread> {
+pub(super) async fn read(
+    disk: &dyn FileReader,
+    path: &str,
+    offset: u64,
+    length: usize,
+) -> Result<Vec<u8>, ReadFailure> {
     let mut bytes = disk.read(path, offset, length).await?;
     for start in (MAX_RANGE..length).step_by(MAX_RANGE) {
         if bytes.len() == start {
@@ -124,6 +129,6 @@ pub(super) async fn read(disk: &dyn Disk, path: &str, offset: u64, length: usize
     Ok(bytes)
 }
 
-fn damaged(how: &str) -> Fault {
-    Fault::Damaged(format!("its WAL cannot be read: {how}"))
+fn damaged(how: &str) -> FormatFault {
+    FormatFault::Damaged(format!("its WAL cannot be read: {how}"))
 }

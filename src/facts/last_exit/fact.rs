@@ -25,7 +25,7 @@ pub struct LastExit {
     pub errors: Vec<String>,
     /// The last 10 records of the last two minutes, at any level, as `{ time, text }`; latest first. The time is in
     /// milliseconds since 1970.
-    pub latest: Vec<Logged>,
+    pub latest: Vec<LoggedLine>,
     /// The seconds since each restart that its supervisor has made by itself in the last hour, latest first.
     pub restarts: Vec<u64>,
     /// The seconds since each Raft election that it has won in the last two minutes, latest first.
@@ -41,7 +41,7 @@ pub struct LastExit {
 /// A record of a log.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Logged {
+pub struct LoggedLine {
     pub time: i64,
     pub text: String,
 }

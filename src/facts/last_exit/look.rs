@@ -6,14 +6,14 @@ use serde_json::Value;
 
 use super::record::{self, Record};
 use super::time::{self, Millis};
-use crate::{Pod, Unread};
+use crate::{PodFacts, ReadFailure};
 
 /// A host's answer about a service.
 pub(super) struct Look {
     fields: BTreeMap<String, String>,
     pub now: Millis,
     pub boot: Millis,
-    pub log: Result<Log, Unread>,
+    pub log: Result<Log, ReadFailure>,
 }
 
 /// The end of a log.
@@ -32,30 +32,33 @@ pub(super) struct Log {
 }
 
 impl Look {
-    pub fn parse(said: &[u8]) -> Result<Self, Unread> {
+    pub fn parse(said: &[u8]) -> Result<Self, ReadFailure> {
         let said = String::from_utf8_lossy(said);
         let (head, body) = said.split_once("\n\n").unwrap_or((&said, ""));
         let pairs = head.lines().filter_map(|line| line.split_once('='));
         let fields = pairs.map(|(key, value)| (key.to_owned(), value.to_owned())).collect();
         let mut look = Self { fields, now: 0, boot: 0, log: Ok(Log::default()) };
-        let clock = |key| time::seconds(look.field(key)).ok_or_else(|| Unread("the host did not tell its time".into()));
+        let clock =
+            |key| time::seconds(look.field(key)).ok_or_else(|| ReadFailure("the host did not tell its time".into()));
         let (now, uptime) = (clock("now")?, clock("uptime")?);
         (look.now, look.boot) = (now, now - uptime);
         let zone = time::offset(look.field("zone"));
         look.log = match (look.field("unread"), look.field("log").strip_prefix("journal:")) {
-            ("", Some(unit)) => journal(body, zone).map_err(|why| Unread(format!("the journal of {unit}: {}", why.0))),
+            ("", Some(unit)) => {
+                journal(body, zone).map_err(|why| ReadFailure(format!("the journal of {unit}: {}", why.0)))
+            }
             ("", None) => {
                 let written = time::stamp(look.field("written"), zone).map(|(time, _)| time);
                 let records = record::parse(body, zone);
                 Ok(Log { starts: record::starts(&records), records, written, ..Log::default() })
             }
-            (why, _) => Err(Unread(why.into())),
+            (why, _) => Err(ReadFailure(why.into())),
         };
         Ok(look)
     }
 
     /// Adds the state and the log of a pod's container, under the keys that an engine's container has.
-    pub fn add(&mut self, pod: &Pod) {
+    pub fn add(&mut self, pod: &PodFacts) {
         let start = if pod.is_running { &pod.status["state"]["running"] } else { &pod.end };
         let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
         let fields = [
@@ -92,7 +95,7 @@ impl Look {
 }
 
 /// Reads the output of `journalctl -o json`, mixed with its complaints.
-fn journal(body: &str, zone: Millis) -> Result<Log, Unread> {
+fn journal(body: &str, zone: Millis) -> Result<Log, ReadFailure> {
     let mut starts: Vec<(Option<String>, String)> = Vec::new();
     let (mut written, mut times) = (None, Vec::new());
     for entry in body.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok()) {
@@ -117,7 +120,7 @@ fn journal(body: &str, zone: Millis) -> Result<Log, Unread> {
     }
     let Some((invocation, text)) = starts.pop() else {
         let complaint = body.lines().find(|line| !line.starts_with(['{', '-']) && !line.trim().is_empty());
-        return complaint.map_or(Ok(Log::default()), |line| Err(Unread(record::shown(line))));
+        return complaint.map_or(Ok(Log::default()), |line| Err(ReadFailure(record::shown(line))));
     };
     let earlier = starts.pop().map(|(_, text)| record::parse(&text, zone)).unwrap_or_default();
     Ok(Log { records: record::parse(&text, zone), earlier, invocation, written, starts: times })

@@ -11,11 +11,11 @@ mod supervisor;
 mod tests;
 mod time;
 
-pub use fact::{LastExit, Logged};
+pub use fact::{LastExit, LoggedLine};
 use look::Look;
 use supervisor::State;
 
-use super::{Host, Unread};
+use super::{FactHost, ReadFailure};
 
 const COLLECT: &str = concat!(include_str!("../runsvdirs.sh"), include_str!("collect.sh"));
 
@@ -23,13 +23,13 @@ const COLLECT: &str = concat!(include_str!("../runsvdirs.sh"), include_str!("col
 const LOOKS: usize = 25;
 
 /// Reads the last end of a service. `log` is a file or `journal:UNIT`; by default the supervisor's.
-pub async fn read(host: &dyn Host, service: &str, log: Option<&str>) -> LastExit {
+pub async fn read(host: &dyn FactHost, service: &str, log: Option<&str>) -> LastExit {
     let fact = watch(host, service, log.unwrap_or_default()).await;
     fact.unwrap_or_else(|why| LastExit { error: Some(format!("{service}: {why}")), ..LastExit::default() })
 }
 
 /// Looks until the answer is clear: only time tells a new process that works from one in a crash loop.
-async fn watch(host: &dyn Host, service: &str, log: &str) -> Result<LastExit, Unread> {
+async fn watch(host: &dyn FactHost, service: &str, log: &str) -> Result<LastExit, ReadFailure> {
     let (mut restarts, mut before) = (0, None);
     for round in 0..LOOKS {
         let mut look = Look::parse(&host.run(COLLECT, &[service, log, if round == 0 { "0" } else { "1" }]).await?)?;
@@ -60,5 +60,5 @@ async fn watch(host: &dyn Host, service: &str, log: &str) -> Result<LastExit, Un
             });
         }
     }
-    Err(Unread("it neither ends nor keeps running".into()))
+    Err(ReadFailure("it neither ends nor keeps running".into()))
 }

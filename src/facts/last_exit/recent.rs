@@ -2,7 +2,7 @@
 
 use indexmap::IndexMap;
 
-use super::fact::Logged;
+use super::fact::LoggedLine;
 use super::look::Look;
 use super::record::{Record, begins, shown};
 use super::supervisor::State;
@@ -38,10 +38,10 @@ pub(super) fn ages(look: &Look, words: &[&str]) -> Vec<u64> {
     times.map(|at| u64::try_from((look.now - at) / 1000).unwrap_or(0)).collect()
 }
 
-pub(super) fn latest(look: &Look) -> Vec<Logged> {
+pub(super) fn latest(look: &Look) -> Vec<LoggedLine> {
     records(look)
         .take(10)
-        .filter_map(|record| Some(Logged { time: record.time?, text: shown(&record.message) }))
+        .filter_map(|record| Some(LoggedLine { time: record.time?, text: shown(&record.message) }))
         .collect()
 }
 

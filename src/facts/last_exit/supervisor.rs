@@ -2,7 +2,7 @@
 
 use super::look::Look;
 use super::time::{self, Millis};
-use crate::Unread;
+use crate::ReadFailure;
 
 /// The state of a service.
 #[derive(Debug)]
@@ -42,14 +42,16 @@ pub(super) enum Cause {
     Limit(&'static str),
 }
 
-pub(super) fn state(look: &Look) -> Result<State, Unread> {
+pub(super) fn state(look: &Look) -> Result<State, ReadFailure> {
     match (look.field("kind"), look.field("status")) {
         ("systemd", _) => systemd(look),
         ("container", _) => Ok(container(look)),
         ("runit", "") | ("init", "1" | "2" | "3" | "32") => Ok(State::Ended(End::default())),
-        ("runit", bytes) => runit(bytes, look).ok_or_else(|| Unread("supervise/status is not that of runit".into())),
+        ("runit", bytes) => {
+            runit(bytes, look).ok_or_else(|| ReadFailure("supervise/status is not that of runit".into()))
+        }
         ("init", "0") => Ok(State::Up),
-        ("init", code) => Err(Unread(format!("its init script answers `status` with the code {code}"))),
+        ("init", code) => Err(ReadFailure(format!("its init script answers `status` with the code {code}"))),
         _ => Ok(State::Absent),
     }
 }
@@ -88,7 +90,7 @@ fn container(look: &Look) -> State {
     State::Ended(End { at, code, signal: None, cause })
 }
 
-fn systemd(look: &Look) -> Result<State, Unread> {
+fn systemd(look: &Look) -> Result<State, ReadFailure> {
     let moment = |name: &str| {
         let micros = look.field(&format!("{name}TimestampMonotonic")).parse::<i64>().ok();
         micros.filter(|micros| *micros > 0)
@@ -97,7 +99,7 @@ fn systemd(look: &Look) -> Result<State, Unread> {
     let (start, exit) = (moment("ExecMainStart"), moment("ExecMainExit"));
     let waits = look.field("SubState").contains("auto-restart");
     match look.field("ActiveState") {
-        "" => return Err(Unread("systemctl did not tell its state".into())),
+        "" => return Err(ReadFailure("systemctl did not tell its state".into())),
         "inactive" | "failed" => {}
         _ if waits => {}
         _ if matches!(look.field("NRestarts"), "" | "0") => return Ok(State::Up),

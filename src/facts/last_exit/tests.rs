@@ -6,7 +6,7 @@ use proptest::prelude::*;
 
 use super::{LastExit, read};
 use crate::testing::{Local, finish};
-use crate::{Host, Pod, Unread};
+use crate::{FactHost, PodFacts, ReadFailure};
 use refloat_base::BoxFuture;
 
 const CONSUL_STOPPED: &str = include_str!("samples/consul-stopped.txt");
@@ -26,8 +26,8 @@ const WRITTEN: u32 = 1_798_437_600;
 /// A host that gives these answers, and then repeats the last.
 struct Says(Vec<String>, AtomicUsize);
 
-impl Host for Says {
-    fn run<'a>(&'a self, _: &'a str, _: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, Unread>> {
+impl FactHost for Says {
+    fn run<'a>(&'a self, _: &'a str, _: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, ReadFailure>> {
         let at = self.1.fetch_add(1, Ordering::Relaxed).min(self.0.len() - 1);
         Box::pin(async move { Ok(self.0[at].clone().into_bytes()) })
     }
@@ -181,8 +181,8 @@ fn unread_is_not_sound() {
 #[test]
 fn the_script_finds_a_log_that_was_set_aside() {
     struct In(String);
-    impl Host for In {
-        fn run<'a>(&'a self, script: &'a str, args: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, Unread>> {
+    impl FactHost for In {
+        fn run<'a>(&'a self, script: &'a str, args: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, ReadFailure>> {
             let script = script.replace("/run/systemd/system", "/no/systemd");
             Box::pin(async move { Local.run(&format!("SVDIR={}\n{script}", self.0), args).await })
         }
@@ -255,7 +255,7 @@ fn end_with_the_node_is_no_crash() {
         let mut look = super::Look::parse(b"now=1\nuptime=1").unwrap();
         let end = serde_json::json!({ "reason": reason, "startedAt": "2026-12-28T05:59:40Z" });
         let (spec, status, words) = Default::default();
-        look.add(&Pod { spec, status, end, ordered: None, is_running: true, words, log: Ok(String::new()) });
+        look.add(&PodFacts { spec, status, end, ordered: None, is_running: true, words, log: Ok(String::new()) });
         look.log.unwrap().starts.len()
     };
     assert_eq!(["Error", "Unknown"].map(starts), [1, 0]);

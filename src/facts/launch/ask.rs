@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::IndexMap;
 
-use crate::{Host, Unread};
+use crate::{FactHost, ReadFailure};
 
 const SCRIPT: &str = concat!(include_str!("../runsvdirs.sh"), include_str!("ask.sh"));
 const MAX_ROUNDS: usize = 16;
@@ -40,17 +40,17 @@ impl Answer {
     }
 
     /// The text of the file at `path`; `None` if it is missing.
-    pub fn file(&self, part: &str, path: &str) -> Result<Option<&str>, Unread> {
+    pub fn file(&self, part: &str, path: &str) -> Result<Option<&str>, ReadFailure> {
         match self.get(part) {
             _ if self.failed(part) => Err(denied(path)),
-            Some(text) if text.len() > MAX_FILE => Err(Unread(format!("{path} is larger than 1 MiB"))),
+            Some(text) if text.len() > MAX_FILE => Err(ReadFailure(format!("{path} is larger than 1 MiB"))),
             text => Ok(text),
         }
     }
 }
 
-pub(super) fn denied(what: &str) -> Unread {
-    Unread(format!("cannot read {what}: add `sudo: true`"))
+pub(super) fn denied(what: &str) -> ReadFailure {
+    ReadFailure(format!("cannot read {what}: add `sudo: true`"))
 }
 
 /// The host's answers so far.
@@ -76,13 +76,13 @@ impl Answers {
         self.missing.borrow().iter().any(|question| question.0 == kind)
     }
 
-    pub fn file(&self, path: &str) -> Result<Option<&str>, Unread> {
+    pub fn file(&self, path: &str) -> Result<Option<&str>, ReadFailure> {
         self.ask("file", path, "").map_or(Ok(None), |answer| answer.file("text", path))
     }
 }
 
 /// Repeats a reading until it has all its answers.
-pub(super) async fn settle<T>(host: &dyn Host, read: impl Fn(&Answers) -> T) -> Result<T, Unread> {
+pub(super) async fn settle<T>(host: &dyn FactHost, read: impl Fn(&Answers) -> T) -> Result<T, ReadFailure> {
     let mut answers = Answers::default();
     for _ in 0..MAX_ROUNDS {
         let result = read(&answers);
@@ -96,10 +96,10 @@ pub(super) async fn settle<T>(host: &dyn Host, read: impl Fn(&Answers) -> T) -> 
         let args: Vec<&str> = missing.iter().flat_map(|(kind, subject, more)| [*kind, subject, more]).collect();
         let said = split(&host.run(SCRIPT, &args).await?).filter(|said| said.len() == missing.len());
         let said =
-            said.ok_or_else(|| Unread("the host's answer about its processes and services is cut off".into()))?;
+            said.ok_or_else(|| ReadFailure("the host's answer about its processes and services is cut off".into()))?;
         answers.known.extend(missing.into_iter().zip(said));
     }
-    Err(Unread("too many processes, scripts and files take part in its start".into()))
+    Err(ReadFailure("too many processes, scripts and files take part in its start".into()))
 }
 
 fn split(said: &[u8]) -> Option<Vec<Answer>> {

@@ -4,15 +4,15 @@ use std::collections::BTreeSet;
 
 use super::ask::Answers;
 use super::container;
-use super::model::{Launch, Subject, base};
+use super::model::{Launch, LaunchSubject, base};
 use super::process::Table;
 use super::service::{Role, Service};
-use crate::Unread;
+use crate::ReadFailure;
 
 /// The keys of a unit that name a program without starting it.
 const ASIDES: &str = "Description Documentation After Before Wants Requires WantedBy PartOf Conflicts User Group";
 
-pub(super) fn servers(answers: &Answers, subject: &Subject) -> Vec<Launch> {
+pub(super) fn servers(answers: &Answers, subject: &LaunchSubject) -> Vec<Launch> {
     let named = subject.service.as_deref().filter(|name| !name.is_empty()).and_then(|name| Service::ask(answers, name));
     let installed: Vec<&str> =
         subject.names().filter_map(|name| answers.ask("program", name, "")?.line("path")).collect();
@@ -64,7 +64,7 @@ pub(super) fn servers(answers: &Answers, subject: &Subject) -> Vec<Launch> {
         launch.others = [&services[..nth], &services[nth + 1..]].concat();
         if launch.pid.is_none() && !table.is_complete() {
             (launch.running, launch.found) = (None, launch.found.filter(|found| *found));
-            launch.fail(Unread("/proc hides the processes of other users: add `sudo: true`".into()));
+            launch.fail(ReadFailure("/proc hides the processes of other users: add `sudo: true`".into()));
         }
         if let Some(error) = unasked.clone().filter(|_| launch.pid.is_none()) {
             launch.found = launch.found.filter(|found| *found);
@@ -79,7 +79,7 @@ pub(super) fn servers(answers: &Answers, subject: &Subject) -> Vec<Launch> {
 
 /// Gives the processes in containers their supervisors, and adds the containers that would start a server.
 /// A server that the host itself runs needs no look at them.
-fn add_containers(answers: &Answers, subject: &Subject, table: &Table<'_>, all: &mut Vec<Launch>) {
+fn add_containers(answers: &Answers, subject: &LaunchSubject, table: &Table<'_>, all: &mut Vec<Launch>) {
     let is_contained = |launch: &Launch| launch.pid.is_some() && launch.container.is_some() && launch.service.is_none();
     if !all.is_empty() && !all.iter().any(is_contained) {
         return;
@@ -101,7 +101,7 @@ fn add_containers(answers: &Answers, subject: &Subject, table: &Table<'_>, all: 
 }
 
 /// The other services that may start the program.
-fn mentioning<'a>(answers: &'a Answers, subject: &'a Subject, named: Option<&str>) -> BTreeSet<&'a str> {
+fn mentioning<'a>(answers: &'a Answers, subject: &'a LaunchSubject, named: Option<&str>) -> BTreeSet<&'a str> {
     let found: Vec<&str> = subject.names().filter_map(|name| answers.ask("mentions", name, "")?.get("lines")).collect();
     let service = |line: &'a str| {
         let (path, text) = line.split_once(':').filter(|(path, _)| path.starts_with('/'))?;

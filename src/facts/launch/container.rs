@@ -3,10 +3,10 @@
 use serde_json::Value;
 
 use super::ask::{Answer, Answers};
-use super::model::{Launch, Subject, UNRESOLVED, base};
+use super::model::{Launch, LaunchSubject, UNRESOLVED, base};
 use super::mounts;
 use super::script::{Place, Start};
-use crate::{Pod, Unread};
+use crate::{PodFacts, ReadFailure};
 use refloat_text as text;
 
 /// The folders in which an image has its programs, as a rule.
@@ -41,7 +41,7 @@ fn text(value: &Value) -> String {
 }
 
 /// The containers and static pods of a host, and the reason if some may be missing.
-pub(super) fn on_host(answers: &Answers) -> (Vec<Container>, Option<Unread>) {
+pub(super) fn on_host(answers: &Answers) -> (Vec<Container>, Option<ReadFailure>) {
     let (mut all, mut error) = (Vec::new(), None);
     let Some(answer) = answers.ask("containers", "", "") else { return (all, error) };
     for (part, said) in &answer.0 {
@@ -53,7 +53,7 @@ pub(super) fn on_host(answers: &Answers) -> (Vec<Container>, Option<Unread>) {
         };
         match parsed {
             Some(some) => all.extend(some),
-            None => error = Some(Unread(format!("cannot read the containers of {}", part.trim_end_matches('!')))),
+            None => error = Some(ReadFailure(format!("cannot read the containers of {}", part.trim_end_matches('!')))),
         }
     }
     (all, error)
@@ -120,7 +120,12 @@ fn specified(spec: &Value, env: Vec<(String, String)>) -> Container {
 }
 
 /// The server of the pod that is the host: its process, or else how its container would start it.
-pub(super) fn in_pod(answers: &Answers, subject: &Subject, pod: &Pod, mut found: Vec<Launch>) -> Vec<Launch> {
+pub(super) fn in_pod(
+    answers: &Answers,
+    subject: &LaunchSubject,
+    pod: &PodFacts,
+    mut found: Vec<Launch>,
+) -> Vec<Launch> {
     let own = answers.ask("process", "self/.", "");
     let env =
         own.and_then(|own| own.get("environ")).unwrap_or_default().split('\0').filter_map(|pair| pair.split_once('='));
@@ -144,7 +149,7 @@ pub(super) fn in_pod(answers: &Answers, subject: &Subject, pod: &Pod, mut found:
 
 impl Container {
     /// Whether its command starts the server.
-    pub fn starts(&self, answers: &Answers, subject: &Subject) -> bool {
+    pub fn starts(&self, answers: &Answers, subject: &LaunchSubject) -> bool {
         self.follow(answers, subject).is_some()
     }
 
@@ -156,13 +161,13 @@ impl Container {
     }
 
     /// The same for a process that the host sees from outside.
-    pub fn adopt(&self, answers: &Answers, subject: &Subject, launch: &mut Launch) {
+    pub fn adopt(&self, answers: &Answers, subject: &LaunchSubject, launch: &mut Launch) {
         self.claim(launch);
         launch.program = self.program(answers, subject).or(launch.program.take());
     }
 
     /// The server that it would start, as the host sees that.
-    pub fn stopped(&self, answers: &Answers, subject: &Subject) -> Option<Launch> {
+    pub fn stopped(&self, answers: &Answers, subject: &LaunchSubject) -> Option<Launch> {
         let launch = self.follow(answers, subject)?;
         let kind = if self.supervisor == "kubelet" { "kubernetes" } else { self.supervisor };
         let installed =
@@ -176,7 +181,7 @@ impl Container {
         })
     }
 
-    fn follow(&self, answers: &Answers, subject: &Subject) -> Option<Launch> {
+    fn follow(&self, answers: &Answers, subject: &LaunchSubject) -> Option<Launch> {
         let mut start = Start::new(answers, subject, &self.service);
         start.scope.complete = true;
         self.env.iter().for_each(|(name, value)| start.scope.export(name, value));
@@ -191,7 +196,7 @@ impl Container {
     }
 
     /// The program in a mount or in the image. The container's own copy does not count, since the container can change it.
-    fn program(&self, answers: &Answers, subject: &Subject) -> Option<String> {
+    fn program(&self, answers: &Answers, subject: &LaunchSubject) -> Option<String> {
         let inside: Vec<String> =
             subject.names().flat_map(|name| PROGRAMS.map(|folder| format!("{folder}/{name}"))).collect();
         let mounted = inside.iter().filter_map(|path| mounts::bound(&self.binds, path));

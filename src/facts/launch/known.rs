@@ -1,13 +1,18 @@
 //! Adds what the inventory says about a service to what its host shows.
 
 use super::ask::Answers;
-use super::model::{COMMANDS, Launch, Subject};
+use super::model::{COMMANDS, Launch, LaunchSubject};
 use super::script::Start;
 use super::service::{Role, Service};
-use crate::Unread;
+use crate::ReadFailure;
 use refloat_base::service::{ServiceCommands, ServiceDescription, ServiceDescriptions};
 
-pub(super) fn complete(answers: &Answers, subject: &Subject, services: &ServiceDescriptions, all: &mut Vec<Launch>) {
+pub(super) fn complete(
+    answers: &Answers,
+    subject: &LaunchSubject,
+    services: &ServiceDescriptions,
+    all: &mut Vec<Launch>,
+) {
     let is_meant = |(name, known): &(&String, &ServiceDescription)| {
         subject.service.as_ref() == Some(name) || subject.is_program(known.program.as_deref().unwrap_or(name))
     };
@@ -29,7 +34,7 @@ pub(super) fn complete(answers: &Answers, subject: &Subject, services: &ServiceD
             }
         } else if let Some(first) = all.first_mut().filter(|_| known.commands.is_some() && is_meant(&(name, known))) {
             let program = subject.programs.join(" or ");
-            first.fail(Unread(format!("`runs` of the service {name} in the inventory does not start {program}")));
+            first.fail(ReadFailure(format!("`runs` of the service {name} in the inventory does not start {program}")));
         } else if let Some(first) = all.first_mut().filter(|launch| launch.pid.is_none() && is_meant(&(name, known))) {
             as_last_seen(answers, subject, (name, known), first);
         }
@@ -37,7 +42,7 @@ pub(super) fn complete(answers: &Answers, subject: &Subject, services: &ServiceD
 }
 
 /// The start by a command line, unless that is of another program.
-fn by_commands(answers: &Answers, subject: &Subject, name: &str, commands: &ServiceCommands) -> Option<Launch> {
+fn by_commands(answers: &Answers, subject: &LaunchSubject, name: &str, commands: &ServiceCommands) -> Option<Launch> {
     let source = format!("`runs` of the service {name} in the inventory");
     let mut start = Start::new(answers, subject, &source);
     start.read(&source, &commands.runs);
@@ -46,7 +51,12 @@ fn by_commands(answers: &Answers, subject: &Subject, name: &str, commands: &Serv
 }
 
 /// Fills in a server that does not run, and that its host does not show or explain.
-fn as_last_seen(answers: &Answers, subject: &Subject, (name, known): (&str, &ServiceDescription), target: &mut Launch) {
+fn as_last_seen(
+    answers: &Answers,
+    subject: &LaunchSubject,
+    (name, known): (&str, &ServiceDescription),
+    target: &mut Launch,
+) {
     let program = known.program.as_deref().and_then(|path| answers.ask("program", path, "")?.line("path"));
     if target.found == Some(false) {
         match (Service::ask(answers, name).map(|service| service.role(answers, subject)), program) {

@@ -16,12 +16,12 @@ mod syntax;
 mod tests;
 mod unit;
 
-pub use model::{Launch, Subject, UNRESOLVED};
+pub use model::{Launch, LaunchSubject, UNRESOLVED};
 
-use super::{Host, Unread};
+use super::{FactHost, ReadFailure};
 
 /// Finds the servers on a host, best match first. The list is never empty: without a match, `found` is false.
-pub async fn find(host: &dyn Host, subject: &Subject) -> Vec<Launch> {
+pub async fn find(host: &dyn FactHost, subject: &LaunchSubject) -> Vec<Launch> {
     let (pod, services) = (host.pod(false).await, host.services());
     let found = ask::settle(host, |answers| {
         let mut found = choose::servers(answers, subject);
@@ -39,7 +39,7 @@ pub async fn find(host: &dyn Host, subject: &Subject) -> Vec<Launch> {
 }
 
 /// Turns absolute paths as the server sees them into paths at which the host finds the same files.
-pub async fn on_host(host: &dyn Host, launch: &Launch, paths: &[String]) -> Result<Vec<String>, Unread> {
+pub async fn on_host(host: &dyn FactHost, launch: &Launch, paths: &[String]) -> Result<Vec<String>, ReadFailure> {
     let Some(root) = &launch.root else {
         return paths.iter().map(|path| launch.stopped_path(path)).collect();
     };

@@ -3,11 +3,11 @@
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
-use crate::Unread;
+use crate::ReadFailure;
 
 /// The server to look for.
 #[derive(Clone, Debug, Default)]
-pub struct Subject {
+pub struct LaunchSubject {
     /// The service to look at first.
     pub service: Option<String>,
     /// The names of its program, each with its subcommand if it has one: `vault server`, `bao server`, `etcd`.
@@ -88,12 +88,12 @@ impl Launch {
     }
 
     /// Keeps the first error, which tends to cause the others.
-    pub(super) fn fail(&mut self, error: Unread) {
+    pub(super) fn fail(&mut self, error: ReadFailure) {
         self.error.get_or_insert(error.0);
     }
 }
 
-impl Subject {
+impl LaunchSubject {
     pub(super) fn names(&self) -> impl Iterator<Item = &str> {
         self.programs.iter().filter_map(|program| program.split_whitespace().next())
     }

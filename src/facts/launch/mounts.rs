@@ -2,7 +2,7 @@
 
 use super::ask::Answers;
 use super::model::{Launch, absolute};
-use crate::Unread;
+use crate::ReadFailure;
 
 #[derive(Debug, PartialEq)]
 struct Mount {
@@ -12,11 +12,11 @@ struct Mount {
     point: String,
 }
 
-pub(super) fn on_host(answers: &Answers, root: &str, path: &str) -> Result<String, Unread> {
+pub(super) fn on_host(answers: &Answers, root: &str, path: &str) -> Result<String, ReadFailure> {
     let theirs = answers.file(&format!("{}mountinfo", root.trim_end_matches("root")));
     let ours = answers.file("/proc/self/mountinfo");
     let unread =
-        || Unread(format!("cannot find {path} below {root}: the process has ended, or this needs `sudo: true`"));
+        || ReadFailure(format!("cannot find {path} below {root}: the process has ended, or this needs `sudo: true`"));
     let seen = answers.ask("inside", path, root).ok_or_else(unread)?;
     let (real, id) = seen.get("real").zip(seen.get("theirs")).ok_or_else(unread)?;
     let real = absolute("/", &format!("{real}/{}", seen.get("rest").unwrap_or_default()));
@@ -30,11 +30,11 @@ pub(super) fn on_host(answers: &Answers, root: &str, path: &str) -> Result<Strin
 
 impl Launch {
     /// The host's path of a file that a stopped server would see.
-    pub fn stopped_path(&self, path: &str) -> Result<String, Unread> {
+    pub fn stopped_path(&self, path: &str) -> Result<String, ReadFailure> {
         let same = || (self.container.is_none() || self.running == Some(true)).then(|| path.into());
         bound(&self.binds, path)
             .or_else(same)
-            .ok_or_else(|| Unread(format!("{path} is in a container that does not run")))
+            .ok_or_else(|| ReadFailure(format!("{path} is in a container that does not run")))
     }
 }
 

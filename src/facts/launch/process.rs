@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::ask::{Answer, Answers, denied};
-use super::model::{Launch, Subject, base, is_shell};
+use super::model::{Launch, LaunchSubject, base, is_shell};
 use super::service::{Role, Service};
 
 /// The unit of a start time in `/proc/PID/stat`, on every common architecture.
@@ -21,13 +21,13 @@ struct Process<'a> {
 /// All processes of a host that the reader may see.
 pub(super) struct Table<'a> {
     answers: &'a Answers,
-    subject: &'a Subject,
+    subject: &'a LaunchSubject,
     host: &'a Answer,
     all: BTreeMap<u32, Process<'a>>,
 }
 
 impl<'a> Table<'a> {
-    pub fn new(answers: &'a Answers, subject: &'a Subject, host: &'a Answer) -> Self {
+    pub fn new(answers: &'a Answers, subject: &'a LaunchSubject, host: &'a Answer) -> Self {
         let lines = |part| host.get(part).unwrap_or_default().lines();
         let mut all: BTreeMap<u32, Process<'a>> = lines("stat").filter_map(stat).collect();
         for (pid, exe) in lines("exe").filter_map(|line| line.split_once(" /proc/")?.1.split_once("/exe -> ")) {

@@ -6,9 +6,9 @@ use std::rc::Rc;
 use super::ask::{Answer, Answers, denied};
 use super::command::{self, Change};
 use super::expand::{Scope, assignment, is_name};
-use super::model::{Launch, Subject, UNRESOLVED, absolute, base, is_shell};
+use super::model::{Launch, LaunchSubject, UNRESOLVED, absolute, base, is_shell};
 use super::syntax::{self, Block, Joint, Node};
-use crate::Unread;
+use crate::ReadFailure;
 
 const MAX_DEPTH: usize = 40;
 
@@ -38,7 +38,7 @@ pub(super) enum Place {
 /// A start in progress.
 pub(super) struct Start<'a> {
     answers: &'a Answers,
-    subject: &'a Subject,
+    subject: &'a LaunchSubject,
     /// The file or unit that is being read, for errors.
     source: String,
     pub scope: Scope,
@@ -58,7 +58,7 @@ pub(super) struct Start<'a> {
 }
 
 impl<'a> Start<'a> {
-    pub fn new(answers: &'a Answers, subject: &'a Subject, source: &str) -> Self {
+    pub fn new(answers: &'a Answers, subject: &'a LaunchSubject, source: &str) -> Self {
         let hostname = answers.ask("host", "", "").and_then(|host| host.line("hostname"));
         Self {
             answers,
@@ -78,7 +78,7 @@ impl<'a> Start<'a> {
     }
 
     fn fail(&mut self, cause: &str) {
-        self.state.fail(Unread(format!("{} {cause}", self.source)));
+        self.state.fail(ReadFailure(format!("{} {cause}", self.source)));
     }
 
     fn path(&self, path: &str) -> String {
@@ -403,7 +403,10 @@ impl<'a> Start<'a> {
             return;
         }
         if self.server.as_ref().is_some_and(|other| other.args != server.args || other.env != server.env) {
-            server.fail(Unread(format!("{} starts it in several ways, and only a start can tell which", self.source)));
+            server.fail(ReadFailure(format!(
+                "{} starts it in several ways, and only a start can tell which",
+                self.source
+            )));
         }
         self.server = Some(server);
     }

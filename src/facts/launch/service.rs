@@ -1,10 +1,10 @@
 //! A service of any supervisor, and how it would start the server.
 
 use super::ask::{Answer, Answers};
-use super::model::{Launch, Subject, UNRESOLVED, absolute, base};
+use super::model::{Launch, LaunchSubject, UNRESOLVED, absolute, base};
 use super::script::Start;
 use super::unit::{self, Unit};
-use crate::Unread;
+use crate::ReadFailure;
 
 /// OpenRC's default `start`, for a script that has none.
 const OPENRC: &str = r#"start() {
@@ -66,10 +66,10 @@ impl<'a> Service<'a> {
     }
 
     /// Why nothing can be said about a unit of this name.
-    pub fn error(self) -> Option<Unread> {
+    pub fn error(self) -> Option<ReadFailure> {
         let text =
             || format!("systemctl cannot show {}.service: add `sudo: true`, or see if systemd answers", self.name);
-        self.answer.failed("unit").then(|| Unread(text()))
+        self.answer.failed("unit").then(|| ReadFailure(text()))
     }
 
     /// Whether it surely has no process, of whatever name.
@@ -110,7 +110,7 @@ impl<'a> Service<'a> {
         launch
     }
 
-    pub fn role(self, answers: &Answers, subject: &Subject) -> Role {
+    pub fn role(self, answers: &Answers, subject: &LaunchSubject) -> Role {
         let Some(supervisor) = self.supervisor else { return Role::Unrelated };
         let mut start = Start::new(answers, subject, &format!("the service {}", self.name));
         let followed = match self.unit.filter(|_| supervisor == "systemd") {
@@ -159,7 +159,7 @@ impl<'a> Service<'a> {
         }
     }
 
-    fn follow_script(self, supervisor: &str, start: &mut Start<'_>) -> Result<(), Unread> {
+    fn follow_script(self, supervisor: &str, start: &mut Start<'_>) -> Result<(), ReadFailure> {
         let is_init = ["openrc", "init"].contains(&supervisor);
         let path = if is_init { format!("/etc/init.d/{}", self.name) } else { format!("{}/run", self.folder()) };
         let text = self.answer.file(if is_init { "init" } else { "run" }, &path)?.unwrap_or_default();
@@ -180,10 +180,10 @@ impl<'a> Service<'a> {
     }
 }
 
-fn follow_unit(answers: &Answers, unit: Unit<'_>, start: &mut Start<'_>) -> Result<(), Unread> {
+fn follow_unit(answers: &Answers, unit: Unit<'_>, start: &mut Start<'_>) -> Result<(), ReadFailure> {
     let id = unit.get("Id").unwrap_or_default();
     if let Some(state) = unit.get("LoadState").filter(|state| *state != "loaded") {
-        return Err(Unread(format!("the unit {id} is {state}, so it does not show how it starts")));
+        return Err(ReadFailure(format!("the unit {id} is {state}, so it does not show how it starts")));
     }
     start.scope.complete = true;
     for word in unit.all("Environment").flat_map(unit::split) {
@@ -194,29 +194,29 @@ fn follow_unit(answers: &Answers, unit: Unit<'_>, start: &mut Start<'_>) -> Resu
         match answers.file(path) {
             Ok(Some(text)) => unit::variables(text).iter().for_each(|(name, value)| start.scope.export(name, value)),
             _ if path.contains(['*', '?']) => {
-                start.state.fail(Unread(format!("{id} reads the files {path}, which refloat does not list")));
+                start.state.fail(ReadFailure(format!("{id} reads the files {path}, which refloat does not list")));
             }
             Ok(None) if ignores == "yes)" => {}
-            Ok(None) => start.state.fail(Unread(format!("{path} is missing, and {id} needs its variables"))),
+            Ok(None) => start.state.fail(ReadFailure(format!("{path} is missing, and {id} needs its variables"))),
             Err(error) => start.state.fail(error),
         }
     }
     if unit.get("RootDirectory").or(unit.get("RootImage")).is_some() {
         start
             .state
-            .fail(Unread(format!("{id} has a root folder of its own, so its paths are known only while it runs")));
+            .fail(ReadFailure(format!("{id} has a root folder of its own, so its paths are known only while it runs")));
     }
     let folder = unit.get("WorkingDirectory").unwrap_or("/").trim_start_matches(['!', '-']);
     start.state.folder = Some(if folder.starts_with('/') { folder.into() } else { UNRESOLVED.into() });
     start.state.user = Some(unit.get("User").unwrap_or("root").into());
     for (words, is_exact) in unit.starts() {
         if !is_exact {
-            start.state.fail(Unread(format!(
+            start.state.fail(ReadFailure(format!(
                 "the files of {id} differ from what systemd has loaded: run `systemctl daemon-reload`"
             )));
         }
         let words = unit::filled(&words, &start.scope.values);
-        start.run(words.ok_or_else(|| Unread(format!("the command of {id} is too long")))?, true);
+        start.run(words.ok_or_else(|| ReadFailure(format!("the command of {id} is too long")))?, true);
     }
     Ok(())
 }

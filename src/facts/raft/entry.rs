@@ -13,7 +13,7 @@ pub(super) const MAX_RECORD: usize = 1 << 20;
 /// A server in a Raft configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Server {
+pub struct RaftPeer {
     pub id: String,
     pub address: String,
     pub voter: bool,
@@ -22,7 +22,7 @@ pub struct Server {
 /// The servers since an index.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Config {
-    pub servers: Vec<Server>,
+    pub servers: Vec<RaftPeer>,
     pub since: u64,
 }
 
@@ -47,7 +47,7 @@ pub(super) struct Entry {
 #[derive(Debug)]
 pub(super) enum Kind {
     Plain,
-    Servers(Vec<Server>),
+    Servers(Vec<RaftPeer>),
     /// A type of a later version, which may change the servers.
     Unknown(u64),
 }
@@ -82,11 +82,11 @@ impl Entry {
     }
 }
 
-fn servers(data: &[u8]) -> Option<Vec<Server>> {
+fn servers(data: &[u8]) -> Option<Vec<RaftPeer>> {
     let config = read_value_ref_with_max_depth(&mut data.get(..MAX_RECORD).unwrap_or(data), 16).ok()?;
     let server = |server| {
         let text = |name| String::from_utf8(raw(field(server, name)?)?.to_vec()).ok();
-        Some(Server { id: text("ID")?, address: text("Address")?, voter: field(server, "Suffrage")?.as_u64()? == 0 })
+        Some(RaftPeer { id: text("ID")?, address: text("Address")?, voter: field(server, "Suffrage")?.as_u64()? == 0 })
     };
     match field(&config, "Servers")? {
         ValueRef::Nil => Some(Vec::new()),

@@ -2,11 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::entry::{Applied, Server};
+use super::entry::{Applied, RaftPeer};
 use super::snapshots::Base;
-use super::walk::{Checksums, Extent, Walk};
-use crate::etcd::Point;
-use crate::{Fault, LogState};
+use super::walk::{EntryChecksums, LogExtent, Walk};
+use crate::etcd::WalPosition;
+use crate::{FormatFault, LogState};
 
 /// One server's copy of the log.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,17 +26,17 @@ pub struct RaftLog {
     pub index: Option<u64>,
     /// The start of each of the last 64 terms, as `{ term, index }`; empty unless the state is read. Only 1 MiB of entries
     /// before the snapshot is read.
-    pub terms: Vec<Point>,
+    pub terms: Vec<WalPosition>,
     /// On request, the CRC-32C of each command in the last 2,048 entries that were read, as `{ term, index, crc }`.
-    pub checksums: Vec<Checksums>,
+    pub checksums: Vec<EntryChecksums>,
     /// The latest configuration, as a list of `{ id, address, voter }`; empty under Raft protocol 2.
-    pub servers: Option<Vec<Server>>,
+    pub servers: Option<Vec<RaftPeer>>,
     /// The index of that configuration.
     pub since: Option<u64>,
     /// The index of the newest snapshot, or the last one that the state file has applied.
     pub applied: Option<u64>,
     /// The `term`, `index`, `servers` and `since` of that snapshot or state, if it is sound.
-    pub floor: Option<Floor>,
+    pub floor: Option<SnapshotBase>,
     /// Whether a `peers.json` waits for the next start.
     pub pending: Option<bool>,
 }
@@ -44,14 +44,14 @@ pub struct RaftLog {
 /// The part of a copy that a server can start from without its log.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Floor {
+pub struct SnapshotBase {
     pub term: u64,
     pub index: u64,
-    pub servers: Vec<Server>,
+    pub servers: Vec<RaftPeer>,
     pub since: u64,
 }
 
-impl From<Applied> for Floor {
+impl From<Applied> for SnapshotBase {
     fn from(Applied { term, index, config }: Applied) -> Self {
         Self { term, index, servers: config.servers, since: config.since }
     }
@@ -59,13 +59,13 @@ impl From<Applied> for Floor {
 
 impl RaftLog {
     /// Joins the snapshots with the entries above them. `fault` is what ended the walk.
-    pub(super) fn judge(base: &Base, walk: &Walk, fault: Option<Fault>) -> Self {
+    pub(super) fn judge(base: &Base, walk: &Walk, fault: Option<FormatFault>) -> Self {
         let (newest, logged) = (base.newest.as_ref(), walk.last());
         let is_covered = logged.is_some_and(|(_, index)| index >= base.index);
         let damage = match fault {
-            Some(Fault::Unread(error)) => return Self::unknown(error.0),
-            Some(Fault::Damaged(damage)) if logged.is_none() => Some(damage),
-            Some(Fault::Damaged(damage)) => base.flaw.clone().or(Some(damage)),
+            Some(FormatFault::Unread(error)) => return Self::unknown(error.0),
+            Some(FormatFault::Damaged(damage)) if logged.is_none() => Some(damage),
+            Some(FormatFault::Damaged(damage)) => base.flaw.clone().or(Some(damage)),
             None => base.flaw.clone().filter(|_| base.fatal || !is_covered),
         };
         let last = if is_covered { logged } else { logged.and(newest).map(|newest| (newest.term, newest.index)) };
@@ -87,14 +87,18 @@ impl RaftLog {
             servers: config.map(|config| config.servers),
             applied: newest.or(base.sound.as_ref().filter(|_| state == LogState::Read)).map(|point| point.index),
             // an older snapshot will not do, since a leader sends its newest to each new server
-            floor: base.sound.clone().filter(|snapshot| snapshot.index > 0 && base.flaw.is_none()).map(Floor::from),
+            floor: base
+                .sound
+                .clone()
+                .filter(|snapshot| snapshot.index > 0 && base.flaw.is_none())
+                .map(SnapshotBase::from),
             ..Self::default()
         }
     }
 
     /// The log of a server that has applied all of it.
     pub(super) fn of(applied: Applied) -> Self {
-        let mut walk = Walk::down_to(applied.index, Extent::Whole);
+        let mut walk = Walk::down_to(applied.index, LogExtent::Whole);
         let fault = walk.finish("").err();
         Self::judge(&Base::sound(applied), &walk, fault)
     }

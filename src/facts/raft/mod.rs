@@ -13,19 +13,19 @@ mod wal;
 mod walk;
 
 pub use blank::blank_log;
-pub use entry::Server;
+pub use entry::RaftPeer;
 use folder::Reading;
-pub use log::{Floor, RaftLog};
-pub use walk::Extent;
+pub use log::{RaftLog, SnapshotBase};
+pub use walk::LogExtent;
 
 use super::LogState;
-use super::disk::Disk;
+use super::disk::FileReader;
 
 /// The most readings of a log that its server keeps writing to.
 const READINGS: usize = 10;
 
 /// Reads what a server has applied to its `state_file`, and none of its log. It never finds damage.
-pub async fn read_applied(disk: &dyn Disk, folder: &str, state_file: &str) -> RaftLog {
+pub async fn read_applied(disk: &dyn FileReader, folder: &str, state_file: &str) -> RaftLog {
     let mut reading = Reading::new(disk);
     let log = reading.applied(folder, state_file, READINGS).await;
     let log = log.unwrap_or_else(|fault| RaftLog::unknown(fault.to_string()));
@@ -33,7 +33,7 @@ pub async fn read_applied(disk: &dyn Disk, folder: &str, state_file: &str) -> Ra
 }
 
 /// Reads the log in `folder`. `state_file` is a Bolt database that takes the place of snapshots, as `vault.db` does.
-pub async fn read(disk: &dyn Disk, folder: &str, state_file: Option<&str>, extent: Extent) -> RaftLog {
+pub async fn read(disk: &dyn FileReader, folder: &str, state_file: Option<&str>, extent: LogExtent) -> RaftLog {
     let folder = folder.strip_suffix('/').filter(|rest| !rest.is_empty()).unwrap_or(folder);
     let (mut before, mut applied, mut left) = (None, 0, READINGS);
     loop {
@@ -54,7 +54,7 @@ pub async fn read(disk: &dyn Disk, folder: &str, state_file: Option<&str>, exten
             }
         };
         // Raft protocol 2 has addresses as IDs, and logs its changes in another form. Vault never spoke it.
-        let is_old = |servers: &&mut Vec<Server>| {
+        let is_old = |servers: &&mut Vec<RaftPeer>| {
             state_file.is_none() && servers.iter().any(|server| server.id == server.address)
         };
         if let Some(servers) = log.servers.as_mut().filter(is_old) {

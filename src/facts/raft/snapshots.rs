@@ -4,9 +4,9 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde::Deserialize;
 
-use super::entry::{Applied, Config, MAX_RECORD, Server};
-use crate::Unread;
-use crate::disk::{Disk, MAX_RANGE};
+use super::entry::{Applied, Config, MAX_RECORD, RaftPeer};
+use crate::ReadFailure;
+use crate::disk::{FileReader, MAX_RANGE};
 
 /// The most snapshots that are tried. Servers keep two.
 const MAX_TRIED: usize = 8;
@@ -86,7 +86,7 @@ struct Member {
 }
 
 /// The term, index and name of each finished snapshot, newest first. A name is `TERM-INDEX-TIME`.
-pub(super) async fn list(disk: &dyn Disk, folder: &str) -> Result<Vec<(u64, u64, String)>, Unread> {
+pub(super) async fn list(disk: &dyn FileReader, folder: &str) -> Result<Vec<(u64, u64, String)>, ReadFailure> {
     let entries = disk.list(folder).await?.unwrap_or_default();
     let named = entries.into_iter().filter(|entry| entry.is_folder).filter_map(|entry| {
         let numbers: Vec<u64> = entry.name.split('-').map(|part| part.parse().ok()).collect::<Option<_>>()?;
@@ -99,11 +99,15 @@ pub(super) async fn list(disk: &dyn Disk, folder: &str) -> Result<Vec<(u64, u64,
 }
 
 /// Tries the listed snapshots as Raft does: it skips one without a valid `meta.json`, and must restore one of the rest.
-pub(super) async fn base(disk: &dyn Disk, folder: &str, listed: &[(u64, u64, String)]) -> Result<Base, Unread> {
+pub(super) async fn base(
+    disk: &dyn FileReader,
+    folder: &str,
+    listed: &[(u64, u64, String)],
+) -> Result<Base, ReadFailure> {
     let mut base = Base::sound(Applied::default());
     for (place, (_, index, name)) in listed.iter().enumerate() {
         if place == MAX_TRIED {
-            return Err(Unread(format!("{folder} has too many broken snapshots")));
+            return Err(ReadFailure(format!("{folder} has too many broken snapshots")));
         }
         let (applied, flaw) = snapshot(disk, &format!("{folder}/{name}")).await?;
         if place == 0 {
@@ -119,7 +123,7 @@ pub(super) async fn base(disk: &dyn Disk, folder: &str, listed: &[(u64, u64, Str
 }
 
 /// Reads a snapshot's metadata, and finds its flaw, if any.
-async fn snapshot(disk: &dyn Disk, folder: &str) -> Result<(Option<Applied>, Option<String>), Unread> {
+async fn snapshot(disk: &dyn FileReader, folder: &str) -> Result<(Option<Applied>, Option<String>), ReadFailure> {
     let files = disk.list(folder).await?.unwrap_or_default();
     let size = |name| files.iter().find(|file| file.name == name).map(|file| file.size);
     let (meta_path, state) = (format!("{folder}/meta.json"), format!("{folder}/state.bin"));
@@ -129,7 +133,7 @@ async fn snapshot(disk: &dyn Disk, folder: &str) -> Result<(Option<Applied>, Opt
     let json: serde_json::Value =
         serde_json::from_slice(&disk.read(&meta_path, 0, MAX_RECORD).await?).unwrap_or_default();
     if let Some(version @ 2..) = json["Version"].as_u64() {
-        return Err(Unread(format!("{meta_path} has the unknown version {version}")));
+        return Err(ReadFailure(format!("{meta_path} has the unknown version {version}")));
     }
     let Ok(meta) = Meta::deserialize(json) else { return Ok((None, Some(format!("{meta_path} is corrupt")))) };
     let flaw = match size("state.bin") {
@@ -143,8 +147,9 @@ async fn snapshot(disk: &dyn Disk, folder: &str) -> Result<(Option<Applied>, Opt
         }
     };
     let members = meta.configuration.servers.into_iter().flatten();
-    let servers =
-        members.map(|member| Server { id: member.id, address: member.address, voter: member.suffrage == 0 }).collect();
+    let servers = members
+        .map(|member| RaftPeer { id: member.id, address: member.address, voter: member.suffrage == 0 })
+        .collect();
     let config = Config { servers, since: meta.configuration_index };
     Ok((Some(Applied { term: meta.term, index: meta.index, config }), flaw))
 }

@@ -6,9 +6,9 @@ use super::db::main_bucket;
 use super::entry::Entry;
 use super::frames::{Frames, HEADER, WORD};
 use super::walk::Walk;
-use crate::bolt::{Bolt, little};
-use crate::disk::{self, Disk, MAX_RANGE};
-use crate::{Fault, Unread};
+use crate::bolt::{BoltTransaction, little};
+use crate::disk::{self, FileReader, MAX_RANGE};
+use crate::{FormatFault, ReadFailure};
 
 pub(super) const META: &str = "wal-meta.db";
 const MAGIC: u64 = 0x58eb_6b0d;
@@ -52,18 +52,23 @@ impl Segment {
 }
 
 /// Judges a folder that has no list of segments.
-pub(super) fn without_meta(folder: &str, files: &[disk::Entry]) -> Result<(), Fault> {
+pub(super) fn without_meta(folder: &str, files: &[disk::FolderEntry]) -> Result<(), FormatFault> {
     match files.iter().find(|file| !file.name.starts_with(META) && file.name != "lost+found") {
         None => Ok(()),
         Some(file) if file.name.rsplit('.').next() == Some("wal") => {
-            Err(Fault::Damaged(format!("{folder} has segments, and no {META} that lists them")))
+            Err(FormatFault::Damaged(format!("{folder} has segments, and no {META} that lists them")))
         }
-        Some(file) => Err(Unread(format!("{folder}/{} may be a log of an unknown kind", file.name)).into()),
+        Some(file) => Err(ReadFailure(format!("{folder}/{} may be a log of an unknown kind", file.name)).into()),
     }
 }
 
 /// Walks the entries of the segments. `bolt` is their list.
-pub(super) async fn walk(disk: &dyn Disk, bolt: &mut Bolt<'_>, folder: &str, walk: &mut Walk) -> Result<(), Fault> {
+pub(super) async fn walk(
+    disk: &dyn FileReader,
+    bolt: &mut BoltTransaction<'_>,
+    folder: &str,
+    walk: &mut Walk,
+) -> Result<(), FormatFault> {
     let list = format!("{folder}/{META}");
     let json = match main_bucket(bolt, &list, "wal-meta").await? {
         Some(bucket) => bolt.get(&bucket, b"m").await?,
@@ -83,7 +88,7 @@ pub(super) async fn walk(disk: &dyn Disk, bolt: &mut Bolt<'_>, folder: &str, wal
         if size == 0 {
             // A crash may come between the listing of a new segment and its file.
             if segment.is_sealed() || segment.min_index > segment.base_index {
-                return Err(Fault::Damaged(format!("{path} is missing or empty")));
+                return Err(FormatFault::Damaged(format!("{path} is missing or empty")));
             }
         } else if !walk.is_done() {
             let (bytes, frames) = fetch(disk, &path, room.min(MAX_SEGMENT)).await?;
@@ -96,20 +101,22 @@ pub(super) async fn walk(disk: &dyn Disk, bolt: &mut Bolt<'_>, folder: &str, wal
     bolt.check_freelist().await
 }
 
-fn segments(path: &str, json: &[u8]) -> Result<Vec<Segment>, Fault> {
+fn segments(path: &str, json: &[u8]) -> Result<Vec<Segment>, FormatFault> {
     let segments = match serde_json::from_slice::<Meta>(json) {
         Ok(meta) => meta.segments.unwrap_or_default(),
-        Err(error) if error.is_data() => return Err(Unread(format!("{path} lists segments in an unknown form")).into()),
-        Err(_) => return Err(Fault::Damaged(format!("{path} is corrupt in its list of segments"))),
+        Err(error) if error.is_data() => {
+            return Err(ReadFailure(format!("{path} lists segments in an unknown form")).into());
+        }
+        Err(_) => return Err(FormatFault::Damaged(format!("{path} is corrupt in its list of segments"))),
     };
     match segments.iter().find(|segment| segment.codec != CODEC) {
-        Some(segment) => Err(Unread(format!("{path} names the unknown codec {}", segment.codec)).into()),
+        Some(segment) => Err(ReadFailure(format!("{path} names the unknown codec {}", segment.codec)).into()),
         None => Ok(segments),
     }
 }
 
 /// Fetches a segment until a little after its frames. The rest is zeros.
-async fn fetch(disk: &dyn Disk, path: &str, room: usize) -> Result<(Vec<u8>, Frames), Unread> {
+async fn fetch(disk: &dyn FileReader, path: &str, room: usize) -> Result<(Vec<u8>, Frames), ReadFailure> {
     let (mut bytes, mut frames) = (Vec::new(), Frames::default());
     while bytes.len() < room {
         let length = bytes.len().clamp(2 * BEYOND, MAX_RANGE);
@@ -119,15 +126,15 @@ async fn fetch(disk: &dyn Disk, path: &str, room: usize) -> Result<(Vec<u8>, Fra
             return Ok((bytes, frames));
         }
     }
-    Err(Unread(format!("{path} has more to read than refloat takes")))
+    Err(ReadFailure(format!("{path} has more to read than refloat takes")))
 }
 
 /// Checks that the frames are all that was written to a segment.
-fn check(path: &str, segment: &Segment, bytes: &[u8], frames: &Frames) -> Result<(), Fault> {
-    let damaged = |how: &str| Err(Fault::Damaged(format!("{path} {how}")));
+fn check(path: &str, segment: &Segment, bytes: &[u8], frames: &Frames) -> Result<(), FormatFault> {
+    let damaged = |how: &str| Err(FormatFault::Damaged(format!("{path} {how}")));
     let header = bytes.get(..HEADER).unwrap_or(bytes);
     if little(header, 0, 4) == MAGIC && little(header, 7, 1) != 0 {
-        return Err(Unread(format!("{path} has the unknown version {}", little(header, 7, 1))).into());
+        return Err(ReadFailure(format!("{path} has the unknown version {}", little(header, 7, 1))).into());
     }
     // The header is written with the first batch.
     let is_new = header.iter().all(|byte| *byte == 0) && frames.committed().is_empty();
@@ -150,7 +157,7 @@ fn check(path: &str, segment: &Segment, bytes: &[u8], frames: &Frames) -> Result
 }
 
 /// Hands over the live entries. A truncation leaves dead ones in the file.
-fn take(path: &str, segment: &Segment, bytes: &[u8], frames: &Frames, walk: &mut Walk) -> Result<(), Fault> {
+fn take(path: &str, segment: &Segment, bytes: &[u8], frames: &Frames, walk: &mut Walk) -> Result<(), FormatFault> {
     let live = segment.min_index..=if segment.is_sealed() { segment.max_index } else { u64::MAX };
     for (place, data) in frames.committed().iter().enumerate().rev() {
         let index = segment.base_index.saturating_add(place as u64);

@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::entry::{Applied, Config, Entry, Kind};
-use crate::etcd::Point;
-use crate::{Fault, Unread};
+use crate::etcd::WalPosition;
+use crate::{FormatFault, ReadFailure};
 
 /// The most terms whose first entries are kept.
 const MAX_TERMS: usize = 64;
@@ -17,7 +17,7 @@ const MAX_TAIL: usize = 2 << 20;
 
 /// How much of a log is read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Extent {
+pub enum LogExtent {
     /// All entries since the snapshot.
     #[default]
     Whole,
@@ -28,7 +28,7 @@ pub enum Extent {
 /// The checksums of the entries of one term, from `index` on.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Checksums {
+pub struct EntryChecksums {
     pub term: u64,
     pub index: u64,
     pub crc: Vec<u32>,
@@ -45,30 +45,30 @@ pub(super) struct Walk {
     next: u64,
     config: Option<Config>,
     /// The lowest entry that was seen of each term, from the last term on.
-    terms: Vec<Point>,
+    terms: Vec<WalPosition>,
     /// The position and checksum of the last entries, from the last one on.
-    checksums: Vec<(Point, u32)>,
+    checksums: Vec<(WalPosition, u32)>,
     /// The bytes that were read below the snapshot.
     below: usize,
     /// The bytes that were read above it.
     above: usize,
-    extent: Extent,
+    extent: LogExtent,
 }
 
 impl Walk {
-    pub fn down_to(floor: u64, extent: Extent) -> Self {
+    pub fn down_to(floor: u64, extent: LogExtent) -> Self {
         Self { floor, extent, ..Self::default() }
     }
 
     pub fn is_done(&self) -> bool {
-        self.last.is_some() && (self.next <= self.floor || self.extent == Extent::Tail && self.above >= MAX_TAIL)
+        self.last.is_some() && (self.next <= self.floor || self.extent == LogExtent::Tail && self.above >= MAX_TAIL)
     }
 
     /// Takes what `file` holds as entry `index`; `None` if that cannot be decoded.
-    pub fn take(&mut self, file: &str, index: u64, entry: Option<Entry>, size: usize) -> Result<(), Fault> {
+    pub fn take(&mut self, file: &str, index: u64, entry: Option<Entry>, size: usize) -> Result<(), FormatFault> {
         self.above += size;
         let entry = entry.filter(|entry| entry.index == index);
-        let entry = entry.ok_or_else(|| Fault::Damaged(format!("{file} is corrupt in entry {index}")))?;
+        let entry = entry.ok_or_else(|| FormatFault::Damaged(format!("{file} is corrupt in entry {index}")))?;
         if self.last.is_some() && index != self.next {
             return Err(self.gap(file));
         }
@@ -76,7 +76,9 @@ impl Walk {
         self.next = index;
         self.note(&entry);
         match entry.kind {
-            Kind::Unknown(kind) => return Err(Unread(format!("{file} has an entry of the unknown type {kind}")).into()),
+            Kind::Unknown(kind) => {
+                return Err(ReadFailure(format!("{file} has an entry of the unknown type {kind}")).into());
+            }
             Kind::Servers(servers) if self.config.is_none() => self.config = Some(Config { servers, since: index }),
             _ => {}
         }
@@ -97,16 +99,16 @@ impl Walk {
 
     fn note(&mut self, &Entry { term, index, checksum, .. }: &Entry) {
         if self.checksums.len() < MAX_CHECKSUMS {
-            self.checksums.push((Point { term, index }, checksum));
+            self.checksums.push((WalPosition { term, index }, checksum));
         }
         self.terms.pop_if(|first| first.term == term);
         if self.terms.len() < MAX_TERMS {
-            self.terms.push(Point { term, index });
+            self.terms.push(WalPosition { term, index });
         }
     }
 
     /// Notes that the store at `path` has no further entry.
-    pub fn finish(&mut self, path: &str) -> Result<(), Fault> {
+    pub fn finish(&mut self, path: &str) -> Result<(), FormatFault> {
         self.last.get_or_insert((0, 0));
         if self.is_done() { Ok(()) } else { Err(self.gap(path)) }
     }
@@ -117,23 +119,24 @@ impl Walk {
     }
 
     /// The lowest known entry of each of the last terms, in order. That of a snapshot counts if the entries end at it.
-    pub fn terms(&self, applied: Option<&Applied>) -> Vec<Point> {
-        let base = applied.filter(|point| point.index > 0).map(|point| Point { term: point.term, index: point.index });
+    pub fn terms(&self, applied: Option<&Applied>) -> Vec<WalPosition> {
+        let base =
+            applied.filter(|point| point.index > 0).map(|point| WalPosition { term: point.term, index: point.index });
         if base.is_some_and(|base| self.last.is_none_or(|(_, index)| index < base.index)) {
             return base.into_iter().collect();
         }
         let base =
             base.filter(|base| self.terms.last().is_some_and(|lowest| lowest.index.checked_sub(1) == Some(base.index)));
-        let mut terms: Vec<Point> = base.into_iter().chain(self.terms.iter().rev().copied()).collect();
+        let mut terms: Vec<WalPosition> = base.into_iter().chain(self.terms.iter().rev().copied()).collect();
         terms.dedup_by_key(|first| first.term);
         terms
     }
 
     /// The checksums of the last entries, in order.
-    pub fn checksums(&self) -> Vec<Checksums> {
-        let of_term = |entries: &[(Point, u32)]| {
-            let Point { term, index } = entries.last()?.0;
-            Some(Checksums { term, index, crc: entries.iter().rev().map(|entry| entry.1).collect() })
+    pub fn checksums(&self) -> Vec<EntryChecksums> {
+        let of_term = |entries: &[(WalPosition, u32)]| {
+            let WalPosition { term, index } = entries.last()?.0;
+            Some(EntryChecksums { term, index, crc: entries.iter().rev().map(|entry| entry.1).collect() })
         };
         self.checksums.chunk_by(|one, other| one.0.term == other.0.term).rev().filter_map(of_term).collect()
     }
@@ -145,7 +148,7 @@ impl Walk {
         logged.or(reached.map(|applied| &applied.config)).cloned()
     }
 
-    fn gap(&self, path: &str) -> Fault {
-        Fault::Damaged(format!("{path} lacks entry {}, and no snapshot has it", self.next))
+    fn gap(&self, path: &str) -> FormatFault {
+        FormatFault::Damaged(format!("{path} lacks entry {}, and no snapshot has it", self.next))
     }
 }

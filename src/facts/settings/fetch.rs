@@ -3,8 +3,8 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-use super::addresses::{self, Address};
-use crate::Host;
+use super::addresses::{self, InterfaceAddress};
+use crate::FactHost;
 
 const SCRIPT: &str = include_str!("fetch.sh");
 
@@ -14,12 +14,12 @@ pub(super) struct Fetched {
     pub files: Vec<(String, Vec<u8>)>,
     pub folders: Vec<String>,
     pub hostname: Option<String>,
-    pub addresses: Vec<Address>,
+    pub addresses: Vec<InterfaceAddress>,
     pub problems: Vec<String>,
 }
 
 /// Reads files and folders below `root`. If they are `optional`, a missing one is no problem.
-pub(super) async fn fetch(host: &dyn Host, root: Option<&str>, places: &[String], optional: bool) -> Fetched {
+pub(super) async fn fetch(host: &dyn FactHost, root: Option<&str>, places: &[String], optional: bool) -> Fetched {
     let args: Vec<&str> = [root.unwrap_or_default()].into_iter().chain(places.iter().map(String::as_str)).collect();
     match host.run(SCRIPT, &args).await {
         Ok(said) => decode(&String::from_utf8_lossy(&said), optional),

@@ -1,6 +1,6 @@
 //! A command line, as Go's `flag` package reads it.
 
-use super::query::Query;
+use super::query::SettingsQuery;
 use crate::launch::UNRESOLVED;
 
 /// The flags of a command line that a query asks for.
@@ -13,7 +13,7 @@ pub(super) struct Flags<'a> {
 }
 
 impl<'a> Flags<'a> {
-    pub fn parse(args: &'a [String], query: &Query) -> Self {
+    pub fn parse(args: &'a [String], query: &SettingsQuery) -> Self {
         let switches: Vec<&str> = query.switches.values().flatten().filter_map(|source| name(source)).collect();
         let others = [&query.keys, &query.paths, &query.lists].into_iter().flat_map(|keys| keys.values().flatten());
         let others: Vec<&str> =

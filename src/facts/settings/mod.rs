@@ -17,11 +17,11 @@ use indexmap::{IndexMap, IndexSet};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-pub use self::addresses::Address;
-pub use self::query::{Blocks, Keys, Query};
+pub use self::addresses::InterfaceAddress;
+pub use self::query::{BlocksQuery, SettingKeys, SettingsQuery};
 use self::sources::Sources;
 use super::launch::{self, Launch};
-use super::{Host, Unread};
+use super::{FactHost, ReadFailure};
 
 /// The most problems that an error spells out.
 const MAX_SHOWN: usize = 3;
@@ -29,7 +29,7 @@ const MAX_SHOWN: usize = 3;
 /// The settings that were asked for.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Settings {
+pub struct FoundSettings {
     /// The reason why some source could not be read.
     pub error: Option<String>,
     /// The part of the error that is about the first file with wrong syntax.
@@ -52,13 +52,13 @@ pub struct Settings {
     /// The name of the host.
     pub hostname: Option<String>,
     /// The IP addresses of the host, each with its `interface` and `ip`. Loopback is left out.
-    pub addresses: Vec<Address>,
+    pub addresses: Vec<InterfaceAddress>,
 }
 
 /// Reads the settings of the first of `launches`, or of the first for which `prefer` is true.
-pub async fn read(host: &dyn Host, launches: Vec<Launch>, query: &Query) -> Settings {
+pub async fn read(host: &dyn FactHost, launches: Vec<Launch>, query: &SettingsQuery) -> FoundSettings {
     let (mut settings, mut problems) = choose(host, &launches, query).await;
-    if let Err(Unread(why)) = move_to_host(host, &mut settings, query).await {
+    if let Err(ReadFailure(why)) = move_to_host(host, &mut settings, query).await {
         problems.push(format!("its paths cannot be found on the host: {why}"));
     }
     settings.error = summary(&problems);
@@ -67,13 +67,13 @@ pub async fn read(host: &dyn Host, launches: Vec<Launch>, query: &Query) -> Sett
     settings
 }
 
-async fn choose(host: &dyn Host, launches: &[Launch], query: &Query) -> (Settings, Vec<String>) {
+async fn choose(host: &dyn FactHost, launches: &[Launch], query: &SettingsQuery) -> (FoundSettings, Vec<String>) {
     let Some(first) = launches.first() else {
         let none = Launch { error: Some("no server was looked for".into()), ..Launch::default() };
         return read_one(host, &none, query).await;
     };
     let (mut place, (mut settings, mut problems)) = (0, read_one(host, first, query).await);
-    let is_on = |settings: &Settings, name: &str| settings.values.get(name) == Some(&Value::Bool(true));
+    let is_on = |settings: &FoundSettings, name: &str| settings.values.get(name) == Some(&Value::Bool(true));
     if let Some(name) = query.prefer.as_deref().filter(|name| !is_on(&settings, name)) {
         for (index, launch) in launches.iter().enumerate().skip(1) {
             let (other, unread) = read_one(host, launch, query).await;
@@ -94,7 +94,7 @@ async fn choose(host: &dyn Host, launches: &[Launch], query: &Query) -> (Setting
 }
 
 /// The settings of one server with paths as it sees them, and what could not be read.
-async fn read_one(host: &dyn Host, launch: &Launch, query: &Query) -> (Settings, Vec<String>) {
+async fn read_one(host: &dyn FactHost, launch: &Launch, query: &SettingsQuery) -> (FoundSettings, Vec<String>) {
     let mut problems: Vec<String> = launch.error.iter().cloned().collect();
     let mut sources = Sources::new(launch, query, &mut problems);
     let (places, defaults) = sources.places(query, &mut problems);
@@ -108,7 +108,7 @@ async fn read_one(host: &dyn Host, launch: &Launch, query: &Query) -> (Settings,
                 sources.trees.push(tree);
                 files.push(path);
             }
-            Err(Unread(why)) => {
+            Err(ReadFailure(why)) => {
                 malformed.get_or_insert_with(|| (why.clone(), path));
                 problems.push(why);
             }
@@ -119,12 +119,17 @@ async fn read_one(host: &dyn Host, launch: &Launch, query: &Query) -> (Settings,
     let fetch::Fetched { folders, hostname, addresses, .. } = fetched;
     let launch = launch.clone();
     let (malformed, malformed_file) = malformed.unzip();
-    let read = Settings { launch, values, files, folders, defaults, hostname, addresses, ..Settings::default() };
-    (Settings { malformed, malformed_file, outline: outline::of(&sources.trees), ..read }, problems)
+    let read =
+        FoundSettings { launch, values, files, folders, defaults, hostname, addresses, ..FoundSettings::default() };
+    (FoundSettings { malformed, malformed_file, outline: outline::of(&sources.trees), ..read }, problems)
 }
 
 /// Turns all paths into those of the host. If that fails they are dropped, since they may lead to other files there.
-async fn move_to_host(host: &dyn Host, settings: &mut Settings, query: &Query) -> Result<(), Unread> {
+async fn move_to_host(
+    host: &dyn FactHost,
+    settings: &mut FoundSettings,
+    query: &SettingsQuery,
+) -> Result<(), ReadFailure> {
     let slots = values::paths_in(&mut settings.values, query);
     // those of a stopped server were fetched by the host's paths
     let take = |all: &mut Vec<String>| if settings.launch.root.is_some() { std::mem::take(all) } else { Vec::new() };

@@ -2,7 +2,7 @@
 
 use super::flags::Flags;
 use super::hcl;
-use super::query::Query;
+use super::query::SettingsQuery;
 use super::tree::Node;
 use crate::launch::{Launch, UNRESOLVED};
 
@@ -22,7 +22,7 @@ pub(super) struct Sources<'a> {
 }
 
 impl<'a> Sources<'a> {
-    pub fn new(launch: &'a Launch, query: &'a Query, problems: &mut Vec<String>) -> Self {
+    pub fn new(launch: &'a Launch, query: &'a SettingsQuery, problems: &mut Vec<String>) -> Self {
         let flags = Flags::parse(&launch.args, query);
         let mut named = flags.of(&query.files);
         if query.files_only {
@@ -48,7 +48,7 @@ impl<'a> Sources<'a> {
     }
 
     /// The files and folders to read, and whether these are the default ones.
-    pub fn places(&self, query: &Query, problems: &mut Vec<String>) -> (Vec<String>, bool) {
+    pub fn places(&self, query: &SettingsQuery, problems: &mut Vec<String>) -> (Vec<String>, bool) {
         if !self.has_paths() {
             return (Vec::new(), false);
         }
@@ -66,7 +66,7 @@ impl<'a> Sources<'a> {
     }
 
     /// Adds the HCL of the command line, which counts more than the files so far.
-    pub fn add_inline(&mut self, query: &Query, problems: &mut Vec<String>) {
+    pub fn add_inline(&mut self, query: &SettingsQuery, problems: &mut Vec<String>) {
         for (flag, text) in if self.files_only { Vec::new() } else { self.flags.of(&query.inline) } {
             match hcl::parse(text) {
                 Ok(tree) => self.trees.push(tree),

@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value};
 
-use super::query::{Blocks, Query};
+use super::query::{BlocksQuery, SettingsQuery};
 use super::sources::{LATE, Sources};
 use super::tree::Node;
 use crate::launch::UNRESOLVED;
@@ -21,7 +21,7 @@ enum Kind {
 struct Unusable(&'static str);
 
 /// Every name of the query with its value. One that cannot be used is null, and adds a problem.
-pub(super) fn all(sources: &Sources, query: &Query, problems: &mut Vec<String>) -> Map<String, Value> {
+pub(super) fn all(sources: &Sources, query: &SettingsQuery, problems: &mut Vec<String>) -> Map<String, Value> {
     let mut values = Map::new();
     for (keys, kind) in [(&query.keys, Kind::Text), (&query.switches, Kind::Switch), (&query.paths, Kind::Path)] {
         for (name, from) in keys {
@@ -39,7 +39,7 @@ pub(super) fn all(sources: &Sources, query: &Query, problems: &mut Vec<String>) 
 }
 
 /// The values that are paths, also those in blocks.
-pub(super) fn paths_in<'a>(values: &'a mut Map<String, Value>, query: &Query) -> Vec<&'a mut Value> {
+pub(super) fn paths_in<'a>(values: &'a mut Map<String, Value>, query: &SettingsQuery) -> Vec<&'a mut Value> {
     let mut paths = Vec::new();
     for (name, value) in values {
         if let Some(asked) = query.blocks.get(name) {
@@ -111,7 +111,7 @@ fn list(sources: &Sources, from: &[String]) -> Result<Value, Unusable> {
     texts.into_iter().map(|text| convert(text?, Kind::Text, sources)).collect()
 }
 
-fn blocks(sources: &Sources, name: &str, asked: &Blocks, problems: &mut Vec<String>) -> Value {
+fn blocks(sources: &Sources, name: &str, asked: &BlocksQuery, problems: &mut Vec<String>) -> Value {
     let at: Vec<&str> = asked.at.iter().map(String::as_str).collect();
     let found = sources.trees.iter().flat_map(|tree| tree.find(&at));
     let found = found.flat_map(|(label, node)| node.items().into_iter().map(move |item| (label, item)));

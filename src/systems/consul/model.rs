@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::config::Config;
 use crate::host::Host;
 use crate::raft::{Pod, Product, RaftServer, RaftServers, force, restart, seed, those};
-use refloat_facts::settings::Settings;
+use refloat_facts::settings::FoundSettings;
 use refloat_quorum::{self as quorum, HostSet, MovedVotes, Reading};
 
 pub static PRODUCT: Product = Product {
@@ -252,7 +252,7 @@ pub struct Details {
     #[serde(skip)]
     pub agent: super::clients::Agent,
     #[serde(skip)]
-    pub settings: Settings,
+    pub settings: FoundSettings,
     #[serde(skip)]
     pub config: Config,
     /// The version that its API tells; `version` is that of its program.

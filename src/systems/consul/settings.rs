@@ -12,7 +12,7 @@ use crate::host::{Host, Http, NoAnswer, Printed, Response, Script, ServiceState,
 use crate::settings::{Keys, SettingKind};
 use crate::text::distinct;
 use refloat_base::address::HostPort;
-use refloat_facts::settings::Settings;
+use refloat_facts::settings::FoundSettings;
 
 const HOLDS: Script = Script { name: "holds.sh", text: include_str!("holds.sh") };
 const PATH: Script = Script { name: "path.sh", text: r#"command -v consul >/dev/null || echo "$PATH:${1%/*}""# };
@@ -26,7 +26,7 @@ const GOSSIP: Script = Script {
 struct Own<'a> {
     host: &'a Host<'a>,
     vars: &'a Vars,
-    settings: Settings,
+    settings: FoundSettings,
     config: Config,
 }
 
@@ -110,7 +110,7 @@ impl Own<'_> {
 
     /// The outputs that follow from the configuration and the inventory.
     fn server(&self, all: &[Self], params: &Params) -> Server {
-        let Self { host, vars, settings: settings @ Settings { launch, .. }, config } = self;
+        let Self { host, vars, settings: settings @ FoundSettings { launch, .. }, config } = self;
         let datacenter =
             config.datacenter.clone().or(config.server.and(self.or(None, "dc1"))).map(|it| it.to_lowercase());
         let data_dir = first([&vars.data_dir, &config.data_dir, &launch.data]);

@@ -17,7 +17,7 @@ use crate::trouble;
 use refloat_base::address::HostPort;
 use refloat_facts::LogState;
 use refloat_facts::raft::RaftLog;
-use refloat_facts::settings::Settings;
+use refloat_facts::settings::FoundSettings;
 use refloat_quorum::{HostSet, Reading, Role, Serves};
 
 /// A server without a leader may know no other token than that for recovery. Just after an outage, this can take over 10 s.
@@ -96,7 +96,7 @@ impl RaftProduct for Consul {
         }
     }
 
-    fn settings(it: &Server) -> &Settings {
+    fn settings(it: &Server) -> &FoundSettings {
         &it.own.settings
     }
 

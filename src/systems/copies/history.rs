@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use super::Standing;
 use refloat_facts::LogState;
-use refloat_facts::etcd::{EtcdLog, Point};
+use refloat_facts::etcd::{EtcdLog, WalPosition};
 use refloat_facts::raft::RaftLog;
 use refloat_quorum::Position;
 
@@ -44,7 +44,7 @@ pub struct Kept {
 
 const START: &str = "start";
 
-fn positions(points: &[Point]) -> Vec<Position> {
+fn positions(points: &[WalPosition]) -> Vec<Position> {
     points.iter().map(|point| Position { term: point.term, index: point.index }).collect()
 }
 

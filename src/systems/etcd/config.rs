@@ -5,7 +5,7 @@ use serde::Deserialize;
 use crate::host::Host;
 use crate::settings::{Keys, SettingKind, Sources};
 use crate::text::mentions;
-use refloat_facts::settings::Settings;
+use refloat_facts::settings::FoundSettings;
 
 /// Words of processes that are no member. offline.sh starts the last.
 pub(super) const NO_MEMBERS: [&str; 3] = ["grpc-proxy", "gateway start", "unix://refloat:"];
@@ -101,17 +101,17 @@ pub(super) async fn will_force(host: &Host<'_>, service: Option<&str>) -> Option
 }
 
 impl Config {
-    pub async fn read(host: &Host<'_>, service: Option<&str>) -> (Settings, Self) {
+    pub async fn read(host: &Host<'_>, service: Option<&str>) -> (FoundSettings, Self) {
         Self::read_from(host, sources(service)).await
     }
 
     /// The settings that its service would start with now.
-    pub async fn read_next(host: &Host<'_>, service: Option<&str>) -> (Settings, Self) {
+    pub async fn read_next(host: &Host<'_>, service: Option<&str>) -> (FoundSettings, Self) {
         Self::read_from(host, Sources { next_start: true, ..sources(service) }).await
     }
 
     /// Settings that were read only in part count as unknown.
-    async fn read_from(host: &Host<'_>, sources: Sources) -> (Settings, Self) {
+    async fn read_from(host: &Host<'_>, sources: Sources) -> (FoundSettings, Self) {
         let members = Sources { except: &NO_MEMBERS, ..sources };
         let all =
             Self::default().all().into_iter().fold(members, |all, (kind, name, _)| all.with(kind, name, &places(name)));

@@ -4,7 +4,7 @@ use serde::Deserialize;
 
 use super::model::Client;
 use crate::host::{Host, Http, Response};
-use refloat_facts::etcd::Member;
+use refloat_facts::etcd::WalMember;
 
 #[derive(Deserialize)]
 struct List {
@@ -25,7 +25,7 @@ struct Listed {
 }
 
 /// Its members. `None` if the gateway is off, or if the member may have users: only its files tell that without a leader.
-pub(super) async fn members(host: &Host<'_>, Client { url, ca, cert, key, .. }: &Client) -> Option<Vec<Member>> {
+pub(super) async fn members(host: &Host<'_>, Client { url, ca, cert, key, .. }: &Client) -> Option<Vec<WalMember>> {
     let (host, url) = (host.within(5), url.as_deref()?);
     let post = async |path: &str, body: &str| {
         let [ca, cert, key] = [ca, cert, key].map(Clone::clone);
@@ -36,7 +36,7 @@ pub(super) async fn members(host: &Host<'_>, Client { url, ca, cert, key, .. }: 
     let (list, read) = tokio::join!(post("cluster/member/list", "{}"), post("kv/range", read));
     read.ok().filter(|it| it.status == 200)?;
     let member = |Listed { id, name, urls, learner }| {
-        Some(Member { id: format!("{:x}", id.parse::<u64>().ok()?), name, urls, learner })
+        Some(WalMember { id: format!("{:x}", id.parse::<u64>().ok()?), name, urls, learner })
     };
     list.and_then(Response::json::<List>).ok()?.members.into_iter().map(member).collect()
 }

@@ -9,8 +9,8 @@ use crate::examine::{Condition, Signs, Subject};
 use crate::fact::EtcdLogAt;
 use crate::raft::compare::Profile;
 use crate::tls::Tls;
-use refloat_facts::etcd::{EtcdLog, Member};
-use refloat_facts::settings::Settings;
+use refloat_facts::etcd::{EtcdLog, WalMember};
+use refloat_facts::settings::FoundSettings;
 use refloat_facts::volume::Volume;
 use refloat_quorum::{HostSet, Reading, Serves};
 
@@ -94,7 +94,7 @@ pub struct Setup {
     pub settings: Installation,
     pub client: Client,
     /// The member that the cluster lists for this host.
-    pub entry: Option<Member>,
+    pub entry: Option<WalMember>,
     /// The URLs at which peers reach it now, and the host and port of the first.
     pub urls: Vec<String>,
     pub address: String,
@@ -171,7 +171,7 @@ pub struct Live {
     pub term: u64,
     pub index: u64,
     pub has_files: bool,
-    pub members: Vec<Member>,
+    pub members: Vec<WalMember>,
     pub alarms: Vec<String>,
     pub why: String,
 }
@@ -180,7 +180,7 @@ pub struct Live {
 #[derive(Default)]
 pub struct Server {
     pub own: Setup,
-    pub found: Settings,
+    pub found: FoundSettings,
     pub(super) config: Config,
     pub subject: Subject,
     pub profile: Profile,

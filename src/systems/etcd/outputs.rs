@@ -36,7 +36,7 @@ pub struct Cluster {
 pub enum Plan {
     Survey(Box<Proposed>),
     Settings { table: String },
-    Replace { removed: Vec<refloat_facts::etcd::Member>, members: String },
+    Replace { removed: Vec<refloat_facts::etcd::WalMember>, members: String },
     NewCluster(Box<NewCluster>),
     Fence { due: bool },
 }

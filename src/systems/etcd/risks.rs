@@ -16,7 +16,7 @@ use crate::risks::server::SECONDS;
 use crate::risks::words::{Found, Unchecked, percent};
 use crate::risks::{self, Code, Risks, next_start};
 use crate::system::Request;
-use refloat_facts::settings::Settings;
+use refloat_facts::settings::FoundSettings;
 use refloat_inspect::backups::Backups;
 use refloat_quorum::Role;
 
@@ -35,7 +35,7 @@ fn numbers(config: &Config) -> [(&'static str, &str); 4] {
 }
 
 /// The settings of its next start. Flags and variables of a process may be older than its service's files.
-async fn next_settings(host: &Host<'_>, it: &Server) -> Option<(Settings, Config)> {
+async fn next_settings(host: &Host<'_>, it: &Server) -> Option<(FoundSettings, Config)> {
     let launch = &it.found.launch;
     let is_service = launch.running == Some(true) && launch.service.is_some() && launch.container.is_none();
     ask_if(is_service, Config::read_next(&host.within(SECONDS), launch.service.as_deref())).await
@@ -49,7 +49,7 @@ fn tls(config: &Config) -> Vec<TlsFiles> {
     ]
 }
 
-fn describe<'a>(host: &Host<'a>, it: &Server, next: Option<&(Settings, Config)>) -> risks::Server<'a> {
+fn describe<'a>(host: &Host<'a>, it: &Server, next: Option<&(FoundSettings, Config)>) -> risks::Server<'a> {
     let config = &it.config;
     let version = it.own.settings.version.iter().map(|version| Compared::next(VERSION, version));
     let now = numbers(config).map(|(name, value)| Compared::now(name, value));
@@ -134,7 +134,7 @@ pub(super) async fn read(request: &Request<'_, Etcd>, all: &[Server]) -> Risks {
     let mut risks = risks::read(&servers, &backups(request)).await;
     for (((host, it), server), next) in own.iter().zip(&servers).zip(&next) {
         quota(it, server, &mut risks);
-        if let Some((Settings { error: Some(why), malformed: None, .. }, _)) = next {
+        if let Some((FoundSettings { error: Some(why), malformed: None, .. }, _)) = next {
             risks.doubt(&[Code::StartWouldFail], [host.name], &Unchecked::Failed(why.clone()));
         }
     }

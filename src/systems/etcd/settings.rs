@@ -10,7 +10,7 @@ use crate::fact::LaunchOf;
 use crate::host::{Host, NoAnswer, Printed, Script, ServiceState, ask_if};
 use crate::raft::compare::Profile;
 use refloat_facts::launch::Launch;
-use refloat_facts::settings::Settings;
+use refloat_facts::settings::FoundSettings;
 use refloat_facts::volume::Volume;
 
 const TOOLS: Script = Script { name: "tools.sh", text: include_str!("tools.sh") };
@@ -35,7 +35,7 @@ async fn volume(host: &Host<'_>, member: &str, wal: &str, user: &str) -> Volume 
 /// The reason against its service. Of several, it must be the only one that runs, or else that is enabled.
 async fn unfit(
     host: &Host<'_>,
-    found @ Settings { launch, .. }: &Settings,
+    found @ FoundSettings { launch, .. }: &FoundSettings,
     config: &Config,
     wanted: Option<&str>,
 ) -> Option<Problem> {

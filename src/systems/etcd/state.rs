@@ -17,7 +17,7 @@ use crate::text::{distinct, mentions};
 use crate::tls::{Name, Tls};
 use refloat_base::address::HostPort;
 use refloat_facts::LogState;
-use refloat_facts::etcd::{EtcdLog, Member};
+use refloat_facts::etcd::{EtcdLog, WalMember};
 use refloat_quorum::{self as quorum, HostSet, Log, ORIGIN, Reading, Role, Serves};
 
 /// The room that a new WAL needs.
@@ -56,7 +56,7 @@ impl Server {
         self.own.entry.as_ref().is_some_and(|entry| entry.learner)
     }
 
-    pub(super) fn members(&self) -> &[Member] {
+    pub(super) fn members(&self) -> &[WalMember] {
         self.own.disk.members.as_ref().filter(|_| self.live.members.is_empty()).unwrap_or(&self.live.members)
     }
 
@@ -64,7 +64,7 @@ impl Server {
         self.members().iter().filter(|it| !it.learner).map(|it| &it.id).collect()
     }
 
-    fn has_url_of(&self, member: &Member) -> bool {
+    fn has_url_of(&self, member: &WalMember) -> bool {
         self.own.peer_url.split(',').any(|url| member.urls.first().is_some_and(|first| first == url))
     }
 
@@ -117,7 +117,7 @@ impl Server {
     }
 
     /// Its copy, as its API describes it.
-    fn told_log(&self, members: Vec<Member>) -> EtcdLog {
+    fn told_log(&self, members: Vec<WalMember>) -> EtcdLog {
         let Live { cluster, member, term, index, db_size, .. } = self.live;
         EtcdLog {
             state: LogState::Read,
@@ -256,7 +256,7 @@ impl Server {
         let Self { own, live: Live { works, serves, .. }, condition, reading: so_far, .. } = self;
         let disk = &own.disk;
         let mut it = condition.reading(&so_far.name);
-        let member = |Member { id, urls, learner, .. }| quorum::Member {
+        let member = |WalMember { id, urls, learner, .. }| quorum::Member {
             id,
             address: address(&urls.join(",")),
             voter: !learner,
@@ -329,7 +329,7 @@ impl Server {
     }
 }
 
-fn is_on(member: &Member, host: &Host<'_>) -> bool {
+fn is_on(member: &WalMember, host: &Host<'_>) -> bool {
     host.is_called(HostPort::split(&address(&member.urls.join(","))).host) || host.known_as.contains(&member.id)
 }
 
@@ -373,8 +373,8 @@ pub(super) async fn read(hosts: &[(Host<'_>, Vars)], all: &mut [Server], params:
     }
     let members = anchor(all, params).map(|it| it.members().to_vec()).unwrap_or_default();
     // etcd knows a member by its ID, whatever its address is now
-    let is = |it: &Server, member: &Member| it.is_copy() && it.own.disk.member.as_ref() == Some(&member.id);
-    let free: Vec<Member> = members.iter().filter(|member| !all.iter().any(|it| is(it, member))).cloned().collect();
+    let is = |it: &Server, member: &WalMember| it.is_copy() && it.own.disk.member.as_ref() == Some(&member.id);
+    let free: Vec<WalMember> = members.iter().filter(|member| !all.iter().any(|it| is(it, member))).cloned().collect();
     for (it, host) in all.iter_mut().zip(&hosts).filter(|(it, _)| it.reading.role != Role::Outsider) {
         let by_url = free.iter().find(|member| it.has_url_of(member) || !host.is_up() && is_on(member, host));
         let by_name = free.iter().find(|member| member.name == it.own.name);

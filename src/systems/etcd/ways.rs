@@ -17,7 +17,7 @@ use crate::raft::{compare, fence, restart};
 use crate::refusal::{Reason, Refusals};
 use crate::system::Context;
 use refloat_facts::LogState;
-use refloat_facts::etcd::Member;
+use refloat_facts::etcd::WalMember;
 use refloat_quorum::{self as quorum, Advice, Copies, HostSet, Position, Role, State};
 
 /// The outputs `needless` and `plan`.
@@ -42,7 +42,7 @@ impl From<Plan> for Outcome {
 }
 
 /// The value of `MEMBERS` for offline.sh.
-fn initial_cluster(fresh: &[&Server], others: &[&Member]) -> String {
+fn initial_cluster(fresh: &[&Server], others: &[&WalMember]) -> String {
     let all = fresh.iter().map(|it| (&it.own.name, &it.own.urls)).chain(others.iter().map(|it| (&it.id, &it.urls)));
     all.map(|(name, urls)| format!("{name}={}", urls.join(","))).collect::<Vec<_>>().join(" ")
 }
@@ -170,13 +170,13 @@ impl Survey<'_> {
         let leaving = ids(&to_stop).union(remove);
         let running = ids(&staying).union(&ids(&are.alive));
         let members = self.named(newest.as_slice()).into_iter().flat_map(Server::members);
-        let (old, kept): (Vec<&Member>, _) =
+        let (old, kept): (Vec<&WalMember>, _) =
             members.partition(|it| leaving.contains(&it.id) || remove.contains(&it.name));
         refuse.on(member.without(&fresh), CannotReplace::Silent);
         refuse.when(staying.is_empty(), CannotReplace::NoLeader);
         let is_misspelt = |word: &String| !old.iter().any(|it| [&it.id, &it.name].contains(&word));
         refuse.when(remove.iter().any(is_misspelt), CannotReplace::NoMember);
-        let answers = |it: &Member| self.advice.cause(Cause::UNLISTED).contains(&address(&it.urls.join(",")));
+        let answers = |it: &WalMember| self.advice.cause(Cause::UNLISTED).contains(&address(&it.urls.join(",")));
         let runs = old.iter().any(|it| running.contains(&it.id) || answers(it));
         refuse.when(runs, CannotReplace::StillRuns);
         let stays = |it: &Server| !member.is_empty() && !old.iter().any(|old| it.own.entry.as_ref() == Some(old));

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::raft::{Pod, Product, RaftServer, RaftServers, force, restart, seed};
 use refloat_facts::launch::Launch;
-use refloat_facts::settings::Settings;
+use refloat_facts::settings::FoundSettings;
 use refloat_quorum::{HostSet, Log};
 
 pub static PRODUCT: Product = Product {
@@ -150,7 +150,7 @@ pub struct Details {
     pub bootstraps: bool,
 
     #[serde(skip)]
-    pub settings: Settings,
+    pub settings: FoundSettings,
     #[serde(skip)]
     pub config: Config,
     #[serde(skip)]

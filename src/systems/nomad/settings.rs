@@ -15,7 +15,7 @@ use crate::tls::Name;
 use refloat_base::address::HostPort;
 use refloat_facts::LogState;
 use refloat_facts::launch::Launch;
-use refloat_facts::settings::Settings;
+use refloat_facts::settings::FoundSettings;
 
 const RESOLVE: Script = Script { name: "getent", text: r#"getent ahostsv4 "$1" | sed 's/ .*//; q'"# };
 const GOSSIP: Script =
@@ -32,7 +32,7 @@ fn with_port(text: &str) -> Option<(&str, &str)> {
 }
 
 /// The IP address of a setting, unless only Nomad can work it out.
-async fn resolve(host: &Host<'_>, settings: &Settings, value: Option<&str>) -> Option<String> {
+async fn resolve(host: &Host<'_>, settings: &FoundSettings, value: Option<&str>) -> Option<String> {
     let value = value.unwrap_or("0.0.0.0").trim();
     if let Some(template) = value.strip_prefix("{{") {
         let name = template.split_once("}}")?.0.trim().strip_prefix("GetInterfaceIP ")?.trim_matches([' ', '"', '`']);
@@ -181,7 +181,7 @@ async fn complete((host, vars): &(Host<'_>, Vars), read: &Server, usual: Option<
 
 /// Whether a server with such a copy has data. `None` if that may be elsewhere.
 pub(super) fn has_data(it: &Server, copy: LogState) -> Option<bool> {
-    let Settings { launch, error, .. } = &it.own.settings;
+    let FoundSettings { launch, error, .. } = &it.own.settings;
     let is_bare = launch.found == Some(false) && launch.program.is_none();
     match copy {
         LogState::Read | LogState::Damaged => Some(true),

@@ -12,7 +12,7 @@ use crate::raft::read::{self, Stats};
 use crate::raft::sequence::RaftProduct;
 use crate::text::mentions;
 use refloat_facts::LogState;
-use refloat_facts::settings::Settings;
+use refloat_facts::settings::FoundSettings;
 use refloat_facts::volume::Volume;
 use refloat_quorum::{HostSet, Ports, Role, Serves, State};
 
@@ -103,7 +103,7 @@ impl RaftProduct for Nomad {
         }
     }
 
-    fn settings(it: &Server) -> &Settings {
+    fn settings(it: &Server) -> &FoundSettings {
         &it.own.settings
     }
 

@@ -14,7 +14,7 @@ use crate::risks::server::SECONDS;
 use crate::risks::words::{Found, Unchecked};
 use crate::risks::{self, Code, Risks, next_start};
 use crate::system::Request;
-use refloat_facts::settings::Settings;
+use refloat_facts::settings::FoundSettings;
 
 /// A slot that holds less may only wait for a reader that restarts.
 const MUCH_WAL: u64 = 100 << 20;
@@ -55,7 +55,7 @@ fn describe<'a>(host: &Host<'a>, it: &Server, said: &Said) -> risks::Server<'a> 
         copies: it.copies.clone(),
         tls: vec![TlsFiles { cert: it.certificate.clone(), key: file("ssl_key_file"), ca: file("ssl_ca_file") }],
         compared: version.into_iter().chain(archives).chain(shared).collect(),
-        ..risks::Server::new(host, &Settings::default())
+        ..risks::Server::new(host, &FoundSettings::default())
     }
 }
 

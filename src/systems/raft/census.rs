@@ -11,7 +11,7 @@ use crate::raft::refusals::Incomplete;
 use crate::settings::{Keys, Sources};
 use crate::system::{Context, Request, System};
 use refloat_base::address::HostPort;
-use refloat_facts::settings::Settings;
+use refloat_facts::settings::FoundSettings;
 use refloat_quorum::{self as quorum, HostSet, Reading, Role, State};
 
 /// Prints lines of a name and one of its addresses. DNS may be part of the outage.
@@ -47,7 +47,7 @@ struct Values {
 impl Keys for Values {}
 
 /// Reads the hints in the settings. They are asked apart from the others, since a start script often works a join list out.
-pub(super) async fn read<S: Hinting>(host: &Host<'_>, vars: &S::Vars) -> (Settings, Hints) {
+pub(super) async fn read<S: Hinting>(host: &Host<'_>, vars: &S::Vars) -> (FoundSettings, Hints) {
     let (found, values) = host.settings::<Values>(&S::sources(vars)).await;
     let mut own: Vec<String> = found.addresses.iter().map(|address| address.ip.clone()).collect();
     own.push(found.hostname.clone().unwrap_or(host.name.into()));

@@ -70,7 +70,7 @@ impl Stats {
 
     /// Its log, as far as these figures describe it.
     pub fn told_log(&self) -> RaftLog {
-        let server = |Member { id, address, voter }| refloat_facts::raft::Server { id, address, voter };
+        let server = |Member { id, address, voter }| refloat_facts::raft::RaftPeer { id, address, voter };
         RaftLog {
             state: self.state(),
             term: Some(self.term),
@@ -108,14 +108,14 @@ pub fn log(state: LogState, stats: Option<&Stats>, disk: &RaftLog) -> Log {
     Log { state: Some(kind(state)), servers, floor: log.floor.filter(|_| state == LogState::Damaged), ..log }
 }
 
-pub fn members<'a>(servers: impl IntoIterator<Item = &'a refloat_facts::raft::Server>) -> Vec<Member> {
+pub fn members<'a>(servers: impl IntoIterator<Item = &'a refloat_facts::raft::RaftPeer>) -> Vec<Member> {
     servers
         .into_iter()
         .map(|peer| Member { id: peer.id.clone(), address: peer.address.clone(), voter: peer.voter })
         .collect()
 }
 
-pub fn terms(starts: &[refloat_facts::etcd::Point]) -> Vec<Position> {
+pub fn terms(starts: &[refloat_facts::etcd::WalPosition]) -> Vec<Position> {
     starts.iter().map(|start| Position { term: start.term, index: start.index }).collect()
 }
 

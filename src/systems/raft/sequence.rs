@@ -14,7 +14,7 @@ use crate::system::Request;
 use crate::text::distinct;
 use crate::trouble::{self, Reply};
 use refloat_facts::LogState;
-use refloat_facts::settings::Settings;
+use refloat_facts::settings::FoundSettings;
 use refloat_quorum::{Reading, Role, Serves, State};
 
 /// The steps in which a product differs from the others, in their order.
@@ -29,7 +29,7 @@ pub trait RaftProduct: Hinting {
     /// Describes it for the examination.
     fn subject(server: &Server<Self>) -> Subject;
 
-    fn settings(server: &Server<Self>) -> &Settings;
+    fn settings(server: &Server<Self>) -> &FoundSettings;
 
     /// Asks the product's own questions. The host is up, and its signs are read.
     fn ask_more(

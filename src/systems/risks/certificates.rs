@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use super::{Code, Risks, Server};
 use crate::risks::words::{Ending, Found, Unchecked};
 use crate::tls;
-use refloat_facts::certificate::{Certificate, Link};
+use refloat_facts::certificate::{Certificate, ChainCertificate};
 
 /// Most programs that renew a certificate of 90 days do so 30 days before its end.
 const SOON_SECONDS: i64 = 28 * 86_400;
@@ -34,7 +34,7 @@ fn soon(not_after: &str, read: &Certificate) -> Option<Ending> {
 }
 
 /// The authorities on which a certificate depends. A bundle may have many others, and the old one beside its successor.
-fn authorities(own: Option<&Certificate>, bundle: Option<&Certificate>) -> Vec<Link> {
+fn authorities(own: Option<&Certificate>, bundle: Option<&Certificate>) -> Vec<ChainCertificate> {
     let mut trusted = bundle.map(|bundle| bundle.chain.clone()).unwrap_or_default();
     trusted.sort_by_key(|link| Reverse(link.not_after.clone()));
     let path = tls::path(own.map_or(&[], |own| &own.chain), &trusted);

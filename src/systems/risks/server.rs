@@ -13,7 +13,7 @@ use crate::risks::words::{Found, Unchecked};
 use crate::text::distinct;
 use crate::validator::Validator;
 use refloat_facts::certificate::Certificate;
-use refloat_facts::settings::Settings;
+use refloat_facts::settings::FoundSettings;
 use refloat_facts::volume::Volume;
 
 /// A disk with no more than this share of free bytes or inodes is nearly full.
@@ -49,7 +49,7 @@ pub struct Server<'a> {
 
 impl<'a> Server<'a> {
     /// Takes what the fact `settings` tells of every product.
-    pub fn new(host: &Host<'a>, settings: &Settings) -> Self {
+    pub fn new(host: &Host<'a>, settings: &FoundSettings) -> Self {
         let launch = &settings.launch;
         let boots = matches!(launch.supervisor.as_deref(), Some("systemd" | "runit" | "openrc"));
         Self {

@@ -1,6 +1,6 @@
 //! The comparison of servers with each other, on a table of cases.
 
-use refloat_facts::certificate::{Certificate, Link};
+use refloat_facts::certificate::{Certificate, ChainCertificate};
 use refloat_facts::last_exit::LastExit;
 use refloat_quorum::{Kind, Log, Member, Reading, Serves, State};
 use refloat_systems::raft::compare::{Credentials, Profile, compare, digest, refusals};
@@ -13,9 +13,15 @@ struct Case {
     found: [Credentials; 3],
 }
 
-fn link(subject: &str, issuer: &str) -> Link {
+fn link(subject: &str, issuer: &str) -> ChainCertificate {
     let [key_id, issuer_key_id] = [subject, issuer].map(|name| Some(format!("key of {name}")));
-    Link { subject: subject.into(), issuer: issuer.into(), key_id, issuer_key_id, ..Link::default() }
+    ChainCertificate {
+        subject: subject.into(),
+        issuer: issuer.into(),
+        key_id,
+        issuer_key_id,
+        ..ChainCertificate::default()
+    }
 }
 
 fn certificate() -> Certificate {
@@ -129,7 +135,7 @@ fn expiry_follows_the_chain() {
     assert!(expiry(&found).unwrap().contains("intermediate certificate, middle"));
     found.chain.push(link("middle", "root"));
     assert_eq!(expiry(&found), None, "it was renewed");
-    let chain = vec![Link { expired: true, ..link("old", "old") }, link("new", "new")];
+    let chain = vec![ChainCertificate { expired: true, ..link("old", "old") }, link("new", "new")];
     assert_eq!(expiry(&Certificate { expired: Some(true), chain, ..found }), None, "a bundle");
 }
 

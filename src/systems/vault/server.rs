@@ -10,7 +10,7 @@ use crate::raft::{Pod, RaftServer, RaftServers};
 use crate::tls::{Name, Tls};
 use refloat_base::address::HostPort;
 use refloat_facts::raft::RaftLog;
-use refloat_facts::settings::Settings;
+use refloat_facts::settings::FoundSettings;
 use refloat_quorum::{self as quorum, Log, Serves};
 
 /// These count more than what a host says.
@@ -104,7 +104,7 @@ pub struct Details {
     #[serde(skip)]
     pub vars: Vars,
     #[serde(skip)]
-    pub settings: Settings,
+    pub settings: FoundSettings,
     #[serde(skip)]
     pub config: Config,
     #[serde(skip)]

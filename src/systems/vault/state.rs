@@ -12,7 +12,7 @@ use crate::text::{distinct, mentions};
 use crate::tls::{self, Name, Tls};
 use crate::trouble;
 use refloat_facts::LogState;
-use refloat_facts::settings::Settings;
+use refloat_facts::settings::FoundSettings;
 use refloat_quorum::{Log, Member, Ports, Reading, Role, Serves};
 
 /// The meaning of an error with which Vault ends. Its databases have no checksums.
@@ -187,7 +187,7 @@ impl RaftProduct for Vault {
         Subject { installed: it.own.manager.is_some() || it.own.unread.is_some(), ..it.subject() }
     }
 
-    fn settings(it: &Server) -> &Settings {
+    fn settings(it: &Server) -> &FoundSettings {
         &it.own.settings
     }
 

@@ -20,10 +20,10 @@ use super::answer::{Asking, ProbeError, ProbeResult};
 use super::valid;
 use crate::login::StepLogin;
 use crate::words::{clip, visible};
-use refloat_facts::disk::Files;
-use refloat_facts::launch::Subject;
-use refloat_facts::settings::{Blocks, Query};
-use refloat_facts::{Unread, certificate, etcd, last_exit, launch, raft, settings, volume};
+use refloat_facts::disk::HostFiles;
+use refloat_facts::launch::LaunchSubject;
+use refloat_facts::settings::{BlocksQuery, SettingsQuery};
+use refloat_facts::{ReadFailure, certificate, etcd, last_exit, launch, raft, settings, volume};
 use refloat_template::{EvalError, Plain, Scope, Text, Value};
 use refloat_transport::{Dialed, HostReader};
 
@@ -75,7 +75,7 @@ async fn read(fact: &FactProbe, subject: &str, host: &Reader<'_>, scope: &dyn Sc
     let path = |path: &Option<Text<Plain>>| text(path)?.map(valid::path).transpose();
     Ok(match fact {
         FactProbe::Launch(LaunchFields { program, service, except, next_start }) => {
-            let subject = Subject {
+            let subject = LaunchSubject {
                 service: text(service)?,
                 programs: all(program, scope)?,
                 except: except.to_vec(),
@@ -88,7 +88,7 @@ async fn read(fact: &FactProbe, subject: &str, host: &Reader<'_>, scope: &dyn Sc
             let (service, programs) = (text(&asked.service)?, all(&asked.program, scope)?);
             let query = query(asked, all(&asked.default_files, scope)?);
             let (except, with_disabled) = (asked.except.to_vec(), query.prefer.is_some());
-            let subject = Subject { service, programs, except, next_start: asked.next_start, with_disabled };
+            let subject = LaunchSubject { service, programs, except, next_start: asked.next_start, with_disabled };
             let launches = launch::find(host, &subject).await;
             json(settings::read(host, launches, &query).await)
         }
@@ -104,10 +104,10 @@ async fn read(fact: &FactProbe, subject: &str, host: &Reader<'_>, scope: &dyn Sc
             json(last_exit::read(host, subject, text(log)?.as_deref()).await)
         }
         FactProbe::RaftLog(RaftLogFields { state_file, checksums, tail, applied, .. }) => {
-            let extent = if *tail { raft::Extent::Tail } else { raft::Extent::Whole };
+            let extent = if *tail { raft::LogExtent::Tail } else { raft::LogExtent::Whole };
             let mut log = match path(state_file)?.as_deref() {
-                Some(file) if *applied => raft::read_applied(&Files(host), subject, file).await,
-                file => raft::read(&Files(host), subject, file, extent).await,
+                Some(file) if *applied => raft::read_applied(&HostFiles(host), subject, file).await,
+                file => raft::read(&HostFiles(host), subject, file, extent).await,
             };
             if !checksums {
                 log.checksums.clear();
@@ -116,7 +116,7 @@ async fn read(fact: &FactProbe, subject: &str, host: &Reader<'_>, scope: &dyn Sc
         }
         FactProbe::EtcdLog(EtcdLogFields { wal, .. }) => {
             let wal = path(wal)?;
-            let log = json(etcd::read(&Files(host), subject, wal.as_deref()).await);
+            let log = json(etcd::read(&HostFiles(host), subject, wal.as_deref()).await);
             let folders: Vec<&str> = [subject].into_iter().chain(wal.as_deref()).collect();
             on_volume(fact, log, volume::unmounted(host, &folders).await)
         }
@@ -137,16 +137,16 @@ fn all(texts: &[Text<Plain>], scope: &dyn Scope) -> Result<Vec<String>, EvalErro
     texts.iter().filter_map(|text| optional(Some(text), scope).transpose()).collect()
 }
 
-fn query(asked: &SettingsFields, default_files: Vec<String>) -> Query {
-    let keys = |keys: &model::Keys| -> settings::Keys {
+fn query(asked: &SettingsFields, default_files: Vec<String>) -> SettingsQuery {
+    let keys = |keys: &model::Keys| -> settings::SettingKeys {
         keys.iter().map(|(name, sources)| (name.value.clone(), sources.to_vec())).collect()
     };
     let blocks = asked.blocks.iter().map(|(name, block)| {
         let [at, keys, switches, paths] =
             [&block.at, &block.keys, &block.switches, &block.paths].map(|all| all.to_vec());
-        (name.value.clone(), Blocks { at, keys, switches, paths })
+        (name.value.clone(), BlocksQuery { at, keys, switches, paths })
     });
-    Query {
+    SettingsQuery {
         files: asked.files.to_vec(),
         default_files,
         inline: asked.inline.to_vec(),
@@ -162,16 +162,16 @@ fn query(asked: &SettingsFields, default_files: Vec<String>) -> Query {
 
 /// The certificate that an address serves to the host.
 async fn served(host: &Reader<'_>, address: &str, name: Option<&str>) -> Result<certificate::Certificate, ProbeError> {
-    let late = || Unread(format!("{address}: no answer"));
+    let late = || ReadFailure(format!("{address}: no answer"));
     let der = match host.look.connection(address, true, host.left()).await? {
         Dialed::Open(stream) => {
             let handshake = certificate::from_handshake(stream, address, name);
             tokio::time::timeout(host.left() / 2, handshake).await.unwrap_or_else(|_| Err(late()))
         }
         Dialed::Forbidden(_) => certificate::from_openssl(host, address, name).await,
-        Dialed::Refused => Err(Unread(format!("{address}: connection refused"))),
+        Dialed::Refused => Err(ReadFailure(format!("{address}: connection refused"))),
         Dialed::Silent => Err(late()),
-        Dialed::Failed(why) => Err(Unread(format!("{address}: {why}"))),
+        Dialed::Failed(why) => Err(ReadFailure(format!("{address}: {why}"))),
     };
     Ok(certificate::judged(host, address, der).await)
 }
@@ -181,10 +181,10 @@ fn not_mounted(point: &str) -> String {
 }
 
 /// Adds the state of its volume to a log. Whatever lies below a mount point that is not mounted, it is not the log.
-fn on_volume(fact: &FactProbe, mut log: Json, unmounted: Result<Option<String>, Unread>) -> Json {
+fn on_volume(fact: &FactProbe, mut log: Json, unmounted: Result<Option<String>, ReadFailure>) -> Json {
     let (error, point) = match unmounted {
         Ok(Some(point)) => (not_mounted(&point), Some(point)),
-        Err(Unread(why)) if log["state"] != "unknown" => (why, None),
+        Err(ReadFailure(why)) if log["state"] != "unknown" => (why, None),
         Ok(None) | Err(_) => {
             log["unmounted"] = Json::Null;
             return log;
@@ -267,7 +267,7 @@ mod tests {
     fn fields_match_the_readers() {
         let results = [
             json(launch::Launch::default()),
-            json(settings::Settings::default()),
+            json(settings::FoundSettings::default()),
             json(volume::Volume::default()),
             json(certificate::Certificate::default()),
             json(last_exit::LastExit::default()),

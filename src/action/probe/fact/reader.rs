@@ -9,7 +9,7 @@ use crate::login::{BuiltInScript, StepLogin};
 use crate::words::{clip, seconds};
 use refloat_base::BoxFuture;
 use refloat_base::service::ServiceDescriptions;
-use refloat_facts::{Host, Pod, Unread};
+use refloat_facts::{FactHost, PodFacts, ReadFailure};
 use refloat_transport::{Command, HostReader, LinkError, Run};
 
 pub(super) struct Reader<'a> {
@@ -36,24 +36,24 @@ impl<'a> Reader<'a> {
     }
 }
 
-impl Host for Reader<'_> {
+impl FactHost for Reader<'_> {
     fn services(&self) -> ServiceDescriptions {
         self.login.services.clone()
     }
 
-    fn pod(&self, with_log: bool) -> BoxFuture<'_, Option<Result<Pod, Unread>>> {
+    fn pod(&self, with_log: bool) -> BoxFuture<'_, Option<Result<PodFacts, ReadFailure>>> {
         Box::pin(async move {
             let pod = self.look.pod()?;
             let status = match pod.status().await {
                 Ok(status) => status,
-                Err(why) => return Some(Err(Unread(why.to_string()))),
+                Err(why) => return Some(Err(ReadFailure(why.to_string()))),
             };
             let log = if with_log {
-                pod.log(&status).await.map_err(|why| Unread(why.to_string()))
+                pod.log(&status).await.map_err(|why| ReadFailure(why.to_string()))
             } else {
                 Ok(String::new())
             };
-            Some(Ok(Pod {
+            Some(Ok(PodFacts {
                 spec: status.spec().clone(),
                 status: status.state().clone(),
                 end: status.end().clone(),
@@ -65,9 +65,9 @@ impl Host for Reader<'_> {
         })
     }
 
-    fn run<'a>(&'a self, script: &'a str, args: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, Unread>> {
+    fn run<'a>(&'a self, script: &'a str, args: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, ReadFailure>> {
         Box::pin(async move {
-            let late = || Unread(format!("no answer within {}", seconds(self.timeout)));
+            let late = || ReadFailure(format!("no answer within {}", seconds(self.timeout)));
             let lost = || self.lost.lock().unwrap_or_else(PoisonError::into_inner);
             if self.left().is_zero() || lost().is_some() {
                 return Err(late());
@@ -75,12 +75,12 @@ impl Host for Reader<'_> {
             let timeout = self.left().max(Duration::from_secs(1));
             let like = Command { secret: true, shell: None, cwd: None, ..self.login.command(timeout) };
             let ask = BuiltInScript::new("fact", format!("export LC_ALL=C\n{script}"), args).ask(&like);
-            let answer = self.look.ask(&ask).await.map_err(|error| Unread(lost().insert(error).to_string()))?;
+            let answer = self.look.ask(&ask).await.map_err(|error| ReadFailure(lost().insert(error).to_string()))?;
             match answer.exit {
                 _ if answer.timed_out => Err(late()),
-                0 if answer.cut_stdout => Err(Unread("the host sent more than 16 MiB".to_owned())),
+                0 if answer.cut_stdout => Err(ReadFailure("the host sent more than 16 MiB".to_owned())),
                 0 => Ok(answer.stdout),
-                exit => Err(Unread(match String::from_utf8_lossy(&answer.stderr).trim() {
+                exit => Err(ReadFailure(match String::from_utf8_lossy(&answer.stderr).trim() {
                     "" => format!("the script that reads it ended with exit code {exit}"),
                     said => clip(said),
                 })),

@@ -4,11 +4,11 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 use base64::Engine as _;
 
-use super::writer::{DB, FIRST, Writer, patch};
-use crate::disk::{Disk, Entry};
+use super::writer::{DB, FIRST, WalWriter, patch};
+use crate::disk::{FileReader, FolderEntry};
 use crate::etcd::{EtcdLog, read, record};
 use crate::testing::{Memory, finish};
-use crate::{LogState, Unread};
+use crate::{LogState, ReadFailure};
 use refloat_base::BoxFuture;
 
 /// The term and index of a log that was read.
@@ -27,7 +27,7 @@ fn members(log: &EtcdLog) -> Vec<String> {
 }
 
 #[track_caller]
-fn assert_damage(writer: &Writer, part: &str) {
+fn assert_damage(writer: &WalWriter, part: &str) {
     let log = writer.look();
     assert!(log.state == LogState::Damaged && log.damage.as_ref().unwrap().contains(part), "{log:?}");
 }
@@ -43,7 +43,7 @@ fn checksums_chain() {
 
 #[test]
 fn reads_records_without_unset_fields() {
-    let log = Writer::new().entry(0, &[]).entry(0, b"0123456789abcdefgh").put(2, 9).commit(4).look();
+    let log = WalWriter::new().entry(0, &[]).entry(0, b"0123456789abcdefgh").put(2, 9).commit(4).look();
     assert_eq!((last(&log), log.commit, log.cluster.as_deref()), ((2, 5), Some(4), Some("c1")));
     assert_eq!((log.mark.as_deref(), log.mark_at), (Some("30313233343536373839616263646566"), Some(3)));
     assert_eq!(members(&log), ["one http://one"]);
@@ -51,7 +51,7 @@ fn reads_records_without_unset_fields() {
 
 #[test]
 fn a_first_start_is_empty() {
-    let mut writer = Writer::new();
+    let mut writer = WalWriter::new();
     writer.file(DB).clear();
     let log = writer.look();
     assert_eq!((log.state, log.index, log.started, log.takeover), (LogState::Empty, Some(0), Some(false), None));
@@ -59,7 +59,7 @@ fn a_first_start_is_empty() {
 
 #[test]
 fn a_new_leader_replaces_entries() {
-    let mut writer = Writer::new();
+    let mut writer = WalWriter::new();
     writer.entry(0, b"old").change(0, 2, &at("http://two", false)).put(3, 9);
     assert_eq!((writer.look().mark_at, members(&writer.look()).len()), (None, 2));
     (writer.term, writer.index) = (3, 1);
@@ -71,7 +71,7 @@ fn a_new_leader_replaces_entries() {
 
 #[test]
 fn lists_committed_removals() {
-    let mut writer = Writer::new();
+    let mut writer = WalWriter::new();
     writer.put(1, 9).change(0, 10, &at("b", false)).change(1, 10, "");
     assert!(writer.look().removed.is_empty());
     let (term, index) = (writer.term, writer.index);
@@ -81,7 +81,7 @@ fn lists_committed_removals() {
 
 #[test]
 fn applies_only_valid_changes() {
-    let mut writer = Writer::new();
+    let mut writer = WalWriter::new();
     writer.put(1, 9).change(3, 2, &at("b", true)).change(3, 3, &at("second learner", true));
     writer.change(0, 4, &at("b", false)).change(2, 5, &at("stranger", false)).change(0, 6, r#"{"isPromote":true}"#);
     assert_eq!(members(&writer.look()), [" b?", "one http://one"]);
@@ -94,7 +94,7 @@ fn applies_only_valid_changes() {
 
 #[test]
 fn a_torn_last_write_is_no_damage() {
-    let mut writer = Writer::new();
+    let mut writer = WalWriter::new();
     let end = writer.put(3, 100).tail().len();
     let whole = writer.put(2, 2000).tail().clone();
     for sector in (end.next_multiple_of(512)..end + 1500).step_by(512) {
@@ -109,7 +109,7 @@ fn a_torn_last_write_is_no_damage() {
 #[test]
 fn segments_must_be_whole_and_chained() {
     let made = || {
-        let mut writer = Writer::new();
+        let mut writer = WalWriter::new();
         let second = writer.put(3, 900).cut().path.clone();
         assert_eq!(last(&writer.put(1, 9).cut().put(1, 9).look()), (2, 6));
         (writer, second)
@@ -124,7 +124,7 @@ fn segments_must_be_whole_and_chained() {
     writer.disk.files.remove(&second);
     assert_damage(&writer, "is missing");
     let (mut writer, _) = made();
-    writer.file(FIRST).clone_from(Writer::new().tail());
+    writer.file(FIRST).clone_from(WalWriter::new().tail());
     assert_damage(&writer, "a wrong checksum at byte 0");
     let (mut writer, _) = made();
     writer.tail().fill(0);
@@ -133,8 +133,8 @@ fn segments_must_be_whole_and_chained() {
 
 #[test]
 fn missing_entries_are_damage() {
-    assert_damage(Writer::new().put(2, 9).commit(7), "ends at 3, but 7 was committed");
-    let mut writer = Writer::new();
+    assert_damage(WalWriter::new().put(2, 9).commit(7), "ends at 3, but 7 was committed");
+    let mut writer = WalWriter::new();
     writer.index = 5;
     assert_damage(writer.put(1, 9), "a gap before entry 6");
 }
@@ -142,10 +142,10 @@ fn missing_entries_are_damage() {
 #[test]
 fn other_formats_are_unknown() {
     let logs = [
-        Writer::new().put(1, 9).record(6, b"new").look(),
-        Writer::new().put(1, 9).entry(2, b"new").look(),
-        Writer::new().put(1, 9).change(0, 2, "new").look(),
-        Writer::new().put(1, 9).commit(7).version("4.0").look(),
+        WalWriter::new().put(1, 9).record(6, b"new").look(),
+        WalWriter::new().put(1, 9).entry(2, b"new").look(),
+        WalWriter::new().put(1, 9).change(0, 2, "new").look(),
+        WalWriter::new().put(1, 9).commit(7).version("4.0").look(),
     ];
     for log in logs {
         assert_eq!((log.state, log.index, log.members), (LogState::Unknown, None, None));
@@ -155,7 +155,7 @@ fn other_formats_are_unknown() {
 
 #[test]
 fn takes_the_newest_valid_snapshot() {
-    let mut writer = Writer::new();
+    let mut writer = WalWriter::new();
     writer.put(9, 9).commit(10).applied(10).snapshot_file(4, "old").snapshot(4).snapshot_file(8, "new").snapshot(8);
     assert_eq!(members(&writer.snapshot_file(9, "unrecorded").look()), ["new http://one"]);
     let log = writer.snapshot_file(20, "uncommitted").snapshot(20).look();
@@ -168,7 +168,7 @@ fn takes_the_newest_valid_snapshot() {
 #[test]
 fn a_snapshot_from_the_leader_replaces_the_log() {
     for index in [4, 50] {
-        let mut writer = Writer::new();
+        let mut writer = WalWriter::new();
         writer.put(5, 9).change(0, 2, &at("stale", false)).term = 3;
         assert_damage(writer.snapshot(index).commit(index).applied(index), "its snapshot is missing");
         let log = writer.snapshot_file(index, "sent").look();
@@ -178,7 +178,7 @@ fn a_snapshot_from_the_leader_replaces_the_log() {
 
 #[test]
 fn the_database_has_the_members_without_a_snapshot_file() {
-    let mut writer = Writer::new();
+    let mut writer = WalWriter::new();
     writer.put(4, 9).cut().put(2, 9).commit(7).snapshot(7).applied(7).change(3, 2, &at("b", true));
     writer.disk.files.remove(FIRST);
     assert_damage(&writer, "its snapshot is missing");
@@ -188,7 +188,7 @@ fn the_database_has_the_members_without_a_snapshot_file() {
 
 #[test]
 fn takeover_promotes_and_commits() {
-    let mut writer = Writer::new();
+    let mut writer = WalWriter::new();
     let id = writer.id;
     writer.change(0, 2, &at("b", false)).change(1, id, "").change(3, id, &at("a", true)).put(2, 9).term = 5;
     let takeover = writer.commit(2).cut().look().takeover.unwrap();
@@ -200,7 +200,7 @@ fn takeover_promotes_and_commits() {
 
 #[test]
 fn a_long_log_takes_few_round_trips() {
-    let mut writer = Writer::new();
+    let mut writer = WalWriter::new();
     writer.put(8000, 3000).tail().resize(64_000_000, 0);
     assert_eq!(last(&writer.look()), (2, 8001));
     assert!(writer.disk.requests.load(Relaxed) <= 12 && writer.disk.bytes.load(Relaxed) < 33_000_000);
@@ -208,7 +208,7 @@ fn a_long_log_takes_few_round_trips() {
 
 #[test]
 fn applied_segments_are_not_read_whole() {
-    let mut writer = Writer::new();
+    let mut writer = WalWriter::new();
     writer.put(1, 9).commit(2).put(40, 900_000).commit(42).cut().put(2, 9).commit(44).applied(43).change(
         3,
         2,
@@ -223,12 +223,12 @@ fn applied_segments_are_not_read_whole() {
 
 #[test]
 fn a_record_may_exceed_a_range() {
-    assert_eq!(last(&Writer::new().put(1, 9 << 20).put(1, 9).look()), (2, 3));
+    assert_eq!(last(&WalWriter::new().put(1, 9 << 20).put(1, 9).look()), (2, 3));
 }
 
 #[test]
 fn reads_only_what_is_needed() {
-    let mut writer = Writer::new();
+    let mut writer = WalWriter::new();
     // Zeros take no memory until they are touched.
     let grow = |bytes: &mut Vec<u8>, size| {
         let start = std::mem::replace(bytes, vec![0; size]);
@@ -257,19 +257,19 @@ impl Running {
     }
 }
 
-impl Disk for Running {
-    fn list<'a>(&'a self, folder: &'a str) -> BoxFuture<'a, Result<Option<Vec<Entry>>, Unread>> {
+impl FileReader for Running {
+    fn list<'a>(&'a self, folder: &'a str) -> BoxFuture<'a, Result<Option<Vec<FolderEntry>>, ReadFailure>> {
         self.now().list(folder)
     }
 
-    fn read<'a>(&'a self, file: &'a str, offset: u64, length: usize) -> BoxFuture<'a, Result<Vec<u8>, Unread>> {
+    fn read<'a>(&'a self, file: &'a str, offset: u64, length: usize) -> BoxFuture<'a, Result<Vec<u8>, ReadFailure>> {
         self.now().read(file, offset, length)
     }
 }
 
 #[test]
 fn a_member_that_writes_is_never_damaged() {
-    let mut writer = Writer::new();
+    let mut writer = WalWriter::new();
     // In each state, the last record is half copied.
     let state = |_| {
         let mut disk = Memory { files: writer.put(1, 99).disk.files.clone(), ..Memory::default() };
@@ -286,7 +286,7 @@ fn a_member_that_writes_is_never_damaged() {
 
 #[test]
 fn a_database_in_use_is_not_damaged() {
-    let mut writer = Writer::new();
+    let mut writer = WalWriter::new();
     let mut reused = Memory { files: writer.put(3, 9).disk.files.clone(), ..Memory::default() };
     reused.files.get_mut(DB).unwrap()[8192..].fill(7);
     writer.file(DB).clone_from(&super::writer::real().files[DB]);

@@ -4,13 +4,13 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::Index;
 
-use super::writer::{FIRST, Writer, look, real};
+use super::writer::{FIRST, WalWriter, look, real};
 use crate::LogState;
 use crate::etcd::record::message;
 
 /// A log with entries of these sizes, and where the record of each ends.
-fn written(sizes: &[usize]) -> (Writer, Vec<usize>) {
-    let mut writer = Writer::new();
+fn written(sizes: &[usize]) -> (WalWriter, Vec<usize>) {
+    let mut writer = WalWriter::new();
     let mut ends = vec![writer.put(1, 9).tail().len()];
     for size in sizes {
         ends.push(writer.put(1, *size).tail().len());
@@ -80,7 +80,7 @@ proptest! {
     fn random_records_cause_no_panic(
         records in vec((0..7_u64, vec(prop_oneof![0..4_u64, Just(u64::MAX)], 0..4), vec(any::<u8>(), 0..3)), 1..6),
     ) {
-        let mut writer = Writer::new();
+        let mut writer = WalWriter::new();
         writer.put(1, 9);
         for (kind, numbers, data) in records {
             writer.record(kind, &message(&numbers, &data));

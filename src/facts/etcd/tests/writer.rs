@@ -47,7 +47,7 @@ fn nested(key: u8, data: &[u8]) -> Vec<u8> {
 }
 
 /// Writes the folder `/one` in the style of etcd 3.7.
-pub struct Writer {
+pub struct WalWriter {
     pub disk: Memory,
     pub id: u64,
     pub term: u64,
@@ -59,7 +59,7 @@ pub struct Writer {
     crc: u32,
 }
 
-impl Writer {
+impl WalWriter {
     /// A member after its first start, at index 1, with a real database that has applied nothing.
     pub fn new() -> Self {
         let id = u64::from_str_radix(&finish(read(&*REAL, "/young", None)).member.unwrap(), 16).unwrap();

@@ -7,7 +7,7 @@ use std::process::Stdio;
 use serde_json::json;
 
 use super::is;
-use crate::launch::{Launch, Subject, find, on_host};
+use crate::launch::{Launch, LaunchSubject, find, on_host};
 use crate::testing::{Local, finish};
 
 #[test]
@@ -21,9 +21,9 @@ fn a_real_process_is_read_until_it_ends() {
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(std::fs::File::create(here.join("log")).unwrap());
     let mut child = command.spawn().unwrap();
     child.stdout.as_mut().unwrap().read_exact(&mut [0]).unwrap();
-    let subject = Subject { programs: vec![format!("{name} serve")], ..Subject::default() };
+    let subject = LaunchSubject { programs: vec![format!("{name} serve")], ..LaunchSubject::default() };
     let launch = finish(find(&Local, &subject)).remove(0);
-    let next = finish(find(&Local, &Subject { next_start: true, ..subject.clone() })).remove(0);
+    let next = finish(find(&Local, &LaunchSubject { next_start: true, ..subject.clone() })).remove(0);
     child.wait().unwrap();
     is(&next, &json!({ "found": false, "pid": null }));
     is(

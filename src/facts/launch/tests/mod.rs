@@ -7,17 +7,17 @@ mod services;
 use std::fmt::Write as _;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use super::{Launch, Subject, UNRESOLVED, find};
+use super::{Launch, LaunchSubject, UNRESOLVED, find};
 use crate::testing::finish;
-use crate::{Host, Unread};
+use crate::{FactHost, ReadFailure};
 use refloat_base::BoxFuture;
 
 /// Each part with its question, such as `file /etc/a`, its name and its text.
 #[derive(Default)]
 struct Recorded(Vec<(String, String, String)>, AtomicUsize);
 
-impl Host for Recorded {
-    fn run<'a>(&'a self, _: &'a str, args: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, Unread>> {
+impl FactHost for Recorded {
+    fn run<'a>(&'a self, _: &'a str, args: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, ReadFailure>> {
         self.1.fetch_add(1, Ordering::Relaxed);
         let mut said = String::from("@@\n");
         for question in args.chunks(3) {
@@ -75,9 +75,14 @@ impl Recorded {
     }
 }
 
-fn subject() -> Subject {
+fn subject() -> LaunchSubject {
     let programs = ["vault server", "bao server", "etcd"].map(Into::into).into();
-    Subject { service: Some("vault".into()), programs, except: vec!["gateway start".into()], ..Subject::default() }
+    LaunchSubject {
+        service: Some("vault".into()),
+        programs,
+        except: vec!["gateway start".into()],
+        ..LaunchSubject::default()
+    }
 }
 
 const PLACE: [(&str, &str); 4] =

@@ -4,7 +4,7 @@ use proptest::prelude::*;
 use serde_json::json;
 
 use super::{Recorded, fails, is, subject};
-use crate::launch::{Launch, Subject, find, on_host, unit};
+use crate::launch::{Launch, LaunchSubject, find, on_host, unit};
 use crate::testing::finish;
 
 const WRITTEN: &str = r#"[Service]
@@ -137,7 +137,7 @@ fn enabled_services_come_first() {
 fn disabled_service_counts_on_request() {
     let host = Recorded::new().runit("vault", "exec etcd").runit("a", "exec etcd").with("service a", &[("down", "")]);
     let host = host.with("mentions vault", &[("lines", "/etc/sv/a/run:vault\n")]);
-    let others = |with_disabled| finish(find(&host, &Subject { with_disabled, ..subject() })).remove(0).others;
+    let others = |with_disabled| finish(find(&host, &LaunchSubject { with_disabled, ..subject() })).remove(0).others;
     assert_eq!([others(false), others(true)], [vec![], vec!["a".to_owned()]]);
 }
 

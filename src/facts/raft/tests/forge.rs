@@ -5,14 +5,14 @@ use std::sync::Mutex;
 
 use rmpv::Value;
 
-use crate::Unread;
+use crate::ReadFailure;
 use crate::bolt::fnv;
-use crate::disk::{Disk, Entry};
+use crate::disk::{FileReader, FolderEntry};
 use crate::raft::frames::CRC;
 use crate::testing::Memory;
 use refloat_base::BoxFuture;
 
-pub type Pairs = Vec<(Vec<u8>, Vec<u8>)>;
+pub type BoltPairs = Vec<(Vec<u8>, Vec<u8>)>;
 
 fn pack(value: &Value) -> Vec<u8> {
     let mut bytes = Vec::new();
@@ -38,7 +38,7 @@ pub fn entry(index: u64, kind: u8, data: &[u8]) -> (Vec<u8>, Vec<u8>) {
 }
 
 /// Entries of `size` bytes. Entry 1 is the only configuration.
-pub fn entries(range: RangeInclusive<u64>, size: usize) -> Pairs {
+pub fn entries(range: RangeInclusive<u64>, size: usize) -> BoltPairs {
     range
         .map(|index| if index == 1 { entry(1, 5, &config("one")) } else { entry(index, 0, &vec![0xff; size]) })
         .collect()
@@ -68,9 +68,10 @@ fn page(file: &mut Vec<u8>, size: usize, kind: usize, flags: usize, pairs: &[(Ve
 
 /// A database with pages of `size` and one bucket. Its leaves begin at page 2, and its last pages are the bucket's
 /// branch, the root and the freelist.
-pub fn bolt(size: usize, bucket: &str, pairs: &Pairs) -> Vec<u8> {
+pub fn bolt(size: usize, bucket: &str, pairs: &BoltPairs) -> Vec<u8> {
     let mut file = vec![0; 2 * size];
-    let leaves: Pairs = pairs.chunks(2).map(|leaf| (leaf[0].0.clone(), page(&mut file, size, 2, 0, leaf))).collect();
+    let leaves: BoltPairs =
+        pairs.chunks(2).map(|leaf| (leaf[0].0.clone(), page(&mut file, size, 2, 0, leaf))).collect();
     let top = page(&mut file, size, if leaves.is_empty() { 2 } else { 1 }, 0, &leaves);
     let root = page(&mut file, size, 2, 1, &[(bucket.into(), [top, vec![0; 8]].concat())]);
     let freelist = page(&mut file, size, 0x10, 0, &[]);
@@ -125,14 +126,14 @@ pub fn wal(codec: u8, segments: Vec<(u8, Option<u8>, Vec<u8>)>) -> Memory {
 }
 
 /// Files that change before each read, by the number of that read.
-pub struct Busy<F>(pub Mutex<(Memory, usize)>, pub F);
+pub struct ChangingFiles<F>(pub Mutex<(Memory, usize)>, pub F);
 
-impl<F: Fn(&mut Memory, usize) + Sync> Disk for Busy<F> {
-    fn list<'a>(&'a self, folder: &'a str) -> BoxFuture<'a, Result<Option<Vec<Entry>>, Unread>> {
+impl<F: Fn(&mut Memory, usize) + Sync> FileReader for ChangingFiles<F> {
+    fn list<'a>(&'a self, folder: &'a str) -> BoxFuture<'a, Result<Option<Vec<FolderEntry>>, ReadFailure>> {
         Box::pin(std::future::ready(super::finish(self.0.lock().unwrap().0.list(folder))))
     }
 
-    fn read<'a>(&'a self, file: &'a str, offset: u64, length: usize) -> BoxFuture<'a, Result<Vec<u8>, Unread>> {
+    fn read<'a>(&'a self, file: &'a str, offset: u64, length: usize) -> BoxFuture<'a, Result<Vec<u8>, ReadFailure>> {
         let (disk, reads) = &mut *self.0.lock().unwrap();
         *reads += 1;
         self.1(disk, *reads);
@@ -141,15 +142,17 @@ impl<F: Fn(&mut Memory, usize) + Sync> Disk for Busy<F> {
 }
 
 /// Files that go on with zeros until 1 GiB.
-pub struct Sparse(pub Memory);
+pub struct SparseFiles(pub Memory);
 
-impl Disk for Sparse {
-    fn list<'a>(&'a self, folder: &'a str) -> BoxFuture<'a, Result<Option<Vec<Entry>>, Unread>> {
-        let grow = |entries: Vec<Entry>| entries.into_iter().map(|entry| Entry { size: 1 << 30, ..entry }).collect();
+impl FileReader for SparseFiles {
+    fn list<'a>(&'a self, folder: &'a str) -> BoxFuture<'a, Result<Option<Vec<FolderEntry>>, ReadFailure>> {
+        let grow = |entries: Vec<FolderEntry>| {
+            entries.into_iter().map(|entry| FolderEntry { size: 1 << 30, ..entry }).collect()
+        };
         Box::pin(async move { Ok(self.0.list(folder).await?.map(grow)) })
     }
 
-    fn read<'a>(&'a self, file: &'a str, offset: u64, length: usize) -> BoxFuture<'a, Result<Vec<u8>, Unread>> {
+    fn read<'a>(&'a self, file: &'a str, offset: u64, length: usize) -> BoxFuture<'a, Result<Vec<u8>, ReadFailure>> {
         Box::pin(async move {
             let bytes = self.0.read(file, offset, length).await?;
             self.0.bytes.fetch_add(length - bytes.len(), std::sync::atomic::Ordering::Relaxed);

@@ -5,14 +5,14 @@ mod forge;
 use std::sync::Mutex;
 use std::sync::atomic::Ordering::Relaxed;
 
-use forge::{BATCH, Busy, Pairs, Sparse, bolt, config, entries, entry, segment, set_meta, wal};
+use forge::{BATCH, BoltPairs, ChangingFiles, SparseFiles, bolt, config, entries, entry, segment, set_meta, wal};
 use proptest::prelude::*;
 use proptest::sample::Index;
 
 use super::{RaftLog, blank_log, read};
 use crate::LogState::{self, Damaged, Empty, Read, Unknown};
 use crate::bolt::little;
-use crate::disk::Disk;
+use crate::disk::FileReader;
 use crate::testing::{Memory, finish};
 
 const DB: &str = "/data/raft/raft.db";
@@ -33,11 +33,11 @@ fn real(name: &str) -> Memory {
     Memory::fixture(&format!("raft-{name}"))
 }
 
-fn log_with(disk: &dyn Disk, state_file: Option<&str>) -> RaftLog {
+fn log_with(disk: &dyn FileReader, state_file: Option<&str>) -> RaftLog {
     fn sendable<T: Send>(future: T) -> T {
         future
     }
-    let log = finish(sendable(read(disk, "/data/raft", state_file, super::Extent::Whole)));
+    let log = finish(sendable(read(disk, "/data/raft", state_file, super::LogExtent::Whole)));
     assert_eq!((log.error.is_some(), log.damage.is_some()), (log.state == Unknown, log.state == Damaged));
     assert!(!matches!(log.state, Read | Empty) || (log.index.is_some() && log.servers.is_some()), "{log:?}");
     log
@@ -68,7 +68,7 @@ fn without(mut disk: Memory, end: &str) -> Memory {
     disk
 }
 
-fn db(pairs: &Pairs) -> Memory {
+fn db(pairs: &BoltPairs) -> Memory {
     with(Memory::default(), DB, bolt(PAGE, "logs", pairs))
 }
 
@@ -344,7 +344,7 @@ fn long_log_takes_few_requests() {
 #[test]
 fn huge_files_are_not_read_whole() {
     let huge = edit(db(&entries(1..=9, 1)), DB, |file| set_meta(&mut file[PAGE..], 40, &(1_u64 << 18).to_le_bytes()));
-    for disk in [huge, wal(1, vec![(1, None, segment(1..=9, 2))])].map(Sparse) {
+    for disk in [huge, wal(1, vec![(1, None, segment(1..=9, 2))])].map(SparseFiles) {
         assert_eq!(log_with(&disk, None).index, Some(9));
         assert!(disk.0.bytes.load(Relaxed) < 1 << 20);
     }
@@ -364,7 +364,7 @@ fn only_new_entries_spoil_a_reading() {
             *disk = db(&entries(1..=4 + new * reads as u64, 1));
             commit(disk, DB, reads);
         };
-        log_with(&Busy(Mutex::new((db(&entries(1..=4, 1)), 0)), write), None).state
+        log_with(&ChangingFiles(Mutex::new((db(&entries(1..=4, 1)), 0)), write), None).state
     };
     assert_eq!([state(0), state(1)], [Read, Unknown]);
 }
@@ -372,7 +372,7 @@ fn only_new_entries_spoil_a_reading() {
 #[test]
 fn tail_of_long_log_is_cheap() {
     let disk = db(&entries(1..=8000, 3000));
-    let log = finish(read(&disk, "/data/raft", None, super::Extent::Tail));
+    let log = finish(read(&disk, "/data/raft", None, super::LogExtent::Tail));
     assert_eq!((log.state, log.index, log.servers), (Read, Some(8000), None));
     assert!(disk.bytes.load(Relaxed) < 12 << 20);
 }
@@ -384,13 +384,13 @@ fn written_file_is_never_damaged() {
             commit(disk, DB, reads.min(end));
             disk.files.get_mut(DB).unwrap()[2 * PAGE] = if reads < end { 99 } else { 2 };
         };
-        log_with(&Busy(Mutex::new((db(&entries(1..=4, 1)), 0)), write), None).state
+        log_with(&ChangingFiles(Mutex::new((db(&entries(1..=4, 1)), 0)), write), None).state
     };
     assert_eq!([busy_until(8), busy_until(usize::MAX)], [Read, Unknown]);
     let half_made = |disk: &mut Memory, reads: usize| {
         *disk = if reads == 1 { with(Memory::default(), DB, "x") } else { real("consul") }
     };
-    assert_eq!(log_with(&Busy(Mutex::new((real("consul"), 0)), half_made), None).state, Read);
+    assert_eq!(log_with(&ChangingFiles(Mutex::new((real("consul"), 0)), half_made), None).state, Read);
 }
 
 #[test]
@@ -412,7 +412,7 @@ fn torn_state_is_no_other_layout() {
         disk.files.insert(STATE.into(), bolt(PAGE, "data", &vec![("key".into(), vec![1])]));
         commit(disk, STATE, reads);
     };
-    let log = log_with(&Busy(Mutex::new((real("vault"), 0)), write), Some(STATE));
+    let log = log_with(&ChangingFiles(Mutex::new((real("vault"), 0)), write), Some(STATE));
     assert_eq!(log.error.as_deref(), Some("/data/raft kept changing while it was read"));
 }
 
@@ -424,7 +424,7 @@ fn busy_server_is_read_from_its_state() {
             disk.files.insert(STATE.into(), bolt(PAGE, "config", &vec![("latest_indexes".into(), indexes)]));
             commit(disk, STATE, reads);
         };
-        log_with(&Busy(Mutex::new((real("vault"), 0)), write), Some(STATE))
+        log_with(&ChangingFiles(Mutex::new((real("vault"), 0)), write), Some(STATE))
     };
     let log = busy(1);
     assert_eq!((log.state, log.term, log.index), (Read, Some(3), log.applied));

@@ -5,8 +5,8 @@ use std::os::unix::fs::symlink;
 use serde_json::json;
 
 use super::super::{addresses, fetch, read};
-use super::{Folder, Launch, Local, Query, finish, keys, query, read_all, sound, words};
-use crate::{Host, Unread};
+use super::{Folder, Launch, Local, SettingsQuery, finish, keys, query, read_all, sound, words};
+use crate::{FactHost, ReadFailure};
 use refloat_base::BoxFuture;
 
 #[test]
@@ -49,7 +49,7 @@ fn files_are_limited_in_number() {
 #[test]
 fn missing_defaults_are_passed_over() {
     let folder = Folder::with(&[("d/a.hcl", "a = 1"), ("b", "")]);
-    let query = Query { default_files: vec![folder.at("gone/x"), folder.at("d")], ..query("a: a") };
+    let query = SettingsQuery { default_files: vec![folder.at("gone/x"), folder.at("d")], ..query("a: a") };
     let settings = read_all(vec![Launch { found: Some(false), ..Launch::default() }], &query);
     assert!(settings.defaults);
     assert_eq!(sound(settings)["a"], "1");
@@ -71,7 +71,8 @@ fn links_stay_below_the_root() {
 
 #[test]
 fn a_stopped_container_has_no_paths() {
-    let (folder, query) = (Folder::with(&[("a", "a = 1")]), Query { paths: keys("p: -p"), ..query("a: a, b: -b") });
+    let (folder, query) =
+        (Folder::with(&[("a", "a = 1")]), SettingsQuery { paths: keys("p: -p"), ..query("a: a, b: -b") });
     let launch = folder.launch("-config a -p /data -b 2");
     let settings = read_all(vec![Launch { container: Some("docker".into()), running: Some(false), ..launch }], &query);
     assert!(folder.error(&settings).contains("container"));
@@ -80,13 +81,15 @@ fn a_stopped_container_has_no_paths() {
 
 #[test]
 fn other_failures_are_errors_too() {
-    struct Answer(Result<Vec<u8>, Unread>);
-    impl Host for Answer {
-        fn run<'a>(&'a self, _: &'a str, _: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, Unread>> {
+    struct Answer(Result<Vec<u8>, ReadFailure>);
+    impl FactHost for Answer {
+        fn run<'a>(&'a self, _: &'a str, _: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, ReadFailure>> {
             Box::pin(async { self.0.clone() })
         }
     }
-    for answer in [Err(Unread("timeout".into())), Ok(vec![]), Ok(b"file\0/a\0!\0".into()), Ok(b"file\0/a\0".into())] {
+    for answer in
+        [Err(ReadFailure("timeout".into())), Ok(vec![]), Ok(b"file\0/a\0!\0".into()), Ok(b"file\0/a\0".into())]
+    {
         let settings = finish(read(&Answer(answer), vec![Folder::with(&[]).launch("-a 1")], &query("a: -a")));
         assert_eq!((settings.error.is_some(), &settings.values["a"]), (true, &json!("1")));
     }

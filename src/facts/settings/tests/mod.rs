@@ -10,7 +10,7 @@ use std::fs;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use super::{Blocks, Keys, Query, Settings, read};
+use super::{BlocksQuery, FoundSettings, SettingKeys, SettingsQuery, read};
 use crate::launch::Launch;
 use crate::testing::{Local, finish};
 
@@ -19,7 +19,7 @@ fn words(text: &str) -> Vec<String> {
 }
 
 /// Reads `name: source source, name: source`.
-fn keys(text: &str) -> Keys {
+fn keys(text: &str) -> SettingKeys {
     text.split(',')
         .filter_map(|one| one.split_once(':'))
         .map(|(name, from)| (name.trim().into(), words(from)))
@@ -27,8 +27,13 @@ fn keys(text: &str) -> Keys {
 }
 
 /// A query for text values, with files behind `-config`.
-fn query(text: &str) -> Query {
-    Query { files: words("-config -config-dir $CONFIG"), inline: words("-hcl"), keys: keys(text), ..Query::default() }
+fn query(text: &str) -> SettingsQuery {
+    SettingsQuery {
+        files: words("-config -config-dir $CONFIG"),
+        inline: words("-hcl"),
+        keys: keys(text),
+        ..SettingsQuery::default()
+    }
 }
 
 /// The working directory of a server.
@@ -56,17 +61,17 @@ impl Folder {
         Launch { running: Some(true), folder: Some(self.at("")), args, env: env.collect(), ..Launch::default() }
     }
 
-    fn read(&self, line: &str, query: &Query) -> Settings {
+    fn read(&self, line: &str, query: &SettingsQuery) -> FoundSettings {
         read_all(vec![self.launch(line)], query)
     }
 
     /// The error, without the name of this folder.
-    fn error(&self, settings: &Settings) -> String {
+    fn error(&self, settings: &FoundSettings) -> String {
         settings.error.as_ref().expect("an error").replace(&self.at(""), "")
     }
 }
 
-fn read_all(launches: Vec<Launch>, query: &Query) -> Settings {
+fn read_all(launches: Vec<Launch>, query: &SettingsQuery) -> FoundSettings {
     fn sendable<T: Send>(future: T) -> T {
         future
     }
@@ -75,7 +80,7 @@ fn read_all(launches: Vec<Launch>, query: &Query) -> Settings {
 
 /// The values of a reading without an error.
 #[track_caller]
-fn sound(settings: Settings) -> Value {
+fn sound(settings: FoundSettings) -> Value {
     assert_eq!(settings.error, None);
     settings.values.into()
 }

@@ -3,14 +3,14 @@
 use serde_json::json;
 
 use super::super::format::parse;
-use super::{Folder, Query, keys, query, sound};
+use super::{Folder, SettingsQuery, keys, query, sound};
 
 #[test]
 fn tricky_hcl_is_read() {
     let asked = "data: data_dir, bind: bind_addr, http: ports.http, hex: ports.https, octal: ports.serf_lan, \
         socket: addresses.http, ui: ui_config.enabled, level: log_level, client: client_addr, port: port, \
         escapes: node_meta.escapes, braces: node_meta.braces, indented: node_meta.indented, plain: node_meta.plain";
-    let query = Query { lists: keys("join: retry_join, names: services.name"), ..query(asked) };
+    let query = SettingsQuery { lists: keys("join: retry_join, names: services.name"), ..query(asked) };
     let expected = json!({
         "data": "/srv/consul", "bind": "127.0.0.1", "http": "-1", "hex": "9501", "octal": "9301",
         "socket": "unix:///run/consul.sock", "ui": "true", "level": "WARN", "client": "{{ GetInterfaceIP \"lo\" }}",

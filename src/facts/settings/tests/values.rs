@@ -2,12 +2,12 @@
 
 use serde_json::json;
 
-use super::{Blocks, Folder, Launch, Query, keys, query, read_all, sound, words};
+use super::{BlocksQuery, Folder, Launch, SettingsQuery, keys, query, read_all, sound, words};
 use crate::launch::UNRESOLVED;
 
 #[test]
 fn flags_are_read_as_go_reads_them() {
-    let query = Query { switches: keys("s: -s, t: --t"), ..query("a: -a, b: --b, c: -c, d: -d, e: -e") };
+    let query = SettingsQuery { switches: keys("s: -s, t: --t"), ..query("a: -a, b: --b, c: -c, d: -d, e: -e") };
     let line = "-a=1 --a 2=3 -other -b -1 -s --t -t=false -other word -c=4 -e=5 -e= -other -- -d=6";
     let expected = json!({ "a": "2=3", "b": "-1", "c": "4", "d": null, "e": null, "s": true, "t": false });
     assert_eq!(sound(Folder::with(&[]).read(line, &query)), expected);
@@ -24,7 +24,7 @@ fn the_strongest_source_counts() {
 
 #[test]
 fn switches_take_known_words_only() {
-    let (folder, query) = (Folder::with(&[]), Query { switches: keys("s: $S"), ..Query::default() });
+    let (folder, query) = (Folder::with(&[]), SettingsQuery { switches: keys("s: $S"), ..SettingsQuery::default() });
     for (all, expected) in [("TRUE t 1 Yes on", true), ("False F 0 no OFF", false)] {
         for word in words(all) {
             assert_eq!(sound(folder.read(&format!("$S={word}"), &query))["s"], expected);
@@ -35,7 +35,8 @@ fn switches_take_known_words_only() {
 
 #[test]
 fn paths_become_absolute() {
-    let (folder, query) = (Folder::with(&[]), Query { paths: keys("a: -a, b: -b, c: -c"), ..Query::default() });
+    let (folder, query) =
+        (Folder::with(&[]), SettingsQuery { paths: keys("a: -a, b: -b, c: -c"), ..SettingsQuery::default() });
     let expected = json!({ "a": folder.at("x/y"), "b": "/x/../y", "c": "/" });
     assert_eq!(sound(folder.read("-a ./x//y/ -b //x/./../y/. -c /", &query)), expected);
     assert_eq!(sound(read_all(vec![Launch { folder: None, ..folder.launch("-a x") }], &query))["a"], "/x");
@@ -48,7 +49,7 @@ fn paths_become_absolute() {
 #[test]
 fn lists_collect_from_all_sources() {
     let folder = Folder::with(&[("1.hcl", "j = [1, 2]"), ("2.json", r#"{ "j": "3" }"#)]);
-    let query = Query { lists: keys("j: j -j $J, none: -n n"), ..query("") };
+    let query = SettingsQuery { lists: keys("j: j -j $J, none: -n n"), ..query("") };
     let expected = json!({ "j": ["1", "2", "3", "4", "5", "6"], "none": [] });
     assert_eq!(sound(folder.read("-config . -j 4 -j= -j=5 $J=6", &query)), expected);
 }
@@ -61,9 +62,9 @@ fn blocks_are_alike_in_hcl_and_json() {
         r#""backend": { "file": {} }, "storage": [{ "raft": { "join": [{ "cert": "/1" }, { "cert": "/2" }] } }]"#;
     let (one, two) = (r#"{ "address": "a", "off": "true" }"#, r#"{ "cert": "c" }"#);
     let listeners =
-        Blocks { at: words("listener.tcp"), keys: words("address"), switches: words("off"), paths: words("cert") };
-    let stores = Blocks { at: words("storage.* backend.*"), paths: words("join.cert"), ..Blocks::default() };
-    let query = Query { blocks: [("l".into(), listeners), ("s".into(), stores)].into(), ..query("") };
+        BlocksQuery { at: words("listener.tcp"), keys: words("address"), switches: words("off"), paths: words("cert") };
+    let stores = BlocksQuery { at: words("storage.* backend.*"), paths: words("join.cert"), ..BlocksQuery::default() };
+    let query = SettingsQuery { blocks: [("l".into(), listeners), ("s".into(), stores)].into(), ..query("") };
     for text in [
         hcl,
         &format!(r#"{{ "listener": [{{ "tcp": {one} }}, {{ "tcp": {two} }}], {rest} }}"#),
@@ -85,7 +86,7 @@ fn blocks_are_alike_in_hcl_and_json() {
 #[test]
 fn a_named_file_can_replace_flags() {
     let folder = Folder::with(&[("1.yml", "a: 1"), ("2.yml", "b: 2")]);
-    let query = Query { files_only: true, ..query("a: -a $A a, b: b") };
+    let query = SettingsQuery { files_only: true, ..query("a: -a $A a, b: b") };
     assert_eq!(sound(folder.read("-a 3", &query)), json!({ "a": "3", "b": null }));
     assert_eq!(sound(folder.read("-a 3 $A=4 $CONFIG=1.yml", &query)), json!({ "a": "1", "b": null }));
     assert_eq!(sound(folder.read("$CONFIG=1.yml -config 1.yml -config 2.yml", &query)), json!({ "a": null, "b": "2" }));
@@ -94,7 +95,7 @@ fn a_named_file_can_replace_flags() {
 #[test]
 fn unresolved_is_not_unset() {
     let (folder, query) =
-        (Folder::with(&[("a.hcl", "a = 1")]), Query { lists: keys("l: -l"), ..query("a: -a a, b: -b") });
+        (Folder::with(&[("a.hcl", "a = 1")]), SettingsQuery { lists: keys("l: -l"), ..query("a: -a a, b: -b") });
     let read = |line: &str| folder.read(&format!("-b 2 {}", line.replace('?', &UNRESOLVED.to_string())), &query);
     for (line, subject) in [
         ("-config a.hcl -a x?", "the setting `a`"),
@@ -112,7 +113,8 @@ fn unresolved_is_not_unset() {
 
 #[test]
 fn the_preferred_server_counts() {
-    let (folder, query) = (Folder::with(&[]), Query { switches: keys("s: -s"), prefer: Some("s".into()), ..query("") });
+    let (folder, query) =
+        (Folder::with(&[]), SettingsQuery { switches: keys("s: -s"), prefer: Some("s".into()), ..query("") });
     let read = |lines: [&str; 3]| {
         let launch = |(line, name): (&str, &str)| Launch { service: Some(name.into()), ..folder.launch(line) };
         let settings = read_all(lines.into_iter().zip(["a", "b", "c"]).map(launch).collect(), &query);
@@ -130,7 +132,7 @@ fn secrets_stay_inside() {
         ("2.hcl", "token = s3cret"),
         ("3.yml", "s3cret: 1\ns3cret: *s3cret"),
     ]);
-    let query = Query { switches: keys("s: acl.token"), ..query("a: a, acl: acl, list: list") };
+    let query = SettingsQuery { switches: keys("s: acl.token"), ..query("a: a, acl: acl, list: list") };
     for line in ["-config 1.hcl", "-config 2.hcl", "-config 3.yml", "-hcl s3cret=s3cret"] {
         let settings = folder.read(&format!("{line} -token s3cret -key=s3cret $TOKEN=s3cret"), &query);
         assert!(settings.error.is_some() && !format!("{settings:?}").contains("s3cret"), "{settings:?}");
@@ -139,8 +141,10 @@ fn secrets_stay_inside() {
 
 #[test]
 fn flag_with_a_name_gives_only_its_value() {
-    let query =
-        super::Query { keys: [("file".into(), vec!["-c config_file".into()])].into(), ..super::Query::default() };
+    let query = super::SettingsQuery {
+        keys: [("file".into(), vec!["-c config_file".into()])].into(),
+        ..super::SettingsQuery::default()
+    };
     let read = super::Folder::with(&[]).read("-c config_file=/a -c config_files=/b -c password=c", &query);
     assert_eq!(super::sound(read), serde_json::json!({ "file": "/a" }));
 }

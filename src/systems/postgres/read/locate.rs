@@ -13,7 +13,7 @@ use crate::postgres::words::sentences;
 use crate::settings::Sources;
 use crate::text::mentions;
 use refloat_base::address::HostPort;
-use refloat_facts::settings::Settings;
+use refloat_facts::settings::FoundSettings;
 
 crate::settings! {
     /// The arguments of a unit. `pg_ctl` passes `options` on.
@@ -61,7 +61,7 @@ pub fn folder(path: Option<&String>) -> Option<String> {
 }
 
 /// Takes a cluster of Debian, or else that of the unit. Returns the unit's arguments if they count.
-pub fn cluster(it: &mut Server, host: &Lines, (settings, mut unit): (Settings, Unit), name: &str) -> Option<Unit> {
+pub fn cluster(it: &mut Server, host: &Lines, (settings, mut unit): (FoundSettings, Unit), name: &str) -> Option<Unit> {
     let launch = settings.launch;
     let named = it.given.pg_service.clone().unwrap_or_default();
     let (named, several) = (named.trim_end_matches(".service"), named.is_empty() && !launch.others.is_empty());
