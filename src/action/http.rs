@@ -19,7 +19,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::digest::Digest;
 use refloat_base::ids;
 use refloat_base::reason::ReasonCode;
-use refloat_http::Exchange;
+use refloat_http::HttpExchange;
 use refloat_template::{AnyText, Data, EvalError, Plain, Text, Url, Value};
 use refloat_text::{self as text, OneOrMany, Sp, Tree};
 use refloat_transport::{Answer, Command, HostReader, HostWriter, LinkError, Work};
@@ -277,7 +277,7 @@ impl Request {
         opened: Result<RoutedRequest, NoResponseCause>,
         writer: &HostWriter<'_>,
         logs: LogsToMark,
-    ) -> Result<Result<Exchange, UnansweredRequest>, ActionError> {
+    ) -> Result<Result<HttpExchange, UnansweredRequest>, ActionError> {
         let look = writer.look();
         let work = Work { cursors: logs.sources, ..self.work.clone() };
         let there = opened.as_ref().ok().and_then(|opened| opened.as_work(&work));

@@ -14,7 +14,7 @@ pub enum Error {
     #[error("invalid URL: expected https://HOST/PATH")]
     InvalidUrl,
     #[error("{address}: {cause}")]
-    Failed { address: String, cause: Cause },
+    Failed { address: String, cause: FailureStage },
 }
 
 impl Error {
@@ -22,8 +22,11 @@ impl Error {
     pub fn is_temporary(&self) -> bool {
         let Self::Failed { cause, .. } = self else { return false };
         match cause {
-            Cause::Connect(_) | Cause::Timeout(_) | Cause::ProxyUnreachable { .. } | Cause::Exchange(_) => true,
-            Cause::ProxyRefused { status, .. } => status.starts_with('5'),
+            FailureStage::Connect(_)
+            | FailureStage::Timeout(_)
+            | FailureStage::ProxyUnreachable { .. }
+            | FailureStage::Exchange(_) => true,
+            FailureStage::ProxyRefused { status, .. } => status.starts_with('5'),
             _ => false,
         }
     }
@@ -31,7 +34,7 @@ impl Error {
 
 /// The stage at which a request failed.
 #[derive(Debug, thiserror::Error)]
-pub enum Cause {
+pub enum FailureStage {
     #[error(transparent)]
     InvalidRequest(#[from] hyper::http::Error),
     #[error(transparent)]

@@ -14,13 +14,13 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use refloat_base::ByteStream;
 use refloat_text::Size;
 
-use super::target::Target;
+use super::target::RequestTarget;
 
 /// The largest answer that is read.
 pub const MAX_ANSWER: usize = 4 * 1024 * 1024;
 
 #[derive(Debug)]
-pub struct Exchange {
+pub struct HttpExchange {
     /// The URL that was asked in the end.
     pub url: String,
     pub status: u16,
@@ -36,7 +36,7 @@ pub struct Exchange {
 /// Status, headers and body.
 type Response = (u16, Vec<(String, String)>, Vec<u8>);
 
-impl Exchange {
+impl HttpExchange {
     pub fn new(url: String, (status, headers, bytes): Response, there: Option<String>) -> Self {
         Self { url, status, headers, body: String::from_utf8_lossy(&bytes).into_owned(), bytes, there }
     }
@@ -50,15 +50,15 @@ type Error = Box<dyn std::error::Error + Send + Sync>;
 pub struct TooLarge(pub usize);
 
 /// A request as it is sent.
-pub type Request = hyper::Request<Full<Bytes>>;
+pub type WireRequest = hyper::Request<Full<Bytes>>;
 
 /// Puts a request together; the error says which header cannot be sent.
 pub fn request<'a>(
     method: &str,
-    target: &Target,
+    target: &RequestTarget,
     headers: impl IntoIterator<Item = &'a (String, String)>,
     body: Option<String>,
-) -> hyper::http::Result<Request> {
+) -> hyper::http::Result<WireRequest> {
     let mut request = hyper::Request::builder()
         .method(method)
         .uri(&target.path)
@@ -80,7 +80,7 @@ pub fn request<'a>(
 /// Sends a request and reads the whole answer: status, headers and body. `sent`: from now on it may have left.
 pub async fn exchange(
     stream: Box<dyn ByteStream>,
-    request: Request,
+    request: WireRequest,
     sent: &AtomicBool,
     most: usize,
 ) -> Result<Response, Error> {
@@ -111,19 +111,19 @@ pub async fn exchange(
 }
 
 /// A fake connection that replays an already fetched response once the request is written.
-pub struct Fetched {
+pub struct ReplayConnection {
     answer: Cursor<Vec<u8>>,
     asked: bool,
     waiting: Option<Waker>,
 }
 
-impl Fetched {
+impl ReplayConnection {
     pub fn new(answer: Vec<u8>) -> Self {
         Self { answer: Cursor::new(answer), asked: false, waiting: None }
     }
 }
 
-impl AsyncRead for Fetched {
+impl AsyncRead for ReplayConnection {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         if !self.asked {
             self.waiting = Some(cx.waker().clone());
@@ -133,7 +133,7 @@ impl AsyncRead for Fetched {
     }
 }
 
-impl AsyncWrite for Fetched {
+impl AsyncWrite for ReplayConnection {
     fn poll_write(mut self: Pin<&mut Self>, _cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
         self.asked = true;
         self.waiting.take().into_iter().for_each(Waker::wake);
@@ -156,7 +156,7 @@ mod tests {
     #[test]
     fn login_of_url_is_sent() {
         let sent = |url: &str, headers: &[(String, String)]| {
-            let request = request("GET", &Target::parse(url).unwrap(), headers, None).unwrap();
+            let request = request("GET", &RequestTarget::parse(url).unwrap(), headers, None).unwrap();
             let values = request.headers().get_all("authorization");
             values.iter().map(|value| value.to_str().unwrap().to_owned()).collect::<Vec<_>>()
         };
@@ -170,8 +170,9 @@ mod tests {
     #[tokio::test]
     async fn a_response_that_is_too_large_names_the_limit() {
         let answer = format!("HTTP/1.1 200 OK\r\ncontent-length: 1025\r\n\r\n{}", "x".repeat(1025));
-        let stream = Box::new(Fetched::new(answer.into()));
-        let error = exchange(stream, Request::default(), &AtomicBool::new(false), 1024).await.expect_err("too large");
+        let stream = Box::new(ReplayConnection::new(answer.into()));
+        let error =
+            exchange(stream, WireRequest::default(), &AtomicBool::new(false), 1024).await.expect_err("too large");
         assert_eq!(error.to_string(), "the response is larger than the limit of 1KiB");
     }
 }

@@ -10,8 +10,8 @@ mod target;
 pub mod tls;
 pub mod tls_words;
 
-pub use client::{Request, Variables, fetch, fetch_up_to};
-pub use error::{Cause, Error};
-pub use exchange::{Exchange, MAX_ANSWER};
-pub use target::Target;
+pub use client::{ClientRequest, ProxyVariables, fetch, fetch_up_to};
+pub use error::{Error, FailureStage};
+pub use exchange::{HttpExchange, MAX_ANSWER};
+pub use target::RequestTarget;
 pub use target::is_url;

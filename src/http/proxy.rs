@@ -8,8 +8,8 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use url::Url;
 
-use super::error::Cause;
-use super::target::{Target, percent_decoded};
+use super::error::FailureStage;
+use super::target::{RequestTarget, percent_decoded};
 use refloat_base::words::clip;
 
 /// The most that is read of a proxy's answer.
@@ -24,13 +24,13 @@ pub struct Proxy {
 
 impl Proxy {
     /// The proxy for a target, if it has one.
-    pub fn to(target: &Target, variables: fn(&str) -> Option<String>) -> Result<Option<Self>, Cause> {
+    pub fn to(target: &RequestTarget, variables: fn(&str) -> Option<String>) -> Result<Option<Self>, FailureStage> {
         let either = |name: &str| variables(&name.to_lowercase()).or_else(|| variables(name));
         let exempt = either("NO_PROXY").is_some_and(|list| list.split([',', ' ']).any(|entry| covers(entry, target)));
         let Some(url) = either("HTTPS_PROXY").filter(|_| target.tls && !exempt) else { return Ok(None) };
         let url = if url.contains("://") { url } else { format!("http://{url}") };
         let url = Url::parse(&url).ok().filter(|url| url.scheme() == "http");
-        let url = url.ok_or(Cause::InvalidProxy)?;
+        let url = url.ok_or(FailureStage::InvalidProxy)?;
         let login = format!("{}:{}", url.username(), url.password().unwrap_or_default());
         Ok(Some(Self {
             address: format!("{}:{}", url.host_str().unwrap_or_default(), url.port().unwrap_or(80)),
@@ -39,8 +39,8 @@ impl Proxy {
     }
 
     /// A connection to the target.
-    pub async fn tunnel(&self, target: &Target) -> Result<TcpStream, Cause> {
-        let failed = |error| Cause::ProxyUnreachable { address: self.address.clone(), error };
+    pub async fn tunnel(&self, target: &RequestTarget) -> Result<TcpStream, FailureStage> {
+        let failed = |error| FailureStage::ProxyUnreachable { address: self.address.clone(), error };
         let mut stream = TcpStream::connect(&self.address).await.map_err(failed)?;
         let header = |login: &String| format!("Proxy-Authorization: Basic {}\r\n", BASE64_STANDARD.encode(login));
         let (to, login) = (target.address(), self.login.as_ref().map(header).unwrap_or_default());
@@ -56,12 +56,12 @@ impl Proxy {
         if status.starts_with('2') {
             return Ok(stream);
         }
-        Err(Cause::ProxyRefused { address: self.address.clone(), status: clip(status) })
+        Err(FailureStage::ProxyRefused { address: self.address.clone(), status: clip(status) })
     }
 }
 
 /// Whether an entry of `NO_PROXY` is `*`, the target, a domain above it, or its network.
-fn covers(entry: &str, target: &Target) -> bool {
+fn covers(entry: &str, target: &RequestTarget) -> bool {
     if let Ok(network) = entry.parse::<IpNet>() {
         return target.name.parse().is_ok_and(|address: IpAddr| network.contains(&address));
     }
@@ -86,7 +86,11 @@ mod tests {
             ("example.org:8443", "example.org", false),
             ("example.org", "badexample.org", false),
         ] {
-            assert_eq!(covers(entry, &Target::parse(&format!("https://{host}/")).unwrap()), covered, "{entry} {host}");
+            assert_eq!(
+                covers(entry, &RequestTarget::parse(&format!("https://{host}/")).unwrap()),
+                covered,
+                "{entry} {host}"
+            );
         }
     }
 }

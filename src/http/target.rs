@@ -6,7 +6,7 @@ use url::form_urlencoded;
 use refloat_base::address::with_port;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Target {
+pub struct RequestTarget {
     /// Whether it is `https`.
     pub tls: bool,
     /// The host; the name that its certificate must be for.
@@ -20,7 +20,7 @@ pub struct Target {
     pub login: Option<String>,
 }
 
-impl Target {
+impl RequestTarget {
     /// `None`: the URL cannot be requested.
     pub fn parse(url: &str) -> Option<Self> {
         let uri: Uri = url.parse().ok()?;
@@ -64,16 +64,16 @@ pub(super) fn percent_decoded(text: &str) -> String {
 
 /// Whether a request can be sent to a URL.
 pub fn is_url(url: &str) -> bool {
-    Target::parse(url).is_some()
+    RequestTarget::parse(url).is_some()
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Target;
+    use super::RequestTarget;
 
     #[test]
     fn urls() {
-        let target = |url: &str| Target::parse(url).unwrap_or_else(|| panic!("{url}"));
+        let target = |url: &str| RequestTarget::parse(url).unwrap_or_else(|| panic!("{url}"));
         for (url, address, host, path) in [
             (
                 "http://127.0.0.1:8500/v1/status/leader?stale",
@@ -92,7 +92,7 @@ mod tests {
         }
         assert_eq!(target("https://[fd00::1]:1/a").url("n"), "https://n:1/a");
         for wrong in ["ftp://h/", "h", "http:///x", "http://h:99999/", "http://h:0/", "http://h:/", "/v1/x"] {
-            assert!(Target::parse(wrong).is_none(), "{wrong}");
+            assert!(RequestTarget::parse(wrong).is_none(), "{wrong}");
         }
     }
 }

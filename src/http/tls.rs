@@ -11,12 +11,12 @@ use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName}
 use refloat_base::ByteStream;
 use refloat_base::tls::{CertificateAuthorities, TlsVerification};
 
-use super::error::Cause;
+use super::error::FailureStage;
 use super::last_word::LastWord;
 use super::tls_words;
 
 /// The trusted authorities and the client's identity.
-pub struct Trust {
+pub struct TlsTrust {
     /// The location of the authorities, for messages.
     place: String,
     /// The location of the client's certificate.
@@ -24,15 +24,15 @@ pub struct Trust {
     config: Arc<ClientConfig>,
 }
 
-impl Trust {
+impl TlsTrust {
     /// From the texts of the files. Without authorities any certificate will do.
-    pub fn of(place: &str, authorities: Option<&[u8]>, client: Option<(&str, &[u8])>) -> Result<Self, Cause> {
+    pub fn of(place: &str, authorities: Option<&[u8]>, client: Option<(&str, &[u8])>) -> Result<Self, FailureStage> {
         let authorities = authorities.map(|pem| trusted(place, pem)).transpose()?;
         let config = authorities.map_or(TlsVerification::Nothing, TlsVerification::IssuerAndName).client()?;
         let config = match client {
             None => config.with_no_client_auth(),
             Some((cert, pem)) => {
-                let wrong = |error: &dyn std::fmt::Display| Cause::InvalidIdentity {
+                let wrong = |error: &dyn std::fmt::Display| FailureStage::InvalidIdentity {
                     cert: cert.to_owned(),
                     why: error.to_string(),
                 };
@@ -47,13 +47,13 @@ impl Trust {
     }
 
     /// The stream with TLS on it. The other end has shown that it is `host`.
-    pub async fn wrap(&self, stream: Box<dyn ByteStream>, host: &str) -> Result<Box<dyn ByteStream>, Cause> {
+    pub async fn wrap(&self, stream: Box<dyn ByteStream>, host: &str) -> Result<Box<dyn ByteStream>, FailureStage> {
         let host = host.trim_start_matches('[').trim_end_matches(']');
-        let name = ServerName::try_from(host.to_owned()).map_err(|_| Cause::InvalidHostName(host.to_owned()))?;
+        let name = ServerName::try_from(host.to_owned()).map_err(|_| FailureStage::InvalidHostName(host.to_owned()))?;
         match TlsConnector::from(Arc::clone(&self.config)).connect(name, stream).await {
             Ok(stream) => Ok(Box::new(LastWord::new(stream))),
-            Err(error) if tls_words::tls_in(&error).is_none() => Err(Cause::Exchange(tls_words::plain(&error))),
-            Err(error) => Err(Cause::Handshake(self.words(&error, host))),
+            Err(error) if tls_words::tls_in(&error).is_none() => Err(FailureStage::Exchange(tls_words::plain(&error))),
+            Err(error) => Err(FailureStage::Handshake(self.words(&error, host))),
         }
     }
 
@@ -63,11 +63,11 @@ impl Trust {
     }
 }
 
-fn trusted(place: &str, pem: &[u8]) -> Result<CertificateAuthorities, Cause> {
-    let authorities =
-        CertificateAuthorities::parse(pem).map_err(|error| Cause::InvalidCa { place: place.to_owned(), error })?;
+fn trusted(place: &str, pem: &[u8]) -> Result<CertificateAuthorities, FailureStage> {
+    let authorities = CertificateAuthorities::parse(pem)
+        .map_err(|error| FailureStage::InvalidCa { place: place.to_owned(), error })?;
     if authorities.roots.is_empty() {
-        return Err(Cause::EmptyCa(place.to_owned()));
+        return Err(FailureStage::EmptyCa(place.to_owned()));
     }
     Ok(authorities)
 }
@@ -107,9 +107,9 @@ mod tests {
     }
 
     /// Shakes hands for `host`, trusting `ca`, with a server that presents `certificate`.
-    async fn shake(ca: &str, certificate: &str, host: &str) -> Result<(), Cause> {
+    async fn shake(ca: &str, certificate: &str, host: &str) -> Result<(), FailureStage> {
         let (near, far) = tokio::io::duplex(1 << 16);
-        let trust = Trust::of("/etc/ca.pem", Some(ca.as_bytes()), None)?;
+        let trust = TlsTrust::of("/etc/ca.pem", Some(ca.as_bytes()), None)?;
         let (shaken, _) = tokio::join!(trust.wrap(Box::new(near), host), server(certificate, false).accept(far));
         shaken.map(drop)
     }
@@ -149,7 +149,7 @@ mod tests {
         use tokio::io::AsyncWriteExt as _;
         let (near, mut far) = tokio::io::duplex(1 << 16);
         far.write_all(b"HTTP/1.0 400 Bad Request\r\n\r\n").await.unwrap();
-        let trust = Trust::of("/etc/ca.pem", Some(CA.as_bytes()), None).unwrap();
+        let trust = TlsTrust::of("/etc/ca.pem", Some(CA.as_bytes()), None).unwrap();
         let error = trust.wrap(Box::new(near), "localhost").await.err().unwrap();
         assert_eq!(error.to_string(), "it does not answer with TLS: is it plain `http`?");
     }
@@ -158,7 +158,7 @@ mod tests {
     async fn a_server_that_wants_a_certificate_says_so_after_the_handshake() {
         use tokio::io::AsyncReadExt as _;
         let (near, far) = tokio::io::duplex(1 << 16);
-        let trust = Trust::of("/etc/ca.pem", Some(CA.as_bytes()), None).unwrap();
+        let trust = TlsTrust::of("/etc/ca.pem", Some(CA.as_bytes()), None).unwrap();
         let (shaken, _) = tokio::join!(trust.wrap(Box::new(near), "localhost"), server(SERVER, true).accept(far));
         let error = shaken.unwrap().read(&mut [0]).await.unwrap_err();
         let words = trust.words(&error, "localhost");

@@ -11,7 +11,7 @@ use serde::{Deserialize, Deserializer};
 use refloat_base::diag::Diagnostics;
 use refloat_base::secret::Redactor;
 use refloat_base::span::{SourceId, Sources};
-use refloat_http::Variables;
+use refloat_http::ProxyVariables;
 use refloat_text::{self as text, Shape, Shaped, Sp, Tree, schema};
 
 /// The details of this process that channels need.
@@ -21,7 +21,7 @@ pub struct Context {
     pub file: PathBuf,
     /// The name of this machine.
     pub controller: String,
-    pub variables: Variables,
+    pub variables: ProxyVariables,
     /// Learns each secret that is read, since a service may repeat it in an error.
     pub redactor: Redactor,
 }

@@ -15,7 +15,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::digest::hex;
 use refloat_base::secret::Redactor;
 use refloat_base::words::clip;
-use refloat_http::{Exchange, Request, Target, fetch, is_url};
+use refloat_http::{ClientRequest, HttpExchange, RequestTarget, fetch, is_url};
 use refloat_text::Sp;
 
 const PAGERDUTY: &str = "https://events.pagerduty.com/v2/enqueue";
@@ -199,15 +199,15 @@ pub(super) async fn post(
     context: &Context,
 ) -> Result<(), Failure> {
     let ca = ca.map(|ca| context.path(ca));
-    let request = Request { ca: ca.as_deref(), ..request(url, body, key)? };
+    let request = ClientRequest { ca: ca.as_deref(), ..request(url, body, key)? };
     accepted(&fetch(request, context.variables).await?, &context.redactor)
 }
 
-fn request<'a>(url: &'a str, body: String, key: Option<&str>) -> Result<Request<'a>, Failure> {
+fn request<'a>(url: &'a str, body: String, key: Option<&str>) -> Result<ClientRequest<'a>, Failure> {
     check_url(url).map_err(|why| why.to_string())?;
     let mut headers = vec![("Content-Type".to_owned(), "application/json".to_owned())];
     headers.extend(key.map(|key| ("X-Refloat-Signature".to_owned(), signature(key, &body))));
-    Ok(Request { method: "POST", url, headers, body: Some(body), ca: None, timeout: TIMEOUT })
+    Ok(ClientRequest { method: "POST", url, headers, body: Some(body), ca: None, timeout: TIMEOUT })
 }
 
 fn signature(key: &str, body: &str) -> String {
@@ -215,11 +215,11 @@ fn signature(key: &str, body: &str) -> String {
     format!("sha256={}", hex(tag.as_ref()))
 }
 
-fn accepted(answer: &Exchange, redactor: &Redactor) -> Result<(), Failure> {
+fn accepted(answer: &HttpExchange, redactor: &Redactor) -> Result<(), Failure> {
     let why = |help: &str| {
         // error pages repeat the path, which is the secret of a chat's URL
         answer.url.split(['/', '?', '=', '&']).skip(3).for_each(|part| redactor.learn_part(part));
-        let login = Target::parse(&answer.url).and_then(|target| target.login);
+        let login = RequestTarget::parse(&answer.url).and_then(|target| target.login);
         login.iter().flat_map(|login| login.split(':')).for_each(|part| redactor.learn_part(part));
         let said = format!("HTTP {} {}", answer.status, redactor.redact(answer.body.as_str()));
         format!("{}{help}", clip(&said))
@@ -236,7 +236,7 @@ fn accepted(answer: &Exchange, redactor: &Redactor) -> Result<(), Failure> {
 }
 
 /// `Retry-After` is a number of seconds, or a date.
-fn retry_after(answer: &Exchange) -> Option<Duration> {
+fn retry_after(answer: &HttpExchange) -> Option<Duration> {
     let (_, value) = answer.headers.iter().find(|(name, _)| name == "retry-after")?;
     value.parse().ok().map(Duration::from_secs).or_else(|| {
         let date = jiff::fmt::rfc2822::DateTimeParser::new().parse_timestamp(value).ok()?;

@@ -2,7 +2,7 @@
 
 use crate::reach::{self, NoResponseCause, RenderedRequest, RequestTemplate};
 use crate::words::clip;
-use refloat_http::Exchange;
+use refloat_http::HttpExchange;
 use refloat_template::Value;
 
 use super::answer::{self, Asking, FOR_AUTHOR, NoAnswerReason, ProbeError, ProbeResult};
@@ -26,7 +26,7 @@ pub(super) async fn ask(
             NoResponseCause::Link(error) => error.into(),
         }
     })?;
-    let Exchange { url, status, headers, body, bytes, there } = answer;
+    let HttpExchange { url, status, headers, body, bytes, there } = answer;
     let success = reach::is_ok(status, &probe.ok.status);
     let ending = format!("status {status}");
     let output = OutputText::new(

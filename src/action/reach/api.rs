@@ -9,7 +9,7 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 
 use crate::StepLogin;
 use crate::words::refusal;
-use refloat_http::Target;
+use refloat_http::RequestTarget;
 use refloat_template::percent;
 use refloat_transport::{Command, HostReader};
 
@@ -238,7 +238,7 @@ impl ApiProduct {
         };
         let scheme = if tls || scheme == "https" { "https" } else { "http" };
         found.url = format!("{scheme}://{rest}{path}{arguments}");
-        if Target::parse(&found.url).is_none() {
+        if RequestTarget::parse(&found.url).is_none() {
             return Err(format!("invalid address `{address}`"));
         }
         Ok(found)

@@ -7,8 +7,8 @@ use std::time::Duration;
 use http_body_util::{BodyExt as _, Collected};
 
 use crate::words::clip;
-use refloat_http::Target;
-use refloat_http::exchange::Request;
+use refloat_http::RequestTarget;
+use refloat_http::exchange::WireRequest;
 use refloat_http::exchange::{MAX_ANSWER, TooLarge};
 use refloat_transport::{Answer, Command, Done, Work};
 
@@ -64,9 +64,9 @@ impl FromHost {
     /// `user` is the account that can read the certificates.
     pub(super) async fn new(
         why: String,
-        target: &Target,
+        target: &RequestTarget,
         socket: Option<&str>,
-        request: &Request,
+        request: &WireRequest,
         files: &TlsFiles,
         user: Option<String>,
     ) -> Self {
@@ -139,7 +139,7 @@ impl HostReply {
 }
 
 /// The configuration for curl, one option per line.
-fn options(target: &Target, socket: Option<&str>, request: &Request, files: &TlsFiles) -> String {
+fn options(target: &RequestTarget, socket: Option<&str>, request: &WireRequest, files: &TlsFiles) -> String {
     let mut text = "silent\nshow-error\ninclude\nraw\ngloboff\n".to_owned();
     let mut option = |name: &str, value: &str| {
         let value = value.replace('\\', "\\\\").replace('"', "\\\"").replace('\t', "\\t");
@@ -189,7 +189,7 @@ fn options(target: &Target, socket: Option<&str>, request: &Request, files: &Tls
 }
 
 /// The request line and headers.
-fn head(request: &Request, body: usize) -> String {
+fn head(request: &WireRequest, body: usize) -> String {
     let mut text = format!("{} {} HTTP/1.1\r\n", request.method(), request.uri());
     for (name, value) in request.headers() {
         let _ = write!(text, "{name}: {}\r\n", String::from_utf8_lossy(value.as_bytes()));

@@ -25,9 +25,9 @@ pub(crate) use tls::TlsFiles;
 use crate::simulated::{ScriptSimulations, bad, cat};
 use crate::words::seconds;
 use refloat_base::ByteStream;
-use refloat_http::exchange::{self, Fetched};
-use refloat_http::tls::Trust;
-use refloat_http::{Exchange, MAX_ANSWER, Target, tls_words};
+use refloat_http::exchange::{self, ReplayConnection};
+use refloat_http::tls::TlsTrust;
+use refloat_http::{HttpExchange, MAX_ANSWER, RequestTarget, tls_words};
 use refloat_transport::{Dialed, HostReader, Port, Work};
 
 use super::StepLogin;
@@ -44,14 +44,14 @@ pub(crate) fn names() -> impl Iterator<Item = &'static str> {
 /// A request with a route, not yet sent.
 pub(crate) struct RoutedRequest {
     url: String,
-    target: Target,
-    request: exchange::Request,
+    target: RequestTarget,
+    request: exchange::WireRequest,
     way: Way,
 }
 
 enum Way {
     /// A forwarded connection, with its TLS settings if any.
-    Stream(Box<dyn ByteStream>, Option<Trust>),
+    Stream(Box<dyn ByteStream>, Option<TlsTrust>),
     /// The host sends it.
     There(FromHost),
 }
@@ -81,7 +81,7 @@ async fn find(
     };
     let (url, socket) = (found.url, found.socket);
     let failed = |why: String| NoResponseCause::Unasked(format!("{url}: {why}"));
-    let target = Target::parse(&url).ok_or_else(|| failed("invalid URL".to_owned()))?;
+    let target = RequestTarget::parse(&url).ok_or_else(|| failed("invalid URL".to_owned()))?;
     let files = found.files.under(&sending.files);
     let written = |name: &str| sending.headers.iter().any(|(written, _)| written.eq_ignore_ascii_case(name));
     let headers = found.headers.iter().filter(|(name, _)| !written(name)).chain(&sending.headers);
@@ -128,7 +128,7 @@ impl RoutedRequest {
         self,
         look: &dyn HostReader,
         timeout: Duration,
-    ) -> Result<Exchange, UnansweredRequest> {
+    ) -> Result<HttpExchange, UnansweredRequest> {
         let Self { url, target, request, way } = self;
         let (stream, trust) = match way {
             Way::Stream(stream, trust) => (stream, trust),
@@ -142,7 +142,7 @@ impl RoutedRequest {
         let answer = tokio::time::timeout(timeout, exchange::exchange(stream, request, &sent, MAX_ANSWER)).await;
         let why = match answer {
             Ok(Ok(response)) => {
-                let answer = Exchange::new(url, response, None);
+                let answer = HttpExchange::new(url, response, None);
                 look.page(&answer.url, answer.status, &answer.body);
                 return Ok(answer);
             }
@@ -161,7 +161,11 @@ impl RoutedRequest {
     }
 
     /// Parses the response that the host has fetched.
-    pub(crate) async fn heard(self, heard: HostReply, look: &dyn HostReader) -> Result<Exchange, UnansweredRequest> {
+    pub(crate) async fn heard(
+        self,
+        heard: HostReply,
+        look: &dyn HostReader,
+    ) -> Result<HttpExchange, UnansweredRequest> {
         let Self { url, target, request, way } = self;
         let why = if let Way::There(there) = way { there.why } else { String::new() };
         let sent = heard.sent();
@@ -176,16 +180,17 @@ impl RoutedRequest {
             Err(error) => return Err(failed(error.to_string())),
         };
         let answer =
-            exchange::exchange(Box::new(Fetched::new(bytes)), request, &AtomicBool::new(true), MAX_ANSWER).await;
+            exchange::exchange(Box::new(ReplayConnection::new(bytes)), request, &AtomicBool::new(true), MAX_ANSWER)
+                .await;
         let response = answer.map_err(|error| failed(error.to_string()))?;
-        let answer = Exchange::new(url, response, Some(why));
+        let answer = HttpExchange::new(url, response, Some(why));
         look.page(&answer.url, answer.status, &answer.body);
         Ok(answer)
     }
 }
 
 /// Whether a live host refuses connections to the target.
-async fn is_refused(look: &dyn HostReader, target: &Target) -> bool {
+async fn is_refused(look: &dyn HostReader, target: &RequestTarget) -> bool {
     const PATIENCE: Duration = Duration::from_secs(2);
     matches!(look.port(&target.address(), PATIENCE).await, Ok(Port::Refused))
 }
@@ -196,7 +201,7 @@ pub(crate) async fn send(
     look: &dyn HostReader,
     login: &StepLogin,
     timeout: Duration,
-) -> Result<Exchange, UnansweredRequest> {
+) -> Result<HttpExchange, UnansweredRequest> {
     let opened = open(sending, look, login, timeout).await.map_err(|why| UnansweredRequest { sent: false, why })?;
     opened.exchange(look, timeout).await
 }
@@ -208,7 +213,7 @@ pub async fn get(
     look: &dyn HostReader,
     login: &StepLogin,
     timeout: Duration,
-) -> Result<Exchange, NoResponseCause> {
+) -> Result<HttpExchange, NoResponseCause> {
     let product =
         api::ApiProduct::find(product).ok_or_else(|| NoResponseCause::Unasked(format!("unknown API `{product}`")))?;
     let to = RequestDestination::Api(product, path.to_owned());

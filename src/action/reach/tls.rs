@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::StepLogin;
 use crate::words::refusal;
 use refloat_base::tls::SYSTEM_CA_FILES;
-use refloat_http::tls::Trust;
+use refloat_http::tls::TlsTrust;
 use refloat_transport::{Command, HostReader};
 
 use super::error::NoResponseCause;
@@ -57,7 +57,7 @@ pub(super) async fn trust(
     look: &dyn HostReader,
     login: &StepLogin,
     timeout: Duration,
-) -> Result<Trust, NoResponseCause> {
+) -> Result<TlsTrust, NoResponseCause> {
     let named = files.ca.as_deref().or(files.ca_folder.as_deref());
     let place = named.unwrap_or("the CA certificates of the host");
     let authorities = if files.unverified {
@@ -87,5 +87,5 @@ pub(super) async fn trust(
         }
     };
     let client = client.as_ref().map(|(cert, pem)| (*cert, pem.as_slice()));
-    Trust::of(place, authorities.as_deref(), client).map_err(|cause| NoResponseCause::Unasked(cause.to_string()))
+    TlsTrust::of(place, authorities.as_deref(), client).map_err(|cause| NoResponseCause::Unasked(cause.to_string()))
 }

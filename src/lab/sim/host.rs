@@ -13,7 +13,7 @@ use refloat_action::registry;
 use refloat_action::simulated::{ScriptCall, SimulatedFile, SimulatedMachine, SimulatedService};
 use refloat_base::diag::Diagnostics;
 use refloat_base::ids::UnitKey;
-use refloat_http::Target;
+use refloat_http::RequestTarget;
 use refloat_template::Value;
 use refloat_text::{OneOrMany, Sp, Tree};
 use refloat_transport::{Answer, Done, LogSource};
@@ -163,7 +163,7 @@ impl Host {
 
     /// Whether the test has a URL with this name or address for this host.
     pub(super) fn knows(&self, name: &str) -> bool {
-        self.http.keys().filter_map(|url| Target::parse(url)).any(|target| target.name == name)
+        self.http.keys().filter_map(|url| RequestTarget::parse(url)).any(|target| target.name == name)
     }
 
     pub(super) fn refuses(&self, step: &str) -> bool {

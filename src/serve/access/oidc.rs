@@ -21,7 +21,7 @@ use super::{network, secrets};
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::digest::Digest;
 use refloat_base::sync::Mutex;
-use refloat_http::{self as http, Request, fetch};
+use refloat_http::{self as http, ClientRequest, fetch};
 use refloat_notify::{Context, SettingError};
 
 /// The path of the redirect URI.
@@ -254,7 +254,8 @@ impl Provider {
             .extend(form.as_ref().map(|_| ("content-type".to_owned(), "application/x-www-form-urlencoded".to_owned())));
         let method = if form.is_some() { "POST" } else { "GET" };
         let ca = self.settings.ca.as_ref().map(|file| self.context.path(file));
-        let request = Request { method, url: url.as_str(), headers, body: form, ca: ca.as_deref(), timeout: TIMEOUT };
+        let request =
+            ClientRequest { method, url: url.as_str(), headers, body: form, ca: ca.as_deref(), timeout: TIMEOUT };
         let answer = fetch(request, self.context.variables).await.map_err(OidcError::Http)?;
         let json: Value = serde_json::from_str(&answer.body).unwrap_or_default();
         if answer.status != 200 {

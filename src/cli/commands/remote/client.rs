@@ -13,7 +13,7 @@ use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_controller as controller;
-use refloat_http::{Exchange, Request, fetch_up_to};
+use refloat_http::{ClientRequest, HttpExchange, fetch_up_to};
 use refloat_journal::Listed;
 use refloat_report::escape;
 use refloat_serve::access::is_loopback;
@@ -123,9 +123,9 @@ impl ApiClient {
         let mut headers = vec![("authorization".to_owned(), format!("Bearer {}", self.token))];
         headers.extend(body.is_some().then(|| ("content-type".to_owned(), "application/json".to_owned())));
         let url = format!("{}{BASE}{path}", self.url);
-        let request = Request { method, url: &url, headers, body, ca: self.ca.as_deref(), timeout: TIMEOUT };
+        let request = ClientRequest { method, url: &url, headers, body, ca: self.ca.as_deref(), timeout: TIMEOUT };
         let answer = Box::pin(fetch_up_to(MAX_ANSWER, request, controller::var)).await;
-        let Exchange { status, body, .. } = answer.map_err(|why| {
+        let HttpExchange { status, body, .. } = answer.map_err(|why| {
             // the advice is written for files, which have this key
             let why =
                 why.to_string().replace(" on the host with `ca`", " with `ca`").replace("`ca`", "REFLOAT_SERVER_CA");
