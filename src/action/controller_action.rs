@@ -34,7 +34,7 @@ pub trait ControllerAction: Debug + Send + Sync {
         None
     }
     /// The keys of its nested outputs, if they are known.
-    fn shape(&self) -> Option<&refloat_inspect::shape::Shape> {
+    fn shape(&self) -> Option<&refloat_inspect::shape::RecordShape> {
         None
     }
     /// How it ends the run, if it is an `end`.

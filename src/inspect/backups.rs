@@ -11,24 +11,24 @@ const USUAL_MAX_AGE: Duration = Duration::from_hours(26);
 
 /// The vars of one host.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Backups {
+pub struct BackupVars {
     /// A file, a folder or a pattern.
     pub path: Option<String>,
     /// Whether the path is on the controller, and not on this host.
     pub on_controller: bool,
     pub max_age: Duration,
     /// The first mistake in the vars. It leaves the backups unchecked, and never stops a diagnosis.
-    pub mistake: Option<Mistake>,
+    pub mistake: Option<BackupVarError>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the var `{var}` must be {wanted}")]
-pub struct Mistake {
+pub struct BackupVarError {
     var: String,
     wanted: &'static str,
 }
 
-impl Backups {
+impl BackupVars {
     /// Their names. A survey does not declare them, since a value of the wrong type would fail it.
     pub fn vars(system: &str) -> [String; 3] {
         ["", "_on", "_max_age"].map(|end| format!("{system}_backups{end}"))
@@ -53,10 +53,15 @@ impl Backups {
 }
 
 /// The value of a var, if it is set.
-fn read<T>(vars: &Json, var: String, wanted: &'static str, parse: fn(&str) -> Option<T>) -> Result<Option<T>, Mistake> {
+fn read<T>(
+    vars: &Json,
+    var: String,
+    wanted: &'static str,
+    parse: fn(&str) -> Option<T>,
+) -> Result<Option<T>, BackupVarError> {
     match &vars[&var] {
         Json::Null => Ok(None),
         Json::String(text) if text.is_empty() => Ok(None),
-        value => value.as_str().and_then(parse).map(Some).ok_or(Mistake { var, wanted }),
+        value => value.as_str().and_then(parse).map(Some).ok_or(BackupVarError { var, wanted }),
     }
 }

@@ -9,36 +9,37 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
 use crate::fact::Fact;
-use crate::settings::{Keys, Sources};
+use crate::settings::{DeclaredSettings, SettingSources};
 use refloat_base::BoxFuture;
 use refloat_facts::settings::FoundSettings;
 
 /// Answers the questions to one host.
 pub trait Asker: Sync {
-    fn ask<'a>(&'a self, question: &'a Question<'a>, manner: &'a Manner) -> BoxFuture<'a, Answer<Json>>;
+    fn ask<'a>(&'a self, question: &'a HostQuestion<'a>, manner: &'a RequestOptions)
+    -> BoxFuture<'a, HostAnswer<Json>>;
 }
 
-pub enum Question<'a> {
+pub enum HostQuestion<'a> {
     /// A probe as a runbook writes it, without templates. The answer is its `result`.
     Probe(Json),
-    /// The answer is a [`Printed`].
-    Script(Script, &'a [&'a str]),
-    /// A program with its arguments. The answer is a [`Printed`].
+    /// The answer is a [`ScriptOutput`].
+    Script(ReadOnlyScript, &'a [&'a str]),
+    /// A program with its arguments. The answer is a [`ScriptOutput`].
     Program(&'a [&'a str]),
-    /// The answer is a [`Response`].
-    Http(Http<'a>),
+    /// The answer is a [`HttpAnswer`].
+    Http(HttpQuestion<'a>),
 }
 
 /// A read-only script for `sh -e`. A test describes it as the command `NAME ARGUMENTS`.
 #[derive(Clone, Copy)]
-pub struct Script {
+pub struct ReadOnlyScript {
     pub name: &'static str,
     pub text: &'static str,
 }
 
 /// A request that only reads.
 #[derive(Clone, Default)]
-pub struct Http<'a> {
+pub struct HttpQuestion<'a> {
     /// The product whose variables locate the API. Without one, `path` is a URL.
     pub api: Option<&'a str>,
     pub path: &'a str,
@@ -54,7 +55,7 @@ pub struct Http<'a> {
 }
 
 /// The name of a question in the evidence. It has no secret.
-impl fmt::Display for Question<'_> {
+impl fmt::Display for HostQuestion<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Probe(probe) if let Some(all) = probe.get("settings") => {
@@ -72,7 +73,7 @@ impl fmt::Display for Question<'_> {
 
 /// The user, variables and time limit of a question.
 #[derive(Clone)]
-pub struct Manner {
+pub struct RequestOptions {
     /// `None` for the user of the step.
     pub user: Option<String>,
     /// Variables are never recorded, so they may hold secrets.
@@ -82,7 +83,7 @@ pub struct Manner {
     pub secret: bool,
 }
 
-pub type Answer<T> = Result<T, NoAnswer>;
+pub type HostAnswer<T> = Result<T, NoAnswer>;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(rename_all = "snake_case")]
@@ -102,35 +103,35 @@ impl From<serde_json::Error> for NoAnswer {
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
-pub struct Printed {
+pub struct ScriptOutput {
     pub exit: i32,
     pub stdout: String,
     pub stderr: String,
 }
 
-impl Printed {
+impl ScriptOutput {
     /// The trimmed output of a command that succeeded.
-    pub fn text(self) -> Answer<String> {
+    pub fn text(self) -> HostAnswer<String> {
         match self.exit {
             0 => Ok(self.stdout.trim().to_owned()),
             exit => Err(NoAnswer::Unknown(format!("exit {exit}: {}", self.stderr.trim()))),
         }
     }
 
-    pub fn json<T: DeserializeOwned>(self) -> Answer<T> {
+    pub fn json<T: DeserializeOwned>(self) -> HostAnswer<T> {
         Ok(typed(serde_json::from_str(&self.text()?)?)?)
     }
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
-pub struct Response {
+pub struct HttpAnswer {
     pub status: u16,
     pub body: String,
 }
 
-impl Response {
+impl HttpAnswer {
     /// The body of a request that succeeded.
-    pub fn json<T: DeserializeOwned>(self) -> Answer<T> {
+    pub fn json<T: DeserializeOwned>(self) -> HostAnswer<T> {
         match self.status {
             200..=299 => self.body(),
             status => Err(NoAnswer::Unknown(format!("status {status}: {}", self.body.trim()))),
@@ -138,7 +139,7 @@ impl Response {
     }
 
     /// The body, whatever the status is.
-    pub fn body<T: DeserializeOwned>(&self) -> Answer<T> {
+    pub fn body<T: DeserializeOwned>(&self) -> HostAnswer<T> {
         Ok(typed(serde_json::from_str(&self.body)?)?)
     }
 }
@@ -146,7 +147,7 @@ impl Response {
 /// The result of the probe `path`.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub struct Path {
+pub struct PathInfo {
     pub exists: bool,
     pub kind: String,
     pub size_bytes: u64,
@@ -159,15 +160,15 @@ pub struct Path {
 /// The result of the probe `service`.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub struct Service {
-    pub state: ServiceState,
+pub struct ServiceInfo {
+    pub state: ServiceActivity,
     pub enabled: Option<bool>,
     pub pid: Option<u32>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum ServiceState {
+pub enum ServiceActivity {
     Running,
     Absent,
     /// Any other state, or an unknown one.
@@ -195,7 +196,7 @@ fn each_value(json: &mut Json, change: &dyn Fn(&mut Json)) {
 
 /// A host of the inventory. Each answer of one that cannot be reached is unknown.
 #[derive(Clone)]
-pub struct Host<'a> {
+pub struct InspectedHost<'a> {
     pub name: &'a str,
     /// Its address in the inventory.
     pub address: &'a str,
@@ -204,12 +205,12 @@ pub struct Host<'a> {
     /// The host name that the SSH settings give to a silent host, and then its IP addresses.
     pub destination: Vec<String>,
     asker: Option<&'a dyn Asker>,
-    manner: Manner,
+    manner: RequestOptions,
 }
 
-impl<'a> Host<'a> {
+impl<'a> InspectedHost<'a> {
     pub fn new(name: &'a str, address: &'a str, asker: Option<&'a dyn Asker>) -> Self {
-        let manner = Manner { user: None, env: Vec::new(), timeout: Duration::from_mins(1), secret: false };
+        let manner = RequestOptions { user: None, env: Vec::new(), timeout: Duration::from_mins(1), secret: false };
         Self { name, address, known_as: Vec::new(), destination: Vec::new(), asker, manner }
     }
 
@@ -228,7 +229,7 @@ impl<'a> Host<'a> {
         self.asker.is_some()
     }
 
-    fn changed(&self, change: impl FnOnce(&mut Manner)) -> Self {
+    fn changed(&self, change: impl FnOnce(&mut RequestOptions)) -> Self {
         let mut host = self.clone();
         change(&mut host.manner);
         host
@@ -254,14 +255,14 @@ impl<'a> Host<'a> {
         self.changed(|manner| manner.secret = true)
     }
 
-    async fn ask<T: DeserializeOwned>(&self, question: Question<'_>) -> Answer<T> {
+    async fn ask<T: DeserializeOwned>(&self, question: HostQuestion<'_>) -> HostAnswer<T> {
         let asker = self.asker.ok_or_else(|| NoAnswer::Unknown(format!("{} cannot be reached", self.name)))?;
         Ok(typed(asker.ask(&question, &self.manner).await?)?)
     }
 
     /// Asks a probe, such as `json!({ "disk": path })`. Keys that are null count as missing.
-    async fn probe<T: DeserializeOwned>(&self, probe: Json) -> Answer<T> {
-        self.ask(Question::Probe(typed(probe)?)).await
+    async fn probe<T: DeserializeOwned>(&self, probe: Json) -> HostAnswer<T> {
+        self.ask(HostQuestion::Probe(typed(probe)?)).await
     }
 
     /// Asks a probe whose result has the field `error`, and puts there why an answer is missing or cannot be decoded.
@@ -275,16 +276,16 @@ impl<'a> Host<'a> {
     }
 
     /// The room on the disk of a folder.
-    pub async fn free_bytes(&self, folder: &str) -> Answer<u64> {
+    pub async fn free_bytes(&self, folder: &str) -> HostAnswer<u64> {
         Ok(typed(self.probe::<Json>(json!({ "disk": folder })).await?["free_bytes"].take())?)
     }
 
     /// The IDs of the processes of this name.
-    pub async fn pids(&self, name: &str) -> Answer<Vec<u32>> {
+    pub async fn pids(&self, name: &str) -> HostAnswer<Vec<u32>> {
         Ok(typed(self.probe::<Json>(json!({ "process": name })).await?["pids"].take())?)
     }
 
-    pub async fn settings<T: Keys>(&self, sources: &Sources) -> (FoundSettings, T) {
+    pub async fn settings<T: DeclaredSettings>(&self, sources: &SettingSources) -> (FoundSettings, T) {
         let mut sources = json!(sources);
         T::add_to(&mut sources);
         let mut settings: FoundSettings = self.probe_or_error(json!({ "settings": sources })).await;
@@ -298,34 +299,34 @@ impl<'a> Host<'a> {
     }
 
     /// The trimmed text of a file.
-    pub async fn read(&self, path: &str) -> Answer<String> {
+    pub async fn read(&self, path: &str) -> HostAnswer<String> {
         let mut found: Json = self.probe(json!({ "read": path })).await?;
         Ok(typed::<String>(found["value"].take())?.trim().to_owned())
     }
 
-    pub async fn path(&self, path: &str) -> Answer<Path> {
+    pub async fn path(&self, path: &str) -> HostAnswer<PathInfo> {
         self.probe(json!({ "path": path })).await
     }
 
-    pub async fn service(&self, name: &str) -> Answer<Service> {
+    pub async fn service(&self, name: &str) -> HostAnswer<ServiceInfo> {
         self.probe(json!({ "service": name })).await
     }
 
-    pub async fn script(&self, script: Script, args: &[&str]) -> Answer<Printed> {
-        self.ask(Question::Script(script, args)).await
+    pub async fn script(&self, script: ReadOnlyScript, args: &[&str]) -> HostAnswer<ScriptOutput> {
+        self.ask(HostQuestion::Script(script, args)).await
     }
 
-    pub async fn program(&self, words: &[&str]) -> Answer<Printed> {
-        self.ask(Question::Program(words)).await
+    pub async fn program(&self, words: &[&str]) -> HostAnswer<ScriptOutput> {
+        self.ask(HostQuestion::Program(words)).await
     }
 
-    pub async fn http(&self, request: Http<'_>) -> Answer<Response> {
-        self.ask(Question::Http(request)).await
+    pub async fn http(&self, request: HttpQuestion<'_>) -> HostAnswer<HttpAnswer> {
+        self.ask(HostQuestion::Http(request)).await
     }
 
     /// Gets a path of a product's API.
-    pub async fn get(&self, api: &str, path: &str) -> Answer<Response> {
-        self.http(Http { api: Some(api), path, ..Http::default() }).await
+    pub async fn get(&self, api: &str, path: &str) -> HostAnswer<HttpAnswer> {
+        self.http(HttpQuestion { api: Some(api), path, ..HttpQuestion::default() }).await
     }
 }
 

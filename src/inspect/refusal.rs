@@ -51,7 +51,7 @@ pub struct ListedReason {
 }
 
 /// A product's reason with its evidence. It is displayed with the way on.
-pub trait Reason: fmt::Display + fmt::Debug + Send + Sync + 'static {
+pub trait RefusalReason: fmt::Display + fmt::Debug + Send + Sync + 'static {
     fn listed(&self) -> ListedReason;
 
     /// Whether it is about a token or password. A diagnosis may lack one that the run will have.
@@ -69,13 +69,13 @@ pub trait Reason: fmt::Display + fmt::Debug + Send + Sync + 'static {
 pub struct Refusal {
     /// Empty if it is about the whole cluster.
     pub hosts: HostSet,
-    pub reason: Arc<dyn Reason>,
+    pub reason: Arc<dyn RefusalReason>,
 }
 
 /// Whether a way can be taken. A diagnosis, a check and a run all go by it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Verdict {
+pub enum RecoveryVerdict {
     Fits,
     NeedsRepair,
     NeverApplies,
@@ -85,25 +85,25 @@ pub enum Verdict {
 pub struct Refusals(Vec<Refusal>);
 
 impl Refusals {
-    pub fn add(&mut self, reason: impl Reason) {
+    pub fn add(&mut self, reason: impl RefusalReason) {
         self.0.push(Refusal { hosts: HostSet::new(), reason: Arc::new(reason) });
     }
 
-    pub fn when(&mut self, holds: bool, reason: impl Reason) {
+    pub fn when(&mut self, holds: bool, reason: impl RefusalReason) {
         if holds {
             self.add(reason);
         }
     }
 
     /// Refuses if there are any such hosts.
-    pub fn on(&mut self, hosts: impl AsRef<[String]>, reason: impl Reason) {
+    pub fn on(&mut self, hosts: impl AsRef<[String]>, reason: impl RefusalReason) {
         if !hosts.as_ref().is_empty() {
             self.0.push(Refusal { hosts: HostSet::of(hosts.as_ref()), reason: Arc::new(reason) });
         }
     }
 
     /// Refuses if this host has a reason.
-    pub fn of_host(&mut self, host: &str, reason: Option<impl Reason>) {
+    pub fn of_host(&mut self, host: &str, reason: Option<impl RefusalReason>) {
         if let Some(reason) = reason {
             self.on([host.to_owned()], reason);
         }
@@ -113,7 +113,7 @@ impl Refusals {
         self.0.extend_from_slice(&others.0);
     }
 
-    pub fn that(&self, holds: impl Fn(&dyn Reason) -> bool) -> Self {
+    pub fn that(&self, holds: impl Fn(&dyn RefusalReason) -> bool) -> Self {
         Self(self.iter().filter(|refusal| holds(&*refusal.reason)).cloned().collect())
     }
 
@@ -127,16 +127,16 @@ impl Refusals {
     }
 
     /// A way never applies only if that holds for all reachable servers. A single odd one needs a repair.
-    pub fn verdict(&self, reachable: &HostSet) -> Verdict {
-        let for_good = self.that(Reason::rules_out);
+    pub fn verdict(&self, reachable: &HostSet) -> RecoveryVerdict {
+        let for_good = self.that(RefusalReason::rules_out);
         let is_of_all =
             for_good.iter().any(|refusal| refusal.hosts.is_empty()) || reachable.without(&for_good.hosts()).is_empty();
         if self.is_empty() {
-            Verdict::Fits
+            RecoveryVerdict::Fits
         } else if !for_good.is_empty() && is_of_all {
-            Verdict::NeverApplies
+            RecoveryVerdict::NeverApplies
         } else {
-            Verdict::NeedsRepair
+            RecoveryVerdict::NeedsRepair
         }
     }
 }
@@ -149,7 +149,7 @@ impl std::ops::Deref for Refusals {
     }
 }
 
-impl<R: Reason> Extend<R> for Refusals {
+impl<R: RefusalReason> Extend<R> for Refusals {
     fn extend<I: IntoIterator<Item = R>>(&mut self, reasons: I) {
         reasons.into_iter().for_each(|reason| self.add(reason));
     }

@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 
 /// The places of a server's settings, as the probe `settings` takes them.
 #[derive(Clone, Default, Serialize)]
-pub struct Sources {
+pub struct SettingSources {
     pub service: Option<String>,
     #[serde(serialize_with = "one_or_many")]
     pub program: &'static [&'static str],
@@ -37,7 +37,7 @@ pub enum SettingKind {
     Lists,
 }
 
-impl Sources {
+impl SettingSources {
     /// Asks for one more setting. The strongest place comes first.
     pub fn with(mut self, kind: SettingKind, name: &'static str, places: &[impl AsRef<str>]) -> Self {
         self.named
@@ -57,8 +57,8 @@ fn one_or_many<S: Serializer>(values: &[impl Serialize], to: S) -> Result<S::Ok,
 }
 
 /// The settings of a product, declared by [`settings!`](macro@crate::settings).
-pub trait Keys: Default + DeserializeOwned {
-    /// Adds its names to the keys of the probe `settings`, unless [`Sources::with`] names them.
+pub trait DeclaredSettings: Default + DeserializeOwned {
+    /// Adds its names to the keys of the probe `settings`, unless [`SettingSources::with`] names them.
     fn add_to(_probe: &mut Json) {}
 }
 
@@ -71,7 +71,7 @@ macro_rules! settings {
         #[serde(default)]
         $vis struct $name { $(pub $field: $type,)* }
 
-        impl $crate::settings::Keys for $name {
+        impl $crate::settings::DeclaredSettings for $name {
             fn add_to(probe: &mut serde_json::Value) {
                 $(probe[stringify!($kind)][stringify!($field)] = serde_json::json!($sources);)*
             }

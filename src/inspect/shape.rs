@@ -5,9 +5,9 @@ use serde_json::Value as Json;
 
 /// The keys of a record, each with its own shape. A list, a map and a plain value have none, and are not checked.
 #[derive(Clone, Debug, Default)]
-pub struct Shape(IndexMap<String, Shape>);
+pub struct RecordShape(IndexMap<String, RecordShape>);
 
-impl Shape {
+impl RecordShape {
     /// Adds the keys of an example.
     pub fn learn(&mut self, example: &Json) {
         for (key, value) in example.as_object().into_iter().flatten() {

@@ -5,10 +5,10 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value as Json, json};
 
-use super::backups::Backups;
-use super::host::{Asker, Host, typed};
-use super::refusal::{ListedReason, Refusals, Verdict};
-use super::shape::Shape;
+use super::backups::BackupVars;
+use super::host::{Asker, InspectedHost, typed};
+use super::refusal::{ListedReason, RecoveryVerdict, Refusals};
+use super::shape::RecordShape;
 use refloat_base::BoxFuture;
 use refloat_quorum::HostSet;
 
@@ -38,14 +38,14 @@ pub trait System: Sized + Sync + 'static {
     type Targets: Default + Serialize;
 
     /// Asks the hosts, and changes nothing.
-    fn read(request: &Request<'_, Self>) -> impl Future<Output = Self::Read> + Send;
+    fn read(request: &InspectionRequest<'_, Self>) -> impl Future<Output = Self::Read> + Send;
 
     /// Decides what the answers mean.
-    fn judge(request: &Request<'_, Self>, read: Self::Read) -> Picture<Self>;
+    fn judge(request: &InspectionRequest<'_, Self>, read: Self::Read) -> Inspection<Self>;
 
     /// Asks the further questions about risks, and lists the kept copies. Only a step with `risks` or `copies` calls it.
-    fn risks(_request: &Request<'_, Self>, _read: &Self::Read) -> impl Future<Output = Outlook> + Send {
-        std::future::ready(Outlook::default())
+    fn risks(_request: &InspectionRequest<'_, Self>, _read: &Self::Read) -> impl Future<Output = RiskOutlook> + Send {
+        std::future::ready(RiskOutlook::default())
     }
 
     /// All reasons for which a way may be refused.
@@ -57,27 +57,27 @@ pub trait System: Sized + Sync + 'static {
 
 /// The outputs `risks` and `copies`. They are null unless the step asks for them.
 #[derive(Default, Serialize)]
-pub struct Outlook {
+pub struct RiskOutlook {
     pub risks: Json,
     pub copies: Json,
 }
 
 /// The input of an inspection.
-pub struct Request<'a, S: System> {
-    pub hosts: Vec<(Host<'a>, S::Vars)>,
+pub struct InspectionRequest<'a, S: System> {
+    pub hosts: Vec<(InspectedHost<'a>, S::Vars)>,
     /// The places of backups, for each host.
-    pub backups: Vec<Backups>,
-    pub controller: Host<'a>,
+    pub backups: Vec<BackupVars>,
+    pub controller: InspectedHost<'a>,
     /// `None` for a survey.
     pub way: Option<S::Way>,
     pub params: S::Params,
     pub earlier: Option<S::Earlier>,
-    pub context: Context,
+    pub context: InspectionContext,
 }
 
 /// The place of an inspection in its run.
 #[derive(Clone, Debug, Default)]
-pub struct Context {
+pub struct InspectionContext {
     /// The ID of the run. IDs sort by time.
     pub run: String,
     /// The host of the step, as in a duty. It is among the hosts.
@@ -93,7 +93,7 @@ pub struct Context {
 }
 
 /// The result of an inspection.
-pub struct Picture<S: System> {
+pub struct Inspection<S: System> {
     /// One for each host, in their order.
     pub servers: Vec<S::Server>,
     pub cluster: S::Cluster,
@@ -108,7 +108,7 @@ pub struct Picture<S: System> {
     pub may_pass: bool,
 }
 
-impl<S: System> Default for Picture<S> {
+impl<S: System> Default for Inspection<S> {
     fn default() -> Self {
         Self {
             servers: Vec::new(),
@@ -124,30 +124,30 @@ impl<S: System> Default for Picture<S> {
 
 /// The names that a product has in the language.
 #[derive(Debug)]
-pub struct Names {
+pub struct SystemNames {
     pub ways: Vec<&'static str>,
     pub params: Vec<String>,
     pub vars: Vec<String>,
-    pub server: Shape,
-    pub cluster: Shape,
+    pub server: RecordShape,
+    pub cluster: RecordShape,
     /// Each with whether it has at most one host.
     pub targets: IndexMap<String, bool>,
 }
 
-/// A [`Request`] in JSON.
-pub struct Input<'a> {
-    pub hosts: Vec<(Host<'a>, Json)>,
+/// A [`InspectionRequest`] in JSON.
+pub struct InspectionInput<'a> {
+    pub hosts: Vec<(InspectedHost<'a>, Json)>,
     /// Answers the questions to the controller.
     pub controller: Option<&'a dyn Asker>,
     pub way: Option<&'a str>,
     pub params: Json,
     /// The outputs of the inspection that `again` names; otherwise null.
     pub before: Json,
-    pub context: Context,
+    pub context: InspectionContext,
 }
 
-/// A [`Picture`] in JSON.
-pub struct Output {
+/// A [`Inspection`] in JSON.
+pub struct InspectionOutput {
     /// The outputs for the cluster, with those that every product has.
     pub outputs: Json,
     pub refusals: Refusals,
@@ -157,12 +157,12 @@ pub struct Output {
 
 pub trait AnySystem: Sync {
     fn name(&self) -> &'static str;
-    fn names(&self) -> Names;
+    fn names(&self) -> SystemNames;
     /// All reasons for which a way may be refused, by their hazards.
     fn reasons(&self, way: &str) -> Vec<ListedReason>;
 
     /// Fails if a param, a var or an earlier output has the wrong type.
-    fn inspect<'a>(&self, input: Input<'a>) -> BoxFuture<'a, Result<Output, serde_json::Error>>;
+    fn inspect<'a>(&self, input: InspectionInput<'a>) -> BoxFuture<'a, Result<InspectionOutput, serde_json::Error>>;
 }
 
 fn fields<T: Default + Serialize>() -> impl Iterator<Item = (String, Json)> {
@@ -184,8 +184,8 @@ fn given<T: DeserializeOwned>(mut values: Json) -> Result<T, serde_json::Error> 
     typed(values)
 }
 
-fn shape<T: Default + Serialize>(examples: Vec<T>) -> Shape {
-    let mut shape = Shape::default();
+fn shape<T: Default + Serialize>(examples: Vec<T>) -> RecordShape {
+    let mut shape = RecordShape::default();
     std::iter::once(T::default()).chain(examples).for_each(|example| shape.learn(&json!(example)));
     shape
 }
@@ -199,7 +199,7 @@ fn way_named<S: System>(name: &str) -> Option<S::Way> {
 struct Common<S, T> {
     each: IndexMap<String, S>,
     targets: T,
-    verdict: Verdict,
+    verdict: RecoveryVerdict,
     safe: bool,
     refusal: String,
     /// Whether no refusal is about a server, by its name.
@@ -207,7 +207,7 @@ struct Common<S, T> {
     /// False if there are refusals, and none is about a server.
     fit_as_whole: bool,
     #[serde(flatten)]
-    outlook: Outlook,
+    outlook: RiskOutlook,
 }
 
 impl<S, T> Common<S, T> {
@@ -218,17 +218,17 @@ impl<S, T> Common<S, T> {
             each: hosts.iter().cloned().zip(servers).collect(),
             targets,
             verdict,
-            safe: verdict == Verdict::Fits,
+            safe: verdict == RecoveryVerdict::Fits,
             refusal: refusals.to_string(),
             fit: hosts.iter().map(|host| (host.clone(), !unfit.contains(host))).collect(),
-            fit_as_whole: verdict == Verdict::Fits || !unfit.is_empty(),
-            outlook: Outlook::default(),
+            fit_as_whole: verdict == RecoveryVerdict::Fits || !unfit.is_empty(),
+            outlook: RiskOutlook::default(),
         }
     }
 }
 
-/// Reads and judges. Also returns [`Picture::may_pass`].
-async fn output<S: System>(request: &Request<'_, S>) -> (Output, bool) {
+/// Reads and judges. Also returns [`Inspection::may_pass`].
+async fn output<S: System>(request: &InspectionRequest<'_, S>) -> (InspectionOutput, bool) {
     #[derive(Serialize)]
     struct Outputs<A, B> {
         #[serde(flatten)]
@@ -238,14 +238,14 @@ async fn output<S: System>(request: &Request<'_, S>) -> (Output, bool) {
     }
 
     let read = S::read(request).await;
-    let Context { risks, copies, .. } = request.context;
-    let outlook = if risks || copies { S::risks(request, &read).await } else { Outlook::default() };
-    let Picture { servers, cluster, targets, refusals, deferred, needs, may_pass } = S::judge(request, read);
+    let InspectionContext { risks, copies, .. } = request.context;
+    let outlook = if risks || copies { S::risks(request, &read).await } else { RiskOutlook::default() };
+    let Inspection { servers, cluster, targets, refusals, deferred, needs, may_pass } = S::judge(request, read);
     let hosts = || request.hosts.iter().map(|(host, _)| host);
     let reachable = hosts().filter(|host| host.is_up()).map(|host| host.name).collect();
     let common = Common::new(&hosts().map(|host| host.name).collect(), &reachable, servers, targets, &refusals);
     let outputs = json!(Outputs { own: cluster, common: Common { outlook, ..common } });
-    (Output { outputs, refusals, deferred, needs }, may_pass)
+    (InspectionOutput { outputs, refusals, deferred, needs }, may_pass)
 }
 
 impl<S: System> AnySystem for S {
@@ -260,7 +260,7 @@ impl<S: System> AnySystem for S {
         reasons
     }
 
-    fn names(&self) -> Names {
+    fn names(&self) -> SystemNames {
         let (servers, clusters) = S::examples();
         let mut cluster = shape(clusters);
         cluster.learn(&json!(Common::new(
@@ -270,7 +270,7 @@ impl<S: System> AnySystem for S {
             S::Targets::default(),
             &Refusals::default()
         )));
-        Names {
+        SystemNames {
             ways: S::WAYS.iter().map(|(name, _)| *name).collect(),
             params: keys::<S::Params>(),
             vars: [keys::<S::Vars>(), vec![KNOWN_AS.to_owned()]].concat(),
@@ -280,18 +280,18 @@ impl<S: System> AnySystem for S {
         }
     }
 
-    fn inspect<'a>(&self, input: Input<'a>) -> BoxFuture<'a, Result<Output, serde_json::Error>> {
+    fn inspect<'a>(&self, input: InspectionInput<'a>) -> BoxFuture<'a, Result<InspectionOutput, serde_json::Error>> {
         Box::pin(async move {
-            let backups = input.hosts.iter().map(|(_, vars)| Backups::of(S::NAME, vars)).collect();
+            let backups = input.hosts.iter().map(|(_, vars)| BackupVars::of(S::NAME, vars)).collect();
             let hosts = input.hosts.into_iter().map(|(mut host, vars)| {
                 let names = vars[KNOWN_AS].as_array().into_iter().flatten();
                 host.known_as = names.map(|name| name.as_str().map_or_else(|| name.to_string(), Into::into)).collect();
                 given(vars).map(|vars| (host, vars))
             });
-            let request = Request::<S> {
+            let request = InspectionRequest::<S> {
                 hosts: hosts.collect::<Result<_, _>>()?,
                 backups,
-                controller: Host::new("the controller", "", input.controller),
+                controller: InspectedHost::new("the controller", "", input.controller),
                 way: input.way.and_then(way_named::<S>),
                 earlier: typed(input.before)?,
                 params: given(input.params)?,

@@ -4,7 +4,7 @@
 
 use super::cause::Cause;
 use super::fact::{CertificateIn, LastExitOf, VolumeOf};
-use super::host::{Answer, Host, NoAnswer, Printed, Script, ask_if};
+use super::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ask_if};
 use super::text::mentions;
 use super::{tls, trouble};
 use refloat_facts::LogState;
@@ -20,10 +20,10 @@ const SETTLE_SECONDS: u64 = 2;
 /// The room that a server needs after it has run out of space. A write-ahead log grows by this much at once.
 pub const SEGMENT_BYTES: u64 = 64 << 20;
 
-const BLOCKED: Script = Script { name: "blocked.sh", text: include_str!("blocked.sh") };
-const LOADING: Script = Script { name: "loading.sh", text: include_str!("loading.sh") };
+const BLOCKED: ReadOnlyScript = ReadOnlyScript { name: "blocked.sh", text: include_str!("blocked.sh") };
+const LOADING: ReadOnlyScript = ReadOnlyScript { name: "loading.sh", text: include_str!("loading.sh") };
 /// Prints the seconds since any file below these paths has changed, also by chown or chmod.
-const UNCHANGED: Script = Script {
+const UNCHANGED: ReadOnlyScript = ReadOnlyScript {
     name: "unchanged.sh",
     text: r#"last=$(find -H "$@" -exec stat -c %Z {} + | sort -n | tail -n 1); [ -n "$last" ] && echo $(($(date +%s) - last))"#,
 };
@@ -98,9 +98,9 @@ pub struct Signs {
     pub api: Api,
     pub exit: Option<LastExit>,
     /// A file in its store that its user cannot read.
-    pub denied: Option<Answer<Option<String>>>,
-    pub unchanged_seconds: Option<Answer<u64>>,
-    pub disk_hangs: Option<Answer<bool>>,
+    pub denied: Option<HostAnswer<Option<String>>>,
+    pub unchanged_seconds: Option<HostAnswer<u64>>,
+    pub disk_hangs: Option<HostAnswer<bool>>,
     /// `None` unless it is silent, and shown to get on.
     pub loading: Option<Loading>,
 }
@@ -132,16 +132,16 @@ impl Signs {
     }
 }
 
-pub async fn volume(host: &Host<'_>, path: &str, user: Option<&str>) -> Volume {
+pub async fn volume(host: &InspectedHost<'_>, path: &str, user: Option<&str>) -> Volume {
     host.fact(VolumeOf { path, user }).await
 }
 
-pub async fn certificate(host: &Host<'_>, file: Option<&str>) -> Option<Certificate> {
+pub async fn certificate(host: &InspectedHost<'_>, file: Option<&str>) -> Option<Certificate> {
     Some(host.fact(CertificateIn(file?)).await)
 }
 
 /// Says which of these certificate files has expired, and when.
-pub async fn expired(host: &Host<'_>, files: &[Option<&str>]) -> Option<String> {
+pub async fn expired(host: &InspectedHost<'_>, files: &[Option<&str>]) -> Option<String> {
     for file in files.iter().flatten() {
         let found = host.fact(CertificateIn(file)).await;
         if let Some(expiry) = tls::expiry(&found) {
@@ -151,7 +151,7 @@ pub async fn expired(host: &Host<'_>, files: &[Option<&str>]) -> Option<String> 
     None
 }
 
-pub async fn signs(host: &Host<'_>, subject: &Subject, api: Api) -> Signs {
+pub async fn signs(host: &InspectedHost<'_>, subject: &Subject, api: Api) -> Signs {
     if !host.is_up() {
         return Signs::default();
     }
@@ -169,11 +169,11 @@ pub async fn signs(host: &Host<'_>, subject: &Subject, api: Api) -> Signs {
     if signs.failure().is_some() {
         let paths: Vec<&str> =
             std::iter::once(&subject.data_dir).chain(&subject.settings).map(String::as_str).collect();
-        signs.unchanged_seconds = Some(host.script(UNCHANGED, &paths).await.and_then(Printed::json));
+        signs.unchanged_seconds = Some(host.script(UNCHANGED, &paths).await.and_then(ScriptOutput::json));
         signs.api = Api::Silent;
     } else {
-        signs.disk_hangs = blocked.map(|answer| answer.and_then(Printed::json));
-        signs.loading = loading.and_then(|answer| Loading::parse(&answer.and_then(Printed::text).ok()?));
+        signs.disk_hangs = blocked.map(|answer| answer.and_then(ScriptOutput::json));
+        signs.loading = loading.and_then(|answer| Loading::parse(&answer.and_then(ScriptOutput::text).ok()?));
     }
     if signs.api != Api::Answers {
         let Volume { denied, error, .. } = volume(host, &subject.store, Some(&subject.user)).await;

@@ -2,10 +2,10 @@
 
 use serde::Serialize;
 
-use super::host::{Host, Printed, Script};
+use super::host::{InspectedHost, ReadOnlyScript, ScriptOutput};
 
 /// Clones share /etc/machine-id, and containers the ID of the boot. A clone of a running machine differs only in its addresses.
-const MACHINE: Script = Script {
+const MACHINE: ReadOnlyScript = ReadOnlyScript {
     name: "machine.sh",
     text: r"cat /proc/sys/kernel/random/boot_id
 for kind in pid net; do readlink /proc/self/ns/$kind; done
@@ -52,7 +52,7 @@ pub struct Seen {
 }
 
 /// A text that is the same only for two names of one running machine.
-pub async fn machine(host: &Host<'_>) -> Option<String> {
-    let text = host.script(MACHINE, &[]).await.and_then(Printed::text).ok()?;
+pub async fn machine(host: &InspectedHost<'_>) -> Option<String> {
+    let text = host.script(MACHINE, &[]).await.and_then(ScriptOutput::text).ok()?;
     Some(text.replace('\n', " ")).filter(|text| !text.is_empty())
 }

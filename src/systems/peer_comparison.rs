@@ -6,12 +6,12 @@ use crate::cause::Cause;
 use crate::cause::common::Common;
 use crate::examine::Subject;
 use crate::findings::Findings;
-use crate::host::{Host, Printed, Script};
+use crate::host::{InspectedHost, ReadOnlyScript, ScriptOutput};
 use crate::text::distinct;
 use crate::trouble::VAGUE;
 use refloat_facts::settings::FoundSettings;
 
-const TRAITS: Script = Script { name: "traits.sh", text: include_str!("traits.sh") };
+const TRAITS: ReadOnlyScript = ReadOnlyScript { name: "traits.sh", text: include_str!("traits.sh") };
 const OPEN_FILES: &str = "the limit of open files";
 /// The share of that limit from which requests begin to fail.
 const FULL_PERCENT: u64 = 95;
@@ -47,7 +47,7 @@ pub struct Difference {
 impl Traits {
     /// `settings` is `None` for a product whose settings are in .conf files. `more` are further files that a start reads.
     pub async fn read(
-        host: &Host<'_>,
+        host: &InspectedHost<'_>,
         subject: &Subject,
         settings: Option<&FoundSettings>,
         more: &[Option<&str>],
@@ -58,7 +58,7 @@ impl Traits {
         let files =
             distinct(subject.settings.iter().map(String::as_str).chain(more.iter().flatten().copied()).chain(program));
         let args = [&pid, &age, &subject.service, &subject.data_dir].into_iter().chain(&files).map(String::as_str);
-        let said = host.within(10).script(TRAITS, &args.collect::<Vec<_>>()).await.and_then(Printed::text);
+        let said = host.within(10).script(TRAITS, &args.collect::<Vec<_>>()).await.and_then(ScriptOutput::text);
         let mut traits = Self {
             age_seconds: subject.age_seconds.filter(|_| subject.running),
             ..Self::parse(said.as_deref().unwrap_or_default())

@@ -4,7 +4,7 @@ use indexmap::IndexMap;
 use serde::Serialize;
 
 use super::findings::Findings;
-use super::refusal::{Reason, Refusals, Verdict};
+use super::refusal::{RecoveryVerdict, RefusalReason, Refusals};
 use crate::cause::common::Common;
 use refloat_quorum::{Health, HostSet};
 
@@ -47,7 +47,7 @@ pub type Ways = IndexMap<&'static str, Judged>;
 pub struct Judged {
     pub recommended: bool,
     /// `None` if the cluster does not need this way now.
-    pub verdict: Option<Verdict>,
+    pub verdict: Option<RecoveryVerdict>,
     pub refusal: Refusals,
     /// The reason why it never applies here.
     pub left_out: Refusals,
@@ -66,17 +66,17 @@ pub fn judge<W, P>(
         let refusal = guards(proposal).that(|reason| !reason.lacks_login());
         let is_needed = proposal.is_needed && matches!(health, Health::Degraded | Health::Outage);
         let has_advice = ways.values().any(|way| way.recommended);
-        let awaits_repair = ways.values().any(|way| way.verdict == Some(Verdict::NeedsRepair));
+        let awaits_repair = ways.values().any(|way| way.verdict == Some(RecoveryVerdict::NeedsRepair));
         let judged = match refusal.verdict(reachable) {
-            verdict @ Verdict::NeverApplies => Judged {
+            verdict @ RecoveryVerdict::NeverApplies => Judged {
                 recommended: false,
                 verdict: Some(verdict),
-                left_out: refusal.that(Reason::rules_out),
+                left_out: refusal.that(RefusalReason::rules_out),
                 refusal,
             },
             _ if !is_needed => Judged::default(),
             verdict => {
-                let recommended = verdict == Verdict::Fits && !(proposal.is_last_resort && awaits_repair);
+                let recommended = verdict == RecoveryVerdict::Fits && !(proposal.is_last_resort && awaits_repair);
                 Judged { recommended, verdict: Some(verdict), refusal, left_out: Refusals::default() }
             }
         };

@@ -37,7 +37,7 @@ macro_rules! reasons {
             }
         }
 
-        impl refloat_inspect::refusal::Reason for $name {
+        impl refloat_inspect::refusal::RefusalReason for $name {
             fn listed(&self) -> $crate::refusal::ListedReason {
                 match self {
                     $(Self::$variant { .. } => listed!($hazard, $summary),)*

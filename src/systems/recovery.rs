@@ -10,7 +10,7 @@
 use refloat_base::BoxFuture;
 
 use crate::refusal::{ListedReason, Refusals};
-use crate::system::{Context, Picture, Request, System};
+use crate::system::{Inspection, InspectionContext, InspectionRequest, System};
 
 /// A product with recoveries.
 pub trait Recoverable: System {
@@ -32,7 +32,7 @@ pub trait Recovery: Send + Sync + 'static {
     /// Asks the hosts, and changes nothing.
     fn read(
         &self,
-        request: &Request<'_, Self::Product>,
+        request: &InspectionRequest<'_, Self::Product>,
     ) -> impl Future<Output = (<Self::Product as Recoverable>::Servers, Self::Answers)> + Send;
 
     /// Decides. Pure.
@@ -46,24 +46,24 @@ pub struct Case<'a, P: Recoverable> {
     pub params: &'a P::Params,
     /// The outputs of the inspection that `again` names; otherwise empty.
     pub earlier: &'a P::Earlier,
-    pub context: &'a Context,
+    pub context: &'a InspectionContext,
 }
 
 /// A plan that has a place in the promised outputs. `NAME/outputs.rs` implements it for each.
 pub trait Promised<P: System> {
-    fn write(self, outputs: &mut Picture<P>);
+    fn write(self, outputs: &mut Inspection<P>);
 }
 
 /// The plan of a way that only refuses.
 impl<P: System> Promised<P> for () {
-    fn write(self, _: &mut Picture<P>) {}
+    fn write(self, _: &mut Inspection<P>) {}
 }
 
 /// Any recovery of a product.
 pub trait AnyRecovery<P: Recoverable>: Send + Sync {
     fn reasons(&self) -> Vec<ListedReason>;
 
-    fn read<'a>(self: Box<Self>, request: &'a Request<'_, P>) -> BoxFuture<'a, (P::Servers, Answered<P>)>;
+    fn read<'a>(self: Box<Self>, request: &'a InspectionRequest<'_, P>) -> BoxFuture<'a, (P::Servers, Answered<P>)>;
 
     /// Takes it without the answers of its run, as a survey does.
     fn unasked(self: Box<Self>) -> Answered<P>;
@@ -72,7 +72,7 @@ pub trait AnyRecovery<P: Recoverable>: Send + Sync {
 /// A recovery with its answers.
 pub struct Answered<P: Recoverable>(Box<Planner<P>>);
 
-type Planner<P> = dyn FnOnce(&Case<'_, P>, &mut Picture<P>) + Send + Sync;
+type Planner<P> = dyn FnOnce(&Case<'_, P>, &mut Inspection<P>) + Send + Sync;
 
 impl<P: Recoverable> Answered<P> {
     fn new<R: Recovery<Product = P>>(recovery: R, answers: R::Answers) -> Self {
@@ -80,7 +80,7 @@ impl<P: Recoverable> Answered<P> {
     }
 
     /// Adds its plan and its refusals to the outputs that every way has.
-    pub fn plan(self, case: &Case<'_, P>, mut outputs: Picture<P>) -> Picture<P> {
+    pub fn plan(self, case: &Case<'_, P>, mut outputs: Inspection<P>) -> Inspection<P> {
         self.0(case, &mut outputs);
         outputs
     }
@@ -93,7 +93,7 @@ impl<R: Recovery> AnyRecovery<R::Product> for R {
 
     fn read<'a>(
         self: Box<Self>,
-        request: &'a Request<'_, R::Product>,
+        request: &'a InspectionRequest<'_, R::Product>,
     ) -> BoxFuture<'a, (<R::Product as Recoverable>::Servers, Answered<R::Product>)> {
         Box::pin(async move {
             let (servers, answers) = Recovery::read(&*self, request).await;

@@ -4,7 +4,7 @@ use super::cause::Cause;
 use super::examine::{Loading, Subject};
 use super::fact::LastExitOf;
 use super::findings::Findings;
-use super::host::{Answer, Host, Response};
+use super::host::{HostAnswer, HttpAnswer, InspectedHost};
 use super::text::mentions;
 use crate::cause::common::Common;
 use refloat_facts::last_exit::{LastExit, LoggedLine};
@@ -36,7 +36,7 @@ pub enum Reply {
 }
 
 impl Reply {
-    pub fn of(answer: &Answer<Response>) -> Option<Self> {
+    pub fn of(answer: &HostAnswer<HttpAnswer>) -> Option<Self> {
         match answer.as_ref().ok()?.status {
             429 => Some(Self::Overload),
             500.. => Some(Self::Error),
@@ -89,7 +89,7 @@ impl Trouble {
     }
 
     /// Takes the result of a request to it.
-    pub fn note(&mut self, answer: &Answer<Response>) {
+    pub fn note(&mut self, answer: &HostAnswer<HttpAnswer>) {
         self.request = error(answer);
         self.reply = Reply::of(answer);
     }
@@ -101,7 +101,7 @@ fn explains(line: &str) -> bool {
 }
 
 /// Reads the log again after a failed request, for the last line that `before` lacks.
-pub async fn logged_since(host: &Host<'_>, subject: &Subject, before: Option<&LastExit>) -> Option<String> {
+pub async fn logged_since(host: &InspectedHost<'_>, subject: &Subject, before: Option<&LastExit>) -> Option<String> {
     let before = before.filter(|before| before.error.is_none())?;
     let now = host.within(10).fact(LastExitOf { service: &subject.service, log: subject.log.as_deref() }).await;
     let is_new = |logged: &LoggedLine| {
@@ -111,10 +111,10 @@ pub async fn logged_since(host: &Host<'_>, subject: &Subject, before: Option<&La
 }
 
 /// The error of a request, if it has failed.
-pub fn error(answer: &Answer<Response>) -> Option<String> {
+pub fn error(answer: &HostAnswer<HttpAnswer>) -> Option<String> {
     match answer {
-        Ok(Response { status: ..400, .. }) => None,
-        Ok(Response { status, body }) => Some(format!("status {status}: {}", body.trim())),
+        Ok(HttpAnswer { status: ..400, .. }) => None,
+        Ok(HttpAnswer { status, body }) => Some(format!("status {status}: {}", body.trim())),
         Err(why) => Some(why.to_string()),
     }
 }

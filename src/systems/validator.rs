@@ -4,12 +4,13 @@ use std::path::Path;
 
 use serde_json::{Value as Json, json};
 
-use crate::host::{Answer, Host, Printed, Script};
+use crate::host::{HostAnswer, InspectedHost, ReadOnlyScript, ScriptOutput};
 use crate::text::mentions;
 use refloat_facts::settings::FoundSettings;
 
 /// Runs a command with the first argument as its input.
-const FED: Script = Script { name: "fed.sh", text: r#"input=$1 && shift && printf %s "$input" | "$@""# };
+const FED: ReadOnlyScript =
+    ReadOnlyScript { name: "fed.sh", text: r#"input=$1 && shift && printf %s "$input" | "$@""# };
 /// The errors of a program that is too old for our call.
 const UNKNOWN_CALL: [&str; 3] = ["Usage: ", "usage: ", "flag provided but not defined"];
 
@@ -66,13 +67,13 @@ impl Validator {
         })
     }
 
-    pub async fn ask(&self, host: &Host<'_>) -> Answer<Printed> {
+    pub async fn ask(&self, host: &InspectedHost<'_>) -> HostAnswer<ScriptOutput> {
         let words: Vec<&str> = self.input.iter().chain(&self.words).map(String::as_str).collect();
         if self.input.is_some() { host.script(FED, &words).await } else { host.program(&words).await }
     }
 
     /// The error with which it rejects the settings. The shell ends with 126 or 127 if it cannot run the program.
-    pub fn rejection(&self, Printed { exit, stdout, stderr }: &Printed) -> Option<String> {
+    pub fn rejection(&self, ScriptOutput { exit, stdout, stderr }: &ScriptOutput) -> Option<String> {
         let lines = stderr.lines().chain(stdout.lines()).filter(|line| !line.starts_with("WARNING"));
         let said = Some(lines.collect::<Vec<_>>().join("\n")).filter(|said| !said.trim().is_empty());
         let said = said.unwrap_or_else(|| format!("exit {exit}"));

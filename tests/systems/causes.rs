@@ -1,8 +1,8 @@
 //! The released cause codes of each survey. Alerts and the tests of users name them, so none may go.
 
 use futures_util::FutureExt as _;
-use refloat::systems::host::Host;
-use refloat::systems::system::{Context, Input};
+use refloat::systems::host::InspectedHost;
+use refloat::systems::system::{InspectionContext, InspectionInput};
 use serde_json::{Value as Json, json};
 
 const RAFT: &str = "catching_up certificate_expired crash damaged disk_full diverged election file_access interrupted \
@@ -28,14 +28,14 @@ pub fn runbook(file: &str) -> Json {
 /// The output `causes` of a survey of one silent host. A cause that is absent has an empty sentence.
 fn causes(name: &str) -> Option<Json> {
     let system = refloat::systems::all().iter().find(|system| system.name() == name)?;
-    let hosts = vec![(Host::new("one", "10.0.0.1", None), json!({}))];
-    let input = Input {
+    let hosts = vec![(InspectedHost::new("one", "10.0.0.1", None), json!({}))];
+    let input = InspectionInput {
         hosts,
         controller: None,
         way: None,
         params: json!({}),
         before: Json::Null,
-        context: Context::default(),
+        context: InspectionContext::default(),
     };
     let outputs = system.inspect(input).now_or_never()?.ok()?.outputs;
     let survey = runbook(&format!("{name}/survey.yaml"));

@@ -16,7 +16,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::digest::Digest;
 use refloat_base::patience::stretch;
 use refloat_base::span::Span;
-use refloat_inspect::host::{Answer, Asker, Http, Manner, NoAnswer, Question};
+use refloat_inspect::host::{Asker, HostAnswer, HostQuestion, HttpQuestion, NoAnswer, RequestOptions};
 use refloat_template::{Base, Read, ReadError, Scope, Value};
 use refloat_text as text;
 use refloat_transport::memory::{Memory, Reader};
@@ -84,12 +84,12 @@ impl LinkAsker {
     }
 
     /// Identifies a question with all that decides its answer.
-    fn key(&self, question: &Question<'_>, manner: &Manner) -> Digest {
+    fn key(&self, question: &HostQuestion<'_>, manner: &RequestOptions) -> Digest {
         let asked = match question {
-            Question::Probe(probe) => probe.clone(),
-            Question::Script(script, args) => json!([script.text, args]),
-            Question::Program(words) => json!([words]),
-            Question::Http(Http { api, path, headers, body, ca, cert, key, unverified, keep }) => {
+            HostQuestion::Probe(probe) => probe.clone(),
+            HostQuestion::Script(script, args) => json!([script.text, args]),
+            HostQuestion::Program(words) => json!([words]),
+            HostQuestion::Http(HttpQuestion { api, path, headers, body, ca, cert, key, unverified, keep }) => {
                 json!([api, path, headers, body, ca, cert, key, unverified, keep])
             }
         };
@@ -100,7 +100,7 @@ impl LinkAsker {
     }
 
     /// The answer without its secrets, and with them.
-    async fn recall(&self, question: &Question<'_>, manner: &Manner) -> Result<Json, ProbeError> {
+    async fn recall(&self, question: &HostQuestion<'_>, manner: &RequestOptions) -> Result<Json, ProbeError> {
         let ask =
             async { self.answer(question, manner).await.map(|value| json!([plain(&value, false), revealed(&value)])) };
         match &self.reader {
@@ -132,11 +132,11 @@ impl LinkAsker {
         Ok((probe.ok_or_else(|| ProbeError::Unasked(wrong()))?, texts))
     }
 
-    async fn answer(&self, question: &Question<'_>, manner: &Manner) -> Result<Value, ProbeError> {
+    async fn answer(&self, question: &HostQuestion<'_>, manner: &RequestOptions) -> Result<Value, ProbeError> {
         let mut login = StepLogin { user: manner.user.clone().or(self.login.user.clone()), ..self.login.clone() };
         login.env.extend(manner.env.iter().map(|(name, value)| (name.clone(), value.as_str().into())));
         let (script, words) = match question {
-            Question::Probe(written) => {
+            HostQuestion::Probe(written) => {
                 let (probe, texts) = self.decode(written.clone())?;
                 let probe = Probe { timeout: stretch(manner.timeout), ..probe };
                 let once = Once { host: self.link.look(), answers: &self.setup };
@@ -144,9 +144,9 @@ impl LinkAsker {
                 let host = if is_setup && manner.user.is_none() && manner.env.is_empty() { &once } else { once.host };
                 return Ok(probe.ask(host, &login, &texts, ResultReaders::Only(&[])).await?.result);
             }
-            Question::Http(request) => return self.request(request, &login, manner).await,
-            Question::Script(script, words) => (format!("{NAMED}{}\n{}", script.name, script.text), words),
-            Question::Program(words) => (String::new(), words),
+            HostQuestion::Http(request) => return self.request(request, &login, manner).await,
+            HostQuestion::Script(script, words) => (format!("{NAMED}{}\n{}", script.name, script.text), words),
+            HostQuestion::Program(words) => (String::new(), words),
         };
         let argv = Some(words.iter().map(|word| (*word).to_owned()).collect());
         let command =
@@ -162,8 +162,13 @@ impl LinkAsker {
         }
     }
 
-    async fn request(&self, request: &Http<'_>, login: &StepLogin, manner: &Manner) -> Result<Value, ProbeError> {
-        let Http { api, path, headers, body, ca, cert, key, unverified, keep } = request.clone();
+    async fn request(
+        &self,
+        request: &HttpQuestion<'_>,
+        login: &StepLogin,
+        manner: &RequestOptions,
+    ) -> Result<Value, ProbeError> {
+        let HttpQuestion { api, path, headers, body, ca, cert, key, unverified, keep } = request.clone();
         let to = api
             .and_then(ApiProduct::find)
             .map_or(RequestDestination::Url(path.to_owned()), |api| RequestDestination::Api(api, path.to_owned()));
@@ -184,7 +189,11 @@ impl LinkAsker {
 }
 
 impl Asker for LinkAsker {
-    fn ask<'a>(&'a self, question: &'a Question<'a>, manner: &'a Manner) -> BoxFuture<'a, Answer<Json>> {
+    fn ask<'a>(
+        &'a self,
+        question: &'a HostQuestion<'a>,
+        manner: &'a RequestOptions,
+    ) -> BoxFuture<'a, HostAnswer<Json>> {
         Box::pin(async move {
             if let Some(error) = &self.heard().lost {
                 return Err(NoAnswer::Unknown(error.to_string()));

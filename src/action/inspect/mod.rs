@@ -18,8 +18,8 @@ use super::ActionDescription;
 use super::controller_action::{ControllerAction, ControllerOutcome};
 use refloat_base::diag::Diagnostics;
 use refloat_inspect::refusal::{Hazard, ListedReason};
-use refloat_inspect::shape::Shape;
-use refloat_inspect::system::{AnySystem, Names};
+use refloat_inspect::shape::RecordShape;
+use refloat_inspect::system::{AnySystem, SystemNames};
 use refloat_inventory::Selector;
 use refloat_template::{AnyText, Data, EvalError, Scope, UnknownReason, Value};
 use refloat_text::{self as text, OneOrMany, Sp, Tree};
@@ -56,7 +56,7 @@ pub struct InspectFields {
 pub struct InspectStep {
     id: String,
     pub system: &'static dyn AnySystem,
-    pub names: Names,
+    pub names: SystemNames,
     pub again: Option<String>,
     pub servers: Selector,
     pub way: Option<String>,
@@ -153,7 +153,7 @@ impl ControllerAction for InspectStep {
         self.names.cluster.keys()
     }
 
-    fn shape(&self) -> Option<&Shape> {
+    fn shape(&self) -> Option<&RecordShape> {
         Some(&self.names.cluster)
     }
 
@@ -196,7 +196,7 @@ impl ControllerAction for InspectionShare {
         self.of.names.server.keys()
     }
 
-    fn shape(&self) -> Option<&Shape> {
+    fn shape(&self) -> Option<&RecordShape> {
         Some(&self.of.names.server)
     }
 

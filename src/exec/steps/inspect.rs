@@ -12,9 +12,9 @@ use refloat_action::fleet::{Fleet as _, Placement};
 use refloat_action::inspect::{InspectStep, LinkAsker, revealed};
 use refloat_action::{ControllerOutcome, clip, invalid};
 use refloat_base::reason::Reason;
-use refloat_inspect::backups::Backups;
-use refloat_inspect::host::{Asker, Host};
-use refloat_inspect::system::{Context, Input, Output};
+use refloat_inspect::backups::BackupVars;
+use refloat_inspect::host::{Asker, InspectedHost};
+use refloat_inspect::system::{InspectionContext, InspectionInput, InspectionOutput};
 use refloat_inventory::Group;
 use refloat_plan::View;
 use refloat_runbook::Step;
@@ -30,7 +30,7 @@ pub(crate) struct InspectionArguments {
     pub(crate) hosts: IndexMap<String, Json>,
     params: Json,
     before: Json,
-    context: Context,
+    context: InspectionContext,
 }
 
 /// The result of an inspection.
@@ -71,7 +71,7 @@ impl InspectionArguments {
                 // a default may be made of what this step finds
                 vars.insert(name.clone(), if var.default.is_some() { value.unwrap_or_default() } else { value? });
             }
-            for name in Backups::vars(inspect.system.name()).into_iter().filter(|_| inspect.risks) {
+            for name in BackupVars::vars(inspect.system.name()).into_iter().filter(|_| inspect.risks) {
                 let written = at.scope.plan().inventory.host(host).and_then(|host| host.vars.value(&name));
                 let value = written.map(|tree| Value::as_written(&tree).to_json()).unwrap_or_default();
                 // a template is not worked out, so it gets a value that counts as a mistake
@@ -82,12 +82,12 @@ impl InspectionArguments {
         let before = inspect.again.as_ref().map_or(Value::Null, |step| at.scope.outputs(step));
         // a resumed run lacks only the parts that held a secret
         let before = if matches!(before, Value::Map(_)) { revealed(&before) } else { known(&before)? };
-        let context = Context {
+        let context = InspectionContext {
             run: at.scope.run().id.clone(),
             subject: subject.map(Into::into),
             risks: inspect.risks,
             copies: inspect.copies,
-            ..Context::default()
+            ..InspectionContext::default()
         };
         Ok(Self { hosts, params: params.into(), before, context })
     }
@@ -123,7 +123,7 @@ impl Run {
         let (fleet, mut all) = (self.guards().surface(at, step), Vec::new());
         let others = self.left_out(at, &given.hosts).await;
         let is_check = inspect.way.is_some() && !self.driver.changes_hosts();
-        let context = Context { others, is_check, ..given.context };
+        let context = InspectionContext { others, is_check, ..given.context };
         for (name, vars) in given.hosts {
             let login =
                 fleet.login(&Placement::at(&name)).map_err(|why| RunStop::bad_expression(format!("{name}: {why}")))?;
@@ -137,7 +137,8 @@ impl Run {
         let neighbour = neighbour.as_ref().map(|link| link.look());
         let mut hosts = Vec::new();
         for (address, name, asker, vars) in &all {
-            let (mut host, fleet) = (Host::new(name, address, asker.as_ref().map(|asker| asker as &dyn Asker)), &fleet);
+            let (mut host, fleet) =
+                (InspectedHost::new(name, address, asker.as_ref().map(|asker| asker as &dyn Asker)), &fleet);
             hosts.push(async move {
                 // any other host tells its own addresses
                 if !host.is_up() {
@@ -147,7 +148,7 @@ impl Run {
             });
         }
         let controller = OwnMachine { run: self, span: step.id.span };
-        let input = Input {
+        let input = InspectionInput {
             hosts: join_all(hosts).await,
             controller: Some(&controller),
             way: inspect.way.as_deref(),
@@ -156,7 +157,7 @@ impl Run {
             context,
         };
         let found = self.cancel.unless_stopped(inspect.system.inspect(input)).await?;
-        let Output { outputs, needs, .. } = found.map_err(|why| {
+        let InspectionOutput { outputs, needs, .. } = found.map_err(|why| {
             RunStop::bad_expression(format!("`inspect` cannot use a param, a var or an earlier output: {why}"))
         })?;
         let (mut evidence, mut failed, mut kind) = (Vec::new(), IndexMap::new(), StopKind::Unreachable);

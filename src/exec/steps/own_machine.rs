@@ -8,7 +8,7 @@ use refloat_action::StepLogin;
 use refloat_action::inspect::LinkAsker;
 use refloat_base::BoxFuture;
 use refloat_base::span::Span;
-use refloat_inspect::host::{Answer, Asker, Manner, NoAnswer, Question};
+use refloat_inspect::host::{Asker, HostAnswer, HostQuestion, NoAnswer, RequestOptions};
 use refloat_inventory::HostName;
 
 pub(super) struct OwnMachine<'a> {
@@ -17,7 +17,11 @@ pub(super) struct OwnMachine<'a> {
 }
 
 impl Asker for OwnMachine<'_> {
-    fn ask<'a>(&'a self, question: &'a Question<'a>, manner: &'a Manner) -> BoxFuture<'a, Answer<Json>> {
+    fn ask<'a>(
+        &'a self,
+        question: &'a HostQuestion<'a>,
+        manner: &'a RequestOptions,
+    ) -> BoxFuture<'a, HostAnswer<Json>> {
         Box::pin(async move {
             let name = HostName::controller();
             let address = hosts::address(&name, self.run.plan.inventory.host(&name));

@@ -12,7 +12,7 @@ use crate::cause::Cause;
 use crate::cause::common::Common;
 use crate::consul::causes::Client;
 use crate::findings::Findings;
-use crate::host::{Answer, Host, NoAnswer, Printed, Response, Script, ask_if};
+use crate::host::{HostAnswer, HttpAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ask_if};
 use crate::raft::those;
 use crate::text::{distinct, mentions};
 use crate::trouble;
@@ -20,7 +20,7 @@ use crate::words::Checked;
 use refloat_base::address::HostPort;
 use refloat_quorum::{HostSet, Serves};
 
-const DNS: Script = Script { name: "dns.sh", text: include_str!("dns.sh") };
+const DNS: ReadOnlyScript = ReadOnlyScript { name: "dns.sh", text: include_str!("dns.sh") };
 /// The seconds in which an agent tells the servers of a change.
 const SYNC_SECONDS: &str = "4";
 /// The most agents that are asked.
@@ -87,11 +87,11 @@ impl Gap {
 }
 
 /// Services and the output of checks may hold secrets.
-async fn get<T: DeserializeOwned>(host: &Host<'_>, path: &str) -> Answer<T> {
+async fn get<T: DeserializeOwned>(host: &InspectedHost<'_>, path: &str) -> HostAnswer<T> {
     host.secretly().within(10).get("consul", path).await?.json()
 }
 
-async fn compare(host: &Host<'_>, it: &Server) -> Answer<Gap> {
+async fn compare(host: &InspectedHost<'_>, it: &Server) -> HostAnswer<Gap> {
     let (services, checks) = tokio::join!(
         get::<Map<String, Json>>(host, "/v1/agent/services"),
         get::<HashMap<String, Check>>(host, "/v1/agent/checks")
@@ -118,7 +118,7 @@ async fn compare(host: &Host<'_>, it: &Server) -> Answer<Gap> {
 }
 
 /// The part of a gap that lasts.
-async fn read_catalog(host: &Host<'_>, it: &Server) -> Answer<Gap> {
+async fn read_catalog(host: &InspectedHost<'_>, it: &Server) -> HostAnswer<Gap> {
     let first = compare(host, it).await?;
     if first.is_empty() {
         return Ok(first);
@@ -131,13 +131,13 @@ async fn read_catalog(host: &Host<'_>, it: &Server) -> Answer<Gap> {
 }
 
 /// Any answer but a server failure counts: with ACLs, DNS may hide the name.
-async fn read_dns(host: &Host<'_>, it: &Server) -> Option<Result<(), DnsFault>> {
+async fn read_dns(host: &InspectedHost<'_>, it: &Server) -> Option<Result<(), DnsFault>> {
     // a container may publish other ports
     let is_native = !it.own.in_pod && it.own.settings.launch.container.is_none();
     let place = it.own.config.dns().filter(|_| it.settings_error.is_none() && is_native)?;
     let HostPort { host: address, port } = HostPort::split(&place);
     let domain = it.own.config.domain.as_deref().unwrap_or("consul");
-    match &*host.within(15).script(DNS, &[address, port, domain]).await.and_then(Printed::text).ok()? {
+    match &*host.within(15).script(DNS, &[address, port, domain]).await.and_then(ScriptOutput::text).ok()? {
         "refused" => Some(Err(DnsFault::Closed)),
         "silent" => Some(Err(DnsFault::Silent)),
         "2" => Some(Err(DnsFault::ServerFailure)),
@@ -146,7 +146,7 @@ async fn read_dns(host: &Host<'_>, it: &Server) -> Option<Result<(), DnsFault>> 
 }
 
 /// Lists the members only if the totals say that no more of them are alive than there are servers.
-async fn count_lost_clients(host: &Host<'_>, it: &Server) -> usize {
+async fn count_lost_clients(host: &InspectedHost<'_>, it: &Server) -> usize {
     let suspects = it.status.stats.as_ref().is_some_and(|it| it.failed > 1 && it.alive <= it.servers.len());
     let members = ask_if(suspects, get::<Vec<Member>>(host, "/v1/agent/members")).await.and_then(Result::ok);
     let clients = members.into_iter().flatten().filter(|it| it.tags.get("role").is_some_and(|role| role == "node"));
@@ -154,14 +154,14 @@ async fn count_lost_clients(host: &Host<'_>, it: &Server) -> usize {
     if states.contains(&ALIVE) { 0 } else { states.into_iter().filter(|it| *it == FAILED).count() }
 }
 
-async fn ask(host: &Host<'_>, it: &Server) -> Agent {
+async fn ask(host: &InspectedHost<'_>, it: &Server) -> Agent {
     let mut agent = Agent::default();
     if it.own.is_client {
         let anonymous = host.with_env(&[("CONSUL_HTTP_TOKEN", Some(""))]).within(9);
         let answer = anonymous.get("consul", "/v1/catalog/node/refloat?consistent").await;
         agent.knows_no_server =
-            matches!(&answer, Ok(Response { body, .. }) if mentions(body, &["No known Consul servers"]));
-        if !matches!(answer, Ok(Response { status: 403, .. })) {
+            matches!(&answer, Ok(HttpAnswer { body, .. }) if mentions(body, &["No known Consul servers"]));
+        if !matches!(answer, Ok(HttpAnswer { status: 403, .. })) {
             agent.read = Some(trouble::error(&answer).map_or(Ok(()), Err));
         }
     }
@@ -175,7 +175,7 @@ async fn ask(host: &Host<'_>, it: &Server) -> Agent {
 }
 
 /// Asks the servers that serve, and then the client agents that run. Without a leader, each would only say so.
-pub(super) async fn read(hosts: &[Host<'_>], servers: &mut [Server]) {
+pub(super) async fn read(hosts: &[InspectedHost<'_>], servers: &mut [Server]) {
     let serving = those(servers, |it| it.serves == Some(Serves::Ok));
     let clients = those(servers, |it| !serving.is_empty() && it.own.is_client && it.running && it.is_up);
     let sample = serving.union(&clients.iter().take(SAMPLE).collect::<HostSet>());
@@ -194,7 +194,7 @@ pub(super) fn shadowed(servers: &[Server]) -> HostSet {
 }
 
 /// Asks these servers for the services that their own agents have registered.
-pub(super) async fn read_work(hosts: &[Host<'_>], servers: &mut [Server], stopped: &[String]) {
+pub(super) async fn read_work(hosts: &[InspectedHost<'_>], servers: &mut [Server], stopped: &[String]) {
     let each = hosts.iter().zip(servers).filter(|(_, it)| it.is_in(stopped) && it.running && !it.own.mute);
     let each = each.map(|(host, it)| async move {
         let services = get::<Map<String, Json>>(host, "/v1/agent/services").await.unwrap_or_default();

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use super::model::TokenKind;
 use crate::address::{ip, place};
 use crate::raft::compare::{Profile, digest};
-use crate::settings::{SettingKind, Sources};
+use crate::settings::{SettingKind, SettingSources};
 use crate::tls::Name;
 use refloat_facts::launch::Launch;
 
@@ -70,15 +70,15 @@ crate::settings! {
 }
 
 /// The places of a server's configuration.
-pub(super) fn sources(service: Option<&str>) -> Sources {
-    let all = Sources {
+pub(super) fn sources(service: Option<&str>) -> SettingSources {
+    let all = SettingSources {
         service: Some(service.unwrap_or("consul").into()),
         program: &["consul agent"],
         prefer: Some("server"),
         inline: Some("-hcl"),
         files: &["-config-file", "-config-dir"],
         default_files: vec!["/etc/consul.d".into()],
-        ..Sources::default()
+        ..SettingSources::default()
     };
     all.with(SettingKind::Switches, "server", &["-server", "server"])
 }

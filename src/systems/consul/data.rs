@@ -2,28 +2,28 @@
 
 use super::model::{Params, Server};
 use super::state::INFO;
-use crate::host::{Answer, Host, NoAnswer, Printed, Script};
+use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput};
 use crate::raft::digests::Digests;
 use refloat_base::BoxFuture;
 
-const KEYS: Script = Script { name: "keys.sh", text: include_str!("keys.sh") };
+const KEYS: ReadOnlyScript = ReadOnlyScript { name: "keys.sh", text: include_str!("keys.sh") };
 
-fn up_to<'a>(host: &'a Host<'a>, index: u64) -> BoxFuture<'a, Answer<String>> {
+fn up_to<'a>(host: &'a InspectedHost<'a>, index: u64) -> BoxFuture<'a, HostAnswer<String>> {
     Box::pin(async move {
         match host.secretly().within(5).script(KEYS, &[&index.to_string()]).await? {
-            Printed { exit: 3, .. } => Err(NoAnswer::Unknown("the store is too large".to_owned())),
-            Printed { exit: 124, .. } => Err(NoAnswer::Unknown("no answer within 3 s".to_owned())),
+            ScriptOutput { exit: 3, .. } => Err(NoAnswer::Unknown("the store is too large".to_owned())),
+            ScriptOutput { exit: 124, .. } => Err(NoAnswer::Unknown("no answer within 3 s".to_owned())),
             printed => printed.text(),
         }
     })
 }
 
 /// The default tokens of two servers may see other keys.
-fn without_token<'a>(_: &'a Host<'a>, _: u64) -> BoxFuture<'a, Answer<String>> {
+fn without_token<'a>(_: &'a InspectedHost<'a>, _: u64) -> BoxFuture<'a, HostAnswer<String>> {
     Box::pin(async { Err(NoAnswer::Unknown("that needs a token".to_owned())) })
 }
 
-pub(super) async fn compare(hosts: &[Host<'_>], servers: &mut [Server], params: &Params) {
+pub(super) async fn compare(hosts: &[InspectedHost<'_>], servers: &mut [Server], params: &Params) {
     let lacks_token = params.token.is_none() && servers.iter().any(|it| it.own.acls == Some(true));
     let up_to = if lacks_token { without_token } else { up_to };
     let hosts: Vec<_> =

@@ -9,7 +9,7 @@ use crate::consul::refusals::{
     CannotAdd, CannotChange, CannotJoin, CannotRemove, CannotRestart, Mute, NoDatacenter, NoLogin, NoMembers,
     WouldLead, WrongCluster,
 };
-use crate::host::Host;
+use crate::host::InspectedHost;
 use crate::raft::earlier::Earlier;
 use crate::raft::refusals::NeedsItsVote;
 use crate::raft::{fence, read, seed, those};
@@ -132,7 +132,7 @@ fn crashes(server: &Server) -> bool {
 }
 
 /// Refuses unless each server can be stopped, and each survivor would read peers.json.
-pub(super) async fn can_restart(hosts: &[Host<'_>], servers: &[Server], params: &Params) -> Refusals {
+pub(super) async fn can_restart(hosts: &[InspectedHost<'_>], servers: &[Server], params: &Params) -> Refusals {
     let all = hosts.iter().zip(servers).filter(|(host, _)| host.is_up()).map(|(host, server)| async move {
         let mut against = Refusals::default();
         let survives = !server.is_in(&params.force.lost);
@@ -187,7 +187,7 @@ pub(super) fn reads_peers(servers: &[Server], params: &Params, advice: &Advice, 
 
 /// Refuses a fence unless the healthy voters that stay outnumber the unhealthy ones. Protocol 2 has no such health.
 pub(super) async fn unhealthy(
-    hosts: &[Host<'_>],
+    hosts: &[InspectedHost<'_>],
     servers: &Servers,
     params: &Params,
     earlier: &Earlier<Details>,

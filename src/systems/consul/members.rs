@@ -2,17 +2,17 @@
 
 use super::model::{self, Params, Vars, Way};
 use super::{Consul, config, settings};
-use crate::host::{Host, Response, ask_if};
+use crate::host::{HttpAnswer, InspectedHost, ask_if};
 use crate::members::Member;
 use crate::raft::census::Hinting;
 use crate::raft::finder::{Finder, Told, configuration};
 use crate::raft::hints::Standing;
-use crate::settings::{SettingKind, Sources};
+use crate::settings::{SettingKind, SettingSources};
 
 impl Hinting for Consul {
     const JOIN_LIST: &'static str = "retry_join";
 
-    fn sources(vars: &Vars) -> Sources {
+    fn sources(vars: &Vars) -> SettingSources {
         config::sources(vars.consul_service.as_deref())
             .with(SettingKind::Keys, "size", &["-bootstrap-expect", "bootstrap_expect"])
             .with(SettingKind::Lists, "joins", &["-retry-join", "retry_join", "-join", "start_join"])
@@ -22,8 +22,8 @@ impl Hinting for Consul {
         vars.consul_expected_servers
     }
 
-    async fn gossip(client: &Host<'_>) -> Vec<(Member, Standing)> {
-        let all = client.within(2).get("consul", "/v1/agent/members").await.and_then(Response::json::<Vec<_>>);
+    async fn gossip(client: &InspectedHost<'_>) -> Vec<(Member, Standing)> {
+        let all = client.within(2).get("consul", "/v1/agent/members").await.and_then(HttpAnswer::json::<Vec<_>>);
         let peer = |model::Member { name, addr, status, mut tags }| {
             let standing = match (tags.get("role")?.as_str(), status) {
                 ("consul", 2 | 3) => Standing::Left,
@@ -37,7 +37,7 @@ impl Hinting for Consul {
 }
 
 impl Finder for Consul {
-    async fn tell(own: &(Host<'_>, Vars), params: &Params) -> Option<Told> {
+    async fn tell(own: &(InspectedHost<'_>, Vars), params: &Params) -> Option<Told> {
         let mut all = settings::read(std::slice::from_ref(own), params, Some(Way::Settings), None).await;
         let it = all.pop().filter(|it| it.own.outsider.is_none())?;
         let client = it.client(&own.0, params);
@@ -50,7 +50,7 @@ impl Finder for Consul {
         Some(Told { id: it.node_id, address: it.rpc_address, members, gossip, snapshot, data, ..Told::default() })
     }
 
-    async fn servers_of(own: &(Host<'_>, Vars), params: &Params) -> Vec<Member> {
+    async fn servers_of(own: &(InspectedHost<'_>, Vars), params: &Params) -> Vec<Member> {
         let all = settings::read(std::slice::from_ref(own), params, Some(Way::Settings), None).await;
         let Some(it) = all.first().filter(|it| it.running && !it.own.mute) else { return Vec::new() };
         let gossip = Self::gossip(&it.client(&own.0, params)).await.into_iter();

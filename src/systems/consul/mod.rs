@@ -26,10 +26,10 @@ pub use model::{Params, Server, Targets, Vars, Way};
 pub use state::ending;
 
 use super::cause::Cause;
-use super::host::{Host, ask_if};
+use super::host::{InspectedHost, ask_if};
 use super::raft::earlier::Earlier;
 use super::raft::{fence, force, given_up, kept, safety_copy, seed, sequence};
-use super::system::{Picture, Request, System};
+use super::system::{Inspection, InspectionRequest, System};
 use crate::consul::refusals::NotRead;
 use crate::refusal::ListedReason;
 use model::{Details, Servers};
@@ -65,7 +65,9 @@ impl System for Consul {
     type Cluster = Cluster;
     type Targets = Targets;
 
-    async fn read(request @ Request { hosts, way, params, context, earlier, .. }: &Request<'_, Self>) -> Self::Read {
+    async fn read(
+        request @ InspectionRequest { hosts, way, params, context, earlier, .. }: &InspectionRequest<'_, Self>,
+    ) -> Self::Read {
         let mut answers = plan::Answers::default();
         let mut servers = Servers::default();
         let none = Earlier::default();
@@ -80,7 +82,7 @@ impl System for Consul {
             servers.all =
                 settings::read(hosts, params, *way, earlier.site.as_deref().or(params.datacenter.as_deref())).await;
         }
-        let hosts: Vec<Host<'_>> =
+        let hosts: Vec<InspectedHost<'_>> =
             hosts.iter().zip(servers.iter()).map(|((host, _), it)| it.client(host, params)).collect();
         match way {
             Some(Way::Change) => state::read_last_entries(&hosts, &mut servers).await,
@@ -126,18 +128,18 @@ impl System for Consul {
     }
 
     fn judge(
-        Request { way, params, context, earlier, .. }: &Request<'_, Self>,
+        InspectionRequest { way, params, context, earlier, .. }: &InspectionRequest<'_, Self>,
         (servers, answers): Self::Read,
-    ) -> Picture<Self> {
+    ) -> Inspection<Self> {
         let mut picture =
             plan::plan(&servers, &answers, *way, params, context, earlier.as_ref().unwrap_or(&Earlier::default()));
         if way.is_none() {
             picture.may_pass = survey::judge(&servers, params, context, &mut picture.cluster).has(Cause::ELECTION);
         }
-        Picture { servers: servers.all.into_iter().map(Each).collect(), ..picture }
+        Inspection { servers: servers.all.into_iter().map(Each).collect(), ..picture }
     }
 
-    async fn risks(request: &Request<'_, Self>, (servers, _): &Self::Read) -> super::system::Outlook {
+    async fn risks(request: &InspectionRequest<'_, Self>, (servers, _): &Self::Read) -> super::system::RiskOutlook {
         crate::risks::outputs::output(&risks::read(request, servers).await)
     }
 

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::config::Config;
-use crate::host::Host;
+use crate::host::InspectedHost;
 use crate::raft::{Pod, Product, RaftServer, RaftServers, force, restart, seed, those};
 use refloat_facts::settings::FoundSettings;
 use refloat_quorum::{self as quorum, HostSet, MovedVotes, Reading};
@@ -309,7 +309,7 @@ impl Server {
         ]
     }
 
-    pub(super) fn client<'a>(&self, host: &Host<'a>, params: &Params) -> Host<'a> {
+    pub(super) fn client<'a>(&self, host: &InspectedHost<'a>, params: &Params) -> InspectedHost<'a> {
         host.with_env(&self.env()).with_env(&[
             ("PATH", self.own.path.as_deref()),
             ("CONSUL_HTTP_TOKEN", params.token.as_deref()),

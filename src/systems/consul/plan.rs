@@ -12,7 +12,7 @@ use crate::raft::force::Force;
 use crate::raft::refusals::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, Stranger, WouldNotStart};
 use crate::raft::{fence, force, given_up, restart, safety_copy, seed};
 use crate::refusal::{ListedReason, Refusals};
-use crate::system::{Context, Picture};
+use crate::system::{Inspection, InspectionContext};
 use refloat_quorum::{self as quorum, HostSet};
 
 /// The answers that only the run of a way asks for.
@@ -76,9 +76,9 @@ pub(super) fn plan(
     answers: &Answers,
     way: Option<Way>,
     params: &Params,
-    context: &Context,
+    context: &InspectionContext,
     earlier: &Earlier<Details>,
-) -> Picture<Consul> {
+) -> Inspection<Consul> {
     let mut found = Cluster::of(servers, params);
     let mut targets = Targets::of(servers, params);
     let mut refusals = Refusals::default();
@@ -158,5 +158,5 @@ pub(super) fn plan(
         safety_copy::Work { product: &PRODUCT, params: &params.force.copy, restarted: &restarted, run: &context.run };
     found.safety_copies = answers.sizes.plan(servers, &work, &targets.force.to_back_up, &mut refusals);
     found.forced.kib = answers.sizes.kib(targets.force.newest.as_ref());
-    Picture { servers: Vec::new(), cluster: found, targets, refusals, needs, ..Picture::default() }
+    Inspection { servers: Vec::new(), cluster: found, targets, refusals, needs, ..Inspection::default() }
 }

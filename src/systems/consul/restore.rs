@@ -10,11 +10,11 @@ use super::token;
 use crate::consul::refusals::{CannotRestore, Mute, NoDatacenter, WouldLead};
 use crate::examine::Subject;
 use crate::fact::LastExitOf;
-use crate::host::Host;
+use crate::host::InspectedHost;
 use crate::raft::seed::{self, Joins, Seed};
 use crate::raft::those;
 use crate::refusal::Refusals;
-use crate::system::Context;
+use crate::system::InspectionContext;
 use crate::text::distinct;
 
 fn leader_of(it: &Server) -> Option<&String> {
@@ -31,7 +31,7 @@ fn leading<'a>(servers: &'a [Server], params: &Params) -> Option<&'a Server> {
     led.min_by_key(|it| leader_of(it) != Some(&it.rpc_address))
 }
 
-pub(super) async fn is_barred(hosts: &[Host<'_>], servers: &[Server], params: &Params) -> bool {
+pub(super) async fn is_barred(hosts: &[InspectedHost<'_>], servers: &[Server], params: &Params) -> bool {
     let leading = leading(servers, params).filter(|it| it.own.acls == Some(true));
     match hosts.iter().find(|host| leading.is_some_and(|it| it.name == host.name)) {
         Some(host) => !token::may_restore(host).await,
@@ -40,7 +40,7 @@ pub(super) async fn is_barred(hosts: &[Host<'_>], servers: &[Server], params: &P
 }
 
 /// The servers that run and do not tell their leader, since their service restarts them after each crash.
-pub(super) async fn crashing(hosts: &[Host<'_>], servers: &[Server]) -> HostSet {
+pub(super) async fn crashing(hosts: &[InspectedHost<'_>], servers: &[Server]) -> HostSet {
     let mute = hosts.iter().zip(servers).filter(|(_, it)| is_mute(it)).map(|(host, it)| async move {
         let Subject { service, log, .. } = it.subject();
         let exit = host.fact(LastExitOf { service: &service, log: log.as_deref() }).await;
@@ -53,7 +53,7 @@ pub(super) fn plan(
     servers: &Servers,
     Answers { joins, is_barred, crashing, .. }: &Answers,
     params: &Params,
-    context: &Context,
+    context: &InspectionContext,
     targets: &mut Targets,
     refusals: &mut Refusals,
 ) -> Seed {
@@ -97,7 +97,7 @@ fn can_empty(servers: &[Server], crashing: &HostSet, params: &Params, refusals: 
 }
 
 /// Chooses the founder and the scout of a restore. A server that bootstraps must not start empty.
-fn found(servers: &Servers, joins: &Joins, context: &Context, targets: &mut Targets) -> Seed {
+fn found(servers: &Servers, joins: &Joins, context: &InspectionContext, targets: &mut Targets) -> Seed {
     let Some(it) = servers.iter().min_by_key(|it| (!it.own.bootstraps, it.own.observer)) else {
         return Seed::default();
     };

@@ -2,7 +2,7 @@
 
 use super::Consul;
 use super::model::{Details, PRODUCT, Server, Servers, Way};
-use crate::host::Host;
+use crate::host::InspectedHost;
 use crate::raft::compare::digest;
 use crate::raft::restart;
 use crate::refusal::Refusals;
@@ -10,7 +10,7 @@ use crate::risks::backups::Places;
 use crate::risks::certificates::TlsFiles;
 use crate::risks::cluster::{self, Compared, VERSION};
 use crate::risks::{self, Risks, next_start};
-use crate::system::Request;
+use crate::system::InspectionRequest;
 use crate::validator::{Command, Flag, Validator};
 
 fn validator(Details { settings, config, .. }: &Details) -> Option<Validator> {
@@ -36,7 +36,7 @@ fn validator(Details { settings, config, .. }: &Details) -> Option<Validator> {
     Validator::of(settings, &command, &flags)
 }
 
-fn describe<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
+fn describe<'a>(host: &InspectedHost<'a>, it: &Server) -> risks::Server<'a> {
     let (own, config) = (&it.own, &it.own.config);
     let switch = |on: Option<bool>| (on == Some(true)).to_string();
     let text = |value: &Option<String>, default: &str| value.as_deref().unwrap_or(default).to_lowercase();
@@ -70,8 +70,8 @@ fn describe<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
 }
 
 /// Refuses to stop the servers of a way that would not start again.
-pub(super) async fn can_stop(request: &Request<'_, Consul>, all: &Servers) -> Refusals {
-    let Request { hosts, way, params, context, .. } = request;
+pub(super) async fn can_stop(request: &InspectionRequest<'_, Consul>, all: &Servers) -> Refusals {
+    let InspectionRequest { hosts, way, params, context, .. } = request;
     if params.skip_settings_check || !matches!(way, Some(Way::Change | Way::Restart | Way::Force | Way::Restore)) {
         return Refusals::default();
     }
@@ -82,7 +82,7 @@ pub(super) async fn can_stop(request: &Request<'_, Consul>, all: &Servers) -> Re
     next_start::refusals(meant.map(|((host, _), it)| describe(host, it)).collect()).await
 }
 
-pub(super) async fn read(request: &Request<'_, Consul>, all: &Servers) -> Risks {
+pub(super) async fn read(request: &InspectionRequest<'_, Consul>, all: &Servers) -> Risks {
     let own: Vec<_> = request.hosts.iter().zip(all.iter()).filter(|(_, it)| it.own.outsider.is_none()).collect();
     let servers: Vec<_> = own.iter().map(|((host, _), it)| describe(host, it)).collect();
     let mut risks = risks::read(&servers, &Places::of(request, Some(PRODUCT.restore))).await;

@@ -8,23 +8,26 @@ use super::model::{Details, Holds, Member, Params, Server, Store, TokenKind, Var
 use super::token;
 use crate::address::place;
 use crate::examine;
-use crate::host::{Host, Http, NoAnswer, Printed, Response, Script, ServiceState, ask_if, typed};
-use crate::settings::{Keys, SettingKind};
+use crate::host::{
+    HttpAnswer, HttpQuestion, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ServiceActivity, ask_if, typed,
+};
+use crate::settings::{DeclaredSettings, SettingKind};
 use crate::text::distinct;
 use refloat_base::address::HostPort;
 use refloat_facts::settings::FoundSettings;
 
-const HOLDS: Script = Script { name: "holds.sh", text: include_str!("holds.sh") };
-const PATH: Script = Script { name: "path.sh", text: r#"command -v consul >/dev/null || echo "$PATH:${1%/*}""# };
+const HOLDS: ReadOnlyScript = ReadOnlyScript { name: "holds.sh", text: include_str!("holds.sh") };
+const PATH: ReadOnlyScript =
+    ReadOnlyScript { name: "path.sh", text: r#"command -v consul >/dev/null || echo "$PATH:${1%/*}""# };
 /// Without a token, or after a restart, only what gossip has saved tells the addresses.
-const GOSSIP: Script = Script {
+const GOSSIP: ReadOnlyScript = ReadOnlyScript {
     name: "gossip.sh",
     text: r#"{ grep -s '^alive: ' "$1/serf/local.snapshot" || :; timeout 5 consul members -detailed | grep role=consul; } | grep ."#,
 };
 
 /// The configuration of one host.
 struct Own<'a> {
-    host: &'a Host<'a>,
+    host: &'a InspectedHost<'a>,
     vars: &'a Vars,
     settings: FoundSettings,
     config: Config,
@@ -50,10 +53,10 @@ struct Zone {
     zone: Option<String>,
 }
 
-impl Keys for Zone {}
+impl DeclaredSettings for Zone {}
 
-async fn holds(host: &Host<'_>, args: &[&str]) -> Option<Holds> {
-    typed(host.within(120).script(HOLDS, args).await.and_then(Printed::text).ok()?.into()).ok()
+async fn holds(host: &InspectedHost<'_>, args: &[&str]) -> Option<Holds> {
+    typed(host.within(120).script(HOLDS, args).await.and_then(ScriptOutput::text).ok()?.into()).ok()
 }
 
 /// A server as gossip knows it.
@@ -191,13 +194,13 @@ impl Own<'_> {
         server.own.may_run = launch.running.is_none() && service.is_err();
         server.own.may_be_installed = version.is_err();
         let service = service.unwrap_or_default();
-        let version = version.and_then(Printed::text).unwrap_or_default();
-        server.running = launch.running == Some(true) || service.state == ServiceState::Running;
-        server.has_service = service.state != ServiceState::Absent;
+        let version = version.and_then(ScriptOutput::text).unwrap_or_default();
+        server.running = launch.running == Some(true) || service.state == ServiceActivity::Running;
+        server.has_service = service.state != ServiceActivity::Absent;
         server.own.service_pid = service.pid;
         server.own.version =
             version.split_once("Consul v").and_then(|(_, it)| it.split_whitespace().next()).map(Into::into);
-        server.own.path = path.and_then(|path| path.and_then(Printed::text).ok()).filter(|path| !path.is_empty());
+        server.own.path = path.and_then(|path| path.and_then(ScriptOutput::text).ok()).filter(|path| !path.is_empty());
         server.own.installed = first([&server.own.version, &launch.program, &launch.container]).is_some();
         server.expired = examine::expired(host, &[server.own.rpc_cert.as_deref(), server.own.rpc_ca.as_deref()]).await;
         if let Some(tag) = &self.config.zone_tag {
@@ -264,12 +267,16 @@ impl Own<'_> {
         }
         server.profile.version.clone_from(&server.own.version);
         server.profile.trouble.note(&leader);
-        server.own.told_leader = leader.and_then(Response::json).ok();
-        let about =
-            Http { api: Some("consul"), path: "/v1/agent/self", keep: &["Config", "Member"], ..Http::default() };
+        server.own.told_leader = leader.and_then(HttpAnswer::json).ok();
+        let about = HttpQuestion {
+            api: Some("consul"),
+            path: "/v1/agent/self",
+            keep: &["Config", "Member"],
+            ..HttpQuestion::default()
+        };
         let agent = ask_if(!server.own.mute, client.within(10).http(about))
             .await
-            .and_then(|it| it.and_then(Response::json).ok());
+            .and_then(|it| it.and_then(HttpAnswer::json).ok());
         let Agent { config: told, member } = agent.unwrap_or_default();
         server.own.running_version = told.version;
         let told = told.datacenter;
@@ -309,7 +316,7 @@ impl Own<'_> {
         let can_tell = self.settings.launch.running == Some(true) && !server.own.mute;
         let is_wanted = all.iter().any(|it| it.config.ip().is_none());
         let gossip = ask_if(can_tell && is_wanted, client.script(GOSSIP, &[&server.data_dir])).await;
-        (server, member, peers(&gossip.and_then(|it| it.and_then(Printed::text).ok()).unwrap_or_default()))
+        (server, member, peers(&gossip.and_then(|it| it.and_then(ScriptOutput::text).ok()).unwrap_or_default()))
     }
 
     /// Gives a server its name and addresses. The cluster tells those of a host that does not.
@@ -342,14 +349,14 @@ impl Own<'_> {
     }
 }
 
-async fn own<'a>((host, vars): &'a (Host<'a>, Vars)) -> Own<'a> {
+async fn own<'a>((host, vars): &'a (InspectedHost<'a>, Vars)) -> Own<'a> {
     let (settings, config) = host.settings(&sources(vars.consul_service.as_deref())).await;
     Own { host, vars, settings, config }
 }
 
 /// Servers of another datacenter than `datacenter`, or else than that of most, are outsiders.
 pub(super) async fn read(
-    hosts: &[(Host<'_>, Vars)],
+    hosts: &[(InspectedHost<'_>, Vars)],
     params: &Params,
     way: Option<Way>,
     datacenter: Option<&str>,

@@ -7,11 +7,11 @@ use super::model::{Details, Params, Roster, Server, Store, Way};
 use crate::address::place;
 use crate::cause::Cause;
 use crate::examine::{Api, Ending, Observed, SEGMENT_BYTES, Subject};
-use crate::host::{Host, Printed, Response, Script, ask_if};
+use crate::host::{HttpAnswer, InspectedHost, ReadOnlyScript, ScriptOutput, ask_if};
 use crate::raft::Status;
 use crate::raft::read::{self, Stats};
 use crate::raft::sequence::RaftProduct;
-use crate::system::Context;
+use crate::system::InspectionContext;
 use crate::text::mentions;
 use crate::trouble;
 use refloat_base::address::HostPort;
@@ -23,12 +23,12 @@ use refloat_quorum::{HostSet, Reading, Role, Serves};
 /// A server without a leader may know no other token than that for recovery. Just after an outage, this can take over 10 s.
 pub(super) const INFO: &str = r#"[ -n "${CONSUL_RECOVERY_TOKEN-}" ] && CONSUL_HTTP_TOKEN=$CONSUL_RECOVERY_TOKEN timeout 12 consul info || timeout 12 consul info"#;
 /// Succeeds if the last index stays the same for 8 seconds.
-const LAG: Script = Script {
+const LAG: ReadOnlyScript = ReadOnlyScript {
     name: "lag.sh",
     text: r#"for _ in 1 2 3 4 5 6 7 8; do sleep 1 && eval "$INFO" | grep -q "last_log_index = $1\$" || exit 1; done"#,
 };
 /// Prints the seconds since Consul has last noted that it runs. A loss of power may have left only the time of that file.
-const OFF: Script = Script {
+const OFF: ReadOnlyScript = ReadOnlyScript {
     name: "off.sh",
     text: r#"file=$1/server_metadata.json && seen=$(tr -cd 0-9 <"$file") && echo $(($(date +%s) - ${seen:-$(stat -c %Y "$file")}))"#,
 };
@@ -50,7 +50,7 @@ pub fn ending(error: &str) -> Ending {
 }
 
 /// The files that its error is about, that are empty, and that Consul makes anew.
-async fn broken_files(host: &Host<'_>, it: &Server) -> Vec<String> {
+async fn broken_files(host: &InspectedHost<'_>, it: &Server) -> Vec<String> {
     let error = it.signs.failure().unwrap_or_default();
     let names: &[&str] = if error.contains("server metadata") {
         &["server_metadata.json"]
@@ -72,7 +72,7 @@ impl RaftProduct for Consul {
     type Details = Details;
     type Depth = Option<Way>;
 
-    async fn status(host: &Host<'_>, it: &mut Server) -> Status {
+    async fn status(host: &InspectedHost<'_>, it: &mut Server) -> Status {
         let stats = ask_if(!it.own.mute, Stats::ask(host, INFO)).await.and_then(Result::ok);
         let told = it.own.told_leader.clone().filter(|_| it.running);
         Status {
@@ -100,7 +100,7 @@ impl RaftProduct for Consul {
         &it.own.settings
     }
 
-    async fn ask_more(host: &Host<'_>, it: &mut Server, _: &[Server], _: Option<Way>) {
+    async fn ask_more(host: &InspectedHost<'_>, it: &mut Server, _: &[Server], _: Option<Way>) {
         if let Some(exit) = it.signs.exit.as_mut().filter(|_| it.status.api == Api::Silent)
             && let Some(error) = exit.errors.iter().find(|error| mentions(error, &DOOMED))
         {
@@ -110,7 +110,7 @@ impl RaftProduct for Consul {
         }
         it.broken_files = broken_files(host, it).await;
         if it.status.stats.is_none() {
-            let off = host.script(OFF, &[&it.data_dir]).await.and_then(Printed::json::<u64>);
+            let off = host.script(OFF, &[&it.data_dir]).await.and_then(ScriptOutput::json::<u64>);
             it.own.is_overdue = off.is_ok_and(|seconds| seconds >= it.own.rejoin_seconds);
         }
     }
@@ -162,7 +162,7 @@ impl RaftProduct for Consul {
         }
     }
 
-    async fn relate(hosts: &[Host<'_>], servers: &mut [Server], way: Option<Way>) {
+    async fn relate(hosts: &[InspectedHost<'_>], servers: &mut [Server], way: Option<Way>) {
         if !matches!(way, Some(Way::Force | Way::Rejoin)) {
             let all = servers.to_vec();
             let own = hosts.iter().zip(&mut *servers).filter(|(_, it)| it.own.outsider.is_none());
@@ -176,13 +176,13 @@ impl RaftProduct for Consul {
         }
     }
 
-    async fn compare_data(hosts: &[Host<'_>], all: &mut [Server], params: &Params) {
+    async fn compare_data(hosts: &[InspectedHost<'_>], all: &mut [Server], params: &Params) {
         super::data::compare(hosts, all, params).await;
     }
 }
 
 /// Tries the Raft ports of the others, and a consistent read. That needs a leader which confirms its quorum, and no token.
-async fn read_links(host: &Host<'_>, server: &mut Server, all: &[Server], as_client: bool) {
+async fn read_links(host: &InspectedHost<'_>, server: &mut Server, all: &[Server], as_client: bool) {
     let places =
         |is_up: bool| all.iter().filter(|it| it.is_up == is_up).map(|it| it.rpc_address.clone()).collect::<HostSet>();
     let Reading { log, leader, ports, serves, .. } = &mut server.reading;
@@ -213,19 +213,19 @@ async fn read_links(host: &Host<'_>, server: &mut Server, all: &[Server], as_cli
 }
 
 /// Asks the servers that know a leader for the members of gossip and of Raft.
-pub(super) async fn read_gossip(hosts: &[Host<'_>], servers: &mut [Server]) {
+pub(super) async fn read_gossip(hosts: &[InspectedHost<'_>], servers: &mut [Server]) {
     let is_led =
         |it: &Server| it.reading.leader.is_some() || it.own.told_leader.as_ref().is_some_and(|at| !at.is_empty());
     let all = hosts.iter().zip(servers).filter(|(_, it)| is_led(it)).map(|(host, server)| async move {
-        let members = host.get("consul", "/v1/agent/members").await.and_then(Response::json).ok();
-        let peers = host.get("consul", "/v1/status/peers").await.and_then(Response::json).ok();
+        let members = host.get("consul", "/v1/agent/members").await.and_then(HttpAnswer::json).ok();
+        let peers = host.get("consul", "/v1/status/peers").await.and_then(HttpAnswer::json).ok();
         server.own.roster = Some(Roster { members, peers });
     });
     join_all(all.collect::<Vec<_>>()).await;
 }
 
 /// Reads the last entry of each server, which a change must keep.
-pub(super) async fn read_last_entries(hosts: &[Host<'_>], servers: &mut [Server]) {
+pub(super) async fn read_last_entries(hosts: &[InspectedHost<'_>], servers: &mut [Server]) {
     let own = hosts.iter().zip(servers).filter(|(_, it)| it.is_up && it.own.outsider.is_none());
     let each = own.map(|(host, it)| async move {
         let log = host.within(120).fact(it.log_at().tail()).await.log;
@@ -235,7 +235,7 @@ pub(super) async fn read_last_entries(hosts: &[Host<'_>], servers: &mut [Server]
 }
 
 /// Asks the host of the step for its last entry. Without an answer, its copy stays unknown.
-pub(super) async fn read_answer(hosts: &[Host<'_>], servers: &mut [Server], context: &Context) {
+pub(super) async fn read_answer(hosts: &[InspectedHost<'_>], servers: &mut [Server], context: &InspectionContext) {
     for (host, server) in hosts.iter().zip(servers) {
         if context.subject.as_ref() == Some(&server.name)
             && let Ok(stats) = Stats::ask(host, INFO).await

@@ -17,11 +17,16 @@ use crate::raft::force::is_outsider;
 use crate::raft::given_up::Fences;
 use crate::raft::summaries;
 use crate::raft::{causes, force, kept, restart, those};
-use crate::system::Context;
+use crate::system::InspectionContext;
 use crate::text::distinct;
 use refloat_quorum::{self as quorum, Advice, HostSet, State};
 
-pub(super) fn judge(servers: &Servers, params: &Params, context: &Context, cluster: &mut Cluster) -> Findings {
+pub(super) fn judge(
+    servers: &Servers,
+    params: &Params,
+    context: &InspectionContext,
+    cluster: &mut Cluster,
+) -> Findings {
     let is_down = |it: &Server| it.own.outsider.is_some() && it.leader.is_none() && it.has_data == Some(true);
     let down = those(servers, is_down).only_if(params.datacenter.is_none());
     let mut input =

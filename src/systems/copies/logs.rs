@@ -5,9 +5,9 @@ use futures_util::future::join_all;
 use super::history::{self, History, Kept, Since};
 use super::{Copy, End, Form, Listing, SetAside, Standing};
 use crate::fact::EtcdLogAt;
-use crate::host::{Answer, Host, NoAnswer};
+use crate::host::{HostAnswer, InspectedHost, NoAnswer};
 use crate::raft::compare::LogAt;
-use crate::system::Context;
+use crate::system::InspectionContext;
 use refloat_quorum::{Reading, Role};
 
 /// A longer log no longer has its first entry, so it is not read for that.
@@ -15,7 +15,7 @@ const YOUNG: u64 = 100_000;
 
 /// A server, as its survey has read it.
 pub struct Site<'a> {
-    pub host: &'a Host<'a>,
+    pub host: &'a InspectedHost<'a>,
     pub data_dir: &'a str,
     pub reading: &'a Reading,
     pub log: LogAt,
@@ -35,7 +35,11 @@ impl Site<'_> {
 struct Listed<'a>(&'a Site<'a>, &'a Listing);
 
 /// The listing of each site. Only `context.copies` reads every copy.
-pub async fn read(sites: &[Site<'_>], kept: Option<Kept>, context: &Context) -> Vec<Option<Answer<Listing>>> {
+pub async fn read(
+    sites: &[Site<'_>],
+    kept: Option<Kept>,
+    context: &InspectionContext,
+) -> Vec<Option<HostAnswer<Listing>>> {
     let lists = sites.iter().map(|site| super::of_server(site.host, site.data_dir, context.copies));
     let mut all = join_all(lists.collect::<Vec<_>>()).await;
     let before = all.clone();
@@ -86,7 +90,7 @@ pub async fn read(sites: &[Site<'_>], kept: Option<Kept>, context: &Context) -> 
     all
 }
 
-async fn of_log(host: &Host<'_>, at: &LogAt) -> Answer<History> {
+async fn of_log(host: &InspectedHost<'_>, at: &LogAt) -> HostAnswer<History> {
     let host = host.within(120);
     let (history, error) = match at {
         LogAt::Raft(at) => {
@@ -101,7 +105,7 @@ async fn of_log(host: &Host<'_>, at: &LogAt) -> Answer<History> {
     history.ok_or_else(|| NoAnswer::Unknown(error.unwrap_or("its log cannot be read".to_owned())))
 }
 
-async fn of_copy(host: &Host<'_>, copy: &Copy) -> Option<History> {
+async fn of_copy(host: &InspectedHost<'_>, copy: &Copy) -> Option<History> {
     let at = match &copy.form {
         Form::Archive(last) => return Some(History::ending(*last)),
         Form::Raft(at) => Some(LogAt::Raft(at.clone())),
@@ -153,8 +157,8 @@ fn empty_start(
     run: &str,
     copies: &[(&Copy, Option<History>)],
     leader: &Listed<'_>,
-    live: &Answer<History>,
-) -> Option<Answer<SetAside>> {
+    live: &HostAnswer<History>,
+) -> Option<HostAnswer<SetAside>> {
     let has_data = |log: &Option<History>| log.as_ref().is_none_or(|log| log.last.index > 0);
     let own =
         copies.iter().filter(|(copy, log)| copy.run == run && copy.has_log() && !copy.is_scrap() && has_data(log));

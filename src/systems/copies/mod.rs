@@ -10,11 +10,11 @@ pub mod words;
 use jiff::Timestamp;
 
 use crate::fact::RaftLogAt;
-use crate::host::{Answer, Host, Printed, Script, ask_if};
+use crate::host::{HostAnswer, InspectedHost, ReadOnlyScript, ScriptOutput, ask_if};
 use refloat_base::ids::RunId;
 use refloat_quorum::{HostSet, Position};
 
-const LIST: Script = Script { name: "copies.sh", text: include_str!("copies.sh") };
+const LIST: ReadOnlyScript = ReadOnlyScript { name: "copies.sh", text: include_str!("copies.sh") };
 
 /// The copies of a host, and what they say about its data in use.
 #[derive(Clone, Debug, Default)]
@@ -25,7 +25,7 @@ pub struct Listing {
     /// On request, the end of that data, if this server leads.
     pub end: Option<End>,
     /// On the leader: the data beside which its cluster has started empty, or why that is unknown.
-    pub empty_start: Option<Answer<SetAside>>,
+    pub empty_start: Option<HostAnswer<SetAside>>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -137,17 +137,17 @@ impl Copy {
 }
 
 /// The copies in and beside a data folder. `in_full` adds their sizes, and looks into packed ones.
-pub async fn list(host: &Host<'_>, data_dir: &str, in_full: bool) -> Answer<Listing> {
+pub async fn list(host: &InspectedHost<'_>, data_dir: &str, in_full: bool) -> HostAnswer<Listing> {
     let printed = if in_full {
         host.within(120).script(LIST, &[data_dir, "in-full"]).await
     } else {
         host.script(LIST, &[data_dir]).await
     };
-    printed.and_then(Printed::text).map(|text| parse(host.name, &text))
+    printed.and_then(ScriptOutput::text).map(|text| parse(host.name, &text))
 }
 
 /// The same for a server. `None` if its host cannot be reached, or it has no data folder.
-pub async fn of_server(host: &Host<'_>, data_dir: &str, in_full: bool) -> Option<Answer<Listing>> {
+pub async fn of_server(host: &InspectedHost<'_>, data_dir: &str, in_full: bool) -> Option<HostAnswer<Listing>> {
     ask_if(host.is_up() && data_dir.starts_with('/'), list(host, data_dir, in_full)).await
 }
 

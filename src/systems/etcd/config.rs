@@ -2,8 +2,8 @@
 
 use serde::Deserialize;
 
-use crate::host::Host;
-use crate::settings::{Keys, SettingKind, Sources};
+use crate::host::InspectedHost;
+use crate::settings::{DeclaredSettings, SettingKind, SettingSources};
 use crate::text::mentions;
 use refloat_facts::settings::FoundSettings;
 
@@ -56,14 +56,14 @@ config! {
     peer_client_key_file: String = Paths,
 }
 
-impl Keys for Config {}
+impl DeclaredSettings for Config {}
 
 #[derive(Default, Deserialize)]
 struct NextStart {
     force: Option<bool>,
 }
 
-impl Keys for NextStart {}
+impl DeclaredSettings for NextStart {}
 
 /// The flag, the variable and the key in a file that give a setting.
 pub(super) fn places(name: &str) -> [String; 3] {
@@ -79,19 +79,19 @@ pub(super) fn places(name: &str) -> [String; 3] {
     [format!("-{flag}"), format!("$ETCD_{}", name.to_uppercase()), key]
 }
 
-pub(super) fn sources(service: Option<&str>) -> Sources {
-    Sources {
+pub(super) fn sources(service: Option<&str>) -> SettingSources {
+    SettingSources {
         service: service.map(Into::into),
         program: &["etcd"],
         files: &["-config-file", "$ETCD_CONFIG_FILE"],
         files_only: true,
-        ..Sources::default()
+        ..SettingSources::default()
     }
 }
 
 /// Whether the next start of a service forces a new cluster, if that can be read.
-pub(super) async fn will_force(host: &Host<'_>, service: Option<&str>) -> Option<bool> {
-    let next = Sources { next_start: true, ..sources(service) }.with(
+pub(super) async fn will_force(host: &InspectedHost<'_>, service: Option<&str>) -> Option<bool> {
+    let next = SettingSources { next_start: true, ..sources(service) }.with(
         SettingKind::Switches,
         "force",
         &places("force_new_cluster"),
@@ -101,18 +101,18 @@ pub(super) async fn will_force(host: &Host<'_>, service: Option<&str>) -> Option
 }
 
 impl Config {
-    pub async fn read(host: &Host<'_>, service: Option<&str>) -> (FoundSettings, Self) {
+    pub async fn read(host: &InspectedHost<'_>, service: Option<&str>) -> (FoundSettings, Self) {
         Self::read_from(host, sources(service)).await
     }
 
     /// The settings that its service would start with now.
-    pub async fn read_next(host: &Host<'_>, service: Option<&str>) -> (FoundSettings, Self) {
-        Self::read_from(host, Sources { next_start: true, ..sources(service) }).await
+    pub async fn read_next(host: &InspectedHost<'_>, service: Option<&str>) -> (FoundSettings, Self) {
+        Self::read_from(host, SettingSources { next_start: true, ..sources(service) }).await
     }
 
     /// Settings that were read only in part count as unknown.
-    async fn read_from(host: &Host<'_>, sources: Sources) -> (FoundSettings, Self) {
-        let members = Sources { except: &NO_MEMBERS, ..sources };
+    async fn read_from(host: &InspectedHost<'_>, sources: SettingSources) -> (FoundSettings, Self) {
+        let members = SettingSources { except: &NO_MEMBERS, ..sources };
         let all =
             Self::default().all().into_iter().fold(members, |all, (kind, name, _)| all.with(kind, name, &places(name)));
         let (found, mut it) = host.settings::<Self>(&all).await;

@@ -3,7 +3,7 @@
 use serde::Deserialize;
 
 use super::model::Client;
-use crate::host::{Host, Http, Response};
+use crate::host::{HttpAnswer, HttpQuestion, InspectedHost};
 use refloat_facts::etcd::WalMember;
 
 #[derive(Deserialize)]
@@ -25,12 +25,15 @@ struct Listed {
 }
 
 /// Its members. `None` if the gateway is off, or if the member may have users: only its files tell that without a leader.
-pub(super) async fn members(host: &Host<'_>, Client { url, ca, cert, key, .. }: &Client) -> Option<Vec<WalMember>> {
+pub(super) async fn members(
+    host: &InspectedHost<'_>,
+    Client { url, ca, cert, key, .. }: &Client,
+) -> Option<Vec<WalMember>> {
     let (host, url) = (host.within(5), url.as_deref()?);
     let post = async |path: &str, body: &str| {
         let [ca, cert, key] = [ca, cert, key].map(Clone::clone);
         let (path, body, unverified) = (format!("{url}/v3/{path}"), Some(body.to_owned()), ca.is_none());
-        host.http(Http { path: &path, body, ca, cert, key, unverified, ..Http::default() }).await
+        host.http(HttpQuestion { path: &path, body, ca, cert, key, unverified, ..HttpQuestion::default() }).await
     };
     let read = r#"{ "key": "cmVmbG9hdC9jYW5hcnk=", "serializable": true, "count_only": true }"#;
     let (list, read) = tokio::join!(post("cluster/member/list", "{}"), post("kv/range", read));
@@ -38,5 +41,5 @@ pub(super) async fn members(host: &Host<'_>, Client { url, ca, cert, key, .. }: 
     let member = |Listed { id, name, urls, learner }| {
         Some(WalMember { id: format!("{:x}", id.parse::<u64>().ok()?), name, urls, learner })
     };
-    list.and_then(Response::json::<List>).ok()?.members.into_iter().map(member).collect()
+    list.and_then(HttpAnswer::json::<List>).ok()?.members.into_iter().map(member).collect()
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::model::{Server, Targets, those};
 use crate::copies::history;
 use crate::etcd::outputs::{Kept, NewCluster};
-use crate::host::Host;
+use crate::host::InspectedHost;
 use crate::keep_away::{self as words, Until};
 use crate::raft::given_up::{Fences, read_note};
 use crate::raft::refusals::NotGivenUp;
@@ -39,7 +39,7 @@ impl Note {
     }
 }
 
-pub(super) async fn read(hosts: &[Host<'_>], all: &mut [Server]) {
+pub(super) async fn read(hosts: &[InspectedHost<'_>], all: &mut [Server]) {
     let each = hosts.iter().zip(all).filter(|(_, it)| it.own.disk.cluster.is_some()).map(|(host, it)| async move {
         let is_sound = |note: &Note| RunId::parse(&note.run).is_some();
         it.note = read_note(host, &format!("{}/refloat", it.own.data_dir), is_sound).await;

@@ -2,17 +2,17 @@
 
 use super::model::{Params, Vars};
 use super::{Etcd, config, settings};
-use crate::host::{Host, ask_if};
+use crate::host::{InspectedHost, ask_if};
 use crate::members::Member;
 use crate::raft::census::Hinting;
 use crate::raft::finder::{Finder, Told};
-use crate::settings::{SettingKind, Sources};
+use crate::settings::{SettingKind, SettingSources};
 
 impl Hinting for Etcd {
     const JOIN_LIST: &'static str = "initial-cluster";
 
-    fn sources(vars: &Vars) -> Sources {
-        let members = Sources { except: &config::NO_MEMBERS, ..config::sources(vars.etcd_service.as_deref()) };
+    fn sources(vars: &Vars) -> SettingSources {
+        let members = SettingSources { except: &config::NO_MEMBERS, ..config::sources(vars.etcd_service.as_deref()) };
         members.with(SettingKind::Lists, "joins", &config::places("initial_cluster"))
     }
 
@@ -22,7 +22,7 @@ impl Hinting for Etcd {
 }
 
 impl Finder for Etcd {
-    async fn tell((host, vars): &(Host<'_>, Vars), _: &Params) -> Option<Told> {
+    async fn tell((host, vars): &(InspectedHost<'_>, Vars), _: &Params) -> Option<Told> {
         let own = settings::read(host, vars, None).await.own;
         let patient = host.within(300);
         let log = patient.fact(own.log_at());

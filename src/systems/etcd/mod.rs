@@ -20,13 +20,13 @@ use futures_util::future::join_all;
 
 use super::cause::Cause;
 use super::copies::logs::{self, Site};
-use super::host::Host;
+use super::host::InspectedHost;
 use super::proposal;
 use super::raft::census::Gaps;
 use super::raft::compare::LogAt;
 use super::raft::{census, kept, restart};
 use super::refusal::Refusals;
-use super::system::{Context, Picture, Request, System};
+use super::system::{Inspection, InspectionContext, InspectionRequest, System};
 use crate::etcd::refusals::{
     CannotChange, CannotCompact, CannotForm, CannotRebuild, CannotReplace, CannotRestore, CannotRetire, CannotStart,
     DiskFull, NoLogin, Problem, Unsupported,
@@ -64,7 +64,9 @@ impl System for Etcd {
     type Cluster = Cluster;
     type Targets = model::Targets;
 
-    async fn read(request @ Request { hosts, way, params, context, earlier, .. }: &Request<'_, Self>) -> Self::Read {
+    async fn read(
+        request @ InspectionRequest { hosts, way, params, context, earlier, .. }: &InspectionRequest<'_, Self>,
+    ) -> Self::Read {
         let each = hosts
             .iter()
             .map(|(host, vars)| settings::read(host, vars, earlier.as_ref().and_then(|it| it.each.get(host.name))));
@@ -86,9 +88,9 @@ impl System for Etcd {
     }
 
     fn judge(
-        Request { way, params, context, earlier, .. }: &Request<'_, Self>,
+        InspectionRequest { way, params, context, earlier, .. }: &InspectionRequest<'_, Self>,
         (all, gaps, next_start): Self::Read,
-    ) -> Picture<Self> {
+    ) -> Inspection<Self> {
         let none = Earlier::default();
         let earlier = earlier.as_ref().unwrap_or(&none);
         let mut survey = survey::Survey::of(&all, &gaps, params);
@@ -136,7 +138,7 @@ impl System for Etcd {
         }
         advice.summary =
             if *way == Some(Way::Settings) { String::new() } else { advice.summary.replace("server", "member") };
-        Picture {
+        Inspection {
             servers: all.into_iter().map(|it| it.own).collect(),
             cluster: Cluster { advice, messages: outputs::messages(&found), ..cluster },
             targets,
@@ -147,7 +149,7 @@ impl System for Etcd {
         }
     }
 
-    async fn risks(request: &Request<'_, Self>, (all, ..): &Self::Read) -> super::system::Outlook {
+    async fn risks(request: &InspectionRequest<'_, Self>, (all, ..): &Self::Read) -> super::system::RiskOutlook {
         crate::risks::outputs::output(&risks::read(request, all).await)
     }
 
@@ -160,7 +162,7 @@ impl System for Etcd {
     }
 }
 
-async fn read_copies(hosts: &[Host<'_>], all: &mut [Server], context: &Context) {
+async fn read_copies(hosts: &[InspectedHost<'_>], all: &mut [Server], context: &InspectionContext) {
     let sites = hosts.iter().zip(&*all).map(|(host, it)| Site {
         host,
         data_dir: &it.own.data_dir,

@@ -6,7 +6,7 @@ use super::Etcd;
 use super::config::Config;
 use super::model::{Server, Way};
 use super::survey::PRODUCT;
-use crate::host::{Host, ask_if};
+use crate::host::{InspectedHost, ask_if};
 use crate::raft::restart;
 use crate::refusal::Refusals;
 use crate::risks::backups::Places;
@@ -15,9 +15,9 @@ use crate::risks::cluster::{self, Compared, VERSION};
 use crate::risks::server::SECONDS;
 use crate::risks::words::{Found, Unchecked, percent};
 use crate::risks::{self, Code, Risks, next_start};
-use crate::system::Request;
+use crate::system::InspectionRequest;
 use refloat_facts::settings::FoundSettings;
-use refloat_inspect::backups::Backups;
+use refloat_inspect::backups::BackupVars;
 use refloat_quorum::Role;
 
 /// A database that fills this share of its quota is nearly full.
@@ -35,7 +35,7 @@ fn numbers(config: &Config) -> [(&'static str, &str); 4] {
 }
 
 /// The settings of its next start. Flags and variables of a process may be older than its service's files.
-async fn next_settings(host: &Host<'_>, it: &Server) -> Option<(FoundSettings, Config)> {
+async fn next_settings(host: &InspectedHost<'_>, it: &Server) -> Option<(FoundSettings, Config)> {
     let launch = &it.found.launch;
     let is_service = launch.running == Some(true) && launch.service.is_some() && launch.container.is_none();
     ask_if(is_service, Config::read_next(&host.within(SECONDS), launch.service.as_deref())).await
@@ -49,7 +49,7 @@ fn tls(config: &Config) -> Vec<TlsFiles> {
     ]
 }
 
-fn describe<'a>(host: &Host<'a>, it: &Server, next: Option<&(FoundSettings, Config)>) -> risks::Server<'a> {
+fn describe<'a>(host: &InspectedHost<'a>, it: &Server, next: Option<&(FoundSettings, Config)>) -> risks::Server<'a> {
     let config = &it.config;
     let version = it.own.settings.version.iter().map(|version| Compared::next(VERSION, version));
     let now = numbers(config).map(|(name, value)| Compared::now(name, value));
@@ -98,17 +98,17 @@ fn quota(it: &Server, server: &risks::Server<'_>, risks: &mut Risks) {
 }
 
 /// `etcd_backup` names the file for a restore, on the controller. It counts unless `etcd_backups` is set.
-fn backups<'a>(request: &Request<'a, Etcd>) -> Places<'a> {
+fn backups<'a>(request: &InspectionRequest<'a, Etcd>) -> Places<'a> {
     let vars = request.hosts.iter().zip(&request.backups).map(|((_, vars), own)| match &own.path {
         Some(_) => own.clone(),
-        None => Backups { path: vars.etcd_backup.clone(), on_controller: true, ..own.clone() },
+        None => BackupVars { path: vars.etcd_backup.clone(), on_controller: true, ..own.clone() },
     });
     Places::at(request, &vars.collect::<Vec<_>>(), Some(PRODUCT.restore))
 }
 
 /// Refuses to stop the members of a way that would not start again.
-pub(super) async fn can_stop(request: &Request<'_, Etcd>, all: &[Server]) -> Refusals {
-    let Request { hosts, way, params, context, .. } = request;
+pub(super) async fn can_stop(request: &InspectionRequest<'_, Etcd>, all: &[Server]) -> Refusals {
+    let InspectionRequest { hosts, way, params, context, .. } = request;
     if params.skip_settings_check || !matches!(way, Some(Way::Restart | Way::Force | Way::Restore)) {
         return Refusals::default();
     }
@@ -126,7 +126,7 @@ pub(super) async fn can_stop(request: &Request<'_, Etcd>, all: &[Server]) -> Ref
     next_start::refusals(join_all(each.collect::<Vec<_>>()).await).await
 }
 
-pub(super) async fn read(request: &Request<'_, Etcd>, all: &[Server]) -> Risks {
+pub(super) async fn read(request: &InspectionRequest<'_, Etcd>, all: &[Server]) -> Risks {
     let own = request.hosts.iter().map(|(host, _)| host).zip(all);
     let own: Vec<_> = own.filter(|(_, it)| it.reading.role != Role::Outsider).collect();
     let next = join_all(own.iter().map(|(host, it)| next_settings(host, it)).collect::<Vec<_>>()).await;

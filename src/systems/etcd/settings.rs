@@ -7,16 +7,16 @@ use super::model::{Client, Installation, Server, Setup, Vars};
 use crate::etcd::refusals::Problem;
 use crate::examine::{self, Condition, Subject};
 use crate::fact::LaunchOf;
-use crate::host::{Host, NoAnswer, Printed, Script, ServiceState, ask_if};
+use crate::host::{InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ServiceActivity, ask_if};
 use crate::raft::compare::Profile;
 use refloat_facts::launch::Launch;
 use refloat_facts::settings::FoundSettings;
 use refloat_facts::volume::Volume;
 
-const TOOLS: Script = Script { name: "tools.sh", text: include_str!("tools.sh") };
+const TOOLS: ReadOnlyScript = ReadOnlyScript { name: "tools.sh", text: include_str!("tools.sh") };
 
 /// The volumes of its data and its WAL as one, with the faults of both.
-async fn volume(host: &Host<'_>, member: &str, wal: &str, user: &str) -> Volume {
+async fn volume(host: &InspectedHost<'_>, member: &str, wal: &str, user: &str) -> Volume {
     let mut all = examine::volume(host, member, Some(user)).await;
     if let Some(wal) = ask_if(!wal.is_empty(), examine::volume(host, wal, Some(user))).await {
         all.error = all.error.or(wal.error);
@@ -34,7 +34,7 @@ async fn volume(host: &Host<'_>, member: &str, wal: &str, user: &str) -> Volume 
 
 /// The reason against its service. Of several, it must be the only one that runs, or else that is enabled.
 async fn unfit(
-    host: &Host<'_>,
+    host: &InspectedHost<'_>,
     found @ FoundSettings { launch, .. }: &FoundSettings,
     config: &Config,
     wanted: Option<&str>,
@@ -58,7 +58,7 @@ async fn unfit(
         let is_on = host
             .service(name)
             .await
-            .map(|it| if runs { it.state == ServiceState::Running } else { it.enabled == Some(true) });
+            .map(|it| if runs { it.state == ServiceActivity::Running } else { it.enabled == Some(true) });
         if name.is_empty() || matches!(is_on, Err(NoAnswer::Unknown(_))) || is_on == Ok(service != Some(name)) {
             return Some(Problem::SeveralMembers);
         }
@@ -71,7 +71,7 @@ async fn unfit(
 }
 
 /// The outputs on how a client on the host gets in.
-async fn client(host: &Host<'_>, vars: &Vars, config: &Config, advertised: &str) -> Client {
+async fn client(host: &InspectedHost<'_>, vars: &Vars, config: &Config, advertised: &str) -> Client {
     let file = config.cert_file.clone();
     let own = examine::certificate(host, file.as_deref()).await.unwrap_or_default();
     let listens = config.listen_client_urls.clone().unwrap_or("http://localhost:2379".into());
@@ -94,7 +94,7 @@ async fn client(host: &Host<'_>, vars: &Vars, config: &Config, advertised: &str)
 }
 
 /// `before` has the outputs of an earlier inspection, since a stopped service may not be found again.
-pub(super) async fn read(host: &Host<'_>, vars: &Vars, before: Option<&OldMember>) -> Server {
+pub(super) async fn read(host: &InspectedHost<'_>, vars: &Vars, before: Option<&OldMember>) -> Server {
     let earlier = |value: Option<&String>| value.filter(|it| !it.is_empty()).cloned();
     let wanted = earlier(before.map(|it| &it.service)).or(vars.etcd_service.clone());
     let (found, config) = &Config::read(host, wanted.as_deref()).await;
@@ -134,7 +134,7 @@ pub(super) async fn read(host: &Host<'_>, vars: &Vars, before: Option<&OldMember
         tokio::join!(tools, unfit, volume, client(host, vars, config, &own.advertised), examine::expired(host, &files));
     let proxy = host.fact(LaunchOf { program: &["etcd grpc-proxy", "etcd gateway"] });
     let proxy = ask_if(launch.found == Some(false), proxy).await.is_some_and(|it| it.found == Some(true));
-    let tools = tools.and_then(Printed::text);
+    let tools = tools.and_then(ScriptOutput::text);
     let volume = volume.unwrap_or_default();
     let tool =
         |name: &str| tools.as_ref().ok()?.lines().find_map(|it| it.strip_prefix(name)).filter(|it| !it.is_empty());

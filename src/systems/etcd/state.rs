@@ -8,7 +8,7 @@ use crate::address::place;
 use crate::cause::Cause;
 use crate::etcd::refusals::Problem;
 use crate::examine::{self, Api, Ending, Observed};
-use crate::host::{Answer, Host, Printed, Script, ask_if};
+use crate::host::{HostAnswer, InspectedHost, ReadOnlyScript, ScriptOutput, ask_if};
 use crate::peer_comparison::Traits;
 use crate::raft::compare::LogAt;
 use crate::raft::read::{kind, try_ports};
@@ -22,8 +22,8 @@ use refloat_quorum::{self as quorum, HostSet, Log, ORIGIN, Reading, Role, Serves
 
 /// The room that a new WAL needs.
 pub(super) const WAL_BYTES: u64 = 150 << 20;
-const STATE: Script = Script { name: "state.sh", text: include_str!("state.sh") };
-const LOOKUP: Script = Script { name: "getent ahosts", text: r#"getent ahosts "$1" | cut -d' ' -f1"# };
+const STATE: ReadOnlyScript = ReadOnlyScript { name: "state.sh", text: include_str!("state.sh") };
+const LOOKUP: ReadOnlyScript = ReadOnlyScript { name: "getent ahosts", text: r#"getent ahosts "$1" | cut -d' ' -f1"# };
 const HELP: &str = r#""$(command -v etcdutl || echo etcdctl)" snapshot restore --help 2>&1 || true"#;
 /// After a consistent read, a member has every revision that another had before.
 const HASH: &str = r#"etcdctl get refloat/canary >/dev/null || exit 0
@@ -68,7 +68,7 @@ impl Server {
         self.own.peer_url.split(',').any(|url| member.urls.first().is_some_and(|first| first == url))
     }
 
-    fn client<'a>(&self, host: &Host<'a>, Params { user, password, .. }: &Params) -> Host<'a> {
+    fn client<'a>(&self, host: &InspectedHost<'a>, Params { user, password, .. }: &Params) -> InspectedHost<'a> {
         let Client { url, ca, cert, key, .. } = &self.own.client;
         let [url, ca, cert, key] = [url, ca, cert, key].map(Option::as_deref);
         let user = password.as_ref().map(|_| user.as_str());
@@ -80,7 +80,7 @@ impl Server {
     }
 
     /// An answer without which refloat must leave the host alone.
-    fn needed<T: Default>(&mut self, what: &'static str, answer: Answer<T>) -> T {
+    fn needed<T: Default>(&mut self, what: &'static str, answer: HostAnswer<T>) -> T {
         let why = answer.as_ref().err().map(|why| Problem::Unread { what, why: why.to_string() });
         self.own.problem = self.own.problem.take().or(why);
         answer.unwrap_or_default()
@@ -91,14 +91,14 @@ impl Server {
     }
 
     /// Asks its process. A survey reads the files of one that runs only later, if it needs them.
-    async fn look(&mut self, host: &Host<'_>, way: Option<Way>) {
+    async fn look(&mut self, host: &InspectedHost<'_>, way: Option<Way>) {
         self.signs.reachable = host.is_up();
         if self.can_be_asked() {
             let process = async {
                 let folders = [("DATA_DIR", Some(&*self.own.data_dir)), ("WAL_DIR", Some(&*self.own.wal_dir))];
                 let running = self.subject.running.to_string();
                 let live = host.with_env(&folders).within(120).script(STATE, &[&running, &self.own.listens]).await;
-                let live = live.and_then(Printed::json::<Live>);
+                let live = live.and_then(ScriptOutput::json::<Live>);
                 let api = if live.as_ref().is_ok_and(|it| it.answers) { Api::Answers } else { Api::Silent };
                 (live, examine::signs(host, &self.subject, api).await)
             };
@@ -112,7 +112,7 @@ impl Server {
         }
     }
 
-    async fn read_log(&self, host: &Host<'_>) -> EtcdLog {
+    async fn read_log(&self, host: &InspectedHost<'_>) -> EtcdLog {
         host.within(300).fact(self.own.log_at()).await
     }
 
@@ -134,7 +134,7 @@ impl Server {
     }
 
     /// Asks what depends on the answers of all members, and examines it.
-    async fn look_closer(&mut self, host: &Host<'_>, params: &Params, way: Option<Way>, company: Company) {
+    async fn look_closer(&mut self, host: &InspectedHost<'_>, params: &Params, way: Option<Way>, company: Company) {
         if self.can_be_asked() && !self.has_read_log {
             let members = match company {
                 Company::Agrees => Some(self.live.members.clone()),
@@ -153,8 +153,8 @@ impl Server {
             self.client_tls = Tls { own, trusted: Vec::new(), name };
         }
         if self.is_known() && matches!(way, Some(Way::Force | Way::Restore)) {
-            let help = host.script(Script { name: "snapshot restore --help", text: HELP }, &[]).await;
-            self.restore_help = Some(self.needed("its program for a restore", help.and_then(Printed::text)));
+            let help = host.script(ReadOnlyScript { name: "snapshot restore --help", text: HELP }, &[]).await;
+            self.restore_help = Some(self.needed("its program for a restore", help.and_then(ScriptOutput::text)));
         }
         if self.is_known() && (way == Some(Way::Force) || params.copy_to.is_some()) {
             let spare = examine::volume(host, params.spare_folder(), None).await;
@@ -166,14 +166,14 @@ impl Server {
     }
 
     /// After `etcdctl member update`, the settings often keep an old URL. The cluster's counts if it leads here.
-    async fn locate(&mut self, host: &Host<'_>) {
+    async fn locate(&mut self, host: &InspectedHost<'_>) {
         let own: Vec<String> = self.own.peer_url.split(',').map(str::to_owned).collect();
         let listed = self.own.entry.clone().map(|it| it.urls).filter(|it| !it.is_empty()).unwrap_or(own.clone());
         if self.is_known() && HostSet::of(&own).intersection(&listed).len() < own.len().max(listed.len()) {
             let at = address(&listed[0]);
             let scheme = listed[0].split(':').next().unwrap_or_default();
             let HostPort { host: name, port } = HostPort::split(&at);
-            let ips = self.needed("its address", host.script(LOOKUP, &[name]).await.and_then(Printed::text));
+            let ips = self.needed("its address", host.script(LOOKUP, &[name]).await.and_then(ScriptOutput::text));
             let listens = |ip| self.own.listens.split(',').any(|url| url == format!("{scheme}://{}", place(ip, port)));
             let has = |ip: &str| self.own.settings.addresses.iter().any(|own| own == ip);
             let mut here = ips.lines().filter(|ip| ip.starts_with("127.") || has(ip));
@@ -183,11 +183,12 @@ impl Server {
         self.own.address = address(&self.own.urls[0]);
     }
 
-    async fn compare(&mut self, host: &Host<'_>, places: &[String], revision: u64) {
+    async fn compare(&mut self, host: &InspectedHost<'_>, places: &[String], revision: u64) {
         let host = host.with_env(&[("REVISION", Some(&revision.to_string()))]);
-        let hash = ask_if(self.live.works && revision > 0, host.script(Script { name: "hashkv", text: HASH }, &[]));
+        let hash =
+            ask_if(self.live.works && revision > 0, host.script(ReadOnlyScript { name: "hashkv", text: HASH }, &[]));
         let (hash, ports) = tokio::join!(hash, try_ports(&host, "3", places));
-        let hash = hash.map(|it| it.and_then(Printed::text).unwrap_or("hashed=no".into())).unwrap_or_default();
+        let hash = hash.map(|it| it.and_then(ScriptOutput::text).unwrap_or("hashed=no".into())).unwrap_or_default();
         let marks = hash.split_whitespace().filter_map(|mark| mark.split_once('='));
         self.reading.marks = marks.map(|(name, mark)| (name.to_owned(), mark.into())).collect();
         self.reading.ports = self.needed("the ports of the others", ports);
@@ -299,7 +300,7 @@ impl Server {
         it
     }
 
-    async fn read_traits(&mut self, host: &Host<'_>) {
+    async fn read_traits(&mut self, host: &InspectedHost<'_>) {
         let files = [&self.profile.cert, &self.profile.ca, &self.config.cert_file].map(Option::as_deref);
         self.profile.traits = Traits::read(host, &self.subject, Some(&self.found), &files).await;
     }
@@ -316,7 +317,7 @@ impl Server {
     }
 
     /// Whether it is a proxy, or a member of another cluster that shares no host with a larger one.
-    fn is_outsider(&self, host: &Host<'_>, all: &[Self]) -> bool {
+    fn is_outsider(&self, host: &InspectedHost<'_>, all: &[Self]) -> bool {
         if self.own.settings.proxy {
             return all.iter().flat_map(Self::members).all(|member| member.name != host.name && !is_on(member, host));
         }
@@ -329,7 +330,7 @@ impl Server {
     }
 }
 
-fn is_on(member: &WalMember, host: &Host<'_>) -> bool {
+fn is_on(member: &WalMember, host: &InspectedHost<'_>) -> bool {
     host.is_called(HostPort::split(&address(&member.urls.join(","))).host) || host.known_as.contains(&member.id)
 }
 
@@ -363,8 +364,8 @@ pub(super) fn anchor<'a>(all: &'a [Server], params: &Params) -> Option<&'a Serve
     all.iter().filter(|it| it.is_copy()).rev().max_by_key(rank)
 }
 
-pub(super) async fn read(hosts: &[(Host<'_>, Vars)], all: &mut [Server], params: &Params, way: Option<Way>) {
-    let hosts: Vec<Host<'_>> = all.iter().zip(hosts).map(|(it, (host, _))| it.client(host, params)).collect();
+pub(super) async fn read(hosts: &[(InspectedHost<'_>, Vars)], all: &mut [Server], params: &Params, way: Option<Way>) {
+    let hosts: Vec<InspectedHost<'_>> = all.iter().zip(hosts).map(|(it, (host, _))| it.client(host, params)).collect();
     join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.look(host, way))).await;
     let company = Company::of(all);
     join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.look_closer(host, params, way, company))).await;

@@ -14,8 +14,8 @@ use crate::etcd::refusals::{
 use crate::proposal;
 use crate::raft::safety_copy::fits;
 use crate::raft::{compare, fence, restart};
-use crate::refusal::{Reason, Refusals};
-use crate::system::Context;
+use crate::refusal::{RefusalReason, Refusals};
+use crate::system::InspectionContext;
 use refloat_facts::LogState;
 use refloat_facts::etcd::WalMember;
 use refloat_quorum::{self as quorum, Advice, Copies, HostSet, Position, Role, State};
@@ -28,7 +28,7 @@ pub(super) struct Outcome {
 }
 
 impl Outcome {
-    fn new(plan: Option<Plan>, needless: Option<impl Reason>) -> Self {
+    fn new(plan: Option<Plan>, needless: Option<impl RefusalReason>) -> Self {
         let mut it = Self { plan, ..Self::default() };
         it.needless.extend(needless);
         it
@@ -53,7 +53,7 @@ fn misses(from: &[&Server], to: &[&Server]) -> bool {
 
 impl Survey<'_> {
     /// Sets the targets of a way, and returns its refusals too. A run and a survey both call this.
-    pub fn plan(&mut self, way: Way, context: &Context, earlier: &Earlier) -> (Outcome, Refusals) {
+    pub fn plan(&mut self, way: Way, context: &InspectionContext, earlier: &Earlier) -> (Outcome, Refusals) {
         let mut of_hosts = Refusals::default();
         match way {
             Way::Fence | Way::Returned => {}
@@ -150,7 +150,7 @@ impl Survey<'_> {
         Outcome::new(None, (is_idle && stopped.is_empty()).then_some(CannotStart::NotNeeded))
     }
 
-    fn restart(&mut self, context: &Context, refuse: &mut Refusals) -> Outcome {
+    fn restart(&mut self, context: &InspectionContext, refuse: &mut Refusals) -> Outcome {
         let only = restart::chosen(&self.params.only, context);
         self.targets.restart = restart::plan(&PRODUCT, &shared(self.all, self.gaps), &self.advice, &only, refuse);
         self.targets.serving = self.targets.restart.all().without(&self.targets.learners);
@@ -314,7 +314,12 @@ impl Survey<'_> {
     }
 
     /// Decides on an old member, which was read together with one of the new cluster.
-    pub fn fence(&mut self, Context { subject, .. }: &Context, earlier: &Earlier, refuse: &mut Refusals) -> Outcome {
+    pub fn fence(
+        &mut self,
+        InspectionContext { subject, .. }: &InspectionContext,
+        earlier: &Earlier,
+        refuse: &mut Refusals,
+    ) -> Outcome {
         let ([guide, .., Server { own: Setup { problem, disk, .. }, reading, .. }], Some(name)) = (self.all, subject)
         else {
             refuse.add(CannotRetire::NoSubject);

@@ -4,7 +4,7 @@ use serde::Deserialize;
 
 use super::model::Server;
 use super::state::INFO;
-use crate::host::{Answer, Host, NoAnswer};
+use crate::host::{HostAnswer, InspectedHost, NoAnswer};
 use crate::raft::digests::Digests;
 use refloat_base::BoxFuture;
 
@@ -21,7 +21,7 @@ struct Record {
     modify_index: u64,
 }
 
-async fn list(host: &Host<'_>, kind: &str, index: u64) -> Answer<String> {
+async fn list(host: &InspectedHost<'_>, kind: &str, index: u64) -> HostAnswer<String> {
     let path = format!("/v1/{kind}?stale&namespace=*&per_page={PAGE}");
     let all: Vec<Record> = host.secretly().within(3).get("nomad", &path).await?.json()?;
     if all.len() >= PAGE {
@@ -31,10 +31,10 @@ async fn list(host: &Host<'_>, kind: &str, index: u64) -> Answer<String> {
     Ok(format!("{:?}", written.filter(|(at, _)| *at <= index).collect::<std::collections::BTreeSet<_>>()))
 }
 
-fn up_to<'a>(host: &'a Host<'a>, index: u64) -> BoxFuture<'a, Answer<String>> {
+fn up_to<'a>(host: &'a InspectedHost<'a>, index: u64) -> BoxFuture<'a, HostAnswer<String>> {
     Box::pin(async move { Ok(list(host, "vars", index).await? + &list(host, "jobs", index).await?) })
 }
 
-pub(super) async fn compare(hosts: &[Host<'_>], all: &mut [Server]) {
+pub(super) async fn compare(hosts: &[InspectedHost<'_>], all: &mut [Server]) {
     Digests { stats: INFO, up_to }.compare_servers(hosts, all).await;
 }

@@ -5,12 +5,12 @@ use serde::Deserialize;
 use super::model::{Params, Vars};
 use super::settings::Logs;
 use super::{Nomad, client, settings};
-use crate::host::{Host, Response, ask_if};
+use crate::host::{HttpAnswer, InspectedHost, ask_if};
 use crate::members::Member;
 use crate::raft::census::Hinting;
 use crate::raft::finder::{Finder, Told, configuration};
 use crate::raft::hints::{self, Standing};
-use crate::settings::{Keys, SettingKind, Sources};
+use crate::settings::{DeclaredSettings, SettingKind, SettingSources};
 
 /// The answer of `/v1/agent/members`.
 #[derive(Deserialize)]
@@ -36,12 +36,12 @@ struct Known {
     servers: Vec<String>,
 }
 
-impl Keys for Known {}
+impl DeclaredSettings for Known {}
 
 impl Hinting for Nomad {
     const JOIN_LIST: &'static str = "retry_join";
 
-    fn sources(vars: &Vars) -> Sources {
+    fn sources(vars: &Vars) -> SettingSources {
         let joins = [
             "-retry-join",
             "server.server_join.retry_join",
@@ -60,8 +60,8 @@ impl Hinting for Nomad {
         vars.nomad_expected_servers
     }
 
-    async fn gossip(client: &Host<'_>) -> Vec<(Member, Standing)> {
-        let answer = client.within(2).get("nomad", "/v1/agent/members").await.and_then(Response::json);
+    async fn gossip(client: &InspectedHost<'_>) -> Vec<(Member, Standing)> {
+        let answer = client.within(2).get("nomad", "/v1/agent/members").await.and_then(HttpAnswer::json);
         let Ok(Gossip { server_region, members }) = answer else { return Vec::new() };
         let peer = |mut it: Peer| {
             let name = it.name.strip_suffix(&format!(".{server_region}")).map(str::to_owned);
@@ -77,7 +77,7 @@ impl Hinting for Nomad {
 }
 
 impl Finder for Nomad {
-    async fn tell(own: &(Host<'_>, Vars), params: &Params) -> Option<Told> {
+    async fn tell(own: &(InspectedHost<'_>, Vars), params: &Params) -> Option<Told> {
         let (mut all, region) = settings::read(std::slice::from_ref(own), None, Logs::All).await;
         let it = all.all.pop().filter(|it| !it.own.is_client)?;
         let gossip = ask_if(it.running, Self::gossip(&client(&own.0, &it, params))).await.unwrap_or_default();
@@ -88,7 +88,7 @@ impl Finder for Nomad {
         Some(Told { id: it.node_id, address: it.rpc_address, members, gossip, snapshot, data, ..Told::default() })
     }
 
-    async fn servers_of((host, vars): &(Host<'_>, Vars), _: &Params) -> Vec<Member> {
+    async fn servers_of((host, vars): &(InspectedHost<'_>, Vars), _: &Params) -> Vec<Member> {
         let places = ["-servers", "client.servers", "client.server_join.retry_join"];
         let sources = Self::sources(vars).with(SettingKind::Lists, "servers", &places);
         hints::joins(&host.settings::<Known>(&sources).await.1.servers)

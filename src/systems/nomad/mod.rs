@@ -20,17 +20,18 @@ mod workload;
 use futures_util::future::join_all;
 
 use super::cause::Cause;
-use super::host::{Host, Script, ask_if};
+use super::host::{InspectedHost, ReadOnlyScript, ask_if};
 use super::raft::earlier::Earlier;
 use super::raft::{fence, force, given_up, kept, safety_copy, seed, sequence};
-use super::system::{Picture, Request, System};
+use super::system::{Inspection, InspectionRequest, System};
 use crate::refusal::ListedReason;
 use model::{Params, Server, Servers, Targets, Vars, Way};
 use outputs::{Cluster, Each};
 use refloat_quorum::State;
 use settings::Logs;
 
-const HOLDS_TOKEN: Script = Script { name: "token.sh", text: r#"printenv NOMAD_TOKEN | grep -rqaFf - "$1""# };
+const HOLDS_TOKEN: ReadOnlyScript =
+    ReadOnlyScript { name: "token.sh", text: r#"printenv NOMAD_TOKEN | grep -rqaFf - "$1""# };
 
 pub struct Nomad;
 
@@ -67,7 +68,9 @@ impl System for Nomad {
     type Cluster = Cluster;
     type Targets = Targets;
 
-    async fn read(request @ Request { hosts, way, params, context, earlier, .. }: &Request<'_, Self>) -> Read {
+    async fn read(
+        request @ InspectionRequest { hosts, way, params, context, earlier, .. }: &InspectionRequest<'_, Self>,
+    ) -> Read {
         let mut answers = plan::Answers::default();
         let none = Earlier::default();
         let earlier = earlier.as_ref().unwrap_or(&none);
@@ -123,7 +126,10 @@ impl System for Nomad {
         Read { servers, region, answers }
     }
 
-    fn judge(Request { way, params, context, earlier, .. }: &Request<'_, Self>, mut read: Read) -> Picture<Self> {
+    fn judge(
+        InspectionRequest { way, params, context, earlier, .. }: &InspectionRequest<'_, Self>,
+        mut read: Read,
+    ) -> Inspection<Self> {
         let mut picture = plan::plan(&read, *way, params, context, earlier.as_ref().unwrap_or(&Earlier::default()));
         if way.is_none() {
             picture.may_pass = survey::judge(&read, params, context, &mut picture.cluster).has(Cause::ELECTION);
@@ -135,10 +141,10 @@ impl System for Nomad {
         for it in read.servers.iter_mut().filter(|it| picture.cluster.late.due && !it.own.is_server) {
             it.has_service = false;
         }
-        Picture { servers: read.servers.all.into_iter().map(Each).collect(), ..picture }
+        Inspection { servers: read.servers.all.into_iter().map(Each).collect(), ..picture }
     }
 
-    async fn risks(request: &Request<'_, Self>, read: &Self::Read) -> super::system::Outlook {
+    async fn risks(request: &InspectionRequest<'_, Self>, read: &Self::Read) -> super::system::RiskOutlook {
         crate::risks::outputs::output(&risks::read(request, &read.servers).await)
     }
 
@@ -151,13 +157,13 @@ impl System for Nomad {
     }
 }
 
-fn client<'a>(host: &Host<'a>, it: &Server, params: &Params) -> Host<'a> {
+fn client<'a>(host: &InspectedHost<'a>, it: &Server, params: &Params) -> InspectedHost<'a> {
     let env: Vec<_> = it.own.env.iter().map(|(name, value)| (*name, value.as_deref())).collect();
     host.with_env(&env).with_env(&[("NOMAD_TOKEN", params.token.as_deref())])
 }
 
 /// Asks what only a change needs. Without a leader, only the files can tell whether the token will work.
-async fn prepare(host: &Host<'_>, it: &mut Server, params: &Params) {
+async fn prepare(host: &InspectedHost<'_>, it: &mut Server, params: &Params) {
     it.own.lacks_peers_info = !host.path(&format!("{}/peers.info", it.raft_dir)).await.is_ok_and(|file| file.exists);
     it.own.knows_token = match it.reading.leader {
         _ if params.token.is_none() || !it.own.acls => None,
@@ -174,7 +180,7 @@ fn trust_start(it: &mut Server, params: &Params) {
 }
 
 /// A server as the way `ask` has left it.
-fn as_asked(host: &Host<'_>, vars: &Vars, params: &Params, earlier: &Earlier) -> Server {
+fn as_asked(host: &InspectedHost<'_>, vars: &Vars, params: &Params, earlier: &Earlier) -> Server {
     let mut it = Server::on(host, vars.pod.clone());
     if let Some(before) = earlier.each.get(host.name) {
         it.reading = before.reading.clone();

@@ -13,7 +13,7 @@ use crate::raft::force::Force;
 use crate::raft::refusals::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, Stranger, WouldNotStart};
 use crate::raft::{compare, fence, force, given_up, restart, safety_copy, seed};
 use crate::refusal::{ListedReason, Refusals};
-use crate::system::{Context, Picture};
+use crate::system::{Inspection, InspectionContext};
 use refloat_quorum::{self as quorum, Advice, HostSet};
 
 /// The answers that only the run of a way asks for.
@@ -70,9 +70,9 @@ pub(super) fn plan(
     Read { servers: all, region, answers }: &Read,
     way: Option<Way>,
     params: &Params,
-    context: &Context,
+    context: &InspectionContext,
     earlier: &Earlier,
-) -> Picture<Nomad> {
+) -> Inspection<Nomad> {
     let mut found = Cluster { region: region.clone(), ..Cluster::default() };
     let mut refuse = Refusals::default();
     let paused = &earlier.targets.paused;
@@ -173,7 +173,7 @@ pub(super) fn plan(
     found.forced.kib = answers.sizes.kib(targets.force.newest.as_ref());
     found.client = outputs::client(all.named(targets.guide.as_ref()));
     let needs = targets.awaited.only_if(way == Some(Way::Force)).union(&params.only.only_if(way == Some(Way::Restart)));
-    Picture { servers: Vec::new(), cluster: found, targets, refusals, needs, ..Picture::default() }
+    Inspection { servers: Vec::new(), cluster: found, targets, refusals, needs, ..Inspection::default() }
 }
 
 /// Refuses unless a returned server can be stopped, and taken out of Raft.

@@ -5,7 +5,7 @@ use futures_util::future::join_all;
 use super::Nomad;
 use super::model::{Details, PRODUCT, Server, Servers, Way};
 use super::settings::is_on;
-use crate::host::{Host, Printed};
+use crate::host::{InspectedHost, ScriptOutput};
 use crate::raft::compare::digest;
 use crate::raft::restart;
 use crate::refusal::Refusals;
@@ -14,13 +14,13 @@ use crate::risks::certificates::TlsFiles;
 use crate::risks::cluster::{self, Compared, VERSION};
 use crate::risks::server::SECONDS;
 use crate::risks::{self, Risks, next_start};
-use crate::system::Request;
+use crate::system::InspectionRequest;
 use crate::validator::{Command, Flag, Validator};
 
 /// The version of its program. Its API tells that of the process only with a token.
-pub(super) async fn version(host: &Host<'_>, it: &Server) -> Option<String> {
+pub(super) async fn version(host: &InspectedHost<'_>, it: &Server) -> Option<String> {
     let program = it.own.settings.launch.program.as_deref()?;
-    let said = host.within(SECONDS).program(&[program, "version"]).await.and_then(Printed::text).ok()?;
+    let said = host.within(SECONDS).program(&[program, "version"]).await.and_then(ScriptOutput::text).ok()?;
     Some(said.strip_prefix("Nomad v")?.split_whitespace().next()?.to_owned())
 }
 
@@ -42,7 +42,7 @@ fn validator(Details { settings, config, .. }: &Details) -> Option<Validator> {
 }
 
 /// A server, as far as its next start depends on it.
-fn startable<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
+fn startable<'a>(host: &InspectedHost<'a>, it: &Server) -> risks::Server<'a> {
     let Details { settings, config, .. } = &it.own;
     let has_tls = is_on(&config.https_on) || is_on(&config.tls_rpc_on);
     risks::Server {
@@ -52,7 +52,7 @@ fn startable<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
     }
 }
 
-async fn describe<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
+async fn describe<'a>(host: &InspectedHost<'a>, it: &Server) -> risks::Server<'a> {
     let Details { config, acls, bootstraps, .. } = &it.own;
     let compared = [
         version(host, it).await.map(|version| Compared::next(VERSION, version)),
@@ -70,8 +70,8 @@ async fn describe<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
 }
 
 /// Refuses to stop the servers of a way that would not start again.
-pub(super) async fn can_stop(request: &Request<'_, Nomad>, all: &Servers) -> Refusals {
-    let Request { hosts, way, params, context, .. } = request;
+pub(super) async fn can_stop(request: &InspectionRequest<'_, Nomad>, all: &Servers) -> Refusals {
+    let InspectionRequest { hosts, way, params, context, .. } = request;
     if params.skip_settings_check || !matches!(way, Some(Way::Restart | Way::Readdress | Way::Force | Way::Restore)) {
         return Refusals::default();
     }
@@ -81,7 +81,7 @@ pub(super) async fn can_stop(request: &Request<'_, Nomad>, all: &Servers) -> Ref
     next_start::refusals(meant.map(|((host, _), it)| startable(host, it)).collect()).await
 }
 
-pub(super) async fn read(request: &Request<'_, Nomad>, all: &Servers) -> Risks {
+pub(super) async fn read(request: &InspectionRequest<'_, Nomad>, all: &Servers) -> Risks {
     let is_own = |it: &Server| !it.own.is_client && it.own.other_region.is_none();
     let own: Vec<_> = request.hosts.iter().zip(all.iter()).filter(|(_, it)| is_own(it)).collect();
     let servers = join_all(own.iter().map(|((host, _), it)| describe(host, it)).collect::<Vec<_>>()).await;

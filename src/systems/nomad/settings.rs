@@ -6,10 +6,10 @@ use super::model::{Config, Details, Server, Servers, Vars};
 use crate::address::{ip, place};
 use crate::examine;
 use crate::fact::CertificateIn;
-use crate::host::{Host, NoAnswer, Printed, Script};
+use crate::host::{InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput};
 use crate::raft::compare::{Profile, digest};
 use crate::raft::read;
-use crate::settings::Sources;
+use crate::settings::SettingSources;
 use crate::text::distinct;
 use crate::tls::Name;
 use refloat_base::address::HostPort;
@@ -17,9 +17,11 @@ use refloat_facts::LogState;
 use refloat_facts::launch::Launch;
 use refloat_facts::settings::FoundSettings;
 
-const RESOLVE: Script = Script { name: "getent", text: r#"getent ahostsv4 "$1" | sed 's/ .*//; q'"# };
-const GOSSIP: Script =
-    Script { name: "gossip.sh", text: r#"tac "$1/serf/snapshot" | awk '/^alive: / && !seen[$2]++ { print $2, $3 }'"# };
+const RESOLVE: ReadOnlyScript = ReadOnlyScript { name: "getent", text: r#"getent ahostsv4 "$1" | sed 's/ .*//; q'"# };
+const GOSSIP: ReadOnlyScript = ReadOnlyScript {
+    name: "gossip.sh",
+    text: r#"tac "$1/serf/snapshot" | awk '/^alive: / && !seen[$2]++ { print $2, $3 }'"#,
+};
 
 /// Nomad ignores a later `false`, so any `true` counts.
 pub(super) fn is_on(values: &[String]) -> bool {
@@ -32,7 +34,7 @@ fn with_port(text: &str) -> Option<(&str, &str)> {
 }
 
 /// The IP address of a setting, unless only Nomad can work it out.
-async fn resolve(host: &Host<'_>, settings: &FoundSettings, value: Option<&str>) -> Option<String> {
+async fn resolve(host: &InspectedHost<'_>, settings: &FoundSettings, value: Option<&str>) -> Option<String> {
     let value = value.unwrap_or("0.0.0.0").trim();
     if let Some(template) = value.strip_prefix("{{") {
         let name = template.split_once("}}")?.0.trim().strip_prefix("GetInterfaceIP ")?.trim_matches([' ', '"', '`']);
@@ -45,9 +47,9 @@ async fn resolve(host: &Host<'_>, settings: &FoundSettings, value: Option<&str>)
 }
 
 /// Finds its address for Raft, which is that of gossip, and its API. Returns the URL of that.
-async fn locate(host: &Host<'_>, vars: &Vars, it: &mut Server, suffix: &str) -> String {
+async fn locate(host: &InspectedHost<'_>, vars: &Vars, it: &mut Server, suffix: &str) -> String {
     let Details { ref settings, ref config, ref mut gossip, ref node_name, .. } = it.own;
-    let noted = host.script(GOSSIP, &[&it.data_dir]).await.and_then(Printed::text).unwrap_or_default();
+    let noted = host.script(GOSSIP, &[&it.data_dir]).await.and_then(ScriptOutput::text).unwrap_or_default();
     let noted = noted.lines().filter_map(|line| line.split_once(' ')).filter(|(name, _)| name.ends_with(suffix));
     gossip.extend(noted.map(|(name, at)| (name.to_owned(), HostPort::split(at).host.to_owned())));
     let own = settings.addresses.iter().map(|it| &it.ip);
@@ -68,17 +70,17 @@ async fn locate(host: &Host<'_>, vars: &Vars, it: &mut Server, suffix: &str) -> 
 }
 
 /// The places of a server's configuration. Its host may also run a client.
-pub(super) fn sources(vars: &Vars) -> Sources {
-    Sources {
+pub(super) fn sources(vars: &Vars) -> SettingSources {
+    SettingSources {
         service: vars.nomad_service.clone().or(Some("nomad".into())),
         program: &["nomad agent"],
         prefer: Some("server"),
         files: &["-config"],
-        ..Sources::default()
+        ..SettingSources::default()
     }
 }
 
-async fn read_own(host: &Host<'_>, vars: &Vars) -> Server {
+async fn read_own(host: &InspectedHost<'_>, vars: &Vars) -> Server {
     let service = vars.nomad_service.clone().unwrap_or("nomad".into());
     let mut sources = sources(vars);
     let (mut settings, mut config) = host.settings::<Config>(&sources).await;
@@ -149,7 +151,12 @@ fn in_charge(launch @ Launch { container, running, error, supervisor, parent, ..
 }
 
 /// Fills in from a `usual` server what a host does not tell, and reads its Raft log.
-async fn complete((host, vars): &(Host<'_>, Vars), read: &Server, usual: Option<&Server>, logs: Logs) -> Server {
+async fn complete(
+    (host, vars): &(InspectedHost<'_>, Vars),
+    read: &Server,
+    usual: Option<&Server>,
+    logs: Logs,
+) -> Server {
     let mut it = read.clone();
     let Details { settings, .. } = &read.own;
     let like = usual.filter(|_| !read.own.is_server).unwrap_or(read);
@@ -199,11 +206,15 @@ pub(super) enum Logs {
 }
 
 /// Returns the servers and their region: the `known` one, or else that with most hosts, also silent ones.
-pub(super) async fn read(hosts: &[(Host<'_>, Vars)], known: Option<&str>, logs: Logs) -> (Servers, Option<String>) {
+pub(super) async fn read(
+    hosts: &[(InspectedHost<'_>, Vars)],
+    known: Option<&str>,
+    logs: Logs,
+) -> (Servers, Option<String>) {
     let all = join_all(hosts.iter().map(|(host, vars)| read_own(host, vars)).collect::<Vec<_>>()).await;
     let region = |it: &Server| it.own.config.region.clone().unwrap_or("global".into());
     let usual = all.iter().rev().filter(|it| it.own.is_server).max_by_key(|it| {
-        let has_met = |host: &Host<'_>| it.own.gossip.iter().any(|(_, at)| host.is_called(at));
+        let has_met = |host: &InspectedHost<'_>| it.own.gossip.iter().any(|(_, at)| host.is_called(at));
         let silent = hosts.iter().filter(|(host, _)| !host.is_up() && has_met(host)).count();
         (silent + all.iter().filter(|other| other.own.region == Some(region(it))).count(), it.own.gossip.len())
     });

@@ -4,16 +4,16 @@ use serde::{Deserialize, Serialize};
 
 use super::model::{Params, Server};
 use super::ways::Plan;
-use crate::host::{Answer, Host, Printed, Script, ask_if};
+use crate::host::{HostAnswer, InspectedHost, ReadOnlyScript, ScriptOutput, ask_if};
 use crate::nomad::outputs::Restore;
 use crate::nomad::refusals::CannotRestore;
 use crate::nomad::words::NomadRestore;
 use crate::raft::seed::{Joins, Seed};
 use crate::raft::snapshot::SnapshotMeta;
-use crate::system::Context;
+use crate::system::InspectionContext;
 use refloat_quorum::{Advice, HostSet};
 
-const LEFT: Script = Script {
+const LEFT: ReadOnlyScript = ReadOnlyScript {
     name: "left.sh",
     text: r#"ls -d "$1"/keystore/*.nks.json "$1"/raft.*-* "$1".before-* "$1"/refloat.before-* 2>/dev/null || true"#,
 };
@@ -56,14 +56,14 @@ enum TokenKind {
 /// The remains of a cluster on a server.
 pub struct Left {
     /// Its keys and earlier copies, a line each.
-    files: Answer<String>,
+    files: HostAnswer<String>,
     /// Whether its log is shown to be of another cluster than the snapshot.
     is_new: bool,
     /// Whether it leads, and accepts the token for a snapshot.
     takes_snapshot: bool,
 }
 
-pub(super) async fn read(host: &Host<'_>, it: &Server, params: &Params) -> Left {
+pub(super) async fn read(host: &InspectedHost<'_>, it: &Server, params: &Params) -> Left {
     let id = &params.saved.cluster;
     let leads = it.reading.leader == it.reading.address;
     let grep = ["grep", "-rqaF", "-e", id, &it.raft_dir];
@@ -72,8 +72,8 @@ pub(super) async fn read(host: &Host<'_>, it: &Server, params: &Params) -> Left 
     let peers = ask_if(leads && params.beside_leader, host.get("nomad", "/v1/operator/raft/configuration")).await;
     Left {
         takes_snapshot: peers.is_some_and(|it| it.is_ok_and(|it| it.status == 200)),
-        files: host.script(LEFT, &[&it.data_dir]).await.and_then(Printed::text),
-        is_new: matches!(found, Some(Ok(Printed { exit: 1, .. }))),
+        files: host.script(LEFT, &[&it.data_dir]).await.and_then(ScriptOutput::text),
+        is_new: matches!(found, Some(Ok(ScriptOutput { exit: 1, .. }))),
     }
 }
 
@@ -90,7 +90,7 @@ pub(super) fn judge(
     with_data: &HostSet,
     left: &[Left],
     joins: &Joins,
-    context: &Context,
+    context: &InspectionContext,
 ) -> Restore {
     let Plan { all, params: Params { snapshot, saved, token, without_keys, .. }, advice, targets, refuse } = plan;
     let mut warnings: Vec<_> = with_data.iter().map(|name| NomadRestore::HasData(name)).collect();

@@ -6,7 +6,7 @@ use super::Nomad;
 use super::model::{Details, Params, Server, Way};
 use crate::cause::Cause;
 use crate::examine::{self, Api, Ending, Observed, Subject};
-use crate::host::{Host, NoAnswer, Response, ServiceState, ask_if};
+use crate::host::{HttpAnswer, InspectedHost, NoAnswer, ServiceActivity, ask_if};
 use crate::raft::Status;
 use crate::raft::read::{self, Stats};
 use crate::raft::sequence::RaftProduct;
@@ -42,8 +42,8 @@ fn broken_client_state(it: &Server) -> Option<String> {
 }
 
 /// Asks as a client. The leader answers this without a token, and only if it can decrypt its keyring.
-async fn request(host: &Host<'_>, it: &mut Server) -> Result<Serves, NoAnswer> {
-    let Response { status, body: keys } = host.get("nomad", "/.well-known/jwks.json").await?;
+async fn request(host: &InspectedHost<'_>, it: &mut Server) -> Result<Serves, NoAnswer> {
+    let HttpAnswer { status, body: keys } = host.get("nomad", "/.well-known/jwks.json").await?;
     if keys.starts_with(r#"{"keys":"#) {
         return Ok(Serves::Ok);
     }
@@ -59,17 +59,17 @@ async fn request(host: &Host<'_>, it: &mut Server) -> Result<Serves, NoAnswer> {
     Ok(Serves::Refused)
 }
 
-async fn read_service(host: &Host<'_>, it: &mut Server) {
+async fn read_service(host: &InspectedHost<'_>, it: &mut Server) {
     let (volume, service) =
         tokio::join!(examine::volume(host, &it.data_dir, Some(&it.user)), host.service(&it.service));
     it.volume = Volume { unmounted: it.disk.unmounted.clone().or(volume.unmounted), ..volume };
     let state = service.unwrap_or_default().state;
-    it.has_service = state != ServiceState::Absent;
+    it.has_service = state != ServiceActivity::Absent;
     it.running |=
-        it.settings_error.is_some() && it.own.settings.launch.running.is_none() && state == ServiceState::Running;
+        it.settings_error.is_some() && it.own.settings.launch.running.is_none() && state == ServiceActivity::Running;
 }
 
-async fn try_request(host: &Host<'_>, it: &mut Server) {
+async fn try_request(host: &InspectedHost<'_>, it: &mut Server) {
     let failed = |why| if matches!(why, NoAnswer::Absent(_)) { Serves::Refused } else { Serves::Hung };
     let answer = request(&host.within(12), it).await;
     it.profile.trouble.request = answer.as_ref().err().map(ToString::to_string);
@@ -80,7 +80,7 @@ impl RaftProduct for Nomad {
     type Details = Details;
     type Depth = Option<Way>;
 
-    async fn status(host: &Host<'_>, it: &mut Server) -> Status {
+    async fn status(host: &InspectedHost<'_>, it: &mut Server) -> Status {
         read_service(host, it).await;
         // a server that was restarted without a leader may know no token, and then tells only this
         let ping = ask_if(it.running, host.within(5).get("nomad", "/v1/status/leader?stale")).await;
@@ -89,7 +89,7 @@ impl RaftProduct for Nomad {
         }
         let is_mute = matches!(ping, None | Some(Err(NoAnswer::Unknown(_))));
         let stats = ask_if(!is_mute, Stats::ask(host, INFO)).await.and_then(Result::ok);
-        let told = stats.as_ref().map(|it| Ok(it.leader.clone())).or(ping.map(|it| it.and_then(Response::json)));
+        let told = stats.as_ref().map(|it| Ok(it.leader.clone())).or(ping.map(|it| it.and_then(HttpAnswer::json)));
         let leader =
             told.and_then(|told| told.inspect_err(|why| it.unknowns.push(format!("its API is mute: {why}"))).ok());
         Status { api: if leader.is_some() { Api::Answers } else { Api::Silent }, stats, leader }
@@ -107,7 +107,7 @@ impl RaftProduct for Nomad {
         &it.own.settings
     }
 
-    async fn ask_more(host: &Host<'_>, it: &mut Server, _: &[Server], _: Option<Way>) {
+    async fn ask_more(host: &InspectedHost<'_>, it: &mut Server, _: &[Server], _: Option<Way>) {
         if let Some(stats) = it.status.stats.as_ref().filter(|_| !it.has_read_disk) {
             it.disk.log = stats.told_log();
             it.has_data = super::settings::has_data(it, it.disk.state);
@@ -151,7 +151,7 @@ impl RaftProduct for Nomad {
         it.unknowns.extend(it.own.id_error.as_ref().map(|why| format!("its node-id is unknown: {why}")));
     }
 
-    async fn relate(hosts: &[Host<'_>], servers: &mut [Server], _: Option<Way>) {
+    async fn relate(hosts: &[InspectedHost<'_>], servers: &mut [Server], _: Option<Way>) {
         let led = hosts.iter().zip(&mut *servers).filter(|(_, it)| it.leader.is_some());
         join_all(led.map(|(host, it)| try_request(host, it)).collect::<Vec<_>>()).await;
         // the version of a server that has crashed may differ
@@ -179,7 +179,7 @@ impl RaftProduct for Nomad {
         }
     }
 
-    async fn compare_data(hosts: &[Host<'_>], all: &mut [Server], _: &Params) {
+    async fn compare_data(hosts: &[InspectedHost<'_>], all: &mut [Server], _: &Params) {
         super::data::compare(hosts, all).await;
     }
 }
@@ -189,7 +189,7 @@ fn serves(it: &Server) -> bool {
 }
 
 /// Tries the ports of the others. Those that serve with the same leader need no proof.
-async fn read_ports(host: &Host<'_>, Server { reading: own, .. }: &Server, all: &[Server]) -> Ports {
+async fn read_ports(host: &InspectedHost<'_>, Server { reading: own, .. }: &Server, all: &[Server]) -> Ports {
     let up = all.iter().filter(|it| it.reading.state != State::Silent);
     let with_it = up.clone().filter(|it| own.leader.is_some() && it.reading.leader == own.leader);
     let mut places: Vec<String> = own.log.servers.iter().map(|it| it.address.clone()).collect();

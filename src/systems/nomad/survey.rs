@@ -16,7 +16,7 @@ use crate::raft::force::is_outsider;
 use crate::raft::given_up::Fences;
 use crate::raft::summaries;
 use crate::raft::{causes, force, kept, restart, those};
-use crate::system::Context;
+use crate::system::InspectionContext;
 use refloat_base::address::HostPort;
 use refloat_quorum::{self as quorum, Advice, HostSet, Role, Serves, State};
 
@@ -51,7 +51,7 @@ pub(super) fn in_place(all: &[Server], Advice { are, .. }: &Advice) -> HostSet {
 pub(super) fn judge(
     Read { servers: all, region, .. }: &Read,
     params: &Params,
-    context: &Context,
+    context: &InspectionContext,
     cluster: &mut Cluster,
 ) -> Findings {
     let mut input = self::cluster(all);

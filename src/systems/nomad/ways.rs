@@ -9,7 +9,7 @@ use crate::nomad::refusals::{
     CannotStart, NoLeader, NoLogin, Partition, Unplaced, Unsupported,
 };
 use crate::raft::{seed, those};
-use crate::refusal::{Reason, Refusals};
+use crate::refusal::{RefusalReason, Refusals};
 use refloat_facts::volume::Volume;
 use refloat_quorum::{Advice, HostSet, Kind, Member, Role, State};
 
@@ -53,7 +53,7 @@ pub(super) struct Plan<'a> {
 
 impl Plan<'_> {
     /// Refuses each of these servers that could not run, or else has this fault.
-    fn check<R: Reason>(&mut self, hosts: &[String], fault: impl Fn(&Server) -> Option<R>) {
+    fn check<R: RefusalReason>(&mut self, hosts: &[String], fault: impl Fn(&Server) -> Option<R>) {
         for it in self.all.iter().filter(|it| it.is_in(hosts)) {
             match cannot_run(it) {
                 None => self.refuse.of_host(&it.name, fault(it)),

@@ -7,7 +7,7 @@ use url::form_urlencoded::byte_serialize;
 
 use super::model::{Server, Servers};
 use crate::findings::Findings;
-use crate::host::{Answer, Host, ask_if};
+use crate::host::{HostAnswer, InspectedHost, ask_if};
 use crate::nomad::causes::Work;
 use crate::words::Checked;
 use refloat_quorum::Serves;
@@ -78,11 +78,11 @@ impl Job {
 }
 
 /// The lists may hold secrets in their metadata.
-async fn list<T: DeserializeOwned>(host: &Host<'_>, path: &str) -> Answer<Vec<T>> {
+async fn list<T: DeserializeOwned>(host: &InspectedHost<'_>, path: &str) -> HostAnswer<Vec<T>> {
     host.secretly().within(10).get("nomad", path).await?.json()
 }
 
-async fn ask(host: &Host<'_>) -> Answer<Workload> {
+async fn ask(host: &InspectedHost<'_>) -> HostAnswer<Workload> {
     let jobs = format!("/v1/jobs?namespace=*&per_page={JOBS}");
     let filter = r#"Status=="ready" and SchedulingEligibility=="eligible""#;
     let ready = format!("/v1/nodes?per_page=1&filter={}", byte_serialize(filter.as_bytes()).collect::<String>());
@@ -99,7 +99,7 @@ async fn ask(host: &Host<'_>) -> Answer<Workload> {
     })
 }
 
-pub(super) async fn read(hosts: &[Host<'_>], servers: &mut [Server]) {
+pub(super) async fn read(hosts: &[InspectedHost<'_>], servers: &mut [Server]) {
     let serving = hosts.iter().zip(servers).filter(|(_, it)| it.serves == Some(Serves::Ok));
     let own = serving.filter(|(_, it)| it.own.is_server && it.own.other_region.is_none());
     if let Some((host, it)) = own.max_by_key(|(_, it)| it.leader == it.address) {
@@ -108,7 +108,7 @@ pub(super) async fn read(hosts: &[Host<'_>], servers: &mut [Server]) {
 }
 
 /// The job of each allocation that the client in a server's process runs. It needs no leader.
-async fn jobs_on(host: &Host<'_>, it: &Server) -> Option<Vec<String>> {
+async fn jobs_on(host: &InspectedHost<'_>, it: &Server) -> Option<Vec<String>> {
     let id = host.read(&format!("{}/client-id", it.own.config.client_folder()?)).await.ok()?;
     let filter: String = byte_serialize(format!(r#"NodeID=="{id}" and ClientStatus=="running""#).as_bytes()).collect();
     let path = format!("/v1/allocations?stale&namespace=*&task_states=false&per_page={JOBS}&filter={filter}");
@@ -117,7 +117,7 @@ async fn jobs_on(host: &Host<'_>, it: &Server) -> Option<Vec<String>> {
 }
 
 /// Says of each server that is also a client what a stop takes out of service.
-pub(super) async fn read_work(hosts: &[Host<'_>], servers: &mut [Server]) {
+pub(super) async fn read_work(hosts: &[InspectedHost<'_>], servers: &mut [Server]) {
     let both = hosts.iter().zip(servers).filter(|(_, it)| it.own.is_server && it.own.config.client == Some(true));
     let each = both
         .map(|(host, it)| async move { it.work = Some(super::words::allocations(jobs_on(host, it).await.as_deref())) });

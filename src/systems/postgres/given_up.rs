@@ -5,7 +5,7 @@ use futures_util::future::join_all;
 use serde::Deserialize;
 
 use super::model::{Role, Server, Vars};
-use crate::host::Host;
+use crate::host::InspectedHost;
 use crate::keep_away::{self as words, Until};
 use crate::postgres::refusals::NotGivenUp;
 use crate::raft::given_up::{Fences, read_note};
@@ -25,7 +25,7 @@ fn is_writer(it: &Server) -> bool {
     it.running && it.role == Role::Primary
 }
 
-pub(super) async fn read(hosts: &[(Host<'_>, Vars)], servers: &mut [Server]) {
+pub(super) async fn read(hosts: &[(InspectedHost<'_>, Vars)], servers: &mut [Server]) {
     let promoted = hosts.iter().zip(servers).filter(|(_, it)| is_writer(it) && !it.forks.is_empty());
     let each = promoted.map(|((host, _), it)| async move {
         let is_sound = |note: &Note| RunId::parse(&note.run).is_some();

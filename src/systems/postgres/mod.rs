@@ -19,7 +19,7 @@ pub mod words;
 
 use super::proposal;
 use super::refusal::Refusals;
-use super::system::{Context, Picture, Request, System};
+use super::system::{Inspection, InspectionContext, InspectionRequest, System};
 use crate::postgres::refusals::{
     CannotCancel, CannotChange, CannotDrive, CannotFailOver, CannotLead, CannotPromote, CannotRejoin, CannotRestart,
     CannotRetire, CannotStart, CannotSwitch, FellShort, NoFailover, NoLogin, NoPatroni, NotGivenUp, Unread,
@@ -63,7 +63,7 @@ impl System for Postgres {
     type Cluster = Cluster;
     type Targets = Targets;
 
-    async fn read(request: &Request<'_, Self>) -> Vec<Server> {
+    async fn read(request: &InspectionRequest<'_, Self>) -> Vec<Server> {
         let mut servers = read::all(&request.hosts, &request.params, request.way).await;
         if matches!(request.way, None | Some(Way::Returned)) {
             given_up::read(&request.hosts, &mut servers).await;
@@ -75,7 +75,10 @@ impl System for Postgres {
         servers
     }
 
-    fn judge(Request { way, params, context, earlier, .. }: &Request<'_, Self>, servers: Vec<Server>) -> Picture<Self> {
+    fn judge(
+        InspectionRequest { way, params, context, earlier, .. }: &InspectionRequest<'_, Self>,
+        servers: Vec<Server>,
+    ) -> Inspection<Self> {
         let none = Earlier::default();
         let mut picture = plan(&servers, *way, params, context, earlier.as_ref().unwrap_or(&none));
         if way.is_none() {
@@ -88,17 +91,17 @@ impl System for Postgres {
             let mut proposals = survey::proposals(&view, &advice);
             proposals.extend(sorted.proposals(&view, &advice));
             picture.cluster.ways = proposal::judge(&proposals, advice.state, &view.up.names(), &mut found, |it| {
-                let Picture { refusals, cluster, .. } = plan(&servers, Some(it.way), &it.params, context, &none);
+                let Inspection { refusals, cluster, .. } = plan(&servers, Some(it.way), &it.params, context, &none);
                 if refusals.is_empty() { cluster.needless } else { refusals }
             });
             picture.cluster.patroni = sorted.outputs(&view);
             picture.cluster.summary = words::summary(&view, &advice);
             picture.cluster.survey = Some(Survey::of(&view, &advice, &found, fences));
         }
-        Picture { servers, ..picture }
+        Inspection { servers, ..picture }
     }
 
-    async fn risks(request: &Request<'_, Self>, servers: &Self::Read) -> super::system::Outlook {
+    async fn risks(request: &InspectionRequest<'_, Self>, servers: &Self::Read) -> super::system::RiskOutlook {
         crate::risks::outputs::output(&risks::read(request, servers).await)
     }
 
@@ -116,9 +119,9 @@ fn plan(
     servers: &[Server],
     way: Option<Way>,
     params: &Params,
-    context: &Context,
+    context: &InspectionContext,
     earlier: &Earlier,
-) -> Picture<Postgres> {
+) -> Inspection<Postgres> {
     let stored = earlier.servers();
     let view = View::of(servers, &params.server);
     let mut before = View::of(&stored, &[]);
@@ -191,7 +194,7 @@ fn plan(
         Some(Way::Failover) if is_rehearsed => view.all.names().without(&params.primary),
         _ => HostSet::new(),
     };
-    Picture { servers: Vec::new(), cluster, targets, refusals, needs, ..Picture::default() }
+    Inspection { servers: Vec::new(), cluster, targets, refusals, needs, ..Inspection::default() }
 }
 
 fn reasons(way: Way) -> Vec<&'static [ListedReason]> {

@@ -347,7 +347,7 @@ pub struct Server {
     pub note: Option<super::given_up::Note>, // of the failover that has promoted it
 
     #[serde(skip)]
-    pub copies: Option<crate::host::Answer<crate::copies::Listing>>, // those that runs have kept on its host
+    pub copies: Option<crate::host::HostAnswer<crate::copies::Listing>>, // those that runs have kept on its host
 
     // only its risks need these
     #[serde(skip)]

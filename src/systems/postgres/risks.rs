@@ -6,14 +6,14 @@ use super::Postgres;
 use super::model::{Role, Server, Way};
 use super::read::ask::{Lines, RISKS, ask};
 use super::read::server::LIMITS;
-use crate::host::Host;
+use crate::host::InspectedHost;
 use crate::risks::backups::Places;
 use crate::risks::certificates::TlsFiles;
 use crate::risks::cluster::{Compared, VERSION};
 use crate::risks::server::SECONDS;
 use crate::risks::words::{Found, Unchecked};
 use crate::risks::{self, Code, Risks, next_start};
-use crate::system::Request;
+use crate::system::InspectionRequest;
 use refloat_facts::settings::FoundSettings;
 
 /// A slot that holds less may only wait for a reader that restarts.
@@ -21,7 +21,7 @@ const MUCH_WAL: u64 = 100 << 20;
 
 type Said = Result<Lines, Unchecked>;
 
-async fn said(host: &Host<'_>, it: &Server) -> Said {
+async fn said(host: &InspectedHost<'_>, it: &Server) -> Said {
     match (it.reachable, it.running, it.answers) {
         (false, ..) => Err(Unchecked::Silent),
         (.., true) => ask(&host.within(SECONDS), it, RISKS, &[]).await.map_err(|why| (&why).into()),
@@ -31,7 +31,7 @@ async fn said(host: &Host<'_>, it: &Server) -> Said {
     }
 }
 
-fn describe<'a>(host: &Host<'a>, it: &Server, said: &Said) -> risks::Server<'a> {
+fn describe<'a>(host: &InspectedHost<'a>, it: &Server, said: &Said) -> risks::Server<'a> {
     let none = Lines::default();
     let lines = said.as_ref().unwrap_or(&none);
     let file = |name| {
@@ -81,7 +81,10 @@ fn of_wal(it: &Server, said: &Said, has_peers: bool, risks: &mut Risks) {
 }
 
 /// Asks the servers that a way may restart whether they would start again.
-pub(super) async fn can_stop(Request { hosts, way, params, .. }: &Request<'_, Postgres>, all: &mut [Server]) {
+pub(super) async fn can_stop(
+    InspectionRequest { hosts, way, params, .. }: &InspectionRequest<'_, Postgres>,
+    all: &mut [Server],
+) {
     let may_restart = |it: &Server| match way {
         Some(Way::Restart) => !it.unbound.is_empty(),
         Some(Way::Failover) => it.blocked || it.crowded,
@@ -95,7 +98,7 @@ pub(super) async fn can_stop(Request { hosts, way, params, .. }: &Request<'_, Po
     join_all(each.collect::<Vec<_>>()).await;
 }
 
-pub(super) async fn read(request: &Request<'_, Postgres>, all: &[Server]) -> Risks {
+pub(super) async fn read(request: &InspectionRequest<'_, Postgres>, all: &[Server]) -> Risks {
     let own = request.hosts.iter().map(|(host, _)| host).zip(all);
     let own: Vec<_> = own.filter(|(_, it)| it.role != Role::Absent || it.present).collect();
     let said = join_all(own.iter().map(|(host, it)| said(host, it)).collect::<Vec<_>>()).await;

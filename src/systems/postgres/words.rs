@@ -9,7 +9,7 @@ use crate::postgres::model::{Blocker, Hint, Manager, Params, Role, Server, Sourc
 use crate::postgres::outputs::Rejoin;
 use crate::postgres::survey::connected;
 use crate::question_text::QuestionText;
-use crate::system::Context;
+use crate::system::InspectionContext;
 use crate::words::Checked;
 use refloat_quorum::Health;
 
@@ -113,7 +113,7 @@ fn of_synchronous(View { all, copies, newest, .. }: &View<'_>) -> Vec<String> {
 
 /// The question of a failover with the warning about hosts that the inventory has, and `servers` leaves out. They may belong to
 /// another cluster.
-pub fn with_left_out(question: &str, context: &Context) -> String {
+pub fn with_left_out(question: &str, context: &InspectionContext) -> String {
     let mut text = QuestionText::of(question);
     let names: Vec<&str> = context.others.keys().map(String::as_str).collect();
     text.loss.extend(sentences! {

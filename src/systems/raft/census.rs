@@ -5,17 +5,17 @@ use serde::Deserialize;
 
 use super::hints::{Hints, Source, Standing, joins};
 use crate::address::ip;
-use crate::host::{Host, Printed, Script, ask_if};
+use crate::host::{InspectedHost, ReadOnlyScript, ScriptOutput, ask_if};
 use crate::members::Member;
 use crate::raft::refusals::Incomplete;
-use crate::settings::{Keys, Sources};
-use crate::system::{Context, Request, System};
+use crate::settings::{DeclaredSettings, SettingSources};
+use crate::system::{InspectionContext, InspectionRequest, System};
 use refloat_base::address::HostPort;
 use refloat_facts::settings::FoundSettings;
 use refloat_quorum::{self as quorum, HostSet, Reading, Role, State};
 
 /// Prints lines of a name and one of its addresses. DNS may be part of the outage.
-const LOOKUP: Script = Script {
+const LOOKUP: ReadOnlyScript = ReadOnlyScript {
     name: "lookup.sh",
     text: r#"for name; do timeout 1 getent ahosts "$name" | awk -v name="$name" '!seen[$1]++ { print name, $1 }' & done; wait"#,
 };
@@ -26,13 +26,13 @@ pub trait Hinting: System {
     const JOIN_LIST: &'static str;
 
     /// The places of its settings, with the list `joins` and maybe the key `size`.
-    fn sources(vars: &Self::Vars) -> Sources;
+    fn sources(vars: &Self::Vars) -> SettingSources;
 
     /// The var `PRODUCT_expected_servers`.
     fn given(vars: &Self::Vars) -> Option<usize>;
 
     /// Asks a running server for the members of its gossip.
-    fn gossip(_client: &Host<'_>) -> impl Future<Output = Vec<(Member, Standing)>> + Send {
+    fn gossip(_client: &InspectedHost<'_>) -> impl Future<Output = Vec<(Member, Standing)>> + Send {
         std::future::ready(Vec::new())
     }
 }
@@ -44,10 +44,10 @@ struct Values {
     size: String,
 }
 
-impl Keys for Values {}
+impl DeclaredSettings for Values {}
 
 /// Reads the hints in the settings. They are asked apart from the others, since a start script often works a join list out.
-pub(super) async fn read<S: Hinting>(host: &Host<'_>, vars: &S::Vars) -> (FoundSettings, Hints) {
+pub(super) async fn read<S: Hinting>(host: &InspectedHost<'_>, vars: &S::Vars) -> (FoundSettings, Hints) {
     let (found, values) = host.settings::<Values>(&S::sources(vars)).await;
     let mut own: Vec<String> = found.addresses.iter().map(|address| address.ip.clone()).collect();
     own.push(found.hostname.clone().unwrap_or(host.name.into()));
@@ -57,13 +57,13 @@ pub(super) async fn read<S: Hinting>(host: &Host<'_>, vars: &S::Vars) -> (FoundS
 }
 
 /// Looks host names up, so that no machine counts twice.
-pub(super) async fn resolve(host: &Host<'_>, hints: &mut Hints, known: &[Member]) {
+pub(super) async fn resolve(host: &InspectedHost<'_>, hints: &mut Hints, known: &[Member]) {
     let names = hints.joins.iter().chain(known).map(|member| HostPort::parse(&member.address).host);
     let names: indexmap::IndexSet<&str> = names.filter(|name| ip(name).is_none() && !name.is_empty()).collect();
     let names: Vec<&str> = names.into_iter().collect();
     let text = ask_if(!names.is_empty(), host.script(LOOKUP, &names))
         .await
-        .and_then(|answer| answer.and_then(Printed::text).ok());
+        .and_then(|answer| answer.and_then(ScriptOutput::text).ok());
     for (name, ip) in text.iter().flat_map(|text| text.lines()).filter_map(|line| line.split_once(' ')) {
         hints.resolved.entry(name.into()).or_default().push(ip.into());
     }
@@ -105,8 +105,8 @@ fn own<'a>(readings: &'a [&'a Reading]) -> impl Iterator<Item = &'a Reading> + C
 
 /// Says why there should be more servers than the hosts and Raft have.
 async fn missing<S: Hinting>(
-    request: &Request<'_, S>,
-    clients: &[Host<'_>],
+    request: &InspectionRequest<'_, S>,
+    clients: &[InspectedHost<'_>],
     readings: &[&Reading],
 ) -> Option<Shortfall> {
     let of_host = |reading: &Reading| Member {
@@ -155,7 +155,7 @@ async fn missing<S: Hinting>(
 }
 
 /// The hosts of the inventory that vote in Raft, and are not among the servers.
-fn left_out(context: &Context, readings: &[&Reading]) -> HostSet {
+fn left_out(context: &InspectionContext, readings: &[&Reading]) -> HostSet {
     let is_here = |member: &quorum::Member| {
         readings
             .iter()
@@ -171,7 +171,11 @@ fn left_out(context: &Context, readings: &[&Reading]) -> HostSet {
 }
 
 /// Finds the servers that an inspection has not seen. Only a survey asks the hosts for that.
-pub async fn gaps<S: Hinting>(request: &Request<'_, S>, clients: &[Host<'_>], readings: Vec<&Reading>) -> Gaps {
+pub async fn gaps<S: Hinting>(
+    request: &InspectionRequest<'_, S>,
+    clients: &[InspectedHost<'_>],
+    readings: Vec<&Reading>,
+) -> Gaps {
     let is_survey = request.way.is_none();
     let left_out = left_out(&request.context, &readings);
     let halts = is_survey && !left_out.is_empty() && own(&readings).all(|reading| reading.leader.is_none());

@@ -9,7 +9,7 @@ use crate::cause::Cause;
 use crate::copies::Listing;
 use crate::examine;
 use crate::fact::{EtcdLogAt, RaftLogAt};
-use crate::host::{Answer, Host, Printed, Script, ask_if};
+use crate::host::{HostAnswer, InspectedHost, ReadOnlyScript, ScriptOutput, ask_if};
 use crate::peer_comparison::Traits;
 use crate::raft::refusals::CannotEnter;
 use crate::refusal::Refusals;
@@ -21,7 +21,7 @@ use refloat_facts::raft::RaftLog;
 use refloat_quorum::{Kind, Reading, Role, Serves, State};
 
 /// Prints the start of the SHA-256 of each key in a keyring, and nothing without that file.
-const KEYS: Script = Script {
+const KEYS: ReadOnlyScript = ReadOnlyScript {
     name: "keys.sh",
     text: r#"[ -e "$1" ] || exit 0; keys=$(tr -c A-Za-z0-9+/= ' ' <"$1"); for key in $keys; do sum=$(printf %s "$key" | sha256sum); printf '%.8s\n' "$sum"; done"#,
 };
@@ -47,7 +47,7 @@ pub struct Profile {
     /// The start of the names of its backups.
     pub copies_at: String,
     /// The copies that runs have kept on its host.
-    pub copies: Option<Answer<Listing>>,
+    pub copies: Option<HostAnswer<Listing>>,
     /// Its address for gossip.
     pub gossip: Option<String>,
 }
@@ -88,10 +88,10 @@ pub fn digest(key: Option<&str>) -> String {
     format!("{:08x}", u32::from_be_bytes([sum[0], sum[1], sum[2], sum[3]]))
 }
 
-async fn read(host: &Host<'_>, reading: &Reading, profile: &Profile) -> Credentials {
+async fn read(host: &InspectedHost<'_>, reading: &Reading, profile: &Profile) -> Credentials {
     let keys = async {
         let (file, setting) = profile.keyring.as_ref()?;
-        let listed = host.script(KEYS, &[file]).await.and_then(Printed::text);
+        let listed = host.script(KEYS, &[file]).await.and_then(ScriptOutput::text);
         Some(listed.map(|listed| if listed.is_empty() { setting } else { &listed }.lines().map(Into::into).collect()))
     };
     let [own, ca] = [&profile.cert, &profile.ca].map(|file| examine::certificate(host, file.as_deref()));
@@ -123,7 +123,7 @@ pub fn is_sick(reading: &Reading) -> bool {
 
 /// Adds the obstacles to the readings. Only a survey of a cluster with a fault compares credentials: a setup that
 /// refloat misreads must not keep a person from a recovery.
-pub async fn check(hosts: &[Host<'_>], servers: Vec<(&mut Reading, Profile)>, is_survey: bool) {
+pub async fn check(hosts: &[InspectedHost<'_>], servers: Vec<(&mut Reading, Profile)>, is_survey: bool) {
     let (mut readings, profiles): (Vec<Reading>, Vec<Profile>) =
         servers.iter().map(|(reading, profile)| ((**reading).clone(), profile.clone())).unzip();
     let peers: Vec<bool> = readings.iter().filter(|reading| is_peer(reading)).map(serves).collect();

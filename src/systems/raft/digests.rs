@@ -10,37 +10,37 @@ use futures_util::future::{join_all, try_join_all};
 
 use super::RaftServer;
 use super::read::Stats;
-use crate::host::{Answer, Host, NoAnswer, Printed, Script};
+use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput};
 use crate::words::uncompared;
 use refloat_base::BoxFuture;
 use refloat_quorum::{Reading, Role, Serves};
 
 /// A server counts an entry as applied a moment before its data shows it.
-const SETTLE: Script = Script { name: "settle.sh", text: "sleep 1" };
+const SETTLE: ReadOnlyScript = ReadOnlyScript { name: "settle.sh", text: "sleep 1" };
 
 /// The questions of a product.
 pub struct Digests {
     /// The command for [`Stats::ask`].
     pub stats: &'static str,
     /// Gives the digest up to an index, from the server's own data.
-    pub up_to: for<'a> fn(&'a Host<'a>, u64) -> BoxFuture<'a, Answer<String>>,
+    pub up_to: for<'a> fn(&'a InspectedHost<'a>, u64) -> BoxFuture<'a, HostAnswer<String>>,
 }
 
-type Found<'a> = Vec<(&'a Host<'a>, String)>;
+type Found<'a> = Vec<(&'a InspectedHost<'a>, String)>;
 
 fn differing(found: Found<'_>) -> Option<Found<'_>> {
     (found.iter().map(|(_, digest)| digest).collect::<BTreeSet<_>>().len() > 1).then_some(found)
 }
 
 impl Digests {
-    pub async fn compare_servers<D>(&self, hosts: &[Host<'_>], servers: &mut [RaftServer<D>]) {
+    pub async fn compare_servers<D>(&self, hosts: &[InspectedHost<'_>], servers: &mut [RaftServer<D>]) {
         let mut readings: Vec<_> = servers.iter().map(|server| server.reading.clone()).collect();
         self.compare(hosts, &mut readings).await;
         servers.iter_mut().zip(readings).for_each(|(server, reading)| server.reading = reading);
     }
 
     /// Gives the servers marks, if their data is shown to differ. `hosts` and `readings` have the same order.
-    pub async fn compare(&self, hosts: &[Host<'_>], readings: &mut [Reading]) {
+    pub async fn compare(&self, hosts: &[InspectedHost<'_>], readings: &mut [Reading]) {
         let serves = |reading: &Reading| reading.role != Role::Outsider && reading.serves == Some(Serves::Ok);
         let mut serving: Vec<_> = hosts.iter().zip(&mut *readings).filter(|(_, reading)| serves(reading)).collect();
         let are_one = serving.len() > 1 && serving.iter().all(|(_, reading)| reading.leader == serving[0].1.leader);
@@ -72,7 +72,7 @@ impl Digests {
         }
     }
 
-    async fn differences<'a>(&self, found: Found<'a>, common: u64) -> Answer<Option<(u64, Found<'a>)>> {
+    async fn differences<'a>(&self, found: Found<'a>, common: u64) -> HostAnswer<Option<(u64, Found<'a>)>> {
         let Some(found) = differing(found) else { return Ok(None) };
         let Some(found) = differing(self.unchanged(found, common).await?) else { return Ok(None) };
         let latest = self.applied(&found, false).await?.into_iter().fold(0, u64::max);
@@ -82,15 +82,15 @@ impl Digests {
         Ok(differing(self.unchanged(found, common).await?).map(|found| (latest, found)))
     }
 
-    async fn unchanged<'a>(&self, before: Found<'a>, index: u64) -> Answer<Found<'a>> {
+    async fn unchanged<'a>(&self, before: Found<'a>, index: u64) -> HostAnswer<Found<'a>> {
         let now = try_join_all(before.iter().map(|(host, _)| (self.up_to)(host, index)).collect::<Vec<_>>()).await?;
         Ok(before.into_iter().zip(now).filter(|((_, old), new)| new == old).map(|(digest, _)| digest).collect())
     }
 
-    async fn applied(&self, found: &Found<'_>, settled: bool) -> Answer<Vec<u64>> {
+    async fn applied(&self, found: &Found<'_>, settled: bool) -> HostAnswer<Vec<u64>> {
         let each = found.iter().map(|(host, _)| async move {
             if settled {
-                host.script(SETTLE, &[]).await.and_then(Printed::text)?;
+                host.script(SETTLE, &[]).await.and_then(ScriptOutput::text)?;
             }
             let applied = Stats::ask(host, self.stats).await?.applied;
             applied.ok_or_else(|| NoAnswer::Unknown(format!("{} tells no applied index", host.name)))

@@ -5,12 +5,12 @@ use serde::{Deserialize, Serialize};
 use super::earlier::Earlier;
 use super::{Product, RaftServer, read};
 use crate::cause::Cause;
-use crate::host::{Host, NoAnswer};
+use crate::host::{InspectedHost, NoAnswer};
 use crate::outputs::Commands;
 use crate::raft::questions;
 use crate::raft::refusals::{CannotFence, NeedsItsVote};
 use crate::refusal::Refusals;
-use crate::system::Context;
+use crate::system::InspectionContext;
 use refloat_facts::LogState;
 use refloat_facts::raft::RaftLog;
 use refloat_quorum::{self as quorum, Advice, Cluster, HostSet, Member, Reading, Refusal};
@@ -56,7 +56,7 @@ impl Read {
 
 /// Reads the returned server and the newest survivor.
 pub async fn read<D>(
-    hosts: &[Host<'_>],
+    hosts: &[InspectedHost<'_>],
     servers: &[RaftServer<D>],
     back: Option<&String>,
     newest: Option<&String>,
@@ -92,7 +92,7 @@ struct Health {
 /// Asks the autopilot, which also knows the servers that have joined since the recovery. Gives a reason against the
 /// fence, unless the healthy voters that stay outnumber the unhealthy ones. `leaves` takes a Raft address.
 pub async fn unhealthy(
-    hosts: &[Host<'_>],
+    hosts: &[InspectedHost<'_>],
     api: &str,
     leaves: impl Fn(&str) -> bool,
     newest: Option<&String>,
@@ -116,7 +116,7 @@ pub fn judge<D>(
     product: &'static Product,
     mut cluster: Cluster,
     read: &Read,
-    context: &Context,
+    context: &InspectionContext,
     earlier: &Earlier<D>,
     refusals: &mut Refusals,
 ) -> (Advice, Late) {

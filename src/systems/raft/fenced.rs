@@ -4,14 +4,14 @@ use super::causes::Causes;
 use super::compare::Profile;
 use crate::cause::Cause;
 use crate::fact::RaftLogAt;
-use crate::host::{Answer, Host, NoAnswer, Printed, Script};
+use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput};
 use crate::raft::evidence::Raft;
 use refloat_facts::LogState;
 use refloat_quorum::{Aside, Position};
 
 /// Lists the logs that were moved aside, and the backups. It takes the log in use and `copies_at`, and fails if the
 /// folder of either cannot be read.
-const LIST: Script = Script {
+const LIST: ReadOnlyScript = ReadOnlyScript {
     name: "fenced.sh",
     text: r#"for file; do [ ! -e "${file%/*}/" ] || ls "${file%/*}/" >/dev/null || exit; done
 ls -d -- "$1".fenced-* "$1".failed-* "$1".old-* "$1".useless-* "$1".replaced-* "$2".before-* \
@@ -24,9 +24,9 @@ fn run_of(file: &str) -> &str {
 }
 
 /// A server's latest copy that is not shown to be useless.
-pub(super) async fn read(host: &Host<'_>, profile: &Profile) -> Answer<Option<Aside>> {
+pub(super) async fn read(host: &InspectedHost<'_>, profile: &Profile) -> HostAnswer<Option<Aside>> {
     let Some(RaftLogAt { path, state_file }) = profile.raft_log() else { return Ok(None) };
-    let listed = host.script(LIST, &[path, &profile.copies_at]).await.and_then(Printed::text)?;
+    let listed = host.script(LIST, &[path, &profile.copies_at]).await.and_then(ScriptOutput::text)?;
     // any other ending is that of an unfinished backup
     let mut files: Vec<&str> = listed.lines().filter(|file| !run_of(file).contains('.')).collect();
     files.sort_by_key(|file| run_of(file));

@@ -9,10 +9,10 @@ use serde_json::json;
 use super::census::{self, Hinting};
 use super::hints::{Hints, Standing};
 use crate::address::{ip, place};
-use crate::host::{Host, Printed, Script, ask_if};
+use crate::host::{InspectedHost, ReadOnlyScript, ScriptOutput, ask_if};
 use crate::members::{Entry, Member, Seen, machine};
 use crate::refusal::ListedReason;
-use crate::system::{AnySystem, Input, Names, Output, Picture, Request, System};
+use crate::system::{AnySystem, Inspection, InspectionInput, InspectionOutput, InspectionRequest, System, SystemNames};
 use crate::text::distinct;
 use refloat_base::BoxFuture;
 use refloat_base::address::HostPort;
@@ -22,7 +22,7 @@ use refloat_facts::raft::RaftLog;
 /// The most clients that are asked for their servers.
 const ASKED_CLIENTS: usize = 3;
 const WAY: &str = "members";
-const NAMES: Script = Script { name: "names.sh", text: include_str!("names.sh") };
+const NAMES: ReadOnlyScript = ReadOnlyScript { name: "names.sh", text: include_str!("names.sh") };
 
 /// The account of one server.
 #[derive(Default)]
@@ -43,11 +43,12 @@ pub struct Told {
 
 pub trait Finder: Hinting {
     /// Reads a host that has the program. `None` if that is only a client.
-    fn tell(host: &(Host<'_>, Self::Vars), params: &Self::Params) -> impl Future<Output = Option<Told>> + Send;
+    fn tell(host: &(InspectedHost<'_>, Self::Vars), params: &Self::Params)
+    -> impl Future<Output = Option<Told>> + Send;
 
     /// The servers that a client knows, beside those of its join list.
     fn servers_of(
-        _client: &(Host<'_>, Self::Vars),
+        _client: &(InspectedHost<'_>, Self::Vars),
         _params: &Self::Params,
     ) -> impl Future<Output = Vec<Member>> + Send {
         std::future::ready(Vec::new())
@@ -63,10 +64,15 @@ pub fn configuration(log: &RaftLog) -> Vec<Member> {
 }
 
 /// Takes the names that Serf has saved, which need neither a running server nor a token.
-async fn read_names(host: &Host<'_>, (file, ending): &(String, String), members: &mut [Member], hints: &mut Hints) {
+async fn read_names(
+    host: &InspectedHost<'_>,
+    (file, ending): &(String, String),
+    members: &mut [Member],
+    hints: &mut Hints,
+) {
     let listed = hints.joins.iter().map(|member| place(&member.address, "0"));
     let places = members.iter().map(|member| member.address.clone()).chain(listed).collect::<Vec<_>>().join(" ");
-    let table = host.script(NAMES, &[file, &places]).await.and_then(Printed::text).unwrap_or_default();
+    let table = host.script(NAMES, &[file, &places]).await.and_then(ScriptOutput::text).unwrap_or_default();
     for (at, name) in table.lines().skip(1).filter_map(|line| line.split_once(' ')) {
         // the members of its Raft are of its region, whatever its settings say now
         let short = name.rsplit_once('.').filter(|_| !ending.is_empty()).map_or(name, |(short, _)| short);
@@ -83,7 +89,7 @@ async fn read_names(host: &Host<'_>, (file, ending): &(String, String), members:
 }
 
 async fn entry<S: Finder>(
-    own: &(Host<'_>, S::Vars),
+    own: &(InspectedHost<'_>, S::Vars),
     params: &S::Params,
     launch: Launch,
     mut hints: Hints,
@@ -162,7 +168,7 @@ impl<S: Finder> System for Search<S> {
     type Cluster = Found;
     type Targets = S::Targets;
 
-    async fn read(Request { hosts, params, .. }: &Request<'_, Self>) -> Found {
+    async fn read(InspectionRequest { hosts, params, .. }: &InspectionRequest<'_, Self>) -> Found {
         let mut asked = Vec::new();
         let mut found = Found::default();
         for own in hosts {
@@ -199,9 +205,9 @@ impl<S: Finder> System for Search<S> {
         found
     }
 
-    fn judge(request: &Request<'_, Self>, cluster: Found) -> Picture<Self> {
+    fn judge(request: &InspectionRequest<'_, Self>, cluster: Found) -> Inspection<Self> {
         let servers = request.hosts.iter().map(|_| S::Server::default()).collect();
-        Picture { servers, cluster, ..Picture::default() }
+        Inspection { servers, cluster, ..Inspection::default() }
     }
 
     fn reasons((): ()) -> Vec<ListedReason> {
@@ -221,7 +227,7 @@ impl<S: Finder> AnySystem for WithMembers<S> {
         S::NAME
     }
 
-    fn names(&self) -> Names {
+    fn names(&self) -> SystemNames {
         let mut names = self.0.names();
         names.ways.push(WAY);
         names.cluster.learn(&json!(Found::default()));
@@ -232,7 +238,7 @@ impl<S: Finder> AnySystem for WithMembers<S> {
         AnySystem::reasons(&self.0, way)
     }
 
-    fn inspect<'a>(&self, input: Input<'a>) -> BoxFuture<'a, Result<Output, serde_json::Error>> {
+    fn inspect<'a>(&self, input: InspectionInput<'a>) -> BoxFuture<'a, Result<InspectionOutput, serde_json::Error>> {
         if input.way == Some(WAY) { Search::<S>(PhantomData).inspect(input) } else { self.0.inspect(input) }
     }
 }

@@ -9,7 +9,7 @@ use super::read::ports;
 use super::{Product, RaftServer, RaftServers, causes, compare, read, those};
 use crate::address::{ip, place};
 use crate::cause::Cause;
-use crate::host::Host;
+use crate::host::InspectedHost;
 use crate::raft::questions;
 use crate::raft::refusals::{CannotEnter, CannotForce, Incomplete, NeedsNoForce, NoRoom, WouldNotStart};
 use crate::refusal::{ListedReason, Refusals};
@@ -149,7 +149,7 @@ pub struct Read {
     damaged: Option<RaftLog>,
 }
 
-pub async fn read<D>(hosts: &[Host<'_>], servers: &[RaftServer<D>], advice: &Advice, params: &Params) -> Read {
+pub async fn read<D>(hosts: &[InspectedHost<'_>], servers: &[RaftServer<D>], advice: &Advice, params: &Params) -> Read {
     let targets = Targets::of(servers, advice, params);
     let Some(n) = servers.iter().position(|server| server.is_in(targets.newest.as_slice())) else {
         return Read::default();

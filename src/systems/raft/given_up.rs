@@ -10,7 +10,7 @@ use super::{Product, RaftServer, those};
 use crate::cause::common::Common;
 use crate::copies::{self, history};
 use crate::findings::Findings;
-use crate::host::{Answer, Host, NoAnswer};
+use crate::host::{HostAnswer, InspectedHost, NoAnswer};
 use crate::keep_away::{self as words, Until};
 use crate::raft::evidence::Raft;
 use crate::raft::refusals::NotGivenUp;
@@ -44,7 +44,7 @@ pub struct Kept {
     /// Whether the peers.json of that note is still a draft.
     is_drafted: bool,
     /// If it was given up: the latest run that has set its data aside or has made it a member, from that recovery on.
-    settled_by: Option<Answer<Option<String>>>,
+    settled_by: Option<HostAnswer<Option<String>>>,
 }
 
 /// The output `fences`: the state of the servers that the last forced quorum has given up.
@@ -73,7 +73,7 @@ pub struct Unread(pub String);
 
 /// `None` if the host has no note.
 pub async fn read_note<N: DeserializeOwned>(
-    host: &Host<'_>,
+    host: &InspectedHost<'_>,
     copies_at: &str,
     is_sound: fn(&N) -> bool,
 ) -> Option<Result<N, Unread>> {
@@ -85,7 +85,12 @@ pub async fn read_note<N: DeserializeOwned>(
     host.is_up().then(|| text.and_then(parse).map_err(Unread))
 }
 
-async fn read_settled(host: &Host<'_>, data_dir: &str, raft_dir: &str, since: &str) -> Answer<Option<String>> {
+async fn read_settled(
+    host: &InspectedHost<'_>,
+    data_dir: &str,
+    raft_dir: &str,
+    since: &str,
+) -> HostAnswer<Option<String>> {
     let joined = match host.read(&format!("{data_dir}/refloat-joined")).await {
         Err(NoAnswer::Absent(_)) => None,
         text => Some(text?.trim().to_owned()),
@@ -99,7 +104,7 @@ async fn read_settled(host: &Host<'_>, data_dir: &str, raft_dir: &str, since: &s
 }
 
 /// Reads the notes, and what has become of the servers that the latest one names.
-pub async fn read<D: Send + Sync>(hosts: &[Host<'_>], servers: &mut [RaftServer<D>]) {
+pub async fn read<D: Send + Sync>(hosts: &[InspectedHost<'_>], servers: &mut [RaftServer<D>]) {
     let notes = hosts.iter().zip(servers.iter_mut()).map(|(host, server)| async move {
         server.given_up.note =
             read_note(host, &server.copies_at(), |note: &Note| RunId::parse(&note.run).is_some()).await;

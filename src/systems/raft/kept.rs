@@ -6,11 +6,15 @@ use crate::cause::common::Common;
 use crate::copies::logs::{self, Site};
 use crate::copies::{Listing, SetAside};
 use crate::findings::Findings;
-use crate::host::{Answer, Host};
-use crate::system::Context;
+use crate::host::{HostAnswer, InspectedHost};
+use crate::system::InspectionContext;
 
 /// Reads them once the servers and the note of the last forced quorum are read.
-pub async fn read<D: Send + Sync>(hosts: &[Host<'_>], servers: &mut [RaftServer<D>], context: &Context) {
+pub async fn read<D: Send + Sync>(
+    hosts: &[InspectedHost<'_>],
+    servers: &mut [RaftServer<D>],
+    context: &InspectionContext,
+) {
     let sites = hosts.iter().zip(&*servers).map(|(host, server)| Site {
         host,
         data_dir: &server.data_dir,
@@ -24,7 +28,7 @@ pub async fn read<D: Send + Sync>(hosts: &[Host<'_>], servers: &mut [RaftServer<
     }
 }
 
-fn empty_starts<D>(servers: &[RaftServer<D>]) -> impl Iterator<Item = &Answer<SetAside>> {
+fn empty_starts<D>(servers: &[RaftServer<D>]) -> impl Iterator<Item = &HostAnswer<SetAside>> {
     let listings = servers.iter().filter_map(|server| server.profile.copies.as_ref()?.as_ref().ok());
     listings.filter_map(|Listing { empty_start, .. }| empty_start.as_ref())
 }

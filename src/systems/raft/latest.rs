@@ -1,7 +1,7 @@
 //! Reads the leader's log again if a copy seems newer. Logs grow while they are read, so only the later reading counts.
 
 use super::compare::{LogAt, Profile};
-use crate::host::Host;
+use crate::host::InspectedHost;
 use crate::words::uncompared;
 use refloat_facts::etcd::EtcdLog;
 use refloat_facts::raft::RaftLog;
@@ -13,7 +13,7 @@ struct Last {
     error: Option<String>,
 }
 
-pub(super) async fn reread(hosts: &[Host<'_>], readings: &mut [Reading], profiles: &[Profile]) {
+pub(super) async fn reread(hosts: &[InspectedHost<'_>], readings: &mut [Reading], profiles: &[Profile]) {
     let Some(n) = readings.iter().position(|reading| reading.leader.is_some() && reading.leader == reading.address)
     else {
         return;

@@ -2,13 +2,13 @@
 
 use serde::Deserialize;
 
-use crate::host::{Answer, Host, NoAnswer, Script};
+use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript};
 use refloat_facts::LogState;
 use refloat_facts::raft::RaftLog;
 use refloat_quorum::{self as quorum, Kind, Log, Member, Note, Ports, Position};
 
-const REACH: Script = Script { name: "reach.sh", text: include_str!("reach.sh") };
-const AGENTS: Script = Script { name: "agents.sh", text: include_str!("agents.sh") };
+const REACH: ReadOnlyScript = ReadOnlyScript { name: "reach.sh", text: include_str!("reach.sh") };
+const AGENTS: ReadOnlyScript = ReadOnlyScript { name: "agents.sh", text: include_str!("agents.sh") };
 
 /// The figures of the Raft library of Consul and Nomad in a running server.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -29,8 +29,8 @@ pub struct Stats {
 
 impl Stats {
     /// Runs shell text that prints them, such as `consul info`. A test describes it as `raft.sh`.
-    pub async fn ask(host: &Host<'_>, command: &'static str) -> Answer<Self> {
-        let text = host.script(Script { name: "raft.sh", text: command }, &[]).await?.text()?;
+    pub async fn ask(host: &InspectedHost<'_>, command: &'static str) -> HostAnswer<Self> {
+        let text = host.script(ReadOnlyScript { name: "raft.sh", text: command }, &[]).await?.text()?;
         Self::parse(&text).ok_or_else(|| NoAnswer::Unknown("it does not tell its Raft state".to_owned()))
     }
 
@@ -141,7 +141,7 @@ pub fn kind(state: LogState) -> Kind {
 }
 
 /// The last entry that an earlier recovery has noted.
-pub async fn note(host: &Host<'_>, copies_at: &str) -> Option<Note> {
+pub async fn note(host: &InspectedHost<'_>, copies_at: &str) -> Option<Note> {
     let text = match host.read(&format!("{copies_at}.last-entry.json")).await {
         Err(NoAnswer::Absent(_)) => return None,
         text => text.unwrap_or_default(),
@@ -151,7 +151,7 @@ pub async fn note(host: &Host<'_>, copies_at: &str) -> Option<Note> {
 }
 
 /// Tries ports from a host, each for so many seconds. Those that could not be tried are not down.
-pub async fn ports(host: &Host<'_>, seconds: &str, places: &[String]) -> Ports {
+pub async fn ports(host: &InspectedHost<'_>, seconds: &str, places: &[String]) -> Ports {
     try_ports(host, seconds, places).await.unwrap_or_else(|why| Ports {
         not_down: places.to_vec(),
         untried: places.iter().map(|place| format!("{place} {why}")).collect(),
@@ -160,7 +160,7 @@ pub async fn ports(host: &Host<'_>, seconds: &str, places: &[String]) -> Ports {
 }
 
 /// The same for a guard that needs an answer.
-pub async fn try_ports(host: &Host<'_>, seconds: &str, places: &[String]) -> Answer<Ports> {
+pub async fn try_ports(host: &InspectedHost<'_>, seconds: &str, places: &[String]) -> HostAnswer<Ports> {
     if places.is_empty() || !host.is_up() {
         return Ok(Ports::default());
     }
@@ -178,6 +178,6 @@ pub fn joined(one: Ports, other: Ports) -> Ports {
 }
 
 /// The processes of a program and subcommand. With `holds`, only those that have a file open in that folder.
-pub async fn processes(host: &Host<'_>, program: &str, holds: Option<&str>) -> Answer<Vec<u32>> {
+pub async fn processes(host: &InspectedHost<'_>, program: &str, holds: Option<&str>) -> HostAnswer<Vec<u32>> {
     host.with_env(&[("RAFT_PROCESS", Some(program)), ("RAFT_HOLDS", holds)]).script(AGENTS, &[]).await?.json()
 }

@@ -7,7 +7,7 @@ use crate::cause::Cause;
 use crate::findings::Findings;
 use crate::raft::refusals::{CannotRoll, NeverRolls, WouldNotStart};
 use crate::refusal::{ListedReason, Refusals};
-use crate::system::Context;
+use crate::system::InspectionContext;
 use crate::trouble::VAGUE;
 use refloat_quorum::{Advice, HostSet, Kind, Role, Serves, State};
 
@@ -117,12 +117,12 @@ pub fn due<D>(product: &'static Product, servers: &[RaftServer<D>], advice: &Adv
 }
 
 /// The servers that an inspection is about: its own host in a step on each server, or else those that were named.
-pub fn chosen(only: &HostSet, context: &Context) -> HostSet {
+pub fn chosen(only: &HostSet, context: &InspectionContext) -> HostSet {
     context.subject.as_ref().map_or_else(|| only.clone(), |host| HostSet::of([host]))
 }
 
 /// Whether a way may stop this server and start it again. That is each but the `lost`, or for a restart the chosen.
-pub fn may_restart(name: &str, only: Option<&HostSet>, lost: &HostSet, context: &Context) -> bool {
+pub fn may_restart(name: &str, only: Option<&HostSet>, lost: &HostSet, context: &InspectionContext) -> bool {
     let chosen = only.map(|only| chosen(only, context)).unwrap_or_default();
     let has = |hosts: &HostSet| hosts.iter().any(|host| host == name);
     !has(lost) && (chosen.is_empty() || has(&chosen))

@@ -6,11 +6,11 @@ use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 
 use super::{Product, RaftServer};
-use crate::host::{Answer, Host, NoAnswer, Printed, Script};
+use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput};
 use crate::raft::refusals::NoRoom;
 use crate::refusal::Refusals;
 
-const SIZES: Script = Script { name: "du -sk", text: include_str!("sizes.sh") };
+const SIZES: ReadOnlyScript = ReadOnlyScript { name: "du -sk", text: include_str!("sizes.sh") };
 /// The room for peers.json and the first new entries.
 const SPARE_KIB: u64 = 1024;
 /// A larger copy is packed only to free the data volume, since the next recovery waits for that.
@@ -133,22 +133,22 @@ impl Params {
     }
 }
 
-async fn free(host: &Host<'_>, folder: &str) -> Answer<u64> {
+async fn free(host: &InspectedHost<'_>, folder: &str) -> HostAnswer<u64> {
     Ok(host.free_bytes(folder).await? >> 10)
 }
 
-async fn sizes<D>(host: &Host<'_>, server: &RaftServer<D>, params: &Params) -> Answer<Sizes> {
+async fn sizes<D>(host: &InspectedHost<'_>, server: &RaftServer<D>, params: &Params) -> HostAnswer<Sizes> {
     let folders = [server.data_dir.as_str(), &params.folder(server)];
     let (said, own, beside) =
         tokio::join!(host.script(SIZES, &folders), free(host, folders[0]), free(host, folders[1]));
-    let said = said.and_then(Printed::text)?;
+    let said = said.and_then(ScriptOutput::text)?;
     let all = |label| said.lines().filter_map(move |line: &str| line.strip_prefix(label));
     let number = |text: &str| text.trim().parse::<u64>().map_err(|_| NoAnswer::Unknown(format!("du said: {text}")));
     let unfit = all("unfit ").next().filter(|_| params.safety_copy.is_some()).map(Into::into);
     Ok(Sizes {
         data: number(said.lines().next().unwrap_or_default())?,
-        raft: all("raft ").map(number).sum::<Answer<u64>>()?,
-        snapshots: all("snapshot ").map(number).collect::<Answer<_>>()?,
+        raft: all("raft ").map(number).sum::<HostAnswer<u64>>()?,
+        snapshots: all("snapshot ").map(number).collect::<HostAnswer<_>>()?,
         free: own?,
         free_beside: if unfit.is_some() { 0 } else { beside? },
         unfit,
@@ -158,10 +158,15 @@ async fn sizes<D>(host: &Host<'_>, server: &RaftServer<D>, params: &Params) -> A
 
 /// The sizes of the servers that can be reached.
 #[derive(Clone, Debug, Default)]
-pub struct Read(BTreeMap<String, Answer<Sizes>>);
+pub struct Read(BTreeMap<String, HostAnswer<Sizes>>);
 
 /// `hosts` and `servers` have the same order. `writes_peers`: the way needs room even in a runbook without the params.
-pub async fn read<D>(hosts: &[Host<'_>], servers: &[RaftServer<D>], params: &Params, writes_peers: bool) -> Read {
+pub async fn read<D>(
+    hosts: &[InspectedHost<'_>],
+    servers: &[RaftServer<D>],
+    params: &Params,
+    writes_peers: bool,
+) -> Read {
     let mut all = Vec::new();
     for (host, server) in hosts.iter().zip(servers) {
         if host.is_up() && (writes_peers || params.safety_copy.is_some()) {

@@ -9,11 +9,11 @@ use sha2::{Digest as _, Sha256};
 use super::census::{self, Hinting};
 use super::read;
 use crate::address::{ip, place};
-use crate::host::Host;
+use crate::host::InspectedHost;
 use crate::raft::questions;
 use crate::raft::refusals::Stranger;
 use crate::refusal::Refusals;
-use crate::system::Context;
+use crate::system::InspectionContext;
 use refloat_base::address::HostPort;
 use refloat_quorum::HostSet;
 
@@ -57,7 +57,7 @@ impl Seed {
         address: &str,
         protocol: u8,
         joins: &Joins,
-        Context { run, others, .. }: &Context,
+        InspectionContext { run, others, .. }: &InspectionContext,
     ) -> Self {
         let node_id = id.filter(|id| is_node_id(id)).map_or_else(|| new_id(&format!("{run} {address}")), str::to_owned);
         let voter = json!({ "Suffrage": 0, "ID": if protocol == 2 { address } else { &node_id }, "Address": address });
@@ -90,7 +90,7 @@ pub struct Joins {
 }
 
 /// Tries the Raft port of each other machine in a join list. `servers` has the Raft address of each host.
-pub async fn joins<S: Hinting>(servers: Vec<(&(Host<'_>, S::Vars), &String)>) -> Joins {
+pub async fn joins<S: Hinting>(servers: Vec<(&(InspectedHost<'_>, S::Vars), &String)>) -> Joins {
     let hints = servers.iter().map(|((host, vars), _)| async move {
         let (settings, mut hints) = census::read::<S>(host, vars).await;
         census::resolve(host, &mut hints, &[]).await;

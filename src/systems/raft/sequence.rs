@@ -8,9 +8,9 @@ use super::{RaftServer, RaftServers, Status, census, compare, read, those};
 use crate::cause::Cause;
 use crate::examine;
 use crate::examine::{Api, Ending, Observed, Subject};
-use crate::host::{Host, ask_if};
+use crate::host::{InspectedHost, ask_if};
 use crate::peer_comparison::Traits;
-use crate::system::Request;
+use crate::system::InspectionRequest;
 use crate::text::distinct;
 use crate::trouble::{self, Reply};
 use refloat_facts::LogState;
@@ -24,7 +24,7 @@ pub trait RaftProduct: Hinting {
     type Depth: Copy + Send + Sync;
 
     /// Asks the API of a server.
-    fn status(host: &Host<'_>, server: &mut Server<Self>) -> impl Future<Output = Status> + Send;
+    fn status(host: &InspectedHost<'_>, server: &mut Server<Self>) -> impl Future<Output = Status> + Send;
 
     /// Describes it for the examination.
     fn subject(server: &Server<Self>) -> Subject;
@@ -33,7 +33,7 @@ pub trait RaftProduct: Hinting {
 
     /// Asks the product's own questions. The host is up, and its signs are read.
     fn ask_more(
-        host: &Host<'_>,
+        host: &InspectedHost<'_>,
         server: &mut Server<Self>,
         all: &[Server<Self>],
         depth: Self::Depth,
@@ -46,13 +46,17 @@ pub trait RaftProduct: Hinting {
     fn complete(server: &mut Server<Self>, all: &[Server<Self>]);
 
     /// Asks the questions that depend on the readings of all servers.
-    fn relate(_hosts: &[Host<'_>], _all: &mut [Server<Self>], _depth: Self::Depth) -> impl Future<Output = ()> + Send {
+    fn relate(
+        _hosts: &[InspectedHost<'_>],
+        _all: &mut [Server<Self>],
+        _depth: Self::Depth,
+    ) -> impl Future<Output = ()> + Send {
         std::future::ready(())
     }
 
     /// Compares the data that the servers hold, in a survey.
     fn compare_data(
-        _hosts: &[Host<'_>],
+        _hosts: &[InspectedHost<'_>],
         _all: &mut [Server<Self>],
         _params: &Self::Params,
     ) -> impl Future<Output = ()> + Send {
@@ -64,8 +68,8 @@ type Server<P> = RaftServer<<P as RaftProduct>::Details>;
 
 /// Gives each server its reading. `hosts` have the variables of the product's client.
 pub async fn read<P: RaftProduct>(
-    request: &Request<'_, P>,
-    hosts: &[Host<'_>],
+    request: &InspectionRequest<'_, P>,
+    hosts: &[InspectedHost<'_>],
     servers: &mut RaftServers<P::Details>,
     depth: P::Depth,
 ) {
@@ -114,7 +118,7 @@ pub async fn read<P: RaftProduct>(
     servers.gaps = gaps;
 }
 
-async fn ask<P: RaftProduct>(host: &Host<'_>, server: &mut Server<P>, all: &[Server<P>], depth: P::Depth) {
+async fn ask<P: RaftProduct>(host: &InspectedHost<'_>, server: &mut Server<P>, all: &[Server<P>], depth: P::Depth) {
     let peers = format!("{}/peers.json", server.raft_dir);
     let copies = server.copies_at();
     let (status, peers, noted) = tokio::join!(P::status(host, server), host.path(&peers), read::note(host, &copies));
@@ -135,7 +139,7 @@ async fn ask<P: RaftProduct>(host: &Host<'_>, server: &mut Server<P>, all: &[Ser
 }
 
 /// Reads the traits of a server, and what it has logged during a request that failed beside a leader.
-async fn look_closer<P: RaftProduct>(host: &Host<'_>, server: &mut Server<P>) {
+async fn look_closer<P: RaftProduct>(host: &InspectedHost<'_>, server: &mut Server<P>) {
     let (subject, profile) = (P::subject(server), &server.profile);
     let files = [profile.cert.as_deref(), profile.ca.as_deref()];
     let has_failed = profile.trouble.request.is_some() && server.leader.is_some();
@@ -197,7 +201,7 @@ fn assess<P: RaftProduct>(server: &mut Server<P>, all: &[Server<P>]) {
 }
 
 /// Reads where the terms of a running server's log begin, if another copy ends in an earlier term.
-async fn read_terms<D>(host: &Host<'_>, server: &mut RaftServer<D>, oldest_term: Option<u64>) {
+async fn read_terms<D>(host: &InspectedHost<'_>, server: &mut RaftServer<D>, oldest_term: Option<u64>) {
     if !server.has_read_disk && server.role != Role::Outsider && oldest_term.is_some() && oldest_term < server.log.term
     {
         server.reading.log.terms = read::terms(&host.fact(server.log_at()).await.terms);

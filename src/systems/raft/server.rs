@@ -12,7 +12,7 @@ use crate::cause::Cause;
 use crate::examine::{Api, Signs, Subject};
 use crate::fact::{DiskLog, RaftLogAt};
 use crate::findings::Findings;
-use crate::host::Host;
+use crate::host::InspectedHost;
 use refloat_base::address::HostPort;
 use refloat_facts::volume::Volume;
 use refloat_quorum::{self as quorum, HostSet, Kind, Reading, Role, State};
@@ -97,7 +97,7 @@ pub struct RaftServer<D> {
 
 impl<D: Default> RaftServer<D> {
     /// A server of which nothing is read yet.
-    pub fn on(host: &Host<'_>, pod: Pod) -> Self {
+    pub fn on(host: &InspectedHost<'_>, pod: Pod) -> Self {
         let reading = Reading { name: host.name.to_owned(), ..Reading::default() };
         Self { is_up: host.is_up(), inventory_address: host.address.to_owned(), pod, reading, ..Self::default() }
     }
@@ -135,7 +135,7 @@ impl<D> RaftServer<D> {
     }
 
     /// Reads its Raft log, unless that is done.
-    pub async fn read_disk(&mut self, host: &Host<'_>) {
+    pub async fn read_disk(&mut self, host: &InspectedHost<'_>) {
         if !self.has_read_disk {
             self.disk = host.within(120).fact(self.log_at()).await;
             self.has_read_disk = true;
@@ -217,7 +217,11 @@ impl<D> RaftServers<D> {
     }
 
     /// Gives each silent host the Raft address of the member that it is shown to be.
-    pub fn place_silent<'a>(&mut self, hosts: impl IntoIterator<Item = &'a Host<'a>>, members: &[quorum::Member]) {
+    pub fn place_silent<'a>(
+        &mut self,
+        hosts: impl IntoIterator<Item = &'a InspectedHost<'a>>,
+        members: &[quorum::Member],
+    ) {
         for (n, host) in hosts.into_iter().enumerate() {
             if host.is_up() || members.iter().any(|member| member.address == self[n].rpc_address) {
                 continue;

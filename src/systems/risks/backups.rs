@@ -7,19 +7,19 @@ use jiff::Timestamp;
 
 use super::server::SECONDS;
 use super::{Code, Risks};
-use crate::host::{Answer, Host, NoAnswer, Printed, Script};
+use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput};
 use crate::risks::words::{Found, Unchecked};
-use crate::system::{Request, System};
+use crate::system::{InspectionRequest, System};
 use crate::text::distinct;
-use refloat_inspect::backups::{Backups, Mistake};
+use refloat_inspect::backups::{BackupVarError, BackupVars};
 use refloat_quorum::HostSet;
 
-const NEWEST: Script = Script { name: "backups.sh", text: include_str!("backups.sh") };
+const NEWEST: ReadOnlyScript = ReadOnlyScript { name: "backups.sh", text: include_str!("backups.sh") };
 /// The seconds by which the clock of a file server may be ahead.
 const MOST_SKEW: i64 = 3600;
 
 struct Place<'a> {
-    host: Host<'a>,
+    host: InspectedHost<'a>,
     path: String,
     max_age: Duration,
 }
@@ -29,7 +29,7 @@ pub struct Places<'a> {
     all: Vec<Place<'a>>,
     /// The runbook that needs a backup.
     restore: Option<&'static str>,
-    mistake: Option<Mistake>,
+    mistake: Option<BackupVarError>,
 }
 
 /// The newest file of a place.
@@ -40,14 +40,18 @@ pub(super) struct Newest {
 }
 
 impl<'a> Places<'a> {
-    pub fn of<S: System>(request: &Request<'a, S>, restore: Option<&'static str>) -> Self {
+    pub fn of<S: System>(request: &InspectionRequest<'a, S>, restore: Option<&'static str>) -> Self {
         Self::at(request, &request.backups, restore)
     }
 
     /// `vars` has an entry for each host.
-    pub fn at<S: System>(request: &Request<'a, S>, vars: &[Backups], restore: Option<&'static str>) -> Self {
+    pub fn at<S: System>(
+        request: &InspectionRequest<'a, S>,
+        vars: &[BackupVars],
+        restore: Option<&'static str>,
+    ) -> Self {
         let mut all: Vec<Place<'a>> = Vec::new();
-        for ((own, _), Backups { path, on_controller, max_age, .. }) in request.hosts.iter().zip(vars) {
+        for ((own, _), BackupVars { path, on_controller, max_age, .. }) in request.hosts.iter().zip(vars) {
             let host = if *on_controller { &request.controller } else { own };
             let is_new = |path: &&String| !all.iter().any(|place| place.host.name == host.name && place.path == **path);
             if let Some(path) = path.as_ref().filter(is_new) {
@@ -57,11 +61,11 @@ impl<'a> Places<'a> {
         Self { all, restore, mistake: vars.iter().find_map(|backups| backups.mistake.clone()) }
     }
 
-    pub(super) async fn read(&self) -> Vec<Answer<Option<Newest>>> {
+    pub(super) async fn read(&self) -> Vec<HostAnswer<Option<Newest>>> {
         join_all(self.all.iter().map(Place::read).collect::<Vec<_>>()).await
     }
 
-    pub(super) fn judge(&self, answers: &[Answer<Option<Newest>>], servers: &HostSet, risks: &mut Risks) {
+    pub(super) fn judge(&self, answers: &[HostAnswer<Option<Newest>>], servers: &HostSet, risks: &mut Risks) {
         if let Some(mistake) = &self.mistake {
             let why = Unchecked::Failed(mistake.to_string());
             return risks.doubt(&[Code::BackupMissing, Code::BackupOld], servers, &why);
@@ -88,8 +92,8 @@ impl<'a> Places<'a> {
 }
 
 impl Place<'_> {
-    async fn read(&self) -> Answer<Option<Newest>> {
-        let text = self.host.script(NEWEST, &[&self.path]).await.and_then(Printed::text)?;
+    async fn read(&self) -> HostAnswer<Option<Newest>> {
+        let text = self.host.script(NEWEST, &[&self.path]).await.and_then(ScriptOutput::text)?;
         let odd = || NoAnswer::Unknown("the answer has another format".to_owned());
         let mut lines = text.lines();
         let now = lines.next().and_then(|line| line.parse().ok()).ok_or_else(odd)?;

@@ -3,13 +3,13 @@
 use futures_util::future::{OptionFuture, join_all};
 
 use super::Server;
-use crate::host::{Answer, Host, NoAnswer, Printed, Script, ask_if};
+use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ask_if};
 use crate::raft::refusals::WouldNotStart;
 use crate::refusal::Refusals;
 use crate::risks::words::Found;
 use crate::text::distinct;
 
-const ABSENT: Script = Script { name: "absent.sh", text: include_str!("absent.sh") };
+const ABSENT: ReadOnlyScript = ReadOnlyScript { name: "absent.sh", text: include_str!("absent.sh") };
 /// The time limit of a guard's questions.
 const GUARD_SECONDS: u64 = 60;
 
@@ -25,7 +25,7 @@ pub enum NextStart {
     Unchecked(NoAnswer),
 }
 
-pub(super) async fn ask(host: &Host<'_>, server: &Server<'_>) -> NextStart {
+pub(super) async fn ask(host: &InspectedHost<'_>, server: &Server<'_>) -> NextStart {
     let tls = server.tls.iter().flat_map(|tls| [&tls.cert, &tls.key, &tls.ca]).flatten();
     let files = distinct(tls.chain(&server.other_files));
     let files: Vec<&str> = files.iter().map(String::as_str).collect();
@@ -36,7 +36,11 @@ pub(super) async fn ask(host: &Host<'_>, server: &Server<'_>) -> NextStart {
     judge(server, validated, absent)
 }
 
-fn judge(server: &Server<'_>, validated: Option<Answer<Printed>>, absent: Option<Answer<Printed>>) -> NextStart {
+fn judge(
+    server: &Server<'_>,
+    validated: Option<HostAnswer<ScriptOutput>>,
+    absent: Option<HostAnswer<ScriptOutput>>,
+) -> NextStart {
     let verdict = server.validator.as_ref().zip(validated.iter().flatten().next());
     let rejected = verdict.and_then(|(validator, printed)| {
         Some(Found::Rejected { by: validator.name.clone(), error: validator.rejection(printed)? })
@@ -50,7 +54,7 @@ fn judge(server: &Server<'_>, validated: Option<Answer<Printed>>, absent: Option
     if let Some(found) = rejected.or(malformed).or(gone).or(server.mistake.clone()) {
         return NextStart::Fails(found);
     }
-    match validated.into_iter().chain(absent).collect::<Answer<Vec<Printed>>>() {
+    match validated.into_iter().chain(absent).collect::<HostAnswer<Vec<ScriptOutput>>>() {
         Ok(all) => {
             all.into_iter().find_map(|answer| answer.text().err()).map_or(NextStart::NoObstacle, NextStart::Unchecked)
         }

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::risks::words::{Found, percent};
 use crate::risks::{Code, Risks};
-use crate::system::Outlook;
+use crate::system::RiskOutlook;
 use refloat_quorum::HostSet;
 
 #[derive(Default, Serialize)]
@@ -63,7 +63,7 @@ fn entries(risks: &Risks, code: Code) -> impl Iterator<Item = Entry> {
 }
 
 /// The entries of every code, also of those that are ruled out or that the product cannot have.
-pub fn output(risks: &Risks) -> Outlook {
+pub fn output(risks: &Risks) -> RiskOutlook {
     let of = |code: Code| {
         let mut unchecked: IndexMap<String, HostSet> = IndexMap::new();
         for (_, hosts, why) in risks.unchecked.iter().filter(|doubt| doubt.0 == code) {
@@ -76,5 +76,5 @@ pub fn output(risks: &Risks) -> Outlook {
     let unread = risks.unchecked.iter().filter(|doubt| doubt.0 == Code::CopiesOld);
     let unread: Vec<_> = unread.map(|(_, hosts, why)| format!("{hosts}: {why}")).collect();
     let copies = crate::copies::outputs::output(&risks.copies, &unread);
-    Outlook { risks: json!(IndexMap::from(Code::ALL.map(of))), copies }
+    RiskOutlook { risks: json!(IndexMap::from(Code::ALL.map(of))), copies }
 }

@@ -8,7 +8,7 @@ use super::next_start::{self, NextStart};
 use super::{Code, Risks};
 use crate::copies::Listing;
 use crate::examine;
-use crate::host::{Answer, Host, Service, ask_if};
+use crate::host::{HostAnswer, InspectedHost, ServiceInfo, ask_if};
 use crate::risks::words::{Found, Unchecked};
 use crate::text::distinct;
 use crate::validator::Validator;
@@ -23,7 +23,7 @@ pub const SECONDS: u64 = 5;
 
 /// A server, as the survey has read it.
 pub struct Server<'a> {
-    pub host: Host<'a>,
+    pub host: InspectedHost<'a>,
     pub runs: bool,
     /// Why some of its settings are unknown.
     pub unread: Option<String>,
@@ -36,7 +36,7 @@ pub struct Server<'a> {
     /// The folder of its data, with its volume.
     pub data: Option<(String, Volume)>,
     /// The copies in and beside that folder.
-    pub copies: Option<Answer<Listing>>,
+    pub copies: Option<HostAnswer<Listing>>,
     pub tls: Vec<TlsFiles>,
     /// The other files and folders without which it does not start.
     pub other_files: Vec<String>,
@@ -49,7 +49,7 @@ pub struct Server<'a> {
 
 impl<'a> Server<'a> {
     /// Takes what the fact `settings` tells of every product.
-    pub fn new(host: &Host<'a>, settings: &FoundSettings) -> Self {
+    pub fn new(host: &InspectedHost<'a>, settings: &FoundSettings) -> Self {
         let launch = &settings.launch;
         let boots = matches!(launch.supervisor.as_deref(), Some("systemd" | "runit" | "openrc"));
         Self {
@@ -80,7 +80,7 @@ impl<'a> Server<'a> {
 pub struct Answers {
     /// By file.
     pub certificates: Vec<(String, Certificate)>,
-    services: Vec<Answer<Service>>,
+    services: Vec<HostAnswer<ServiceInfo>>,
     next_start: NextStart,
 }
 

@@ -4,7 +4,7 @@
 use refloat_systems::consul::{Config, ending};
 use refloat_systems::examine::Ending;
 use refloat_systems::raft::read::Stats;
-use refloat_systems::system::Context;
+use refloat_systems::system::InspectionContext;
 use serde_json::{Value as Json, json};
 
 use super::recording::Recording;
@@ -111,7 +111,8 @@ fn fence(recording: Recording, host: &str, since: u64, joined: &str) -> Json {
     let forced = json!({ "entries": { "consul-1": { "term": 1, "index": 5 } } });
     recording.before = json!({ "targets": { "newest": "consul-1" }, "forced": forced, "lost": ["consul-2", "consul-3"],
         "each": recording.before["each"] });
-    recording.context = Context { run: "run-2".into(), subject: Some(host.into()), ..Context::default() };
+    recording.context =
+        InspectionContext { run: "run-2".into(), subject: Some(host.into()), ..InspectionContext::default() };
     recording.inspect(Some("fence"), json!({ "lost": [host] }))
 }
 

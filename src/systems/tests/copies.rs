@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use futures_util::FutureExt as _;
 use refloat_base::BoxFuture;
 use refloat_quorum::{Reading, advise_json};
-use refloat_systems::host::{Answer, Asker, Host, Manner, Question, typed};
+use refloat_systems::host::{Asker, HostAnswer, HostQuestion, InspectedHost, RequestOptions, typed};
 use refloat_systems::raft::digests::Digests;
 use serde_json::{Value as Json, json};
 
@@ -221,9 +221,9 @@ struct Changing {
 }
 
 impl Asker for Changing {
-    fn ask<'a>(&'a self, question: &'a Question<'a>, _: &'a Manner) -> BoxFuture<'a, Answer<Json>> {
+    fn ask<'a>(&'a self, question: &'a HostQuestion<'a>, _: &'a RequestOptions) -> BoxFuture<'a, HostAnswer<Json>> {
         let answer = match question {
-            Question::Program(_) => printed(&self.digests[self.asked.fetch_add(1, Relaxed)..][..1]),
+            HostQuestion::Program(_) => printed(&self.digests[self.asked.fetch_add(1, Relaxed)..][..1]),
             _ => printed(&json!({ "term": 2, "index": 20, "applied": self.applied }).to_string()),
         };
         Box::pin(async { Ok(answer) })
@@ -235,7 +235,7 @@ fn writes_and_lag_are_no_difference() {
     let differs = |digests, applied| {
         let servers =
             [("bbb", 20), (digests, applied)].map(|(digests, applied)| Changing { digests, applied, asked: 0.into() });
-        let hosts = [Host::new("a", "", Some(&servers[0])), Host::new("b", "", Some(&servers[1]))];
+        let hosts = [InspectedHost::new("a", "", Some(&servers[0])), InspectedHost::new("b", "", Some(&servers[1]))];
         let reading = |name| json!({ "name": name, "state": "running", "serves": "ok", "log": { "applied": 9 } });
         let mut readings: [Reading; 2] = ["a", "b"].map(|name| typed(reading(name)).unwrap());
         let digests =

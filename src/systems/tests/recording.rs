@@ -5,8 +5,8 @@ use std::sync::Mutex;
 
 use futures_util::FutureExt as _;
 use refloat_base::BoxFuture;
-use refloat_systems::host::{Answer, Asker, Host, Manner, NoAnswer, Question};
-use refloat_systems::system::{Context, Input, Output};
+use refloat_systems::host::{Asker, HostAnswer, HostQuestion, InspectedHost, NoAnswer, RequestOptions};
+use refloat_systems::system::{InspectionContext, InspectionInput, InspectionOutput};
 use serde_json::{Value as Json, json};
 
 /// The lines of one host: the first has its name and address, and each other a question. Without any, it is down.
@@ -17,7 +17,11 @@ struct Recorded(Vec<Json>);
 struct Playing<'a>(&'a [Json], Mutex<HashSet<String>>);
 
 impl Asker for Playing<'_> {
-    fn ask<'a>(&'a self, question: &'a Question<'a>, manner: &'a Manner) -> BoxFuture<'a, Answer<Json>> {
+    fn ask<'a>(
+        &'a self,
+        question: &'a HostQuestion<'a>,
+        manner: &'a RequestOptions,
+    ) -> BoxFuture<'a, HostAnswer<Json>> {
         let is_first = self.1.lock().unwrap().insert(question.to_string());
         let fits = |line: &&Json| line["asked"] == question.to_string() && (is_first || line["once"] != true);
         let is_like = |line: &&Json| {
@@ -50,7 +54,7 @@ impl Asker for Playing<'_> {
 pub struct Recording {
     system: String,
     hosts: Vec<Recorded>,
-    pub context: Context,
+    pub context: InspectionContext,
     /// The outputs of an earlier inspection.
     pub before: Json,
 }
@@ -62,7 +66,7 @@ impl Recording {
         let text = std::fs::read_to_string(file).unwrap();
         let lines: Vec<Json> = text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
         let hosts = lines.chunk_by(|_, next| next["host"].is_null()).map(|lines| Recorded(lines.to_vec())).collect();
-        Self { system: system.to_owned(), hosts, context: Context::default(), before: Json::Null }
+        Self { system: system.to_owned(), hosts, context: InspectionContext::default(), before: Json::Null }
     }
 
     /// The system and the name of each recording.
@@ -205,15 +209,15 @@ impl Recording {
         self.output(way, params).outputs
     }
 
-    pub fn output(&self, way: Option<&str>, params: Json) -> Output {
+    pub fn output(&self, way: Option<&str>, params: Json) -> InspectionOutput {
         let playing: Vec<_> = self.hosts.iter().map(|recorded| Playing(&recorded.0, Mutex::default())).collect();
         let hosts = playing.iter().map(|playing| {
             let [name, address] = ["host", "address"].map(|key| playing.0[0][key].as_str().unwrap());
             let vars = playing.0[0].get("vars").cloned().unwrap_or(json!({}));
-            (Host::new(name, address, (playing.0.len() > 1).then_some(playing as &dyn Asker)), vars)
+            (InspectedHost::new(name, address, (playing.0.len() > 1).then_some(playing as &dyn Asker)), vars)
         });
         let system = refloat_systems::all().iter().find(|system| system.name() == self.system).unwrap();
-        let input = Input {
+        let input = InspectionInput {
             hosts: hosts.collect(),
             controller: None,
             way,

@@ -4,7 +4,7 @@ use refloat_quorum::{Health, HostSet};
 use refloat_systems::findings::Findings;
 use refloat_systems::nomad::refusals::{NoLogin, Partition, Unsupported};
 use refloat_systems::proposal::{Proposal, judge};
-use refloat_systems::refusal::{Refusals, Verdict};
+use refloat_systems::refusal::{RecoveryVerdict, Refusals};
 use serde_json::{Value as Json, json};
 
 use super::recording::Recording;
@@ -86,8 +86,8 @@ fn only_a_wholly_managed_cluster_is_left_out() {
 fn one_odd_server_needs_repair() {
     let mut refusals = Refusals::default();
     refusals.of_host("a", Some(Unsupported::Container));
-    assert_eq!(refusals.verdict(&HostSet::of(["a"])), Verdict::NeverApplies);
-    assert_eq!(refusals.verdict(&HostSet::of(["a", "b"])), Verdict::NeedsRepair);
+    assert_eq!(refusals.verdict(&HostSet::of(["a"])), RecoveryVerdict::NeverApplies);
+    assert_eq!(refusals.verdict(&HostSet::of(["a", "b"])), RecoveryVerdict::NeedsRepair);
 }
 
 #[test]

@@ -5,16 +5,16 @@ use serde::Deserialize;
 use super::model::Params;
 use super::server::{Server, Vars};
 use super::{Vault, seal, settings};
-use crate::host::{Host, Response, ask_if};
+use crate::host::{HttpAnswer, InspectedHost, ask_if};
 use crate::members::Member;
 use crate::raft::census::Hinting;
 use crate::raft::finder::{Finder, Told, configuration};
-use crate::settings::{SettingKind, Sources};
+use crate::settings::{SettingKind, SettingSources};
 
 impl Hinting for Vault {
     const JOIN_LIST: &'static str = "retry_join";
 
-    fn sources(vars: &Vars) -> Sources {
+    fn sources(vars: &Vars) -> SettingSources {
         settings::sources(vars).with(SettingKind::Lists, "joins", &["storage.raft.retry_join.leader_api_addr"])
     }
 
@@ -34,10 +34,10 @@ struct Listed {
 }
 
 /// The servers that have registered in the Consul that keeps their data. With ACLs, it may list none.
-async fn in_catalog(host: &Host<'_>, it: &Server) -> Option<impl Iterator<Item = Member> + use<>> {
+async fn in_catalog(host: &InspectedHost<'_>, it: &Server) -> Option<impl Iterator<Item = Member> + use<>> {
     let service = it.own.consul.as_ref()?.service.as_deref().unwrap_or("vault");
     let (client, path) = (it.consul(&host.within(2))?, format!("/v1/catalog/service/{service}?stale"));
-    let all: Vec<Listed> = client.get("consul", &path).await.and_then(Response::json).ok()?;
+    let all: Vec<Listed> = client.get("consul", &path).await.and_then(HttpAnswer::json).ok()?;
     // several servers may use one agent, whose node then has no name of theirs
     let member = |it: Listed| match it.service_address {
         own if own.is_empty() || own == it.address => Member { id: None, name: Some(it.node), address: it.address },
@@ -47,7 +47,7 @@ async fn in_catalog(host: &Host<'_>, it: &Server) -> Option<impl Iterator<Item =
 }
 
 impl Finder for Vault {
-    async fn tell(own: &(Host<'_>, Vars), _: &Params) -> Option<Told> {
+    async fn tell(own: &(InspectedHost<'_>, Vars), _: &Params) -> Option<Told> {
         let it = settings::read(std::slice::from_ref(own), true).await.all.pop()?;
         // an ID is often the name of the host
         let members = it.raft().into_iter().flat_map(configuration).map(|it| Member { name: it.id.clone(), ..it });

@@ -20,18 +20,18 @@ pub mod words;
 pub use state::ending;
 
 use super::cause::Cause;
-use super::host::{Host, Script};
+use super::host::{InspectedHost, ReadOnlyScript};
 use super::raft::earlier::Earlier;
 use super::raft::{fence, force, given_up, kept, safety_copy, sequence};
-use super::system::{Picture, Request, System};
+use super::system::{Inspection, InspectionRequest, System};
 use crate::refusal::ListedReason;
 use model::{Params, Targets, Way};
 use outputs::{Cluster, Each};
 use server::Servers;
 
 /// A snapshot is an archive that begins with meta.json.
-const IS_COPY: Script =
-    Script { name: "is-copy.sh", text: r#"[ -d "$1" ] || [ "$(gzip -dc <"$1" | head -c 9)" != meta.json ]"# };
+const IS_COPY: ReadOnlyScript =
+    ReadOnlyScript { name: "is-copy.sh", text: r#"[ -d "$1" ] || [ "$(gzip -dc <"$1" | head -c 9)" != meta.json ]"# };
 
 pub struct Vault;
 
@@ -59,10 +59,12 @@ impl System for Vault {
     type Cluster = Cluster;
     type Targets = Targets;
 
-    async fn read(request @ Request { hosts, way, params, context, earlier, .. }: &Request<'_, Self>) -> Self::Read {
+    async fn read(
+        request @ InspectionRequest { hosts, way, params, context, earlier, .. }: &InspectionRequest<'_, Self>,
+    ) -> Self::Read {
         let mut servers = settings::read(hosts, matches!(way, None | Some(Way::Restart))).await;
         let mut answers = plan::Answers::default();
-        let hosts: Vec<Host<'_>> = hosts.iter().map(|(host, _)| host.clone()).collect();
+        let hosts: Vec<InspectedHost<'_>> = hosts.iter().map(|(host, _)| host.clone()).collect();
         if *way != Some(Way::Settings) {
             sequence::read(request, &hosts, &mut servers, *way).await;
         }
@@ -98,18 +100,18 @@ impl System for Vault {
     }
 
     fn judge(
-        Request { way, params, context, earlier, .. }: &Request<'_, Self>,
+        InspectionRequest { way, params, context, earlier, .. }: &InspectionRequest<'_, Self>,
         (servers, answers): Self::Read,
-    ) -> Picture<Self> {
+    ) -> Inspection<Self> {
         let mut picture =
             plan::plan(&servers, &answers, *way, params, context, earlier.as_ref().unwrap_or(&Earlier::default()));
         if way.is_none() {
             picture.may_pass = survey::judge(&servers, context, &mut picture.cluster).has(Cause::ELECTION);
         }
-        Picture { servers: servers.all.into_iter().map(Each).collect(), ..picture }
+        Inspection { servers: servers.all.into_iter().map(Each).collect(), ..picture }
     }
 
-    async fn risks(request: &Request<'_, Self>, (servers, _): &Self::Read) -> super::system::Outlook {
+    async fn risks(request: &InspectionRequest<'_, Self>, (servers, _): &Self::Read) -> super::system::RiskOutlook {
         crate::risks::outputs::output(&risks::read(request, servers).await)
     }
 

@@ -8,7 +8,7 @@ use crate::raft::earlier::Earlier;
 use crate::raft::refusals::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, WouldNotStart};
 use crate::raft::{fence, force, given_up, restart, safety_copy};
 use crate::refusal::{ListedReason, Refusals};
-use crate::system::{Context, Picture};
+use crate::system::{Inspection, InspectionContext};
 use crate::vault::outputs::Cluster;
 use crate::vault::refusals::{
     CannotGiveUp, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotStart, Migrating, NeedsNoJoin,
@@ -65,9 +65,9 @@ pub(super) fn plan(
     answers: &Answers,
     way: Option<Way>,
     params: &Params,
-    context: &Context,
+    context: &InspectionContext,
     earlier: &Earlier,
-) -> Picture<Vault> {
+) -> Inspection<Vault> {
     let advice = if way == Some(Way::Settings) { Advice::default() } else { advise(servers, way, params) };
     let threshold = servers.iter().find_map(|it| it.own.seal_status.t.filter(|keys| *keys > 0));
     let found = Cluster {
@@ -110,5 +110,5 @@ pub(super) fn plan(
     found.safety_copies = answers.sizes.plan(servers, &work, &targets.force.to_back_up, &mut refusals);
     found.forced.kib = answers.sizes.kib(targets.force.newest.as_ref());
     let needs = targets.waking.only_if(way == Some(Way::Force)).union(&params.only.only_if(way == Some(Way::Restart)));
-    Picture { servers: Vec::new(), cluster: found, targets, refusals, needs, ..Picture::default() }
+    Inspection { servers: Vec::new(), cluster: found, targets, refusals, needs, ..Inspection::default() }
 }

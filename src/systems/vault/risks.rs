@@ -3,17 +3,17 @@
 use super::Vault;
 use super::model::{PRODUCT, Way};
 use super::server::{Details, Server, Servers};
-use crate::host::Host;
+use crate::host::InspectedHost;
 use crate::raft::restart;
 use crate::refusal::Refusals;
 use crate::risks::backups::Places;
 use crate::risks::certificates::TlsFiles;
 use crate::risks::cluster::{self, Compared, VERSION};
 use crate::risks::{self, Risks, next_start};
-use crate::system::Request;
+use crate::system::InspectionRequest;
 
 /// Vault has no check of its settings that leaves its storage alone.
-fn describe<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
+fn describe<'a>(host: &InspectedHost<'a>, it: &Server) -> risks::Server<'a> {
     let Details { settings, config, seal_status, storage, tls, .. } = &it.own;
     let listeners = config.listeners.iter().filter(|it| !it.tls_disable);
     let other_files = listeners.clone().filter_map(|it| it.tls_client_ca_file.clone()).collect();
@@ -36,8 +36,8 @@ fn describe<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
 }
 
 /// Refuses to stop the servers of a way that would not start again.
-pub(super) async fn can_stop(request: &Request<'_, Vault>, all: &Servers) -> Refusals {
-    let Request { hosts, way, params, context, .. } = request;
+pub(super) async fn can_stop(request: &InspectionRequest<'_, Vault>, all: &Servers) -> Refusals {
+    let InspectionRequest { hosts, way, params, context, .. } = request;
     if params.skip_settings_check || !matches!(way, Some(Way::Restart | Way::Readdress | Way::Force | Way::Restore)) {
         return Refusals::default();
     }
@@ -47,7 +47,7 @@ pub(super) async fn can_stop(request: &Request<'_, Vault>, all: &Servers) -> Ref
     next_start::refusals(meant.map(|((host, _), it)| describe(host, it)).collect()).await
 }
 
-pub(super) async fn read(request: &Request<'_, Vault>, all: &Servers) -> Risks {
+pub(super) async fn read(request: &InspectionRequest<'_, Vault>, all: &Servers) -> Risks {
     let own: Vec<_> = request.hosts.iter().zip(all.iter()).filter(|(_, it)| !it.own.client).collect();
     let servers: Vec<_> = own.iter().map(|((host, _), it)| describe(host, it)).collect();
     let mut risks = risks::read(&servers, &Places::of(request, Some(PRODUCT.restore))).await;

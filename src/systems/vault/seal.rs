@@ -2,13 +2,13 @@
 
 use url::Url;
 
-use crate::host::{Host, Http, Printed, Script, ask_if};
+use crate::host::{HttpQuestion, InspectedHost, ReadOnlyScript, ScriptOutput, ask_if};
 use crate::raft::read::ports;
 use crate::settings;
-use crate::settings::Sources;
+use crate::settings::SettingSources;
 use refloat_facts::launch::Launch;
 
-const GIVEN: Script = Script { name: "given.sh", text: include_str!("given.sh") };
+const GIVEN: ReadOnlyScript = ReadOnlyScript { name: "given.sh", text: include_str!("given.sh") };
 
 settings! {
     struct Transit {
@@ -30,16 +30,16 @@ settings! {
     }
 }
 
-async fn given(host: &Host<'_>, launch: &Launch, setting: &str) -> Option<String> {
+async fn given(host: &InspectedHost<'_>, launch: &Launch, setting: &str) -> Option<String> {
     let pid = launch.pid.map(|pid| pid.to_string());
     let args = [&pid, &launch.root, &launch.folder].map(|it| it.as_deref().unwrap_or_default());
     let value = host.with_env(&[("SETTING", Some(setting))]).script(GIVEN, &args).await;
-    value.and_then(Printed::text).ok().filter(|it| !it.is_empty())
+    value.and_then(ScriptOutput::text).ok().filter(|it| !it.is_empty())
 }
 
 impl Transit {
     /// The URL of the seal's service, which the settings may only refer to.
-    async fn address(&self, host: &Host<'_>, launch: &Launch) -> Option<String> {
+    async fn address(&self, host: &InspectedHost<'_>, launch: &Launch) -> Option<String> {
         let address = self.address.as_deref().unwrap_or("https://127.0.0.1:8200");
         if address.starts_with("env://") || address.starts_with("file://") {
             return given(host, launch, address).await;
@@ -48,12 +48,16 @@ impl Transit {
     }
 }
 
-pub async fn address(host: &Host<'_>, sources: &Sources, launch: &Launch) -> Option<String> {
+pub async fn address(host: &InspectedHost<'_>, sources: &SettingSources, launch: &Launch) -> Option<String> {
     host.settings::<Transit>(sources).await.1.address(host, launch).await
 }
 
 /// Returns whether the seal is shown to work, and its trouble. With `None`, a person has to say.
-pub async fn check(host: &Host<'_>, sources: &Sources, launch: &Launch) -> Option<(bool, Option<String>)> {
+pub async fn check(
+    host: &InspectedHost<'_>,
+    sources: &SettingSources,
+    launch: &Launch,
+) -> Option<(bool, Option<String>)> {
     let quiet = host.secretly();
     let ((read, seal), (secrets, login)) =
         tokio::join!(host.settings::<Transit>(sources), quiet.settings::<Login>(sources));
@@ -75,7 +79,7 @@ pub async fn check(host: &Host<'_>, sources: &Sources, launch: &Launch) -> Optio
     ]);
     // it shows a mount only if it is unsealed, and the token is valid and may use something there
     url.set_path(&format!("/v1/sys/internal/ui/mounts/{}", seal.mount.trim_matches('/')));
-    let request = Http { api: Some("vault"), path: url.path(), keep: &["errors"], ..Http::default() };
+    let request = HttpQuestion { api: Some("vault"), path: url.path(), keep: &["errors"], ..HttpQuestion::default() };
     match ask_if(listens, client.http(request)).await.and_then(Result::ok).map(|it| it.status) {
         Some(200) => Some((true, None)),
         Some(400 | 403) if token.is_none() => None,

@@ -5,7 +5,7 @@ use serde_json::Value as Json;
 
 use super::config::{Advertised, Config, Listener, Storage, is_literal};
 use super::model::PRODUCT;
-use crate::host::{Answer, Host, Http, Response};
+use crate::host::{HostAnswer, HttpAnswer, HttpQuestion, InspectedHost};
 use crate::raft::{Pod, RaftServer, RaftServers};
 use crate::tls::{Name, Tls};
 use refloat_base::address::HostPort;
@@ -170,7 +170,7 @@ impl Server {
     }
 
     /// A client of the Consul that keeps its data. Its requests have no secret, so no certificate is checked.
-    pub fn consul<'a>(&self, host: &Host<'a>) -> Option<Host<'a>> {
+    pub fn consul<'a>(&self, host: &InspectedHost<'a>) -> Option<InspectedHost<'a>> {
         let consul = self.own.consul.as_ref().filter(|_| self.is_on_consul())?;
         let address = consul.address.as_deref().or(self.own.config.consul_address.as_deref());
         Some(host.with_env(&[
@@ -256,7 +256,7 @@ impl Server {
     }
 
     /// Gets a path below `/v1/sys/`. The request does not leave the host, so only a given CA is checked.
-    pub async fn get(&self, host: &Host<'_>, seconds: u64, path: &str) -> Answer<Response> {
+    pub async fn get(&self, host: &InspectedHost<'_>, seconds: u64, path: &str) -> HostAnswer<HttpAnswer> {
         let Vars { vault_ca, vault_tls_server_name, .. } = &self.own.vars;
         let client = host.within(seconds).with_env(&[
             ("VAULT_ADDR", Some(&self.own.http_addr)),
@@ -271,7 +271,13 @@ impl Server {
         let headers = self.own.near.forwarded_for().map(|it| ("X-Forwarded-For".into(), it)).into_iter().collect();
         let keep: &[&str] = if path.ends_with("mounts") { &["errors"] } else { &[] };
         client
-            .http(Http { api: Some("vault"), path: &format!("/v1/sys/{path}"), headers, keep, ..Http::default() })
+            .http(HttpQuestion {
+                api: Some("vault"),
+                path: &format!("/v1/sys/{path}"),
+                headers,
+                keep,
+                ..HttpQuestion::default()
+            })
             .await
     }
 }

@@ -9,31 +9,32 @@ use crate::address::place;
 use crate::examine;
 use crate::examine::volume;
 use crate::fact::{CertificateAt, LaunchOf};
-use crate::host::{Answer, Host, NoAnswer, Printed, Response, Script, ask_if, typed};
+use crate::host::{HostAnswer, HttpAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ask_if, typed};
 use crate::raft::read;
-use crate::settings::Sources;
+use crate::settings::SettingSources;
 use crate::text::distinct;
 use crate::trouble::Reply;
 use refloat_base::address::HostPort;
 use refloat_facts::LogState;
 use refloat_facts::volume::Volume;
 
-const RESOLVE: Script = Script { name: "resolve.sh", text: include_str!("resolve.sh") };
+const RESOLVE: ReadOnlyScript = ReadOnlyScript { name: "resolve.sh", text: include_str!("resolve.sh") };
 /// `?` stands for a byte that no ID has.
-const ID: Script = Script { name: "id.sh", text: r#"head -c "$2" "$1" 2>/dev/null | tr -c '\n0-9A-Za-z:._-' '?'"# };
+const ID: ReadOnlyScript =
+    ReadOnlyScript { name: "id.sh", text: r#"head -c "$2" "$1" 2>/dev/null | tr -c '\n0-9A-Za-z:._-' '?'"# };
 
 /// The places of a server's configuration.
-pub fn sources(vars: &Vars) -> Sources {
-    Sources {
+pub fn sources(vars: &Vars) -> SettingSources {
+    SettingSources {
         service: vars.vault_service.clone().or(Some("vault".into())),
         files: &["-config"],
         program: &["vault server", "bao server"],
         default_files: ["/etc/vault.hcl", "/etc/vault.d", "/etc/openbao"].map(Into::into).into(),
-        ..Sources::default()
+        ..SettingSources::default()
     }
 }
 
-async fn read_config(host: &Host<'_>, vars: &Vars) -> Server {
+async fn read_config(host: &InspectedHost<'_>, vars: &Vars) -> Server {
     let sources = sources(vars);
     let ((settings, config), (_, told)) = tokio::join!(host.settings(&sources), host.settings(&sources));
     let mut it = Server::on(host, vars.pod.clone());
@@ -75,7 +76,7 @@ async fn read_config(host: &Host<'_>, vars: &Vars) -> Server {
     it
 }
 
-async fn read_api(host: &Host<'_>, it: &mut Server) {
+async fn read_api(host: &InspectedHost<'_>, it: &mut Server) {
     let hasty = host.within(if it.own.manager.as_deref() == Some("kubernetes") { 20 } else { 5 });
     let served = ask_if(it.own.certificate.is_some(), hasty.fact(CertificateAt { port: &it.own.tls_place }));
     let (status, leader, served) = tokio::join!(it.get(host, 5, "seal-status"), it.get(host, 5, "leader"), served);
@@ -84,10 +85,10 @@ async fn read_api(host: &Host<'_>, it: &mut Server) {
     if it.own.tls.own.error.as_ref().is_some_and(|why| why.contains("has no openssl")) {
         it.own.tls.own = examine::certificate(&hasty, it.own.certificate.as_deref()).await.unwrap_or_default();
     }
-    let is_limited = |it: &&Answer<Response>| matches!(it, Ok(Response { status: 429, .. }));
+    let is_limited = |it: &&HostAnswer<HttpAnswer>| matches!(it, Ok(HttpAnswer { status: 429, .. }));
     let reply = Reply::of(Some(&leader).filter(is_limited).unwrap_or(&status));
     // 400: the listener takes requests only from a proxy
-    let body = |answer: Answer<Response>, usual: &[u16]| -> Answer<Json> {
+    let body = |answer: HostAnswer<HttpAnswer>, usual: &[u16]| -> HostAnswer<Json> {
         answer.and_then(|it| if usual.contains(&it.status) { it.body() } else { it.json() })
     };
     let all =
@@ -137,7 +138,7 @@ fn settle(it: &mut Server, usual: &Details) {
 }
 
 /// Reads its log. While it works with all others, its state file tells enough.
-async fn read_log(host: &Host<'_>, it: &mut Server, all_work: bool) {
+async fn read_log(host: &InspectedHost<'_>, it: &mut Server, all_work: bool) {
     if let Some(state) = ask_if(all_work, host.fact(it.log_at().applied())).await
         && state.state == LogState::Read
     {
@@ -146,7 +147,7 @@ async fn read_log(host: &Host<'_>, it: &mut Server, all_work: bool) {
     it.read_disk(host).await;
 }
 
-async fn read_disk(host: &Host<'_>, it: &mut Server, all_work: bool) {
+async fn read_disk(host: &InspectedHost<'_>, it: &mut Server, all_work: bool) {
     let [db, raft, id, failed, snap] =
         ["vault.db", "raft", "node-id", "raft/unseal-failed", "restoring.snap"].map(|name| it.file(name));
     let user = it.own.settings.launch.user.clone();
@@ -175,7 +176,7 @@ async fn read_disk(host: &Host<'_>, it: &mut Server, all_work: bool) {
     it.user = user.or(db.owner.as_deref().filter(|_| db.exists == Some(true))).unwrap_or("vault").into();
     let unmounted = it.disk.unmounted.clone().or(raft.unmounted);
     it.volume = Volume { unmounted, full: db.full.max(raft.full), error: db.error.or(raft.error), ..raft };
-    let id = id.and_then(Printed::text).unwrap_or_default();
+    let id = id.and_then(ScriptOutput::text).unwrap_or_default();
     it.own.broken_id = id.contains(['?', '\n']);
     it.node_id = it.own.config.node_id.clone().or((!id.is_empty() && !it.own.broken_id).then_some(id));
     it.own.restoring = snap.is_ok_and(|file| file.exists);
@@ -226,13 +227,13 @@ fn listed(it: &Server, id: Option<&str>) -> Option<String> {
     members.iter().find(|member| Some(member.id.as_str()) == id).map(|member| member.address.clone())
 }
 
-async fn resolve(host: &Host<'_>, it: &mut Server, all_are_up: bool) {
+async fn resolve(host: &InspectedHost<'_>, it: &mut Server, all_are_up: bool) {
     let members = it.raft().and_then(|log| log.servers.as_ref()).into_iter().flatten();
     let places = members.map(|member| member.address.as_str()).collect::<Vec<_>>().join(" ");
     if !places.is_empty() && (!all_are_up || listed(it, it.node_id.as_deref()) != it.own_rpc_address) {
         let table = host.script(RESOLVE, &[it.own_rpc_address.as_deref().unwrap_or_default(), &places]).await;
         let row = |line: &str| line.split(' ').map(String::from).collect::<Vec<_>>().try_into().ok();
-        match table.and_then(Printed::text) {
+        match table.and_then(ScriptOutput::text) {
             Ok(table) => it.own.names = table.lines().skip(1).filter_map(row).collect(),
             // without the names, it is neither called moved nor restarted
             Err(why) => {
@@ -243,7 +244,7 @@ async fn resolve(host: &Host<'_>, it: &mut Server, all_are_up: bool) {
 }
 
 /// Finds its addresses. Raft's own spelling counts where it means the same place.
-fn locate(host: &Host<'_>, it: &mut Server, newest: &Server, usual: &Details) {
+fn locate(host: &InspectedHost<'_>, it: &mut Server, newest: &Server, usual: &Details) {
     let own = listed(it, it.node_id.as_deref());
     let same = own.clone().filter(|own| it.own.names.iter().any(|[at, .., is_own]| at == own && is_own == "yes"));
     let is_it = |[_, name, short, ip, _]: &&[String; 5]| {
@@ -260,13 +261,13 @@ fn locate(host: &Host<'_>, it: &mut Server, newest: &Server, usual: &Details) {
     it.rpc_address = known.or(by_id).unwrap_or(place(host.ssh_address(), HostPort::split(&like).port));
 }
 
-fn locate_api(host: &Host<'_>, it: &mut Server, usual: &Details) {
+fn locate_api(host: &InspectedHost<'_>, it: &mut Server, usual: &Details) {
     let port = if it.own.config.listeners.is_empty() { usual } else { &it.own }.outer.bound().1;
     it.own.api_places = distinct([host.ssh_address(), HostPort::split(&it.rpc_address).host].map(|at| place(at, port)));
 }
 
 /// With `may_glance`, it reads no log if all reachable servers follow one active server.
-pub async fn read(hosts: &[(Host<'_>, Vars)], may_glance: bool) -> Servers {
+pub async fn read(hosts: &[(InspectedHost<'_>, Vars)], may_glance: bool) -> Servers {
     let mut servers = join_all(hosts.iter().map(|(host, vars)| read_config(host, vars)).collect::<Vec<_>>()).await;
     let usual = &servers.iter().find(|it| it.own.config.data_dir.is_some()).cloned().unwrap_or_default().own;
     let in_pods = servers.iter().any(|it| it.own.manager.as_deref() == Some("kubernetes"));

@@ -5,7 +5,7 @@ use super::model::Way;
 use super::server::{Details, Server, Standing};
 use crate::cause::Cause;
 use crate::examine::{self, Api, Ending, Observed, Subject};
-use crate::host::{Answer, Host, Response, ask_if};
+use crate::host::{HostAnswer, HttpAnswer, InspectedHost, ask_if};
 use crate::raft::sequence::RaftProduct;
 use crate::raft::{Status, read};
 use crate::text::{distinct, mentions};
@@ -28,24 +28,24 @@ pub fn ending(error: &str, seal: &str) -> Ending {
     }
 }
 
-fn cut_off() -> Response {
-    Response { status: 503, body: "it does not reach the active server".into() }
+fn cut_off() -> HttpAnswer {
+    HttpAnswer { status: 503, body: "it does not reach the active server".into() }
 }
 
 /// Asks as a client. With a blocked audit device Vault fails this, and still calls itself healthy.
-async fn try_request(host: &Host<'_>, it: &Server, seconds: u64) -> Answer<Response> {
+async fn try_request(host: &InspectedHost<'_>, it: &Server, seconds: u64) -> HostAnswer<HttpAnswer> {
     if !it.is_openbao() || it.own.active {
         return it.get(host, seconds, "internal/ui/mounts").await;
     }
     // since 2.5, OpenBao's standby answers reads itself. It passes an unknown token on, and redirects if it cannot
     it.get(host, seconds, "mounts").await.map(|answer| match answer.status {
-        403 => Response { status: 200, ..answer },
+        403 => HttpAnswer { status: 200, ..answer },
         307 => cut_off(),
         _ => answer,
     })
 }
 
-async fn ask(host: &Host<'_>, it: &mut Server, all: &[Server]) {
+async fn ask(host: &InspectedHost<'_>, it: &mut Server, all: &[Server]) {
     let leads = all.iter().any(|it| it.own.active);
     let members =
         it.own.copy.servers.iter().filter(|member| member.voter || leads).map(|member| member.address.clone());
@@ -77,7 +77,7 @@ async fn ask(host: &Host<'_>, it: &mut Server, all: &[Server]) {
         request = Some(try_request(host, it, 10).await);
     }
     let request = request.map(|answer| match answer {
-        Ok(Response { status: 300..400, .. }) if is_gone => Ok(cut_off()),
+        Ok(HttpAnswer { status: 300..400, .. }) if is_gone => Ok(cut_off()),
         other => other,
     });
     if let Some(answer) = &request {
@@ -85,7 +85,7 @@ async fn ask(host: &Host<'_>, it: &mut Server, all: &[Server]) {
     }
     // Vault answers every read from its memory, also while no write ends
     it.own.request = request.map(|answer| match answer.ok().filter(|_| !it.signs.disk_hangs()) {
-        Some(Response { status: ..400, .. }) => Serves::Ok,
+        Some(HttpAnswer { status: ..400, .. }) => Serves::Ok,
         Some(_) => Serves::Refused,
         None => Serves::Hung,
     });
@@ -93,11 +93,11 @@ async fn ask(host: &Host<'_>, it: &mut Server, all: &[Server]) {
 }
 
 /// Asks what only a survey needs.
-async fn ask_for_survey(host: &Host<'_>, it: &mut Server, all: &[Server]) {
+async fn ask_for_survey(host: &InspectedHost<'_>, it: &mut Server, all: &[Server]) {
     let active = all.iter().find(|it| it.own.active);
     if let Some(active) = active.filter(|_| it.own.unsealed && !it.own.active) {
         let (leader, health) = tokio::join!(it.get(host, 10, "leader"), it.get(host, 10, "health"));
-        let index = leader.and_then(Response::json::<Standing>).ok().map(|it| it.raft_committed_index);
+        let index = leader.and_then(HttpAnswer::json::<Standing>).ok().map(|it| it.raft_committed_index);
         it.own.lags = index < Some(active.own.committed) || !health.is_ok_and(|it| matches!(it.status, 429 | 473));
     } else if active.is_none() && it.own.request == Some(Serves::Refused) {
         let mut lines = it.signs.exit.iter().flat_map(|exit| exit.errors.iter().chain(&exit.lines));
@@ -110,7 +110,7 @@ async fn ask_for_survey(host: &Host<'_>, it: &mut Server, all: &[Server]) {
         it.own.seal_trouble = error.map(|line| format!("the seal does not decrypt the root key: {line}"));
     }
     if let Some(client) = it.consul(&host.within(10)) {
-        let leader = client.get("consul", "/v1/status/leader").await.and_then(Response::json::<String>);
+        let leader = client.get("consul", "/v1/status/leader").await.and_then(HttpAnswer::json::<String>);
         it.own.lacks_agent = matches!(leader, Err(crate::host::NoAnswer::Absent(_)));
         it.own.waits = leader.map_or(it.own.request != Some(Serves::Ok), |leader| leader.is_empty());
     }
@@ -176,7 +176,7 @@ impl RaftProduct for Vault {
     type Depth = Option<Way>;
 
     /// Its API was asked with its settings.
-    fn status(_: &Host<'_>, it: &mut Server) -> impl Future<Output = Status> + Send {
+    fn status(_: &InspectedHost<'_>, it: &mut Server) -> impl Future<Output = Status> + Send {
         // Vault opens its listeners before it takes part in Raft
         let is_starting = it.running && !it.own.listens && it.age_seconds.is_some_and(|age| age <= 120);
         let sealed = if it.own.raw_status.is_some() || is_starting { Api::Idle } else { Api::Silent };
@@ -191,7 +191,7 @@ impl RaftProduct for Vault {
         &it.own.settings
     }
 
-    async fn ask_more(host: &Host<'_>, it: &mut Server, all: &[Server], way: Option<Way>) {
+    async fn ask_more(host: &InspectedHost<'_>, it: &mut Server, all: &[Server], way: Option<Way>) {
         ask(host, it, all).await;
         ask_if(way.is_none(), ask_for_survey(host, it, all)).await;
     }

@@ -15,7 +15,7 @@ use crate::raft::force::is_outsider;
 use crate::raft::given_up::{self, Fences};
 use crate::raft::summaries;
 use crate::raft::{causes, force, kept, restart, those};
-use crate::system::{Context, Picture};
+use crate::system::{Inspection, InspectionContext};
 use crate::text::distinct;
 use crate::vault::causes::Found;
 use crate::vault::outputs::{self, Cluster, Survey};
@@ -133,7 +133,7 @@ fn input(servers: &Servers) -> quorum::Cluster {
     input
 }
 
-pub fn judge(servers: &Servers, context: &Context, cluster: &mut Cluster) -> Findings {
+pub fn judge(servers: &Servers, context: &InspectionContext, cluster: &mut Cluster) -> Findings {
     let (mut input, mut found) = (input(servers), servers.stability());
     kept::findings(&PRODUCT, servers, &mut found);
     input.concerns.extend(found.concerns());
@@ -193,7 +193,7 @@ pub fn judge(servers: &Servers, context: &Context, cluster: &mut Cluster) -> Fin
     cluster.ways =
         proposal::judge(&proposals(servers, advice, &survey), advice.state, &servers.reachable(), &mut found, |it| {
             let servers = servers.limited_to(it.servers.as_ref());
-            let Picture { mut refusals, cluster, .. } =
+            let Inspection { mut refusals, cluster, .. } =
                 plan::plan(&servers, &plan::Answers::default(), Some(it.way), &it.params, context, &Earlier::default());
             if refusals.is_empty() {
                 refusals = cluster.needless;

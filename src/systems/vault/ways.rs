@@ -8,8 +8,8 @@ use crate::cause::Cause;
 use crate::raft::earlier::Earlier;
 use crate::raft::force::LastEntry;
 use crate::raft::{compare, fence, force, restart, seed, those};
-use crate::refusal::{Reason, Refusals};
-use crate::system::Context;
+use crate::refusal::{RefusalReason, Refusals};
+use crate::system::InspectionContext;
 use crate::vault::outputs::Cluster;
 use crate::vault::refusals::{
     CannotGiveUp, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotStart, Migrating, NeedsNoJoin,
@@ -35,12 +35,12 @@ pub struct Plan<'a> {
 }
 
 impl Plan<'_> {
-    fn refuse(&mut self, among: &[String], holds: impl Fn(&Server) -> bool, why: impl Reason) {
+    fn refuse(&mut self, among: &[String], holds: impl Fn(&Server) -> bool, why: impl RefusalReason) {
         self.refusals.on(those(self.servers, |it| it.is_in(among) && holds(it)), why);
     }
 
     /// Refuses with the trouble of each of these servers.
-    fn explain<R: Reason>(
+    fn explain<R: RefusalReason>(
         &mut self,
         among: &[String],
         trouble: impl Fn(&Server) -> Option<&String>,
@@ -92,7 +92,7 @@ impl Plan<'_> {
         self.restart(&those(servers, |it| !it.is_in(lost)));
     }
 
-    pub fn roll(&mut self, context: &Context) {
+    pub fn roll(&mut self, context: &InspectionContext) {
         let only = restart::chosen(&self.params.only, context);
         self.targets.restart = restart::plan(&PRODUCT, self.servers, self.advice, &only, &mut self.refusals);
         self.restart(&self.targets.restart.all());
@@ -267,7 +267,7 @@ impl Plan<'_> {
         self.targets.waking = HostSet::of(&seed);
     }
 
-    pub fn fence(&mut self, read: &fence::Read, context: &Context, earlier: &Earlier) {
+    pub fn fence(&mut self, read: &fence::Read, context: &InspectionContext, earlier: &Earlier) {
         let mut now = cluster(self.servers);
         let back = context.subject.as_slice();
         let old: Vec<Member> = earlier.members.iter().cloned().chain(self.params.restored.members()).collect();

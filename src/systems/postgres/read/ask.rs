@@ -1,6 +1,6 @@
 //! The scripts, and the lines of `KEY=VALUE` that they print.
 
-use crate::host::{Answer, Host, Script};
+use crate::host::{HostAnswer, InspectedHost, ReadOnlyScript};
 use crate::postgres::model::Server;
 
 macro_rules! script {
@@ -8,27 +8,27 @@ macro_rules! script {
         script!($name, include_str!($name))
     };
     ($name:literal, $text:expr) => {
-        Script { name: $name, text: concat!(include_str!("common.sh"), $text) }
+        ReadOnlyScript { name: $name, text: concat!(include_str!("common.sh"), $text) }
     };
 }
 
-pub const HOST: Script = script!("host.sh");
-pub const FILES: Script = script!("files.sh");
-pub const LIVE: Script = script!("live.sh");
-pub const REPMGR: Script = script!("repmgr.sh");
-pub const RISKS: Script = script!("risks.sh");
-pub const CRASHES: Script = script!("crashes.sh");
-pub const BLOCKED: Script = Script { name: "blocked.sh", text: include_str!("../../blocked.sh") };
-pub const WAL: Script = script!("wal.sh");
-pub const NAMES: Script = script!(
+pub const HOST: ReadOnlyScript = script!("host.sh");
+pub const FILES: ReadOnlyScript = script!("files.sh");
+pub const LIVE: ReadOnlyScript = script!("live.sh");
+pub const REPMGR: ReadOnlyScript = script!("repmgr.sh");
+pub const RISKS: ReadOnlyScript = script!("risks.sh");
+pub const CRASHES: ReadOnlyScript = script!("crashes.sh");
+pub const BLOCKED: ReadOnlyScript = ReadOnlyScript { name: "blocked.sh", text: include_str!("../../blocked.sh") };
+pub const WAL: ReadOnlyScript = script!("wal.sh");
+pub const NAMES: ReadOnlyScript = script!(
     "names.sh",
     r#"for it; do timeout "${LOOKUP_SECONDS:-5}" getent ahosts "$it" | cut -d' ' -f1 | tag "$it" & done; wait"#
 );
-pub const CONTROL: Script =
+pub const CONTROL: ReadOnlyScript =
     script!("control-data.sh", r#"as_owner "$PG_BIN/pg_controldata" "$PG_DATA" | sed '/nonce/d; s/: */=/'"#);
-pub const KNOCK: Script = script!("knock.sh");
-pub const UNBOUND: Script = script!("unbound.sh");
-pub const LOGIN: Script = Script { name: "login.sh", text: include_str!("login.sh") };
+pub const KNOCK: ReadOnlyScript = script!("knock.sh");
+pub const UNBOUND: ReadOnlyScript = script!("unbound.sh");
+pub const LOGIN: ReadOnlyScript = ReadOnlyScript { name: "login.sh", text: include_str!("login.sh") };
 
 #[derive(Default)]
 pub struct Lines(pub String);
@@ -52,7 +52,7 @@ impl Lines {
 }
 
 /// Runs a script with the variables that the part `postgres/access` gives to those of the runbooks.
-pub async fn ask(host: &Host<'_>, it: &Server, script: Script, args: &[&str]) -> Answer<Lines> {
+pub async fn ask(host: &InspectedHost<'_>, it: &Server, script: ReadOnlyScript, args: &[&str]) -> HostAnswer<Lines> {
     let port = (it.port > 0).then(|| it.port.to_string());
     let host = host
         .with_env(&[("PG_UNIT", Some(&it.unit)), ("PG_OWNER", Some(&it.user)), ("PG_DATA", Some(&it.data))])

@@ -5,11 +5,11 @@ use futures_util::future::join_all;
 use super::ask::{CONTROL, Lines, ask};
 use super::wal;
 use crate::copies::{self, Copy, End, Form, Listing, SetAside, Standing};
-use crate::host::Host;
+use crate::host::InspectedHost;
 use crate::postgres::model::{Role, Server, Vars};
-use crate::system::Context;
+use crate::system::InspectionContext;
 
-pub async fn read(hosts: &[(Host<'_>, Vars)], servers: &mut [Server], context: &Context) {
+pub async fn read(hosts: &[(InspectedHost<'_>, Vars)], servers: &mut [Server], context: &InspectionContext) {
     let writers: Vec<usize> =
         (0..servers.len()).filter(|n| servers[*n].running && servers[*n].role == Role::Primary).collect();
     let leader = if let [only] = writers[..] { Some(only) } else { None };
@@ -47,7 +47,12 @@ fn empty_start<'a>(primary: &Server, all: impl Iterator<Item = &'a Listing>) -> 
 }
 
 /// Reads the WAL of a copy as that of a stopped server.
-async fn compare(host: &Host<'_>, owner: &Server, copy: &mut Copy, primary: Option<(&Host<'_>, &Server)>) {
+async fn compare(
+    host: &InspectedHost<'_>,
+    owner: &Server,
+    copy: &mut Copy,
+    primary: Option<(&InspectedHost<'_>, &Server)>,
+) {
     if !matches!(copy.form, Form::Postgres { .. }) {
         return;
     }

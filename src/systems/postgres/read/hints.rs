@@ -2,7 +2,7 @@
 
 use super::ask::{Lines, NAMES, ask};
 use crate::address::ip;
-use crate::host::Host;
+use crate::host::InspectedHost;
 use crate::postgres::advice::roll;
 use crate::postgres::model::{Hint, Role, Server, Source};
 use crate::text::{distinct, mentions};
@@ -60,7 +60,7 @@ pub fn collect(it: &mut Server, machine: &Lines, files: &Lines, live: &Lines, lo
 }
 
 /// Looks up those hints of a server that mean no known one, down to the `weakest`. A slot has `_` for a host's `-`.
-pub async fn resolved(host: &Host<'_>, it: &Server, all: &[Server], weakest: Source) -> Vec<Hint> {
+pub async fn resolved(host: &InspectedHost<'_>, it: &Server, all: &[Server], weakest: Source) -> Vec<Hint> {
     let forms = |hint: &Hint| {
         let is_name = hint.name.starts_with(char::is_alphabetic) && hint.addresses.iter().all(|at| ip(at).is_none());
         let is_open = is_name && hint.source <= weakest && !all.iter().any(|other| roll::means(hint, other));

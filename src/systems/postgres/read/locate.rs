@@ -7,10 +7,10 @@ use super::ask::Lines;
 use super::hints;
 use crate::address::place;
 use crate::fact::LastExitOf;
-use crate::host::{Host, Http, ask_if};
+use crate::host::{HttpQuestion, InspectedHost, ask_if};
 use crate::postgres::model::{Hint, Manager, Patroni, Server, Source};
 use crate::postgres::words::sentences;
-use crate::settings::Sources;
+use crate::settings::SettingSources;
 use crate::text::mentions;
 use refloat_base::address::HostPort;
 use refloat_facts::settings::FoundSettings;
@@ -143,26 +143,31 @@ struct PatroniStatus {
 }
 
 /// Gets these keys of an answer of Patroni's API. A server that is no primary answers with an error status.
-async fn ask_patroni<T: DeserializeOwned>(host: &Host<'_>, keys: &PatroniKeys, path: &str, keep: &[&str]) -> Option<T> {
+async fn ask_patroni<T: DeserializeOwned>(
+    host: &InspectedHost<'_>,
+    keys: &PatroniKeys,
+    path: &str,
+    keep: &[&str],
+) -> Option<T> {
     let HostPort { host: address, port } = HostPort::split(keys.api.as_ref()?);
     let address = if matches!(address, "" | "*" | "0.0.0.0" | "::") { "localhost" } else { address };
     let url = format!("http{}://{}{path}", if keys.api_certificate.is_some() { "s" } else { "" }, place(address, port));
-    host.http(Http { path: &url, unverified: true, keep, ..Http::default() }).await.ok()?.body().ok()
+    host.http(HttpQuestion { path: &url, unverified: true, keep, ..HttpQuestion::default() }).await.ok()?.body().ok()
 }
 
 /// The members that Patroni's API lists. It lists none without its store, and forgets a dead one within a minute.
-async fn patroni_members(host: &Host<'_>, keys: &PatroniKeys) -> Option<Vec<PatroniMember>> {
+async fn patroni_members(host: &InspectedHost<'_>, keys: &PatroniKeys) -> Option<Vec<PatroniMember>> {
     ask_patroni(&host.within(1), keys, "/cluster", &["members"]).await.map(|PatroniCluster { members }| members)
 }
 
 /// Takes the cluster that Patroni's settings name, if there is one.
-pub async fn patroni(host: &Host<'_>, it: &mut Server, machine: &Lines) -> Option<()> {
+pub async fn patroni(host: &InspectedHost<'_>, it: &mut Server, machine: &Lines) -> Option<()> {
     let file: String = machine.get("patroni")?;
     let (found, keys) = host
-        .settings::<PatroniKeys>(&Sources {
+        .settings::<PatroniKeys>(&SettingSources {
             program: &["patroni"],
             default_files: vec![file.clone()],
-            ..Sources::default()
+            ..SettingSources::default()
         })
         .await;
     let unit = found.launch.service.unwrap_or("patroni".into());

@@ -18,7 +18,7 @@ use super::model::{Params, Route, Server, Source, Vars, Way};
 use super::{pause, ways};
 use crate::address::ip;
 use crate::examine::Subject;
-use crate::host::{Answer, Host, NoAnswer, ask_if};
+use crate::host::{HostAnswer, InspectedHost, NoAnswer, ask_if};
 use crate::members::machine;
 use crate::peer_comparison::Traits;
 use crate::text::distinct;
@@ -29,7 +29,7 @@ fn unasked(it: &Server, why: &NoAnswer) -> Server {
 }
 
 /// Shortens the waits of the scripts: a search must leave time for the survey, and only a recovery can afford all.
-fn hurried<'a>(host: &Host<'a>, way: Option<Way>) -> Host<'a> {
+fn hurried<'a>(host: &InspectedHost<'a>, way: Option<Way>) -> InspectedHost<'a> {
     let [connect, query, lookup] = match way {
         None => ["4", "6", "2"],
         Some(Way::Members) => ["2", "1", "1"],
@@ -39,7 +39,7 @@ fn hurried<'a>(host: &Host<'a>, way: Option<Way>) -> Host<'a> {
     host.with_env(&[("CONNECT_SECONDS", connect), ("QUERY_SECONDS", query), ("LOOKUP_SECONDS", lookup)])
 }
 
-pub async fn all(hosts: &[(Host<'_>, Vars)], params: &Params, way: Option<Way>) -> Vec<Server> {
+pub async fn all(hosts: &[(InspectedHost<'_>, Vars)], params: &Params, way: Option<Way>) -> Vec<Server> {
     let hosts: &Vec<_> = &hosts.iter().map(|(host, vars)| (hurried(host, way), vars.clone())).collect();
     let read = hosts.iter().map(|(host, vars)| async move {
         let names = [vars.pg_address.as_deref().unwrap_or(host.address), host.address, host.name];
@@ -91,7 +91,7 @@ pub async fn all(hosts: &[(Host<'_>, Vars)], params: &Params, way: Option<Way>) 
     servers
 }
 
-async fn read_traits(host: &Host<'_>, it: &mut Server) {
+async fn read_traits(host: &InspectedHost<'_>, it: &mut Server) {
     let conf = it.conf.clone().unwrap_or_else(|| format!("{}/postgresql.conf", it.data));
     let folder = locate::folder(Some(&conf)).unwrap_or_default();
     // in the order in which they count
@@ -101,17 +101,17 @@ async fn read_traits(host: &Host<'_>, it: &mut Server) {
 }
 
 struct Peers<'a> {
-    hosts: &'a [(Host<'a>, Vars)],
+    hosts: &'a [(InspectedHost<'a>, Vars)],
     params: &'a Params,
     view: View<'a>,
 }
 
 impl Peers<'_> {
-    fn host(&self, it: &Server) -> &Host<'_> {
+    fn host(&self, it: &Server) -> &InspectedHost<'_> {
         &self.hosts.iter().find(|(host, _)| host.name == it.name).expect("each server is read from a host").0
     }
 
-    async fn marks(&self, it: &Server) -> Answer<Server> {
+    async fn marks(&self, it: &Server) -> HostAnswer<Server> {
         let mark = async |of, at| wal::mark(self.host(of), of, at).await;
         let head = self.view.head.one();
         let head = ask_if(self.view.ask_head.has(it), mark(head, sample(head, it).0)).await;
@@ -119,7 +119,7 @@ impl Peers<'_> {
         Ok(Server { mark_at_head: head.transpose()?, mark_at_newest: newest.transpose()?, ..it.clone() })
     }
 
-    async fn links(&self, it: &Server, way: Option<Way>) -> Answer<Server> {
+    async fn links(&self, it: &Server, way: Option<Way>) -> HostAnswer<Server> {
         let view = &self.view;
         let head = self.view.head.one();
         let mut new = it.clone();
@@ -149,14 +149,14 @@ impl Peers<'_> {
     }
 
     /// The exit code of `pg_isready` at the best of these names.
-    async fn knock(&self, from: &Server, to: &Server, names: &[String]) -> Answer<Option<u8>> {
+    async fn knock(&self, from: &Server, to: &Server, names: &[String]) -> HostAnswer<Option<u8>> {
         let user = to.given.repl_user.as_ref().unwrap_or(&self.view.head.one().repl_user);
         let args = ["-h", &names.join(","), "-p", &to.port.to_string(), "-U", user];
         Ok(ask(self.host(from), from, KNOCK, &args).await?.get("exit"))
     }
 
     /// Finds the names of a primary that this server can use, with those first that are most like the one that it has.
-    async fn route(&self, it: &Server, to: &Server, donor: Option<&Server>) -> Answer<Route> {
+    async fn route(&self, it: &Server, to: &Server, donor: Option<&Server>) -> HostAnswer<Route> {
         let known = to.given.pg_address.as_ref().map_or(&to.addresses[..], std::slice::from_ref);
         let mut names = distinct([&it.upstream[..], known].concat());
         let old = it.upstream.first().map_or("", String::as_str);

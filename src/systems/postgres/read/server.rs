@@ -9,9 +9,9 @@ use super::ask::{BLOCKED, CRASHES, FILES, HOST, LIVE, LOGIN, Lines, REPMGR, UNBO
 use super::{hints, locate, log, wal};
 use crate::cause::Cause;
 use crate::examine::{self, Api, Observed, Signs, Subject};
-use crate::host::{Answer, Host, ask_if, typed};
+use crate::host::{HostAnswer, InspectedHost, ask_if, typed};
 use crate::postgres::model::{Manager, Params, Role, Server};
-use crate::settings::Sources;
+use crate::settings::SettingSources;
 use crate::text::{distinct, mentions};
 use crate::trouble::with_limits;
 use refloat_facts::LogState;
@@ -27,12 +27,12 @@ pub const LIMITS: &str =
     "max_connections max_worker_processes max_wal_senders max_prepared_transactions max_locks_per_transaction";
 
 /// With `only_names`, it reads neither the WAL nor the condition.
-pub async fn read(host: &Host<'_>, it: &mut Server, params: &Params, only_names: bool) -> Answer<()> {
-    let unit = Sources {
+pub async fn read(host: &InspectedHost<'_>, it: &mut Server, params: &Params, only_names: bool) -> HostAnswer<()> {
+    let unit = SettingSources {
         service: it.given.pg_service.clone(),
         program: &["postgres", "postmaster", "pg_ctl"],
         next_start: true,
-        ..Sources::default()
+        ..SettingSources::default()
     };
     let (machine, unit) = tokio::join!(ask(host, it, HOST, &[]), host.settings(&unit));
     let machine = machine?;
@@ -116,7 +116,7 @@ pub async fn read(host: &Host<'_>, it: &mut Server, params: &Params, only_names:
 }
 
 /// Asks a server that runs. While an answer is late, it also finds out whether this process waits for its disk.
-async fn live(host: &Host<'_>, it: &Server, pid: Option<String>) -> Answer<(Lines, bool)> {
+async fn live(host: &InspectedHost<'_>, it: &Server, pid: Option<String>) -> HostAnswer<(Lines, bool)> {
     let mut answer = pin!(ask(host, it, LIVE, &[]));
     tokio::select! {
         biased;
@@ -154,7 +154,7 @@ fn role(it: &Server, files: &Lines, live: &Lines, runs: bool) -> Role {
 }
 
 /// Sets the role, and reads the WAL.
-async fn copy(host: &Host<'_>, it: &mut Server, files: &Lines, live: &Lines, runs: bool) -> Answer<()> {
+async fn copy(host: &InspectedHost<'_>, it: &mut Server, files: &Lines, live: &Lines, runs: bool) -> HostAnswer<()> {
     let has = |file| files.has("has", file);
     let signal = has("standby.signal");
     let label = has("backup_label");
@@ -186,7 +186,7 @@ async fn copy(host: &Host<'_>, it: &mut Server, files: &Lines, live: &Lines, run
     Ok(())
 }
 
-fn answers(it: &mut Server, files: &Lines, live: &Lines) -> Answer<()> {
+fn answers(it: &mut Server, files: &Lines, live: &Lines) -> HostAnswer<()> {
     it.read_only = files.has("default_transaction_read_only", "on");
     if !it.running {
         let ready = files.all("ready");
@@ -240,7 +240,7 @@ fn settings(it: &mut Server, files: &Lines, live: &Lines, login: &Lines) {
 }
 
 /// The shared signs, and the log of a server that does not serve.
-async fn signs(host: &Host<'_>, it: &Server, subject: &Subject) -> (Signs, Option<LastExit>) {
+async fn signs(host: &InspectedHost<'_>, it: &Server, subject: &Subject) -> (Signs, Option<LastExit>) {
     let serves = it.answers && (it.role != Role::Standby || it.streaming);
     // the log of a server at work quotes the statements of its clients
     let host = if serves { &host.secretly() } else { host };
@@ -250,7 +250,7 @@ async fn signs(host: &Host<'_>, it: &Server, subject: &Subject) -> (Signs, Optio
 }
 
 /// Hands the readings to the shared examination, and takes its result.
-async fn condition(host: &Host<'_>, it: &mut Server, files: &Lines, mut subject: Subject) {
+async fn condition(host: &InspectedHost<'_>, it: &mut Server, files: &Lines, mut subject: Subject) {
     let path = |name| std::path::Path::new(&it.data).join(files.text(name)).display().to_string();
     let certificate = files.has("ssl", "on").then(|| path("ssl_cert_file"));
     let debian = it.start_conf.as_ref().map(|_| format!("/var/log/postgresql/{}.log", it.unit.replacen('@', "-", 1)));

@@ -1,7 +1,7 @@
 //! The end of a server's WAL. Only the files tell: a standby that was restarted reports less than it has.
 
 use super::ask::{LIVE, Lines, WAL, ask};
-use crate::host::{Answer, Host};
+use crate::host::{HostAnswer, InspectedHost};
 use crate::postgres::model::{Fork, Role, Server};
 use crate::text::mentions;
 
@@ -37,12 +37,12 @@ fn take(it: &mut Server, dump: &Lines, start: u64) -> Option<()> {
     Some(())
 }
 
-async fn dump(host: &Host<'_>, it: &Server, from: u64, to: Option<u64>) -> Answer<Lines> {
+async fn dump(host: &InspectedHost<'_>, it: &Server, from: u64, to: Option<u64>) -> HostAnswer<Lines> {
     let args = ["-t", &it.timeline.to_string(), "-s", &lsn(from), "-e", &lsn(to.unwrap_or(0))];
     ask(host, it, WAL, &args[..if to.is_some() { 6 } else { 4 }]).await
 }
 
-pub async fn read(host: &Host<'_>, it: &mut Server, control: &Lines, live: &Lines) -> Answer<Flaw> {
+pub async fn read(host: &InspectedHost<'_>, it: &mut Server, control: &Lines, live: &Lines) -> HostAnswer<Flaw> {
     let all = ask(host, it, WAL, &[]).await?;
     let size = control.get("Bytes per WAL segment").unwrap_or(16 << 20);
     let start = |segment: &str| Some((hex(segment.get(8..16))? << 32) + hex(segment.get(16..24))? * size);
@@ -116,7 +116,7 @@ pub async fn read(host: &Host<'_>, it: &mut Server, control: &Lines, live: &Line
 }
 
 /// Whether the checkpoint at which it would start is shown to be gone. Its log says so too, but in any language.
-pub async fn lacks_checkpoint(host: &Host<'_>, it: &Server, control: &Lines) -> bool {
+pub async fn lacks_checkpoint(host: &InspectedHost<'_>, it: &Server, control: &Lines) -> bool {
     let at = position(&control.text("Latest checkpoint location"));
     // a base backup starts elsewhere, and a standby may fetch the record
     let Some(at) = at.filter(|_| !control.has("has", "backup_label") && it.role == Role::Primary) else { return false };
@@ -125,7 +125,7 @@ pub async fn lacks_checkpoint(host: &Host<'_>, it: &Server, control: &Lines) -> 
 }
 
 /// The mark of the record at a position. The segment in which a timeline ends may be left only under a later one.
-pub async fn mark(host: &Host<'_>, it: &Server, at: u64) -> Answer<String> {
+pub async fn mark(host: &InspectedHost<'_>, it: &Server, at: u64) -> HostAnswer<String> {
     let known = [(it.last_record, &it.mark), (it.last_commit, &it.commit_mark)];
     if let Some((_, mark)) = known.into_iter().find(|known| known.0 == at && !known.1.is_empty()) {
         return Ok(mark.clone());
