@@ -15,7 +15,7 @@ use refloat_controller::{self as controller, secrets, trust};
 use refloat_discovery as discovery;
 use refloat_event::RunOrigin;
 use refloat_exec::Rehearsal;
-use refloat_inventory::{Inventory, Reader};
+use refloat_inventory::{Inventory, InventoryReader};
 use refloat_notify::Config;
 use refloat_plan::Plan;
 use refloat_project::{self as project, Inputs, Made, Params};
@@ -45,7 +45,7 @@ pub struct PlanningScope<'a> {
     pub params: &'a Params,
     /// The selector of `--limit`.
     pub limit: Option<&'a str>,
-    pub read: &'a dyn Reader,
+    pub read: &'a dyn InventoryReader,
 }
 
 impl<'a> PlanningScope<'a> {

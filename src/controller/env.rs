@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use refloat_base::ids::RunId;
-use refloat_inventory::Environment;
+use refloat_inventory::ReaderEnvironment;
 use refloat_text::Dur;
 use refloat_transport::local::LocalTransport;
 use refloat_transport::ssh::Options;
@@ -29,8 +29,8 @@ pub fn home() -> Option<PathBuf> {
 }
 
 /// The view of this process's environment that inventories get.
-pub fn environment() -> Environment {
-    Environment { home: home(), var }
+pub fn environment() -> ReaderEnvironment {
+    ReaderEnvironment { home: home(), var }
 }
 
 pub const SERVED_FOR: &str = "REFLOAT_SERVED_FOR";

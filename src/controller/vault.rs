@@ -9,7 +9,7 @@ use secrecy::{ExposeSecret as _, SecretString};
 
 use super::{env, program, trust};
 use refloat_base::process;
-use refloat_inventory::{Vault, VaultError};
+use refloat_inventory::{AnsibleVault, VaultError};
 
 const PROGRAM: &str = "ansible-vault";
 
@@ -18,11 +18,11 @@ pub fn require_program() -> Result<(), VaultError> {
 }
 
 /// The clear text, by a typed password or else by those of the project.
-pub fn decrypt(vault: &Vault, text: &str, typed: Option<&SecretString>) -> Result<String, VaultError> {
+pub fn decrypt(vault: &AnsibleVault, text: &str, typed: Option<&SecretString>) -> Result<String, VaultError> {
     run(vault, text, typed).map_err(|error| VaultError::Failed(error.to_string()))
 }
 
-fn run(vault: &Vault, text: &str, typed: Option<&SecretString>) -> Result<String, Box<dyn Error>> {
+fn run(vault: &AnsibleVault, text: &str, typed: Option<&SecretString>) -> Result<String, Box<dyn Error>> {
     // these decide which programs Ansible runs for a password
     let is_program = |file: &&PathBuf| file.metadata().is_ok_and(|meta| meta.permissions().mode() & 0o111 != 0);
     let programs = vault.password_file.iter().chain(&vault.identities).filter(is_program);

@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use super::ansible::scope::Scope;
+use super::ansible::scope::AnsibleScope;
 use super::connect;
 use super::file::{File, HostEntry, SimpleHost};
 use super::layers::Words;
@@ -65,7 +65,7 @@ pub(super) struct Builder<'a> {
     hosts: IndexMap<HostName, Draft>,
     groups: IndexMap<String, GroupDraft>,
     /// The content of Ansible's files, if there are any.
-    ansible: Option<Arc<Scope>>,
+    ansible: Option<Arc<AnsibleScope>>,
     conflicts: RefCell<HashSet<[Span; 2]>>,
 }
 

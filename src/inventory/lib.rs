@@ -1,7 +1,7 @@
 //! The inventory: the hosts, how to connect to them, and their vars; and selectors, which name sets
 //! of them.
 //!
-//! An inventory is resolved when it is loaded: ranges are expanded, groups closed, settings merged. [`Vars`] are
+//! An inventory is resolved when it is loaded: ranges are expanded, groups closed, settings merged. [`HostVars`] are
 //! looked up when they are read, and stay a [`Tree`](refloat_text::Tree), since types and templates are the runbook's.
 
 mod ansible;
@@ -29,13 +29,13 @@ mod vault;
 
 pub use file::SimpleHost;
 pub use host_name::host_name;
-pub use model::{ConnectSettings, Details, Group, Host, HostName, Inventory, Via, is_name};
+pub use model::{ConnectSettings, Group, Host, HostDetails, HostName, Inventory, Via, is_name};
 pub use passwords::looks_secret;
 pub use range::MAX_NAMES;
-pub use reader::{Environment, Reader};
+pub use reader::{InventoryReader, ReaderEnvironment};
 pub use schema::schema;
-pub use selector::{Name, Names, Selector};
+pub use selector::{NameMeaning, Selector, SelectorNames};
 pub use ssh_config::SshConfig;
-pub use var::{InVault, Var};
-pub use vars::Vars;
-pub use vault::{Decrypt, Need, Vault, VaultError};
+pub use var::{HostVar, InVault};
+pub use vars::HostVars;
+pub use vault::{AnsibleVault, DecryptionNeed, VaultDecryptor, VaultError};

@@ -5,14 +5,14 @@ use std::path::{Path, PathBuf};
 use indexmap::{IndexMap, IndexSet};
 
 use super::ansible::config::comment_in;
-use super::ansible::project::Project;
-use super::ansible::{self, Data, var_files};
+use super::ansible::project::AnsibleProject;
+use super::ansible::{self, AnsibleData, var_files};
 use super::build::{Builder, Part};
 use super::file::{File, SimpleHost};
 use super::folder::{skipped, unreadable};
 use super::format::Format;
 use super::model::Inventory;
-use super::reader::{Environment, Files, Reader};
+use super::reader::{InventoryReader, PlainFileReader, ReaderEnvironment};
 use super::ssh_config::SshConfig;
 use super::{passwords, source_files};
 use refloat_base::diag::{Diagnostic, Diagnostics};
@@ -23,12 +23,12 @@ impl Inventory {
     /// Loads files and folders of any format as one inventory. Returns the readable part even if `diags` has errors; `None` if
     /// nothing could be read.
     pub fn load<P: AsRef<Path>>(paths: &[P], sources: &mut Sources, diags: &Diagnostics) -> Option<Self> {
-        Self::load_by(&Files, paths, sources, diags)
+        Self::load_by(&PlainFileReader, paths, sources, diags)
     }
 
     /// The same, with a reader that gives the text of each file, for dynamic inventories.
     pub fn load_by<P: AsRef<Path>>(
-        reader: &dyn Reader,
+        reader: &dyn InventoryReader,
         paths: &[P],
         sources: &mut Sources,
         diags: &Diagnostics,
@@ -68,34 +68,37 @@ impl Inventory {
     }
 
     /// The sources that paths stand for, in the order in which they are read.
-    pub fn sources<P: AsRef<Path>>(paths: &[P], env: &Environment) -> Vec<PathBuf> {
+    pub fn sources<P: AsRef<Path>>(paths: &[P], env: &ReaderEnvironment) -> Vec<PathBuf> {
         let known = Diagnostics::new();
         paths.iter().flat_map(|path| source_files::of(path.as_ref(), paths, env, &known)).collect()
     }
 
     /// The files that paths stand for, with `ansible.cfg` and those in `group_vars` and `host_vars`.
-    pub fn files<P: AsRef<Path>>(paths: &[P], env: &Environment) -> Vec<PathBuf> {
+    pub fn files<P: AsRef<Path>>(paths: &[P], env: &ReaderEnvironment) -> Vec<PathBuf> {
         let mut files = Self::sources(paths, env);
-        if let Some(Project { config, vars_folders, .. }) = Self::project(paths, env) {
+        if let Some(AnsibleProject { config, vars_folders, .. }) = Self::project(paths, env) {
             files.extend(vars_folders.iter().flat_map(|folder| var_files::all_in(folder)).chain(config.file));
         }
         files
     }
 
     /// The folders whose `group_vars` and `host_vars` count for these paths, without links.
-    pub fn vars_folders<P: AsRef<Path>>(paths: &[P], env: &Environment) -> Vec<PathBuf> {
+    pub fn vars_folders<P: AsRef<Path>>(paths: &[P], env: &ReaderEnvironment) -> Vec<PathBuf> {
         Self::project(paths, env).map(|project| project.folders_with_vars()).unwrap_or_default()
     }
 
     /// None if no source is Ansible's.
-    fn project<P: AsRef<Path>>(paths: &[P], env: &Environment) -> Option<Project> {
+    fn project<P: AsRef<Path>>(paths: &[P], env: &ReaderEnvironment) -> Option<AnsibleProject> {
         let is_own = |file: &PathBuf| matches!(source_files::format(file), Some(Format::Own | Format::SshConfig));
-        Self::sources(paths, env).iter().any(|file| file.exists() && !is_own(file)).then(|| Project::of(paths, env))
+        Self::sources(paths, env)
+            .iter()
+            .any(|file| file.exists() && !is_own(file))
+            .then(|| AnsibleProject::of(paths, env))
     }
 
     /// The sources that Ansible would read here without `-i`. As in Ansible, a missing one is skipped if there are others.
-    pub fn configured(env: &Environment, sources: &mut Sources, diags: &Diagnostics) -> Vec<PathBuf> {
-        let config = Project::find(&[] as &[&Path], env, sources, diags).config;
+    pub fn configured(env: &ReaderEnvironment, sources: &mut Sources, diags: &Diagnostics) -> Vec<PathBuf> {
+        let config = AnsibleProject::find(&[] as &[&Path], env, sources, diags).config;
         passwords::mask(config.source.as_slice(), sources);
         let (there, missing): (Vec<_>, Vec<_>) = config.inventory.into_iter().partition(|path| path.exists());
         for path in &missing {
@@ -110,8 +113,8 @@ impl Inventory {
     }
 
     /// The `ansible.cfg` that counts for these paths.
-    pub fn ansible_config<P: AsRef<Path>>(paths: &[P], env: &Environment) -> Option<PathBuf> {
-        Project::of(paths, env).config.file
+    pub fn ansible_config<P: AsRef<Path>>(paths: &[P], env: &ReaderEnvironment) -> Option<PathBuf> {
+        AnsibleProject::of(paths, env).config.file
     }
 
     /// Whether a file is `refloat.yaml` with the settings of a project, and no inventory of that name.
@@ -155,7 +158,7 @@ struct Loader<'a> {
     home: Option<PathBuf>,
     /// The start of the first file in refloat's format.
     first: Option<Span>,
-    ansible: Data,
+    ansible: AnsibleData,
     /// The names of Ansible's sources.
     names: IndexSet<String>,
     /// The texts that may have Ansible's passwords.
@@ -169,7 +172,7 @@ impl<'a> Loader<'a> {
             builder: Builder::new(diags),
             home: None,
             first: None,
-            ansible: Data::default(),
+            ansible: AnsibleData::default(),
             names: IndexSet::new(),
             to_mask: Vec::new(),
         }
@@ -214,14 +217,19 @@ impl<'a> Loader<'a> {
         Ok(())
     }
 
-    fn finish(self, paths: &[impl AsRef<Path>], reader: &dyn Reader, sources: &mut Sources) -> Option<Inventory> {
+    fn finish(
+        self,
+        paths: &[impl AsRef<Path>],
+        reader: &dyn InventoryReader,
+        sources: &mut Sources,
+    ) -> Option<Inventory> {
         let Self { mut builder, first, ansible, names, mut to_mask, diags, .. } = self;
         let inventory = if names.is_empty() {
             first.map(|first| builder.finish(first))
         } else {
             builder.adopt(&ansible);
             builder.close_groups();
-            let project = Project::find(paths, &reader.environment(), sources, diags);
+            let project = AnsibleProject::find(paths, &reader.environment(), sources, diags);
             to_mask.extend(project.config.source);
             to_mask.extend(builder.import(ansible, project, reader.decrypt(), sources));
             let name = builder.name().unwrap_or_else(|| Vec::from_iter(names).join("+"));

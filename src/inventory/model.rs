@@ -10,7 +10,7 @@ use indexmap::{IndexMap, IndexSet};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::vars::Vars;
+use super::vars::HostVars;
 use refloat_base::privilege::Privilege;
 use refloat_base::service::ServiceDescriptions;
 use refloat_base::span::Span;
@@ -160,9 +160,9 @@ pub struct Host {
     /// The groups it is in, in the order of the inventory, those that hold a group of it included.
     pub groups: Vec<String>,
     /// Its vars: the inventory's, then its groups' (parents first), then its own.
-    pub vars: Vars,
+    pub vars: HostVars,
     /// The origins of its values, and the settings that refloat cannot use.
-    pub details: Details,
+    pub details: HostDetails,
 }
 
 impl Host {
@@ -180,7 +180,7 @@ impl Host {
 
 /// Metadata of a host. A plan stores none of it.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Details {
+pub struct HostDetails {
     /// The address and the keys of `connect` that are set, for people.
     pub settings: IndexMap<String, Sp<String>>,
     /// The vars that runbooks declare as secrets.

@@ -3,27 +3,27 @@
 use std::io::Result;
 use std::path::{Path, PathBuf};
 
-use super::vault::{Decrypt, VaultError};
+use super::vault::{VaultDecryptor, VaultError};
 use refloat_text as text;
 
 /// Gives the text of each source, which may mean running a program.
-pub trait Reader {
+pub trait InventoryReader {
     /// The text of a source. `earlier` are the sources before it.
     fn read(&self, source: &Path, earlier: &[PathBuf]) -> Result<String>;
 
-    fn environment(&self) -> Environment {
-        Environment { home: None, var: |_| None }
+    fn environment(&self) -> ReaderEnvironment {
+        ReaderEnvironment { home: None, var: |_| None }
     }
 
     /// It is called only later, for a value that is needed.
-    fn decrypt(&self) -> Decrypt {
+    fn decrypt(&self) -> VaultDecryptor {
         |_, _, _| Err(VaultError::NoPassword)
     }
 }
 
 /// The environment, which decides which files count besides the sources.
 #[derive(Clone, Debug)]
-pub struct Environment {
+pub struct ReaderEnvironment {
     /// The user's home folder.
     pub home: Option<PathBuf>,
     /// Reads a variable that is set and not empty.
@@ -31,9 +31,9 @@ pub struct Environment {
 }
 
 /// Reads files, and runs nothing.
-pub struct Files;
+pub struct PlainFileReader;
 
-impl Reader for Files {
+impl InventoryReader for PlainFileReader {
     fn read(&self, source: &Path, _: &[PathBuf]) -> Result<String> {
         text::read(source)
     }

@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use super::ansible::ini;
-use super::ansible::project::Project;
+use super::ansible::project::AnsibleProject;
 use super::folder::{skipped, unreadable, walk};
 use super::format::Format;
-use super::reader::Environment;
+use super::reader::ReaderEnvironment;
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_text as text;
 
@@ -16,7 +16,12 @@ const SKIPPED_ENDINGS: [&str; 13] =
     ["~", ".bak", ".cfg", ".creds", ".md", ".orig", ".pyc", ".pyo", ".retry", ".rpm", ".rst", ".swp", ".txt"];
 
 /// The file itself, or the sources in a folder in the order of their names. `given` are all arguments.
-pub(super) fn of(path: &Path, given: &[impl AsRef<Path>], env: &Environment, diags: &Diagnostics) -> Vec<PathBuf> {
+pub(super) fn of(
+    path: &Path,
+    given: &[impl AsRef<Path>],
+    env: &ReaderEnvironment,
+    diags: &Diagnostics,
+) -> Vec<PathBuf> {
     if !path.is_dir() {
         return vec![path.to_path_buf()];
     }
@@ -31,7 +36,7 @@ pub(super) fn of(path: &Path, given: &[impl AsRef<Path>], env: &Environment, dia
         }
         return yaml;
     }
-    let config = Project::of(given, env).config;
+    let config = AnsibleProject::of(given, env).config;
     let wanted = walk(path, &|path| is_source(path) && !config.ignores(path));
     // a named folder must yield some files
     match wanted.and_then(|files| if files.is_empty() { walk(path, &is_source) } else { Ok(files) }) {

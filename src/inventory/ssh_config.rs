@@ -28,7 +28,7 @@ pub struct SshConfig {
 
 /// The way to a machine.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Route {
+pub struct SshRoute {
     pub host: String,
     port: String,
     /// Its jump hosts or its proxy command.
@@ -140,7 +140,7 @@ impl SshConfig {
     }
 
     /// The first alias of each machine, with its place and its route.
-    fn machines(&self) -> Vec<(&str, Span, Route)> {
+    fn machines(&self) -> Vec<(&str, Span, SshRoute)> {
         // most blocks name their hosts, and need not be tried on all others
         let (mut named, mut general) = (HashMap::<&str, Vec<usize>>::new(), Vec::new());
         for (at, block) in self.blocks.iter().enumerate() {
@@ -166,23 +166,23 @@ impl SshConfig {
     }
 
     /// The aliases in the network of a host. Behind another jump host, the same address is another machine.
-    pub fn neighbours(&self, of: &str) -> Vec<(&str, Route)> {
+    pub fn neighbours(&self, of: &str) -> Vec<(&str, SshRoute)> {
         let is_decided = |at: &usize| !self.blocks[*at].conditions.iter().any(Line::is_undecided);
         let own = self.route(of, &(0..self.blocks.len()).filter(is_decided).collect::<Vec<_>>());
-        let is_behind = |route: &Route, jump: &str| route.relay.as_deref().map(last_jump) == Some(jump);
-        let is_near = |(alias, route): &(&str, Route)| {
+        let is_behind = |route: &SshRoute, jump: &str| route.relay.as_deref().map(last_jump) == Some(jump);
+        let is_near = |(alias, route): &(&str, SshRoute)| {
             (&route.relay, &route.port) == (&own.relay, &own.port) || is_behind(route, of) || is_behind(&own, alias)
         };
         self.machines().into_iter().map(|(alias, _, route)| (alias, route)).filter(is_near).collect()
     }
 
     /// The host, port and jump that these blocks give an alias. As in ssh, the first value of a setting wins.
-    fn route(&self, alias: &str, blocks: &[usize]) -> Route {
+    fn route(&self, alias: &str, blocks: &[usize]) -> SshRoute {
         let blocks = blocks.iter().map(|at| &self.blocks[*at]).filter(|block| block.may_apply_to(alias));
         let settings: Vec<&Line> = blocks.flat_map(|block| &block.settings).collect();
         let [host, port, jump, command] =
             ROUTE.map(|keyword| settings.iter().find(|line| line.keyword == keyword).map(|line| line.words.join(" ")));
-        Route {
+        SshRoute {
             host: host.as_deref().unwrap_or("%h").replace("%h", alias).to_lowercase(),
             port: port.unwrap_or_else(|| "22".to_owned()),
             relay: jump.or(command).filter(|relay| relay != "none").map(|relay| relay.replace("%n", alias)),

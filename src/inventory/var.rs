@@ -12,7 +12,7 @@ use refloat_text::{Sp, Tree};
 pub(super) type Layer = IndexMap<String, Arc<Tree>>;
 
 #[derive(Clone, Debug)]
-pub struct Var {
+pub struct HostVar {
     /// Before references are resolved.
     pub written: Arc<Tree>,
     /// Its value, or why it has none: Ansible Vault, or Jinja.
@@ -32,7 +32,7 @@ pub enum InVault {
     Yes,
 }
 
-impl Var {
+impl HostVar {
     /// A value that needs no resolving.
     pub(super) fn plain(tree: &Arc<Tree>) -> Self {
         Self { written: Arc::clone(tree), value: Ok(Arc::clone(tree)), vault: InVault::No, secrecy: Secrecy::None }

@@ -7,35 +7,35 @@ use std::sync::Arc;
 use indexmap::{IndexMap, IndexSet};
 
 use super::ansible::scope::HostScope;
-use super::var::{InVault, Layer, Var};
-use super::vault::{Need, VaultError};
+use super::var::{HostVar, InVault, Layer};
+use super::vault::{DecryptionNeed, VaultError};
 use refloat_base::span::Span;
 use refloat_text::{Node, Sp, Tree};
 
 #[derive(Clone, Default)]
-pub struct Vars {
+pub struct HostVars {
     /// Layers in refloat's format that only supply vars missing from Ansible's files.
     pub(super) defaults: Option<Arc<Layer>>,
     pub(super) ansible: Option<HostScope>,
     /// The other layers in refloat's format, from the weakest to the strongest.
     pub(super) layers: Vec<Arc<Layer>>,
     /// The results of [`Self::decrypt`]. `None`: no encrypted file sets it.
-    pub(super) decrypted: IndexMap<String, Option<Var>>,
+    pub(super) decrypted: IndexMap<String, Option<HostVar>>,
     pub(super) pieces: Vec<String>,
 }
 
-impl Vars {
+impl HostVars {
     /// A var, with or without a value. It decrypts nothing.
-    pub fn get(&self, name: &str) -> Option<Var> {
+    pub fn get(&self, name: &str) -> Option<HostVar> {
         if let Some(var) = self.decrypted.get(name) {
             return var.clone();
         }
         if let Some(tree) = self.layers.iter().rev().find_map(|layer| layer.get(name)) {
-            return Some(Var::plain(tree));
+            return Some(HostVar::plain(tree));
         }
-        let default = self.defaults.as_ref().and_then(|layer| layer.get(name)).map(Var::plain);
+        let default = self.defaults.as_ref().and_then(|layer| layer.get(name)).map(HostVar::plain);
         match (self.ansible.as_ref().and_then(|scope| scope.var(name)), default) {
-            (Some(Var { value: Err(_), secrecy, .. }), Some(default)) => Some(Var { secrecy, ..default }),
+            (Some(HostVar { value: Err(_), secrecy, .. }), Some(default)) => Some(HostVar { secrecy, ..default }),
             (var, default) => var.or(default),
         }
     }
@@ -46,7 +46,7 @@ impl Vars {
     }
 
     /// All vars, those of weaker layers first.
-    pub fn iter(&self) -> impl Iterator<Item = (&str, Var)> {
+    pub fn iter(&self) -> impl Iterator<Item = (&str, HostVar)> {
         let ansible = self.ansible.iter().flat_map(HostScope::plain_layers);
         let layers = ansible.chain(&self.defaults).chain(&self.layers);
         let names: IndexSet<&String> = layers.flat_map(|layer| layer.keys()).chain(self.decrypted.keys()).collect();
@@ -70,9 +70,9 @@ impl Vars {
     }
 
     /// A var with the encrypted files that were opened for others, if they change its value.
-    pub fn overridden(&self, name: &str) -> Option<Var> {
+    pub fn overridden(&self, name: &str) -> Option<HostVar> {
         let scope = self.ansible.as_ref().filter(|_| matches!(self.vault(name), InVault::Maybe(_)))?;
-        let var = scope.decrypted(name, Need::IfOpen).ok()?.0.filter(|var| var.vault == InVault::Yes)?;
+        let var = scope.decrypted(name, DecryptionNeed::IfOpen).ok()?.0.filter(|var| var.vault == InVault::Yes)?;
         let is_same = self.value(name).zip(var.value.as_ref().ok()).is_some_and(|(clear, value)| {
             clear == *value || clear.text().is_some_and(|text| value.text() == Some(text))
         });
@@ -80,7 +80,7 @@ impl Vars {
     }
 
     /// Decrypts the parts of a var. If that fails for a required var, the error becomes the reason why it has no value.
-    pub fn decrypt(&mut self, name: &str, need: Need) -> Result<(), VaultError> {
+    pub fn decrypt(&mut self, name: &str, need: DecryptionNeed) -> Result<(), VaultError> {
         let Some(scope) = &self.ansible else { return Ok(()) };
         let var = match scope.decrypted(name, need) {
             Ok((var, pieces)) => {
@@ -88,7 +88,7 @@ impl Vars {
                 var
             }
             Err(error) => {
-                if need == Need::Required {
+                if need == DecryptionNeed::Required {
                     self.decrypted.insert(name.to_owned(), self.undecrypted(name, &error));
                 }
                 return Err(error);
@@ -98,17 +98,17 @@ impl Vars {
         Ok(())
     }
 
-    fn undecrypted(&self, name: &str, error: &VaultError) -> Option<Var> {
+    fn undecrypted(&self, name: &str, error: &VaultError) -> Option<HostVar> {
         let var = self.get(name).or_else(|| {
             let file = self.encrypted_files().last()?;
             let why = Sp::new("it may be in this file, which is encrypted with Ansible Vault".to_owned(), file);
-            Some(Var {
+            Some(HostVar {
                 value: Err(why),
                 vault: InVault::Maybe(file),
-                ..Var::plain(&Arc::new(Tree::new(Node::Null, file)))
+                ..HostVar::plain(&Arc::new(Tree::new(Node::Null, file)))
             })
         })?;
-        Some(Var { value: var.value.map_err(|why| why.map(|why| format!("{why}, and {error}"))), ..var })
+        Some(HostVar { value: var.value.map_err(|why| why.map(|why| format!("{why}, and {error}"))), ..var })
     }
 
     /// The decrypted texts that were inserted into longer values. They are secrets by themselves.
@@ -122,20 +122,20 @@ impl Vars {
     }
 }
 
-impl FromIterator<(String, Arc<Tree>)> for Vars {
+impl FromIterator<(String, Arc<Tree>)> for HostVars {
     fn from_iter<I: IntoIterator<Item = (String, Arc<Tree>)>>(vars: I) -> Self {
         Self { layers: vec![Arc::new(vars.into_iter().collect())], ..Self::default() }
     }
 }
 
-impl PartialEq for Vars {
+impl PartialEq for HostVars {
     fn eq(&self, other: &Self) -> bool {
         self.iter().map(|(name, var)| (name, var.value)).eq(other.iter().map(|(name, var)| (name, var.value)))
     }
 }
 
 /// Only the names, since a value may be a secret.
-impl fmt::Debug for Vars {
+impl fmt::Debug for HostVars {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_list().entries(self.iter().map(|(name, _)| name)).finish()
     }

@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 
 /// Gives the clear text of an encrypted value or file.
-pub type Decrypt = fn(&Vault, &str, Need) -> Result<String, VaultError>;
+pub type VaultDecryptor = fn(&AnsibleVault, &str, DecryptionNeed) -> Result<String, VaultError>;
 
 /// The settings with which `ansible-vault` finds the passwords of a project.
 #[derive(Clone, Debug, Default)]
-pub struct Vault {
+pub struct AnsibleVault {
     /// The folder in which Ansible would be started.
     pub folder: PathBuf,
     pub config: Option<PathBuf>,
@@ -18,7 +18,7 @@ pub struct Vault {
 
 /// The need for a value, which decides whether to decrypt and prompt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Need {
+pub enum DecryptionNeed {
     /// Only files that are decrypted already count.
     IfOpen,
     /// The work can go on without it, so there is no password prompt.

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::span::{Sources, Span};
-use refloat_inventory::{HostName, Names, Selector};
+use refloat_inventory::{HostName, Selector, SelectorNames};
 use refloat_runbook::{Risk, Runbook};
 use refloat_text::Sp;
 
@@ -20,7 +20,7 @@ impl Limit {
     pub(super) fn parse(
         typed: &str,
         runbook: &Runbook,
-        names: &dyn Names,
+        names: &dyn SelectorNames,
         sources: &mut Sources,
         diags: &Diagnostics,
     ) -> Self {

@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::nearest::nearest;
 use refloat_base::span::{Sources, Span};
-use refloat_inventory::{HostName, Inventory, Name, Names, Selector};
+use refloat_inventory::{HostName, Inventory, NameMeaning, Selector, SelectorNames};
 use refloat_runbook::{Param, Runbook, Var, VarValue};
 use refloat_template::Value;
 use refloat_text::{Node, Tree};
@@ -288,9 +288,9 @@ pub(super) struct Static<'a> {
     pub(super) targets: &'a IndexMap<String, Vec<HostName>>,
 }
 
-impl Names for Static<'_> {
-    fn look_up(&self, name: &str) -> Vec<Name> {
-        let target = self.targets.get(name).map(|hosts| Name { kind: "target", hosts: hosts.clone() });
+impl SelectorNames for Static<'_> {
+    fn look_up(&self, name: &str) -> Vec<NameMeaning> {
+        let target = self.targets.get(name).map(|hosts| NameMeaning { kind: "target", hosts: hosts.clone() });
         target.map_or_else(|| self.inventory.look_up(name), |target| vec![target])
     }
 

@@ -8,7 +8,7 @@ use indexmap::IndexMap;
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::digest::Digest;
 use refloat_base::span::{SourceId, Sources, Span};
-use refloat_inventory::{Details, Host, HostName, Inventory, Selector, Vars};
+use refloat_inventory::{Host, HostDetails, HostName, HostVars, Inventory, Selector};
 use refloat_runbook::{self as runbook, Runbook};
 use refloat_template::Value;
 use refloat_text::{Node, Sp, Tree};
@@ -67,7 +67,7 @@ pub fn restore(
         connect: host.connect.clone(),
         groups: host.groups.clone(),
         vars: vars(&runbook, name, (host, &shared), given, at, diags),
-        details: Details::default(),
+        details: HostDetails::default(),
     });
     let inventory = Inventory::of_hosts(&stored.inventory, hosts.collect(), &stored.empty);
     let params = params(&runbook, &stored.params, given, diags);
@@ -190,7 +190,7 @@ fn vars(
     given: &Given<'_>,
     at: Span,
     diags: &Diagnostics,
-) -> Vars {
+) -> HostVars {
     let mut vars = BTreeMap::new();
     for (name, position) in &stored.shared {
         match shared.get(*position) {

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use indexmap::IndexMap;
 
 use refloat_base::diag::Diagnostic;
-use refloat_inventory::{HostName, Name, Names, Selector};
+use refloat_inventory::{HostName, NameMeaning, Selector, SelectorNames};
 use refloat_runbook::{Param, Runbook};
 use refloat_template::Value;
 
@@ -476,11 +476,11 @@ impl RunScope {
     }
 }
 
-impl Names for RunScope {
-    fn look_up(&self, name: &str) -> Vec<Name> {
+impl SelectorNames for RunScope {
+    fn look_up(&self, name: &str) -> Vec<NameMeaning> {
         // a target hides a group or host of its name, also before it is picked
         match self.target(name) {
-            Some(hosts) => hosts.map(|hosts| Name { kind: "target", hosts }).into_iter().collect(),
+            Some(hosts) => hosts.map(|hosts| NameMeaning { kind: "target", hosts }).into_iter().collect(),
             None => self.plan.inventory.look_up(name),
         }
     }

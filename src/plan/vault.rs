@@ -1,7 +1,7 @@
 //! Decrypts only the Ansible Vault values that a runbook needs.
 
 use refloat_base::diag::Diagnostic;
-use refloat_inventory::{Host, InVault, Need, VaultError, Via};
+use refloat_inventory::{DecryptionNeed, Host, InVault, VaultError, Via};
 use refloat_runbook::{Runbook, ValueType, Var};
 
 /// Decrypts the runbook's vars on a host, and returns diagnostics for files that stay encrypted. `is_given` says whether a
@@ -33,7 +33,7 @@ pub(super) fn correct(book: &Runbook, host: &mut Host, is_given: impl Fn(&str) -
     for name in book.vars.keys().filter(|name| !is_given(name)) {
         if host.vars.overridden(name).is_some() {
             // a failure surfaces later, as the reason why the var has no value
-            let _ = host.vars.decrypt(name, Need::Required);
+            let _ = host.vars.decrypt(name, DecryptionNeed::Required);
         }
     }
     host.details.login_vars.iter().filter(|_| host.connect.via == Via::Ssh).find_map(|name| {
@@ -45,16 +45,16 @@ pub(super) fn correct(book: &Runbook, host: &mut Host, is_given: impl Fn(&str) -
 }
 
 /// Whether a var requires, wants or can skip decryption. Only a secret may take its value from the vault.
-pub(super) fn need(host: &Host, var: &Var, is_given: bool) -> Option<Need> {
+pub(super) fn need(host: &Host, var: &Var, is_given: bool) -> Option<DecryptionNeed> {
     let vault = Some(host.vars.vault(&var.name)).filter(|vault| *vault != InVault::No)?;
     let is_secret = var.limits.kind.value == ValueType::Secret;
     match host.vars.get(&var.name).map(|found| found.value.is_ok()) {
         // an encrypted file may override it
-        Some(true) => is_secret.then_some(Need::Wanted),
+        Some(true) => is_secret.then_some(DecryptionNeed::Wanted),
         _ if is_given => None,
         // if no encrypted file defines the referenced var, its `default` applies
-        Some(false) => (is_secret || vault != InVault::Yes).then_some(Need::Required),
-        None if var.default.is_some() || var.limits.optional => is_secret.then_some(Need::Wanted),
-        None => is_secret.then_some(Need::Required),
+        Some(false) => (is_secret || vault != InVault::Yes).then_some(DecryptionNeed::Required),
+        None if var.default.is_some() || var.limits.optional => is_secret.then_some(DecryptionNeed::Wanted),
+        None => is_secret.then_some(DecryptionNeed::Required),
     }
 }

@@ -9,7 +9,7 @@ use super::runbook::{Loaded, runbook};
 use super::typed_paths;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Sources;
-use refloat_inventory::{Inventory, Reader};
+use refloat_inventory::{Inventory, InventoryReader};
 use refloat_plan::{self as plan, Given, Plan, Secrets};
 use refloat_runbook::Runbook;
 use refloat_text::{Sp, Tree};
@@ -30,7 +30,7 @@ pub struct Inputs<'a> {
     /// Whether the plan is for a dry run, in which `rehearse` sets the params that nothing else sets.
     pub dry: bool,
     /// Gives the text of an inventory file.
-    pub read: &'a dyn Reader,
+    pub read: &'a dyn InventoryReader,
     /// Reads a variable of the environment.
     pub env: &'a dyn Fn(&str) -> Option<String>,
     /// Reads the secrets that `params` do not set.
@@ -105,7 +105,7 @@ pub(super) fn plan_loaded(
 /// Reads the inventory; several files are merged. `None` if there is none, or nothing of it can be read.
 pub fn inventory<P: AsRef<Path>>(
     paths: &[P],
-    read: &dyn Reader,
+    read: &dyn InventoryReader,
     sources: &mut Sources,
     diags: &Diagnostics,
 ) -> Option<Inventory> {

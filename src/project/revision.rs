@@ -6,7 +6,7 @@ use super::runbook::{complete, parse, read};
 use refloat_base::diag::Diagnostics;
 use refloat_base::digest::Digest;
 use refloat_base::span::Sources;
-use refloat_inventory::{Environment, Inventory};
+use refloat_inventory::{Inventory, ReaderEnvironment};
 use refloat_text::built_in;
 
 /// Of a larger file, such as the program of an inventory, only the size counts.
@@ -38,6 +38,6 @@ pub fn revision(files: &[PathBuf]) -> Digest {
 }
 
 /// The same for the sources of an inventory, with their vars.
-pub fn inventory_revision(sources: &[String], env: &Environment) -> Digest {
+pub fn inventory_revision(sources: &[String], env: &ReaderEnvironment) -> Digest {
     revision(&Inventory::files(sources, env))
 }

@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::params::Param;
-use refloat_inventory::{HostName, Inventory, Names as _, Via};
+use refloat_inventory::{HostName, Inventory, SelectorNames as _, Via};
 
 /// Hosts that an inventory must have. Without a number, one is enough.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

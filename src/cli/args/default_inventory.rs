@@ -10,7 +10,7 @@ use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::exit::Exit;
 use refloat_base::span::Sources;
 use refloat_controller as controller;
-use refloat_inventory::{Environment, Inventory};
+use refloat_inventory::{Inventory, ReaderEnvironment};
 use refloat_notify::Config;
 use refloat_project as project;
 use refloat_report::escape;
@@ -74,7 +74,7 @@ fn find(common: &CommonArgs) -> Result<Vec<PathBuf>, Exit> {
     }
     let of_ansible = Diagnostics::new();
     let configured =
-        Inventory::configured(&Environment { var, ..controller::environment() }, &mut sources, &of_ansible);
+        Inventory::configured(&ReaderEnvironment { var, ..controller::environment() }, &mut sources, &of_ansible);
     // the findings of `ansible.cfg` come again when its inventory is read
     let is_new = |finding: &Diagnostic| configured.iter().all(|path| !path.exists()) || finding.span.is_none();
     let findings: Vec<_> =

@@ -12,7 +12,7 @@ use refloat_base::span::Sources;
 use refloat_controller as controller;
 use refloat_discovery::RefreshPolicy;
 use refloat_event::RunOrigin;
-use refloat_inventory::{InVault, Inventory, Need, Vars};
+use refloat_inventory::{DecryptionNeed, HostVars, InVault, Inventory};
 use refloat_plan::Stored;
 use refloat_report::escape;
 
@@ -22,7 +22,7 @@ pub struct HostSecrets {
     /// The current inventory, loaded only if a secret is missing.
     inventory: Arc<LazyLock<Option<Inventory>, Load>>,
     /// The hosts whose vars were read.
-    read: Vec<(String, Vars)>,
+    read: Vec<(String, HostVars)>,
 }
 
 impl HostSecrets {
@@ -56,7 +56,7 @@ impl HostSecrets {
             for name in missing {
                 // a clear-text value is no substitute: the run may have used another value
                 if vars.vault(name) != InVault::No
-                    && let Err(why) = vars.decrypt(name, Need::Required)
+                    && let Err(why) = vars.decrypt(name, DecryptionNeed::Required)
                 {
                     failure.get_or_insert(why);
                     continue;

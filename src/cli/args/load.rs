@@ -10,7 +10,7 @@ use refloat_base::exit::Exit;
 use refloat_base::span::Sources;
 use refloat_controller as controller;
 use refloat_discovery::{self as discovery, RefreshPolicy};
-use refloat_inventory::{Decrypt, Environment, Inventory, Reader};
+use refloat_inventory::{Inventory, InventoryReader, ReaderEnvironment, VaultDecryptor};
 use refloat_project as project;
 use refloat_report::escape;
 use refloat_text::{self as text, built_in};
@@ -20,16 +20,16 @@ pub use refloat_project::runbook;
 /// Reads inventories for a person, who sees notices and can type the password of a vault.
 pub struct InteractiveReader(pub RefreshPolicy);
 
-impl Reader for InteractiveReader {
+impl InventoryReader for InteractiveReader {
     fn read(&self, path: &Path, earlier: &[PathBuf]) -> io::Result<String> {
         discovery::read(path, earlier, self.0, |line| errln!("{line}"))
     }
 
-    fn environment(&self) -> Environment {
+    fn environment(&self) -> ReaderEnvironment {
         controller::environment()
     }
 
-    fn decrypt(&self) -> Decrypt {
+    fn decrypt(&self) -> VaultDecryptor {
         vault::decrypt
     }
 }

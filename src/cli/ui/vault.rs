@@ -9,7 +9,7 @@ use super::hidden_input;
 use crate::runtime;
 use refloat_base::digest::Digest;
 use refloat_controller::vault;
-use refloat_inventory::{Need, Vault, VaultError};
+use refloat_inventory::{AnsibleVault, DecryptionNeed, VaultError};
 
 /// A progress message appears after this many calls of `ansible-vault`.
 const FEW: usize = 4;
@@ -23,17 +23,17 @@ struct Known {
 
 static KNOWN: Mutex<Known> = Mutex::new(Known { texts: BTreeMap::new(), was_asked: false, typed: None });
 
-pub fn decrypt(project: &Vault, text: &str, need: Need) -> Result<String, VaultError> {
+pub fn decrypt(project: &AnsibleVault, text: &str, need: DecryptionNeed) -> Result<String, VaultError> {
     let Known { texts, was_asked, typed } = &mut *KNOWN.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
     vault::require_program()?;
     if project.password_file.is_none() && project.identities.is_empty() {
-        if need == Need::Required && !*was_asked && hidden_input::is_possible() {
+        if need == DecryptionNeed::Required && !*was_asked && hidden_input::is_possible() {
             (*was_asked, *typed) = (true, ask());
         }
         typed.as_ref().ok_or(VaultError::NoPassword)?;
     }
     // a project may name a password file that not every user has
-    if need == Need::Wanted && project.password_file.as_ref().is_some_and(|file| !file.exists()) {
+    if need == DecryptionNeed::Wanted && project.password_file.as_ref().is_some_and(|file| !file.exists()) {
         return Err(VaultError::NoPassword);
     }
     let digest = Digest::of(text);

@@ -7,7 +7,7 @@ use regex::{Captures, Regex};
 
 use super::cfg::Cfg;
 use crate::folder::unreadable;
-use crate::reader::Environment;
+use crate::reader::ReaderEnvironment;
 use crate::var::Layer;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::{SourceId, Sources, Span};
@@ -36,7 +36,7 @@ const CONNECTION: [(Setting, &str); 13] = [
 ];
 
 #[derive(Default)]
-pub struct Config {
+pub struct AnsibleConfig {
     pub file: Option<PathBuf>,
     pub source: Option<SourceId>,
     pub inventory: Vec<Sp<PathBuf>>,
@@ -51,9 +51,9 @@ pub struct Config {
     ignored_names: Vec<Regex>,
 }
 
-impl Config {
+impl AnsibleConfig {
     /// Reads the first of these files that can be opened.
-    pub(super) fn read(files: &[PathBuf], env: &Environment, sources: &mut Sources, diags: &Diagnostics) -> Self {
+    pub(super) fn read(files: &[PathBuf], env: &ReaderEnvironment, sources: &mut Sources, diags: &Diagnostics) -> Self {
         let file = files.iter().find(|file| file.is_file() && std::fs::File::open(file).is_ok());
         let text = file.and_then(|file| {
             // Ansible takes any byte, such as Latin-1 in a comment
@@ -110,7 +110,7 @@ impl Config {
 struct Settings<'a> {
     cfg: Cfg,
     folder: &'a Path,
-    env: &'a Environment,
+    env: &'a ReaderEnvironment,
     sources: &'a mut Sources,
 }
 
@@ -166,7 +166,7 @@ fn items(list: &str) -> impl Iterator<Item = &str> {
 }
 
 /// A path with `~` and variables expanded. A relative one starts in `folder`.
-pub(super) fn path(written: &str, folder: &Path, env: &Environment) -> PathBuf {
+pub(super) fn path(written: &str, folder: &Path, env: &ReaderEnvironment) -> PathBuf {
     static VARIABLE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"(?-u)\$(\w+|\{\w+\})").expect("a valid pattern"));
     let value = |found: &Captures<'_>| (env.var)(found[1].trim_matches(['{', '}'])).unwrap_or_else(|| found[0].into());
     let text = VARIABLE.replace_all(written, value);

@@ -9,8 +9,8 @@ use super::scope::HostScope;
 use crate::connect::check_user;
 use crate::layers::Words;
 use crate::model::is_address;
-use crate::var::{InVault, Var};
-use crate::vault::Need;
+use crate::var::{HostVar, InVault};
+use crate::vault::DecryptionNeed;
 use refloat_base::diag::Diagnostics;
 use refloat_base::privilege::{BecomeMethod, PasswordDecryptor, is_user};
 use refloat_base::secret::SecretError;
@@ -36,7 +36,7 @@ pub const LOGIN_VARS: [(&str, [&str; 2]); 3] = [
 ];
 
 #[derive(Default)]
-pub struct Connection {
+pub struct AnsibleConnection {
     /// The keys of `connect`, and `address`.
     pub(crate) settings: IndexMap<String, Words>,
     /// Why a key has no value although the host needs one.
@@ -46,7 +46,7 @@ pub struct Connection {
     pub password: Option<PasswordDecryptor>,
 }
 
-impl Connection {
+impl AnsibleConnection {
     pub fn new(vars: &HostScope) -> Self {
         let host = &vars.host;
         let mut reader = Reader { vars, found: Self::default() };
@@ -79,7 +79,7 @@ fn plugin(name: &str) -> &str {
     name.rsplit('.').next().unwrap_or(name)
 }
 
-fn place(var: &Var) -> Span {
+fn place(var: &HostVar) -> Span {
     var.value.as_ref().map_or_else(|why| why.span, |tree| tree.span)
 }
 
@@ -87,7 +87,7 @@ fn place(var: &Var) -> Span {
 /// first the one that wins in Ansible.
 struct Reader<'a> {
     vars: &'a HostScope,
-    found: Connection,
+    found: AnsibleConnection,
 }
 
 impl Reader<'_> {
@@ -190,7 +190,7 @@ impl Reader<'_> {
             let names: Vec<String> = names.collect();
             self.found.password = Some(PasswordDecryptor(Arc::new(move || {
                 for name in &names {
-                    let (var, _) = vars.decrypted(name, Need::Wanted).map_err(std::io::Error::other)?;
+                    let (var, _) = vars.decrypted(name, DecryptionNeed::Wanted).map_err(std::io::Error::other)?;
                     if let Some(text) = var.and_then(|var| password(var.value.as_deref().ok()?)) {
                         return Ok(text);
                     }
@@ -201,12 +201,13 @@ impl Reader<'_> {
     }
 
     /// Any spelling in the inventory wins over `ansible.cfg`.
-    fn first(&self, names: &[&str]) -> Option<(String, Var)> {
+    fn first(&self, names: &[&str]) -> Option<(String, HostVar)> {
         let HostScope { scope, host } = self.vars;
         let is_empty = |tree: &Tree| tree.value == Node::Null || tree.text() == Some("");
         let names = || names.iter().map(|name| format!("ansible_{name}"));
         let written = names().filter_map(|name| self.vars.var(&name).map(|var| (name, var)));
-        let configured = names().filter_map(|name| scope.configured(host, &name).map(|tree| (name, Var::plain(tree))));
+        let configured =
+            names().filter_map(|name| scope.configured(host, &name).map(|tree| (name, HostVar::plain(tree))));
         let written: Vec<_> = written.collect();
         // an empty value in the inventory turns a setting off
         let all = if written.is_empty() { configured.collect() } else { written };

@@ -17,14 +17,14 @@ pub const ALL: &str = "all";
 pub const UNGROUPED: &str = "ungrouped";
 
 #[derive(Default)]
-pub struct Data {
-    pub hosts: IndexMap<String, Host>,
-    pub groups: IndexMap<String, Group>,
+pub struct AnsibleData {
+    pub hosts: IndexMap<String, AnsibleHost>,
+    pub groups: IndexMap<String, AnsibleGroup>,
     /// The folder of the source that is being read.
     pub folder: PathBuf,
 }
 
-pub struct Host {
+pub struct AnsibleHost {
     pub span: Span,
     /// The folder of the first source that lists it.
     pub folder: PathBuf,
@@ -32,7 +32,7 @@ pub struct Host {
 }
 
 #[derive(Default)]
-pub struct Group {
+pub struct AnsibleGroup {
     pub span: Span,
     pub hosts: IndexSet<String>,
     pub children: IndexMap<String, Span>,
@@ -40,10 +40,12 @@ pub struct Group {
     pub priority: Option<i64>,
 }
 
-impl Data {
+impl AnsibleData {
     /// A group, which is added if it is new.
-    pub(super) fn group(&mut self, name: &Sp<String>) -> &mut Group {
-        self.groups.entry(name.value.clone()).or_insert_with(|| Group { span: name.span, ..Group::default() })
+    pub(super) fn group(&mut self, name: &Sp<String>) -> &mut AnsibleGroup {
+        self.groups
+            .entry(name.value.clone())
+            .or_insert_with(|| AnsibleGroup { span: name.span, ..AnsibleGroup::default() })
     }
 
     pub(super) fn add_child(&mut self, parent: &Sp<String>, child: &Sp<String>) -> Result<(), Diagnostic> {
@@ -60,7 +62,7 @@ impl Data {
         self.group(group).hosts.insert(name.value.clone());
         self.hosts.entry(name.value.clone()).or_insert_with(|| {
             let port = port.map(|port| ("ansible_port".to_owned(), Arc::new(Tree::new(port.into(), name.span))));
-            Host { span: name.span, folder: self.folder.clone(), vars: Arc::new(port.into_iter().collect()) }
+            AnsibleHost { span: name.span, folder: self.folder.clone(), vars: Arc::new(port.into_iter().collect()) }
         });
     }
 

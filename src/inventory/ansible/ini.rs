@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use super::data::{ALL, Data, UNGROUPED};
+use super::data::{ALL, AnsibleData, UNGROUPED};
 use super::python;
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::nearest::nearest;
@@ -23,7 +23,7 @@ pub fn is_configuration(text: &str) -> bool {
     first.and_then(|line| line.split_once('=')).is_some_and(|(key, _)| !key.trim().contains(char::is_whitespace))
 }
 
-pub fn read(source: SourceId, text: &str, data: &mut Data, diags: &Diagnostics) {
+pub fn read(source: SourceId, text: &str, data: &mut AnsibleData, diags: &Diagnostics) {
     let sections = lines(source, text).filter_map(|line| section(line.value));
     let declared = sections.filter(|(_, kind)| *kind != "vars").map(|(name, _)| name).chain([ALL, UNGROUPED]);
     let known = declared.map(str::to_owned).chain(data.groups.keys().cloned()).collect();
@@ -35,7 +35,7 @@ pub fn read(source: SourceId, text: &str, data: &mut Data, diags: &Diagnostics) 
 }
 
 struct Reader<'a> {
-    data: &'a mut Data,
+    data: &'a mut AnsibleData,
     /// The groups of this file and of earlier sources.
     known: HashSet<String>,
     group: Sp<String>,

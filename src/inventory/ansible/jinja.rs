@@ -4,17 +4,17 @@
 use std::sync::Arc;
 
 use super::data::{ALL, UNGROUPED};
-use super::scope::{Scope, Written, is_map};
+use super::scope::{AnsibleScope, Written, is_map};
 use crate::passwords::Secrecy;
-use crate::var::{InVault, Var};
-use crate::vault::{Need, VaultError};
+use crate::var::{HostVar, InVault};
+use crate::vault::{DecryptionNeed, VaultError};
 use refloat_base::span::Span;
 use refloat_text::yaml11::{UNSAFE, VAULT};
 use refloat_text::{self as text, MAX_BYTES, MAX_DEPTH, Node, Scalar, Sp, Tree};
 
 /// A written value, resolved for a host.
 pub(super) struct Resolved {
-    pub(super) var: Var,
+    pub(super) var: HostVar,
     /// The vars that it was made of. `None`: it depends on more than those, such as the name of the host.
     pub(super) reads: Option<Vec<(String, Written)>>,
     /// The decrypted texts that were inserted.
@@ -23,7 +23,7 @@ pub(super) struct Resolved {
 
 impl Resolved {
     /// As the value of a var, whose name and layer may make it a secret.
-    pub(super) fn named(&self, scope: &Scope, name: &str, written: &Written) -> Var {
+    pub(super) fn named(&self, scope: &AnsibleScope, name: &str, written: &Written) -> HostVar {
         let mut var = self.var.clone();
         var.secrecy = var.secrecy.max(scope.passwords.of_name(name));
         var.vault = var.vault.max(in_vault(written));
@@ -42,7 +42,12 @@ const TOO_LARGE: &str = "it refers to itself, or is too large";
 const LOGIN: [&str; 3] = ["USER", "LOGNAME", "HOME"];
 
 /// Without a need, nothing is decrypted, and nothing fails.
-pub(super) fn resolve(scope: &Scope, host: &str, tree: &Arc<Tree>, need: Option<Need>) -> Result<Resolved, VaultError> {
+pub(super) fn resolve(
+    scope: &AnsibleScope,
+    host: &str,
+    tree: &Arc<Tree>,
+    need: Option<DecryptionNeed>,
+) -> Result<Resolved, VaultError> {
     let mut resolver = Resolver {
         scope,
         need,
@@ -64,7 +69,7 @@ pub(super) fn resolve(scope: &Scope, host: &str, tree: &Arc<Tree>, need: Option<
         Err(Error::Unsupported(why)) => Err(why),
     };
     let Resolver { secrecy, vault, reads, pieces, .. } = resolver;
-    Ok(Resolved { var: Var { written: Arc::clone(tree), value, vault, secrecy }, reads, pieces })
+    Ok(Resolved { var: HostVar { written: Arc::clone(tree), value, vault, secrecy }, reads, pieces })
 }
 
 fn in_vault(written: &Written) -> InVault {
@@ -176,8 +181,8 @@ impl<'a> Parser<'a> {
 }
 
 struct Resolver<'a> {
-    scope: &'a Scope,
-    need: Option<Need>,
+    scope: &'a AnsibleScope,
+    need: Option<DecryptionNeed>,
     depth: usize,
     /// The nesting depth of the current expression.
     nested: usize,
@@ -221,7 +226,7 @@ impl Resolver<'_> {
 
     fn decrypt(&mut self, text: &str, span: Span) -> Result<Node, Error> {
         self.vault = InVault::Yes;
-        let need = self.need.filter(|need| *need != Need::IfOpen);
+        let need = self.need.filter(|need| *need != DecryptionNeed::IfOpen);
         let need = need.ok_or_else(|| unsupported("it is encrypted with Ansible Vault", span))?;
         self.decrypted += 1;
         self.scope.decrypt(text, need).map(Node::Str).map_err(Error::Vault)
@@ -292,7 +297,7 @@ impl Resolver<'_> {
     }
 
     fn path(&mut self, host: &str, name: &str, keys: &[String], span: Span) -> Result<Node, Error> {
-        let Scope { data, hosts, .. } = self.scope;
+        let AnsibleScope { data, hosts, .. } = self.scope;
         let (_, groups) = &hosts[host];
         if name == "hostvars" || name == "group_names" || name.starts_with("inventory_") {
             self.reads = None;

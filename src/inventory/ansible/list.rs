@@ -2,12 +2,12 @@
 
 use std::collections::HashSet;
 
-use super::data::{Data, entries, expected};
+use super::data::{AnsibleData, entries, expected};
 use refloat_base::diag::Diagnostic;
 use refloat_text::yaml11::UNSAFE;
 use refloat_text::{Node, Sp, Tree};
 
-pub fn read(tree: &Tree, data: &mut Data) -> Result<(), Diagnostic> {
+pub fn read(tree: &Tree, data: &mut AnsibleData) -> Result<(), Diagnostic> {
     let mut listed = HashSet::new();
     for (group, body) in entries(tree)?.iter().filter(|(name, _)| name.value != "_meta") {
         data.group(group);

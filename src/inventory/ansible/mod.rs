@@ -1,4 +1,4 @@
-//! Ansible's inventories. `ini`, `yaml` and `list` read a source into one [`Data`]. `project` finds `ansible.cfg` (`config`) and
+//! Ansible's inventories. `ini`, `yaml` and `list` read a source into one [`AnsibleData`]. `project` finds `ansible.cfg` (`config`) and
 //! the folders of `group_vars` and `host_vars` (`var_files`). `scope` then gives each host its vars (`jinja`), and `connection`
 //! its settings.
 //!
@@ -18,4 +18,4 @@ pub(super) mod scope;
 pub(super) mod var_files;
 pub(super) mod yaml;
 
-pub(super) use data::{ALL, Data, UNGROUPED};
+pub(super) use data::{ALL, AnsibleData, UNGROUPED};

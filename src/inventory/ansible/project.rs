@@ -8,11 +8,11 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use super::config::{self, Config};
+use super::config::{self, AnsibleConfig};
 use super::var_files::KINDS;
 use crate::folder::{skipped, walk};
-use crate::reader::Environment;
-use crate::vault::Vault;
+use crate::reader::ReaderEnvironment;
+use crate::vault::AnsibleVault;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Sources;
 use refloat_text as text;
@@ -21,18 +21,23 @@ const FILE: &str = "ansible.cfg";
 /// The working folder, as the start of relative paths.
 const HERE: &str = "";
 
-pub struct Project {
+pub struct AnsibleProject {
     /// The folder in which Ansible would be started.
     pub(super) root: PathBuf,
-    pub config: Config,
+    pub config: AnsibleConfig,
     /// The folders with `group_vars` and `host_vars`, from the weakest to the strongest.
     pub vars_folders: Vec<PathBuf>,
-    pub(super) env: Environment,
+    pub(super) env: ReaderEnvironment,
 }
 
-impl Project {
+impl AnsibleProject {
     /// The project of these arguments of `-i`.
-    pub fn find(given: &[impl AsRef<Path>], env: &Environment, sources: &mut Sources, diags: &Diagnostics) -> Self {
+    pub fn find(
+        given: &[impl AsRef<Path>],
+        env: &ReaderEnvironment,
+        sources: &mut Sources,
+        diags: &Diagnostics,
+    ) -> Self {
         let mut vars_folders: Vec<PathBuf> = given.iter().filter_map(|path| folder_of(path.as_ref())).collect();
         let root = root(&vars_folders, diags);
         let named = (env.var)("ANSIBLE_CONFIG").map(|named| config::path(&named, Path::new(HERE), env));
@@ -40,7 +45,7 @@ impl Project {
         let own = Some(root.join(FILE)).filter(|_| !is_open_to_all(&root));
         let users = env.home.as_ref().map(|home| home.join(".ansible.cfg"));
         let files = [named.clone(), own, users, Some("/etc/ansible/ansible.cfg".into())];
-        let config = Config::read(&files.into_iter().flatten().collect::<Vec<_>>(), env, sources, diags);
+        let config = AnsibleConfig::read(&files.into_iter().flatten().collect::<Vec<_>>(), env, sources, diags);
         if is_open_to_all(Path::new(HERE)) && Path::new(FILE).exists() && (named.is_none() || config.file != named) {
             diags.push(skipped(Path::new(FILE), "all users can write its folder").help("run: chmod o-w ."));
         }
@@ -52,7 +57,7 @@ impl Project {
     }
 
     /// The same without findings.
-    pub fn of(given: &[impl AsRef<Path>], env: &Environment) -> Self {
+    pub fn of(given: &[impl AsRef<Path>], env: &ReaderEnvironment) -> Self {
         Self::find(given, env, &mut Sources::default(), &Diagnostics::new())
     }
 
@@ -61,9 +66,9 @@ impl Project {
         folders.filter_map(|folder| openable(folder).canonicalize().ok()).collect()
     }
 
-    pub(super) fn vault(&self) -> Vault {
+    pub(super) fn vault(&self) -> AnsibleVault {
         let whole = |path: &PathBuf| std::path::absolute(openable(path)).unwrap_or_else(|_| path.clone());
-        Vault {
+        AnsibleVault {
             folder: whole(&self.root),
             config: self.config.file.as_ref().map(whole),
             password_file: self.config.vault_password_file.as_ref().map(whole),

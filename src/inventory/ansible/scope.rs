@@ -3,31 +3,31 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use super::data::{ALL, Data};
+use super::data::{ALL, AnsibleData};
 use super::jinja::{self, Resolved};
-use super::project::Project;
+use super::project::AnsibleProject;
 use super::var_files::{Content, VarFiles};
 use crate::passwords::Passwords;
-use crate::var::{Layer, Var};
-use crate::vault::{Decrypt, Need, VaultError};
+use crate::var::{HostVar, Layer};
+use crate::vault::{DecryptionNeed, VaultDecryptor, VaultError};
 use refloat_base::span::Span;
 use refloat_text::yaml11::{UNSAFE, VAULT};
 use refloat_text::{Node, Tree};
 
 /// A host with all of its groups, those of refloat's own files too.
-pub struct Member {
+pub struct GroupedHost {
     pub name: String,
     pub groups: Vec<String>,
 }
 
 /// The data that references can name.
-pub struct Scope {
-    pub(super) data: Data,
+pub struct AnsibleScope {
+    pub(super) data: AnsibleData,
     /// The layers, the weakest first, and the groups of each host.
     pub(super) hosts: HashMap<String, (Vec<Content>, Vec<String>)>,
     pub(super) passwords: Passwords,
-    pub project: Project,
-    decrypt: Decrypt,
+    pub project: AnsibleProject,
+    decrypt: VaultDecryptor,
     /// The last result for each written value. Hosts for which its references are the same share it.
     resolved: Mutex<HashMap<Span, Arc<Resolved>>>,
 }
@@ -47,32 +47,32 @@ impl Written {
     }
 }
 
-impl Scope {
+impl AnsibleScope {
     /// `depths` has the length of the longest chain of parents of each group.
     pub fn new(
-        (data, files): (Data, &[VarFiles]),
-        members: Vec<Member>,
+        (data, files): (AnsibleData, &[VarFiles]),
+        members: Vec<GroupedHost>,
         depths: &HashMap<&str, usize>,
-        project: Project,
-        decrypt: Decrypt,
+        project: AnsibleProject,
+        decrypt: VaultDecryptor,
     ) -> Self {
         let in_files = files.iter().flat_map(VarFiles::all).filter_map(|file| file.content.plain());
         let inline = data.groups.values().map(|group| &group.vars).chain(data.hosts.values().map(|host| &host.vars));
         let vars = inline.chain(in_files).flat_map(|layer| layer.iter()).map(|(name, tree)| (name, &**tree));
         let passwords = Passwords::among(vars);
-        let host = |host: Member| (host.name.clone(), (layers(&data, files, &host, depths), host.groups));
+        let host = |host: GroupedHost| (host.name.clone(), (layers(&data, files, &host, depths), host.groups));
         let hosts = members.into_iter().map(host).collect();
         Self { data, hosts, passwords, project, decrypt, resolved: Mutex::default() }
     }
 
     /// Looks a name up. Without a need, encrypted files stay closed.
-    pub(super) fn written(&self, host: &str, name: &str, need: Option<Need>) -> Result<Written, VaultError> {
+    pub(super) fn written(&self, host: &str, name: &str, need: Option<DecryptionNeed>) -> Result<Written, VaultError> {
         let mut found = Written::default();
         for content in self.hosts[host].0.iter().rev() {
             let layer = match (content, need) {
                 (Content::Plain(layer), _) => layer,
-                (Content::Encrypted(file), Some(Need::IfOpen)) if let Some(layer) = file.opened() => layer,
-                (Content::Encrypted(file), Some(need @ (Need::Wanted | Need::Required))) => {
+                (Content::Encrypted(file), Some(DecryptionNeed::IfOpen)) if let Some(layer) = file.opened() => layer,
+                (Content::Encrypted(file), Some(need @ (DecryptionNeed::Wanted | DecryptionNeed::Required))) => {
                     file.open(|text| self.decrypt(text, need))?
                 }
                 (Content::Encrypted(file), _) => {
@@ -99,14 +99,14 @@ impl Scope {
         self.project.config.is_origin(span)
     }
 
-    pub(super) fn decrypt(&self, text: &str, need: Need) -> Result<String, VaultError> {
+    pub(super) fn decrypt(&self, text: &str, need: DecryptionNeed) -> Result<String, VaultError> {
         (self.decrypt)(&self.project.vault(), text, need)
     }
 }
 
 /// From the weakest to the strongest: groups in the sources, `group_vars/all`, other `group_vars`, the host in the
 /// sources, `host_vars`.
-fn layers(data: &Data, files: &[VarFiles], host: &Member, depths: &HashMap<&str, usize>) -> Vec<Content> {
+fn layers(data: &AnsibleData, files: &[VarFiles], host: &GroupedHost, depths: &HashMap<&str, usize>) -> Vec<Content> {
     let mut groups: Vec<&str> = host.groups.iter().map(String::as_str).collect();
     groups.sort_by_key(|name| (depths[name], data.groups.get(*name).and_then(|g| g.priority).unwrap_or(1), *name));
     let of_all = files.iter().filter_map(|files| files.groups.get(ALL));
@@ -140,14 +140,14 @@ fn merged(weak: &Tree, strong: &Tree) -> Tree {
 /// The scope from one host's point of view.
 #[derive(Clone)]
 pub struct HostScope {
-    pub scope: Arc<Scope>,
+    pub scope: Arc<AnsibleScope>,
     /// Its name in Ansible's files.
     pub host: String,
 }
 
 impl HostScope {
     /// A var, as far as it is known without decrypting.
-    pub fn var(&self, name: &str) -> Option<Var> {
+    pub fn var(&self, name: &str) -> Option<HostVar> {
         let Self { scope, host } = self;
         let written = scope.written(host, name, None).ok()?;
         let tree = written.tree.as_ref()?;
@@ -169,7 +169,7 @@ impl HostScope {
     }
 
     /// A var with all that is encrypted of it, and the decrypted texts that were inserted into it.
-    pub fn decrypted(&self, name: &str, need: Need) -> Result<(Option<Var>, Vec<String>), VaultError> {
+    pub fn decrypted(&self, name: &str, need: DecryptionNeed) -> Result<(Option<HostVar>, Vec<String>), VaultError> {
         let Self { scope, host } = self;
         let written = scope.written(host, name, Some(need))?;
         let Some(tree) = &written.tree else { return Ok((None, Vec::new())) };

@@ -2,15 +2,15 @@
 
 use std::borrow::Cow;
 
-use super::data::{Data, Entries, entries};
+use super::data::{AnsibleData, Entries, entries};
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_text::{Node, Sp, Tree};
 
-pub fn read(tree: &Tree, data: &mut Data, diags: &Diagnostics) -> Result<(), Diagnostic> {
+pub fn read(tree: &Tree, data: &mut AnsibleData, diags: &Diagnostics) -> Result<(), Diagnostic> {
     entries(tree)?.iter().try_for_each(|(name, body)| group(name, body, data, diags))
 }
 
-fn group(name: &Sp<String>, body: &Tree, data: &mut Data, diags: &Diagnostics) -> Result<(), Diagnostic> {
+fn group(name: &Sp<String>, body: &Tree, data: &mut AnsibleData, diags: &Diagnostics) -> Result<(), Diagnostic> {
     let ignore = |key: &Sp<String>| {
         let message = format!("`{}` is ignored, as in Ansible", key.value);
         let help = "a group is a map with `hosts`, `children` and `vars`";

@@ -4,12 +4,12 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use super::{Builder, Draft, GroupDraft};
-use crate::ansible::project::Project;
-use crate::ansible::scope::{Member, Scope};
+use crate::ansible::project::AnsibleProject;
+use crate::ansible::scope::{AnsibleScope, GroupedHost};
 use crate::ansible::var_files::{self, VarFiles};
-use crate::ansible::{ALL, Data, UNGROUPED};
+use crate::ansible::{ALL, AnsibleData, UNGROUPED};
 use crate::model::HostName;
-use crate::vault::Decrypt;
+use crate::vault::VaultDecryptor;
 use refloat_base::span::{SourceId, Sources};
 use refloat_text::Sp;
 
@@ -18,7 +18,7 @@ const RENAMED: &str = "controller.host";
 
 impl Builder<'_> {
     /// Comes after refloat's own files, and before the groups are closed.
-    pub(crate) fn adopt(&mut self, data: &Data) {
+    pub(crate) fn adopt(&mut self, data: &AnsibleData) {
         let name_here = |name: &str| HostName::from(if name == HostName::CONTROLLER { RENAMED } else { name });
         for (name, host) in &data.hosts {
             let draft =
@@ -51,12 +51,12 @@ impl Builder<'_> {
     /// Gives each host its layers of vars, once the groups are closed. Returns the files of vars that were read.
     pub(crate) fn import(
         &mut self,
-        data: Data,
-        project: Project,
-        decrypt: Decrypt,
+        data: AnsibleData,
+        project: AnsibleProject,
+        decrypt: VaultDecryptor,
         sources: &mut Sources,
     ) -> Vec<SourceId> {
-        let members = self.hosts.iter().map(|(name, draft)| Member {
+        let members = self.hosts.iter().map(|(name, draft)| GroupedHost {
             name: draft.ansible_name.as_deref().unwrap_or(name).to_owned(),
             groups: self.groups_of(name).map(str::to_owned).collect(),
         });
@@ -73,7 +73,7 @@ impl Builder<'_> {
             ),
         });
         let files: Vec<_> = files.collect();
-        self.ansible = Some(Arc::new(Scope::new((data, &files), members, &self.depths(), project, decrypt)));
+        self.ansible = Some(Arc::new(AnsibleScope::new((data, &files), members, &self.depths(), project, decrypt)));
         files.iter().flat_map(VarFiles::all).map(|file| file.source).collect()
     }
 

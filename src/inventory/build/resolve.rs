@@ -6,12 +6,12 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 
 use super::{Builder, Draft, GroupDraft};
-use crate::ansible::connection::{Connection, LOGIN_VARS};
+use crate::ansible::connection::{AnsibleConnection, LOGIN_VARS};
 use crate::ansible::scope::HostScope;
 use crate::connect;
 use crate::layers::{self, Layer, Setting, Words};
-use crate::model::{ConnectSettings, Details, Group, Host, HostName, Inventory, Via, is_address, is_name};
-use crate::vars::Vars;
+use crate::model::{ConnectSettings, Group, Host, HostDetails, HostName, Inventory, Via, is_address, is_name};
+use crate::vars::HostVars;
 use refloat_base::diag::Diagnostic;
 use refloat_base::privilege::{LiteralPassword, PasswordSource};
 use refloat_base::span::Span;
@@ -55,7 +55,7 @@ impl Builder<'_> {
     fn host(&self, name: &HostName, draft: &Draft) -> Host {
         let groups: Vec<&str> = self.groups_of(name).collect();
         let vars = self.vars(name, draft, &groups);
-        let mut connection = vars.ansible.as_ref().map(Connection::new).unwrap_or_default();
+        let mut connection = vars.ansible.as_ref().map(AnsibleConnection::new).unwrap_or_default();
         if let Some(scope) = &self.ansible {
             // `ansible.cfg` is weaker than any file of the inventory
             let is_weak = |words: &Words| scope.project.config.is_origin(words.place());
@@ -75,7 +75,7 @@ impl Builder<'_> {
         };
         let unusable = connection.unusable.into_iter().filter(|(key, _)| !is_set(key)).map(|(_, why)| why).collect();
         let login_vars = LOGIN_VARS.into_iter().filter(|(key, _)| !is_set(key)).flat_map(|(_, vars)| vars).collect();
-        let mut details = Details { unusable, ignored: connection.ignored, login_vars, ..Details::default() };
+        let mut details = HostDetails { unusable, ignored: connection.ignored, login_vars, ..HostDetails::default() };
         let mut settings = draft.base(&self.connect, connection.settings);
         settings.extend(own);
         self.check_settings(&settings);
@@ -121,7 +121,7 @@ impl Builder<'_> {
     }
 
     /// The layers of a host. The top of refloat's own files is weaker than Ansible's files for the hosts that those list.
-    fn vars(&self, name: &HostName, draft: &Draft, groups: &[&str]) -> Vars {
+    fn vars(&self, name: &HostName, draft: &Draft, groups: &[&str]) -> HostVars {
         let of_groups = self.layers(groups, |group| &*group.vars);
         if of_groups.len() > 1 {
             // only to find conflicts
@@ -134,11 +134,11 @@ impl Builder<'_> {
         let (defaults, top) = if draft.ansible_name.is_some() { (top, None) } else { (None, top) };
         let layers = top.into_iter().chain(of_groups.iter().map(|group| &group.vars)).chain(&draft.vars);
         let host = draft.ansible_name.as_deref().unwrap_or(name);
-        Vars {
+        HostVars {
             defaults: defaults.cloned(),
             ansible: self.ansible.as_ref().map(|scope| HostScope { scope: Arc::clone(scope), host: host.to_owned() }),
             layers: layers.filter(|layer| !layer.is_empty()).cloned().collect(),
-            ..Vars::default()
+            ..HostVars::default()
         }
     }
 

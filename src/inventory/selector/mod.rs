@@ -2,14 +2,14 @@
 //!
 //! `web`, `a:b`, `a:!b`, `a:&b`, `web-*`, `consul-[1:3]`, `web[0]`, `web[1:3]`, `web[-1]`, `web[1:]`, `controller`, `all`; a list
 //! is the union of its texts. Brackets after a known name select positions in it (`lost[0]`); after anything else they are a
-//! range of host names (`consul-[1:3]`). Resolving is pure: all names come from [`Names`].
+//! range of host names (`consul-[1:3]`). Resolving is pure: all names come from [`SelectorNames`].
 
 mod decode;
 mod describe;
 mod parse;
 mod resolve;
 
-pub use resolve::{Name, Names};
+pub use resolve::{NameMeaning, SelectorNames};
 
 use self::parse::{Term, Union};
 use refloat_base::diag::Diagnostics;

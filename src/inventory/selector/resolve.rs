@@ -19,7 +19,7 @@ const FEW: usize = 8;
 
 /// One meaning of a name.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Name {
+pub struct NameMeaning {
     /// `target`, `group` or `host`: for messages.
     pub kind: &'static str,
     /// The hosts, in order.
@@ -27,19 +27,19 @@ pub struct Name {
 }
 
 /// The names that a selector may use. The inventory knows groups and hosts; the plan adds targets and picks.
-pub trait Names {
+pub trait SelectorNames {
     /// Everything that `name` stands for; more than one is the author's error.
-    fn look_up(&self, name: &str) -> Vec<Name>;
+    fn look_up(&self, name: &str) -> Vec<NameMeaning>;
     /// All names, for "did you mean".
     fn known(&self) -> Vec<String>;
     /// Every host of the inventory, in its order. Globs, ranges and `all` choose from these.
     fn all_hosts(&self) -> Vec<HostName>;
 }
 
-impl Names for Inventory {
-    fn look_up(&self, name: &str) -> Vec<Name> {
-        let group = self.group(name).map(|group| Name { kind: "group", hosts: group.hosts.clone() });
-        let host = self.host(name).map(|host| Name { kind: "host", hosts: vec![host.name.clone()] });
+impl SelectorNames for Inventory {
+    fn look_up(&self, name: &str) -> Vec<NameMeaning> {
+        let group = self.group(name).map(|group| NameMeaning { kind: "group", hosts: group.hosts.clone() });
+        let host = self.host(name).map(|host| NameMeaning { kind: "host", hosts: vec![host.name.clone()] });
         // Ansible's `[bastion]` with the one host `bastion` is not ambiguous
         let group = group.filter(|group| host.as_ref().is_none_or(|host| host.hosts != group.hosts));
         group.into_iter().chain(host).collect()
@@ -57,7 +57,7 @@ impl Names for Inventory {
 
 impl Selector {
     /// The hosts, each once: in the order of the text, and within a group or glob in that of the inventory.
-    pub fn resolve(&self, names: &dyn Names) -> Result<Vec<HostName>, Diagnostic> {
+    pub fn resolve(&self, names: &dyn SelectorNames) -> Result<Vec<HostName>, Diagnostic> {
         let mut all = IndexSet::<HostName>::new();
         for union in &self.unions {
             all.extend(combine(union, |_, term| hosts(term, names))?);
@@ -67,7 +67,11 @@ impl Selector {
 
     /// Every host that it may come to mean. A name that `is_open` stands for all that it may be chosen from, so any of
     /// those may be at a position, and none is certainly left out.
-    pub fn candidates(&self, names: &dyn Names, is_open: &dyn Fn(&str) -> bool) -> Result<Vec<HostName>, Diagnostic> {
+    pub fn candidates(
+        &self,
+        names: &dyn SelectorNames,
+        is_open: &dyn Fn(&str) -> bool,
+    ) -> Result<Vec<HostName>, Diagnostic> {
         let mut all = IndexSet::<HostName>::new();
         for union in &self.unions {
             all.extend(combine(union, |operator, term| {
@@ -83,7 +87,7 @@ impl Selector {
     }
 
     /// Every host that it includes or excludes: for `a:!b` those of both, for `a[0]` all of `a`. These suffice to resolve it.
-    pub fn mentions(&self, names: &dyn Names) -> Vec<HostName> {
+    pub fn mentions(&self, names: &dyn SelectorNames) -> Vec<HostName> {
         let whole = |term: &Term| match term {
             Term::Bracket { base, .. } | Term::Slice { base, .. } => {
                 meanings(base, names).ok().flatten().or_else(|| hosts(term, names).ok())
@@ -95,7 +99,7 @@ impl Selector {
     }
 
     /// Checks its names without counting their hosts, for targets that are picked later.
-    pub fn check(&self, names: &dyn Names) -> Vec<Diagnostic> {
+    pub fn check(&self, names: &dyn SelectorNames) -> Vec<Diagnostic> {
         let terms = self.unions.iter().flat_map(|union| &union.terms);
         terms.filter_map(|(_, term)| check(term, names).err()).collect()
     }
@@ -120,7 +124,7 @@ fn combine(
     Ok(all.into_iter().collect())
 }
 
-fn hosts(term: &Term, names: &dyn Names) -> Result<Vec<HostName>, Diagnostic> {
+fn hosts(term: &Term, names: &dyn SelectorNames) -> Result<Vec<HostName>, Diagnostic> {
     match term {
         Term::Name(name) => named(name, names),
         Term::Glob(pattern) => glob(pattern, names),
@@ -134,7 +138,7 @@ fn hosts(term: &Term, names: &dyn Names) -> Result<Vec<HostName>, Diagnostic> {
     }
 }
 
-fn check(term: &Term, names: &dyn Names) -> Result<(), Diagnostic> {
+fn check(term: &Term, names: &dyn SelectorNames) -> Result<(), Diagnostic> {
     match term {
         Term::Bracket { base, range, .. } => match (meanings(base, names)?, range) {
             (Some(_), _) => Ok(()),
@@ -146,7 +150,7 @@ fn check(term: &Term, names: &dyn Names) -> Result<(), Diagnostic> {
 }
 
 /// The hosts of a name; `None` when it means nothing.
-fn meanings(name: &Sp<String>, names: &dyn Names) -> Result<Option<Vec<HostName>>, Diagnostic> {
+fn meanings(name: &Sp<String>, names: &dyn SelectorNames) -> Result<Option<Vec<HostName>>, Diagnostic> {
     match name.value.as_str() {
         HostName::CONTROLLER => return Ok(Some(vec![HostName::controller()])),
         "all" => return Ok(Some(names.all_hosts())),
@@ -163,11 +167,11 @@ fn meanings(name: &Sp<String>, names: &dyn Names) -> Result<Option<Vec<HostName>
     }
 }
 
-fn named(name: &Sp<String>, names: &dyn Names) -> Result<Vec<HostName>, Diagnostic> {
+fn named(name: &Sp<String>, names: &dyn SelectorNames) -> Result<Vec<HostName>, Diagnostic> {
     meanings(name, names)?.ok_or_else(|| unknown(name, names))
 }
 
-fn unknown(name: &Sp<String>, names: &dyn Names) -> Diagnostic {
+fn unknown(name: &Sp<String>, names: &dyn SelectorNames) -> Diagnostic {
     let known = names.known();
     let near = nearest_host(name, known.iter().map(String::as_str).chain([HostName::CONTROLLER, "all"]));
     let help = near.map(|near| format!("did you mean `{near}`?"));
@@ -176,7 +180,7 @@ fn unknown(name: &Sp<String>, names: &dyn Names) -> Diagnostic {
 }
 
 /// The targets and groups, if they are few.
-fn available(known: &[String], names: &dyn Names) -> Option<String> {
+fn available(known: &[String], names: &dyn SelectorNames) -> Option<String> {
     let hosts: HashSet<HostName> = names.all_hosts().into_iter().collect();
     let sets: Vec<&str> = known.iter().map(String::as_str).filter(|name| !hosts.contains(*name)).collect();
     (1..=FEW).contains(&sets.len()).then(|| format!("available: {}", sets.join(", ")))
@@ -190,7 +194,7 @@ fn missing(name: &str, known: &[String]) -> Option<String> {
     others.then(|| "add the host to the inventory, even if it is lost".to_owned())
 }
 
-fn glob(pattern: &Sp<String>, names: &dyn Names) -> Result<Vec<HostName>, Diagnostic> {
+fn glob(pattern: &Sp<String>, names: &dyn SelectorNames) -> Result<Vec<HostName>, Diagnostic> {
     let none =
         || Diagnostic::error("no-match", pattern.span, format!("no host of the inventory matches `{}`", pattern.value));
     let matcher = Glob::new(pattern).map_err(|_| none())?.compile_matcher();
@@ -199,12 +203,12 @@ fn glob(pattern: &Sp<String>, names: &dyn Names) -> Result<Vec<HostName>, Diagno
 }
 
 /// Whether a range names at least one host: only then it was meant as one.
-fn is_range(range: &Range, names: &dyn Names) -> bool {
+fn is_range(range: &Range, names: &dyn SelectorNames) -> bool {
     let all: HashSet<HostName> = names.all_hosts().into_iter().collect();
     range.names().any(|(name, _)| all.contains(name.as_str()))
 }
 
-fn ranged(range: &Range, span: Span, names: &dyn Names) -> Result<Vec<HostName>, Diagnostic> {
+fn ranged(range: &Range, span: Span, names: &dyn SelectorNames) -> Result<Vec<HostName>, Diagnostic> {
     let all: HashSet<HostName> = names.all_hosts().into_iter().collect();
     let lookup = |(name, _): (String, u64)| match all.get(name.as_str()) {
         Some(host) => Ok(host.clone()),

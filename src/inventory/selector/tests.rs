@@ -12,9 +12,10 @@ struct World;
 pub(super) const HOSTS: [&str; 10] =
     ["web-1", "web-2", "web-3", "consul-1", "consul-2", "consul-3", "consul-4", "consul-5", "db1", "db2"];
 
-impl Names for World {
-    fn look_up(&self, wanted: &str) -> Vec<Name> {
-        let one = |kind, names: &[&str]| Name { kind, hosts: names.iter().map(|n| HostName::from(*n)).collect() };
+impl SelectorNames for World {
+    fn look_up(&self, wanted: &str) -> Vec<NameMeaning> {
+        let one =
+            |kind, names: &[&str]| NameMeaning { kind, hosts: names.iter().map(|n| HostName::from(*n)).collect() };
         match wanted {
             "web" => vec![one("group", &HOSTS[..3])],
             "servers" => vec![one("group", &HOSTS[3..8])],

@@ -13,7 +13,7 @@ use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::nearest::suggest;
 use refloat_base::secret::SecretError;
 use refloat_base::span::{SourceId, Sources};
-use refloat_inventory::{HostName, Inventory, Name, Names, Selector};
+use refloat_inventory::{HostName, Inventory, NameMeaning, Selector, SelectorNames};
 use refloat_plan::{self as plan, Given, Plan, RunScope};
 use refloat_runbook::{self as runbook, Body, OnFailure, Runbook, SecretFrom, Templates, ValueType};
 use refloat_template::Value;
@@ -398,10 +398,10 @@ struct Loose<'a> {
     targets: Vec<String>,
 }
 
-impl Names for Loose<'_> {
-    fn look_up(&self, name: &str) -> Vec<Name> {
+impl SelectorNames for Loose<'_> {
+    fn look_up(&self, name: &str) -> Vec<NameMeaning> {
         let known = self.targets.iter().any(|target| target == name);
-        let target = known.then(|| Name { kind: "target", hosts: Vec::new() });
+        let target = known.then(|| NameMeaning { kind: "target", hosts: Vec::new() });
         target.into_iter().chain(self.inventory.look_up(name)).collect()
     }
 

@@ -10,7 +10,7 @@ use crate::model::Runbook;
 use crate::pick::Pick;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Sources;
-use refloat_inventory::{HostName, Inventory, Name, Names, Selector};
+use refloat_inventory::{HostName, Inventory, NameMeaning, Selector, SelectorNames};
 use refloat_text::{Sp, built_in};
 
 pub(super) struct Selectors<'a> {
@@ -27,15 +27,19 @@ pub(super) struct Selectors<'a> {
     diags: &'a Diagnostics,
 }
 
-impl Names for Selectors<'_> {
-    fn look_up(&self, name: &str) -> Vec<Name> {
-        let mut found: Vec<Name> =
-            self.targets.get(name).map(|hosts| Name { kind: "target", hosts: hosts.clone() }).into_iter().collect();
+impl SelectorNames for Selectors<'_> {
+    fn look_up(&self, name: &str) -> Vec<NameMeaning> {
+        let mut found: Vec<NameMeaning> = self
+            .targets
+            .get(name)
+            .map(|hosts| NameMeaning { kind: "target", hosts: hosts.clone() })
+            .into_iter()
+            .collect();
         if !self.built_in.contains(name) {
             found.extend(self.inventory.look_up(name));
         }
         if found.is_empty() && self.open {
-            found.push(Name { kind: "target", hosts: self.inventory.all_hosts() });
+            found.push(NameMeaning { kind: "target", hosts: self.inventory.all_hosts() });
         }
         found
     }

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use indexmap::{IndexMap, IndexSet};
 
 use refloat_base::diag::Diagnostics;
-use refloat_inventory::{HostName, Inventory, Name, Names, Selector};
+use refloat_inventory::{HostName, Inventory, NameMeaning, Selector, SelectorNames};
 use refloat_plan::named_hosts;
 use refloat_runbook::{Body, HOSTS, OnFailure, Param, Runbook, Step, Use};
 
@@ -145,9 +145,9 @@ impl<'a> Scope<'a> {
     }
 }
 
-impl Names for Scope<'_> {
-    fn look_up(&self, name: &str) -> Vec<Name> {
-        let target = self.targets.get(name).map(|hosts| Name { kind: "target", hosts: hosts.clone() });
+impl SelectorNames for Scope<'_> {
+    fn look_up(&self, name: &str) -> Vec<NameMeaning> {
+        let target = self.targets.get(name).map(|hosts| NameMeaning { kind: "target", hosts: hosts.clone() });
         target.map_or_else(|| self.inventory.look_up(name), |target| vec![target])
     }
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use refloat::base::diag::{Diagnostic, Diagnostics};
 use refloat::base::span::{SourceId, Sources, Span};
-use refloat::inventory::{Inventory, Reader, Selector};
+use refloat::inventory::{Inventory, InventoryReader, Selector};
 use refloat::report::diagnostics;
 use refloat::runbook::{self, Templates};
 use refloat::template::{
@@ -46,7 +46,7 @@ fn runbook(text: &str) {
 /// Our own format, Ansible's INI, YAML and JSON, and `ssh_config`.
 fn inventory(text: &str) {
     struct Given<'a>(&'a str);
-    impl Reader for Given<'_> {
+    impl InventoryReader for Given<'_> {
         fn read(&self, _: &Path, _: &[PathBuf]) -> std::io::Result<String> {
             text::from_bytes(self.0.as_bytes()).map_err(std::io::Error::other)
         }

@@ -6,7 +6,7 @@ use regex::Regex;
 use serde_json::{Map, Value as Json, json};
 
 use refloat_base::span::{Sources, Span};
-use refloat_inventory::{Host, InVault, Var, looks_secret};
+use refloat_inventory::{Host, HostVar, InVault, looks_secret};
 use refloat_template::Value;
 use refloat_text::Tree;
 
@@ -25,7 +25,7 @@ pub fn origin(span: Span, sources: &Sources) -> String {
 }
 
 /// Whether `refloat hosts` hides the value of a var.
-pub fn is_hidden(host: &Host, name: &str, var: &Var) -> bool {
+pub fn is_hidden(host: &Host, name: &str, var: &HostVar) -> bool {
     var.may_be_secret() || host.details.hidden.contains(name) || looks_secret(name)
 }
 
