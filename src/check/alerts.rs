@@ -8,7 +8,7 @@ use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::health::Health;
 use refloat_base::reason::Reason;
 use refloat_event::RunState;
-use refloat_journal::{Filter, Journal, JournalError, Listed};
+use refloat_journal::{Journal, JournalError, ListFilter, ListedRun};
 use refloat_notify::{Check, Round, Server};
 use refloat_project as project;
 use refloat_view::{Readiness, ReadinessView};
@@ -67,6 +67,6 @@ fn check<'a>(one: &'a CheckedRunbook, result: Result<&'a RunState, Reason<String
 pub async fn is_busy(journal: &Journal, round: &Round<'_>) -> Result<bool, JournalError> {
     const RECENT: usize = 50;
     let began = round.checks.iter().filter_map(|check| Some(check.result.as_ref().ok()?.opened())).min();
-    let runs = journal.list(&Filter { limit: Some(RECENT), ..Filter::real_runs() }).await?;
-    Ok(runs.iter().any(|run| run.state == Listed::RUNNING || began.is_some_and(|began| run.updated >= began)))
+    let runs = journal.list(&ListFilter { limit: Some(RECENT), ..ListFilter::real_runs() }).await?;
+    Ok(runs.iter().any(|run| run.state == ListedRun::RUNNING || began.is_some_and(|began| run.updated >= began)))
 }

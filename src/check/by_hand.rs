@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use refloat_base::digest::Digest;
 use refloat_event::RunMode;
-use refloat_journal::{Filter, Journal, JournalError};
+use refloat_journal::{Journal, JournalError, ListFilter};
 use refloat_project as project;
 use refloat_view::{Readiness, ReadinessRow};
 
@@ -27,7 +27,8 @@ impl ByHand<'_> {
         if row.state != Readiness::Invalid || !row.subject.as_deref().is_some_and(is_about_params) {
             return Ok(false);
         }
-        let filter = Filter { mode: Some(RunMode::Check), runbook: Some(row.runbook.clone()), ..Filter::default() };
+        let filter =
+            ListFilter { mode: Some(RunMode::Check), runbook: Some(row.runbook.clone()), ..ListFilter::default() };
         let checks = journal.list(&filter).await?.into_iter();
         let checks = checks.filter(|check| check.inventory == row.inventory && !check.partial);
         let earlier: Vec<_> = checks.map(|check| check.params_digest).collect();

@@ -5,16 +5,16 @@ use std::time::Duration;
 
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_event::Verdict;
-use refloat_journal::{Filter, Journal, JournalError, Listed};
+use refloat_journal::{Journal, JournalError, ListFilter, ListedRun};
 use refloat_view::FailedRun;
 
 /// The age up to which a run counts.
 const RECENT: Duration = Duration::from_hours(1);
 
 /// The recent runs on real hosts.
-pub(super) async fn recent(journal: &Journal) -> Result<Vec<Listed>, JournalError> {
+pub(super) async fn recent(journal: &Journal) -> Result<Vec<ListedRun>, JournalError> {
     let since = SystemClock::default().now().0.saturating_sub_unsigned(refloat_base::clock::millis(RECENT));
-    journal.list(&Filter { since: Some(Timestamp(since)), limit: Some(50), ..Filter::real_runs() }).await
+    journal.list(&ListFilter { since: Some(Timestamp(since)), limit: Some(50), ..ListFilter::real_runs() }).await
 }
 
 /// Whether a run was planned from these sources of an inventory.
@@ -24,8 +24,9 @@ pub(super) fn is_same<'a>(own: impl Iterator<Item = &'a str>, paths: &[PathBuf])
 }
 
 /// The last run of a runbook on this inventory, if it has failed or was refused.
-pub fn failed_run(recent: &[Listed], runbook: &str, inventory: &[PathBuf]) -> Option<FailedRun> {
-    let is_it = |run: &&Listed| run.runbook == runbook && is_same(run.inventory.iter().map(String::as_str), inventory);
+pub fn failed_run(recent: &[ListedRun], runbook: &str, inventory: &[PathBuf]) -> Option<FailedRun> {
+    let is_it =
+        |run: &&ListedRun| run.runbook == runbook && is_same(run.inventory.iter().map(String::as_str), inventory);
     let last = recent.iter().filter(is_it).max_by_key(|run| run.opened)?;
     (last.has_failed() || last.verdict == Some(Verdict::Refused)).then(|| FailedRun {
         run: last.run.to_string(),

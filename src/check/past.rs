@@ -12,7 +12,7 @@ use refloat_base::reason::ReasonCode;
 use refloat_base::secret::Redactor;
 use refloat_discovery as discovery;
 use refloat_event::{RunState, RunTakeover, Verdict};
-use refloat_journal::{Journal, JournalError, Listed, Location, PastDiagnosis, RunSummary, places};
+use refloat_journal::{Journal, JournalError, JournalLocation, ListedRun, PastDiagnosis, RunSummary, places};
 use refloat_view::Findings;
 
 /// The timeout of the journal, whose database may be part of the outage.
@@ -22,16 +22,16 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 pub struct DiagnosisHistory {
     /// The runs with open duties.
     pub owing: Vec<RunSummary>,
-    pub recent: Vec<Listed>,
+    pub recent: Vec<ListedRun>,
     /// The recent runs that a resume would not help.
     given_up: Vec<RunId>,
     diagnoses: Vec<PastDiagnosis>,
     /// None if the journal could not be read.
-    location: Option<Location>,
+    location: Option<JournalLocation>,
 }
 
 impl DiagnosisHistory {
-    pub async fn read(location: Location) -> Result<Self, Box<dyn Error>> {
+    pub async fn read(location: JournalLocation) -> Result<Self, Box<dyn Error>> {
         let empty = Self { location: Some(location.clone()), ..Self::default() };
         in_time(async {
             let journal = match tokio::task::spawn_blocking(move || Journal::read_at(&location)).await? {
@@ -55,7 +55,7 @@ impl DiagnosisHistory {
     }
 
     /// The last recent run that has changed these hosts, if it has stopped halfway and a resume may help.
-    pub fn halfway(&self, inventory: &[PathBuf]) -> Option<&Listed> {
+    pub fn halfway(&self, inventory: &[PathBuf]) -> Option<&ListedRun> {
         let own = places_of(inventory);
         // the hosts of the run may have been saved as this inventory
         let linked = self
@@ -65,7 +65,7 @@ impl DiagnosisHistory {
             .filter(|all| all.iter().any(|place| own.contains(place)));
         let here: Vec<&String> = linked.flatten().chain(&own).collect();
         let is_here =
-            |run: &&Listed| !run.untouched && places(&run.inventory).iter().any(|place| here.contains(&place));
+            |run: &&ListedRun| !run.untouched && places(&run.inventory).iter().any(|place| here.contains(&place));
         self.recent
             .iter()
             .filter(is_here)

@@ -10,7 +10,7 @@ use refloat_base::health::{AdvisedRecovery, DiagnosedState, area};
 use refloat_base::secret::Redactor;
 use refloat_discovery as discovery;
 use refloat_exec::{CancelLevel, CancelSignal};
-use refloat_journal::{Journal, JournalError, Reading, RunSummary};
+use refloat_journal::{Journal, JournalError, RunSummary, SurveyReading};
 use refloat_project::{self as project, Listed};
 use refloat_report as report;
 use refloat_transport::shared::Shared;
@@ -32,7 +32,7 @@ impl Diagnoser<'_> {
             None => Some("it is missing, or no valid runbook names it".to_owned()),
         };
         if let Some(why) = unmet {
-            let mut gone = Reading { is_gone: true, ..Reading::failed(&self.located(), name, &why, at) };
+            let mut gone = SurveyReading { is_gone: true, ..SurveyReading::failed(&self.located(), name, &why, at) };
             gone.found
                 .causes
                 .push("If that is intended, open the cluster's page, and press Forget the cluster.".to_owned());
@@ -74,7 +74,9 @@ impl Diagnoser<'_> {
             let fits: Vec<&FittingRecovery> = diagnosis.fits.iter().filter(|fit| fit.survey == index).collect();
             let (serves, found) = (found.serves, diagnosed(&found, &fits, !fits.is_empty(), &located));
             let found = found.map(|text| Redactor::of_process().redact(text).to_string());
-            journal.add_reading(Reading { unreachable, back, serves, ..Reading::new(&located, found, at) }).await?;
+            journal
+                .add_reading(SurveyReading { unreachable, back, serves, ..SurveyReading::new(&located, found, at) })
+                .await?;
         }
         Ok(())
     }

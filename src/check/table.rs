@@ -14,7 +14,7 @@ use refloat_base::exit::Exit;
 use refloat_base::reason::ReasonCode;
 use refloat_controller as controller;
 use refloat_discovery as discovery;
-use refloat_journal::{Journal, JournalError, Listed};
+use refloat_journal::{Journal, JournalError, ListedRun};
 use refloat_plan::Plan;
 use refloat_project as project;
 use refloat_report::readiness::{self, Revision};
@@ -64,7 +64,7 @@ impl CheckTable {
 
     pub fn add_checked(&mut self, checked: &CheckedRunbook) {
         match &checked.state {
-            Ok(state) => self.add(&checked.runbook, readiness::of_check(&Listed::of(state))),
+            Ok(state) => self.add(&checked.runbook, readiness::of_check(&ListedRun::of(state))),
             // it is invalid
             Err(_) if self.has(&checked.runbook) => {}
             Err(_) => {

@@ -7,7 +7,7 @@ use refloat_base::crash;
 use refloat_base::ids::RunId;
 use refloat_base::process::withhold_from_children;
 use refloat_controller as controller;
-use refloat_journal::{Location, Patience};
+use refloat_journal::{JournalLocation, StorePatience};
 use refloat_lab::{Lab, Machine};
 use refloat_report::Verbosity;
 use refloat_transport::HostAddr;
@@ -36,9 +36,9 @@ pub fn settle_store(common: &mut CommonArgs) {
 }
 
 /// The journal's location: `--store`, else the state folder.
-pub fn location(common: &CommonArgs) -> Result<Location, NoHome> {
-    let patience = if common.caller.is_server() { Patience::Always } else { Patience::OnceOpen };
-    Ok(Location { folder: state(common)?, store: common.store.clone(), patience })
+pub fn location(common: &CommonArgs) -> Result<JournalLocation, NoHome> {
+    let patience = if common.caller.is_server() { StorePatience::Always } else { StorePatience::OnceOpen };
+    Ok(JournalLocation { folder: state(common)?, store: common.store.clone(), patience })
 }
 
 /// The connection options of a run, with a check for lab hosts.

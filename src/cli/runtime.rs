@@ -12,7 +12,7 @@ use super::ui::print;
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_exec::EngineError;
-use refloat_journal::{Journal, JournalError, Location};
+use refloat_journal::{Journal, JournalError, JournalLocation};
 
 /// Why the work of a verb stops.
 pub enum VerbStop {
@@ -78,7 +78,7 @@ impl<T, E: Display> OrExit<T> for Result<T, E> {
     }
 }
 
-pub fn location(common: &CommonArgs) -> Result<Location, Exit> {
+pub fn location(common: &CommonArgs) -> Result<JournalLocation, Exit> {
     env::location(common).or_exit(Exit::Unreachable)
 }
 
@@ -105,7 +105,7 @@ pub fn not_continued(error: &JournalError) -> Exit {
 /// Runs a verb that needs the journal and no host.
 pub fn with_journal<T>(
     common: &CommonArgs,
-    work: impl AsyncFnOnce(&Location) -> Result<T, VerbStop>,
+    work: impl AsyncFnOnce(&JournalLocation) -> Result<T, VerbStop>,
 ) -> Result<T, Exit> {
     let location = location(common)?;
     block_on(work(&location))?.map_err(|stop| stop.exit(no_journal))

@@ -16,10 +16,10 @@ use serde::{Deserialize, Serialize};
 
 use super::error::JournalError;
 use super::files::{AWAY, part};
-use super::history::History;
-use super::listed::Listed;
+use super::history::RunHistory;
+use super::listed::ListedRun;
 use super::locks::HeldRun;
-use super::store::{Batch, Head, Row, blocking, wait};
+use super::store::{ChainHead, EventRow, RowBatch, blocking, wait};
 use super::{Journal, transcript};
 use refloat_base::digest::Digest;
 use refloat_base::ids::RunId;
@@ -38,7 +38,8 @@ impl Journal {
     /// All of a run that was verified.
     pub(super) async fn bundle(&self, run: &RunId) -> Result<Bundle, JournalError> {
         let rows = self.store.rows(run, 1).await?;
-        let mut names: BTreeSet<String> = blobs(&History::of(run, &rows)).map(|(_, blob)| blob.file.clone()).collect();
+        let mut names: BTreeSet<String> =
+            blobs(&RunHistory::of(run, &rows)).map(|(_, blob)| blob.file.clone()).collect();
         // no event names it: runs of older versions have none
         names.insert(transcript::NAME.to_owned());
         let mut files = BTreeMap::new();
@@ -96,7 +97,7 @@ fn not_away(run: &RunId, to: Option<Vec<u8>>) -> Result<(), JournalError> {
 }
 
 /// Adds a bundle's files and new rows.
-pub(super) async fn add(bundle: Bundle, here: &[Row], held: &dyn HeldRun) -> Result<(), JournalError> {
+pub(super) async fn add(bundle: Bundle, here: &[EventRow], held: &dyn HeldRun) -> Result<(), JournalError> {
     let Bundle { run, mut rows, files } = bundle;
     let common = here.len().min(rows.len());
     if here[..common] != rows[..common] {
@@ -108,8 +109,8 @@ pub(super) async fn add(bundle: Bundle, here: &[Row], held: &dyn HeldRun) -> Res
     for (name, content) in files {
         held.store_file(name, content).await?;
     }
-    let listed = History::of(&run, &rows).state.as_ref().map(Listed::of);
-    let (batch, durable) = Batch::durable(run, rows.split_off(common), listed);
+    let listed = RunHistory::of(&run, &rows).state.as_ref().map(ListedRun::of);
+    let (batch, durable) = RowBatch::durable(run, rows.split_off(common), listed);
     held.append(batch);
     durable.await
 }
@@ -140,7 +141,7 @@ struct File {
 /// A whole run.
 pub(super) struct Bundle {
     pub(super) run: RunId,
-    pub(super) rows: Vec<Row>,
+    pub(super) rows: Vec<EventRow>,
     /// The files beside the journal, by name.
     pub(super) files: BTreeMap<String, Vec<u8>>,
 }
@@ -157,7 +158,7 @@ fn write(Bundle { run, rows, files }: &Bundle) -> Vec<u8> {
         beside.extend_from_slice(content);
         beside.push(b'\n');
     }
-    let end = rows.last().map_or_else(|| Head::start(run), |row| row.head);
+    let end = rows.last().map_or_else(|| ChainHead::start(run), |row| row.head);
     let (refloat, head, files) = ("run".to_owned(), end.digest, Some(Digest::of(&beside)));
     let title = Title { refloat, form: FORM, run: run.clone(), events: rows.len(), head, files };
     let mut bytes = Vec::new();
@@ -174,7 +175,7 @@ fn line(bytes: &mut Vec<u8>, text: &str) {
     bytes.push(b'\n');
 }
 
-fn blobs(history: &History) -> impl Iterator<Item = (u64, &BlobRef)> {
+fn blobs(history: &RunHistory) -> impl Iterator<Item = (u64, &BlobRef)> {
     history.events.iter().filter_map(|event| Some((event.seq, event.kind.blob()?)))
 }
 
@@ -185,16 +186,16 @@ pub(super) fn read(bytes: &[u8]) -> Result<Bundle, JournalError> {
     if title.refloat != "run" || title.form != FORM {
         return Err(not_one(format!("its format is {}, this version reads {FORM}", title.form)));
     }
-    let (mut rows, mut head) = (Vec::new(), Head::start(&title.run));
+    let (mut rows, mut head) = (Vec::new(), ChainHead::start(&title.run));
     for _ in 0..title.events {
         let json = next(&mut rest)?.to_owned();
         head = head.next(&json);
-        rows.push(Row { head, json });
+        rows.push(EventRow { head, json });
     }
     if head.digest != title.head {
         return Err(not_one("its events were changed since the export"));
     }
-    let history = History::of(&title.run, &rows);
+    let history = RunHistory::of(&title.run, &rows);
     if let Some(damage) = history.damage {
         return Err(JournalError::Damaged { run: title.run, damage });
     }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Journal;
 use super::error::JournalError;
-use super::listed::Filter;
+use super::listed::ListFilter;
 use super::store::blocking;
 use refloat_base::ids::RunId;
 use refloat_event::{RunMode, Verdict};
@@ -69,7 +69,7 @@ impl Journal {
         if all.is_empty() {
             return Ok(all);
         }
-        let runs = self.list(&Filter { mode: Some(RunMode::Run), ..Filter::default() }).await?;
+        let runs = self.list(&ListFilter { mode: Some(RunMode::Run), ..ListFilter::default() }).await?;
         let runs: HashMap<_, _> = runs.iter().map(|run| (run.run.as_str(), run)).collect();
         for result in &mut all {
             let Some(run) = result.run.as_deref().and_then(|run| runs.get(run)) else { continue };

@@ -121,13 +121,13 @@ pub enum JournalError {
     Damaged {
         run: RunId,
         #[source]
-        damage: Damage,
+        damage: HistoryDamage,
     },
 }
 
 /// The kind of damage in a run's history.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Damage {
+pub enum HistoryDamage {
     #[error("event {expected} is missing, event {found} follows")]
     Gap { expected: u64, found: u64 },
     /// A row does not match its digest.

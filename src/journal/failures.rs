@@ -6,12 +6,12 @@ use std::hash::Hash;
 
 use serde_json::{Value, json};
 
-use super::listed::Listed;
+use super::listed::ListedRun;
 use refloat_base::ids::RunId;
 
 /// The end of a failure.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Settled {
+pub enum Settlement {
     /// The newest run that has done its work.
     By(RunId),
     Dismissed,
@@ -20,7 +20,7 @@ pub enum Settled {
 /// The failures that have ended.
 #[derive(Debug, Default)]
 pub struct Settlements {
-    failures: HashMap<RunId, Settled>,
+    failures: HashMap<RunId, Settlement>,
     /// The runs whose symptom has remained, and is not known to be gone.
     open_symptoms: HashSet<RunId>,
 }
@@ -28,14 +28,14 @@ pub struct Settlements {
 impl Settlements {
     /// `inventory` is the same for runs on the same hosts.
     pub(super) fn of<K: Eq + Hash>(
-        runs: &[Listed],
+        runs: &[ListedRun],
         dismissed: &HashMap<String, Value>,
-        inventory: impl Fn(&Listed) -> K,
+        inventory: impl Fn(&ListedRun) -> K,
     ) -> Self {
-        let mut newest_first: Vec<&Listed> = runs.iter().collect();
+        let mut newest_first: Vec<&ListedRun> = runs.iter().collect();
         newest_first.sort_by(|one, other| other.run.cmp(&one.run));
-        let (mut all, mut successes) = (HashMap::new(), HashMap::<_, Vec<&Listed>>::new());
-        let (mut open_symptoms, mut cures) = (HashSet::new(), HashMap::<_, Vec<&Listed>>::new());
+        let (mut all, mut successes) = (HashMap::new(), HashMap::<_, Vec<&ListedRun>>::new());
+        let (mut open_symptoms, mut cures) = (HashSet::new(), HashMap::<_, Vec<&ListedRun>>::new());
         for run in newest_first {
             let is_dismissed = || dismissed.get(run.run.as_str()) == Some(&ending(run));
             let cures = cures.entry((&run.runbook, inventory(run))).or_default();
@@ -48,31 +48,32 @@ impl Settlements {
             if run.has_succeeded() {
                 later.push(run);
             } else if run.has_stopped() {
-                let repaired = later.iter().find(|later| later.makes_good(run)).map(|by| Settled::By(by.run.clone()));
-                let dismissed = is_dismissed().then_some(Settled::Dismissed);
+                let repaired =
+                    later.iter().find(|later| later.makes_good(run)).map(|by| Settlement::By(by.run.clone()));
+                let dismissed = is_dismissed().then_some(Settlement::Dismissed);
                 all.extend(dismissed.or(repaired).map(|how| (run.run.clone(), how)));
             }
         }
         Self { failures: all, open_symptoms }
     }
 
-    pub fn get(&self, run: &RunId) -> Option<&Settled> {
+    pub fn get(&self, run: &RunId) -> Option<&Settlement> {
         self.failures.get(run)
     }
 
     /// Whether a run has stopped before its work was done, and nothing has settled that.
-    pub fn is_open(&self, run: &Listed) -> bool {
+    pub fn is_open(&self, run: &ListedRun) -> bool {
         run.has_stopped() && !self.failures.contains_key(&run.run)
     }
 
     /// Whether a run has left its symptom, and neither a later run nor a dismissal has ended that.
-    pub fn has_open_symptom(&self, run: &Listed) -> bool {
+    pub fn has_open_symptom(&self, run: &ListedRun) -> bool {
         self.open_symptoms.contains(&run.run)
     }
 }
 
 /// Identifies a run's end. Another attempt changes it; a note does not.
-pub(super) fn ending(run: &Listed) -> Value {
+pub(super) fn ending(run: &ListedRun) -> Value {
     json!([run.state, run.millis, run.failure])
 }
 
@@ -81,7 +82,7 @@ mod tests {
     use super::*;
     use refloat_base::digest::Digest;
 
-    fn run(id: char, state: &str, params: &str) -> Listed {
+    fn run(id: char, state: &str, params: &str) -> ListedRun {
         let row = json!({
             "run": format!("01kbc3v0q8n5t2w7xj4m9rze6{id}"), "seq": 1, "runbook": "a/b", "mode": "run", "drill": false,
             "partial": false, "inventory": ["i.yaml"], "operator": "ana", "opened": 0, "updated": 1, "millis": 1,
@@ -93,21 +94,21 @@ mod tests {
     #[test]
     fn failure_ends_by_its_own_repair_or_a_dismissal() {
         let failed = run('b', "failed", "db=a");
-        let settled = |other: Listed, dismissed: Option<&Listed>| {
+        let settled = |other: ListedRun, dismissed: Option<&ListedRun>| {
             let dismissed = dismissed.map(|run| (run.run.to_string(), ending(run))).into_iter().collect();
             Settlements::of(&[failed.clone(), other], &dismissed, |run| run.inventory.clone()).get(&failed.run).cloned()
         };
         let repair = run('c', "recovered", "db=a");
-        assert_eq!(settled(repair.clone(), None), Some(Settled::By(repair.run.clone())));
+        assert_eq!(settled(repair.clone(), None), Some(Settlement::By(repair.run.clone())));
         for other in [
             run('a', "recovered", "db=a"),
             run('c', "recovered", "db=b"),
-            Listed { partial: true, ..repair.clone() },
-            Listed { inventory: Vec::new(), ..repair },
+            ListedRun { partial: true, ..repair.clone() },
+            ListedRun { inventory: Vec::new(), ..repair },
         ] {
             assert_eq!(settled(other.clone(), None), None, "{other:?}");
-            assert_eq!(settled(other.clone(), Some(&failed)), Some(Settled::Dismissed));
-            assert_eq!(settled(other, Some(&Listed { millis: Some(0), ..failed.clone() })), None, "it failed again");
+            assert_eq!(settled(other.clone(), Some(&failed)), Some(Settlement::Dismissed));
+            assert_eq!(settled(other, Some(&ListedRun { millis: Some(0), ..failed.clone() })), None, "it failed again");
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The storage interface for the files of runs: the plan, output, downloads and the transcript.
 
-use super::store::Pending;
+use super::store::StoreFuture;
 use refloat_base::digest::Digest;
 use refloat_base::ids::RunId;
 use refloat_event::BlobRef;
@@ -16,16 +16,16 @@ pub const ARTIFACT: &str = "artifact.";
 /// File operations that need no lock. Only the holder of a run adds to its files.
 pub(super) trait Files: Send + Sync {
     /// The bytes that a reference names; none if they are missing or changed.
-    fn blob(&self, run: &RunId, blob: &BlobRef) -> Pending<Option<Vec<u8>>>;
+    fn blob(&self, run: &RunId, blob: &BlobRef) -> StoreFuture<Option<Vec<u8>>>;
 
     /// A whole file, if it exists.
-    fn read(&self, run: &RunId, name: &str) -> Pending<Option<Vec<u8>>>;
+    fn read(&self, run: &RunId, name: &str) -> StoreFuture<Option<Vec<u8>>>;
 
     /// Removes a file, if it exists.
-    fn remove(&self, run: &RunId, name: &str) -> Pending<()>;
+    fn remove(&self, run: &RunId, name: &str) -> StoreFuture<()>;
 
     /// Removes all files of a run.
-    fn clear(&self, run: &RunId) -> Pending<()>;
+    fn clear(&self, run: &RunId) -> StoreFuture<()>;
 }
 
 /// The bytes of a file that a reference names; none if they are missing or changed.

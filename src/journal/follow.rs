@@ -9,7 +9,7 @@ use tokio::time::{Interval, interval};
 
 use super::error::JournalError;
 use super::history::decode;
-use super::store::{Pending, Row, Store, ready};
+use super::store::{EventRow, Store, StoreFuture, ready};
 use refloat_base::ids::RunId;
 use refloat_event::Event;
 
@@ -17,7 +17,7 @@ use refloat_event::Event;
 const POLL: Duration = Duration::from_millis(200);
 
 /// Gives the events of a run, each once, in order.
-pub struct Follower {
+pub struct EventFollower {
     store: Arc<dyn Store>,
     run: RunId,
     next: u64,
@@ -25,7 +25,7 @@ pub struct Follower {
     /// Whether the store may hold events that are not in `read` and will not come through `source`.
     behind: bool,
     /// Whether more can come, and the new rows. It goes on when `next` is cancelled, so that a slow store is read too.
-    reading: Option<Pending<(bool, Vec<Row>)>>,
+    reading: Option<StoreFuture<(bool, Vec<EventRow>)>>,
     source: Source,
 }
 
@@ -33,12 +33,12 @@ enum Source {
     /// This process executes the run.
     Live(Receiver<Arc<Event>>),
     /// Another one does, as long as this says so. The interval goes on when `next` is cancelled.
-    Poll(Box<dyn Fn() -> Pending<bool> + Send + Sync>, Option<Interval>),
+    Poll(Box<dyn Fn() -> StoreFuture<bool> + Send + Sync>, Option<Interval>),
     /// No process does.
     Ended,
 }
 
-impl Follower {
+impl EventFollower {
     pub(super) fn live(store: Arc<dyn Store>, run: RunId, from: u64, events: Receiver<Arc<Event>>) -> Self {
         Self::new(store, run, from, Source::Live(events))
     }
@@ -47,7 +47,7 @@ impl Follower {
         store: Arc<dyn Store>,
         run: RunId,
         from: u64,
-        alive: impl Fn() -> Pending<bool> + Send + Sync + 'static,
+        alive: impl Fn() -> StoreFuture<bool> + Send + Sync + 'static,
     ) -> Self {
         Self::new(store, run, from, Source::Poll(Box::new(alive), None))
     }
@@ -89,7 +89,7 @@ impl Follower {
         }
     }
 
-    fn begin_reading(&self) -> Pending<(bool, Vec<Row>)> {
+    fn begin_reading(&self) -> StoreFuture<(bool, Vec<EventRow>)> {
         let alive = if let Source::Poll(alive, _) = &self.source { alive() } else { ready(Ok(true)) };
         let (store, run, next) = (Arc::clone(&self.store), self.run.clone(), self.next);
         // in this order, to read everything that the process wrote before it released the run

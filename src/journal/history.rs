@@ -4,9 +4,9 @@ use refloat_base::digest::Digest;
 use refloat_base::ids::RunId;
 use refloat_event::{Event, RunState, Verdict, legacy};
 
-use super::error::Damage;
-use super::listed::Listed;
-use super::store::{Head, Row};
+use super::error::HistoryDamage;
+use super::listed::ListedRun;
+use super::store::{ChainHead, EventRow};
 
 /// A folded run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,9 +31,9 @@ impl RunSummary {
         &self.state.header().run
     }
 
-    pub fn listed(&self) -> Listed {
-        let row = Listed::of(&self.state);
-        if self.status == RunStatus::Alive { Listed { state: Listed::RUNNING.to_owned(), ..row } } else { row }
+    pub fn listed(&self) -> ListedRun {
+        let row = ListedRun::of(&self.state);
+        if self.status == RunStatus::Alive { ListedRun { state: ListedRun::RUNNING.to_owned(), ..row } } else { row }
     }
 
     /// Whether it can be resumed, or has open duties.
@@ -55,23 +55,23 @@ impl RunSummary {
 
 /// The intact prefix of a history, and the first damage after it.
 #[derive(Clone, Debug)]
-pub struct History {
+pub struct RunHistory {
     /// The events up to the first damage.
     pub events: Vec<Event>,
     /// The state after them. None: not even the first can be read.
     pub state: Option<RunState>,
     /// The head after them.
-    pub head: Head,
+    pub head: ChainHead,
     /// The first damage.
-    pub damage: Option<Damage>,
+    pub damage: Option<HistoryDamage>,
     heads: Vec<Digest>,
 }
 
-impl History {
+impl RunHistory {
     /// Reads rows up to the first damage.
-    pub(super) fn of(run: &RunId, rows: &[Row]) -> Self {
+    pub(super) fn of(run: &RunId, rows: &[EventRow]) -> Self {
         let mut history =
-            Self { events: Vec::new(), state: None, head: Head::start(run), damage: None, heads: Vec::new() };
+            Self { events: Vec::new(), state: None, head: ChainHead::start(run), damage: None, heads: Vec::new() };
         for row in rows {
             if let Err(damage) = history.push(row) {
                 history.damage = Some(damage);
@@ -86,22 +86,22 @@ impl History {
         self.heads.contains(head)
     }
 
-    fn push(&mut self, row: &Row) -> Result<(), Damage> {
+    fn push(&mut self, row: &EventRow) -> Result<(), HistoryDamage> {
         let expected = self.head.seq + 1;
         let seq = row.head.seq;
         if seq != expected {
-            return Err(Damage::Gap { expected, found: seq });
+            return Err(HistoryDamage::Gap { expected, found: seq });
         }
         let head = self.head.next(&row.json);
         if head != row.head {
-            return Err(Damage::Chain { seq });
+            return Err(HistoryDamage::Chain { seq });
         }
         let event = decode(row)?;
         let applied = match &mut self.state {
             Some(state) => state.apply(&event),
             None => RunState::open(&event).map(|state| self.state = Some(state)),
         };
-        applied.map_err(|illegal| Damage::Impossible { seq, illegal })?;
+        applied.map_err(|illegal| HistoryDamage::Impossible { seq, illegal })?;
         self.events.push(event);
         self.heads.push(head.digest);
         self.head = head;
@@ -110,8 +110,9 @@ impl History {
 }
 
 /// The event of a row, whichever version wrote it.
-pub(super) fn decode(row: &Row) -> Result<Event, Damage> {
-    let unreadable = |error: serde_json::Error| Damage::Unreadable { seq: row.head.seq, reason: error.to_string() };
+pub(super) fn decode(row: &EventRow) -> Result<Event, HistoryDamage> {
+    let unreadable =
+        |error: serde_json::Error| HistoryDamage::Unreadable { seq: row.head.seq, reason: error.to_string() };
     let mut event: Event = serde_json::from_str(&row.json).map_err(unreadable)?;
     legacy::upgrade(&mut event.kind);
     Ok(event)

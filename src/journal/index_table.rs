@@ -6,7 +6,7 @@
 use rusqlite::types::Value;
 use rusqlite::{Connection, params, params_from_iter};
 
-use super::listed::{Filter, Indexed, Listed};
+use super::listed::{IndexSnapshot, ListFilter, ListedRun};
 use super::pack_table::all_runs;
 use super::queries::{self, BEHIND, has_table, number};
 use refloat_base::ids::RunId;
@@ -35,7 +35,7 @@ const TABLES: &str = "
     CREATE TRIGGER event_deleted AFTER DELETE ON events BEGIN INSERT OR IGNORE INTO stale_runs VALUES (old.run); END;
 ";
 
-/// [`Filter::last_answers`]
+/// [`ListFilter::last_answers`]
 const LAST_ANSWERS: &str = "run IN (
     WITH latest AS (SELECT subject, answer, max(run) AS run FROM runs WHERE answer IS NOT NULL GROUP BY subject, answer)
     SELECT run FROM latest
@@ -59,7 +59,7 @@ pub(super) fn create(connection: &Connection) -> rusqlite::Result<()> {
 }
 
 /// Saves the rows whose runs have no later event. Call it in a transaction.
-pub(super) fn save<'a>(connection: &Connection, rows: impl IntoIterator<Item = &'a Listed>) -> rusqlite::Result<()> {
+pub(super) fn save<'a>(connection: &Connection, rows: impl IntoIterator<Item = &'a ListedRun>) -> rusqlite::Result<()> {
     let mut later = connection.prepare("SELECT 1 FROM events WHERE run = ?1 AND seq > ?2")?;
     let mut replace = connection.prepare("REPLACE INTO runs VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11)")?;
     let mut fresh = connection.prepare("DELETE FROM stale_runs WHERE run = ?1")?;
@@ -87,12 +87,12 @@ pub(super) fn save<'a>(connection: &Connection, rows: impl IntoIterator<Item = &
 }
 
 /// Queries the index.
-pub(super) fn select(connection: &Connection, filter: &Filter) -> rusqlite::Result<Indexed> {
+pub(super) fn select(connection: &Connection, filter: &ListFilter) -> rusqlite::Result<IndexSnapshot> {
     let snapshot = connection.unchecked_transaction()?;
     if !has_table(&snapshot, "runs")? {
-        return Ok(Indexed { rows: Vec::new(), stale: all_runs(&snapshot, "", usize::MAX)? });
+        return Ok(IndexSnapshot { rows: Vec::new(), stale: all_runs(&snapshot, "", usize::MAX)? });
     }
-    let mut found = Indexed { rows: Vec::new(), stale: stale(&snapshot, filter)? };
+    let mut found = IndexSnapshot { rows: Vec::new(), stale: stale(&snapshot, filter)? };
     let (conditions, values) = conditions(filter);
     let mut select = snapshot.prepare(&format!("SELECT run, json FROM runs WHERE {conditions} ORDER BY run DESC"))?;
     let mut rows = select.query(params_from_iter(values))?;
@@ -110,7 +110,7 @@ pub(super) fn select(connection: &Connection, filter: &Filter) -> rusqlite::Resu
 }
 
 /// The stale runs. Skips those whose first event shows another runbook or mode, so they need not be folded.
-fn stale(connection: &Connection, filter: &Filter) -> rusqlite::Result<Vec<RunId>> {
+fn stale(connection: &Connection, filter: &ListFilter) -> rusqlite::Result<Vec<RunId>> {
     let field =
         |name: &str, value: Option<&str>| value.map(|value| format!("\"{name}\":\"{value}\"")).unwrap_or_default();
     let runbook = field("runbook", filter.runbook.as_deref());
@@ -125,7 +125,7 @@ fn stale(connection: &Connection, filter: &Filter) -> rusqlite::Result<Vec<RunId
 }
 
 /// A filter as SQL, and the values of its parameters.
-fn conditions(filter: &Filter) -> (String, Vec<Value>) {
+fn conditions(filter: &ListFilter) -> (String, Vec<Value>) {
     let text = |text: &str| Value::Text(text.to_owned());
     let all = [
         ("runbook = ?", filter.runbook.as_deref().map(text)),

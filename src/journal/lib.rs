@@ -68,30 +68,30 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub use drills::DrillResult;
-pub use error::{Damage, JournalError};
-pub use failures::{Settled, Settlements};
+pub use error::{HistoryDamage, JournalError};
+pub use failures::{Settlement, Settlements};
 pub use files::ARTIFACT;
 pub use folder::file_system;
-pub use follow::Follower;
-pub use history::{History, RunStatus, RunSummary};
-pub use listed::{CheckResult, Filter, Listed, OpenDuty, UnknownState};
-pub use location::Location;
-pub use locks::{Lock, LockName};
+pub use follow::EventFollower;
+pub use history::{RunHistory, RunStatus, RunSummary};
+pub use listed::{CheckResult, ListFilter, ListedRun, OpenDuty, UnknownState};
+pub use location::JournalLocation;
+pub use locks::{JournalLock, LockName};
 pub use log::RunLog;
 pub use past_diagnosis::{PastDiagnosis, places};
-pub use postgres::{Patience, Relay, connect_options};
-pub use reading::Reading;
-pub use repair::{Repaired, Saved};
-pub use requests::{Answer, Reply, Request, Requests, Want};
-pub use spells::Spells;
-pub use store::{Batch, Done, Head, Row, Store};
+pub use postgres::{StorePatience, StoreRelay, connect_options};
+pub use reading::SurveyReading;
+pub use repair::{RepairResult, SavedPart};
+pub use requests::{RunRequest, RunRequestAnswer, RunRequestInbox, RunRequestKind, RunRequestResult};
+pub use spells::HealthSpells;
+pub use store::{BatchCallback, ChainHead, EventRow, RowBatch, Store};
 
 use files::Files;
 use folder::Folder;
 use locks::{HeldRun, Locks, OpenFiles};
 use log::Parts;
 use packing::Packing;
-use store::{LocalStore, Pending, Upkeep, wait};
+use store::{LocalStore, StoreFuture, StoreUpkeep, wait};
 
 use refloat_base::clock::{Clock, SystemClock};
 use refloat_base::digest::Digest;
@@ -102,7 +102,7 @@ use refloat_event::{BlobRef, Event, EventKind, NoteCode, RunHeader, RunState, Ru
 /// A journal. Cheap to clone.
 #[derive(Clone)]
 pub struct Journal {
-    location: Location,
+    location: JournalLocation,
     store: Arc<dyn Store>,
     files: Arc<dyn Files>,
     locks: Arc<dyn Locks>,
@@ -132,7 +132,11 @@ impl Journal {
     }
 
     /// [`Journal::open`] wherever the journal is. One in PostgreSQL leaves the state folder alone.
-    pub fn open_at(location: &Location, clock: Arc<dyn Clock>, redactor: Redactor) -> Result<Self, JournalError> {
+    pub fn open_at(
+        location: &JournalLocation,
+        clock: Arc<dyn Clock>,
+        redactor: Redactor,
+    ) -> Result<Self, JournalError> {
         let Some(url) = &location.store else { return Self::open(&location.folder, clock, redactor) };
         let database = postgres::Database::open(url, location.patience)?;
         let locks = Arc::new(postgres::SessionLocks::new(database.clone()));
@@ -141,12 +145,12 @@ impl Journal {
     }
 
     /// [`Journal::open_at`] for a caller that knows no secrets, with the clock of the system.
-    pub fn write_at(location: &Location) -> Result<Self, JournalError> {
+    pub fn write_at(location: &JournalLocation) -> Result<Self, JournalError> {
         Self::open_at(location, Arc::new(SystemClock::default()), Redactor::default())
     }
 
     /// [`Journal::read`] wherever the journal is.
-    pub fn read_at(location: &Location) -> Result<Self, JournalError> {
+    pub fn read_at(location: &JournalLocation) -> Result<Self, JournalError> {
         match location.store {
             None => Self::read(&location.folder),
             Some(_) => Self::write_at(location),
@@ -154,7 +158,7 @@ impl Journal {
     }
 
     fn local(folder: Folder, store: Arc<dyn LocalStore>, clock: Arc<dyn Clock>, redactor: Redactor) -> Self {
-        let location = Location::local(folder.path());
+        let location = JournalLocation::local(folder.path());
         let local = Arc::new(local::Local { folder, store: Arc::clone(&store) });
         Self { location, store, files: local.clone(), locks: local, clock, redactor }
     }
@@ -181,9 +185,9 @@ impl Journal {
         let files = lock.open().await?;
         let event = Event { seq: 1, at, kind: EventKind::RunOpened(Box::new(opened)) };
         let state = RunState::open(&event)?;
-        let row = log::row(Head::start(&run), &event);
+        let row = log::row(ChainHead::start(&run), &event);
         let head = row.head;
-        let (batch, durable) = Batch::durable(run, vec![row], None);
+        let (batch, durable) = RowBatch::durable(run, vec![row], None);
         lock.append(batch);
         durable.await?;
         Ok(self.log(state, head, lock, files))
@@ -234,11 +238,17 @@ impl Journal {
     }
 
     /// Asks the process that executes a run for something, and waits at most so long for its answer.
-    pub async fn ask(&self, run: &RunId, by: &str, want: &Want, within: Duration) -> Result<Reply, JournalError> {
+    pub async fn ask(
+        &self,
+        run: &RunId,
+        by: &str,
+        want: &RunRequestKind,
+        within: Duration,
+    ) -> Result<RunRequestResult, JournalError> {
         requests::ask(&*self.store, || self.alive(run), (run, by, want), within).await
     }
 
-    fn log(&self, state: RunState, head: Head, held: Arc<dyn HeldRun>, files: Arc<dyn OpenFiles>) -> RunLog {
+    fn log(&self, state: RunState, head: ChainHead, held: Arc<dyn HeldRun>, files: Arc<dyn OpenFiles>) -> RunLog {
         let (packing, clock, redactor) = (self.packing(), Arc::clone(&self.clock), self.redactor.clone());
         RunLog::new(Parts { packing, clock, redactor, files, held, state, head })
     }
@@ -247,7 +257,7 @@ impl Journal {
         Packing { store: Arc::clone(&self.store), files: Arc::clone(&self.files) }
     }
 
-    fn upkeep(&self) -> Result<&dyn Upkeep, JournalError> {
+    fn upkeep(&self) -> Result<&dyn StoreUpkeep, JournalError> {
         self.store.upkeep().ok_or(JournalError::Stopped)
     }
 
@@ -259,7 +269,7 @@ impl Journal {
     }
 
     /// Takes a journal-wide lock if it is free. Other processes see `holder` as its owner.
-    pub async fn try_lock(&self, name: LockName<'_>, holder: &str) -> Result<Option<Lock>, JournalError> {
+    pub async fn try_lock(&self, name: LockName<'_>, holder: &str) -> Result<Option<JournalLock>, JournalError> {
         insist(|| self.locks.take(name, holder)).await
     }
 
@@ -273,12 +283,12 @@ impl Journal {
         &self.location.folder
     }
 
-    pub fn location(&self) -> &Location {
+    pub fn location(&self) -> &JournalLocation {
         &self.location
     }
 
     /// Whether a process executes the run.
-    pub fn alive(&self, run: &RunId) -> Pending<bool> {
+    pub fn alive(&self, run: &RunId) -> StoreFuture<bool> {
         let owners = self.locks.owners(vec![run.clone()]);
         Box::pin(async move { Ok(!owners.await?.is_empty()) })
     }
@@ -299,18 +309,18 @@ impl Journal {
     }
 
     /// The history of a run up to the first damage, so that a damaged run can be reported.
-    pub async fn history(&self, run: &RunId) -> Result<History, JournalError> {
+    pub async fn history(&self, run: &RunId) -> Result<RunHistory, JournalError> {
         let rows = self.store.rows(run, 1).await?;
         if rows.is_empty() {
             return Err(JournalError::NoSuchRun { wanted: run.to_string() });
         }
-        Ok(History::of(run, &rows))
+        Ok(RunHistory::of(run, &rows))
     }
 
     /// Follows a run that any process executes, from event `from` on, until that process lets go of it.
-    pub fn follow(&self, run: &RunId, from: u64) -> Follower {
+    pub fn follow(&self, run: &RunId, from: u64) -> EventFollower {
         let (journal, watched) = (self.clone(), run.clone());
-        Follower::poll(Arc::clone(&self.store), run.clone(), from, move || journal.alive(&watched))
+        EventFollower::poll(Arc::clone(&self.store), run.clone(), from, move || journal.alive(&watched))
     }
 
     /// Bytes beside the journal; None when they are missing or changed.
@@ -331,7 +341,7 @@ impl Journal {
     pub async fn verify_all(
         &self,
         mut progress: impl FnMut(usize, usize),
-    ) -> Result<(usize, Vec<(RunId, Damage)>), JournalError> {
+    ) -> Result<(usize, Vec<(RunId, HistoryDamage)>), JournalError> {
         let (runs, mut damaged) = (self.ids(usize::MAX).await?, Vec::new());
         for (done, run) in runs.iter().enumerate() {
             progress(done, runs.len());
@@ -346,26 +356,26 @@ impl Journal {
     }
 
     /// Verifies every event and blob of a run, and that its chain includes `head`, which was kept elsewhere.
-    pub async fn verify(&self, run: &RunId, head: Option<Digest>) -> Result<Head, JournalError> {
+    pub async fn verify(&self, run: &RunId, head: Option<Digest>) -> Result<ChainHead, JournalError> {
         let damaged = |damage| JournalError::Damaged { run: run.clone(), damage };
         let history = self.history(run).await?;
         if let Some(damage) = history.damage {
             return Err(damaged(damage));
         }
         if let Some(head) = head.filter(|head| !history.has_head(head)) {
-            return Err(damaged(Damage::Head { head }));
+            return Err(damaged(HistoryDamage::Head { head }));
         }
         for event in &history.events {
             let Some(blob) = event.kind.blob() else { continue };
             if self.blob(run, blob).await?.is_none() {
-                return Err(damaged(Damage::Blob { seq: event.seq, file: blob.file.clone() }));
+                return Err(damaged(HistoryDamage::Blob { seq: event.seq, file: blob.file.clone() }));
             }
         }
         Ok(history.head)
     }
 }
 
-fn sound(run: &RunId, history: History) -> Result<(RunState, Head), JournalError> {
+fn sound(run: &RunId, history: RunHistory) -> Result<(RunState, ChainHead), JournalError> {
     match (history.state, history.damage) {
         (_, Some(damage)) => Err(JournalError::Damaged { run: run.clone(), damage }),
         (Some(state), None) => Ok((state, history.head)),
@@ -374,7 +384,7 @@ fn sound(run: &RunId, history: History) -> Result<(RunState, Head), JournalError
 }
 
 /// Retries a lock, since a process that inspects it or was just killed holds it for an instant.
-async fn insist<T>(take: impl Fn() -> Pending<Option<T>>) -> Result<Option<T>, JournalError> {
+async fn insist<T>(take: impl Fn() -> StoreFuture<Option<T>>) -> Result<Option<T>, JournalError> {
     for _ in 0..10 {
         if let Some(lock) = take().await? {
             return Ok(Some(lock));

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use super::Journal;
 use super::error::JournalError;
-use super::history::History;
-use super::listed::{Filter, Indexed, Listed};
+use super::history::RunHistory;
+use super::listed::{IndexSnapshot, ListFilter, ListedRun};
 use refloat_base::ids::RunId;
 
 /// A list that had to fold so many runs adds them to the index.
@@ -16,15 +16,15 @@ const CLOSING: Duration = Duration::from_mins(1);
 
 impl Journal {
     /// The runs that pass a filter, newest first. Runs that cannot be read are left out; `verify` names the damage.
-    pub async fn list(&self, filter: &Filter) -> Result<Vec<Listed>, JournalError> {
-        let Indexed { rows, stale } = self.store.indexed(&for_store(filter)).await?;
+    pub async fn list(&self, filter: &ListFilter) -> Result<Vec<ListedRun>, JournalError> {
+        let IndexSnapshot { rows, stale } = self.store.indexed(&for_store(filter)).await?;
         let now = self.clock.now();
-        let may_live = |row: &Listed| row.verdict.is_none() || now.since(row.updated) < CLOSING;
+        let may_live = |row: &ListedRun| row.verdict.is_none() || now.since(row.updated) < CLOSING;
         let candidates: Vec<RunId> = rows.iter().filter(|row| may_live(row)).map(|row| row.run.clone()).collect();
         let alive = self.locks.owners([candidates, stale.clone()].concat()).await?;
-        let passing = |mut row: Listed| {
+        let passing = |mut row: ListedRun| {
             if may_live(&row) && alive.contains_key(&row.run) {
-                Listed::RUNNING.clone_into(&mut row.state);
+                ListedRun::RUNNING.clone_into(&mut row.state);
             }
             filter.matches(&row).then_some(row)
         };
@@ -36,8 +36,8 @@ impl Journal {
             if found.len() >= limit {
                 break;
             }
-            let history = History::of(&run, &self.store.rows(&run, 1).await?);
-            let Some(row) = history.state.as_ref().map(Listed::of) else { continue };
+            let history = RunHistory::of(&run, &self.store.rows(&run, 1).await?);
+            let Some(row) = history.state.as_ref().map(ListedRun::of) else { continue };
             folded.extend(history.damage.is_none().then(|| row.clone()));
             found.extend(passing(row));
         }
@@ -53,12 +53,12 @@ impl Journal {
 }
 
 /// A store does not know which runs are alive, so it cannot count the runs in a state.
-fn for_store(filter: &Filter) -> Filter {
+fn for_store(filter: &ListFilter) -> ListFilter {
     /// More runs than are ever alive at once.
     const SPARE: usize = 1_000;
     let mut filter = filter.clone();
-    if filter.states.iter().any(|state| state == Listed::RUNNING) {
-        filter.states.push(Listed::INTERRUPTED.to_owned());
+    if filter.states.iter().any(|state| state == ListedRun::RUNNING) {
+        filter.states.push(ListedRun::INTERRUPTED.to_owned());
         filter.limit = None;
     } else if !filter.states.is_empty() {
         filter.limit = filter.limit.map(|limit| limit.saturating_add(SPARE));

@@ -13,15 +13,16 @@ use refloat_base::reason::{ReasonCode, stored_code};
 use refloat_base::secret::Redacted;
 use refloat_event::{RunMode, RunState, Symptom, UncheckedStep, UnitState, Verdict};
 
-/// A word that is none of [`Listed::STATES`].
+/// A word that is none of [`ListedRun::STATES`].
 #[derive(Debug, thiserror::Error)]
-#[error("expected one of {}", Listed::STATES.map(|state| state.replace(' ', "-")).join(", "))]
+#[error("expected one of {}", ListedRun::STATES.map(|state| state.replace(' ', "-")).join(", "))]
 pub struct UnknownState;
 
 /// A run in a list. Everything in it follows from the events of the run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[expect(clippy::struct_excessive_bools, reason = "they are keys of its JSON, each on its own")]
-pub struct Listed {
+#[schemars(rename = "Listed")]
+pub struct ListedRun {
     /// Its ID.
     #[schemars(with = "String")]
     pub run: RunId,
@@ -57,8 +58,8 @@ pub struct Listed {
     pub updated: Timestamp,
     /// Its duration, without duties that were finished later; none if it has not ended.
     pub millis: Option<u64>,
-    /// One of [`Listed::STATES`].
-    #[schemars(description = "Its state.", extend("enum" = Listed::STATES))]
+    /// One of [`ListedRun::STATES`].
+    #[schemars(description = "Its state.", extend("enum" = ListedRun::STATES))]
     pub state: String,
     /// Its verdict, if it has ended.
     pub verdict: Option<Verdict>,
@@ -163,7 +164,7 @@ fn first_line(text: &str) -> String {
     text.lines().next().unwrap_or_default().chars().take(500).collect()
 }
 
-impl Listed {
+impl ListedRun {
     /// The state of a run that a process executes. It is never stored.
     pub const RUNNING: &str = "running";
     /// The state of a run that has not ended, and that no process executes.
@@ -322,7 +323,7 @@ impl Listed {
         Digest::of_parts([&self.runbook].into_iter().chain(&self.inventory).map(String::as_str)).to_string()
     }
 
-    /// The text that [`Filter::text`] searches, in lower case.
+    /// The text that [`ListFilter::text`] searches, in lower case.
     pub fn searched(&self) -> String {
         let blocked = self.check.iter().flat_map(|check| &check.blocked);
         let texts = [&self.runbook, &self.operator].into_iter().chain(&self.inventory);
@@ -333,7 +334,7 @@ impl Listed {
 
 /// Which runs to list. The default is all.
 #[derive(Clone, Debug, Default)]
-pub struct Filter {
+pub struct ListFilter {
     pub run: Option<RunId>,
     pub areas: Option<Vec<String>>,
     pub runbook: Option<String>,
@@ -341,7 +342,7 @@ pub struct Filter {
     pub mode: Option<RunMode>,
     /// Only the runs of drills, or none of them.
     pub drill: Option<bool>,
-    /// Any of these [`Listed::STATES`].
+    /// Any of these [`ListedRun::STATES`].
     pub states: Vec<String>,
     pub who: Option<String>,
     /// It began at this time or later.
@@ -353,18 +354,18 @@ pub struct Filter {
     /// It is older than this run: the next page.
     pub before: Option<RunId>,
     pub limit: Option<usize>,
-    /// Only checks with an [answer](Listed::answer). For each runbook and inventory, a store may leave out all but the last
+    /// Only checks with an [answer](ListedRun::answer). For each runbook and inventory, a store may leave out all but the last
     /// check with each answer, and the first one since the answer last changed.
     pub last_answers: bool,
 }
 
-impl Filter {
+impl ListFilter {
     /// The runs on real hosts: no checks, and no drills.
     pub fn real_runs() -> Self {
         Self { mode: Some(RunMode::Run), drill: Some(false), ..Self::default() }
     }
 
-    pub fn matches(&self, run: &Listed) -> bool {
+    pub fn matches(&self, run: &ListedRun) -> bool {
         self.runbook.as_ref().is_none_or(|name| *name == run.runbook)
             && self.run.as_ref().is_none_or(|id| *id == run.run)
             && self
@@ -385,9 +386,9 @@ impl Filter {
 
 /// A snapshot of the index for a filter.
 #[derive(Debug, Default)]
-pub struct Indexed {
+pub struct IndexSnapshot {
     /// The rows that are up to date and pass the filter, newest first.
-    pub rows: Vec<Listed>,
+    pub rows: Vec<ListedRun>,
     /// The runs whose row is missing or outdated, newest first. Those that cannot pass may be left out.
     pub stale: Vec<RunId>,
 }

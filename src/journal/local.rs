@@ -12,10 +12,10 @@ use super::blobs::{self, BlobFile};
 use super::error::JournalError;
 use super::files::{Files, OUTPUT, PLAN};
 use super::folder::{self, FileLock, Folder};
-use super::locks::{HeldRun, Lock, LockName, Locks, OpenFiles};
-use super::requests::Request;
+use super::locks::{HeldRun, JournalLock, LockName, Locks, OpenFiles};
+use super::requests::RunRequest;
 use super::reserve::Reserve;
-use super::store::{Batch, LocalStore, Pending, blocking, ready};
+use super::store::{LocalStore, RowBatch, StoreFuture, blocking, ready};
 use super::transcript::Transcript;
 use refloat_base::BoxFuture;
 use refloat_base::digest::Digest;
@@ -41,12 +41,12 @@ impl Local {
 }
 
 impl Files for Local {
-    fn blob(&self, run: &RunId, blob: &BlobRef) -> Pending<Option<Vec<u8>>> {
+    fn blob(&self, run: &RunId, blob: &BlobRef) -> StoreFuture<Option<Vec<u8>>> {
         let (folder, blob) = (self.folder.run(run), blob.clone());
         blocking(move || Ok(blobs::read(&folder, &blob)))
     }
 
-    fn read(&self, run: &RunId, name: &str) -> Pending<Option<Vec<u8>>> {
+    fn read(&self, run: &RunId, name: &str) -> StoreFuture<Option<Vec<u8>>> {
         let path = self.folder.run(run).join(name);
         ready(match std::fs::read(&path) {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
@@ -54,7 +54,7 @@ impl Files for Local {
         })
     }
 
-    fn remove(&self, run: &RunId, name: &str) -> Pending<()> {
+    fn remove(&self, run: &RunId, name: &str) -> StoreFuture<()> {
         let path = self.folder.run(run).join(name);
         ready(match std::fs::remove_file(&path) {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
@@ -63,7 +63,7 @@ impl Files for Local {
     }
 
     // the lock goes when it is freed
-    fn clear(&self, run: &RunId) -> Pending<()> {
+    fn clear(&self, run: &RunId) -> StoreFuture<()> {
         let folder = self.folder.run(run);
         blocking(move || {
             let remove = |entry: DirEntry| match entry.file_name() {
@@ -77,15 +77,18 @@ impl Files for Local {
 }
 
 impl Locks for Local {
-    fn take(&self, name: LockName<'_>, holder: &str) -> Pending<Option<Lock>> {
-        ready(folder::lock(&self.lock_file(name), holder).map(|lock| lock.map(|lock| Lock { _held: Box::new(lock) })))
+    fn take(&self, name: LockName<'_>, holder: &str) -> StoreFuture<Option<JournalLock>> {
+        ready(
+            folder::lock(&self.lock_file(name), holder)
+                .map(|lock| lock.map(|lock| JournalLock { _held: Box::new(lock) })),
+        )
     }
 
-    fn holder(&self, name: LockName<'_>) -> Pending<Option<String>> {
+    fn holder(&self, name: LockName<'_>) -> StoreFuture<Option<String>> {
         ready(Ok(folder::holder(&self.lock_file(name))))
     }
 
-    fn take_run(&self, run: &RunId) -> Pending<Option<Arc<dyn HeldRun>>> {
+    fn take_run(&self, run: &RunId) -> StoreFuture<Option<Arc<dyn HeldRun>>> {
         let held = |lock| -> Arc<dyn HeldRun> {
             Arc::new(Held {
                 run: run.clone(),
@@ -97,7 +100,7 @@ impl Locks for Local {
         ready(self.folder.lock(run).map(|lock| lock.map(held)))
     }
 
-    fn owners(&self, runs: Vec<RunId>) -> Pending<HashMap<RunId, String>> {
+    fn owners(&self, runs: Vec<RunId>) -> StoreFuture<HashMap<RunId, String>> {
         ready(Ok(runs.into_iter().filter_map(|run| self.folder.owner(&run).map(|owner| (run, owner))).collect()))
     }
 }
@@ -120,15 +123,15 @@ impl Drop for Held {
 }
 
 impl HeldRun for Held {
-    fn append(&self, batch: Batch) {
+    fn append(&self, batch: RowBatch) {
         self.store.append(batch);
     }
 
-    fn listen(&self, heard: UnboundedSender<Request>) -> Result<(), JournalError> {
+    fn listen(&self, heard: UnboundedSender<RunRequest>) -> Result<(), JournalError> {
         self.store.listen(&self.run, heard)
     }
 
-    fn store_plan(&self, plan: Vec<u8>) -> Pending<BlobRef> {
+    fn store_plan(&self, plan: Vec<u8>) -> StoreFuture<BlobRef> {
         let folder = self.folder.clone();
         blocking(move || {
             let file = BlobFile::open(&folder, PLAN)?;
@@ -137,12 +140,12 @@ impl HeldRun for Held {
         })
     }
 
-    fn store_file(&self, name: String, bytes: Vec<u8>) -> Pending<BlobRef> {
+    fn store_file(&self, name: String, bytes: Vec<u8>) -> StoreFuture<BlobRef> {
         let folder = self.folder.clone();
         blocking(move || blobs::keep(&folder, &name, &bytes))
     }
 
-    fn open(&self) -> Pending<Arc<dyn OpenFiles>> {
+    fn open(&self) -> StoreFuture<Arc<dyn OpenFiles>> {
         let folder = self.folder.clone();
         blocking(move || {
             let output = Arc::new(BlobFile::open(&folder, OUTPUT)?);
@@ -152,7 +155,7 @@ impl HeldRun for Held {
         })
     }
 
-    fn confirm(&self) -> Pending<()> {
+    fn confirm(&self) -> StoreFuture<()> {
         ready(Ok(()))
     }
 
@@ -176,7 +179,7 @@ impl OpenFiles for Open {
         self.transcript.add(line);
     }
 
-    fn prepare(&self, batch: &mut Batch, relied_on: bool, begins: bool) {
+    fn prepare(&self, batch: &mut RowBatch, relied_on: bool, begins: bool) {
         batch.reserve = (!begins).then(|| Arc::clone(&self.reserve));
         if relied_on {
             let output = Arc::clone(&self.output);

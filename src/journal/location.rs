@@ -3,27 +3,27 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use super::postgres::{Address, Patience};
+use super::postgres::{StoreAddress, StorePatience};
 
 /// It is displayed without a password.
 #[derive(Clone)]
-pub struct Location {
+pub struct JournalLocation {
     pub folder: PathBuf,
     /// The URL of the database that has the journal instead.
     pub store: Option<String>,
-    pub patience: Patience,
+    pub patience: StorePatience,
 }
 
-impl Location {
+impl JournalLocation {
     /// The journal in a state folder.
     pub fn local(folder: &Path) -> Self {
-        Self { folder: folder.to_owned(), store: None, patience: Patience::Never }
+        Self { folder: folder.to_owned(), store: None, patience: StorePatience::Never }
     }
 }
 
-impl fmt::Display for Location {
+impl fmt::Display for JournalLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.store.as_deref().map(Address::parse) {
+        match self.store.as_deref().map(StoreAddress::parse) {
             None => write!(f, "{}", self.folder.display()),
             Some(Ok(address)) => address.fmt(f),
             Some(Err(_)) => f.write_str("the store"),

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use tokio::sync::mpsc::UnboundedSender;
 
 use super::error::JournalError;
-use super::requests::Request;
-use super::store::{Batch, Pending};
+use super::requests::RunRequest;
+use super::store::{RowBatch, StoreFuture};
 use refloat_base::BoxFuture;
 use refloat_base::ids::RunId;
 use refloat_event::BlobRef;
@@ -28,42 +28,42 @@ pub enum LockName<'a> {
 }
 
 /// A lock that is held until this is dropped.
-pub struct Lock {
+pub struct JournalLock {
     pub(super) _held: Box<dyn Send + Sync>,
 }
 
 pub(super) trait Locks: Send + Sync {
     /// Takes a lock if it is free.
-    fn take(&self, name: LockName<'_>, holder: &str) -> Pending<Option<Lock>>;
+    fn take(&self, name: LockName<'_>, holder: &str) -> StoreFuture<Option<JournalLock>>;
 
-    fn holder(&self, name: LockName<'_>) -> Pending<Option<String>>;
+    fn holder(&self, name: LockName<'_>) -> StoreFuture<Option<String>>;
 
     /// Takes a run's lock if it is free.
-    fn take_run(&self, run: &RunId) -> Pending<Option<Arc<dyn HeldRun>>>;
+    fn take_run(&self, run: &RunId) -> StoreFuture<Option<Arc<dyn HeldRun>>>;
 
     /// Those of the runs that are held, each with its process in words.
-    fn owners(&self, runs: Vec<RunId>) -> Pending<HashMap<RunId, String>>;
+    fn owners(&self, runs: Vec<RunId>) -> StoreFuture<HashMap<RunId, String>>;
 }
 
 /// The lock of a run, and the right to write it.
 pub(super) trait HeldRun: Send + Sync {
     /// See [`super::store::LocalStore::append`].
-    fn append(&self, batch: Batch);
+    fn append(&self, batch: RowBatch);
 
     /// Hands on each request for the run once, until the receiver is gone.
-    fn listen(&self, heard: UnboundedSender<Request>) -> Result<(), JournalError>;
+    fn listen(&self, heard: UnboundedSender<RunRequest>) -> Result<(), JournalError>;
 
     /// Stores the plan, durably.
-    fn store_plan(&self, plan: Vec<u8>) -> Pending<BlobRef>;
+    fn store_plan(&self, plan: Vec<u8>) -> StoreFuture<BlobRef>;
 
     /// Stores a whole file in place of any with its name, durably.
-    fn store_file(&self, name: String, bytes: Vec<u8>) -> Pending<BlobRef>;
+    fn store_file(&self, name: String, bytes: Vec<u8>) -> StoreFuture<BlobRef>;
 
     /// Opens the files that grow while the run executes.
-    fn open(&self) -> Pending<Arc<dyn OpenFiles>>;
+    fn open(&self) -> StoreFuture<Arc<dyn OpenFiles>>;
 
     /// An error unless the lock is still held.
-    fn confirm(&self) -> Pending<()>;
+    fn confirm(&self) -> StoreFuture<()>;
 
     /// Waits until the lock is lost, and says why.
     fn lost(&self) -> BoxFuture<'static, JournalError>;
@@ -79,5 +79,5 @@ pub(super) trait OpenFiles: Send + Sync {
 
     /// Attaches the sync and the reserve that the store needs to a batch. `relied_on`: it must be durable. `begins`: it starts
     /// units.
-    fn prepare(&self, _batch: &mut Batch, _relied_on: bool, _begins: bool) {}
+    fn prepare(&self, _batch: &mut RowBatch, _relied_on: bool, _begins: bool) {}
 }

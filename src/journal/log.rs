@@ -8,13 +8,13 @@ use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
 use super::error::JournalError;
 use super::files::ARTIFACT;
-use super::follow::Follower;
-use super::history::History;
-use super::listed::Listed;
+use super::follow::EventFollower;
+use super::history::RunHistory;
+use super::listed::ListedRun;
 use super::locks::{HeldRun, OpenFiles};
 use super::packing::Packing;
-use super::requests::Requests;
-use super::store::{Batch, Head, Row, Store};
+use super::requests::RunRequestInbox;
+use super::store::{ChainHead, EventRow, RowBatch, Store};
 use refloat_base::clock::Clock;
 use refloat_base::ids::{RunId, UnitKey};
 use refloat_base::permit::Permit;
@@ -32,9 +32,9 @@ const LAG: usize = 1024;
 pub struct RunLog(Arc<Inner>);
 
 /// A guard that marks host output as secret until it is dropped.
-pub struct Concealed(RunLog);
+pub struct ConcealGuard(RunLog);
 
-impl Drop for Concealed {
+impl Drop for ConcealGuard {
     fn drop(&mut self) {
         self.0.0.concealed.fetch_sub(1, Ordering::AcqRel);
     }
@@ -60,7 +60,7 @@ struct Inner {
 /// The end of the history, batches on their way to the disk included.
 struct Front {
     state: RunState,
-    head: Head,
+    head: ChainHead,
     /// The units that were open when this process took the run over and that it has not taken up yet.
     reclaimable: HashSet<UnitKey>,
     /// Why nothing more can be added.
@@ -75,7 +75,7 @@ pub(super) struct Parts {
     pub(super) files: Arc<dyn OpenFiles>,
     pub(super) held: Arc<dyn HeldRun>,
     pub(super) state: RunState,
-    pub(super) head: Head,
+    pub(super) head: ChainHead,
 }
 
 impl RunLog {
@@ -219,9 +219,9 @@ impl RunLog {
     }
 
     /// Marks host output as secret until the guard is dropped.
-    pub fn conceal(&self) -> Concealed {
+    pub fn conceal(&self) -> ConcealGuard {
         self.0.concealed.fetch_add(1, Ordering::AcqRel);
-        Concealed(self.clone())
+        ConcealGuard(self.clone())
     }
 
     /// Asks the state, batches on their way to the disk included. The answer is made while the log is held: keep it
@@ -235,28 +235,28 @@ impl RunLog {
     }
 
     /// The end of the chain.
-    pub fn head(&self) -> Head {
+    pub fn head(&self) -> ChainHead {
         self.0.front.lock().head
     }
 
     /// Follows the run from event `from` on, including future events. A follower that lags reads from the store, so it loses
     /// nothing and never blocks the writer.
-    pub fn subscribe(&self, from: u64) -> Follower {
-        Follower::live(Arc::clone(&self.0.store), self.0.run.clone(), from, self.0.committed.subscribe())
+    pub fn subscribe(&self, from: u64) -> EventFollower {
+        EventFollower::live(Arc::clone(&self.0.store), self.0.run.clone(), from, self.0.committed.subscribe())
     }
 
     /// The verdict of another run of this journal, if it has ended.
     pub async fn end_of(&self, other: &RunId) -> Result<Option<Verdict>, JournalError> {
-        let history = History::of(other, &self.0.store.rows(other, 1).await?);
+        let history = RunHistory::of(other, &self.0.store.rows(other, 1).await?);
         let state = history.state.filter(|_| history.damage.is_none());
         Ok(state.and_then(|state| Some(state.closed()?.1.verdict)))
     }
 
     /// Starts listening for requests from other processes.
-    pub fn requests(&self) -> Result<Requests, JournalError> {
+    pub fn requests(&self) -> Result<RunRequestInbox, JournalError> {
         let (sender, heard) = mpsc::unbounded_channel();
         self.0.held.listen(sender)?;
-        Ok(Requests::new(Arc::clone(&self.0.store), heard))
+        Ok(RunRequestInbox::new(Arc::clone(&self.0.store), heard))
     }
 
     #[expect(clippy::type_complexity, reason = "the events, and the answer of the store")]
@@ -299,8 +299,8 @@ impl RunLog {
             }
             let _ = answer.send(result);
         });
-        let listed = front.state.closed().map(|_| Listed::of(&front.state));
-        let mut batch = Batch { run: self.0.run.clone(), rows, sync: None, reserve: None, listed, done };
+        let listed = front.state.closed().map(|_| ListedRun::of(&front.state));
+        let mut batch = RowBatch { run: self.0.run.clone(), rows, sync: None, reserve: None, listed, done };
         self.0.files.prepare(&mut batch, relied_on, begins);
         // Under the lock, so that the order in the store is the order of the numbers.
         self.0.held.append(batch);
@@ -310,7 +310,7 @@ impl RunLog {
 }
 
 /// An event as it is kept after `before`.
-pub(super) fn row(before: Head, event: &Event) -> Row {
+pub(super) fn row(before: ChainHead, event: &Event) -> EventRow {
     let json = serde_json::to_string(event).expect("an event has string keys only and no failing serializer");
-    Row { head: before.next(&json), json }
+    EventRow { head: before.next(&json), json }
 }

@@ -7,72 +7,72 @@ use indexmap::IndexMap;
 use tokio::sync::mpsc;
 
 use super::error::JournalError;
-use super::listed::{Filter, Indexed, Listed};
-use super::requests::{Answer, Request, Want};
-use super::store::{Batch, LocalStore, Pending, Row, Store, Upkeep, ready};
+use super::listed::{IndexSnapshot, ListFilter, ListedRun};
+use super::requests::{RunRequest, RunRequestAnswer, RunRequestKind};
+use super::store::{EventRow, LocalStore, RowBatch, Store, StoreFuture, StoreUpkeep, ready};
 use refloat_base::ids::RunId;
 use refloat_base::sync::Mutex;
 
 /// Rows by run, and documents by kind and key.
 #[derive(Default)]
 pub(super) struct MemoryStore {
-    rows: Mutex<IndexMap<RunId, Vec<Row>>>,
+    rows: Mutex<IndexMap<RunId, Vec<EventRow>>>,
     documents: Mutex<BTreeMap<(String, String), String>>,
 }
 
 impl LocalStore for MemoryStore {
-    fn append(&self, batch: Batch) {
+    fn append(&self, batch: RowBatch) {
         self.rows.lock().entry(batch.run).or_default().extend(batch.rows);
         (batch.done)(Ok(()));
     }
 
-    fn listen(&self, _run: &RunId, _heard: mpsc::UnboundedSender<Request>) -> Result<(), JournalError> {
+    fn listen(&self, _run: &RunId, _heard: mpsc::UnboundedSender<RunRequest>) -> Result<(), JournalError> {
         Ok(())
     }
 }
 
 impl Store for MemoryStore {
-    fn identity(&self) -> Pending<String> {
+    fn identity(&self) -> StoreFuture<String> {
         ready(Ok(String::new()))
     }
 
-    fn upkeep(&self) -> Option<&dyn Upkeep> {
+    fn upkeep(&self) -> Option<&dyn StoreUpkeep> {
         None
     }
 
-    fn loose_rows(&self, run: &RunId, from: u64) -> Pending<Vec<Row>> {
+    fn loose_rows(&self, run: &RunId, from: u64) -> StoreFuture<Vec<EventRow>> {
         let all = self.rows.lock();
         let rows = all.get(run).into_iter().flatten().filter(|row| row.head.seq >= from).cloned().collect();
         ready(Ok(rows))
     }
 
-    fn runs(&self, beginning: &str, most: usize) -> Pending<Vec<RunId>> {
+    fn runs(&self, beginning: &str, most: usize) -> StoreFuture<Vec<RunId>> {
         let all = self.rows.lock();
         let runs = all.keys().rev().filter(|run| run.as_str().starts_with(beginning));
         ready(Ok(runs.take(most).cloned().collect()))
     }
 
-    fn openings(&self, before: Option<&RunId>, most: usize) -> Pending<Vec<(RunId, Row)>> {
+    fn openings(&self, before: Option<&RunId>, most: usize) -> StoreFuture<Vec<(RunId, EventRow)>> {
         let all = self.rows.lock();
         let runs = all.iter().rev().skip_while(|(run, _)| before.is_some_and(|before| *run >= before));
         ready(Ok(runs.filter_map(|(run, rows)| Some((run.clone(), rows.first()?.clone()))).take(most).collect()))
     }
 
-    fn holding(&self, words: &'static str) -> Pending<Vec<RunId>> {
+    fn holding(&self, words: &'static str) -> StoreFuture<Vec<RunId>> {
         let all = self.rows.lock();
-        let holds = |rows: &[Row]| rows.iter().any(|row| row.json.contains(words));
+        let holds = |rows: &[EventRow]| rows.iter().any(|row| row.json.contains(words));
         ready(Ok(all.iter().rev().filter(|(_, rows)| holds(rows)).map(|(run, _)| run.clone()).collect()))
     }
 
-    fn indexed(&self, _filter: &Filter) -> Pending<Indexed> {
-        ready(Ok(Indexed { rows: Vec::new(), stale: self.rows.lock().keys().rev().cloned().collect() }))
+    fn indexed(&self, _filter: &ListFilter) -> StoreFuture<IndexSnapshot> {
+        ready(Ok(IndexSnapshot { rows: Vec::new(), stale: self.rows.lock().keys().rev().cloned().collect() }))
     }
 
-    fn index(&self, _rows: Vec<Listed>) -> Pending<()> {
+    fn index(&self, _rows: Vec<ListedRun>) -> StoreFuture<()> {
         ready(Ok(()))
     }
 
-    fn set_document(&self, kind: &str, key: &str, json: Option<String>) -> Pending<()> {
+    fn set_document(&self, kind: &str, key: &str, json: Option<String>) -> StoreFuture<()> {
         let mut documents = self.documents.lock();
         let name = (kind.to_owned(), key.to_owned());
         match json {
@@ -82,7 +82,7 @@ impl Store for MemoryStore {
         ready(Ok(()))
     }
 
-    fn swap_document(&self, kind: &str, key: &str, before: Option<String>, after: Option<String>) -> Pending<bool> {
+    fn swap_document(&self, kind: &str, key: &str, before: Option<String>, after: Option<String>) -> StoreFuture<bool> {
         let mut documents = self.documents.lock();
         let name = (kind.to_owned(), key.to_owned());
         let same = documents.get(&name) == before.as_ref();
@@ -93,22 +93,22 @@ impl Store for MemoryStore {
         ready(Ok(same))
     }
 
-    fn documents(&self, kind: &str, key: Option<&str>) -> Pending<Vec<(String, String)>> {
+    fn documents(&self, kind: &str, key: Option<&str>) -> StoreFuture<Vec<(String, String)>> {
         let documents = self.documents.lock();
         let wanted = documents.iter().filter(|((of, name), _)| of == kind && key.is_none_or(|key| key == name));
         ready(Ok(wanted.map(|((_, key), json)| (key.clone(), json.clone())).collect()))
     }
 
     // no other process knows of such a run
-    fn ask(&self, _run: &RunId, _by: &str, _want: &Want) -> Pending<i64> {
+    fn ask(&self, _run: &RunId, _by: &str, _want: &RunRequestKind) -> StoreFuture<i64> {
         ready(Err(JournalError::Stopped))
     }
 
-    fn answer(&self, _id: i64, _answer: &Answer) -> Pending<()> {
+    fn answer(&self, _id: i64, _answer: &RunRequestAnswer) -> StoreFuture<()> {
         ready(Ok(()))
     }
 
-    fn answered(&self, _id: i64, _withdraw: bool) -> Pending<Option<Answer>> {
+    fn answered(&self, _id: i64, _withdraw: bool) -> StoreFuture<Option<RunRequestAnswer>> {
         ready(Ok(None))
     }
 }

@@ -20,7 +20,7 @@ const COPIED: &str = "migrated";
 
 /// The result of a migration.
 #[derive(Debug, Default)]
-pub struct Migrated {
+pub struct MigrationResult {
     /// Runs that were copied and verified.
     pub copied: usize,
     /// Runs that were there already.
@@ -33,9 +33,13 @@ pub struct Migrated {
 
 impl Journal {
     /// Copies this local journal. `progress` gets the number of finished runs and the total.
-    pub async fn migrate(&self, to: &Self, mut progress: impl FnMut(usize, usize)) -> Result<Migrated, JournalError> {
+    pub async fn migrate(
+        &self,
+        to: &Self,
+        mut progress: impl FnMut(usize, usize),
+    ) -> Result<MigrationResult, JournalError> {
         let runs = self.ids(usize::MAX).await?;
-        let (all, mut migrated) = (runs.len(), Migrated::default());
+        let (all, mut migrated) = (runs.len(), MigrationResult::default());
         let name = &to.location.to_string();
         let copies = stream::iter(runs).map(|run| async move { (self.copy_run(&run, to, name).await, run) });
         let mut copies = copies.buffered(AT_ONCE);

@@ -22,13 +22,13 @@ pub(super) struct Contents {
 }
 
 /// A stored pack with its base, both compressed.
-pub struct Packed {
+pub struct StoredPack {
     pub(super) base: Vec<u8>,
     pub(super) bytes: Vec<u8>,
 }
 
 /// The newest base of a plan.
-pub struct Base {
+pub struct PackBase {
     pub(super) id: String,
     pub(super) bytes: Vec<u8>,
     /// The number of packs that need it, at most [`USES`].
@@ -36,7 +36,7 @@ pub struct Base {
 }
 
 /// A row of `packs`.
-pub struct Pack {
+pub struct PackRow {
     pub(super) run: RunId,
     /// The ID of its base.
     pub(super) base: String,
@@ -60,7 +60,7 @@ pub(super) fn family(opened: &RunHeader) -> String {
 
 impl Contents {
     /// The pack, and its base if that is a new one. None if the contents are too large, or would not come back.
-    pub(super) fn pack(&self, opened: &RunHeader, newest: Option<Base>) -> Option<(Pack, Option<Vec<u8>>)> {
+    pub(super) fn pack(&self, opened: &RunHeader, newest: Option<PackBase>) -> Option<(PackRow, Option<Vec<u8>>)> {
         let text = Some(self.text()).filter(|text| text.len() <= delta::LONGEST)?;
         let against = |base: &[u8]| {
             let base = delta::decode(&[], base)?;
@@ -70,12 +70,12 @@ impl Contents {
         if let Some(base) = newest
             && let Some(bytes) = against(&base.bytes).filter(|bytes| !is_worn(base.bytes.len(), base.uses, bytes.len()))
         {
-            return Some((Pack { run, base: base.id, events, bytes }, None));
+            return Some((PackRow { run, base: base.id, events, bytes }, None));
         }
         let new = delta::encode(&[], &text);
         // a run that is packed again must not replace its first base
         let base = format!("{}{}", family(opened), RunId::after(Some(&run)));
-        Some((Pack { run, base, events, bytes: against(&new)? }, Some(new)))
+        Some((PackRow { run, base, events, bytes: against(&new)? }, Some(new)))
     }
 
     /// The events, then the name and content of each file; each of these after its length.
@@ -96,7 +96,7 @@ fn is_worn(base: usize, uses: usize, pack: usize) -> bool {
     pack * uses > 4 * base
 }
 
-impl Packed {
+impl StoredPack {
     /// None if it is damaged.
     pub(super) fn open(&self) -> Option<Contents> {
         let text = delta::decode(&delta::decode(&[], &self.base)?, &self.bytes)?;

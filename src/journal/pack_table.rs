@@ -2,7 +2,7 @@
 
 use rusqlite::{Connection, OptionalExtension as _, params};
 
-use super::pack::{Base, Pack, Packed, USES};
+use super::pack::{PackBase, PackRow, StoredPack, USES};
 use super::queries::{self, BEHIND, has_table, number};
 use refloat_base::ids::RunId;
 
@@ -24,23 +24,24 @@ pub(super) fn create(connection: &Connection) -> rusqlite::Result<()> {
 }
 
 /// The pack of a run, if it holds at least so many events.
-pub(super) fn packed(connection: &Connection, run: &RunId, events: u64) -> rusqlite::Result<Option<Packed>> {
+pub(super) fn packed(connection: &Connection, run: &RunId, events: u64) -> rusqlite::Result<Option<StoredPack>> {
     const SELECT: &str =
         "SELECT bases.bytes, packs.bytes FROM packs JOIN bases ON id = base WHERE run = ?1 AND events >= ?2";
     if !has_table(connection, "packs")? {
         return Ok(None);
     }
-    let packed = |row: &rusqlite::Row<'_>| Ok(Packed { base: row.get(0)?, bytes: row.get(1)? });
+    let packed = |row: &rusqlite::Row<'_>| Ok(StoredPack { base: row.get(0)?, bytes: row.get(1)? });
     connection.query_row(SELECT, params![run.as_str(), number(events)], packed).optional()
 }
 
 /// The newest base whose ID begins so.
-pub(super) fn base(connection: &Connection, family: &str) -> rusqlite::Result<Option<Base>> {
+pub(super) fn base(connection: &Connection, family: &str) -> rusqlite::Result<Option<PackBase>> {
     const SELECT: &str = "
         SELECT id, bytes, (SELECT count(*) FROM (SELECT 1 FROM packs WHERE base = id LIMIT ?3))
         FROM bases WHERE id >= ?1 AND id < ?1 || ?2 ORDER BY id DESC LIMIT 1";
-    let base =
-        |row: &rusqlite::Row<'_>| Ok(Base { id: row.get(0)?, bytes: row.get(1)?, uses: row.get::<_, u8>(2)?.into() });
+    let base = |row: &rusqlite::Row<'_>| {
+        Ok(PackBase { id: row.get(0)?, bytes: row.get(1)?, uses: row.get::<_, u8>(2)?.into() })
+    };
     connection.query_row(SELECT, params![family, BEHIND, number(USES)], base).optional()
 }
 
@@ -81,7 +82,7 @@ fn ids(connection: &Connection, select: &str, beginning: &str, most: usize) -> r
 }
 
 /// Stores a pack in place of its events, and its base unless that is there. Call it in a transaction.
-pub(super) fn save(connection: &Connection, pack: &Pack, base: Option<&[u8]>) -> rusqlite::Result<()> {
+pub(super) fn save(connection: &Connection, pack: &PackRow, base: Option<&[u8]>) -> rusqlite::Result<()> {
     if let Some(base) = base {
         connection.execute("INSERT OR IGNORE INTO bases VALUES (?1, ?2)", params![pack.base, base])?;
     }

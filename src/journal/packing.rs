@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::error::JournalError;
 use super::files::{Files, OUTPUT, PLAN, part};
 use super::history::RunSummary;
-use super::listed::Listed;
+use super::listed::ListedRun;
 use super::locks::HeldRun;
 use super::pack::{self, Contents};
 use super::store::{Store, blocking};
@@ -50,7 +50,7 @@ impl Packing {
         }
         let base = upkeep.base(&pack::family(&opened)).await?;
         let Some((pack, base)) = blocking(move || Ok(contents.pack(&opened, base))).await? else { return Ok(()) };
-        upkeep.save(pack, base, Listed::of(state)).await?;
+        upkeep.save(pack, base, ListedRun::of(state)).await?;
         for name in names {
             self.files.remove(run, name).await?;
         }

@@ -12,9 +12,9 @@ use super::Journal;
 use super::dismissals::DISMISSED;
 use super::drills::{self, DrillResult};
 use super::error::JournalError;
-use super::failures::{Settled, Settlements};
-use super::listed::{Filter, Listed};
-use super::locks::{Lock, LockName};
+use super::failures::{Settlement, Settlements};
+use super::listed::{ListFilter, ListedRun};
+use super::locks::{JournalLock, LockName};
 use super::store::blocking;
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
@@ -45,7 +45,7 @@ pub struct OldRun {
 /// Why an old run stays.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Kept {
+pub enum KeepReason {
     /// It is running, was interrupted, needs attention, has stopped halfway, or belongs to an open job.
     Open,
     Duties,
@@ -59,30 +59,30 @@ pub enum Kept {
 
 /// The old runs to delete and to keep, newest first.
 #[derive(Debug, Default)]
-pub struct Pruning {
+pub struct PrunePlan {
     pub delete: Vec<OldRun>,
-    pub keep: Vec<(OldRun, Kept)>,
+    pub keep: Vec<(OldRun, KeepReason)>,
 }
 
 /// Checks and drills cannot be resumed, and the hosts of a drill are gone.
-fn why_kept(row: &Listed, settlements: &Settlements) -> Option<Kept> {
+fn why_kept(row: &ListedRun, settlements: &Settlements) -> Option<KeepReason> {
     let is_handed_over = row.verdict == Some(Verdict::HandedOver) && !row.untouched;
     let is_half_done = row.verdict == Some(Verdict::Failed) || is_handed_over || row.was_cancelled_halfway();
     let is_open = match row.verdict {
-        _ if row.state == Listed::RUNNING => true,
+        _ if row.state == ListedRun::RUNNING => true,
         _ if row.kind() != "run" => return None,
         // only a person knows what it has left behind
         None | Some(Verdict::Detached | Verdict::NeedsAttention | Verdict::Bug) => {
-            settlements.get(&row.run) != Some(&Settled::Dismissed)
+            settlements.get(&row.run) != Some(&Settlement::Dismissed)
         }
         Some(_) => is_half_done && !row.undone && settlements.is_open(row),
     };
-    is_open.then_some(Kept::Open).or((!row.duties.is_empty()).then_some(Kept::Duties))
+    is_open.then_some(KeepReason::Open).or((!row.duties.is_empty()).then_some(KeepReason::Duties))
 }
 
-/// The least that [`Filter::last_answers`] may find among these checks, which are newest first.
-fn last_answers(checks: &[Listed]) -> impl Iterator<Item = &RunId> {
-    let mut subjects: HashMap<String, Vec<&Listed>> = HashMap::new();
+/// The least that [`ListFilter::last_answers`] may find among these checks, which are newest first.
+fn last_answers(checks: &[ListedRun]) -> impl Iterator<Item = &RunId> {
+    let mut subjects: HashMap<String, Vec<&ListedRun>> = HashMap::new();
     for check in checks {
         subjects.entry(check.subject()).or_default().push(check);
     }
@@ -102,19 +102,20 @@ fn changed_hosts(state: &RunState) -> impl Iterator<Item = String> {
 impl Journal {
     /// Looks at the runs that pass one of the filters, and whose last event is before its `until`. `busy` are the runs of
     /// open jobs. Nothing is changed.
-    pub async fn plan_prune(&self, filters: &[Filter], busy: &[RunId]) -> Result<Pruning, JournalError> {
-        let (shown, mut pruning) = (self.readiness_runs().await?, Pruning::default());
-        let runs = self.list(&Filter { mode: Some(RunMode::Run), drill: Some(false), ..Filter::default() }).await?;
+    pub async fn plan_prune(&self, filters: &[ListFilter], busy: &[RunId]) -> Result<PrunePlan, JournalError> {
+        let (shown, mut pruning) = (self.readiness_runs().await?, PrunePlan::default());
+        let runs =
+            self.list(&ListFilter { mode: Some(RunMode::Run), drill: Some(false), ..ListFilter::default() }).await?;
         let settlements = self.settlements(&runs, |run| run.inventory.clone()).await?;
         for filter in filters {
-            let mut page = Filter { limit: Some(PAGE), ..filter.clone() };
+            let mut page = ListFilter { limit: Some(PAGE), ..filter.clone() };
             loop {
                 let rows = self.list(&page).await?;
                 let Some(last) = rows.last() else { break };
                 page.before = Some(last.run.clone());
                 for row in rows.into_iter().filter(|row| filter.until.is_some_and(|until| row.updated < until)) {
-                    let kept = why_kept(&row, &settlements).or(busy.contains(&row.run).then_some(Kept::Open));
-                    let kept = kept.or(shown.contains(row.run.as_str()).then_some(Kept::Readiness));
+                    let kept = why_kept(&row, &settlements).or(busy.contains(&row.run).then_some(KeepReason::Open));
+                    let kept = kept.or(shown.contains(row.run.as_str()).then_some(KeepReason::Readiness));
                     let kind = row.kind();
                     let kept = match kept {
                         None if kind == "run" && row.has_stopped() && !row.undone => self.backups(&row.run).await?,
@@ -130,17 +131,22 @@ impl Journal {
         }
         let later = self.superseding(&pruning.delete, &runs, &settlements).await?;
         let later = pruning.delete.extract_if(.., |old| later.contains(&old.run));
-        pruning.keep.extend(later.map(|old| (old, Kept::Supersedes)));
+        pruning.keep.extend(later.map(|old| (old, KeepReason::Supersedes)));
         Ok(pruning)
     }
 
-    async fn backups(&self, run: &RunId) -> Result<Option<Kept>, JournalError> {
-        Ok(self.state_if_readable(run).await?.filter(|state| !state.set_aside().is_empty()).map(|_| Kept::Backups))
+    async fn backups(&self, run: &RunId) -> Result<Option<KeepReason>, JournalError> {
+        Ok(self
+            .state_if_readable(run)
+            .await?
+            .filter(|state| !state.set_aside().is_empty())
+            .map(|_| KeepReason::Backups))
     }
 
     /// The checks that give each runbook its state and the time since when, and the last run of each drill.
     async fn readiness_runs(&self) -> Result<HashSet<String>, JournalError> {
-        let checks = self.list(&Filter { mode: Some(RunMode::Check), last_answers: true, ..Filter::default() }).await?;
+        let checks =
+            self.list(&ListFilter { mode: Some(RunMode::Check), last_answers: true, ..ListFilter::default() }).await?;
         let drills = self.drills().await?.into_iter().map(|result| ((result.drill, result.variant), result.run));
         let drills = drills.collect::<HashMap<_, _>>().into_values().flatten();
         // the results of earlier versions are read with the help of their runs
@@ -153,18 +159,18 @@ impl Journal {
     async fn superseding(
         &self,
         old: &[OldRun],
-        runs: &[Listed],
+        runs: &[ListedRun],
         settlements: &Settlements,
     ) -> Result<HashSet<RunId>, JournalError> {
         let mut old: Vec<&OldRun> = old.iter().filter(|old| old.kind == "run").collect();
         old.sort_by_key(|old| Reverse(old.updated));
         let Some(newest) = old.first().map(|old| old.updated) else { return Ok(HashSet::new()) };
         let going: HashSet<&RunId> = old.iter().map(|old| &old.run).collect();
-        let stays = |row: &&Listed| row.verdict != Some(Verdict::Recovered) && !going.contains(&row.run);
-        let staying: Vec<&Listed> = runs.iter().filter(stays).filter(|row| row.opened < newest).collect();
-        let repair = |row: &&Listed| match settlements.get(&row.run)? {
-            Settled::By(later) => Some(later.clone()),
-            Settled::Dismissed => None,
+        let stays = |row: &&ListedRun| row.verdict != Some(Verdict::Recovered) && !going.contains(&row.run);
+        let staying: Vec<&ListedRun> = runs.iter().filter(stays).filter(|row| row.opened < newest).collect();
+        let repair = |row: &&ListedRun| match settlements.get(&row.run)? {
+            Settlement::By(later) => Some(later.clone()),
+            Settlement::Dismissed => None,
         };
         let mut found: HashSet<RunId> = staying.iter().filter_map(repair).collect();
         let mut hosts: HashMap<String, Timestamp> = HashMap::new();
@@ -268,7 +274,7 @@ impl Journal {
     }
 
     /// Waits until no other process prunes the journal or backs it up.
-    pub(super) async fn prune_lock(&self) -> Result<Lock, JournalError> {
+    pub(super) async fn prune_lock(&self) -> Result<JournalLock, JournalError> {
         loop {
             if let Some(lock) = self.locks.take(LockName::Prune, "").await? {
                 return Ok(lock);

@@ -8,7 +8,7 @@ use std::time::Duration;
 use rusqlite::{Connection, ErrorCode, OpenFlags, params};
 
 use super::error::JournalError;
-use super::store::Row;
+use super::store::EventRow;
 use refloat_base::ids::RunId;
 
 /// The time to wait while another process holds the file.
@@ -81,7 +81,7 @@ pub(super) fn openings(
     connection: &Connection,
     before: Option<&RunId>,
     most: usize,
-) -> rusqlite::Result<Vec<(RunId, Row)>> {
+) -> rusqlite::Result<Vec<(RunId, EventRow)>> {
     let first = "SELECT seq, json, head, events.run FROM found CROSS JOIN events USING (run) WHERE seq = 1";
     let mut select = connection.prepare(&format!("{RUNS} {first}"))?;
     let behind = before.map_or(BEHIND, RunId::as_str);
@@ -97,15 +97,15 @@ pub(super) fn holding(connection: &Connection, words: &str) -> rusqlite::Result<
 }
 
 /// The rows of a run with numbers from `from` on.
-pub(super) fn rows(connection: &Connection, run: &RunId, from: u64) -> rusqlite::Result<Vec<Row>> {
+pub(super) fn rows(connection: &Connection, run: &RunId, from: u64) -> rusqlite::Result<Vec<EventRow>> {
     let mut select =
         connection.prepare("SELECT seq, json, head FROM events WHERE run = ?1 AND seq >= ?2 ORDER BY seq")?;
     let rows = select.query_map(params![run.as_str(), number(from)], read_row)?;
     rows.collect()
 }
 
-fn read_row(row: &rusqlite::Row<'_>) -> rusqlite::Result<Row> {
-    Ok(Row::stored(row.get(0)?, row.get(1)?, &row.get::<_, String>(2)?))
+fn read_row(row: &rusqlite::Row<'_>) -> rusqlite::Result<EventRow> {
+    Ok(EventRow::stored(row.get(0)?, row.get(1)?, &row.get::<_, String>(2)?))
 }
 
 pub(super) fn has_table(connection: &Connection, name: &str) -> rusqlite::Result<bool> {

@@ -3,13 +3,13 @@
 use serde::{Deserialize, Serialize};
 
 use super::past_diagnosis::{PastDiagnosis, places};
-use super::spells::Spells;
+use super::spells::HealthSpells;
 use refloat_base::clock::Timestamp;
 use refloat_base::health::{DiagnosedState, Health};
 
 /// The result of one survey. It must hold no secret.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Reading {
+pub struct SurveyReading {
     /// The sources of the inventory.
     pub inventory: Vec<String>,
     /// The start of the survey.
@@ -18,7 +18,7 @@ pub struct Reading {
     pub since: Timestamp,
     /// The states before it, and its own.
     #[serde(default)]
-    pub spells: Spells,
+    pub spells: HealthSpells,
     pub found: DiagnosedState,
     /// Whether clients are shown to be served, though the state may be unknown.
     #[serde(default)]
@@ -30,7 +30,7 @@ pub struct Reading {
     pub is_gone: bool,
 }
 
-impl Reading {
+impl SurveyReading {
     pub fn new(inventory: &[String], found: DiagnosedState, at: Timestamp) -> Self {
         let inventory = inventory.to_vec();
         let (unreachable, back, spells) = Default::default();
@@ -47,7 +47,7 @@ impl Reading {
     }
 
     /// Its states so far. An earlier version has stored only the beginning of the last.
-    pub fn spells(&self) -> Spells {
+    pub fn spells(&self) -> HealthSpells {
         let mut spells = self.spells.clone();
         spells.add(self.since, self.found.state);
         spells.add(self.at, self.found.state);

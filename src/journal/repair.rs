@@ -4,44 +4,44 @@ use std::path::{Path, PathBuf};
 
 use rusqlite::Connection;
 
-use super::error::{Damage, JournalError};
+use super::error::{HistoryDamage, JournalError};
 use super::files::PLAN;
 use super::folder::{Folder, open_private};
-use super::history::History;
-use super::pack::Packed;
+use super::history::RunHistory;
+use super::pack::StoredPack;
 use super::queries::{log_of, read};
 use super::salvage::Salvage;
 use super::sqlite::{self, SqliteStore};
-use super::store::{Batch, Head, Row, unpack};
+use super::store::{ChainHead, EventRow, RowBatch, unpack};
 use super::{Journal, document_table, integrity, pack_table, transcript};
 use refloat_base::digest::Digest;
 use refloat_base::ids::RunId;
 
 /// The result of a repair.
 #[derive(Debug)]
-pub struct Repaired {
+pub struct RepairResult {
     /// The new path of the damaged file.
     pub kept: PathBuf,
     /// Each run, newest first.
-    pub runs: Vec<(RunId, Saved)>,
+    pub runs: Vec<(RunId, SavedPart)>,
 }
 
 /// The part of a run that was saved.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Saved {
+pub enum SavedPart {
     /// Every event, to the end of the run.
     Whole,
     /// This many events and no end: the run was cut off, or its end is lost. It can be resumed, since hosts record started units.
     Open { events: u64 },
     /// The events up to the first damage: it can be read, not resumed.
-    Partly { events: u64, damage: Damage },
+    Partly { events: u64, damage: HistoryDamage },
     /// No event, only its output.
     Lost,
 }
 
 impl Journal {
     /// Repairs the journal of a state folder; `None`: nothing is damaged. Refused while a run is executed there. Blocking.
-    pub fn repair(state: &Path) -> Result<Option<Repaired>, JournalError> {
+    pub fn repair(state: &Path) -> Result<Option<RepairResult>, JournalError> {
         if !state.exists() {
             return Err(JournalError::NoJournal { path: state.to_owned() });
         }
@@ -64,7 +64,7 @@ impl Journal {
         open_private(&database)?;
         let new = state.join("journal.new");
         let made = make(&new, &folder, &Salvage::of(&database).map_err(failed("reading", &database))?);
-        let put = made.and_then(|runs| Ok(Repaired { kept: swap(state, &database, &new)?, runs }));
+        let put = made.and_then(|runs| Ok(RepairResult { kept: swap(state, &database, &new)?, runs }));
         if put.is_err() {
             let _ = std::fs::remove_file(&new);
         }
@@ -77,7 +77,7 @@ fn failed<'a>(doing: &'static str, path: &'a Path) -> impl FnOnce(std::io::Error
 }
 
 /// Writes the salvaged rows into a new file.
-fn make(new: &Path, folder: &Folder, salvage: &Salvage) -> Result<Vec<(RunId, Saved)>, JournalError> {
+fn make(new: &Path, folder: &Folder, salvage: &Salvage) -> Result<Vec<(RunId, SavedPart)>, JournalError> {
     let _ = std::fs::remove_file(new);
     open_private(new)?;
     let mut connection = sqlite::connect_checked(new)?;
@@ -92,15 +92,18 @@ fn make(new: &Path, folder: &Folder, salvage: &Salvage) -> Result<Vec<(RunId, Sa
     runs.sort_by(|one, other| other.cmp(one));
     runs.dedup();
     let mut save = |run: RunId| {
-        let packed = salvage.pack(&run).map(|(pack, base)| (Packed { base, bytes: pack.bytes.clone() }, pack));
+        let packed = salvage.pack(&run).map(|(pack, base)| (StoredPack { base, bytes: pack.bytes.clone() }, pack));
         let packed = packed.filter(|(packed, _)| packed.open().is_some());
         let (loose, files) = (salvage.rows(&run, 1), folder.run(&run));
         let rows = if let Some((packed, _)) = &packed { unpack(&run, packed, loose) } else { loose };
         let (mut rows, mut saved) = left(&run, rows, &files, packed.is_some());
-        if saved == Saved::Whole && packed.is_none() && files.exists() && !files.join(PLAN).exists() {
-            saved = Saved::Partly { events: rows.len() as u64, damage: Damage::Blob { seq: 1, file: PLAN.to_owned() } };
+        if saved == SavedPart::Whole && packed.is_none() && files.exists() && !files.join(PLAN).exists() {
+            saved = SavedPart::Partly {
+                events: rows.len() as u64,
+                damage: HistoryDamage::Blob { seq: 1, file: PLAN.to_owned() },
+            };
         }
-        if saved != Saved::Lost {
+        if saved != SavedPart::Lost {
             // one row of a pack is enough to have the run indexed
             rows.retain(|row| packed.as_ref().is_none_or(|(_, pack)| row.head.seq >= pack.events));
             keep(&mut connection, new, &run, rows)?;
@@ -118,28 +121,28 @@ fn make(new: &Path, folder: &Folder, salvage: &Salvage) -> Result<Vec<(RunId, Sa
 }
 
 /// The rows to keep of a run, and how complete they are. A gap stays a gap, so that the run cannot be resumed past it.
-fn left(run: &RunId, mut rows: Vec<Row>, folder: &Path, is_packed: bool) -> (Vec<Row>, Saved) {
+fn left(run: &RunId, mut rows: Vec<EventRow>, folder: &Path, is_packed: bool) -> (Vec<EventRow>, SavedPart) {
     let end = rows.last().map_or(0, |row| row.head.seq);
     // a packed run had an end, and continuing it makes its transcript loose again
     let had_end = is_packed && !folder.join(transcript::NAME).exists();
-    let lost_end = had_end && History::of(run, &rows).state.is_some_and(|state| state.closed().is_none());
+    let lost_end = had_end && RunHistory::of(run, &rows).state.is_some_and(|state| state.closed().is_none());
     let last = transcript::last(folder).or(lost_end.then_some(end + 2));
     // hosts answered after an event that is gone: its place is kept
     if let Some(seq) = last.filter(|last| *last > end) {
-        rows.push(Row { head: Head { seq, digest: Digest::of("lost") }, json: "null".to_owned() });
+        rows.push(EventRow { head: ChainHead { seq, digest: Digest::of("lost") }, json: "null".to_owned() });
     }
-    let history = History::of(run, &rows);
+    let history = RunHistory::of(run, &rows);
     let saved = match (history.state, history.damage) {
-        (None, _) => Saved::Lost,
-        (Some(state), None) if state.closed().is_some() => Saved::Whole,
-        (Some(_), None) => Saved::Open { events: history.head.seq },
-        (Some(_), Some(damage)) => Saved::Partly { events: history.head.seq, damage },
+        (None, _) => SavedPart::Lost,
+        (Some(state), None) if state.closed().is_some() => SavedPart::Whole,
+        (Some(_), None) => SavedPart::Open { events: history.head.seq },
+        (Some(_), Some(damage)) => SavedPart::Partly { events: history.head.seq, damage },
     };
     (rows, saved)
 }
 
-fn keep(connection: &mut Connection, new: &Path, run: &RunId, rows: Vec<Row>) -> Result<(), JournalError> {
-    let batch = Batch { run: run.clone(), rows, sync: None, reserve: None, listed: None, done: Box::new(drop) };
+fn keep(connection: &mut Connection, new: &Path, run: &RunId, rows: Vec<EventRow>) -> Result<(), JournalError> {
+    let batch = RowBatch { run: run.clone(), rows, sync: None, reserve: None, listed: None, done: Box::new(drop) };
     sqlite::commit(connection, &[batch], true).map_err(|error| JournalError::sqlite(new, error))
 }
 

@@ -11,13 +11,13 @@ use tokio::sync::mpsc::UnboundedSender;
 
 use super::error::JournalError;
 use super::queries::{BUSY, READ, read};
-use super::requests::{Answer, Request, Want};
+use super::requests::{RunRequest, RunRequestAnswer, RunRequestKind};
 
 /// The polling interval. Unless the file was written, a poll is one read of shared memory (about 5 µs).
 const LISTEN: Duration = Duration::from_millis(100);
 
 /// Puts a request; its number.
-pub(super) fn ask(path: &Path, run: &str, by: &str, want: &Want) -> Result<i64, JournalError> {
+pub(super) fn ask(path: &Path, run: &str, by: &str, want: &RunRequestKind) -> Result<i64, JournalError> {
     write(path, |connection| {
         let row = params![run, by, json(want)];
         connection.execute("INSERT INTO requests (run, by, want) VALUES (?1, ?2, ?3)", row)?;
@@ -26,14 +26,14 @@ pub(super) fn ask(path: &Path, run: &str, by: &str, want: &Want) -> Result<i64, 
 }
 
 /// Answers a request that was not withdrawn.
-pub(super) fn answer(path: &Path, id: i64, answer: &Answer) -> Result<(), JournalError> {
+pub(super) fn answer(path: &Path, id: i64, answer: &RunRequestAnswer) -> Result<(), JournalError> {
     write(path, |connection| {
         connection.execute("UPDATE requests SET answer = ?2 WHERE id = ?1", params![id, json(answer)]).map(drop)
     })
 }
 
 /// The answer to a request, which is gone then; with `withdraw` in any case.
-pub(super) fn answered(path: &Path, id: i64, withdraw: bool) -> Result<Option<Answer>, JournalError> {
+pub(super) fn answered(path: &Path, id: i64, withdraw: bool) -> Result<Option<RunRequestAnswer>, JournalError> {
     let answer = |connection: &Connection| {
         let answer = connection
             .query_row("SELECT answer FROM requests WHERE id = ?1", [id], |row| row.get::<_, Option<String>>(0))
@@ -59,7 +59,7 @@ pub(super) struct Listener {
 
 impl Listener {
     /// Forwards each request for this run once, until the receiver is dropped.
-    pub(super) fn start(path: &Path, run: String, heard: UnboundedSender<Request>) -> Result<Self, JournalError> {
+    pub(super) fn start(path: &Path, run: String, heard: UnboundedSender<RunRequest>) -> Result<Self, JournalError> {
         let fail = |source| JournalError::sqlite(path, source);
         let connection = Connection::open_with_flags(path, READ).map_err(fail)?;
         connection.busy_timeout(BUSY).map_err(fail)?;
@@ -81,7 +81,7 @@ impl Drop for Listener {
     }
 }
 
-fn listen(connection: &Connection, run: &str, heard: &UnboundedSender<Request>, stopped: &Receiver<()>) {
+fn listen(connection: &Connection, run: &str, heard: &UnboundedSender<RunRequest>, stopped: &Receiver<()>) {
     let (mut seen, mut last) = (None, 0);
     while !heard.is_closed() {
         // a failed read is retried at the next poll; the writer reports the journal's errors
@@ -102,13 +102,13 @@ fn listen(connection: &Connection, run: &str, heard: &UnboundedSender<Request>, 
     }
 }
 
-fn pending(connection: &Connection, run: &str, after: i64) -> rusqlite::Result<Vec<Request>> {
+fn pending(connection: &Connection, run: &str, after: i64) -> rusqlite::Result<Vec<RunRequest>> {
     let mut select = connection.prepare_cached(
         "SELECT id, by, want FROM requests WHERE run = ?1 AND id > ?2 AND answer IS NULL ORDER BY id",
     )?;
     let rows = select.query_map(params![run, after], |row| {
-        let want = serde_json::from_str(&row.get::<_, String>(2)?).unwrap_or(Want::Unknown);
-        Ok(Request { id: row.get(0)?, by: row.get(1)?, want })
+        let want = serde_json::from_str(&row.get::<_, String>(2)?).unwrap_or(RunRequestKind::Unknown);
+        Ok(RunRequest { id: row.get(0)?, by: row.get(1)?, want })
     })?;
     rows.collect()
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
 use super::error::JournalError;
-use super::store::{Pending, Store};
+use super::store::{Store, StoreFuture};
 use refloat_base::ids::RunId;
 use refloat_base::sealed::SealedSecret;
 
@@ -18,7 +18,7 @@ const POLL: Duration = Duration::from_millis(50);
 /// The content of a request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "want", rename_all = "snake_case")]
-pub enum Want {
+pub enum RunRequestKind {
     /// End the run. The first request starts nothing new; `now`, or a second request, stops running units on the hosts.
     Cancel {
         /// Stop on the hosts at once.
@@ -44,16 +44,16 @@ pub enum Want {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Request {
+pub struct RunRequest {
     pub(super) id: i64,
     pub by: String,
-    pub want: Want,
+    pub want: RunRequestKind,
 }
 
 /// The reply of the process that executes the run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "answer", content = "words", rename_all = "snake_case")]
-pub enum Answer {
+pub enum RunRequestAnswer {
     /// It is done, or being done; in words.
     Accepted(String),
     /// It is not, and why.
@@ -62,9 +62,9 @@ pub enum Answer {
 
 /// The result of sending a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Reply {
+pub enum RunRequestResult {
     /// The process answered.
-    Answered(Answer),
+    Answered(RunRequestAnswer),
     /// No process executes the run, or it ended before it answered.
     Gone,
     /// A process executes the run and did not answer in time. The request is withdrawn.
@@ -72,23 +72,23 @@ pub enum Reply {
 }
 
 /// The requests that come to the process that executes a run. Dropped, none is heard any more.
-pub struct Requests {
+pub struct RunRequestInbox {
     store: Arc<dyn Store>,
-    heard: mpsc::UnboundedReceiver<Request>,
+    heard: mpsc::UnboundedReceiver<RunRequest>,
 }
 
-impl Requests {
-    pub(super) fn new(store: Arc<dyn Store>, heard: mpsc::UnboundedReceiver<Request>) -> Self {
+impl RunRequestInbox {
+    pub(super) fn new(store: Arc<dyn Store>, heard: mpsc::UnboundedReceiver<RunRequest>) -> Self {
         Self { store, heard }
     }
 
     /// The next one; None: nothing can be heard any more. Cancel safe.
-    pub async fn next(&mut self) -> Option<Request> {
+    pub async fn next(&mut self) -> Option<RunRequest> {
         self.heard.recv().await
     }
 
     /// Answers a request. Its sender may have withdrawn it meanwhile.
-    pub async fn answer(&self, request: &Request, answer: &Answer) -> Result<(), JournalError> {
+    pub async fn answer(&self, request: &RunRequest, answer: &RunRequestAnswer) -> Result<(), JournalError> {
         self.store.answer(request.id, answer).await
     }
 }
@@ -96,12 +96,12 @@ impl Requests {
 /// Sends a request, and waits for the answer while the run is alive.
 pub(super) async fn ask(
     store: &dyn Store,
-    alive: impl Fn() -> Pending<bool>,
-    (run, by, want): (&RunId, &str, &Want),
+    alive: impl Fn() -> StoreFuture<bool>,
+    (run, by, want): (&RunId, &str, &RunRequestKind),
     within: Duration,
-) -> Result<Reply, JournalError> {
+) -> Result<RunRequestResult, JournalError> {
     if !alive().await? {
-        return Ok(Reply::Gone);
+        return Ok(RunRequestResult::Gone);
     }
     let id = store.ask(run, by, want).await?;
     let answered = async {
@@ -109,14 +109,14 @@ pub(super) async fn ask(
             // checked first, so that an answer given just before the process left is seen
             let gone = !alive().await?;
             match store.answered(id, gone).await? {
-                Some(answer) => return Ok(Reply::Answered(answer)),
-                None if gone => return Ok(Reply::Gone),
+                Some(answer) => return Ok(RunRequestResult::Answered(answer)),
+                None if gone => return Ok(RunRequestResult::Gone),
                 None => tokio::time::sleep(POLL).await,
             }
         }
     };
     match tokio::time::timeout(within, answered).await {
         Ok(reply) => reply,
-        Err(_) => Ok(store.answered(id, true).await?.map_or(Reply::Silent, Reply::Answered)),
+        Err(_) => Ok(store.answered(id, true).await?.map_or(RunRequestResult::Silent, RunRequestResult::Answered)),
     }
 }

@@ -1,5 +1,5 @@
 //! Salvages rows from a damaged SQLite file. Each page is read on its own, and a row counts only if the chain of its run confirms
-//! it ([`super::history::History`]).
+//! it ([`super::history::RunHistory`]).
 //!
 //! It reads `events`, `packs` and `bases`: tables without row IDs, whose rows are in the leaves and inner pages of an index tree,
 //! with overflow pages for long rows (<https://www.sqlite.org/fileformat2.html>).
@@ -9,9 +9,9 @@ use std::fs::File;
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
-use super::pack::Pack;
+use super::pack::PackRow;
 use super::queries::log_of;
-use super::store::{Head, Row};
+use super::store::{ChainHead, EventRow};
 use refloat_base::ids::RunId;
 
 /// The longest row that is believed.
@@ -27,8 +27,8 @@ pub(super) struct Salvage {
 }
 
 enum Record {
-    Event(RunId, Row),
-    Pack(Pack),
+    Event(RunId, EventRow),
+    Pack(PackRow),
     Base(String, Vec<u8>),
 }
 
@@ -71,7 +71,7 @@ impl Salvage {
     }
 
     /// The pack of a run and its base, if both are left.
-    pub(super) fn pack(&self, run: &RunId) -> Option<(Pack, Vec<u8>)> {
+    pub(super) fn pack(&self, run: &RunId) -> Option<(PackRow, Vec<u8>)> {
         let Record::Pack(pack) = self.read(*self.packs.get(run)?)? else { return None };
         let Record::Base(_, base) = self.read(*self.bases.get(&pack.base)?)? else { return None };
         Some((pack, base))
@@ -83,8 +83,8 @@ impl Salvage {
     }
 
     /// The loose rows of a run from a number on, as far as they are left.
-    pub(super) fn rows(&self, run: &RunId, from: u64) -> Vec<Row> {
-        let mut head = Head::start(run);
+    pub(super) fn rows(&self, run: &RunId, from: u64) -> Vec<EventRow> {
+        let mut head = ChainHead::start(run);
         let mut rows = Vec::new();
         for same in self.rows.get(run).into_iter().flat_map(|rows| rows.chunk_by(|one, other| one.0 == other.0)) {
             let read = |(_, cell): &(u64, Cell)| match self.read(*cell)? {
@@ -92,7 +92,7 @@ impl Salvage {
                 Record::Pack(_) | Record::Base(..) => None,
             };
             // a page that was given back may still hold an old copy
-            let copies: Vec<Row> = same.iter().filter_map(read).collect();
+            let copies: Vec<EventRow> = same.iter().filter_map(read).collect();
             let fits = copies.iter().position(|row| head.next(&row.json) == row.head).unwrap_or(0);
             if let Some(row) = copies.into_iter().nth(fits) {
                 head = row.head;
@@ -253,10 +253,10 @@ fn record(payload: &[u8]) -> Option<Record> {
     }
     let run = RunId::parse(&key)?;
     if let Some(base) = text(second) {
-        return Some(Record::Pack(Pack { run, base, events: integer(field()?)?, bytes: blob(field()?)? }));
+        return Some(Record::Pack(PackRow { run, base, events: integer(field()?)?, bytes: blob(field()?)? }));
     }
     let (seq, json, digest) = (integer(second)?, text(field()?)?, text(field()?)?.parse().ok()?);
-    Some(Record::Event(run, Row { head: Head { seq, digest }, json }))
+    Some(Record::Event(run, EventRow { head: ChainHead { seq, digest }, json }))
 }
 
 /// A number of four bytes.

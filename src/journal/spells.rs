@@ -12,7 +12,7 @@ const KEPT: usize = 100;
 
 /// The states, the oldest first. Before those, the cluster counts as healthy.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Spells(Vec<Spell>);
+pub struct HealthSpells(Vec<Spell>);
 
 /// The first and the last of the readings in a row that found one state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,7 +22,7 @@ struct Spell {
     last: Timestamp,
 }
 
-impl Spells {
+impl HealthSpells {
     /// Notes a reading.
     pub fn add(&mut self, at: Timestamp, state: Health) {
         // a clock may have been set back

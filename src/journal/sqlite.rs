@@ -16,13 +16,13 @@ use rusqlite::{Connection, ErrorCode, OpenFlags, TransactionBehavior, ffi, param
 use tokio::sync::mpsc;
 
 use super::error::JournalError;
-use super::listed::{Filter, Indexed, Listed};
-use super::pack::{Base, Pack, Packed};
+use super::listed::{IndexSnapshot, ListFilter, ListedRun};
+use super::pack::{PackBase, PackRow, StoredPack};
 use super::queries::{self, BUSY, number, read};
 use super::request_table::{self, Listener};
-use super::requests::{Answer, Request, Want};
+use super::requests::{RunRequest, RunRequestAnswer, RunRequestKind};
 use super::salvage::Salvage;
-use super::store::{Batch, LocalStore, Pending, Row, Store, Upkeep, blocking, ready};
+use super::store::{EventRow, LocalStore, RowBatch, Store, StoreFuture, StoreUpkeep, blocking, ready};
 use super::{document_table, index_table, integrity, pack_table};
 use refloat_base::crash;
 use refloat_base::ids::RunId;
@@ -54,7 +54,7 @@ const MIGRATIONS: [&str; 2] = [
 pub struct SqliteStore {
     path: PathBuf,
     /// None only during drop. Unbounded: every sender waits for its answer, so it holds at most one batch per running unit.
-    queue: Option<Sender<Batch>>,
+    queue: Option<Sender<RowBatch>>,
     writer: Option<JoinHandle<()>>,
     listeners: Mutex<Vec<Listener>>,
     /// The salvaged rows of a damaged, read-only file; loaded when SQLite first fails.
@@ -96,7 +96,7 @@ impl SqliteStore {
         &self,
         query: impl Fn(&Connection) -> rusqlite::Result<T> + Send + 'static,
         left: impl FnOnce(&Salvage) -> T + Send + 'static,
-    ) -> Pending<T> {
+    ) -> StoreFuture<T> {
         let (path, salvage) = (self.path.clone(), self.salvage.clone());
         blocking(move || match (read(&path, query), salvage) {
             (Err(damaged @ JournalError::Corrupt { .. }), Some(salvage)) => {
@@ -112,7 +112,7 @@ impl SqliteStore {
     }
 
     /// One durable transaction that deletes rows. Their pages are overwritten, so that no repair brings them back.
-    fn erase(&self, work: impl FnOnce(&Connection) -> rusqlite::Result<()> + Send + 'static) -> Pending<()> {
+    fn erase(&self, work: impl FnOnce(&Connection) -> rusqlite::Result<()> + Send + 'static) -> StoreFuture<()> {
         if self.queue.is_none() {
             return ready(Err(JournalError::Stopped));
         }
@@ -143,7 +143,7 @@ impl Drop for SqliteStore {
 }
 
 impl LocalStore for SqliteStore {
-    fn append(&self, batch: Batch) {
+    fn append(&self, batch: RowBatch) {
         let refused = match &self.queue {
             Some(queue) => queue.send(batch).err().map(|unsent| unsent.0),
             None => Some(batch),
@@ -153,7 +153,7 @@ impl LocalStore for SqliteStore {
         }
     }
 
-    fn listen(&self, run: &RunId, heard: mpsc::UnboundedSender<Request>) -> Result<(), JournalError> {
+    fn listen(&self, run: &RunId, heard: mpsc::UnboundedSender<RunRequest>) -> Result<(), JournalError> {
         let listener = Listener::start(&self.path, run.to_string(), heard)?;
         self.listeners.lock().push(listener);
         Ok(())
@@ -161,7 +161,7 @@ impl LocalStore for SqliteStore {
 }
 
 impl Store for SqliteStore {
-    fn identity(&self) -> Pending<String> {
+    fn identity(&self) -> StoreFuture<String> {
         let path = self.path.clone();
         // the number of a removed file is used again, so its time of birth counts too
         blocking(move || {
@@ -172,16 +172,16 @@ impl Store for SqliteStore {
         })
     }
 
-    fn upkeep(&self) -> Option<&dyn Upkeep> {
+    fn upkeep(&self) -> Option<&dyn StoreUpkeep> {
         Some(self)
     }
 
-    fn loose_rows(&self, run: &RunId, from: u64) -> Pending<Vec<Row>> {
+    fn loose_rows(&self, run: &RunId, from: u64) -> StoreFuture<Vec<EventRow>> {
         let (asked, left) = (run.clone(), run.clone());
         self.look(move |connection| queries::rows(connection, &asked, from), move |salvage| salvage.rows(&left, from))
     }
 
-    fn runs(&self, beginning: &str, most: usize) -> Pending<Vec<RunId>> {
+    fn runs(&self, beginning: &str, most: usize) -> StoreFuture<Vec<RunId>> {
         let (asked, left) = (beginning.to_owned(), beginning.to_owned());
         self.look(
             move |connection| pack_table::all_runs(connection, &asked, most),
@@ -189,7 +189,7 @@ impl Store for SqliteStore {
         )
     }
 
-    fn openings(&self, before: Option<&RunId>, most: usize) -> Pending<Vec<(RunId, Row)>> {
+    fn openings(&self, before: Option<&RunId>, most: usize) -> StoreFuture<Vec<(RunId, EventRow)>> {
         let (asked, left) = (before.cloned(), before.cloned());
         self.look(
             move |connection| queries::openings(connection, asked.as_ref(), most),
@@ -201,7 +201,7 @@ impl Store for SqliteStore {
         )
     }
 
-    fn holding(&self, words: &'static str) -> Pending<Vec<RunId>> {
+    fn holding(&self, words: &'static str) -> StoreFuture<Vec<RunId>> {
         self.look(
             move |connection| queries::holding(connection, words),
             move |salvage| {
@@ -211,15 +211,15 @@ impl Store for SqliteStore {
         )
     }
 
-    fn indexed(&self, filter: &Filter) -> Pending<Indexed> {
+    fn indexed(&self, filter: &ListFilter) -> StoreFuture<IndexSnapshot> {
         let filter = filter.clone();
         self.look(
             move |connection| index_table::select(connection, &filter),
-            |salvage| Indexed { rows: Vec::new(), stale: salvage.runs().cloned().collect() },
+            |salvage| IndexSnapshot { rows: Vec::new(), stale: salvage.runs().cloned().collect() },
         )
     }
 
-    fn index(&self, rows: Vec<Listed>) -> Pending<()> {
+    fn index(&self, rows: Vec<ListedRun>) -> StoreFuture<()> {
         let path = self.path.clone();
         blocking(move || {
             let mut connection = connect_checked(&path)?;
@@ -230,7 +230,7 @@ impl Store for SqliteStore {
         })
     }
 
-    fn set_document(&self, kind: &str, key: &str, json: Option<String>) -> Pending<()> {
+    fn set_document(&self, kind: &str, key: &str, json: Option<String>) -> StoreFuture<()> {
         let (path, kind, key, writable) = (self.path.clone(), kind.to_owned(), key.to_owned(), self.queue.is_some());
         blocking(move || {
             if !writable {
@@ -241,7 +241,7 @@ impl Store for SqliteStore {
         })
     }
 
-    fn swap_document(&self, kind: &str, key: &str, before: Option<String>, after: Option<String>) -> Pending<bool> {
+    fn swap_document(&self, kind: &str, key: &str, before: Option<String>, after: Option<String>) -> StoreFuture<bool> {
         let (path, kind, key, writable) = (self.path.clone(), kind.to_owned(), key.to_owned(), self.queue.is_some());
         blocking(move || {
             if !writable {
@@ -252,66 +252,66 @@ impl Store for SqliteStore {
         })
     }
 
-    fn documents(&self, kind: &str, key: Option<&str>) -> Pending<Vec<(String, String)>> {
+    fn documents(&self, kind: &str, key: Option<&str>) -> StoreFuture<Vec<(String, String)>> {
         let (kind, key) = (kind.to_owned(), key.map(str::to_owned));
         self.look(move |connection| document_table::select(connection, &kind, key.as_deref()), |_| Vec::new())
     }
 
-    fn ask(&self, run: &RunId, by: &str, want: &Want) -> Pending<i64> {
+    fn ask(&self, run: &RunId, by: &str, want: &RunRequestKind) -> StoreFuture<i64> {
         let (path, run, by, want) = (self.path.clone(), run.to_string(), by.to_owned(), want.clone());
         blocking(move || request_table::ask(&path, &run, &by, &want))
     }
 
-    fn answer(&self, id: i64, answer: &Answer) -> Pending<()> {
+    fn answer(&self, id: i64, answer: &RunRequestAnswer) -> StoreFuture<()> {
         let (path, answer) = (self.path.clone(), answer.clone());
         blocking(move || request_table::answer(&path, id, &answer))
     }
 
-    fn answered(&self, id: i64, withdraw: bool) -> Pending<Option<Answer>> {
+    fn answered(&self, id: i64, withdraw: bool) -> StoreFuture<Option<RunRequestAnswer>> {
         let path = self.path.clone();
         blocking(move || request_table::answered(&path, id, withdraw))
     }
 }
 
-impl Upkeep for SqliteStore {
-    fn packed(&self, run: &RunId, events: u64) -> Pending<Option<Packed>> {
+impl StoreUpkeep for SqliteStore {
+    fn packed(&self, run: &RunId, events: u64) -> StoreFuture<Option<StoredPack>> {
         let (asked, left) = (run.clone(), run.clone());
         self.look(
             move |connection| pack_table::packed(connection, &asked, events),
             move |salvage| {
                 let (pack, base) = salvage.pack(&left).filter(|(pack, _)| pack.events >= events)?;
-                Some(Packed { base, bytes: pack.bytes })
+                Some(StoredPack { base, bytes: pack.bytes })
             },
         )
     }
 
-    fn base(&self, family: &str) -> Pending<Option<Base>> {
+    fn base(&self, family: &str) -> StoreFuture<Option<PackBase>> {
         let family = family.to_owned();
         self.look(move |connection| pack_table::base(connection, &family), |_| None)
     }
 
-    fn alike(&self, subject: &str, most: usize) -> Pending<Vec<RunId>> {
+    fn alike(&self, subject: &str, most: usize) -> StoreFuture<Vec<RunId>> {
         let subject = subject.to_owned();
         self.look(move |connection| pack_table::alike(connection, &subject, most), |_| Vec::new())
     }
 
-    fn save(&self, pack: Pack, base: Option<Vec<u8>>, listed: Listed) -> Pending<()> {
+    fn save(&self, pack: PackRow, base: Option<Vec<u8>>, listed: ListedRun) -> StoreFuture<()> {
         // deleting events has made the run stale
         self.erase(move |all| {
             pack_table::save(all, &pack, base.as_deref()).and_then(|()| index_table::save(all, [&listed]))
         })
     }
 
-    fn delete(&self, runs: Vec<RunId>) -> Pending<()> {
+    fn delete(&self, runs: Vec<RunId>) -> StoreFuture<()> {
         self.erase(move |all| pack_table::delete(all, &runs))
     }
 
-    fn kinds(&self, beginning: &str) -> Pending<Vec<String>> {
+    fn kinds(&self, beginning: &str) -> StoreFuture<Vec<String>> {
         let beginning = beginning.to_owned();
         self.look(move |connection| document_table::kinds(connection, &beginning), |_| Vec::new())
     }
 
-    fn size(&self) -> Pending<u64> {
+    fn size(&self) -> StoreFuture<u64> {
         let size = self.path.metadata().map_err(|source| JournalError::file("checking", &self.path, source));
         ready(size.map(|file| file.len()))
     }
@@ -387,7 +387,7 @@ fn newer(path: &Path, found: u32) -> Result<(), JournalError> {
     if found > known { Err(JournalError::Newer { path: path.to_owned(), found, known }) } else { Ok(()) }
 }
 
-fn write_all(mut connection: Connection, path: &Path, batches: &Receiver<Batch>) {
+fn write_all(mut connection: Connection, path: &Path, batches: &Receiver<RowBatch>) {
     let mut poison: Option<JournalError> = None;
     let mut full = false;
     while let Ok(first) = batches.recv() {
@@ -401,7 +401,7 @@ fn write_all(mut connection: Connection, path: &Path, batches: &Receiver<Batch>)
             poison = result.err();
             crash::point("after a journal write");
         }
-        let ended: Vec<&Listed> = together.iter().filter_map(|batch| batch.listed.as_ref()).collect();
+        let ended: Vec<&ListedRun> = together.iter().filter_map(|batch| batch.listed.as_ref()).collect();
         if poison.is_none() && !full && !ended.is_empty() {
             // if this fails, the runs stay stale and lists fold them
             let _ = change(&mut connection, false, |all| index_table::save(all, ended));
@@ -417,7 +417,7 @@ fn write_all(mut connection: Connection, path: &Path, batches: &Receiver<Batch>)
 fn keep(
     connection: &mut Connection,
     path: &Path,
-    batches: &mut [Batch],
+    batches: &mut [RowBatch],
     full: &mut bool,
 ) -> (usize, Result<(), JournalError>) {
     let mut synced = false;
@@ -434,7 +434,7 @@ fn keep(
 /// Commits batches; on a full disk, those before the first that may not use the reserve. Returns the number committed.
 fn commit_what_fits(
     connection: &mut Connection,
-    batches: &[Batch],
+    batches: &[RowBatch],
     synced: bool,
     full: &mut bool,
 ) -> (usize, rusqlite::Result<()>) {
@@ -464,11 +464,11 @@ fn failure(code: i32) -> rusqlite::Error {
 }
 
 /// Adds the rows of batches in one transaction.
-pub(super) fn commit(connection: &mut Connection, batches: &[Batch], synced: bool) -> rusqlite::Result<()> {
+pub(super) fn commit(connection: &mut Connection, batches: &[RowBatch], synced: bool) -> rusqlite::Result<()> {
     change(connection, synced, |all| {
         let mut insert = all.prepare_cached("INSERT INTO events (run, seq, json, head) VALUES ($1, $2, $3, $4)")?;
         for batch in batches {
-            for Row { head, json } in &batch.rows {
+            for EventRow { head, json } in &batch.rows {
                 insert.execute(params![batch.run.as_str(), number(head.seq), json, head.digest.to_string()])?;
             }
         }

@@ -149,7 +149,7 @@ async fn record(log: &RunLog, kind: EventKind) {
     log.record(vec![kind]).await.expect("recorded");
 }
 
-fn damage(error: JournalError) -> Damage {
+fn damage(error: JournalError) -> HistoryDamage {
     match error {
         JournalError::Damaged { damage, .. } => damage,
         other => panic!("not damage: {other}"),
@@ -265,12 +265,18 @@ async fn the_first_failed_write_fails_everything_after_it() {
 async fn damage_is_found_wherever_it_is_and_refuses_a_resume() {
     let flips = [
         // One bit of each: a text, a digest, a number; then a missing row, a moved one, and a wrong first one.
-        ("UPDATE events SET json = replace(json, 'second', 'secone') WHERE seq = 3", Damage::Chain { seq: 3 }),
-        ("UPDATE events SET head = replace(head, substr(head, 9, 1), 'x') WHERE seq = 2", Damage::Chain { seq: 2 }),
-        ("UPDATE events SET seq = 12 WHERE seq = 4", Damage::Gap { expected: 4, found: 12 }),
-        ("DELETE FROM events WHERE seq = 2", Damage::Gap { expected: 2, found: 3 }),
-        ("UPDATE events SET run = 'r2' WHERE seq = 1", Damage::Gap { expected: 1, found: 2 }),
-        ("UPDATE events SET json = (SELECT json FROM events WHERE seq = 2) WHERE seq = 3", Damage::Chain { seq: 3 }),
+        ("UPDATE events SET json = replace(json, 'second', 'secone') WHERE seq = 3", HistoryDamage::Chain { seq: 3 }),
+        (
+            "UPDATE events SET head = replace(head, substr(head, 9, 1), 'x') WHERE seq = 2",
+            HistoryDamage::Chain { seq: 2 },
+        ),
+        ("UPDATE events SET seq = 12 WHERE seq = 4", HistoryDamage::Gap { expected: 4, found: 12 }),
+        ("DELETE FROM events WHERE seq = 2", HistoryDamage::Gap { expected: 2, found: 3 }),
+        ("UPDATE events SET run = 'r2' WHERE seq = 1", HistoryDamage::Gap { expected: 1, found: 2 }),
+        (
+            "UPDATE events SET json = (SELECT json FROM events WHERE seq = 2) WHERE seq = 3",
+            HistoryDamage::Chain { seq: 3 },
+        ),
     ];
     for (flip, expected) in flips {
         let place = TempJournal::new();
@@ -305,7 +311,7 @@ async fn a_shortened_history_is_found_by_a_head_that_was_kept_elsewhere() {
     place.sql().execute("DELETE FROM events WHERE seq = 3", []).expect("shortened");
     assert_eq!(journal.verify(&run("r1"), None).await.expect("a chain by itself"), early);
     let found = damage(journal.verify(&run("r1"), Some(late.digest)).await.expect_err("shortened"));
-    assert_eq!(found, Damage::Head { head: late.digest });
+    assert_eq!(found, HistoryDamage::Head { head: late.digest });
 }
 
 #[tokio::test]
@@ -331,7 +337,7 @@ async fn output_is_redacted_kept_and_checked() {
     bytes[3] ^= 1;
     std::fs::write(&file, bytes).expect("ours");
     let found = damage(journal.verify(&run("r1"), None).await.expect_err("changed"));
-    assert_eq!(found, Damage::Blob { seq: 4, file: "output".into() });
+    assert_eq!(found, HistoryDamage::Blob { seq: 4, file: "output".into() });
     let database = std::fs::read(place.temp.path().join("state/journal.db-wal")).expect("ours");
     assert!(!database.windows(7).any(|window| window == b"hunter2"));
 }
@@ -433,7 +439,7 @@ async fn runs_are_found_by_their_beginning() {
         let error = journal.find(none).await.expect_err(none).to_string();
         assert!(error.starts_with(&format!("there is no run {none} here")), "{error}");
     }
-    let runs = journal.list(&Filter { limit: Some(2), ..Filter::default() }).await.expect("there");
+    let runs = journal.list(&ListFilter { limit: Some(2), ..ListFilter::default() }).await.expect("there");
     assert_eq!(runs.iter().map(|row| row.run.as_str()).collect::<Vec<_>>(), ["02", "01ab"]);
 }
 
@@ -455,24 +461,28 @@ async fn a_request_is_answered_once_or_withdrawn_and_a_version_that_does_not_kno
     let (here, there) = (place.open(), place.open());
     let (ours, long) = (run("r1"), Duration::from_mins(1));
     let log = begun(&here, "r1").await;
-    let cancel = Want::Cancel { now: true };
+    let cancel = RunRequestKind::Cancel { now: true };
     // no listener: after the deadline no request is left that could be answered later
-    assert_eq!(there.ask(&ours, "bob", &cancel, Duration::ZERO).await.expect("asked"), Reply::Silent);
+    assert_eq!(there.ask(&ours, "bob", &cancel, Duration::ZERO).await.expect("asked"), RunRequestResult::Silent);
     let mut requests = log.requests().expect("listens");
     place
         .sql()
         .execute("INSERT INTO requests (run, by, want) VALUES ('r2', 'x', '{}'), ('r1', 'x', '{}')", [])
         .expect("ours");
     let newer = requests.next().await.expect("one");
-    assert_eq!((newer.by.as_str(), newer.want), ("x", Want::Unknown), "neither the withdrawn one nor another run's");
+    assert_eq!(
+        (newer.by.as_str(), newer.want),
+        ("x", RunRequestKind::Unknown),
+        "neither the withdrawn one nor another run's"
+    );
     let answer = async {
         let request = requests.next().await.expect("one");
         assert_eq!((request.by.as_str(), &request.want), ("bob", &cancel));
-        requests.answer(&request, &Answer::Accepted("yes".into())).await.expect("answered");
+        requests.answer(&request, &RunRequestAnswer::Accepted("yes".into())).await.expect("answered");
     };
     let asked = there.ask(&ours, "bob", &cancel, long);
     let (reply, ()) = tokio::join!(asked, answer);
-    assert_eq!(reply.expect("asked"), Reply::Answered(Answer::Accepted("yes".into())));
+    assert_eq!(reply.expect("asked"), RunRequestResult::Answered(RunRequestAnswer::Accepted("yes".into())));
     let left: i64 = place.sql().query_row("SELECT count(*) FROM requests", [], |row| row.get(0)).expect("counts");
     assert_eq!(left, 2, "who has its answer leaves nothing behind");
     // the executing process leaves before it answers
@@ -480,7 +490,7 @@ async fn a_request_is_answered_once_or_withdrawn_and_a_version_that_does_not_kno
         drop(requests.next().await);
         drop(log);
     });
-    assert_eq!(reply.expect("asked"), Reply::Gone);
+    assert_eq!(reply.expect("asked"), RunRequestResult::Gone);
 }
 
 #[tokio::test]

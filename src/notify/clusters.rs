@@ -15,13 +15,13 @@ use super::wording::{advice, line, some, time};
 use refloat_base::clock::{Timestamp, millis};
 use refloat_base::digest::Digest;
 use refloat_base::health::{Health, area, service};
-use refloat_journal::Reading;
+use refloat_journal::SurveyReading;
 use refloat_view::cluster_path;
 
 /// A cluster as a server sees it now.
 pub struct Watched {
     pub server: Server,
-    pub reading: Reading,
+    pub reading: SurveyReading,
     /// Whether an alert fires for it.
     pub has_alert: bool,
     pub hold: Option<Hold>,
@@ -195,7 +195,7 @@ impl Watched {
     }
 
     fn trouble(&self, pages: bool, scope: &str, now: Timestamp) -> Message {
-        let Reading { found, unreachable, .. } = &self.reading;
+        let SurveyReading { found, unreachable, .. } = &self.reading;
         let (what, topic) = match found.state {
             Health::Outage => ("Outage", Some(Topic::Outage)),
             Health::Unknown if pages => ("Possible outage", Some(Topic::Outage)),
@@ -224,7 +224,7 @@ impl Watched {
 
     fn text(&self) -> String {
         const HOSTS: usize = 5;
-        let (Reading { found, at, back, .. }, Server { url, inventory, .. }) = (&self.reading, &self.server);
+        let (SurveyReading { found, at, back, .. }, Server { url, inventory, .. }) = (&self.reading, &self.server);
         let hosts = some(back.iter().cloned(), HOSTS).join(", ");
         let paragraphs = [
             (self.has_alert && found.state == Health::Unknown && !self.reading.serves)
@@ -246,7 +246,7 @@ mod tests {
     const NOW: Timestamp = Timestamp(9);
 
     fn is(state: Health) -> Watched {
-        let mut reading = Reading::failed(&[], "db/survey", "", Timestamp(5));
+        let mut reading = SurveyReading::failed(&[], "db/survey", "", Timestamp(5));
         reading.found.state = state;
         let server = Server { url: String::new(), inventory: "prod".to_owned(), runbooks: Vec::new() };
         Watched { server, reading, has_alert: false, hold: None, lasting: Duration::ZERO }

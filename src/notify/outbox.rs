@@ -10,7 +10,7 @@ use super::failure::Failure;
 use super::retry::{Queued, briefly, patiently};
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_base::digest::Digest;
-use refloat_journal::{Journal, JournalError, Lock, LockName};
+use refloat_journal::{Journal, JournalError, JournalLock, LockName};
 
 const KIND: &str = "outbox";
 /// The most messages that wait for a channel; older ones are dropped.
@@ -175,7 +175,7 @@ pub(super) async fn load<T: DeserializeOwned>(
 }
 
 /// Waits until no other process works on a document. Polls, so that the wait can be cancelled.
-pub(super) async fn lock(journal: &Journal, key: &str) -> Result<Lock, JournalError> {
+pub(super) async fn lock(journal: &Journal, key: &str) -> Result<JournalLock, JournalError> {
     loop {
         if let Some(lock) = journal.try_lock(LockName::Notify(key), "").await? {
             return Ok(lock);

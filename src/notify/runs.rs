@@ -11,7 +11,7 @@ use refloat_base::clock::Timestamp;
 use refloat_base::reason::ReasonCode;
 use refloat_base::words::shorten;
 use refloat_event::Verdict;
-use refloat_journal::{Listed, Settled};
+use refloat_journal::{ListedRun, Settlement};
 use refloat_report::escape;
 use refloat_text::Dur;
 
@@ -27,13 +27,13 @@ const FAILURE: usize = 400;
 /// A run, as people know it.
 #[derive(Clone, Debug)]
 pub struct Run {
-    pub row: Listed,
+    pub row: ListedRun,
     /// The name of its inventory.
     pub inventory: String,
     /// Its page, if a server shows it.
     pub page: Option<String>,
     /// The end of its failure.
-    pub settled: Option<Settled>,
+    pub settled: Option<Settlement>,
 }
 
 /// The notifications about runs that were already sent.
@@ -72,7 +72,7 @@ impl Told {
 
     /// Returns the news about these runs. Others stay as they were.
     pub(super) fn update(&mut self, runs: &[Run], now: Timestamp) -> Vec<Message> {
-        let mut ended: Vec<&Run> = runs.iter().filter(|run| run.row.state != Listed::RUNNING).collect();
+        let mut ended: Vec<&Run> = runs.iter().filter(|run| run.row.state != ListedRun::RUNNING).collect();
         ended.sort_by_key(|run| run.row.ended());
         let mut messages: Vec<Message> = ended.iter().flat_map(|run| self.news(run, now)).collect();
         messages.extend(ended.iter().filter_map(|run| self.settle(run, now)));
@@ -113,8 +113,8 @@ impl Told {
     /// Resolves a failure that has ended without the run itself.
     fn settle(&mut self, run: &Run, now: Timestamp) -> Option<Message> {
         let what = match run.settled.as_ref()? {
-            Settled::By(_) => "a later run has succeeded",
-            Settled::Dismissed => "the failure was dismissed",
+            Settlement::By(_) => "a later run has succeeded",
+            Settlement::Dismissed => "the failure was dismissed",
         };
         let known = self.runs.get_mut(run.row.run.as_str()).filter(|known| known.is_failing)?;
         known.is_failing = false;
@@ -196,7 +196,7 @@ impl Run {
     }
 
     fn message(&self, topic: Topic, status: Status, what: &str, paragraphs: &[String], now: Timestamp) -> Message {
-        let Listed { run, runbook, .. } = &self.row;
+        let ListedRun { run, runbook, .. } = &self.row;
         let place = if self.inventory.is_empty() { String::new() } else { format!(" on {}", self.inventory) };
         let subject = format!("{}: {what}", line(&format!("{runbook}{place}")));
         let details = self.page.clone().unwrap_or_else(|| format!("refloat report {run}"));
@@ -262,9 +262,10 @@ mod tests {
     #[test]
     fn settled_failure_is_resolved_once() {
         let repair = run('c', 7, Verdict::Recovered, &[]).row.run;
-        for (how, words) in
-            [(Settled::By(repair), "a later run has succeeded"), (Settled::Dismissed, "the failure was dismissed")]
-        {
+        for (how, words) in [
+            (Settlement::By(repair), "a later run has succeeded"),
+            (Settlement::Dismissed, "the failure was dismissed"),
+        ] {
             let (told, failed) = (&mut Told::new(Timestamp(0)), run('a', 5, Verdict::NeedsAttention, &[]));
             assert_eq!(news(told, std::slice::from_ref(&failed)), ["Firing needs attention"]);
             assert_eq!(news(told, &[run('b', 6, Verdict::Recovered, &[])]), ["Info recovered"]);

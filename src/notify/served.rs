@@ -11,7 +11,7 @@ use super::message::Topic;
 use refloat_base::clock::Timestamp;
 use refloat_base::health::{Health, area};
 use refloat_event::Symptom;
-use refloat_journal::Reading;
+use refloat_journal::SurveyReading;
 
 /// A server's note to other processes, and to itself after a move.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -106,13 +106,17 @@ fn stored(check: &Check<'_>) -> Option<(String, Health)> {
 }
 
 /// The findings of a round. Those on a cluster that is in trouble or muted raise no alert.
-pub(super) fn findings(round: &Round<'_>, served: Option<&ServedInventory>, readings: &[Reading]) -> Vec<Finding> {
+pub(super) fn findings(
+    round: &Round<'_>,
+    served: Option<&ServedInventory>,
+    readings: &[SurveyReading],
+) -> Vec<Finding> {
     let (mut all, read): (_, Vec<_>) = (round.findings(), round.checks.iter().filter_map(stored).collect());
     let ServedInventory { mut sources, mut surveys, muted, .. } = served.cloned().unwrap_or_default();
     sources.push(round.inventory.clone());
     // a server may not know of the first reading of its own check yet
     surveys.extend(read.iter().filter(|_| round.server.is_some()).map(|(survey, _)| survey.clone()));
-    for reading in surveys.iter().filter_map(|survey| Reading::newest(readings, survey, &sources)) {
+    for reading in surveys.iter().filter_map(|survey| SurveyReading::newest(readings, survey, &sources)) {
         let survey = &reading.found.survey;
         let worst =
             read.iter().filter(|(own, _)| own == survey).fold(reading.found.state, |worst, pair| worst.max(pair.1));

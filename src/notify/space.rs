@@ -2,11 +2,15 @@
 
 use super::message::Topic;
 use super::warning::Warning;
-use refloat_journal::Location;
+use refloat_journal::JournalLocation;
 use refloat_report::space::{Level, Shortage};
 
 /// The group of the warning, and the warning if there is a shortage. Each level is reported once.
-pub fn space_warnings(shortage: Option<&Shortage>, location: &Location, controller: &str) -> (String, Vec<Warning>) {
+pub fn space_warnings(
+    shortage: Option<&Shortage>,
+    location: &JournalLocation,
+    controller: &str,
+) -> (String, Vec<Warning>) {
     let journal = if location.store.is_some() { "in PostgreSQL".to_owned() } else { format!("on {controller}") };
     let warning = |Shortage { level, what }: &Shortage| {
         let (id, includes, state): (_, &[&str], _) = match level {

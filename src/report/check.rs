@@ -14,7 +14,7 @@ use super::run_view::{foreseen, run_view, status};
 use super::shown::{shown, shown_in, shown_lines};
 use super::style::{BOLD, DIM, Look, between, cut};
 use refloat_event::{Event, EventKind, NoteCode, RunState, UncheckedStep, UnitPhase};
-use refloat_journal::Head;
+use refloat_journal::ChainHead;
 use refloat_view::{Answer, HostView, Mark, TextKind};
 
 /// The most lines shown of a command.
@@ -180,7 +180,7 @@ impl<W: Write + Send> Reporter for Checks<W> {
         }
     }
 
-    fn finish(&mut self, state: &RunState, _head: Option<Head>) {
+    fn finish(&mut self, state: &RunState, _head: Option<ChainHead>) {
         let took = state.closed().map_or_else(String::new, |(at, _)| format!(" · {}", between(state.opened(), at)));
         let header = state.header();
         let did = did(self.detail.commands.swap(0, Ordering::Relaxed));

@@ -17,7 +17,7 @@ use super::style::Look;
 use super::summary::Summary;
 use refloat_base::clock::Timestamp;
 use refloat_event::{Event, EventKind, NoteCode, RunActivity, RunState};
-use refloat_journal::Head;
+use refloat_journal::ChainHead;
 use refloat_view::EventView;
 
 /// Writes plain lines. A closed pipe does not stop a run.
@@ -100,7 +100,7 @@ impl<W: Write + Send> Reporter for Plain<W> {
         }
     }
 
-    fn finish(&mut self, state: &RunState, head: Option<Head>) {
+    fn finish(&mut self, state: &RunState, head: Option<ChainHead>) {
         for line in self.summary.lines(state, head, self.terminal) {
             let _ = writeln!(self.out, "{line}");
         }

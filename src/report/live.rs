@@ -23,7 +23,7 @@ use super::style::Look;
 use super::summary::Summary;
 use refloat_base::clock::Timestamp;
 use refloat_event::{Event, EventKind, RunActivity, RunState};
-use refloat_journal::Head;
+use refloat_journal::ChainHead;
 
 use history::History;
 
@@ -122,7 +122,7 @@ impl<W: Write + Send> Reporter for Live<W> {
         self.draw(&lines);
     }
 
-    fn finish(&mut self, state: &RunState, head: Option<Head>) {
+    fn finish(&mut self, state: &RunState, head: Option<ChainHead>) {
         self.close();
         let lines = self.summary.lines(state, head, Some((self.look)()));
         self.draw(&lines);

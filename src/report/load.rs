@@ -13,7 +13,7 @@ use super::steps::urgency;
 use refloat_base::ids::RunId;
 use refloat_base::secret::Redactor;
 use refloat_event::{Event, OutputStream, RunState, UnitOutput};
-use refloat_journal::{Damage, Head, History, Journal, JournalError, RunStatus};
+use refloat_journal::{ChainHead, HistoryDamage, Journal, JournalError, RunHistory, RunStatus};
 use refloat_view::{InventoryHost, Named, OutputView, RunView};
 
 /// The most bytes that are shown of one output.
@@ -32,9 +32,9 @@ pub struct Recorded {
     events: Vec<Event>,
     state: RunState,
     status: RunStatus,
-    head: Head,
+    head: ChainHead,
     /// The first damage.
-    pub damage: Option<Damage>,
+    pub damage: Option<HistoryDamage>,
 }
 
 impl Recorded {
@@ -42,7 +42,7 @@ impl Recorded {
     pub async fn read(journal: &Journal, run: &RunId) -> Result<Self, JournalError> {
         // asked first: a run that ends in between was not cut off
         let alive = journal.alive(run).await?;
-        let History { events, state, head, damage, .. } = journal.history(run).await?;
+        let RunHistory { events, state, head, damage, .. } = journal.history(run).await?;
         match (state, damage) {
             (Some(state), damage) => {
                 let status = if alive { RunStatus::Alive } else { status(&state) };

@@ -10,7 +10,7 @@ use refloat_base::clock::Timestamp;
 use refloat_base::health::{DiagnosedState, Health};
 use refloat_base::unmet::lasting;
 use refloat_event::{RunState, Symptom, UncheckedStep};
-use refloat_journal::{Listed, Settlements};
+use refloat_journal::{ListedRun, Settlements};
 use refloat_view::{Readiness, ReadinessRow, diagnoses};
 
 /// The name and the help of a metric.
@@ -122,11 +122,11 @@ impl Gauges {
     }
 
     /// Adds the runs of a runbook on an inventory, newest first.
-    pub fn runs(&mut self, runbook: &str, inventory: &str, runs: &[&Listed], settlements: &Settlements) {
+    pub fn runs(&mut self, runbook: &str, inventory: &str, runs: &[&ListedRun], settlements: &Settlements) {
         let labels = [("runbook", runbook), ("inventory", inventory)];
         self.set(FAILED, &labels, &u8::from(runs.iter().any(|run| run.has_failed() && settlements.is_open(run))));
         self.set(DUTIES, &labels, &runs.iter().map(|run| run.owed().len()).sum::<usize>());
-        let Some(last) = runs.iter().find(|run| run.state != Listed::RUNNING) else { return };
+        let Some(last) = runs.iter().find(|run| run.state != ListedRun::RUNNING) else { return };
         self.set(RUN_STATE, &[labels[0], labels[1], ("state", &last.state.replace(' ', "_"))], &1);
         self.set(RUN_ENDED, &labels, &last.ended().seconds());
         if let Some(millis) = last.millis {
@@ -177,7 +177,7 @@ impl Gauges {
 pub fn prometheus(
     books: &[CheckedBook<'_>],
     rows: &[ReadinessRow],
-    runs: Option<&(Vec<Listed>, Settlements)>,
+    runs: Option<&(Vec<ListedRun>, Settlements)>,
 ) -> String {
     let sources = rows.first().map(|row| row.inventory.as_slice()).unwrap_or_default();
     let (inventory, mut gauges) = (sources.join(","), Gauges::default());

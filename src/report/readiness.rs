@@ -11,7 +11,7 @@ use serde_json::json;
 use refloat_base::digest::Digest;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{RunMode, Symptom};
-use refloat_journal::{DrillResult, Filter, Journal, JournalError, Listed};
+use refloat_journal::{DrillResult, Journal, JournalError, ListFilter, ListedRun};
 use refloat_view::{LastDrill, Readiness, ReadinessRow, ReadinessView};
 
 /// A nightly check that is older than this has missed a night.
@@ -50,7 +50,8 @@ struct Skipped {
 
 /// The last state of each runbook on each inventory, by inventory and name. Checks with `--limit` do not count.
 pub async fn load(journal: &Journal, now: Timestamp, max_age: Duration) -> Result<ReadinessView, JournalError> {
-    let checks = journal.list(&Filter { mode: Some(RunMode::Check), last_answers: true, ..Filter::default() }).await?;
+    let checks =
+        journal.list(&ListFilter { mode: Some(RunMode::Check), last_answers: true, ..ListFilter::default() }).await?;
     let mut rows = merge(&checks, documents::<Skipped>(journal, SKIPPED).await?.into_values());
     let forgotten = forgotten(journal).await?;
     rows.retain(|row| forgotten.get(&row.runbook).is_none_or(|at| row.checked > *at));
@@ -125,7 +126,7 @@ pub async fn applied(journal: &Journal, inventory: &[String], met: &[&str]) -> R
 }
 
 /// The row of one check, ignoring earlier checks.
-pub fn of_check(run: &Listed) -> ReadinessRow {
+pub fn of_check(run: &ListedRun) -> ReadinessRow {
     let (state, reason) = match &run.check {
         Some(check) if check.blocked.is_none() => (Readiness::Ready, None),
         Some(check) => (Readiness::NotReady, check.blocked.clone()),
@@ -181,7 +182,7 @@ async fn documents<T: serde::de::DeserializeOwned>(
 }
 
 /// One row for each runbook and inventory. `checks` are newest first.
-fn merge(checks: &[Listed], skipped: impl Iterator<Item = Skipped>) -> Vec<ReadinessRow> {
+fn merge(checks: &[ListedRun], skipped: impl Iterator<Item = Skipped>) -> Vec<ReadinessRow> {
     let mut rows: BTreeMap<(Vec<String>, String), ReadinessRow> = BTreeMap::new();
     for mut row in checks.iter().rev().map(of_check) {
         let key = (row.inventory.clone(), row.runbook.clone());

@@ -6,18 +6,18 @@ use super::columns::columns;
 use super::escape::escape;
 use super::style::{BOLD, DIM, Look, took};
 use refloat_event::{RunMode, Verdict};
-use refloat_journal::{Filter, Journal, JournalError, Listed};
+use refloat_journal::{Journal, JournalError, ListFilter, ListedRun};
 use refloat_view::{Durations, RecoveryMonth, RecoveryTimes};
 
 /// The times of the runs and drills that pass both filters and succeeded, by runbook. Runs that had nothing to do, or left
 /// something out with `--limit` or `--from`, do not count.
 pub async fn load(
     journal: &Journal,
-    filter: &Filter,
-    counts: impl Fn(&Listed) -> bool,
+    filter: &ListFilter,
+    counts: impl Fn(&ListedRun) -> bool,
 ) -> Result<Vec<RecoveryTimes>, JournalError> {
     let runs =
-        journal.list(&Filter { mode: filter.mode.or(Some(RunMode::Run)), limit: None, ..filter.clone() }).await?;
+        journal.list(&ListFilter { mode: filter.mode.or(Some(RunMode::Run)), limit: None, ..filter.clone() }).await?;
     let failed = journal.drills().await?.into_iter().filter(|drill| !drill.as_expected);
     let failed: HashSet<String> = failed.filter_map(|drill| drill.run).collect();
     let mut all: BTreeMap<String, BTreeMap<String, [Vec<u64>; 2]>> = BTreeMap::new();

@@ -2,7 +2,7 @@
 
 use refloat_base::clock::Timestamp;
 use refloat_event::{Event, RunState};
-use refloat_journal::Head;
+use refloat_journal::ChainHead;
 
 /// Shows a run while it happens, or again afterwards.
 pub trait Reporter: Send {
@@ -16,5 +16,5 @@ pub trait Reporter: Send {
     fn pause(&mut self) {}
 
     /// Nothing more will come. `head` is the end of the journal's chain, for people to keep.
-    fn finish(&mut self, _state: &RunState, _head: Option<Head>) {}
+    fn finish(&mut self, _state: &RunState, _head: Option<ChainHead>) {}
 }

@@ -17,7 +17,7 @@ use super::steps::{Printed, matrix, steps};
 use super::style::{between, pad, time_of_day, took};
 use refloat_base::clock::Timestamp;
 use refloat_event::{Event, EventKind, HostStatus, NoteCode, RunMode, RunState, RunTakeover, UnitPhase, Verdict};
-use refloat_journal::{Head, RunStatus};
+use refloat_journal::{ChainHead, RunStatus};
 use refloat_view::{EventView, HostState, HostView, Named, RunKind, RunView, StageRun, host_list, is_group, only};
 
 /// A run, read back.
@@ -30,7 +30,7 @@ pub struct Report<'a> {
     /// Whether a process executes it.
     pub status: RunStatus,
     /// The end of its chain.
-    pub head: Option<Head>,
+    pub head: Option<ChainHead>,
 }
 
 /// The text of a run that no process executes any more.

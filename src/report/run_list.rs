@@ -7,7 +7,7 @@ use super::escape::escape;
 use super::style::{cut, took};
 use refloat_base::ids::RunId;
 use refloat_event::Verdict;
-use refloat_journal::Listed;
+use refloat_journal::ListedRun;
 
 /// The length of an ID prefix that distinguishes the runs of a journal.
 const SHORT_ID: usize = 10;
@@ -18,8 +18,8 @@ pub fn number(run: &RunId, newest: &[RunId]) -> Option<String> {
 }
 
 /// One line for each run. For a terminal of this `width`, IDs are short and a narrow one does not show the operator.
-pub fn lines(runs: &[Listed], newest: &[RunId], width: Option<usize>) -> Vec<String> {
-    let cells = |run: &Listed| {
+pub fn lines(runs: &[ListedRun], newest: &[RunId], width: Option<usize>) -> Vec<String> {
+    let cells = |run: &ListedRun| {
         let duties = match run.duties.len() {
             0 => String::new(),
             1 => "  1 duty".to_owned(),
@@ -42,10 +42,10 @@ pub fn lines(runs: &[Listed], newest: &[RunId], width: Option<usize>) -> Vec<Str
 }
 
 /// A run for programs.
-pub fn json(run: &Listed) -> Value {
+pub fn json(run: &ListedRun) -> Value {
     // these words never change
     let status = match run.verdict {
-        _ if run.state == Listed::RUNNING => "running",
+        _ if run.state == ListedRun::RUNNING => "running",
         None => "cut off",
         Some(Verdict::Cancelled) if run.undone => "undone",
         Some(verdict) => verdict.words(),

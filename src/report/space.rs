@@ -1,7 +1,7 @@
 //! Detects that a journal is running out of space. Pure.
 
-use refloat_journal::Location;
-use refloat_journal::space::Space;
+use refloat_journal::JournalLocation;
+use refloat_journal::space::JournalSpace;
 
 const GIB: u64 = 1 << 30;
 
@@ -40,7 +40,12 @@ impl Shortage {
     }
 
     /// A level that was reached `before` lasts until there is a tenth more room, so that a warning does not flap.
-    pub fn of(space: Space, thresholds: Thresholds, location: &Location, before: Option<Level>) -> Option<Self> {
+    pub fn of(
+        space: JournalSpace,
+        thresholds: Thresholds,
+        location: &JournalLocation,
+        before: Option<Level>,
+    ) -> Option<Self> {
         let margin = |level, limit: u64| if before >= Some(level) { limit / 10 } else { 0 };
         if let Some(disk) = space.disk {
             let low = thresholds.free.unwrap_or((disk.size / 5).min(10 * GIB));
@@ -70,13 +75,14 @@ pub fn bytes(bytes: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use refloat_journal::space::Disk;
+    use refloat_journal::space::DiskSpace;
 
     #[test]
     fn warns_early_and_does_not_flap() {
-        let local = Location::local("/state".as_ref());
+        let local = JournalLocation::local("/state".as_ref());
         let level = |free: u64, size: u64, before| {
-            let space = Space { database: 50 * GIB, disk: Some(Disk { free: free << 20, size: size << 20 }) };
+            let space =
+                JournalSpace { database: 50 * GIB, disk: Some(DiskSpace { free: free << 20, size: size << 20 }) };
             Shortage::of(space, Thresholds::default(), &local, before).map(|shortage| shortage.level)
         };
         assert_eq!(
@@ -90,9 +96,12 @@ mod tests {
 
     #[test]
     fn postgresql_warns_by_its_size() {
-        let shared = Location { store: Some("postgres://db/refloat".into()), ..Location::local("/state".as_ref()) };
+        let shared = JournalLocation {
+            store: Some("postgres://db/refloat".into()),
+            ..JournalLocation::local("/state".as_ref())
+        };
         let found = |database, size| {
-            Shortage::of(Space { database, disk: None }, Thresholds { free: None, size }, &shared, None)
+            Shortage::of(JournalSpace { database, disk: None }, Thresholds { free: None, size }, &shared, None)
         };
         assert_eq!((found(9 * GIB, None), found(99 * GIB, Some(0))), (None, None));
         assert!(found(21 * GIB / 2, None).expect("large").what.ends_with("has grown to 10.5 GiB"));

@@ -13,7 +13,7 @@ use refloat_event::{
     BlobRef, Event, EventKind, Forecast, GateAnswer, GuardVerdict, NoteCode, Outcome, OutputStream, PlannedStep,
     RunEnd, RunHeader, RunMode, RunState, RunTakeover, SkipReason, StepOutcome, Unit, UnitPhase, UnitStart, Verdict,
 };
-use refloat_journal::{Head, RunStatus};
+use refloat_journal::{ChainHead, RunStatus};
 use refloat_view::HostState;
 
 /// Captures a reporter's output.
@@ -287,8 +287,8 @@ fn check() -> Vec<Event> {
     ])
 }
 
-fn head() -> Head {
-    Head { seq: 22, digest: Digest::of("head") }
+fn head() -> ChainHead {
+    ChainHead { seq: 22, digest: Digest::of("head") }
 }
 
 fn shown(events: &[Event], mut reporter: impl Reporter, screen: &Screen) -> String {

@@ -8,7 +8,7 @@ use serde::Deserialize;
 use refloat_base::clock::{Timestamp, millis};
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_event::RunMode;
-use refloat_journal::{Filter, Journal, JournalError};
+use refloat_journal::{Journal, JournalError, ListFilter};
 use refloat_text::{Age, Dur, Sp};
 
 /// The prefix of the document kinds of acts; the month follows. Their keys begin with their time in milliseconds.
@@ -67,7 +67,7 @@ impl Retention {
     }
 
     /// A filter for the old runs of each kind, within `chosen`.
-    pub fn filters(&self, chosen: &Filter, now: Timestamp) -> Vec<Filter> {
+    pub fn filters(&self, chosen: &ListFilter, now: Timestamp) -> Vec<ListFilter> {
         let kinds = [
             (self.runs(), RunMode::Run, false),
             (self.drills(), RunMode::Run, true),
@@ -78,7 +78,7 @@ impl Retention {
             let is_chosen = chosen.mode.is_none_or(|only| only == mode)
                 && chosen.drill.zip(drill).is_none_or(|(only, drill)| only == drill);
             let until = Some(before(now, kept?));
-            is_chosen.then(|| Filter { mode: Some(mode), drill, until, ..chosen.clone() })
+            is_chosen.then(|| ListFilter { mode: Some(mode), drill, until, ..chosen.clone() })
         };
         kinds.into_iter().filter_map(filter).collect()
     }

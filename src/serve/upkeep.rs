@@ -10,8 +10,8 @@ use super::jobs;
 use super::retention::{self, Retention};
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_controller as controller;
-use refloat_journal::prune::Pruning;
-use refloat_journal::{Filter, Journal, JournalError};
+use refloat_journal::prune::PrunePlan;
+use refloat_journal::{Journal, JournalError, ListFilter};
 use refloat_notify as notify;
 use refloat_report::space::{Shortage, Thresholds};
 
@@ -35,13 +35,13 @@ pub async fn prune(app: Arc<App>) {
 }
 
 /// [`Journal::plan_prune`], without the runs that a server may still look for.
-pub async fn plan(journal: &Journal, filters: &[Filter]) -> Result<Pruning, JournalError> {
+pub async fn plan(journal: &Journal, filters: &[ListFilter]) -> Result<PrunePlan, JournalError> {
     journal.plan_prune(filters, &jobs::open_runs(journal).await?).await
 }
 
 async fn prune_once(journal: &Journal, retention: &Retention) -> Result<(), JournalError> {
     let now = SystemClock::default().now();
-    let pruning = plan(journal, &retention.filters(&Filter::default(), now)).await?;
+    let pruning = plan(journal, &retention.filters(&ListFilter::default(), now)).await?;
     let deleted = journal.prune(&pruning.delete, |_| {}).await?;
     let acts = retention.old_acts(journal, now).await?;
     retention::delete_acts(journal, &acts).await?;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use refloat::base::clock::{SystemClock, Timestamp};
 use refloat::base::health::Health::{self, Degraded, Healthy, Outage, Unknown};
 use refloat::base::secret::Redactor;
-use refloat::journal::{Filter, Journal, PastDiagnosis, Reading, places};
+use refloat::journal::{Journal, ListFilter, PastDiagnosis, SurveyReading, places};
 use refloat::report::incident::{Entry, Incident};
 use serde_json::{Value, json};
 
@@ -119,10 +119,11 @@ async fn slow_reading_keeps_the_run_in_its_incident() {
     let env = env();
     env.ends(0, START);
     let journal = Journal::open(&env.path("state"), Arc::new(SystemClock::default()), Redactor::default()).unwrap();
-    let run = journal.list(&Filter::default()).await.unwrap().remove(0);
+    let run = journal.list(&ListFilter::default()).await.unwrap().remove(0);
     // both began before the run, and end now
     for (millis_before, state) in [(9000, Outage), (1, Healthy)] {
-        let mut reading = Reading::failed(&run.inventory, "web/survey", "", Timestamp(run.opened.0 - millis_before));
+        let mut reading =
+            SurveyReading::failed(&run.inventory, "web/survey", "", Timestamp(run.opened.0 - millis_before));
         reading.found.state = state;
         journal.add_reading(reading).await.unwrap();
     }

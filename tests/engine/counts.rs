@@ -5,7 +5,7 @@ use std::fs;
 use std::process::Command;
 
 use refloat::base::ids::RunId;
-use refloat::journal::Head;
+use refloat::journal::ChainHead;
 
 use crate::support::history::events;
 use crate::support::local_run::LocalRun;
@@ -52,7 +52,7 @@ fn multiply(env: &LocalRun, times: usize) {
     let all = db.transaction().expect("begins");
     for n in 0..times {
         let id = format!("{n:026}");
-        let mut head = Head::start(&RunId::parse(&id).expect("an id"));
+        let mut head = ChainHead::start(&RunId::parse(&id).expect("an id"));
         for json in &rows {
             let json = json.replace(&run, &id);
             head = head.next(&json);

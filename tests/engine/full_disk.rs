@@ -110,7 +110,7 @@ fn what_became_of_a_step_is_written_down_on_a_disk_that_it_filled() {
 #[test]
 fn a_chain_that_was_made_anew_is_whole_and_does_not_lead_to_the_head_that_was_kept() {
     use refloat::base::ids::RunId;
-    use refloat::journal::Head;
+    use refloat::journal::ChainHead;
     let env = LocalRun::with(TWO);
     let said = env.refloat(&["run", "book.yaml", "-i", "inventory.yaml"]);
     let words: Vec<&str> = said.out.split_whitespace().collect();
@@ -118,7 +118,7 @@ fn a_chain_that_was_made_anew_is_whole_and_does_not_lead_to_the_head_that_was_ke
     env.refloat(&["report", "--verify", "--head", head]).is(0, "intact");
     let db = rusqlite::Connection::open(env.path("state/journal.db")).expect("opens");
     let run = env.id();
-    let mut chain = Head::start(&RunId::parse(&run).expect("an id"));
+    let mut chain = ChainHead::start(&RunId::parse(&run).expect("an id"));
     let mut select = db.prepare("SELECT seq, json FROM events WHERE run = ?1 ORDER BY seq").expect("selects");
     let rows = select.query_map([&run], |row| Ok((row.get::<_, i64>(0)?, row.get::<_, String>(1)?))).expect("rows");
     for (seq, json) in rows.collect::<Result<Vec<_>, _>>().expect("rows") {

@@ -5,7 +5,7 @@ use std::fs;
 use refloat::base::digest::Digest;
 use refloat::base::ids::RunId;
 use refloat::event::{EventKind, legacy};
-use refloat::journal::Head;
+use refloat::journal::ChainHead;
 use serde_json::{Value, json};
 
 use crate::support::local_run::{LocalRun, events};
@@ -52,7 +52,7 @@ fn moved(run: &LocalRun, last: &str, edit: impl FnOnce(&mut Vec<Value>)) -> Loca
     events.truncate(events.iter().rposition(|event| event["event"] == last).expect("such an event") + 1);
     edit(&mut events);
     let rows: Vec<String> = events.iter().map(Value::to_string).collect();
-    let start = Head::start(&RunId::parse(title["run"].as_str().expect("a run")).expect("an ID"));
+    let start = ChainHead::start(&RunId::parse(title["run"].as_str().expect("a run")).expect("an ID"));
     title["head"] = json!(rows.iter().fold(start, |head, row| head.next(row)).digest);
     title["events"] = rows.len().into();
     let other = LocalRun::with("");

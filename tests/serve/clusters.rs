@@ -10,7 +10,7 @@ use std::sync::atomic::Ordering;
 use refloat::base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat::base::health::Health;
 use refloat::base::secret::Redactor;
-use refloat::journal::{Journal, Reading};
+use refloat::journal::{Journal, SurveyReading};
 use serde_json::{Value, json};
 
 use super::api::{QUICK, metrics, runbook};
@@ -465,7 +465,7 @@ fn run_overtakes_a_failed_check() {
 async fn undecodable_reading_is_unknown() {
     let (team, clock) = (Team::bare(), Arc::new(SystemClock::default()));
     let journal = Journal::open(&team.path("state"), clock, Redactor::default()).expect("a journal");
-    let mut reading = Reading::failed(&["prod.yaml".to_owned()], "app/survey", "", Timestamp(5));
+    let mut reading = SurveyReading::failed(&["prod.yaml".to_owned()], "app/survey", "", Timestamp(5));
     reading.found.state = Health::Outage;
     journal.add_reading(reading).await.expect("stored");
     let (key, mut stored) = journal.documents("reading").await.expect("read").remove(0);

@@ -9,7 +9,7 @@ use refloat::base::clock::{Clock as _, SystemClock};
 use refloat::base::health::{Health, area};
 use refloat::base::ids::RunId;
 use refloat::base::secret::Redactor;
-use refloat::journal::{Journal, Reading};
+use refloat::journal::{Journal, SurveyReading};
 use serde_json::{Value, json};
 
 use super::api::{QUICK, metrics, runbook};
@@ -172,7 +172,7 @@ async fn restricted_recovery_is_recommended() {
     let team = with_consul("watch: { trouble: 1h, for: 0s }");
     let clock = Arc::new(SystemClock::default());
     let sources = [team.path("inventory.yaml").display().to_string()];
-    let mut reading = Reading::failed(&sources, "consul/survey", "", clock.now());
+    let mut reading = SurveyReading::failed(&sources, "consul/survey", "", clock.now());
     let recovery = json!({ "runbook": FORCE, "params": {}, "does": "Force the quorum", "loses": null });
     reading.found.state = Health::Outage;
     reading.found.recoveries.push(serde_json::from_value(recovery).expect("a recovery"));

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use refloat::base::clock::{Clock as _, SystemClock};
-use refloat::journal::{Journal, Location};
+use refloat::journal::{Journal, JournalLocation};
 use serde_json::{Value, json};
 
 use super::server::{Server, token};
@@ -43,7 +43,7 @@ fn an_earlier_store_goes_on_and_retention_stops_its_growth() {
                 fs::copy(version.join("postgresql/store.sql"), database.path().join("store.sql")).expect("a copy");
                 database.run("psql", &["-Xq", "-v", "ON_ERROR_STOP=1", "-f", "store.sql", url]);
             }
-            as_if_in_place(&Location { store, ..Location::local(&env.path("state")) });
+            as_if_in_place(&JournalLocation { store, ..JournalLocation::local(&env.path("state")) });
             let server = Server::start(&mut env.command(&["serve", "--listen", "127.0.0.1:0"]));
             goes_on(&env, &server);
             warns_of_its_size(&server);
@@ -53,7 +53,7 @@ fn an_earlier_store_goes_on_and_retention_stops_its_growth() {
 }
 
 /// Hides that the store is an old copy: no session lasts longer than a year, and no job goes on in another journal.
-fn as_if_in_place(location: &Location) {
+fn as_if_in_place(location: &JournalLocation) {
     let journal = Journal::write_at(location).expect("it opens");
     tokio::runtime::Runtime::new().expect("a runtime").block_on(async {
         for (key, mut session) in journal.documents("sessions").await.expect("read") {

@@ -5,7 +5,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
 use refloat::base::ids::RunId;
-use refloat::journal::{Head, Journal};
+use refloat::journal::{ChainHead, Journal};
 use rusqlite::Connection;
 use serde_json::Value;
 
@@ -91,7 +91,7 @@ pub fn copy(env: &TestEnv, run: &str, id: &str, day: &str, seconds: i64) {
     let mut db = sql(env);
     let all = db.transaction().expect("begins");
     let start = format!("{day}T03:00Z").parse::<jiff::Timestamp>().expect("a day").as_millisecond();
-    let mut head = Head::start(&RunId::parse(id).expect("an ID"));
+    let mut head = ChainHead::start(&RunId::parse(id).expect("an ID"));
     for (event, seq) in events.iter().zip(1..) {
         let mut event: Value = serde_json::from_str(&event.replace(run, id)).expect("JSON");
         event["at"] = (if seq == 1 { start } else { start + seconds * 1000 }).into();

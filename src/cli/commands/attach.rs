@@ -11,7 +11,7 @@ use crate::ui::{help_text, live_output, print, usual_time};
 use refloat_base::clock::SystemClock;
 use refloat_base::exit::Exit;
 use refloat_event::{EventKind, RunState};
-use refloat_journal::{Journal, Location};
+use refloat_journal::{Journal, JournalLocation};
 use refloat_report as report;
 
 #[derive(Args, Debug)]
@@ -29,7 +29,7 @@ pub fn run(args: &AttachArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     runtime::with_journal(common, async |location| watch_run(args, common, location).await)
 }
 
-async fn watch_run(args: &AttachArgs, common: &CommonArgs, location: &Location) -> Result<Exit, VerbStop> {
+async fn watch_run(args: &AttachArgs, common: &CommonArgs, location: &JournalLocation) -> Result<Exit, VerbStop> {
     let journal = Journal::read_at(location)?;
     let run = runtime::find_run(&journal, args.run.as_deref()).await?;
     let known = if args.from_now { Some(RunState::fold(&journal.events(&run).await?)?) } else { None };

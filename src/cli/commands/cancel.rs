@@ -10,7 +10,9 @@ use crate::ui::{help_text, print};
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_controller as controller;
-use refloat_journal::{Answer, Journal, JournalError, Location, Reply, RunStatus, Want};
+use refloat_journal::{
+    Journal, JournalError, JournalLocation, RunRequestAnswer, RunRequestKind, RunRequestResult, RunStatus,
+};
 
 /// `refloat cancel`: the same as Ctrl-C in the terminal of the run.
 #[derive(Args, Debug)]
@@ -41,9 +43,9 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 pub fn cancel(args: &CancelArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     runtime::with_journal(common, async |location| {
         let (journal, run) = find(location, &args.run).await?;
-        let reply = journal.ask(&run, &sender(), &Want::Cancel { now: args.now }, ANSWER_TIMEOUT).await?;
+        let reply = journal.ask(&run, &sender(), &RunRequestKind::Cancel { now: args.now }, ANSWER_TIMEOUT).await?;
         match reply {
-            Reply::Answered(Answer::Accepted(words)) => {
+            RunRequestResult::Answered(RunRequestAnswer::Accepted(words)) => {
                 outln!("Run {run}: {words}.");
                 if !args.now {
                     outln!("If a step does not finish, stop it: refloat cancel {run} --now");
@@ -51,9 +53,9 @@ pub fn cancel(args: &CancelArgs, common: &CommonArgs) -> Result<Exit, Exit> {
                 outln!("Watch the run: refloat attach {run}");
                 Ok(Exit::Ok)
             }
-            Reply::Answered(Answer::Refused(why)) => Ok(refused(&run, &why)),
-            Reply::Gone => Ok(refused(&run, &gone(&journal, &run).await?)),
-            Reply::Silent => Ok(silent(&journal, &run)),
+            RunRequestResult::Answered(RunRequestAnswer::Refused(why)) => Ok(refused(&run, &why)),
+            RunRequestResult::Gone => Ok(refused(&run, &gone(&journal, &run).await?)),
+            RunRequestResult::Silent => Ok(silent(&journal, &run)),
         }
     })
 }
@@ -61,13 +63,13 @@ pub fn cancel(args: &CancelArgs, common: &CommonArgs) -> Result<Exit, Exit> {
 pub fn note(args: &NoteArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     runtime::with_journal(common, async |location| {
         let (journal, run) = find(location, &args.run).await?;
-        let want = Want::Note { text: args.text.join(" ") };
+        let want = RunRequestKind::Note { text: args.text.join(" ") };
         // its process may end, or another one resume the run, between two attempts
         for _ in 0..3 {
             match journal.ask(&run, &sender(), &want, ANSWER_TIMEOUT).await? {
-                Reply::Answered(Answer::Accepted(_)) => return Ok(noted(&run)),
-                Reply::Silent => return Ok(silent(&journal, &run)),
-                Reply::Gone | Reply::Answered(Answer::Refused(_)) => {}
+                RunRequestResult::Answered(RunRequestAnswer::Accepted(_)) => return Ok(noted(&run)),
+                RunRequestResult::Silent => return Ok(silent(&journal, &run)),
+                RunRequestResult::Gone | RunRequestResult::Answered(RunRequestAnswer::Refused(_)) => {}
             }
             let open = Journal::write_at(location)?;
             match open.note(&run, &sender(), &args.text.join(" ")).await {
@@ -117,7 +119,7 @@ fn sender() -> String {
 }
 
 /// Finds a run without reading its history, so that it can be cancelled in a damaged journal too.
-async fn find(location: &Location, run: &str) -> Result<(Journal, RunId), JournalError> {
+async fn find(location: &JournalLocation, run: &str) -> Result<(Journal, RunId), JournalError> {
     let journal = Journal::read_at(location)?;
     let run = journal.find(run).await?;
     Ok((journal, run))

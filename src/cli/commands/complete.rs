@@ -14,7 +14,7 @@ use crate::{env, runtime};
 use refloat_base::exit::Exit;
 use refloat_controller as controller;
 use refloat_event::RunMode;
-use refloat_journal::{Filter, Journal};
+use refloat_journal::{Journal, ListFilter};
 use refloat_project::{self as project, Listed};
 
 /// The first word by which a script asks. The words of the command line follow, up to the one at the cursor.
@@ -171,7 +171,7 @@ fn runs(line: &Line<'_>) -> Option<Vec<String>> {
         caller: CliCaller::default(),
     };
     let journal = Journal::read_at(&env::location(&common).ok()?).ok()?;
-    let filter = Filter { mode: Some(RunMode::Run), limit: Some(RUNS), ..Filter::default() };
+    let filter = ListFilter { mode: Some(RunMode::Run), limit: Some(RUNS), ..ListFilter::default() };
     let runs = runtime::block_on(journal.list(&filter)).ok()?.ok()?;
     Some(runs.iter().map(|one| one.run.to_string()).collect())
 }

@@ -18,7 +18,7 @@ use refloat_discovery as discovery;
 use refloat_event::{RunMode, Verdict};
 use refloat_exec as exec;
 use refloat_inventory::Inventory;
-use refloat_journal::{Filter, Listed, file_system};
+use refloat_journal::{ListFilter, ListedRun, file_system};
 use refloat_lab::{self as lab, Class, Isolation, Kit, Missing};
 use refloat_report::escape;
 use refloat_report::space::Shortage;
@@ -151,11 +151,13 @@ fn room(common: &CommonArgs) -> Option<Finding> {
 fn kept(common: &CommonArgs) -> Option<Vec<Finding>> {
     let journal = refloat_journal::Journal::read_at(&env::location(common).ok()?).ok()?;
     let findings = async {
-        let runs =
-            journal.list(&Filter { mode: Some(RunMode::Run), drill: Some(false), ..Filter::default() }).await.ok()?;
-        let is_open = |run: &&Listed| run.verdict != Some(Verdict::Recovered) || !run.duties.is_empty();
+        let runs = journal
+            .list(&ListFilter { mode: Some(RunMode::Run), drill: Some(false), ..ListFilter::default() })
+            .await
+            .ok()?;
+        let is_open = |run: &&ListedRun| run.verdict != Some(Verdict::Recovered) || !run.duties.is_empty();
         let mut findings = Vec::new();
-        for run in runs.iter().filter(is_open).filter(|run| !run.untouched && run.state != Listed::RUNNING) {
+        for run in runs.iter().filter(is_open).filter(|run| !run.untouched && run.state != ListedRun::RUNNING) {
             let kept = journal.summary(&run.run).await.ok().and_then(|summary| exec::kept(&summary.state));
             findings.extend(kept.map(|kept| Finding::new("backups", Ok(escape(&format!("{}: {kept}", run.runbook))))));
         }

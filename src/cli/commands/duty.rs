@@ -18,7 +18,7 @@ use refloat_base::ids::RunId;
 use refloat_event::{Duty, Verdict};
 use refloat_exec::{DutyResult, Engine, StoredRun};
 use refloat_inventory::Inventory;
-use refloat_journal::{Listed, Location};
+use refloat_journal::{JournalLocation, ListedRun};
 use refloat_plan::Plan;
 use refloat_report::escape;
 use refloat_transport::passwords::Passwords;
@@ -87,7 +87,7 @@ pub async fn close_done(done: &[DutyView], common: &CommonArgs) -> Result<(), Bo
     let is_done = |duty: &&Duty| done.iter().any(|finished| finished.host == duty.host && finished.step == duty.step);
     let (id, duties) = (run.id.clone(), run.state.open_duties().filter(is_done).cloned().collect::<Vec<_>>());
     engine.close_duties(run, &duties, "a later run has fenced the server, or has made it a member").await?;
-    let row = Listed::of(&engine.load(id.as_str()).await?.state);
+    let row = ListedRun::of(&engine.load(id.as_str()).await?.state);
     let since = row.updated;
     super::notify::tell_of_run(row, since, common).await;
     Ok(())
@@ -98,7 +98,7 @@ async fn finish_duties(
     (run, now): (&str, Option<Inventory>),
     passwords: Option<Arc<Passwords>>,
     common: &CommonArgs,
-    location: &Location,
+    location: &JournalLocation,
 ) -> Result<Exit, VerbStop> {
     let engine = Engine::open(location, common.caller.job())?;
     let run = engine.load(run).await?;
@@ -138,7 +138,7 @@ async fn finish_duties(
         for duty in &duties {
             outln!("closed: {}", escape(&duty.name()));
         }
-        let row = Listed::of(&engine.load(id.as_str()).await?.state);
+        let row = ListedRun::of(&engine.load(id.as_str()).await?.state);
         let since = row.updated;
         super::notify::tell_of_run(row, since, common).await;
         return Ok(Exit::Ok);
@@ -149,7 +149,7 @@ async fn finish_duties(
     print_replaced(&run, &args.duties, common);
     duties.retain(|duty| run.state.open_duties().any(|open| open == duty));
     if duties.is_empty() && run.state.unproved().is_none() {
-        super::notify::tell_of_run(Listed::of(&run.state), run.state.last_at(), common).await;
+        super::notify::tell_of_run(ListedRun::of(&run.state), run.state.last_at(), common).await;
         return Ok(Exit::Ok);
     }
     let mut reasons: Vec<String> = args.reason.iter().cloned().collect();

@@ -17,7 +17,7 @@ use refloat_base::secret::Redactor;
 use refloat_base::span::Sources;
 use refloat_base::words::count;
 use refloat_controller as controller;
-use refloat_journal::{Filter, Journal, JournalError, Listed};
+use refloat_journal::{Journal, JournalError, ListFilter, ListedRun};
 use refloat_notify::{Config, Context, Delivery, Message, Notifier, Run, Status};
 use refloat_project::{self as project, FileKind};
 use refloat_report::escape;
@@ -115,7 +115,7 @@ pub fn run(args: &NotifyArgs, common: &CommonArgs) -> Result<Exit, Exit> {
 }
 
 /// Notifies the channels of `refloat.yaml` of a run's changes after `since`. A server does this for its jobs.
-pub async fn tell_of_run(row: Listed, since: Timestamp, common: &CommonArgs) {
+pub async fn tell_of_run(row: ListedRun, since: Timestamp, common: &CommonArgs) {
     if common.caller.job().is_some() || row.kind() != "run" {
         return;
     }
@@ -126,16 +126,17 @@ pub async fn tell_of_run(row: Listed, since: Timestamp, common: &CommonArgs) {
             // the run may have replaced their duties, or given them back by its undo
             *earlier.run() < row.run && earlier.state.is_in_duty() && earlier.state.last_at() >= since
         });
-        let mut rows: Vec<Listed> = earlier.map(|earlier| earlier.listed()).filter(|row| row.kind() == "run").collect();
+        let mut rows: Vec<ListedRun> =
+            earlier.map(|earlier| earlier.listed()).filter(|row| row.kind() == "run").collect();
         rows.push(row);
         // it may have repaired their failures
         for run in notifier.open_runs(&journal).await?.iter().filter_map(|id| RunId::parse(id)) {
             if rows.iter().all(|row| row.run != run) {
-                rows.extend(journal.list(&Filter { run: Some(run), ..Filter::default() }).await?);
+                rows.extend(journal.list(&ListFilter { run: Some(run), ..ListFilter::default() }).await?);
             }
         }
         let settlements = journal.settlements(&rows, |row| row.inventory.clone()).await?;
-        let of = |row: Listed| Run {
+        let of = |row: ListedRun| Run {
             inventory: row.inventory.join(", "),
             settled: settlements.get(&row.run).cloned(),
             row,

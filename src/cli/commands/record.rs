@@ -15,7 +15,7 @@ use refloat_base::ids::RunId;
 use refloat_base::secret::Redactor;
 use refloat_controller as controller;
 use refloat_exec::{self as exec, CloseRequest};
-use refloat_journal::{Journal, JournalError, Location, RunStatus};
+use refloat_journal::{Journal, JournalError, JournalLocation, RunStatus};
 use refloat_report::escape;
 use refloat_transport::Transport as _;
 use refloat_transport::shared::Shared;
@@ -70,7 +70,7 @@ pub async fn close(args: &DutyArgs, common: &CommonArgs) -> Result<Exit, Exit> {
 }
 
 /// Finds a run of this journal.
-async fn find(location: &Location, name: &str) -> Result<(RunId, RunStatus), JournalError> {
+async fn find(location: &JournalLocation, name: &str) -> Result<(RunId, RunStatus), JournalError> {
     let journal = Journal::read_at(location)?;
     let run = journal.find(name).await?;
     let status = journal.summary(&run).await?.status;

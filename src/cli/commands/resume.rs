@@ -14,7 +14,7 @@ use crate::ui::{drift, help_text, operator, print, terminal};
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_exec::{Engine, EngineError, MarkedOutcome, ResumeRequest, Resumption};
-use refloat_journal::Location;
+use refloat_journal::JournalLocation;
 use refloat_report::escape;
 use refloat_runbook::Risk;
 use refloat_transport::passwords::Passwords;
@@ -81,7 +81,7 @@ async fn resume_run(
     args: &ResumeArgs,
     passwords: Option<Arc<Passwords>>,
     common: &CommonArgs,
-    location: &Location,
+    location: &JournalLocation,
 ) -> Result<Exit, VerbStop> {
     let handle = CancelHandle::new();
     let engine = Engine::open(location, common.caller.job())?;

@@ -13,7 +13,7 @@ use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_event::{RunMode, UnitState};
 use refloat_exec::{self as exec, Engine, UndoResult};
-use refloat_journal::Location;
+use refloat_journal::JournalLocation;
 use refloat_report::escape;
 
 #[derive(Args, Debug)]
@@ -48,7 +48,7 @@ pub fn run(args: &UndoArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     runtime::block_on_hosts(undo_run(args, common, &location))?.map_err(|stop| stop.exit(runtime::not_continued))
 }
 
-async fn undo_run(args: &UndoArgs, common: &CommonArgs, location: &Location) -> Result<Exit, VerbStop> {
+async fn undo_run(args: &UndoArgs, common: &CommonArgs, location: &JournalLocation) -> Result<Exit, VerbStop> {
     let handle = CancelHandle::new();
     let engine = Engine::open(location, common.caller.job())?;
     let run = engine.load_idle(&args.run).await?;

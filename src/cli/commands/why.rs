@@ -7,7 +7,7 @@ use crate::runtime::{self, OrExit as _, VerbStop};
 use crate::ui::{help_text, print};
 use refloat_base::exit::Exit;
 use refloat_event::RunState;
-use refloat_journal::{Journal, Location};
+use refloat_journal::{Journal, JournalLocation};
 use refloat_report::{why, why_json, why_text};
 
 #[derive(Args, Debug)]
@@ -29,7 +29,12 @@ pub fn run(args: &WhyArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     runtime::with_journal(common, async |location| explain(run, unit, common, location).await)
 }
 
-async fn explain(run: Option<&str>, unit: &str, common: &CommonArgs, location: &Location) -> Result<Exit, VerbStop> {
+async fn explain(
+    run: Option<&str>,
+    unit: &str,
+    common: &CommonArgs,
+    location: &JournalLocation,
+) -> Result<Exit, VerbStop> {
     let journal = Journal::read_at(location)?;
     let run = runtime::find_run(&journal, run).await?;
     let events = journal.events(&run).await?;

@@ -16,7 +16,7 @@ use refloat_base::exit::Exit;
 use refloat_base::task;
 use refloat_event::RunMode;
 use refloat_exec::{CancelLevel, ClaimedRun, PromptPolicy, RunSession, SessionWiring};
-use refloat_journal::Listed;
+use refloat_journal::ListedRun;
 use refloat_plan::Plan;
 use refloat_report::{self as report, Reporter};
 use refloat_runbook::Risk;
@@ -87,7 +87,7 @@ pub async fn attend_over<T: Send + 'static>(
     );
     let (log, began) = (log.clone(), SystemClock::default().now());
     let ended = attend_with(session, answers, transport, reporter, handle, common).await;
-    let row = log.with_state(Listed::of);
+    let row = log.with_state(ListedRun::of);
     drop(log);
     tell_of_run(row, began, common).await;
     ended

@@ -3,7 +3,7 @@
 use crate::args::CommonArgs;
 use crate::{env, runtime};
 use refloat_event::RunMode;
-use refloat_journal::{DrillResult, Filter, Journal};
+use refloat_journal::{DrillResult, Journal, ListFilter};
 
 /// The history of all runbooks.
 pub struct LastRuns {
@@ -28,7 +28,8 @@ impl LastRuns {
         });
         let latest = |mode: RunMode, word: &str| {
             let runbook = Some(runbook.to_owned());
-            let filter = Filter { runbook, mode: Some(mode), drill: Some(false), limit: Some(1), ..Filter::default() };
+            let filter =
+                ListFilter { runbook, mode: Some(mode), drill: Some(false), limit: Some(1), ..ListFilter::default() };
             let run = runtime::block_on(self.journal.as_ref()?.list(&filter)).ok()?.ok()?.pop()?;
             Some(format!("Last {word} {}: {}.", run.opened.rfc3339(), run.state))
         };

@@ -8,7 +8,7 @@ use tokio::sync::{Notify, RwLock, RwLockWriteGuard, mpsc, watch};
 use crate::env;
 use refloat_base::clock::Clock;
 use refloat_event::{Event, EventKind, RunState};
-use refloat_journal::{Follower, RunLog};
+use refloat_journal::{EventFollower, RunLog};
 use refloat_report::{CLEAR, Reporter};
 
 /// The refresh interval of a live display.
@@ -67,7 +67,7 @@ pub trait EventSource {
     fn next_event(&mut self) -> impl Future<Output = Option<Event>> + Send;
 }
 
-impl EventSource for Follower {
+impl EventSource for EventFollower {
     async fn next_event(&mut self) -> Option<Event> {
         self.next().await.ok().flatten()
     }

@@ -5,13 +5,17 @@ use tokio_util::task::AbortOnDropHandle;
 
 use refloat_base::task;
 use refloat_event::{RunActivity, RunMode};
-use refloat_journal::{Filter, Journal, Location};
+use refloat_journal::{Journal, JournalLocation, ListFilter};
 
 /// The number of runs, and of drills, in a median.
 const LATEST: usize = 10;
 
 /// Gives a live display the usual times. The run does not wait for them, and without a display nothing is read.
-pub fn look_up(location: &Location, runbook: &str, activity: &watch::Sender<RunActivity>) -> AbortOnDropHandle<()> {
+pub fn look_up(
+    location: &JournalLocation,
+    runbook: &str,
+    activity: &watch::Sender<RunActivity>,
+) -> AbortOnDropHandle<()> {
     let (location, runbook, activity) = (location.clone(), runbook.to_owned(), activity.clone());
     task::spawn_owned(async move {
         // a connection of its own: the run's writes must not queue behind it
@@ -25,13 +29,13 @@ pub fn look_up(location: &Location, runbook: &str, activity: &watch::Sender<RunA
 }
 
 async fn median(journal: &Journal, runbook: &str, drill: bool) -> Option<u64> {
-    let filter = Filter {
+    let filter = ListFilter {
         runbook: Some(runbook.to_owned()),
         mode: Some(RunMode::Run),
         drill: Some(drill),
         states: vec!["recovered".to_owned(), "done".to_owned()],
         limit: Some(LATEST),
-        ..Filter::default()
+        ..ListFilter::default()
     };
     let runs = journal.list(&filter).await.ok()?;
     let mut times: Vec<u64> = runs.iter().filter(|run| !run.partial).filter_map(|run| run.millis).collect();

@@ -28,7 +28,7 @@ use refloat_controller::{self as controller, login, project};
 use refloat_event::{
     BlobRef, Commit, Duty, PlannedStep, RunEnd, RunHeader, RunMode, RunOrigin, RunState, RunTakeover, WORDING,
 };
-use refloat_journal::{Filter, Journal, JournalError, Location, RunStatus};
+use refloat_journal::{Journal, JournalError, JournalLocation, ListFilter, RunStatus};
 use refloat_plan::{Plan, RunFacts, RunScope};
 use refloat_transport::Link;
 
@@ -74,7 +74,7 @@ impl Engine {
     }
 
     /// Opens the journal, and checks that it is safe and intact. Blocking.
-    pub fn open(location: &Location, job: Option<&str>) -> Result<Self, EngineError> {
+    pub fn open(location: &JournalLocation, job: Option<&str>) -> Result<Self, EngineError> {
         let clock: Arc<dyn Clock> = Arc::new(SystemClock::default());
         let journal = Journal::open_at(location, Arc::clone(&clock), Redactor::default())?;
         Ok(Self { job: job.map(str::to_owned), ..Self::new(journal, clock) })
@@ -102,7 +102,8 @@ impl Engine {
     /// Warns if the last run that changed these hosts stopped halfway: a new run skips what follows only from a change.
     async fn unfinished(&self, plan: &Plan, origin: Option<&RunOrigin>) -> Option<String> {
         let inventory: Vec<String> = origin?.inventory.iter().map(ToString::to_string).collect();
-        let filter = Filter { runbook: Some(plan.runbook.name.value.clone()), limit: Some(50), ..Filter::real_runs() };
+        let filter =
+            ListFilter { runbook: Some(plan.runbook.name.value.clone()), limit: Some(50), ..ListFilter::real_runs() };
         let mut runs = self.journal.list(&filter).await.ok()?;
         runs.retain(|run| run.inventory == inventory && (!run.untouched || run.has_succeeded()));
         let last = runs.first().filter(|last| {

@@ -9,13 +9,13 @@ use indexmap::IndexSet;
 use refloat_base::ids::RunId;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::HeldLocks;
-use refloat_journal::{Journal, JournalError, Lock, LockName};
+use refloat_journal::{Journal, JournalError, JournalLock, LockName};
 use refloat_plan::{Plan, RunScope, View};
 use refloat_template::EvalError;
 
 /// The named locks of a run, released on drop.
 pub struct RunbookLock {
-    _locks: Vec<Lock>,
+    _locks: Vec<JournalLock>,
 }
 
 /// Takes every lock that the runbook names. The error names the holder.

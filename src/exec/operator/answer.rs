@@ -7,7 +7,7 @@ use tokio_util::sync::CancellationToken;
 use crate::cancel::{CancelLevel, Canceller};
 use crate::units::last_line::live_output;
 use refloat_event::NoteCode;
-use refloat_journal::{Answer, JournalError, Request, RunLog, Want};
+use refloat_journal::{JournalError, RunLog, RunRequest, RunRequestAnswer, RunRequestKind};
 
 use super::Ballot;
 use super::remote::{RemoteError, RemoteOperator};
@@ -30,16 +30,16 @@ pub async fn answer(log: RunLog, canceller: Canceller, remote: Arc<RemoteOperato
     }
 }
 
-async fn one(log: &RunLog, canceller: &Canceller, remote: &RemoteOperator, request: &Request) -> Answer {
+async fn one(log: &RunLog, canceller: &Canceller, remote: &RemoteOperator, request: &RunRequest) -> RunRequestAnswer {
     let ended = log.with_state(|state| state.closed().map(|(_, closed)| closed.verdict.words()));
     if let Some(verdict) = ended {
-        return Answer::Refused(format!("the run has just ended: {verdict}"));
+        return RunRequestAnswer::Refused(format!("the run has just ended: {verdict}"));
     }
     let reply = |result: Result<String, RemoteError>| {
-        result.map_or_else(|why| Answer::Refused(why.to_string()), Answer::Accepted)
+        result.map_or_else(|why| RunRequestAnswer::Refused(why.to_string()), RunRequestAnswer::Accepted)
     };
     match &request.want {
-        Want::Cancel { now } => {
+        RunRequestKind::Cancel { now } => {
             let (before, after) = if *now {
                 canceller.at_least(CancelLevel::StopHosts)
             } else if canceller.at_least(CancelLevel::NoNewWork).0 == CancelLevel::Go {
@@ -55,31 +55,31 @@ async fn one(log: &RunLog, canceller: &Canceller, remote: &RemoteOperator, reque
             // the cancel already applies; only the reply waits for the journal
             let note =
                 noted(log, request, NoteCode::CancelRequested, format!("{}: {words}", NoteCode::CANCEL_TEXT)).await;
-            note.map_or_else(|error| refused(&error), |()| Answer::Accepted(words.to_owned()))
+            note.map_or_else(|error| refused(&error), |()| RunRequestAnswer::Accepted(words.to_owned()))
         }
-        Want::Note { text } => {
+        RunRequestKind::Note { text } => {
             let note = noted(log, request, NoteCode::Plain, text.clone()).await;
-            note.map_or_else(|error| refused(&error), |()| Answer::Accepted("noted".to_owned()))
+            note.map_or_else(|error| refused(&error), |()| RunRequestAnswer::Accepted("noted".to_owned()))
         }
-        Want::Answer { question, text } => reply(remote.answer(log, &request.by, *question, text).await),
-        Want::Address { question } => reply(remote.address(log, *question)),
-        Want::Secret { question, sealed } => reply(remote.secret(log, &request.by, *question, sealed).await),
-        Want::Approval { groups } => reply(remote.call(&request.by, groups, None).await),
-        Want::Vote { groups, question, approved, reason } => {
+        RunRequestKind::Answer { question, text } => reply(remote.answer(log, &request.by, *question, text).await),
+        RunRequestKind::Address { question } => reply(remote.address(log, *question)),
+        RunRequestKind::Secret { question, sealed } => reply(remote.secret(log, &request.by, *question, sealed).await),
+        RunRequestKind::Approval { groups } => reply(remote.call(&request.by, groups, None).await),
+        RunRequestKind::Vote { groups, question, approved, reason } => {
             let ballot = Ballot { approved: *approved, reason: reason.clone() };
             reply(remote.call(&request.by, groups, Some((question.clone(), ballot))).await)
         }
-        Want::Output => Answer::Accepted(serde_json::json!(live_output(log)).to_string()),
-        Want::Unknown => {
-            Answer::Refused("the refloat that executes the run is too old for this; use its version".to_owned())
-        }
+        RunRequestKind::Output => RunRequestAnswer::Accepted(serde_json::json!(live_output(log)).to_string()),
+        RunRequestKind::Unknown => RunRequestAnswer::Refused(
+            "the refloat that executes the run is too old for this; use its version".to_owned(),
+        ),
     }
 }
 
-async fn noted(log: &RunLog, request: &Request, note: NoteCode, text: String) -> Result<(), JournalError> {
+async fn noted(log: &RunLog, request: &RunRequest, note: NoteCode, text: String) -> Result<(), JournalError> {
     log.record(vec![note.by(&request.by, log.redactor().redact(text))]).await.map(drop)
 }
 
-fn refused(error: &JournalError) -> Answer {
-    Answer::Refused(format!("cannot write its journal: {error}"))
+fn refused(error: &JournalError) -> RunRequestAnswer {
+    RunRequestAnswer::Refused(format!("cannot write its journal: {error}"))
 }

@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use sqlx::postgres::PgConnectOptions;
 
-use super::parameters::{Parameters, UrlError, Variables, encode};
+use super::parameters::{ConnectionParameters, LibpqVariables, StoreUrlError, encode};
 use super::schema;
-use super::tls::Tls;
+use super::tls::StoreTls;
 use crate::error::JournalError;
 
 /// For each host, unless `connect_timeout` is set.
@@ -20,11 +20,11 @@ const CONNECT: Duration = Duration::from_secs(5);
 const SOCKET_FOLDERS: [&str; 2] = ["/var/run/postgresql", "/tmp"];
 
 /// A store. It is displayed without user and password.
-pub struct Address {
+pub struct StoreAddress {
     /// At least one.
-    pub hosts: Vec<Host>,
+    pub hosts: Vec<StoreHost>,
     pub timeout: Duration,
-    pub tls: Tls,
+    pub tls: StoreTls,
     user: String,
     database: String,
     password: Option<String>,
@@ -34,7 +34,7 @@ pub struct Address {
 }
 
 /// One of the servers that may have the store.
-pub struct Host {
+pub struct StoreHost {
     /// A name, an address, or the folder of a socket.
     pub name: String,
     /// The address to connect to, without a name lookup.
@@ -42,21 +42,21 @@ pub struct Host {
     pub port: u16,
 }
 
-impl Host {
+impl StoreHost {
     pub fn socket(&self) -> Option<PathBuf> {
         let is_folder = self.address.is_none() && self.name.starts_with('/');
         is_folder.then(|| Path::new(&self.name).join(format!(".s.PGSQL.{}", self.port)))
     }
 }
 
-impl Address {
+impl StoreAddress {
     pub fn parse(url: &str) -> Result<Self, JournalError> {
         Self::read(url, &|name| std::env::var(name).ok())
             .map_err(|why| JournalError::InvalidStore { why: why.to_string() })
     }
 
-    fn read(url: &str, variables: Variables<'_>) -> Result<Self, UrlError> {
-        let all = Parameters::read(url, variables)?;
+    fn read(url: &str, variables: LibpqVariables<'_>) -> Result<Self, StoreUrlError> {
+        let all = ConnectionParameters::read(url, variables)?;
         let owned = |name| all.get(name).map(str::to_owned);
         let user = owned("user").unwrap_or_else(|| PgConnectOptions::new_without_pgpass().get_username().to_owned());
         let timeout = match all.get("connect_timeout").map(|seconds| seconds.trim().parse::<i32>()) {
@@ -75,7 +75,7 @@ impl Address {
         let hosts = hosts(&all)?;
         let application = all.get("application_name").or(all.get("fallback_application_name"));
         Ok(Self {
-            tls: Tls::read(&all, variables, hosts.iter().any(|host| host.socket().is_none()))?,
+            tls: StoreTls::read(&all, variables, hosts.iter().any(|host| host.socket().is_none()))?,
             hosts,
             timeout,
             database: owned("dbname").unwrap_or_else(|| user.clone()),
@@ -91,7 +91,7 @@ impl Address {
     }
 
     /// A URL without a place, which logs in at the first of some hosts that has a password.
-    pub fn login(&self, hosts: &[Host]) -> String {
+    pub fn login(&self, hosts: &[StoreHost]) -> String {
         let password = self.password.clone().or_else(|| hosts.iter().find_map(|host| self.stored_password(host)));
         let (user, database, application) = (encode(&self.user), encode(&self.database), encode(&self.application));
         let options = self.options.as_ref().map(|options| format!("&options={}", encode(options))).unwrap_or_default();
@@ -102,7 +102,7 @@ impl Address {
     }
 
     /// From the password file.
-    fn stored_password(&self, host: &Host) -> Option<String> {
+    fn stored_password(&self, host: &StoreHost) -> Option<String> {
         let file = self.passfile.as_ref()?;
         if std::fs::metadata(file).ok()?.permissions().mode() & 0o077 != 0 {
             tracing::warn!("{} is not used, since others have access to it; chmod 600", file.display());
@@ -114,7 +114,7 @@ impl Address {
     }
 }
 
-fn hosts(all: &Parameters) -> Result<Vec<Host>, UrlError> {
+fn hosts(all: &ConnectionParameters) -> Result<Vec<StoreHost>, StoreUrlError> {
     let list = |name| all.get(name).map(|text| text.split(',').collect::<Vec<_>>()).unwrap_or_default();
     let (names, addresses, ports) = (list("host"), list("hostaddr"), list("port"));
     let count = names.len().max(addresses.len()).max(1);
@@ -138,7 +138,7 @@ fn hosts(all: &Parameters) -> Result<Vec<Host>, UrlError> {
         if name.starts_with('@') {
             return Err(all.invalid("host", "names an abstract socket, which is not supported"));
         }
-        Ok(Host { name, address, port })
+        Ok(StoreHost { name, address, port })
     };
     (0..count).map(host).collect()
 }
@@ -164,16 +164,16 @@ fn password_in(text: &str, wanted: [&str; 4]) -> Option<String> {
     })
 }
 
-impl fmt::Display for Host {
+impl fmt::Display for StoreHost {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { name, port, .. } = self;
         if name.contains(':') { write!(f, "[{name}]:{port}") } else { write!(f, "{name}:{port}") }
     }
 }
 
-impl fmt::Display for Address {
+impl fmt::Display for StoreAddress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let hosts: Vec<String> = self.hosts.iter().map(Host::to_string).collect();
+        let hosts: Vec<String> = self.hosts.iter().map(StoreHost::to_string).collect();
         write!(f, "postgres://{}/{}", hosts.join(","), self.database)
     }
 }
@@ -183,7 +183,7 @@ mod tests {
     use super::*;
 
     fn read(url: &str) -> String {
-        Address::read(url, &|_| None).map_or_else(|why| why.to_string(), |address| address.to_string())
+        StoreAddress::read(url, &|_| None).map_or_else(|why| why.to_string(), |address| address.to_string())
     }
 
     #[test]
@@ -222,14 +222,14 @@ mod tests {
             ("sslmode=disable&sslrootcert=system", "must be verify-full"),
         ] {
             let refused =
-                Address::read(&format!("postgres://h/d?{query}"), &|_| None).err().map(|error| error.to_string());
+                StoreAddress::read(&format!("postgres://h/d?{query}"), &|_| None).err().map(|error| error.to_string());
             assert!(refused.as_ref().is_some_and(|text| text.contains(why)), "{query}: {refused:?}");
         }
     }
 
     #[test]
     fn options_have_one_source() {
-        let read = |url: &str| Address::read(url, &|name| (name == "PGOPTIONS").then(|| "-c a=b".to_owned()));
+        let read = |url: &str| StoreAddress::read(url, &|name| (name == "PGOPTIONS").then(|| "-c a=b".to_owned()));
         assert!(read("postgres://h/d").is_ok() && read("postgres://h/d?options=").is_err());
     }
 

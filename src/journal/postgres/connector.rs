@@ -10,7 +10,7 @@ use sqlx::postgres::{PgConnectOptions, PgSslMode};
 use sqlx::{ConnectOptions as _, Connection as _, PgConnection};
 use tokio::net::{TcpStream, UnixListener, UnixStream};
 
-use super::address::{Address, Host};
+use super::address::{StoreAddress, StoreHost};
 use super::failure::{has_code, reason, together, within};
 use super::statement::sql;
 use super::tls::Encryption;
@@ -19,25 +19,25 @@ use refloat_base::{ByteStream, ids, task};
 /// The name of a socket for the default port, in its folder.
 pub const SOCKET: &str = ".s.PGSQL.5432";
 
-pub struct Connector {
-    pub address: Address,
+pub struct StoreConnector {
+    pub address: StoreAddress,
     /// The host that answered last is tried first, so that one that is down costs its time only once.
     last: AtomicUsize,
 }
 
 /// A way to the store that has worked.
 #[derive(Clone, Copy)]
-pub struct Route {
+pub struct StoreRoute {
     host: usize,
     encryption: Encryption,
 }
 
-impl Connector {
-    pub fn new(address: Address) -> Self {
+impl StoreConnector {
+    pub fn new(address: StoreAddress) -> Self {
         Self { address, last: AtomicUsize::new(0) }
     }
 
-    pub async fn connect(&self) -> sqlx::Result<(PgConnection, Route)> {
+    pub async fn connect(&self) -> sqlx::Result<(PgConnection, StoreRoute)> {
         let (hosts, first) = (&self.address.hosts, self.last.load(Ordering::Relaxed));
         let mut failures = Vec::new();
         for host in (first..hosts.len()).chain(0..first) {
@@ -55,10 +55,10 @@ impl Connector {
     }
 
     /// Tries with and without TLS, as `sslmode` allows.
-    async fn connect_to(&self, host: usize) -> sqlx::Result<(PgConnection, Route)> {
+    async fn connect_to(&self, host: usize) -> sqlx::Result<(PgConnection, StoreRoute)> {
         let mut failures: Vec<(String, sqlx::Error)> = Vec::new();
         for &encryption in self.address.tls.tries {
-            let route = Route { host, encryption };
+            let route = StoreRoute { host, encryption };
             let error = match self.log_in(route).await {
                 Ok(connection) => {
                     if let Some((_, sqlx::Error::Tls(why))) = failures.first() {
@@ -81,7 +81,7 @@ impl Connector {
         Err(together(failures))
     }
 
-    async fn log_in(&self, route: Route) -> sqlx::Result<PgConnection> {
+    async fn log_in(&self, route: StoreRoute) -> sqlx::Result<PgConnection> {
         let far = self.open(route).await?;
         let (listener, options) = self.listen(std::slice::from_ref(&self.address.hosts[route.host]))?;
         let joined = async {
@@ -98,7 +98,7 @@ impl Connector {
     }
 
     /// Opens a stream without logging in.
-    pub async fn open(&self, route: Route) -> sqlx::Result<Box<dyn ByteStream>> {
+    pub async fn open(&self, route: StoreRoute) -> sqlx::Result<Box<dyn ByteStream>> {
         let host = &self.address.hosts[route.host];
         if let Some(socket) = host.socket() {
             return Ok(Box::new(UnixStream::connect(socket).await?));
@@ -110,7 +110,7 @@ impl Connector {
     }
 
     /// A socket that leaves no file behind, and the options with which sqlx logs in through it at one of some hosts.
-    pub fn listen(&self, hosts: &[Host]) -> sqlx::Result<(UnixListener, PgConnectOptions)> {
+    pub fn listen(&self, hosts: &[StoreHost]) -> sqlx::Result<(UnixListener, PgConnectOptions)> {
         let folder = format!("\0refloat-store-{}", ids::nonce());
         let listener = UnixListener::bind(format!("{folder}/{SOCKET}"))?;
         let options = self.address.login(hosts).parse::<PgConnectOptions>()?;

@@ -12,13 +12,13 @@ use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep};
 
-use super::address::Address;
-use super::connector::Connector;
+use super::address::StoreAddress;
+use super::connector::StoreConnector;
 use super::failure::{is_silence, may_pass, no_answer, reason, within};
 use super::schema;
-use super::statement::{Columns, Statement, sql};
+use super::statement::{RowTuple, SqlStatement, sql};
 use crate::error::JournalError;
-use crate::store::{Pending, wait};
+use crate::store::{StoreFuture, wait};
 use refloat_base::sync::Mutex;
 
 /// The most connections, that of a session included. With the two of its queue, a server has five.
@@ -31,7 +31,7 @@ const PAUSE: Duration = Duration::from_millis(250);
 
 /// When a process waits for a database that is away. One that holds a lock always does, to keep it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Patience {
+pub enum StorePatience {
     /// For a server, whose callers can try again.
     Never,
     /// For a user, who must learn at once that the database is down.
@@ -48,7 +48,7 @@ pub struct Database {
 }
 
 struct Shared {
-    connector: Connector,
+    connector: StoreConnector,
     turns: Arc<Semaphore>,
     state: Mutex<State>,
 }
@@ -70,36 +70,37 @@ pub fn runtime() -> Result<Handle, JournalError> {
 
 impl Database {
     /// Connects, and brings the schema to the present format. Blocking.
-    pub fn open(url: &str, patience: Patience) -> Result<Self, JournalError> {
-        let (connector, turns) = (Connector::new(Address::parse(url)?), Arc::new(Semaphore::new(CONNECTIONS)));
+    pub fn open(url: &str, patience: StorePatience) -> Result<Self, JournalError> {
+        let (connector, turns) =
+            (StoreConnector::new(StoreAddress::parse(url)?), Arc::new(Semaphore::new(CONNECTIONS)));
         let shared = Arc::new(Shared { connector, turns, state: Mutex::default() });
-        let database = Self { shared, runtime: runtime()?, patient: patience == Patience::Always };
+        let database = Self { shared, runtime: runtime()?, patient: patience == StorePatience::Always };
         wait(database.execute(sql("SELECT")))?;
-        Ok(Self { patient: patience != Patience::Never, ..database })
+        Ok(Self { patient: patience != StorePatience::Never, ..database })
     }
 
     /// Sends a statement that may be repeated.
-    pub fn execute(&self, statement: Statement) -> Pending<()> {
+    pub fn execute(&self, statement: SqlStatement) -> StoreFuture<()> {
         self.query(statement, |_: Vec<()>| ())
     }
 
     /// The same, and reads its rows.
-    pub fn query<R: Columns, T: 'static>(
+    pub fn query<R: RowTuple, T: 'static>(
         &self,
-        statement: Statement,
+        statement: SqlStatement,
         read: impl FnOnce(Vec<R>) -> T + Send + 'static,
-    ) -> Pending<T> {
+    ) -> StoreFuture<T> {
         let rows = self.send::<R>(statement, true);
         Box::pin(async move { rows.await.map(read) })
     }
 
     /// Sends a statement at most once, and returns its only row.
-    pub fn once<R: Columns>(&self, statement: Statement) -> Pending<Option<R>> {
+    pub fn once<R: RowTuple>(&self, statement: SqlStatement) -> StoreFuture<Option<R>> {
         let rows = self.send::<R>(statement, false);
         Box::pin(async move { Ok(rows.await?.pop()) })
     }
 
-    fn send<R: Columns>(&self, statement: Statement, repeatable: bool) -> Pending<Vec<R>> {
+    fn send<R: RowTuple>(&self, statement: SqlStatement, repeatable: bool) -> StoreFuture<Vec<R>> {
         let (database, runtime) = (self.clone(), self.runtime.clone());
         let work = async move {
             let began = Instant::now();
@@ -117,7 +118,7 @@ impl Database {
         Box::pin(async move { runtime.spawn(work).await.unwrap_or(Err(JournalError::Stopped)) })
     }
 
-    async fn attempt<R: Columns>(&self, statement: Statement, sent: &mut bool) -> sqlx::Result<Vec<R>> {
+    async fn attempt<R: RowTuple>(&self, statement: SqlStatement, sent: &mut bool) -> sqlx::Result<Vec<R>> {
         let queued = Instant::now();
         let _turn = self.turn().await;
         // those in the queue do not each wait for a timeout of their own

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use super::database::Database;
-use super::session::Session;
-use super::statement::{Statement, bigint, sql, text};
-use super::writes::{Chunk, Write};
+use super::session::StoreSession;
+use super::statement::{SqlStatement, bigint, sql, text};
+use super::writes::{BlobChunk, SessionWrite};
 use crate::error::JournalError;
 use crate::files::{Files, OUTPUT};
 use crate::locks::OpenFiles;
-use crate::store::Pending;
+use crate::store::StoreFuture;
 use crate::transcript;
 use refloat_base::digest::Digest;
 use refloat_base::ids::RunId;
@@ -29,11 +29,11 @@ const RANGE: &str = "
         AND start >= (SELECT max(start) FROM chunks WHERE run = $1 AND file = $2 AND start <= $3)
     ORDER BY start";
 
-fn about(statement: &'static str, run: &RunId, file: &str) -> Statement {
+fn about(statement: &'static str, run: &RunId, file: &str) -> SqlStatement {
     sql(statement).bind(run.as_str()).bind(text(file))
 }
 
-fn length(database: &Database, run: &RunId, file: &str) -> Pending<Option<u64>> {
+fn length(database: &Database, run: &RunId, file: &str) -> StoreFuture<Option<u64>> {
     database.query(about(LENGTH, run, file), |rows: Vec<(i64,)>| rows.first().map(|row| row.0.unsigned_abs()))
 }
 
@@ -52,7 +52,7 @@ async fn range(database: &Database, run: &RunId, file: &str, mut from: u64, to: 
 }
 
 impl Files for Database {
-    fn blob(&self, run: &RunId, blob: &BlobRef) -> Pending<Option<Vec<u8>>> {
+    fn blob(&self, run: &RunId, blob: &BlobRef) -> StoreFuture<Option<Vec<u8>>> {
         let (database, run, blob) = (self.clone(), run.clone(), blob.clone());
         Box::pin(async move {
             let bytes = range(&database, &run, &blob.file, blob.offset, blob.offset.saturating_add(blob.len)).await?;
@@ -60,7 +60,7 @@ impl Files for Database {
         })
     }
 
-    fn read(&self, run: &RunId, name: &str) -> Pending<Option<Vec<u8>>> {
+    fn read(&self, run: &RunId, name: &str) -> StoreFuture<Option<Vec<u8>>> {
         let (database, run, name) = (self.clone(), run.clone(), name.to_owned());
         Box::pin(async move {
             let Some(end) = length(&database, &run, &name).await? else { return Ok(None) };
@@ -69,28 +69,38 @@ impl Files for Database {
         })
     }
 
-    fn remove(&self, run: &RunId, name: &str) -> Pending<()> {
+    fn remove(&self, run: &RunId, name: &str) -> StoreFuture<()> {
         self.execute(about(REMOVE, run, name))
     }
 
-    fn clear(&self, run: &RunId) -> Pending<()> {
+    fn clear(&self, run: &RunId) -> StoreFuture<()> {
         self.execute(sql("DELETE FROM chunks WHERE run = $1").bind(run.as_str()))
     }
 }
 
 /// No bytes are one empty chunk: the file exists.
-fn add(session: &Session, run: &RunId, file: &str, mut start: u64, bytes: &[u8]) {
+fn add(session: &StoreSession, run: &RunId, file: &str, mut start: u64, bytes: &[u8]) {
     for piece in bytes.chunks(CHUNK).chain(bytes.is_empty().then_some(bytes)) {
-        session.write(Write::Chunk(Chunk { run: run.clone(), file: text(file), start, bytes: piece.to_vec() }));
+        session.write(SessionWrite::Chunk(BlobChunk {
+            run: run.clone(),
+            file: text(file),
+            start,
+            bytes: piece.to_vec(),
+        }));
         start += piece.len() as u64;
     }
 }
 
 /// A file that has only grown keeps its beginning, which events may name.
-pub async fn store(session: Arc<Session>, run: RunId, file: String, bytes: Vec<u8>) -> Result<BlobRef, JournalError> {
+pub async fn store(
+    session: Arc<StoreSession>,
+    run: RunId,
+    file: String,
+    bytes: Vec<u8>,
+) -> Result<BlobRef, JournalError> {
     let mut kept = session.database.read(&run, &file).await?.unwrap_or_default();
     if !bytes.starts_with(&kept) {
-        session.write(Write::Statement(about(REMOVE, &run, &file)));
+        session.write(SessionWrite::Statement(about(REMOVE, &run, &file)));
         kept.clear();
     }
     add(&session, &run, &file, kept.len() as u64, &bytes[kept.len()..]);
@@ -98,7 +108,7 @@ pub async fn store(session: Arc<Session>, run: RunId, file: String, bytes: Vec<u
     Ok(BlobRef { file, offset: 0, len: bytes.len() as u64, digest: Digest::of(&bytes) })
 }
 
-pub(crate) async fn open(session: Arc<Session>, run: RunId) -> Result<Arc<dyn OpenFiles>, JournalError> {
+pub(crate) async fn open(session: Arc<StoreSession>, run: RunId) -> Result<Arc<dyn OpenFiles>, JournalError> {
     let output = length(&session.database, &run, OUTPUT).await?.unwrap_or(0);
     let heard = length(&session.database, &run, transcript::NAME).await?.unwrap_or(0);
     add(&session, &run, transcript::NAME, heard, &[]);
@@ -107,7 +117,7 @@ pub(crate) async fn open(session: Arc<Session>, run: RunId) -> Result<Arc<dyn Op
 
 /// Has the ends of the files. Each is locked until its chunks are queued, so that a kill leaves no gap.
 struct Open {
-    session: Arc<Session>,
+    session: Arc<StoreSession>,
     run: RunId,
     output: Mutex<u64>,
     transcript: Mutex<u64>,

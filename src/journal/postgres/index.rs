@@ -2,8 +2,8 @@
 
 use sqlx::AssertSqlSafe;
 
-use super::statement::{Statement, bigint, sql, text};
-use crate::listed::{Filter, Indexed, Listed};
+use super::statement::{SqlStatement, bigint, sql, text};
+use crate::listed::{IndexSnapshot, ListFilter, ListedRun};
 use refloat_base::ids::RunId;
 use refloat_event::RunMode;
 
@@ -34,7 +34,7 @@ const STALE: &str = r#"json IS NULL AND (coalesce($3, $4) IS NULL OR coalesce((
     FROM events WHERE run = runs.run AND seq = 1
 ), true))"#;
 
-/// [`Filter::last_answers`]. It steps through the index from one answer to the next, however many checks gave each.
+/// [`ListFilter::last_answers`]. It steps through the index from one answer to the next, however many checks gave each.
 const LAST_ANSWERS: &str = "run = ANY(ARRAY(
     WITH RECURSIVE latest AS (
         (SELECT subject, answer, run FROM runs WHERE answer IS NOT NULL ORDER BY 1 DESC, 2 DESC, 3 DESC LIMIT 1)
@@ -58,7 +58,7 @@ const LAST_ANSWERS: &str = "run = ANY(ARRAY(
 ))";
 
 /// Saves the rows whose runs have no later event.
-pub fn save(rows: &[Listed]) -> Statement {
+pub fn save(rows: &[ListedRun]) -> SqlStatement {
     sql(SAVE)
         .column(rows, |row| row.run.as_str())
         .column(rows, |row| bigint(row.seq))
@@ -68,14 +68,14 @@ pub fn save(rows: &[Listed]) -> Statement {
         .column(rows, |row| row.state.as_str())
         .column(rows, |row| text(&row.operator))
         .column(rows, |row| row.opened.0)
-        .column(rows, Listed::subject)
-        .column(rows, Listed::answer)
-        .column(rows, Listed::searched)
+        .column(rows, ListedRun::subject)
+        .column(rows, ListedRun::answer)
+        .column(rows, ListedRun::searched)
         .column(rows, |row| serde_json::to_string(row).ok())
 }
 
 /// The rows for a filter and the stale runs, at one moment.
-pub fn select(filter: &Filter) -> Statement {
+pub fn select(filter: &ListFilter) -> SqlStatement {
     let texts = |all: &[String]| all.iter().map(|one| text(one)).collect::<Vec<String>>();
     let answers = if filter.last_answers { LAST_ANSWERS } else { "true" };
     let both = format!(
@@ -98,9 +98,9 @@ pub fn select(filter: &Filter) -> Statement {
 }
 
 /// Parses the result of [`select`]. An unreadable row of another version counts as stale.
-pub fn read(mut rows: Vec<(String, Option<String>)>) -> Indexed {
+pub fn read(mut rows: Vec<(String, Option<String>)>) -> IndexSnapshot {
     rows.sort_by(|one, other| other.0.cmp(&one.0));
-    let mut found = Indexed::default();
+    let mut found = IndexSnapshot::default();
     for (run, json) in rows {
         match json.and_then(|json| serde_json::from_str(&json).ok()) {
             Some(listed) => found.rows.push(listed),

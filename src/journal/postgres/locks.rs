@@ -8,14 +8,14 @@ use tokio::sync::mpsc::UnboundedSender;
 
 use super::database::Database;
 use super::files;
-use super::session::Session;
-use super::statement::{Statement, sql, text};
-use super::writes::Write;
+use super::session::StoreSession;
+use super::statement::{SqlStatement, sql, text};
+use super::writes::SessionWrite;
 use crate::error::JournalError;
 use crate::files::PLAN;
-use crate::locks::{HeldRun, Lock, LockName, Locks, OpenFiles};
-use crate::requests::{Request, Want};
-use crate::store::{Batch, Pending, ready};
+use crate::locks::{HeldRun, JournalLock, LockName, Locks, OpenFiles};
+use crate::requests::{RunRequest, RunRequestKind};
+use crate::store::{RowBatch, StoreFuture, ready};
 use refloat_base::BoxFuture;
 use refloat_base::digest::Digest;
 use refloat_base::ids::RunId;
@@ -42,7 +42,7 @@ const REQUESTS: &str =
 /// All locks of a journal share one session: a process that loses one has lost all.
 pub struct SessionLocks {
     database: Database,
-    session: Mutex<Weak<Session>>,
+    session: Mutex<Weak<StoreSession>>,
 }
 
 impl SessionLocks {
@@ -50,18 +50,18 @@ impl SessionLocks {
         Self { database, session: Mutex::new(Weak::new()) }
     }
 
-    fn session(&self) -> Arc<Session> {
+    fn session(&self) -> Arc<StoreSession> {
         let mut current = self.session.lock();
         let session = current.upgrade().filter(|session| !session.has_failed());
-        let session = session.unwrap_or_else(|| Arc::new(Session::start(&self.database)));
+        let session = session.unwrap_or_else(|| Arc::new(StoreSession::start(&self.database)));
         *current = Arc::downgrade(&session);
         session
     }
 
-    fn take_row(&self, name: String, holder: &str) -> Pending<Option<RowLock>> {
+    fn take_row(&self, name: String, holder: &str) -> StoreFuture<Option<RowLock>> {
         // created first, so that dropping the future frees it
         let lock = RowLock { name, token: RunId::generate().to_string(), session: self.session() };
-        lock.session.write(Write::Statement(sql(EVICT).bind(lock.name.as_str())));
+        lock.session.write(SessionWrite::Statement(sql(EVICT).bind(lock.name.as_str())));
         let taken = lock.session.ask(lock.statement(TAKE).bind(text(holder)).bind(lock.session.id.as_str()));
         Box::pin(async move { Ok(taken.await?.then_some(lock)) })
     }
@@ -78,24 +78,24 @@ fn key(name: LockName<'_>) -> String {
 }
 
 impl Locks for SessionLocks {
-    fn take(&self, name: LockName<'_>, holder: &str) -> Pending<Option<Lock>> {
+    fn take(&self, name: LockName<'_>, holder: &str) -> StoreFuture<Option<JournalLock>> {
         let taken = self.take_row(key(name), holder);
-        Box::pin(async move { Ok(taken.await?.map(|lock| Lock { _held: Box::new(lock) })) })
+        Box::pin(async move { Ok(taken.await?.map(|lock| JournalLock { _held: Box::new(lock) })) })
     }
 
-    fn holder(&self, name: LockName<'_>) -> Pending<Option<String>> {
+    fn holder(&self, name: LockName<'_>) -> StoreFuture<Option<String>> {
         let holder = |mut rows: Vec<(String, String)>| rows.pop().map(|(_, holder)| holder);
         self.database.query(sql(HOLDERS).bind(vec![key(name)]), holder)
     }
 
-    fn take_run(&self, run: &RunId) -> Pending<Option<Arc<dyn HeldRun>>> {
+    fn take_run(&self, run: &RunId) -> StoreFuture<Option<Arc<dyn HeldRun>>> {
         let holder =
             format!("process {} on {}", std::process::id(), rustix::system::uname().nodename().to_string_lossy());
         let (taken, run) = (self.take_row(run.to_string(), &holder), run.clone());
         Box::pin(async move { Ok(taken.await?.map(|lock| -> Arc<dyn HeldRun> { Arc::new(Held { run, lock }) })) })
     }
 
-    fn owners(&self, runs: Vec<RunId>) -> Pending<HashMap<RunId, String>> {
+    fn owners(&self, runs: Vec<RunId>) -> StoreFuture<HashMap<RunId, String>> {
         if runs.is_empty() {
             return ready(Ok(HashMap::new()));
         }
@@ -108,11 +108,11 @@ impl Locks for SessionLocks {
 struct RowLock {
     name: String,
     token: String,
-    session: Arc<Session>,
+    session: Arc<StoreSession>,
 }
 
 impl RowLock {
-    fn statement(&self, statement: &'static str) -> Statement {
+    fn statement(&self, statement: &'static str) -> SqlStatement {
         sql(statement).bind(self.name.as_str()).bind(self.token.as_str())
     }
 }
@@ -129,30 +129,30 @@ struct Held {
 }
 
 impl HeldRun for Held {
-    fn append(&self, batch: Batch) {
-        self.lock.session.write(Write::Events(Box::new(batch)));
+    fn append(&self, batch: RowBatch) {
+        self.lock.session.write(SessionWrite::Events(Box::new(batch)));
     }
 
-    fn listen(&self, heard: UnboundedSender<Request>) -> Result<(), JournalError> {
+    fn listen(&self, heard: UnboundedSender<RunRequest>) -> Result<(), JournalError> {
         let session = &self.lock.session;
         let pending = sql(REQUESTS).bind(self.run.as_str()).bind(session.id.as_str());
         session.database.runtime.spawn(listen(session.database.clone(), pending, heard));
         Ok(())
     }
 
-    fn store_plan(&self, plan: Vec<u8>) -> Pending<BlobRef> {
+    fn store_plan(&self, plan: Vec<u8>) -> StoreFuture<BlobRef> {
         self.store_file(PLAN.to_owned(), plan)
     }
 
-    fn store_file(&self, name: String, bytes: Vec<u8>) -> Pending<BlobRef> {
+    fn store_file(&self, name: String, bytes: Vec<u8>) -> StoreFuture<BlobRef> {
         Box::pin(files::store(Arc::clone(&self.lock.session), self.run.clone(), name, bytes))
     }
 
-    fn open(&self) -> Pending<Arc<dyn OpenFiles>> {
+    fn open(&self) -> StoreFuture<Arc<dyn OpenFiles>> {
         Box::pin(files::open(Arc::clone(&self.lock.session), self.run.clone()))
     }
 
-    fn confirm(&self) -> Pending<()> {
+    fn confirm(&self) -> StoreFuture<()> {
         self.lock.session.commit()
     }
 
@@ -161,7 +161,7 @@ impl HeldRun for Held {
     }
 }
 
-async fn listen(database: Database, pending: Statement, heard: UnboundedSender<Request>) {
+async fn listen(database: Database, pending: SqlStatement, heard: UnboundedSender<RunRequest>) {
     // requests may be committed in another order than that of their numbers
     let mut seen = HashSet::new();
     while !heard.is_closed() {
@@ -169,7 +169,11 @@ async fn listen(database: Database, pending: Statement, heard: UnboundedSender<R
         // an outage shows where the run is written
         for (id, by, want) in rows.await.unwrap_or_default() {
             if seen.insert(id) {
-                let _ = heard.send(Request { id, by, want: serde_json::from_str(&want).unwrap_or(Want::Unknown) });
+                let _ = heard.send(RunRequest {
+                    id,
+                    by,
+                    want: serde_json::from_str(&want).unwrap_or(RunRequestKind::Unknown),
+                });
             }
         }
         tokio::time::sleep(LISTEN).await;

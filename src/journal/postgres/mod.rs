@@ -20,8 +20,8 @@ mod tls;
 mod upkeep;
 mod writes;
 
-pub(super) use address::Address;
+pub(super) use address::StoreAddress;
 pub(super) use database::Database;
-pub use database::Patience;
+pub use database::StorePatience;
 pub(super) use locks::SessionLocks;
-pub use relay::{Relay, connect_options};
+pub use relay::{StoreRelay, connect_options};

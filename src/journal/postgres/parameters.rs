@@ -5,11 +5,11 @@
 use std::collections::BTreeMap;
 
 /// The environment, by name.
-pub type Variables<'a> = &'a dyn Fn(&str) -> Option<String>;
+pub type LibpqVariables<'a> = &'a dyn Fn(&str) -> Option<String>;
 
 /// Why a URL is refused.
 #[derive(Debug, PartialEq, thiserror::Error)]
-pub enum UrlError {
+pub enum StoreUrlError {
     #[error("expected postgres://USER:PASSWORD@HOST:PORT/DATABASE, with special characters percent-encoded")]
     Malformed,
     #[error("unknown parameter{}; available: {}", quoted(.0.as_deref()), available())]
@@ -86,11 +86,11 @@ const OTHERS: [(&str, &str, &[&str]); 28] = [
 ];
 
 /// Each value, with the name of its source for messages.
-pub struct Parameters(BTreeMap<&'static str, (String, String)>);
+pub struct ConnectionParameters(BTreeMap<&'static str, (String, String)>);
 
-impl Parameters {
+impl ConnectionParameters {
     /// Reads a URL; missing parameters come from the environment.
-    pub fn read(url: &str, variables: Variables<'_>) -> Result<Self, UrlError> {
+    pub fn read(url: &str, variables: LibpqVariables<'_>) -> Result<Self, StoreUrlError> {
         let known = || SUPPORTED.into_iter().chain(OTHERS.map(|(name, variable, _)| (name, variable)));
         let set = known().filter(|(_, variable)| !variable.is_empty());
         let set = set.filter_map(|(name, variable)| Some((name, (variables(variable)?, variable.to_owned()))));
@@ -104,14 +104,14 @@ impl Parameters {
             };
             let Some((name, _)) = known().find(|(name, _)| *name == key) else {
                 let is_word = key.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));
-                return Err(UrlError::Unknown(Some(key).filter(|_| is_word && !after_password)));
+                return Err(StoreUrlError::Unknown(Some(key).filter(|_| is_word && !after_password)));
             };
             after_password = name == "password" && url.contains("password=");
             all.0.insert(name, (value, format!("`{name}`")));
         }
         for (name, _, accepted) in OTHERS {
             if all.get(name).is_some_and(|value| !accepted.contains(&value)) {
-                return Err(UrlError::Unsupported { name: all.source(name), accepted });
+                return Err(StoreUrlError::Unsupported { name: all.source(name), accepted });
             }
         }
         Ok(all)
@@ -127,12 +127,12 @@ impl Parameters {
         self.0.get(name).is_some_and(|(value, _)| value.is_empty())
     }
 
-    pub fn invalid(&self, name: &str, problem: &'static str) -> UrlError {
-        UrlError::Invalid { name: self.source(name), problem }
+    pub fn invalid(&self, name: &str, problem: &'static str) -> StoreUrlError {
+        StoreUrlError::Invalid { name: self.source(name), problem }
     }
 
-    pub fn replaced(&self, setting: &'static str) -> UrlError {
-        UrlError::Replaced { name: self.source("options"), setting }
+    pub fn replaced(&self, setting: &'static str) -> StoreUrlError {
+        StoreUrlError::Replaced { name: self.source("options"), setting }
     }
 
     fn source(&self, name: &str) -> String {
@@ -141,18 +141,19 @@ impl Parameters {
 }
 
 /// The parts of a URL as parameters, in order. Unlike in a browser, `+` and `#` stand for themselves.
-fn pairs(url: &str) -> Result<Vec<(String, String)>, UrlError> {
+fn pairs(url: &str) -> Result<Vec<(String, String)>, StoreUrlError> {
     let rest = url.strip_prefix("postgres://").or_else(|| url.strip_prefix("postgresql://"));
-    let rest = rest.ok_or(UrlError::Malformed)?;
+    let rest = rest.ok_or(StoreUrlError::Malformed)?;
     let (login, rest) = rest.split_once('@').filter(|(login, _)| !login.contains('/')).unwrap_or(("", rest));
     let (user, password) = login.split_once(':').unwrap_or((login, ""));
     let (place, query) = rest.split_once('?').unwrap_or((rest, ""));
     let (servers, database) = place.split_once('/').unwrap_or((place, ""));
     if place.contains('@') || user.contains('?') {
-        return Err(UrlError::Malformed);
+        return Err(StoreUrlError::Malformed);
     }
     let servers: Option<(Vec<&str>, Vec<&str>)> = servers.split(',').map(host_and_port).collect();
-    let (hosts, ports) = servers.map(|(hosts, ports)| (hosts.join(","), ports.join(","))).ok_or(UrlError::Malformed)?;
+    let (hosts, ports) =
+        servers.map(|(hosts, ports)| (hosts.join(","), ports.join(","))).ok_or(StoreUrlError::Malformed)?;
     let parts = [
         ("user", user),
         ("password", password),
@@ -163,7 +164,7 @@ fn pairs(url: &str) -> Result<Vec<(String, String)>, UrlError> {
     let parts = parts.into_iter().filter(|(_, value)| !value.is_empty()).map(Some);
     let query = query.split_terminator('&').map(|pair| pair.split_once('='));
     let decoded = parts.chain(query).map(|pair| Some((decode(pair?.0)?, decode(pair?.1)?)));
-    decoded.collect::<Option<_>>().ok_or(UrlError::Malformed)
+    decoded.collect::<Option<_>>().ok_or(StoreUrlError::Malformed)
 }
 
 fn host_and_port(server: &str) -> Option<(&str, &str)> {
@@ -194,8 +195,8 @@ pub fn encode(text: &str) -> String {
 mod tests {
     use super::*;
 
-    fn read(url: &str) -> Result<Parameters, UrlError> {
-        Parameters::read(url, &|name| (name == "PGUSER").then(|| "olga".to_owned()))
+    fn read(url: &str) -> Result<ConnectionParameters, StoreUrlError> {
+        ConnectionParameters::read(url, &|name| (name == "PGUSER").then(|| "olga".to_owned()))
     }
 
     #[test]
@@ -236,7 +237,8 @@ mod tests {
             let message = read(url).err().unwrap().to_string();
             assert!(message.contains(words) && !message.contains("secret"), "{url}: {message}");
         }
-        let by_variable = Parameters::read("postgres://h/d", &|name| (name == "PGSERVICE").then(|| "a".to_owned()));
+        let by_variable =
+            ConnectionParameters::read("postgres://h/d", &|name| (name == "PGSERVICE").then(|| "a".to_owned()));
         assert_eq!(by_variable.err().unwrap().to_string(), "PGSERVICE is not supported; leave it out");
     }
 }

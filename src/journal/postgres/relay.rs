@@ -11,8 +11,8 @@ use sqlx::postgres::PgConnectOptions;
 use tokio::net::UnixListener;
 use tokio_util::task::AbortOnDropHandle;
 
-use super::address::Address;
-use super::connector::{Connector, Route, SOCKET, accept, carry};
+use super::address::StoreAddress;
+use super::connector::{SOCKET, StoreConnector, StoreRoute, accept, carry};
 use super::database;
 use super::failure::{reason, within};
 use super::parameters::encode;
@@ -21,16 +21,16 @@ use refloat_base::sync::Mutex;
 use refloat_base::{ByteStream, task};
 
 /// Accepts connections until it is dropped.
-pub struct Relay {
+pub struct StoreRelay {
     /// The URL of the store for the other process.
     pub url: String,
     _listener: (AbortOnDropHandle<()>, tempfile::TempDir),
 }
 
-impl Relay {
+impl StoreRelay {
     /// Listens in a folder that only this user can enter.
     pub fn start(url: &str) -> Result<Self, JournalError> {
-        let (address, runtime) = (Address::parse(url)?, database::runtime()?);
+        let (address, runtime) = (StoreAddress::parse(url)?, database::runtime()?);
         let _entered = runtime.enter();
         let private = tempfile::Builder::new().prefix("refloat-").permissions(Permissions::from_mode(0o700)).tempdir();
         let private =
@@ -40,13 +40,13 @@ impl Relay {
         // the empty `hostaddr` overrides the environment's
         let place = format!("host={}&port=5432&hostaddr=&connect_timeout=0", encode(&private.path().to_string_lossy()));
         let url = format!("{}&{place}", address.login(&address.hosts));
-        Ok(Self { url, _listener: (task::spawn_owned(relay(listener, Connector::new(address))), private) })
+        Ok(Self { url, _listener: (task::spawn_owned(relay(listener, StoreConnector::new(address))), private) })
     }
 }
 
 /// Options with which sqlx reaches the store at a URL. They are valid as long as this process lives.
 pub fn connect_options(url: &str) -> Result<PgConnectOptions, JournalError> {
-    let (connector, runtime) = (Connector::new(Address::parse(url)?), database::runtime()?);
+    let (connector, runtime) = (StoreConnector::new(StoreAddress::parse(url)?), database::runtime()?);
     let _entered = runtime.enter();
     let failed =
         |error: sqlx::Error| JournalError::Postgres { store: connector.address.to_string(), why: reason(&error) };
@@ -55,7 +55,7 @@ pub fn connect_options(url: &str) -> Result<PgConnectOptions, JournalError> {
     Ok(options)
 }
 
-async fn relay(listener: UnixListener, connector: Connector) {
+async fn relay(listener: UnixListener, connector: StoreConnector) {
     let shared = Arc::new((connector, Mutex::new(None)));
     loop {
         let Ok(near) = accept(&listener).await else {
@@ -76,7 +76,7 @@ async fn relay(listener: UnixListener, connector: Connector) {
 }
 
 /// Only a login shows whether a route leads to the store. It is known to until a connection on it ends.
-async fn open(connector: &Connector, known: &Mutex<Option<Route>>) -> sqlx::Result<Box<dyn ByteStream>> {
+async fn open(connector: &StoreConnector, known: &Mutex<Option<StoreRoute>>) -> sqlx::Result<Box<dyn ByteStream>> {
     let route = *known.lock();
     let route = if let Some(route) = route {
         route

@@ -12,10 +12,10 @@ use tokio::time::{Instant, timeout_at};
 
 use super::database::Database;
 use super::failure::within;
-use super::statement::{Statement, sql};
-use super::writes::{Statements, Write};
+use super::statement::{SqlStatement, sql};
+use super::writes::{SessionWrite, WriteStatements};
 use crate::error::JournalError;
-use crate::store::Pending;
+use crate::store::StoreFuture;
 use refloat_base::ids::RunId;
 use refloat_base::{BoxFuture, crash};
 
@@ -39,15 +39,15 @@ const FENCE: &str = "
     UPDATE sessions SET commits = $2 + 1, heartbeat = clock_timestamp(), backend = pg_backend_pid()
     WHERE id = $1 AND commits IN ($2, $2 + 1) RETURNING 1";
 
-pub struct Session {
+pub struct StoreSession {
     pub id: String,
     pub database: Database,
     /// Unbounded: a caller that adds output waits for its event, and a transcript has a limit.
-    queue: mpsc::UnboundedSender<Write>,
+    queue: mpsc::UnboundedSender<SessionWrite>,
     failure: watch::Receiver<Option<JournalError>>,
 }
 
-impl Session {
+impl StoreSession {
     pub fn start(database: &Database) -> Self {
         let id = RunId::generate().to_string();
         let ((queue, writes), (failed, failure)) = (mpsc::unbounded_channel(), watch::channel(None));
@@ -56,31 +56,31 @@ impl Session {
         Self { id, database: database.clone(), queue, failure }
     }
 
-    pub fn write(&self, write: Write) {
+    pub fn write(&self, write: SessionWrite) {
         if let Err(unsent) = self.queue.send(write) {
             unsent.0.finish(Err(JournalError::Stopped));
         }
     }
 
     /// Commits a statement, and says whether it returned a row.
-    pub fn ask(&self, statement: Statement) -> Pending<bool> {
+    pub fn ask(&self, statement: SqlStatement) -> StoreFuture<bool> {
         let (answer, answered) = oneshot::channel();
-        self.write(Write::Question(statement, answer));
+        self.write(SessionWrite::Question(statement, answer));
         Box::pin(async move { answered.await.unwrap_or(Err(JournalError::Stopped)) })
     }
 
     /// Commits everything that was written.
-    pub fn commit(&self) -> Pending<()> {
+    pub fn commit(&self) -> StoreFuture<()> {
         let (answer, answered) = oneshot::channel::<Result<(), JournalError>>();
-        self.write(Write::Commit(Box::new(move |result| drop(answer.send(result)))));
+        self.write(SessionWrite::Commit(Box::new(move |result| drop(answer.send(result)))));
         Box::pin(async move { answered.await.unwrap_or(Err(JournalError::Stopped)) })
     }
 
     /// Commits a statement from a destructor. Blocking, unless the database is away.
-    pub fn farewell(&self, statement: Statement) {
+    pub fn farewell(&self, statement: SqlStatement) {
         let (waiting, done) = std::sync::mpsc::channel::<()>();
-        self.write(Write::Statement(statement));
-        self.write(Write::Commit(Box::new(move |_| drop(waiting))));
+        self.write(SessionWrite::Statement(statement));
+        self.write(SessionWrite::Commit(Box::new(move |_| drop(waiting))));
         if !self.database.is_away() {
             let _ = done.recv_timeout(FAREWELL);
         }
@@ -100,7 +100,7 @@ impl Session {
     }
 }
 
-impl Drop for Session {
+impl Drop for StoreSession {
     fn drop(&mut self) {
         self.farewell(sql("DELETE FROM sessions WHERE id = $1").bind(self.id.as_str()));
     }
@@ -116,13 +116,13 @@ struct Writer {
 impl Writer {
     async fn write_all(
         mut self,
-        mut queue: mpsc::UnboundedReceiver<Write>,
+        mut queue: mpsc::UnboundedReceiver<SessionWrite>,
         failed: watch::Sender<Option<JournalError>>,
     ) {
         let _turn = self.database.turn().await;
         while let Some((writes, bytes)) = gather(&mut queue).await {
             let failure = failed.borrow().clone();
-            let statements = Statements::of(&writes);
+            let statements = WriteStatements::of(&writes);
             let result = match failure {
                 Some(error) => Err(error),
                 None => self.commit(statements, bytes).await,
@@ -139,7 +139,7 @@ impl Writer {
         }
     }
 
-    async fn commit(&mut self, statements: Statements, bytes: usize) -> Result<Vec<bool>, JournalError> {
+    async fn commit(&mut self, statements: WriteStatements, bytes: usize) -> Result<Vec<bool>, JournalError> {
         let limit = COMMIT * u32::try_from(1 + bytes / FULL).unwrap_or(1);
         let mut failing: Option<Instant> = None;
         crash::point("before a journal write");
@@ -161,7 +161,7 @@ impl Writer {
     }
 
     /// None if the session has ended. Only a commit keeps the connection; dropping it rolls back.
-    async fn attempt(&mut self, statements: Statements) -> sqlx::Result<Option<Vec<bool>>> {
+    async fn attempt(&mut self, statements: WriteStatements) -> sqlx::Result<Option<Vec<bool>>> {
         let mut connection = match self.connection.take() {
             Some(connection) => connection,
             None => self.database.connection().await?,
@@ -181,7 +181,7 @@ impl Writer {
 }
 
 /// The writes of the next commit and their size; no writes for a heartbeat. None when the session is dropped.
-async fn gather(queue: &mut mpsc::UnboundedReceiver<Write>) -> Option<(Vec<Write>, usize)> {
+async fn gather(queue: &mut mpsc::UnboundedReceiver<SessionWrite>) -> Option<(Vec<SessionWrite>, usize)> {
     let due = Instant::now() + HEARTBEAT;
     let (mut writes, mut bytes, mut awaited) = (Vec::new(), 0, false);
     while bytes < FULL {

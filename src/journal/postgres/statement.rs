@@ -6,18 +6,18 @@ use sqlx::{Arguments as _, Encode, FromRow, PgConnection, Postgres, SqlSafeStr, 
 use refloat_base::BoxFuture;
 
 /// A row as a tuple.
-pub trait Columns: for<'r> FromRow<'r, PgRow> + Send + Unpin + 'static {}
+pub trait RowTuple: for<'r> FromRow<'r, PgRow> + Send + Unpin + 'static {}
 
-impl<T: for<'r> FromRow<'r, PgRow> + Send + Unpin + 'static> Columns for T {}
+impl<T: for<'r> FromRow<'r, PgRow> + Send + Unpin + 'static> RowTuple for T {}
 
 #[derive(Clone)]
-pub struct Statement {
+pub struct SqlStatement {
     text: SqlStr,
     values: Result<PgArguments, String>,
 }
 
-pub fn sql(text: impl SqlSafeStr) -> Statement {
-    Statement { text: text.into_sql_str(), values: Ok(PgArguments::default()) }
+pub fn sql(text: impl SqlSafeStr) -> SqlStatement {
+    SqlStatement { text: text.into_sql_str(), values: Ok(PgArguments::default()) }
 }
 
 /// PostgreSQL's texts cannot hold NUL.
@@ -30,7 +30,7 @@ pub fn bigint(number: impl TryInto<i64>) -> i64 {
     number.try_into().unwrap_or(i64::MAX)
 }
 
-impl Statement {
+impl SqlStatement {
     /// Adds the value of the next parameter.
     pub fn bind<'t>(mut self, value: impl Encode<'t, Postgres> + Type<Postgres>) -> Self {
         if let Ok(values) = &mut self.values
@@ -49,7 +49,7 @@ impl Statement {
         self.bind(rows.iter().map(value).collect::<Vec<V>>())
     }
 
-    pub fn fetch<T: Columns>(self, connection: &mut PgConnection) -> BoxFuture<'_, sqlx::Result<Vec<T>>> {
+    pub fn fetch<T: RowTuple>(self, connection: &mut PgConnection) -> BoxFuture<'_, sqlx::Result<Vec<T>>> {
         Box::pin(async move {
             let values = self.values.map_err(sqlx::Error::InvalidArgument)?;
             let rows = sqlx::query_with::<Postgres, _>(self.text, values).fetch_all(connection).await?;

@@ -4,23 +4,23 @@ use serde_json::json;
 
 use super::database::Database;
 use super::index;
-use super::statement::{Statement, bigint, sql, text};
+use super::statement::{SqlStatement, bigint, sql, text};
 use crate::error::JournalError;
-use crate::listed::{Filter, Indexed, Listed};
-use crate::requests::{Answer, Want};
-use crate::store::{Pending, Row, Store, Upkeep};
+use crate::listed::{IndexSnapshot, ListFilter, ListedRun};
+use crate::requests::{RunRequestAnswer, RunRequestKind};
+use crate::store::{EventRow, Store, StoreFuture, StoreUpkeep};
 use refloat_base::ids::RunId;
 
 fn ids(rows: Vec<(String,)>) -> Vec<RunId> {
     rows.into_iter().filter_map(|(run,)| RunId::parse(&run)).collect()
 }
 
-fn document(statement: &'static str, kind: &str, key: &str) -> Statement {
+fn document(statement: &'static str, kind: &str, key: &str) -> SqlStatement {
     sql(statement).bind(text(kind)).bind(text(key))
 }
 
 impl Store for Database {
-    fn identity(&self) -> Pending<String> {
+    fn identity(&self) -> StoreFuture<String> {
         // a restored dump has other tables; recovery to a point in time, and a promotion, begin another timeline
         const SELECT: &str = "
             SELECT concat_ws(' ', 'documents'::regclass::oid, system_identifier, left(pg_walfile_name(pg_current_wal_lsn()), 8))
@@ -34,44 +34,44 @@ impl Store for Database {
         })
     }
 
-    fn upkeep(&self) -> Option<&dyn Upkeep> {
+    fn upkeep(&self) -> Option<&dyn StoreUpkeep> {
         Some(self)
     }
 
-    fn loose_rows(&self, run: &RunId, from: u64) -> Pending<Vec<Row>> {
+    fn loose_rows(&self, run: &RunId, from: u64) -> StoreFuture<Vec<EventRow>> {
         let select = sql("SELECT seq, json, head FROM events WHERE run = $1 AND seq >= $2 ORDER BY seq");
         self.query(select.bind(run.as_str()).bind(bigint(from)), |rows: Vec<(i64, String, String)>| {
-            rows.into_iter().map(|(seq, json, head)| Row::stored(seq, json, &head)).collect()
+            rows.into_iter().map(|(seq, json, head)| EventRow::stored(seq, json, &head)).collect()
         })
     }
 
-    fn runs(&self, beginning: &str, most: usize) -> Pending<Vec<RunId>> {
+    fn runs(&self, beginning: &str, most: usize) -> StoreFuture<Vec<RunId>> {
         let select = sql("SELECT run FROM runs WHERE run >= $1 AND run < $1 || '~' ORDER BY run DESC LIMIT $2");
         self.query(select.bind(text(beginning)).bind(bigint(most)), ids)
     }
 
-    fn openings(&self, before: Option<&RunId>, most: usize) -> Pending<Vec<(RunId, Row)>> {
+    fn openings(&self, before: Option<&RunId>, most: usize) -> StoreFuture<Vec<(RunId, EventRow)>> {
         const SELECT: &str = "
             SELECT run, json, head FROM events WHERE seq = 1 AND ($1 IS NULL OR run < $1) ORDER BY run DESC LIMIT $2";
         let select = sql(SELECT).bind(before.map(RunId::as_str)).bind(bigint(most));
         self.query(select, |rows: Vec<(String, String, String)>| {
             rows.into_iter()
-                .filter_map(|(run, json, head)| Some((RunId::parse(&run)?, Row::stored(1, json, &head))))
+                .filter_map(|(run, json, head)| Some((RunId::parse(&run)?, EventRow::stored(1, json, &head))))
                 .collect()
         })
     }
 
-    fn holding(&self, words: &'static str) -> Pending<Vec<RunId>> {
+    fn holding(&self, words: &'static str) -> StoreFuture<Vec<RunId>> {
         self.query(sql("SELECT DISTINCT run FROM events WHERE strpos(json, $1) > 0 ORDER BY run DESC").bind(words), ids)
     }
 
-    fn indexed(&self, filter: &Filter) -> Pending<Indexed> {
+    fn indexed(&self, filter: &ListFilter) -> StoreFuture<IndexSnapshot> {
         self.query(index::select(filter), index::read)
     }
 
-    fn index(&self, rows: Vec<Listed>) -> Pending<()> {
+    fn index(&self, rows: Vec<ListedRun>) -> StoreFuture<()> {
         // short transactions: a run may be waiting to write
-        let parts: Vec<Pending<()>> = rows.chunks(500).map(|rows| self.execute(index::save(rows))).collect();
+        let parts: Vec<StoreFuture<()>> = rows.chunks(500).map(|rows| self.execute(index::save(rows))).collect();
         Box::pin(async move {
             for part in parts {
                 part.await?;
@@ -80,7 +80,7 @@ impl Store for Database {
         })
     }
 
-    fn set_document(&self, kind: &str, key: &str, json: Option<String>) -> Pending<()> {
+    fn set_document(&self, kind: &str, key: &str, json: Option<String>) -> StoreFuture<()> {
         const PUT: &str = "INSERT INTO documents VALUES ($1, $2, $3) ON CONFLICT (kind, key) DO UPDATE SET json = $3";
         self.execute(match json {
             Some(json) => document(PUT, kind, key).bind(json),
@@ -88,7 +88,7 @@ impl Store for Database {
         })
     }
 
-    fn swap_document(&self, kind: &str, key: &str, before: Option<String>, after: Option<String>) -> Pending<bool> {
+    fn swap_document(&self, kind: &str, key: &str, before: Option<String>, after: Option<String>) -> StoreFuture<bool> {
         let statement = match (&before, &after) {
             (None, None) => "SELECT WHERE NOT EXISTS (SELECT FROM documents WHERE kind = $1 AND key = $2)",
             (None, Some(_)) => "INSERT INTO documents VALUES ($1, $2, $4) ON CONFLICT DO NOTHING RETURNING 1",
@@ -101,12 +101,12 @@ impl Store for Database {
         Box::pin(async move { Ok(swapped.await?.is_some()) })
     }
 
-    fn documents(&self, kind: &str, key: Option<&str>) -> Pending<Vec<(String, String)>> {
+    fn documents(&self, kind: &str, key: Option<&str>) -> StoreFuture<Vec<(String, String)>> {
         let select = sql("SELECT key, json FROM documents WHERE kind = $1 AND ($2 IS NULL OR key = $2) ORDER BY key");
         self.query(select.bind(text(kind)).bind(key.map(text)), |rows: Vec<(String, String)>| rows)
     }
 
-    fn ask(&self, run: &RunId, by: &str, want: &Want) -> Pending<i64> {
+    fn ask(&self, run: &RunId, by: &str, want: &RunRequestKind) -> StoreFuture<i64> {
         const ASK: &str = "
             INSERT INTO requests (run, session, asker, want)
             VALUES ($1, (SELECT session FROM locks WHERE name = $1), $2, $3) RETURNING id";
@@ -114,13 +114,15 @@ impl Store for Database {
         Box::pin(async move { asked.await?.map(|(id,)| id).ok_or(JournalError::Stopped) })
     }
 
-    fn answer(&self, id: i64, answer: &Answer) -> Pending<()> {
+    fn answer(&self, id: i64, answer: &RunRequestAnswer) -> StoreFuture<()> {
         self.execute(sql("UPDATE requests SET answer = $2 WHERE id = $1").bind(id).bind(json!(answer).to_string()))
     }
 
-    fn answered(&self, id: i64, withdraw: bool) -> Pending<Option<Answer>> {
+    fn answered(&self, id: i64, withdraw: bool) -> StoreFuture<Option<RunRequestAnswer>> {
         let end = sql("DELETE FROM requests WHERE id = $1 AND ($2 OR answer IS NOT NULL) RETURNING answer");
         let ended = self.once::<(Option<String>,)>(end.bind(id).bind(withdraw));
-        Box::pin(async move { Ok(ended.await?.and_then(|(answer,)| serde_json::from_str::<Answer>(&answer?).ok())) })
+        Box::pin(async move {
+            Ok(ended.await?.and_then(|(answer,)| serde_json::from_str::<RunRequestAnswer>(&answer?).ok()))
+        })
     }
 }

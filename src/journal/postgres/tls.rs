@@ -14,7 +14,7 @@ use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName}
 use tokio_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
 use tokio_rustls::rustls::{CertificateError, ClientConfig, Error as Rustls};
 
-use super::parameters::{Parameters, UrlError, Variables};
+use super::parameters::{ConnectionParameters, LibpqVariables, StoreUrlError};
 use refloat_base::ByteStream;
 use refloat_base::tls::{CertificateAuthorities, SYSTEM_CA_FILES, TlsVerification, wrong_form};
 
@@ -29,7 +29,7 @@ pub enum Encryption {
     Required,
 }
 
-pub struct Tls {
+pub struct StoreTls {
     /// The modes to try, in order.
     pub tries: &'static [Encryption],
     /// The file with the authorities, if the server's certificate is checked.
@@ -60,9 +60,13 @@ impl From<TlsError> for sqlx::Error {
     }
 }
 
-impl Tls {
+impl StoreTls {
     /// A Unix socket has no TLS, so files count only with `has_network`.
-    pub fn read(all: &Parameters, variables: Variables<'_>, has_network: bool) -> Result<Self, UrlError> {
+    pub fn read(
+        all: &ConnectionParameters,
+        variables: LibpqVariables<'_>,
+        has_network: bool,
+    ) -> Result<Self, StoreUrlError> {
         let is_system = all.get("sslrootcert") == Some("system");
         let mode = all.get("sslmode").unwrap_or(if is_system { "verify-full" } else { "prefer" });
         let tries: &[Encryption] = match mode {
@@ -181,7 +185,7 @@ fn unusable(file: &Path, why: &dyn std::fmt::Display) -> TlsError {
     TlsError::File { file: file.to_owned(), why: why.to_string() }
 }
 
-fn system_authorities(variables: Variables<'_>) -> PathBuf {
+fn system_authorities(variables: LibpqVariables<'_>) -> PathBuf {
     let usual = || SYSTEM_CA_FILES.iter().find(|file| Path::new(file).exists()).unwrap_or(&SYSTEM_CA_FILES[0]);
     variables("SSL_CERT_FILE").filter(|file| !file.is_empty()).map_or_else(|| PathBuf::from(usual()), PathBuf::from)
 }

@@ -4,31 +4,31 @@ use sqlx::PgConnection;
 use tokio::sync::oneshot;
 
 use super::index;
-use super::statement::{Statement, bigint, sql};
+use super::statement::{SqlStatement, bigint, sql};
 use crate::error::JournalError;
-use crate::listed::Listed;
-use crate::store::{Batch, Done, Row};
+use crate::listed::ListedRun;
+use crate::store::{BatchCallback, EventRow, RowBatch};
 use refloat_base::ids::RunId;
 
-pub enum Write {
-    Events(Box<Batch>),
+pub enum SessionWrite {
+    Events(Box<RowBatch>),
     /// A piece of a file. It waits for the next commit.
-    Chunk(Chunk),
+    Chunk(BlobChunk),
     /// So does this, which comes before the events and chunks of its commit.
-    Statement(Statement),
+    Statement(SqlStatement),
     /// The same with a commit, and whether it returned a row.
-    Question(Statement, oneshot::Sender<Result<bool, JournalError>>),
-    Commit(Done),
+    Question(SqlStatement, oneshot::Sender<Result<bool, JournalError>>),
+    Commit(BatchCallback),
 }
 
-pub struct Chunk {
+pub struct BlobChunk {
     pub run: RunId,
     pub file: String,
     pub start: u64,
     pub bytes: Vec<u8>,
 }
 
-impl Write {
+impl SessionWrite {
     pub fn is_awaited(&self) -> bool {
         !matches!(self, Self::Chunk(_) | Self::Statement(_))
     }
@@ -53,27 +53,29 @@ impl Write {
 }
 
 #[derive(Clone)]
-pub struct Statements {
+pub struct WriteStatements {
     /// For each write, its own.
-    single: Vec<Option<Statement>>,
-    bulk: Vec<Statement>,
+    single: Vec<Option<SqlStatement>>,
+    bulk: Vec<SqlStatement>,
 }
 
-impl Statements {
-    pub fn of(writes: &[Write]) -> Self {
-        let mut rows: Vec<(&RunId, &Row)> = Vec::new();
-        let mut chunks: Vec<&Chunk> = Vec::new();
-        let mut ended: Vec<Listed> = Vec::new();
+impl WriteStatements {
+    pub fn of(writes: &[SessionWrite]) -> Self {
+        let mut rows: Vec<(&RunId, &EventRow)> = Vec::new();
+        let mut chunks: Vec<&BlobChunk> = Vec::new();
+        let mut ended: Vec<ListedRun> = Vec::new();
         let mut single = vec![None; writes.len()];
         for (write, own) in writes.iter().zip(&mut single) {
             match write {
-                Write::Events(batch) => {
+                SessionWrite::Events(batch) => {
                     rows.extend(batch.rows.iter().map(|row| (&batch.run, row)));
                     ended.extend(batch.listed.clone());
                 }
-                Write::Chunk(chunk) => chunks.push(chunk),
-                Write::Statement(statement) | Write::Question(statement, _) => *own = Some(statement.clone()),
-                Write::Commit(_) => {}
+                SessionWrite::Chunk(chunk) => chunks.push(chunk),
+                SessionWrite::Statement(statement) | SessionWrite::Question(statement, _) => {
+                    *own = Some(statement.clone())
+                }
+                SessionWrite::Commit(_) => {}
             }
         }
         let bulk = [
@@ -100,7 +102,7 @@ impl Statements {
     }
 }
 
-fn add_chunks(chunks: &[&Chunk]) -> Statement {
+fn add_chunks(chunks: &[&BlobChunk]) -> SqlStatement {
     const ADD: &str = "
         INSERT INTO chunks SELECT run, file, start, start + length(bytes), bytes
         FROM unnest($1, $2, $3, $4) AS new (run, file, start, bytes) ON CONFLICT DO NOTHING";
@@ -112,7 +114,7 @@ fn add_chunks(chunks: &[&Chunk]) -> Statement {
 }
 
 /// The same event again changes nothing. Another one with its number is an error, since a head cannot be null.
-fn add_events(rows: &[(&RunId, &Row)]) -> Statement {
+fn add_events(rows: &[(&RunId, &EventRow)]) -> SqlStatement {
     const ADD: &str = "
         WITH added AS (
             INSERT INTO events SELECT * FROM unnest($1, $2, $3, $4)

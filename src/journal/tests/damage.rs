@@ -5,7 +5,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use super::*;
-use crate::Saved;
+use crate::SavedPart;
 
 const PAGE: usize = 4096;
 
@@ -32,7 +32,7 @@ impl TempJournal {
         fs::write(self.file("journal.db"), file).expect("ours");
     }
 
-    fn repair(&self) -> BTreeMap<RunId, Saved> {
+    fn repair(&self) -> BTreeMap<RunId, SavedPart> {
         let repaired =
             Journal::repair(&self.temp.path().join("state")).expect("repairs").expect("something is corrupt");
         assert!(repaired.kept.exists());
@@ -77,23 +77,23 @@ async fn whichever_page_is_damaged_no_run_begins_and_all_that_is_left_is_saved()
         for (run, saved) in runs {
             let history = journal.history(&run).await;
             match saved {
-                Saved::Whole => {
+                SavedPart::Whole => {
                     saved_whole += 1;
                     assert_eq!(journal.events(&run).await.expect("whole"), before[&run], "page {page}");
                 }
-                Saved::Open { events } => {
+                SavedPart::Open { events } => {
                     saved_partly += 1;
                     let found = journal.events(&run).await.expect("sound");
                     assert_eq!(found, before[&run][..usize::try_from(events).expect("few")], "page {page}");
                 }
-                Saved::Partly { events, damage } => {
+                SavedPart::Partly { events, damage } => {
                     saved_partly += 1;
                     let history = history.expect("read");
                     assert_eq!(history.events, before[&run][..usize::try_from(events).expect("few")]);
                     assert_eq!(history.damage, Some(damage));
                     assert!(journal.resume(&run, resumed()).await.is_err(), "nobody goes on behind a gap");
                 }
-                Saved::Lost => {
+                SavedPart::Lost => {
                     lost += 1;
                     assert!(matches!(history, Err(JournalError::NoSuchRun { .. })));
                 }
@@ -123,7 +123,7 @@ async fn a_journal_that_is_gone_while_its_runs_have_left_output_is_no_new_one() 
     let missing = place.refused().to_string();
     assert!(missing.contains("is missing") && missing.contains("--state FOLDER"), "{missing}");
     assert!(!place.file("journal.db").exists(), "who is refused makes none");
-    assert_eq!(place.repair(), BTreeMap::from([(run("r1"), Saved::Lost)]));
+    assert_eq!(place.repair(), BTreeMap::from([(run("r1"), SavedPart::Lost)]));
     begun(&place.open(), "r2").await;
 }
 
@@ -141,7 +141,10 @@ async fn what_was_never_written_back_from_the_log_is_saved_too() {
         fs::copy(place.file(name), copy.file(name)).expect("ours");
     }
     copy.damage(place.requests());
-    assert_eq!(copy.repair(), BTreeMap::from([(run("r1"), Saved::Open { events: 1 }), (run("r2"), Saved::Whole)]));
+    assert_eq!(
+        copy.repair(),
+        BTreeMap::from([(run("r1"), SavedPart::Open { events: 1 }), (run("r2"), SavedPart::Whole)])
+    );
     let events = journal.events(&run("r2")).await.expect("sound");
     assert_eq!(copy.open().events(&run("r2")).await.expect("sound"), events);
 }
@@ -157,8 +160,8 @@ async fn a_run_whose_end_is_missing_is_not_taken_for_one_that_was_cut_off() {
     drop((log, journal));
     place.sql().execute("DELETE FROM events WHERE seq > 1", []).expect("shortened");
     place.damage(place.requests());
-    let damage = Damage::Gap { expected: 2, found: 3 };
-    assert_eq!(place.repair(), BTreeMap::from([(run("r1"), Saved::Partly { events: 1, damage })]));
+    let damage = HistoryDamage::Gap { expected: 2, found: 3 };
+    assert_eq!(place.repair(), BTreeMap::from([(run("r1"), SavedPart::Partly { events: 1, damage })]));
 }
 
 #[tokio::test]
@@ -184,7 +187,7 @@ async fn what_is_left_of_a_damaged_journal_can_be_read_before_it_is_repaired() {
     file[PAGE..2 * PAGE].fill(0);
     fs::write(place.file("journal.db"), file).expect("ours");
     let journal = Journal::read(&place.temp.path().join("state")).expect("opens");
-    let found = journal.list(&Filter::default()).await.expect("listed");
+    let found = journal.list(&ListFilter::default()).await.expect("listed");
     assert!(found.len() + 2 >= before.len(), "{}", found.len());
     assert!(journal.latest().await.is_ok() && journal.openings(|opened| Some(opened.run.clone())).await.is_ok());
     let whole = journal.events(&found[0].run).await;
@@ -200,5 +203,5 @@ async fn the_run_that_began_last_is_the_newest_also_when_the_clock_was_set_back(
     let next = journal.new_run().await.expect("an id");
     begun(&journal, next.as_str()).await;
     assert_eq!(journal.latest().await.expect("there"), next);
-    assert_eq!(journal.list(&Filter::default()).await.expect("there")[0].run, next);
+    assert_eq!(journal.list(&ListFilter::default()).await.expect("there")[0].run, next);
 }

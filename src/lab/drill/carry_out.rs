@@ -268,7 +268,7 @@ impl RunningDrill<'_> {
 }
 
 /// All events up to the end of the run.
-async fn read(follower: &mut refloat_journal::Follower) -> Result<Vec<Event>, JournalError> {
+async fn read(follower: &mut refloat_journal::EventFollower) -> Result<Vec<Event>, JournalError> {
     let mut all = Vec::new();
     while let Some(event) = follower.next().await? {
         let last = matches!(event.kind, refloat_event::EventKind::RunClosed(_));

@@ -8,7 +8,7 @@ use secrecy::ExposeSecret as _;
 
 use crate::stored::Stored;
 use refloat_event::{Event, EventKind, StepOutcome, UnitPhase};
-use refloat_journal::{Journal, JournalError, Location};
+use refloat_journal::{Journal, JournalError, JournalLocation};
 
 use super::program::Halt;
 use super::record::Entry;
@@ -72,7 +72,7 @@ pub(super) fn leaks(values: &IndexMap<String, Stored>, runs: Vec<Run>, folder: &
 /// Each run of a journal.
 pub(super) fn runs(state: &Path) -> Result<Vec<Run>, Halt> {
     let all = async {
-        let (journal, mut all) = (Journal::write_at(&Location::local(state))?, Vec::new());
+        let (journal, mut all) = (Journal::write_at(&JournalLocation::local(state))?, Vec::new());
         for run in journal.ids(usize::MAX).await? {
             all.push(Run {
                 id: run.to_string(),

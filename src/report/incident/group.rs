@@ -6,7 +6,7 @@ use std::time::Duration;
 use refloat_base::clock::Timestamp;
 use refloat_base::health::{Health, area, service};
 use refloat_event::RunMode;
-use refloat_journal::{Listed, PastDiagnosis, places};
+use refloat_journal::{ListedRun, PastDiagnosis, places};
 
 /// The time without news after which new trouble is a new incident.
 const QUIET: Duration = Duration::from_hours(24);
@@ -18,7 +18,7 @@ const CLOSING: Duration = Duration::from_mins(3);
 #[derive(Clone, Debug, PartialEq)]
 pub enum Entry {
     Diagnosis(PastDiagnosis),
-    Run(Box<Listed>),
+    Run(Box<ListedRun>),
 }
 
 impl Entry {
@@ -46,11 +46,11 @@ impl Entry {
 }
 
 /// The diagnoses in their order. If a run starts during a survey, good news may be its work, and counts from the survey's end.
-pub(super) fn dated(mut all: Vec<PastDiagnosis>, rows: &[Listed]) -> Vec<PastDiagnosis> {
-    let runs: Vec<&Listed> = rows.iter().filter(|row| row.mode == RunMode::Run).collect();
+pub(super) fn dated(mut all: Vec<PastDiagnosis>, rows: &[ListedRun]) -> Vec<PastDiagnosis> {
+    let runs: Vec<&ListedRun> = rows.iter().filter(|row| row.mode == RunMode::Run).collect();
     for one in all.iter_mut().filter(|one| matches!(one.state, Health::Healthy | Health::Degraded)) {
         let Some(ended) = one.ended else { continue };
-        let is_here = |run: &Listed| places(&run.inventory).iter().any(|place| one.places.contains(place));
+        let is_here = |run: &ListedRun| places(&run.inventory).iter().any(|place| one.places.contains(place));
         if runs.iter().any(|run| (one.at..=ended).contains(&run.opened) && is_here(run)) {
             one.at = ended;
         }
@@ -73,7 +73,7 @@ pub struct Incident {
 
 #[derive(Debug)]
 struct SymptomRun {
-    run: Listed,
+    run: ListedRun,
     /// Whether its symptom may still be there, and no survey watches it.
     is_open: bool,
 }
@@ -140,7 +140,7 @@ impl Incident {
         self.troubled.is_empty() && self.symptoms.iter().all(|run| !run.is_open)
     }
 
-    fn add_symptom(&mut self, run: &Listed) {
+    fn add_symptom(&mut self, run: &ListedRun) {
         self.symptoms.retain(|earlier| !run.ends_symptom_of(&earlier.run));
         self.symptoms.extend(run.had_symptom.then(|| SymptomRun { run: run.clone(), is_open: !run.has_cured() }));
     }

@@ -14,7 +14,7 @@ use refloat_base::health::service;
 use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{Event, EventKind, NoteCode, RunMode, RunState, RunTakeover, Vote};
-use refloat_journal::{Filter, Journal, JournalError, Listed, PastDiagnosis, places};
+use refloat_journal::{Journal, JournalError, ListFilter, ListedRun, PastDiagnosis, places};
 use refloat_view::{IncidentCopy, IncidentEvent, IncidentView, Mark, OutageView};
 
 pub use group::{Entry, Incident, Outage};
@@ -42,7 +42,7 @@ pub async fn load_among(
     anchor: Anchor<'_>,
     such: impl Fn(&Entry) -> bool,
 ) -> Result<Option<IncidentView>, JournalError> {
-    let rows = journal.list(&Filter { drill: Some(false), ..Filter::default() }).await?;
+    let rows = journal.list(&ListFilter { drill: Some(false), ..ListFilter::default() }).await?;
     let read = group::dated(journal.diagnoses().await?, &rows);
     // a check repeats an earlier survey under its own time, so the readings of its cluster overrule it
     let reading_for = |entry: &Entry| {
@@ -88,7 +88,7 @@ pub async fn load_among(
 }
 
 /// A run, or the diagnosis that a check has made.
-fn entry(row: Listed) -> Option<Entry> {
+fn entry(row: ListedRun) -> Option<Entry> {
     if row.mode == RunMode::Run {
         return Some(Entry::Run(Box::new(row)));
     }
@@ -152,7 +152,7 @@ fn diagnosed(one: &PastDiagnosis) -> IncidentEvent {
 }
 
 /// The starts and ends of a run, its votes, notes and accepted losses, and the ends of its duties.
-fn ran(run: &Listed, events: &[Event]) -> Vec<IncidentEvent> {
+fn ran(run: &ListedRun, events: &[Event]) -> Vec<IncidentEvent> {
     let line = |at: Timestamp, kind, state: &str, mark, what| IncidentEvent {
         at: at.rfc3339(),
         kind,

@@ -6,7 +6,7 @@ use super::group::{Entry, Incident, Outage};
 use crate::style::{between, took};
 use refloat_base::clock::{Timestamp, millis};
 use refloat_base::health::service;
-use refloat_journal::Listed;
+use refloat_journal::ListedRun;
 
 /// The most outages of a service that get a sentence each.
 const LISTED: usize = 2;
@@ -44,7 +44,7 @@ fn time(at: Timestamp) -> String {
     jiff::Timestamp::from(at).strftime("%T UTC").to_string()
 }
 
-fn symptom(run: &Listed) -> String {
+fn symptom(run: &ListedRun) -> String {
     let end = match run.verdict {
         Some(_) => format!("It ended after {}: {}.", between(run.opened, run.ended()), run.state),
         None => "It has not ended.".to_owned(),

@@ -11,7 +11,7 @@ use crate::app::App;
 use crate::problem::Problem;
 use refloat_base::digest::Digest;
 use refloat_event::{Event, Verdict};
-use refloat_journal::{JournalError, Listed};
+use refloat_journal::{JournalError, ListedRun};
 
 /// Less than the usual timeouts of proxies.
 const WAIT: Duration = Duration::from_secs(20);
@@ -63,7 +63,7 @@ pub async fn page(call: Call, query: EventQuery) -> Result<EventPage, Problem> {
         return Err(Problem::conflict(format!("the run has only {} readable events", run.seq)));
     }
     let mut page = EventPage::default();
-    if query.after == run.seq && run.state == Listed::RUNNING && !query.wait {
+    if query.after == run.seq && run.state == ListedRun::RUNNING && !query.wait {
         return Ok(page);
     }
     let mut follower = app.journal.follow(&run.run, query.after + 1);
@@ -82,7 +82,7 @@ pub async fn page(call: Call, query: EventQuery) -> Result<EventPage, Problem> {
 }
 
 /// The digest of a run that no process executes, unless a server is going to resume it.
-async fn end(app: &App, run: &Listed, after: u64) -> Result<Option<Digest>, Problem> {
+async fn end(app: &App, run: &ListedRun, after: u64) -> Result<Option<Digest>, Problem> {
     if run.kind() == "run" && matches!(run.verdict, None | Some(Verdict::Detached)) {
         let jobs = app.jobs.open().await?;
         if jobs.iter().any(|job| job.runs.iter().any(|id| id == run.run.as_str())) {

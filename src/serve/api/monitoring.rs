@@ -17,7 +17,7 @@ use crate::jobs::JobState;
 use crate::problem::Problem;
 use crate::team::{AlarmKind, Board};
 use refloat_base::health::Health;
-use refloat_journal::{Filter, Listed};
+use refloat_journal::{ListFilter, ListedRun};
 use refloat_report::Gauges;
 
 const HEALTH_TIMEOUT: Duration = Duration::from_secs(5);
@@ -40,8 +40,9 @@ pub async fn metrics(State(app): State<Arc<App>>, Extension(caller): Extension<C
 async fn gauges(app: &App, caller: &Caller) -> Result<Gauges, Problem> {
     let board = app.board(caller).await?;
     let jobs = app.open_jobs(caller).await?;
-    let running = app.runs(caller, Filter { states: vec![Listed::RUNNING.to_owned()], ..Filter::default() }).await?;
-    let runs = app.runs(caller, Filter::real_runs()).await?;
+    let running =
+        app.runs(caller, ListFilter { states: vec![ListedRun::RUNNING.to_owned()], ..ListFilter::default() }).await?;
+    let runs = app.runs(caller, ListFilter::real_runs()).await?;
     let (settlements, mut gauges) = (app.settlements(&runs).await?, Gauges::default());
     for row in &board.rows {
         gauges.readiness(&row.runbook, &row.inventory, row.last.as_ref(), board.at);
@@ -51,7 +52,7 @@ async fn gauges(app: &App, caller: &Caller) -> Result<Gauges, Problem> {
     add_clusters(&mut gauges, &board);
     add_alarms(&mut gauges, app, &board);
     // also those of a runbook that is gone
-    let mut by_subject: IndexMap<_, Vec<&Listed>> = IndexMap::new();
+    let mut by_subject: IndexMap<_, Vec<&ListedRun>> = IndexMap::new();
     for run in &runs {
         if let Some(inventory) = app.folder.inventory_name(&run.inventory) {
             by_subject.entry((&run.runbook, inventory)).or_default().push(run);

@@ -11,7 +11,7 @@ use crate::team::{Approvals, FollowUps, NewAnswer, NewDuties, NewResume, NewUndo
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
 use refloat_event::RunMode;
-use refloat_journal::{Filter, Listed};
+use refloat_journal::{ListFilter, ListedRun};
 use refloat_report::load_view;
 use refloat_view::{PendingApproval, RecoveryTimes, RunView};
 
@@ -47,11 +47,11 @@ pub struct RunFilter {
 }
 
 impl RunFilter {
-    fn resolve(self) -> Result<Filter, Problem> {
+    fn resolve(self) -> Result<ListFilter, Problem> {
         let states: Result<Vec<String>, _> =
-            self.status.iter().flat_map(|list| list.split(',')).map(Listed::parse_state).collect();
+            self.status.iter().flat_map(|list| list.split(',')).map(ListedRun::parse_state).collect();
         let before = |id: String| RunId::parse(&id).ok_or_else(|| Problem::invalid("before: expected the ID of a run"));
-        Ok(Filter {
+        Ok(ListFilter {
             runbook: self.runbook,
             mode: self.kind.map(|kind| if kind == Kind::Check { RunMode::Check } else { RunMode::Run }),
             drill: self.kind.map(|kind| kind == Kind::Drill),
@@ -61,7 +61,7 @@ impl RunFilter {
             until: self.until.map(|at| Timestamp(at.as_millisecond())),
             text: self.search,
             before: self.before.map(before).transpose()?,
-            ..Filter::default()
+            ..ListFilter::default()
         })
     }
 }
@@ -83,14 +83,14 @@ pub struct RunQuery {
 /// Runs, newest first.
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub struct RunPage {
-    pub runs: Vec<Listed>,
+    pub runs: Vec<ListedRun>,
     /// The `before` of the next page; null on the last one.
     pub next: Option<String>,
 }
 
 pub async fn list(call: Call, query: RunQuery) -> Result<RunPage, Problem> {
     let (Call { app, caller, .. }, limit) = (call, query.limit.get()?);
-    let filter = Filter { limit: Some(limit + 1), ..query.filter.resolve()? };
+    let filter = ListFilter { limit: Some(limit + 1), ..query.filter.resolve()? };
     let on = query.inventory.as_deref();
     let mut runs =
         if query.duties { app.owing(&caller, filter).await? } else { app.runs_on(&caller, filter, on).await? };
@@ -113,13 +113,13 @@ pub async fn recovery_times(call: Call, filter: RunFilter) -> Result<RecoveryLis
 /// A run and its open question.
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub struct RunDetails {
-    pub summary: Listed,
+    pub summary: ListedRun,
     pub question: Option<OpenQuestion>,
 }
 
 pub async fn details(call: Call, _: Nothing) -> Result<RunDetails, Problem> {
     let summary = call.app.run(&call.caller, &call.id).await?;
-    if summary.state != Listed::RUNNING {
+    if summary.state != ListedRun::RUNNING {
         return Ok(RunDetails { summary, question: None });
     }
     let state = call.app.journal.summary(&summary.run).await?.state;

@@ -20,7 +20,7 @@ use crate::problem::Problem;
 use refloat_base::digest::Digest;
 use refloat_base::ids::RunId;
 use refloat_base::words::shorten;
-use refloat_journal::{Filter, JournalError};
+use refloat_journal::{JournalError, ListFilter};
 
 /// An alert that was not repeated within this time counts as new.
 const FORGOTTEN: SignedDuration = SignedDuration::from_hours(7 * 24);
@@ -232,7 +232,7 @@ async fn current(records: &Records, job: &Job) -> Result<Option<Job>, JournalErr
 
 /// Diagnoses the area and the inventory of a finished run again, if their checks show trouble.
 pub(super) async fn after_run(records: &Records, folder: &Folder, run: &RunId) -> Result<(), Problem> {
-    let filter = Filter { run: Some(run.clone()), ..Filter::default() };
+    let filter = ListFilter { run: Some(run.clone()), ..ListFilter::default() };
     let Some(run) = records.journal.list(&filter).await?.pop() else { return Ok(()) };
     let Some(inventory) = folder.inventory_name(&run.inventory) else { return Ok(()) };
     again(records, folder, (&inventory, area(&run.runbook)), format!("{} has ended", run.runbook)).await

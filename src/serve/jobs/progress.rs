@@ -4,7 +4,7 @@ use super::job::{Lane, Work};
 use super::records::Record;
 use refloat_base::clock::Timestamp;
 use refloat_event::{Event, EventKind, NoteCode, RunMode, Verdict};
-use refloat_journal::{Filter, Journal, JournalError, Listed};
+use refloat_journal::{Journal, JournalError, ListFilter, ListedRun};
 
 /// The allowed clock skew between controllers, in milliseconds.
 const SKEW: i64 = 3_600_000;
@@ -78,11 +78,12 @@ impl Progress {
 
     async fn of_checks(journal: &Journal, record: &Record) -> Result<Self, JournalError> {
         let since = Some(Timestamp(record.job.queued.as_millisecond() - SKEW));
-        let filter = Filter { mode: Some(RunMode::Check), text: Some(record.job.label()), since, ..Filter::default() };
+        let filter =
+            ListFilter { mode: Some(RunMode::Check), text: Some(record.job.label()), since, ..ListFilter::default() };
         let mut progress = Self::default();
         for check in journal.list(&filter).await?.into_iter().rev() {
             match check.verdict {
-                None if check.state == Listed::RUNNING => progress.stage = Stage::Alive,
+                None if check.state == ListedRun::RUNNING => progress.stage = Stage::Alive,
                 None | Some(Verdict::Detached) => continue,
                 Some(Verdict::Cancelled) => progress.stage = Stage::Ended(Verdict::Cancelled),
                 Some(_) => progress.finished.push(check.run.to_string()),

@@ -5,7 +5,7 @@ use super::job::Work;
 use super::records::Record;
 use crate::access::may_still;
 use crate::caller::{Role, Scope};
-use refloat_journal::{Filter, Journal, JournalError};
+use refloat_journal::{Journal, JournalError, ListFilter};
 
 /// Whether its user was removed, or has lost the role `run`, since a job that changes hosts was accepted.
 pub(super) async fn has_lapsed(journal: &Journal, launcher: &Launcher, record: &Record) -> Result<bool, JournalError> {
@@ -13,7 +13,7 @@ pub(super) async fn has_lapsed(journal: &Journal, launcher: &Launcher, record: &
     let inventory = if let Work::Run { inventory, .. } = &job.work {
         Some(inventory.clone())
     } else {
-        let found = journal.list(&Filter { run: Some(run.clone()), ..Filter::default() }).await?.pop();
+        let found = journal.list(&ListFilter { run: Some(run.clone()), ..ListFilter::default() }).await?.pop();
         found.and_then(|run| launcher.folder.inventory_name(&run.inventory))
     };
     let scope =

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::choice::built_in;
 use refloat_base::health::area;
 use refloat_inventory::Inventory;
-use refloat_journal::Reading;
+use refloat_journal::SurveyReading;
 use refloat_project::{self as project, Survey};
 use refloat_view::{Readiness, ReadinessRow};
 
@@ -40,7 +40,7 @@ impl InventorySystems {
 
     /// The systems that the journal has seen on an inventory. A check counts unless its runbook `is_own`.
     pub fn on_record<'a>(
-        readings: impl Iterator<Item = &'a Reading>,
+        readings: impl Iterator<Item = &'a SurveyReading>,
         checks: impl Iterator<Item = &'a ReadinessRow>,
         is_own: impl Fn(&str) -> bool,
     ) -> Self {

@@ -17,7 +17,7 @@ use crate::jobs::now;
 use crate::problem::Problem;
 use crate::team::AlertDetails;
 use refloat_base::words::{count, shorten};
-use refloat_journal::Listed;
+use refloat_journal::ListedRun;
 use refloat_report::html::{badge, pairs, section, shown, text, tone};
 use refloat_runbook::ALERT_NAME;
 use refloat_view::{AlertFindings, Named, PARAM_FIELD};
@@ -173,7 +173,7 @@ fn verdict(alert: &RunbookAlert, findings: Option<&AlertFindings>, now: Timestam
 }
 
 /// The way to a run. Its form holds the params and the reason, so the plan is one click away.
-fn next(details: &AlertDetails, findings: &AlertFindings, runs: &[Listed], caller: &Caller) -> Markup {
+fn next(details: &AlertDetails, findings: &AlertFindings, runs: &[ListedRun], caller: &Caller) -> Markup {
     let AlertDetails { alert, reason, .. } = details;
     let params = alert.params.iter().flatten().map(|(name, value)| (format!("{PARAM_FIELD}{name}"), value));
     let mut fields = vec![("inventory".to_owned(), &alert.inventory), ("reason".to_owned(), reason)];
@@ -187,7 +187,7 @@ fn next(details: &AlertDetails, findings: &AlertFindings, runs: &[Listed], calle
                 p { b { (text(findings.title.as_deref().unwrap_or(&alert.runbook))) } }
                 @if let Some(step) = next { p.meta { "A run looks again, and then comes to: " q { (text(step)) } } }
             }
-            @if let Some(run) = runs.iter().find(|run| run.state == Listed::RUNNING) {
+            @if let Some(run) = runs.iter().find(|run| run.state == ListedRun::RUNNING) {
                 a.button href={ "/runs/" (run.run) } { (text(&alert.runbook)) " is running" }
             } @else if !caller.may(Role::Run, &alert.scope()) {
                 p.meta { "Starting " (text(&alert.runbook)) " needs the role " code { "run" } "." }

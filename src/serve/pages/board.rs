@@ -17,7 +17,7 @@ use crate::caller::{Caller, Role, Scope};
 use crate::jobs::{JobState, Work};
 use crate::problem::Problem;
 use crate::team::{Board, BoardRow, NewDiagnosis};
-use refloat_journal::{Filter, Listed};
+use refloat_journal::{ListFilter, ListedRun};
 use refloat_report::html::{section, text};
 use refloat_view::{AlertVerdict, Mark, Readiness, ReadinessRow, cluster_path};
 
@@ -57,7 +57,8 @@ pub(super) async fn dismiss(Visit { app, caller, fields }: Visit) -> Result<Redi
 }
 
 async fn content(Visit { app, caller, fields }: &Visit, board: &Board) -> Result<Section, Problem> {
-    let running = app.runs(caller, Filter { states: vec![Listed::RUNNING.to_owned()], ..Filter::default() }).await?;
+    let running =
+        app.runs(caller, ListFilter { states: vec![ListedRun::RUNNING.to_owned()], ..ListFilter::default() }).await?;
     let jobs = app.open_jobs(caller).await?;
     let now = html! {
         (parts::runs(&app.folder, &running, false))

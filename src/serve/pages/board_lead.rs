@@ -15,7 +15,7 @@ use crate::jobs::FiringAlerts;
 use crate::team::{Alarm, AlarmKind, Awaited, Board, BoardRow, BoardRun, Cluster, Finding};
 use refloat_base::health::{AdvisedRecovery, DiagnosedState, Health, area, service};
 use refloat_base::words::count;
-use refloat_journal::Listed;
+use refloat_journal::ListedRun;
 use refloat_report::html::{badge, section, text, tone};
 use refloat_view::{Mark, Readiness, ReadinessRow, cluster_path, start_path};
 
@@ -28,7 +28,7 @@ pub(super) struct Lead<'a> {
     pub caller: &'a Caller,
     pub board: &'a Board,
     /// The runs, checks and drills in progress.
-    pub running: &'a [Listed],
+    pub running: &'a [ListedRun],
 }
 
 impl Lead<'_> {
@@ -233,7 +233,7 @@ impl Lead<'_> {
 
     /// A link to the filled-in form, or why there is none.
     fn start(&self, runbook: &str, inventory: &str, params: &IndexMap<String, String>, look: &str) -> Markup {
-        let is_same = |run: &&Listed| {
+        let is_same = |run: &&ListedRun| {
             let name = self.app.folder.inventory_name(&run.inventory);
             run.kind() == "run" && run.runbook == runbook && name.as_deref() == Some(inventory)
         };

@@ -16,7 +16,7 @@ use crate::problem::Problem;
 use crate::team::{Board, Cluster, NewMute};
 use refloat_base::clock::Timestamp;
 use refloat_base::health::{Health, area};
-use refloat_journal::{Filter, Listed};
+use refloat_journal::{ListFilter, ListedRun};
 use refloat_report::html::{badge, section, text, tone};
 use refloat_view::cluster_path;
 
@@ -88,9 +88,9 @@ async fn page(visit: &Visit) -> Result<Page, Problem> {
 }
 
 async fn content(Visit { app, caller, .. }: &Visit, board: &Board, one: &Cluster) -> Result<Section, Problem> {
-    let mut runs = app.runs_on(caller, Filter::real_runs(), Some(&one.inventory)).await?;
+    let mut runs = app.runs_on(caller, ListFilter::real_runs(), Some(&one.inventory)).await?;
     runs.retain(|run| one.is_hit_by(&run.runbook, &one.inventory));
-    let running: Vec<Listed> = runs.iter().filter(|run| run.state == Listed::RUNNING).cloned().collect();
+    let running: Vec<ListedRun> = runs.iter().filter(|run| run.state == ListedRun::RUNNING).cloned().collect();
     runs.truncate(HISTORY);
     let (changes, lead) = (app.changes(one).await?, Lead { app, caller, board, running: &running });
     let changes = html! {

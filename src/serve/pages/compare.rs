@@ -10,7 +10,7 @@ use super::form::Visit;
 use super::layout::Page;
 use super::parts::{empty, moment, run_link};
 use crate::problem::Problem;
-use refloat_journal::Filter;
+use refloat_journal::ListFilter;
 use refloat_report::html::{badge, section, text};
 use refloat_report::{load_view, took};
 use refloat_view::RunView;
@@ -24,8 +24,14 @@ pub(super) async fn show(Visit { app, caller, fields }: Visit) -> Result<Page, P
         [one] => {
             let later = app.run(&caller, one).await?;
             let (runbook, mode, drill) = (Some(later.runbook), Some(later.mode), Some(later.drill));
-            let filter =
-                Filter { runbook, mode, drill, before: Some(later.run.clone()), limit: Some(1), ..Filter::default() };
+            let filter = ListFilter {
+                runbook,
+                mode,
+                drill,
+                before: Some(later.run.clone()),
+                limit: Some(1),
+                ..ListFilter::default()
+            };
             let Some(earlier) = app.runs(&caller, filter).await?.pop() else {
                 return Ok(nothing("This runbook has no earlier run of this kind."));
             };

@@ -23,7 +23,7 @@ use refloat_base::ids::RunId;
 use refloat_base::sync::Mutex;
 use refloat_base::task;
 use refloat_event::RunState;
-use refloat_journal::{Listed, RunStatus};
+use refloat_journal::{ListedRun, RunStatus};
 use refloat_report::Recorded;
 
 /// The shortest pause between polls. After a slow poll, the pause is twice its duration, up to [`LONGEST_PAUSE`].
@@ -59,7 +59,7 @@ pub(super) struct Live {
 
 impl Live {
     /// Keeps the previous output if the process does not answer.
-    async fn read(app: &App, run: &Listed, state: &RunState, last: Option<Self>) -> Self {
+    async fn read(app: &App, run: &ListedRun, state: &RunState, last: Option<Self>) -> Self {
         let nothing = || Self { section: run_output::running(&[]), asked: None };
         if state.open_units().next().is_none() {
             return nothing();
@@ -138,7 +138,7 @@ async fn look(app: Arc<App>, run: RunId, last: Option<Arc<Frame>>) -> Rendered {
             let mut view = recorded.view(&app.journal).await?;
             let next = Next::of(&app, &recorded.report()).await?;
             view.next.retain(|advice| next.keeps(advice));
-            let inventory = app.inventory_of(&Listed::of(recorded.report().state));
+            let inventory = app.inventory_of(&ListedRun::of(recorded.report().state));
             let sections = Sections::of(&view, &recorded.report(), inventory.as_deref());
             (Arc::new(recorded), Arc::new(sections), next)
         }

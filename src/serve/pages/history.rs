@@ -14,7 +14,7 @@ use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
 use refloat_base::words::count;
 use refloat_event::RunMode;
-use refloat_journal::{Filter, Listed};
+use refloat_journal::{ListFilter, ListedRun};
 use refloat_report::html::{badge, names, text};
 use refloat_report::took;
 use refloat_view::{Mark, RecoveryTimes};
@@ -27,7 +27,9 @@ const TABS: [(&str, &str); 3] =
 
 pub(super) async fn runs(Visit { app, caller, fields }: Visit) -> Page {
     let found = match filter(&fields) {
-        Ok(filter) => app.runs_on(&caller, Filter { limit: Some(ROWS + 1), ..filter }, fields.get("inventory")).await,
+        Ok(filter) => {
+            app.runs_on(&caller, ListFilter { limit: Some(ROWS + 1), ..filter }, fields.get("inventory")).await
+        }
         Err(problem) => Err(problem),
     };
     let inventories = app.folder.inventories();
@@ -37,7 +39,7 @@ pub(super) async fn runs(Visit { app, caller, fields }: Visit) -> Page {
             (fields.select("Inventory", "inventory", inventories.keys().map(String::as_str).filter(|name| caller.knows(name))))
         }
         label { "Kind" select name="kind" { option value="" { "run or drill" } (fields.options("kind", ["run", "check", "drill", "all"])) } }
-        (fields.select("State", "state", Listed::STATES))
+        (fields.select("State", "state", ListedRun::STATES))
         (scope(&fields))
     };
     page("Runs", &search, found.map(|found| run_list(&app, &found, &fields)))
@@ -90,7 +92,7 @@ fn scope(fields: &Fields) -> Markup {
     }
 }
 
-fn filter(fields: &Fields) -> Result<Filter, Problem> {
+fn filter(fields: &Fields) -> Result<ListFilter, Problem> {
     let zone = fields.get("zone").and_then(|name| TimeZone::get(name).ok()).unwrap_or(TimeZone::UTC);
     let (mode, drill) = match fields.get("kind") {
         // checks would bury the runs, but only they have these states
@@ -100,7 +102,7 @@ fn filter(fields: &Fields) -> Result<Filter, Problem> {
         Some(kind @ ("run" | "drill")) => (Some(RunMode::Run), Some(kind == "drill")),
         Some(other) => return Err(Problem::invalid(format!("expected run, check, drill or all, got `{other}`"))),
     };
-    Ok(Filter {
+    Ok(ListFilter {
         runbook: fields.owned("runbook"),
         mode,
         drill,
@@ -109,7 +111,7 @@ fn filter(fields: &Fields) -> Result<Filter, Problem> {
         until: fields.get("to").map(|day| midnight(day, 1, &zone)).transpose()?,
         text: fields.get("text").map(|words| words.trim().to_owned()),
         before: fields.get("before").and_then(RunId::parse),
-        ..Filter::default()
+        ..ListFilter::default()
     })
 }
 
@@ -121,7 +123,7 @@ fn midnight(day: &str, after: i32, zone: &TimeZone) -> Result<Timestamp, Problem
     Ok(Timestamp(start.timestamp().as_millisecond()))
 }
 
-fn run_list(app: &App, found: &[Listed], fields: &Fields) -> Markup {
+fn run_list(app: &App, found: &[ListedRun], fields: &Fields) -> Markup {
     let shown = &found[..found.len().min(ROWS)];
     html! {
         @if let Some(oldest) = shown.last() {

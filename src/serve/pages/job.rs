@@ -14,7 +14,7 @@ use crate::jobs::{Job, JobState, Work};
 use crate::problem::Problem;
 use refloat_base::reason::ReasonCode;
 use refloat_base::words::count;
-use refloat_journal::Listed;
+use refloat_journal::ListedRun;
 use refloat_report::html::{badge, section, text, tone};
 use refloat_view::Mark;
 
@@ -48,7 +48,7 @@ pub(super) async fn cancel(Path(id): Path<String>, visit: Visit) -> Result<Redir
     Ok(Redirect::to(&format!("/jobs/{id}")))
 }
 
-async fn load(Visit { app, caller, .. }: &Visit, id: &str) -> Result<(Job, Vec<Listed>), Problem> {
+async fn load(Visit { app, caller, .. }: &Visit, id: &str) -> Result<(Job, Vec<ListedRun>), Problem> {
     let (job, mut runs) = (app.job(caller, id).await?, Vec::new());
     for run in &job.runs {
         match app.run(caller, run).await {
@@ -60,9 +60,9 @@ async fn load(Visit { app, caller, .. }: &Visit, id: &str) -> Result<(Job, Vec<L
 }
 
 /// The address of a job's only run, if that run's page can replace the job's.
-fn only_run(job: &Job, runs: &[Listed]) -> Option<String> {
+fn only_run(job: &Job, runs: &[ListedRun]) -> Option<String> {
     let ([run], [_]) = (runs, job.work.runbooks()) else { return None };
-    let has_begun = job.state == JobState::Ended || run.state == Listed::RUNNING;
+    let has_begun = job.state == JobState::Ended || run.state == ListedRun::RUNNING;
     (has_begun && job.error.is_none() && !run.drill).then(|| format!("/runs/{}", run.run))
 }
 
@@ -86,7 +86,7 @@ pub(super) fn title(job: &Job) -> String {
     }
 }
 
-async fn content(Visit { app, caller, .. }: &Visit, job: &Job, runs: &[Listed]) -> Result<Section, Problem> {
+async fn content(Visit { app, caller, .. }: &Visit, job: &Job, runs: &[ListedRun]) -> Result<Section, Problem> {
     let may_cancel = app.may_cancel_job(caller, job).await?;
     let (mark, words) = match (job.state, job.exit) {
         (JobState::Queued, _) => (Mark::Start, "Queued".to_owned()),

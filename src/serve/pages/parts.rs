@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use maud::{Markup, html};
 
 use crate::folder::Folder;
-use refloat_journal::Listed;
+use refloat_journal::ListedRun;
 use refloat_report::html::{badge, text};
 use refloat_report::{ago, took, verdict_mark};
 use refloat_view::Mark;
@@ -57,9 +57,9 @@ pub(super) fn table(class: &str, columns: &[&str], rows: &Markup) -> Markup {
     html! { table.list.(class) { thead { tr { @for name in columns { th scope="col" { (name) } } } } tbody { (rows) } } }
 }
 
-pub(super) fn state(run: &Listed) -> Markup {
+pub(super) fn state(run: &ListedRun) -> Markup {
     let mark = match run.state.as_str() {
-        Listed::RUNNING => Mark::Start,
+        ListedRun::RUNNING => Mark::Start,
         "nothing to do" | "undone" => Mark::Good,
         refloat_event::SYMPTOM_REMAINS => Mark::Doubt,
         _ => run.verdict.map_or(Mark::Doubt, verdict_mark),
@@ -68,7 +68,7 @@ pub(super) fn state(run: &Listed) -> Markup {
 }
 
 /// Runs as a table; with `pick`, each has a checkbox.
-pub(super) fn runs(folder: &Folder, all: &[Listed], pick: bool) -> Markup {
+pub(super) fn runs(folder: &Folder, all: &[ListedRun], pick: bool) -> Markup {
     let rows = html! {
         @for run in all {
             @let id = run.run.as_str();

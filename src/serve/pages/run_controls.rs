@@ -14,14 +14,14 @@ use refloat_base::secret::Redacted;
 use refloat_base::words::count;
 use refloat_event::{Event, EventKind, NoteCode, RecordedQuestion, UnitPhase};
 use refloat_exec::ExpectedAnswer;
-use refloat_journal::Listed;
+use refloat_journal::ListedRun;
 use refloat_report::Report;
 use refloat_report::html::{badge, markdown, text};
 use refloat_view::{Mark, QuestionParts};
 
 /// The state of a run that its controls depend on.
 pub(super) struct Status {
-    pub listed: Listed,
+    pub listed: ListedRun,
     pub scope: Scope,
     pub question: Option<OpenQuestion>,
     /// Whether the last question is an `ask`, which takes a value and no fixed word.
@@ -38,7 +38,7 @@ pub(super) struct Status {
 
 impl Status {
     pub fn of(app: &App, run: &Report<'_>) -> Self {
-        let listed = Listed::of(run.state);
+        let listed = ListedRun::of(run.state);
         let mut status = Self {
             scope: app.scope(&listed),
             listed,
@@ -50,7 +50,7 @@ impl Status {
             approval: None,
         };
         if is_running(run) {
-            Listed::RUNNING.clone_into(&mut status.listed.state);
+            ListedRun::RUNNING.clone_into(&mut status.listed.state);
             status.question = OpenQuestion::of(run.state);
             if let Some(asked) = run.state.questions().last() {
                 status.asks_value = run.state.header().planned(&asked.step).is_some_and(|step| step.action == "ask");
@@ -166,7 +166,7 @@ impl Status {
         let may = caller.may(if kind == "run" { Role::Run } else { Role::Check }, &self.scope);
         let body = html! {
             @if may { (next.again()) }
-            @if may && (self.listed.state == Listed::RUNNING || self.listed.is_cut_off()) {
+            @if may && (self.listed.state == ListedRun::RUNNING || self.listed.is_cut_off()) {
                 details.menu #cancel {
                     summary.button { "Cancel…" }
                     (post(caller, &format!("/runs/{run}/cancel"), &html! {

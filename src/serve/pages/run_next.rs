@@ -17,7 +17,7 @@ use crate::team::{FollowUps, NewDuties, NewResume};
 use refloat_base::words::needs_terminal;
 use refloat_event::{EventKind, NoteCode, Verdict};
 use refloat_exec::{FailedStep, MarkedOutcome, ResumeMode, RunOptions};
-use refloat_journal::{Listed, OpenDuty};
+use refloat_journal::{ListedRun, OpenDuty};
 use refloat_report::Report;
 use refloat_report::html::{badge, text};
 use refloat_view::{Mark, start_path};
@@ -40,7 +40,7 @@ pub(super) struct Next {
 
 impl Next {
     pub async fn of(app: &App, run: &Report<'_>) -> Result<Arc<Self>, Problem> {
-        let (listed, mut follow_ups) = (Listed::of(run.state), app.follow_ups_of(run.state, run.status).await?);
+        let (listed, mut follow_ups) = (ListedRun::of(run.state), app.follow_ups_of(run.state, run.status).await?);
         app.consider_later_runs(&listed, &mut follow_ups.options).await?;
         let is_foreign = listed.kind() == "run" && app.offers(&listed).await.is_err();
         Ok(Arc::new(Self { follow_ups, setbacks: setbacks(run), is_foreign, looked: Instant::now() }))
@@ -111,7 +111,7 @@ pub(super) fn duties(fields: &Fields) -> NewDuties {
 }
 
 struct Forms<'a> {
-    run: &'a Listed,
+    run: &'a ListedRun,
     options: &'a RunOptions,
     caller: &'a Caller,
     /// The fields of a refused form.

@@ -16,7 +16,7 @@ use crate::caller::{Role, Scope};
 use crate::jobs::Job;
 use crate::problem::Problem;
 use crate::team::{NewCheck, NewRun, Subject};
-use refloat_journal::Filter;
+use refloat_journal::ListFilter;
 use refloat_report::html::{pairs, section, text};
 use refloat_view::Named;
 
@@ -107,8 +107,9 @@ async fn page(visit: &Visit, name: &str) -> Result<Page, Problem> {
         }
         None => None,
     };
-    let runs =
-        app.runs(caller, Filter { runbook: Some(name.to_owned()), limit: Some(10), ..Filter::default() }).await?;
+    let runs = app
+        .runs(caller, ListFilter { runbook: Some(name.to_owned()), limit: Some(10), ..ListFilter::default() })
+        .await?;
     let all = app.board(caller).await?;
     let (view, rows) = (&details.view, all.rows.iter().filter(|row| row.runbook == name).collect::<Vec<_>>());
     let body = html! {

@@ -15,7 +15,7 @@ use crate::folder::Entry;
 use crate::jobs::now;
 use crate::problem::Problem;
 use refloat_base::words::{clip, count};
-use refloat_journal::{Filter, Listed};
+use refloat_journal::{ListFilter, ListedRun};
 use refloat_view::AlertFindings;
 
 /// The number of recent runs among which those of an alert are found.
@@ -109,8 +109,8 @@ impl App {
     }
 
     /// The latest runs that a caller may see, of which some may be for alerts.
-    pub(crate) async fn recent_runs(&self, caller: &Caller) -> Result<Vec<Listed>, Problem> {
-        self.runs(caller, Filter { limit: Some(RECENT_RUNS), ..Filter::real_runs() }).await
+    pub(crate) async fn recent_runs(&self, caller: &Caller) -> Result<Vec<ListedRun>, Problem> {
+        self.runs(caller, ListFilter { limit: Some(RECENT_RUNS), ..ListFilter::real_runs() }).await
     }
 
     /// Queues a look at a firing alert, however new its findings are.

@@ -10,12 +10,12 @@ use crate::app::App;
 use crate::caller::{Caller, Role};
 use crate::problem::Problem;
 use refloat_event::EventKind;
-use refloat_journal::{Filter, Listed, Settlements};
+use refloat_journal::{ListFilter, ListedRun, Settlements};
 
 /// A run on the board.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct BoardRun {
-    pub run: Listed,
+    pub run: ListedRun,
     /// Null if the server does not have its inventory.
     pub inventory: Option<String>,
     /// Null unless it runs and waits for a person.
@@ -35,12 +35,12 @@ impl App {
     pub(super) async fn open_runs(&self, caller: &Caller) -> Result<(Vec<BoardRun>, Vec<BoardRun>), Problem> {
         // first, so that a run that a job takes up meanwhile is not listed as stopped
         let in_jobs: HashSet<String> = self.jobs.open().await?.into_iter().flat_map(|job| job.runs).collect();
-        let runs = self.runs(caller, Filter::real_runs()).await?;
+        let runs = self.runs(caller, ListFilter::real_runs()).await?;
         let (settlements, mut duties, mut attention) = (self.settlements(&runs).await?, Vec::new(), Vec::new());
         for run in runs {
             let inventory = self.folder.inventory_name(&run.inventory);
             let is_open = settlements.is_open(&run) && !(run.is_cut_off() && in_jobs.contains(run.run.as_str()));
-            let waits_for = if run.state == Listed::RUNNING { self.awaited(&run).await? } else { None };
+            let waits_for = if run.state == ListedRun::RUNNING { self.awaited(&run).await? } else { None };
             let one = BoardRun { run, inventory, waits_for };
             duties.extend(owes(&one.run).then(|| one.clone()));
             attention.extend((waits_for.is_some() || is_open || settlements.has_open_symptom(&one.run)).then_some(one));
@@ -49,13 +49,14 @@ impl App {
     }
 
     /// The failures among these runs that have ended. An inventory may have had other sources.
-    pub async fn settlements(&self, runs: &[Listed]) -> Result<Settlements, Problem> {
-        let inventory = |run: &Listed| self.folder.inventory_name(&run.inventory).ok_or_else(|| run.inventory.clone());
+    pub async fn settlements(&self, runs: &[ListedRun]) -> Result<Settlements, Problem> {
+        let inventory =
+            |run: &ListedRun| self.folder.inventory_name(&run.inventory).ok_or_else(|| run.inventory.clone());
         Ok(self.journal.settlements(runs, inventory).await?)
     }
 
     /// Reads only the last events of a run, which is cheap.
-    pub(super) async fn awaited(&self, run: &Listed) -> Result<Option<Awaited>, Problem> {
+    pub(super) async fn awaited(&self, run: &ListedRun) -> Result<Option<Awaited>, Problem> {
         const LAST: u64 = 50;
         let events = self.journal.events_after(&run.run, run.seq.saturating_sub(LAST)).await?;
         let mut kinds = events.iter().rev().map(|event| &event.kind);
@@ -82,6 +83,6 @@ impl App {
     }
 }
 
-fn owes(run: &Listed) -> bool {
-    !run.owed().is_empty() && run.state != Listed::RUNNING
+fn owes(run: &ListedRun) -> bool {
+    !run.owed().is_empty() && run.state != ListedRun::RUNNING
 }

@@ -21,7 +21,7 @@ use refloat_base::digest::Digest;
 use refloat_base::health::{DiagnosedState, Health, area, service};
 use refloat_base::secret::Redactor;
 use refloat_base::words::clip;
-use refloat_journal::{Filter, Listed, PastDiagnosis, Reading, places};
+use refloat_journal::{ListFilter, ListedRun, PastDiagnosis, SurveyReading, places};
 use refloat_text::Dur;
 
 /// The longest mute.
@@ -48,7 +48,7 @@ pub struct Cluster {
     pub mute: Option<Mute>,
     pub runbooks: Vec<String>,
     #[serde(skip)]
-    pub reading: Option<Reading>,
+    pub reading: Option<SurveyReading>,
     #[serde(skip)]
     pub(super) timing: Timing,
 }
@@ -83,7 +83,7 @@ pub struct NewMute {
 }
 
 impl Cluster {
-    fn new(inventory: &str, survey: &str, reading: Option<&Reading>, entries: &[Entry]) -> Self {
+    fn new(inventory: &str, survey: &str, reading: Option<&SurveyReading>, entries: &[Entry]) -> Self {
         Self {
             id: format!("{:.16}", Digest::of_parts([inventory, survey]).to_string()),
             inventory: inventory.to_owned(),
@@ -133,14 +133,14 @@ impl Cluster {
     fn add_activity(
         &mut self,
         asked: &[Asked],
-        runs: &[(Listed, String, bool)],
+        runs: &[(ListedRun, String, bool)],
         watch: &WatchSettings,
         now: clock::Timestamp,
     ) {
         let asked: Vec<_> =
             asked.iter().filter(|one| one.runbooks.iter().any(|name| self.is_hit_by(name, &one.inventory))).collect();
         let runs = runs.iter().filter(|(run, inventory, _)| self.is_hit_by(&run.runbook, inventory));
-        let (running, stopped): (Vec<_>, Vec<_>) = runs.partition(|(run, ..)| run.state == Listed::RUNNING);
+        let (running, stopped): (Vec<_>, Vec<_>) = runs.partition(|(run, ..)| run.state == ListedRun::RUNNING);
         self.alert = asked.iter().any(|one| one.firing.is_some());
         self.duties = stopped.iter().map(|(run, ..)| run.owed().len()).sum();
         let usual = watch.every(self.is_in_trouble() || self.alert || self.duties > 0 || !running.is_empty());
@@ -174,8 +174,8 @@ impl App {
             return Ok(all);
         }
         let (asked, mut runs, now) = (self.jobs.asked().await?, Vec::new(), SystemClock::default().now());
-        for run in self.journal.list(&Filter::real_runs()).await? {
-            let waits = run.state == Listed::RUNNING && self.awaited(&run).await?.is_some();
+        for run in self.journal.list(&ListFilter::real_runs()).await? {
+            let waits = run.state == ListedRun::RUNNING && self.awaited(&run).await?.is_some();
             runs.extend(self.folder.inventory_name(&run.inventory).map(|inventory| (run, inventory, waits)));
         }
         let mut mutes: HashMap<_, _> = self.journal.documents(&self.jobs.kind(MUTES)).await?.into_iter().collect();
@@ -192,7 +192,7 @@ impl App {
     async fn known_clusters(&self) -> Result<Vec<Cluster>, Problem> {
         let (entries, mut readings) = (self.folder.runbooks().await?, self.journal.readings().await?);
         let (areas, listings) = (self.folder.offered_areas(), self.listings.lock().clone());
-        readings.retain(|Reading { found, .. }| {
+        readings.retain(|SurveyReading { found, .. }| {
             areas.contains(area(&found.survey)) || entries.iter().any(|entry| entry.surveys.contains(&found.survey))
         });
         let mut all = Vec::new();
@@ -201,14 +201,14 @@ impl App {
             let read = readings.iter().filter(|one| sources.contains(&one.inventory)).map(|one| &one.found.survey);
             let listed = listings.get(name).into_iter().flat_map(|listing| &listing.applicable.surveys);
             for survey in read.chain(listed).collect::<BTreeSet<_>>() {
-                all.push(Cluster::new(name, survey, Reading::newest(&readings, survey, &sources), &entries));
+                all.push(Cluster::new(name, survey, SurveyReading::newest(&readings, survey, &sources), &entries));
             }
         }
         Ok(all)
     }
 
     /// The clusters that a run concerns.
-    pub async fn clusters_of(&self, caller: &Caller, run: &Listed) -> Result<Vec<Cluster>, Problem> {
+    pub async fn clusters_of(&self, caller: &Caller, run: &ListedRun) -> Result<Vec<Cluster>, Problem> {
         let (inventory, mut all) = (self.folder.inventory_name(&run.inventory), self.clusters(caller).await?);
         all.retain(|one| inventory.as_ref().is_some_and(|inventory| one.is_hit_by(&run.runbook, inventory)));
         Ok(all)

@@ -18,7 +18,7 @@ use refloat_base::hooks::is_pause;
 use refloat_base::secret::MASK;
 use refloat_event::{RunHeader, RunMode, RunState, Verdict};
 use refloat_exec::{MarkedOutcome, ResumeMode, RunOptions};
-use refloat_journal::{Filter, Listed, RunStatus};
+use refloat_journal::{ListFilter, ListedRun, RunStatus};
 use refloat_plan as plan;
 
 /// The number of recent runs to search for a run that removed another's backups.
@@ -81,7 +81,7 @@ impl App {
 
     /// Uses only the run's own events.
     pub(crate) async fn follow_ups_of(&self, state: &RunState, status: RunStatus) -> Result<FollowUps, Problem> {
-        let run = Listed::of(state);
+        let run = ListedRun::of(state);
         if run.kind() != "run" || is_running(state, status) || self.offers(&run).await.is_err() {
             return Ok(FollowUps::default());
         }
@@ -89,10 +89,14 @@ impl App {
     }
 
     /// Withdraws the offer of an undo whose backups a later run has removed.
-    pub(crate) async fn consider_later_runs(&self, run: &Listed, options: &mut RunOptions) -> Result<(), Problem> {
+    pub(crate) async fn consider_later_runs(&self, run: &ListedRun, options: &mut RunOptions) -> Result<(), Problem> {
         let Some(since) = options.backups_since() else { return Ok(()) };
-        let filter =
-            Filter { mode: Some(RunMode::Run), drill: Some(false), limit: Some(LATER_RUNS), ..Filter::default() };
+        let filter = ListFilter {
+            mode: Some(RunMode::Run),
+            drill: Some(false),
+            limit: Some(LATER_RUNS),
+            ..ListFilter::default()
+        };
         let inventory = self.folder.inventory_name(&run.inventory);
         for other in self.journal.list(&filter).await? {
             let is_later = other.run != run.run && other.verdict.is_some() && other.updated > since;
@@ -118,7 +122,7 @@ impl App {
 
     /// None after `--limit` or `--from`: the same params would then do more than that run did. None if a secret
     /// is hidden inside of another param.
-    fn same_subject(&self, run: &Listed, state: &RunState) -> Option<Subject> {
+    fn same_subject(&self, run: &ListedRun, state: &RunState) -> Option<Subject> {
         let given = &state.header().origin.as_ref().filter(|_| !run.partial)?.params;
         let params = given.iter().filter_map(|param| param.as_str().split_once('='));
         // the server reads secrets itself
@@ -166,7 +170,7 @@ impl App {
     }
 
     /// The job names each duty, so it does only those that are open now.
-    fn duty_work(&self, run: &Listed, options: &RunOptions, new: NewDuties, close: bool) -> Result<Work, Problem> {
+    fn duty_work(&self, run: &ListedRun, options: &RunOptions, new: NewDuties, close: bool) -> Result<Work, Problem> {
         if !options.duties {
             return Err(Problem::conflict("this run has no open duties"));
         }
@@ -188,7 +192,7 @@ impl App {
         caller: &Caller,
         id: &str,
         what: &str,
-        decide: impl FnOnce(&Listed, &RunOptions) -> Result<Work, Problem> + Send,
+        decide: impl FnOnce(&ListedRun, &RunOptions) -> Result<Work, Problem> + Send,
     ) -> Result<Job, Problem> {
         let found = self.run(caller, id).await?;
         let scope = self.scope(&found);
@@ -203,7 +207,7 @@ impl App {
                 return Err(Problem::conflict("this run is running; wait for its end, or cancel it"));
             }
             let options = self.options(&summary.state).await?;
-            let work = decide(&Listed::of(&summary.state), &options)?;
+            let work = decide(&ListedRun::of(&summary.state), &options)?;
             if matches!(work, Work::Resume { .. }) {
                 self.refuse_hidden_start(&summary.state).await?;
             }
@@ -231,7 +235,7 @@ fn is_running(state: &RunState, status: RunStatus) -> bool {
     status == RunStatus::Alive && state.closed().is_none()
 }
 
-fn resumption(run: &Listed, options: &RunOptions, new: NewResume) -> Result<Work, Problem> {
+fn resumption(run: &ListedRun, options: &RunOptions, new: NewResume) -> Result<Work, Problem> {
     let NewResume { retry_failed, mut skip, marks, reason } = new;
     if run.undone || run.verdict.is_some_and(Verdict::is_final) {
         return Err(Problem::conflict(format!("this run cannot be resumed; its state: {}", run.state)));
@@ -272,7 +276,7 @@ fn unknown_key(options: &RunOptions, name: &str) -> Result<String, Problem> {
 }
 
 /// The open duties with these names or hosts; all of them without a name.
-fn open_duties(run: &Listed, wanted: &[String]) -> Result<Vec<String>, Problem> {
+fn open_duties(run: &ListedRun, wanted: &[String]) -> Result<Vec<String>, Problem> {
     let open: Vec<(&String, String)> = run.owed().iter().map(|duty| (&duty.host, duty.name())).collect();
     let is = |(host, name): &(&String, String), wanted: &String| *host == wanted || name == wanted;
     if let Some(missing) = wanted.iter().find(|wanted| !open.iter().any(|duty| is(duty, wanted))) {

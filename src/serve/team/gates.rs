@@ -12,7 +12,7 @@ use crate::problem::Problem;
 use refloat_base::sealed::OneTimeKey;
 use refloat_event::{RecordedQuestion, RunMode, RunState};
 use refloat_exec::Ballot;
-use refloat_journal::{Filter, Listed, Want};
+use refloat_journal::{ListFilter, ListedRun, RunRequestKind};
 use refloat_view::PendingApproval;
 
 /// A question to the operator of a run.
@@ -93,11 +93,14 @@ impl App {
             let open =
                 open.ok_or_else(|| Problem::conflict("the run does not wait at this question; look at it again"))?;
             let want = if open.sensitive {
-                let address = self.ask(&caller.name, &run, &Want::Address { question }).await?;
+                let address = self.ask(&caller.name, &run, &RunRequestKind::Address { question }).await?;
                 let sealed = OneTimeKey::new().and_then(|key| key.seal(&text, &address));
-                Want::Secret { question, sealed: sealed.map_err(|error| Problem::unavailable(error.to_string()))? }
+                RunRequestKind::Secret {
+                    question,
+                    sealed: sealed.map_err(|error| Problem::unavailable(error.to_string()))?,
+                }
             } else {
-                Want::Answer { question, text }
+                RunRequestKind::Answer { question, text }
             };
             self.ask(&caller.name, &run, &want).await.map(drop)
         };
@@ -106,7 +109,7 @@ impl App {
 
     pub async fn approvals(&self, caller: &Caller) -> Result<Approvals, Problem> {
         let runs = self.runs(caller, running()).await?;
-        let want = Want::Approval { groups: caller.groups.clone() };
+        let want = RunRequestKind::Approval { groups: caller.groups.clone() };
         let answers = join_all(runs.iter().map(|one| self.call_gate(caller, one, &want))).await;
         let mut all = Approvals::default();
         for (one, answer) in runs.iter().zip(answers) {
@@ -122,7 +125,7 @@ impl App {
     /// The pending approval of a run. A conflict if there is none.
     pub async fn approval(&self, caller: &Caller, id: &str) -> Result<PendingApproval, Problem> {
         let run = self.run(caller, id).await?;
-        self.call_gate(caller, &run, &Want::Approval { groups: caller.groups.clone() }).await
+        self.call_gate(caller, &run, &RunRequestKind::Approval { groups: caller.groups.clone() }).await
     }
 
     /// Returns the state of the approval once the vote is durable.
@@ -133,14 +136,23 @@ impl App {
         let work = async {
             caller.require(Role::Approve, &scope)?;
             Ballot::check_reason(&reason).map_err(|why| Problem::invalid(why.to_string()))?;
-            self.call_gate(caller, &run, &Want::Vote { groups: caller.groups.clone(), question, approved, reason })
-                .await
+            self.call_gate(
+                caller,
+                &run,
+                &RunRequestKind::Vote { groups: caller.groups.clone(), question, approved, reason },
+            )
+            .await
         };
         let what = if approved { "approve" } else { "refuse" };
         Act::on_run(caller, what, &scope, &run.run).perform(&self.journal, work).await
     }
 
-    async fn call_gate(&self, caller: &Caller, found: &Listed, want: &Want) -> Result<PendingApproval, Problem> {
+    async fn call_gate(
+        &self,
+        caller: &Caller,
+        found: &ListedRun,
+        want: &RunRequestKind,
+    ) -> Result<PendingApproval, Problem> {
         let run = &found.run;
         let mut pending: PendingApproval = serde_json::from_str(&self.ask(&caller.name, run, want).await?)
             .map_err(|error| Problem::unavailable(format!("cannot read the answer of run {run}: {error}")))?;
@@ -156,11 +168,11 @@ impl App {
 }
 
 /// The runs on real hosts that a process executes now.
-pub(super) fn running() -> Filter {
-    Filter {
+pub(super) fn running() -> ListFilter {
+    ListFilter {
         mode: Some(RunMode::Run),
         drill: Some(false),
-        states: vec![Listed::RUNNING.to_owned()],
-        ..Filter::default()
+        states: vec![ListedRun::RUNNING.to_owned()],
+        ..ListFilter::default()
     }
 }

@@ -17,7 +17,7 @@ use crate::jobs::now;
 use crate::problem::Problem;
 use refloat_base::secret::Redactor;
 use refloat_base::task;
-use refloat_journal::{Listed, Lock, LockName};
+use refloat_journal::{JournalLock, ListedRun, LockName};
 use refloat_view::{AlertFindings, AlertVerdict};
 
 const TICK: Duration = Duration::from_secs(1);
@@ -36,7 +36,7 @@ pub struct Looker {
     /// The address of the server, without a slash at its end.
     url: String,
     /// Held while there is work.
-    lock: Option<Lock>,
+    lock: Option<JournalLock>,
     /// The IDs of the alerts to look at, as of the last tick.
     waiting: VecDeque<String>,
     slots: usize,
@@ -147,9 +147,9 @@ impl Looker {
 }
 
 /// Whether a run for an alert has stopped since the last look. A time in the future is from another clock.
-fn has_overtaken(run: &Listed, alert: &RunbookAlert) -> bool {
+fn has_overtaken(run: &ListedRun, alert: &RunbookAlert) -> bool {
     let stopped = jiff::Timestamp::from(run.updated);
-    let is_newer = run.state != Listed::RUNNING && alert.looked.is_some_and(|looked| looked < stopped);
+    let is_newer = run.state != ListedRun::RUNNING && alert.looked.is_some_and(|looked| looked < stopped);
     is_newer && alert.is_named_in(run.reason.as_deref()) && stopped <= now()
 }
 

@@ -17,7 +17,7 @@ use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::health::Health;
 use refloat_base::ids::RunId;
 use refloat_base::task;
-use refloat_journal::{Filter, Journal, Listed};
+use refloat_journal::{Journal, ListFilter, ListedRun};
 use refloat_notify::{Notifier, Run, Topic, Warning};
 use refloat_report::escape;
 
@@ -87,19 +87,19 @@ async fn tell_of_runs(
     since: Timestamp,
     limit: Option<usize>,
 ) -> Result<(), Problem> {
-    let mut rows = app.journal.list(&Filter { limit, ..Filter::real_runs() }).await?;
+    let mut rows = app.journal.list(&ListFilter { limit, ..ListFilter::real_runs() }).await?;
     for run in notifier.open_runs(&app.journal).await?.iter().filter_map(|id| RunId::parse(id)) {
         if rows.iter().all(|row| row.run != run) {
-            rows.extend(app.journal.list(&Filter { run: Some(run), ..Filter::default() }).await?);
+            rows.extend(app.journal.list(&ListFilter { run: Some(run), ..ListFilter::default() }).await?);
         }
     }
-    if rows.iter().any(Listed::is_cut_off) {
+    if rows.iter().any(ListedRun::is_cut_off) {
         // the job of such a run resumes it, or ends
         let attended = app.jobs.attended().await?;
         rows.retain(|row| !(row.is_cut_off() && attended.contains(&row.run)));
     }
     let settlements = app.settlements(&rows).await?;
-    let own = |row: Listed| {
+    let own = |row: ListedRun| {
         let (inventory, page) = (app.folder.inventory_name(&row.inventory)?, format!("{url}/runs/{}", row.run));
         Some(Run { settled: settlements.get(&row.run).cloned(), row, inventory, page: Some(page) })
     };

@@ -9,7 +9,7 @@ use crate::app::App;
 use crate::caller::{Caller, Role};
 use crate::problem::Problem;
 use refloat_base::ids::RunId;
-use refloat_journal::{Answer, JournalError, Listed, Reply, Want};
+use refloat_journal::{JournalError, ListedRun, RunRequestAnswer, RunRequestKind, RunRequestResult};
 use refloat_report::{LogEntry, LogFilter, Recorded};
 use refloat_view::{DownloadView, LiveOutput};
 
@@ -23,16 +23,16 @@ impl App {
     }
 
     /// The live output of a run that the caller may see. It is not stored, so the run's process is asked, wherever it is.
-    pub(crate) async fn output_of(&self, run: &Listed) -> Result<Vec<LiveOutput>, Problem> {
-        if run.state != Listed::RUNNING || run.kind() != "run" {
+    pub(crate) async fn output_of(&self, run: &ListedRun) -> Result<Vec<LiveOutput>, Problem> {
+        if run.state != ListedRun::RUNNING || run.kind() != "run" {
             return Ok(Vec::new());
         }
-        match self.journal.ask(&run.run, "refloat serve", &Want::Output, ANSWER_TIMEOUT).await? {
-            Reply::Answered(Answer::Accepted(json)) => serde_json::from_str(&json)
+        match self.journal.ask(&run.run, "refloat serve", &RunRequestKind::Output, ANSWER_TIMEOUT).await? {
+            RunRequestResult::Answered(RunRequestAnswer::Accepted(json)) => serde_json::from_str(&json)
                 .map_err(|error| Problem::unavailable(format!("cannot read the answer of run {}: {error}", run.run))),
             // it has just ended, or is of an earlier version
-            Reply::Answered(Answer::Refused(_)) | Reply::Gone => Ok(Vec::new()),
-            Reply::Silent => Err(Problem::unavailable("the process of this run does not answer")),
+            RunRequestResult::Answered(RunRequestAnswer::Refused(_)) | RunRequestResult::Gone => Ok(Vec::new()),
+            RunRequestResult::Silent => Err(Problem::unavailable("the process of this run does not answer")),
         }
     }
 
@@ -78,7 +78,7 @@ impl App {
     }
 
     /// The server's name for the inventory of a run; failing that, its files. None: it has no inventory.
-    pub fn inventory_of(&self, run: &Listed) -> Option<String> {
+    pub fn inventory_of(&self, run: &ListedRun) -> Option<String> {
         let files = || Some(run.inventory.join(", ")).filter(|files| !files.is_empty());
         self.folder.inventory_name(&run.inventory).or_else(files)
     }

@@ -10,7 +10,7 @@ use crate::jobs::{Job, JobState, Work};
 use crate::problem::Problem;
 use refloat_base::ids::RunId;
 use refloat_event::{NoteCode, legacy};
-use refloat_journal::{Answer, Filter, Listed, Reply, RunSummary, Want};
+use refloat_journal::{ListFilter, ListedRun, RunRequestAnswer, RunRequestKind, RunRequestResult, RunSummary};
 use refloat_report::recovery_times;
 use refloat_view::RecoveryTimes;
 
@@ -22,7 +22,7 @@ const PAGE: usize = 1_000;
 
 impl App {
     /// The runs that pass a filter, newest first.
-    pub async fn runs(&self, caller: &Caller, filter: Filter) -> Result<Vec<Listed>, Problem> {
+    pub async fn runs(&self, caller: &Caller, filter: ListFilter) -> Result<Vec<ListedRun>, Problem> {
         self.runs_on(caller, filter, None).await
     }
 
@@ -30,9 +30,9 @@ impl App {
     pub async fn runs_on(
         &self,
         caller: &Caller,
-        filter: Filter,
+        filter: ListFilter,
         inventory: Option<&str>,
-    ) -> Result<Vec<Listed>, Problem> {
+    ) -> Result<Vec<ListedRun>, Problem> {
         inventory.map(|name| self.folder.inventory(Some(name))).transpose()?;
         let is_wanted = |scope: Scope| {
             caller.may(Role::View, &scope) && inventory.is_none_or(|name| scope.inventory() == Some(name))
@@ -48,12 +48,12 @@ impl App {
                 found.truncate(limit);
                 return Ok(found);
             }
-            filter = Filter { before: oldest, limit: Some(limit.max(PAGE)), ..filter };
+            filter = ListFilter { before: oldest, limit: Some(limit.max(PAGE)), ..filter };
         }
     }
 
     /// All runs with open duties that pass a filter, newest first.
-    pub async fn owing(&self, caller: &Caller, filter: Filter) -> Result<Vec<Listed>, Problem> {
+    pub async fn owing(&self, caller: &Caller, filter: ListFilter) -> Result<Vec<ListedRun>, Problem> {
         let owing = self.journal.owing(usize::MAX).await?;
         Ok(owing
             .iter()
@@ -62,16 +62,17 @@ impl App {
             .collect())
     }
 
-    pub async fn recovery_times(&self, caller: &Caller, filter: Filter) -> Result<Vec<RecoveryTimes>, Problem> {
-        let is_visible = |run: &Listed| caller.may(Role::View, &self.scope(run));
+    pub async fn recovery_times(&self, caller: &Caller, filter: ListFilter) -> Result<Vec<RecoveryTimes>, Problem> {
+        let is_visible = |run: &ListedRun| caller.may(Role::View, &self.scope(run));
         Ok(recovery_times::load(&self.journal, &visible(caller, filter), is_visible).await?)
     }
 
     /// A run that the caller may read from the journal, by its ID or the start of it.
-    pub async fn run(&self, caller: &Caller, id: &str) -> Result<Listed, Problem> {
+    pub async fn run(&self, caller: &Caller, id: &str) -> Result<ListedRun, Problem> {
         let none = || Problem::not_found(format!("no run `{id}`"));
         let run = self.journal.find(RunId::parse(id).ok_or_else(none)?.as_str()).await?;
-        let found = self.journal.list(&Filter { run: Some(run), ..Filter::default() }).await?.pop().ok_or_else(none)?;
+        let found =
+            self.journal.list(&ListFilter { run: Some(run), ..ListFilter::default() }).await?.pop().ok_or_else(none)?;
         caller.require(Role::View, &self.scope(&found))?;
         Ok(found)
     }
@@ -83,7 +84,7 @@ impl App {
         let work = async {
             let role = if found.kind() == "run" { Role::Run } else { Role::Check };
             caller.require(role, &scope)?;
-            if found.drill && found.state == Listed::RUNNING {
+            if found.drill && found.state == ListedRun::RUNNING {
                 return self.cancel_drill(&caller.name, &found).await;
             }
             // it ends the other checks of its job too
@@ -91,7 +92,7 @@ impl App {
             if let Some(job) = job {
                 self.job_scopes(&job).await?.iter().try_for_each(|scope| caller.require(role, scope))?;
             }
-            match self.ask(&caller.name, run, &Want::Cancel { now }).await {
+            match self.ask(&caller.name, run, &RunRequestKind::Cancel { now }).await {
                 Err(problem) if problem.status.is_client_error() && found.is_cut_off() => {
                     let words = "the run is interrupted, and no server will resume it on its own";
                     let text = format!("{}: {words}", NoteCode::CANCEL_TEXT);
@@ -120,7 +121,7 @@ impl App {
                 return Err(Problem::invalid(format!("a note cannot start with `{}`", NoteCode::CANCEL_TEXT)));
             }
             takes_requests(&found)?;
-            match self.ask(&caller.name, &run, &Want::Note { text: text.clone() }).await {
+            match self.ask(&caller.name, &run, &RunRequestKind::Note { text: text.clone() }).await {
                 // no process executes it
                 Err(problem) if problem.status.is_client_error() => {
                     Ok(self.journal.note(&run, &caller.name, &text).await?)
@@ -151,7 +152,7 @@ impl App {
     }
 
     /// The run of a drill takes no requests, so its job is cancelled.
-    async fn cancel_drill(&self, by: &str, run: &Listed) -> Result<String, Problem> {
+    async fn cancel_drill(&self, by: &str, run: &ListedRun) -> Result<String, Problem> {
         let mut jobs = self.jobs.open().await?;
         jobs.retain(|job| job.state == JobState::Running && job.by == run.operator);
         jobs.retain(|job| matches!(&job.work, Work::Drill { runbook } if *runbook == run.runbook));
@@ -163,7 +164,7 @@ impl App {
     }
 
     /// Refuses a run that this server could not have started. Others may share its journal.
-    pub(crate) async fn offers(&self, run: &Listed) -> Result<(), Problem> {
+    pub(crate) async fn offers(&self, run: &ListedRun) -> Result<(), Problem> {
         let has_runbook = self.folder.has_offered(|name| name == run.runbook).await?;
         if has_runbook && self.folder.inventory_name(&run.inventory).is_some() {
             return Ok(());
@@ -174,12 +175,14 @@ impl App {
     }
 
     /// Asks the process that executes a run. A conflict if it refuses, or if there is none.
-    pub(super) async fn ask(&self, by: &str, run: &RunId, want: &Want) -> Result<String, Problem> {
+    pub(super) async fn ask(&self, by: &str, run: &RunId, want: &RunRequestKind) -> Result<String, Problem> {
         match self.journal.ask(run, by, want, ANSWER_TIMEOUT).await? {
-            Reply::Answered(Answer::Accepted(words)) => Ok(words),
-            Reply::Answered(Answer::Refused(why)) => Err(Problem::conflict(why)),
-            Reply::Gone => Err(Problem::conflict("no process executes this run: it has ended, or was interrupted")),
-            Reply::Silent => Err(Problem::unavailable(format!(
+            RunRequestResult::Answered(RunRequestAnswer::Accepted(words)) => Ok(words),
+            RunRequestResult::Answered(RunRequestAnswer::Refused(why)) => Err(Problem::conflict(why)),
+            RunRequestResult::Gone => {
+                Err(Problem::conflict("no process executes this run: it has ended, or was interrupted"))
+            }
+            RunRequestResult::Silent => Err(Problem::unavailable(format!(
                 "the process of this run did not answer within {} s; see what it has recorded before you try again",
                 ANSWER_TIMEOUT.as_secs()
             ))),
@@ -191,13 +194,13 @@ fn role_to_cancel(job: &Job) -> Role {
     if job.work.changes_hosts() { Role::Run } else { Role::Check }
 }
 
-fn takes_requests(run: &Listed) -> Result<(), Problem> {
-    if run.drill && run.state == Listed::RUNNING {
+fn takes_requests(run: &ListedRun) -> Result<(), Problem> {
+    if run.drill && run.state == ListedRun::RUNNING {
         return Err(Problem::conflict("a drill takes no notes while it runs; wait for its end"));
     }
     Ok(())
 }
 
-fn visible(caller: &Caller, filter: Filter) -> Filter {
-    Filter { areas: caller.grants.iter().map(|grant| grant.area.clone()).collect(), ..filter }
+fn visible(caller: &Caller, filter: ListFilter) -> ListFilter {
+    ListFilter { areas: caller.grants.iter().map(|grant| grant.area.clone()).collect(), ..filter }
 }

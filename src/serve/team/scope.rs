@@ -5,10 +5,10 @@ use crate::caller::{Caller, Role, Scope};
 use crate::jobs::{Job, Work};
 use crate::problem::Problem;
 use refloat_base::ids::RunId;
-use refloat_journal::{Filter, Listed};
+use refloat_journal::{ListFilter, ListedRun};
 
 impl App {
-    pub fn scope(&self, run: &Listed) -> Scope {
+    pub fn scope(&self, run: &ListedRun) -> Scope {
         match self.folder.inventory_name(&run.inventory) {
             _ if run.drill => Scope::anywhere(&run.runbook),
             Some(inventory) => Scope::on(&run.runbook, &inventory),
@@ -31,7 +31,7 @@ impl App {
 
     async fn scope_by_id(&self, runbook: &str, run: &str) -> Result<Scope, Problem> {
         let found = match RunId::parse(run) {
-            Some(run) => self.journal.list(&Filter { run: Some(run), ..Filter::default() }).await?.pop(),
+            Some(run) => self.journal.list(&ListFilter { run: Some(run), ..ListFilter::default() }).await?.pop(),
             None => None,
         };
         Ok(found.map_or_else(|| Scope::elsewhere(runbook), |run| self.scope(&run)))

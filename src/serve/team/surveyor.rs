@@ -22,7 +22,7 @@ use refloat_base::health::Health;
 use refloat_base::secret::Redactor;
 use refloat_base::task;
 use refloat_controller as controller;
-use refloat_journal::{LockName, Reading};
+use refloat_journal::{LockName, SurveyReading};
 use refloat_project as project;
 use refloat_report::readiness;
 
@@ -161,7 +161,7 @@ async fn read(app: &App, cluster: &Cluster) -> Result<(), Problem> {
     let (Cluster { id, inventory, survey, .. }, sources) = (cluster, app.folder.recorded_as(&cluster.inventory));
     // of several controllers, the first with the lock reads; the next finds a new reading
     let Some(_lock) = app.journal.try_lock(LockName::Survey(id), "").await? else { return Ok(()) };
-    if Reading::newest(&app.journal.readings().await?, survey, &sources) != cluster.reading.as_ref() {
+    if SurveyReading::newest(&app.journal.readings().await?, survey, &sources) != cluster.reading.as_ref() {
         return Ok(());
     }
     let (at, entries) = (SystemClock::default().now(), app.folder.runbooks().await?);
@@ -169,10 +169,10 @@ async fn read(app: &App, cluster: &Cluster) -> Result<(), Problem> {
     if let Err(problem) = app.jobs.errand(Errand::Survey(survey.clone()), inventory, files, app.watch().timeout()).await
     {
         let (_, sources) = app.folder.inventory(Some(inventory))?;
-        return Ok(app.journal.add_reading(Reading::failed(&sources, survey, &clean(&problem), at)).await?);
+        return Ok(app.journal.add_reading(SurveyReading::failed(&sources, survey, &clean(&problem), at)).await?);
     }
     let readings = app.journal.readings().await?;
-    let new = Reading::newest(&readings, survey, &sources).filter(|new| new.at >= at);
+    let new = SurveyReading::newest(&readings, survey, &sources).filter(|new| new.at >= at);
     let new = new.ok_or_else(|| Problem::unavailable("its survey has stored no reading"))?;
     // a run of this server has asked for new checks already
     let Timing { read, ran, asked, .. } = cluster.timing;

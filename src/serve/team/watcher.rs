@@ -15,7 +15,7 @@ use crate::folder::Entry;
 use crate::jobs::SERVER_NOTE;
 use crate::problem::Problem;
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
-use refloat_journal::Reading;
+use refloat_journal::SurveyReading;
 use refloat_notify::{Hold, Notifier, Requests, Served, ServedInventory, Server, Topic, Warning, Watched};
 use refloat_report::{escape, escape_lines, readiness};
 use refloat_view::diagnoses;
@@ -129,7 +129,7 @@ impl Watcher {
     /// A cluster without a reading keeps its alerts as they are.
     fn watched(&self, one: &Cluster) -> Watched {
         let muted = one.mute.as_ref().map(|mute| if mute.except_outage { Hold::MutedUnlessDown } else { Hold::Muted });
-        let unread = || Reading::failed(&[], &one.survey, "it was not read", Timestamp(0));
+        let unread = || SurveyReading::failed(&[], &one.survey, "it was not read", Timestamp(0));
         Watched {
             server: Server { url: self.url.clone(), inventory: one.inventory.clone(), runbooks: one.runbooks.clone() },
             reading: one.reading.clone().unwrap_or_else(unread),

@@ -5,7 +5,10 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use refloat::base::clock::Timestamp;
 use refloat::event::{BlobRef, EventKind, OutputStream, RunHeader, RunMode, Verdict};
-use refloat::journal::{Answer, Filter, Journal, JournalError, Location, LockName, Reply, RunStatus, Want};
+use refloat::journal::{
+    Journal, JournalError, JournalLocation, ListFilter, LockName, RunRequestAnswer, RunRequestKind, RunRequestResult,
+    RunStatus,
+};
 use serde_json::json;
 
 use super::events::{at, begin, closed, id, note, open, opened, resumed, text, unit};
@@ -14,7 +17,7 @@ use crate::support::postgres::Postgres;
 
 type Outcome = Result<(), JournalError>;
 
-async fn suite(empty: impl Fn(&str) -> Location) {
+async fn suite(empty: impl Fn(&str) -> JournalLocation) {
     macro_rules! cases {
         ($($case:ident),*) => {$(
             let location = empty(stringify!($case));
@@ -27,7 +30,7 @@ async fn suite(empty: impl Fn(&str) -> Location) {
 #[tokio::test]
 async fn sqlite() {
     let folder = tempfile::tempdir().expect("a folder");
-    suite(|case| Location::local(&folder.path().join(case))).await;
+    suite(|case| JournalLocation::local(&folder.path().join(case))).await;
 }
 
 #[tokio::test]
@@ -104,7 +107,7 @@ async fn files(one: &Journal, other: &Journal) -> Outcome {
 
 async fn bundles(one: &Journal, other: &Journal) -> Outcome {
     let folder = tempfile::tempdir().expect("a folder");
-    let laptop = open(&Location::local(&folder.path().join("state")));
+    let laptop = open(&JournalLocation::local(&folder.path().join("state")));
     let (run, log) = (id("r1"), begin(one, "r1").await);
     let key = *log.start(unit("r1")).await?[0].key();
     let output = |(blob, omitted): (BlobRef, u64)| {
@@ -128,7 +131,7 @@ async fn bundles(one: &Journal, other: &Journal) -> Outcome {
     Ok(())
 }
 
-async fn listed(journal: &Journal, filter: &Filter) -> String {
+async fn listed(journal: &Journal, filter: &ListFilter) -> String {
     journal.list(filter).await.expect("listed").iter().map(|row| row.run.as_str()).collect()
 }
 
@@ -145,19 +148,19 @@ async fn lists(one: &Journal, other: &Journal) -> Outcome {
     }
     begin(one, "d").await;
     let _running = begin(one, "e").await;
-    let all = Filter::default;
-    let state = |state: &str| Filter { states: vec![state.to_owned()], ..all() };
+    let all = ListFilter::default;
+    let state = |state: &str| ListFilter { states: vec![state.to_owned()], ..all() };
     for (filter, expected) in [
         (all(), "edcba"),
-        (Filter { before: Some(id("e")), limit: Some(2), ..all() }, "dc"),
-        (Filter { run: Some(id("b")), ..all() }, "b"),
-        (Filter { runbook: Some("web/restart".into()), mode: Some(RunMode::Run), ..all() }, "eda"),
-        (Filter { areas: Some(vec!["db".into()]), limit: Some(1), ..all() }, "b"),
-        (Filter { areas: Some(Vec::new()), ..all() }, ""),
-        (Filter { who: Some("bob".into()), drill: Some(false), limit: Some(1), ..all() }, "b"),
-        (Filter { text: Some("% füLL".into()), limit: Some(1), ..all() }, "b"),
-        (Filter { text: Some("'\0".into()), ..all() }, ""),
-        (Filter { since: Some(Timestamp(1)), until: Some(Timestamp(i64::MAX)), ..all() }, "edcba"),
+        (ListFilter { before: Some(id("e")), limit: Some(2), ..all() }, "dc"),
+        (ListFilter { run: Some(id("b")), ..all() }, "b"),
+        (ListFilter { runbook: Some("web/restart".into()), mode: Some(RunMode::Run), ..all() }, "eda"),
+        (ListFilter { areas: Some(vec!["db".into()]), limit: Some(1), ..all() }, "b"),
+        (ListFilter { areas: Some(Vec::new()), ..all() }, ""),
+        (ListFilter { who: Some("bob".into()), drill: Some(false), limit: Some(1), ..all() }, "b"),
+        (ListFilter { text: Some("% füLL".into()), limit: Some(1), ..all() }, "b"),
+        (ListFilter { text: Some("'\0".into()), ..all() }, ""),
+        (ListFilter { since: Some(Timestamp(1)), until: Some(Timestamp(i64::MAX)), ..all() }, "edcba"),
         (state("running"), "e"),
         (state("interrupted"), "d"),
         (state("failed"), "b"),
@@ -177,7 +180,7 @@ async fn last_answers(one: &Journal, other: &Journal) -> Outcome {
         let log = one.begin(RunHeader { mode: RunMode::Check, runbook, ..opened(run) }, b"").await?;
         log.record(closed(if matches!(run, "b" | "c") { Verdict::Failed } else { Verdict::Ready })).await?;
     }
-    assert_eq!(listed(other, &Filter { last_answers: true, ..Filter::default() }).await, "hfdc");
+    assert_eq!(listed(other, &ListFilter { last_answers: true, ..ListFilter::default() }).await, "hfdc");
     Ok(())
 }
 
@@ -199,20 +202,20 @@ async fn documents(one: &Journal, other: &Journal) -> Outcome {
 
 async fn requests(one: &Journal, other: &Journal) -> Outcome {
     let (run, log) = (id("r1"), begin(one, "r1").await);
-    let (want, long) = (Want::Cancel { now: true }, Duration::from_mins(1));
-    assert_eq!(other.ask(&run, "withdrawn", &want, Duration::ZERO).await?, Reply::Silent);
+    let (want, long) = (RunRequestKind::Cancel { now: true }, Duration::from_mins(1));
+    assert_eq!(other.ask(&run, "withdrawn", &want, Duration::ZERO).await?, RunRequestResult::Silent);
     let mut requests = log.requests()?;
     let (reply, ()) = tokio::join!(other.ask(&run, "bob", &want, long), async {
         let request = requests.next().await.expect("heard");
         assert_eq!(request.want, want);
-        requests.answer(&request, &Answer::Accepted(request.by.clone())).await.expect("answered");
+        requests.answer(&request, &RunRequestAnswer::Accepted(request.by.clone())).await.expect("answered");
     });
-    assert_eq!(reply?, Reply::Answered(Answer::Accepted("bob".into())));
+    assert_eq!(reply?, RunRequestResult::Answered(RunRequestAnswer::Accepted("bob".into())));
     let (reply, ()) = tokio::join!(other.ask(&run, "eve", &want, long), async {
         assert_eq!(requests.next().await.expect("heard").by, "eve");
         drop(log);
     });
-    assert_eq!(reply?, Reply::Gone);
+    assert_eq!(reply?, RunRequestResult::Gone);
     Ok(())
 }
 

@@ -11,15 +11,15 @@ use refloat::base::secret::{Redacted, RedactedJson, Redactor};
 use refloat::event::{
     BlobRef, EventKind, NoteCode, RunEnd, RunHeader, RunMode, RunTakeover, Unit, UnitPhase, UnitStart, Verdict,
 };
-use refloat::journal::{Journal, Location, RunLog};
+use refloat::journal::{Journal, JournalLocation, RunLog};
 
 /// As a server opens it.
-pub fn open(location: &Location) -> Journal {
+pub fn open(location: &JournalLocation) -> Journal {
     Journal::open_at(location, Arc::new(SystemClock::default()), Redactor::default()).expect("opens")
 }
 
-pub fn at(url: &str) -> Location {
-    Location { store: Some(url.to_owned()), ..Location::local(Path::new("/nonexistent")) }
+pub fn at(url: &str) -> JournalLocation {
+    JournalLocation { store: Some(url.to_owned()), ..JournalLocation::local(Path::new("/nonexistent")) }
 }
 
 pub fn id(name: &str) -> RunId {

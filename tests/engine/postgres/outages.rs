@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use futures_util::future::join_all;
-use refloat::journal::{JournalError, Location, Patience};
+use refloat::journal::{JournalError, JournalLocation, StorePatience};
 use rustix::process::Signal;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
@@ -65,7 +65,7 @@ async fn a_long_outage_ends_a_run_safely_and_a_local_journal_works_meanwhile() {
     assert_eq!(team.read("steps"), EACH_ONCE);
 }
 
-fn through(port: u16, server: &Postgres) -> Location {
+fn through(port: u16, server: &Postgres) -> JournalLocation {
     at(&server.url().replace(&format!(":{}/", server.port), &format!(":{port}/")))
 }
 
@@ -94,7 +94,10 @@ async fn a_commit_without_an_answer_counts_once_and_a_forgotten_one_ends_the_run
     let Some(server) = Postgres::start() else { return };
     let direct = open(&at(&server.url()));
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let lossy = Location { patience: Patience::OnceOpen, ..through(listener.local_addr().unwrap().port(), &server) };
+    let lossy = JournalLocation {
+        patience: StorePatience::OnceOpen,
+        ..through(listener.local_addr().unwrap().port(), &server)
+    };
     let (port, commits) = (server.port, Arc::new(AtomicUsize::new(0)));
     let counted = Arc::clone(&commits);
     tokio::spawn(async move {

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use refloat::journal::{DrillResult, Location};
+use refloat::journal::{DrillResult, JournalLocation};
 use serde_json::json;
 
 use super::events::{at, begin, open};
@@ -114,7 +114,7 @@ async fn what_an_earlier_version_has_stored_is_migrated_once_and_goes_on() {
     team.write("hosts/b/there", "");
     team.on("two", "duty @3").ends(0, "b/fence: done");
 
-    let (local, shared) = (open(&Location::local(&team.path("state"))), open(&at(&team.store.url())));
+    let (local, shared) = (open(&JournalLocation::local(&team.path("state"))), open(&at(&team.store.url())));
     local.add_drill(&drill("later")).await.unwrap();
     local.put("outbox", "mail", &json!("unsent")).await.unwrap();
     let running = begin(&local, "running").await;

@@ -3,8 +3,8 @@
 use refloat::base::clock::Timestamp;
 use refloat::base::digest::Digest;
 use refloat::event::{EventKind, OutputStream, RunHeader, RunMode, Verdict};
-use refloat::journal::prune::{Kept, OldRun};
-use refloat::journal::{DrillResult, Filter, Journal, JournalError, RunLog};
+use refloat::journal::prune::{KeepReason, OldRun};
+use refloat::journal::{DrillResult, Journal, JournalError, ListFilter, RunLog};
 use serde_json::json;
 
 use super::events::{begin, closed, id, note, opened, resumed, text, unit};
@@ -56,7 +56,7 @@ pub async fn packs(one: &Journal, other: &Journal) -> Outcome {
 
     other.note(&run, "ada", "seen").await?;
     assert_eq!(one.verify(&run, Some(head.digest)).await?.seq, head.seq + 1);
-    assert_eq!(one.list(&Filter { mode: Some(RunMode::Check), ..Filter::default() }).await?.len(), 2);
+    assert_eq!(one.list(&ListFilter { mode: Some(RunMode::Check), ..ListFilter::default() }).await?.len(), 2);
     assert_eq!(one.blob(&run, &state.header().stored).await?, Some(plan()));
     assert_eq!(one.transcript(&run).await?, Some(vec![json!("ü")]));
 
@@ -96,11 +96,14 @@ pub async fn prunes(one: &Journal, other: &Journal) -> Outcome {
         end(one.begin(RunHeader { drill: true, ..opened(run) }, b"plan").await?, Verdict::NeedsAttention).await?;
         one.add_drill(&DrillResult { at: run.to_owned(), run: Some(run.to_owned()), ..DrillResult::default() }).await?;
     }
-    let until = |at| [Filter { until: Some(Timestamp(at)), ..Filter::default() }];
+    let until = |at| [ListFilter { until: Some(Timestamp(at)), ..ListFilter::default() }];
     assert!(other.plan_prune(&until(1), &[]).await?.delete.is_empty());
     let pruning = other.plan_prune(&until(i64::MAX), &[id("b3")]).await?;
     let kept = |why| names(pruning.keep.iter().filter(|(_, kept)| *kept == why).map(|(old, _)| old));
-    assert_eq!([Kept::Open, Kept::Readiness, Kept::Supersedes].map(kept), ["b4 b3 b1 b0 a2", "d2 c4 c1", "a4"]);
+    assert_eq!(
+        [KeepReason::Open, KeepReason::Readiness, KeepReason::Supersedes].map(kept),
+        ["b4 b3 b1 b0 a2", "d2 c4 c1", "a4"]
+    );
     assert_eq!(names(&pruning.delete), "d1 c3 c2 b2 a3 a1 a0");
 
     // taken up since the plan
@@ -108,7 +111,7 @@ pub async fn prunes(one: &Journal, other: &Journal) -> Outcome {
     assert_eq!(names(&other.prune(&pruning.delete, |_| {}).await?), "d1 c3 c2 a3 a1 a0");
     let left = one.ids(99).await?;
     assert_eq!(left, ["d2", "c4", "c1", "b4", "b3", "b2", "b1", "b0", "a4", "a2"].map(id));
-    assert_eq!((one.list(&Filter::default()).await?.len(), one.drills().await?.len()), (left.len(), 1));
+    assert_eq!((one.list(&ListFilter::default()).await?.len(), one.drills().await?.len()), (left.len(), 1));
     assert_eq!(one.transcript(&id("c2")).await?, None);
     for run in left {
         one.verify(&run, None).await?;

@@ -8,7 +8,7 @@ use crate::runtime::OrExit as _;
 use crate::ui::print;
 use refloat_base::exit::Exit;
 use refloat_controller as controller;
-use refloat_journal::{Filter, Journal, Listed, Settlements};
+use refloat_journal::{Journal, ListFilter, ListedRun, Settlements};
 use refloat_report::{self as report, CheckedBook};
 use refloat_view::ReadinessRow;
 
@@ -29,9 +29,9 @@ impl ExportArgs {
     }
 
     /// The runs that the metrics tell of; none if they are not wanted, or cannot be read.
-    pub async fn runs(&self, journal: Option<&Journal>) -> Option<(Vec<Listed>, Settlements)> {
+    pub async fn runs(&self, journal: Option<&Journal>) -> Option<(Vec<ListedRun>, Settlements)> {
         let journal = journal.filter(|_| self.textfile.is_some())?;
-        let runs = journal.list(&Filter::real_runs()).await.map_err(|error| print::failure(&error)).ok()?;
+        let runs = journal.list(&ListFilter::real_runs()).await.map_err(|error| print::failure(&error)).ok()?;
         let settlements = journal.settlements(&runs, |run| run.inventory.clone()).await;
         Some((runs, settlements.map_err(|error| print::failure(&error)).ok()?))
     }
@@ -41,7 +41,7 @@ impl ExportArgs {
         &self,
         books: &[CheckedBook<'_>],
         rows: &[ReadinessRow],
-        runs: Option<&(Vec<Listed>, Settlements)>,
+        runs: Option<&(Vec<ListedRun>, Settlements)>,
     ) -> Result<(), Exit> {
         for (path, text) in
             [(&self.textfile, report::prometheus(books, rows, runs)), (&self.junit, report::junit(books))]

@@ -21,7 +21,7 @@ use refloat_base::health::Health;
 use refloat_base::ids::RunId;
 use refloat_check::{self as check, Diagnoser, Diagnosis, DiagnosisHistory};
 use refloat_controller as controller;
-use refloat_journal::Listed;
+use refloat_journal::ListedRun;
 use refloat_project::Survey;
 use refloat_report::{self as report, escape};
 use refloat_transport::passwords::Passwords;
@@ -183,7 +183,7 @@ impl<'a> Looker<'a> {
     }
 
     /// The run that has left a cluster in trouble halfway. A new run may not fit its hosts.
-    pub fn halfway<'l>(&self, look: &'l Look) -> Option<&'l Listed> {
+    pub fn halfway<'l>(&self, look: &'l Look) -> Option<&'l ListedRun> {
         look.past.halfway(&self.search.inventory()).filter(|_| look.view.state != Health::Healthy)
     }
 

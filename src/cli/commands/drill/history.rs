@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use refloat_base::exit::Exit;
-use refloat_journal::{DrillResult, Journal, JournalError, Location};
+use refloat_journal::{DrillResult, Journal, JournalError, JournalLocation};
 use refloat_lab::drill::{Case, Drill, History, Times};
 use refloat_report::escape;
 
@@ -12,7 +12,7 @@ use crate::args::ReportFormat;
 use crate::runtime::{self, OrExit as _};
 use crate::ui::print;
 
-fn load(location: &Location) -> Result<History, Exit> {
+fn load(location: &JournalLocation) -> Result<History, Exit> {
     match runtime::block_on(async { Journal::read_at(location)?.drills().await })? {
         Err(JournalError::NoJournal { .. }) => Ok(History::default()),
         drills => drills.map(History).map_err(|error| runtime::no_journal(&error)),
@@ -20,7 +20,7 @@ fn load(location: &Location) -> Result<History, Exit> {
 }
 
 /// Records a drill, and returns the history with it.
-pub fn add(location: &Location, result: &DrillResult) -> Result<History, Exit> {
+pub fn add(location: &JournalLocation, result: &DrillResult) -> Result<History, Exit> {
     let drills = runtime::block_on(async {
         let journal = Journal::write_at(location)?;
         journal.add_drill(result).await?;
@@ -30,7 +30,7 @@ pub fn add(location: &Location, result: &DrillResult) -> Result<History, Exit> {
 }
 
 /// Shows how long past drills took.
-pub fn run(files: &[PathBuf], format: ReportFormat, location: &Location) -> Result<Exit, Exit> {
+pub fn run(files: &[PathBuf], format: ReportFormat, location: &JournalLocation) -> Result<Exit, Exit> {
     let history = load(location)?;
     let wanted = |times: &Times| {
         let named = |path: &PathBuf| path.display().to_string().contains(times.drill.as_str());
@@ -47,7 +47,7 @@ pub fn run(files: &[PathBuf], format: ReportFormat, location: &Location) -> Resu
 }
 
 /// Prints the history of the given drills.
-pub fn print<'a>(location: &Location, drills: impl Iterator<Item = (&'a Drill, &'a Case)>) {
+pub fn print<'a>(location: &JournalLocation, drills: impl Iterator<Item = (&'a Drill, &'a Case)>) {
     let Ok(history) = load(location) else { return };
     let times = drills.filter_map(|(drill, case)| history.of(&drill.name.value, &case.name.value));
     let times: Vec<Times> = times.collect();

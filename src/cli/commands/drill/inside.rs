@@ -21,7 +21,7 @@ use refloat_base::span::Sources;
 use refloat_base::{BoxFuture, task};
 use refloat_event::{NoteCode, RunMode};
 use refloat_exec::{CancelSignal, Canceller, ClaimedRun, DryRunOptions, Engine, EngineError, NewRun};
-use refloat_journal::{Journal, JournalError, Location};
+use refloat_journal::{Journal, JournalError, JournalLocation};
 use refloat_lab::Lab;
 use refloat_lab::drill::{Begin, DrillObserver, Kept, Outcome, Part, Phase, Setup, Stage, carry_out, load_drill};
 use refloat_plan::Plan;
@@ -122,7 +122,7 @@ async fn obey(canceller: Arc<Canceller>) {
 
 /// Setup and verify use a journal in the lab's folder, which is removed with it; the run uses the user's journal.
 struct Observer {
-    location: Location,
+    location: JournalLocation,
     journal: PathBuf,
     clock: Arc<dyn Clock>,
     reason: String,
@@ -152,8 +152,9 @@ impl DrillObserver for Observer {
         Box::pin(async move {
             let real = part == Part::Recover && dry.is_none();
             self.recovering.fetch_or(real, Ordering::SeqCst);
-            let open = |location: &Location| Journal::open_at(location, Arc::clone(&self.clock), Redactor::default());
-            let in_lab = open(&Location::local(&self.journal))?;
+            let open =
+                |location: &JournalLocation| Journal::open_at(location, Arc::clone(&self.clock), Redactor::default());
+            let in_lab = open(&JournalLocation::local(&self.journal))?;
             let journal = if real { open(&self.location)? } else { in_lab.clone() };
             // the locks are in the lab: a drill and a real run do not block each other
             let engine = Engine::new(journal, Arc::clone(&self.clock)).with_locks(Some(in_lab));

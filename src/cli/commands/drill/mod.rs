@@ -29,7 +29,7 @@ use refloat_base::process;
 use refloat_base::span::Sources;
 use refloat_controller::{self as controller, trust};
 use refloat_exec::Engine;
-use refloat_journal::{DrillResult, Location, Relay};
+use refloat_journal::{DrillResult, JournalLocation, StoreRelay};
 use refloat_lab::drill::{Case, Drill, Kept, Outcome, Stage, load_drill};
 use refloat_lab::{Isolation, Lab, LabError, Machine, Spec, job_labs};
 use refloat_project::{self as project, FileKind};
@@ -160,7 +160,7 @@ fn choose(args: &DrillArgs, common: &CommonArgs) -> Result<Vec<Selected>, Exit> 
 struct Runner<'a> {
     args: &'a DrillArgs,
     common: &'a CommonArgs,
-    location: Location,
+    location: JournalLocation,
     interrupt: &'a Interrupt,
 }
 
@@ -319,7 +319,7 @@ impl Runner<'_> {
         let outside = Some(&selected.file).filter(|file| !built_in::is_below(file));
         let file = outside.and_then(|file| std::path::absolute(file).ok()).unwrap_or_else(|| selected.file.clone());
         // a run records readings and downloads of the data, so with a backup its journal goes with the lab
-        let in_lab = selected.takes_backup().then(|| Location::local(&lab.dir().join(inside::JOURNAL)));
+        let in_lab = selected.takes_backup().then(|| JournalLocation::local(&lab.dir().join(inside::JOURNAL)));
         let location = in_lab.as_ref().unwrap_or(&self.location);
         let state = std::path::absolute(&location.folder).unwrap_or_else(|_| location.folder.clone());
         words.extend([own, "drill".to_owned(), text(&file), "--inside".to_owned(), text(lab.dir())]);
@@ -340,7 +340,7 @@ impl Runner<'_> {
         command.envs(variables.into_iter().filter(|(name, _)| !drill.contains(&format!("env.{name}"))));
         // the lab's network has no route to the store
         command.env_remove(env::STORE);
-        let relay = location.store.as_deref().map(Relay::start).transpose().map_err(|error| error.to_string())?;
+        let relay = location.store.as_deref().map(StoreRelay::start).transpose().map_err(|error| error.to_string())?;
         command.envs(relay.iter().map(|relay| (env::STORE, &relay.url)));
         command.envs(self.common.caller.served_for.iter().map(|by| (controller::SERVED_FOR, by)));
         command.envs((self.common.verbose > 0).then_some((env::EVENTS, "all")));

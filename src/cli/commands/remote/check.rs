@@ -16,7 +16,7 @@ use crate::ui::print;
 use refloat_base::exit::Exit;
 use refloat_check::{CheckedRunbook, document, exit, worst};
 use refloat_event::RunState;
-use refloat_journal::Listed;
+use refloat_journal::ListedRun;
 use refloat_report::{self as report, CheckedBook, Checks, Detail, Reporter, Silent, Unchecked, escape, readiness};
 use refloat_serve::jobs::{Job, JobState, Work};
 use refloat_serve::team::NewCheck;
@@ -150,7 +150,7 @@ fn row(name: &str, state: Option<&RunState>, last: Option<&Last>, job: &Job) -> 
         |last: &&Last| last.checked >= job.queued && matches!(last.state, Readiness::Invalid | Readiness::LeftOut);
     let inventory = last.map(|last| last.inventory.as_slice()).unwrap_or_default();
     let row = match (state, last.filter(is_skipped)) {
-        (Some(state), _) => readiness::of_check(&Listed::of(state)),
+        (Some(state), _) => readiness::of_check(&ListedRun::of(state)),
         (None, Some(Last { state, reason, checked, .. })) => {
             readiness::without_check(name, inventory, *state, reason.as_deref().unwrap_or_default(), *checked)
         }

@@ -14,7 +14,7 @@ use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_controller as controller;
 use refloat_http::{ClientRequest, HttpExchange, fetch_up_to};
-use refloat_journal::Listed;
+use refloat_journal::ListedRun;
 use refloat_report::escape;
 use refloat_serve::access::is_loopback;
 use refloat_serve::api::{BASE, Refusal, RunDetails};
@@ -108,7 +108,7 @@ impl ApiClient {
     }
 
     /// The run with an ID, or with the start of one.
-    pub async fn run(&self, id: &str) -> Result<Listed, Exit> {
+    pub async fn run(&self, id: &str) -> Result<ListedRun, Exit> {
         let found: RunDetails = self.get(&format!("/runs/{}", self.run_id(id)?)).await?;
         self.run_id(found.summary.run.as_str()).map(|_| found.summary)
     }

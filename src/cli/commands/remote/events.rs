@@ -12,7 +12,7 @@ use refloat_base::digest::Digest;
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_event::{Event, EventKind, RunState, legacy};
-use refloat_journal::Head;
+use refloat_journal::ChainHead;
 use refloat_report::Reporter;
 use refloat_serve::api::EventPage;
 
@@ -29,7 +29,7 @@ pub async fn show(client: &ApiClient, run: &RunId, skip: u64, reporter: &mut dyn
     let damaged = || format!("the history of run {run} is corrupt from here on");
     let (state, (seq, digest)) = whole.ok_or_else(damaged).or_exit(Exit::Unreachable)?;
     if state.closed().is_some() {
-        reporter.finish(&state, Some(Head { seq, digest }));
+        reporter.finish(&state, Some(ChainHead { seq, digest }));
     }
     Ok(state)
 }

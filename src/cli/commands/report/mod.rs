@@ -10,7 +10,7 @@ use crate::args::{CommonArgs, OutputFormat};
 use crate::runtime::{self, OrExit as _, VerbStop};
 use crate::ui::{help_text, print};
 use refloat_base::exit::Exit;
-use refloat_journal::{Damage, Journal, JournalError, Location};
+use refloat_journal::{HistoryDamage, Journal, JournalError, JournalLocation};
 use refloat_report::{Recorded, html, incident, markdown, run_junit};
 
 /// The formats of the report of a run.
@@ -61,7 +61,7 @@ pub fn run(args: &ReportArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     runtime::with_journal(common, async |location| show_run(args, common, location).await)
 }
 
-async fn show_run(args: &ReportArgs, common: &CommonArgs, location: &Location) -> Result<Exit, VerbStop> {
+async fn show_run(args: &ReportArgs, common: &CommonArgs, location: &JournalLocation) -> Result<Exit, VerbStop> {
     let journal = Journal::read_at(location)?;
     let format = if common.output == OutputFormat::Json { RunReportFormat::Json } else { args.format };
     if args.incident {
@@ -82,7 +82,7 @@ async fn show_run(args: &ReportArgs, common: &CommonArgs, location: &Location) -
                 outln!("run {run}: the history is intact; its digest is {}", head.digest);
                 Exit::Ok
             }
-            Err(JournalError::Damaged { damage: Damage::Head { head }, .. }) => {
+            Err(JournalError::Damaged { damage: HistoryDamage::Head { head }, .. }) => {
                 print::error(format!(
                     "run {run}: the history is intact, but does not match the digest {head}: that belongs to another run, or the history was truncated or rewritten"
                 ));

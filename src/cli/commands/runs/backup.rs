@@ -10,7 +10,7 @@ use crate::runtime::{self, VerbStop};
 use crate::ui::print;
 use refloat_base::exit::Exit;
 use refloat_base::words::count;
-use refloat_journal::{Journal, Location};
+use refloat_journal::{Journal, JournalLocation};
 use refloat_report::escape;
 
 /// Keeps a copy with damage: the rest of it may be all that is left.
@@ -24,7 +24,7 @@ pub fn run(folder: &Path, common: &CommonArgs) -> Result<Exit, Exit> {
         if common.output == OutputFormat::Text {
             outln!("Copied the journal with {} to {}.", count(runs, "run"), folder.display());
         }
-        let copy = Journal::read_at(&Location::local(folder))?;
+        let copy = Journal::read_at(&JournalLocation::local(folder))?;
         verify_all(&copy, json!({ "folder": folder.to_string_lossy() }), common).await
     })
 }

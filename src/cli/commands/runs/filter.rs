@@ -10,7 +10,7 @@ use jiff::{Span, SpanRelativeTo};
 use crate::args::InvalidArg;
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_event::RunMode;
-use refloat_journal::{Filter, Journal, JournalError, Listed};
+use refloat_journal::{Journal, JournalError, ListFilter, ListedRun};
 
 /// Filters for the list of runs.
 #[derive(Args, Debug, Default, PartialEq)]
@@ -23,7 +23,7 @@ pub struct RunFilterArgs {
     #[arg(long, value_enum)]
     kind: Option<Kind>,
     /// Only with this status, such as `failed,not-ready`.
-    #[arg(long, value_delimiter = ',', value_parser = Listed::parse_state)]
+    #[arg(long, value_delimiter = ',', value_parser = ListedRun::parse_state)]
     status: Vec<String>,
     /// Only runs that this user started.
     #[arg(long, value_name = "USER")]
@@ -88,8 +88,8 @@ impl RunFilterArgs {
         all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
     }
 
-    pub async fn resolve(&self, journal: &Journal) -> Result<Filter, JournalError> {
-        Ok(Filter {
+    pub async fn resolve(&self, journal: &Journal) -> Result<ListFilter, JournalError> {
+        Ok(ListFilter {
             runbook: self.runbook.clone(),
             mode: self.kind.map(|kind| if kind == Kind::Check { RunMode::Check } else { RunMode::Run }),
             drill: self.kind.map(|kind| kind == Kind::Drill),
@@ -102,7 +102,7 @@ impl RunFilterArgs {
                 Some(run) => Some(journal.find(run).await?),
                 None => None,
             },
-            ..Filter::default()
+            ..ListFilter::default()
         })
     }
 }

@@ -10,7 +10,7 @@ use crate::ui::print;
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::exit::Exit;
 use refloat_journal::Journal;
-use refloat_journal::migrate::Migrated;
+use refloat_journal::migrate::MigrationResult;
 
 /// The time between two lines of progress.
 const PROGRESS: Duration = Duration::from_secs(2);
@@ -30,7 +30,7 @@ pub fn run(filtered: bool, common: &CommonArgs) -> Result<Exit, Exit> {
                 due = clock.elapsed() + PROGRESS;
             }
         };
-        let Migrated { copied, present, skipped, documents } = from.migrate(&to, progress).await?;
+        let MigrationResult { copied, present, skipped, documents } = from.migrate(&to, progress).await?;
         if common.output == OutputFormat::Json {
             let skipped: Vec<Value> =
                 skipped.iter().map(|(run, why)| json!({ "run": run, "reason": why.to_string() })).collect();

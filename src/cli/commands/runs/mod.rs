@@ -22,7 +22,9 @@ use refloat_base::ids::RunId;
 use refloat_base::secret::Redactor;
 use refloat_controller as controller;
 use refloat_event::{RunMode, Verdict};
-use refloat_journal::{Filter, Journal, JournalError, Listed, Location, Repaired, RunSummary, Saved};
+use refloat_journal::{
+    Journal, JournalError, JournalLocation, ListFilter, ListedRun, RepairResult, RunSummary, SavedPart,
+};
 use refloat_report::{escape, recovery_times, run_list};
 use refloat_view::RecoveryTimes;
 
@@ -137,34 +139,36 @@ fn repair(state: &Path, common: &CommonArgs) -> Result<Exit, Exit> {
         print::json(&repaired_json(repaired.as_ref()));
         return Ok(Exit::Ok);
     }
-    let Some(Repaired { kept, runs }) = repaired else {
+    let Some(RepairResult { kept, runs }) = repaired else {
         outln!("The journal is intact; nothing to repair.");
         return Ok(Exit::Ok);
     };
     for (run, saved) in &runs {
         let words = match saved {
-            Saved::Whole => "intact".to_owned(),
-            Saved::Open { events } => format!("{events} events without an end: it was interrupted, or its end is lost"),
-            Saved::Partly { events, damage } => format!("partial: the first {events} events, then {damage}"),
-            Saved::Lost => {
+            SavedPart::Whole => "intact".to_owned(),
+            SavedPart::Open { events } => {
+                format!("{events} events without an end: it was interrupted, or its end is lost")
+            }
+            SavedPart::Partly { events, damage } => format!("partial: the first {events} events, then {damage}"),
+            SavedPart::Lost => {
                 format!("lost: only its output is left, in {}", state.join("blobs").join(run.as_str()).display())
             }
         };
         outln!("{run}  {}", escape(&words));
     }
-    let whole = runs.iter().filter(|(_, saved)| *saved == Saved::Whole).count();
+    let whole = runs.iter().filter(|(_, saved)| *saved == SavedPart::Whole).count();
     outln!("\n{whole} of {} runs are intact. The corrupt journal is kept in {}", runs.len(), kept.display());
     Ok(Exit::Ok)
 }
 
-fn repaired_json(repaired: Option<&Repaired>) -> serde_json::Value {
-    let run = |(run, saved): &(RunId, Saved)| match saved {
-        Saved::Whole => serde_json::json!({ "run": run, "saved": "whole" }),
-        Saved::Open { events } => serde_json::json!({ "run": run, "saved": "open", "events": events }),
-        Saved::Partly { events, damage } => {
+fn repaired_json(repaired: Option<&RepairResult>) -> serde_json::Value {
+    let run = |(run, saved): &(RunId, SavedPart)| match saved {
+        SavedPart::Whole => serde_json::json!({ "run": run, "saved": "whole" }),
+        SavedPart::Open { events } => serde_json::json!({ "run": run, "saved": "open", "events": events }),
+        SavedPart::Partly { events, damage } => {
             serde_json::json!({ "run": run, "saved": "partly", "events": events, "damage": damage.to_string() })
         }
-        Saved::Lost => serde_json::json!({ "run": run, "saved": "lost" }),
+        SavedPart::Lost => serde_json::json!({ "run": run, "saved": "lost" }),
     };
     serde_json::json!({
         "damaged": repaired.is_some(),
@@ -173,7 +177,7 @@ fn repaired_json(repaired: Option<&Repaired>) -> serde_json::Value {
     })
 }
 
-async fn export_or_import(args: &RunsArgs, location: &Location) -> Result<(), MoveError> {
+async fn export_or_import(args: &RunsArgs, location: &JournalLocation) -> Result<(), MoveError> {
     if let Some([run, file]) = args.export.as_deref() {
         let journal = Journal::read_at(location)?;
         let run = journal.find(run).await?;
@@ -215,7 +219,7 @@ async fn export(
     goes_on: bool,
     file: &str,
     made: &mut std::fs::File,
-    location: &Location,
+    location: &JournalLocation,
 ) -> Result<(), MoveError> {
     if goes_on {
         let journal = Journal::write_at(location)?;
@@ -279,8 +283,8 @@ fn list(chosen: &RunFilterArgs, limit: usize, duties: bool, common: &CommonArgs)
     const NUMBERED: usize = 99;
     runtime::with_journal(common, async |location| {
         let journal = Journal::read_at(location)?;
-        let filter = Filter { limit: Some(limit), ..chosen.resolve(&journal).await? };
-        let runs: Vec<Listed> = if duties {
+        let filter = ListFilter { limit: Some(limit), ..chosen.resolve(&journal).await? };
+        let runs: Vec<ListedRun> = if duties {
             let owing = journal.owing(usize::MAX).await?;
             owing.iter().map(RunSummary::listed).filter(|run| filter.matches(run)).take(limit).collect()
         } else {
@@ -296,7 +300,7 @@ fn list(chosen: &RunFilterArgs, limit: usize, duties: bool, common: &CommonArgs)
 }
 
 /// Prints runs. Those among `newest` get a number.
-pub fn print_list(runs: &[Listed], newest: &[RunId], chosen: &RunFilterArgs, duties: bool, common: &CommonArgs) {
+pub fn print_list(runs: &[ListedRun], newest: &[RunId], chosen: &RunFilterArgs, duties: bool, common: &CommonArgs) {
     match common.output {
         OutputFormat::Json => print::json(&runs.iter().map(run_list::json).collect()),
         OutputFormat::Text if runs.is_empty() && chosen.is_set() => outln!("No runs match."),
@@ -305,7 +309,7 @@ pub fn print_list(runs: &[Listed], newest: &[RunId], chosen: &RunFilterArgs, dut
     }
 }
 
-fn print_rows(runs: &[Listed], newest: &[RunId], duties: bool) {
+fn print_rows(runs: &[ListedRun], newest: &[RunId], duties: bool) {
     let width = Some(print::look().width).filter(|width| *width < usize::MAX);
     let mut lines = Vec::new();
     for (run, line) in runs.iter().zip(run_list::lines(runs, newest, width)) {
@@ -316,11 +320,11 @@ fn print_rows(runs: &[Listed], newest: &[RunId], duties: bool) {
     outln!("{}", lines.join("\n"));
 }
 
-pub fn is_interrupted(run: &Listed) -> bool {
-    run.mode == RunMode::Run && run.state != Listed::RUNNING && matches!(run.verdict, None | Some(Verdict::Detached))
+pub fn is_interrupted(run: &ListedRun) -> bool {
+    run.mode == RunMode::Run && run.state != ListedRun::RUNNING && matches!(run.verdict, None | Some(Verdict::Detached))
 }
 
-fn print_hints(runs: &[Listed], newest: &[RunId], duties: bool) {
+fn print_hints(runs: &[ListedRun], newest: &[RunId], duties: bool) {
     if let (false, Some(run)) = (duties, runs.iter().find(|run| is_interrupted(run))) {
         let verb = if run.undone { "undo" } else { "resume" };
         let name = run_list::number(&run.run, newest).unwrap_or_else(|| run.run.to_string());

@@ -14,7 +14,7 @@ use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::exit::Exit;
 use refloat_base::words::count;
 use refloat_journal::Journal;
-use refloat_journal::prune::{Kept, OldRun, Pruning};
+use refloat_journal::prune::{KeepReason, OldRun, PrunePlan};
 use refloat_project as project;
 use refloat_report::escape;
 use refloat_serve::retention::{self, Retention};
@@ -82,15 +82,14 @@ fn setting(common: &CommonArgs) -> Result<Retention, Exit> {
     })
 }
 
-fn document(pruning: &Pruning, acts: usize, dry: bool) -> Value {
-    let kept =
-        |(old, why): &(OldRun, Kept)| json!({ "run": old.run, "runbook": old.runbook, "kind": old.kind, "why": why });
+fn document(pruning: &PrunePlan, acts: usize, dry: bool) -> Value {
+    let kept = |(old, why): &(OldRun, KeepReason)| json!({ "run": old.run, "runbook": old.runbook, "kind": old.kind, "why": why });
     let kept: Vec<Value> = pruning.keep.iter().map(kept).collect();
     json!({ "dry_run": dry, "deleted": pruning.delete, "kept": kept, "acts": acts })
 }
 
 /// Runs get a line each; checks and drills are counted.
-fn print_text(pruning: &Pruning, acts: usize, dry: bool) {
+fn print_text(pruning: &PrunePlan, acts: usize, dry: bool) {
     let day = |old: &OldRun| format!("{:.10}", old.updated.rfc3339());
     let named = |old: &OldRun| format!("  run {}  {}  {}", old.run, day(old), escape(&old.runbook));
     let mut groups: BTreeMap<(&str, &str), Vec<&OldRun>> = BTreeMap::new();
@@ -115,7 +114,9 @@ fn print_text(pruning: &Pruning, acts: usize, dry: bool) {
     for (old, why) in runs {
         outln!("{}: {}", named(old), words(*why));
     }
-    for (kind, why) in ["check", "drill"].into_iter().flat_map(|kind| [(kind, Kept::Open), (kind, Kept::Readiness)]) {
+    for (kind, why) in
+        ["check", "drill"].into_iter().flat_map(|kind| [(kind, KeepReason::Open), (kind, KeepReason::Readiness)])
+    {
         let number = others.iter().filter(|(old, kept)| (old.kind, *kept) == (kind, why)).count();
         if number > 0 {
             outln!("  {}: {}", count(number, kind), words(why));
@@ -123,12 +124,12 @@ fn print_text(pruning: &Pruning, acts: usize, dry: bool) {
     }
 }
 
-fn words(why: Kept) -> &'static str {
+fn words(why: KeepReason) -> &'static str {
     match why {
-        Kept::Open => "still open",
-        Kept::Duties => "has open duties",
-        Kept::Backups => "has set a folder aside; to free it: refloat undo RUN --discard",
-        Kept::Readiness => "needed for readiness and the board",
-        Kept::Supersedes => "supersedes an earlier run that can still be resumed",
+        KeepReason::Open => "still open",
+        KeepReason::Duties => "has open duties",
+        KeepReason::Backups => "has set a folder aside; to free it: refloat undo RUN --discard",
+        KeepReason::Readiness => "needed for readiness and the board",
+        KeepReason::Supersedes => "supersedes an earlier run that can still be resumed",
     }
 }

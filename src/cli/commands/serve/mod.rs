@@ -25,7 +25,7 @@ use refloat_base::exit::Exit;
 use refloat_base::span::Sources;
 use refloat_base::sync::Mutex;
 use refloat_base::task;
-use refloat_journal::{Journal, Location, Patience};
+use refloat_journal::{Journal, JournalLocation, StorePatience};
 use refloat_project as project;
 use refloat_serve::access::{Listener, Site};
 use refloat_serve::caller::area;
@@ -112,7 +112,7 @@ async fn serve(
     let live = Arc::new(LiveSettings::new(file.clone(), Arc::clone(settings)));
     let channels = Arc::new(Channels::new(Arc::clone(&live), folder.link.clone(), notify::context(file.clone())));
     reload_on_hangup(&live).or_exit(Exit::Unreachable)?;
-    let location = Location { patience: Patience::Never, ..runtime::location(common)? };
+    let location = JournalLocation { patience: StorePatience::Never, ..runtime::location(common)? };
     let journal = Journal::write_at(&location).or_exit(Exit::Unreachable)?;
 
     let project = folder::project(args.config.as_deref(), &args.inventory, &folder.link, &journal).await;

@@ -7,7 +7,7 @@ use crate::runtime::{self, OrExit as _, VerbStop};
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_event::RunState;
-use refloat_journal::{Journal, Location};
+use refloat_journal::{Journal, JournalLocation};
 use refloat_lab::test::{self, Recorded};
 use refloat_plan as plan;
 
@@ -23,7 +23,7 @@ pub fn read(run: Option<&str>, common: &CommonArgs) -> Result<TestFromRun, Exit>
     runtime::block_on(make(&location, run))?.map_err(|stop| stop.exit(runtime::no_journal))
 }
 
-async fn make(location: &Location, run: Option<&str>) -> Result<TestFromRun, VerbStop> {
+async fn make(location: &JournalLocation, run: Option<&str>) -> Result<TestFromRun, VerbStop> {
     let journal = Journal::read_at(location)?;
     let run = runtime::find_run(&journal, run).await?;
     let events = journal.events(&run).await?;
