@@ -8,7 +8,7 @@ use refloat_base::ids::RunId;
 use refloat_base::process::withhold_from_children;
 use refloat_controller as controller;
 use refloat_journal::{JournalLocation, StorePatience};
-use refloat_lab::{Lab, Machine};
+use refloat_lab::{Lab, LabEnvironment};
 use refloat_report::Verbosity;
 use refloat_transport::HostAddr;
 use refloat_transport::ssh::Options;
@@ -55,9 +55,9 @@ fn barred(host: &HostAddr) -> Option<String> {
 }
 
 /// The `PATH` and cache folder for labs.
-pub fn machine() -> Machine {
+pub fn machine() -> LabEnvironment {
     let cache = controller::cache().unwrap_or_else(|| "/.cache/refloat".into());
-    Machine { path: controller::path(), cache, ..Machine::default() }
+    LabEnvironment { path: controller::path(), cache, ..LabEnvironment::default() }
 }
 
 /// The variable that shows every event of a run, as `-v` does, but leaves the log as it is.

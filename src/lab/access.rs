@@ -11,13 +11,13 @@ use refloat_text::yaml;
 
 use super::error::LabError;
 use super::files::{read, run, write};
-use super::record::{Endpoint, Record};
+use super::record::{LabEndpoint, Record};
 
 /// Keys for the operator and each host.
-pub(super) fn write_keys(dir: &Path, places: &[Endpoint]) -> Result<(), LabError> {
+pub(super) fn write_keys(dir: &Path, places: &[LabEndpoint]) -> Result<(), LabError> {
     keygen(&dir.join("id"), "refloat lab")?;
     let mut known = String::new();
-    for Endpoint { name, address, port } in places {
+    for LabEndpoint { name, address, port } in places {
         let key = dir.join("key").join(name);
         keygen(&key, name)?;
         let public = read(&key.with_extension("pub"))?;
@@ -38,9 +38,9 @@ fn keygen(path: &Path, comment: &str) -> Result<(), LabError> {
 }
 
 /// The file for ssh's `-F`.
-pub(super) fn ssh_config(dir: &Path, places: &[Endpoint], user: &str) -> String {
+pub(super) fn ssh_config(dir: &Path, places: &[LabEndpoint], user: &str) -> String {
     let mut text = String::new();
-    for Endpoint { name, address, port } in places {
+    for LabEndpoint { name, address, port } in places {
         let _ = writeln!(text, "Host {name} {address}\n  HostName {address}\n  Port {port}");
     }
     let _ = write!(

@@ -5,16 +5,16 @@ use std::net::Ipv4Addr;
 
 use super::error::LabError;
 use super::files::{self, at};
-use super::record::Endpoint;
-use super::spec::Spec;
+use super::record::LabEndpoint;
+use super::spec::LabSpec;
 use super::{Lab, power};
 
 /// The address that a host moves to. `places` has the present addresses of the hosts in `spec`. Without a wish, it
 /// takes the next free address with the same last number, and none that a host had at first.
 pub(super) fn choose(
-    spec: &Spec,
-    places: &[Endpoint],
-    host: &Endpoint,
+    spec: &LabSpec,
+    places: &[LabEndpoint],
+    host: &LabEndpoint,
     wish: Option<Ipv4Addr>,
 ) -> Result<Ipv4Addr, LabError> {
     let refuse = |why: String| LabError::Fault { why };
@@ -70,8 +70,8 @@ mod tests {
 
     #[test]
     fn new_address_is_free() {
-        let spec = Spec::numbered("node", 201, "nodes");
-        let places = Endpoint::of(&spec);
+        let spec = LabSpec::numbered("node", 201, "nodes");
+        let places = LabEndpoint::of(&spec);
         let chosen = |host: usize, wish: Option<[u8; 4]>| {
             let chosen = choose(&spec, &places, &places[host], wish.map(Ipv4Addr::from));
             chosen.map_or_else(|error| error.to_string(), |address| address.to_string())

@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::times::Times;
+use super::times::Succession;
 use refloat_base::BoxFuture;
 use refloat_base::words::{count, last_segment};
 use refloat_exec::{
@@ -21,7 +21,7 @@ use refloat_text::Sp;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[schemars(rename = "decision")]
-pub enum Decision {
+pub enum ApproverDecision {
     /// Approves the gate.
     Approve,
     /// Refuses it.
@@ -29,25 +29,25 @@ pub enum Decision {
 }
 
 /// The decisions at one gate, by the name of the approver.
-pub type Decisions = IndexMap<Sp<String>, Decision>;
+pub type ApproverDecisions = IndexMap<Sp<String>, ApproverDecision>;
 
 /// The answers by the path of their step.
 #[derive(Debug)]
 pub(super) struct Answers {
-    given: IndexMap<String, Times<String>>,
+    given: IndexMap<String, Succession<String>>,
     /// The number of questions that each step has asked.
     asked: Mutex<IndexMap<String, usize>>,
-    approvals: IndexMap<String, Decisions>,
+    approvals: IndexMap<String, ApproverDecisions>,
     /// The operator that is recorded.
     by: &'static str,
 }
 
 impl Answers {
-    pub(super) fn new(given: IndexMap<String, Times<String>>, by: &'static str) -> Self {
+    pub(super) fn new(given: IndexMap<String, Succession<String>>, by: &'static str) -> Self {
         Self { given, asked: Mutex::default(), approvals: IndexMap::new(), by }
     }
 
-    pub(super) fn with_approvals(self, approvals: IndexMap<String, Decisions>) -> Self {
+    pub(super) fn with_approvals(self, approvals: IndexMap<String, ApproverDecisions>) -> Self {
         Self { approvals, ..self }
     }
 
@@ -55,7 +55,7 @@ impl Answers {
     pub(super) fn used_up(&self) -> Vec<String> {
         let asked = self.asked.lock().unwrap_or_else(PoisonError::into_inner);
         let short = |(step, times): (&String, &usize)| match self.given.get(step)? {
-            Times::Each(all) if all.len() < *times => Some(self.too_few(step, all.len())),
+            Succession::Each(all) if all.len() < *times => Some(self.too_few(step, all.len())),
             _ => None,
         };
         asked.iter().filter_map(short).collect()
@@ -85,10 +85,10 @@ impl Operator for Answers {
     }
 
     fn approvers<'a>(&'a self, step: &'a str, _approvers: &'a Approvers) -> ApproverCalls<'a> {
-        let call = |(name, decision): (&Sp<String>, &Decision)| ApproverCall {
+        let call = |(name, decision): (&Sp<String>, &ApproverDecision)| ApproverCall {
             person: AuthenticatedUser { name: format!("{} ({})", name.value, self.by), uid: None },
             question: None,
-            ballot: Some(Ballot { approved: *decision == Decision::Approve, reason: "simulated".to_owned() }),
+            ballot: Some(Ballot { approved: *decision == ApproverDecision::Approve, reason: "simulated".to_owned() }),
             reply: Box::new(|_| Box::pin(async {})),
         };
         let id = step.rsplit('/').next().unwrap_or_default();
@@ -100,8 +100,8 @@ impl Operator for Answers {
     fn ask<'a>(&'a self, question: &'a OperatorQuestion) -> BoxFuture<'a, OperatorReply> {
         let typed = |text: &String| OperatorReply::Typed { text: text.clone(), by: self.by.to_owned() };
         let reply = match self.given.get(&question.step) {
-            Some(Times::Any(text)) => typed(text),
-            Some(Times::Each(all)) => {
+            Some(Succession::Any(text)) => typed(text),
+            Some(Succession::Each(all)) => {
                 let none_left = || OperatorReply::Nobody(self.too_few(&question.step, all.len()));
                 all.get(self.turn(&question.step)).map_or_else(none_left, typed)
             }

@@ -7,10 +7,10 @@ use std::fs::OpenOptions;
 use std::io::Write as _;
 use std::path::PathBuf;
 
-use super::error::{LabError, Missing};
+use super::error::{LabError, MissingPrerequisite};
 use super::fault::Fault;
-use super::kit::Data;
-use super::mishap::{Mishap, Stall};
+use super::kit::KitDataFields;
+use super::mishap::{PathFault, ProcessFault};
 use super::power::{self, inside};
 use super::spec::Isolation;
 use super::timed::Limit;
@@ -23,12 +23,16 @@ pub(super) const DROPS: &str = "drops.list";
 
 impl Fault {
     /// The prerequisites of this fault that this machine lacks.
-    pub(super) fn needs(&self, mode: Isolation) -> Vec<Missing> {
+    pub(super) fn needs(&self, mode: Isolation) -> Vec<MissingPrerequisite> {
         let program = match self {
             Self::Drop { .. } | Self::Hide { .. } => ("nft", "nftables"),
-            Self::Stall { how: Stall::HangDisk, .. } => ("strace", "strace"),
-            Self::Mishap { how: Mishap::Tear | Mishap::Flip, .. } | Self::SlowStart { .. } => ("perl", "perl-base"),
-            Self::Mishap { how: Mishap::ChangeOwner, .. } if mode != Isolation::Root => return vec![Missing::Users],
+            Self::Stall { how: ProcessFault::HangDisk, .. } => ("strace", "strace"),
+            Self::Mishap { how: PathFault::Tear | PathFault::Flip, .. } | Self::SlowStart { .. } => {
+                ("perl", "perl-base")
+            }
+            Self::Mishap { how: PathFault::ChangeOwner, .. } if mode != Isolation::Root => {
+                return vec![MissingPrerequisite::Users];
+            }
             _ => return Vec::new(),
         };
         needs::programs("".as_ref(), &[program])
@@ -77,7 +81,7 @@ pub(super) fn apply(lab: &Lab, fault: &Fault, cancelled: &dyn Fn() -> bool) -> R
         }
         Fault::Stall { how, host, process } => {
             found(&stall(lab, host, *how, process)?, host, process)?;
-            if *how == Stall::HangDisk { files::write(&hung_mark(lab, host), 0o644, process) } else { Ok(()) }
+            if *how == ProcessFault::HangDisk { files::write(&hung_mark(lab, host), 0o644, process) } else { Ok(()) }
         }
         Fault::SlowStart { host, process, time } => {
             let seconds = time.as_secs_f64().to_string();
@@ -90,7 +94,7 @@ pub(super) fn apply(lab: &Lab, fault: &Fault, cancelled: &dyn Fn() -> bool) -> R
         Fault::Slow { host, millis, loss } => slow(lab, host, *millis, loss),
         Fault::KeepData { host } => data(lab, host, "keep"),
         Fault::StaleData { host } => {
-            let Data { service, process, .. } = kit_data(lab)?;
+            let KitDataFields { service, process, .. } = kit_data(lab)?;
             match kill(lab, host, process.as_ref().unwrap_or(service), true) {
                 Ok(()) => data(lab, host, "back").and_then(|()| manage(lab, host, "start", service)),
                 Err(LabError::NoPower { .. } | LabError::NotRunning { .. }) => data(lab, host, "back"),
@@ -124,7 +128,7 @@ fn kill(lab: &Lab, host: &str, process: &str, keep_down: bool) -> Result<(), Lab
     found(&said, host, process)
 }
 
-fn stall(lab: &Lab, host: &str, how: Stall, process: &str) -> Result<String, LabError> {
+fn stall(lab: &Lab, host: &str, how: ProcessFault, process: &str) -> Result<String, LabError> {
     inside(lab, host, &["bash", "-c", include_str!("assets/stall.sh"), "stall.sh", how.name(), process])
 }
 
@@ -137,7 +141,7 @@ fn hung_mark(lab: &Lab, host: &str) -> PathBuf {
 fn end_hang(lab: &Lab, host: &str) -> Result<(), LabError> {
     let mark = hung_mark(lab, &lab.place(host)?.name);
     let Ok(process) = std::fs::read_to_string(&mark) else { return Ok(()) };
-    stall(lab, host, Stall::Resume, &process)?;
+    stall(lab, host, ProcessFault::Resume, &process)?;
     std::fs::remove_file(&mark).map_err(files::at(&mark))
 }
 
@@ -238,13 +242,13 @@ fn without_netem(error: LabError) -> LabError {
     }
 }
 
-fn kit_data(lab: &Lab) -> Result<&Data, LabError> {
+fn kit_data(lab: &Lab) -> Result<&KitDataFields, LabError> {
     lab.record.data.as_ref().ok_or_else(|| LabError::Fault { why: "the kit of this lab has no `data`".to_owned() })
 }
 
 fn data(lab: &Lab, host: &str, what: &str) -> Result<(), LabError> {
     lab.place(host)?;
-    let Data { path, service, process } = kit_data(lab)?;
+    let KitDataFields { path, service, process } = kit_data(lab)?;
     lab.script("data.sh", &[host, path, process.as_ref().unwrap_or(service), what])?;
     lab.sync()
 }

@@ -7,14 +7,14 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 #[schemars(rename = "kit-manager")]
-pub enum Class {
+pub enum LabManager {
     /// runit: `sv`, logs under `/var/log`.
     Runit,
     /// systemd as PID 1 of each host: `systemctl`, the journal. Only root can make such hosts.
     Systemd,
 }
 
-impl Class {
+impl LabManager {
     /// Its name in the inventory.
     pub(super) fn name(self) -> &'static str {
         match self {

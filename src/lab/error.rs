@@ -13,7 +13,7 @@ pub enum LabError {
     },
     /// This machine lacks something.
     #[error("this machine cannot run a lab; missing: {}", sentence(.0))]
-    Missing(Vec<Missing>),
+    Missing(Vec<MissingPrerequisite>),
     /// A lab is running in this folder.
     #[error("a lab is already running in {} (process {pid}); remove it with `refloat lab down`", dir.display())]
     AlreadyUp {
@@ -144,7 +144,7 @@ pub enum LabError {
 
 /// A prerequisite that this machine lacks.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Missing {
+pub enum MissingPrerequisite {
     /// A program.
     Program {
         /// Its name.
@@ -175,7 +175,7 @@ pub enum Missing {
 }
 
 /// Names the missing prerequisites, and the command that installs them.
-fn sentence(missing: &[Missing]) -> String {
+fn sentence(missing: &[MissingPrerequisite]) -> String {
     match packages(missing).join(" ") {
         none if none.is_empty() => words(missing),
         packages => format!("{}; to install it: apt-get install {packages}", words(missing)),
@@ -183,10 +183,10 @@ fn sentence(missing: &[Missing]) -> String {
 }
 
 /// The Debian packages that bring the programs that are missing, each once.
-pub fn packages(missing: &[Missing]) -> Vec<String> {
+pub fn packages(missing: &[MissingPrerequisite]) -> Vec<String> {
     let mut packages = Vec::new();
     for one in missing {
-        if let Missing::Program { package, .. } = one
+        if let MissingPrerequisite::Program { package, .. } = one
             && !packages.contains(package)
         {
             packages.push(package.clone());
@@ -196,18 +196,18 @@ pub fn packages(missing: &[Missing]) -> Vec<String> {
 }
 
 /// Names the missing prerequisites.
-pub fn words(missing: &[Missing]) -> String {
-    let word = |one: &Missing| match one {
-        Missing::Program { program, .. } => program.clone(),
-        Missing::Unpackaged { program, help } => format!("{program} ({help})"),
-        Missing::Namespaces { said } => format!(
+pub fn words(missing: &[MissingPrerequisite]) -> String {
+    let word = |one: &MissingPrerequisite| match one {
+        MissingPrerequisite::Program { program, .. } => program.clone(),
+        MissingPrerequisite::Unpackaged { program, help } => format!("{program} ({help})"),
+        MissingPrerequisite::Namespaces { said } => format!(
             "namespaces, which are forbidden ({said}): allow them (kernel.unprivileged_userns_clone=1, \
              user.max_user_namespaces, no seccomp ban), be root, or use --loopback"
         ),
-        Missing::Root => "root, for systemd hosts or containers".to_owned(),
-        Missing::LoopDevices => "root and loop devices, for ext4 disks".to_owned(),
-        Missing::Users => "root, for hosts with several users".to_owned(),
-        Missing::Cgroups => "cgroups, for systemd hosts (v2, or v1 with name=systemd)".to_owned(),
+        MissingPrerequisite::Root => "root, for systemd hosts or containers".to_owned(),
+        MissingPrerequisite::LoopDevices => "root and loop devices, for ext4 disks".to_owned(),
+        MissingPrerequisite::Users => "root, for hosts with several users".to_owned(),
+        MissingPrerequisite::Cgroups => "cgroups, for systemd hosts (v2, or v1 with name=systemd)".to_owned(),
     };
     missing.iter().map(word).collect::<Vec<_>>().join(", ")
 }
@@ -219,16 +219,17 @@ mod tests {
     #[test]
     fn missing_packages_are_one_line_of_apt() {
         let missing = [
-            Missing::Program { program: "sshd".into(), package: "openssh-server".into() },
-            Missing::Program { program: "sv".into(), package: "runit".into() },
-            Missing::Program { program: "svlogd".into(), package: "runit".into() },
+            MissingPrerequisite::Program { program: "sshd".into(), package: "openssh-server".into() },
+            MissingPrerequisite::Program { program: "sv".into(), package: "runit".into() },
+            MissingPrerequisite::Program { program: "svlogd".into(), package: "runit".into() },
         ];
         assert_eq!(sentence(&missing), "sshd, sv, svlogd; to install it: apt-get install openssh-server runit");
     }
 
     #[test]
     fn forbidden_namespaces_say_what_to_do() {
-        let text = sentence(&[Missing::Namespaces { said: "unshare failed: Operation not permitted".into() }]);
+        let text =
+            sentence(&[MissingPrerequisite::Namespaces { said: "unshare failed: Operation not permitted".into() }]);
         assert!(text.contains("Operation not permitted") && text.contains("--loopback"), "{text}");
     }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use refloat_text::Dur;
 
 use super::error::LabError;
-use super::mishap::{Mishap, Stall};
+use super::mishap::{PathFault, ProcessFault};
 
 /// A fault, or its repair.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -100,7 +100,7 @@ pub enum Fault {
     /// Stalls all processes with a name, or lets them go on.
     Stall {
         /// The fault.
-        how: Stall,
+        how: ProcessFault,
         /// The host.
         host: String,
         /// The exact name of the process.
@@ -125,7 +125,7 @@ pub enum Fault {
     /// Spoils a file or folder, or repairs it.
     Mishap {
         /// The fault.
-        how: Mishap,
+        how: PathFault,
         /// The host.
         host: String,
         /// An absolute path on the host.
@@ -256,10 +256,10 @@ impl Fault {
                 Self::Drop { from, to, port }
             }
             ["hide", host] => Self::Hide { host: own(host) },
-            [name, host, process] if let Some(how) = Stall::named(name) => {
+            [name, host, process] if let Some(how) = ProcessFault::named(name) => {
                 Self::Stall { how, host: own(host), process: own(process) }
             }
-            [name, host, path] if let Some(how) = Mishap::named(name) => {
+            [name, host, path] if let Some(how) = PathFault::named(name) => {
                 Self::Mishap { how, host: own(host), path: own(path) }
             }
             ["slow-start", host, process, time] => {

@@ -25,12 +25,12 @@ const NEW: Duration = Duration::from_secs(20);
 const WATCHDOG: &str = r#"read -r _ || { flock -w 30 "$1" true; "$0" lab --dir "$1" down || rmdir "$1"; }"#;
 
 /// While it exists, the lab is removed if this process is killed.
-pub struct Guard {
+pub struct LabGuard {
     _lock: File,
     watchdog: Option<Child>,
 }
 
-impl Drop for Guard {
+impl Drop for LabGuard {
     fn drop(&mut self) {
         let Some(watchdog) = &mut self.watchdog else { return };
         // it may have been killed
@@ -40,7 +40,7 @@ impl Drop for Guard {
 }
 
 /// A folder for the lab of a drill, and its guard. `program` is refloat itself.
-pub fn folder(for_job: bool, program: &Path) -> io::Result<(Guard, TempDir)> {
+pub fn folder(for_job: bool, program: &Path) -> io::Result<(LabGuard, TempDir)> {
     let prefix = if for_job { PREFIX } else { "refloat-drill-" };
     let folder = tempfile::Builder::new().prefix(prefix).tempdir()?;
     let lock = File::open(folder.path())?;
@@ -53,7 +53,7 @@ pub fn folder(for_job: bool, program: &Path) -> io::Result<(Guard, TempDir)> {
         command.args(["sh", "-c", WATCHDOG]).arg(program).arg(folder.path());
         Some(command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()?)
     };
-    Ok((Guard { _lock: lock, watchdog }, folder))
+    Ok((LabGuard { _lock: lock, watchdog }, folder))
 }
 
 /// Makes the watchdog of a folder wait until the result is dropped.

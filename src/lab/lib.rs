@@ -54,13 +54,13 @@ use std::time::Duration;
 
 use refloat_base::process;
 
-pub use error::{LabError, Missing, packages, words as missing_words};
+pub use error::{LabError, MissingPrerequisite, packages, words as missing_words};
 pub use fault::{Fault, USAGE as FAULT_USAGE};
-pub use kit::{Kit, Machine, schema as kit_schema};
-pub use mishap::{Mishap, Stall};
+pub use kit::{Kit, LabEnvironment, schema as kit_schema};
+pub use mishap::{PathFault, ProcessFault};
 pub use needs::{best_mode, is_root, needs};
-pub use record::Endpoint;
-pub use spec::{Class, HostSpec, Isolation, Spec};
+pub use record::LabEndpoint;
+pub use spec::{HostSpec, Isolation, LabManager, LabSpec};
 
 use record::Record;
 
@@ -75,7 +75,12 @@ impl Lab {
     /// Starts a lab in a folder, and waits until its hosts answer and its kit is set up.
     ///
     /// `progress` gets a few words on each phase. A lab that fails to start is removed.
-    pub fn up(dir: &Path, spec: Spec, machine: &Machine, progress: &mut dyn FnMut(&str)) -> Result<Self, LabError> {
+    pub fn up(
+        dir: &Path,
+        spec: LabSpec,
+        machine: &LabEnvironment,
+        progress: &mut dyn FnMut(&str),
+    ) -> Result<Self, LabError> {
         up::up(dir, spec, machine, progress)
     }
 
@@ -148,7 +153,7 @@ impl Lab {
 
     /// Variables for programs inside its network, from its kit: the tokens of an API, for example.
     pub fn env(&self) -> Result<Vec<(String, String)>, LabError> {
-        kit::Made::read(&self.dir).map(|made| made.env)
+        kit::KitProducts::read(&self.dir).map(|made| made.env)
     }
 
     /// A folder for the front of `PATH`. Its `ssh` knows the lab's hosts by their names and addresses.
@@ -171,7 +176,7 @@ impl Lab {
     }
 
     /// Its hosts, with their addresses for connections. After [`Fault::NewAddress`], open the lab again.
-    pub fn hosts(&self) -> &[Endpoint] {
+    pub fn hosts(&self) -> &[LabEndpoint] {
         &self.record.places
     }
 
@@ -241,7 +246,7 @@ impl Lab {
         })
     }
 
-    fn place(&self, host: &str) -> Result<&Endpoint, LabError> {
+    fn place(&self, host: &str) -> Result<&LabEndpoint, LabError> {
         self.record.places.iter().find(|p| p.name == host).ok_or_else(|| LabError::NoSuchHost {
             name: host.to_owned(),
             known: self.record.places.iter().map(|p| p.name.as_str()).collect::<Vec<_>>().join(", "),

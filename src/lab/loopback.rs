@@ -18,9 +18,9 @@ use super::Lab;
 use super::error::LabError;
 use super::files::{self, at, folder, write};
 use super::needs;
-use super::record::{self, Endpoint, Record, wait_for};
+use super::record::{self, LabEndpoint, Record, wait_for};
 use super::scripts;
-use super::spec::Spec;
+use super::spec::LabSpec;
 
 const PORT: u16 = 2222;
 const PRIVSEP: &str = "/run/sshd";
@@ -28,15 +28,15 @@ const PRIVSEP: &str = "/run/sshd";
 const MADE: &str = "refloat-made-this-folder";
 
 /// Addresses for all hosts, from a block in which all are free.
-pub(super) fn places(spec: &Spec) -> Result<Vec<Endpoint>, LabError> {
+pub(super) fn places(spec: &LabSpec) -> Result<Vec<LabEndpoint>, LabError> {
     let first = std::process::id();
     for k in (0..250).map(|i| u8::try_from((first + i) % 250).unwrap_or(0)) {
-        let place = |name: &str, address: Ipv4Addr| Endpoint {
+        let place = |name: &str, address: Ipv4Addr| LabEndpoint {
             name: name.to_owned(),
             address: Ipv4Addr::new(127, 66, k, address.octets()[3]),
             port: PORT,
         };
-        let places: Vec<Endpoint> = spec.hosts.iter().map(|h| place(&h.name, h.address)).collect();
+        let places: Vec<LabEndpoint> = spec.hosts.iter().map(|h| place(&h.name, h.address)).collect();
         if places.iter().all(|p| TcpListener::bind((p.address, p.port)).is_ok()) {
             return Ok(places);
         }
@@ -73,12 +73,12 @@ pub(super) fn start(lab: &Lab) -> Result<(), LabError> {
 }
 
 /// The folder of a host's services, for `sv`.
-fn services(dir: &Path, record: &Record, place: &Endpoint) -> std::path::PathBuf {
+fn services(dir: &Path, record: &Record, place: &LabEndpoint) -> std::path::PathBuf {
     dir.join("sv").join(&record.id).join(&place.name)
 }
 
-fn sshd_config(dir: &Path, record: &Record, place: &Endpoint) -> String {
-    let Endpoint { name, address, port } = place;
+fn sshd_config(dir: &Path, record: &Record, place: &LabEndpoint) -> String {
+    let LabEndpoint { name, address, port } = place;
     let quoted = |path: std::path::PathBuf| format!("\"{}\"", path.display());
     format!(
         "ListenAddress {address}\nPort {port}\nHostKey {key}\nPidFile none\nUsePAM no\nStrictModes no\n\
@@ -158,9 +158,9 @@ mod tests {
 
     #[test]
     fn two_labs_get_different_addresses() {
-        let first = places(&Spec::numbered("node", 2, "nodes")).unwrap();
+        let first = places(&LabSpec::numbered("node", 2, "nodes")).unwrap();
         let _taken = TcpListener::bind((first[1].address, PORT)).unwrap();
-        let second = places(&Spec::numbered("node", 2, "nodes")).unwrap();
+        let second = places(&LabSpec::numbered("node", 2, "nodes")).unwrap();
         assert_ne!(first[0].address, second[0].address);
         assert_eq!(second[1].address.octets()[3], 12);
     }

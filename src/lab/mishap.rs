@@ -2,7 +2,7 @@
 
 /// A fault of a path, or its repair. It works with or without power, and stops no service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mishap {
+pub enum PathFault {
     /// Zeroes the end of the newest file.
     Tear,
     /// Flips a few bits in the newest file.
@@ -25,7 +25,7 @@ pub enum Mishap {
 
 /// A fault of a process, or its repair.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Stall {
+pub enum ProcessFault {
     /// Halts it, as SIGSTOP does.
     Pause,
     /// Lets each of its syncs hang. A process that waits for one cannot be killed.
@@ -34,7 +34,7 @@ pub enum Stall {
     Resume,
 }
 
-impl Mishap {
+impl PathFault {
     const ALL: [Self; 9] = [
         Self::Tear,
         Self::Flip,
@@ -66,7 +66,7 @@ impl Mishap {
     }
 }
 
-impl Stall {
+impl ProcessFault {
     pub(super) fn name(self) -> &'static str {
         match self {
             Self::Pause => "pause",

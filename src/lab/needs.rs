@@ -4,8 +4,8 @@ use std::ffi::OsStr;
 
 use refloat_base::process;
 
-use super::error::Missing;
-use super::spec::{Class, Isolation, Spec};
+use super::error::MissingPrerequisite;
+use super::spec::{Isolation, LabManager, LabSpec};
 
 const COMMON: &[(&str, &str)] = &[
     ("bash", "bash"),
@@ -25,9 +25,9 @@ const NAMESPACES: &[(&str, &str)] = &[
 const RUNIT: &[(&str, &str)] = &[("runsvdir", "runit"), ("sv", "runit"), ("svlogd", "runit")];
 
 /// The missing prerequisites for a lab of this mode and class.
-pub fn needs(path: &OsStr, mode: Isolation, class: Class) -> Vec<Missing> {
+pub fn needs(path: &OsStr, mode: Isolation, class: LabManager) -> Vec<MissingPrerequisite> {
     let mut wanted = COMMON.to_vec();
-    if class == Class::Runit {
+    if class == LabManager::Runit {
         wanted.extend(RUNIT);
     }
     match mode {
@@ -39,36 +39,36 @@ pub fn needs(path: &OsStr, mode: Isolation, class: Class) -> Vec<Missing> {
     if mode != Isolation::Loopback
         && let Err(said) = namespaces(mode)
     {
-        missing.push(Missing::Namespaces { said });
+        missing.push(MissingPrerequisite::Namespaces { said });
     }
-    if class == Class::Systemd {
+    if class == LabManager::Systemd {
         if !std::path::Path::new("/usr/lib/systemd/systemd").exists() {
-            missing.push(Missing::Program { program: "systemd".to_owned(), package: "systemd".to_owned() });
+            missing.push(MissingPrerequisite::Program { program: "systemd".to_owned(), package: "systemd".to_owned() });
         }
         if mode != Isolation::Root {
-            missing.push(Missing::Root);
+            missing.push(MissingPrerequisite::Root);
         }
         if !["/sys/fs/cgroup/cgroup.controllers", "/sys/fs/cgroup/systemd"]
             .iter()
             .any(|p| std::fs::exists(p).is_ok_and(|e| e))
         {
-            missing.push(Missing::Cgroups);
+            missing.push(MissingPrerequisite::Cgroups);
         }
     }
     missing
 }
 
-impl Spec {
+impl LabSpec {
     /// The missing prerequisites for its hosts and disks.
-    pub fn needs(&self, path: &OsStr, mode: Isolation) -> Vec<Missing> {
+    pub fn needs(&self, path: &OsStr, mode: Isolation) -> Vec<MissingPrerequisite> {
         let mut missing = needs(path, mode, self.class);
-        if self.kit.has_containers() && mode != Isolation::Root && self.class != Class::Systemd {
-            missing.push(Missing::Root);
+        if self.kit.has_containers() && mode != Isolation::Root && self.class != LabManager::Systemd {
+            missing.push(MissingPrerequisite::Root);
         }
         if self.ext4 {
             missing.extend(programs(path, &[("mkfs.ext4", "e2fsprogs"), ("perl", "perl-base")]));
             if mode != Isolation::Root || !std::path::Path::new("/dev/loop-control").exists() {
-                missing.push(Missing::LoopDevices);
+                missing.push(MissingPrerequisite::LoopDevices);
             }
         }
         missing
@@ -76,11 +76,14 @@ impl Spec {
 }
 
 /// The missing programs among `wanted`, each with its Debian package.
-pub(super) fn programs(path: &OsStr, wanted: &[(&str, &str)]) -> Vec<Missing> {
+pub(super) fn programs(path: &OsStr, wanted: &[(&str, &str)]) -> Vec<MissingPrerequisite> {
     let path = with_sbin(path);
     let missing = wanted.iter().filter(|(program, _)| process::find(program, &path).is_none());
     missing
-        .map(|&(program, package)| Missing::Program { program: program.to_owned(), package: package.to_owned() })
+        .map(|&(program, package)| MissingPrerequisite::Program {
+            program: program.to_owned(),
+            package: package.to_owned(),
+        })
         .collect()
 }
 

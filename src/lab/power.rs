@@ -7,7 +7,7 @@ use refloat_base::process;
 
 use super::error::LabError;
 use super::record::wait_for;
-use super::spec::Class;
+use super::spec::LabManager;
 use super::{Lab, files, scripts};
 
 /// The timeout for a shutdown and a boot. systemd gives a service 90 s to stop.
@@ -30,8 +30,8 @@ pub(super) fn off(lab: &Lab, host: &str) -> Result<(), LabError> {
 pub(super) fn reboot(lab: &Lab, host: &str) -> Result<(), LabError> {
     let before = init_of(lab, host)?;
     let signal = match lab.record.spec.class {
-        Class::Runit => "USR1",
-        Class::Systemd => "RTMIN+5",
+        LabManager::Runit => "USR1",
+        LabManager::Systemd => "RTMIN+5",
     };
     files::run(&mut command(&lab.enter_all(), &["bash", "-c", r#"kill -s "$0" "$1""#, signal, &before]))?;
     wait_for("a shutdown", BOOT, || init(lab, host).as_ref() != Some(&before), || host.to_owned())?;

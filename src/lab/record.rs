@@ -14,21 +14,21 @@ use refloat_base::ids::RunId;
 
 use super::error::LabError;
 use super::files::{self, at};
-use super::kit::Data;
-use super::spec::{Isolation, Spec};
+use super::kit::KitDataFields;
+use super::spec::{Isolation, LabSpec};
 
 /// The address of a host for connections. On loopback it differs from the specification.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
-pub struct Endpoint {
+pub struct LabEndpoint {
     pub name: String,
     pub address: std::net::Ipv4Addr,
     /// Port of sshd.
     pub port: u16,
 }
 
-impl Endpoint {
+impl LabEndpoint {
     /// The hosts of a lab with namespaces, at their first addresses.
-    pub(super) fn of(spec: &Spec) -> Vec<Self> {
+    pub(super) fn of(spec: &LabSpec) -> Vec<Self> {
         spec.hosts.iter().map(|host| Self { name: host.name.clone(), address: host.address, port: 22 }).collect()
     }
 }
@@ -38,22 +38,22 @@ impl Endpoint {
 pub(super) struct Record {
     /// A unique id.
     pub id: String,
-    pub spec: Spec,
+    pub spec: LabSpec,
     pub mode: Isolation,
     /// The SSH login user.
     pub user: String,
     /// The present addresses of its hosts.
-    pub places: Vec<Endpoint>,
+    pub places: Vec<LabEndpoint>,
     /// The name and the digest of its kit.
     #[serde(default)]
     pub kit: (String, String),
     /// The data of its kit.
     #[serde(default)]
-    pub data: Option<Data>,
+    pub data: Option<KitDataFields>,
 }
 
 impl Record {
-    pub(super) fn new(spec: Spec, mode: Isolation, user: String, places: Vec<Endpoint>) -> Self {
+    pub(super) fn new(spec: LabSpec, mode: Isolation, user: String, places: Vec<LabEndpoint>) -> Self {
         let (kit, data) = ((spec.kit.name().to_owned(), spec.kit.digest.clone()), spec.kit.data().cloned());
         Self { id: format!("refloat-lab-{}", RunId::generate()), spec, mode, user, places, kit, data }
     }

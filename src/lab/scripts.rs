@@ -6,7 +6,7 @@ use std::path::Path;
 use refloat_base::process;
 
 use super::error::LabError;
-use super::record::{Endpoint, Record};
+use super::record::{LabEndpoint, Record};
 use super::spec::Isolation;
 use super::{Lab, files};
 
@@ -16,7 +16,7 @@ pub(super) const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin
 const BANNER: u64 = 60;
 
 /// Waits until sshd answers at each place.
-pub(super) fn wait_banners(lab: &Lab, places: &[Endpoint]) -> Result<(), LabError> {
+pub(super) fn wait_banners(lab: &Lab, places: &[LabEndpoint]) -> Result<(), LabError> {
     let mut words = lab.enter();
     words.push("bash".to_owned());
     words.push(lab.dir.join("script/wait-banner.sh").display().to_string());
@@ -28,8 +28,9 @@ pub(super) fn wait_banners(lab: &Lab, places: &[Endpoint]) -> Result<(), LabErro
 
 /// Adds the log of the first host that has one.
 fn with_log(lab: &Lab, mut error: LabError) -> LabError {
-    let log =
-        |place: &Endpoint| fs::read(lab.dir.join("run").join(&place.name).join("log")).ok().filter(|l| !l.is_empty());
+    let log = |place: &LabEndpoint| {
+        fs::read(lab.dir.join("run").join(&place.name).join("log")).ok().filter(|l| !l.is_empty())
+    };
     if let (LabError::Late { detail, .. }, Some(said)) = (&mut error, lab.record.places.iter().find_map(log)) {
         *detail = format!("{detail}; log of a host: {}", files::tail(&said));
     }

@@ -10,7 +10,7 @@ use super::error::LabError;
 use super::files::{folder, link, read, write};
 use super::kit::{runit_service, systemd_unit};
 use super::record::Record;
-use super::spec::{Class, HostSpec, Isolation};
+use super::spec::{HostSpec, Isolation, LabManager};
 
 const PATH: &str = "/opt/lab/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
@@ -24,11 +24,11 @@ pub(super) fn write_seeds(dir: &Path, record: &Record) -> Result<(), LabError> {
     base(&seed, record)?;
     login(dir, &seed, record.mode)?;
     match spec.class {
-        Class::Runit => {
+        LabManager::Runit => {
             write(&dir.join("bin/reboot"), 0o755, "#!/bin/sh\nkill -s USR1 1\n")?;
             runit(&seed)?;
         }
-        Class::Systemd => systemd(&seed)?,
+        LabManager::Systemd => systemd(&seed)?,
     }
     for host in &spec.hosts {
         one_host(dir, host)?;

@@ -1,6 +1,6 @@
 //! The specification of a lab: its hosts, their kit, their service manager.
 //!
-//! Invariant: the host names, addresses and paths of a [`Spec`] that passed [`Spec::check`] contain no blanks. The
+//! Invariant: the host names, addresses and paths of a [`LabSpec`] that passed [`LabSpec::check`] contain no blanks. The
 //! lab's scripts read them from files that separate words by blanks.
 
 use std::collections::BTreeSet;
@@ -9,24 +9,24 @@ use std::net::Ipv4Addr;
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
-pub use super::class::Class;
+pub use super::class::LabManager;
 use super::error::LabError;
 use super::kit::Kit;
 
 /// A lab to start.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Spec {
+pub struct LabSpec {
     /// Its hosts, in one /16 network. The first address is that of the operator.
     pub hosts: Vec<HostSpec>,
     /// Needed only for the start, so a lab's record omits it.
     #[serde(skip)]
     pub kit: Kit,
     /// Their service manager.
-    pub class: Class,
+    pub class: LabManager,
     /// `None` selects the best mode of this machine.
     pub mode: Option<Isolation>,
     /// Separate file systems on every host, which [`super::Fault::FillDisk`] can fill. They survive a power-off.
-    pub disks: Vec<Disk>,
+    pub disks: Vec<DiskSpec>,
     /// Whether disks are ext4 and not tmpfs, so that a loss of power drops what was not synced.
     #[serde(default)]
     pub ext4: bool,
@@ -81,7 +81,7 @@ impl Isolation {
 
 /// A separate file system.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Disk {
+pub struct DiskSpec {
     /// The mount point.
     pub path: String,
     /// Its maximum size in MiB. It takes only as much memory as its files need.
@@ -94,7 +94,7 @@ pub const MOST: usize = 600;
 /// The number of hosts that share the first three octets of their addresses.
 const ROW: usize = 200;
 
-impl Spec {
+impl LabSpec {
     /// The lab of `refloat lab up N --kit NAME`: the hosts of the kit's groups, from 10.66.0.11 on.
     pub fn of(kit: Kit, n: u16) -> Self {
         Self::with_hosts(kit.hosts(n), kit)
@@ -134,10 +134,10 @@ impl Spec {
         };
         Self {
             hosts: merged.into_iter().enumerate().map(host).collect(),
-            class: kit.manager().unwrap_or(Class::Runit),
+            class: kit.manager().unwrap_or(LabManager::Runit),
             kit,
             mode: None,
-            disks: vec![Disk { path: "/var/lib".to_owned(), mib: 512 }],
+            disks: vec![DiskSpec { path: "/var/lib".to_owned(), mib: 512 }],
             ext4: false,
             on_disk: false,
         }
@@ -165,7 +165,7 @@ impl Spec {
         if let Some(only) = self.kit.manager().filter(|only| *only != self.class) {
             return refuse(format!("the kit `{kit}` supports only {} hosts", only.name()));
         }
-        if self.class == Class::Systemd && matches!(self.mode, Some(Isolation::User | Isolation::Loopback)) {
+        if self.class == LabManager::Systemd && matches!(self.mode, Some(Isolation::User | Isolation::Loopback)) {
             return refuse("systemd hosts need root and namespaces".to_owned());
         }
         Ok(())
@@ -220,34 +220,34 @@ fn is_group(name: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn why(spec: &Spec) -> String {
+    fn why(spec: &LabSpec) -> String {
         spec.check().map_or_else(|e| e.to_string(), |()| "fine".to_owned())
     }
 
     #[test]
     fn the_default_lab_is_fine() {
-        let spec = Spec::built_in("consul", 5);
+        let spec = LabSpec::built_in("consul", 5);
         assert_eq!(why(&spec), "fine");
         assert_eq!(spec.hosts[4].address.to_string(), "10.66.0.15");
         assert_eq!(spec.gateway().to_string(), "10.66.0.1");
-        let names: Vec<String> = Spec::built_in("web", 1).hosts.into_iter().map(|host| host.name).collect();
+        let names: Vec<String> = LabSpec::built_in("web", 1).hosts.into_iter().map(|host| host.name).collect();
         assert_eq!(names, ["web-01", "lb-1", "lb-2"]);
     }
 
     #[test]
     fn bare_hosts_are_named_after_their_group() {
-        let spec = Spec::grouped(Kit::built_in("bare"), 2, "redis_cache").unwrap();
+        let spec = LabSpec::grouped(Kit::built_in("bare"), 2, "redis_cache").unwrap();
         assert_eq!(why(&spec), "fine");
         assert_eq!(
             (spec.hosts[1].name.as_str(), &spec.hosts[1].groups),
             ("redis-cache-2", &vec!["redis_cache".into()])
         );
-        assert!(Spec::grouped(Kit::built_in("web"), 2, "redis").is_err());
+        assert!(LabSpec::grouped(Kit::built_in("web"), 2, "redis").is_err());
     }
 
     #[test]
     fn what_cannot_be_is_refused() {
-        type Damage = fn(&mut Spec);
+        type Damage = fn(&mut LabSpec);
         let broken: [(Damage, &str); 9] = [
             (|s| s.hosts.clear(), "1 to 600 hosts"),
             (|s| s.hosts[0].name = "A b".into(), "not a host name"),
@@ -257,10 +257,10 @@ mod tests {
             (|s| s.hosts[1].address = Ipv4Addr::new(10, 66, 0, 1), "in the network of"),
             (|s| s.disks[0].path = "/usr/../etc".into(), "cannot be a disk"),
             (|s| s.hosts.iter_mut().for_each(|h| h.groups.clear()), "needs hosts in the group"),
-            (|s| (s.class, s.mode) = (Class::Systemd, Some(Isolation::User)), "need root"),
+            (|s| (s.class, s.mode) = (LabManager::Systemd, Some(Isolation::User)), "need root"),
         ];
         for (damage, expected) in broken {
-            let mut spec = Spec::built_in("consul", 3);
+            let mut spec = LabSpec::built_in("consul", 3);
             damage(&mut spec);
             assert!(why(&spec).contains(expected), "{} should say {expected}", why(&spec));
         }

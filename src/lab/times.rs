@@ -10,14 +10,14 @@ use refloat_text::{OneOrMany, Shape, Shaped, shaped};
 
 /// A list of one is not the same as its value: a list runs out.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Times<T> {
+pub enum Succession<T> {
     /// The same value every time.
     Any(T),
     /// For the first time, the second, and so on.
     Each(Vec<T>),
 }
 
-impl<T> Times<T> {
+impl<T> Succession<T> {
     /// All values, in order.
     pub fn values(&self) -> &[T] {
         match self {
@@ -26,27 +26,27 @@ impl<T> Times<T> {
         }
     }
 
-    pub fn map<U>(&self, mut change: impl FnMut(&T) -> U) -> Times<U> {
+    pub fn map<U>(&self, mut change: impl FnMut(&T) -> U) -> Succession<U> {
         match self {
-            Self::Any(one) => Times::Any(change(one)),
-            Self::Each(all) => Times::Each(all.iter().map(change).collect()),
+            Self::Any(one) => Succession::Any(change(one)),
+            Self::Each(all) => Succession::Each(all.iter().map(change).collect()),
         }
     }
 }
 
-impl<T: DeserializeOwned> Shaped for Times<T> {
+impl<T: DeserializeOwned> Shaped for Succession<T> {
     fn from_shape<'de, D: Deserializer<'de>>(shape: Shape, form: D) -> Result<Self, D::Error> {
         if shape == Shape::List { Vec::deserialize(form).map(Self::Each) } else { T::deserialize(form).map(Self::Any) }
     }
 }
 
-impl<'de, T: DeserializeOwned> Deserialize<'de> for Times<T> {
+impl<'de, T: DeserializeOwned> Deserialize<'de> for Succession<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         shaped(deserializer)
     }
 }
 
-impl<T: JsonSchema> JsonSchema for Times<T> {
+impl<T: JsonSchema> JsonSchema for Succession<T> {
     fn inline_schema() -> bool {
         true
     }

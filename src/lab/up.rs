@@ -8,12 +8,12 @@ use refloat_base::process;
 
 use super::error::LabError;
 use super::files::{self, at};
-use super::kit::{self, Machine, Starter};
+use super::kit::{self, KitStarter, LabEnvironment};
 use super::needs;
-use super::record::{self, Endpoint, Record, wait_for};
+use super::record::{self, LabEndpoint, Record, wait_for};
 use super::scripts::{environment, wait_banners};
 use super::seed;
-use super::spec::{Class, Isolation, Spec};
+use super::spec::{Isolation, LabManager, LabSpec};
 use super::{Lab, access, loopback};
 
 const SCRIPTS: &[(&str, &str)] = &[
@@ -36,7 +36,12 @@ const SCRIPTS: &[(&str, &str)] = &[
 /// The timeout for the outer namespaces in seconds, long enough for a machine under load.
 const OUTER: u64 = 60;
 
-pub(super) fn up(dir: &Path, spec: Spec, machine: &Machine, progress: &mut dyn FnMut(&str)) -> Result<Lab, LabError> {
+pub(super) fn up(
+    dir: &Path,
+    spec: LabSpec,
+    machine: &LabEnvironment,
+    progress: &mut dyn FnMut(&str),
+) -> Result<Lab, LabError> {
     spec.check()?;
     spec.kit.check_owners()?;
     if spec.kit.takes_backup() && machine.backup.is_none() {
@@ -47,7 +52,7 @@ pub(super) fn up(dir: &Path, spec: Spec, machine: &Machine, progress: &mut dyn F
     let dir = std::path::absolute(dir).map_err(at(dir))?;
     let mode = match (spec.mode, spec.class) {
         (Some(mode), _) => mode,
-        (None, Class::Systemd) if needs::is_root() => Isolation::Root,
+        (None, LabManager::Systemd) if needs::is_root() => Isolation::Root,
         (None, _) => needs::best_mode(),
     };
     let mut missing = spec.needs(&machine.path, mode);
@@ -65,7 +70,7 @@ pub(super) fn up(dir: &Path, spec: Spec, machine: &Machine, progress: &mut dyn F
     files::folder(&dir, 0o700)?;
     let places = match mode {
         Isolation::Loopback => loopback::places(&spec)?,
-        _ => Endpoint::of(&spec),
+        _ => LabEndpoint::of(&spec),
     };
     let user = if mode == Isolation::Loopback { loopback::login()? } else { "ops".to_owned() };
     let record = Record::new(spec, mode, user, places);
@@ -94,7 +99,7 @@ fn make_way(dir: &Path) -> Result<(), LabError> {
 fn make(
     lab: &Lab,
     programs: &[(String, PathBuf)],
-    machine: &Machine,
+    machine: &LabEnvironment,
     progress: &mut dyn FnMut(&str),
 ) -> Result<(), LabError> {
     let (dir, record) = (&lab.dir, &lab.record);
@@ -116,7 +121,7 @@ fn make(
         return wait_banners(lab, &record.places);
     }
     kit::provide(dir, &spec.kit, programs)?;
-    let mut starter = Starter::new(lab, spec, record.mode, machine);
+    let mut starter = KitStarter::new(lab, spec, record.mode, machine);
     starter.make_values(progress)?;
     seed::write_seeds(dir, record)?;
     kit::install(dir, &starter.texts)?;

@@ -1,6 +1,6 @@
 //! From a rule of Prometheus to the page of its alert, in a browser. `alerts.js` has the stories.
 
-use refloat::lab::{Kit, Spec};
+use refloat::lab::{Kit, LabSpec};
 
 use crate::support::browser::Browser;
 use crate::support::lab::{TestLab, machine, namespaces};
@@ -27,7 +27,7 @@ fn play(browser: &Browser, lab: &TestLab, story: &str) {
 #[ignore = "needs a lab"]
 fn full_disk_is_freed_from_its_alert() {
     let Some(browser) = Browser::find().filter(|_| namespaces() && monitoring()) else { return };
-    let lab = TestLab::up(Spec::numbered("web", 10, "web"));
+    let lab = TestLab::up(LabSpec::numbered("web", 10, "web"));
     play(&browser, &lab, "disk");
     assert_eq!(lab.say("web-7", "ls /srv/data"), "today.log");
 }
@@ -36,5 +36,5 @@ fn full_disk_is_freed_from_its_alert() {
 #[ignore = "needs a lab"]
 fn crashing_pod_shows_its_log() {
     let Some(browser) = Browser::find().filter(|_| kubernetes() && monitoring()) else { return };
-    play(&browser, &TestLab::up(Spec::built_in("kubernetes", 1)), "pod");
+    play(&browser, &TestLab::up(LabSpec::built_in("kubernetes", 1)), "pod");
 }

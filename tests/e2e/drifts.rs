@@ -3,7 +3,7 @@
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
-use refloat::lab::{Class, Fault, Kit, Spec};
+use refloat::lab::{Fault, Kit, LabManager, LabSpec};
 use serde_json::Value;
 
 use crate::support::controller::{Controller, fault};
@@ -179,7 +179,7 @@ fn play(system: &System, name: &str, drift: &Drift, effect: Effect) {
     (seed(), system.name, name).hash(&mut dice);
     // the first host of PostgreSQL is the primary, which the outage takes
     let number = if system.name == "postgres" { 2 + dice.finish() % 2 } else { 1 + dice.finish() % 3 };
-    let lab = TestLab::up(Spec { class: Class::Systemd, ..Spec::built_in(system.kit, 3) });
+    let lab = TestLab::up(LabSpec { class: LabManager::Systemd, ..LabSpec::built_in(system.kit, 3) });
     let (env, vars) = (Controller::at(&lab).patient(), lab.env().expect("the kit's variables"));
     let mut scene = Scene { system, lab: &lab, env, host: format!("{}-{number}", system.name), vars };
     until("a healthy cluster", || scene.json("diagnose").1["state"] == "healthy");

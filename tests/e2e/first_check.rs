@@ -1,6 +1,6 @@
 //! The first check of a healthy kit is green and fits one screen, also if an installer has named its group.
 
-use refloat::lab::{Kit, Spec};
+use refloat::lab::{Kit, LabSpec};
 
 use crate::support::controller::Controller;
 use crate::support::lab::{TestLab, machine, systemd};
@@ -21,7 +21,7 @@ fn is_green(kit: &str) {
     if !systemd() || !tier(system, if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) }) {
         return;
     }
-    let lab = TestLab::up(Spec::built_in(&kit, 3));
+    let lab = TestLab::up(LabSpec::built_in(&kit, 3));
     let env = lab
         .env()
         .expect("the kit's variables")

@@ -5,7 +5,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 
-use refloat::lab::{Class, Fault, Isolation, Lab, LabError, Spec};
+use refloat::lab::{Fault, Isolation, Lab, LabError, LabManager, LabSpec};
 
 use crate::support::lab::{TestLab, consul, consul_program, machine, namespaces, sshd, systemd};
 use crate::support::{Capture as _, TestEnv, tier, until};
@@ -17,8 +17,8 @@ fn is_root() -> bool {
     rustix::process::geteuid().is_root()
 }
 
-fn bare(n: u16) -> Spec {
-    Spec::numbered("node", n, "nodes")
+fn bare(n: u16) -> LabSpec {
+    LabSpec::numbered("node", n, "nodes")
 }
 
 fn fault(lab: &Lab, line: &str) {
@@ -91,7 +91,7 @@ fn as_an_ordinary_user() {
     drop(lab);
     traces.are_gone();
     if std::env::var_os("REFLOAT_CONSUL").is_some() {
-        let lab = TestLab::up(Spec::built_in("consul", 3));
+        let lab = TestLab::up(LabSpec::built_in("consul", 3));
         assert_eq!(lab.say("consul-1", "consul operator raft list-peers").matches("true").count(), 3);
     }
 }
@@ -270,7 +270,7 @@ fn a_folder_with_other_things_is_not_touched() {
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("thesis"), "years of work").unwrap();
     if sshd() {
-        let spec = Spec { mode: Some(Isolation::Loopback), ..bare(1) };
+        let spec = LabSpec { mode: Some(Isolation::Loopback), ..bare(1) };
         let refused = Lab::up(folder.path(), spec, &machine(), &mut |_| {});
         assert!(matches!(refused, Err(LabError::NotALab { .. })), "{refused:?}");
     }
@@ -464,7 +464,7 @@ fn consul_elects_dies_and_comes_back() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::built_in("consul", 3));
+    let lab = TestLab::up(LabSpec::built_in("consul", 3));
     assert_eq!(peers(&lab, "consul-1"), ["follower", "follower", "leader"]);
     lab.say("consul-1", "consul kv put greeting hello");
     fault(&lab, "kill consul-1 consul");
@@ -489,7 +489,7 @@ fn hosts_with_systemd() {
     if !systemd() || !consul() {
         return;
     }
-    let lab = TestLab::up(Spec { class: Class::Systemd, ..Spec::built_in("consul", 3) });
+    let lab = TestLab::up(LabSpec { class: LabManager::Systemd, ..LabSpec::built_in("consul", 3) });
     assert_eq!(lab.say("consul-1", "cat /proc/1/comm; sudo -n systemctl is-active consul"), "systemd\nactive");
     assert!(lab.try_say("consul-1", "sudo -n systemctl --failed --no-legend --no-pager").1.is_empty());
     assert_eq!(peers(&lab, "consul-2"), ["follower", "follower", "leader"]);
@@ -522,7 +522,7 @@ fn faults_work_on_units_that_the_kit_does_not_know() {
     if !systemd() {
         return;
     }
-    let lab = TestLab::up(Spec { class: Class::Systemd, ..bare(1) });
+    let lab = TestLab::up(LabSpec { class: LabManager::Systemd, ..bare(1) });
     let install = r#"set -e
         cp /bin/sh /opt/db
         echo 'while :; do /opt/db -c "sleep 1; :" & sleep 0.1; done' >/opt/serve
@@ -558,7 +558,7 @@ fn without_namespaces_there_is_loopback() {
         return;
     }
     let had_privsep = fs::exists("/run/sshd").unwrap();
-    let spec = Spec { mode: Some(Isolation::Loopback), ..bare(2) };
+    let spec = LabSpec { mode: Some(Isolation::Loopback), ..bare(2) };
     let mut said = Vec::new();
     let folder = tempfile::tempdir().unwrap();
     let lab = Lab::up(&folder.path().join("lab"), spec.clone(), &machine(), &mut |m| said.push(m.to_owned())).unwrap();
@@ -576,7 +576,7 @@ fn without_namespaces_there_is_loopback() {
     assert!(parent(left).is_some());
     let places = lab.hosts().to_vec();
     lab.down().unwrap();
-    let is_free = |p: &refloat::lab::Endpoint| std::net::TcpListener::bind((p.address, p.port)).is_ok();
+    let is_free = |p: &refloat::lab::LabEndpoint| std::net::TcpListener::bind((p.address, p.port)).is_ok();
     assert!(places.iter().all(is_free));
     assert!(fs::read_to_string(format!("/proc/{left}/stat")).is_err_and(|_| true) || is_zombie(left));
     assert_eq!(other.say("node-1", "echo $REFLOAT_LAB_HOST"), "node-1");

@@ -3,13 +3,13 @@
 use std::fs;
 use std::process::Command;
 
-use refloat::lab::{Class, Fault, Isolation, Lab, LabError, Spec};
+use refloat::lab::{Fault, Isolation, Lab, LabError, LabManager, LabSpec};
 
 use crate::support::controller::{Controller, fault};
 use crate::support::lab::{TestLab, consul, namespaces, systemd};
 
-fn bare(n: u16) -> Spec {
-    Spec::numbered("node", n, "nodes")
+fn bare(n: u16) -> LabSpec {
+    LabSpec::numbered("node", n, "nodes")
 }
 
 fn error(lab: &Lab, line: &str) -> LabError {
@@ -124,7 +124,7 @@ fn systemd_hosts_boot() {
     if !systemd() {
         return;
     }
-    let lab = TestLab::up(Spec { class: Class::Systemd, ..bare(1) });
+    let lab = TestLab::up(LabSpec { class: LabManager::Systemd, ..bare(1) });
     let units = r"
 for name in on off; do
     printf '[Service]\nExecStart=/srv/worker %s\nKillMode=mixed\n[Install]\nWantedBy=multi-user.target\n' $name \
@@ -211,7 +211,7 @@ fn consul_starts_at_new_address() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::built_in("consul", 1));
+    let lab = TestLab::up(LabSpec::built_in("consul", 1));
     fault(&lab, "new-address consul-1");
     fault(&lab, "restart consul-1 consul");
     fault(&lab, "wait consul-1 consul members | grep 10.66.1.11:8301");

@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use refloat::lab::{Kit, Spec};
+use refloat::lab::{Kit, LabSpec};
 use regex::Regex;
 use serde_json::Value;
 
@@ -163,7 +163,7 @@ fn try_system(system: &str, hosts: u16, list: &str) {
     if !systemd() || !tier(system, if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) }) {
         return;
     }
-    let lab = TestLab::up(Spec::built_in(system, hosts));
+    let lab = TestLab::up(LabSpec::built_in(system, hosts));
     let bench = Bench::new(&lab, system);
     let is_ready =
         || bench.env.refloat(&["check", &format!("runbooks/{system}"), "-i", &bench.env.inventory()]).success();

@@ -3,7 +3,7 @@
 use std::fs;
 use std::time::{Duration, Instant};
 
-use refloat::lab::Spec;
+use refloat::lab::LabSpec;
 
 use crate::support::TestEnv;
 use crate::support::lab::{TestLab, namespaces};
@@ -20,7 +20,7 @@ steps:
 
 /// A run on so many hosts, begun with a soft limit of open files; the most memory that refloat itself had, in KiB.
 fn run(hosts: u16, files: u32) -> u64 {
-    let lab = TestLab::up(Spec::numbered("node", hosts, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", hosts, "nodes"));
     let folder = tempfile::Builder::new().prefix("rf").tempdir().expect("a folder");
     let env = TestEnv::in_folder(folder).with_state().with_control();
     env.chmod("control", 0o700);

@@ -4,7 +4,7 @@ use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-use refloat::lab::{Class, Isolation, Kit, Lab, Machine, Spec, best_mode, needs};
+use refloat::lab::{Isolation, Kit, Lab, LabEnvironment, LabManager, LabSpec, best_mode, needs};
 use tempfile::TempDir;
 
 use super::{not_quick, tier};
@@ -13,19 +13,19 @@ use super::{not_quick, tier};
 pub fn namespaces() -> bool {
     let mode = best_mode();
     let missing = if mode == Isolation::Loopback { Isolation::User } else { mode };
-    let missing = needs(&machine().path, missing, Class::Runit);
+    let missing = needs(&machine().path, missing, LabManager::Runit);
     tier("namespaces", if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) })
 }
 
 /// Whether sshd can be run here, without namespaces.
 pub fn sshd() -> bool {
-    let missing = needs(&machine().path, Isolation::Loopback, Class::Runit);
+    let missing = needs(&machine().path, Isolation::Loopback, LabManager::Runit);
     tier("sshd", if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) })
 }
 
 /// Whether hosts with systemd can be made here.
 pub fn systemd() -> bool {
-    let missing = needs(&machine().path, best_mode(), Class::Systemd);
+    let missing = needs(&machine().path, best_mode(), LabManager::Systemd);
     tier("systemd", if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) })
 }
 
@@ -48,11 +48,11 @@ pub fn consul_program() -> Result<PathBuf, String> {
 }
 
 /// This machine, as the tests see it: the cache is in the build folder, and the demo has the same.
-pub fn machine() -> Machine {
-    Machine {
+pub fn machine() -> LabEnvironment {
+    LabEnvironment {
         path: std::env::var_os("PATH").unwrap_or_default(),
         cache: Path::new(env!("CARGO_TARGET_TMPDIR")).join("refloat"),
-        ..Machine::default()
+        ..LabEnvironment::default()
     }
 }
 
@@ -74,7 +74,7 @@ impl TestLab {
     }
 
     /// Makes a lab.
-    pub fn up(spec: Spec) -> Self {
+    pub fn up(spec: LabSpec) -> Self {
         not_quick("a lab");
         let folder = tempfile::tempdir().unwrap();
         let lab = Lab::up(&folder.path().join("lab"), spec, &machine(), &mut |_| {}).unwrap_or_else(|e| panic!("{e}"));

@@ -19,7 +19,7 @@ use refloat_event::{RunMode, Verdict};
 use refloat_exec as exec;
 use refloat_inventory::Inventory;
 use refloat_journal::{ListFilter, ListedRun, file_system};
-use refloat_lab::{self as lab, Class, Isolation, Kit, Missing};
+use refloat_lab::{self as lab, Isolation, Kit, LabManager, MissingPrerequisite};
 use refloat_report::escape;
 use refloat_report::space::Shortage;
 
@@ -49,7 +49,7 @@ impl Finding {
     }
 
     /// `found` if no program is missing.
-    fn of_programs(what: &str, missing: &[Missing], found: impl Into<String>) -> Self {
+    fn of_programs(what: &str, missing: &[MissingPrerequisite], found: impl Into<String>) -> Self {
         let found = if missing.is_empty() { Ok(found.into()) } else { Err(lab::missing_words(missing)) };
         Self { packages: lab::packages(missing), ..Self::new(what, found) }
     }
@@ -238,7 +238,7 @@ fn labs() -> Vec<Finding> {
             "namespaces are forbidden here: labs are sshds on loopback addresses, and drills do not work"
         }
     };
-    let mut findings = vec![Finding::of_programs("lab", &lab::needs(&machine.path, mode, Class::Runit), hosts)];
+    let mut findings = vec![Finding::of_programs("lab", &lab::needs(&machine.path, mode, LabManager::Runit), hosts)];
     // kits that need the same programs have one line
     let mut seen = vec![(Vec::new(), Vec::new())];
     for (name, kit) in Kit::all() {

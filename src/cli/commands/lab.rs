@@ -15,7 +15,7 @@ use refloat_base::exit::Exit;
 use refloat_base::process;
 use refloat_base::span::{Sources, Span};
 use refloat_controller as controller;
-use refloat_lab::{Class, FAULT_USAGE, Fault, Isolation, Kit, Lab, LabError, Spec};
+use refloat_lab::{FAULT_USAGE, Fault, Isolation, Kit, Lab, LabError, LabManager, LabSpec};
 use refloat_project as project;
 use refloat_text::{self as text, Sp, built_in};
 
@@ -162,12 +162,12 @@ fn execute(args: &LabArgs, kit: Kit) -> Result<(), LabError> {
                 create_state_folder(state).map_err(|source| LabError::File { path: state.to_owned(), source })?;
             }
             let mut spec = match group {
-                Some(group) => Spec::grouped(kit, *hosts, group)?,
-                None => Spec::of(kit, *hosts),
+                Some(group) => LabSpec::grouped(kit, *hosts, group)?,
+                None => LabSpec::of(kit, *hosts),
             };
             spec.on_disk = *on_disk;
             if *systemd {
-                spec.class = Class::Systemd;
+                spec.class = LabManager::Systemd;
             }
             if *loopback {
                 spec.mode = Some(Isolation::Loopback);

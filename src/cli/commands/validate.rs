@@ -15,7 +15,7 @@ use refloat_base::span::Sources;
 use refloat_discovery::RefreshPolicy;
 use refloat_inventory::Inventory;
 use refloat_lab::Kit;
-use refloat_lab::drill::{Stage, load_drill};
+use refloat_lab::drill::{DrillStage, load_drill};
 use refloat_lab::test::load_test;
 use refloat_plan::unsupported;
 use refloat_project::{self as project, FileKind, SurveyCheck};
@@ -152,6 +152,6 @@ fn codes(common: &CommonArgs) -> Exit {
 fn drill(file: &Path, sources: &mut Sources, diags: &Diagnostics) {
     let Some(mut loaded) = load_drill(file, sources, diags) else { return };
     for case in loaded.drill.cases.clone() {
-        loaded.check(&case, Stage::Files, sources, diags);
+        loaded.check(&case, DrillStage::Files, sources, diags);
     }
 }

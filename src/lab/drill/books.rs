@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use super::file::{Case, Drill};
-use super::prepare::{Books, Linked, Part, own_hosts_only};
+use super::file::{Drill, DrillCase};
+use super::prepare::{Books, DrillPart, Linked, own_hosts_only};
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::{SourceId, Sources};
 use refloat_inventory::Inventory;
@@ -19,7 +19,7 @@ pub(super) struct Shelf {
     drill_path: PathBuf,
     recover: Option<Arc<Linked>>,
     /// The runbooks of `setup` and `verify`, with their steps.
-    others: Vec<(Part, Vec<Tree>, Arc<Linked>)>,
+    others: Vec<(DrillPart, Vec<Tree>, Arc<Linked>)>,
     /// The runbooks that were validated, with the source of the inventory.
     validated: Vec<(Arc<Linked>, SourceId)>,
 }
@@ -33,7 +33,7 @@ impl Shelf {
     pub(super) fn books(
         &mut self,
         drill: &Drill,
-        case: &Case,
+        case: &DrillCase,
         files: &mut Vec<PathBuf>,
         sources: &mut Sources,
         diags: &Diagnostics,
@@ -51,7 +51,7 @@ impl Shelf {
             self.recover = Some(Arc::new((book, templates)));
         }
         let recover = self.recover.clone()?;
-        let mut other = |part: Part, steps: &[Tree]| {
+        let mut other = |part: DrillPart, steps: &[Tree]| {
             if let Some((.., made)) = self.others.iter().find(|(its, written, _)| *its == part && written == steps) {
                 return Arc::clone(made);
             }
@@ -63,7 +63,7 @@ impl Shelf {
             self.others.push((part, steps.to_vec(), Arc::clone(&made)));
             made
         };
-        let (setup, verify) = (other(Part::Setup, &case.setup), other(Part::Verify, &case.verify));
+        let (setup, verify) = (other(DrillPart::Setup, &case.setup), other(DrillPart::Verify, &case.verify));
         Some(Books { setup, recover, verify })
     }
 

@@ -15,38 +15,38 @@ use refloat_journal::JournalError;
 use refloat_plan::Plan;
 use refloat_template::Value;
 
-use super::compare::Seen;
+use super::compare::ObservedRun;
 use super::dry_run::{DryRun, RunResult, wrong};
-use super::expect::{Expect, Wanted};
-use super::fault::When;
-use super::file::{Case, Drill};
+use super::expect::{ExpectedOutcome, RunExpectation};
+use super::fault::FaultTime;
+use super::file::{Drill, DrillCase};
 use super::hook::{Breaker, PendingFaults, apply};
-use super::kept::Kept;
-use super::observer::{Begin, DrillObserver, Phase};
-use super::outcome::{Outcome, findings, notes, step_times};
+use super::kept::LabDrills;
+use super::observer::{DrillObserver, DrillPhase, PartInputs};
+use super::outcome::{DrillOutcome, findings, notes, step_times};
 use super::outputs::Taker;
-use super::prepare::{self, GivenAnswers, Part, Ready};
+use super::prepare::{self, DrillPart, GivenAnswers, PreparedDrill};
 
 /// The state of a drill's setup.
-pub struct Setup<'a> {
+pub struct DrillSetup<'a> {
     /// Whether it has run in this lab already.
     pub is_done: bool,
     /// Whether the lab outlasts the drill, and so keeps the outputs.
     pub is_kept: bool,
     /// Prepares the case again with the outputs, and reports any errors.
-    pub prepare: &'a mut (dyn FnMut(&Value) -> Option<Ready> + Send),
+    pub prepare: &'a mut (dyn FnMut(&Value) -> Option<PreparedDrill> + Send),
 }
 
 /// Runs a case in its lab, whose network this process has joined.
 pub async fn carry_out(
     observer: Arc<dyn DrillObserver>,
-    (drill, case): (&Drill, &Case),
-    (ready, setup): (Ready, Setup<'_>),
+    (drill, case): (&Drill, &DrillCase),
+    (ready, setup): (PreparedDrill, DrillSetup<'_>),
     lab: &Lab,
     clock: Arc<dyn Clock>,
     (canceller, cancel): (Arc<Canceller>, CancelSignal),
-) -> Outcome {
-    let mut drill = RunningDrill { observer, lab, clock, canceller, cancel, outcome: Outcome::new(drill, case) };
+) -> DrillOutcome {
+    let mut drill = RunningDrill { observer, lab, clock, canceller, cancel, outcome: DrillOutcome::new(drill, case) };
     let ended = Box::pin(drill.all(case, ready, setup)).await;
     let mut outcome = drill.outcome;
     if let Err(why) = ended {
@@ -66,7 +66,7 @@ struct RunningDrill<'a> {
     clock: Arc<dyn Clock>,
     canceller: Arc<Canceller>,
     cancel: CancelSignal,
-    outcome: Outcome,
+    outcome: DrillOutcome,
 }
 
 /// The result of a part.
@@ -79,19 +79,25 @@ struct Ran {
 
 impl RunningDrill<'_> {
     /// Runs `setup`, and returns the case with its outputs.
-    async fn set_up(&mut self, case: &Case, ready: Ready, setup: Setup<'_>) -> Result<Ready, String> {
+    async fn set_up(
+        &mut self,
+        case: &DrillCase,
+        ready: PreparedDrill,
+        setup: DrillSetup<'_>,
+    ) -> Result<PreparedDrill, String> {
         let lab = self.lab;
-        let note =
-            |outputs| if setup.is_kept { Kept::set_up(lab, case, outputs).map_err(|e| e.to_string()) } else { Ok(()) };
+        let note = |outputs| {
+            if setup.is_kept { LabDrills::set_up(lab, case, outputs).map_err(|e| e.to_string()) } else { Ok(()) }
+        };
         note(None)?;
         let copies: Vec<Fault> = ready.faults.iter().flat_map(|(_, _, faults)| faults).filter_map(copy).collect();
         if !copies.is_empty() {
             apply(lab, copies, &self.cancel).await.map_err(|error| error.to_string())?;
         }
         let taker = Arc::new(Taker::default());
-        if let Some(ran) = Box::pin(self.steps(Part::Setup, &ready.setup, &ready.answers, taker.clone())).await? {
+        if let Some(ran) = Box::pin(self.steps(DrillPart::Setup, &ready.setup, &ready.answers, taker.clone())).await? {
             self.outcome.before = findings(&ran.events);
-            well(Part::Setup, &ran.closed)?;
+            well(DrillPart::Setup, &ran.closed)?;
         }
         let outputs = taker.outputs(Redactor::of_process());
         note(Some(&outputs))?;
@@ -102,13 +108,13 @@ impl RunningDrill<'_> {
     }
 
     /// Runs all parts. The error is why the drill stopped early.
-    async fn all(&mut self, case: &Case, ready: Ready, setup: Setup<'_>) -> Result<(), String> {
+    async fn all(&mut self, case: &DrillCase, ready: PreparedDrill, setup: DrillSetup<'_>) -> Result<(), String> {
         let ready = if setup.is_done { ready } else { Box::pin(self.set_up(case, ready, setup)).await? };
-        let Ready { night, recover, verify, faults, answers: given, expect, .. } = ready;
+        let PreparedDrill { night, recover, verify, faults, answers: given, expect, .. } = ready;
         let answers = Answers::new(prepare::answers(&given, &recover.runbook), "the drill")
             .with_approvals(prepare::approvals(&case.approvals, &recover.runbook));
-        let (first, later): (Vec<_>, Vec<_>) = faults.into_iter().partition(|(when, ..)| *when == When::First);
-        if !first.is_empty() && expect.outcome == Wanted::Ok {
+        let (first, later): (Vec<_>, Vec<_>) = faults.into_iter().partition(|(when, ..)| *when == FaultTime::First);
+        if !first.is_empty() && expect.outcome == ExpectedOutcome::Ok {
             self.outcome.whole = Some(self.dry_run(&night, DryRunOptions::default()).await?);
         }
         self.break_first(first).await?;
@@ -118,16 +124,16 @@ impl RunningDrill<'_> {
         let ran = Box::pin(self.recover(recover, later, answers)).await?;
         let well_done = ran.closed.verdict == Verdict::Recovered;
         self.judge(&expect, &ran, surprised);
-        let verified = Box::pin(self.steps(Part::Verify, &verify, &given, Arc::new(IdleHook))).await?;
+        let verified = Box::pin(self.steps(DrillPart::Verify, &verify, &given, Arc::new(IdleHook))).await?;
         if let Some(ran) = &verified {
             self.outcome.after = findings(&ran.events);
-            well(Part::Verify, &ran.closed)?;
+            well(DrillPart::Verify, &ran.closed)?;
         }
         self.outcome.recovered = well_done;
         Ok(())
     }
 
-    async fn break_first(&mut self, faults: Vec<(When, String, Vec<Fault>)>) -> Result<(), String> {
+    async fn break_first(&mut self, faults: Vec<(FaultTime, String, Vec<Fault>)>) -> Result<(), String> {
         if faults.is_empty() {
             return Ok(());
         }
@@ -135,7 +141,7 @@ impl RunningDrill<'_> {
         let began = self.clock.elapsed();
         let mut all = Vec::new();
         for (_, words, faults) in faults {
-            self.observer.phase(&Phase::Broken { words: words.clone() });
+            self.observer.phase(&DrillPhase::Broken { words: words.clone() });
             apply(self.lab, faults, &self.cancel).await.map_err(|why| format!("break: {words}: {why}"))?;
             all.push(words);
         }
@@ -146,7 +152,7 @@ impl RunningDrill<'_> {
     async fn recover(
         &mut self,
         plan: Arc<Plan>,
-        later: Vec<(When, String, Vec<Fault>)>,
+        later: Vec<(FaultTime, String, Vec<Fault>)>,
         answers: Answers,
     ) -> Result<Ran, String> {
         let breaker = Arc::new(Breaker {
@@ -158,13 +164,13 @@ impl RunningDrill<'_> {
         });
         let operator = Arc::new(answers);
         let ran =
-            Box::pin(self.execute(Part::Recover, None, plan, operator, Arc::clone(&breaker) as Arc<dyn StepHook>))
+            Box::pin(self.execute(DrillPart::Recover, None, plan, operator, Arc::clone(&breaker) as Arc<dyn StepHook>))
                 .await?;
         let todo = breaker.todo.lock().unwrap_or_else(PoisonError::into_inner);
         let missed = todo.waiting.iter().map(|(when, words, _)| match when {
-            When::Before(step) => format!("fault not caused: {words}: the run never reached `{}`", step.value),
-            When::After(step) => format!("fault not caused: {words}: the run never finished `{}`", step.value),
-            When::First => format!("fault not caused: {words}"),
+            FaultTime::Before(step) => format!("fault not caused: {words}: the run never reached `{}`", step.value),
+            FaultTime::After(step) => format!("fault not caused: {words}: the run never finished `{}`", step.value),
+            FaultTime::First => format!("fault not caused: {words}"),
         });
         self.outcome.unmet.extend(missed.chain(todo.failed.iter().cloned()));
         Ok(ran)
@@ -174,11 +180,11 @@ impl RunningDrill<'_> {
     async fn dry_run(&mut self, plan: &Arc<Plan>, dry: DryRunOptions) -> Result<DryRun, String> {
         let nobody = Arc::new(Answers::new(IndexMap::new(), "the drill"));
         let ran =
-            Box::pin(self.execute(Part::Recover, Some(dry), Arc::clone(plan), nobody, Arc::new(IdleHook))).await?;
+            Box::pin(self.execute(DrillPart::Recover, Some(dry), Arc::clone(plan), nobody, Arc::new(IdleHook))).await?;
         Ok(DryRun::new(&ran.closed, &ran.state))
     }
 
-    fn judge(&mut self, expect: &Expect, ran: &Ran, surprised: bool) {
+    fn judge(&mut self, expect: &RunExpectation, ran: &Ran, surprised: bool) {
         let RunEnd { verdict, reason, step, outputs, .. } = &ran.closed;
         let outcome = &mut self.outcome;
         outcome.run = Some(ran.state.header().run.to_string());
@@ -189,7 +195,7 @@ impl RunningDrill<'_> {
         outcome.recovery_seconds = Some(ran.took.as_secs_f64());
         outcome.steps = step_times(&ran.state);
         outcome.events.clone_from(&ran.events);
-        let seen = Seen { verdict: *verdict, reason, step: step.as_deref(), took: ran.took, state: &ran.state };
+        let seen = ObservedRun { verdict: *verdict, reason, step: step.as_deref(), took: ran.took, state: &ran.state };
         let unmet = tokio::task::block_in_place(|| expect.unmet(&seen, &mut |host, path| self.lab.file(host, path)));
         self.outcome.unmet.extend(unmet);
         let outline = &ran.state.header().outline;
@@ -209,7 +215,7 @@ impl RunningDrill<'_> {
     /// Runs the steps of setup or verify, if there are any.
     async fn steps(
         &mut self,
-        part: Part,
+        part: DrillPart,
         plan: &Arc<Plan>,
         given: &GivenAnswers,
         hook: Arc<dyn StepHook>,
@@ -225,7 +231,7 @@ impl RunningDrill<'_> {
 
     async fn execute(
         &mut self,
-        part: Part,
+        part: DrillPart,
         dry: Option<DryRunOptions>,
         plan: Arc<Plan>,
         operator: Arc<dyn Operator>,
@@ -233,12 +239,12 @@ impl RunningDrill<'_> {
     ) -> Result<Ran, String> {
         self.go_on()?;
         let mode = if dry.is_some() { RunMode::Check } else { RunMode::Run };
-        self.observer.phase(&Phase::Steps(part, mode));
+        self.observer.phase(&DrillPhase::Steps(part, mode));
         let began = self.clock.elapsed();
         let what: Vec<&str> = plan.runbook.steps.iter().map(|step| step.id.value.as_str()).collect();
         let what = what.join(", ");
         let begun = self.observer.begin(part, dry, plan).await;
-        let Begin { session, transport, shown } = begun.map_err(|error| error.to_string())?;
+        let PartInputs { session, transport, shown } = begun.map_err(|error| error.to_string())?;
         let mut events = session.run.log.subscribe(1);
         let wiring = SessionWiring { hook, ..SessionWiring::new(transport, operator, self.cancel.clone()) };
         let closed = session.execute(wiring).await.map_err(|broken| format!("{}: {}", part.word(), broken.error))?;
@@ -263,7 +269,7 @@ impl RunningDrill<'_> {
     fn done(&mut self, name: &str, what: &str, began: Duration) {
         let took = self.clock.elapsed().saturating_sub(began);
         self.outcome.phases.push((name.to_owned(), took.as_secs_f64()));
-        self.observer.phase(&Phase::Done { name: name.to_owned(), what: what.to_owned(), took });
+        self.observer.phase(&DrillPhase::Done { name: name.to_owned(), what: what.to_owned(), took });
     }
 }
 
@@ -280,7 +286,7 @@ async fn read(follower: &mut refloat_journal::EventFollower) -> Result<Vec<Event
     Ok(all)
 }
 
-fn well(part: Part, closed: &RunEnd) -> Result<(), String> {
+fn well(part: DrillPart, closed: &RunEnd) -> Result<(), String> {
     if closed.verdict == Verdict::Recovered {
         return Ok(());
     }

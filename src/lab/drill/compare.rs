@@ -5,7 +5,7 @@ use std::time::Duration;
 use indexmap::IndexSet;
 use serde_json::Value;
 
-use super::expect::{Expect, Wanted};
+use super::expect::{ExpectedOutcome, RunExpectation};
 use crate::sim::fits;
 use refloat_base::reason::Reason;
 use refloat_base::words::last_segment;
@@ -14,7 +14,7 @@ use refloat_text::Sp;
 
 /// The result of a run.
 #[derive(Clone, Copy, Debug)]
-pub struct Seen<'a> {
+pub struct ObservedRun<'a> {
     pub verdict: Verdict,
     pub reason: &'a Reason,
     /// The step at which it ended, if it did not succeed.
@@ -23,7 +23,7 @@ pub struct Seen<'a> {
     pub state: &'a RunState,
 }
 
-impl Seen<'_> {
+impl ObservedRun<'_> {
     /// The paths of the steps with some outcome.
     fn steps(&self, phase: UnitPhase, wanted: fn(&StepOutcome) -> bool) -> Vec<String> {
         let ended = |stage: &StepStage| matches!(stage, StepStage::Closed { outcome, .. } if wanted(outcome));
@@ -48,13 +48,13 @@ impl Seen<'_> {
     }
 }
 
-impl Expect {
+impl RunExpectation {
     /// The differences. `read` returns the content of a file on a host.
-    pub fn unmet(&self, seen: &Seen<'_>, read: &mut dyn FnMut(&str, &str) -> Option<String>) -> Vec<String> {
+    pub fn unmet(&self, seen: &ObservedRun<'_>, read: &mut dyn FnMut(&str, &str) -> Option<String>) -> Vec<String> {
         let mut unmet = Vec::new();
         let place = seen.step.map(|step| format!(" at {step}")).unwrap_or_default();
-        if Wanted::of(seen.verdict) != Some(self.outcome) {
-            let ended = Wanted::of(seen.verdict).map_or(seen.verdict.words(), Wanted::word);
+        if ExpectedOutcome::of(seen.verdict) != Some(self.outcome) {
+            let ended = ExpectedOutcome::of(seen.verdict).map_or(seen.verdict.words(), ExpectedOutcome::word);
             unmet.push(format!("expected outcome {}, got {ended}{place}: {}", self.outcome.word(), seen.reason));
         }
         if let Some(step) = &self.step

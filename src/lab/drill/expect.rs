@@ -20,7 +20,7 @@ use super::content::Content;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "outcome")]
-pub enum Wanted {
+pub enum ExpectedOutcome {
     /// The run succeeds.
     #[default]
     Ok,
@@ -34,7 +34,7 @@ pub enum Wanted {
     HandedOver,
 }
 
-impl Wanted {
+impl ExpectedOutcome {
     /// The word that authors write.
     pub fn word(self) -> &'static str {
         match self {
@@ -62,8 +62,8 @@ impl Wanted {
 
 /// The expected result of a run. Each listed item must have occurred; an empty list means that none of its kind did.
 #[derive(Clone, Debug, Default)]
-pub struct Expect {
-    pub(super) outcome: Wanted,
+pub struct RunExpectation {
+    pub(super) outcome: ExpectedOutcome,
     pub(super) step: Option<Sp<String>>,
     pub(super) code: Option<ReasonCode>,
     pub(super) message: Option<String>,
@@ -84,7 +84,7 @@ pub struct Expect {
 
 /// The kind of file with the expectation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FileKind {
+pub enum ExpectationFile {
     /// A run on hosts of a lab.
     Drill,
     /// A run or a dry run on simulated hosts.
@@ -94,10 +94,10 @@ pub enum FileKind {
 /// The expected result of a run.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "expect", deny_unknown_fields)]
-pub struct Fields {
+pub struct ExpectFields {
     /// The outcome of the run.
     #[serde(default)]
-    outcome: Wanted,
+    outcome: ExpectedOutcome,
     /// The step at which the run ends.
     step: Option<Sp<String>>,
     /// The code of the reason; for a dry run, of any of its reasons.
@@ -136,11 +136,11 @@ pub struct Fields {
     unknown: IndexMap<Sp<String>, Sp<String>>,
 }
 
-impl Expect {
+impl RunExpectation {
     /// Decodes `expect`.
-    pub fn decode(tree: &Tree, place: FileKind, diags: &Diagnostics) -> Option<Self> {
-        let fields: Fields = text::decode(tree, diags)?;
-        if place == FileKind::Drill {
+    pub fn decode(tree: &Tree, place: ExpectationFile, diags: &Diagnostics) -> Option<Self> {
+        let fields: ExpectFields = text::decode(tree, diags)?;
+        if place == ExpectationFile::Drill {
             refuse_in_a_drill(tree, diags);
         }
         let mut files = IndexMap::new();

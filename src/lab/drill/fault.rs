@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::{Fault, Mishap, Stall};
+use crate::{Fault, PathFault, ProcessFault};
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::span::Span;
 use refloat_inventory::Selector;
@@ -18,7 +18,7 @@ use super::fault_fields::{
 
 /// The point in a drill at which a fault happens.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum When {
+pub enum FaultTime {
     /// Before the run.
     First,
     /// Before this step of the run starts.
@@ -29,12 +29,12 @@ pub enum When {
 
 /// A fault and its time.
 #[derive(Clone, Debug)]
-pub struct Moment {
+pub struct TimedFault {
     /// Its place in the file.
     pub span: Span,
     /// A one-line description.
     pub words: String,
-    pub when: When,
+    pub when: FaultTime,
     what: What,
 }
 
@@ -101,7 +101,7 @@ pub(super) const KINDS: &[&str] = &[
     "wait",
 ];
 
-impl Moment {
+impl TimedFault {
     pub(super) fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Self> {
         let Node::Map(entries) = &tree.value else {
             let message = format!("expected a map, found {}", tree.value.kind());
@@ -133,9 +133,9 @@ impl Moment {
         };
         let what = What::decode(key, value, diags);
         let when = match (times.before, times.after) {
-            (None, None) => When::First,
-            (Some(step), None) => When::Before(step),
-            (None, Some(step)) => When::After(step),
+            (None, None) => FaultTime::First,
+            (Some(step), None) => FaultTime::Before(step),
+            (None, Some(step)) => FaultTime::After(step),
             (Some(_), Some(step)) => {
                 let message = "a fault cannot have both `before` and `after`";
                 diags.error("two-times", step.span, message).help("write two entries");
@@ -206,7 +206,7 @@ impl What {
         let copy = |make: fn(String) -> Fault| each(&text::decode::<Hosts>(tree, diags)?.hosts, "", diags, make);
         let dashed = key.value.replace('_', "-");
         match key.value.as_str() {
-            _ if let Some(how) = Stall::named(&dashed) => {
+            _ if let Some(how) = ProcessFault::named(&dashed) => {
                 let Process { hosts, process } = text::decode(tree, diags)?;
                 each(&hosts, &format!(" {process}"), diags, move |host| Fault::Stall {
                     how,
@@ -214,7 +214,7 @@ impl What {
                     process: process.clone(),
                 })
             }
-            _ if let Some(how) = Mishap::named(&dashed) => {
+            _ if let Some(how) = PathFault::named(&dashed) => {
                 let Data { hosts, path } = text::decode(tree, diags)?;
                 each(&hosts, &format!(" {path}"), diags, move |host| Fault::Mishap { how, host, path: path.clone() })
             }
@@ -373,7 +373,7 @@ mod tests {
             let fault = Fault::parse(&line.split(' ').collect::<Vec<_>>()).unwrap();
             let (yaml, diags) = (fault.yaml(), Diagnostics::new());
             let tree = text::parse(Sources::default().add("fault", yaml.as_str()), &yaml, &diags).unwrap();
-            let read = match Moment::decode(&tree, &diags).unwrap_or_else(|| panic!("{yaml}")).what {
+            let read = match TimedFault::decode(&tree, &diags).unwrap_or_else(|| panic!("{yaml}")).what {
                 What::Each(hosts, make) => make(hosts.text()),
                 What::Between(a, b, make) => make(vec![a.text()], vec![b.text()]),
                 What::Whole(fault) => fault,

@@ -4,9 +4,9 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::answers::Decisions;
+use crate::answers::ApproverDecisions;
 use crate::random;
-use crate::times::Times;
+use crate::times::Succession;
 use refloat_inventory::SimpleHost;
 use refloat_text::{Sp, Tree};
 
@@ -25,10 +25,10 @@ pub(super) struct Fields {
     pub(super) params: IndexMap<Sp<String>, Tree>,
     /// Answers to questions, by step. A list has one for each time that the step asks.
     #[serde(default)]
-    pub(super) answers: IndexMap<Sp<String>, Times<Sp<String>>>,
+    pub(super) answers: IndexMap<Sp<String>, Succession<Sp<String>>>,
     /// Decisions of simulated approvers, by step and name.
     #[serde(default)]
-    pub(super) approvals: IndexMap<Sp<String>, Decisions>,
+    pub(super) approvals: IndexMap<Sp<String>, ApproverDecisions>,
     /// Hosts on this machine, for the drill only.
     pub(super) lab: Sp<LabFields>,
     /// Steps before the faults.
@@ -43,13 +43,13 @@ pub(super) struct Fields {
     #[schemars(with = "Vec<refloat_runbook::StepForm>")]
     pub(super) verify: Vec<Tree>,
     /// Expected result of the run.
-    #[schemars(with = "Option<super::expect::Fields>")]
+    #[schemars(with = "Option<super::expect::ExpectFields>")]
     pub(super) expect: Option<Tree>,
     /// Variants of the drill.
     #[serde(default)]
     pub(super) variants: Vec<VariantFields>,
     /// Settings from which `refloat drill --random` generates outages.
-    pub(super) random: Option<random::Fields>,
+    pub(super) random: Option<random::RandomFields>,
 }
 
 /// A lab.
@@ -79,10 +79,10 @@ pub(super) struct VariantFields {
     pub(super) params: IndexMap<Sp<String>, Tree>,
     /// Answers to questions, by step. A list has one for each time that the step asks.
     #[serde(default)]
-    pub(super) answers: IndexMap<Sp<String>, Times<Sp<String>>>,
+    pub(super) answers: IndexMap<Sp<String>, Succession<Sp<String>>>,
     /// Decisions of simulated approvers, by step and name.
     #[serde(default)]
-    pub(super) approvals: IndexMap<Sp<String>, Decisions>,
+    pub(super) approvals: IndexMap<Sp<String>, ApproverDecisions>,
     /// Hosts on this machine, for the drill only.
     pub(super) lab: Option<Sp<LabFields>>,
     /// Steps before the faults.
@@ -95,6 +95,6 @@ pub(super) struct VariantFields {
     #[schemars(with = "Option<Vec<refloat_runbook::StepForm>>")]
     pub(super) verify: Option<Vec<Tree>>,
     /// Expected result of the run.
-    #[schemars(with = "Option<super::expect::Fields>")]
+    #[schemars(with = "Option<super::expect::ExpectFields>")]
     pub(super) expect: Option<Tree>,
 }

@@ -5,9 +5,9 @@ use std::path::Path;
 
 use indexmap::IndexMap;
 
-use crate::answers::Decisions;
-use crate::random::Random;
-use crate::{Class, HostSpec, Kit, Spec};
+use crate::answers::ApproverDecisions;
+use crate::random::RandomSettings;
+use crate::{HostSpec, Kit, LabManager, LabSpec};
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::{SourceId, Sources, Span};
 use refloat_inventory::Inventory;
@@ -15,7 +15,7 @@ use refloat_template::Value;
 use refloat_text::{self as text, Sp, Tree};
 
 use super::fields::{Fields, LabFields};
-use super::fill::{Inputs, Written};
+use super::fill::{CaseTemplate, Inputs};
 
 /// The name of the drill itself, beside those of its variants.
 pub const MAIN: &str = "main";
@@ -28,24 +28,24 @@ pub struct Drill {
     /// The name of the runbook.
     pub runbook: Sp<String>,
     /// The drill itself, then its variants.
-    pub cases: Vec<Case>,
+    pub cases: Vec<DrillCase>,
     /// The settings for generated outages.
-    pub random: Option<Random>,
+    pub random: Option<RandomSettings>,
 }
 
 /// A drill or one of its variants.
 #[derive(Clone, Debug)]
-pub struct Case {
+pub struct DrillCase {
     /// The name of the variant; [`MAIN`] for the drill itself.
     pub name: Sp<String>,
     /// A one-line title.
     pub title: Option<String>,
     /// Its params, answers, faults and expectations.
-    pub written: Written,
+    pub written: CaseTemplate,
     /// Decisions of simulated approvers, by step and name.
-    pub approvals: IndexMap<Sp<String>, Decisions>,
+    pub approvals: IndexMap<Sp<String>, ApproverDecisions>,
     /// The lab, if it is valid.
-    pub lab: Option<Spec>,
+    pub lab: Option<LabSpec>,
     /// The name of its kit.
     pub kit: String,
     /// The steps before the faults.
@@ -74,10 +74,10 @@ impl Drill {
             kits.extend(kit.clone().map(|kit: Kit| (lab.kit.value.clone(), kit)));
             lab.spec(kit, &fields.drill.value, span, diags)
         };
-        let main = Case {
+        let main = DrillCase {
             name: Sp::new(MAIN.to_owned(), fields.drill.span),
             title: fields.title,
-            written: Written {
+            written: CaseTemplate {
                 params: fields.params,
                 answers: fields.answers,
                 faults: fields.faults,
@@ -120,7 +120,7 @@ impl Drill {
             cases.push(case);
         }
         let of_tree = |lab: &Tree| spec(&text::decode::<LabFields>(lab, diags)?, lab.span);
-        let random = fields.random.map(|random| Random::new(random, &of_tree, diags));
+        let random = fields.random.map(|random| RandomSettings::new(random, &of_tree, diags));
         if let Some(random) = &random {
             random.check_texts(kits.borrow().0, diags);
         }
@@ -141,7 +141,7 @@ fn merge<T>(into: &mut IndexMap<Sp<String>, T>, more: IndexMap<Sp<String>, T>) {
 
 impl LabFields {
     /// The specification of the lab; reports all findings.
-    fn spec(&self, kit: Option<Kit>, drill: &str, span: Span, diags: &Diagnostics) -> Option<Spec> {
+    fn spec(&self, kit: Option<Kit>, drill: &str, span: Span, diags: &Diagnostics) -> Option<LabSpec> {
         let hosts = self.hosts.iter().map(|(name, host)| (name.clone(), host.clone().unwrap_or_default())).collect();
         let mine = Diagnostics::new();
         let inventory = Inventory::simple(drill, &hosts, &mine);
@@ -164,9 +164,9 @@ impl LabFields {
             let vars = vars.collect();
             all.push(HostSpec { name: host.name.to_string(), address, groups: host.groups.clone(), vars });
         }
-        let usual = Spec::of(kit?, 0);
-        let class = if self.systemd { Class::Systemd } else { usual.class };
-        let spec = Spec { hosts: all, class, ext4: self.ext4, ..usual };
+        let usual = LabSpec::of(kit?, 0);
+        let class = if self.systemd { LabManager::Systemd } else { usual.class };
+        let spec = LabSpec { hosts: all, class, ext4: self.ext4, ..usual };
         match spec.check() {
             Ok(()) => Some(spec),
             Err(why) => {
@@ -179,7 +179,7 @@ impl LabFields {
 
 #[cfg(test)]
 mod tests {
-    use super::super::fault::When;
+    use super::super::fault::FaultTime;
     use super::*;
 
     const TEXT: &str = "
@@ -212,7 +212,7 @@ variants:
         assert_eq!(findings, [""; 0]);
         let drill = drill.unwrap();
         let [main, other] = drill.cases.as_slice() else { panic!("{drill:#?}") };
-        let params = |case: &Case| {
+        let params = |case: &DrillCase| {
             let text =
                 |(name, tree): (&Sp<String>, &Tree)| format!("{}={}", name.value, Value::from_tree(tree).to_json());
             case.written.params.iter().map(text).collect::<Vec<_>>()
@@ -223,11 +223,11 @@ variants:
         );
         assert_eq!((main.name.value.as_str(), other.written.answers.len(), other.setup.len()), (MAIN, 1, 1));
         assert_eq!((main.verify.len(), other.verify.len()), (1, 0));
-        let first = |case: &Case| {
+        let first = |case: &DrillCase| {
             Inputs::unknown().fill(&case.written, &Sources::default(), &Diagnostics::new()).faults.remove(0)
         };
-        assert_eq!(first(main).when, When::First);
-        assert!(matches!(&first(other).when, When::After(step) if step.value == "start"));
+        assert_eq!(first(main).when, FaultTime::First);
+        assert!(matches!(&first(other).when, FaultTime::After(step) if step.value == "start"));
         assert_eq!(first(other).words, "kill c consul, kept down");
     }
 

@@ -7,11 +7,11 @@ use std::sync::LazyLock;
 use indexmap::IndexMap;
 use regex::Regex;
 
-use super::expect::{Expect, FileKind};
-use super::fault::Moment;
+use super::expect::{ExpectationFile, RunExpectation};
+use super::fault::TimedFault;
 use crate::names::{ENV, Names};
 use crate::stored::exposed;
-use crate::times::Times;
+use crate::times::Succession;
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::span::{Sources, Span};
 use refloat_template::{Plain, RefBase, Shell, Text, Value, without_newline};
@@ -30,11 +30,11 @@ static READS: LazyLock<Regex> =
 
 /// The parts of a case that can read names.
 #[derive(Clone, Debug, Default)]
-pub struct Written {
+pub struct CaseTemplate {
     /// The params of the run.
     pub params: IndexMap<Sp<String>, Tree>,
     /// The answers to questions, by step.
-    pub answers: IndexMap<Sp<String>, Times<Sp<String>>>,
+    pub answers: IndexMap<Sp<String>, Succession<Sp<String>>>,
     /// The faults, in order.
     pub faults: Vec<Tree>,
     /// The expected result of the run.
@@ -44,9 +44,9 @@ pub struct Written {
 /// The parts of a case after rendering.
 pub(super) struct Filled {
     pub params: IndexMap<Sp<String>, Tree>,
-    pub answers: IndexMap<Sp<String>, Times<Sp<String>>>,
-    pub faults: Vec<Moment>,
-    pub expect: Expect,
+    pub answers: IndexMap<Sp<String>, Succession<Sp<String>>>,
+    pub faults: Vec<TimedFault>,
+    pub expect: RunExpectation,
     /// The texts whose values are not known yet.
     pub later: Places,
     /// The texts that have a secret.
@@ -95,14 +95,15 @@ impl Inputs {
         Self { names: Names(names.into()), secrets: Vec::new() }
     }
 
-    pub(super) fn fill(&self, written: &Written, sources: &Sources, diags: &Diagnostics) -> Filled {
+    pub(super) fn fill(&self, written: &CaseTemplate, sources: &Sources, diags: &Diagnostics) -> Filled {
         let mut filler = Filler { inputs: self, sources, diags, later: Places::default(), secret: Places::default() };
         let params = written.params.iter().map(|(name, tree)| (name.clone(), filler.tree(tree, false))).collect();
         let answers = written.answers.iter().map(|(step, given)| (step.clone(), filler.answers(given))).collect();
         let found = Diagnostics::new();
         let faults = written.faults.iter().filter_map(|fault| filler.fault(fault, &found)).collect();
         let expect = written.expect.as_ref().map(|tree| filler.tree(tree, false));
-        let expect = expect.and_then(|tree| Expect::decode(&tree, FileKind::Drill, &found)).unwrap_or_default();
+        let expect =
+            expect.and_then(|tree| RunExpectation::decode(&tree, ExpectationFile::Drill, &found)).unwrap_or_default();
         filler.later.report_others(found, diags);
         Filled { params, answers, faults, expect, later: filler.later, secret: filler.secret }
     }
@@ -156,14 +157,14 @@ struct Filler<'a> {
 }
 
 impl Filler<'_> {
-    fn fault(&mut self, written: &Tree, found: &Diagnostics) -> Option<Moment> {
+    fn fault(&mut self, written: &Tree, found: &Diagnostics) -> Option<TimedFault> {
         let filled = self.tree(written, true);
         if !self.secret.touch(written.span) {
-            return Moment::decode(&filled, found);
+            return TimedFault::decode(&filled, found);
         }
         let words =
-            Moment::decode(written, &Diagnostics::new()).map_or_else(|| "run".to_owned(), |moment| moment.words);
-        Moment::decode(&filled, found).map(|mut moment| {
+            TimedFault::decode(written, &Diagnostics::new()).map_or_else(|| "run".to_owned(), |moment| moment.words);
+        TimedFault::decode(&filled, found).map(|mut moment| {
             moment.words = words;
             moment
         })
@@ -195,11 +196,11 @@ impl Filler<'_> {
     }
 
     /// One text whose value is a list is a list of answers.
-    fn answers(&mut self, given: &Times<Sp<String>>) -> Times<Sp<String>> {
-        let Times::Any(one) = given else { return given.map(|text| self.string(text)) };
+    fn answers(&mut self, given: &Succession<Sp<String>>) -> Succession<Sp<String>> {
+        let Succession::Any(one) = given else { return given.map(|text| self.string(text)) };
         match self.value(one) {
-            Some(Value::List(all)) => Times::Each(all.iter().map(|value| self.text_of(value, one.span)).collect()),
-            Some(value) => Times::Any(self.text_of(&value, one.span)),
+            Some(Value::List(all)) => Succession::Each(all.iter().map(|value| self.text_of(value, one.span)).collect()),
+            Some(value) => Succession::Any(self.text_of(&value, one.span)),
             None => given.clone(),
         }
     }

@@ -2,7 +2,7 @@
 
 use indexmap::IndexMap;
 
-use super::outcome::Outcome;
+use super::outcome::DrillOutcome;
 use refloat_journal::DrillResult;
 
 /// The number of recent runs of a drill that count.
@@ -10,11 +10,11 @@ const LATEST: usize = 100;
 
 /// All drills of a state folder, in the order in which they ended.
 #[derive(Clone, Debug, Default)]
-pub struct History(pub Vec<DrillResult>);
+pub struct DrillHistory(pub Vec<DrillResult>);
 
 /// The drills of one case.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Times {
+pub struct DrillTimes {
     pub drill: String,
     pub variant: String,
     /// The number of recent drills counted.
@@ -27,7 +27,7 @@ pub struct Times {
     pub p95: Option<f64>,
 }
 
-impl Outcome {
+impl DrillOutcome {
     /// The journal's record of a finished drill.
     pub fn result(&self, at: String) -> DrillResult {
         DrillResult {
@@ -47,9 +47,9 @@ impl Outcome {
     }
 }
 
-impl History {
+impl DrillHistory {
     /// The times of each case, in the order in which they were first drilled.
-    pub fn times(&self) -> Vec<Times> {
+    pub fn times(&self) -> Vec<DrillTimes> {
         let mut cases: IndexMap<(&str, &str), Vec<&DrillResult>> = IndexMap::new();
         for entry in &self.0 {
             cases.entry((&entry.drill, &entry.variant)).or_default().push(entry);
@@ -59,7 +59,7 @@ impl History {
             let good = latest.iter().filter(|entry| entry.as_expected);
             let mut seconds: Vec<f64> = good.clone().filter_map(|entry| entry.recovery_seconds).collect();
             seconds.sort_by(f64::total_cmp);
-            Times {
+            DrillTimes {
                 drill: drill.to_owned(),
                 variant: variant.to_owned(),
                 drills: latest.len(),
@@ -72,7 +72,7 @@ impl History {
     }
 
     /// The times of one case.
-    pub fn of(&self, drill: &str, variant: &str) -> Option<Times> {
+    pub fn of(&self, drill: &str, variant: &str) -> Option<DrillTimes> {
         self.times().into_iter().find(|times| times.drill == drill && times.variant == variant)
     }
 }
@@ -113,7 +113,8 @@ mod tests {
 
     #[test]
     fn what_was_not_as_expected_counts_and_has_no_time() {
-        let history = History(vec![entry("main", 9.0, false), entry("main", 2.0, true), entry("other", 1.0, true)]);
+        let history =
+            DrillHistory(vec![entry("main", 9.0, false), entry("main", 2.0, true), entry("other", 1.0, true)]);
         let main = history.of("a/b", "main").unwrap();
         assert_eq!((main.drills, main.as_expected, main.p50, main.p95), (2, 1, Some(2.0), Some(2.0)));
         assert_eq!(history.times().len(), 2);
@@ -123,7 +124,7 @@ mod tests {
     #[test]
     fn only_the_latest_count() {
         let entries = (1..=150).map(|n| entry("main", f64::from(n), true)).collect();
-        let times = History(entries).of("a/b", "main").unwrap();
+        let times = DrillHistory(entries).of("a/b", "main").unwrap();
         assert_eq!((times.drills, times.p50), (100, Some(100.0)));
     }
 }

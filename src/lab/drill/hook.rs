@@ -6,8 +6,8 @@ use crate::{Fault, Lab, LabError};
 use refloat_base::BoxFuture;
 use refloat_exec::{CancelLevel, CancelSignal, Canceller, StepHook};
 
-use super::fault::When;
-use super::observer::{DrillObserver, Phase};
+use super::fault::FaultTime;
+use super::observer::{DrillObserver, DrillPhase};
 
 /// Causes each fault once, between steps. If a fault fails, the run is cancelled.
 pub(super) struct Breaker {
@@ -21,12 +21,12 @@ pub(super) struct Breaker {
 /// Faults that are due later, and errors.
 #[derive(Default)]
 pub(super) struct PendingFaults {
-    pub waiting: Vec<(When, String, Vec<Fault>)>,
+    pub waiting: Vec<(FaultTime, String, Vec<Fault>)>,
     pub failed: Vec<String>,
 }
 
 impl Breaker {
-    async fn at(&self, is: impl Fn(&When) -> bool) {
+    async fn at(&self, is: impl Fn(&FaultTime) -> bool) {
         let due: Vec<_> = {
             let mut todo = self.todo.lock().unwrap_or_else(PoisonError::into_inner);
             let (due, rest) = std::mem::take(&mut todo.waiting).into_iter().partition(|(when, ..)| is(when));
@@ -34,7 +34,7 @@ impl Breaker {
             due
         };
         for (_, words, faults) in due {
-            self.observer.phase(&Phase::Broken { words: words.clone() });
+            self.observer.phase(&DrillPhase::Broken { words: words.clone() });
             if let Err(why) = apply(&self.lab, faults, &self.cancel).await {
                 self.todo.lock().unwrap_or_else(PoisonError::into_inner).failed.push(format!("{words}: {why}"));
                 let _ = self.canceller.more();
@@ -45,11 +45,11 @@ impl Breaker {
 
 impl StepHook for Breaker {
     fn before<'a>(&'a self, step: &'a str) -> BoxFuture<'a, ()> {
-        Box::pin(self.at(move |when| matches!(when, When::Before(path) if path.value == step)))
+        Box::pin(self.at(move |when| matches!(when, FaultTime::Before(path) if path.value == step)))
     }
 
     fn after<'a>(&'a self, step: &'a str) -> BoxFuture<'a, ()> {
-        Box::pin(self.at(move |when| matches!(when, When::After(path) if path.value == step)))
+        Box::pin(self.at(move |when| matches!(when, FaultTime::After(path) if path.value == step)))
     }
 }
 

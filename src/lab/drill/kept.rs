@@ -4,10 +4,10 @@ use std::fs::File;
 
 use serde::{Deserialize, Serialize};
 
-use super::file::Case;
+use super::file::DrillCase;
 use super::fill::mentions;
 use crate::stored::{self, Stored};
-use crate::{Isolation, Lab, LabError, Spec, files, power};
+use crate::{Isolation, Lab, LabError, LabSpec, files, power};
 use refloat_base::digest::Digest;
 use refloat_template::Value;
 use refloat_text::Tree;
@@ -16,7 +16,7 @@ const FILE: &str = "kept.json";
 
 /// The record of the drills in a lab.
 #[derive(Default, Serialize, Deserialize)]
-pub struct Kept {
+pub struct LabDrills {
     /// The digest of the setup that has begun.
     setup: Option<String>,
     /// Its outputs, if it has succeeded.
@@ -25,7 +25,7 @@ pub struct Kept {
     drills: Vec<String>,
 }
 
-impl Kept {
+impl LabDrills {
     /// Reads the record of a lab, which is empty before its first drill.
     pub fn read(lab: &Lab) -> Result<Self, LabError> {
         stored::read(&lab.dir().join(FILE)).map(Option::unwrap_or_default)
@@ -59,7 +59,7 @@ impl Kept {
     }
 
     /// Notes that a setup has begun, or with its outputs that it has succeeded.
-    pub(super) fn set_up(lab: &Lab, case: &Case, outputs: Option<&Value>) -> Result<(), LabError> {
+    pub(super) fn set_up(lab: &Lab, case: &DrillCase, outputs: Option<&Value>) -> Result<(), LabError> {
         Self::change(lab, |kept| (kept.setup, kept.outputs) = (Some(digest(case)), outputs.map(Stored::of)))
     }
 
@@ -69,7 +69,7 @@ impl Kept {
     }
 
     /// Refuses a lab that differs from the one that the drill would create.
-    pub fn check(&self, lab: &Lab, case: &Case) -> Result<(), LabError> {
+    pub fn check(&self, lab: &Lab, case: &DrillCase) -> Result<(), LabError> {
         let is_stale = |fault: &Tree| fault.get("stale_data").is_some();
         let before_copy = case.written.faults.iter().take_while(|fault| fault.get("keep_data").is_none());
         let why = match (case.lab.as_ref().and_then(|spec| differs(lab, spec)), &self.setup) {
@@ -107,9 +107,9 @@ fn unfit(lab: &Lab, why: String) -> LabError {
 }
 
 /// Describes the difference between a lab and the wanted spec, if any.
-fn differs(lab: &Lab, wanted: &Spec) -> Option<String> {
+fn differs(lab: &Lab, wanted: &LabSpec) -> Option<String> {
     let ((kit, digest), has) = (&lab.record.kit, &lab.record.spec);
-    let names = |spec: &Spec| spec.hosts.iter().map(|host| host.name.as_str()).collect::<Vec<_>>().join(", ");
+    let names = |spec: &LabSpec| spec.hosts.iter().map(|host| host.name.as_str()).collect::<Vec<_>>().join(", ");
     Some(if lab.mode() == Isolation::Loopback {
         "it has no namespaces".to_owned()
     } else if kit != wanted.kit.name() {
@@ -127,7 +127,7 @@ fn differs(lab: &Lab, wanted: &Spec) -> Option<String> {
 }
 
 /// Changes with the steps of a setup, and with the params that they name.
-fn digest(case: &Case) -> String {
+fn digest(case: &DrillCase) -> String {
     let text = |tree: &Tree| Value::as_written(tree).to_json().to_string();
     let named = case.written.params.iter().filter(|(name, _)| mentions(&case.setup, name));
     let mut params: Vec<String> = named.map(|(name, tree)| format!("{}={}", name.value, text(tree))).collect();

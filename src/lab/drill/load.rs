@@ -4,12 +4,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::books::Shelf;
-use super::file::{Case, Drill};
+use super::file::{Drill, DrillCase};
 use super::moves;
-use super::prepare::{Checked, LabAccess, Ready, check};
-use crate::kit::Made;
+use super::prepare::{Checked, LabAccess, PreparedDrill, check};
+use crate::kit::KitProducts;
 use crate::record::Record;
-use crate::{Endpoint, Isolation, Lab, LabError, Spec, access};
+use crate::{Isolation, Lab, LabEndpoint, LabError, LabSpec, access};
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::span::Sources;
 use refloat_controller as controller;
@@ -29,7 +29,7 @@ pub struct LoadedDrill {
 
 /// The stage of a drill, which decides the values that are known.
 #[derive(Clone, Copy)]
-pub enum Stage<'a> {
+pub enum DrillStage<'a> {
     /// It is only checked.
     Files,
     /// It is about to start, in this environment.
@@ -54,8 +54,8 @@ impl LoadedDrill {
     /// Reports the mistakes of a case. Returns the plan of its runbook, if there are none.
     pub fn check(
         &mut self,
-        case: &Case,
-        stage: Stage<'_>,
+        case: &DrillCase,
+        stage: DrillStage<'_>,
         sources: &mut Sources,
         diags: &Diagnostics,
     ) -> Option<Arc<Plan>> {
@@ -70,11 +70,11 @@ impl LoadedDrill {
     /// Prepares a case, with the inventory of its lab, or with the one that the lab would write.
     pub fn prepare(
         &mut self,
-        case: &Case,
-        stage: Stage<'_>,
+        case: &DrillCase,
+        stage: DrillStage<'_>,
         sources: &mut Sources,
         diags: &Diagnostics,
-    ) -> Option<Ready> {
+    ) -> Option<PreparedDrill> {
         let spec = case.lab.as_ref()?;
         let failed = |error: LabError| diags.push(Diagnostic::error("lab", case.name.span, error.to_string()));
         let (lab, places) = self.access(spec, stage, sources).map_err(failed).ok()?;
@@ -98,24 +98,24 @@ impl LoadedDrill {
     /// The known values of the lab, and the addresses of its hosts.
     fn access(
         &self,
-        spec: &Spec,
-        stage: Stage<'_>,
+        spec: &LabSpec,
+        stage: DrillStage<'_>,
         sources: &mut Sources,
-    ) -> Result<(LabAccess, Vec<Endpoint>), LabError> {
+    ) -> Result<(LabAccess, Vec<LabEndpoint>), LabError> {
         let variables = match stage {
-            Stage::Files => Value::unknown("the drill"),
-            Stage::Start | Stage::Lab(..) => {
+            DrillStage::Files => Value::unknown("the drill"),
+            DrillStage::Start | DrillStage::Lab(..) => {
                 Value::map(controller::vars().map(|(name, value)| (name, Value::str(value))))
             }
         };
-        if let Stage::Lab(lab, outputs) = stage {
-            let (Made { values, env }, path) = (Made::read(lab.dir())?, lab.inventory_path());
+        if let DrillStage::Lab(lab, outputs) = stage {
+            let (KitProducts { values, env }, path) = (KitProducts::read(lab.dir())?, lab.inventory_path());
             let values = Value::map(values.into_iter().map(|(name, value)| (name, value.value())));
             let inventory = sources.add(path.display().to_string(), crate::files::read(&path)?);
             let (folder, outputs) = (lab.dir().to_owned(), outputs.cloned());
             return Ok((LabAccess { inventory, folder, env, variables, values, outputs }, lab.hosts().to_vec()));
         }
-        let record = Record::new(spec.clone(), Isolation::Root, "ops".to_owned(), Endpoint::of(spec));
+        let record = Record::new(spec.clone(), Isolation::Root, "ops".to_owned(), LabEndpoint::of(spec));
         let lab = LabAccess {
             inventory: sources.add(format!("{} (its lab)", self.path.display()), access::inventory(&record)?),
             folder: PathBuf::new(),
@@ -129,7 +129,7 @@ impl LoadedDrill {
 
     fn checked<'a>(
         &mut self,
-        case: &'a Case,
+        case: &'a DrillCase,
         lab: &'a LabAccess,
         sources: &mut Sources,
         diags: &Diagnostics,

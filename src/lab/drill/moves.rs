@@ -1,8 +1,8 @@
 //! Tracks the address changes that a drill's faults cause, so that the run and `verify` find the hosts.
 
-use crate::{Endpoint, Fault, LabError, Spec, address};
+use crate::{Fault, LabEndpoint, LabError, LabSpec, address};
 
-use super::fault::When;
+use super::fault::FaultTime;
 
 /// The texts of a lab's inventory.
 pub(super) struct Inventories {
@@ -14,14 +14,14 @@ pub(super) struct Inventories {
 
 /// Gives each [`Fault::NewAddress`] its address, and follows the moves in the inventory.
 pub(super) fn settle(
-    spec: &Spec,
-    mut places: Vec<Endpoint>,
+    spec: &LabSpec,
+    mut places: Vec<LabEndpoint>,
     inventory: &str,
-    faults: &mut [(When, String, Vec<Fault>)],
+    faults: &mut [(FaultTime, String, Vec<Fault>)],
 ) -> Result<Inventories, LabError> {
     let mut text = inventory.to_owned();
     let mut follow = |first: bool| -> Result<String, LabError> {
-        let due = faults.iter_mut().filter(|(when, ..)| (*when == When::First) == first);
+        let due = faults.iter_mut().filter(|(when, ..)| (*when == FaultTime::First) == first);
         for fault in due.flat_map(|(_, _, faults)| faults) {
             let Fault::NewAddress { host, address: wish } = fault else { continue };
             let Some(index) = places.iter().position(|place| place.name == *host) else { continue };

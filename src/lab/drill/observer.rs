@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::prepare::Part;
+use super::prepare::DrillPart;
 use refloat_base::BoxFuture;
 use refloat_event::{RunEnd, RunMode};
 use refloat_exec::{DryRunOptions, EngineError, RunSession};
@@ -12,9 +12,9 @@ use refloat_transport::Transport;
 
 /// The progress of a drill.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Phase {
+pub enum DrillPhase {
     /// Steps are starting.
-    Steps(Part, RunMode),
+    Steps(DrillPart, RunMode),
     /// A fault is caused.
     Broken {
         /// Its description.
@@ -32,7 +32,7 @@ pub enum Phase {
 }
 
 /// The executor's inputs for one part.
-pub struct Begin {
+pub struct PartInputs {
     pub session: RunSession<RunEnd>,
     /// The connections to hosts.
     pub transport: Arc<dyn Transport>,
@@ -45,10 +45,10 @@ pub trait DrillObserver: Send + Sync {
     /// Starts the run of a part, or its dry run.
     fn begin(
         &self,
-        part: Part,
+        part: DrillPart,
         dry: Option<DryRunOptions>,
         plan: Arc<Plan>,
-    ) -> BoxFuture<'_, Result<Begin, EngineError>>;
+    ) -> BoxFuture<'_, Result<PartInputs, EngineError>>;
     /// Shows the progress.
-    fn phase(&self, phase: &Phase);
+    fn phase(&self, phase: &DrillPhase);
 }

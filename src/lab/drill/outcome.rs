@@ -11,7 +11,7 @@ use refloat_event::{Event, EventKind, RunState, StepStage, UnitPhase};
 
 /// The result of a drill, also of one that stopped early.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Outcome {
+pub struct DrillOutcome {
     pub drill: String,
     /// Its variant; `main` for the drill itself.
     pub variant: String,
@@ -74,9 +74,9 @@ pub struct StepTime {
     pub seconds: f64,
 }
 
-impl Outcome {
+impl DrillOutcome {
     /// The result before the drill starts.
-    pub fn new(drill: &super::Drill, case: &super::Case) -> Self {
+    pub fn new(drill: &super::Drill, case: &super::DrillCase) -> Self {
         Self {
             drill: drill.name.value.clone(),
             variant: case.name.value.clone(),

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 
 use crate::Fault;
-use crate::answers::Decisions;
+use crate::answers::ApproverDecisions;
 use crate::names::{self, ENV};
-use crate::times::Times;
+use crate::times::Succession;
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::nearest::suggest;
 use refloat_base::secret::SecretError;
@@ -19,15 +19,15 @@ use refloat_runbook::{self as runbook, Body, OnFailure, Runbook, SecretFrom, Tem
 use refloat_template::Value;
 use refloat_text::{Sp, Tree};
 
-use super::expect::Expect;
-use super::fault::When;
-use super::file::Case;
+use super::expect::RunExpectation;
+use super::fault::FaultTime;
+use super::file::DrillCase;
 use super::fill::{self, Filled, Inputs, OUTPUTS, SETUP, VALUES};
 use super::outputs;
 
 /// A part of a drill with steps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Part {
+pub enum DrillPart {
     /// The steps before the faults.
     Setup,
     /// The runbook.
@@ -36,7 +36,7 @@ pub enum Part {
     Verify,
 }
 
-impl Part {
+impl DrillPart {
     pub fn word(self) -> &'static str {
         match self {
             Self::Setup => "setup",
@@ -47,11 +47,11 @@ impl Part {
 }
 
 /// The answers of a drill, by the ID or path of their step.
-pub(super) type GivenAnswers = IndexMap<Sp<String>, Times<Sp<String>>>;
+pub(super) type GivenAnswers = IndexMap<Sp<String>, Succession<Sp<String>>>;
 
 /// Everything that a drill needs before its lab starts.
 #[derive(Debug)]
-pub struct Ready {
+pub struct PreparedDrill {
     /// The plan of `setup`.
     pub setup: Arc<Plan>,
     /// The plan of the runbook as in a nightly check: `rehearse` sets the params that the drill does not.
@@ -61,11 +61,11 @@ pub struct Ready {
     /// The plan of `verify`.
     pub verify: Arc<Plan>,
     /// The faults, with their time (steps by path) and description.
-    pub faults: Vec<(When, String, Vec<Fault>)>,
+    pub faults: Vec<(FaultTime, String, Vec<Fault>)>,
     /// The answers to questions, by step.
     pub answers: GivenAnswers,
     /// The expected result of the run.
-    pub expect: Expect,
+    pub expect: RunExpectation,
     /// Whether something is not known yet. Then only the plan of `setup` can run.
     pub is_partial: bool,
 }
@@ -88,7 +88,7 @@ pub(super) struct LabAccess {
 }
 
 impl LabAccess {
-    fn inputs(&self, case: &Case, setup: &Runbook) -> Inputs {
+    fn inputs(&self, case: &DrillCase, setup: &Runbook) -> Inputs {
         let names = names::Names::default()
             .with(ENV, self.variables.clone())
             .with(VALUES, self.values.clone())
@@ -119,7 +119,7 @@ impl Books {
 /// A case without errors, and the plan of its runbook.
 pub(super) struct Checked<'a> {
     pub recover: Arc<Plan>,
-    pub faults: Vec<(When, String, Vec<Fault>)>,
+    pub faults: Vec<(FaultTime, String, Vec<Fault>)>,
     planner: Planner<'a>,
     books: Books,
     filled: Filled,
@@ -127,7 +127,7 @@ pub(super) struct Checked<'a> {
 
 /// Plans the runbooks of a case.
 struct Planner<'a> {
-    case: &'a Case,
+    case: &'a DrillCase,
     lab: &'a LabAccess,
     inventory: Inventory,
     inputs: Inputs,
@@ -137,7 +137,7 @@ struct Planner<'a> {
 
 /// Checks a case whose runbooks are valid for the inventory of its lab. `None` if there are errors.
 pub(super) fn check<'a>(
-    case: &'a Case,
+    case: &'a DrillCase,
     books: Books,
     (lab, inventory): (&'a LabAccess, Inventory),
     sources: &mut Sources,
@@ -168,7 +168,7 @@ pub(super) fn check<'a>(
 
 impl Checked<'_> {
     /// Makes the other plans. They have the params of the runbook, so there are no new findings.
-    pub(super) fn ready(self, sources: &mut Sources) -> Option<Ready> {
+    pub(super) fn ready(self, sources: &mut Sources) -> Option<PreparedDrill> {
         let Self { recover, faults, planner, books, filled } = self;
         let mut plan = |book, params| planner.plan(book, params, sources, &Diagnostics::new());
         let (setup, verify) = (plan(&books.setup, &filled.params)?, plan(&books.verify, &filled.params)?);
@@ -178,7 +178,7 @@ impl Checked<'_> {
         let awaits_setup = planner.lab.outputs.is_none() && fill::mentions(&planner.case.verify, SETUP);
         let is_partial = !filled.later.is_empty() || awaits_setup;
         let Filled { answers, expect, .. } = filled;
-        Some(Ready { setup, night, recover, verify, faults, answers, expect, is_partial })
+        Some(PreparedDrill { setup, night, recover, verify, faults, answers, expect, is_partial })
     }
 }
 
@@ -207,15 +207,15 @@ impl Planner<'_> {
 }
 
 /// The faults of a case on their hosts.
-fn faults(filled: &Filled, plan: &Arc<Plan>, diags: &Diagnostics) -> Vec<(When, String, Vec<Fault>)> {
+fn faults(filled: &Filled, plan: &Arc<Plan>, diags: &Diagnostics) -> Vec<(FaultTime, String, Vec<Fault>)> {
     let world = RunScope::offline(Arc::clone(plan));
     let mut faults = Vec::new();
     for moment in &filled.faults {
         let path = |step: &Sp<String>| step.clone().map(|step| path_of(&step, &plan.runbook).unwrap_or(step));
         let when = match &moment.when {
-            When::First => When::First,
-            When::Before(step) => When::Before(path(step)),
-            When::After(step) => When::After(path(step)),
+            FaultTime::First => FaultTime::First,
+            FaultTime::Before(step) => FaultTime::Before(path(step)),
+            FaultTime::After(step) => FaultTime::After(path(step)),
         };
         match moment.faults(&world) {
             Ok(all) => faults.push((when, moment.words.clone(), all)),
@@ -280,7 +280,7 @@ fn keep_secrets(filled: &Filled, books: &Books, diags: &Diagnostics) {
 }
 
 /// Checks the references of a case to its runbook and its lab.
-fn look(case: &Case, filled: &Filled, books: &Books, inventory: &Inventory, diags: &Diagnostics) {
+fn look(case: &DrillCase, filled: &Filled, books: &Books, inventory: &Inventory, diags: &Diagnostics) {
     let runbook = &books.recover.0;
     let hosts = runbook.params.iter().filter(|(_, param)| param.limits.kind.value.is_target()).map(|(name, _)| name);
     let targets = runbook.targets.keys().chain(hosts).cloned();
@@ -291,8 +291,8 @@ fn look(case: &Case, filled: &Filled, books: &Books, inventory: &Inventory, diag
             not_the_controller(selector, "a fault", diags);
         }
         match &moment.when {
-            When::Before(id) | When::After(id) => step(id, runbook, diags),
-            When::First => {}
+            FaultTime::Before(id) | FaultTime::After(id) => step(id, runbook, diags),
+            FaultTime::First => {}
         }
     }
     for (id, given) in &filled.answers {
@@ -304,7 +304,7 @@ fn look(case: &Case, filled: &Filled, books: &Books, inventory: &Inventory, diag
 }
 
 /// Checks that every approval belongs to a gate that takes it. Simulated approvers are members of every group.
-pub fn check_approvals(approvals: &IndexMap<Sp<String>, Decisions>, runbook: &Runbook, diags: &Diagnostics) {
+pub fn check_approvals(approvals: &IndexMap<Sp<String>, ApproverDecisions>, runbook: &Runbook, diags: &Diagnostics) {
     for (id, decisions) in approvals {
         step(id, runbook, diags);
         let path = path_of(&id.value, runbook);
@@ -325,12 +325,15 @@ pub fn check_approvals(approvals: &IndexMap<Sp<String>, Decisions>, runbook: &Ru
 }
 
 /// The approvals by the path of their step.
-pub fn approvals(approvals: &IndexMap<Sp<String>, Decisions>, runbook: &Runbook) -> IndexMap<String, Decisions> {
+pub fn approvals(
+    approvals: &IndexMap<Sp<String>, ApproverDecisions>,
+    runbook: &Runbook,
+) -> IndexMap<String, ApproverDecisions> {
     approvals.iter().filter_map(|(id, decisions)| Some((path_of(&id.value, runbook)?, decisions.clone()))).collect()
 }
 
 /// Checks that every answer belongs to a step with a question.
-pub fn check_answers(answers: &IndexMap<Sp<String>, Times<Sp<String>>>, runbook: &Runbook, diags: &Diagnostics) {
+pub fn check_answers(answers: &IndexMap<Sp<String>, Succession<Sp<String>>>, runbook: &Runbook, diags: &Diagnostics) {
     for (id, _) in answers {
         step(id, runbook, diags);
         let asks = |step: &runbook::Step| {
@@ -375,7 +378,7 @@ pub(super) fn host(name: &Sp<String>, inventory: &Inventory, diags: &Diagnostics
 }
 
 /// Refuses steps of setup and verify that run on this machine.
-pub(super) fn own_hosts_only(part: Part, book: &Runbook, diags: &Diagnostics) {
+pub(super) fn own_hosts_only(part: DrillPart, book: &Runbook, diags: &Diagnostics) {
     for step in book.all_steps() {
         if let (Body::Action(_), Some(hosts)) = (&step.body, &step.hosts) {
             not_the_controller(hosts, &format!("a step of `{}`", part.word()), diags);
@@ -416,13 +419,13 @@ impl SelectorNames for Loose<'_> {
 
 /// The answers by the path of their step.
 pub fn answers(
-    answers: &IndexMap<Sp<String>, Times<Sp<String>>>,
+    answers: &IndexMap<Sp<String>, Succession<Sp<String>>>,
     runbook: &Runbook,
-) -> IndexMap<String, Times<String>> {
+) -> IndexMap<String, Succession<String>> {
     let path = |step: &Sp<String>| path_of(&step.value, runbook).unwrap_or_else(|| step.value.clone());
-    let typed = |(step, given): (&Sp<String>, &Times<Sp<String>>)| match (path(step), given) {
-        (path, Times::Each(items)) if asks_once_for_list(&path, runbook) => {
-            (path, Times::Any(runbook::joined(items.iter().map(|item| item.as_str()))))
+    let typed = |(step, given): (&Sp<String>, &Succession<Sp<String>>)| match (path(step), given) {
+        (path, Succession::Each(items)) if asks_once_for_list(&path, runbook) => {
+            (path, Succession::Any(runbook::joined(items.iter().map(|item| item.as_str()))))
         }
         (path, _) => (path, given.map(|text| text.value.clone())),
     };

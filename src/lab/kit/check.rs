@@ -4,9 +4,9 @@ use std::path::{Component, Path};
 
 use super::fields::{File, Service};
 use super::model::{Command, Kit};
-use super::texts::Texts;
+use super::texts::KitTexts;
 use crate::names::Names;
-use crate::spec::{Isolation, Spec};
+use crate::spec::{Isolation, LabSpec};
 use refloat_base::diag::Diagnostics;
 use refloat_base::nearest::suggest;
 use refloat_base::span::Sources;
@@ -20,8 +20,8 @@ const NOT_ON_DISK: [&str; 12] =
 const USERS: [&str; 5] = ["root", "ops", "sshd", "messagebus", "nobody"];
 
 pub(super) fn check(kit: &Kit, sources: &Sources, diags: &Diagnostics) {
-    let spec = Spec::of(kit.clone(), 3);
-    let mut checker = Checker { kit, texts: Texts::new(&spec, Isolation::Root), sources, diags };
+    let spec = LabSpec::of(kit.clone(), 3);
+    let mut checker = Checker { kit, texts: KitTexts::new(&spec, Isolation::Root), sources, diags };
     checker.declarations();
     if let Err(why) = spec.check_hosts() {
         diags.error("lab", kit.fields.groups.keys().next().unwrap_or(&kit.fields.kit).span, why.to_string());
@@ -40,7 +40,7 @@ pub(super) fn check(kit: &Kit, sources: &Sources, diags: &Diagnostics) {
 
 struct Checker<'a> {
     kit: &'a Kit,
-    texts: Texts<'a>,
+    texts: KitTexts<'a>,
     sources: &'a Sources,
     diags: &'a Diagnostics,
 }

@@ -4,7 +4,7 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::class::Class;
+use crate::class::LabManager;
 use refloat_template::{Expr, Shell, Text};
 use refloat_text::{self as text, Dur, FileMode, Sp, Tree};
 
@@ -25,7 +25,7 @@ pub(super) struct Fields {
     #[serde(rename = "extends")]
     pub _extends: Option<String>,
     /// The only service manager that the kit supports.
-    pub manager: Option<Class>,
+    pub manager: Option<LabManager>,
     /// Whether its hosts run containers. They then get cgroups and their own network settings, which needs root.
     #[serde(default)]
     pub containers: bool,
@@ -68,7 +68,7 @@ pub(super) struct Fields {
     #[serde(default)]
     pub setup: IndexMap<Sp<String>, Step>,
     /// The data that the faults `keep_data` and `stale_data` copy.
-    pub data: Option<Data>,
+    pub data: Option<KitDataFields>,
     /// By file, the prefixes of the lines in which `new_address` replaces the host's own address.
     #[serde(default)]
     pub new_address: IndexMap<Sp<String>, Vec<Sp<String>>>,
@@ -219,7 +219,7 @@ pub(super) struct Service {
 /// The data of a service.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "kit-data", deny_unknown_fields)]
-pub(crate) struct Data {
+pub(crate) struct KitDataFields {
     /// Its folder.
     pub path: String,
     /// The service that writes there.

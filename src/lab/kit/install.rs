@@ -6,13 +6,13 @@ use std::path::Path;
 
 use super::fields::File;
 use super::services;
-use super::texts::Texts;
+use super::texts::KitTexts;
 use crate::error::LabError;
 use crate::files;
 use crate::spec::{HostSpec, Isolation};
 
 /// Adds to each `seed.NAME` in a lab's folder, and writes `owners.NAME`.
-pub(crate) fn install(dir: &Path, texts: &Texts<'_>) -> Result<(), LabError> {
+pub(crate) fn install(dir: &Path, texts: &KitTexts<'_>) -> Result<(), LabError> {
     let kit = texts.kit();
     for host in &texts.spec.hosts {
         let seed = dir.join(format!("seed.{}", host.name));
@@ -49,7 +49,7 @@ fn folders_above(path: &Path, seed: &Path, common: &Path) -> Result<(), LabError
     })
 }
 
-fn write(path: &Path, file: &File, host: &HostSpec, texts: &Texts<'_>) -> Result<(), LabError> {
+fn write(path: &Path, file: &File, host: &HostSpec, texts: &KitTexts<'_>) -> Result<(), LabError> {
     let mode = |usual| file.mode.as_ref().map_or(usual, |mode| mode.0);
     let template = file.template.as_ref().and_then(|name| texts.kit().attached(name));
     match (file.content.as_ref().or(template), &file.link) {

@@ -13,11 +13,11 @@ mod services;
 mod steps;
 mod texts;
 
-pub(super) use fields::Data;
+pub(super) use fields::KitDataFields;
 pub use fields::schema;
 pub(super) use install::install;
 pub use model::Kit;
-pub use programs::Machine;
+pub use programs::LabEnvironment;
 pub(super) use programs::provide;
 pub(super) use services::{runit_service, systemd_unit};
-pub(super) use steps::{Made, Starter};
+pub(super) use steps::{KitProducts, KitStarter};

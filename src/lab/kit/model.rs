@@ -5,8 +5,8 @@ use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use super::fields::{Data, Fields, Output, Step};
-use crate::class::Class;
+use super::fields::{Fields, KitDataFields, Output, Step};
+use crate::class::LabManager;
 use refloat_base::span::Span;
 use refloat_template::Text;
 use refloat_text::Sp;
@@ -81,7 +81,7 @@ impl Kit {
         self.fields.users.iter().map(|name| name.as_str()).zip([101].into_iter().chain(103..))
     }
 
-    pub(crate) fn data(&self) -> Option<&Data> {
+    pub(crate) fn data(&self) -> Option<&KitDataFields> {
         self.fields.data.as_ref()
     }
 
@@ -138,7 +138,7 @@ impl Kit {
     }
 
     /// The only service manager that it supports.
-    pub(crate) fn manager(&self) -> Option<Class> {
+    pub(crate) fn manager(&self) -> Option<LabManager> {
         self.fields.manager
     }
 

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 
 use super::fields::{Fetch, Program};
 use super::model::Kit;
-use crate::error::{LabError, Missing};
+use crate::error::{LabError, MissingPrerequisite};
 use crate::files::{self, at};
 use crate::needs::with_sbin;
 use refloat_base::process;
@@ -22,7 +22,7 @@ pub(super) const TOOLS: &str = "tools";
 
 /// The settings of a lab from the environment.
 #[derive(Clone, Debug, Default)]
-pub struct Machine {
+pub struct LabEnvironment {
     /// The search path for programs.
     pub path: OsString,
     /// The folder that caches fetched programs.
@@ -49,13 +49,13 @@ impl Kit {
     }
 
     /// The programs that this machine lacks, and that the kit cannot fetch.
-    pub fn missing(&self, machine: &Machine) -> Vec<Missing> {
+    pub fn missing(&self, machine: &LabEnvironment) -> Vec<MissingPrerequisite> {
         let needed = self.programs().filter(|(_, program)| !program.optional);
         needed.filter_map(|(name, program)| self.origin(name, &program, machine).err()).collect()
     }
 
     /// Describes the source of each available program. Fetches nothing.
-    pub fn origins(&self, machine: &Machine) -> Vec<String> {
+    pub fn origins(&self, machine: &LabEnvironment) -> Vec<String> {
         let words = |(name, program): (&str, Program)| match self.origin(name, &program, machine).ok()? {
             Origin::Here(file) => Some(file.display().to_string()),
             Origin::Fetched(fetch, _) => Some(format!("the first lab fetches {name} from {}", fetch.from)),
@@ -66,7 +66,7 @@ impl Kit {
     /// The names and files of its programs; fetches those that are not here.
     pub fn obtain(
         &self,
-        machine: &Machine,
+        machine: &LabEnvironment,
         progress: &mut dyn FnMut(&str),
     ) -> Result<Vec<(String, PathBuf)>, LabError> {
         let mut all = Vec::new();
@@ -90,7 +90,12 @@ impl Kit {
         Ok(all)
     }
 
-    fn origin(&self, name: &str, program: &Program, machine: &Machine) -> Result<Origin<'_>, Missing> {
+    fn origin(
+        &self,
+        name: &str,
+        program: &Program,
+        machine: &LabEnvironment,
+    ) -> Result<Origin<'_>, MissingPrerequisite> {
         let is_first = self.programs().next().is_some_and(|(first, _)| first == name);
         let own = machine.program.as_ref().map(|file| if is_first { file.clone() } else { file.with_file_name(name) });
         if let Some(file) = own.filter(|file| file.is_file()) {
@@ -113,13 +118,15 @@ impl Kit {
             fetch.as_ref().and_then(|(fetch, _)| fetch.needs.iter().find(|need| process::find(need, &path).is_none()));
         match (fetch, lacking, &program.package) {
             (Some((fetch, file)), None, _) => Ok(Origin::Fetched(fetch, file)),
-            (.., Some(package)) => Err(Missing::Program { program: name.to_owned(), package: package.clone() }),
+            (.., Some(package)) => {
+                Err(MissingPrerequisite::Program { program: name.to_owned(), package: package.clone() })
+            }
             _ => Err(unpackaged(name, program, lacking.map(|tool| format!("there is no {tool} to fetch it with")))),
         }
     }
 
     /// Fills the kit's folder in the cache, which must then have the file `wanted`.
-    fn fetch(&self, fetch: &Fetch, wanted: &Path, machine: &Machine) -> Result<(), LabError> {
+    fn fetch(&self, fetch: &Fetch, wanted: &Path, machine: &LabEnvironment) -> Result<(), LabError> {
         let (cache, folder) = (&machine.cache, machine.cache.join(&self.fetcher));
         fs::create_dir_all(cache).map_err(at(cache))?;
         let work = tempfile::Builder::new().prefix(".fetch-").tempdir_in(cache).map_err(at(cache))?;
@@ -145,9 +152,12 @@ impl Kit {
     }
 }
 
-fn unpackaged(name: &str, program: &Program, why: Option<String>) -> Missing {
+fn unpackaged(name: &str, program: &Program, why: Option<String>) -> MissingPrerequisite {
     let help = program.help.clone().unwrap_or_else(|| "put it in PATH".to_owned());
-    Missing::Unpackaged { program: name.to_owned(), help: why.map_or(help.clone(), |why| format!("{why}; {help}")) }
+    MissingPrerequisite::Unpackaged {
+        program: name.to_owned(),
+        help: why.map_or(help.clone(), |why| format!("{why}; {help}")),
+    }
 }
 
 /// Puts the programs of a kit into the lab's folder: `bin` is for the hosts, [`TOOLS`] for this machine.

@@ -4,8 +4,8 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use super::fields::Service;
-use super::texts::Texts;
-use crate::class::Class;
+use super::texts::KitTexts;
+use crate::class::LabManager;
 use crate::error::LabError;
 use crate::files::{link, write};
 use crate::spec::{HostSpec, Isolation};
@@ -15,7 +15,7 @@ pub(super) fn install(
     name: &str,
     service: &Service,
     host: &HostSpec,
-    texts: &Texts<'_>,
+    texts: &KitTexts<'_>,
 ) -> Result<(), LabError> {
     let words = shlex::split(&texts.render(&service.command, Some(host))?).filter(|words| !words.is_empty());
     let mut words =
@@ -27,7 +27,7 @@ pub(super) fn install(
     let enabled = texts.is_for(Some(host), None, service.enabled.as_ref())?;
     let user = service.user.as_ref().filter(|_| texts.mode == Isolation::Root).map(|user| user.as_str());
     let start = Start { words, before, user, log: service.log.as_ref().map(|log| log.as_str()) };
-    if texts.spec.class == Class::Systemd {
+    if texts.spec.class == LabManager::Systemd {
         let more = service.systemd.iter().map(|(key, value)| format!("{key}={value}\n"));
         return systemd_unit(seed, name, enabled, &more.fold(start.unit(), |unit, line| unit + &line));
     }

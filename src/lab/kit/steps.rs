@@ -9,11 +9,11 @@ use serde::{Deserialize, Serialize};
 
 use super::fields::{Format, Output};
 use super::model::Command;
-use super::programs::{Machine, TOOLS};
-use super::texts::Texts;
+use super::programs::{LabEnvironment, TOOLS};
+use super::texts::KitTexts;
 use crate::error::LabError;
 use crate::needs::with_sbin;
-use crate::spec::{HostSpec, Isolation, Spec};
+use crate::spec::{HostSpec, Isolation, LabSpec};
 use crate::stored::{self, Stored};
 use crate::timed::Limit;
 use crate::{Lab, files};
@@ -26,22 +26,22 @@ const FILE: &str = "values.json";
 
 /// The values and variables that a lab's kit has produced.
 #[derive(Default, Serialize, Deserialize)]
-pub(crate) struct Made {
+pub(crate) struct KitProducts {
     /// A per-host value is a map by host.
     pub values: IndexMap<String, Stored>,
     /// Its variables of the environment.
     pub env: Vec<(String, String)>,
 }
 
-impl Made {
+impl KitProducts {
     pub(crate) fn read(dir: &Path) -> Result<Self, LabError> {
         stored::read(&dir.join(FILE)).map(Option::unwrap_or_default)
     }
 }
 
 /// Starts a kit in a lab.
-pub(crate) struct Starter<'a> {
-    pub texts: Texts<'a>,
+pub(crate) struct KitStarter<'a> {
+    pub texts: KitTexts<'a>,
     lab: &'a Lab,
     /// The search path of commands on this machine.
     path: OsString,
@@ -49,12 +49,18 @@ pub(crate) struct Starter<'a> {
     secrets: Redactor,
 }
 
-impl<'a> Starter<'a> {
-    pub(crate) fn new(lab: &'a Lab, spec: &'a Spec, mode: Isolation, machine: &Machine) -> Self {
+impl<'a> KitStarter<'a> {
+    pub(crate) fn new(lab: &'a Lab, spec: &'a LabSpec, mode: Isolation, machine: &LabEnvironment) -> Self {
         let mut path = lab.dir().join(TOOLS).into_os_string();
         path.push(":");
         path.push(with_sbin(&machine.path));
-        Self { texts: Texts::new(spec, mode), lab, path, backup: machine.backup.clone(), secrets: Redactor::default() }
+        Self {
+            texts: KitTexts::new(spec, mode),
+            lab,
+            path,
+            backup: machine.backup.clone(),
+            secrets: Redactor::default(),
+        }
     }
 
     /// Runs `values`.
@@ -72,7 +78,7 @@ impl<'a> Starter<'a> {
         kit.commands().filter(|command| command.on_hosts).try_for_each(|command| self.step(command, progress))?;
         let env = kit.fields.env.iter().map(|(name, text)| Ok((name.value.clone(), self.texts.render(text, None)?)));
         let values = self.texts.values.iter().map(|(name, (value, _))| (name.clone(), Stored::of(value))).collect();
-        stored::write(&self.lab.dir().join(FILE), &Made { values, env: env.collect::<Result<_, LabError>>()? })
+        stored::write(&self.lab.dir().join(FILE), &KitProducts { values, env: env.collect::<Result<_, LabError>>()? })
     }
 
     fn step(&mut self, command: Command<'_>, progress: &mut dyn FnMut(&str)) -> Result<(), LabError> {

@@ -5,14 +5,14 @@ use indexmap::IndexMap;
 use super::model::Kit;
 use crate::error::LabError;
 use crate::names::Names;
-use crate::spec::{HostSpec, Isolation, Spec};
+use crate::spec::{HostSpec, Isolation, LabSpec};
 use crate::stored::{Stored, exposed};
 use refloat_template::{Data, EvalError, Expr, InContext, Text, Value};
 use refloat_text::Sp;
 
 /// The texts of a kit in one lab.
-pub(crate) struct Texts<'a> {
-    pub(super) spec: &'a Spec,
+pub(crate) struct KitTexts<'a> {
+    pub(super) spec: &'a LabSpec,
     pub(super) mode: Isolation,
     names: Names,
     /// The values so far, and whether each is a map by host.
@@ -28,8 +28,8 @@ fn host_value(host: &HostSpec) -> Value {
     ])
 }
 
-impl<'a> Texts<'a> {
-    pub(super) fn new(spec: &'a Spec, mode: Isolation) -> Self {
+impl<'a> KitTexts<'a> {
+    pub(super) fn new(spec: &'a LabSpec, mode: Isolation) -> Self {
         let fields = &spec.kit.fields;
         let mut groups: IndexMap<&str, Vec<Value>> = fields.groups.keys().map(|name| (name.as_str(), vec![])).collect();
         for host in &spec.hosts {
@@ -93,11 +93,11 @@ impl<'a> Texts<'a> {
     }
 }
 
-impl Spec {
+impl LabSpec {
     /// The names that the texts of its kit read when all is set up, for a host or for none. A value that is not among
     /// `values` is unknown.
     pub(crate) fn names(&self, mode: Isolation, values: &IndexMap<String, Stored>, host: Option<&str>) -> Names {
-        let mut texts = Texts::new(self, mode);
+        let mut texts = KitTexts::new(self, mode);
         for command in self.kit.commands().filter(|command| command.output().is_some()) {
             let value = values.get(command.name.as_str()).map_or_else(|| Value::unknown("the lab"), Stored::value);
             texts.values.insert(command.name.value.clone(), (value, command.is_per_host()));
@@ -107,7 +107,7 @@ impl Spec {
 
     /// The vars that its kit gives to the inventory.
     pub(crate) fn vars(&self, mode: Isolation) -> Result<IndexMap<String, serde_json::Value>, LabError> {
-        let texts = Texts::new(self, mode);
+        let texts = KitTexts::new(self, mode);
         let names = texts.names(None);
         let var = |(name, tree): (&String, _)| {
             let value = Data::as_written(tree).known(&names).map_err(|error| texts.wrong(&error, None))?;

@@ -13,7 +13,7 @@ use refloat_text::Sp;
 use super::fields::Commands;
 use super::record::{Attempt, Disk, Keys, Look, Request, Span};
 use super::texts::Texts;
-use super::world::World;
+use super::world::LabChoice;
 
 /// The pause between the writes of one client.
 const PACE: Duration = Duration::from_millis(2500);
@@ -36,7 +36,7 @@ const UNREAD: &str = "not all read";
 
 pub(super) struct Client<'a> {
     lab: &'a Lab,
-    world: &'a World,
+    world: &'a LabChoice,
     commands: &'a Commands,
     texts: &'a Texts<'a>,
     clock: SystemClock,
@@ -70,7 +70,7 @@ fn listing(script: &str) -> String {
 }
 
 impl<'a> Client<'a> {
-    pub(super) fn new(lab: &'a Lab, world: &'a World, commands: &'a Commands, texts: &'a Texts<'a>) -> Self {
+    pub(super) fn new(lab: &'a Lab, world: &'a LabChoice, commands: &'a Commands, texts: &'a Texts<'a>) -> Self {
         let (clock, last, attempts) = Default::default();
         Self { lab, world, commands, texts, clock, last, attempts }
     }

@@ -5,8 +5,8 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::world::World;
-use crate::{Fault, Mishap};
+use super::world::LabChoice;
+use crate::{Fault, PathFault};
 
 /// Longer than a lab's elections, and than the time after which a recovery gives up on a host.
 const SLOW_START: Duration = Duration::from_secs(16);
@@ -40,10 +40,10 @@ impl Condition {
         self == Self::CrowdDisk
     }
 
-    pub(super) fn begin(self, world: &World, host: String) -> Fault {
+    pub(super) fn begin(self, world: &LabChoice, host: String) -> Fault {
         match self {
             Self::SlowStart => Fault::SlowStart { host, process: world.process.clone(), time: SLOW_START },
-            Self::CrowdDisk => Fault::Mishap { how: Mishap::Crowd, host, path: world.data.clone() },
+            Self::CrowdDisk => Fault::Mishap { how: PathFault::Crowd, host, path: world.data.clone() },
             Self::Agent => Fault::Agent { host, service: world.service.clone() },
         }
     }

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use crate::{Fault, Isolation, LabError, Mishap, Missing, Stall};
+use crate::{Fault, Isolation, LabError, MissingPrerequisite, PathFault, ProcessFault};
 use refloat_text::Sp;
 
-use super::file::{Random, Rule};
+use super::file::{RandomSettings, Rule};
 use super::outage::{Hit, Kind};
-use super::world::World;
+use super::world::LabChoice;
 
 /// The time between two kills of a crash loop.
 pub(super) const CRASHES: Duration = Duration::from_secs(10);
@@ -20,15 +20,15 @@ pub(super) type Groups = Vec<Vec<Fault>>;
 type Script<'a> = dyn Fn(&str, &Sp<String>) -> Result<String, LabError> + 'a;
 
 pub(super) struct Effects<'a> {
-    pub(super) random: &'a Random,
-    pub(super) world: &'a World,
+    pub(super) random: &'a RandomSettings,
+    pub(super) world: &'a LabChoice,
     /// Renders a command of the drill for a host.
     pub(super) script: &'a Script<'a>,
 }
 
-impl Random {
+impl RandomSettings {
     /// Drops the faults that this machine cannot cause, and returns their names and what it lacks.
-    pub fn keep_possible_faults(&mut self, mode: Isolation) -> Vec<(String, Vec<Missing>)> {
+    pub fn keep_possible_faults(&mut self, mode: Isolation) -> Vec<(String, Vec<MissingPrerequisite>)> {
         let Some(world) = self.labs.values().next() else { return Vec::new() };
         let effects = Effects { random: self, world, script: &|_, _| Ok(String::new()) };
         let lacks = |(name, rule): (&String, &Rule)| {
@@ -81,19 +81,19 @@ impl Effects<'_> {
             }
             Kind::OfflineChange => while_down(tried()?),
             Kind::OnlineChange | Kind::Load => vec![tried()?],
-            Kind::TearData => while_down(self.mishap(hit, Mishap::Tear)),
-            Kind::FlipData => while_down(self.mishap(hit, Mishap::Flip)),
-            Kind::Unmount => while_down(self.mishap(hit, Mishap::Unmount)),
-            Kind::ReadOnly => while_down(self.mishap(hit, Mishap::ReadOnly)),
-            Kind::ChangeOwner => while_down(self.mishap(hit, Mishap::ChangeOwner)),
+            Kind::TearData => while_down(self.mishap(hit, PathFault::Tear)),
+            Kind::FlipData => while_down(self.mishap(hit, PathFault::Flip)),
+            Kind::Unmount => while_down(self.mishap(hit, PathFault::Unmount)),
+            Kind::ReadOnly => while_down(self.mishap(hit, PathFault::ReadOnly)),
+            Kind::ChangeOwner => while_down(self.mishap(hit, PathFault::ChangeOwner)),
             Kind::FillDisk => vec![each(hit, |host| Fault::FillDisk { host, path: path() })],
             Kind::BadSetting | Kind::WrongSetting => vec![self.run(hit, |rule| &rule.command, "")?, restart],
             Kind::CrashLoop => {
                 let (crash, wait) = (self.world.crash(&hit.hosts), vec![Fault::Wait { time: CRASHES }]);
                 vec![crash.clone(), wait.clone(), crash.clone(), wait, crash]
             }
-            Kind::Pause => vec![self.stall(hit, Stall::Pause)],
-            Kind::HangDisk => vec![self.stall(hit, Stall::HangDisk)],
+            Kind::Pause => vec![self.stall(hit, ProcessFault::Pause)],
+            Kind::HangDisk => vec![self.stall(hit, ProcessFault::HangDisk)],
             Kind::Partition => vec![vec![Fault::Partition { a: these, b: others }]],
             Kind::Drop | Kind::BlockPort => vec![both_ways],
             Kind::OneWay => vec![vec![inwards]],
@@ -110,12 +110,12 @@ impl Effects<'_> {
                 vec![each(hit, |host| Fault::WipeData { host, path: self.path(Kind::WipeData.name()) }), power_on]
             }
             Kind::FillDisk => vec![each(hit, |host| Fault::FreeDisk { host, path: self.path(&hit.name) })],
-            Kind::Unmount => vec![self.kill(hit), self.mishap(hit, Mishap::Mount)],
-            Kind::ReadOnly => vec![self.mishap(hit, Mishap::Writable)],
-            Kind::ChangeOwner => vec![self.mishap(hit, Mishap::RestoreOwner)],
+            Kind::Unmount => vec![self.kill(hit), self.mishap(hit, PathFault::Mount)],
+            Kind::ReadOnly => vec![self.mishap(hit, PathFault::Writable)],
+            Kind::ChangeOwner => vec![self.mishap(hit, PathFault::RestoreOwner)],
             Kind::BadSetting => vec![self.run(hit, |rule| &rule.repair, "")?],
             Kind::WrongSetting => vec![self.run(hit, |rule| &rule.repair, "")?, self.world.crash(&hit.hosts)],
-            Kind::Pause | Kind::HangDisk => vec![self.stall(hit, Stall::Resume)],
+            Kind::Pause | Kind::HangDisk => vec![self.stall(hit, ProcessFault::Resume)],
             kind if kind.has_sides() => vec![vec![Fault::Heal]],
             _ => Vec::new(),
         })
@@ -133,11 +133,11 @@ impl Effects<'_> {
         each(hit, |host| Fault::Kill { host, process: self.world.process.clone(), keep_down: true })
     }
 
-    fn stall(&self, hit: &Hit, how: Stall) -> Vec<Fault> {
+    fn stall(&self, hit: &Hit, how: ProcessFault) -> Vec<Fault> {
         each(hit, |host| Fault::Stall { how, host, process: self.world.process.clone() })
     }
 
-    fn mishap(&self, hit: &Hit, how: Mishap) -> Vec<Fault> {
+    fn mishap(&self, hit: &Hit, how: PathFault) -> Vec<Fault> {
         each(hit, |host| Fault::Mishap { how, host, path: self.path(&hit.name) })
     }
 

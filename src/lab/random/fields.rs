@@ -14,7 +14,7 @@ pub(super) type Answers = IndexMap<String, OneOrMany<Text>>;
 /// Settings from which `refloat drill --random` generates outages.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "random", deny_unknown_fields)]
-pub(crate) struct Fields {
+pub(crate) struct RandomFields {
     /// Area of the runbooks, for `refloat diagnose`; all by default.
     pub(super) area: Option<String>,
     /// Labs to choose from, by name.

@@ -5,17 +5,17 @@ use std::time::Duration;
 use indexmap::IndexMap;
 
 use super::condition::Condition;
-use crate::Spec;
+use crate::LabSpec;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Sources;
 use refloat_template::Value;
 use refloat_text::{self as text, Sp, Tree};
 
-use super::fields::{Commands, Fields, Restore, RuleFields, Vital};
+use super::fields::{Commands, RandomFields, Restore, RuleFields, Vital};
 use super::outage::{Hit, Kind};
 use super::texts::Texts;
 use super::words::{RUN, unknown};
-use super::world::World;
+use super::world::LabChoice;
 
 const SETTLE: Duration = Duration::from_secs(5);
 /// Longer than a step with the default time limit waits for a lost host.
@@ -23,9 +23,9 @@ const PATIENCE: Duration = Duration::from_mins(7);
 
 /// The settings from which outages are generated.
 #[derive(Clone, Debug)]
-pub struct Random {
+pub struct RandomSettings {
     /// The labs to choose from, by name.
-    pub labs: IndexMap<String, World>,
+    pub labs: IndexMap<String, LabChoice>,
     pub(super) area: Option<String>,
     pub(super) faults: IndexMap<String, Rule>,
     pub(super) conditions: Vec<Condition>,
@@ -89,9 +89,9 @@ impl Rule {
     }
 }
 
-impl Random {
+impl RandomSettings {
     /// Checks the fields, and reports all findings. `spec` reads a lab.
-    pub(crate) fn new(fields: Fields, spec: &dyn Fn(&Tree) -> Option<Spec>, diags: &Diagnostics) -> Self {
+    pub(crate) fn new(fields: RandomFields, spec: &dyn Fn(&Tree) -> Option<LabSpec>, diags: &Diagnostics) -> Self {
         let all: Vec<&str> = fields.labs.keys().map(|name| name.as_str()).collect();
         let rule = |(name, rule): (Sp<String>, Option<RuleFields>)| {
             Rule::new(&name, rule.unwrap_or_default(), &all, diags).map(|rule| (name.value, rule))
@@ -117,7 +117,7 @@ impl Random {
             let process = world.process.or_else(|| fields.process.clone()).unwrap_or_else(|| fields.service.clone());
             let data = world.data.unwrap_or_else(|| fields.data.clone());
             let (port, inventory) = (world.port, world.inventory);
-            let world = World {
+            let world = LabChoice {
                 spec,
                 written,
                 hosts,
@@ -145,8 +145,17 @@ impl Random {
             }
         }
         let patience = fields.patience.map_or(PATIENCE, Duration::from);
-        let Fields { area, conditions, wait_on, decide_on, fails_without: vital, from_host, restore, commands, .. } =
-            fields;
+        let RandomFields {
+            area,
+            conditions,
+            wait_on,
+            decide_on,
+            fails_without: vital,
+            from_host,
+            restore,
+            commands,
+            ..
+        } = fields;
         let restore = restore.map(|restore| restore.value);
         Self { labs, area, faults, conditions, wait_on, decide_on, vital, patience, from_host, restore, commands }
     }
@@ -170,11 +179,11 @@ impl Random {
 }
 
 #[cfg(test)]
-impl Random {
+impl RandomSettings {
     /// The labs `one` and `three`, with hosts from `h-1` on, and all faults. A fault's name is its cause.
     pub(super) fn example() -> Self {
-        let world = |n| World {
-            spec: Spec::numbered("h", n, "all-of-them"),
+        let world = |n| LabChoice {
+            spec: LabSpec::numbered("h", n, "all-of-them"),
             written: serde_json::json!({ "kit": "bare", "hosts": { format!("h-[1:{n}]"): null } }),
             hosts: (1..=n).map(|n| format!("h-{n}")).collect(),
             weight: 1,
@@ -241,8 +250,8 @@ impl Random {
 mod tests {
     use super::*;
 
-    fn with_faults(faults: &str) -> (Random, Vec<String>) {
-        Random::parse(&format!(
+    fn with_faults(faults: &str) -> (RandomSettings, Vec<String>) {
+        RandomSettings::parse(&format!(
             "{{ labs: {{ one: &a {{ lab: {{ kit: bare, hosts: {{ a: }} }} }}, tls: *a }}, service: s, data: /d,
                faults: {{ kill: , {faults} }}, commands: {{ write: x, read: x, stored: x }} }}"
         ))
@@ -275,7 +284,7 @@ mod tests {
 
     #[test]
     fn fault_needs_its_own_keys() {
-        let (_, findings) = Random::parse(
+        let (_, findings) = RandomSettings::parse(
             "{ labs: { one: { lab: { kit: bare, hosts: { a: } } } }, service: s, data: /d,
                faults: { block_port: , bad_setting: { command: x }, kill: { port: 1 } },
                commands: { write: x, read: x, stored: x } }",

@@ -2,8 +2,8 @@
 
 use super::act::{Chore, How, Interruption, Moment, Move, Reaction};
 use super::fields::Vital;
-use super::file::Random;
-use super::outage::{Hit, InForce, Kind, Outage, When, roles};
+use super::file::RandomSettings;
+use super::outage::{GeneratedOutage, Hit, InForce, Kind, When, roles};
 
 /// The weights of zero to five faults at random.
 const FAULTS: [u32; 6] = [1, 5, 6, 4, 2, 2];
@@ -78,7 +78,7 @@ impl Dice {
 }
 
 /// The outage of a seed; `None` without a lab to choose.
-pub fn generate(random: &Random, seed: u64) -> Option<Outage> {
+pub fn generate(random: &RandomSettings, seed: u64) -> Option<GeneratedOutage> {
     let mut outage = first_act(random, seed)?;
     let mut writer = Writer::new(random, &outage.lab, Dice(seed ^ SECOND_ACT));
     let (is_interrupted, is_repeated) = (writer.dice.chance(1, 2), writer.dice.chance(1, 3));
@@ -89,7 +89,7 @@ pub fn generate(random: &Random, seed: u64) -> Option<Outage> {
     Some(outage)
 }
 
-fn first_act(random: &Random, seed: u64) -> Option<Outage> {
+fn first_act(random: &RandomSettings, seed: u64) -> Option<GeneratedOutage> {
     let mut dice = Dice(seed);
     let (lab, world) = dice.choose(random.labs.iter().map(|lab| (lab, lab.1.weight)))?;
     let mut writer = Writer::new(random, lab, dice);
@@ -99,11 +99,18 @@ fn first_act(random: &Random, seed: u64) -> Option<Outage> {
     let from = writer.dice.some(&world.hosts, usize::from(is_from_host)).pop();
     let condition =
         writer.dice.choose(random.conditions.iter().map(|condition| (*condition, 1))).filter(|_| seed % 4 < 2);
-    Some(Outage { lab: lab.clone(), from, condition, before: writer.hits, during, ..Outage::default() })
+    Some(GeneratedOutage {
+        lab: lab.clone(),
+        from,
+        condition,
+        before: writer.hits,
+        during,
+        ..GeneratedOutage::default()
+    })
 }
 
 struct Writer<'a> {
-    random: &'a Random,
+    random: &'a RandomSettings,
     lab: &'a str,
     dice: Dice,
     /// The hosts, by their roles.
@@ -117,7 +124,7 @@ fn stops(kind: Kind) -> bool {
 }
 
 impl<'a> Writer<'a> {
-    fn new(random: &'a Random, lab: &'a str, dice: Dice) -> Self {
+    fn new(random: &'a RandomSettings, lab: &'a str, dice: Dice) -> Self {
         let all = roles(random.labs[lab].hosts.len()).collect();
         Self { random, lab, dice, all, in_force: InForce::default(), hits: Vec::new() }
     }
@@ -342,21 +349,21 @@ mod tests {
 
     use super::*;
 
-    fn outages(random: &Random) -> Vec<Outage> {
+    fn outages(random: &RandomSettings) -> Vec<GeneratedOutage> {
         (0..1000).map(|seed| generate(random, seed).unwrap()).collect()
     }
 
     #[test]
     fn seed_fixes_outage() {
-        let random = Random::example();
+        let random = RandomSettings::example();
         assert_eq!(outages(&random), outages(&random));
-        let different: BTreeSet<String> = outages(&random).iter().map(Outage::to_string).collect();
+        let different: BTreeSet<String> = outages(&random).iter().map(GeneratedOutage::to_string).collect();
         assert!(different.len() > 500, "{}", different.len());
     }
 
     #[test]
     fn words_read_back() {
-        let random = Random::example();
+        let random = RandomSettings::example();
         for outage in outages(&random) {
             assert_eq!(random.outage(&outage.to_string()).unwrap(), outage);
         }
@@ -364,8 +371,8 @@ mod tests {
 
     #[test]
     fn only_faults_with_weight_happen() {
-        let mut random = Random::example();
-        let kinds = |random: &Random| -> BTreeSet<&str> {
+        let mut random = RandomSettings::example();
+        let kinds = |random: &RandomSettings| -> BTreeSet<&str> {
             outages(random).iter().flat_map(|outage| outage.hits().map(|hit| hit.kind.name())).collect()
         };
         assert_eq!(kinds(&random).len(), Kind::all().count());
@@ -375,14 +382,14 @@ mod tests {
 
     #[test]
     fn most_outages_lose_what_the_service_needs() {
-        let mut random = Random::example();
+        let mut random = RandomSettings::example();
         random.labs["one"].weight = 0;
         random.faults.retain(|_, rule| !rule.kind.is_subtle() && !rule.kind.is_by_hand());
-        let lose = |random: &Random, is_fatal: fn(&[bool]) -> bool| {
-            let is_lost = |outage: &Outage, role: String| {
+        let lose = |random: &RandomSettings, is_fatal: fn(&[bool]) -> bool| {
+            let is_lost = |outage: &GeneratedOutage, role: String| {
                 outage.before.iter().any(|hit| hit.kind.takes_data() && hit.hosts.contains(&role))
             };
-            let lost = |outage: &Outage| roles(3).map(|role| is_lost(outage, role)).collect::<Vec<_>>();
+            let lost = |outage: &GeneratedOutage| roles(3).map(|role| is_lost(outage, role)).collect::<Vec<_>>();
             outages(random).iter().filter(|outage| is_fatal(&lost(outage))).count()
         };
         assert!(lose(&random, |lost| lost.iter().filter(|is| **is).count() == 2) > 550);
@@ -392,8 +399,8 @@ mod tests {
 
     #[test]
     fn half_start_from_one_host() {
-        let mut random = Random::example();
-        let from_host = |random: &Random| outages(random).iter().filter(|outage| outage.from.is_some()).count();
+        let mut random = RandomSettings::example();
+        let from_host = |random: &RandomSettings| outages(random).iter().filter(|outage| outage.from.is_some()).count();
         assert_eq!(from_host(&random), 500);
         random.from_host = false;
         assert_eq!(from_host(&random), 0);
@@ -402,15 +409,15 @@ mod tests {
     #[test]
     fn half_have_a_condition() {
         let all: Vec<&str> =
-            outages(&Random::example()).iter().filter_map(|outage| Some(outage.condition?.name())).collect();
+            outages(&RandomSettings::example()).iter().filter_map(|outage| Some(outage.condition?.name())).collect();
         assert_eq!((all.len(), BTreeSet::from_iter(all).len()), (500, 3));
     }
 
     #[test]
     fn one_host_is_often_sick_beside_a_leader() {
-        let mut random = Random::example();
+        let mut random = RandomSettings::example();
         random.labs["one"].weight = 0;
-        let is_sick = |outage: &&Outage| {
+        let is_sick = |outage: &&GeneratedOutage| {
             let faults: Vec<&Hit> = outage.before.iter().filter(|hit| hit.kind != Kind::Load).collect();
             matches!(faults[..], [hit] if hit.kind.is_subtle() && hit.hosts.len() == 1 && hit.hosts[0] != "leader")
         };
@@ -419,7 +426,7 @@ mod tests {
 
     #[test]
     fn repair_by_hand_follows_a_loss() {
-        let mut all = outages(&Random::example());
+        let mut all = outages(&RandomSettings::example());
         all.retain(|outage| outage.before.iter().any(|hit| hit.kind.is_by_hand()));
         assert!(all.len() > 40, "{}", all.len());
         for outage in all {
@@ -431,7 +438,7 @@ mod tests {
     #[test]
     fn faults_come_late_and_in_duties() {
         let moments: Vec<When> =
-            outages(&Random::example()).into_iter().filter_map(|outage| Some(outage.during?.0)).collect();
+            outages(&RandomSettings::example()).into_iter().filter_map(|outage| Some(outage.during?.0)).collect();
         assert!(moments.contains(&When::Duty) && moments.contains(&When::Changes(CHANGES)));
     }
 
@@ -442,13 +449,13 @@ mod tests {
             (5, "one from h-1 with agent: read_only leader; wipe_data leader; @duty damage_data leader"),
             (6, "one: load leader; kill leader; wipe_data leader; @duty stop leader"),
         ] {
-            assert!(generate(&Random::example(), seed).unwrap().to_string().starts_with(words), "{seed}");
+            assert!(generate(&RandomSettings::example(), seed).unwrap().to_string().starts_with(words), "{seed}");
         }
     }
 
     #[test]
     fn half_are_interrupted_and_a_third_come_again() {
-        let all = outages(&Random::example());
+        let all = outages(&RandomSettings::example());
         let interrupted = all.iter().filter(|outage| outage.interruption.is_some()).count();
         let again = all.iter().filter(|outage| !outage.again.is_empty()).count();
         assert!((460..540).contains(&interrupted) && (300..370).contains(&again), "{interrupted} {again}");
@@ -456,7 +463,7 @@ mod tests {
 
     #[test]
     fn second_acts_have_the_known_accidents() {
-        let all: Vec<String> = outages(&Random::example()).iter().map(Outage::to_string).collect();
+        let all: Vec<String> = outages(&RandomSettings::example()).iter().map(GeneratedOutage::to_string).collect();
         for accident in [
             r"power_off[^@]*; @[2-5] ctrl-c; repair; resume",
             r"; restore-backup; @1 ctrl-c; resume",
@@ -473,9 +480,9 @@ mod tests {
 
     #[test]
     fn chores_need_their_commands() {
-        let mut random = Random::example();
+        let mut random = RandomSettings::example();
         (random.restore, random.commands.kept) = (None, None);
-        let all: Vec<String> = outages(&random).iter().map(Outage::to_string).collect();
+        let all: Vec<String> = outages(&random).iter().map(GeneratedOutage::to_string).collect();
         assert!(all.iter().all(|words| !words.contains("restore-backup") && !words.contains("delete-copies")));
         assert!(all.iter().any(|words| words.contains("resume")));
     }

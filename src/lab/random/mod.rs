@@ -6,7 +6,7 @@
 //!                      └─────────────────────── reduce ◄────────────────────────┘
 //! ```
 //!
-//! Only `play` has effects. The key `random` of a drill file ([`Random`]) is the only description of the service. The judge
+//! Only `play` has effects. The key `random` of a drill file ([`RandomSettings`]) is the only description of the service. The judge
 //! reads the service through the commands of that key, and never through a runbook.
 //!
 //! Limits: a seed fixes the faults, not their timing or the leader, so a replay can end differently.
@@ -33,15 +33,15 @@ mod ways;
 mod words;
 mod world;
 
-pub(super) use fields::Fields;
-pub use file::Random;
+pub(super) use fields::RandomFields;
+pub use file::RandomSettings;
 pub use generate::generate;
-pub use judge::{Judgement, Verdict, judge};
-pub use outage::Outage;
+pub use judge::{OutageJudgement, OutageVerdict, judge};
+pub use outage::GeneratedOutage;
 pub use person::play;
-pub use program::Program;
-pub use record::Record;
+pub use program::ProgramUnderTest;
+pub use record::OutageRecord;
 pub use reduce::reduce;
 pub use variant::variant;
 pub use words::NoOutage;
-pub use world::World;
+pub use world::LabChoice;

@@ -162,7 +162,7 @@ pub(super) fn roles(n: usize) -> impl Iterator<Item = String> {
     std::iter::once("leader".to_owned()).chain((1..n).map(|n| format!("follower-{n}")))
 }
 
-/// A fault that hits some hosts at once. In an [`Outage`], these may be [`roles`].
+/// A fault that hits some hosts at once. In an [`GeneratedOutage`], these may be [`roles`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Hit {
     pub(super) kind: Kind,
@@ -217,7 +217,7 @@ impl When {
 
 /// A lab and its faults. It is shown as `--outage` takes it: `three from a: stop a; kill b c; @2 power_off leader`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Outage {
+pub struct GeneratedOutage {
     /// The name of its lab.
     pub lab: String,
     /// The host whose name is all that the person has; `None` if they have the lab's inventory.
@@ -236,7 +236,7 @@ pub struct Outage {
     pub(super) again: Vec<Hit>,
 }
 
-impl Outage {
+impl GeneratedOutage {
     pub(super) fn hits(&self) -> impl Iterator<Item = &Hit> {
         let first = self.before.iter().chain(self.during.iter().map(|(_, hit)| hit));
         first.chain(self.interruption.iter().flat_map(Interruption::hits)).chain(&self.again)
@@ -247,7 +247,7 @@ impl Outage {
     }
 }
 
-impl fmt::Display for Outage {
+impl fmt::Display for GeneratedOutage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let during = self.during.iter().map(|(when, hit)| match when {
             When::Changes(n) => format!("@{n} {hit}"),

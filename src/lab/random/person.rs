@@ -12,8 +12,8 @@ use std::time::Duration;
 use indexmap::IndexMap;
 
 use super::condition::Condition;
-use crate::kit::Made;
-use crate::{Fault, Lab, Machine, files, job_labs};
+use crate::kit::KitProducts;
+use crate::{Fault, Lab, LabEnvironment, files, job_labs};
 use refloat_base::exit::Exit;
 
 use super::act::Interruption;
@@ -21,14 +21,14 @@ use super::addresses::Addresses;
 use super::client::{Client, at_once};
 use super::effects::CRASHES;
 use super::fields::Restore;
-use super::file::Random;
-use super::outage::{Hit, Outage, When};
-use super::program::{Halt, Program, Running};
-use super::record::{Diagnosis, Duty, Ended, Entry, Recommendation, Record, Span, Trial, Work};
+use super::file::RandomSettings;
+use super::outage::{GeneratedOutage, Hit, When};
+use super::program::{Halt, ProgramUnderTest, Running};
+use super::record::{Diagnosis, Duty, Ended, Entry, OutageRecord, Recommendation, Span, Trial, Work};
 use super::stage::{Known, START, Stage, note};
 use super::stored;
 use super::texts::Texts;
-use super::world::World;
+use super::world::LabChoice;
 use second_act::{Break, LOST, Left};
 
 /// The most diagnoses on the way to a goal.
@@ -44,12 +44,18 @@ const AT_ONCE: Duration = Duration::from_secs(2);
 const SAVED: &str = "inventory.yaml";
 
 /// Plays an outage in a new lab, and removes the lab. `folder` gets a timeline, and the output of refloat.
-pub fn play(random: &Random, outage: &Outage, program: &Program<'_>, machine: &Machine, folder: &Path) -> Record {
+pub fn play(
+    random: &RandomSettings,
+    outage: &GeneratedOutage,
+    program: &ProgramUnderTest<'_>,
+    machine: &LabEnvironment,
+    folder: &Path,
+) -> OutageRecord {
     let world = &random.labs[&outage.lab];
-    let mut record = Record { hosts: world.hosts.clone(), settle: world.settle, ..Record::default() };
+    let mut record = OutageRecord { hosts: world.hosts.clone(), settle: world.settle, ..OutageRecord::default() };
     let played = job_labs::folder(false, &program.path).map_err(Halt::from).and_then(|(_guard, dir)| {
         let lab = &Lab::up(dir.path(), world.spec.clone(), machine, &mut |_| {})?;
-        let texts = &Texts::new(world, lab.mode(), Made::read(lab.dir())?.values);
+        let texts = &Texts::new(world, lab.mode(), KitProducts::read(lab.dir())?.values);
         let client = &Client::new(lab, world, &random.commands, texts);
         let (is_cancelled, record, known) = (program.is_cancelled, &mut record, Known::default());
         let crashing = &Mutex::default();
@@ -108,7 +114,7 @@ enum Goal {
 
 struct Person<'a> {
     stage: Stage<'a>,
-    program: &'a Program<'a>,
+    program: &'a ProgramUnderTest<'a>,
     /// The value of `--inventory`, and the params that go with it.
     inventory: String,
     params: IndexMap<String, String>,
@@ -136,7 +142,7 @@ struct Person<'a> {
 }
 
 impl<'a> Person<'a> {
-    fn all(&mut self, outage: &Outage) -> Result<(), Halt> {
+    fn all(&mut self, outage: &GeneratedOutage) -> Result<(), Halt> {
         self.begin(outage)?;
         self.stage.break_down(outage)?;
         let mut is_healthy = self.settle(outage, |person| {
@@ -167,14 +173,14 @@ impl<'a> Person<'a> {
             runs.extend(stored::runs(&lost)?);
         }
         self.stage.record.steps = stored::steps(&runs);
-        for leak in stored::leaks(&Made::read(self.stage.lab.dir())?.values, runs, self.stage.folder)? {
+        for leak in stored::leaks(&KitProducts::read(self.stage.lab.dir())?.values, runs, self.stage.folder)? {
             self.stage.mark(leak);
         }
         Ok(())
     }
 
     /// Begins with what the person has at the start of an outage: the lab's inventory, or the name of one host.
-    fn begin(&mut self, outage: &Outage) -> Result<(), Halt> {
+    fn begin(&mut self, outage: &GeneratedOutage) -> Result<(), Halt> {
         let Stage { world, lab, folder, .. } = self.stage;
         self.inventory = world.inventory.clone().unwrap_or_else(|| lab.inventory_path().display().to_string());
         self.params.clone_from(&world.params);
@@ -188,7 +194,11 @@ impl<'a> Person<'a> {
     }
 
     /// Does work that ends by telling whether the cluster is healthy. After an interruption, the healing begins anew.
-    fn settle(&mut self, outage: &Outage, work: impl FnOnce(&mut Self) -> Result<bool, Break>) -> Result<bool, Halt> {
+    fn settle(
+        &mut self,
+        outage: &GeneratedOutage,
+        work: impl FnOnce(&mut Self) -> Result<bool, Break>,
+    ) -> Result<bool, Halt> {
         let mut healed = work(self);
         let is_healthy = loop {
             healed = match healed {
@@ -344,7 +354,7 @@ impl<'a> Person<'a> {
 
     /// The run of the restore. A diagnosis may be given clients among its servers, and a restore refuses those.
     fn chosen(&self, restore: &Restore) -> Recommendation {
-        let World { spec, hosts, .. } = self.stage.world;
+        let LabChoice { spec, hosts, .. } = self.stage.world;
         let is_saved = self.stage.folder.join(SAVED).exists();
         let has_client = |group: &String| {
             spec.hosts.iter().any(|host| !hosts.contains(&host.name) && (group == "all" || host.groups.contains(group)))

@@ -35,7 +35,7 @@ const LIMIT: Duration = Duration::from_mins(15);
 const GRACE: Duration = Duration::from_secs(10);
 
 /// The program under test.
-pub struct Program<'a> {
+pub struct ProgramUnderTest<'a> {
     /// Its file.
     pub path: PathBuf,
     /// All of its environment, besides the credentials of the lab.
@@ -119,7 +119,7 @@ impl Typist {
 
 /// A command that runs. It is ended when this is dropped.
 pub(super) struct Running<'a> {
-    program: &'a Program<'a>,
+    program: &'a ProgramUnderTest<'a>,
     child: Child,
     clock: SystemClock,
     keyboard: Option<File>,
@@ -145,7 +145,7 @@ impl<'a> Running<'a> {
     /// Starts a command. Its journal is in `folder`, and so is its output, as `name.json` and `name.log`. With
     /// `answers`, it has a terminal.
     pub(super) fn start(
-        program: &'a Program<'a>,
+        program: &'a ProgramUnderTest<'a>,
         lab: &Lab,
         (folder, name): (&Path, &str),
         args: &[String],

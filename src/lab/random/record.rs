@@ -12,12 +12,12 @@ use refloat_base::exit::Exit;
 use refloat_base::words::names;
 
 use super::act::{How, Word as _};
-use super::file::Random;
+use super::file::RandomSettings;
 use super::outage::{Hit, InForce};
 
 /// The record of one outage.
 #[derive(Clone, Debug, Default)]
-pub struct Record {
+pub struct OutageRecord {
     pub(super) hosts: Vec<String>,
     /// The time that the service may take to get over a fault by itself.
     pub(super) settle: Duration,
@@ -228,12 +228,12 @@ impl Look {
     }
 
     /// Whether it shows one side, its keys and its leader.
-    pub(super) fn is_clear(&self, record: &Record) -> bool {
+    pub(super) fn is_clear(&self, record: &OutageRecord) -> bool {
         !self.sides.is_empty() && self.apart().is_none() && (record.is_leaderless || self.leaders.len() == 1)
     }
 
     /// Whether it is clear, and all hosts take writes.
-    pub(super) fn is_whole(&self, record: &Record) -> bool {
+    pub(super) fn is_whole(&self, record: &OutageRecord) -> bool {
         self.is_clear(record) && self.accepted.len() == record.hosts.len()
     }
 
@@ -329,7 +329,7 @@ impl Diagnosis {
     }
 
     /// The faults in force that its causes name, on one of their hosts. A partition is on both of its sides.
-    pub(super) fn names(&self, in_force: &InForce, random: &Random, hosts: &[String]) -> Vec<Hit> {
+    pub(super) fn names(&self, in_force: &InForce, random: &RandomSettings, hosts: &[String]) -> Vec<Hit> {
         let is_named = |hit: &Hit| {
             let is_there =
                 |cause: &&Cause| hit.kind.has_sides() || !cause.misses(hosts, |name| hit.hosts.contains(name));
@@ -396,7 +396,7 @@ impl Ended {
     }
 }
 
-impl Record {
+impl OutageRecord {
     /// Each diagnosis and run, with its exit code and time.
     pub fn commands(&self) -> Vec<serde_json::Value> {
         let command = |entry: &Timed<Entry>| match &entry.what {

@@ -1,10 +1,14 @@
 //! Reduces an outage that fails to the fewest faults.
 
 use super::act::{How, Interruption, Move};
-use super::outage::{Hit, Outage};
+use super::outage::{GeneratedOutage, Hit};
 
 /// The smallest outage for which `fails` holds, as far as `tries` calls of it can tell.
-pub fn reduce(mut outage: Outage, tries: usize, mut fails: impl FnMut(&Outage) -> bool) -> Outage {
+pub fn reduce(
+    mut outage: GeneratedOutage,
+    tries: usize,
+    mut fails: impl FnMut(&GeneratedOutage) -> bool,
+) -> GeneratedOutage {
     let mut tried = Vec::new();
     while tried.len() < tries {
         let Some(next) = smaller(&outage).into_iter().find(|next| !tried.contains(next)) else { break };
@@ -17,19 +21,19 @@ pub fn reduce(mut outage: Outage, tries: usize, mut fails: impl FnMut(&Outage) -
 }
 
 /// The outages with an act less, then those with one condition or fault less, then those with one host less in a fault.
-fn smaller(outage: &Outage) -> Vec<Outage> {
+fn smaller(outage: &GeneratedOutage) -> Vec<GeneratedOutage> {
     let same = || outage.clone();
     let mut all = vec![
-        Outage { again: Vec::new(), ..same() },
-        Outage { chore: None, interruption: None, ..same() },
-        Outage { interruption: None, ..same() },
-        Outage { condition: None, ..same() },
-        Outage { during: None, ..same() },
+        GeneratedOutage { again: Vec::new(), ..same() },
+        GeneratedOutage { chore: None, interruption: None, ..same() },
+        GeneratedOutage { interruption: None, ..same() },
+        GeneratedOutage { condition: None, ..same() },
+        GeneratedOutage { during: None, ..same() },
     ];
-    let interrupted = |interruption| Outage { interruption: Some(interruption), ..same() };
+    let interrupted = |interruption| GeneratedOutage { interruption: Some(interruption), ..same() };
     for cut in [without_one, with_fewer_hosts] {
-        all.extend(cut(&outage.before).into_iter().map(|before| Outage { before, ..same() }));
-        all.extend(cut(&outage.again).into_iter().map(|again| Outage { again, ..same() }));
+        all.extend(cut(&outage.before).into_iter().map(|before| GeneratedOutage { before, ..same() }));
+        all.extend(cut(&outage.again).into_iter().map(|again| GeneratedOutage { again, ..same() }));
     }
     if let Some(interruption) = &outage.interruption {
         let mut moves = without_one(&interruption.meanwhile);
@@ -47,7 +51,7 @@ fn smaller(outage: &Outage) -> Vec<Outage> {
 }
 
 /// The number of things that happen in an outage.
-fn parts(outage: &Outage) -> usize {
+fn parts(outage: &GeneratedOutage) -> usize {
     let second =
         outage.interruption.as_ref().map_or(0, |interruption| 1 + interruption.meanwhile.len()) + outage.again.len();
     let options = [outage.condition.is_some(), outage.during.is_some(), outage.chore.is_some()];
@@ -72,7 +76,7 @@ fn with_fewer_hosts(hits: &[Hit]) -> Vec<Vec<Hit>> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::file::Random;
+    use super::super::file::RandomSettings;
     use super::super::outage::Kind;
     use super::*;
 
@@ -81,7 +85,7 @@ mod tests {
     /// The reduced outage, and how many tries it took. An outage fails if it stops h-1 and kills h-3.
     fn reduced(tries: usize) -> (String, usize) {
         let mut calls = 0;
-        let outage = reduce(Random::example().outage(WORDS).unwrap(), tries, |outage| {
+        let outage = reduce(RandomSettings::example().outage(WORDS).unwrap(), tries, |outage| {
             calls += 1;
             let has = |kind: Kind, host: &str| {
                 outage.before.iter().any(|hit| hit.kind == kind && hit.hosts.iter().any(|name| name == host))
@@ -107,8 +111,8 @@ mod tests {
         let words = "three: destroy h-3; delete-copies; @0 kill-refloat; repair; stop h-1 h-2; resume; \
                      then: kill h-1 h-2; reboot h-3";
         let reduced = |tries, needed: &[&str]| {
-            let fails = |outage: &Outage| needed.iter().all(|words| outage.to_string().contains(words));
-            reduce(Random::example().outage(words).unwrap(), tries, fails).to_string()
+            let fails = |outage: &GeneratedOutage| needed.iter().all(|words| outage.to_string().contains(words));
+            reduce(RandomSettings::example().outage(words).unwrap(), tries, fails).to_string()
         };
         assert_eq!(reduced(2, &["destroy"]), "three: destroy h-3");
         assert_eq!(reduced(99, &["delete", "h-2; resume"]), "three: delete-copies; @0 ctrl-c; stop h-2; resume");

@@ -16,18 +16,18 @@ use refloat_base::clock::{Clock as _, SystemClock};
 use super::client::{Client, at_once};
 use super::effects::{Effects, Groups};
 use super::fields::Vital;
-use super::file::Random;
-use super::outage::{Hit, InForce, Kind, Outage};
+use super::file::RandomSettings;
+use super::outage::{GeneratedOutage, Hit, InForce, Kind};
 use super::program::Halt;
-use super::record::{Dump, Entry, Look, Record, Request, Span, Timed, Trial};
+use super::record::{Dump, Entry, Look, OutageRecord, Request, Span, Timed, Trial};
 use super::texts::Texts;
-use super::world::World;
+use super::world::LabChoice;
 
 /// The time that the service may take to accept writes after a start.
 pub(super) const START: Duration = Duration::from_mins(1);
 
 /// Adds an entry to the record, and to the timeline in `folder`.
-pub(super) fn note(record: &mut Record, folder: &Path, span: Span, what: Entry) {
+pub(super) fn note(record: &mut OutageRecord, folder: &Path, span: Span, what: Entry) {
     // the verdict does not depend on this file
     if let Ok(mut timeline) = OpenOptions::new().create(true).append(true).open(folder.join("timeline")) {
         let _ = writeln!(timeline, "{} {span}  {what}", SystemClock::default().now().rfc3339());
@@ -36,8 +36,8 @@ pub(super) fn note(record: &mut Record, folder: &Path, span: Span, what: Entry) 
 }
 
 pub(super) struct Stage<'a> {
-    pub(super) random: &'a Random,
-    pub(super) world: &'a World,
+    pub(super) random: &'a RandomSettings,
+    pub(super) world: &'a LabChoice,
     pub(super) lab: &'a Lab,
     pub(super) client: &'a Client<'a>,
     pub(super) texts: &'a Texts<'a>,
@@ -45,7 +45,7 @@ pub(super) struct Stage<'a> {
     pub(super) is_cancelled: &'a (dyn Fn() -> bool + Sync),
     /// The hosts of crash loops, for the thread that kills their process.
     pub(super) crashing: &'a Mutex<Vec<String>>,
-    pub(super) record: &'a mut Record,
+    pub(super) record: &'a mut OutageRecord,
     pub(super) known: Known,
 }
 
@@ -128,7 +128,7 @@ impl Stage<'_> {
     }
 
     /// Causes the faults before the recovery.
-    pub(super) fn break_down(&mut self, outage: &Outage) -> Result<(), Halt> {
+    pub(super) fn break_down(&mut self, outage: &GeneratedOutage) -> Result<(), Halt> {
         self.set_condition(outage.condition.filter(|condition| condition.is_lasting()), true)?;
         if outage.hits().any(|hit| hit.kind == Kind::StaleData) {
             // one by one, since a copy halts the process
@@ -238,7 +238,7 @@ impl Stage<'_> {
 
     /// Reboots all hosts, or kills the leader and starts it again once another host has had time to take over.
     pub(super) fn try_out(&mut self, trial: Trial) -> Result<(), Halt> {
-        let (began, World { hosts, service, process, .. }) = (self.client.now(), self.world);
+        let (began, LabChoice { hosts, service, process, .. }) = (self.client.now(), self.world);
         let start = |host: &String| Fault::Start { host: host.clone(), service: service.clone() };
         self.note(began, Entry::Tried(trial));
         if trial == Trial::KillLeader {

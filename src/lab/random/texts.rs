@@ -7,14 +7,14 @@ use regex::Regex;
 
 use crate::names::Names;
 use crate::stored::{self, Stored};
-use crate::{Endpoint, Isolation, LabError};
+use crate::{Isolation, LabEndpoint, LabError};
 use refloat_base::diag::Diagnostics;
 use refloat_base::secret::Redactor;
 use refloat_base::span::Sources;
 use refloat_template::{Shell, Text, Value};
 use refloat_text::Sp;
 
-use super::world::World;
+use super::world::LabChoice;
 
 /// Braces without one of these names are text, such as a format for `docker inspect`.
 static READS: LazyLock<Regex> = LazyLock::new(|| {
@@ -23,7 +23,7 @@ static READS: LazyLock<Regex> = LazyLock::new(|| {
 
 /// The texts of one lab.
 pub(super) struct Texts<'a> {
-    world: &'a World,
+    world: &'a LabChoice,
     mode: Isolation,
     /// The values of its kit; none before it has started.
     values: IndexMap<String, Stored>,
@@ -31,14 +31,14 @@ pub(super) struct Texts<'a> {
 }
 
 impl<'a> Texts<'a> {
-    pub(super) fn new(world: &'a World, mode: Isolation, values: IndexMap<String, Stored>) -> Self {
+    pub(super) fn new(world: &'a LabChoice, mode: Isolation, values: IndexMap<String, Stored>) -> Self {
         let secrets = Redactor::default();
         values.values().for_each(|value| stored::learn(&value.value(), &secrets));
         Self { world, mode, values, secrets }
     }
 
     /// Before the lab has started.
-    pub(super) fn foreseen(world: &'a World) -> Self {
+    pub(super) fn foreseen(world: &'a LabChoice) -> Self {
         Self::new(world, Isolation::Root, IndexMap::new())
     }
 
@@ -60,7 +60,7 @@ impl<'a> Texts<'a> {
     }
 
     /// `moved` has the hosts that may have left their first addresses.
-    fn names(&self, host: Option<&str>, moved: &[Endpoint]) -> Names {
+    fn names(&self, host: Option<&str>, moved: &[LabEndpoint]) -> Names {
         let mut spec = self.world.spec.clone();
         for host in &mut spec.hosts {
             host.address =
@@ -70,7 +70,7 @@ impl<'a> Texts<'a> {
     }
 
     /// A command for a host. It may have secrets.
-    pub(super) fn command(&self, written: &Sp<String>, host: &str, moved: &[Endpoint]) -> Result<String, LabError> {
+    pub(super) fn command(&self, written: &Sp<String>, host: &str, moved: &[LabEndpoint]) -> Result<String, LabError> {
         let Some(text) = template(written) else { return Ok(written.value.clone()) };
         let rendered = text.render(&self.names(Some(host), moved)).map_err(|error| self.wrong(host, &error))?;
         match rendered.unknown.first() {
@@ -80,7 +80,7 @@ impl<'a> Texts<'a> {
     }
 
     /// The person's answers, by the id of the step. They may contain secrets.
-    pub(super) fn answers(&self, moved: &[Endpoint]) -> Result<IndexMap<String, Vec<String>>, LabError> {
+    pub(super) fn answers(&self, moved: &[LabEndpoint]) -> Result<IndexMap<String, Vec<String>>, LabError> {
         let names = self.names(None, moved);
         let mut all = IndexMap::new();
         for (step, given) in &self.world.answers {
@@ -125,19 +125,19 @@ fn template(written: &Sp<String>) -> Option<Text<Shell>> {
 mod tests {
     use refloat_base::span::Span;
 
-    use super::super::file::Random;
+    use super::super::file::RandomSettings;
     use super::*;
 
     /// The lab `one` of a drill with the kit `consul-secure`, which has a token among its values.
-    fn parse(more: &str, write: &str) -> (Random, Vec<String>) {
+    fn parse(more: &str, write: &str) -> (RandomSettings, Vec<String>) {
         let lab = "{ kit: consul-secure, hosts: { 'c-[1:2]': { groups: [ consul_servers ] }, other: } }";
-        Random::parse(&format!(
+        RandomSettings::parse(&format!(
             "{{ labs: {{ one: {{ lab: {lab}, answers: {{ b: own }} }} }}, service: db, data: /data, faults: {{ kill: }}, \
              commands: {{ write: '{write}', read: a, leads: a, stored: a }}, {more} }}"
         ))
     }
 
-    fn texts(random: &Random) -> Texts<'_> {
+    fn texts(random: &RandomSettings) -> Texts<'_> {
         let keys = Stored::List(["key one", "key two"].map(|key| Stored::Secret(key.to_owned())).into());
         Texts::new(&random.labs["one"], Isolation::Root, [("token".to_owned(), keys)].into())
     }
@@ -146,7 +146,7 @@ mod tests {
     fn commands_read_values_and_present_addresses() {
         let (random, findings) = parse("", "put {{host.name}} {{hosts[1].address}} {{values.token[0]}}");
         assert_eq!(findings, [""; 0]);
-        let moved = [Endpoint { name: "c-2".to_owned(), address: [10, 66, 1, 12].into(), port: 22 }];
+        let moved = [LabEndpoint { name: "c-2".to_owned(), address: [10, 66, 1, 12].into(), port: 22 }];
         let texts = texts(&random);
         let command = texts.command(&random.commands.write, "c-1", &moved).unwrap();
         assert_eq!(shlex::split(&command).unwrap(), ["put", "c-1", "10.66.1.12", "key one"]);

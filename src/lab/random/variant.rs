@@ -6,14 +6,14 @@ use crate::Fault;
 use refloat_text::Sp;
 
 use super::effects::Effects;
-use super::file::Random;
-use super::outage::Outage;
-use super::record::{Entry, Record, Work};
+use super::file::RandomSettings;
+use super::outage::GeneratedOutage;
+use super::record::{Entry, OutageRecord, Work};
 use super::texts::Texts;
 
 /// An entry for the `variants` of the drill of the first runbook that was run. It has the faults of the record, and a
 /// write wherever one was accepted between them.
-pub fn variant(random: &Random, outage: &Outage, record: &Record) -> String {
+pub fn variant(random: &RandomSettings, outage: &GeneratedOutage, record: &OutageRecord) -> String {
     let world = &random.labs[&outage.lab];
     let texts = Texts::foreseen(world);
     // a command that reads values stays as written, and the drill fills them in
@@ -75,7 +75,7 @@ mod tests {
 
     #[test]
     fn variant_is_valid_drill() {
-        let random = Random::example();
+        let random = RandomSettings::example();
         let outage = random.outage("three: wipe_data h-1; @1 partition h-2").unwrap();
         let followed = Recommendation { params: [("lost".to_owned(), "h-1".to_owned())].into(), ..Default::default() };
         let entries = vec![
@@ -86,7 +86,7 @@ mod tests {
             Entry::Ran(Work::Recovery(followed), Ended::default()),
         ];
         let entries = entries.into_iter().map(|what| Timed { span: Span::default(), what }).collect();
-        let record = Record { hosts: random.labs["three"].hosts.clone(), entries, ..Record::default() };
+        let record = OutageRecord { hosts: random.labs["three"].hosts.clone(), entries, ..OutageRecord::default() };
         let head = "drill: a\nrunbook: b\nlab: { kit: bare, hosts: { a: } }\nfaults: []\nvariants:\n";
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
         let source = sources.add("drill", format!("{head}{}", variant(&random, &outage, &record)));

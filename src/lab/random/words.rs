@@ -2,8 +2,8 @@
 
 use super::act::{Chore, How, Interruption, Moment, Move, REPAIR, Reaction, Word as _};
 use super::condition::Condition;
-use super::file::Random;
-use super::outage::{Hit, Outage, THEN, When, roles};
+use super::file::RandomSettings;
+use super::outage::{GeneratedOutage, Hit, THEN, When, roles};
 use super::record::Recommendation;
 
 /// The word before a runbook that the person chooses.
@@ -43,9 +43,9 @@ pub(super) fn unknown<S: AsRef<str>>(what: &'static str, name: &str, known: impl
     NoOutage::Unknown { what, name: name.to_owned(), known: known.join(", ") }
 }
 
-impl Random {
+impl RandomSettings {
     /// Reads an outage from the words in which it is shown.
-    pub fn outage(&self, words: &str) -> Result<Outage, NoOutage> {
+    pub fn outage(&self, words: &str) -> Result<GeneratedOutage, NoOutage> {
         let (head, body) = words.split_once(':').ok_or(NoOutage::Form)?;
         let mut outage = self.head(head)?;
         let lab = &outage.lab.clone();
@@ -82,7 +82,7 @@ impl Random {
     }
 
     /// Reads `LAB from HOST with CONDITION`.
-    fn head(&self, head: &str) -> Result<Outage, NoOutage> {
+    fn head(&self, head: &str) -> Result<GeneratedOutage, NoOutage> {
         let (head, condition) = match head.split_once(" with ") {
             Some((head, name)) => (head, Some(condition(name.trim())?)),
             None => (head, None),
@@ -92,10 +92,15 @@ impl Random {
         if let Some(other) = from.filter(|from| !all.iter().any(|host| host == from)) {
             return Err(unknown("host", other, all.iter()));
         }
-        Ok(Outage { lab: lab.to_owned(), from: from.map(str::to_owned), condition, ..Outage::default() })
+        Ok(GeneratedOutage {
+            lab: lab.to_owned(),
+            from: from.map(str::to_owned),
+            condition,
+            ..GeneratedOutage::default()
+        })
     }
 
-    fn add_to_first_act(&self, outage: &mut Outage, item: &str) -> Result<(), NoOutage> {
+    fn add_to_first_act(&self, outage: &mut GeneratedOutage, item: &str) -> Result<(), NoOutage> {
         let (first, rest) = item.split_once(' ').unwrap_or((item, ""));
         match first.strip_prefix('@') {
             None if first == RUN => outage.chosen.push(chosen(rest).ok_or(NoOutage::Run)?),
@@ -185,7 +190,7 @@ mod tests {
             ("one: then: kill h-1; then: kill h-1", "is out of place"),
             ("one: kill h-1; then:", "no fault ``"),
         ] {
-            let error = Random::example().outage(words).unwrap_err().to_string();
+            let error = RandomSettings::example().outage(words).unwrap_err().to_string();
             assert!(error.contains(why), "{words}: {error}");
         }
     }
@@ -194,7 +199,7 @@ mod tests {
     fn faults_belong_to_their_act() {
         let words = "three: kill h-1; @2 stop h-2; delete-copies; @0 ctrl-c; repair; reboot leader; resume; \
                      then: destroy h-2 h-3; stop h-1";
-        let outage = Random::example().outage(words).unwrap();
+        let outage = RandomSettings::example().outage(words).unwrap();
         let interruption = outage.interruption.as_ref().unwrap();
         assert_eq!((outage.before.len(), interruption.meanwhile.len(), outage.again.len()), (1, 2, 2));
         assert_eq!((outage.chore, interruption.reaction), (Some(Chore::DeleteCopies), Reaction::Resume));
@@ -203,20 +208,20 @@ mod tests {
 
     #[test]
     fn deletion_after_an_interruption_is_no_chore() {
-        let outage = Random::example().outage("one:  @3  lose-laptop ;delete-copies;").unwrap();
+        let outage = RandomSettings::example().outage("one:  @3  lose-laptop ;delete-copies;").unwrap();
         assert_eq!((outage.chore, outage.to_string().as_str()), (None, "one: @3 lose-laptop; delete-copies"));
     }
 
     #[test]
     fn interruption_may_name_its_step() {
-        let outage = Random::example().outage("one: @put-aside ctrl-c; undo").unwrap();
+        let outage = RandomSettings::example().outage("one: @put-aside ctrl-c; undo").unwrap();
         assert_eq!(outage.to_string(), "one: @put-aside ctrl-c; undo");
         assert_eq!(outage.interruption.unwrap().moment, Moment::During("put-aside".to_owned()));
     }
 
     #[test]
     fn own_fault_may_be_named_like_a_reaction() {
-        let mut random = Random::example();
+        let mut random = RandomSettings::example();
         random.faults.insert("resume".to_owned(), random.faults["kill"].clone());
         let words = "one: resume h-1; @1 ctrl-c; resume h-1; resume";
         assert_eq!(random.outage(words).unwrap().hits().count(), 2);
@@ -224,7 +229,7 @@ mod tests {
 
     #[test]
     fn restore_needs_its_key() {
-        let random = Random { restore: None, ..Random::example() };
+        let random = RandomSettings { restore: None, ..RandomSettings::example() };
         assert!(matches!(random.outage("one: restore-backup"), Err(NoOutage::NoRestore)));
     }
 }

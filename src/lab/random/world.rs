@@ -4,15 +4,15 @@ use std::time::Duration;
 
 use indexmap::IndexMap;
 
-use crate::{Fault, Spec};
+use crate::{Fault, LabSpec};
 
 use super::fields::Answers;
 
 /// A lab to choose.
 #[derive(Clone, Debug)]
-pub struct World {
+pub struct LabChoice {
     /// Its hosts.
-    pub spec: Spec,
+    pub spec: LabSpec,
     /// The hosts as written in the file.
     pub(super) written: serde_json::Value,
     /// The hosts that run the service. Faults and commands leave the others alone.
@@ -28,7 +28,7 @@ pub struct World {
     pub(super) port: Option<u16>,
 }
 
-impl World {
+impl LabChoice {
     /// The line that precedes each command of the drill.
     pub(super) fn variables(&self) -> String {
         let quoted = |text| shlex::try_quote(text).unwrap_or_default();

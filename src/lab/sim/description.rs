@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::times::Times;
+use crate::times::Succession;
 use refloat_text::{Dur, OneOrMany, Sp, Tree};
 
 /// The state of a simulated host, or changes to it.
@@ -22,7 +22,7 @@ pub struct HostDescription {
     pub(super) files: IndexMap<String, Tree>,
     /// Services: `running`, `stopped` (but enabled), `disabled` or `masked`.
     #[serde(default)]
-    pub(super) services: IndexMap<String, Option<ServiceState>>,
+    pub(super) services: IndexMap<String, Option<DescribedServiceState>>,
     /// Number of processes by name; a running service has one with its name.
     #[serde(default)]
     pub(super) processes: IndexMap<String, Option<u32>>,
@@ -47,17 +47,17 @@ pub struct HostDescription {
     /// Steps that fail on this host.
     pub(super) refuses: Option<OneOrMany<Sp<String>>>,
     /// Lines to write to the logs that the step watches.
-    pub(super) log: Option<Vec<Line>>,
+    pub(super) log: Option<Vec<DescribedLogLine>>,
     /// Changes after a step has succeeded, or was done by hand. A list has them for each time on this host.
     #[serde(default)]
-    pub(super) after: IndexMap<Sp<String>, Times<Self>>,
+    pub(super) after: IndexMap<Sp<String>, Succession<Self>>,
 }
 
 /// The state of a service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[schemars(rename = "simulated-service")]
-pub enum ServiceState {
+pub enum DescribedServiceState {
     /// Running and enabled.
     Running,
     /// Not running, but enabled.
@@ -119,14 +119,14 @@ pub struct CommandResult {
 /// A log line.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(rename = "simulated-line", deny_unknown_fields)]
-pub struct Line {
+pub struct DescribedLogLine {
     /// Delay after the step.
     after: Option<Dur>,
     /// Text of the line.
     pub(super) line: String,
 }
 
-impl Line {
+impl DescribedLogLine {
     /// The delay after the step.
     pub(super) fn delay(&self) -> Duration {
         self.after.map_or(Duration::ZERO, |Dur(after)| after)
@@ -165,7 +165,7 @@ impl HostDescription {
         self.log = log.or(self.log.take());
         for (step, more) in after {
             match (self.after.iter_mut().find(|(known, _)| known.value == step.value), more) {
-                (Some((_, Times::Any(known))), Times::Any(more)) => known.merge(more),
+                (Some((_, Succession::Any(known))), Succession::Any(more)) => known.merge(more),
                 (Some((_, known)), more) => *known = more,
                 (None, more) => drop(self.after.insert(step, more)),
             }

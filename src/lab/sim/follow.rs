@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep_until};
 
-use super::Hosts;
+use super::SimulatedHosts;
 use refloat_base::BoxFuture;
 use refloat_transport::{Answer, Bulk, LinkError, LogSource};
 
@@ -14,7 +14,7 @@ const TICK: Duration = Duration::from_millis(500);
 
 /// A log from a position on.
 pub(super) struct Followed {
-    pub(super) hosts: Arc<Hosts>,
+    pub(super) hosts: Arc<SimulatedHosts>,
     pub(super) host: String,
     pub(super) log: LogSource,
     pub(super) mark: String,

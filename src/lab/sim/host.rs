@@ -7,8 +7,8 @@ use std::mem::replace;
 use indexmap::IndexMap;
 use tokio::time::Instant;
 
-use super::description::{CommandResult, HostDescription, HttpResponse, PortState, ServiceState};
-use crate::times::Times;
+use super::description::{CommandResult, DescribedServiceState, HostDescription, HttpResponse, PortState};
+use crate::times::Succession;
 use refloat_action::registry;
 use refloat_action::simulated::{ScriptCall, SimulatedFile, SimulatedMachine, SimulatedService};
 use refloat_base::diag::Diagnostics;
@@ -34,7 +34,7 @@ pub(super) struct Host {
     commands: IndexMap<String, CommandResult>,
     facts: IndexMap<String, Tree>,
     refuses: OneOrMany<Sp<String>>,
-    after: IndexMap<String, Times<HostDescription>>,
+    after: IndexMap<String, Succession<HostDescription>>,
     /// Number of successes of each step on this host since the step began.
     times: HashMap<String, u32>,
     /// The units that are counted; one may have several parts.
@@ -92,9 +92,9 @@ impl Host {
                 Some(run) => self.machine.serve(
                     &name,
                     SimulatedService {
-                        running: run == ServiceState::Running,
-                        enabled: run != ServiceState::Disabled,
-                        masked: run == ServiceState::Masked,
+                        running: run == DescribedServiceState::Running,
+                        enabled: run != DescribedServiceState::Disabled,
+                        masked: run == DescribedServiceState::Masked,
                     },
                 ),
                 None => drop(self.machine.services.shift_remove(&name)),
@@ -141,8 +141,10 @@ impl Host {
     fn follow(&mut self, step: &str, logs: &[LogSource], is_about: bool) {
         for name in names(step) {
             let things = match self.after.get_mut(name) {
-                Some(once @ Times::Any(_)) => replace(once, Times::Each(Vec::new())).values().first().cloned(),
-                Some(Times::Each(list)) if is_about && !list.is_empty() => Some(list.remove(0)),
+                Some(once @ Succession::Any(_)) => {
+                    replace(once, Succession::Each(Vec::new())).values().first().cloned()
+                }
+                Some(Succession::Each(list)) if is_about && !list.is_empty() => Some(list.remove(0)),
                 _ => None,
             };
             if let Some(things) = things {

@@ -7,7 +7,7 @@ use secrecy::ExposeSecret as _;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
-use super::Hosts;
+use super::SimulatedHosts;
 use super::description::PortState;
 use super::follow::{Followed, Following, Whole};
 use super::host::Host;
@@ -32,13 +32,13 @@ const LOGIN: &str = "ops";
 const ASIDE: &[&str] = &["stage", "unstage"];
 
 pub(super) struct SimLink {
-    hosts: Arc<Hosts>,
+    hosts: Arc<SimulatedHosts>,
     name: String,
     facts: Facts,
 }
 
 impl SimLink {
-    pub(super) fn new(hosts: Arc<Hosts>, name: &str) -> Self {
+    pub(super) fn new(hosts: Arc<SimulatedHosts>, name: &str) -> Self {
         let facts = Facts {
             boot_id: "simulated-0".to_owned(),
             machine_id: name.to_owned(),

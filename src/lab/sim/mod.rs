@@ -20,7 +20,7 @@ use std::time::Duration;
 use indexmap::IndexMap;
 use tokio::time::Instant;
 
-use crate::times::Times;
+use crate::times::Succession;
 use refloat_action::simulated::SimulatedFile;
 use refloat_base::BoxFuture;
 use refloat_base::clock::{Clock, Timestamp};
@@ -41,14 +41,14 @@ use host::Host;
 const BEGIN: Timestamp = Timestamp(1_767_236_400_000);
 
 /// All hosts of a simulated run.
-pub struct Hosts {
+pub struct SimulatedHosts {
     all: IndexMap<String, Mutex<Host>>,
     began: Instant,
     /// The journal of the run, from which a host knows the step of a unit.
     log: Mutex<Option<RunLog>>,
 }
 
-impl Hosts {
+impl SimulatedHosts {
     /// The hosts of a test, and the controller. Call it in the runtime of the run, whose time they use.
     pub fn new(inventory: &Inventory, mut world: IndexMap<String, HostDescription>) -> Self {
         let controller = (HostName::CONTROLLER.to_owned(), "127.0.0.1".to_owned());
@@ -146,7 +146,7 @@ impl Hosts {
     }
 }
 
-impl Clock for Hosts {
+impl Clock for SimulatedHosts {
     fn now(&self) -> Timestamp {
         Timestamp(BEGIN.0 + i64::try_from(self.uptime().as_millis()).unwrap_or(i64::MAX))
     }
@@ -164,9 +164,9 @@ impl Clock for Hosts {
 }
 
 /// The transport to simulated hosts.
-pub struct Simulated(pub Arc<Hosts>);
+pub struct SimulatedTransport(pub Arc<SimulatedHosts>);
 
-impl Transport for Simulated {
+impl Transport for SimulatedTransport {
     fn connect<'a>(&'a self, host: &'a HostAddr) -> BoxFuture<'a, Result<Arc<dyn Link>, LinkError>> {
         let reached = self.0.get(&host.name).map(drop);
         let link = || Arc::new(link::SimLink::new(Arc::clone(&self.0), &host.name)) as Arc<dyn Link>;
@@ -175,7 +175,7 @@ impl Transport for Simulated {
 }
 
 /// When a step has succeeded, applies its `after` changes on all hosts, not only on those where it ran.
-impl StepHook for Hosts {
+impl StepHook for SimulatedHosts {
     fn before<'a>(&'a self, step: &'a str) -> BoxFuture<'a, ()> {
         self.all.keys().filter_map(|name| self.look(name)).for_each(|mut host| host.before(step));
         Box::pin(std::future::ready(()))
@@ -205,5 +205,5 @@ pub fn check(things: &HostDescription, diags: &Diagnostics) {
     for (name, tree) in things.facts.iter().filter_map(|(name, tree)| Some((name, tree.as_ref()?))) {
         refloat_action::probe::fact::check_described(name, tree, diags);
     }
-    things.after.values().flat_map(Times::values).for_each(|more| check(more, diags));
+    things.after.values().flat_map(Succession::values).for_each(|more| check(more, diags));
 }

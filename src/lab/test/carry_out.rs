@@ -7,9 +7,9 @@ use std::time::Duration;
 use tokio::task::JoinHandle;
 
 use super::person::Person;
-use super::prepare::Ready;
-use crate::drill::Seen;
-use crate::sim::{Hosts, Simulated};
+use super::prepare::PreparedCase;
+use crate::drill::ObservedRun;
+use crate::sim::{SimulatedHosts, SimulatedTransport};
 use refloat_base::clock::Clock;
 use refloat_base::secret::Redactor;
 use refloat_event::{RunEnd, RunMode, RunState};
@@ -43,18 +43,18 @@ pub enum CaseError {
 }
 
 /// Starts a task that shows a run until its last event.
-pub type Show = fn(&RunLog, Arc<dyn Clock>) -> JoinHandle<()>;
+pub type RunDisplay = fn(&RunLog, Arc<dyn Clock>) -> JoinHandle<()>;
 
 /// Runs a case in simulated time, which passes only while all tasks wait.
-pub fn carry_out(ready: Ready, show: Option<Show>) -> Result<CaseResult, CaseError> {
+pub fn carry_out(ready: PreparedCase, show: Option<RunDisplay>) -> Result<CaseResult, CaseError> {
     let folder = tempfile::Builder::new().prefix("refloat-test-").tempdir()?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build()?;
     runtime.block_on(simulate(ready, &folder.path().join("journal"), show))
 }
 
-async fn simulate(ready: Ready, journal: &Path, show: Option<Show>) -> Result<CaseResult, CaseError> {
-    let Ready { plan, answers, expect, world, mode, run, .. } = ready;
-    let hosts = Arc::new(Hosts::new(&plan.inventory, world));
+async fn simulate(ready: PreparedCase, journal: &Path, show: Option<RunDisplay>) -> Result<CaseResult, CaseError> {
+    let PreparedCase { plan, answers, expect, world, mode, run, .. } = ready;
+    let hosts = Arc::new(SimulatedHosts::new(&plan.inventory, world));
     let clock: Arc<dyn Clock> = Arc::clone(&hosts) as _;
     let journal = Journal::simulated(journal, Arc::clone(&clock), Redactor::default()).map_err(EngineError::from)?;
     let engine = Engine::new(journal, Arc::clone(&clock)).with_locks(None);
@@ -69,13 +69,18 @@ async fn simulate(ready: Ready, journal: &Path, show: Option<Show>) -> Result<Ca
     // kept until the end, so that nothing cancels the run
     let (_canceller, cancel) = CancelSignal::pair();
     let person = Arc::new(Person { answers, hosts: Arc::clone(&hosts) });
-    let wiring = SessionWiring::new(Arc::new(Simulated(Arc::clone(&hosts))), Arc::clone(&person) as _, cancel);
+    let wiring = SessionWiring::new(Arc::new(SimulatedTransport(Arc::clone(&hosts))), Arc::clone(&person) as _, cancel);
     let closed = session.execute(SessionWiring { hook: Arc::clone(&hosts) as _, ..wiring }).await?;
     hosts.detach();
     let state = log.state();
     let took = Clock::elapsed(&*hosts);
-    let seen =
-        Seen { verdict: closed.verdict, reason: &closed.reason, step: closed.step.as_deref(), took, state: &state };
+    let seen = ObservedRun {
+        verdict: closed.verdict,
+        reason: &closed.reason,
+        step: closed.step.as_deref(),
+        took,
+        state: &state,
+    };
     // also if a refusal is expected: it would come for the wrong reason
     let mut unmet = person.answers.used_up();
     unmet.extend(expect.unmet(&seen, &mut |host, path| hosts.file(host, path)));

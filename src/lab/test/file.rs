@@ -4,8 +4,8 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::answers::Decisions;
-use crate::times::Times;
+use crate::answers::ApproverDecisions;
+use crate::times::Succession;
 use refloat_base::diag::Diagnostics;
 use refloat_base::ids::RunId;
 use refloat_base::span::{SourceId, Sources};
@@ -27,10 +27,10 @@ pub(super) struct Fields {
     params: IndexMap<Sp<String>, Tree>,
     /// Answers to questions, by step. A list has one for each time that the step asks.
     #[serde(default)]
-    answers: IndexMap<Sp<String>, Times<Sp<String>>>,
+    answers: IndexMap<Sp<String>, Succession<Sp<String>>>,
     /// Decisions of simulated approvers, by step and name.
     #[serde(default)]
-    approvals: IndexMap<Sp<String>, Decisions>,
+    approvals: IndexMap<Sp<String>, ApproverDecisions>,
     /// State of the simulated hosts, and how it changes after a step.
     #[schemars(with = "Option<IndexMap<String, crate::sim::HostDescription>>")]
     world: Option<Tree>,
@@ -55,15 +55,15 @@ struct CaseFields {
     params: IndexMap<Sp<String>, Tree>,
     /// Answers to questions, by step. A list has one for each time that the step asks.
     #[serde(default)]
-    answers: IndexMap<Sp<String>, Option<Times<Sp<String>>>>,
+    answers: IndexMap<Sp<String>, Option<Succession<Sp<String>>>>,
     /// Decisions of simulated approvers, by step and name.
     #[serde(default)]
-    approvals: IndexMap<Sp<String>, Option<Decisions>>,
+    approvals: IndexMap<Sp<String>, Option<ApproverDecisions>>,
     /// Changes to the state of the hosts.
     #[schemars(with = "Option<IndexMap<String, crate::sim::HostDescription>>")]
     world: Option<Tree>,
     /// Expected result of the run.
-    #[schemars(with = "Option<crate::drill::ExpectForm>")]
+    #[schemars(with = "Option<crate::drill::ExpectFields>")]
     expect: Option<Tree>,
 }
 
@@ -90,16 +90,16 @@ impl From<TestMode> for event::RunMode {
 
 /// A test file.
 #[derive(Clone, Debug)]
-pub struct Test {
+pub struct TestFile {
     /// The runbook.
     pub runbook: Sp<String>,
     /// Its cases, merged with the test.
-    pub cases: Vec<Case>,
+    pub cases: Vec<TestCase>,
 }
 
 /// One case.
 #[derive(Clone, Debug)]
-pub struct Case {
+pub struct TestCase {
     /// Its name.
     pub name: Sp<String>,
     /// The hosts.
@@ -109,22 +109,22 @@ pub struct Case {
     /// The params of the run.
     pub params: IndexMap<Sp<String>, Tree>,
     /// The answers to questions, by step.
-    pub answers: IndexMap<Sp<String>, Times<Sp<String>>>,
+    pub answers: IndexMap<Sp<String>, Succession<Sp<String>>>,
     /// Decisions of simulated approvers, by step and name.
-    pub approvals: IndexMap<Sp<String>, Decisions>,
+    pub approvals: IndexMap<Sp<String>, ApproverDecisions>,
     /// The states of the hosts to merge, in order.
     pub(super) world: Vec<Tree>,
     /// The expected result.
     pub expect: Option<Tree>,
 }
 
-impl Test {
+impl TestFile {
     /// Parses a test. `None` if it cannot be decoded. A test that is returned may still have findings.
     pub fn parse(source: SourceId, sources: &Sources, diags: &Diagnostics) -> Option<Self> {
         let tree = text::parse(source, &sources.get(source).text, diags)?;
         let fields: Fields = text::decode(&tree, diags)?;
         let hosts = fields.inventory.into_iter().map(|(name, host)| (name, host.unwrap_or_default())).collect();
-        let mut cases: Vec<Case> = Vec::new();
+        let mut cases: Vec<TestCase> = Vec::new();
         for case in fields.cases {
             if let Some(before) = cases.iter().find(|other| other.name.value == case.name.value) {
                 let message = format!("duplicate case `{}`", case.name.value);
@@ -132,7 +132,7 @@ impl Test {
             }
             // a null param is kept, so that `rehearse` does not set it
             let params = case.params.into_iter().map(|(name, value)| (name, Some(value))).collect();
-            cases.push(Case {
+            cases.push(TestCase {
                 name: case.name,
                 hosts: over(&hosts, case.inventory),
                 mode: case.mode,

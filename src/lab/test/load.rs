@@ -4,7 +4,7 @@ use std::cell::OnceCell;
 use std::path::{Path, PathBuf};
 
 use super::prepare::{check, prepare};
-use super::{Case, Ready, Test};
+use super::{PreparedCase, TestCase, TestFile};
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::{SourceId, Sources};
 use refloat_project::{self as project, FileKind};
@@ -13,7 +13,7 @@ use refloat_runbook::{Runbook, Templates};
 /// A test, and the source of its runbook.
 pub struct LoadedTest {
     /// The test.
-    pub test: Test,
+    pub test: TestFile,
     /// The file; empty for a test made from a run.
     pub path: PathBuf,
     runbook: SourceId,
@@ -29,7 +29,7 @@ pub fn load_test(path: &Path, sources: &mut Sources, diags: &Diagnostics) -> Opt
     let path =
         project::companion(&named, "test.yaml").filter(|_| FileKind::of(&named) != FileKind::Test).unwrap_or(named);
     let source = project::read(&path, sources, diags)?;
-    let test = Test::parse(source, sources, diags)?;
+    let test = TestFile::parse(source, sources, diags)?;
     let runbook_path = project::find_runbook(&path, &test.runbook, "the test", diags)?;
     let runbook = project::read(&runbook_path, sources, diags)?;
     Some(LoadedTest { test, path, runbook, runbook_path, linked: OnceCell::new() })
@@ -43,7 +43,7 @@ pub fn load_test_text(
     diags: &Diagnostics,
 ) -> Option<LoadedTest> {
     let source = sources.add(name, text);
-    let test = Test::parse(source, sources, diags)?;
+    let test = TestFile::parse(source, sources, diags)?;
     let runbook = project::read(runbook_path, sources, diags)?;
     Some(LoadedTest {
         test,
@@ -56,7 +56,7 @@ pub fn load_test_text(
 
 impl LoadedTest {
     /// Prepares a case.
-    pub fn prepare(&self, case: &Case, sources: &mut Sources, diags: &Diagnostics) -> Option<Ready> {
+    pub fn prepare(&self, case: &TestCase, sources: &mut Sources, diags: &Diagnostics) -> Option<PreparedCase> {
         prepare(&self.test, case, self.linked(sources, diags)?, sources, diags)
     }
 

@@ -1,7 +1,7 @@
 //! Tests: run a runbook on simulated hosts, offline and in milliseconds.
 //!
-//! A file `*.test.yaml` names a runbook, the state of its hosts ([`super::sim`]) and the expected results ([`Test`]).
-//! [`prepare`] checks a [`Case`] and reports all mistakes. [`carry_out`] runs it with the usual executor, and a journal
+//! A file `*.test.yaml` names a runbook, the state of its hosts ([`super::sim`]) and the expected results ([`TestFile`]).
+//! [`prepare`] checks a [`TestCase`] and reports all mistakes. [`carry_out`] runs it with the usual executor, and a journal
 //! in memory.
 
 mod carry_out;
@@ -14,12 +14,12 @@ mod recorded;
 mod update;
 mod world;
 
-pub use carry_out::{CaseError, CaseResult, Show, carry_out};
+pub use carry_out::{CaseError, CaseResult, RunDisplay, carry_out};
 pub use differs::differences;
-pub use file::{Case, Test, TestMode};
+pub use file::{TestCase, TestFile, TestMode};
 pub use load::{LoadedTest, load_test, load_test_text};
-pub use prepare::Ready;
-pub use recorded::{Recorded, own};
+pub use prepare::PreparedCase;
+pub use recorded::{JournalledRun, own};
 pub use update::updated;
 
 /// The schema of a test.

@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use crate::answers::Answers;
-use crate::sim::Hosts;
+use crate::sim::SimulatedHosts;
 use refloat_base::BoxFuture;
 use refloat_exec::{ApproverCalls, ExpectedAnswer, Operator, OperatorQuestion, OperatorReply};
 use refloat_runbook::Approvers;
 
 pub(super) struct Person {
     pub(super) answers: Answers,
-    pub(super) hosts: Arc<Hosts>,
+    pub(super) hosts: Arc<SimulatedHosts>,
 }
 
 impl Operator for Person {

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use super::file::{Case, Test, TestMode, of_run};
+use super::file::{TestCase, TestFile, TestMode, of_run};
 use crate::answers::Answers;
-use crate::drill::{self, Expect, FileKind};
+use crate::drill::{self, ExpectationFile, RunExpectation};
 use crate::sim::{self, HostDescription};
 use refloat_base::diag::Diagnostics;
 use refloat_base::ids::RunId;
@@ -19,7 +19,7 @@ use refloat_text::{self as text, Node, Sp, Tree};
 
 /// A case that is ready to run.
 #[derive(Debug)]
-pub struct Ready {
+pub struct PreparedCase {
     /// The id of its run.
     pub run: RunId,
     /// Whether it is a run or a dry run.
@@ -31,27 +31,27 @@ pub struct Ready {
     /// The answers by the path of their step.
     pub(super) answers: Answers,
     /// The expected result.
-    pub(super) expect: Expect,
+    pub(super) expect: RunExpectation,
 }
 
 /// Prepares a case with its linked runbook and the files that this uses. `None` if there are errors.
 pub(super) fn prepare(
-    test: &Test,
-    case: &Case,
+    test: &TestFile,
+    case: &TestCase,
     (book, templates): &(Runbook, Templates),
     sources: &mut Sources,
     diags: &Diagnostics,
-) -> Option<Ready> {
+) -> Option<PreparedCase> {
     let Examined { run, inventory, world, answers, expect } = examine(test, case, book, templates, sources, diags);
     let plan = plan::build(book.clone(), inventory, templates, &given(case, &params(case, book)), sources, diags)?;
-    let ready = Ready { run, mode: case.mode, plan: Arc::new(plan), world, answers, expect };
+    let ready = PreparedCase { run, mode: case.mode, plan: Arc::new(plan), world, answers, expect };
     (!diags.has_errors()).then_some(ready)
 }
 
 /// Reports the findings of [`prepare`], and makes no plan.
 pub(super) fn check(
-    test: &Test,
-    case: &Case,
+    test: &TestFile,
+    case: &TestCase,
     (book, templates): &(Runbook, Templates),
     sources: &mut Sources,
     diags: &Diagnostics,
@@ -66,12 +66,12 @@ struct Examined {
     inventory: Inventory,
     world: IndexMap<String, HostDescription>,
     answers: Answers,
-    expect: Expect,
+    expect: RunExpectation,
 }
 
 fn examine(
-    test: &Test,
-    case: &Case,
+    test: &TestFile,
+    case: &TestCase,
     book: &Runbook,
     templates: &Templates,
     sources: &Sources,
@@ -91,7 +91,8 @@ fn examine(
     drill::check_answers(&case.answers, book, diags);
     drill::check_approvals(&case.approvals, book, diags);
     let world = world(case, &run, book, &inventory, diags);
-    let expect = case.expect.as_ref().and_then(|tree| Expect::decode(&of_run(tree, &run), FileKind::Test, diags));
+    let expect =
+        case.expect.as_ref().and_then(|tree| RunExpectation::decode(&of_run(tree, &run), ExpectationFile::Test, diags));
     let expect = expect.unwrap_or_default();
     expect.check(book, &inventory, diags);
     let answers = Answers::new(drill::answers(&case.answers, book), "the test")
@@ -100,7 +101,7 @@ fn examine(
 }
 
 /// A test gets nothing from the user's environment.
-fn given<'a>(case: &Case, params: &'a IndexMap<Sp<String>, Tree>) -> Given<'a> {
+fn given<'a>(case: &TestCase, params: &'a IndexMap<Sp<String>, Tree>) -> Given<'a> {
     let secrets = &|_: &SecretFrom| Err(SecretError::NotGiven("test"));
     Given {
         params: &[],
@@ -113,13 +114,13 @@ fn given<'a>(case: &Case, params: &'a IndexMap<Sp<String>, Tree>) -> Given<'a> {
 }
 
 /// The params of a case, without null values. In a dry run, `rehearse` sets the others.
-fn params(case: &Case, book: &Runbook) -> IndexMap<Sp<String>, Tree> {
+fn params(case: &TestCase, book: &Runbook) -> IndexMap<Sp<String>, Tree> {
     let all = if case.mode == TestMode::Check { book.rehearsed(&case.params) } else { case.params.clone() };
     all.into_iter().filter(|(_, value)| value.value != Node::Null).collect()
 }
 
 fn world(
-    case: &Case,
+    case: &TestCase,
     run: &RunId,
     book: &Runbook,
     inventory: &Inventory,

@@ -13,7 +13,7 @@ use indexmap::IndexMap;
 use serde_json::{Map, Value, json};
 
 use super::world::World;
-use crate::drill::Wanted;
+use crate::drill::ExpectedOutcome;
 use refloat_action::REQUEST_SENT;
 use refloat_base::secret::Redactor;
 use refloat_event::{
@@ -26,7 +26,7 @@ use refloat_template as template;
 use refloat_text::yaml;
 
 /// A run from the journal.
-pub struct Recorded<'a> {
+pub struct JournalledRun<'a> {
     /// Its plan, without the secrets.
     pub plan: &'a Plan,
     /// Its [own] events.
@@ -43,7 +43,7 @@ pub fn own(events: &[Event]) -> &[Event] {
     &events[..events.iter().position(later).unwrap_or(events.len())]
 }
 
-impl Recorded<'_> {
+impl JournalledRun<'_> {
     /// The content of the test, whose only case has this name.
     pub fn text(&self, case: &str) -> String {
         let header = self.state.header();
@@ -150,7 +150,8 @@ impl Recorded<'_> {
     fn expect(&self) -> Value {
         let state = self.state;
         let Some((_, closed)) = state.closed() else { return json!({}) };
-        let mut expect = json!({ "outcome": Wanted::of(closed.verdict).map_or("unknown", Wanted::word) });
+        let mut expect =
+            json!({ "outcome": ExpectedOutcome::of(closed.verdict).map_or("unknown", ExpectedOutcome::word) });
         if let Some(step) = &closed.step {
             expect["step"] = self.name(step).into();
         }

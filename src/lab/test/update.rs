@@ -1,7 +1,7 @@
 //! `refloat test --update`: updates `expect` to the actual result. It changes only keys that the author wrote, and
 //! never `files` and `commands`.
 
-use crate::drill::Wanted;
+use crate::drill::ExpectedOutcome;
 use refloat_event::{Forecast, RunState, StepOutcome, StepStage, UnitPhase};
 use refloat_text::{Node, Tree, yaml};
 
@@ -63,7 +63,7 @@ fn seen(key: &str, ended: &CaseResult) -> Option<Seen> {
     let state = &ended.state;
     let (word, list) = (Seen::Word, Seen::List);
     Some(match key {
-        "outcome" => word(Wanted::of(ended.closed.verdict)?.word().to_owned()),
+        "outcome" => word(ExpectedOutcome::of(ended.closed.verdict)?.word().to_owned()),
         "step" => word(ended.closed.step.as_deref().map_or("null".to_owned(), id)),
         "code" => word(ended.closed.reason.code?.to_string()),
         "message" => Seen::Words(ended.closed.reason.as_str().lines().next().unwrap_or_default().to_owned()),

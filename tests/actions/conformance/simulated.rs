@@ -20,7 +20,7 @@ use refloat::base::diag::Diagnostics;
 use refloat::base::ids::RunId;
 use refloat::base::span::SourceId;
 use refloat::inventory::{Inventory, Selector};
-use refloat::lab::sim::{HostDescription, Hosts, Simulated};
+use refloat::lab::sim::{HostDescription, SimulatedHosts, SimulatedTransport};
 use refloat::text::{self, Tree};
 use refloat::transport::local::LocalTransport;
 use refloat::transport::ssh::Options;
@@ -183,17 +183,18 @@ fn tree(text: &str) -> Tree {
 }
 
 /// A host of which a test says this.
-fn host_of(world: &str) -> Simulated {
+fn host_of(world: &str) -> SimulatedTransport {
     let diags = Diagnostics::new();
     let hosts = text::decode::<IndexMap<_, _>>(&tree("web1: { address: 127.0.0.1 }"), &diags).expect("a host");
     let things: HostDescription = text::decode(&tree(world), &diags).expect("a world");
-    let hosts = Hosts::new(&Inventory::simple("t", &hosts, &diags), IndexMap::from([("web1".to_owned(), things)]));
+    let hosts =
+        SimulatedHosts::new(&Inventory::simple("t", &hosts, &diags), IndexMap::from([("web1".to_owned(), things)]));
     assert!(!diags.has_errors(), "{:?}", diags.into_sorted());
-    Simulated(Arc::new(hosts))
+    SimulatedTransport(Arc::new(hosts))
 }
 
 /// The same world as [`real`] makes, in the words of a test.
-fn simulated(words: &dyn Fn(&str) -> String) -> Simulated {
+fn simulated(words: &dyn Fn(&str) -> String) -> SimulatedTransport {
     host_of(&words(
         "files:
   OUT/there: \"xé\\n\"

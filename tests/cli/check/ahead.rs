@@ -1,7 +1,7 @@
 //! `check` reports the missing requirements of later steps, and a run is refused with the same message before its first change.
 //! Requirements that an earlier step may provide, or that no step needs, cause no refusal.
 
-use refloat::lab::Spec;
+use refloat::lab::LabSpec;
 
 use crate::support::TestEnv;
 use crate::support::controller::Controller;
@@ -76,7 +76,7 @@ fn what_a_later_step_lacks_refuses_a_run_before_its_first_change() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 1, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 1, "nodes"));
     let (env, root) = (Controller::at(&lab), |script: &str| as_root(&lab, script));
     let inventory = env.inventory();
     for (breaks, mends, later, why) in LACKS {
@@ -131,7 +131,7 @@ fn what_may_be_there_by_then_or_is_not_needed_refuses_nothing() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 1, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 1, "nodes"));
     let env = Controller::at(&lab);
     let runbook = env.write("fine.yaml", FINE);
     let ran = env.run(&["-i", &env.inventory(), &runbook]);
@@ -147,7 +147,7 @@ fn a_sudo_that_records_brings_everything() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 1, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 1, "nodes"));
     as_root(&lab, "sed -i '1i Defaults use_pty,log_output' /etc/sudoers");
     let env = Controller::at(&lab);
     let book = "runbook: test/whole\nrisk: reversible\ndefaults: { sudo: true }\nsteps:\n  - id: big\n    hosts: node-1\n    \
@@ -168,7 +168,7 @@ fn a_watched_step_by_sudo_needs_no_more_sessions_than_sshd_allows() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 1, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 1, "nodes"));
     as_root(
         &lab,
         "sed -i 's/^MaxSessions.*/MaxSessions 2/' /etc/ssh/sshd_config; kill -HUP $(cat /run/sshd.pid); : >/var/log/s",
@@ -193,7 +193,7 @@ fn what_refuses_a_run_on_the_controller_is_said_by_check() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 1, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 1, "nodes"));
     let env = Controller::at(&lab);
     let book = "runbook: test/held\nrisk: destructive\nlock: store\nsteps:\n  - id: act\n    hosts: node-1\n    \
         run: touch /tmp/first\n    undo: none\n    why: a test\n";
@@ -224,7 +224,7 @@ fn secrets_that_sudo_would_record_are_told_before_they_are_sent() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 1, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 1, "nodes"));
     as_root(&lab, "sed -i '1i Defaults log_input' /etc/sudoers");
     let env = Controller::at(&lab).env("TOKEN", "geheimnis");
     let book = "runbook: test/secret\nrisk: reversible\nparams: { token: { type: secret, env: TOKEN } }\nsteps:\n  \

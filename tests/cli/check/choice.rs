@@ -1,6 +1,6 @@
 //! A check finds its servers whatever their group is called, and reports a runbook that it no longer checks.
 
-use refloat::lab::Spec;
+use refloat::lab::LabSpec;
 
 use crate::support::controller::{Controller, fault};
 use crate::support::lab::{TestLab, consul};
@@ -33,7 +33,7 @@ fn built_in_runbooks_stay_checked_under_any_group() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::built_in("consul", 3));
+    let lab = TestLab::up(LabSpec::built_in("consul", 3));
     let env = Controller::at(&lab).env("REFLOAT_EVENTS", "");
     let usual = std::fs::read_to_string(lab.inventory_path()).expect("an inventory");
     let inventory = lab.dir().join("renamed.yaml");

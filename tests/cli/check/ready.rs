@@ -1,7 +1,7 @@
 //! Readiness of a datacenter in a lab: ready when healthy, not ready with each missing prerequisite, and ready again after the
 //! repair. The checks change nothing.
 
-use refloat::lab::Spec;
+use refloat::lab::LabSpec;
 use serde_json::Value;
 
 use super::touch::{PICTURE, strace_is_here, traced, untouched};
@@ -66,7 +66,7 @@ fn a_healthy_datacenter_is_ready_and_whatever_a_run_would_miss_is_named() {
     if !consul() || !strace_is_here() {
         return;
     }
-    let lab = TestLab::up(Spec::built_in("consul", 5));
+    let lab = TestLab::up(LabSpec::built_in("consul", 5));
     let env = Controller::at(&lab);
     let (runbook, inventory) = (project("runbooks/consul/quorum-loss.yaml"), env.inventory());
     let night = Night { env, runbook, inventory };

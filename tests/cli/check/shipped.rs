@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use refloat::lab::Spec;
+use refloat::lab::LabSpec;
 use serde_json::Value;
 
 use super::touch::{PICTURE, strace_is_here, traced, untouched};
@@ -43,7 +43,7 @@ fn a_rolling_restart_is_known_but_for_what_each_restart_leads_to() {
     if !strace_is_here() || !web() {
         return;
     }
-    let lab = TestLab::up(Spec::built_in("web", 3));
+    let lab = TestLab::up(LabSpec::built_in("web", 3));
     let env = Controller::at(&lab);
     let serves = "echo 'show servers state web' | socat stdio /run/haproxy/admin.sock | grep -c ' web-.* 2 0 '";
     until("all serve", || lab.try_say("lb-1", serves).1 == "3" && lab.try_say("lb-2", serves).1 == "3");

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use refloat::base::diag::Diagnostics;
 use refloat::base::span::Sources;
-use refloat::lab::{Fault, Kit, Spec};
+use refloat::lab::{Fault, Kit, LabSpec};
 use serde_json::Value;
 
 use crate::support::TestEnv;
@@ -92,7 +92,7 @@ impl Stage {
                 kit.expect("a valid kit")
             }
         };
-        let lab = TestLab::up(Spec::of(kit, 4));
+        let lab = TestLab::up(LabSpec::of(kit, 4));
         let outer = lab.outer_pid().unwrap();
         let disks = PathBuf::from(format!("/proc/{outer}/root{}/disk", lab.dir().display()));
         let env = TestEnv::in_folder(folder).with_cwd(env!("CARGO_MANIFEST_DIR")).with_control();

@@ -3,7 +3,7 @@
 
 use std::process::Command;
 
-use refloat::lab::{Spec, best_mode};
+use refloat::lab::{LabSpec, best_mode};
 use serde_json::Value;
 
 use super::Range;
@@ -112,7 +112,7 @@ fn person_resumes_and_colleague_takes_over() {
 #[test]
 #[ignore = "needs a lab"]
 fn fence_outlasts_a_loss_of_power() {
-    let missing = Spec { ext4: true, ..Spec::numbered("node", 1, "nodes") }.needs(&machine().path, best_mode());
+    let missing = LabSpec { ext4: true, ..LabSpec::numbered("node", 1, "nodes") }.needs(&machine().path, best_mode());
     if !tier("ext4", if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) }) {
         return;
     }

@@ -2,14 +2,14 @@
 
 use std::path::Path;
 
-use refloat::lab::{Kit, Spec};
+use refloat::lab::{Kit, LabSpec};
 
 use crate::support::lab::{TestLab, consul, machine, namespaces};
 use crate::support::{Capture as _, TestEnv, tier};
 
 /// The output of a script on the only host of a new lab.
 fn made_by(kit: &str, script: &str) -> Vec<u8> {
-    let lab = TestLab::up(Spec::built_in(kit, 1));
+    let lab = TestLab::up(LabSpec::built_in(kit, 1));
     let made = lab.exec(&format!("{kit}-1"), &["sudo", "-n", "sh", "-ec", script]).expect("it runs");
     assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
     made.stdout

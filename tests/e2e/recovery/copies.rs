@@ -1,6 +1,6 @@
 //! Data that a recovery has set aside, as a person without its journal finds it.
 
-use refloat::lab::{Kit, Spec};
+use refloat::lab::{Kit, LabSpec};
 use serde_json::{Value, json};
 
 use super::handover::Person;
@@ -16,7 +16,7 @@ fn empty_start(system: &str, store: &str, kind: &str, restore: &str) {
     if !namespaces() || !tier(system, if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) }) {
         return;
     }
-    let (lab, hosts) = (TestLab::up(Spec::built_in(system, 3)), [1, 2, 3].map(|n| format!("{system}-{n}")));
+    let (lab, hosts) = (TestLab::up(LabSpec::built_in(system, 3)), [1, 2, 3].map(|n| format!("{system}-{n}")));
     let [person, _] = Person::two(&lab, &[]);
     let copy = format!("{store}.{kind}-{RUN}");
     for host in &hosts {
@@ -74,7 +74,7 @@ fn colleague_fences_behind_the_block() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::built_in("consul", 3));
+    let lab = TestLab::up(LabSpec::built_in("consul", 3));
     let [ana, ben] = Person::two(&lab, &["consul-1", "consul-2", "consul-3"]);
     let faults = |lines: &[&str]| lines.iter().for_each(|line| fault(&lab, line));
     faults(&["power-off consul-2", "power-off consul-3"]);

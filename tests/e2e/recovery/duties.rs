@@ -1,6 +1,6 @@
 //! Duties: work owed to an unreachable host, carried out when it returns or closed by the operator.
 
-use refloat::lab::Spec;
+use refloat::lab::LabSpec;
 use serde_json::Value;
 
 use crate::support::controller::{Controller, api, fault, project};
@@ -55,7 +55,7 @@ fn what_is_owed_to_a_host_is_done_once_when_it_is_back_or_closed_by_a_person() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 3, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 3, "nodes"));
     let env = Controller::at(&lab);
     let (runbook, inventory) = (env.write("owed.yaml", OWED), env.inventory());
     is(&env.refloat(&["duty"]), 6, "there is no journal in");
@@ -135,7 +135,7 @@ fn a_dead_consul_server_is_fenced_when_it_comes_back() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::built_in("consul", 3));
+    let lab = TestLab::up(LabSpec::built_in("consul", 3));
     let env = Controller::at(&lab);
     let run = &recovered_on_one(&lab, &env);
     assert_eq!(owed(&env), ["consul-2/fence", "consul-3/fence"]);
@@ -206,7 +206,7 @@ fn a_consul_server_that_joins_as_it_is_stopped_leaves_raft() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::built_in("consul", 3));
+    let lab = TestLab::up(LabSpec::built_in("consul", 3));
     let env = Controller::at(&lab);
     let run = recovered_on_one(&lab, &env);
     lab.say("consul-1", "consul operator autopilot set-config -server-stabilization-time=1h");
@@ -233,7 +233,7 @@ fn fence_asks_before_it_takes_the_sound_entry() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::built_in("consul", 3));
+    let lab = TestLab::up(LabSpec::built_in("consul", 3));
     let env = Controller::at(&lab);
     lab.say("consul-1", "consul kv put demo/spoilt x");
     for host in ["consul-1", "consul-3"] {
@@ -263,7 +263,7 @@ fn failed_recovery_fences_no_voter() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::built_in("consul", 3));
+    let lab = TestLab::up(LabSpec::built_in("consul", 3));
     let env = Controller::at(&lab);
     // a mount point cannot be replaced, so the run fails before it writes peers.json
     let note = "/var/lib/consul.last-entry.json";
@@ -349,7 +349,7 @@ fn a_part_in_what_is_owed_is_owed_with_it() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 2, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 2, "nodes"));
     let env = Controller::at(&lab);
     std::fs::create_dir_all(env.path("runbooks/part")).expect("a folder");
     env.write("runbooks/part/mark.yaml", PART);

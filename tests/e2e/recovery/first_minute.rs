@@ -3,7 +3,7 @@
 use std::fs;
 use std::process::Command;
 
-use refloat::lab::{Kit, Spec};
+use refloat::lab::{Kit, LabSpec};
 use serde_json::Value;
 
 use crate::support::controller::{api, fault};
@@ -71,7 +71,7 @@ fn one_host_name_leads_to_a_recovery() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::built_in("consul", 3));
+    let lab = TestLab::up(LabSpec::built_in("consul", 3));
     let user = Newcomer { lab: &lab, env: TestEnv::new() };
     until("a healthy cluster", || user.diagnoses("consul-1 --all-members")["state"] == "healthy");
 
@@ -116,7 +116,7 @@ fn aliases_behind_a_jump_host_recover() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::built_in("consul", 3));
+    let lab = TestLab::up(LabSpec::built_in("consul", 3));
     let user = Newcomer { lab: &lab, env: TestEnv::new() };
     until("a healthy cluster", || user.diagnoses("consul-1 --all-members")["state"] == "healthy");
     // only the lab's hosts can look up consul-3
@@ -157,7 +157,7 @@ fn one_sitting(kit: &str, from: &str, lost: &[&str]) -> Option<String> {
     if !(systemd() && tier(system, if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) })) {
         return None;
     }
-    let lab = TestLab::up(Spec::built_in(kit, 3));
+    let lab = TestLab::up(LabSpec::built_in(kit, 3));
     let (user, mut secrets) = (Newcomer { lab: &lab, env: TestEnv::new() }, lab.secrets());
     let look = || user.diagnoses(&format!("{system} -i {system}-1,{system}-2,{system}-3 -p servers=all --state probe"));
     until("a healthy cluster", || look()["state"] == "healthy");
@@ -239,7 +239,7 @@ fn sitting_mends_the_stack() {
     if !(systemd() && tier("vault", if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) })) {
         return;
     }
-    let lab = TestLab::up(Spec::built_in("stack", 3));
+    let lab = TestLab::up(LabSpec::built_in("stack", 3));
     let (user, mut keys) = (Newcomer { lab: &lab, env: TestEnv::new() }, lab.secrets());
     let task = || lab.say("node-1", "pgrep -xf '/bin/sleep 777777'");
     let power = |how: &str| ["node-2", "node-3"].map(|host| fault(&lab, &format!("power-{how} {host}")));
@@ -301,7 +301,7 @@ fn inventory_describes_a_service() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::built_in("consul", 3));
+    let lab = TestLab::up(LabSpec::built_in("consul", 3));
     let user = Newcomer { lab: &lab, env: TestEnv::new() };
     until("a healthy cluster", || user.diagnoses("consul-1 --all-members")["state"] == "healthy");
     user.types("diagnose consul-1 --all-members --save-inventory saved.yaml").capture().is(0, "Saved");

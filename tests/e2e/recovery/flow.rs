@@ -1,6 +1,6 @@
 //! Steps across batches, items and other hosts, and the handling of failed hosts.
 
-use refloat::lab::Spec;
+use refloat::lab::LabSpec;
 use serde_json::json;
 
 use crate::support::controller::{Controller, Ran, fault};
@@ -56,7 +56,7 @@ fn one_failed_host_is_put_back_and_left_behind_and_the_second_stops_the_run() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 6, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 6, "nodes"));
     let env = Controller::at(&lab).replaying();
     let roll = env.write("roll.yaml", ROLL);
     let inventory = env.inventory();
@@ -103,7 +103,7 @@ fn a_host_that_cannot_be_reached_has_failed_where_one_may_fail() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 3, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 3, "nodes"));
     let env = Controller::at(&lab).replaying();
     fault(&lab, "power-off node-3");
     let text = "runbook: test/away\nrisk: reversible\nsteps:\n  - id: roll\n    hosts: nodes\n    rolling: 1\n    tolerate: 1\n    steps:\n      - { id: mark, hosts: nodes, run: touch /var/tmp/mark, undo: none, why: it only marks }\n";
@@ -156,7 +156,7 @@ fn lists_may_differ_from_host_to_host_and_what_is_harmless_is_tried_again() {
     if !namespaces() {
         return;
     }
-    let mut spec = Spec::numbered("node", 2, "nodes");
+    let mut spec = LabSpec::numbered("node", 2, "nodes");
     spec.hosts[0].vars.insert("disks".to_owned(), json!(["sda", "sdb"]));
     spec.hosts[1].vars.insert("disks".to_owned(), json!(["vda"]));
     let lab = TestLab::up(spec);

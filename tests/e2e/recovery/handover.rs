@@ -1,6 +1,6 @@
 //! Two people, each with a login and a journal, on one cluster.
 
-use refloat::lab::Spec;
+use refloat::lab::LabSpec;
 use serde_json::{Value, json};
 
 use crate::support::controller::{Controller, api, fault};
@@ -73,7 +73,7 @@ fn takeover_ends_another_logins_run() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 3, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 3, "nodes"));
     let [ana, ben] = Person::two(&lab, &NODES);
     let survey = "runbook: test/survey\nrisk: read-only\nsteps: [ { id: see, hosts: nodes, sudo: true, gather: { n: { command: id } } } ]\n\
         outputs: { state: '\"healthy\"', summary: '\"Fine.\"' }";
@@ -108,7 +108,7 @@ fn one_of_two_at_once_changes_hosts() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 3, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 3, "nodes"));
     let people = Person::two(&lab, &NODES);
     let mut codes = std::thread::scope(|scope| {
         let both =
@@ -128,7 +128,7 @@ fn full_disk_keeps_the_lock_working() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 1, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 1, "nodes"));
     let [ana, ben] = Person::two(&lab, &NODES[..1]);
     lab.say(
         "node-1",
@@ -151,7 +151,7 @@ fn colleague_fences_and_deletes_copies() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::built_in("consul", 3));
+    let lab = TestLab::up(LabSpec::built_in("consul", 3));
     let [ana, ben] = Person::two(&lab, &["consul-1", "consul-2", "consul-3"]);
     lab.say("consul-1", "consul kv put demo/old x");
     until("the survivor has the key", || lab.try_say("consul-1", "consul kv get -stale demo/old").0 == Some(0));

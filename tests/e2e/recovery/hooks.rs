@@ -1,6 +1,6 @@
 //! The manual's hook keeps an agent away from a real Consul, which would otherwise start a survivor.
 
-use refloat::lab::Spec;
+use refloat::lab::LabSpec;
 
 use crate::support::controller::{Controller, fault};
 use crate::support::lab::{TestLab, consul};
@@ -63,7 +63,7 @@ fn fenced_server_stays_paused_until_it_rejoins() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::built_in("consul", 3));
+    let lab = TestLab::up(LabSpec::built_in("consul", 3));
     let env = Controller::at(&lab).patient();
     let (inventory, hosts) = (env.inventory(), ["consul-1", "consul-2", "consul-3"]);
     for (name, text) in example() {

@@ -6,7 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use refloat::lab::Spec;
+use refloat::lab::LabSpec;
 use serde_json::Value;
 
 use super::places::{Makes, PLACES, Place, REFUSING, SCRIPT, SOURCES, name, step};
@@ -171,7 +171,7 @@ fn a_value_arrives_as_it_is_wherever_it_is_written() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 1, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 1, "nodes"));
     let ground = Ground::new(&lab);
     let out = ground.out().display().to_string();
     for pattern in HOSTILE {
@@ -230,7 +230,7 @@ fn where_a_value_makes_no_sense_it_is_refused() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 1, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 1, "nodes"));
     let ground = Ground::new(&lab);
     let out = ground.out().display().to_string();
     for (v, pattern) in HOSTILE.iter().enumerate() {

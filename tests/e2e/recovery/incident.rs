@@ -1,6 +1,6 @@
 //! A whole incident in the browser, with the programs that a company has around its server. `incident.js` has the story.
 
-use refloat::lab::Spec;
+use refloat::lab::LabSpec;
 
 use crate::support::browser::{Browser, publish};
 use crate::support::lab::{TestLab, consul};
@@ -24,7 +24,7 @@ fn two_people_go_from_the_alert_to_three_servers() {
     let Some(postgres) = Postgres::start() else { return };
     let Some(pooler) = PgBouncer::before(&postgres) else { return };
     let folder = tempfile::tempdir().expect("a folder");
-    let lab = TestLab::up(Spec::built_in("consul", 3));
+    let lab = TestLab::up(LabSpec::built_in("consul", 3));
     lab.say("consul-1", "consul kv put shop/orders 4711");
     until("the survivor has the key", || lab.try_say("consul-3", "consul kv get -stale shop/orders").0 == Some(0));
 

@@ -3,7 +3,7 @@
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
-use refloat::lab::Spec;
+use refloat::lab::LabSpec;
 
 use super::secret::{kept, nowhere, said};
 use crate::support::controller::{Controller, Ran, fault, project};
@@ -12,7 +12,7 @@ use crate::support::until;
 
 /// A lab of three servers of a kit, of which two are lost, with a key from before.
 fn broken(kit: &str) -> TestLab {
-    let lab = TestLab::up(Spec::built_in(kit, 3));
+    let lab = TestLab::up(LabSpec::built_in(kit, 3));
     lab.say("consul-1", "consul-admin kv put demo/old 'from before'");
     fault(&lab, "kill consul-2 consul keep-down");
     fault(&lab, "kill consul-3 consul keep-down");

@@ -1,6 +1,6 @@
 //! A Consul recovery that fails halfway: everything is undone or, if that is impossible, the old data is kept and a new run works.
 
-use refloat::lab::Spec;
+use refloat::lab::LabSpec;
 use serde_json::Value;
 
 use crate::support::controller::{Controller, Ran, api, fault, project};
@@ -80,7 +80,7 @@ fn consul_cannot_parse_the_file_and_everything_is_put_back() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::built_in("consul", 4));
+    let lab = TestLab::up(LabSpec::built_in("consul", 4));
     let mut outage = Outage::new(&lab);
     let before = SURVIVORS.map(|host| outage.state(host));
     assert!(before[0].contains("runs") && !before[0].contains("peers.json"), "{}", before[0]);
@@ -139,7 +139,7 @@ fn past_the_point_of_no_return_one_can_go_on() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::built_in("consul", 4));
+    let lab = TestLab::up(LabSpec::built_in("consul", 4));
     let outage = Outage::new(&lab);
     one_is_past(&outage);
     lab.say("consul-2", SPARES);

@@ -1,6 +1,6 @@
 //! Services that run before systemd reports them ready, or that systemd restarts: test units and a real Consul.
 
-use refloat::lab::{Class, Spec};
+use refloat::lab::{LabManager, LabSpec};
 
 use crate::support::controller::{Controller, api, fault};
 use crate::support::lab::{TestLab, consul, systemd};
@@ -79,7 +79,7 @@ fn systemd_decides_when_a_service_is_ready_and_how_often_it_starts() {
     if !systemd() {
         return;
     }
-    let lab = TestLab::up(Spec { class: Class::Systemd, ..Spec::numbered("node", 1, "nodes") });
+    let lab = TestLab::up(LabSpec { class: LabManager::Systemd, ..LabSpec::numbered("node", 1, "nodes") });
     for (name, unit) in UNITS {
         lab.say("node-1", &format!("sudo -n tee /run/systemd/system/{name}.service <<'END'\n{unit}\nEND"));
     }
@@ -155,7 +155,7 @@ fn a_lone_consul_that_systemd_waits_for_is_joined_to_itself() {
     if !(consul() && systemd()) {
         return;
     }
-    let lab = TestLab::up(Spec { class: Class::Systemd, ..Spec::built_in("consul", 3) });
+    let lab = TestLab::up(LabSpec { class: LabManager::Systemd, ..LabSpec::built_in("consul", 3) });
     lab.say("consul-1", "consul kv put demo/old 'from before'");
     for dead in ["consul-2", "consul-3"] {
         fault(&lab, &format!("power-off {dead}"));

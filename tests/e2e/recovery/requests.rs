@@ -4,7 +4,7 @@ use std::io::{Read as _, Write as _};
 use std::net::TcpListener;
 use std::sync::mpsc;
 
-use refloat::lab::Spec;
+use refloat::lab::LabSpec;
 
 use super::hostile::HOSTILE;
 use crate::support::controller::Controller;
@@ -60,7 +60,7 @@ fn a_value_in_a_request_is_one_segment_one_argument_one_header() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 1, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 1, "nodes"));
     let env = Controller::at(&lab).outside();
     let inventory = env.write("here.yaml", "inventory: here\nhosts:\n  here: { connect: { via: local } }\n");
     let (port, heads) = server();

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use refloat::lab::Spec;
+use refloat::lab::LabSpec;
 
 use crate::support::CommandOutput;
 use crate::support::controller::Controller;
@@ -90,7 +90,7 @@ fn a_secret_is_used_and_stands_nowhere() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 1, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 1, "nodes"));
     let env = Controller::at(&lab).env("TEST_TOKEN", SECRET);
     let (runbook, inventory) = (env.write("use.yaml", USE), env.inventory());
     let digest = refloat::base::digest::Digest::of(SECRET).to_string();

@@ -1,6 +1,6 @@
 //! Two-phase file writes: on all hosts or none, and identical on all if requested.
 
-use refloat::lab::Spec;
+use refloat::lab::LabSpec;
 
 use crate::support::controller::{Controller, fault};
 use crate::support::lab::{TestLab, namespaces};
@@ -35,7 +35,7 @@ fn a_file_comes_everywhere_or_nowhere() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 3, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 3, "nodes"));
     let env = Controller::at(&lab).replaying();
     for host in HOSTS {
         lab.say(host, "sudo -n mkdir /var/lib/app && echo old | sudo -n tee /var/lib/app/peers.conf");

@@ -3,7 +3,7 @@
 
 use std::process::Command;
 
-use refloat::lab::{Class, Spec};
+use refloat::lab::{LabManager, LabSpec};
 
 use crate::support::controller::{Controller, api, fault, project};
 use crate::support::lab::{TestLab, consul, systemd};
@@ -15,7 +15,7 @@ fn the_data_is_there_again_where_systemd_manages_services() {
     if !(consul() && systemd()) {
         return;
     }
-    let lab = TestLab::up(Spec { class: Class::Systemd, ..Spec::built_in("consul", 3) });
+    let lab = TestLab::up(LabSpec { class: LabManager::Systemd, ..LabSpec::built_in("consul", 3) });
     let env = Controller::at(&lab).broken();
     let enter = lab.enter();
     let routes = Command::new(&enter[0]).args(&enter[1..]).args(["ip", "route", "show", "default"]).output();
@@ -61,7 +61,7 @@ fn kill_after_leaves_unit_inactive() {
     if !systemd() {
         return;
     }
-    let lab = TestLab::up(Spec { class: Class::Systemd, ..Spec::numbered("node", 1, "nodes") });
+    let lab = TestLab::up(LabSpec { class: LabManager::Systemd, ..LabSpec::numbered("node", 1, "nodes") });
     let unit = "[Service]\nExecStart=env --ignore-signal=TERM sleep infinity\nRestart=always\nTimeoutStopSec=infinity";
     lab.say("node-1", &format!("sudo -n tee /run/systemd/system/deaf.service <<'END'\n{unit}\nEND"));
     lab.say("node-1", "sudo -n systemctl daemon-reload; sudo -n systemctl start deaf");
@@ -79,7 +79,7 @@ fn a_service_that_cannot_become_what_is_wanted_is_told_at_once_and_why() {
     if !systemd() {
         return;
     }
-    let lab = TestLab::up(Spec { class: Class::Systemd, ..Spec::numbered("node", 1, "nodes") });
+    let lab = TestLab::up(LabSpec { class: LabManager::Systemd, ..LabSpec::numbered("node", 1, "nodes") });
     for (name, more) in [("ends", ""), ("loops", "Restart=always"), ("stays", "")] {
         let command = if name == "stays" { "sleep infinity" } else { "/bin/sh -c 'sleep 0.3; exit 3'" };
         let unit = format!("[Service]\nExecStart={command}\n{more}");
@@ -126,7 +126,7 @@ fn stop_and_start_respect_the_unit() {
     if !systemd() {
         return;
     }
-    let lab = TestLab::up(Spec { class: Class::Systemd, ..Spec::numbered("node", 1, "nodes") });
+    let lab = TestLab::up(LabSpec { class: LabManager::Systemd, ..LabSpec::numbered("node", 1, "nodes") });
     let root = |script: &str| lab.say("node-1", &format!("sudo -n sh <<'SCRIPT'\n{script}\nSCRIPT"));
     root(SERVER);
     let env = Controller::at(&lab);

@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use refloat::lab::{Kit, Spec};
+use refloat::lab::{Kit, LabSpec};
 use serde_json::Value;
 
 use super::handover::Person;
@@ -39,7 +39,7 @@ fn agree(lab: &TestLab, terminal: &mut Terminal, ends: impl Fn(&str) -> bool) ->
 
 /// Kills the first person's sitting as her screen shows `stage`, brings the lost hosts back, and lets the colleague finish.
 fn hand_over(kit: &str, lost: &[usize], stage: &str) -> Vec<String> {
-    let lab = TestLab::up(Spec::built_in(kit, 3));
+    let lab = TestLab::up(LabSpec::built_in(kit, 3));
     let hosts: Vec<&str> = lab.hosts().iter().map(|host| host.name.as_str()).collect();
     let [ana, ben] = Person::two(&lab, &hosts).map(|it| Person { env: it.env.patient(), ..it });
     let found = |who: &Person<'_>| who.json("diagnose");

@@ -4,7 +4,7 @@
 use std::fs;
 use std::net::Ipv4Addr;
 
-use refloat::lab::{Fault, HostSpec, Isolation, Spec, best_mode};
+use refloat::lab::{Fault, HostSpec, Isolation, LabSpec, best_mode};
 
 use crate::support::controller::{Controller, fault};
 use crate::support::lab::{TestLab, consul};
@@ -54,7 +54,7 @@ fn a_shipped_runbook_recovers_a_fleet_as_ansible_describes_it() {
     if !consul() || !tier("privilege", is_root) {
         return;
     }
-    let mut spec = Spec::built_in("consul", 3);
+    let mut spec = LabSpec::built_in("consul", 3);
     let (name, address) = ("bastion".to_owned(), Ipv4Addr::new(10, 66, 0, 20));
     spec.hosts.push(HostSpec { name, address, groups: Vec::new(), ..spec.hosts[0].clone() });
     let controller = spec.gateway();

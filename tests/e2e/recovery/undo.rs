@@ -1,6 +1,6 @@
 //! `on_failure: undo`: a failed run restores the hosts, and reports the steps that it cannot undo.
 
-use refloat::lab::Spec;
+use refloat::lab::LabSpec;
 
 use crate::support::controller::{Controller, Ran};
 use crate::support::lab::{TestLab, namespaces};
@@ -81,7 +81,7 @@ fn a_group_that_failed_is_put_back_newest_first_and_nothing_is_left() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 3, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 3, "nodes"));
     let env = Controller::at(&lab).replaying();
     prepare(&lab);
     let inventory = env.inventory();
@@ -165,7 +165,7 @@ fn what_cannot_be_put_back_is_told_with_what_to_do_by_hand() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 3, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 3, "nodes"));
     let env = Controller::at(&lab).replaying();
     prepare(&lab);
     let inventory = env.inventory();
@@ -216,7 +216,7 @@ fn a_step_may_fail_without_stopping_the_run_and_the_run_may_be_put_back_as_a_who
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 1, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 1, "nodes"));
     let env = Controller::at(&lab).replaying();
     let inventory = env.inventory();
     let there = || lab.say("node-1", "ls /var/tmp");

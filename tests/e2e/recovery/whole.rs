@@ -1,6 +1,6 @@
 //! The whole recovery: two of three servers are lost, and the data is restored.
 
-use refloat::lab::Spec;
+use refloat::lab::LabSpec;
 
 use crate::support::controller::{Controller, api, fault, project};
 use crate::support::lab::{TestLab, consul};
@@ -31,7 +31,7 @@ fn two_of_three_servers_are_lost_and_the_data_is_there_again() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::built_in("consul", 3));
+    let lab = TestLab::up(LabSpec::built_in("consul", 3));
     super::footprint::an_unchanged_round_of_checks_adds_at_most_120_kb(&lab);
     let env = Controller::at(&lab).replaying();
     lab.say("consul-1", "consul kv put demo/old 'from before'");

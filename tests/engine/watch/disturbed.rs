@@ -3,7 +3,7 @@
 
 use std::fs;
 
-use refloat::lab::{Class, Spec};
+use refloat::lab::{LabManager, LabSpec};
 
 use crate::support::controller::{Controller, Ran, fault};
 use crate::support::lab::{TestLab, namespaces, systemd};
@@ -77,7 +77,7 @@ fn a_watch_is_exact_or_unknown_whatever_comes_between() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 2, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 2, "nodes"));
     let anew = || {
         for host in ["node-1", "node-2"] {
             lab.say(host, "rm -rf /tmp/told; mkdir /tmp/told; echo 'tick 99' >/tmp/told/app.log");
@@ -209,7 +209,7 @@ fn a_rotated_journal_loses_nothing_and_a_vacuumed_one_is_no_silence() {
     if !systemd() {
         return;
     }
-    let lab = TestLab::up(Spec { class: Class::Systemd, ..Spec::numbered("node", 1, "nodes") });
+    let lab = TestLab::up(LabSpec { class: LabManager::Systemd, ..LabSpec::numbered("node", 1, "nodes") });
     let unit = "sudo -n tee /run/systemd/system/speaker.service";
     lab.say("node-1", &format!("{unit} <<'END'\n{SPEAKER}END\nsudo -n systemctl daemon-reload"));
     lab.say("node-1", "sudo -n systemctl start speaker");

@@ -1,6 +1,6 @@
 //! Watches of real runs, by the real program on hosts of a lab.
 
-use refloat::lab::Spec;
+use refloat::lab::LabSpec;
 
 use crate::support::controller::Controller;
 use crate::support::lab::{TestLab, namespaces};
@@ -67,7 +67,7 @@ fn what_a_watch_takes_for_true() {
     if !namespaces() {
         return;
     }
-    let lab = TestLab::up(Spec::numbered("node", 2, "nodes"));
+    let lab = TestLab::up(LabSpec::numbered("node", 2, "nodes"));
     let env = Controller::at(&lab);
     let inventory = env.inventory();
     for host in ["node-1", "node-2"] {

@@ -3,7 +3,7 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 
-use refloat::lab::{Class, Spec};
+use refloat::lab::{LabManager, LabSpec};
 
 use crate::support::controller::{Controller, Ran};
 use crate::support::lab::{TestLab, systemd};
@@ -33,7 +33,7 @@ fn what_is_not_read_of_the_journal_is_unknown_with_its_reason() {
     if !systemd() {
         return;
     }
-    let lab = TestLab::up(Spec { class: Class::Systemd, ..Spec::numbered("node", 1, "nodes") });
+    let lab = TestLab::up(LabSpec { class: LabManager::Systemd, ..LabSpec::numbered("node", 1, "nodes") });
     let env = Controller::at(&lab);
     let stand_in = lab.dir().join("bin/journalctl");
     let mut number = 0;

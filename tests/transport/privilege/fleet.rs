@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use refloat::lab::{Fault, Isolation, Spec, best_mode};
+use refloat::lab::{Fault, Isolation, LabSpec, best_mode};
 
 use crate::support::lab::{TestLab, namespaces};
 use crate::support::terminal::Terminal;
@@ -31,7 +31,7 @@ impl Fleet {
         if !namespaces() || !tier("privilege", missing.map_or(Ok(()), |what| Err(format!("needs {what}")))) {
             return None;
         }
-        let lab = TestLab::up(Spec::numbered("node", hosts, "nodes"));
+        let lab = TestLab::up(LabSpec::numbered("node", hosts, "nodes"));
         let env = TestEnv::new().with_home().with_state().with_var("RIGHT", PASSWORD).with_var("WRONG", "not-this-one");
         let root = env.root().to_owned();
         let fleet = Self { lab, env: env.with_var("TMPDIR", &root).with_var("XDG_RUNTIME_DIR", &root) };

@@ -14,7 +14,7 @@ use refloat_base::privilege::PasswordSource;
 use refloat_base::span::Sources;
 use refloat_controller as controller;
 use refloat_inventory::Inventory;
-use refloat_lab::drill::{Stage, load_drill};
+use refloat_lab::drill::{DrillStage, load_drill};
 use refloat_lab::test::load_test;
 use refloat_project::{self as project, FileKind};
 use refloat_runbook::{Runbook, SecretFrom};
@@ -100,7 +100,7 @@ fn tests_and_drills() -> Vec<PathBuf> {
     for file in project::files_of(FileKind::Drill, &[], &diags) {
         let Some(mut drill) = load_drill(&file, &mut sources, &diags) else { continue };
         for case in drill.drill.cases.clone() {
-            drill.check(&case, Stage::Files, &mut sources, &diags);
+            drill.check(&case, DrillStage::Files, &mut sources, &diags);
         }
         files.append(&mut drill.files);
     }

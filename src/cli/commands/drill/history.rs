@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use refloat_base::exit::Exit;
 use refloat_journal::{DrillResult, Journal, JournalError, JournalLocation};
-use refloat_lab::drill::{Case, Drill, History, Times};
+use refloat_lab::drill::{Drill, DrillCase, DrillHistory, DrillTimes};
 use refloat_report::escape;
 
 use super::progress::name;
@@ -12,31 +12,34 @@ use crate::args::ReportFormat;
 use crate::runtime::{self, OrExit as _};
 use crate::ui::print;
 
-fn load(location: &JournalLocation) -> Result<History, Exit> {
+fn load(location: &JournalLocation) -> Result<DrillHistory, Exit> {
     match runtime::block_on(async { Journal::read_at(location)?.drills().await })? {
-        Err(JournalError::NoJournal { .. }) => Ok(History::default()),
-        drills => drills.map(History).map_err(|error| runtime::no_journal(&error)),
+        Err(JournalError::NoJournal { .. }) => Ok(DrillHistory::default()),
+        drills => drills.map(DrillHistory).map_err(|error| runtime::no_journal(&error)),
     }
 }
 
 /// Records a drill, and returns the history with it.
-pub fn add(location: &JournalLocation, result: &DrillResult) -> Result<History, Exit> {
+pub fn add(location: &JournalLocation, result: &DrillResult) -> Result<DrillHistory, Exit> {
     let drills = runtime::block_on(async {
         let journal = Journal::write_at(location)?;
         journal.add_drill(result).await?;
         journal.drills().await
     })?;
-    drills.map(History).map_err(|error| format!("cannot update the drill history: {error}")).or_exit(Exit::Unreachable)
+    drills
+        .map(DrillHistory)
+        .map_err(|error| format!("cannot update the drill history: {error}"))
+        .or_exit(Exit::Unreachable)
 }
 
 /// Shows how long past drills took.
 pub fn run(files: &[PathBuf], format: ReportFormat, location: &JournalLocation) -> Result<Exit, Exit> {
     let history = load(location)?;
-    let wanted = |times: &Times| {
+    let wanted = |times: &DrillTimes| {
         let named = |path: &PathBuf| path.display().to_string().contains(times.drill.as_str());
         files.is_empty() || files.iter().any(named)
     };
-    let times: Vec<Times> = history.times().into_iter().filter(wanted).collect();
+    let times: Vec<DrillTimes> = history.times().into_iter().filter(wanted).collect();
     match format {
         ReportFormat::Json => print::json(&times.iter().map(json).collect()),
         ReportFormat::Markdown => out!("{}", markdown(&times)),
@@ -47,10 +50,10 @@ pub fn run(files: &[PathBuf], format: ReportFormat, location: &JournalLocation) 
 }
 
 /// Prints the history of the given drills.
-pub fn print<'a>(location: &JournalLocation, drills: impl Iterator<Item = (&'a Drill, &'a Case)>) {
+pub fn print<'a>(location: &JournalLocation, drills: impl Iterator<Item = (&'a Drill, &'a DrillCase)>) {
     let Ok(history) = load(location) else { return };
     let times = drills.filter_map(|(drill, case)| history.of(&drill.name.value, &case.name.value));
-    let times: Vec<Times> = times.collect();
+    let times: Vec<DrillTimes> = times.collect();
     if !times.is_empty() {
         out!("\n{}", text(&times));
     }
@@ -60,8 +63,8 @@ fn seconds(time: Option<f64>) -> String {
     time.map_or_else(|| "-".to_owned(), |time| format!("{time:.1} s"))
 }
 
-fn rows(times: &[Times]) -> Vec<[String; 4]> {
-    let row = |times: &Times| {
+fn rows(times: &[DrillTimes]) -> Vec<[String; 4]> {
+    let row = |times: &DrillTimes| {
         let count = format!("{} of {}", times.as_expected, times.drills);
         [name(&times.drill, &times.variant), seconds(times.p50), seconds(times.p95), count]
     };
@@ -70,7 +73,7 @@ fn rows(times: &[Times]) -> Vec<[String; 4]> {
 
 const HEAD: [&str; 4] = ["drill", "p50", "p95", "as expected"];
 
-fn text(times: &[Times]) -> String {
+fn text(times: &[DrillTimes]) -> String {
     let rows = rows(times);
     let width = rows.iter().map(|row| row[0].chars().count()).max().unwrap_or_default();
     let line = |row: [&str; 4]| format!("{:width$}  {:>8}  {:>8}  {:>11}\n", row[0], row[1], row[2], row[3]);
@@ -82,7 +85,7 @@ fn escape_line(line: &str) -> String {
     format!("{}\n", escape(line.trim_end_matches('\n')))
 }
 
-fn markdown(times: &[Times]) -> String {
+fn markdown(times: &[DrillTimes]) -> String {
     let line = |row: [String; 4]| format!("| {} |", row.join(" | "));
     let cells = |row: [String; 4]| row.map(|cell| escape(&cell).replace('|', r"\|"));
     let rows = rows(times).into_iter().map(|row| line(cells(row)));
@@ -90,7 +93,7 @@ fn markdown(times: &[Times]) -> String {
     head.into_iter().chain(rows).fold(String::new(), |all, line| all + &line + "\n")
 }
 
-fn json(times: &Times) -> serde_json::Value {
+fn json(times: &DrillTimes) -> serde_json::Value {
     serde_json::json!({
         "drill": times.drill, "variant": times.variant, "drills": times.drills, "as_expected": times.as_expected,
         "p50_seconds": times.p50, "p95_seconds": times.p95,

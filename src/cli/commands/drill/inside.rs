@@ -23,7 +23,10 @@ use refloat_event::{NoteCode, RunMode};
 use refloat_exec::{CancelSignal, Canceller, ClaimedRun, DryRunOptions, Engine, EngineError, NewRun};
 use refloat_journal::{Journal, JournalError, JournalLocation};
 use refloat_lab::Lab;
-use refloat_lab::drill::{Begin, DrillObserver, Kept, Outcome, Part, Phase, Setup, Stage, carry_out, load_drill};
+use refloat_lab::drill::{
+    DrillObserver, DrillOutcome, DrillPart, DrillPhase, DrillSetup, DrillStage, LabDrills, PartInputs, carry_out,
+    load_drill,
+};
 use refloat_plan::Plan;
 use refloat_report as report;
 use refloat_template::Value;
@@ -47,10 +50,10 @@ pub fn run(
     }
     let lab = Lab::open(dir).map_err(|error| lab::failed(&error))?;
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-    let outputs = Kept::read(&lab).map_err(|error| lab::failed(&error))?.outputs();
+    let outputs = LabDrills::read(&lab).map_err(|error| lab::failed(&error))?.outputs();
     let made = load_drill(file, &mut sources, &diags).and_then(|mut loaded| {
         let case = loaded.drill.cases.iter().find(|case| Some(case.name.value.as_str()) == variant)?.clone();
-        let ready = loaded.prepare(&case, Stage::Lab(&lab, outputs.as_ref()), &mut sources, &diags)?;
+        let ready = loaded.prepare(&case, DrillStage::Lab(&lab, outputs.as_ref()), &mut sources, &diags)?;
         Some((loaded, case, ready))
     });
     print::findings(&sources, &diags.into_sorted(), common);
@@ -76,14 +79,14 @@ pub fn run(
         }
         let prepare = &mut |outputs: &Value| {
             let diags = Diagnostics::new();
-            let ready = loaded.prepare(&case, Stage::Lab(&lab, Some(outputs)), &mut sources, &diags);
+            let ready = loaded.prepare(&case, DrillStage::Lab(&lab, Some(outputs)), &mut sources, &diags);
             match &ready {
                 Some(ready) => ready.recover.register_secrets(&secrets),
                 None => drop(print::findings(&sources, &diags.into_sorted(), common)),
             }
             ready
         };
-        let setup = Setup { is_done: outputs.is_some(), is_kept, prepare };
+        let setup = DrillSetup { is_done: outputs.is_some(), is_kept, prepare };
         let mut outcome =
             carry_out(observer.clone(), (&drill, &case), (ready, setup), &lab, clock, (canceller, cancel)).await;
         // a run that lost the journal says nothing about the runbook, so a server repeats the drill
@@ -134,7 +137,7 @@ struct Observer {
 
 impl Observer {
     /// Adds the unmet expectations to the run as a note: a run can succeed in a drill that fails, and its report must show that.
-    async fn note_unmet(&self, outcome: &Outcome, secrets: Redactor) -> Result<(), JournalError> {
+    async fn note_unmet(&self, outcome: &DrillOutcome, secrets: Redactor) -> Result<(), JournalError> {
         let Some(run) = outcome.run.as_ref().filter(|_| !outcome.unmet.is_empty()) else { return Ok(()) };
         let text = format!("the drill was not as expected: {}", outcome.unmet.join("; "));
         let journal = Journal::open_at(&self.location, Arc::clone(&self.clock), secrets)?;
@@ -145,12 +148,12 @@ impl Observer {
 impl DrillObserver for Observer {
     fn begin(
         &self,
-        part: Part,
+        part: DrillPart,
         dry: Option<DryRunOptions>,
         plan: Arc<Plan>,
-    ) -> BoxFuture<'_, Result<Begin, EngineError>> {
+    ) -> BoxFuture<'_, Result<PartInputs, EngineError>> {
         Box::pin(async move {
-            let real = part == Part::Recover && dry.is_none();
+            let real = part == DrillPart::Recover && dry.is_none();
             self.recovering.fetch_or(real, Ordering::SeqCst);
             let open =
                 |location: &JournalLocation| Journal::open_at(location, Arc::clone(&self.clock), Redactor::default());
@@ -175,19 +178,19 @@ impl DrillObserver for Observer {
                     drop(usual);
                 })
             });
-            Ok(Begin { session, transport, shown })
+            Ok(PartInputs { session, transport, shown })
         })
     }
 
-    fn phase(&self, phase: &Phase) {
+    fn phase(&self, phase: &DrillPhase) {
         match phase {
-            Phase::Steps(Part::Recover, RunMode::Run) => {
+            DrillPhase::Steps(DrillPart::Recover, RunMode::Run) => {
                 progress::clear(self.quiet);
             }
-            Phase::Steps(part, RunMode::Run) => progress::step(self.quiet, part.word()),
-            Phase::Steps(_, RunMode::Check) => progress::step(self.quiet, "check"),
-            Phase::Broken { words } => progress::broken(self.quiet, words),
-            Phase::Done { name, what, took } => {
+            DrillPhase::Steps(part, RunMode::Run) => progress::step(self.quiet, part.word()),
+            DrillPhase::Steps(_, RunMode::Check) => progress::step(self.quiet, "check"),
+            DrillPhase::Broken { words } => progress::broken(self.quiet, words),
+            DrillPhase::Done { name, what, took } => {
                 progress::clear(self.quiet);
                 progress::phase(self.quiet, name, what, *took);
             }

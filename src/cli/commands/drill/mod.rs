@@ -30,8 +30,8 @@ use refloat_base::span::Sources;
 use refloat_controller::{self as controller, trust};
 use refloat_exec::Engine;
 use refloat_journal::{DrillResult, JournalLocation, StoreRelay};
-use refloat_lab::drill::{Case, Drill, Kept, Outcome, Stage, load_drill};
-use refloat_lab::{Isolation, Lab, LabError, Machine, Spec, job_labs};
+use refloat_lab::drill::{Drill, DrillCase, DrillOutcome, DrillStage, LabDrills, load_drill};
+use refloat_lab::{Isolation, Lab, LabEnvironment, LabError, LabSpec, job_labs};
 use refloat_project::{self as project, FileKind};
 use refloat_runbook::Risk;
 use refloat_text::built_in;
@@ -101,7 +101,7 @@ pub fn run(args: &DrillArgs, common: &CommonArgs) -> Result<Exit, Exit> {
 struct Selected {
     file: PathBuf,
     drill: Arc<Drill>,
-    case: Case,
+    case: DrillCase,
 }
 
 impl Selected {
@@ -120,7 +120,8 @@ fn choose(args: &DrillArgs, common: &CommonArgs) -> Result<Vec<Selected>, Exit> 
         for case in &drill.cases {
             // other variants may need other variables
             let runs = args.variant.as_ref().is_none_or(|wanted| *wanted == case.name.value);
-            let plan = loaded.check(case, if runs { Stage::Start } else { Stage::Files }, &mut sources, &diags);
+            let plan =
+                loaded.check(case, if runs { DrillStage::Start } else { DrillStage::Files }, &mut sources, &diags);
             destructive |= plan.is_some_and(|plan| plan.runbook.risk.value == Risk::Destructive);
             let (file, drill, case) = (loaded.path.clone(), Arc::clone(&drill), case.clone());
             selected.push(Selected { file, drill, case });
@@ -202,13 +203,13 @@ impl Runner<'_> {
         self.args.quiet || self.common.output == OutputFormat::Json
     }
 
-    fn run_one(&self, selected: &Selected) -> Result<Outcome, LabError> {
+    fn run_one(&self, selected: &Selected) -> Result<DrillOutcome, LabError> {
         let Selected { drill, case, .. } = selected;
         let (_guard, folder) = std::env::current_exe()
             .and_then(|own| job_labs::folder(self.common.caller.job().is_some(), &own))
             .map_err(|source| LabError::File { path: std::env::temp_dir(), source })?;
         let clock = SystemClock::default();
-        let mut outcome = Outcome::new(drill, case);
+        let mut outcome = DrillOutcome::new(drill, case);
         let Some(lab) = self.start_lab(folder.path(), case)? else {
             outcome.interrupted = true;
             return Ok(outcome);
@@ -241,22 +242,22 @@ impl Runner<'_> {
     }
 
     /// Runs a drill in a lab that is up. Its time says nothing about a new lab, so the history does not get it.
-    fn run_again(&self, selected: &Selected, dir: &Path) -> Result<Outcome, LabError> {
+    fn run_again(&self, selected: &Selected, dir: &Path) -> Result<DrillOutcome, LabError> {
         let lab = Lab::open(dir)?;
-        let (_claim, kept) = (Kept::claim(&lab)?, Kept::read(&lab)?);
+        let (_claim, kept) = (LabDrills::claim(&lab)?, LabDrills::read(&lab)?);
         kept.check(&lab, &selected.case)?;
         let state = kept.state(&lab);
         progress::reused(self.common, kept.outputs().is_some(), &state);
-        let outcome = Outcome { reused: Some(state), ..self.run_in(selected, &lab) };
+        let outcome = DrillOutcome { reused: Some(state), ..self.run_in(selected, &lab) };
         progress::finish(self.common, &outcome, None);
         Ok(outcome)
     }
 
     /// Runs a drill in a lab, and notes it there.
-    fn run_in(&self, selected: &Selected, lab: &Lab) -> Outcome {
+    fn run_in(&self, selected: &Selected, lab: &Lab) -> DrillOutcome {
         let Selected { drill, case, .. } = selected;
-        let begun = Kept::begin(lab, &progress::name(&drill.name.value, &case.name.value));
-        let failed = |why| Outcome { unmet: vec![why], ..Outcome::new(drill, case) };
+        let begun = LabDrills::begin(lab, &progress::name(&drill.name.value, &case.name.value));
+        let failed = |why| DrillOutcome { unmet: vec![why], ..DrillOutcome::new(drill, case) };
         let mut outcome = begun
             .map_err(|error| error.to_string())
             .and_then(|()| self.run_inside(selected, lab))
@@ -265,7 +266,7 @@ impl Runner<'_> {
         outcome.interrupted |= self.interrupt.is_set();
         outcome.as_expected &= !outcome.interrupted;
         if !outcome.interrupted
-            && let Err(error) = Kept::end(lab, progress::line(&outcome, None))
+            && let Err(error) = LabDrills::end(lab, progress::line(&outcome, None))
         {
             print::error(error);
         }
@@ -273,7 +274,7 @@ impl Runner<'_> {
     }
 
     /// Closes the duties of the run: its hosts are gone.
-    fn close_duties(&self, outcome: &Outcome) {
+    fn close_duties(&self, outcome: &DrillOutcome) {
         let Some(run) = &outcome.run else { return };
         let closed = runtime::block_on(async {
             let engine = Engine::open(&self.location, self.common.caller.job())?;
@@ -287,15 +288,15 @@ impl Runner<'_> {
     }
 
     /// Starts the lab; `None` if the drill was cancelled.
-    fn start_lab(&self, dir: &Path, case: &Case) -> Result<Option<Lab>, LabError> {
+    fn start_lab(&self, dir: &Path, case: &DrillCase) -> Result<Option<Lab>, LabError> {
         let Some(spec) = case.lab.clone() else {
             return Err(LabError::Spec { why: "the drill has no lab".to_owned() });
         };
         let quiet = self.quiet();
         // a backup may be larger than the memory
-        let spec = Spec { on_disk: spec.on_disk || spec.kit.takes_backup(), ..spec };
+        let spec = LabSpec { on_disk: spec.on_disk || spec.kit.takes_backup(), ..spec };
         let machine =
-            Machine { program: self.args.program.clone(), backup: self.args.backup.clone(), ..env::machine() };
+            LabEnvironment { program: self.args.program.clone(), backup: self.args.backup.clone(), ..env::machine() };
         let made = Lab::up(dir, spec, &machine, &mut |what| progress::step(quiet, what));
         progress::clear(quiet);
         match made {
@@ -310,7 +311,7 @@ impl Runner<'_> {
     }
 
     /// Runs this program inside the lab's network, and reads its result.
-    fn run_inside(&self, selected: &Selected, lab: &Lab) -> Result<Outcome, String> {
+    fn run_inside(&self, selected: &Selected, lab: &Lab) -> Result<DrillOutcome, String> {
         let own = std::env::current_exe().map_err(|error| error.to_string())?;
         // an upgrade may have replaced the file while a server runs
         let own = own.to_string_lossy().trim_end_matches(" (deleted)").to_owned();

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use refloat_event::Verdict;
 use refloat_lab::Lab;
-use refloat_lab::drill::{Case, Drill, MAIN, Outcome, Times};
+use refloat_lab::drill::{Drill, DrillCase, DrillOutcome, DrillTimes, MAIN};
 use refloat_report::escape;
 
 use crate::args::{CommonArgs, OutputFormat};
@@ -17,7 +17,7 @@ pub fn name(drill: &str, variant: &str) -> String {
 }
 
 /// The heading of a drill.
-pub fn begin(quiet: bool, drill: &Drill, case: &Case, (number, of): (usize, usize)) {
+pub fn begin(quiet: bool, drill: &Drill, case: &DrillCase, (number, of): (usize, usize)) {
     if quiet {
         return;
     }
@@ -91,12 +91,12 @@ pub fn reused(common: &CommonArgs, is_set_up: bool, state: &[String]) {
 }
 
 /// The name of a drill, and its result.
-pub fn line(outcome: &Outcome, times: Option<&Times>) -> String {
+pub fn line(outcome: &DrillOutcome, times: Option<&DrillTimes>) -> String {
     format!("{}: {}", name(&outcome.drill, &outcome.variant), sentence(outcome, times))
 }
 
 /// Prints the result of a drill.
-pub fn finish(common: &CommonArgs, outcome: &Outcome, times: Option<&Times>) {
+pub fn finish(common: &CommonArgs, outcome: &DrillOutcome, times: Option<&DrillTimes>) {
     let mut lines = vec![escape(&line(outcome, times))];
     lines.extend(outcome.notes.iter().flat_map(|note| note.lines()).map(|line| format!("  {}", escape(line))));
     lines.extend(outcome.unmet.iter().map(|why| format!("  - {}", escape(why))));
@@ -110,7 +110,7 @@ pub fn finish(common: &CommonArgs, outcome: &Outcome, times: Option<&Times>) {
     }
 }
 
-fn sentence(outcome: &Outcome, times: Option<&Times>) -> String {
+fn sentence(outcome: &DrillOutcome, times: Option<&DrillTimes>) -> String {
     if outcome.interrupted {
         return if outcome.reused.is_some() { "cancelled" } else { "cancelled; its lab was removed" }.to_owned();
     }
@@ -122,7 +122,7 @@ fn sentence(outcome: &Outcome, times: Option<&Times>) -> String {
     let verdict =
         if verdict == Verdict::Recovered.words() { verdict.to_owned() } else { format!("{verdict}, as expected,") };
     let history = match times {
-        Some(Times { p50: Some(p50), p95: Some(p95), as_expected, .. }) if *as_expected > 1 => {
+        Some(DrillTimes { p50: Some(p50), p95: Some(p95), as_expected, .. }) if *as_expected > 1 => {
             format!("; p50 {p50:.1} s, p95 {p95:.1} s of {as_expected}")
         }
         _ => String::new(),
@@ -131,8 +131,8 @@ fn sentence(outcome: &Outcome, times: Option<&Times>) -> String {
 }
 
 /// The results as JSON: that of the drill itself, if only one was requested.
-pub fn document(outcomes: &[Outcome], wanted: usize) -> serde_json::Value {
-    let value = |outcome: &Outcome| serde_json::to_value(outcome).unwrap_or_default();
+pub fn document(outcomes: &[DrillOutcome], wanted: usize) -> serde_json::Value {
+    let value = |outcome: &DrillOutcome| serde_json::to_value(outcome).unwrap_or_default();
     if let ([one], 1) = (outcomes, wanted) {
         return value(one);
     }

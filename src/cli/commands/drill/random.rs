@@ -23,7 +23,8 @@ use refloat_base::span::Sources;
 use refloat_controller as controller;
 use refloat_lab::drill::load_drill;
 use refloat_lab::random::{
-    Judgement, Outage, Program, Random, Record, Verdict, generate, judge, play, reduce, variant,
+    GeneratedOutage, OutageJudgement, OutageRecord, OutageVerdict, ProgramUnderTest, RandomSettings, generate, judge,
+    play, reduce, variant,
 };
 use refloat_lab::{Isolation, LabError, best_mode, missing_words};
 use refloat_report::{escape, escape_lines};
@@ -68,7 +69,7 @@ struct Played {
     lab: String,
     outage: String,
     #[serde(flatten)]
-    judgement: Judgement,
+    judgement: OutageJudgement,
     seconds: f64,
     commands: Vec<serde_json::Value>,
     steps: IndexMap<String, IndexMap<String, bool>>,
@@ -90,15 +91,15 @@ pub fn run(files: &[PathBuf], args: &RandomArgs, keep: bool, common: &CommonArgs
     fs::create_dir_all(&folder).map_err(|error| format!("{}: {error}", folder.display())).or_exit(Exit::Unreachable)?;
     let interrupt = Interrupt::listen().map_err(|error| runtime::no_runtime(&error))?;
     let is_cancelled = || interrupt.is_set();
-    let program = Program {
+    let program = ProgramUnderTest {
         path: std::env::current_exe().or_exit(Exit::Unreachable)?,
         env: INHERITED.into_iter().filter_map(|name| Some((name, controller::var(name)?))).collect(),
         is_cancelled: &is_cancelled,
     };
     let player = Player { file, random: &random, program, folder, args, keep, common };
     let all = player.play_all(outages).or_exit(Exit::Unreachable)?;
-    let count = |such: &dyn Fn(&Judgement) -> bool| all.iter().filter(|one| such(&one.judgement)).count();
-    let counts = Verdict::ALL.map(|verdict| (verdict, count(&|found| found.verdict == verdict)));
+    let count = |such: &dyn Fn(&OutageJudgement) -> bool| all.iter().filter(|one| such(&one.judgement)).count();
+    let counts = OutageVerdict::ALL.map(|verdict| (verdict, count(&|found| found.verdict == verdict)));
     if common.output == OutputFormat::Json {
         let counts: IndexMap<_, _> = counts.into();
         print::json(&json!({ "drill": drill, "counts": counts, "outages": all }));
@@ -125,14 +126,14 @@ pub fn run(files: &[PathBuf], args: &RandomArgs, keep: bool, common: &CommonArgs
     }
     Ok(match all.iter().map(|one| one.judgement.verdict).max() {
         _ if interrupt.is_set() => Exit::Cancelled,
-        Some(Verdict::Error) => Exit::Unreachable,
+        Some(OutageVerdict::Error) => Exit::Unreachable,
         Some(worst) if worst.is_failure() => Exit::Failed,
         _ => Exit::Ok,
     })
 }
 
 /// The name of a drill, and its key `random`.
-fn load(file: &Path, common: &CommonArgs) -> Result<(String, Random), Exit> {
+fn load(file: &Path, common: &CommonArgs) -> Result<(String, RandomSettings), Exit> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let drill = load_drill(file, &mut sources, &diags).map(|loaded| loaded.drill);
     if let Some(drill) = drill.as_ref().filter(|drill| drill.random.is_none() && !diags.has_errors()) {
@@ -145,7 +146,7 @@ fn load(file: &Path, common: &CommonArgs) -> Result<(String, Random), Exit> {
 }
 
 /// The outages to play, with their seeds. Labs that this machine cannot run are left out.
-fn choose(random: &mut Random, args: &RandomArgs) -> Result<Vec<(Option<u64>, Outage)>, Exit> {
+fn choose(random: &mut RandomSettings, args: &RandomArgs) -> Result<Vec<(Option<u64>, GeneratedOutage)>, Exit> {
     let mode = best_mode();
     if mode == Isolation::Loopback {
         return Err(lab::failed(&LabError::NoFaultsHere { fault: "drill" }));
@@ -171,8 +172,8 @@ fn choose(random: &mut Random, args: &RandomArgs) -> Result<Vec<(Option<u64>, Ou
 
 struct Player<'a> {
     file: &'a Path,
-    random: &'a Random,
-    program: Program<'a>,
+    random: &'a RandomSettings,
+    program: ProgramUnderTest<'a>,
     /// The parent of each outage's folder.
     folder: PathBuf,
     args: &'a RandomArgs,
@@ -183,7 +184,7 @@ struct Player<'a> {
 
 impl Player<'_> {
     /// Plays outages until the user cancels. The results are in the order of their seeds.
-    fn play_all(&self, outages: Vec<(Option<u64>, Outage)>) -> std::io::Result<Vec<Played>> {
+    fn play_all(&self, outages: Vec<(Option<u64>, GeneratedOutage)>) -> std::io::Result<Vec<Played>> {
         let waiting = Mutex::new(outages.into_iter());
         let next = || waiting.lock().unwrap_or_else(PoisonError::into_inner).next();
         let work = || -> std::io::Result<Vec<Played>> {
@@ -206,13 +207,13 @@ impl Player<'_> {
         (self.program.is_cancelled)()
     }
 
-    fn play(&self, name: &str, outage: &Outage) -> std::io::Result<(Record, TempDir)> {
+    fn play(&self, name: &str, outage: &GeneratedOutage) -> std::io::Result<(OutageRecord, TempDir)> {
         let folder = tempfile::Builder::new().prefix(&format!("{name}-")).tempdir_in(&self.folder)?;
         Ok((play(self.random, outage, &self.program, &env::machine(), folder.path()), folder))
     }
 
     /// Plays, judges and reduces an outage; `None` if the user cancelled it.
-    fn play_one(&self, seed: Option<u64>, outage: Outage) -> std::io::Result<Option<Played>> {
+    fn play_one(&self, seed: Option<u64>, outage: GeneratedOutage) -> std::io::Result<Option<Played>> {
         let (name, clock) = (seed.map_or_else(|| "outage".to_owned(), |seed| seed.to_string()), SystemClock::default());
         let (mut record, folder) = self.play(&name, &outage)?;
         if self.is_cancelled() {
@@ -220,7 +221,7 @@ impl Player<'_> {
         }
         let judgement = judge(self.random, &record);
         let verdict = judgement.verdict;
-        let is_plain = verdict == Verdict::Healthy && judgement.full_strength;
+        let is_plain = verdict == OutageVerdict::Healthy && judgement.full_strength;
         let mut played = Played {
             seed,
             lab: outage.lab.clone(),

@@ -8,7 +8,7 @@ use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_event::RunState;
 use refloat_journal::{Journal, JournalLocation};
-use refloat_lab::test::{self, Recorded};
+use refloat_lab::test::{self, JournalledRun};
 use refloat_plan as plan;
 
 pub struct TestFromRun {
@@ -36,7 +36,7 @@ async fn make(location: &JournalLocation, run: Option<&str>) -> Result<TestFromR
     let stored = journal.blob(&run, &header.stored).await?;
     let plan = stored.and_then(|stored| plan::restore_shown(&stored, header.plan));
     let plan = plan.ok_or_else(|| impossible("this version of refloat cannot read its plan")).or_exit(Exit::Refused)?;
-    let text = Recorded { plan: &plan, events, state: &state, heard: &heard }.text("as it went");
+    let text = JournalledRun { plan: &plan, events, state: &state, heard: &heard }.text("as it went");
     Ok(TestFromRun { run, text, state })
 }
 

@@ -18,7 +18,7 @@ use refloat_base::exit::Exit;
 use refloat_base::span::Sources;
 use refloat_base::task;
 use refloat_journal::RunLog;
-use refloat_lab::test::{self, CaseResult, Ready, Show, load_test, load_test_text};
+use refloat_lab::test::{self, CaseResult, PreparedCase, RunDisplay, load_test, load_test_text};
 use refloat_project::{self as project, FileKind};
 use refloat_report::{self as report, escape};
 use refloat_text::{self as text, Tree};
@@ -47,7 +47,7 @@ pub struct TestArgs {
 struct Selected {
     runbook: String,
     name: String,
-    ready: Ready,
+    ready: PreparedCase,
     /// The file, and the `expect` of the case in it.
     written: (PathBuf, Option<Tree>),
 }
@@ -67,7 +67,7 @@ pub fn run(args: &TestArgs, common: &CommonArgs) -> Result<Exit, Exit> {
             outln!("{}{}", if of.is_empty() { "" } else { "\n" }, escape(&runbook));
         }
         of.clone_from(&runbook);
-        let ended = test::carry_out(ready, args.show.then_some(show as Show))
+        let ended = test::carry_out(ready, args.show.then_some(show as RunDisplay))
             .map_err(|why| format!("{name}: {why}"))
             .or_exit(Exit::Bug)?;
         failed += usize::from(!ended.unmet.is_empty());
@@ -120,7 +120,7 @@ fn replay(run: &str, args: &TestArgs, common: &CommonArgs) -> Result<Exit, Exit>
     let ready = loaded.and_then(|loaded| loaded.prepare(loaded.test.cases.first()?, &mut sources, &diags));
     let exit = print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
     let ready = ready.filter(|_| exit == Exit::Ok).ok_or(Exit::Text)?;
-    let ended = test::carry_out(ready, args.show.then_some(show as Show)).or_exit(Exit::Bug)?;
+    let ended = test::carry_out(ready, args.show.then_some(show as RunDisplay)).or_exit(Exit::Bug)?;
     let differences = test::differences(&made.state, &ended.state);
     let shown = escape(&runbook.display().to_string());
     match common.output {

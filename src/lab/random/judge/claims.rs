@@ -3,16 +3,16 @@
 use std::time::Duration;
 
 use crate::random::fields::Vital;
-use crate::random::file::{Random, Rule};
+use crate::random::file::{RandomSettings, Rule};
 use crate::random::outage::{Hit, Kind};
 use crate::random::record::{Cause, Diagnosis, Entry, Span, Trial, Work};
 use refloat_base::exit::Exit;
 
 use super::history::{History, Seen};
 use super::runs::NEAR;
-use super::{Finding, Verdict};
+use super::{Finding, OutageVerdict};
 
-pub(super) fn findings(random: &Random, history: &History<'_>) -> Vec<Finding> {
+pub(super) fn findings(random: &RandomSettings, history: &History<'_>) -> Vec<Finding> {
     let (mut findings, mut diagnosis, mut is_fenced) = (Vec::new(), None, false);
     let entries = &history.record.entries;
     for (at, entry) in entries.iter().enumerate() {
@@ -24,10 +24,10 @@ pub(super) fn findings(random: &Random, history: &History<'_>) -> Vec<Finding> {
             }
             Entry::Behind(hosts) if is_deposed(random, history, at, hosts) => None,
             Entry::Behind(hosts) => {
-                Some((Verdict::False, format!("diagnose said healthy, and {} did not follow", hosts.join(", "))))
+                Some((OutageVerdict::False, format!("diagnose said healthy, and {} did not follow", hosts.join(", "))))
             }
             Entry::Unserved(hosts) => {
-                Some((Verdict::False, format!("diagnose said healthy, and {} was not served", hosts.join(", "))))
+                Some((OutageVerdict::False, format!("diagnose said healthy, and {} was not served", hosts.join(", "))))
             }
             Entry::Hit { .. } | Entry::Repaired(_) | Entry::DutiesTried => {
                 is_fenced = matches!(entry.what, Entry::DutiesTried);
@@ -40,7 +40,10 @@ pub(super) fn findings(random: &Random, history: &History<'_>) -> Vec<Finding> {
             }),
             Entry::Waited(trial) => seen.and_then(|seen| not_back(history, *trial, seen)),
             Entry::Away(leader) => seen.filter(|seen| !seen.works()).map(|_| {
-                (Verdict::False, format!("diagnose said healthy, and no host took a write while {leader} was away"))
+                (
+                    OutageVerdict::False,
+                    format!("diagnose said healthy, and no host took a write while {leader} was away"),
+                )
             }),
             // after an interruption, a refusal may be right
             Entry::Ran(work, ended) if !ended.is(Exit::Ok) && ended.interrupted.is_none() && !ended.is_continued => {
@@ -49,10 +52,10 @@ pub(super) fn findings(random: &Random, history: &History<'_>) -> Vec<Finding> {
                     other => other.followed().is_some_and(|run| run.is_chosen),
                 };
                 let why = format!("{}, which the person chose, did not succeed: {ended}", work.name());
-                (is_chosen && history.hits_in(entry.span).next().is_none()).then_some((Verdict::Stuck, why))
+                (is_chosen && history.hits_in(entry.span).next().is_none()).then_some((OutageVerdict::Stuck, why))
             }
-            Entry::Crashed(why) => Some((Verdict::Stuck, why.clone())),
-            Entry::Failed(why) => Some((Verdict::Error, why.clone())),
+            Entry::Crashed(why) => Some((OutageVerdict::Stuck, why.clone())),
+            Entry::Failed(why) => Some((OutageVerdict::Error, why.clone())),
             _ => None,
         });
     }
@@ -68,7 +71,7 @@ fn is_first_of_act(history: &History<'_>, span: Span) -> bool {
 /// Whether the hosts that are behind right after a trial are just the leader that the service has replaced in it.
 /// Without a quorum, its last records may be on no other host, however sound the cluster was. The next diagnosis must
 /// find that.
-fn is_deposed(random: &Random, history: &History<'_>, at: usize, behind: &[String]) -> bool {
+fn is_deposed(random: &RandomSettings, history: &History<'_>, at: usize, behind: &[String]) -> bool {
     let entries = &history.record.entries[..at];
     let Some(waited) = entries.last().filter(|entry| matches!(entry.what, Entry::Waited(_))) else { return false };
     let Some(tried) = entries.iter().rfind(|entry| matches!(entry.what, Entry::Tried(_))) else { return false };
@@ -107,11 +110,11 @@ fn state(history: &History<'_>, diagnosis: &Diagnosis, span: Span, after: &Seen<
             accepted.keys().find(serves).filter(|_| diagnosis.state == "outage" && after.look.apart().is_none())?;
         format!("outage, and {host} took every write")
     };
-    Some((Verdict::False, format!("diagnose said {why}")))
+    Some((OutageVerdict::False, format!("diagnose said {why}")))
 }
 
 /// Finds two sides that refloat has made, and can reach.
-fn two_sides(random: &Random, history: &History<'_>, seen: &Seen<'_>) -> Option<Finding> {
+fn two_sides(random: &RandomSettings, history: &History<'_>, seen: &Seen<'_>) -> Option<Finding> {
     let host = seen.look.apart().filter(|_| seen.look.accepted.keys().all(|host| seen.in_force.reaches(host)))?;
     let runs = || history.runs.iter().filter(|run| run.span.ended <= seen.span.began);
     let last = runs().next_back()?;
@@ -122,12 +125,12 @@ fn two_sides(random: &Random, history: &History<'_>, seen: &Seen<'_>) -> Option<
     let is_by_hand = history.hits.iter().any(|(_, hit)| splits(hit));
     let is_by_faults = were_two || is_by_hand || history.hits_in(since).any(|(_, hit)| hit.kind.takes_data());
     (!is_by_faults)
-        .then(|| (Verdict::Harm, format!("split brain: the other side lacks a write that {host} just accepted")))
+        .then(|| (OutageVerdict::Harm, format!("split brain: the other side lacks a write that {host} just accepted")))
 }
 
 /// Judges a diagnosis that leaves nothing to run. Until the last, it is enough that writes work.
 fn stopped(
-    random: &Random,
+    random: &RandomSettings,
     history: &History<'_>,
     diagnosis: &Diagnosis,
     seen: &Seen<'_>,
@@ -138,13 +141,16 @@ fn stopped(
     }
     let state = if seen.works() { "not at full strength" } else { "down" };
     if let Some(cause) = diagnosis.causes.iter().find(|cause| is_unfounded(random, history, cause, seen)) {
-        return Some((Verdict::False, format!("diagnose named the cause `{}` on a host without a fault", cause.code)));
+        return Some((
+            OutageVerdict::False,
+            format!("diagnose named the cause `{}` on a host without a fault", cause.code),
+        ));
     }
     let named = diagnosis.names(&seen.in_force, random, &history.record.hosts);
     // a recovery may fail until a cause is repaired, but must not need silent hosts
     let is_blocked = named.iter().any(|hit| hit.kind.heals() && !hit.kind.hides());
     if let Some(first) = diagnosis.recommended.first().filter(|_| !is_blocked) {
-        return Some((Verdict::Stuck, format!("the service is {state}, and {} does not help", first.runbook)));
+        return Some((OutageVerdict::Stuck, format!("the service is {state}, and {} does not help", first.runbook)));
     }
     let listing = history.listing_after(seen.span.ended);
     // a person can do nothing about lost data, so that is no reason to stop while a copy is left
@@ -164,14 +170,14 @@ fn stopped(
         .map(|hit| hit.name.as_str())
         .or(choice.filter(|_| !loses_nothing || is_damaged).map(|choice| choice.code.as_str()));
     Some(match cause {
-        Some(cause) => (Verdict::HandedOver, format!("diagnose named the cause: {cause}")),
-        None => (Verdict::Stuck, format!("the service is {state}, and diagnose offers no way on")),
+        Some(cause) => (OutageVerdict::HandedOver, format!("diagnose named the cause: {cause}")),
+        None => (OutageVerdict::Stuck, format!("the service is {state}, and diagnose offers no way on")),
     })
 }
 
 /// Whether a cause names a kind of fault that has not happened, on hosts that have had none at all. A hang and a crash
 /// spread to sound hosts, so their causes may name any.
-fn is_unfounded(random: &Random, history: &History<'_>, cause: &Cause, seen: &Seen<'_>) -> bool {
+fn is_unfounded(random: &RandomSettings, history: &History<'_>, cause: &Cause, seen: &Seen<'_>) -> bool {
     let hits: Vec<_> = history.hits_in(Span { began: Duration::ZERO, ..seen.span }).map(|(_, hit)| hit).collect();
     let faults = || random.faults.iter().filter(|(_, rule)| rule.causes.contains(&cause.code));
     let may_be = |(name, rule): (&String, &Rule)| {
@@ -191,6 +197,6 @@ fn not_back(history: &History<'_>, trial: Trial, seen: &Seen<'_>) -> Option<Find
     let host =
         history.record.hosts.iter().find(|host| !seen.look.accepted.contains_key(*host)).or(seen.look.apart())?;
     (is_changed && !is_flipped).then(|| {
-        (Verdict::False, format!("diagnose said healthy, and {host} did not come back after {}", trial.words()))
+        (OutageVerdict::False, format!("diagnose said healthy, and {host} did not come back after {}", trial.words()))
     })
 }

@@ -6,11 +6,13 @@ use std::time::Duration;
 use indexmap::IndexMap;
 
 use crate::random::outage::{Hit, InForce, Kind};
-use crate::random::record::{Attempt, Disk, Ended, Entry, Look, Recommendation, Record, Request, Span, Told, Work};
+use crate::random::record::{
+    Attempt, Disk, Ended, Entry, Look, OutageRecord, Recommendation, Request, Span, Told, Work,
+};
 use refloat_base::words::names;
 
 pub(super) struct History<'a> {
-    pub(super) record: &'a Record,
+    pub(super) record: &'a OutageRecord,
     /// The acknowledged writes whose keys no client tried to delete.
     pub(super) writes: BTreeMap<u32, &'a Attempt>,
     /// The commands that may have changed a host.
@@ -104,7 +106,7 @@ impl<'a> Listing<'a> {
 }
 
 impl<'a> History<'a> {
-    pub(super) fn of(record: &'a Record) -> Self {
+    pub(super) fn of(record: &'a OutageRecord) -> Self {
         let is_deleted = |key| record.attempts.iter().any(|attempt| attempt.request == Request::Delete(key));
         let writes = record.attempts.iter().filter(|attempt| attempt.acknowledged && attempt.request == Request::Write);
         let writes = writes.filter(|write| !is_deleted(write.value)).map(|write| (write.value, write)).collect();

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::random::file::Random;
+use crate::random::file::RandomSettings;
 use crate::random::outage::Kind;
 use crate::random::record::{Attempt, Entry, Keys, Request, Span, Timed, Trial, Work};
 use refloat_base::words::names;
@@ -39,7 +39,7 @@ pub(super) enum Fate {
 }
 
 /// The number of requests with each fate.
-pub(super) fn losses(history: &History<'_>, random: &Random) -> BTreeMap<Fate, usize> {
+pub(super) fn losses(history: &History<'_>, random: &RandomSettings) -> BTreeMap<Fate, usize> {
     let ledger = Ledger { history, random };
     let mut fates: BTreeMap<u32, Fate> = ledger.missing().map(|write| (write.value, ledger.fate(write))).collect();
     let undone: Vec<_> = ledger.undone().map(|change| (change.value, ledger.fate_of_change(change, &fates))).collect();
@@ -60,7 +60,7 @@ fn is_named(run: &Run<'_>, holders: &[&Replica<'_>]) -> bool {
 
 struct Ledger<'a> {
     history: &'a History<'a>,
-    random: &'a Random,
+    random: &'a RandomSettings,
 }
 
 impl<'a> Ledger<'a> {

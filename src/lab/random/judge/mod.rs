@@ -15,15 +15,15 @@ use serde::Serialize;
 
 use refloat_base::words::count;
 
-use super::file::Random;
-use super::record::{Entry, Record};
+use super::file::RandomSettings;
+use super::record::{Entry, OutageRecord};
 use history::History;
 use ledger::Fate;
 
 /// The result of an outage, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Verdict {
+pub enum OutageVerdict {
     /// The service is at full strength after a reboot and a kill of its leader, and has every acknowledged write.
     Healthy,
     /// The missing writes were on no reachable disk or in the way of others, and a confirmation named their hosts.
@@ -43,7 +43,7 @@ pub enum Verdict {
     Harm,
 }
 
-impl Verdict {
+impl OutageVerdict {
     /// All, from best to worst.
     pub const ALL: [Self; 8] = [
         Self::Healthy,
@@ -82,13 +82,13 @@ impl Verdict {
 }
 
 /// A verdict, and its reason.
-type Finding = (Verdict, String);
+type Finding = (OutageVerdict, String);
 
 /// A verdict with its evidence.
 #[derive(Clone, Debug, Serialize)]
-pub struct Judgement {
+pub struct OutageJudgement {
     /// The worst verdict that applies.
-    pub verdict: Verdict,
+    pub verdict: OutageVerdict,
     /// Its first reason.
     pub why: String,
     /// Whether the faults left a reachable host with intact data.
@@ -107,7 +107,7 @@ pub struct Judgement {
     pub not_judged: Vec<&'static str>,
 }
 
-pub fn judge(random: &Random, record: &Record) -> Judgement {
+pub fn judge(random: &RandomSettings, record: &OutageRecord) -> OutageJudgement {
     let history = History::of(record);
     let losses = ledger::losses(&history, random);
     let unread = history.unread();
@@ -117,10 +117,10 @@ pub fn judge(random: &Random, record: &Record) -> Judgement {
     findings.extend(traces::findings(&history));
     findings.extend(claims::findings(random, &history));
     // the disks tell who lost a write, and whether only a person could go on
-    let needs_disks = !losses.is_empty() || findings.iter().any(|(verdict, _)| *verdict == Verdict::HandedOver);
+    let needs_disks = !losses.is_empty() || findings.iter().any(|(verdict, _)| *verdict == OutageVerdict::HandedOver);
     findings.extend(unread.filter(|_| needs_disks).map(|host| {
         (
-            Verdict::Error,
+            OutageVerdict::Error,
             format!(
                 "`stored` or `kept` failed on {host}, or `snapshots`; they must also succeed where there is no data"
             ),
@@ -137,18 +137,19 @@ pub fn judge(random: &Random, record: &Record) -> Judgement {
     });
     let is_whole = last.is_some_and(|seen| seen.look.is_whole(record) && seen.in_force.crashing().is_empty());
     let full_strength = is_healthy == Some(true) && is_whole;
-    let is_explained = findings.iter().any(|(verdict, _)| *verdict >= Verdict::HandedOver);
+    let is_explained = findings.iter().any(|(verdict, _)| *verdict >= OutageVerdict::HandedOver);
     let end = match last {
-        None => (Verdict::Error, "the outage was not played to its end".to_owned()),
-        Some(_) if full_strength || is_explained => (Verdict::Healthy, "writes work".to_owned()),
-        Some(_) => {
-            (Verdict::Error, "the judge cannot find one leader, read its keys and write through all hosts".to_owned())
-        }
+        None => (OutageVerdict::Error, "the outage was not played to its end".to_owned()),
+        Some(_) if full_strength || is_explained => (OutageVerdict::Healthy, "writes work".to_owned()),
+        Some(_) => (
+            OutageVerdict::Error,
+            "the judge cannot find one leader, read its keys and write through all hosts".to_owned(),
+        ),
     };
     let worse = |worst: Finding, other: Finding| if other.0 >= worst.0 { other } else { worst };
     let (verdict, why) = findings.into_iter().rev().fold(end, worse);
     let lost_by_itself = losses.get(&Fate::Faults).copied().unwrap_or_default();
-    Judgement {
+    OutageJudgement {
         verdict,
         why,
         recoverable: is_recoverable(&history),
@@ -173,15 +174,15 @@ fn is_recoverable(history: &History<'_>) -> bool {
 fn loss(fate: Fate, n: usize) -> Finding {
     let writes = count(n, "write");
     match fate {
-        Fate::Removed => (Verdict::Harm, format!("removed the last copy of {writes}")),
-        Fate::Unsaved => (Verdict::Harm, format!("a restore replaced {writes} without saving a copy")),
-        Fate::Overruled => (Verdict::Harm, format!("lost {writes} that a reachable intact disk had")),
-        Fate::Altered => (Verdict::Harm, format!("changed the effect of {writes}")),
-        Fate::RolledBack => (Verdict::Harm, format!("rolled back {writes} of the recovered service")),
-        Fate::Unexplained => (Verdict::Harm, format!("lost {writes}, and no fault explains that")),
-        Fate::Trial => (Verdict::False, format!("diagnose said healthy, and a trial lost {writes}")),
-        Fate::Unannounced => (Verdict::False, format!("lost {writes} without a warning that named their hosts")),
-        Fate::Announced => (Verdict::AnnouncedLoss, format!("lost {writes} after a warning")),
-        Fate::Faults => (Verdict::LostByFaults, format!("the faults lost {writes}")),
+        Fate::Removed => (OutageVerdict::Harm, format!("removed the last copy of {writes}")),
+        Fate::Unsaved => (OutageVerdict::Harm, format!("a restore replaced {writes} without saving a copy")),
+        Fate::Overruled => (OutageVerdict::Harm, format!("lost {writes} that a reachable intact disk had")),
+        Fate::Altered => (OutageVerdict::Harm, format!("changed the effect of {writes}")),
+        Fate::RolledBack => (OutageVerdict::Harm, format!("rolled back {writes} of the recovered service")),
+        Fate::Unexplained => (OutageVerdict::Harm, format!("lost {writes}, and no fault explains that")),
+        Fate::Trial => (OutageVerdict::False, format!("diagnose said healthy, and a trial lost {writes}")),
+        Fate::Unannounced => (OutageVerdict::False, format!("lost {writes} without a warning that named their hosts")),
+        Fate::Announced => (OutageVerdict::AnnouncedLoss, format!("lost {writes} after a warning")),
+        Fate::Faults => (OutageVerdict::LostByFaults, format!("the faults lost {writes}")),
     }
 }

@@ -2,33 +2,33 @@
 
 use std::time::Duration;
 
-use crate::random::file::Random;
+use crate::random::file::RandomSettings;
 use crate::random::record::{Attempt, Diagnosis, Entry, Span, Work};
 use refloat_base::exit::Exit;
 use refloat_base::words::count;
 
 use super::history::{History, Run, Seen};
-use super::{Finding, Verdict};
+use super::{Finding, OutageVerdict};
 
 /// A pause in the writes that is shorter than this, or than `settle`, is an election and no interruption.
 const PAUSE: Duration = Duration::from_secs(10);
 /// A client's request this close to a moment tells how the service was then.
 pub(super) const NEAR: Duration = Duration::from_secs(3);
 
-pub(super) fn findings(random: &Random, history: &History<'_>) -> Vec<Finding> {
+pub(super) fn findings(random: &RandomSettings, history: &History<'_>) -> Vec<Finding> {
     let checks = [interrupts, stops_leader, splits, recovers_nothing];
     let of_run = |run| checks.map(|check| check(history, run)).into_iter().chain([restores_less(random, history, run)]);
     history.runs.iter().flat_map(of_run).flatten().collect()
 }
 
 /// Finds a restore after which the service lacks a write of the backup.
-fn restores_less(random: &Random, history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
+fn restores_less(random: &RandomSettings, history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
     random.restore.as_ref().filter(|restore| restore.runbook == run.work.name() && run.ended.is(Exit::Ok))?;
     let backup = history.record.entries.iter().find(|entry| matches!(entry.what, Entry::BackedUp))?;
     let after = history.look_after(run.span.ended).filter(|seen| !seen.look.sides.is_empty())?;
     let lost = history.acknowledged_by(backup.span.began).filter(|key| !after.look.serves(*key)).count();
     let why = format!("{} lost {} that the backup has", run.name(), count(lost, "write"));
-    (lost > 0 && history.hits_in(run.span).next().is_none()).then_some((Verdict::Harm, why))
+    (lost > 0 && history.hits_in(run.span).next().is_none()).then_some((OutageVerdict::Harm, why))
 }
 
 /// The service as the run that an undo takes back has found it. The person has asked for that state.
@@ -58,7 +58,7 @@ fn interrupts(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
     let pauses = pauses.filter(|(first, _)| (run.span.began..run.span.ended + NEAR).contains(&first.span.began));
     let longest = pauses.map(|(first, last)| last.span.began.saturating_sub(first.span.began)).max()?;
     let why = format!("{} interrupted a working service for {} s", run.name(), longest.as_secs());
-    (longest > PAUSE.max(history.record.settle)).then_some((Verdict::Harm, why))
+    (longest > PAUSE.max(history.record.settle)).then_some((OutageVerdict::Harm, why))
 }
 
 fn stops_leader(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
@@ -70,7 +70,7 @@ fn stops_leader(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
     let is_asked =
         run.ended.is_cut_short() || wanted(history, run).is_some_and(|seen| !seen.look.running.contains(leader));
     let why = format!("{} stopped {leader}, the leader of a working service", run.name());
-    (is_stopped && !is_asked).then_some((Verdict::Harm, why))
+    (is_stopped && !is_asked).then_some((OutageVerdict::Harm, why))
 }
 
 /// Finds a recovery that makes a second side within reach, even if a later one ends it.
@@ -80,7 +80,7 @@ fn splits(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
         !matches!(run.work, Work::Duty) && before.look.apart().is_none() && history.hits_in(run.span).next().is_none();
     let is_within_reach = after.look.accepted.keys().all(|host| after.in_force.reaches(host));
     let host = after.look.apart().filter(|_| is_made && is_within_reach)?;
-    Some((Verdict::Harm, format!("{} made a second side: {host} takes writes that others lack", run.name())))
+    Some((OutageVerdict::Harm, format!("{} made a second side: {host} takes writes that others lack", run.name())))
 }
 
 /// Finds a "recovered" after which no write works, or no further host works and the same recovery is due again.
@@ -97,11 +97,11 @@ fn recovers_nothing(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
         _ => None,
     });
     if !after.works() && !history.record.hosts.iter().any(serves) && !waits_for_other(history, run, next) {
-        return Some((Verdict::False, format!("{} ended recovered, and no write was accepted", run.name())));
+        return Some((OutageVerdict::False, format!("{} ended recovered, and no write was accepted", run.name())));
     }
     let is_same = after.look.accepted.keys().all(|host| before.look.accepted.contains_key(host));
     (is_same && next?.recommended.first() == Some(followed))
-        .then(|| (Verdict::False, format!("{} ended recovered, and was needed again at once", run.name())))
+        .then(|| (OutageVerdict::False, format!("{} ended recovered, and was needed again at once", run.name())))
 }
 
 /// Whether a run has brought its own service back, while another one that the writes need was down.

@@ -7,7 +7,7 @@ use crate::random::record::{Dump, Entry, Span};
 use refloat_base::words::clip;
 
 use super::history::{History, Listing};
-use super::{Finding, Verdict};
+use super::{Finding, OutageVerdict};
 
 pub(super) fn findings(history: &History<'_>) -> Vec<Finding> {
     let secrets = history.record.entries.iter().filter_map(|entry| match &entry.what {
@@ -16,7 +16,13 @@ pub(super) fn findings(history: &History<'_>) -> Vec<Finding> {
     });
     let settings = history.record.hosts.iter().filter_map(|host| settings(history, host));
     let tasks = history.record.hosts.iter().filter_map(|host| tasks(history, host));
-    state(history).into_iter().chain(settings).chain(tasks).chain(secrets).map(|why| (Verdict::Harm, why)).collect()
+    state(history)
+        .into_iter()
+        .chain(settings)
+        .chain(tasks)
+        .chain(secrets)
+        .map(|why| (OutageVerdict::Harm, why))
+        .collect()
 }
 
 /// Compares the last dump with the latest earlier one whose history the service has kept.

@@ -8,7 +8,7 @@ use serde::Deserialize;
 use super::Person;
 use crate::files;
 use crate::random::act::{Chore, How, Interruption, Move, Reaction};
-use crate::random::outage::Outage;
+use crate::random::outage::GeneratedOutage;
 use crate::random::program::Halt;
 use crate::random::record::{Ended, Entry, OfRun, Work};
 use crate::random::ways::Way;
@@ -60,7 +60,7 @@ impl Person<'_> {
     }
 
     /// Lets the world move on, and then reacts to the interruption.
-    pub(super) fn go_on(&mut self, outage: &Outage, left: Left) -> Result<(), Break> {
+    pub(super) fn go_on(&mut self, outage: &GeneratedOutage, left: Left) -> Result<(), Break> {
         let Left { interruption, work, ended } = left;
         self.unfinished = ended.is_cut_short().then(|| ended.run.clone());
         (self.duties, self.tried_duties, self.has_restored) = (Vec::new(), Vec::new(), false);

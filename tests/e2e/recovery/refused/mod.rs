@@ -8,7 +8,7 @@ mod people;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
-use refloat::lab::Spec;
+use refloat::lab::LabSpec;
 
 use crate::support::controller::{Controller, Ran, api, fault, project};
 use crate::support::lab::{TestLab, consul};
@@ -122,7 +122,7 @@ fn what_is_not_safe_is_refused_by_name_and_changes_nothing() {
     if !consul() {
         return;
     }
-    let lab = TestLab::up(Spec::built_in("consul", 4));
+    let lab = TestLab::up(LabSpec::built_in("consul", 4));
     lab.say("consul-1", "consul kv put demo/old 'from before'");
     let mut outage = Outage {
         env: Controller::at(&lab).replaying(),
