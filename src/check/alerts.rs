@@ -9,12 +9,16 @@ use refloat_base::health::Health;
 use refloat_base::reason::Reason;
 use refloat_event::RunState;
 use refloat_journal::{Journal, JournalError, ListFilter, ListedRun};
-use refloat_notify::{Check, Round, Server};
+use refloat_notify::{CheckRound, RunbookCheck, ServerLinks};
 use refloat_project as project;
 use refloat_view::{Readiness, ReadinessView};
 
 /// The checks of one call. Messages link to the pages of `server`.
-pub fn round<'a>(checked: &'a [CheckedRunbook], table: &'a ReadinessView, server: Option<&'a Server>) -> Round<'a> {
+pub fn round<'a>(
+    checked: &'a [CheckedRunbook],
+    table: &'a ReadinessView,
+    server: Option<&'a ServerLinks>,
+) -> CheckRound<'a> {
     let rows = |state| table.runbooks.iter().filter(move |row| row.state == state);
     let checks = checked.iter().filter_map(|one| {
         let result = if let Ok(state) = &one.state {
@@ -25,7 +29,7 @@ pub fn round<'a>(checked: &'a [CheckedRunbook], table: &'a ReadinessView, server
         };
         Some(check(one, result))
     });
-    Round {
+    CheckRound {
         inventory: table.runbooks.first().map(|row| row.inventory.clone()).unwrap_or_default(),
         checks: checks.collect(),
         left_out: rows(Readiness::LeftOut).map(|row| row.runbook.as_str()).collect(),
@@ -52,19 +56,23 @@ pub fn urgent(plans: &RunbookPlans) -> Vec<usize> {
 }
 
 /// The first checks of a call that goes on.
-pub fn early_round<'a>(checked: &'a [CheckedRunbook], inventory: &[String], server: Option<&'a Server>) -> Round<'a> {
+pub fn early_round<'a>(
+    checked: &'a [CheckedRunbook],
+    inventory: &[String],
+    server: Option<&'a ServerLinks>,
+) -> CheckRound<'a> {
     let checks = checked.iter().filter_map(|one| Some(check(one, Ok(one.state.as_ref().ok()?)))).collect();
     let (inventory, at) = (inventory.to_vec(), SystemClock::default().now());
-    Round { inventory, checks, left_out: HashSet::new(), at, server, is_busy: false }
+    CheckRound { inventory, checks, left_out: HashSet::new(), at, server, is_busy: false }
 }
 
-fn check<'a>(one: &'a CheckedRunbook, result: Result<&'a RunState, Reason<String>>) -> Check<'a> {
+fn check<'a>(one: &'a CheckedRunbook, result: Result<&'a RunState, Reason<String>>) -> RunbookCheck<'a> {
     let file = project::find(&one.runbook, ".yaml");
-    Check { runbook: &one.name, file: std::path::absolute(&file).unwrap_or(file).display().to_string(), result }
+    RunbookCheck { runbook: &one.name, file: std::path::absolute(&file).unwrap_or(file).display().to_string(), result }
 }
 
 /// Whether a run was at work at any time during the checks.
-pub async fn is_busy(journal: &Journal, round: &Round<'_>) -> Result<bool, JournalError> {
+pub async fn is_busy(journal: &Journal, round: &CheckRound<'_>) -> Result<bool, JournalError> {
     const RECENT: usize = 50;
     let began = round.checks.iter().filter_map(|check| Some(check.result.as_ref().ok()?.opened())).min();
     let runs = journal.list(&ListFilter { limit: Some(RECENT), ..ListFilter::real_runs() }).await?;

@@ -14,7 +14,7 @@ use refloat_base::digest::Digest;
 use refloat_base::process;
 use refloat_controller as controller;
 use refloat_journal::{Journal, JournalError};
-use refloat_notify::{Delivery, Failure, Outbox, patiently, post_signed};
+use refloat_notify::{Delivery, DeliveryFailure, Outbox, patiently, post_signed};
 
 /// The timeout of the command.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -60,7 +60,7 @@ impl NotifyHook<'_> {
         Delivery { failure, ..Delivery::default() }
     }
 
-    async fn send(self, change: Value) -> Result<(), Failure> {
+    async fn send(self, change: Value) -> Result<(), DeliveryFailure> {
         let body = format!("{change}\n");
         match self {
             Self::Url(url) => post_signed(url, body, &controller::var(Self::SECRET).unwrap_or_default()).await,
@@ -74,7 +74,7 @@ impl NotifyHook<'_> {
     }
 }
 
-fn run(command: &str, body: &str, text: &str) -> Result<(), Failure> {
+fn run(command: &str, body: &str, text: &str) -> Result<(), DeliveryFailure> {
     let mut shell = process::blocking("sh");
     shell.env(TEXT, text);
     // a process group of its own, so that a timeout kills all of it
@@ -91,5 +91,5 @@ fn run(command: &str, body: &str, text: &str) -> Result<(), Failure> {
     };
     let output = output.map_err(|error| error.to_string())?;
     let errors = String::from_utf8_lossy(&output.stderr).trim().to_owned();
-    if output.status.success() { Ok(()) } else { Err(Failure::Message(format!("{}: {errors}", output.status))) }
+    if output.status.success() { Ok(()) } else { Err(DeliveryFailure::Message(format!("{}: {errors}", output.status))) }
 }

@@ -16,7 +16,7 @@ use refloat_discovery as discovery;
 use refloat_event::RunOrigin;
 use refloat_exec::Rehearsal;
 use refloat_inventory::{Inventory, InventoryReader};
-use refloat_notify::Config;
+use refloat_notify::ProjectConfig;
 use refloat_plan::Plan;
 use refloat_project::{self as project, Inputs, Made, Params};
 use refloat_runbook::{Risk, SecretFrom, as_typed};
@@ -126,7 +126,7 @@ impl PlannedRunbook {
 fn names_files(file: &Path) -> bool {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let config =
-        project::read(file, &mut sources, &diags).and_then(|source| Config::parse(source, &mut sources, &diags));
+        project::read(file, &mut sources, &diags).and_then(|source| ProjectConfig::parse(source, &mut sources, &diags));
     config.is_some_and(|config| !config.inventory.0.is_empty() || !config.libraries.0.is_empty())
 }
 

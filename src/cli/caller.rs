@@ -13,7 +13,7 @@ use refloat_base::reason::ReasonCode;
 use refloat_check::CheckOccasion;
 use refloat_controller as controller;
 use refloat_event::RunState;
-use refloat_notify::{Handover, Server};
+use refloat_notify::{NotifierHandover, ServerLinks};
 use refloat_plan::Plan;
 use refloat_runbook::Runbook;
 use refloat_serve::jobs::{Assignment, Errand};
@@ -67,12 +67,12 @@ impl CliCaller {
     }
 
     /// The server that the messages of a check link to.
-    pub fn server(&self) -> Option<&Server> {
+    pub fn server(&self) -> Option<&ServerLinks> {
         self.assignment.as_ref()?.server.as_ref()
     }
 
     /// The channels that the server has for its checks.
-    pub fn channels(&self) -> Option<&Handover> {
+    pub fn channels(&self) -> Option<&NotifierHandover> {
         self.assignment.as_ref()?.channels.as_ref()
     }
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
-use super::findings::{Check, FORGOTTEN, Finding, Round};
+use super::findings::{CheckRound, FORGOTTEN, Finding, RunbookCheck};
 use super::message::Topic;
 use super::waiting::Waiting;
 use refloat_base::clock::Timestamp;
@@ -53,7 +53,7 @@ pub(super) enum Change {
 /// Applies the findings of a round to the open alerts of its inventory. `scope` keeps their keys apart from those of other inventories.
 pub(super) fn update(
     open: &mut Vec<Alert>,
-    round: &Round<'_>,
+    round: &CheckRound<'_>,
     mut found: Vec<Finding>,
     waiting: Option<Waiting<'_>>,
     scope: &str,
@@ -118,7 +118,7 @@ pub(super) fn update(
 }
 
 /// Gives the findings of a runbook whose file has moved to its new check. On a server, a name stands for one runbook.
-fn follow_moved_files(open: &mut [Alert], round: &Round<'_>) {
+fn follow_moved_files(open: &mut [Alert], round: &CheckRound<'_>) {
     for old in open.iter_mut().flat_map(|alert| &mut alert.findings).filter(|_| round.server.is_some()) {
         if let Some(check) = round.checks.iter().find(|check| check.runbook == old.runbook && check.file != old.file) {
             (old.file, old.check) = (check.file.clone(), check.id());
@@ -169,10 +169,10 @@ struct Proof<'a> {
 }
 
 impl<'a> Proof<'a> {
-    fn of(round: &'a Round<'_>, found: &[Finding]) -> Self {
+    fn of(round: &'a CheckRound<'_>, found: &[Finding]) -> Self {
         let checks: HashMap<_, _> = round.checks.iter().filter_map(|one| Some((one.id(), one.complete()?))).collect();
         let hosts = checks.values().flat_map(|&state| state.hosts().keys().map(move |host| (state, host.as_str())));
-        let surveys = round.checks.iter().filter_map(Check::diagnosis);
+        let surveys = round.checks.iter().filter_map(RunbookCheck::diagnosis);
         let is_unrehearsed =
             |state: &RunState| state.obstacles().iter().any(|one| one.reason.code == Some(ReasonCode::NotRehearsed));
         let unrehearsed = checks.iter().filter(|(_, state)| is_unrehearsed(state)).map(|(id, _)| *id);

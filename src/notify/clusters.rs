@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::findings::Server;
-use super::message::{About, Message, Status, Topic};
+use super::findings::ServerLinks;
+use super::message::{Message, MessageScope, MessageStatus, Topic};
 use super::wording::{advice, line, some, time};
 use refloat_base::clock::{Timestamp, millis};
 use refloat_base::digest::Digest;
@@ -19,19 +19,19 @@ use refloat_journal::SurveyReading;
 use refloat_view::cluster_path;
 
 /// A cluster as a server sees it now.
-pub struct Watched {
-    pub server: Server,
+pub struct WatchedCluster {
+    pub server: ServerLinks,
     pub reading: SurveyReading,
     /// Whether an alert fires for it.
     pub has_alert: bool,
-    pub hold: Option<Hold>,
+    pub hold: Option<HoldReason>,
     /// The time that a worse state must last, and the end of an outage.
     pub lasting: Duration,
 }
 
 /// A reason to keep news back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Hold {
+pub enum HoldReason {
     /// Alerts only end.
     Muted,
     /// The same, but an outage is sent.
@@ -65,7 +65,7 @@ struct Told {
 
 impl Clusters {
     /// Returns the news. `scope` keeps new keys apart from those of other sites.
-    pub(super) fn update(&mut self, all: &[&Watched], scope: &str, now: Timestamp) -> Vec<Message> {
+    pub(super) fn update(&mut self, all: &[&WatchedCluster], scope: &str, now: Timestamp) -> Vec<Message> {
         let (mut before, mut messages) = (std::mem::take(&mut self.0), Vec::new());
         for one in all {
             let mut told = before.remove(&one.name()).unwrap_or_default();
@@ -88,13 +88,13 @@ impl Clusters {
 }
 
 impl Told {
-    fn waits(&self, Watched { reading, hold, .. }: &Watched, now: Timestamp) -> bool {
-        (reading.at < self.read && self.read <= now) || *hold == Some(Hold::Outdated)
+    fn waits(&self, WatchedCluster { reading, hold, .. }: &WatchedCluster, now: Timestamp) -> bool {
+        (reading.at < self.read && self.read <= now) || *hold == Some(HoldReason::Outdated)
     }
 
     /// Whether the state of a reading counts. A worse one must have lasted, in one piece or in several. A better one
     /// counts at once, unless the cluster flaps or has a page.
-    fn has_lasted(&self, Watched { reading, lasting, .. }: &Watched) -> bool {
+    fn has_lasted(&self, WatchedCluster { reading, lasting, .. }: &WatchedCluster) -> bool {
         let (state, told) = (reading.found.state, self.state.unwrap_or(Health::Healthy));
         let ago = |time: Duration| Timestamp(reading.at.0.saturating_sub_unsigned(millis(time)));
         if let Some(since) = self.serving {
@@ -113,9 +113,9 @@ impl Told {
         }
     }
 
-    fn update(&mut self, cluster: &Watched, scope: &str, now: Timestamp) -> Vec<Message> {
+    fn update(&mut self, cluster: &WatchedCluster, scope: &str, now: Timestamp) -> Vec<Message> {
         let reading = &cluster.reading;
-        if cluster.hold == Some(Hold::Muted) && self.state.is_none() {
+        if cluster.hold == Some(HoldReason::Muted) && self.state.is_none() {
             self.ended = self.ended.max(reading.since);
         }
         let is_serving = self.page.is_some() && reading.found.state == Health::Unknown && reading.serves;
@@ -134,7 +134,7 @@ impl Told {
         as_one(messages.into_iter())
     }
 
-    fn change(&mut self, cluster: &Watched, scope: &str, now: Timestamp) -> Vec<Message> {
+    fn change(&mut self, cluster: &WatchedCluster, scope: &str, now: Timestamp) -> Vec<Message> {
         let (reading, name, is_muted) = (&cluster.reading, cluster.name(), cluster.is_muted());
         let (state, mut messages) = (reading.found.state, Vec::new());
         let may_be_down = state == Health::Unknown && !reading.serves;
@@ -174,10 +174,10 @@ fn as_one(messages: impl Iterator<Item = Message>) -> Vec<Message> {
 }
 
 fn resolved(open: Message, subject: &str, text: &str, at: Timestamp) -> Message {
-    Message { status: Status::Resolved, subject: line(subject), text: text.to_owned(), at, ..open }
+    Message { status: MessageStatus::Resolved, subject: line(subject), text: text.to_owned(), at, ..open }
 }
 
-impl Watched {
+impl WatchedCluster {
     /// The areas of its survey and of its runbooks.
     pub(super) fn areas(&self) -> Vec<&str> {
         self.server.runbooks.iter().chain([&self.reading.found.survey]).map(|name| area(name)).collect()
@@ -185,8 +185,8 @@ impl Watched {
 
     fn is_muted(&self) -> bool {
         match self.hold {
-            Some(Hold::MutedUnlessDown) => self.reading.found.state != Health::Outage,
-            hold => hold == Some(Hold::Muted),
+            Some(HoldReason::MutedUnlessDown) => self.reading.found.state != Health::Outage,
+            hold => hold == Some(HoldReason::Muted),
         }
     }
 
@@ -210,21 +210,27 @@ impl Watched {
 
     fn back(&self, scope: &str, now: Timestamp) -> Message {
         let message = self.message([scope, "back"], &format!("Duties are due on {}", self.name()), now);
-        Message { status: Status::Info, topics: vec![Topic::Duty], hosts: self.reading.back.clone(), ..message }
+        Message { status: MessageStatus::Info, topics: vec![Topic::Duty], hosts: self.reading.back.clone(), ..message }
     }
 
     fn message(&self, [scope, kind]: [&str; 2], subject: &str, now: Timestamp) -> Message {
         let (found, key) = (&self.reading.found, Digest::of_parts([scope, kind, &self.name()]).to_string());
         let mut runbooks: Vec<String> = found.recoveries.iter().map(|one| one.runbook.clone()).collect();
         runbooks.extend(runbooks.is_empty().then(|| found.survey.clone()));
-        let message =
-            Message::new(format!("refloat-{key:.24}"), Vec::new(), Status::Firing, line(subject), self.text(), now);
-        Message { runbooks, about: About::cluster(&self.server.inventory, &found.survey), ..message }
+        let message = Message::new(
+            format!("refloat-{key:.24}"),
+            Vec::new(),
+            MessageStatus::Firing,
+            line(subject),
+            self.text(),
+            now,
+        );
+        Message { runbooks, about: MessageScope::cluster(&self.server.inventory, &found.survey), ..message }
     }
 
     fn text(&self) -> String {
         const HOSTS: usize = 5;
-        let (SurveyReading { found, at, back, .. }, Server { url, inventory, .. }) = (&self.reading, &self.server);
+        let (SurveyReading { found, at, back, .. }, ServerLinks { url, inventory, .. }) = (&self.reading, &self.server);
         let hosts = some(back.iter().cloned(), HOSTS).join(", ");
         let paragraphs = [
             (self.has_alert && found.state == Health::Unknown && !self.reading.serves)
@@ -245,22 +251,23 @@ mod tests {
 
     const NOW: Timestamp = Timestamp(9);
 
-    fn is(state: Health) -> Watched {
+    fn is(state: Health) -> WatchedCluster {
         let mut reading = SurveyReading::failed(&[], "db/survey", "", Timestamp(5));
         reading.found.state = state;
-        let server = Server { url: String::new(), inventory: "prod".to_owned(), runbooks: Vec::new() };
-        Watched { server, reading, has_alert: false, hold: None, lasting: Duration::ZERO }
+        let server = ServerLinks { url: String::new(), inventory: "prod".to_owned(), runbooks: Vec::new() };
+        WatchedCluster { server, reading, has_alert: false, hold: None, lasting: Duration::ZERO }
     }
 
-    fn held(hold: Hold, state: Health) -> Watched {
-        Watched { hold: Some(hold), ..is(state) }
+    fn held(hold: HoldReason, state: Health) -> WatchedCluster {
+        WatchedCluster { hold: Some(hold), ..is(state) }
     }
 
     /// For each reading, the alerts that open (`+`) and close (`-`), by their topics.
-    fn news<const N: usize>(readings: [Watched; N]) -> [String; N] {
+    fn news<const N: usize>(readings: [WatchedCluster; N]) -> [String; N] {
         let mut told = Clusters::default();
-        let word =
-            |one: &Message| format!("{}{:?}", if one.status == Status::Resolved { '-' } else { '+' }, one.topics);
+        let word = |one: &Message| {
+            format!("{}{:?}", if one.status == MessageStatus::Resolved { '-' } else { '+' }, one.topics)
+        };
         readings.map(|one| told.update(&[&one], "", NOW).iter().map(word).collect())
     }
 
@@ -280,13 +287,13 @@ mod tests {
 
     #[test]
     fn unknown_state_pages_during_an_alert() {
-        let sent = news([is(Unknown), Watched { has_alert: true, ..is(Unknown) }, is(Unknown)]);
+        let sent = news([is(Unknown), WatchedCluster { has_alert: true, ..is(Unknown) }, is(Unknown)]);
         assert_eq!(sent, ["+[Unreachable]", "+[Unreachable, Outage]", "-[Unreachable, Outage]+[Unreachable]"]);
     }
 
     #[test]
     fn mute_only_postpones() {
-        let sent = news([held(Hold::Muted, Outage), is(Outage), held(Hold::Muted, Degraded), is(Degraded)]);
+        let sent = news([held(HoldReason::Muted, Outage), is(Outage), held(HoldReason::Muted, Degraded), is(Degraded)]);
         assert_eq!(sent, ["", "+[Outage]", "-[Outage]", "+[Degraded]"]);
     }
 
@@ -294,19 +301,19 @@ mod tests {
     fn old_readings_wait() {
         let mut second = is(Outage);
         second.reading.at = Timestamp(6);
-        let sent = news([held(Hold::Outdated, Outage), second, is(Healthy)]);
+        let sent = news([held(HoldReason::Outdated, Outage), second, is(Healthy)]);
         assert_eq!(sent, ["", "+[Outage]", ""], "the last is older than the second");
     }
 
     #[test]
     fn mute_can_let_an_outage_through() {
-        let sent = news([Degraded, Outage, Degraded].map(|state| held(Hold::MutedUnlessDown, state)));
+        let sent = news([Degraded, Outage, Degraded].map(|state| held(HoldReason::MutedUnlessDown, state)));
         assert_eq!(sent, ["", "+[Outage]", "-[Outage]"]);
     }
 
     #[test]
     fn serving_cluster_never_pages() {
-        let mut serving = Watched { has_alert: true, ..is(Unknown) };
+        let mut serving = WatchedCluster { has_alert: true, ..is(Unknown) };
         serving.reading.serves = true;
         assert_eq!(news([is(Outage), serving]), ["+[Outage]", "-[Outage]+[Unreachable]"]);
     }
@@ -322,14 +329,14 @@ mod tests {
                 'u' | 's' => Unknown,
                 _ => Healthy,
             };
-            let hold = matches!(letter, 'O' | ':').then_some(Hold::Muted);
+            let hold = matches!(letter, 'O' | ':').then_some(HoldReason::Muted);
             last.at = Timestamp(second * 1_000);
             last.serves = letter == 's';
             if std::mem::replace(&mut last.found.state, state) != state {
                 last.since = last.at;
             }
             last.spells.add(last.at, state);
-            let one = Watched { reading: last.clone(), hold, lasting: Duration::from_mins(1), ..is(state) };
+            let one = WatchedCluster { reading: last.clone(), hold, lasting: Duration::from_mins(1), ..is(state) };
             let word = |one: &Message| format!("{second} {:?} {:?}", one.status, one.topics);
             sent.extend(told.update(&[&one], "", last.at).iter().map(word));
         }

@@ -9,7 +9,7 @@ pub(super) const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Why a message was not accepted. The text holds no secret.
 #[derive(Debug, thiserror::Error)]
-pub enum Failure {
+pub enum DeliveryFailure {
     /// The channel does not work now, so the next message would fail too.
     #[error("{0}")]
     Channel(String),
@@ -33,19 +33,19 @@ pub enum Failure {
     RateLimited(Duration),
 }
 
-impl From<refloat_http::Error> for Failure {
+impl From<refloat_http::Error> for DeliveryFailure {
     fn from(error: refloat_http::Error) -> Self {
         if error.is_temporary() { Self::Unavailable(error.to_string()) } else { Self::Channel(error.to_string()) }
     }
 }
 
-impl From<String> for Failure {
+impl From<String> for DeliveryFailure {
     fn from(why: String) -> Self {
         Self::Channel(why)
     }
 }
 
-impl From<SettingError> for Failure {
+impl From<SettingError> for DeliveryFailure {
     fn from(error: SettingError) -> Self {
         Self::Channel(error.to_string())
     }

@@ -17,22 +17,22 @@ pub(super) const FORGOTTEN: Duration = Duration::from_hours(35 * 24);
 
 /// Checks that were made together, with one inventory.
 #[derive(Debug)]
-pub struct Round<'a> {
+pub struct CheckRound<'a> {
     /// The sources of the inventory, with absolute paths.
     pub inventory: Vec<String>,
-    pub checks: Vec<Check<'a>>,
+    pub checks: Vec<RunbookCheck<'a>>,
     /// The names of the runbooks that do not apply to the inventory.
     pub left_out: HashSet<&'a str>,
     pub at: Timestamp,
     /// Whether a run was at work during the checks.
     pub is_busy: bool,
     /// The server that has started the checks.
-    pub server: Option<&'a Server>,
+    pub server: Option<&'a ServerLinks>,
 }
 
 /// The details that a message needs to link to the pages of a server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Server {
+pub struct ServerLinks {
     /// Without a slash at its end.
     pub url: String,
     /// Its name for the inventory.
@@ -44,7 +44,7 @@ pub struct Server {
 /// The cause of an outage that a survey has found, and no symptom.
 const SURVEY: &str = "survey ";
 
-impl Round<'_> {
+impl CheckRound<'_> {
     pub(super) fn findings(&self) -> Vec<Finding> {
         let mut found: Vec<Finding> = self.checks.iter().flat_map(|check| check.findings(self.at)).collect();
         // while a run works, its lock is expected, as is anything else that a check sees on its hosts
@@ -59,7 +59,8 @@ impl Round<'_> {
             one.leads = !lacks_hosts;
         }
         let surveyed = || self.checks.iter().filter_map(|check| Some((check, check.diagnosis()?)));
-        let has_symptom = |check: &Check<'_>| check.complete().and_then(RunState::symptom) == Some(Symptom::Present);
+        let has_symptom =
+            |check: &RunbookCheck<'_>| check.complete().and_then(RunState::symptom) == Some(Symptom::Present);
         let mut told: HashSet<String> =
             surveyed().filter(|(check, _)| has_symptom(check)).map(|(_, found)| found.survey).collect();
         for (check, diagnosis) in surveyed() {
@@ -73,7 +74,7 @@ impl Round<'_> {
 
 /// The check of one runbook.
 #[derive(Debug)]
-pub struct Check<'a> {
+pub struct RunbookCheck<'a> {
     pub runbook: &'a str,
     /// The absolute path of the runbook.
     pub file: String,
@@ -94,7 +95,7 @@ pub(super) struct Finding {
     pub reason: String,
     pub runbook: String,
     pub file: String,
-    /// See [`Check::id`].
+    /// See [`RunbookCheck::id`].
     pub check: Digest,
     /// Whether it is the first reason of its check. Later ones often follow from it, so they raise no alert.
     pub leads: bool,
@@ -104,7 +105,7 @@ pub(super) struct Finding {
     pub seen: Timestamp,
 }
 
-impl Check<'_> {
+impl RunbookCheck<'_> {
     /// The same for checks of the same runbook with the same params and limit.
     pub(super) fn id(&self) -> Digest {
         let origin = self.result.as_ref().ok().and_then(|state| state.header().origin.as_ref());

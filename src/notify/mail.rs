@@ -13,9 +13,9 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use tokio::net::{UdpSocket, lookup_host};
 
-use super::failure::{Failure, TIMEOUT};
+use super::failure::{DeliveryFailure, TIMEOUT};
 use super::message::Message;
-use super::source::{Context, Secret, Source, validate_secret};
+use super::source::{ChannelContext, ChannelSecret, ChannelValue, validate_secret};
 use refloat_base::address::with_port;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Span;
@@ -34,8 +34,8 @@ pub(super) struct Mail {
     /// The user to log in as.
     user: Option<Sp<String>>,
     /// The password of that user.
-    #[schemars(with = "Option<Secret>")]
-    password: Option<Sp<Source>>,
+    #[schemars(with = "Option<ChannelSecret>")]
+    password: Option<Sp<ChannelValue>>,
     /// The name to greet the server with; by default the full name of this machine, else its address.
     hello: Option<Sp<String>>,
     /// The sender.
@@ -125,7 +125,12 @@ impl Mail {
         })
     }
 
-    pub(super) async fn send(&self, message: &Message, ca: Option<&str>, context: &Context) -> Result<(), Failure> {
+    pub(super) async fn send(
+        &self,
+        message: &Message,
+        ca: Option<&str>,
+        context: &ChannelContext,
+    ) -> Result<(), DeliveryFailure> {
         let tls = if self.is_unencrypted() { None } else { Some(self.trust(ca, context)?) };
         let login = match (&self.user, &self.password) {
             (Some(user), Some(password)) => Some(Credentials::new(user.value.clone(), context.read(password)?)),
@@ -139,23 +144,23 @@ impl Mail {
         };
         let Ok(ended) = tokio::time::timeout(TIMEOUT, Box::pin(session)).await else {
             let why = format!("{address}: no answer within {} s; check `port` and `tls`", TIMEOUT.as_secs());
-            return Err(Failure::Unavailable(why));
+            return Err(DeliveryFailure::Unavailable(why));
         };
         let (mut server, Recipients { reached, refused, is_deferred, rejected }) =
             ended.map_err(|error| failure(&error, &address, context))?;
         // the server has decided, however this ends
         let _ = tokio::time::timeout(TIMEOUT, server.abort()).await;
         if let Some(why) = rejected {
-            return Err(Failure::Message(format!("{address}: {}", context.redactor.redact(why))));
+            return Err(DeliveryFailure::Message(format!("{address}: {}", context.redactor.redact(why))));
         }
         let why = context.redactor.redact(format!("{address} refused {}", refused.join("; "))).to_string();
         match (refused.is_empty(), is_deferred) {
             (true, _) => Ok(()),
-            (false, true) => Err(Failure::Deferred { why, reached }),
+            (false, true) => Err(DeliveryFailure::Deferred { why, reached }),
             (false, false) if reached.is_empty() && message.reached.is_empty() => {
-                Err(Failure::Channel(format!("{why}; check `from` and `to`")))
+                Err(DeliveryFailure::Channel(format!("{why}; check `from` and `to`")))
             }
-            (false, false) => Err(Failure::Undeliverable(format!("{why}; the other recipients have the mail"))),
+            (false, false) => Err(DeliveryFailure::Undeliverable(format!("{why}; the other recipients have the mail"))),
         }
     }
 
@@ -163,7 +168,7 @@ impl Mail {
         &self,
         tls: Option<TlsParameters>,
         login: Option<Credentials>,
-        context: &Context,
+        context: &ChannelContext,
     ) -> Result<AsyncSmtpConnection, smtp::Error> {
         let (at_once, later) = if self.encryption() == Encryption::Implicit { (tls, None) } else { (None, tls) };
         let (place, hello) = ((self.host.as_str(), self.port()), self.hello(&context.controller).await);
@@ -195,14 +200,14 @@ impl Mail {
         socket.local_addr().ok().map(|own| own.ip())
     }
 
-    fn trust(&self, ca: Option<&str>, context: &Context) -> Result<TlsParameters, Failure> {
+    fn trust(&self, ca: Option<&str>, context: &ChannelContext) -> Result<TlsParameters, DeliveryFailure> {
         let mut tls = TlsParameters::builder(self.host.value.clone());
         if let Some(ca) = ca {
             let roots = Certificate::from_pem(context.read_file(ca)?.as_bytes());
             let roots = roots.map_err(|error| format!("{ca}: {error}"))?;
             tls = tls.certificate_store(CertificateStore::None).add_root_certificate(roots);
         }
-        tls.build().map_err(|error| Failure::Channel(error.to_string()))
+        tls.build().map_err(|error| DeliveryFailure::Channel(error.to_string()))
     }
 
     fn compose(&self, message: &Message) -> Result<lettre::Message, String> {
@@ -275,7 +280,7 @@ fn mailbox(address: &str) -> Result<Mailbox, String> {
     address.parse().map_err(|_| format!("invalid mail address `{address}`"))
 }
 
-fn failure(error: &smtp::Error, address: &str, context: &Context) -> Failure {
+fn failure(error: &smtp::Error, address: &str, context: &ChannelContext) -> DeliveryFailure {
     let (code, text) = (error.status().map(u16::from), error.to_string());
     let help = match code {
         Some(530 | 534 | 535) => "; check `user` and `password`, and that the server still accepts passwords",
@@ -298,9 +303,9 @@ fn failure(error: &smtp::Error, address: &str, context: &Context) -> Failure {
     let why = format!("{address}: {text}{help}");
     match code {
         // too large, or taken for spam
-        Some(552 | 554) => Failure::Message(why),
-        Some(400..500) => Failure::Unavailable(why),
-        None if help.is_empty() && !error.is_client() && !error.is_tls() => Failure::Unavailable(why),
-        _ => Failure::Channel(why),
+        Some(552 | 554) => DeliveryFailure::Message(why),
+        Some(400..500) => DeliveryFailure::Unavailable(why),
+        None if help.is_empty() && !error.is_client() && !error.is_tls() => DeliveryFailure::Unavailable(why),
+        _ => DeliveryFailure::Channel(why),
     }
 }

@@ -15,7 +15,7 @@ pub struct Message {
     pub key: String,
     /// Without a topic, every channel gets it.
     pub topics: Vec<Topic>,
-    pub status: Status,
+    pub status: MessageStatus,
     /// The code of the reason why runbooks are not ready.
     #[serde(default, deserialize_with = "stored_code")]
     pub code: Option<ReasonCode>,
@@ -27,7 +27,7 @@ pub struct Message {
     pub hosts: Vec<String>,
     pub runbooks: Vec<String>,
     #[serde(flatten)]
-    pub about: About,
+    pub about: MessageScope,
     /// The recipients of a mail who have it already.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub reached: Vec<String>,
@@ -38,7 +38,8 @@ pub struct Message {
 
 /// The subject of a message, as far as it decides which channels get it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct About {
+#[schemars(rename = "About")]
+pub struct MessageScope {
     /// A server's name for the inventory.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inventory: Option<String>,
@@ -50,7 +51,7 @@ pub struct About {
     pub channel: Option<String>,
 }
 
-impl About {
+impl MessageScope {
     pub fn inventory(name: Option<&str>) -> Self {
         Self { inventory: name.map(str::to_owned), ..Self::default() }
     }
@@ -62,7 +63,14 @@ impl About {
 
 impl Message {
     /// A message about no host and no runbook.
-    pub fn new(key: String, topics: Vec<Topic>, status: Status, subject: String, text: String, at: Timestamp) -> Self {
+    pub fn new(
+        key: String,
+        topics: Vec<Topic>,
+        status: MessageStatus,
+        subject: String,
+        text: String,
+        at: Timestamp,
+    ) -> Self {
         let (hosts, runbooks, reached) = (Vec::new(), Vec::new(), Vec::new());
         Self {
             key,
@@ -74,7 +82,7 @@ impl Message {
             at,
             hosts,
             runbooks,
-            about: About::default(),
+            about: MessageScope::default(),
             reached,
             is_echo: false,
         }
@@ -89,9 +97,9 @@ impl Message {
     /// The subject behind a sign for its status, for chats.
     pub(super) fn headline(&self) -> String {
         let mark = match self.status {
-            Status::Firing => "🔴",
-            Status::Info => "🔵",
-            Status::Resolved | Status::Test => "✅",
+            MessageStatus::Firing => "🔴",
+            MessageStatus::Info => "🔵",
+            MessageStatus::Resolved | MessageStatus::Test => "✅",
         };
         format!("{mark} {}", self.subject)
     }
@@ -142,7 +150,7 @@ pub enum Topic {
 /// Whether something begins or ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Status {
+pub enum MessageStatus {
     Firing,
     Resolved,
     /// Something has happened that leaves nothing open.
@@ -159,7 +167,7 @@ mod tests {
     fn chat_gets_the_summary_once() {
         let body = |subject: &str| {
             let text = "No leader.\n\nRead at 3.".to_owned();
-            Message::new(String::new(), Vec::new(), Status::Firing, subject.into(), text, Timestamp(0))
+            Message::new(String::new(), Vec::new(), MessageStatus::Firing, subject.into(), text, Timestamp(0))
                 .body()
                 .to_owned()
         };

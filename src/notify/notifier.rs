@@ -9,19 +9,19 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::alerts::{self, Alert};
-use super::clusters::{Clusters, Watched};
-use super::failure::Failure;
-use super::findings::Round;
-use super::message::{Message, Status, Topic};
+use super::clusters::{Clusters, WatchedCluster};
+use super::failure::DeliveryFailure;
+use super::findings::CheckRound;
+use super::message::{Message, MessageStatus, Topic};
 use super::outbox::{Delivery, Outbox, load, lock};
 use super::retry::patiently;
-use super::runs::{Run, Told};
-use super::served::{self, Requests, Served};
-use super::settings::{Channel, Settings};
-use super::source::Context;
+use super::runs::{NotifiedRun, Told};
+use super::served::{self, ReadRequests, ServerNote};
+use super::settings::{Channel, NotifySettings};
+use super::source::ChannelContext;
 use super::waiting::Waiting;
-use super::waits::{Repeat, Waits};
-use super::warning::{self, Warning};
+use super::waits::{RepeatableCheck, Waits};
+use super::warning::{self, ActiveWarning};
 use super::wording;
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_base::digest::Digest;
@@ -40,16 +40,16 @@ const MOVED: &str = "first path";
 /// The channels of one settings file.
 #[derive(Clone, Debug)]
 pub struct Notifier {
-    settings: Settings,
+    settings: NotifySettings,
     channels: IndexMap<String, Channel>,
     /// The names of those with a mistake.
     invalid: Vec<String>,
-    pub context: Context,
+    pub context: ChannelContext,
 }
 
 /// A notifier on its way to another process. It may hold URLs that are secrets.
 #[derive(Debug, Serialize, Deserialize)]
-pub struct Handover {
+pub struct NotifierHandover {
     pub file: PathBuf,
     settings: String,
 }
@@ -59,17 +59,17 @@ impl Notifier {
     pub const MISTAKES: &str = "channels";
 
     /// Leaves out the channels with a mistake. None if no channel is left.
-    pub fn new(settings: Settings, context: Context) -> Option<Self> {
+    pub fn new(settings: NotifySettings, context: ChannelContext) -> Option<Self> {
         let (channels, invalid) = settings.channels();
         (!channels.is_empty()).then_some(Self { settings, channels, invalid, context })
     }
 
-    pub fn hand_over(&self) -> Handover {
-        Handover { file: self.context.file.clone(), settings: self.settings.to_line() }
+    pub fn hand_over(&self) -> NotifierHandover {
+        NotifierHandover { file: self.context.file.clone(), settings: self.settings.to_line() }
     }
 
-    pub fn take_over(handover: &Handover, context: Context) -> Option<Self> {
-        Self::new(Settings::from_line(&handover.settings)?, context)
+    pub fn take_over(handover: &NotifierHandover, context: ChannelContext) -> Option<Self> {
+        Self::new(NotifySettings::from_line(&handover.settings)?, context)
     }
 
     pub fn names(&self) -> impl Iterator<Item = &str> {
@@ -82,7 +82,7 @@ impl Notifier {
     }
 
     /// Queues a message for each cause that is new or gone, and returns them.
-    pub async fn observe(&self, journal: &Journal, round: &Round<'_>) -> Result<Vec<Message>, JournalError> {
+    pub async fn observe(&self, journal: &Journal, round: &CheckRound<'_>) -> Result<Vec<Message>, JournalError> {
         let server = self.served(journal).await?;
         let served = server.as_ref().and_then(|server| server.inventory(&round.inventory));
         let renamed =
@@ -93,7 +93,7 @@ impl Notifier {
         if let Some(served) = served {
             for survey in served.to_read(round) {
                 let kind = self.requests_kind(journal).await?;
-                journal.put(&kind, &Requests::key(&served.name, &survey), &serde_json::json!(round.at)).await?;
+                journal.put(&kind, &ReadRequests::key(&served.name, &survey), &serde_json::json!(round.at)).await?;
             }
         }
         let found = served::findings(round, served, &journal.readings().await?);
@@ -125,7 +125,7 @@ impl Notifier {
         journal: &Journal,
         inventory: &str,
         lasting: Duration,
-    ) -> Result<Vec<Repeat>, JournalError> {
+    ) -> Result<Vec<RepeatableCheck>, JournalError> {
         let (key, clock) = (self.key(journal, WAITS, inventory).await?, SystemClock::default());
         if load::<Waits>(journal, WAITS, &key).await?.unwrap_or_default().ask(clock.now(), lasting).is_empty() {
             return Ok(Vec::new());
@@ -138,9 +138,9 @@ impl Notifier {
     }
 
     /// The clusters that checks have asked the server to read.
-    pub async fn requests(&self, journal: &Journal) -> Result<Requests, JournalError> {
+    pub async fn requests(&self, journal: &Journal) -> Result<ReadRequests, JournalError> {
         let all = journal.documents(&self.requests_kind(journal).await?).await?.into_iter();
-        Ok(Requests(all.filter_map(|(key, at)| Some((key, serde_json::from_value(at).ok()?))).collect()))
+        Ok(ReadRequests(all.filter_map(|(key, at)| Some((key, serde_json::from_value(at).ok()?))).collect()))
     }
 
     async fn requests_kind(&self, journal: &Journal) -> Result<String, JournalError> {
@@ -150,10 +150,10 @@ impl Notifier {
     /// Queues the changes of state. These are all clusters of the server that were ever read.
     ///
     /// Each channel has a record of its own, so a new channel or a changed limit opens and closes what it should.
-    pub async fn observe_clusters(&self, journal: &Journal, all: &[Watched]) -> Result<(), JournalError> {
+    pub async fn observe_clusters(&self, journal: &Journal, all: &[WatchedCluster]) -> Result<(), JournalError> {
         let scope = format!("{} {}", self.context.controller, first_path(journal, &self.context.file).await?);
         for (name, channel) in &self.channels {
-            let own: Vec<&Watched> =
+            let own: Vec<&WatchedCluster> =
                 all.iter().filter(|one| channel.covers(Some(&one.server.inventory), one.areas())).collect();
             let alone = Self { channels: [(name.clone(), channel.without_limits())].into(), ..self.clone() };
             let (key, now) = (self.key(journal, CLUSTERS, name).await?, SystemClock::default().now());
@@ -165,7 +165,12 @@ impl Notifier {
     }
 
     /// Stores a server's note. Alerts and outboxes follow the files that have moved since its note `before`.
-    pub async fn publish(&self, journal: &Journal, now: &Served, before: Option<&Served>) -> Result<(), JournalError> {
+    pub async fn publish(
+        &self,
+        journal: &Journal,
+        now: &ServerNote,
+        before: Option<&ServerNote>,
+    ) -> Result<(), JournalError> {
         if let Some(before) = before.filter(|before| before.file != now.file) {
             journal.put(MOVED, &now.file.to_string_lossy(), &first_path(journal, &before.file).await?.into()).await?;
         }
@@ -181,8 +186,8 @@ impl Notifier {
     }
 
     /// The note of a running server with the same channels.
-    async fn served(&self, journal: &Journal) -> Result<Option<Served>, JournalError> {
-        let served = load::<Served>(journal, SERVED, &self.key(journal, SERVED, "").await?).await?;
+    async fn served(&self, journal: &Journal) -> Result<Option<ServerNote>, JournalError> {
+        let served = load::<ServerNote>(journal, SERVED, &self.key(journal, SERVED, "").await?).await?;
         Ok(served.filter(|served| served.is_alive(SystemClock::default().now())))
     }
 
@@ -190,7 +195,7 @@ impl Notifier {
     pub async fn observe_runs(
         &self,
         journal: &Journal,
-        runs: &[Run],
+        runs: &[NotifiedRun],
         since: Timestamp,
     ) -> Result<Vec<Message>, JournalError> {
         let (key, now) = (self.key(journal, RUNS, "").await?, SystemClock::default().now());
@@ -217,7 +222,7 @@ impl Notifier {
         &self,
         journal: &Journal,
         group: &str,
-        warnings: Vec<Warning>,
+        warnings: Vec<ActiveWarning>,
     ) -> Result<Vec<Message>, JournalError> {
         let (key, now) = (self.key(journal, WARNINGS, group).await?, SystemClock::default().now());
         let scope = format!("{} {key}", self.context.controller);
@@ -226,14 +231,14 @@ impl Notifier {
     }
 
     /// A warning for each channel with a mistake, for the others to hear.
-    pub fn mistakes(&self) -> Vec<Warning> {
-        let Context { file, controller, .. } = &self.context;
-        let warning = |name: &String| Warning {
+    pub fn mistakes(&self) -> Vec<ActiveWarning> {
+        let ChannelContext { file, controller, .. } = &self.context;
+        let warning = |name: &String| ActiveWarning {
             id: name.clone(),
             topic: Some(Topic::Invalid),
             subject: wording::line(&format!("The channel `{name}` has a mistake, so somebody is not notified")),
             text: format!("To find it, run on {controller}: refloat validate {}", file.display()),
-            ..Warning::default()
+            ..ActiveWarning::default()
         };
         self.invalid.iter().map(warning).collect()
     }
@@ -316,7 +321,7 @@ impl Notifier {
     }
 
     /// Sends a message about refloat itself to every channel, without a journal.
-    pub async fn announce(&self, status: Status, subject: String, text: String) -> Vec<(&str, Delivery)> {
+    pub async fn announce(&self, status: MessageStatus, subject: String, text: String) -> Vec<(&str, Delivery)> {
         let (key, at) = (format!("refloat-{}", Digest::of(&subject).short()), SystemClock::default().now());
         let message = Message::new(key, Vec::new(), status, subject, text, at);
         let mut all = Vec::new();
@@ -324,7 +329,8 @@ impl Notifier {
             let mut message = message.clone();
             all.push(async move {
                 let failure = patiently(&mut message, |message| channel.send(message, &self.context)).await.err();
-                let is_sent = matches!(failure, None | Some(Failure::Undeliverable(_))) || !message.reached.is_empty();
+                let is_sent =
+                    matches!(failure, None | Some(DeliveryFailure::Undeliverable(_))) || !message.reached.is_empty();
                 (name.as_str(), Delivery { sent: is_sent.into(), waiting: 0, failure })
             });
         }

@@ -6,8 +6,8 @@ use std::time::Duration;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::failure::Failure;
-use super::retry::{Queued, briefly, patiently};
+use super::failure::DeliveryFailure;
+use super::retry::{QueuedMessage, briefly, patiently};
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_base::digest::Digest;
 use refloat_journal::{Journal, JournalError, JournalLock, LockName};
@@ -24,7 +24,7 @@ pub struct Delivery {
     pub sent: usize,
     /// The number of messages left for the next delivery.
     pub waiting: usize,
-    pub failure: Option<Failure>,
+    pub failure: Option<DeliveryFailure>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -45,7 +45,7 @@ pub struct Outbox<'a, T> {
     holds: PhantomData<fn() -> T>,
 }
 
-impl<'a, T: Queued> Outbox<'a, T> {
+impl<'a, T: QueuedMessage> Outbox<'a, T> {
     pub fn new(journal: &'a Journal, key: String) -> Self {
         Self { journal, key, holds: PhantomData }
     }
@@ -82,7 +82,7 @@ impl<'a, T: Queued> Outbox<'a, T> {
     /// Sends the waiting messages in order. A refused message blocks no other, and never follows a newer one with the same key.
     pub async fn deliver<F>(&self, send: impl Fn(T) -> F) -> Result<Delivery, JournalError>
     where
-        F: Future<Output = Result<(), Failure>>,
+        F: Future<Output = Result<(), DeliveryFailure>>,
     {
         let (clock, mut delivery, mut refused) = (SystemClock::default(), Delivery::default(), Vec::new());
         if self.waiting().await? == 0 {
@@ -93,7 +93,7 @@ impl<'a, T: Queued> Outbox<'a, T> {
             let Stored { not_before, waiting, .. } = self.read().await?;
             let pause = not_before.since(clock.now());
             if !pause.is_zero() && pause <= MAX_PAUSE {
-                delivery.failure = Some(Failure::RateLimited(pause));
+                delivery.failure = Some(DeliveryFailure::RateLimited(pause));
                 break;
             }
             let Some(at) = waiting.iter().position(|entry| !refused.contains(entry)) else { break };
@@ -106,7 +106,7 @@ impl<'a, T: Queued> Outbox<'a, T> {
                 briefly(&mut message, &send).await
             };
             match &sent {
-                Ok(()) | Err(Failure::Undeliverable(_)) => {
+                Ok(()) | Err(DeliveryFailure::Undeliverable(_)) => {
                     delivery.sent += 1;
                     self.change(|stored| stored.remove(&entry)).await?;
                 }
@@ -115,7 +115,10 @@ impl<'a, T: Queued> Outbox<'a, T> {
                     refused.push((entry.0, message));
                 }
             }
-            let is_down = matches!(sent, Err(Failure::Channel(_) | Failure::Unavailable(_) | Failure::RateLimited(_)));
+            let is_down = matches!(
+                sent,
+                Err(DeliveryFailure::Channel(_) | DeliveryFailure::Unavailable(_) | DeliveryFailure::RateLimited(_))
+            );
             delivery.failure = sent.err().or(delivery.failure);
             if is_down {
                 break;
@@ -144,7 +147,7 @@ impl<'a, T: Queued> Outbox<'a, T> {
     }
 }
 
-impl<T: Queued> Stored<T> {
+impl<T: QueuedMessage> Stored<T> {
     /// Removes a message that was sent, and older ones about the same.
     fn remove(&mut self, sent: &(String, T)) {
         if let Some(at) = self.waiting.iter().position(|entry| entry == sent) {
@@ -153,11 +156,11 @@ impl<T: Queued> Stored<T> {
     }
 
     /// Keeps a failed message for its remaining recipients, and records a rate limit.
-    fn keep(&mut self, failed: &(String, T), left: T, failure: &Failure, now: Timestamp) {
+    fn keep(&mut self, failed: &(String, T), left: T, failure: &DeliveryFailure, now: Timestamp) {
         if let Some(entry) = self.waiting.iter_mut().find(|entry| **entry == *failed) {
             entry.1 = left;
         }
-        if let Failure::RateLimited(pause) = failure {
+        if let DeliveryFailure::RateLimited(pause) = failure {
             let pause = i64::try_from(MAX_PAUSE.min(*pause).as_millis()).unwrap_or_default();
             self.not_before = Timestamp(now.0 + pause);
         }

@@ -6,8 +6,8 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 
-use super::failure::Failure;
-use super::message::{Message, Status, Topic};
+use super::failure::DeliveryFailure;
+use super::message::{Message, MessageStatus, Topic};
 
 /// The pauses after temporary failures.
 const PAUSES: [Duration; 3] = [Duration::from_secs(1), Duration::from_secs(3), Duration::from_secs(6)];
@@ -18,7 +18,7 @@ const MAX_WAIT: Duration = Duration::from_secs(30);
 const MAX_WAITS: usize = 2;
 
 /// A message that an outbox can hold.
-pub trait Queued: Clone + PartialEq + Serialize + DeserializeOwned {
+pub trait QueuedMessage: Clone + PartialEq + Serialize + DeserializeOwned {
     /// Keeps further attempts from these recipients, who have it.
     fn spare(&mut self, _recipients: &[String]) {}
 
@@ -28,53 +28,57 @@ pub trait Queued: Clone + PartialEq + Serialize + DeserializeOwned {
     }
 }
 
-impl Queued for serde_json::Value {}
+impl QueuedMessage for serde_json::Value {}
 
-impl Queued for Message {
+impl QueuedMessage for Message {
     fn spare(&mut self, recipients: &[String]) {
         self.reached.extend_from_slice(recipients);
     }
 
     fn cancels(&self) -> bool {
-        self.status == Status::Resolved && self.topics.contains(&Topic::Outage)
+        self.status == MessageStatus::Resolved && self.topics.contains(&Topic::Outage)
     }
 }
 
 /// Sends, tries again after temporary failures, and waits out short rate limits.
-pub async fn patiently<T: Queued, F>(message: &mut T, send: impl Fn(T) -> F) -> Result<(), Failure>
+pub async fn patiently<T: QueuedMessage, F>(message: &mut T, send: impl Fn(T) -> F) -> Result<(), DeliveryFailure>
 where
-    F: Future<Output = Result<(), Failure>>,
+    F: Future<Output = Result<(), DeliveryFailure>>,
 {
     with_pauses(message, send, &PAUSES).await
 }
 
 /// The same without another attempt after a temporary failure.
-pub(super) async fn briefly<T: Queued, F>(message: &mut T, send: impl Fn(T) -> F) -> Result<(), Failure>
+pub(super) async fn briefly<T: QueuedMessage, F>(message: &mut T, send: impl Fn(T) -> F) -> Result<(), DeliveryFailure>
 where
-    F: Future<Output = Result<(), Failure>>,
+    F: Future<Output = Result<(), DeliveryFailure>>,
 {
     with_pauses(message, send, &[]).await
 }
 
-async fn with_pauses<T: Queued, F>(message: &mut T, send: impl Fn(T) -> F, pauses: &[Duration]) -> Result<(), Failure>
+async fn with_pauses<T: QueuedMessage, F>(
+    message: &mut T,
+    send: impl Fn(T) -> F,
+    pauses: &[Duration],
+) -> Result<(), DeliveryFailure>
 where
-    F: Future<Output = Result<(), Failure>>,
+    F: Future<Output = Result<(), DeliveryFailure>>,
 {
     let (began, mut pauses, mut waits) = (Instant::now(), pauses.iter().copied(), 0);
     loop {
         let Err(failure) = send(message.clone()).await else { return Ok(()) };
-        if let Failure::Deferred { reached, .. } = &failure {
+        if let DeliveryFailure::Deferred { reached, .. } = &failure {
             message.spare(reached);
         }
         let pause = match failure {
-            Failure::RateLimited(pause) => {
+            DeliveryFailure::RateLimited(pause) => {
                 waits += 1;
                 Some(pause).filter(|pause| *pause <= MAX_WAIT && waits <= MAX_WAITS)
             }
-            Failure::Unavailable(_) | Failure::ServerError(_) | Failure::Deferred { .. } => {
+            DeliveryFailure::Unavailable(_) | DeliveryFailure::ServerError(_) | DeliveryFailure::Deferred { .. } => {
                 pauses.next().filter(|_| began.elapsed() < PATIENCE)
             }
-            Failure::Channel(_) | Failure::Message(_) | Failure::Undeliverable(_) => None,
+            DeliveryFailure::Channel(_) | DeliveryFailure::Message(_) | DeliveryFailure::Undeliverable(_) => None,
         };
         tokio::time::sleep(pause.ok_or(failure)?).await;
     }
@@ -87,7 +91,7 @@ mod tests {
     use super::*;
 
     /// Counts the attempts when each takes `seconds` and fails with `failure`.
-    async fn attempts(seconds: u64, failure: fn() -> Failure) -> usize {
+    async fn attempts(seconds: u64, failure: fn() -> DeliveryFailure) -> usize {
         let count = &Cell::new(0);
         let send = |_| async move {
             count.set(count.get() + 1);
@@ -100,12 +104,12 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn only_temporary_failures_are_retried() {
-        assert_eq!(attempts(0, || Failure::Unavailable(String::new())).await, 4);
-        assert_eq!(attempts(0, || Failure::ServerError(String::new())).await, 4);
-        assert_eq!(attempts(30, || Failure::Unavailable(String::new())).await, 2);
-        assert_eq!(attempts(0, || Failure::RateLimited(MAX_WAIT)).await, 3);
-        assert_eq!(attempts(0, || Failure::RateLimited(MAX_WAIT * 2)).await, 1);
-        assert_eq!(attempts(0, || Failure::Channel(String::new())).await, 1);
-        assert_eq!(attempts(0, || Failure::Message(String::new())).await, 1);
+        assert_eq!(attempts(0, || DeliveryFailure::Unavailable(String::new())).await, 4);
+        assert_eq!(attempts(0, || DeliveryFailure::ServerError(String::new())).await, 4);
+        assert_eq!(attempts(30, || DeliveryFailure::Unavailable(String::new())).await, 2);
+        assert_eq!(attempts(0, || DeliveryFailure::RateLimited(MAX_WAIT)).await, 3);
+        assert_eq!(attempts(0, || DeliveryFailure::RateLimited(MAX_WAIT * 2)).await, 1);
+        assert_eq!(attempts(0, || DeliveryFailure::Channel(String::new())).await, 1);
+        assert_eq!(attempts(0, || DeliveryFailure::Message(String::new())).await, 1);
     }
 }

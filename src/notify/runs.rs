@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::message::{About, Message, Status, Topic};
+use super::message::{Message, MessageScope, MessageStatus, Topic};
 use super::wording::{line, some, time};
 use refloat_base::clock::Timestamp;
 use refloat_base::reason::ReasonCode;
@@ -26,7 +26,7 @@ const FAILURE: usize = 400;
 
 /// A run, as people know it.
 #[derive(Clone, Debug)]
-pub struct Run {
+pub struct NotifiedRun {
     pub row: ListedRun,
     /// The name of its inventory.
     pub inventory: String,
@@ -71,8 +71,8 @@ impl Told {
     }
 
     /// Returns the news about these runs. Others stay as they were.
-    pub(super) fn update(&mut self, runs: &[Run], now: Timestamp) -> Vec<Message> {
-        let mut ended: Vec<&Run> = runs.iter().filter(|run| run.row.state != ListedRun::RUNNING).collect();
+    pub(super) fn update(&mut self, runs: &[NotifiedRun], now: Timestamp) -> Vec<Message> {
+        let mut ended: Vec<&NotifiedRun> = runs.iter().filter(|run| run.row.state != ListedRun::RUNNING).collect();
         ended.sort_by_key(|run| run.row.ended());
         let mut messages: Vec<Message> = ended.iter().flat_map(|run| self.news(run, now)).collect();
         messages.extend(ended.iter().filter_map(|run| self.settle(run, now)));
@@ -82,7 +82,7 @@ impl Told {
         messages
     }
 
-    fn news(&mut self, run: &Run, now: Timestamp) -> Vec<Message> {
+    fn news(&mut self, run: &NotifiedRun, now: Timestamp) -> Vec<Message> {
         let (row, mut known, mut messages) = (&run.row, Known::of(run), Vec::new());
         let before = self.runs.get(row.run.as_str()).cloned();
         let has_ended = match &before {
@@ -111,7 +111,7 @@ impl Told {
     }
 
     /// Resolves a failure that has ended without the run itself.
-    fn settle(&mut self, run: &Run, now: Timestamp) -> Option<Message> {
+    fn settle(&mut self, run: &NotifiedRun, now: Timestamp) -> Option<Message> {
         let what = match run.settled.as_ref()? {
             Settlement::By(_) => "a later run has succeeded",
             Settlement::Dismissed => "the failure was dismissed",
@@ -119,12 +119,12 @@ impl Told {
         let known = self.runs.get_mut(run.row.run.as_str()).filter(|known| known.is_failing)?;
         known.is_failing = false;
         let text = [format!("Run {} stays as it ended: {}.", run.row.run, known.end.0)];
-        Some(run.message(Topic::Failure, Status::Resolved, what, &text, now))
+        Some(run.message(Topic::Failure, MessageStatus::Resolved, what, &text, now))
     }
 }
 
 impl Known {
-    fn of(Run { row, inventory, .. }: &Run) -> Self {
+    fn of(NotifiedRun { row, inventory, .. }: &NotifiedRun) -> Self {
         Self {
             seq: row.seq,
             runbook: row.runbook.clone(),
@@ -138,13 +138,13 @@ impl Known {
     }
 }
 
-impl Run {
+impl NotifiedRun {
     fn end(&self, resolves: bool, now: Timestamp) -> Message {
         let row = &self.row;
         let status = match (row.has_failed(), resolves) {
-            (true, _) => Status::Firing,
-            (false, true) => Status::Resolved,
-            (false, false) => Status::Info,
+            (true, _) => MessageStatus::Firing,
+            (false, true) => MessageStatus::Resolved,
+            (false, false) => MessageStatus::Info,
         };
         let took = row.millis.map(|millis| format!(", and took {}", Dur(Duration::from_secs(millis.div_ceil(1_000)))));
         let mut about =
@@ -169,7 +169,7 @@ impl Run {
         text.push(about.iter().map(|one| line(one)).collect::<Vec<_>>().join("\n"));
         text.extend(self.keep_away());
         let mut message = self.message(Topic::Run, status, &row.state, &text, now);
-        message.topics.extend((status != Status::Info).then_some(Topic::Failure));
+        message.topics.extend((status != MessageStatus::Info).then_some(Topic::Failure));
         Message { code: row.code, ..message }
     }
 
@@ -181,10 +181,10 @@ impl Run {
             None => format!("Finish them: refloat duty {run}"),
         };
         let (status, text) = if duties.is_empty() {
-            (Status::Resolved, vec!["All duties of this run are done or closed.".to_owned()])
+            (MessageStatus::Resolved, vec!["All duties of this run are done or closed.".to_owned()])
         } else {
             let work = format!("The run has left this work:\n{}", some(each, DUTIES).join("\n"));
-            (Status::Firing, self.keep_away().into_iter().chain([work, finish]).collect())
+            (MessageStatus::Firing, self.keep_away().into_iter().chain([work, finish]).collect())
         };
         let hosts: BTreeSet<String> = duties.iter().map(|duty| duty.host.clone()).collect();
         let message = self.message(Topic::Duty, status, &open_duties(duties.len()), &text, now);
@@ -195,14 +195,21 @@ impl Run {
         self.row.keep_away.as_deref().map(|text| shorten(&escape(text), FAILURE))
     }
 
-    fn message(&self, topic: Topic, status: Status, what: &str, paragraphs: &[String], now: Timestamp) -> Message {
+    fn message(
+        &self,
+        topic: Topic,
+        status: MessageStatus,
+        what: &str,
+        paragraphs: &[String],
+        now: Timestamp,
+    ) -> Message {
         let ListedRun { run, runbook, .. } = &self.row;
         let place = if self.inventory.is_empty() { String::new() } else { format!(" on {}", self.inventory) };
         let subject = format!("{}: {what}", line(&format!("{runbook}{place}")));
         let details = self.page.clone().unwrap_or_else(|| format!("refloat report {run}"));
         let text = format!("{}\n\nDetails: {details}", paragraphs.join("\n\n"));
         let message = Message::new(format!("refloat-{run}"), vec![topic], status, subject, text, now);
-        let about = About::inventory(self.page.as_ref().map(|_| self.inventory.as_str()));
+        let about = MessageScope::inventory(self.page.as_ref().map(|_| self.inventory.as_str()));
         Message { runbooks: vec![runbook.clone()], about, ..message }
     }
 }
@@ -224,7 +231,7 @@ mod tests {
     const NOW: Timestamp = Timestamp(1_000);
 
     /// A run that opened at 0 and whose last event, the `seq`th, came after as many milliseconds.
-    fn run(id: char, seq: u64, verdict: Verdict, duties: &[&str]) -> Run {
+    fn run(id: char, seq: u64, verdict: Verdict, duties: &[&str]) -> NotifiedRun {
         let duties: Vec<_> =
             duties.iter().map(|host| json!({ "step": "fence", "host": host, "reason": "off" })).collect();
         let row = json!({
@@ -232,16 +239,21 @@ mod tests {
             "partial": false, "inventory": ["i.yaml"], "operator": "ana", "opened": 0, "updated": seq, "millis": seq,
             "state": verdict.words(), "verdict": verdict, "undone": false, "duties": duties,
         });
-        Run { row: serde_json::from_value(row).unwrap(), inventory: "prod".to_owned(), page: None, settled: None }
+        NotifiedRun {
+            row: serde_json::from_value(row).unwrap(),
+            inventory: "prod".to_owned(),
+            page: None,
+            settled: None,
+        }
     }
 
-    fn news(told: &mut Told, runs: &[Run]) -> Vec<String> {
+    fn news(told: &mut Told, runs: &[NotifiedRun]) -> Vec<String> {
         let words = |one: &Message| format!("{:?} {}", one.status, one.subject.trim_start_matches("a/b on prod: "));
         told.update(runs, NOW).iter().map(words).collect()
     }
 
     /// The same run after an event that does not move its end.
-    fn later(mut run: Run) -> Run {
+    fn later(mut run: NotifiedRun) -> NotifiedRun {
         run.row.seq += 100;
         run
     }
@@ -269,7 +281,7 @@ mod tests {
             let (told, failed) = (&mut Told::new(Timestamp(0)), run('a', 5, Verdict::NeedsAttention, &[]));
             assert_eq!(news(told, std::slice::from_ref(&failed)), ["Firing needs attention"]);
             assert_eq!(news(told, &[run('b', 6, Verdict::Recovered, &[])]), ["Info recovered"]);
-            let settled = [Run { settled: Some(how), ..failed }];
+            let settled = [NotifiedRun { settled: Some(how), ..failed }];
             assert_eq!(news(told, &settled), [format!("Resolved {words}")]);
             assert!(news(told, &settled).is_empty() && told.open().is_empty());
         }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::findings::{Check, Finding, Round};
+use super::findings::{CheckRound, Finding, RunbookCheck};
 use super::message::Topic;
 use refloat_base::clock::Timestamp;
 use refloat_base::health::{Health, area};
@@ -15,7 +15,7 @@ use refloat_journal::SurveyReading;
 
 /// A server's note to other processes, and to itself after a move.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Served {
+pub struct ServerNote {
     pub at: Timestamp,
     /// The settings with its channels.
     pub file: PathBuf,
@@ -44,9 +44,9 @@ pub struct ServedInventory {
 
 /// The last time at which a check has asked the server to read each cluster.
 #[derive(Debug, Default)]
-pub struct Requests(pub(super) BTreeMap<String, Timestamp>);
+pub struct ReadRequests(pub(super) BTreeMap<String, Timestamp>);
 
-impl Requests {
+impl ReadRequests {
     pub(super) fn key(inventory: &str, survey: &str) -> String {
         format!("{inventory} {survey}")
     }
@@ -56,7 +56,7 @@ impl Requests {
     }
 }
 
-impl Served {
+impl ServerNote {
     /// The interval at which a server renews it.
     pub const RENEWED: Duration = Duration::from_secs(30);
 
@@ -81,15 +81,16 @@ impl ServedInventory {
     }
 
     /// The survey that a check of a recovery went without, as with `--limit`. It must judge the check's symptom.
-    fn skipped_survey(&self, check: &Check<'_>) -> Option<&String> {
+    fn skipped_survey(&self, check: &RunbookCheck<'_>) -> Option<&String> {
         let has_none = check.result.as_ref().is_ok_and(|state| state.header().diagnosis.is_none());
         self.recoveries.get(check.runbook).filter(|_| has_none)
     }
 
     /// The surveys that the server must run, since these checks have news that its readings lack.
-    pub(super) fn to_read(&self, round: &Round<'_>) -> BTreeSet<String> {
-        let has_symptom =
-            |check: &&Check<'_>| check.complete().is_some_and(|result| result.symptom() == Some(Symptom::Present));
+    pub(super) fn to_read(&self, round: &CheckRound<'_>) -> BTreeSet<String> {
+        let has_symptom = |check: &&RunbookCheck<'_>| {
+            check.complete().is_some_and(|result| result.symptom() == Some(Symptom::Present))
+        };
         let skipped = round.checks.iter().filter(has_symptom).filter_map(|check| self.skipped_survey(check).cloned());
         let unseen = round.checks.iter().filter(|_| !self.knows(&round.inventory)).filter_map(stored);
         let overtaken =
@@ -99,7 +100,7 @@ impl ServedInventory {
 }
 
 /// The survey whose reading a check has stored, and the state that it found.
-fn stored(check: &Check<'_>) -> Option<(String, Health)> {
+fn stored(check: &RunbookCheck<'_>) -> Option<(String, Health)> {
     let header = check.result.as_ref().ok()?.header();
     let found = header.diagnosis.as_ref().filter(|_| header.origin.iter().all(|origin| origin.params.is_empty()))?;
     Some((found.survey.clone(), found.state))
@@ -107,7 +108,7 @@ fn stored(check: &Check<'_>) -> Option<(String, Health)> {
 
 /// The findings of a round. Those on a cluster that is in trouble or muted raise no alert.
 pub(super) fn findings(
-    round: &Round<'_>,
+    round: &CheckRound<'_>,
     served: Option<&ServedInventory>,
     readings: &[SurveyReading],
 ) -> Vec<Finding> {

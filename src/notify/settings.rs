@@ -6,10 +6,10 @@ use indexmap::IndexMap;
 use schemars::{JsonSchema, Schema};
 use serde::Deserialize;
 
-use super::failure::Failure;
+use super::failure::DeliveryFailure;
 use super::mail::Mail;
-use super::message::{Message, Status, Topic};
-use super::source::{Context, Source, hide_secrets};
+use super::message::{Message, MessageStatus, Topic};
+use super::source::{ChannelContext, ChannelValue, hide_secrets};
 use super::teams::Teams;
 use super::web::{PagerDuty, Slack, Webhook};
 use refloat_base::diag::Diagnostics;
@@ -20,8 +20,8 @@ const SERVICES: [&str; 5] = ["mail", "slack", "teams", "pagerduty", "webhook"];
 
 /// The settings of a project.
 #[derive(Debug, Deserialize, JsonSchema)]
-#[schemars(deny_unknown_fields)]
-pub struct Config {
+#[schemars(rename = "Config", deny_unknown_fields)]
+pub struct ProjectConfig {
     /// The inventory of commands without `-i`: a file, folder, program or list of hosts, or several.
     #[serde(default)]
     pub inventory: OneOrMany<String>,
@@ -29,13 +29,13 @@ pub struct Config {
     #[serde(default)]
     pub libraries: OneOrMany<String>,
     /// The channels to notify when the result of a check changes, or a run ends.
-    pub notify: Option<Settings>,
+    pub notify: Option<NotifySettings>,
     /// Runbooks of the project that run around recoveries, by names of your choice.
     #[schemars(with = "Option<IndexMap<String, refloat_runbook::Hook>>")]
     pub hooks: Option<Tree>,
 }
 
-impl Config {
+impl ProjectConfig {
     /// Decodes and validates a file. The result is complete only if `diags` has no error.
     pub fn parse(file: SourceId, sources: &mut Sources, diags: &Diagnostics) -> Option<Self> {
         let tree = text::parse(file, &sources.get(file).text, diags);
@@ -53,16 +53,17 @@ impl Config {
 /// Channels, by names of your choice.
 #[derive(Clone, Deserialize, JsonSchema)]
 #[serde(transparent)]
-pub struct Settings(#[schemars(with = "IndexMap<String, Sp<Channel>>")] Tree);
+#[schemars(rename = "Settings")]
+pub struct NotifySettings(#[schemars(with = "IndexMap<String, Sp<Channel>>")] Tree);
 
 /// Without the URLs, which may be secrets.
-impl fmt::Debug for Settings {
+impl fmt::Debug for NotifySettings {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_list().entries(self.0.entries().iter().map(|(name, _)| &name.value)).finish()
     }
 }
 
-impl Settings {
+impl NotifySettings {
     /// Finds all mistakes. Reads no secret.
     pub fn validate(&self, diags: &Diagnostics) {
         for (name, channel) in text::decode::<IndexMap<String, Sp<Channel>>>(&self.0, diags).iter().flatten() {
@@ -186,7 +187,7 @@ impl Channel {
             self.pagerduty.as_ref().and_then(PagerDuty::url),
             self.webhook.as_ref().map(Webhook::url),
         ];
-        urls.into_iter().flatten().filter_map(Source::written).any(|url| url.starts_with("http:"))
+        urls.into_iter().flatten().filter_map(ChannelValue::written).any(|url| url.starts_with("http:"))
             || self.mail.as_ref().is_some_and(Mail::is_unencrypted)
     }
 
@@ -195,7 +196,7 @@ impl Channel {
         let has_alerts = self.pagerduty.is_some() || self.webhook.is_some();
         // a pager may have been limited while an alert was open, and ignores the end of one that it lacks
         let is_covered = |one: &Message| {
-            (self.pagerduty.is_some() && one.status == Status::Resolved)
+            (self.pagerduty.is_some() && one.status == MessageStatus::Resolved)
                 || self.covers(one.about.inventory.as_deref(), one.areas().collect())
         };
         let wants = |one: &Message| self.wants(one) && is_covered(one) && one.about.channel.as_deref() != Some(name);
@@ -218,14 +219,14 @@ impl Channel {
 
     fn wants(&self, message: &Message) -> bool {
         // nothing would resolve it there
-        if self.pagerduty.is_some() && message.status == Status::Info {
+        if self.pagerduty.is_some() && message.status == MessageStatus::Info {
             return false;
         }
         let topics = &message.topics;
         topics.is_empty() || self.only.as_ref().is_none_or(|only| only.0.iter().any(|topic| topics.contains(topic)))
     }
 
-    pub(super) async fn send(&self, message: Message, context: &Context) -> Result<(), Failure> {
+    pub(super) async fn send(&self, message: Message, context: &ChannelContext) -> Result<(), DeliveryFailure> {
         let ca = self.ca.as_deref().map(String::as_str);
         match self {
             Self { mail: Some(mail), .. } => mail.send(&message, ca, context).await,
@@ -233,7 +234,7 @@ impl Channel {
             Self { teams: Some(teams), .. } => teams.send(&message, ca, context).await,
             Self { pagerduty: Some(pagerduty), .. } => pagerduty.send(&message, ca, context).await,
             Self { webhook: Some(webhook), .. } => webhook.send(&message, ca, context).await,
-            _ => Err(Failure::Channel("the channel names no service".to_owned())),
+            _ => Err(DeliveryFailure::Channel("the channel names no service".to_owned())),
         }
     }
 }

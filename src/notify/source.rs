@@ -16,7 +16,7 @@ use refloat_text::{self as text, Shape, Shaped, Sp, Tree, schema};
 
 /// The details of this process that channels need.
 #[derive(Clone, Debug)]
-pub struct Context {
+pub struct ChannelContext {
     /// The absolute path of the settings. Other paths start in its folder.
     pub file: PathBuf,
     /// The name of this machine.
@@ -37,7 +37,7 @@ pub enum SettingError {
     Unset(String),
 }
 
-impl Context {
+impl ChannelContext {
     pub fn path(&self, written: &str) -> PathBuf {
         match (written.strip_prefix("~/"), (self.variables)("HOME")) {
             (Some(rest), Some(home)) => PathBuf::from(home).join(rest),
@@ -50,17 +50,17 @@ impl Context {
         text::read(&path).map_err(|error| SettingError::Unreadable { path, error })
     }
 
-    pub fn read(&self, source: &Source) -> Result<String, SettingError> {
+    pub fn read(&self, source: &ChannelValue) -> Result<String, SettingError> {
         let value = match source {
-            Source::Written(value) => value.expose_secret().to_owned(),
-            Source::Secret(Secret { file: Some(file), .. }) => {
+            ChannelValue::Written(value) => value.expose_secret().to_owned(),
+            ChannelValue::Secret(ChannelSecret { file: Some(file), .. }) => {
                 let text = self.read_file(file)?;
                 if text.trim().is_empty() {
                     return Err(SettingError::Empty(self.path(file)));
                 }
                 text.trim_end_matches(['\r', '\n']).to_owned()
             }
-            Source::Secret(Secret { env, .. }) => {
+            ChannelValue::Secret(ChannelSecret { env, .. }) => {
                 let name = env.as_deref().unwrap_or_default();
                 (self.variables)(name).ok_or_else(|| SettingError::Unset(name.to_owned()))?
             }
@@ -72,12 +72,12 @@ impl Context {
 
 /// A value, or its source.
 #[derive(Clone, Debug)]
-pub enum Source {
+pub enum ChannelValue {
     Written(SecretString),
-    Secret(Secret),
+    Secret(ChannelSecret),
 }
 
-impl Source {
+impl ChannelValue {
     /// The value, if the file has it.
     pub(super) fn written(&self) -> Option<&str> {
         if let Self::Written(value) = self { Some(value.expose_secret()) } else { None }
@@ -86,8 +86,8 @@ impl Source {
 
 /// The source of a secret.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[schemars(deny_unknown_fields, transform = env_or_file)]
-pub struct Secret {
+#[schemars(rename = "Secret", deny_unknown_fields, transform = env_or_file)]
+pub struct ChannelSecret {
     /// The name of an environment variable.
     env: Option<String>,
     /// A file, relative to this one.
@@ -98,37 +98,39 @@ fn env_or_file(schema: &mut Schema) {
     schema::exactly_one(schema, ["env", "file"], Vec::new());
 }
 
-impl Shaped for Source {
+impl Shaped for ChannelValue {
     fn from_shape<'de, D: Deserializer<'de>>(shape: Shape, form: D) -> Result<Self, D::Error> {
         if shape == Shape::Map {
-            return Secret::deserialize(form).map(Self::Secret);
+            return ChannelSecret::deserialize(form).map(Self::Secret);
         }
         // as a tree, so that no error of the decoder quotes it
         Tree::deserialize(form).map(|tree| Self::Written(tree.value.text().unwrap_or_default().into()))
     }
 }
 
-impl<'de> Deserialize<'de> for Source {
+impl<'de> Deserialize<'de> for ChannelValue {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         text::shaped(deserializer)
     }
 }
 
-impl JsonSchema for Source {
+impl JsonSchema for ChannelValue {
     fn schema_name() -> Cow<'static, str> {
         "string-or-secret".into()
     }
 
     fn json_schema(generator: &mut SchemaGenerator) -> Schema {
-        json_schema!({ "anyOf": [{ "type": "string" }, generator.subschema_for::<Secret>()] })
+        json_schema!({ "anyOf": [{ "type": "string" }, generator.subschema_for::<ChannelSecret>()] })
     }
 }
 
-pub fn validate_secret(source: &Sp<Source>, diags: &Diagnostics) {
+pub fn validate_secret(source: &Sp<ChannelValue>, diags: &Diagnostics) {
     let message = match &source.value {
-        Source::Written(_) => "a secret cannot be written in this file",
-        Source::Secret(Secret { env, file }) if env.is_some() == file.is_some() => "expected either `env` or `file`",
-        Source::Secret(_) => return,
+        ChannelValue::Written(_) => "a secret cannot be written in this file",
+        ChannelValue::Secret(ChannelSecret { env, file }) if env.is_some() == file.is_some() => {
+            "expected either `env` or `file`"
+        }
+        ChannelValue::Secret(_) => return,
     };
     if !source.span.is_nowhere() && !diags.has_errors_within(source.span) {
         diags.error("from", source.span, message).help("write `{ env: NAME }` or `{ file: PATH }`");

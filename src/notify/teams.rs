@@ -4,9 +4,9 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::failure::Failure;
+use super::failure::DeliveryFailure;
 use super::message::Message;
-use super::source::{Context, Source};
+use super::source::{ChannelContext, ChannelValue};
 use super::web::{post, validate_url};
 use refloat_base::diag::Diagnostics;
 use refloat_text::Sp;
@@ -15,7 +15,7 @@ use refloat_text::Sp;
 #[schemars(deny_unknown_fields)]
 pub(super) struct Teams {
     /// The URL of the workflow. Keep it secret: it is enough to post.
-    url: Sp<Source>,
+    url: Sp<ChannelValue>,
 }
 
 impl Teams {
@@ -23,11 +23,16 @@ impl Teams {
         validate_url(&self.url, diags);
     }
 
-    pub(super) fn url(&self) -> &Source {
+    pub(super) fn url(&self) -> &ChannelValue {
         &self.url
     }
 
-    pub(super) async fn send(&self, message: &Message, ca: Option<&str>, context: &Context) -> Result<(), Failure> {
+    pub(super) async fn send(
+        &self,
+        message: &Message,
+        ca: Option<&str>,
+        context: &ChannelContext,
+    ) -> Result<(), DeliveryFailure> {
         post(&context.read(&self.url)?, card(message).to_string(), None, ca, context).await
     }
 }

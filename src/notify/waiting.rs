@@ -4,30 +4,30 @@
 
 use std::collections::{BTreeMap, HashSet};
 
-use super::findings::{Check, Finding, Round};
+use super::findings::{CheckRound, Finding, RunbookCheck};
 use super::message::Topic;
-use super::served::Served;
-use super::waits::{CheckNews, Repeat, Waits};
+use super::served::ServerNote;
+use super::waits::{CheckNews, RepeatableCheck, Waits};
 use refloat_base::clock::Timestamp;
 use refloat_base::digest::Digest;
 
 /// The waits of an inventory, and the server that repeats their checks.
 pub(super) struct Waiting<'a> {
     pub waits: &'a mut Waits,
-    pub server: &'a Served,
+    pub server: &'a ServerNote,
 }
 
 /// A check of the round that can wait.
 struct Repeatable {
     id: Digest,
-    repeat: Repeat,
+    repeat: RepeatableCheck,
     /// Its own end. A call may report a check twice.
     at: Timestamp,
 }
 
 impl Waiting<'_> {
     /// Lets no new finding lead whose check has yet to fail for long enough. An outage that nothing doubts does not wait.
-    pub(super) fn keep_failures_back(&mut self, round: &Round<'_>, told: &[&Finding], found: &mut [Finding]) {
+    pub(super) fn keep_failures_back(&mut self, round: &CheckRound<'_>, told: &[&Finding], found: &mut [Finding]) {
         let told: HashSet<_> = told.iter().map(|old| old.identity()).collect();
         let mut new: Vec<&mut Finding> =
             found.iter_mut().filter(|one| one.leads && !told.contains(&one.identity())).collect();
@@ -54,7 +54,7 @@ impl Waiting<'_> {
     /// Finds each outage again that the round `ends`, until it has been over for long enough.
     pub(super) fn keep_pages_open(
         &mut self,
-        round: &Round<'_>,
+        round: &CheckRound<'_>,
         told: &[&Finding],
         found: &mut Vec<Finding>,
         ends: impl Fn(&Finding) -> bool,
@@ -73,7 +73,7 @@ impl Waiting<'_> {
         }
     }
 
-    fn repeatable(&self, round: &Round<'_>) -> Vec<Repeatable> {
+    fn repeatable(&self, round: &CheckRound<'_>) -> Vec<Repeatable> {
         let offered = round.checks.iter().filter(|check| self.server.runbooks.iter().any(|name| name == check.runbook));
         offered.filter_map(|check| Repeatable::of(check, round)).collect()
     }
@@ -81,7 +81,7 @@ impl Waiting<'_> {
 
 impl Repeatable {
     /// A terminal may have given options that the server lacks: a limit, a secret, or what has made its files invalid.
-    fn of(check: &Check<'_>, round: &Round<'_>) -> Option<Self> {
+    fn of(check: &RunbookCheck<'_>, round: &CheckRound<'_>) -> Option<Self> {
         let (mut params, mut at) = (BTreeMap::new(), round.at);
         let mut is_plain = false;
         if check.result.is_ok() {
@@ -92,7 +92,7 @@ impl Repeatable {
             at = state.last_at();
             is_plain = origin.params.is_empty() && origin.limit.is_none();
         }
-        let repeat = Repeat { runbook: check.runbook.to_owned(), params };
+        let repeat = RepeatableCheck { runbook: check.runbook.to_owned(), params };
         (is_plain || round.server.is_some()).then(|| Self { id: check.id(), repeat, at })
     }
 }

@@ -18,7 +18,7 @@ const PATIENCE: Duration = Duration::from_mins(1);
 
 /// A check that a server can repeat.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Repeat {
+pub struct RepeatableCheck {
     pub runbook: String,
     pub params: BTreeMap<String, String>,
 }
@@ -39,7 +39,7 @@ pub(super) struct Waits(Vec<Wait>);
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Wait {
-    check: Repeat,
+    check: RepeatableCheck,
     news: CheckNews,
     /// The time for which checks in a row have shown it.
     lasted: Duration,
@@ -51,7 +51,13 @@ struct Wait {
 
 impl Waits {
     /// Notes a check with this news, and returns whether that has lasted. A gap between checks counts for half of `lasting` at most.
-    pub(super) fn confirm(&mut self, check: &Repeat, news: CheckNews, at: Timestamp, lasting: Duration) -> bool {
+    pub(super) fn confirm(
+        &mut self,
+        check: &RepeatableCheck,
+        news: CheckNews,
+        at: Timestamp,
+        lasting: Duration,
+    ) -> bool {
         let before = self.0.iter().find(|wait| wait.is(check, news));
         let lasted = before.map_or(Duration::ZERO, |wait| wait.lasted + at.since(wait.seen).min(lasting / 2));
         self.end(check, news);
@@ -61,12 +67,12 @@ impl Waits {
         lasted >= lasting
     }
 
-    pub(super) fn end(&mut self, check: &Repeat, news: CheckNews) {
+    pub(super) fn end(&mut self, check: &RepeatableCheck, news: CheckNews) {
         self.0.retain(|wait| !wait.is(check, news));
     }
 
     /// Returns the checks to repeat now, and notes the request.
-    pub(super) fn ask(&mut self, now: Timestamp, lasting: Duration) -> Vec<Repeat> {
+    pub(super) fn ask(&mut self, now: Timestamp, lasting: Duration) -> Vec<RepeatableCheck> {
         self.0.retain(|wait| now.since(wait.seen) <= FORGOTTEN);
         // the checks of one call are repeated in one call, so that one cause stays one message
         if !self.0.iter().any(|wait| wait.is_due(now, lasting)) {
@@ -84,7 +90,7 @@ impl Waits {
 }
 
 impl Wait {
-    fn is(&self, check: &Repeat, news: CheckNews) -> bool {
+    fn is(&self, check: &RepeatableCheck, news: CheckNews) -> bool {
         self.check == *check && self.news == news
     }
 
@@ -107,8 +113,8 @@ mod tests {
 
     const FOR: Duration = Duration::from_mins(1);
 
-    fn check(runbook: &str) -> Repeat {
-        Repeat { runbook: runbook.to_owned(), params: BTreeMap::new() }
+    fn check(runbook: &str) -> RepeatableCheck {
+        RepeatableCheck { runbook: runbook.to_owned(), params: BTreeMap::new() }
     }
 
     fn at(second: i64) -> Timestamp {

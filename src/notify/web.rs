@@ -7,9 +7,9 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::failure::{Failure, TIMEOUT};
-use super::message::{Message, Status, Topic};
-use super::source::{Context, Secret, Source, validate_secret};
+use super::failure::{DeliveryFailure, TIMEOUT};
+use super::message::{Message, MessageStatus, Topic};
+use super::source::{ChannelContext, ChannelSecret, ChannelValue, validate_secret};
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_base::diag::Diagnostics;
 use refloat_base::digest::hex;
@@ -24,7 +24,7 @@ const PAUSE: Duration = Duration::from_secs(5);
 
 /// Why nothing is posted to a URL. It is not quoted, since it may be a secret.
 #[derive(Debug, thiserror::Error)]
-pub enum UrlError {
+pub enum WebhookUrlError {
     #[error("invalid URL: expected https://HOST/PATH")]
     Invalid,
     #[error("invalid URL: what follows `#` would not be sent; write `%23` for this character")]
@@ -34,14 +34,14 @@ pub enum UrlError {
 }
 
 /// Refuses a URL that would not be used whole.
-pub fn check_url(url: &str) -> Result<(), UrlError> {
+pub fn check_url(url: &str) -> Result<(), WebhookUrlError> {
     if url.contains('#') {
-        return Err(UrlError::Fragment);
+        return Err(WebhookUrlError::Fragment);
     }
-    is_url(url).then_some(()).ok_or(UrlError::Invalid)
+    is_url(url).then_some(()).ok_or(WebhookUrlError::Invalid)
 }
 
-pub(super) fn validate_url(source: &Sp<Source>, diags: &Diagnostics) {
+pub(super) fn validate_url(source: &Sp<ChannelValue>, diags: &Diagnostics) {
     match source.written().map(check_url) {
         None => validate_secret(source, diags),
         Some(Err(why)) => {
@@ -56,25 +56,30 @@ pub(super) fn validate_url(source: &Sp<Source>, diags: &Diagnostics) {
 #[schemars(deny_unknown_fields)]
 pub(super) struct Slack {
     /// The URL of the incoming webhook. Keep it secret: it is enough to post.
-    url: Sp<Source>,
+    url: Sp<ChannelValue>,
 }
 
 impl Slack {
     pub(super) fn validate(&self, diags: &Diagnostics) {
         validate_url(&self.url, diags);
         if self.url.written().is_some_and(is_of_teams) {
-            diags.error("wrong-value", self.url.span, UrlError::Teams.to_string());
+            diags.error("wrong-value", self.url.span, WebhookUrlError::Teams.to_string());
         }
     }
 
-    pub(super) fn url(&self) -> &Source {
+    pub(super) fn url(&self) -> &ChannelValue {
         &self.url
     }
 
-    pub(super) async fn send(&self, message: &Message, ca: Option<&str>, context: &Context) -> Result<(), Failure> {
+    pub(super) async fn send(
+        &self,
+        message: &Message,
+        ca: Option<&str>,
+        context: &ChannelContext,
+    ) -> Result<(), DeliveryFailure> {
         let url = context.read(&self.url)?;
         if is_of_teams(&url) {
-            return Err(UrlError::Teams.to_string().into());
+            return Err(WebhookUrlError::Teams.to_string().into());
         }
         let text = in_chat(&format!("{}\n\n{}", message.headline(), message.body()));
         let body = json!({ "text": text, "mrkdwn": false, "unfurl_links": false, "unfurl_media": false });
@@ -104,10 +109,10 @@ fn in_chat(text: &str) -> String {
 #[schemars(deny_unknown_fields)]
 pub(super) struct PagerDuty {
     /// The integration key of the service.
-    #[schemars(with = "Secret")]
-    routing_key: Sp<Source>,
+    #[schemars(with = "ChannelSecret")]
+    routing_key: Sp<ChannelValue>,
     /// Another endpoint, such as that of the EU region.
-    url: Option<Sp<Source>>,
+    url: Option<Sp<ChannelValue>>,
 }
 
 impl PagerDuty {
@@ -116,17 +121,22 @@ impl PagerDuty {
         self.url.as_ref().inspect(|url| validate_url(url, diags));
     }
 
-    pub(super) fn url(&self) -> Option<&Source> {
+    pub(super) fn url(&self) -> Option<&ChannelValue> {
         self.url.as_deref()
     }
 
-    pub(super) async fn send(&self, message: &Message, ca: Option<&str>, context: &Context) -> Result<(), Failure> {
+    pub(super) async fn send(
+        &self,
+        message: &Message,
+        ca: Option<&str>,
+        context: &ChannelContext,
+    ) -> Result<(), DeliveryFailure> {
         let url = self.url.as_ref().map_or_else(|| Ok(PAGERDUTY.to_owned()), |url| context.read(url))?;
         let key = context.read(&self.routing_key)?;
         let event = |action: &str| json!({ "routing_key": key, "event_action": action, "dedup_key": message.key });
-        if message.status != Status::Resolved {
+        if message.status != MessageStatus::Resolved {
             let severity = match message.status {
-                Status::Test => "info",
+                MessageStatus::Test => "info",
                 _ if message.topics.contains(&Topic::Outage) => "critical",
                 _ if message.topics.contains(&Topic::Failure) => "error",
                 _ => "warning",
@@ -150,7 +160,7 @@ impl PagerDuty {
             }
             post(&url, trigger.to_string(), None, ca, context).await?;
         }
-        if message.status != Status::Firing {
+        if message.status != MessageStatus::Firing {
             post(&url, event("resolve").to_string(), None, ca, context).await?;
         }
         Ok(())
@@ -161,10 +171,10 @@ impl PagerDuty {
 #[schemars(deny_unknown_fields)]
 pub(super) struct Webhook {
     /// The URL to post to.
-    url: Sp<Source>,
+    url: Sp<ChannelValue>,
     /// The key of the signature in the header `X-Refloat-Signature`.
-    #[schemars(with = "Secret")]
-    secret: Sp<Source>,
+    #[schemars(with = "ChannelSecret")]
+    secret: Sp<ChannelValue>,
 }
 
 impl Webhook {
@@ -173,11 +183,16 @@ impl Webhook {
         validate_secret(&self.secret, diags);
     }
 
-    pub(super) fn url(&self) -> &Source {
+    pub(super) fn url(&self) -> &ChannelValue {
         &self.url
     }
 
-    pub(super) async fn send(&self, message: &Message, ca: Option<&str>, context: &Context) -> Result<(), Failure> {
+    pub(super) async fn send(
+        &self,
+        message: &Message,
+        ca: Option<&str>,
+        context: &ChannelContext,
+    ) -> Result<(), DeliveryFailure> {
         let mut body = json!(message);
         body["at"] = json!(message.at.rfc3339());
         body["id"] = json!(message.id());
@@ -187,7 +202,7 @@ impl Webhook {
 }
 
 /// Posts JSON with a signature, and without a proxy.
-pub async fn post_signed(url: &str, body: String, key: &str) -> Result<(), Failure> {
+pub async fn post_signed(url: &str, body: String, key: &str) -> Result<(), DeliveryFailure> {
     accepted(&fetch(request(url, body, Some(key))?, |_| None).await?, &Redactor::default())
 }
 
@@ -196,14 +211,14 @@ pub(super) async fn post(
     body: String,
     key: Option<&str>,
     ca: Option<&str>,
-    context: &Context,
-) -> Result<(), Failure> {
+    context: &ChannelContext,
+) -> Result<(), DeliveryFailure> {
     let ca = ca.map(|ca| context.path(ca));
     let request = ClientRequest { ca: ca.as_deref(), ..request(url, body, key)? };
     accepted(&fetch(request, context.variables).await?, &context.redactor)
 }
 
-fn request<'a>(url: &'a str, body: String, key: Option<&str>) -> Result<ClientRequest<'a>, Failure> {
+fn request<'a>(url: &'a str, body: String, key: Option<&str>) -> Result<ClientRequest<'a>, DeliveryFailure> {
     check_url(url).map_err(|why| why.to_string())?;
     let mut headers = vec![("Content-Type".to_owned(), "application/json".to_owned())];
     headers.extend(key.map(|key| ("X-Refloat-Signature".to_owned(), signature(key, &body))));
@@ -215,7 +230,7 @@ fn signature(key: &str, body: &str) -> String {
     format!("sha256={}", hex(tag.as_ref()))
 }
 
-fn accepted(answer: &HttpExchange, redactor: &Redactor) -> Result<(), Failure> {
+fn accepted(answer: &HttpExchange, redactor: &Redactor) -> Result<(), DeliveryFailure> {
     let why = |help: &str| {
         // error pages repeat the path, which is the secret of a chat's URL
         answer.url.split(['/', '?', '=', '&']).skip(3).for_each(|part| redactor.learn_part(part));
@@ -226,12 +241,14 @@ fn accepted(answer: &HttpExchange, redactor: &Redactor) -> Result<(), Failure> {
     };
     Err(match (answer.status, retry_after(answer)) {
         (200..300, _) => return Ok(()),
-        (429, pause) | (503, pause @ Some(_)) => Failure::RateLimited(pause.unwrap_or(PAUSE)),
-        (300..=399, _) => Failure::Channel(why("; refloat follows no redirect, so use the final URL")),
-        (401 | 403 | 404 | 410, _) => Failure::Channel(why("; check that the URL and its secret are still valid")),
-        (408 | 501.., _) => Failure::Unavailable(why("")),
-        (500, _) => Failure::ServerError(why("")),
-        _ => Failure::Message(why("")),
+        (429, pause) | (503, pause @ Some(_)) => DeliveryFailure::RateLimited(pause.unwrap_or(PAUSE)),
+        (300..=399, _) => DeliveryFailure::Channel(why("; refloat follows no redirect, so use the final URL")),
+        (401 | 403 | 404 | 410, _) => {
+            DeliveryFailure::Channel(why("; check that the URL and its secret are still valid"))
+        }
+        (408 | 501.., _) => DeliveryFailure::Unavailable(why("")),
+        (500, _) => DeliveryFailure::ServerError(why("")),
+        _ => DeliveryFailure::Message(why("")),
     })
 }
 

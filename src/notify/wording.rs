@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use indexmap::{IndexMap, IndexSet};
 
 use super::alerts::{Alert, Change};
-use super::findings::{Finding, Round, Server};
-use super::message::{About, Message, Status, Topic};
+use super::findings::{CheckRound, Finding, ServerLinks};
+use super::message::{Message, MessageScope, MessageStatus, Topic};
 use refloat_base::clock::Timestamp;
 use refloat_base::health::{DiagnosedState, Health, area};
 use refloat_base::words::{clip, shorten};
@@ -21,18 +21,18 @@ const REASONS: usize = 3;
 const SUMMARY: usize = 400;
 
 /// The message of a change. `open` are the alerts that remain.
-pub(super) fn message(change: &Change, open: &[Alert], round: &Round<'_>, controller: &str) -> Message {
+pub(super) fn message(change: &Change, open: &[Alert], round: &CheckRound<'_>, controller: &str) -> Message {
     let (alert, status, subject, mut paragraphs) = match change {
         Change::Served(alert) => {
             let place = round.server.map(|server| format!(" on {}", server.inventory)).unwrap_or_default();
             let hosts: BTreeSet<String> = alert.findings.iter().filter_map(|one| one.host.clone()).collect();
             let rest = format!("Still unreachable: {}.", some(hosts.into_iter(), HOSTS).join(", "));
             let text = vec![rest, format!("First seen {}.", time(alert.since))];
-            (alert, Status::Resolved, format!("Resolved: the outage{place} is over"), vec![text])
+            (alert, MessageStatus::Resolved, format!("Resolved: the outage{place} is over"), vec![text])
         }
         Change::Remains(alert) => {
             let text = vec![reasons(&alert.findings, |whole| whole), list("Not ready:", &alert.runbooks)];
-            (alert, Status::Firing, subject(alert), text)
+            (alert, MessageStatus::Firing, subject(alert), text)
         }
         Change::Opened(alert, also) => {
             let is_symptom = matches!(alert.topic, Topic::Outage | Topic::Degraded);
@@ -43,29 +43,29 @@ pub(super) fn message(change: &Change, open: &[Alert], round: &Round<'_>, contro
                 alert.findings.iter().cloned().partition(|one| one.topic == Topic::Outage);
             (
                 alert,
-                Status::Firing,
+                MessageStatus::Firing,
                 outage_subject(alert, round).unwrap_or_else(|| subject(alert)),
                 vec![reasons(&causes, |whole| whole), reasons(&outages, |whole| whole), runbooks, also],
             )
         }
         Change::Back(alert) => {
             let subject = format!("{} reachable again", are(&alert.hosts, "hosts"));
-            (alert, Status::Resolved, subject, aftermath(alert, open))
+            (alert, MessageStatus::Resolved, subject, aftermath(alert, open))
         }
         Change::Resolved(alert) if alert.is_of_survey => {
             let subject = format!("Resolved: {} no longer finds an outage", named(&alert.runbooks, "surveys"));
-            (alert, Status::Resolved, subject, aftermath(alert, open))
+            (alert, MessageStatus::Resolved, subject, aftermath(alert, open))
         }
         Change::Resolved(alert) if matches!(alert.topic, Topic::Outage | Topic::Degraded) => {
             let subject = format!("Resolved: the symptom of {} is gone", named(&alert.runbooks, "runbooks"));
-            (alert, Status::Resolved, subject, aftermath(alert, open))
+            (alert, MessageStatus::Resolved, subject, aftermath(alert, open))
         }
         Change::Resolved(alert) => {
-            (alert, Status::Resolved, format!("Resolved: {}", cause(alert)), aftermath(alert, open))
+            (alert, MessageStatus::Resolved, format!("Resolved: {}", cause(alert)), aftermath(alert, open))
         }
         Change::Forgotten(alert) => {
             let text = vec!["No check has looked at it for five weeks. It may still be so.".to_owned()];
-            (alert, Status::Resolved, format!("No longer checked: {}", cause(alert)), vec![text])
+            (alert, MessageStatus::Resolved, format!("No longer checked: {}", cause(alert)), vec![text])
         }
     };
     let mut footer = vec![format!("Checked {} on {controller}", time(round.at))];
@@ -73,12 +73,12 @@ pub(super) fn message(change: &Change, open: &[Alert], round: &Round<'_>, contro
         "Inventory: {}",
         round.server.map_or_else(|| round.inventory.join(", "), |server| server.inventory.clone())
     ));
-    if status == Status::Firing {
+    if status == MessageStatus::Firing {
         footer.push(details(alert, round));
     }
     paragraphs.push(footer);
     let lines = |lines: &Vec<String>| lines.iter().map(|text| line(text)).collect::<Vec<_>>().join("\n");
-    let mut text = if status == Status::Firing { findings(alert, round) } else { Vec::new() };
+    let mut text = if status == MessageStatus::Firing { findings(alert, round) } else { Vec::new() };
     text.extend(paragraphs.iter().filter(|lines| !lines.is_empty()).map(lines));
     Message {
         key: alert.key.clone(),
@@ -90,7 +90,7 @@ pub(super) fn message(change: &Change, open: &[Alert], round: &Round<'_>, contro
         at: round.at,
         hosts: alert.hosts.iter().cloned().collect(),
         runbooks: alert.runbooks.union(&alert.symptoms).cloned().collect(),
-        about: About::inventory(round.server.map(|server| server.inventory.as_str())),
+        about: MessageScope::inventory(round.server.map(|server| server.inventory.as_str())),
         reached: Vec::new(),
         is_echo: matches!(change, Change::Remains(_)),
     }
@@ -98,7 +98,7 @@ pub(super) fn message(change: &Change, open: &[Alert], round: &Round<'_>, contro
 
 /// A paragraph for each survey behind the alert that found something wrong, and one for its other outages. Commands and
 /// links are never cut.
-fn findings(alert: &Alert, round: &Round<'_>) -> Vec<String> {
+fn findings(alert: &Alert, round: &CheckRound<'_>) -> Vec<String> {
     let mut paragraphs: IndexSet<String> =
         diagnoses(alert, round).iter().map(|found| advice(found, round.server)).collect();
     if paragraphs.is_empty() {
@@ -109,7 +109,7 @@ fn findings(alert: &Alert, round: &Round<'_>) -> Vec<String> {
 }
 
 /// The unhealthy diagnoses of the alert's areas.
-fn diagnoses(alert: &Alert, round: &Round<'_>) -> Vec<DiagnosedState> {
+fn diagnoses(alert: &Alert, round: &CheckRound<'_>) -> Vec<DiagnosedState> {
     let areas: BTreeSet<_> = alert.findings.iter().map(|one| area(&one.runbook)).collect();
     let found = round.checks.iter().filter_map(|check| {
         let found = check.diagnosis()?;
@@ -119,13 +119,13 @@ fn diagnoses(alert: &Alert, round: &Round<'_>) -> Vec<DiagnosedState> {
 }
 
 /// A server has a name for the inventory, so its subject names the place and the outage.
-fn outage_subject(alert: &Alert, round: &Round<'_>) -> Option<String> {
+fn outage_subject(alert: &Alert, round: &CheckRound<'_>) -> Option<String> {
     let server = round.server.filter(|_| matches!(alert.topic, Topic::Outage | Topic::Unreachable))?;
     let found = diagnoses(alert, round).into_iter().find(|found| found.state == Health::Outage)?;
     Some(format!("Outage on {}: {}", server.inventory, found.summary))
 }
 
-pub(super) fn advice(found: &DiagnosedState, server: Option<&Server>) -> String {
+pub(super) fn advice(found: &DiagnosedState, server: Option<&ServerLinks>) -> String {
     let mut lines = vec![shorten(&escape(&found.summary), SUMMARY)];
     let best = found.recoveries.first();
     let link = best.and_then(|best| start_link(&best.runbook, &best.params, server));
@@ -141,7 +141,7 @@ pub(super) fn advice(found: &DiagnosedState, server: Option<&Server>) -> String 
 }
 
 /// The line that leads to the start form of a runbook, if a server offers it.
-fn start_link(runbook: &str, params: &IndexMap<String, String>, server: Option<&Server>) -> Option<String> {
+fn start_link(runbook: &str, params: &IndexMap<String, String>, server: Option<&ServerLinks>) -> Option<String> {
     let server = server.filter(|server| server.runbooks.iter().any(|name| name == runbook))?;
     Some(format!("Start it: {}{}", server.url, start_path(runbook, &server.inventory, params)))
 }
@@ -213,7 +213,7 @@ fn aftermath(alert: &Alert, open: &[Alert]) -> Vec<Vec<String>> {
 }
 
 /// The page or the command that shows all of it.
-fn details(alert: &Alert, round: &Round<'_>) -> String {
+fn details(alert: &Alert, round: &CheckRound<'_>) -> String {
     let check = round.checks.iter().find(|check| check.id() == alert.findings[0].check);
     match (check.and_then(|check| check.result.as_ref().ok()), round.server) {
         (Some(state), Some(server)) => format!("Details: {}/runs/{}", server.url, state.header().run),

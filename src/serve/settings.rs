@@ -61,7 +61,7 @@ pub struct Settings {
     /// Time to keep history; by default for ever.
     pub retention: Option<Retention>,
     /// Notification channels; by default those of `refloat.yaml`.
-    pub notify: Option<notify::Settings>,
+    pub notify: Option<notify::NotifySettings>,
     /// A digest of each key's value, to detect changes.
     #[serde(skip)]
     pub written: BTreeMap<String, Digest>,

@@ -11,7 +11,7 @@ use refloat_base::exit::Exit;
 use refloat_base::span::Sources;
 use refloat_controller as controller;
 use refloat_inventory::{Inventory, ReaderEnvironment};
-use refloat_notify::Config;
+use refloat_notify::ProjectConfig;
 use refloat_project as project;
 use refloat_report::escape;
 
@@ -40,7 +40,7 @@ pub fn of_project() -> Vec<PathBuf> {
 
 fn named(sources: &mut Sources, diags: &Diagnostics) -> Vec<PathBuf> {
     let config =
-        project::config().and_then(|file| Config::parse(project::read(&file, sources, diags)?, sources, diags));
+        project::config().and_then(|file| ProjectConfig::parse(project::read(&file, sources, diags)?, sources, diags));
     let Some(root) = root() else { return Vec::new() };
     let from_root = |source: String| {
         let (source, is_here) = (PathBuf::from(source), |path: &Path| path.symlink_metadata().is_ok());

@@ -18,7 +18,7 @@ use refloat_base::span::Sources;
 use refloat_base::words::count;
 use refloat_controller as controller;
 use refloat_journal::{Journal, JournalError, ListFilter, ListedRun};
-use refloat_notify::{Config, Context, Delivery, Message, Notifier, Run, Status};
+use refloat_notify::{ChannelContext, Delivery, Message, MessageStatus, NotifiedRun, Notifier, ProjectConfig};
 use refloat_project::{self as project, FileKind};
 use refloat_report::escape;
 use refloat_text::OneOrMany;
@@ -57,23 +57,23 @@ impl ConfigArg {
 }
 
 /// The context of this process for the channels of a file.
-pub fn context(file: PathBuf) -> Context {
-    Context { file, controller: controller::name(), variables: controller::var, redactor: Redactor::default() }
+pub fn context(file: PathBuf) -> ChannelContext {
+    ChannelContext { file, controller: controller::name(), variables: controller::var, redactor: Redactor::default() }
 }
 
 /// Reads and validates a settings file.
-pub fn read(file: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<Config> {
+pub fn read(file: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<ProjectConfig> {
     if FileKind::of(file) == FileKind::Server {
         let settings = refloat_serve::settings::Settings::read(file, sources, diags)?;
         settings.validate_names(&settings.entries(), diags);
-        return Some(Config {
+        return Some(ProjectConfig {
             inventory: OneOrMany::default(),
             libraries: OneOrMany::default(),
             notify: settings.notify,
             hooks: None,
         });
     }
-    Config::parse(project::read(file, sources, diags)?, sources, diags)
+    ProjectConfig::parse(project::read(file, sources, diags)?, sources, diags)
 }
 
 pub fn run(args: &NotifyArgs, common: &CommonArgs) -> Result<Exit, Exit> {
@@ -104,7 +104,7 @@ pub fn run(args: &NotifyArgs, common: &CommonArgs) -> Result<Exit, Exit> {
         let subject = format!("Test from refloat on {}", notifier.context.controller);
         let text =
             format!("This channel works. Nothing is wrong.\n\n{} ran: refloat notify --test", controller::operator());
-        runtime::block_on(notifier.announce(Status::Test, subject, text))?
+        runtime::block_on(notifier.announce(MessageStatus::Test, subject, text))?
     } else {
         let journal = journal(common).or_exit(Exit::Unreachable)?;
         runtime::block_on(notifier.deliver(&journal))?.or_exit(Exit::Unreachable)?
@@ -136,13 +136,13 @@ pub async fn tell_of_run(row: ListedRun, since: Timestamp, common: &CommonArgs) 
             }
         }
         let settlements = journal.settlements(&rows, |row| row.inventory.clone()).await?;
-        let of = |row: ListedRun| Run {
+        let of = |row: ListedRun| NotifiedRun {
             inventory: row.inventory.join(", "),
             settled: settlements.get(&row.run).cloned(),
             row,
             page: None,
         };
-        let runs: Vec<Run> = rows.into_iter().map(of).collect();
+        let runs: Vec<NotifiedRun> = rows.into_iter().map(of).collect();
         send_news(&notifier, &journal, notifier.observe_runs(&journal, &runs, since).await?).await
     };
     tokio::select! {

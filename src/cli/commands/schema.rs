@@ -6,7 +6,7 @@ use crate::ui::{help_text, print};
 use refloat_base::exit::Exit;
 use refloat_inventory as inventory;
 use refloat_lab as lab;
-use refloat_notify::Config;
+use refloat_notify::ProjectConfig;
 use refloat_runbook as runbook;
 
 #[derive(Args, Debug)]
@@ -41,7 +41,7 @@ pub fn schema(of: SchemaOf) -> serde_json::Value {
         SchemaOf::Runbook => runbook::schema(),
         SchemaOf::Part => runbook::part_schema(),
         SchemaOf::Inventory => inventory::schema(),
-        SchemaOf::Config => Config::schema(),
+        SchemaOf::Config => ProjectConfig::schema(),
         SchemaOf::Serve => refloat_serve::settings::Settings::schema(),
         SchemaOf::Openapi => refloat_serve::api::document().clone(),
         SchemaOf::Drill => lab::drill::schema(),

@@ -12,16 +12,16 @@ use super::validate::{self, DEFAULT_ADDRESS};
 use crate::caller::{Role, Scope};
 use crate::settings::Settings;
 use refloat_controller as controller;
-use refloat_notify::Context;
+use refloat_notify::ChannelContext;
 
 pub struct Logins {
     address: SocketAddr,
-    context: Context,
+    context: ChannelContext,
     people: watch::Sender<Arc<People>>,
 }
 
 impl Logins {
-    pub(super) fn new(settings: &Settings, address: SocketAddr, context: Context) -> Result<Self, SiteError> {
+    pub(super) fn new(settings: &Settings, address: SocketAddr, context: ChannelContext) -> Result<Self, SiteError> {
         let people = watch::Sender::new(people(settings, address, &context, true)?);
         Ok(Self { address, context, people })
     }
@@ -41,7 +41,12 @@ impl Logins {
     }
 }
 
-fn people(settings: &Settings, address: SocketAddr, context: &Context, links: bool) -> Result<Arc<People>, SiteError> {
+fn people(
+    settings: &Settings,
+    address: SocketAddr,
+    context: &ChannelContext,
+    links: bool,
+) -> Result<Arc<People>, SiteError> {
     validate::exposure(settings, address).map_err(SiteError::Exposed)?;
     let provider = settings.oidc.as_ref().map(|oidc| Provider::new(oidc.clone(), context.clone())).transpose()?;
     Ok(Arc::new(People::new(settings, provider, links && validate::allows_links(settings, address))))

@@ -22,7 +22,7 @@ use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::digest::Digest;
 use refloat_base::sync::Mutex;
 use refloat_http::{self as http, ClientRequest, fetch};
-use refloat_notify::{Context, SettingError};
+use refloat_notify::{ChannelContext, SettingError};
 
 /// The path of the redirect URI.
 pub const CALLBACK: &str = "/login/oidc/callback";
@@ -103,7 +103,7 @@ struct Tokens {
 
 pub struct Provider {
     settings: Oidc,
-    context: Context,
+    context: ChannelContext,
     discovered: Mutex<Option<(SystemClock, Arc<Discovery>)>>,
 }
 
@@ -119,7 +119,7 @@ fn claim_names(settings: &Oidc) -> (&str, &str) {
 
 impl Provider {
     /// Fails if the secret cannot be read.
-    pub fn new(settings: Oidc, context: Context) -> Result<Self, OidcError> {
+    pub fn new(settings: Oidc, context: ChannelContext) -> Result<Self, OidcError> {
         let provider = Self { settings, context, discovered: Mutex::default() };
         provider.secret().map(|_| provider)
     }

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 
 use crate::caller::Role;
-use refloat_notify::Source;
+use refloat_notify::ChannelValue;
 use refloat_text::{Dur, OneOrMany, Sp};
 
 /// One name, or several.
@@ -58,7 +58,7 @@ pub struct Oidc {
     /// The name of this server at the provider.
     pub client_id: String,
     /// `{ env: NAME }` or `{ file: PATH }`; none for a public client.
-    pub(super) client_secret: Option<Sp<Source>>,
+    pub(super) client_secret: Option<Sp<ChannelValue>>,
     /// Scopes to request besides `openid`; by default `profile` and `email`.
     pub scopes: Option<Vec<String>>,
     /// The claim with a person's name, which they must not be able to change; by default `email`.

@@ -15,7 +15,7 @@ use super::settings::{Limits, each};
 use super::tls::Certificate;
 use super::validate::{self, DEFAULT_ADDRESS};
 use crate::settings::Settings;
-use refloat_notify::Context;
+use refloat_notify::ChannelContext;
 
 /// Settings that are safe to listen with.
 pub struct Site {
@@ -30,7 +30,7 @@ pub struct Site {
 
 impl Site {
     /// Expects valid settings. `listen` overrides their address.
-    pub fn new(settings: &Settings, listen: Option<SocketAddr>, context: &Context) -> Result<Self, SiteError> {
+    pub fn new(settings: &Settings, listen: Option<SocketAddr>, context: &ChannelContext) -> Result<Self, SiteError> {
         let address = listen.or_else(|| settings.listen.as_ref()?.value.parse().ok()).unwrap_or(DEFAULT_ADDRESS);
         let logins = Arc::new(Logins::new(settings, address, context.clone())?);
         let url = settings.url.as_ref().and_then(|url| network::secure_url(&url.value));

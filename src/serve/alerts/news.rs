@@ -10,7 +10,7 @@ use super::alert_path;
 use super::record::{AlertRecord, RunbookAlert, worth_showing};
 use refloat_base::clock;
 use refloat_base::words::count;
-use refloat_notify::{About, Message, Status, Topic};
+use refloat_notify::{Message, MessageScope, MessageStatus, Topic};
 use refloat_report::escape;
 use refloat_view::AlertVerdict;
 
@@ -73,8 +73,8 @@ pub fn message(group: &[&RunbookAlert], url: &str, now: Timestamp) -> Message {
     let (key, at) = (format!("refloat-alert-{}", first.id), clock::Timestamp(now.as_millisecond()));
     Message {
         runbooks: vec![first.runbook.clone()],
-        about: About::inventory(Some(&first.inventory)),
-        ..Message::new(key, topics.into_iter().collect(), Status::Info, subject, lines.join("\n"), at)
+        about: MessageScope::inventory(Some(&first.inventory)),
+        ..Message::new(key, topics.into_iter().collect(), MessageStatus::Info, subject, lines.join("\n"), at)
     }
 }
 

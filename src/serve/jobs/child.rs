@@ -28,7 +28,7 @@ use refloat_base::ids::RunId;
 use refloat_base::process;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::task;
-use refloat_notify::{Handover, Server};
+use refloat_notify::{NotifierHandover, ServerLinks};
 use refloat_runbook::Labels;
 use refloat_text::Dur;
 use refloat_view::{AlertFindings, AlertReport};
@@ -53,12 +53,12 @@ pub struct Assignment {
     /// Finished work, which is not repeated: checks by their run IDs, drills by their variants.
     pub finished: Vec<String>,
     /// The channels that a check notifies. It reads no settings, which may be invalid by now.
-    pub channels: Option<Handover>,
+    pub channels: Option<NotifierHandover>,
     /// Whether the job is a diagnosis, which skips runbooks that do not apply.
     #[serde(default)]
     pub diagnosis: bool,
     /// The server that the messages of a check link to.
-    pub server: Option<Server>,
+    pub server: Option<ServerLinks>,
     /// The rules of approval for a new run.
     #[serde(default)]
     pub approvers: Vec<Required>,
@@ -235,10 +235,10 @@ impl Launcher {
         Ok(sources.chain(params.iter().map(|(name, value)| format!("--param={name}={value}"))).collect())
     }
 
-    async fn server(&self, work: &Work) -> Option<Server> {
+    async fn server(&self, work: &Work) -> Option<ServerLinks> {
         let (Work::Check { inventory, .. } | Work::Diagnose { inventory, .. }) = work else { return None };
         let runbooks = self.folder.runbooks().await.ok()?.iter().map(|entry| entry.name.clone()).collect();
-        Some(Server { url: self.url.clone(), inventory: inventory.clone(), runbooks })
+        Some(ServerLinks { url: self.url.clone(), inventory: inventory.clone(), runbooks })
     }
 
     /// Runs a process to its end. When `detach` is ready, closes its standard input, which detaches it.

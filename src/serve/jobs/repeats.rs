@@ -6,7 +6,7 @@ use super::child::Launcher;
 use super::job::{Job, JobState, Work};
 use super::records::{Record, Records};
 use crate::problem::Problem;
-use refloat_notify::Repeat;
+use refloat_notify::RepeatableCheck;
 
 /// Queues those that are due: one job for all with the same inventory and params.
 pub(super) async fn queue(records: &Records, launcher: &Launcher) -> Result<(), Problem> {
@@ -15,7 +15,7 @@ pub(super) async fn queue(records: &Records, launcher: &Launcher) -> Result<(), 
     let entries = launcher.folder.runbooks().await?;
     for inventory in launcher.folder.inventories().keys() {
         let mut calls: BTreeMap<_, Vec<String>> = BTreeMap::new();
-        for Repeat { runbook, params } in notifier.due_checks(&records.journal, inventory, lasting).await? {
+        for RepeatableCheck { runbook, params } in notifier.due_checks(&records.journal, inventory, lasting).await? {
             if entries.iter().any(|entry| entry.name == runbook) {
                 calls.entry(params).or_default().push(runbook);
             }

@@ -8,7 +8,7 @@ use crate::app::App;
 use crate::caller::{Caller, Role, Scope};
 use crate::problem::Problem;
 use refloat_base::health::Health;
-use refloat_notify::About;
+use refloat_notify::MessageScope;
 
 /// A failure of the monitoring itself.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
@@ -18,7 +18,7 @@ pub struct Alarm {
     pub kind: AlarmKind,
     pub subject: String,
     pub text: String,
-    pub about: About,
+    pub about: MessageScope,
     /// Whether a dismissal ends it.
     pub dismissible: bool,
     /// Whether it only shows on the board.
@@ -53,7 +53,7 @@ impl AlarmKind {
 }
 
 impl Alarm {
-    fn new(kind: AlarmKind, id: String, about: About, subject: String, text: &str) -> Self {
+    fn new(kind: AlarmKind, id: String, about: MessageScope, subject: String, text: &str) -> Self {
         Self { id, kind, subject, text: text.to_owned(), about, dismissible: false, is_quiet: false }
     }
 
@@ -74,7 +74,7 @@ impl Alarm {
                 "Press Diagnose on the board. In serve.yaml, add a schedule, or `watch: { healthy: 5m }`.",
             ),
         };
-        Some(Self::new(kind, one.id.clone(), About::cluster(&one.inventory, &one.survey), subject, text))
+        Some(Self::new(kind, one.id.clone(), MessageScope::cluster(&one.inventory, &one.survey), subject, text))
     }
 }
 
@@ -89,7 +89,7 @@ impl App {
             let text = if sees_all { &stray.why } else { "Somebody with a role in all areas can see which." };
             // a wrong name may be meant for any inventory
             let inventory = stray.inventory.filter(|name| self.folder.inventories().contains_key(name));
-            let about = About::inventory(inventory.as_deref().filter(|name| caller.knows(name)));
+            let about = MessageScope::inventory(inventory.as_deref().filter(|name| caller.knows(name)));
             Alarm {
                 dismissible: true,
                 is_quiet: stray.is_expected,
@@ -105,7 +105,7 @@ impl App {
                 all.push(Alarm::new(
                     AlarmKind::Inventory,
                     format!("inventory {name}"),
-                    About::inventory(Some(name)),
+                    MessageScope::inventory(Some(name)),
                     subject,
                     why,
                 ));
@@ -123,7 +123,7 @@ impl App {
             let inventory = if let [only] = on { Some(only.as_str()) } else { None };
             let inventory = inventory.filter(|name| inventories.contains_key(*name) && caller.knows(name));
             let alarm = |id: String, what: &str, text: &str| {
-                let about = About { channel: Some(name.to_owned()), ..About::inventory(inventory) };
+                let about = MessageScope { channel: Some(name.to_owned()), ..MessageScope::inventory(inventory) };
                 Alarm::new(AlarmKind::Channel, id, about, format!("The channel `{name}` {what}"), text)
             };
             if let Some(why) = notifier.failure(&self.journal, name).await? {

@@ -18,7 +18,7 @@ use refloat_base::health::Health;
 use refloat_base::ids::RunId;
 use refloat_base::task;
 use refloat_journal::{Journal, ListFilter, ListedRun};
-use refloat_notify::{Notifier, Run, Topic, Warning};
+use refloat_notify::{ActiveWarning, NotifiedRun, Notifier, Topic};
 use refloat_report::escape;
 
 const EVERY: Duration = Duration::from_secs(3);
@@ -101,21 +101,21 @@ async fn tell_of_runs(
     let settlements = app.settlements(&rows).await?;
     let own = |row: ListedRun| {
         let (inventory, page) = (app.folder.inventory_name(&row.inventory)?, format!("{url}/runs/{}", row.run));
-        Some(Run { settled: settlements.get(&row.run).cloned(), row, inventory, page: Some(page) })
+        Some(NotifiedRun { settled: settlements.get(&row.run).cloned(), row, inventory, page: Some(page) })
     };
-    let runs: Vec<Run> = rows.into_iter().filter_map(own).collect();
+    let runs: Vec<NotifiedRun> = rows.into_iter().filter_map(own).collect();
     notifier.observe_runs(&app.journal, &runs, since).await?;
     Ok(())
 }
 
 /// `logged` has the warnings that the log has already.
-async fn tell_of_settings(app: &App, logged: &mut Vec<Warning>) -> Result<(), Problem> {
-    let warning = |id: String, subject: &str, text: &str| Warning {
+async fn tell_of_settings(app: &App, logged: &mut Vec<ActiveWarning>) -> Result<(), Problem> {
+    let warning = |id: String, subject: &str, text: &str| ActiveWarning {
         id,
         topic: Some(Topic::Invalid),
         subject: escape(subject),
         text: escape(text),
-        ..Warning::default()
+        ..ActiveWarning::default()
     };
     let mut warnings = Vec::new();
     for Diagnostic { message, .. } in stale_names(app).await? {

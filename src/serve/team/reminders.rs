@@ -16,7 +16,7 @@ use refloat_base::ids::RunId;
 use refloat_base::words::{clip, shorten};
 use refloat_event::{Event, EventKind, Verdict, Vote};
 use refloat_journal::JournalError;
-use refloat_notify::{About, Message, Notifier, Status, Topic};
+use refloat_notify::{Message, MessageScope, MessageStatus, Notifier, Topic};
 use refloat_report::{escape, escape_lines};
 use refloat_view::PendingApproval;
 
@@ -110,8 +110,8 @@ async fn queue_questions(app: &App, notifier: &Notifier, url: &str, at: Timestam
             let subject = escape(&format!("{} waits for an answer{place}", row.runbook));
             let question = escape_lines(&shorten(asked.message.as_str(), QUESTION)).join("\n");
             let text = format!("{question}\n\nAnswer it: {url}/runs/{}", row.run);
-            let message = Message::new(key, vec![Topic::Approval], Status::Firing, subject, text, at);
-            let about = About::inventory(app.folder.inventory_name(&row.inventory).as_deref());
+            let message = Message::new(key, vec![Topic::Approval], MessageStatus::Firing, subject, text, at);
+            let about = MessageScope::inventory(app.folder.inventory_name(&row.inventory).as_deref());
             ask(app, notifier, QUESTIONS, before, Message { runbooks: vec![row.runbook.clone()], about, ..message })
                 .await?;
         }
@@ -122,7 +122,9 @@ async fn queue_questions(app: &App, notifier: &Notifier, url: &str, at: Timestam
         {
             let subject = format!("{} no longer waits for an answer", before.runbooks.join(", "));
             let text = "The question was answered, or the run has stopped.".to_owned();
-            notifier.queue(&app.journal, &[Message { status: Status::Resolved, subject, text, at, ..before }]).await?;
+            notifier
+                .queue(&app.journal, &[Message { status: MessageStatus::Resolved, subject, text, at, ..before }])
+                .await?;
         }
     }
     Ok(())
@@ -182,14 +184,14 @@ fn waits(pending: &PendingApproval, url: &str, at: Timestamp) -> Message {
     Message {
         key: format!("refloat-{}-{}", gate.run, gate.question),
         topics: vec![Topic::Approval],
-        status: Status::Firing,
+        status: MessageStatus::Firing,
         code: None,
         subject: gate.subject(),
         text: pending.brief(&format!("{url}/approvals/{}", gate.run)),
         at,
         hosts: Vec::new(),
         runbooks: vec![gate.runbook.clone()],
-        about: About::inventory(gate.facts.get("inventory").map(String::as_str)),
+        about: MessageScope::inventory(gate.facts.get("inventory").map(String::as_str)),
         reached: Vec::new(),
         is_echo: false,
     }
@@ -207,5 +209,5 @@ fn is_over(before: Message, votes: &[Vote], at: Timestamp) -> Message {
         }
     };
     let (subject, text) = (format!("{} no longer waits: {end}", before.runbooks.join(", ")), reasons.join("\n"));
-    Message { status: Status::Resolved, subject, text, at, ..before }
+    Message { status: MessageStatus::Resolved, subject, text, at, ..before }
 }

@@ -16,7 +16,9 @@ use crate::jobs::SERVER_NOTE;
 use crate::problem::Problem;
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_journal::SurveyReading;
-use refloat_notify::{Hold, Notifier, Requests, Served, ServedInventory, Server, Topic, Warning, Watched};
+use refloat_notify::{
+    ActiveWarning, HoldReason, Notifier, ReadRequests, ServedInventory, ServerLinks, ServerNote, Topic, WatchedCluster,
+};
 use refloat_report::{escape, escape_lines, readiness};
 use refloat_view::diagnoses;
 
@@ -34,7 +36,7 @@ pub struct Watcher {
     url: String,
     started: Instant,
     surveyor: Surveyor,
-    published: Option<Served>,
+    published: Option<ServerNote>,
     /// The inventories and surveys of the last checks. An earlier version has stored no readings with them.
     checked: HashSet<(String, String)>,
     /// The inventories and surveys of the clusters that were muted at the last tick, also before a restart.
@@ -97,7 +99,7 @@ impl Watcher {
         let notifier = self.app.channels.current();
         let requests = match &notifier {
             Some(notifier) => notifier.requests(&self.app.journal).await?,
-            None => Requests::default(),
+            None => ReadRequests::default(),
         };
         for one in &clusters {
             // `refloat diagnose` and some checks store no reading
@@ -112,7 +114,7 @@ impl Watcher {
         }
         let Some(notifier) = notifier else { return Ok(()) };
         self.publish(&notifier, &clusters).await?;
-        let watched: Vec<Watched> = clusters.iter().map(|one| self.watched(one)).collect();
+        let watched: Vec<WatchedCluster> = clusters.iter().map(|one| self.watched(one)).collect();
         notifier.observe_clusters(&self.app.journal, &watched).await?;
         for one in &clusters {
             let key = (one.inventory.clone(), one.survey.clone());
@@ -127,14 +129,21 @@ impl Watcher {
     }
 
     /// A cluster without a reading keeps its alerts as they are.
-    fn watched(&self, one: &Cluster) -> Watched {
-        let muted = one.mute.as_ref().map(|mute| if mute.except_outage { Hold::MutedUnlessDown } else { Hold::Muted });
+    fn watched(&self, one: &Cluster) -> WatchedCluster {
+        let muted = one
+            .mute
+            .as_ref()
+            .map(|mute| if mute.except_outage { HoldReason::MutedUnlessDown } else { HoldReason::Muted });
         let unread = || SurveyReading::failed(&[], &one.survey, "it was not read", Timestamp(0));
-        Watched {
-            server: Server { url: self.url.clone(), inventory: one.inventory.clone(), runbooks: one.runbooks.clone() },
+        WatchedCluster {
+            server: ServerLinks {
+                url: self.url.clone(),
+                inventory: one.inventory.clone(),
+                runbooks: one.runbooks.clone(),
+            },
             reading: one.reading.clone().unwrap_or_else(unread),
             has_alert: one.alert,
-            hold: if one.outdated || one.reading.is_none() { Some(Hold::Outdated) } else { muted },
+            hold: if one.outdated || one.reading.is_none() { Some(HoldReason::Outdated) } else { muted },
             lasting: self.app.watch().lasting(),
         }
     }
@@ -156,7 +165,7 @@ impl Watcher {
                 AlarmKind::Unchecked if has_caught_up => Some(Topic::Invalid),
                 _ => continue,
             };
-            let warning = |Alarm { id, subject, text, about, .. }: &Alarm| Warning {
+            let warning = |Alarm { id, subject, text, about, .. }: &Alarm| ActiveWarning {
                 id: id.clone(),
                 includes: &[],
                 topic,
@@ -186,12 +195,18 @@ impl Watcher {
         let (at, inventories) = (SystemClock::default().now(), folder.inventories().keys().map(inventory).collect());
         let runbooks = entries.iter().map(|entry| entry.name.clone()).collect();
         let lasting = self.app.watch().lasting();
-        let now =
-            Served { at, file: notifier.context.file.clone(), url: self.url.clone(), inventories, runbooks, lasting };
+        let now = ServerNote {
+            at,
+            file: notifier.context.file.clone(),
+            url: self.url.clone(),
+            inventories,
+            runbooks,
+            lasting,
+        };
         if self
             .published
             .clone()
-            .is_some_and(|last| at.since(last.at) < Served::RENEWED && Served { at, ..last } == now)
+            .is_some_and(|last| at.since(last.at) < ServerNote::RENEWED && ServerNote { at, ..last } == now)
         {
             return Ok(());
         }
@@ -203,7 +218,7 @@ impl Watcher {
 }
 
 /// The note that a server of this project has last published.
-async fn last_note(app: &App) -> Result<Option<Served>, Problem> {
+async fn last_note(app: &App) -> Result<Option<ServerNote>, Problem> {
     let stored = app.journal.get(&app.jobs.kind(SERVER_NOTE), "last").await?;
     Ok(stored.and_then(|json| serde_json::from_value(json).ok()))
 }

@@ -12,7 +12,7 @@ use axum::routing::get;
 use refloat::base::clock::SystemClock;
 use refloat::base::secret::Redactor;
 use refloat::journal::Journal;
-use refloat::notify::Context;
+use refloat::notify::ChannelContext;
 use refloat::serve::access::{Listener, Site};
 use refloat::serve::settings::Settings;
 use tokio_util::sync::CancellationToken;
@@ -104,7 +104,8 @@ fn an_endless_stream_ends_after_its_time_and_when_the_server_stops() {
         let (team, runtime) = (Team::new(limits), tokio::runtime::Runtime::new().expect("a runtime"));
         let (file, diags) = (team.path("serve.yaml"), refloat::base::diag::Diagnostics::new());
         let settings = Settings::read(&file, &mut refloat::base::span::Sources::default(), &diags).expect("valid");
-        let context = Context { file, controller: String::new(), variables: |_| None, redactor: Redactor::default() };
+        let context =
+            ChannelContext { file, controller: String::new(), variables: |_| None, redactor: Redactor::default() };
         let site = Site::new(&settings, "127.0.0.1:0".parse().ok(), &context).expect("valid");
         let listener = runtime.block_on(Listener::bind(site)).expect("a port");
         let journal = Journal::open(&team.path("state"), Arc::new(SystemClock::default()), Redactor::default());

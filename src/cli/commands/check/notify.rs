@@ -15,7 +15,7 @@ use refloat_base::exit::Exit;
 use refloat_check::{self as check, NotifyHook};
 use refloat_controller as controller;
 use refloat_exec::{CancelLevel, CancelSignal};
-use refloat_notify::{Handover, Notifier, Round, Status, check_url, space_warnings};
+use refloat_notify::{CheckRound, MessageStatus, Notifier, NotifierHandover, check_url, space_warnings};
 use refloat_report::escape;
 
 /// The receivers of a change.
@@ -77,7 +77,7 @@ impl CheckNotifyArgs {
     /// The channels that can be used, and the exit code of their file, whose mistakes it prints.
     pub fn channels(&self, common: &CommonArgs) -> (Option<Notifier>, Exit) {
         if common.caller.job().is_some() {
-            let take_over = |handover: &Handover| Notifier::take_over(handover, context(handover.file.clone()));
+            let take_over = |handover: &NotifierHandover| Notifier::take_over(handover, context(handover.file.clone()));
             return (common.caller.channels().and_then(take_over), Exit::Ok);
         }
         if self.silent { (None, Exit::Ok) } else { self.config.notifier(&common.for_people()) }
@@ -87,7 +87,7 @@ impl CheckNotifyArgs {
     pub async fn send(
         &self,
         channels: Option<&Notifier>,
-        round: &mut Round<'_>,
+        round: &mut CheckRound<'_>,
         cancel: &CancelSignal,
         common: &CommonArgs,
     ) {
@@ -119,7 +119,7 @@ async fn cancelled(cancel: &CancelSignal) {
     tokio::time::sleep(GRACE).await;
 }
 
-async fn tell(notifier: &Notifier, round: &mut Round<'_>, common: &CommonArgs) -> Result<(), Error> {
+async fn tell(notifier: &Notifier, round: &mut CheckRound<'_>, common: &CommonArgs) -> Result<(), Error> {
     let journal = journal(common)?;
     round.is_busy = check::is_busy(&journal, round).await?;
     let mut news = notifier.observe(&journal, round).await?;
@@ -136,5 +136,5 @@ async fn tell(notifier: &Notifier, round: &mut Round<'_>, common: &CommonArgs) -
 async fn tell_of_no_journal(notifier: &Notifier, why: &str) {
     let subject = format!("Checks on {} cannot use their journal", notifier.context.controller);
     errln!("Notifying: {}", escape(&subject));
-    warn_of_all(&notifier.announce(Status::Firing, subject, why.to_owned()).await);
+    warn_of_all(&notifier.announce(MessageStatus::Firing, subject, why.to_owned()).await);
 }
