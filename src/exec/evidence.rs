@@ -8,7 +8,7 @@ use refloat_action::guard::{Guard, GuardKind, GuardObservation};
 use refloat_action::probe::Probe;
 use refloat_base::secret::{Redacted, RedactedJson, Redactor};
 use refloat_event::UnitStart;
-use refloat_plan::View;
+use refloat_plan::HostValues;
 use refloat_runbook::{Body, Pick, Step};
 use refloat_template::{Expr, Reference};
 
@@ -41,7 +41,7 @@ pub(super) fn asks(
     step: &Step,
     host: &str,
 ) -> BTreeMap<String, Redacted> {
-    let view = View::new(&at.scope, Some(host), None);
+    let view = HostValues::new(&at.scope, Some(host), None);
     let asked = probes.iter().filter(|_| !step.sensitive);
     asked.filter_map(|(name, probe)| Some((name.clone(), redactor.redact(probe.request(&view)?)))).collect()
 }
@@ -87,13 +87,13 @@ pub(super) fn with_evidence(at: &WalkPosition, guard: &Guard, seen: &mut GuardOb
     guard.kind.ports().iter().for_each(|port| read(at, port.references(), host, &mut values));
     if let Some(probe) = guard.probe() {
         probe.texts(&mut |text| read(at, text.references(), host, &mut values));
-        seen.asked = probe.request(&View::new(&at.scope, host, None));
+        seen.asked = probe.request(&HostValues::new(&at.scope, host, None));
     }
     seen.reads = values.into();
 }
 
 fn read(at: &WalkPosition, references: &[Reference], host: Option<&str>, into: &mut Values) {
-    let view = View::new(&at.scope, host, None);
+    let view = HostValues::new(&at.scope, host, None);
     for reference in references {
         let root = reference.path.first().map_or("", String::as_str);
         let Some(expression) = reference.expression().filter(|_| KEPT.contains(&root)) else { continue };

@@ -21,7 +21,7 @@ use refloat_action::guard::{Guard, GuardKind};
 use refloat_action::{ControllerAction, ControllerOutcome};
 use refloat_inventory::HostName;
 use refloat_journal::JournalError;
-use refloat_plan::{Plan, RunScope, View};
+use refloat_plan::{HostValues, Plan, RunScope};
 use refloat_runbook::{Body, Step};
 use refloat_transport::{Link, LinkError};
 
@@ -145,7 +145,7 @@ impl Run {
             }
             found.outcome
         } else {
-            action.render(&View::new(&at.scope, host, None)).ok()?
+            action.render(&HostValues::new(&at.scope, host, None)).ok()?
         };
         for (name, value) in outcome.outputs {
             outputs::found(self.redactor(), at, step, host.unwrap_or_default(), &name, value);

@@ -4,13 +4,13 @@ use refloat_runbook::{Body, Step};
 use refloat_view::StepView;
 
 use super::describe::named;
-use super::{Items, RunScope};
+use super::{CurrentItems, RunScope};
 
 pub struct AtGate<'a> {
     /// The path of the gate.
     pub step: &'a str,
     /// The current items of the enclosing loop.
-    pub items: Option<&'a Items>,
+    pub items: Option<&'a CurrentItems>,
     /// The hosts of the enclosing batch.
     pub batch: Option<&'a [String]>,
     /// Whether a step ended before the gate, or is skipped.
@@ -24,7 +24,7 @@ impl AtGate<'_> {
     }
 
     /// The items under approval, if the step is a loop that contains the gate.
-    pub(super) fn items_of(&self, step: &Step) -> Option<&Items> {
+    pub(super) fn items_of(&self, step: &Step) -> Option<&CurrentItems> {
         self.items.filter(|_| step.flow.has_items() && self.is_in(step))
     }
 

@@ -10,14 +10,14 @@ use refloat_inventory::{HostName, Inventory};
 use refloat_runbook::{Runbook, Templates};
 use refloat_template::Value;
 
-use super::{Given, Limit, Plan, Stored, external_values, hosts, params, unsupported, vault};
+use super::{HostLimit, OperatorInputs, Plan, StoredPlan, external_values, hosts, params, unsupported, vault};
 
 /// Resolves params and targets into a plan. Returns `None` after reporting an error to `diags`.
 pub fn build(
     runbook: Runbook,
     mut inventory: Inventory,
     templates: &Templates,
-    given: &Given<'_>,
+    given: &OperatorInputs<'_>,
     sources: &mut Sources,
     diags: &Diagnostics,
 ) -> Option<Plan> {
@@ -30,7 +30,7 @@ pub fn build(
     let texts: IndexMap<String, Arc<str>> =
         templates.texts.iter().map(|(name, source)| (name.clone(), Arc::clone(&sources.get(*source).text))).collect();
     let text = Arc::clone(&sources.get(runbook.name.span.source).text);
-    let stored = Stored::new(
+    let stored = StoredPlan::new(
         &runbook,
         &text,
         (&inventory, &limit, &found),
@@ -62,7 +62,7 @@ pub fn build(
 pub fn check(
     runbook: &Runbook,
     mut inventory: Inventory,
-    given: &Given<'_>,
+    given: &OperatorInputs<'_>,
     sources: &mut Sources,
     diags: &Diagnostics,
 ) {
@@ -75,14 +75,14 @@ struct Resolution {
     resolved: params::Resolved,
     parts: IndexMap<String, IndexMap<String, Value>>,
     vars: IndexMap<(String, String), Value>,
-    limit: Limit,
+    limit: HostLimit,
     found: hosts::Found,
 }
 
 fn resolve(
     runbook: &Runbook,
     inventory: &mut Inventory,
-    given: &Given<'_>,
+    given: &OperatorInputs<'_>,
     sources: &mut Sources,
     diags: &Diagnostics,
 ) -> Resolution {
@@ -94,7 +94,7 @@ fn resolve(
     let vars: IndexMap<_, _> =
         runbook.books().flat_map(|book| external_values::of_vars(book, false, given, diags)).collect();
     let names = params::Static { inventory, targets: &resolved.targets };
-    let limit = given.limit.map(|typed| Limit::parse(typed, runbook, &names, sources, diags));
+    let limit = given.limit.map(|typed| HostLimit::parse(typed, runbook, &names, sources, diags));
     let limit = limit.unwrap_or_default();
     let found = hosts::found(runbook, inventory, &resolved.targets, &limit);
     found.refusals(&limit).for_each(|refusal| diags.push(refusal));

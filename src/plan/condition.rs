@@ -3,7 +3,7 @@
 use refloat_runbook::Step;
 use refloat_template::Value;
 
-use super::{RunScope, View};
+use super::{HostValues, RunScope};
 
 /// The result of `when`, with the text of the deciding condition.
 pub(super) enum Condition {
@@ -21,7 +21,7 @@ pub(super) fn condition(step: &Step, host: Option<&str>, scope: &RunScope) -> Co
             later = later.or_else(|| Some(when.words()));
             continue;
         }
-        match when.eval(&View::new(scope, host, None)) {
+        match when.eval(&HostValues::new(scope, host, None)) {
             Ok(Value::Bool(true)) => {}
             Ok(Value::Bool(false)) => return Condition::Fails(when.words()),
             // the run reports evaluation errors

@@ -8,7 +8,7 @@ use similar::{Algorithm, ChangeTag, capture_diff_slices};
 use super::params::Static;
 use super::stored::included;
 use super::stored_hosts::{StoredHost, Values};
-use super::{Plan, Stored};
+use super::{Plan, StoredPlan};
 use refloat_base::digest::Digest;
 use refloat_base::span::Sources;
 use refloat_inventory::{InVault, Inventory};
@@ -19,7 +19,7 @@ const SHOWN: usize = 12;
 
 /// The current source files. A file that no longer loads is `None`.
 #[derive(Clone, Copy)]
-pub struct Now<'a> {
+pub struct CurrentSources<'a> {
     /// The text of the runbook.
     pub text: &'a str,
     /// The runbook, with its templates and files.
@@ -35,7 +35,7 @@ pub struct Drift {
 }
 
 /// Lists the texts that differ from the stored plan.
-pub fn drift(plan: &Plan, now: Now<'_>, sources: &Sources) -> Vec<Drift> {
+pub fn drift(plan: &Plan, now: CurrentSources<'_>, sources: &Sources) -> Vec<Drift> {
     let then = plan.kept();
     let hosts = now.inventory.map(|inventory| changed_hosts(plan, &then, inventory)).unwrap_or_default();
     let (old, new): (Texts, Texts) =
@@ -52,7 +52,7 @@ pub fn drift(plan: &Plan, now: Now<'_>, sources: &Sources) -> Vec<Drift> {
 /// The texts of a plan, by label.
 type Texts = IndexMap<String, String>;
 
-fn stored(then: &Stored, hosts: Texts) -> Texts {
+fn stored(then: &StoredPlan, hosts: Texts) -> Texts {
     let mut texts = Texts::from([(runbook(&then.runbook), then.text.clone())]);
     texts.extend(then.parts.iter().map(|(name, text)| (runbook(name), text.clone())));
     texts.extend(then.included.values().flatten().map(|(name, text)| (part(name), text.clone())));
@@ -64,7 +64,7 @@ fn stored(then: &Stored, hosts: Texts) -> Texts {
 }
 
 /// The texts of the current files. Removed ones are omitted: the diff of the text that named them shows the removal.
-fn current(plan: &Plan, then: &Stored, now: Now<'_>, hosts: Texts, sources: &Sources) -> Texts {
+fn current(plan: &Plan, then: &StoredPlan, now: CurrentSources<'_>, hosts: Texts, sources: &Sources) -> Texts {
     let mut texts = Texts::from([(runbook(&then.runbook), now.text.to_owned())]);
     if let Some((book, templates)) = now.runbook {
         let parts = book.parts().map(|(_, uses, part)| (&uses.runbook.value, part));
@@ -90,7 +90,7 @@ fn current(plan: &Plan, then: &Stored, now: Now<'_>, hosts: Texts, sources: &Sou
 }
 
 /// The hosts whose inventory entry changed, as (label, old text, new text).
-fn changed_hosts(plan: &Plan, then: &Stored, inventory: &Inventory) -> Vec<(String, String, String)> {
+fn changed_hosts(plan: &Plan, then: &StoredPlan, inventory: &Inventory) -> Vec<(String, String, String)> {
     let mut values = Values::default();
     let changed = then.hosts.iter().filter(|(_, stored)| !stored.only_named).filter_map(|(name, stored)| {
         let old = stored.with(&then.shared).comparable();

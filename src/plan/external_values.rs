@@ -8,12 +8,12 @@ use refloat_runbook::{Limits, Param, Runbook, SecretFrom, ValueType, Var};
 use refloat_template::Value;
 use refloat_text::{Node, Sp, Tree};
 
-use super::Given;
+use super::OperatorInputs;
 
 /// Resolves the params of parts that their `use` step does not set.
 pub(super) fn of_parts(
     runbook: &Runbook,
-    given: &Given<'_>,
+    given: &OperatorInputs<'_>,
     diags: &Diagnostics,
 ) -> IndexMap<String, IndexMap<String, Value>> {
     let mut parts = IndexMap::new();
@@ -47,7 +47,7 @@ pub(super) fn of_parts(
 }
 
 /// Reads a param from its `env` variable, or else from its `from`.
-pub(super) fn external_value(param: &Param, given: &Given<'_>, diags: &Diagnostics) -> Option<Value> {
+pub(super) fn external_value(param: &Param, given: &OperatorInputs<'_>, diags: &Diagnostics) -> Option<Value> {
     let from_env = || (given.env)(param.env.as_ref()?).filter(|text| !text.is_empty());
     match from_env() {
         // an empty variable counts as unset, as in most programs
@@ -61,7 +61,7 @@ fn secret(
     from: &SecretFrom,
     limits: &Limits,
     name: &Sp<String>,
-    given: &Given<'_>,
+    given: &OperatorInputs<'_>,
     diags: &Diagnostics,
 ) -> Option<Value> {
     let text = match from {
@@ -87,7 +87,12 @@ fn said(text: String, limits: &Limits, name: &Sp<String>, diags: &Diagnostics) -
 
 /// Resolves the vars with `env` or `from`, for hosts that have no value in the inventory. With `secrets`, resolves only
 /// secret vars, since a stored plan has the others.
-pub(super) fn of_vars(book: &Runbook, secrets: bool, given: &Given<'_>, diags: &Diagnostics) -> Vec<(VarName, Value)> {
+pub(super) fn of_vars(
+    book: &Runbook,
+    secrets: bool,
+    given: &OperatorInputs<'_>,
+    diags: &Diagnostics,
+) -> Vec<(VarName, Value)> {
     let from = |(name, var): (&String, &Var)| {
         let value = match var.env.as_deref().and_then(given.env).filter(|text| !text.is_empty()) {
             Some(text) => said(text, &var.limits, &var.name, diags),

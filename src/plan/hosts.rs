@@ -12,7 +12,7 @@ use refloat_runbook::{Body, HOSTS, LogName, Risk, Runbook, Step, Use, Wait};
 use refloat_template::Expr;
 use refloat_text::Sp;
 
-use super::limit::{self, Limit};
+use super::limit::{self, HostLimit};
 use super::model::Plan;
 use super::params::Static;
 use super::part::default_hosts;
@@ -40,7 +40,7 @@ pub fn limit_without(plan: &Plan, left_out: &[String]) -> Option<Vec<String>> {
     hosts.retain(|host| {
         !host.is_controller() && plan.limit.admits(host) && !left_out.iter().any(|one| one == host.as_str())
     });
-    let limit = Limit::of(&hosts);
+    let limit = HostLimit::of(&hosts);
     let is_refused = found(&plan.runbook, &plan.inventory, &plan.targets, &limit).refusals(&limit).next().is_some();
     (plan.runbook.risk.value != Risk::Destructive && !is_refused)
         .then(|| hosts.iter().map(ToString::to_string).collect())
@@ -51,7 +51,7 @@ pub(super) fn found(
     runbook: &Runbook,
     inventory: &Inventory,
     targets: &IndexMap<String, Vec<HostName>>,
-    limit: &Limit,
+    limit: &HostLimit,
 ) -> Found {
     let mut walk = Walk::new(inventory, targets.clone(), Some(limit));
     walk.found.read.extend(targets.values().flatten().cloned());
@@ -61,7 +61,7 @@ pub(super) fn found(
 
 /// Whether a runbook refers to hosts other than the controller.
 pub fn needs_inventory(runbook: &Runbook) -> bool {
-    let (none, limit) = (Inventory::default(), Limit::default());
+    let (none, limit) = (Inventory::default(), HostLimit::default());
     let mut walk = Walk::new(&none, IndexMap::new(), Some(&limit));
     for (name, target) in &runbook.targets {
         let hosts = walk.resolve(&target.selector);
@@ -110,7 +110,7 @@ pub(super) struct Found {
 
 impl Found {
     /// The errors that keep the runbook from running under this limit.
-    pub(super) fn refusals(&self, limit: &Limit) -> impl Iterator<Item = Diagnostic> {
+    pub(super) fn refusals(&self, limit: &HostLimit) -> impl Iterator<Item = Diagnostic> {
         let idle = !limit.is_none() && !self.has_work && self.refused.is_empty();
         self.refused.iter().cloned().chain(idle.then(limit::no_hosts))
     }
@@ -123,13 +123,13 @@ struct Walk<'a> {
     open: HashSet<String>,
     found: Found,
     /// The limit on the steps' own hosts. With `None`, only queried hosts are collected.
-    about: Option<&'a Limit>,
+    about: Option<&'a HostLimit>,
     /// Whether a watch may read a container's log.
     container_logs: bool,
 }
 
 impl<'a> Walk<'a> {
-    fn new(inventory: &'a Inventory, targets: IndexMap<String, Vec<HostName>>, about: Option<&'a Limit>) -> Self {
+    fn new(inventory: &'a Inventory, targets: IndexMap<String, Vec<HostName>>, about: Option<&'a HostLimit>) -> Self {
         Self { inventory, targets, open: HashSet::new(), found: Found::default(), about, container_logs: false }
     }
 
@@ -228,7 +228,7 @@ impl<'a> Walk<'a> {
     }
 
     /// Collects a step's own hosts, within the limit.
-    fn subjects(&mut self, step: &Step, selector: &Selector, limit: &Limit) {
+    fn subjects(&mut self, step: &Step, selector: &Selector, limit: &HostLimit) {
         let all = self.resolve(selector);
         let admitted: Vec<HostName> = all.iter().filter(|host| limit.admits(host)).cloned().collect();
         // the limit may drop some hosts of a per-host guard, but with none left it would pass unchecked

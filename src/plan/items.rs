@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use refloat_runbook::Step;
 use refloat_template::{UnknownReason, Value};
 
-use super::{Items, RunScope, View};
+use super::{CurrentItems, HostValues, RunScope};
 
 /// A `for_each` did not evaluate to a list.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -17,7 +17,7 @@ pub struct NoItems {
     pub host: Option<String>,
 }
 
-impl Items {
+impl CurrentItems {
     /// The first round of a step with `repeat`, for these hosts.
     pub fn first_round(step: &Step, hosts: &[String]) -> Self {
         let places = if step.hosts.is_none() { &[String::new()] } else { hosts };
@@ -44,7 +44,7 @@ impl Items {
                 let list = expression.source().value.clone();
                 NoItems { list, why, host: place.map(str::to_owned) }
             };
-            let list = match expression.eval(&View::new(scope, place, None)) {
+            let list = match expression.eval(&HostValues::new(scope, place, None)) {
                 Ok(Value::List(list)) => list.to_vec(),
                 Ok(unknown @ Value::Unknown(UnknownReason::Until(_))) => vec![unknown],
                 Ok(Value::Unknown(gap)) => return Err(wrong(format!("is {gap}"))),

@@ -13,9 +13,9 @@ use refloat_text::Sp;
 /// The hosts that steps may be about; all by default.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct Limit(Option<IndexSet<HostName>>);
+pub struct HostLimit(Option<IndexSet<HostName>>);
 
-impl Limit {
+impl HostLimit {
     /// Resolves the argument of `--limit`.
     pub(super) fn parse(
         typed: &str,

@@ -12,13 +12,13 @@ use refloat_runbook::{Runbook, SecretFrom};
 use refloat_template::Value;
 use refloat_text::{Sp, Tree};
 
-use super::limit::Limit;
+use super::limit::HostLimit;
 
 /// Fetches a secret from its `from` source. `Ok(None)` defers the lookup, when the caller must not start programs.
-pub type Secrets<'a> = dyn Fn(&SecretFrom) -> Result<Option<String>, SecretError> + 'a;
+pub type SecretFetcher<'a> = dyn Fn(&SecretFrom) -> Result<Option<String>, SecretError> + 'a;
 
 /// The operator's inputs for a run.
-pub struct Given<'a> {
+pub struct OperatorInputs<'a> {
     /// `-p name=value`, each name once. For a restored plan only its secrets, with those of hosts as `HOST/NAME`.
     pub params: &'a [(String, String)],
     /// A drill's `params:`, and the span at which to report a missing param.
@@ -30,7 +30,7 @@ pub struct Given<'a> {
     /// Reads an environment variable.
     pub env: &'a dyn Fn(&str) -> Option<String>,
     /// Reads a secret from a file or a program.
-    pub secrets: &'a Secrets<'a>,
+    pub secrets: &'a SecretFetcher<'a>,
 }
 
 /// The plan of a run: fixed at the start, stored with the run, and never rebuilt.
@@ -54,7 +54,7 @@ pub struct Plan {
     /// and such a target has all hosts that it may come to mean. Not stored.
     pub awaited: Vec<String>,
     /// The hosts that steps may be about.
-    pub limit: Limit,
+    pub limit: HostLimit,
     /// The template files, by the names that the author wrote.
     pub templates: IndexMap<String, Arc<str>>,
     /// Files that are sent verbatim, keyed like `templates`.

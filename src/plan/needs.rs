@@ -21,22 +21,22 @@ use refloat_transport::{LogSource, MAX_SCRIPT};
 
 use super::condition::{Condition, condition};
 use super::render::{below, cwd, log_of, prepare, project_folder, source_user, sources, user};
-use super::{Items, Plan, RunScope, View};
+use super::{CurrentItems, HostValues, Plan, RunScope};
 
 /// A requirement of a step on a host.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Need {
+pub struct StepNeed {
     /// The step's path.
     pub step: String,
     /// The host that must meet it.
     pub on: String,
     /// `None` means the login user.
     pub user: Option<String>,
-    pub what: Needed,
+    pub what: NeedKind,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Needed {
+pub enum NeedKind {
     /// Permission to become the user.
     User,
     /// A folder for claims and output, since the step may change the host.
@@ -69,28 +69,28 @@ pub(super) const ITEMS: usize = 20;
 pub struct PlacedStep<'a> {
     pub step: &'a Step,
     /// The current items, inside a `for_each`.
-    pub items: Option<Items>,
+    pub items: Option<CurrentItems>,
     pub placement: Placement,
     /// `None` means the login user.
     pub user: Option<String>,
     /// Whether it runs there unless a `done_when` holds, and its failure ends the run.
     pub certain: bool,
     /// The pending `pick` that makes the step `certain` if it chooses this host.
-    pub if_picked: Option<Arc<Choice>>,
+    pub if_picked: Option<Arc<PendingPick>>,
     /// The undecided conditions and selectors under which it is `certain` to run in an outage.
     pub only_if: Vec<String>,
     /// Whether an outage may give its action other values.
     pub varies: bool,
-    pub role: Role,
+    pub role: NeedRole,
     /// The reason why it cannot be sent to any host, or has none to go to.
     pub unsendable: Option<Reason<String>>,
     /// The steps whose `done_when` can skip it.
     pub unless: Vec<&'a Step>,
-    pub needs: Vec<Needed>,
+    pub needs: Vec<NeedKind>,
     /// The programs that its command starts if all goes well.
-    pub usually_needs: Vec<Needed>,
+    pub usually_needs: Vec<NeedKind>,
     /// The programs that its command starts in some cases, and whether it may start others that are not known.
-    pub may_need: (Vec<Needed>, bool),
+    pub may_need: (Vec<NeedKind>, bool),
     /// The effects of its action, if that cannot be rendered.
     pub(super) sketch: HostEffects,
     /// The rendered action, if all its values are known.
@@ -100,7 +100,7 @@ pub struct PlacedStep<'a> {
 
 /// The part of a step that has the needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Role {
+pub enum NeedRole {
     Step,
     /// The guards that are judged after it.
     Guards,
@@ -123,7 +123,7 @@ impl<'a> PlacedStep<'a> {
             if_picked: None,
             only_if: Vec::new(),
             varies: false,
-            role: Role::Step,
+            role: NeedRole::Step,
             unsendable: None,
             unless: Vec::new(),
             needs: Vec::new(),
@@ -140,7 +140,7 @@ impl<'a> PlacedStep<'a> {
     }
 
     pub fn is_own(&self) -> bool {
-        self.role == Role::Step
+        self.role == NeedRole::Step
     }
 
     /// The possible changes of an action whose values depend on the outage.
@@ -157,7 +157,7 @@ impl<'a> PlacedStep<'a> {
 
 /// A pending `pick`, which chooses at least one of these hosts or ends the run.
 #[derive(Debug, PartialEq, Eq, Hash)]
-pub struct Choice {
+pub struct PendingPick {
     /// The target's name, qualified by its part.
     pub name: String,
     /// The candidates.
@@ -167,31 +167,31 @@ pub struct Choice {
 }
 
 /// All requirements of the given steps, in step order.
-pub fn needs<'a>(plan: &Plan, coming: impl Iterator<Item = &'a PlacedStep<'a>>) -> Vec<Need> {
-    let mut all: Vec<Need> = coming.flat_map(each).collect();
+pub fn needs<'a>(plan: &Plan, coming: impl Iterator<Item = &'a PlacedStep<'a>>) -> Vec<StepNeed> {
+    let mut all: Vec<StepNeed> = coming.flat_map(each).collect();
     all.extend(unlocked(&all));
     all.extend(of_the_login(plan, &all));
     all
 }
 
 /// The requirements that only the login user can check.
-fn of_the_login(plan: &Plan, all: &[Need]) -> Vec<Need> {
+fn of_the_login(plan: &Plan, all: &[StepNeed]) -> Vec<StepNeed> {
     let mut seen = HashSet::new();
     let secrets = plan.params.values().chain(plan.parts.values().flat_map(IndexMap::values));
     let has_secrets = secrets.into_iter().any(|value| matches!(value, Value::Secret(_)));
-    let of_host = |need: &Need| {
-        let address = plan.inventory.host(&need.on).and_then(|host| host.address.parse().ok()).map(Needed::Address);
-        let recorded = need.user.clone().filter(|_| has_secrets).map(Needed::Unrecorded);
-        let found: Vec<Needed> = address.into_iter().chain(recorded).collect();
-        found.into_iter().map(|what| Need { user: None, what, ..need.clone() }).collect::<Vec<_>>()
+    let of_host = |need: &StepNeed| {
+        let address = plan.inventory.host(&need.on).and_then(|host| host.address.parse().ok()).map(NeedKind::Address);
+        let recorded = need.user.clone().filter(|_| has_secrets).map(NeedKind::Unrecorded);
+        let found: Vec<NeedKind> = address.into_iter().chain(recorded).collect();
+        found.into_iter().map(|what| StepNeed { user: None, what, ..need.clone() }).collect::<Vec<_>>()
     };
-    let mut found: Vec<Need> = all.iter().flat_map(of_host).collect();
+    let mut found: Vec<StepNeed> = all.iter().flat_map(of_host).collect();
     found.retain(|need| seen.insert((need.on.clone(), need.what.clone())));
     found
 }
 
-fn each(one: &PlacedStep<'_>) -> Vec<Need> {
-    let need = |what: &Needed| Need {
+fn each(one: &PlacedStep<'_>) -> Vec<StepNeed> {
+    let need = |what: &NeedKind| StepNeed {
         step: one.step.path.clone(),
         on: one.placement.executor.clone(),
         user: one.user.clone(),
@@ -201,10 +201,10 @@ fn each(one: &PlacedStep<'_>) -> Vec<Need> {
 }
 
 /// One `Unlocked` need for each host: the login user takes the lock at the first step that may change the host.
-fn unlocked(all: &[Need]) -> Vec<Need> {
+fn unlocked(all: &[StepNeed]) -> Vec<StepNeed> {
     let mut locked = HashSet::new();
-    let first = all.iter().filter(|need| need.what == Needed::Spool && locked.insert(need.on.as_str()));
-    first.map(|need| Need { user: None, what: Needed::Unlocked, ..need.clone() }).collect()
+    let first = all.iter().filter(|need| need.what == NeedKind::Spool && locked.insert(need.on.as_str()));
+    first.map(|need| StepNeed { user: None, what: NeedKind::Unlocked, ..need.clone() }).collect()
 }
 
 /// Places the steps on their hosts, as far as `scope` knows them. Skips steps that match `left_out`.
@@ -235,7 +235,7 @@ pub fn as_other_users<'a>(
 }
 
 /// The requirements of the next step on these hosts, for the current items.
-pub fn needs_now(step: &Step, hosts: &[String], scope: &mut RunScope) -> Vec<Need> {
+pub fn needs_now(step: &Step, hosts: &[String], scope: &mut RunScope) -> Vec<StepNeed> {
     let mut walk = Walk { scope, left_out: &|_| false, renders: false, guessed: HashMap::new(), all: Vec::new() };
     let around = Around { certain: true, unless: Vec::new() };
     walk.at(step, hosts, &around);
@@ -256,7 +256,7 @@ struct Walk<'a, 'w> {
     /// Whether to render actions.
     renders: bool,
     /// Pending picks, by qualified name. The scope has all their candidates in their place.
-    guessed: HashMap<String, Option<Arc<Choice>>>,
+    guessed: HashMap<String, Option<Arc<PendingPick>>>,
     all: Vec<PlacedStep<'a>>,
 }
 
@@ -321,7 +321,7 @@ impl<'a> Walk<'a, '_> {
         let some = certain && !pick.amount.holds(0, fewest);
         self.guessed.insert(
             name.clone(),
-            some.then(|| Arc::new(Choice { name, hosts, only_reachable: pick.reachable == Some(true) })),
+            some.then(|| Arc::new(PendingPick { name, hosts, only_reachable: pick.reachable == Some(true) })),
         );
     }
 
@@ -336,8 +336,8 @@ impl<'a> Walk<'a, '_> {
     fn leaf(&mut self, step: &'a Step, around: &Around<'a>) {
         let about = step.hosts.as_ref().and_then(|hosts| self.scope.subjects(hosts).ok()).unwrap_or_default();
         let guessed = step.hosts.iter().chain(&step.flow.run_on).any(|hosts| self.is_guessed(hosts));
-        let items = match Items::of(step, &about, self.scope) {
-            Ok(None) if step.flow.repeat.is_some() => vec![Some(Items::first_round(step, &about))],
+        let items = match CurrentItems::of(step, &about, self.scope) {
+            Ok(None) if step.flow.repeat.is_some() => vec![Some(CurrentItems::first_round(step, &about))],
             Ok(None) => vec![self.scope.items().cloned()],
             Ok(Some(items)) => items.into_iter().map(Some).collect(),
             Err(_) if self.renders => return,
@@ -442,16 +442,16 @@ pub(super) fn placed<'a>(step: &'a Step, placement: Placement, scope: &RunScope,
     let probes =
         gathered.into_iter().map(|probe| (probe, &[][..])).chain(step.own_guards().iter().filter_map(own_probe));
     let programs = programs.chain(probes.flat_map(|probe| of_probe(probe, scope)));
-    one.needs.push(Needed::User);
-    one.needs.extend(cwd(step, &one.placement, scope).map(Needed::Folder));
-    one.needs.extend((!one.reads).then_some(Needed::Spool));
+    one.needs.push(NeedKind::User);
+    one.needs.extend(cwd(step, &one.placement, scope).map(NeedKind::Folder));
+    one.needs.extend((!one.reads).then_some(NeedKind::Spool));
     one.needs.extend(found(&one, programs, scope));
     PlacedStep { action: ready, unsendable: unsendable.or_else(|| oversized_probe(step).map(too_large)), ..one }
 }
 
 /// The programs of the guards that are judged after a step, if there are any. The step itself may install them.
 pub(super) fn placed_after<'a>(step: &'a Step, placement: &Placement, scope: &RunScope) -> Option<PlacedStep<'a>> {
-    let one = PlacedStep { role: Role::Guards, ..PlacedStep::new(step, placement.clone(), scope) };
+    let one = PlacedStep { role: NeedRole::Guards, ..PlacedStep::new(step, placement.clone(), scope) };
     let needs = found(&one, step.guards().filter_map(own_probe).flat_map(|probe| of_probe(probe, scope)), scope);
     (!needs.is_empty()).then_some(PlacedStep { needs, ..one })
 }
@@ -461,8 +461,8 @@ pub(super) fn watched<'a>(step: &'a Step, host: &str, scope: &RunScope) -> Optio
     let watch = step.watch.as_ref()?;
     let (_, log) = log_of(watch, host, scope).ok()?;
     let needs = match watch.until {
-        Some(_) => vec![Needed::Evidence(log)],
-        None => vec![Needed::Log(log), Needed::Session],
+        Some(_) => vec![NeedKind::Evidence(log)],
+        None => vec![NeedKind::Log(log), NeedKind::Session],
     };
     Some(PlacedStep { needs, ..PlacedStep::new(step, Placement::at(host), scope) })
 }
@@ -485,25 +485,27 @@ fn of_probe((probe, readers): (&Probe, &[Expr]), scope: &RunScope) -> Vec<String
     }
 }
 
-fn found(one: &PlacedStep<'_>, programs: impl Iterator<Item = String>, scope: &RunScope) -> Vec<Needed> {
+fn found(one: &PlacedStep<'_>, programs: impl Iterator<Item = String>, scope: &RunScope) -> Vec<NeedKind> {
     programs.filter_map(|name| need(one, name, scope)).collect::<IndexSet<_>>().into_iter().collect()
 }
 
 /// A program as the host looks for it; `None` if the step's PATH or folder is not known.
-fn need(PlacedStep { step, placement, user, .. }: &PlacedStep<'_>, name: String, scope: &RunScope) -> Option<Needed> {
+fn need(PlacedStep { step, placement, user, .. }: &PlacedStep<'_>, name: String, scope: &RunScope) -> Option<NeedKind> {
     let folder = || match &step.surroundings.cwd {
         Some(_) => cwd(step, placement, scope).map(Some),
         None => Some(project_folder(placement, user.as_deref(), scope)),
     };
     Some(match (name.find('/'), step.surroundings.env.get("PATH")) {
-        (Some(0), _) | (None, None) => Needed::Program(name),
-        (Some(_), _) => Needed::Program(below(folder()?.as_deref(), name)),
-        (None, Some(path)) => match path.render_unless_null(&View::new(scope, Some(&placement.subject), None)).ok()? {
-            Some(path) => {
-                Needed::ProgramIn(name, Some(path).filter(|path| !path.secret).and_then(|path| known(path).ok())?)
+        (Some(0), _) | (None, None) => NeedKind::Program(name),
+        (Some(_), _) => NeedKind::Program(below(folder()?.as_deref(), name)),
+        (None, Some(path)) => {
+            match path.render_unless_null(&HostValues::new(scope, Some(&placement.subject), None)).ok()? {
+                Some(path) => {
+                    NeedKind::ProgramIn(name, Some(path).filter(|path| !path.secret).and_then(|path| known(path).ok())?)
+                }
+                None => NeedKind::Program(name),
             }
-            None => Needed::Program(name),
-        },
+        }
     })
 }
 

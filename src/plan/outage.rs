@@ -18,11 +18,11 @@ use refloat_inventory::{HostName, Inventory, Selector};
 use refloat_runbook::{Body, HOSTS, Pick, Step, Use};
 use refloat_template::{Expr, Reference, Value};
 
-use super::needs::{ITEMS, PlacedStep, Role, placed, placed_after, watched};
+use super::needs::{ITEMS, NeedRole, PlacedStep, placed, placed_after, watched};
 use super::params::Static;
 use super::part::default_hosts;
 use super::render::prepare;
-use super::{Items, Plan, RunScope, View, hosts};
+use super::{CurrentItems, HostValues, Plan, RunScope, hosts};
 
 /// Places the steps. `today` is the scope at the end of a dry run, and `rehearsed` are the params that `rehearse` set.
 pub fn in_outage<'a>(steps: &'a [Step], today: &RunScope, rehearsed: &[String]) -> Vec<PlacedStep<'a>> {
@@ -159,18 +159,18 @@ impl<'a> Walk<'a, '_> {
     }
 
     /// The items of a loop for both scopes. A list that depends on the outage has today's items, or one unknown item.
-    fn items(&self, step: &Step, hosts: &[String]) -> Option<Vec<(Option<Items>, Option<Items>)>> {
+    fn items(&self, step: &Step, hosts: &[String]) -> Option<Vec<(Option<CurrentItems>, Option<CurrentItems>)>> {
         step.flow.for_each.as_ref()?;
-        let of = |scope| Items::of(step, hosts, scope).ok().flatten();
+        let of = |scope| CurrentItems::of(step, hosts, scope).ok().flatten();
         let is_known =
-            |all: &Vec<Items>| all.iter().flat_map(|items| items.of.values()).all(|item| item.gap().is_none());
+            |all: &Vec<CurrentItems>| all.iter().flat_map(|items| items.of.values()).all(|item| item.gap().is_none());
         if let Some(all) = of(&self.steady).filter(is_known) {
             return Some(all.into_iter().take(ITEMS).map(|items| (Some(items.clone()), Some(items))).collect());
         }
         let mut all = of(&self.today).unwrap_or_default();
         all.truncate(ITEMS);
         if all.is_empty() {
-            all.push(Items::default());
+            all.push(CurrentItems::default());
         }
         for place in step.hosts.as_ref().map_or(&[String::new()][..], |_| hosts) {
             all[0].of.entry(place.clone()).or_insert_with(|| Value::unknown(step.id.value.as_str()));
@@ -184,7 +184,7 @@ impl<'a> Walk<'a, '_> {
         for condition in conditions {
             let reads_run =
                 condition.references().iter().any(|read| read.path.first().is_some_and(|root| root == "run"));
-            match condition.eval(&View::new(&self.steady, host, None)) {
+            match condition.eval(&HostValues::new(&self.steady, host, None)) {
                 Ok(Value::Bool(true)) if !reads_run => {}
                 Ok(Value::Bool(false)) if !reads_run => return None,
                 _ => open.push(condition),
@@ -280,7 +280,7 @@ impl<'a> Walk<'a, '_> {
                 for (scope, _) in
                     [(&self.steady, is_certain), (&self.today, is_missing)].iter().filter(|(_, wanted)| *wanted)
                 {
-                    let outputs = action.render(&View::new(scope, host, None)).map(|done| done.outputs);
+                    let outputs = action.render(&HostValues::new(scope, host, None)).map(|done| done.outputs);
                     outputs.iter().flatten().for_each(|(name, value)| scope.output(id, place, name, value));
                 }
             }
@@ -304,13 +304,17 @@ impl<'a> Walk<'a, '_> {
                         needs: needs.clone(),
                         ..PlacedStep::new(step, placement.clone(), &self.today)
                     };
-                    all.extend([part(Role::MainPath, &one.usually_needs), part(Role::Branch, &one.may_need.0), one]);
+                    all.extend([
+                        part(NeedRole::MainPath, &one.usually_needs),
+                        part(NeedRole::Branch, &one.may_need.0),
+                        one,
+                    ]);
                 }
                 all.extend(placed_after(step, &placement, &self.today));
                 all.extend(self.services(step, &placement));
                 let entries = step.undo.steps().filter(|_| !step.is_undone_by_itself());
                 all.extend(entries.map(|entry| PlacedStep {
-                    role: Role::Undo,
+                    role: NeedRole::Undo,
                     reads: true,
                     ..self.one(entry, &placement, around)
                 }));
@@ -334,7 +338,7 @@ impl<'a> Walk<'a, '_> {
             }
             _ => None,
         });
-        let one = || PlacedStep { role: Role::Guards, ..PlacedStep::new(step, placement.clone(), &self.today) };
+        let one = || PlacedStep { role: NeedRole::Guards, ..PlacedStep::new(step, placement.clone(), &self.today) };
         actions.map(|action| PlacedStep { action: Some(action), ..one() }).collect()
     }
 

@@ -12,7 +12,7 @@ use refloat_runbook::{Param, Runbook, Var, VarValue};
 use refloat_template::Value;
 use refloat_text::{Node, Tree};
 
-use super::Given;
+use super::OperatorInputs;
 use super::external_values::external_value;
 
 #[derive(Debug, Default)]
@@ -72,7 +72,7 @@ pub(super) struct GivenValue {
 }
 
 /// Registers each `-p` value as a source, so that diagnostics can point into it.
-pub(super) fn place(given: &Given<'_>, sources: &mut Sources) -> IndexMap<String, GivenValue> {
+pub(super) fn place(given: &OperatorInputs<'_>, sources: &mut Sources) -> IndexMap<String, GivenValue> {
     let written = given.written.iter().flat_map(|(params, _)| *params).map(|(name, value)| {
         (name.value.clone(), GivenValue { value: value.clone(), name: name.span, how: |name| format!("`{name}`") })
     });
@@ -90,7 +90,7 @@ pub(super) fn resolve(
     runbook: &Runbook,
     inventory: &Inventory,
     values: &IndexMap<String, GivenValue>,
-    given: &Given<'_>,
+    given: &OperatorInputs<'_>,
     diags: &Diagnostics,
 ) -> Resolved {
     for (name, value) in values {
@@ -192,7 +192,7 @@ fn hosts(
     }
 }
 
-fn missing(param: &Param, given: &Given<'_>) -> Diagnostic {
+fn missing(param: &Param, given: &OperatorInputs<'_>) -> Diagnostic {
     let what = param.description.as_ref().map(|text| format!(": {text}")).unwrap_or_default();
     let message = format!("param `{}` has no value{what}", param.name.value);
     if let Some((_, place)) = given.written {

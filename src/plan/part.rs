@@ -12,7 +12,7 @@ use refloat_inventory::{HostName, Selector};
 use refloat_runbook::{Argument, HOSTS, Param, Runbook, Templates, Use, ValueError, ValueType};
 use refloat_template::{EvalError, Value};
 
-use super::{Plan, RunScope, View};
+use super::{HostValues, Plan, RunScope};
 
 #[derive(Debug, thiserror::Error)]
 pub enum PartError {
@@ -159,7 +159,7 @@ impl RunScope {
     }
 
     fn argument(&self, param: &Param, argument: &Argument) -> Result<Value, ArgumentError> {
-        let value = argument.data.value(&View::new(self, None, None))?;
+        let value = argument.data.value(&HostValues::new(self, None, None))?;
         if value.gap().is_some() { Ok(value) } else { Ok(param.limits.typed(&value)?) }
     }
 
@@ -227,7 +227,7 @@ impl RunScope {
     fn outputs_of(&self, about: &[String]) -> Result<Vec<(String, String, Value)>, PartError> {
         let mut all = Vec::new();
         for (name, expression) in &self.book().outputs {
-            let of = |host| expression.eval(&View::new(self, host, None));
+            let of = |host| expression.eval(&HostValues::new(self, host, None));
             let mut put = |host: &str, value| all.push((host.to_owned(), name.clone(), value));
             for host in about {
                 let failed = |why| PartError::HostOutput { name: name.clone(), host: host.clone(), why };

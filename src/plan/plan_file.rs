@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::stored::VERSIONS;
-use super::{Plan, Stored};
+use super::{Plan, StoredPlan};
 use refloat_base::digest::Digest;
 use refloat_event::RunOrigin;
 use refloat_runbook::{Runbook, SecretFrom, ValueType};
@@ -36,7 +36,7 @@ pub struct PlanFile {
     pub params: BTreeMap<String, String>,
     /// The environment variables that the runbook reads, including unset ones, without secrets.
     pub env: BTreeMap<String, Option<String>>,
-    pub stored: Stored,
+    pub stored: StoredPlan,
     sum: Digest,
 }
 

@@ -17,7 +17,7 @@ use super::condition::{Condition, condition, excluded_hosts, unknown_condition};
 use super::describe::{how, named, set_by_params};
 use super::render::{for_review, hole, in_full, log_of, sent_along, sketch, user, watch_spec, what};
 use super::target_resolver::enter_part;
-use super::{Items, Plan, RunScope, View};
+use super::{CurrentItems, HostValues, Plan, RunScope};
 
 pub fn preview(plan: &Arc<Plan>) -> Vec<StepView> {
     let redactor = plan.redactor();
@@ -69,7 +69,7 @@ struct Around<'a> {
     /// Whether an enclosing step may be skipped.
     perhaps: bool,
     /// The items of the enclosing group.
-    each: &'a [Option<Items>],
+    each: &'a [Option<CurrentItems>],
     /// The hosts that enclosing groups exclude.
     without: &'a [String],
     /// The gate at which the run waits; `None` before the run.
@@ -183,7 +183,7 @@ fn foresee(action: &dyn ControllerAction, step: &Step, scope: &mut RunScope) {
         [] => vec![None],
         hosts => hosts.iter().map(|host| Some(host.as_str())).collect(),
     };
-    let said = places.iter().map(|place| action.render(&View::new(scope, *place, None)));
+    let said = places.iter().map(|place| action.render(&HostValues::new(scope, *place, None)));
     let Ok(said) = said.collect::<Result<Vec<_>, _>>() else { return };
     scope.open(&step.id.value, &hosts);
     for (place, said) in places.iter().zip(said) {
@@ -194,7 +194,12 @@ fn foresee(action: &dyn ControllerAction, step: &Step, scope: &mut RunScope) {
 }
 
 /// Returns the view of a step, and its own items if it loops.
-fn one(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope) -> (StepView, Option<Vec<Option<Items>>>) {
+fn one(
+    step: &Step,
+    at: usize,
+    around: Around<'_>,
+    scope: &mut RunScope,
+) -> (StepView, Option<Vec<Option<CurrentItems>>>) {
     let (mut hosts, later) = match &step.hosts {
         None => (Vec::new(), None),
         Some(selector) => match scope.subjects(selector) {
@@ -209,11 +214,11 @@ fn one(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope) -> (Ste
     hosts.retain(|host| !around.without.contains(host));
     let nobody = some && hosts.is_empty();
     let approved = around.gate.and_then(|gate| gate.items_of(step));
-    let (own, wrong) = match Items::of(step, &hosts, scope) {
+    let (own, wrong) = match CurrentItems::of(step, &hosts, scope) {
         _ if approved.is_some() => (Some(vec![approved.cloned()]), None),
         // a review must also show the steps of later rounds
         Ok(None) if step.flow.repeat.is_some() && !around.is_review => {
-            (Some(vec![Some(Items::first_round(step, &hosts))]), None)
+            (Some(vec![Some(CurrentItems::first_round(step, &hosts))]), None)
         }
         Ok(items) => (items.map(|items| items.into_iter().map(Some).collect::<Vec<_>>()), None),
         Err(wrong) => (Some(Vec::new()), Some(wrong)),
@@ -321,7 +326,9 @@ fn row(step: &Step, host: Option<&str>, around: Around<'_>, scope: &RunScope) ->
         _ if around.hides(step) => ("not shown: the step is sensitive".to_owned(), false),
         Ok(what) => (what, false),
         Err(error) => match (hole(&error, host.is_none() && step.hosts.is_some()), &step.body) {
-            ((_, false), Body::Action(action)) => (sketch(&**action, step, Some(&View::new(scope, host, None))), false),
+            ((_, false), Body::Action(action)) => {
+                (sketch(&**action, step, Some(&HostValues::new(scope, host, None))), false)
+            }
             (why, _) => why,
         },
     };

@@ -16,10 +16,10 @@ use refloat_template::{EvalError, Expr, Rendered, Scope, Sketch, Text, UnknownRe
 use refloat_transport::LogSource;
 use refloat_watch::matcher;
 
-use super::{RunScope, View};
+use super::{HostValues, RunScope};
 
 pub(super) fn user(step: &Step, placement: &Placement, scope: &RunScope) -> Option<String> {
-    let view = View::new(scope, Some(&placement.subject), None);
+    let view = HostValues::new(scope, Some(&placement.subject), None);
     match &step.surroundings.sudo {
         Some(Sudo::User(user)) => user.render(&view).ok().map(|rendered| rendered.text),
         Some(Sudo::No) => None,
@@ -34,7 +34,7 @@ fn default_user(placement: &Placement, scope: &RunScope) -> Option<String> {
 
 /// The `cwd` of a step, if set and known.
 pub(super) fn cwd(step: &Step, placement: &Placement, scope: &RunScope) -> Option<String> {
-    let view = View::new(scope, Some(&placement.subject), None);
+    let view = HostValues::new(scope, Some(&placement.subject), None);
     let written = step.surroundings.cwd.as_ref()?.render(&view).and_then(known).ok()?;
     Some(below(project_folder(placement, None, scope).as_deref(), written))
 }
@@ -56,7 +56,7 @@ pub(super) fn below(folder: Option<&str>, path: String) -> String {
 /// Renders the surroundings of a step. Templates are evaluated for the subject host; inventory settings come from the
 /// executing host.
 pub fn surroundings(step: &Step, placement: &Placement, scope: &RunScope) -> Result<StepLogin, EvalError> {
-    let view = View::new(scope, Some(&placement.subject), None);
+    let view = HostValues::new(scope, Some(&placement.subject), None);
     let text = |text: &Text| known(text.render(&view)?);
     let written = &step.surroundings;
     let user = match &written.sudo {
@@ -118,7 +118,9 @@ pub(super) fn source_user(
     match &transfer.user {
         SourceUser::Step => Ok(user(step, placement, scope)),
         SourceUser::Login => Ok(None),
-        SourceUser::Other(user) => known(user.render(&View::new(scope, Some(&placement.subject), None))?).map(Some),
+        SourceUser::Other(user) => {
+            known(user.render(&HostValues::new(scope, Some(&placement.subject), None))?).map(Some)
+        }
     }
 }
 
@@ -164,7 +166,7 @@ fn ready(
     action.prepare(&ActionContext {
         is_final: matches!(step.undo, refloat_runbook::Undo::None),
         route: route.transpose()?.unwrap_or_default(),
-        scope: &View::new(scope, placement.map(|placement| placement.subject.as_str()), None),
+        scope: &HostValues::new(scope, placement.map(|placement| placement.subject.as_str()), None),
         login,
         timeout: step.surroundings.timeout(),
         idle_timeout: step.surroundings.idle_timeout.map(stretch),
@@ -203,7 +205,7 @@ pub(super) fn in_full(action: &dyn Action, step: &Step, host: Option<&str>, scop
     {
         return ready.in_full();
     }
-    sketch(action, step, Some(&View::new(scope, host, None)))
+    sketch(action, step, Some(&HostValues::new(scope, host, None)))
 }
 
 /// An action in a few words, with placeholders for the values that `scope` does not know.
@@ -214,7 +216,7 @@ pub fn sketch(action: &dyn Action, step: &Step, scope: Option<&dyn Scope>) -> St
 
 /// Like [`sketch`], but a command is exactly as the host gets it.
 pub(super) fn for_review(action: &dyn Action, step: &Step, host: Option<&str>, scope: &RunScope) -> String {
-    let (view, placement) = (View::new(scope, host, None), host.map(|host| first_placement(step, host, scope)));
+    let (view, placement) = (HostValues::new(scope, host, None), host.map(|host| first_placement(step, host, scope)));
     match action
         .invoked()
         .map(|_| ready(action, step, placement.as_ref(), &StepLogin::default(), scope, PlaceholderPolicy::Anywhere))
@@ -237,7 +239,7 @@ fn context(action: &dyn Action, step: &Step, scope: Option<&dyn Scope>) -> Strin
 
 /// Formats the cwd, environment and stdin of a command. Text with a secret has only placeholders.
 pub(super) fn sent_along(action: &dyn Action, step: &Step, host: Option<&str>, scope: &RunScope) -> Option<String> {
-    let (stdin, view) = (action.invoked()?.stdin, View::new(scope, host, None));
+    let (stdin, view) = (action.invoked()?.stdin, HostValues::new(scope, host, None));
     let line = |(label, text): (String, &Text)| {
         let shown = match text.render_unless_null(&view) {
             Ok(None) => return None,
@@ -255,7 +257,7 @@ pub(super) fn sent_along(action: &dyn Action, step: &Step, host: Option<&str>, s
 
 /// A one-line summary of a step on a host.
 pub(super) fn what(step: &Step, host: Option<&str>, scope: &RunScope) -> Result<String, EvalError> {
-    let view = View::new(scope, host, None);
+    let view = HostValues::new(scope, host, None);
     Ok(match &step.body {
         Body::Action(action) => {
             let placement = host.map(|host| first_placement(step, host, scope));
@@ -305,7 +307,7 @@ pub(super) fn hole(error: &EvalError, later: bool) -> (String, bool) {
 
 /// The name and source of the watched log on a host.
 pub fn log_of(watch: &Watch, host: &str, scope: &RunScope) -> Result<(String, LogSource), EvalError> {
-    let text = watch.log.render(&View::new(scope, Some(host), None)).and_then(known)?;
+    let text = watch.log.render(&HostValues::new(scope, Some(host), None)).and_then(known)?;
     let enter = scope.plan().inventory.host(&HostName::new(host)).map(|host| host.connect.command.as_slice());
     let source = text.parse::<LogName>().and_then(|name| name.source(enter.unwrap_or_default()));
     Ok((text, source.map_err(invalid)?))
@@ -314,7 +316,7 @@ pub fn log_of(watch: &Watch, host: &str, scope: &RunScope) -> Result<(String, Lo
 /// Renders the patterns and amounts of a watch for these hosts.
 pub fn watch_spec(watch: &Watch, hosts: &[String], scope: &RunScope) -> Result<matcher::Spec, EvalError> {
     // patterns are the same for all hosts, so render them for the first
-    let view = View::new(scope, hosts.first().map(String::as_str), None);
+    let view = HostValues::new(scope, hosts.first().map(String::as_str), None);
     let some = |pattern: String| {
         if pattern.is_empty() { Err(invalid("a line to watch for is empty".to_owned())) } else { Ok(pattern) }
     };

@@ -17,7 +17,7 @@ use refloat_template::{AnyText, Base, Compiled, EvalError, Expr, Read, ReadError
 use refloat_text::Sp;
 
 use super::drift::content;
-use super::{RunScope, View};
+use super::{HostValues, RunScope};
 
 /// The hosts for which a field is rendered; `None` stands for no host.
 pub(super) type Hosts = Rc<[Option<String>]>;
@@ -66,7 +66,7 @@ impl Field<'_> {
 
     /// Renders the field for a host and the items of `each`.
     fn render(&self, scope: &RunScope, host: Option<&str>, each: Option<&Expr>) -> String {
-        let view = View::new(scope, host, None);
+        let view = HostValues::new(scope, host, None);
         let reads = || read(self.references(), each, &view);
         let template = |compiled: &Compiled| {
             let rendered = |scope: &dyn Scope| compiled.render(scope).map(|rendered| rendered.text.into());
@@ -101,7 +101,7 @@ pub(super) fn hosts(selector: &Selector, scope: &RunScope) -> String {
 /// The references that are known before a run, as `path = value`. `Err` if any reference is unknown or secret.
 type Reads = Result<IndexSet<String>, IndexSet<String>>;
 
-fn read(references: &[Reference], each: Option<&Expr>, view: &View<'_>) -> Reads {
+fn read(references: &[Reference], each: Option<&Expr>, view: &HostValues<'_>) -> Reads {
     let (mut known, mut open) = (IndexSet::new(), false);
     for reference in references {
         let root = reference.path.first().map_or("", String::as_str);
@@ -138,7 +138,7 @@ fn value_or_source(
     source: &str,
     reads: Reads,
     value: &dyn Fn(&dyn Scope) -> Result<Value, EvalError>,
-    view: &View<'_>,
+    view: &HostValues<'_>,
 ) -> String {
     let timed = Timed { view, asked: AtomicBool::new(false) };
     let value = reads.as_ref().ok().and_then(|_| value(&timed).ok());
@@ -153,7 +153,7 @@ fn value_or_source(
 
 /// Detects reads of the current time, which would make every rendering differ.
 struct Timed<'a> {
-    view: &'a View<'a>,
+    view: &'a HostValues<'a>,
     asked: AtomicBool,
 }
 

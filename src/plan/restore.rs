@@ -17,17 +17,17 @@ use super::external_values::{external_value, of_vars};
 use super::params::listed;
 use super::stored::VERSIONS;
 use super::stored_hosts::StoredHost;
-use super::{Given, Plan, Stored};
+use super::{OperatorInputs, Plan, StoredPlan};
 
 /// Restores a plan. Secrets are not stored, so `given` must supply them. Returns `None` after reporting an error to `diags`.
 pub fn restore(
     bytes: &[u8],
     digest: Digest,
-    given: &Given<'_>,
+    given: &OperatorInputs<'_>,
     sources: &mut Sources,
     diags: &Diagnostics,
 ) -> Option<Plan> {
-    let stored: Stored = match serde_json::from_slice(bytes) {
+    let stored: StoredPlan = match serde_json::from_slice(bytes) {
         Ok(stored) => stored,
         Err(error) => {
             let message = format!("the stored plan cannot be read: {error}");
@@ -114,7 +114,7 @@ pub fn restore(
 /// Restores a plan for display only, with placeholders for its secrets.
 pub fn restore_shown(bytes: &[u8], digest: Digest) -> Option<Plan> {
     const INSTEAD: &str = "a secret";
-    let stored: Stored = serde_json::from_slice(bytes).ok()?;
+    let stored: StoredPlan = serde_json::from_slice(bytes).ok()?;
     let of = |host: &str, name: &String| (format!("{host}/{name}"), INSTEAD.to_owned());
     let vars = stored.hosts.iter().flat_map(|(host, kept)| kept.vars.keys().map(move |name| of(host, name)));
     let secret = |(name, kept): &(&String, &serde_json::Value)| **kept == serde_json::json!({ "secret": name });
@@ -122,7 +122,8 @@ pub fn restore_shown(bytes: &[u8], digest: Digest) -> Option<Plan> {
     let params: Vec<(String, String)> = vars.chain(own).collect();
     let instead = |_: &runbook::SecretFrom| Ok(Some(INSTEAD.to_owned()));
     let env = |_: &str| Some(INSTEAD.to_owned());
-    let given = Given { params: &params, written: None, limit: None, dry: false, env: &env, secrets: &instead };
+    let given =
+        OperatorInputs { params: &params, written: None, limit: None, dry: false, env: &env, secrets: &instead };
     restore(bytes, digest, &given, &mut Sources::default(), &Diagnostics::new())
 }
 
@@ -150,7 +151,7 @@ const OTHER_VERSION: &str = "use the version of refloat that made the run; `refl
 fn params(
     runbook: &Runbook,
     stored: &BTreeMap<String, serde_json::Value>,
-    given: &Given<'_>,
+    given: &OperatorInputs<'_>,
     diags: &Diagnostics,
 ) -> IndexMap<String, Value> {
     let mut params = IndexMap::new();
@@ -187,7 +188,7 @@ fn vars(
     runbook: &Runbook,
     host: &str,
     (stored, shared): (&StoredHost, &[Arc<Tree>]),
-    given: &Given<'_>,
+    given: &OperatorInputs<'_>,
     at: Span,
     diags: &Diagnostics,
 ) -> HostVars {
@@ -274,8 +275,14 @@ groups: { servers: { hosts: "b-*" }, all_of_them: { children: servers } }
         let params = [("word", "a b"), ("lost", "b-9"), ("token", "s3cret")].map(|(n, v)| (n.to_owned(), v.to_owned()));
         let env =
             |name: &str| Some(name).filter(|name| ["ZONE", "SIGN"].contains(name)).map(|name| format!("{name}-1"));
-        let given =
-            Given { params: &params, written: None, limit: None, dry: false, env: &env, secrets: &|_| Ok(None) };
+        let given = OperatorInputs {
+            params: &params,
+            written: None,
+            limit: None,
+            dry: false,
+            env: &env,
+            secrets: &|_| Ok(None),
+        };
         build(runbook, inventory, &Templates::new(), &given, &mut sources, &diags).unwrap_or_else(|| {
             panic!("{:?}", diags.into_sorted());
         })
@@ -283,7 +290,7 @@ groups: { servers: { hosts: "b-*" }, all_of_them: { children: servers } }
 
     fn again(bytes: &[u8], env: &dyn Fn(&str) -> Option<String>) -> Result<Plan, Vec<Diagnostic>> {
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-        let given = Given { params: &[], written: None, limit: None, dry: false, env, secrets: &|_| Ok(None) };
+        let given = OperatorInputs { params: &[], written: None, limit: None, dry: false, env, secrets: &|_| Ok(None) };
         let plan = restore(bytes, Digest::of("plan"), &given, &mut sources, &diags);
         plan.ok_or_else(|| diags.into_sorted())
     }

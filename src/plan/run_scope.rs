@@ -1,4 +1,4 @@
-//! Holds the picks, outputs and outcomes of a run. Expressions read them through a [`View`](super::View).
+//! Holds the picks, outputs and outcomes of a run. Expressions read them through a [`View`](super::HostValues).
 //!
 //! A [`RunScope`] adds a position to that state: the current part and items. All scopes of a run share the state.
 
@@ -37,7 +37,7 @@ pub struct RunFacts {
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Results {
+pub struct RunResults {
     /// The hosts that the step ran on; empty for a step without hosts.
     hosts: Vec<String>,
     /// Outputs by host; a step without hosts uses the key `""`.
@@ -52,7 +52,7 @@ pub struct Results {
     /// The results of finished items, for a step in a `for_each`.
     past: Past,
     /// The results of each round, by the path of the `repeat` step and the round's index. The other fields hold the latest.
-    rounds: HashMap<(String, u32), Results>,
+    rounds: HashMap<(String, u32), RunResults>,
 }
 
 /// The results of a step in a `for_each`, by item index.
@@ -93,7 +93,7 @@ fn with_id(value: &Value, former: &str, id: &str) -> Value {
 
 /// The current item of each host. Lists may differ between hosts.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Items {
+pub struct CurrentItems {
     /// Zero-based position in the lists.
     pub index: u32,
     /// Items by host; a step without hosts uses the key `""`.
@@ -102,7 +102,7 @@ pub struct Items {
     pub round_of: Option<String>,
 }
 
-impl Items {
+impl CurrentItems {
     /// The host's own item, or else the item that all hosts share.
     fn read(&self, host: Option<&str>) -> Option<Value> {
         let own = self.of.get(host.unwrap_or_default());
@@ -118,7 +118,7 @@ pub(super) struct Known {
     picks: IndexMap<String, Vec<HostName>>,
     /// The picks that a dry run cannot make.
     left_open: HashSet<String>,
-    results: HashMap<String, Results>,
+    results: HashMap<String, RunResults>,
     /// In a look-ahead, the steps that have finished.
     over: HashSet<String>,
     /// The parts that have begun.
@@ -140,7 +140,7 @@ pub struct RunScope {
     pub(super) book: Option<Arc<Runbook>>,
     /// The current part's params and targets.
     pub(super) given: Option<Arc<Part>>,
-    items: Option<Items>,
+    items: Option<CurrentItems>,
     /// The ID of the run before [`RunScope::renamed`].
     former_id: Option<Arc<str>>,
 }
@@ -204,7 +204,7 @@ impl RunScope {
     }
 
     /// A scope for these items; `None` outside a `for_each`.
-    pub fn of_items(&self, items: Option<Items>) -> Self {
+    pub fn of_items(&self, items: Option<CurrentItems>) -> Self {
         Self { items, ..self.same() }
     }
 
@@ -213,7 +213,7 @@ impl RunScope {
     }
 
     /// Updates a step's results, and those of the current round.
-    fn learn<T>(&self, step: &str, change: impl Fn(&mut Results) -> T) -> T {
+    fn learn<T>(&self, step: &str, change: impl Fn(&mut RunResults) -> T) -> T {
         let mut known = self.lock();
         let results = known.results.entry(self.qualified(step)).or_default();
         if let Some(round) = self.round() {
@@ -227,9 +227,9 @@ impl RunScope {
     }
 
     /// A step's results as seen by a host. Inside a round these are that round's, unless the host finished earlier.
-    fn results<'k>(&self, known: &'k Known, step: &str, host: Option<&str>) -> Option<&'k Results> {
+    fn results<'k>(&self, known: &'k Known, step: &str, host: Option<&str>) -> Option<&'k RunResults> {
         let latest = known.results.get(&self.qualified(step))?;
-        let ran_on = |results: &Results| results.hosts.iter().any(|one| Some(one.as_str()) == host);
+        let ran_on = |results: &RunResults| results.hosts.iter().any(|one| Some(one.as_str()) == host);
         let round = self.round().and_then(|round| latest.rounds.get(&round));
         Some(round.filter(|round| round.hosts.is_empty() || ran_on(round) || !ran_on(latest)).unwrap_or(latest))
     }
@@ -268,11 +268,11 @@ impl RunScope {
     }
 
     /// Sets the current items; `None` outside a `for_each`.
-    pub fn each(&mut self, items: Option<Items>) {
+    pub fn each(&mut self, items: Option<CurrentItems>) {
         self.items = items;
     }
 
-    pub fn items(&self) -> Option<&Items> {
+    pub fn items(&self) -> Option<&CurrentItems> {
         self.items.as_ref()
     }
 

@@ -9,7 +9,7 @@ use refloat_base::secret::Redactor;
 use refloat_runbook::ValueType;
 use refloat_template::{Base, Scope as _, Value};
 
-use super::{Plan, RunScope, View};
+use super::{HostValues, Plan, RunScope};
 
 impl Plan {
     pub fn redactor(self: &Arc<Self>) -> Redactor {
@@ -53,7 +53,7 @@ impl Plan {
             let secret = |(_, var): &(&String, &refloat_runbook::Var)| var.limits.kind.value == ValueType::Secret;
             for (name, _) in scope.book().vars.iter().filter(secret) {
                 for host in self.inventory.hosts() {
-                    let view = View::new(&scope, Some(host.name.as_str()), None);
+                    let view = HostValues::new(&scope, Some(host.name.as_str()), None);
                     // a host without this var has nothing to mask
                     if let Ok(read) = view.read(Base::Root, &["vars", name]) {
                         learn(&read.value);

@@ -16,7 +16,7 @@ use refloat_template::Value;
 use super::Plan;
 use super::external_values::VarName;
 use super::hosts::Found;
-use super::limit::Limit;
+use super::limit::HostLimit;
 use super::params::Resolved;
 use super::stored_hosts::{StoredHost, Values};
 
@@ -26,7 +26,7 @@ pub(super) const VERSIONS: [u32; 3] = [2, 3, 4];
 
 /// The serialized form of a plan. Secrets appear only as references.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Stored {
+pub struct StoredPlan {
     /// The format version.
     pub version: u32,
     pub runbook: String,
@@ -55,8 +55,8 @@ pub struct Stored {
     pub params: BTreeMap<String, serde_json::Value>,
     pub targets: BTreeMap<String, Vec<String>>,
     /// The hosts that steps may be about.
-    #[serde(default, skip_serializing_if = "Limit::is_none")]
-    pub limit: Limit,
+    #[serde(default, skip_serializing_if = "HostLimit::is_none")]
+    pub limit: HostLimit,
     pub inventory: String,
     /// The hosts that the plan may touch or read, in inventory order, plus stubs for hosts that selectors only name.
     pub hosts: IndexMap<String, StoredHost>,
@@ -103,11 +103,11 @@ type Texts = IndexMap<String, Arc<str>>;
 /// Files that are sent verbatim, by name.
 type Files = IndexMap<String, Arc<[u8]>>;
 
-impl Stored {
+impl StoredPlan {
     pub(super) fn new(
         runbook: &Runbook,
         text: &str,
-        (inventory, limit, found): (&Inventory, &Limit, &Found),
+        (inventory, limit, found): (&Inventory, &HostLimit, &Found),
         (resolved, parts, vars): (&Resolved, &PartParams, &IndexMap<VarName, Value>),
         (templates, files): (&Texts, &Files),
         sources: &Sources,
@@ -175,7 +175,7 @@ impl Stored {
 }
 
 impl Plan {
-    pub(super) fn kept(&self) -> Stored {
+    pub(super) fn kept(&self) -> StoredPlan {
         serde_json::from_slice(&self.stored).expect("it was made of that, or that of it")
     }
 }

@@ -10,7 +10,7 @@ use super::RunScope;
 
 /// A run's values as seen by one host (or none), with an optional `result`.
 #[derive(Debug)]
-pub struct View<'a> {
+pub struct HostValues<'a> {
     scope: &'a RunScope,
     host: Option<&'a str>,
     result: Option<Value>,
@@ -26,7 +26,7 @@ struct Reader<'a> {
     around: Option<&'a Self>,
 }
 
-impl<'a> View<'a> {
+impl<'a> HostValues<'a> {
     pub fn new(scope: &'a RunScope, host: Option<&'a str>, result: Option<Value>) -> Self {
         Self { scope, host, result, reader: None }
     }
@@ -90,7 +90,7 @@ impl<'a> View<'a> {
             Some(VarValue::Data(data)) => {
                 // evaluate it for its own host; it may use `host`, other vars and step results
                 let reader = Reader { host, name, around: self.reader };
-                let view = View { reader: Some(&reader), ..View::new(self.scope, Some(host), None) };
+                let view = HostValues { reader: Some(&reader), ..HostValues::new(self.scope, Some(host), None) };
                 let value = data.value(&view).map_err(|error| wrong(&error))?;
                 if value.gap().is_some() {
                     return Ok(Read::new(value, 2));
@@ -133,7 +133,7 @@ impl<'a> View<'a> {
     }
 }
 
-impl Scope for View<'_> {
+impl Scope for HostValues<'_> {
     fn derived(&self, value: &Value) {
         self.scope.plan().derived(value);
     }
@@ -165,7 +165,7 @@ impl Scope for View<'_> {
         }
         let render = |data: &Data, scope: &RunScope| match data {
             Data::Text(text) if !text.is_literal() && text.source().contains('/') => {
-                text.render_paths(&View { reader: Some(&reader), ..View::new(scope, self.host, None) }).ok()
+                text.render_paths(&HostValues { reader: Some(&reader), ..HostValues::new(scope, self.host, None) }).ok()
             }
             _ => None,
         };

@@ -10,7 +10,7 @@ use super::typed_paths;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Sources;
 use refloat_inventory::{Inventory, InventoryReader};
-use refloat_plan::{self as plan, Given, Plan, Secrets};
+use refloat_plan::{self as plan, OperatorInputs, Plan, SecretFetcher};
 use refloat_runbook::Runbook;
 use refloat_text::{Sp, Tree};
 
@@ -34,7 +34,7 @@ pub struct Inputs<'a> {
     /// Reads a variable of the environment.
     pub env: &'a dyn Fn(&str) -> Option<String>,
     /// Reads the secrets that `params` do not set.
-    pub secrets: &'a Secrets<'a>,
+    pub secrets: &'a SecretFetcher<'a>,
 }
 
 /// A plan, and its sources.
@@ -96,7 +96,7 @@ pub(super) fn plan_loaded(
     let rehearsed: Vec<String> = values.keys().map(|name| name.value.clone()).collect();
     let written = values.keys().next().map(|name| (&values, name.span));
     let Inputs { limit, dry, env, secrets, .. } = inputs;
-    let given = Given { params: &params, written, limit, dry, env, secrets };
+    let given = OperatorInputs { params: &params, written, limit, dry, env, secrets };
     let plan = Arc::new(plan::build(loaded.runbook, inventory, &loaded.templates, &given, sources, diags)?);
     plan::refuse(&plan::preview(&plan), diags);
     Some(Made { plan, files, rehearsed })

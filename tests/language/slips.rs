@@ -6,7 +6,7 @@ use refloat::base::diag::{Diagnostic, Diagnostics};
 use refloat::base::digest::Digest;
 use refloat::base::span::{SourceId, Sources};
 use refloat::inventory::Inventory;
-use refloat::plan::{self, Given};
+use refloat::plan::{self, OperatorInputs};
 use refloat::runbook::{self, Templates};
 use refloat::template::ShellScript;
 use refloat::text::yaml11;
@@ -301,7 +301,8 @@ fn sh_raises_no_alarm() {
 #[test]
 fn stored_plan_with_slips_still_opens() {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-    let given = Given { params: &[], written: None, limit: None, dry: false, env: &|_| None, secrets: &|_| Ok(None) };
+    let given =
+        OperatorInputs { params: &[], written: None, limit: None, dry: false, env: &|_| None, secrets: &|_| Ok(None) };
     let hosts = sources.add("inventory", "inventory: a\nhosts: { a: }");
     let inventory = Inventory::from_sources(&[(hosts, PathBuf::new())], &sources, &diags).expect("an inventory");
     let source = sources.add("book", book("run: HERE"));

@@ -13,7 +13,7 @@ use refloat_controller as controller;
 use refloat_discovery::RefreshPolicy;
 use refloat_event::RunOrigin;
 use refloat_inventory::{DecryptionNeed, HostVars, InVault, Inventory};
-use refloat_plan::Stored;
+use refloat_plan::StoredPlan;
 use refloat_report::escape;
 
 type Load = Box<dyn FnOnce() -> Option<Inventory> + Send>;
@@ -46,7 +46,7 @@ impl HostSecrets {
     }
 
     /// Adds the secret vars that are not given yet, as `HOST/NAME`. Prints why one cannot be decrypted.
-    pub fn add_to(&mut self, params: &mut Vec<(String, String)>, stored: &Stored) {
+    pub fn add_to(&mut self, params: &mut Vec<(String, String)>, stored: &StoredPlan) {
         let given: Vec<String> = params.iter().map(|(name, _)| name.clone()).collect();
         let mut failure = None;
         for (host, kept) in &stored.hosts {

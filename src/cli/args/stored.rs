@@ -12,7 +12,7 @@ use refloat_base::secret::Redacted;
 use refloat_base::span::Sources;
 use refloat_controller::{self as controller, secrets};
 use refloat_event::{RunOrigin, RunState};
-use refloat_plan::{self as plan, Given, Plan, Stored};
+use refloat_plan::{self as plan, OperatorInputs, Plan, StoredPlan};
 use refloat_report::escape;
 
 /// Restores a stored plan, and prints the findings. The secrets of hosts that `params` lack come from the inventory of
@@ -25,11 +25,11 @@ pub fn restore(
     common: &CommonArgs,
 ) -> Result<Arc<Plan>, Exit> {
     let (mut of_hosts, mut params) = (HostSecrets::new(origin), params.to_vec());
-    if let Ok(stored) = serde_json::from_slice::<Stored>(stored) {
+    if let Ok(stored) = serde_json::from_slice::<StoredPlan>(stored) {
         of_hosts.add_to(&mut params, &stored);
     }
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-    let given = Given {
+    let given = OperatorInputs {
         params: &params,
         written: None,
         limit: None,

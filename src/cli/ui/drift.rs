@@ -8,7 +8,7 @@ use refloat_base::secret::{Redacted, Redactor};
 use refloat_base::span::Sources;
 use refloat_discovery::{self as discovery, RefreshPolicy};
 use refloat_event::{RunHeader, RunOrigin};
-use refloat_plan::{self as plan, Drift, Now, Plan};
+use refloat_plan::{self as plan, CurrentSources, Drift, Plan};
 use refloat_report::escape;
 use refloat_text::{self as text, built_in};
 
@@ -41,7 +41,7 @@ pub fn tell(plan: &Plan, header: &RunHeader, redactor: &Redactor, common: &Commo
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let known = load::inventory(&inventory, RefreshPolicy::Now, &mut sources, &diags);
     let loaded = load::runbook(Path::new(runbook), known.as_ref(), &mut sources, &diags);
-    let now = Now {
+    let now = CurrentSources {
         text: &text,
         runbook: loaded.as_ref().map(|loaded| (&loaded.runbook, &loaded.templates)),
         inventory: known.as_ref(),

@@ -14,7 +14,7 @@ use refloat_action::guard::GuardTruth;
 use refloat_base::reason::ReasonCode;
 use refloat_base::words::clip;
 use refloat_event::{Duty, QuestionKind, StepStage, UnitPhase};
-use refloat_plan::{self as plan, View};
+use refloat_plan::{self as plan, HostValues};
 use refloat_runbook::{Body, Judge, Reach, Risk, Step};
 
 /// The word that confirms duties.
@@ -148,7 +148,8 @@ fn changes_of(at: &WalkPosition, late: &Step, host: &str) -> Vec<String> {
         let (at, Body::Action(action), Some(selector)) = (at.later_at(step), &step.body, &step.hosts) else { continue };
         let titled = all[1..].iter().find(|outer| outer.title.is_some() && outer.encloses(&step.path)).unwrap_or(&step);
         let scope = at.scope.ahead();
-        let sketch = |host: Option<&str>| clip(&plan::sketch(&**action, step, Some(&View::new(&scope, host, None))));
+        let sketch =
+            |host: Option<&str>| clip(&plan::sketch(&**action, step, Some(&HostValues::new(&scope, host, None))));
         let Ok(hosts) = at.scope.subjects(selector) else {
             lines.insert(format!("{} (on {})", titled.title.clone().unwrap_or_else(|| sketch(None)), selector.words()));
             continue;

@@ -12,7 +12,7 @@ use refloat_action::{ControllerAction, ControllerOutcome, PlaceholderPolicy};
 use refloat_base::reason::ReasonCode;
 use refloat_event::{EventKind, Forecast};
 use refloat_inventory::HostName;
-use refloat_plan::View;
+use refloat_plan::HostValues;
 use refloat_runbook::{Gate, Pick, Ranking, Step};
 use refloat_template::{EvalError, UnknownReason, Value};
 
@@ -60,7 +60,7 @@ impl Check<'_> {
         let expressions: Vec<_> = pick.r#where.iter().chain(ranking).collect();
         let hosts = self.at.scope.resolve(&pick.from).ok()?;
         hosts.iter().find_map(|host| {
-            let view = View::new(&self.at.scope, Some(host), None);
+            let view = HostValues::new(&self.at.scope, Some(host), None);
             expressions
                 .iter()
                 .find_map(|expression| expression.eval(&view).ok()?.gap()?.step().map(ToString::to_string))
@@ -78,7 +78,7 @@ impl Check<'_> {
         for place in places {
             let said = match action.inspection() {
                 Some(inspect) => self.check_inspect(inspect, step, place).await?,
-                None => action.render(&View::new(&self.at.scope, place, None)),
+                None => action.render(&HostValues::new(&self.at.scope, place, None)),
             };
             let (id, host) = (&step.id.value, place.unwrap_or_default());
             let forecast = match said {
@@ -159,8 +159,9 @@ impl Check<'_> {
     pub(super) async fn check_gate(&self, gate: &Gate, step: &Step, hosts: &[String]) -> Result<(), Halt> {
         let opened = self.run.guards().done_on_all(self.at, step, hosts).await?;
         // the outage may bring the choices that a healthy host lacks
-        let open =
-            gate.without_empty_values(&View::new(&self.at.scope, None, None)).filter(|_| self.is_outage_imagined());
+        let open = gate
+            .without_empty_values(&HostValues::new(&self.at.scope, None, None))
+            .filter(|_| self.is_outage_imagined());
         let question =
             self.run.gates().question(self.at, open.as_ref().unwrap_or(gate), step, hosts, PlaceholderPolicy::Anywhere);
         let question = question.map_err(|why| super::stop(why.to_string()))?;

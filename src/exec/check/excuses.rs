@@ -5,7 +5,7 @@ use refloat_action::guard::{Guard, GuardKind};
 use refloat_action::probe::ProbeKind;
 use refloat_base::reason::Reason;
 use refloat_event::Symptom;
-use refloat_plan::View;
+use refloat_plan::HostValues;
 use refloat_runbook::{Pick, Step};
 use refloat_text::built_in;
 
@@ -17,7 +17,7 @@ impl Check<'_> {
         let of_host = |host: &&str| {
             let path = match guard.probe().map(|probe| &probe.kind) {
                 Some(ProbeKind::Path(text) | ProbeKind::Read(text) | ProbeKind::Disk(text)) => {
-                    text.render(&View::new(&self.at.scope, Some(host), None)).ok().map(|path| path.text)
+                    text.render(&HostValues::new(&self.at.scope, Some(host), None)).ok().map(|path| path.text)
                 }
                 _ => None,
             };

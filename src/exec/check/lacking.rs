@@ -9,7 +9,7 @@ use crate::walk::halt::Halt;
 use refloat_action::fleet::Placement;
 use refloat_base::reason::Reason;
 use refloat_event::Forecast;
-use refloat_plan::{self as plan, Need, Needed};
+use refloat_plan::{self as plan, NeedKind, StepNeed};
 use refloat_runbook::Step;
 
 use super::Check;
@@ -28,7 +28,7 @@ impl Check<'_> {
         self.find_out(needs).await
     }
 
-    async fn find_out(&self, needs: Vec<Need>) -> Result<(), Halt> {
+    async fn find_out(&self, needs: Vec<StepNeed>) -> Result<(), Halt> {
         for note in self.learn(needs).await? {
             self.run.note(None, note).await?;
         }
@@ -36,9 +36,9 @@ impl Check<'_> {
     }
 
     /// Asks the hosts about the requirements that are not yet checked. Returns their warnings.
-    pub(super) async fn learn(&self, mut needs: Vec<Need>) -> Result<IndexSet<String>, Halt> {
+    pub(super) async fn learn(&self, mut needs: Vec<StepNeed>) -> Result<IndexSet<String>, Halt> {
         // a requirement that one step meets is met for all
-        let met = |need: &Need| Need { step: String::new(), ..need.clone() };
+        let met = |need: &StepNeed| StepNeed { step: String::new(), ..need.clone() };
         needs
             .retain(|need| !self.dry.known().asked.contains(&met(need)) && self.dry.known().asked.insert(need.clone()));
         if needs.is_empty() {
@@ -46,7 +46,7 @@ impl Check<'_> {
         }
         let RequirementsReport { lacks, notes, .. } =
             self.run.preflight().check_requirements(needs.clone(), None).await?;
-        let is_met = |need: &&Need| {
+        let is_met = |need: &&StepNeed| {
             lacks.get(&(need.step.clone(), need.on.clone())).is_none_or(|all| !all.contains_key(&need.what))
         };
         let mut known = self.dry.known();
@@ -61,7 +61,7 @@ impl Check<'_> {
     pub(super) fn lacking(&self, step: &Step, on: &str) -> Option<Forecast> {
         let known = self.dry.known();
         let lacks = known.lacks.get(&(step.path.clone(), on.to_owned()))?;
-        let provided = |need: &Needed| known.changes.providing(on, missing(need)?).next();
+        let provided = |need: &NeedKind| known.changes.providing(on, missing(need)?).next();
         let (open, blocked): (Vec<_>, Vec<_>) =
             lacks.iter().map(|(need, why)| (provided(need), why)).partition(|(by, _)| by.is_some());
         let reason = |all: &[(_, &Reason<String>)]| {

@@ -32,7 +32,7 @@ use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::secret::Redacted;
 use refloat_event::{EventKind, Forecast, RunEnd, RunState, SkipReason, StepOutcome, Unit, Verdict};
 use refloat_journal::JournalError;
-use refloat_plan::{Need, View};
+use refloat_plan::{HostValues, StepNeed};
 use refloat_runbook::{Body, Reach, Step};
 use refloat_template::{UnknownReason, Value};
 use refloat_transport::Claims;
@@ -80,7 +80,7 @@ pub(super) struct Foresight {
     /// The IDs of the `end` steps that hold today, each with the path of the `use` that it finishes, if not the whole run.
     ends: Vec<(String, Option<String>)>,
     /// The requirements checked so far; `lacks` has the unmet ones.
-    asked: HashSet<Need>,
+    asked: HashSet<StepNeed>,
     lacks: UnmetRequirements,
     /// The actions that have met no obstacle, by [`outage::subject`].
     passed: HashSet<(String, String)>,
@@ -379,7 +379,7 @@ impl Check<'_> {
 
     /// The outputs of the runbook. One that cannot be evaluated, or holds a secret, is unknown.
     fn outputs(&self) -> Value {
-        let view = View::new(&self.at.scope, None, None);
+        let view = HostValues::new(&self.at.scope, None, None);
         let all = self.run.plan.runbook.outputs.iter().map(|(name, expression)| {
             (name.clone(), expression.eval(&view).unwrap_or_else(|error| Value::unasked(error.to_string())))
         });

@@ -17,7 +17,7 @@ use refloat_base::digest::Digest;
 use refloat_base::health::Health;
 use refloat_base::reason::Reason;
 use refloat_event::{Forecast, NoteCode, RunState, Symptom, UncheckedReason, UncheckedStep};
-use refloat_plan::{self as plan, Needed, PlacedStep, Role, View};
+use refloat_plan::{self as plan, HostValues, NeedKind, NeedRole, PlacedStep};
 use refloat_runbook::{Body, Step};
 
 use super::Check;
@@ -77,7 +77,7 @@ impl Check<'_> {
         for lack in found.into_iter().filter(|lack| today(lack.of) != Some(Today::Blocked)) {
             let (of, why) = (lack.of, self.in_words(&lack));
             let is_spared =
-                is_real && (matches!(of.role, Role::Undo | Role::MainPath) || today(of) == Some(Today::MayRun));
+                is_real && (matches!(of.role, NeedRole::Undo | NeedRole::MainPath) || today(of) == Some(Today::MayRun));
             match self.doubt(&lack).or_else(|| is_spared.then(|| "a run can start without it".to_owned())) {
                 _ if matches!(lack.unless, EarlierRemedy::Expected) => {}
                 Some(doubt) => {
@@ -111,10 +111,13 @@ impl Check<'_> {
         let mut needs = plan::needs(&self.run.plan, all.iter());
         // a lock passes, and the walk has noted what is wrong with an address or with sudo's log
         needs.retain(|need| {
-            !matches!(need.what, Needed::Unlocked | Needed::Address(_) | Needed::Unrecorded(_) | Needed::Evidence(_))
+            !matches!(
+                need.what,
+                NeedKind::Unlocked | NeedKind::Address(_) | NeedKind::Unrecorded(_) | NeedKind::Evidence(_)
+            )
         });
         let key = |one: &PlacedStep<'_>| {
-            Some((subject(&one.placement.executor, one.action.as_deref()?), one.role == Role::Guards))
+            Some((subject(&one.placement.executor, one.action.as_deref()?), one.role == NeedRole::Guards))
         };
         let mut first = IndexMap::new();
         for (n, one) in all.iter().enumerate() {
@@ -129,7 +132,7 @@ impl Check<'_> {
         let verdict = |(n, one)| Some((n, verdicts.get(first.get(&key(one)?)?)?.clone()));
         let verdicts = all.iter().enumerate().filter_map(verdict);
         // a guard needs its service to exist, and no right to start it
-        let counts = |(n, verdict): &(usize, Prediction)| matches!(verdict, Prediction::Blocked(_, missing) if all[*n].role != Role::Guards || *missing == MissingResource::Service);
+        let counts = |(n, verdict): &(usize, Prediction)| matches!(verdict, Prediction::Blocked(_, missing) if all[*n].role != NeedRole::Guards || *missing == MissingResource::Service);
         let verdicts = verdicts.filter(counts).collect();
         let is_root = |one: &PlacedStep<'_>| preflight.is_root(one.user.as_deref(), &one.placement.executor);
         let found = lacks(
@@ -146,9 +149,9 @@ impl Check<'_> {
             why = why.prefixed(format!("on {}", lack.of.placement.executor));
         }
         match lack.of.role {
-            Role::Step | Role::MainPath | Role::Branch => why,
-            Role::Guards => why.prefixed("for its guards"),
-            Role::Undo => why.prefixed("for its undo"),
+            NeedRole::Step | NeedRole::MainPath | NeedRole::Branch => why,
+            NeedRole::Guards => why.prefixed("for its guards"),
+            NeedRole::Undo => why.prefixed("for its undo"),
         }
     }
 
@@ -160,7 +163,7 @@ impl Check<'_> {
             Some(MissingResource::Room | MissingResource::Source) => false,
             Some(MissingResource::Service) => !makes.service_name().is_some_and(|name| self.is_probed(of, name, true)),
             Some(MissingResource::Path(path)) => {
-                of.needs.contains(&Needed::Program((*path).to_owned()))
+                of.needs.contains(&NeedKind::Program((*path).to_owned()))
                     || !of.varies && !self.is_probed(of, path, false)
             }
             Some(MissingResource::Other | MissingResource::Elsewhere) => {
@@ -177,7 +180,7 @@ impl Check<'_> {
             | None => true,
         };
         match unless {
-            _ if of.role == Role::Branch => Some("the command may not get there".to_owned()),
+            _ if of.role == NeedRole::Branch => Some("the command may not get there".to_owned()),
             EarlierRemedy::Perhaps(step) => Some(format!("`{step}` may change that")),
             _ => (!is_lasting).then(|| "an outage may change that".to_owned()),
         }
@@ -186,7 +189,7 @@ impl Check<'_> {
     /// Whether a `gather` or a `done_when` asks about a path, the folder above it, or a service, and so expects that it may be missing.
     fn is_probed(&self, of: &PlacedStep<'_>, name: &str, is_service: bool) -> bool {
         let scope = self.at.scope.around(&of.step.path).of_items(of.items.clone());
-        let view = View::new(&scope, Some(&of.placement.subject), None);
+        let view = HostValues::new(&scope, Some(&of.placement.subject), None);
         let folder = name.rsplit_once('/').map_or(name, |(folder, _)| folder);
         let asks = |probe: &Probe| {
             let request = probe.request(&view).unwrap_or_default();

@@ -11,7 +11,7 @@ use refloat_action::fleet::Placement;
 use refloat_base::health::Health;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::{EventKind, Obstacle, RunState, Unit};
-use refloat_plan::{Need, Plan};
+use refloat_plan::{Plan, StepNeed};
 use refloat_runbook::Judge;
 
 use super::asking::Asked;
@@ -31,7 +31,7 @@ pub enum RehearsalRole {
     /// It speaks for the check, so it also looks at the steps of an outage, and at these other rehearsals.
     First(Vec<Rehearsal>),
     /// One of those. It has the requirements that the first has found to be met.
-    Other(HashSet<Need>),
+    Other(HashSet<StepNeed>),
 }
 
 impl Default for RehearsalRole {

@@ -17,7 +17,7 @@ use refloat_base::reason::ReasonCode;
 use refloat_base::words::names;
 use refloat_event::{EventKind, GateAnswer, NoteCode, QuestionKind};
 use refloat_journal::RunLog;
-use refloat_plan::View;
+use refloat_plan::HostValues;
 use refloat_runbook::{ANSWER, Approvers, Gate, Step, Wants, as_typed};
 use refloat_template::{EvalError, Rendered, Value};
 use refloat_view::{BlastRadius, QuestionParts};
@@ -89,7 +89,7 @@ impl Gates<'_> {
         if !gate.optional || !step.is_confirmation() || self.operator.attends(&step.path) || has_asked() {
             return None;
         }
-        let message = gate.message.render(&View::new(&at.scope, None, None)).ok()?;
+        let message = gate.message.render(&HostValues::new(&at.scope, None, None)).ok()?;
         refloat_action::known(message.told()).ok().map(SkipCause::Unattended)
     }
 
@@ -398,7 +398,7 @@ impl Gates<'_> {
         hosts: &[String],
         holes: PlaceholderPolicy,
     ) -> Result<OperatorQuestion, EvalError> {
-        let view = View::new(&at.scope, None, None);
+        let view = HostValues::new(&at.scope, None, None);
         let render = |text: &refloat_template::Text| text.render(&view);
         let known =
             |text: Rendered| refloat_action::known(if holes == PlaceholderPolicy::No { text } else { text.sketched() });
@@ -471,7 +471,7 @@ pub(super) fn given_up(at: &WalkPosition, gate: &Gate, hosts: &[String]) -> Resu
     let places = hosts.iter().map(|host| Some(host.as_str())).chain(hosts.is_empty().then_some(None));
     let mut all = IndexSet::new();
     for (loses, host) in places.filter_map(|host| Some((gate.loses.as_ref()?, host))) {
-        all.extend(loses.host_names(&View::new(&at.scope, host, None))?);
+        all.extend(loses.host_names(&HostValues::new(&at.scope, host, None))?);
     }
     Ok(all.into_iter().collect())
 }

@@ -9,7 +9,7 @@ use refloat_action::fleet::{Fleet, NoLink, Placement};
 use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostic;
 use refloat_inventory::{HostName, Inventory, Selector};
-use refloat_plan::View;
+use refloat_plan::HostValues;
 use refloat_runbook::{Body, Step};
 use refloat_template::{EvalError, Scope, Value};
 use refloat_transport::Link;
@@ -36,7 +36,7 @@ impl Fleet for StepFleet<'_> {
     }
 
     fn scope<'a>(&'a self, host: Option<&'a str>, result: Option<Value>) -> Box<dyn Scope + Send + Sync + 'a> {
-        Box::new(View::new(&self.at.scope, host, result))
+        Box::new(HostValues::new(&self.at.scope, host, result))
     }
 
     fn link(&self, host: &str) -> Result<Arc<dyn Link>, NoLink> {

@@ -10,7 +10,7 @@ use refloat_base::ids::RunId;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::HeldLocks;
 use refloat_journal::{Journal, JournalError, JournalLock, LockName};
-use refloat_plan::{Plan, RunScope, View};
+use refloat_plan::{HostValues, Plan, RunScope};
 use refloat_template::EvalError;
 
 /// The named locks of a run, released on drop.
@@ -80,7 +80,7 @@ fn names(plan: &Arc<Plan>) -> Result<IndexSet<String>, EvalError> {
     for part in std::iter::once("").chain(parts) {
         scope.enter(part);
         for text in &scope.book().lock {
-            names.insert(refloat_action::known(text.render(&View::new(&scope, None, None))?)?);
+            names.insert(refloat_action::known(text.render(&HostValues::new(&scope, None, None))?)?);
         }
     }
     Ok(names)

@@ -22,7 +22,7 @@ use refloat_base::reason::ReasonCode;
 use refloat_event::{EventKind, NoteCode, RunEnd, RunState, UnitPhase, Verdict};
 use refloat_inventory::HostName;
 use refloat_journal::JournalError;
-use refloat_plan::{self as plan, Items};
+use refloat_plan::{self as plan, CurrentItems};
 use refloat_runbook::Step;
 
 /// The pauses that this process has tried, by step and host. False: the host was silent.
@@ -122,7 +122,7 @@ impl Run {
         at: &WalkPosition,
         step: &Step,
         hosts: &[String],
-        items: Option<&Vec<Items>>,
+        items: Option<&Vec<CurrentItems>>,
     ) -> Result<(), HaltedStep> {
         let is_idle = items.is_some_and(Vec::is_empty) || self.skips.reason(step).is_some();
         if self.plan.runbook.hooks.is_empty() || !step.changes_hosts() || hooks::is_hook(&step.path) || is_idle {

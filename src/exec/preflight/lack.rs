@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use refloat_action::check::{EffectReach, MissingResource, Prediction};
 use refloat_base::reason::Reason;
-use refloat_plan::{Needed, PlacedStep};
+use refloat_plan::{NeedKind, PlacedStep};
 
 use super::changes::{ExcusingChanges, PredictedChange, PredictedChanges};
 use super::requirements::{UnmetRequirements, missing};
@@ -64,7 +64,7 @@ pub(crate) fn lacks<'a>(
             all.push((n, StepObstacle { of, why, missing, unless, opaque }));
         };
         let unmet = answers.unmet.get(&(path.to_owned(), on.to_owned()));
-        let unmet = |need: &'a Needed| Some((missing(need), unmet?.get(need)?.clone()));
+        let unmet = |need: &'a NeedKind| Some((missing(need), unmet?.get(need)?.clone()));
         for (missing, why) in of.needs.iter().filter_map(unmet) {
             let at = if let Some(MissingResource::Path(path)) = missing { vec![path.to_owned()] } else { Vec::new() };
             // a step that runs here for several hosts does not install its own program

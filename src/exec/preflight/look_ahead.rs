@@ -16,7 +16,7 @@ use crate::walk::progress::changes;
 use refloat_action::check::{CheckDepth, Prediction};
 use refloat_action::{ActionError, PreparedAction};
 use refloat_base::reason::{Reason, ReasonCode};
-use refloat_plan::{self as plan, Choice, PlacedStep, RunScope};
+use refloat_plan::{self as plan, PendingPick, PlacedStep, RunScope};
 use refloat_runbook::{OnFailure, Step};
 use refloat_transport::{LinkError, Ticket};
 
@@ -109,7 +109,7 @@ impl Preflight<'_> {
         let found: Vec<StepObstacle<'_>> = self.collisions(coming).chain(found.map(|(_, lack)| lack)).collect();
         let (mut against, mut perhaps) = (IndexMap::new(), notes);
         let mut done: IndexMap<(&str, &str, Option<u32>), bool> = IndexMap::new();
-        let mut candidates: IndexMap<&Choice, IndexMap<&str, Reason<String>>> = IndexMap::new();
+        let mut candidates: IndexMap<&PendingPick, IndexMap<&str, Reason<String>>> = IndexMap::new();
         for StepObstacle { of, why, unless, .. } in found {
             let key =
                 (of.step.path.as_str(), of.placement.subject.as_str(), of.items.as_ref().map(|items| items.index));
@@ -142,7 +142,7 @@ impl Preflight<'_> {
                 }
             }
         }
-        let cannot = |choice: &Choice, host: &str| choice.only_reachable && self.hosts.link(host).is_none();
+        let cannot = |choice: &PendingPick, host: &str| choice.only_reachable && self.hosts.link(host).is_none();
         for (choice, blocked) in candidates {
             // every candidate is blocked, so the obstacle is certain
             if choice.hosts.iter().all(|host| blocked.contains_key(host.as_str()) || cannot(choice, host)) {

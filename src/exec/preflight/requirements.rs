@@ -10,7 +10,7 @@ use crate::walk::halt::RunStop;
 use refloat_action::check::MissingResource;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_inventory::HostName;
-use refloat_plan::{Need, Needed};
+use refloat_plan::{NeedKind, StepNeed};
 use refloat_transport::{Command, HostReader, Link, LinkError, LogSource, Ticket, log};
 
 use super::Preflight;
@@ -22,13 +22,13 @@ const SCRIPT: &str = r#"rf_ready "$@""#;
 const SKEW: u64 = 30;
 
 /// Unmet requirements, by step path and executing host.
-pub(crate) type UnmetRequirements = HashMap<(String, String), IndexMap<Needed, Reason<String>>>;
+pub(crate) type UnmetRequirements = HashMap<(String, String), IndexMap<NeedKind, Reason<String>>>;
 
 /// A host's answer about the requirements of one user.
 struct Asked {
     host: String,
     /// The requirements, each with the steps that have it.
-    needs: IndexMap<Needed, Vec<String>>,
+    needs: IndexMap<NeedKind, Vec<String>>,
     /// One line for each requirement, in order.
     said: Result<Vec<String>, Unheard>,
     /// The lead of the host's clock, in seconds.
@@ -58,10 +58,10 @@ impl Preflight<'_> {
     /// in the same round trip.
     pub(crate) async fn check_requirements(
         &self,
-        needs: Vec<Need>,
+        needs: Vec<StepNeed>,
         lock: Option<&Ticket>,
     ) -> Result<RequirementsReport, RunStop> {
-        let mut wanted: IndexMap<(String, Option<String>), IndexMap<Needed, Vec<String>>> = IndexMap::new();
+        let mut wanted: IndexMap<(String, Option<String>), IndexMap<NeedKind, Vec<String>>> = IndexMap::new();
         for need in needs {
             let steps = wanted.entry((need.on, need.user)).or_default().entry(need.what).or_default();
             if !steps.contains(&need.step) {
@@ -74,7 +74,7 @@ impl Preflight<'_> {
         let (clock, began) = (&self.clock, self.clock.now());
         let locking = wanted.iter().filter_map(|((host, _), needs)| {
             let (ticket, link) = (lock?, self.hosts.link(host)?);
-            let will_change = needs.contains_key(&Needed::Unlocked) && self.plan.inventory.host(host).is_some();
+            let will_change = needs.contains_key(&NeedKind::Unlocked) && self.plan.inventory.host(host).is_some();
             will_change.then_some(async move { link.lock_ahead(ticket, &question(None, needs)).await })
         });
         // cancel only before locking: a dropped lock request could arrive after the run's cleanup
@@ -86,7 +86,8 @@ impl Preflight<'_> {
             Some(async move {
                 let said = ask(&**link, user.clone(), &needs).await;
                 let (now, took) = (clock.now(), clock.now().since(began));
-                let session = if needs.contains_key(&Needed::Session) { no_session(&**link, user).await } else { None };
+                let session =
+                    if needs.contains_key(&NeedKind::Session) { no_session(&**link, user).await } else { None };
                 let (mut said, time) = said.map_or_else(|why| (Err(why), None), |(time, said)| (Ok(said), time));
                 if let (Ok(lines), Some(controller)) = (&mut said, controller) {
                     for (need, line) in needs.keys().zip(lines) {
@@ -112,19 +113,19 @@ impl Preflight<'_> {
             }
             for (n, (need, steps)) in needs.into_iter().enumerate() {
                 let line = match &said {
-                    _ if need == Needed::Session => session.as_deref().unwrap_or("ok"),
+                    _ if need == NeedKind::Session => session.as_deref().unwrap_or("ok"),
                     Ok(lines) => lines[n].as_str(),
                     Err(Unheard { why, .. }) => &why.text,
                 };
                 match (line, line.strip_prefix('?')) {
                     ("ok", _) => {}
                     (_, Some(perhaps)) => drop(notes.insert(format!("{host}: {perhaps}"))),
-                    (lack, None) if matches!(need, Needed::Evidence(_)) => {
+                    (lack, None) if matches!(need, NeedKind::Evidence(_)) => {
                         notes.insert(format!("{host}: its log cannot be shown: {lack}"));
                     }
                     (lack, None) => {
                         let why = match &said {
-                            Err(unheard) if need != Needed::Session => unheard.why.clone(),
+                            Err(unheard) if need != NeedKind::Session => unheard.why.clone(),
                             _ => unmet(&need, lack),
                         };
                         for step in steps {
@@ -138,45 +139,46 @@ impl Preflight<'_> {
     }
 }
 
-fn unmet(need: &Needed, text: &str) -> Reason<String> {
+fn unmet(need: &NeedKind, text: &str) -> Reason<String> {
     let (code, subject) = match need {
-        Needed::Program(name) | Needed::ProgramIn(name, _) => (ReasonCode::MissingProgram, Some(name)),
-        Needed::Folder(path) => (ReasonCode::MissingFolder, Some(path)),
-        Needed::Log(LogSource::File(name) | LogSource::Journal(name)) => (ReasonCode::LogUnreadable, Some(name)),
-        Needed::Log(LogSource::Container(_)) | Needed::Evidence(_) => (ReasonCode::LogUnreadable, None),
-        Needed::User | Needed::Unrecorded(_) => (ReasonCode::BecomeRefused, None),
-        Needed::Spool => (ReasonCode::NoRecords, None),
-        Needed::Unlocked => (ReasonCode::Locked, None),
-        Needed::Session => (ReasonCode::NoSession, None),
-        Needed::Address(_) => (ReasonCode::Conflict, None),
+        NeedKind::Program(name) | NeedKind::ProgramIn(name, _) => (ReasonCode::MissingProgram, Some(name)),
+        NeedKind::Folder(path) => (ReasonCode::MissingFolder, Some(path)),
+        NeedKind::Log(LogSource::File(name) | LogSource::Journal(name)) => (ReasonCode::LogUnreadable, Some(name)),
+        NeedKind::Log(LogSource::Container(_)) | NeedKind::Evidence(_) => (ReasonCode::LogUnreadable, None),
+        NeedKind::User | NeedKind::Unrecorded(_) => (ReasonCode::BecomeRefused, None),
+        NeedKind::Spool => (ReasonCode::NoRecords, None),
+        NeedKind::Unlocked => (ReasonCode::Locked, None),
+        NeedKind::Session => (ReasonCode::NoSession, None),
+        NeedKind::Address(_) => (ReasonCode::Conflict, None),
     };
     Reason { subject: subject.cloned(), ..Reason::new(code, text) }
 }
 
 /// Classifies an unmet requirement; `None` if no step on the host can fix it.
-pub(crate) fn missing(need: &Needed) -> Option<MissingResource<'_>> {
+pub(crate) fn missing(need: &NeedKind) -> Option<MissingResource<'_>> {
     Some(match need {
-        Needed::Program(path) if path.contains('/') => MissingResource::Path(path),
-        Needed::Program(name) | Needed::ProgramIn(name, _) => MissingResource::Program(name),
-        Needed::Folder(path) | Needed::Log(LogSource::File(path)) | Needed::Evidence(LogSource::File(path)) => {
+        NeedKind::Program(path) if path.contains('/') => MissingResource::Path(path),
+        NeedKind::Program(name) | NeedKind::ProgramIn(name, _) => MissingResource::Program(name),
+        NeedKind::Folder(path) | NeedKind::Log(LogSource::File(path)) | NeedKind::Evidence(LogSource::File(path)) => {
             MissingResource::Path(path)
         }
-        Needed::User => MissingResource::User,
-        Needed::Unrecorded(_) => MissingResource::Path("/etc/sudoers"),
+        NeedKind::User => MissingResource::User,
+        NeedKind::Unrecorded(_) => MissingResource::Path("/etc/sudoers"),
         // the controller reads it
-        Needed::Log(LogSource::Container(_)) | Needed::Evidence(LogSource::Container(_)) => return None,
-        Needed::Spool
-        | Needed::Unlocked
-        | Needed::Log(_)
-        | Needed::Evidence(_)
-        | Needed::Session
-        | Needed::Address(_) => MissingResource::Host,
+        NeedKind::Log(LogSource::Container(_)) | NeedKind::Evidence(LogSource::Container(_)) => return None,
+        NeedKind::Spool
+        | NeedKind::Unlocked
+        | NeedKind::Log(_)
+        | NeedKind::Evidence(_)
+        | NeedKind::Session
+        | NeedKind::Address(_) => MissingResource::Host,
     })
 }
 
 /// Why the log of a container cannot be read, in the words of its engine.
-async fn unreadable(controller: &dyn HostReader, need: &Needed) -> Option<String> {
-    let (Needed::Log(log @ LogSource::Container(_)) | Needed::Evidence(log @ LogSource::Container(_))) = need else {
+async fn unreadable(controller: &dyn HostReader, need: &NeedKind) -> Option<String> {
+    let (NeedKind::Log(log @ LogSource::Container(_)) | NeedKind::Evidence(log @ LogSource::Container(_))) = need
+    else {
         return None;
     };
     match log::cursors(controller, None, std::slice::from_ref(log)).await {
@@ -195,29 +197,29 @@ async fn no_session(link: &dyn Link, user: Option<String>) -> Option<String> {
     }
 }
 
-fn question(user: Option<String>, needs: &IndexMap<Needed, Vec<String>>) -> Command {
+fn question(user: Option<String>, needs: &IndexMap<NeedKind, Vec<String>>) -> Command {
     let words = needs.keys().flat_map(|need| {
         let joined = match need {
-            Needed::Address(address) => address.to_string(),
-            Needed::ProgramIn(name, path) => format!("{name}/{path}"),
+            NeedKind::Address(address) => address.to_string(),
+            NeedKind::ProgramIn(name, path) => format!("{name}/{path}"),
             _ => String::new(),
         };
         let (kind, value) = match need {
-            Needed::User => ("user", "."),
-            Needed::Spool => ("spool", "."),
-            Needed::Unlocked => ("unlocked", "."),
-            Needed::Folder(path) => ("folder", path.as_str()),
-            Needed::Program(name) => ("program", name.as_str()),
-            Needed::Log(log) | Needed::Evidence(log) => match log {
+            NeedKind::User => ("user", "."),
+            NeedKind::Spool => ("spool", "."),
+            NeedKind::Unlocked => ("unlocked", "."),
+            NeedKind::Folder(path) => ("folder", path.as_str()),
+            NeedKind::Program(name) => ("program", name.as_str()),
+            NeedKind::Log(log) | NeedKind::Evidence(log) => match log {
                 LogSource::File(path) => ("log", path.as_str()),
                 LogSource::Journal(unit) => ("journal", unit.as_str()),
                 // checked on the controller
                 LogSource::Container(_) => ("container", "."),
             },
-            Needed::Session => ("session", "."),
-            Needed::Address(_) => ("address", joined.as_str()),
-            Needed::ProgramIn(..) => ("program-in", joined.as_str()),
-            Needed::Unrecorded(user) => ("unrecorded", user.as_str()),
+            NeedKind::Session => ("session", "."),
+            NeedKind::Address(_) => ("address", joined.as_str()),
+            NeedKind::ProgramIn(..) => ("program-in", joined.as_str()),
+            NeedKind::Unrecorded(user) => ("unrecorded", user.as_str()),
         };
         [kind.to_owned(), value.to_owned()]
     });
@@ -234,7 +236,7 @@ fn question(user: Option<String>, needs: &IndexMap<Needed, Vec<String>>) -> Comm
 async fn ask(
     link: &dyn Link,
     user: Option<String>,
-    needs: &IndexMap<Needed, Vec<String>>,
+    needs: &IndexMap<NeedKind, Vec<String>>,
 ) -> Result<(Option<i64>, Vec<String>), Unheard> {
     let answer = link.look().ask(&question(user, needs)).await.map_err(|error| {
         let refused =

@@ -18,7 +18,7 @@ use refloat_action::ServiceAction;
 use refloat_action::guard::Guard;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{Outcome, RunState, Unit, UnitPhase, UnitState};
-use refloat_plan::View;
+use refloat_plan::HostValues;
 use refloat_runbook::{Body, Step};
 use refloat_template::AnyText;
 
@@ -106,7 +106,8 @@ impl<'a> Recheck<'a> {
     fn can_rename(ground: &Ground<'_>, host: &str) -> bool {
         let (first, second) = (&ground.at.scope, &ground.at.scope.renamed(1));
         let differs = |text: &dyn AnyText| {
-            let [first, second] = [first, second].map(|scope| text.try_out(&View::new(scope, Some(host), None)).ok());
+            let [first, second] =
+                [first, second].map(|scope| text.try_out(&HostValues::new(scope, Some(host), None)).ok());
             first != second
         };
         let mut probes = ground.step.backed_up.iter().filter_map(Guard::probe).peekable();

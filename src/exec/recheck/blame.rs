@@ -11,7 +11,7 @@ use refloat_action::check::{EffectReach, HostEffects};
 use refloat_action::fleet::Placement;
 use refloat_action::probe::{Probe, ProbeKind};
 use refloat_event::{Outcome, RunState, StepOutcome, UnitPhase, UnitState};
-use refloat_plan::View;
+use refloat_plan::HostValues;
 use refloat_runbook::{Body, Gate, Step, Wants};
 use refloat_template::{Plain, Text};
 
@@ -58,7 +58,7 @@ enum Subject {
 }
 
 impl Subject {
-    fn of(probe: &Probe, view: &View<'_>) -> Self {
+    fn of(probe: &Probe, view: &HostValues<'_>) -> Self {
         let named =
             |text: &Text<Plain>| text.render(view).ok().map(|rendered| rendered.text.trim_end_matches('/').to_owned());
         let subject = match &probe.kind {
@@ -181,7 +181,7 @@ impl<'a> Recheck<'a> {
         host: Option<&str>,
         changes: &[Change<'_>],
     ) -> Blame {
-        let subject = Subject::of(probe, &View::new(&at.scope, host, None));
+        let subject = Subject::of(probe, &HostValues::new(&at.scope, host, None));
         let blame =
             |change: &Change<'_>| subject.blame(self.makes(change), host.is_some_and(|name| change.is_on(name)));
         changes.iter().map(blame).min().unwrap_or(Blame::Others)

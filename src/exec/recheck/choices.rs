@@ -5,7 +5,7 @@ use super::blame::Blame;
 use super::grounds::Ground;
 use super::verdict::{Doubt, Finding};
 use crate::walk::when;
-use refloat_plan::Items;
+use refloat_plan::CurrentItems;
 use refloat_runbook::Pick;
 use refloat_template::Value;
 
@@ -30,10 +30,10 @@ impl<'a> Recheck<'a> {
         let (step, now) = (ground.step, self.renewed(ground));
         let hosts = self.hosts.iter().filter(|host| ground.hosts.contains(host)).map(|host| Some(host.as_str()));
         let hosts: Vec<Option<&str>> = if step.hosts.is_some() { hosts.collect() } else { vec![None] };
-        let listed = Items::of(step, &ground.hosts, &now.scope).ok().flatten().unwrap_or_default();
+        let listed = CurrentItems::of(step, &ground.hosts, &now.scope).ok().flatten().unwrap_or_default();
         let first = self.at.scope.index().filter(|_| step.flow.for_each.is_some());
         let coming = first.into_iter().flat_map(|first| first..);
-        let coming: Vec<Items> =
+        let coming: Vec<CurrentItems> =
             coming.map_while(|index| self.run.progress.loops.items_of(step, Some(index))).collect();
         let mut dropped = Vec::new();
         for host in hosts {

@@ -11,7 +11,7 @@ use crate::gates::given_up;
 use crate::walk::place::WalkPosition;
 use crate::walk::when;
 use refloat_inventory::HostName;
-use refloat_plan::View;
+use refloat_plan::HostValues;
 use refloat_runbook::{Gate, Step, Wants};
 use refloat_template::{EvalError, Text};
 use refloat_view::QuestionParts;
@@ -40,7 +40,7 @@ impl Terms {
         if if step.hosts.is_some() { hosts.is_empty() } else { !applies(None) } {
             return Ok(Self::default());
         }
-        let view = View::new(&at.scope, None, None);
+        let view = HostValues::new(&at.scope, None, None);
         let render = |text: &Text| refloat_action::known(text.render(&view)?.told());
         let word = if let Wants::Consent(Some(word)) = &gate.wants { render(word)? } else { "yes".to_owned() };
         let parts = QuestionParts::written(&gate.message.render(&view)?.parts());

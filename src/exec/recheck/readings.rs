@@ -13,7 +13,7 @@ use crate::walk::when;
 use refloat_action::ControllerAction;
 use refloat_action::inspect::InspectStep;
 use refloat_action::probe::Probe;
-use refloat_plan::View;
+use refloat_plan::HostValues;
 use refloat_runbook::{Body, Step};
 use refloat_template::Value;
 
@@ -57,7 +57,7 @@ impl Recheck<'_> {
     /// Computes the outputs of a step such as `set` anew, in the scope of `at`.
     pub(super) fn compute(&self, at: &WalkPosition, action: &dyn ControllerAction, step: &Step) {
         for host in self.places(at, step) {
-            let made = action.render(&View::new(&at.scope, host.as_deref(), None));
+            let made = action.render(&HostValues::new(&at.scope, host.as_deref(), None));
             keep(at, step, host.as_deref(), made.map(|inspection| inspection.outputs).map_err(|why| why.to_string()));
         }
     }

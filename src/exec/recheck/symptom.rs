@@ -20,7 +20,7 @@ use refloat_base::patience::stretch;
 use refloat_event::{NoteCode, RunState, StepOpening, StepOutcome, Symptom, UnitPhase};
 use refloat_inventory::{HostName, Selector};
 use refloat_journal::JournalError;
-use refloat_plan::{Items, RunScope};
+use refloat_plan::{CurrentItems, RunScope};
 use refloat_runbook::{Body, Judge, Step, is_live, names_in};
 use refloat_template::AnyText;
 use refloat_text::built_in;
@@ -250,7 +250,7 @@ fn held(state: &RunState, step: &Step) -> Vec<StepOpening> {
 }
 
 /// Combines the judgements of a step: the symptom is there if all guards hold on some host.
-fn answer(items: Option<&Items>, judgements: &[GuardJudgement]) -> Option<Answer> {
+fn answer(items: Option<&CurrentItems>, judgements: &[GuardJudgement]) -> Option<Answer> {
     let truth_on = |host: &Option<String>| {
         judgements
             .iter()

@@ -15,7 +15,7 @@ use refloat_base::secret::{MASK, Redacted};
 use refloat_event::{
     LeftHost, MatchedLine, RecordedQuestion, RunState, StepOpening, StepOutcome, Unit, UnitPhase, UnitState,
 };
-use refloat_plan::Items;
+use refloat_plan::CurrentItems;
 use refloat_runbook::Step;
 use refloat_template::Value;
 use refloat_watch::Match;
@@ -104,7 +104,7 @@ impl ResumeMemory {
 }
 
 /// Returns the recorded items of an opening, and whether all are fully known.
-fn items_of(opening: &StepOpening) -> Option<(Vec<Items>, bool)> {
+fn items_of(opening: &StepOpening) -> Option<(Vec<CurrentItems>, bool)> {
     let mut whole = opening.unknown.as_ref().is_none_or(BTreeMap::is_empty);
     let mut item = |index: u32, host: &String, item: &serde_json::Value| match &opening.unknown {
         Some(unknown) => outputs::restore(item, &outputs::below(&format!("/{index}"), host), unknown),
@@ -117,7 +117,11 @@ fn items_of(opening: &StepOpening) -> Option<(Vec<Items>, bool)> {
     };
     let mut of = |(index, of): (u32, &serde_json::Value)| {
         let of = of.as_object().into_iter().flatten();
-        Items { index, of: of.map(|(host, value)| (host.clone(), item(index, host, value))).collect(), round_of: None }
+        CurrentItems {
+            index,
+            of: of.map(|(host, value)| (host.clone(), item(index, host, value))).collect(),
+            round_of: None,
+        }
     };
     let list = opening.list.as_ref()?.as_value().as_array().into_iter().flatten();
     let items = (0..).zip(list).map(&mut of).collect();
@@ -136,9 +140,9 @@ pub(crate) fn again(left: &LeftHost) -> RunStop {
 }
 
 /// Returns the items of a step as recorded at its opening. If they hold secrets, evaluates them again where possible.
-pub(crate) fn listed_in(at: &WalkPosition, opening: &StepOpening, step: &Step) -> Option<Vec<Items>> {
+pub(crate) fn listed_in(at: &WalkPosition, opening: &StepOpening, step: &Step) -> Option<Vec<CurrentItems>> {
     let (items, whole) = items_of(opening)?;
-    let now = || Items::of(step, &opening.hosts, &at.scope).ok().flatten();
+    let now = || CurrentItems::of(step, &opening.hosts, &at.scope).ok().flatten();
     Some(if whole { items } else { now().filter(|now| now.len() == items.len()).unwrap_or(items) })
 }
 
@@ -194,7 +198,7 @@ impl ResumeMemory {
     }
 
     /// Returns the items of a step as recorded at its opening.
-    pub(crate) fn items(&self, at: &WalkPosition, step: &Step, hosts: &[String]) -> Option<Vec<Items>> {
+    pub(crate) fn items(&self, at: &WalkPosition, step: &Step, hosts: &[String]) -> Option<Vec<CurrentItems>> {
         listed_in(at, self.opening(&step.path, &at.pass, hosts)?, step)
     }
 

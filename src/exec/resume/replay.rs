@@ -21,7 +21,7 @@ use refloat_action::fleet::Placement;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::secret::Redacted;
 use refloat_event::{NoteCode, Outcome, RunState, StepOpening, StepOutcome, UnitPhase, UnitState};
-use refloat_plan::Items;
+use refloat_plan::CurrentItems;
 use refloat_runbook::{Body, OnFailure, Step, Use};
 use refloat_template::Value;
 
@@ -228,8 +228,8 @@ fn stops_at(state: &RunState, at: &WalkPosition, step: &Step) -> Vec<RunStop> {
 }
 
 /// Merges the items of a step's openings. Later openings add those of other hosts.
-fn lists_of(at: &WalkPosition, openings: &[&StepOpening], step: &Step) -> Option<Vec<Items>> {
-    let mut all: Option<Vec<Items>> = None;
+fn lists_of(at: &WalkPosition, openings: &[&StepOpening], step: &Step) -> Option<Vec<CurrentItems>> {
+    let mut all: Option<Vec<CurrentItems>> = None;
     for lists in openings.iter().filter_map(|opening| listed_in(at, opening, step)) {
         let all = all.get_or_insert_default();
         for items in lists {

@@ -17,7 +17,7 @@ use refloat_base::digest::Digest;
 use refloat_base::secret::Redacted;
 use refloat_event::{EventKind, NoteCode, Outcome, Unit, UnitStart};
 use refloat_journal::RunLog;
-use refloat_plan::View;
+use refloat_plan::HostValues;
 use refloat_runbook::{Body, Step};
 use refloat_template::{EvalError, Value};
 
@@ -46,7 +46,7 @@ impl Run {
                             .outcome
                     }
                 },
-                None => action.render(&View::new(&at.scope, place, None)).map_err(wrong)?,
+                None => action.render(&HostValues::new(&at.scope, place, None)).map_err(wrong)?,
             };
             all.push((place, said));
         }

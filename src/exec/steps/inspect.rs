@@ -16,7 +16,7 @@ use refloat_inspect::backups::BackupVars;
 use refloat_inspect::host::{Asker, InspectedHost};
 use refloat_inspect::system::{InspectionContext, InspectionInput, InspectionOutput};
 use refloat_inventory::Group;
-use refloat_plan::View;
+use refloat_plan::HostValues;
 use refloat_runbook::Step;
 use refloat_template::{Base, EvalError, Scope as _, Value};
 use refloat_transport::LinkError;
@@ -50,12 +50,12 @@ impl InspectionArguments {
     /// Takes the runbook's params and vars whose names the product knows. `subject` is the host of the step.
     pub(crate) fn of(at: &WalkPosition, inspect: &InspectStep, subject: Option<&str>) -> Result<Self, EvalError> {
         let read = |host: Option<&str>, path: [&str; 2]| {
-            View::new(&at.scope, host, None).read(Base::Root, &path).map(|read| read.value).map_err(invalid)
+            HostValues::new(&at.scope, host, None).read(Base::Root, &path).map(|read| read.value).map_err(invalid)
         };
         let (book, mut params) = (at.scope.book(), Map::new());
         for name in &inspect.names.params {
             let value = match (inspect.params.get(name), book.params.get(name)) {
-                (Some(data), _) => data.value(&View::new(&at.scope, subject, None))?,
+                (Some(data), _) => data.value(&HostValues::new(&at.scope, subject, None))?,
                 (_, Some(param)) if param.limits.kind.is_target() => read(None, ["targets", name])?,
                 (_, Some(_)) => read(None, ["params", name])?,
                 _ => continue,

@@ -9,7 +9,7 @@ use crate::walk::place::WalkPosition;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::EventKind;
 use refloat_inventory::HostName;
-use refloat_plan::View;
+use refloat_plan::HostValues;
 use refloat_runbook::{Pick, Ranking, Step};
 use refloat_template::{EvalError, Value};
 
@@ -81,7 +81,7 @@ impl Run {
 
 fn all_true(at: &WalkPosition, pick: &Pick, host: &str) -> Result<bool, String> {
     for expression in &pick.r#where {
-        let view = View::new(&at.scope, Some(host), None);
+        let view = HostValues::new(&at.scope, Some(host), None);
         match expression.eval(&view).map_err(|error| format!("{host}: {error}"))? {
             Value::Bool(true) => {}
             Value::Bool(false) => return Ok(false),
@@ -102,7 +102,7 @@ fn rank(
     mut why: Vec<String>,
 ) -> Result<(Vec<String>, Vec<String>), String> {
     let value = |host: &String| -> Result<Vec<Value>, EvalError> {
-        let view = View::new(&at.scope, Some(host), None);
+        let view = HostValues::new(&at.scope, Some(host), None);
         ranking.expressions().iter().map(|expression| expression.eval(&view)).collect()
     };
     let mut best: Option<(String, Vec<Value>)> = None;

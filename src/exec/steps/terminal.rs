@@ -17,7 +17,7 @@ use refloat_base::patience::stretch;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{QuestionKind, RunState};
 use refloat_inventory::HostName;
-use refloat_plan::View;
+use refloat_plan::HostValues;
 use refloat_runbook::Step;
 use refloat_template::Value;
 use refloat_transport::Command;
@@ -102,7 +102,7 @@ fn place(host: &str, command: &Command) -> String {
 
 /// The question that has a person run the command.
 fn task(at: &WalkPosition, step: &Step, attempt: &Attempt, command: &Command, text: &str) -> OperatorQuestion {
-    let view = View::new(&at.scope, Some(&attempt.placement.subject), None);
+    let view = HostValues::new(&at.scope, Some(&attempt.placement.subject), None);
     let is_secret = |name: &str| {
         step.surroundings.env.get(name).is_none_or(|text| text.render(&view).is_ok_and(|rendered| rendered.secret))
     };

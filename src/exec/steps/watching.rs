@@ -30,7 +30,7 @@ use refloat_base::secret::MASK;
 use refloat_event::{EventKind, MatchedLine, NoteCode, UnitPhase};
 use refloat_inventory::HostName;
 use refloat_journal::JournalError;
-use refloat_plan::{self as plan, View};
+use refloat_plan::{self as plan, HostValues};
 use refloat_runbook::{self as runbook, LogName, Step, Watch};
 use refloat_template::{EvalError, Value};
 use refloat_transport::{self as transport, Cursor, HostReader, Link, LogSource, Started, log};
@@ -551,7 +551,7 @@ fn watched(at: &WalkPosition, watch: &Watch, about: &[String]) -> Result<Vec<Str
 pub(crate) fn groups_of<'a>(at: &WalkPosition, step: &Step, lines: impl IntoIterator<Item = &'a MatchedLine>) {
     let Some(watch) = &step.watch else { return };
     for matched in lines {
-        let view = View::new(&at.scope, Some(&matched.host), None);
+        let view = HostValues::new(&at.scope, Some(&matched.host), None);
         let of = watch.expect.iter().find(|entry| name(entry) == matched.entry.as_str());
         let Some(runbook::Pattern::Matches(text)) = of.map(|entry| &entry.pattern) else { continue };
         let Some(regex) =

@@ -21,7 +21,7 @@ use refloat_base::reason::ReasonCode;
 use refloat_base::secret::Redactor;
 use refloat_event::{EventKind, Outcome, OutputStream, Unit, UnitOutputs, UnitStart};
 use refloat_journal::{JournalError, RunLog};
-use refloat_plan::{Plan, View};
+use refloat_plan::{HostValues, Plan};
 use refloat_runbook::{Step, ValueType};
 use refloat_template::Value;
 use refloat_transport::{HostWriter, Link, LinkError};
@@ -471,7 +471,7 @@ pub(super) fn named_outputs(
     result: &Value,
 ) -> Result<Vec<(String, Value)>, RunStop> {
     let named = step.outputs.iter().map(|(name, expression)| {
-        let value = expression.eval(&View::new(&at.scope, Some(host), Some(result.clone())));
+        let value = expression.eval(&HostValues::new(&at.scope, Some(host), Some(result.clone())));
         let failed = |error| RunStop::bad_expression(format!("{host}: output `{name}`: {error}")).on([host]);
         Ok((name.clone(), value.map_err(failed)?))
     });

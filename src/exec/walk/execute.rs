@@ -11,7 +11,7 @@ use crate::steps::live::LiveDriver;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{EventKind, RunEnd, RunMode, RunState, RunTakeover, Verdict};
 use refloat_journal::JournalError;
-use refloat_plan::{self as plan, View};
+use refloat_plan::{self as plan, HostValues};
 use refloat_runbook::{HOSTS, OnFailure, outputs_of_hosts};
 use refloat_template::Expr;
 use refloat_transport::Claims;
@@ -146,7 +146,7 @@ impl Run {
     pub(crate) fn done(&self, at: &WalkPosition) -> RunEnd {
         let book = &self.plan.runbook;
         let of = |expression: &Expr, host: Option<&str>| {
-            let value = expression.eval(&View::new(&at.scope, host, None));
+            let value = expression.eval(&HostValues::new(&at.scope, host, None));
             value.map_or_else(|error| serde_json::Value::String(format!("unknown: {error}")), |value| value.to_json())
         };
         // as in a part, a per-host output is a map by host name, or the bare value for a single host

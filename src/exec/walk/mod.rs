@@ -27,7 +27,7 @@ use refloat_base::BoxFuture;
 use refloat_base::reason::ReasonCode;
 use refloat_base::secret::RedactedJson;
 use refloat_event::{EventKind, StepOutcome, UnitPhase};
-use refloat_plan::Items;
+use refloat_plan::CurrentItems;
 use refloat_runbook::{Body, OnFailure, Step};
 use refloat_template::Value;
 
@@ -90,7 +90,7 @@ impl Run {
         }
         let lists = match memory.and_then(|memory| memory.items(at, step, &hosts)) {
             Some(lists) => Ok(Some(lists)),
-            None => Items::of(step, &hosts, &at.scope),
+            None => CurrentItems::of(step, &hosts, &at.scope),
         };
         let known = lists.as_ref().ok().and_then(Option::as_ref);
         let cut_off = at.end.step().map(|end| SkipCause::Ended(end.to_owned()));
@@ -209,7 +209,7 @@ impl Run {
         at: &WalkPosition,
         step: &Step,
         hosts: Vec<String>,
-        lists: Option<Vec<Items>>,
+        lists: Option<Vec<CurrentItems>>,
     ) -> Result<StepSuccess, HaltedStep> {
         let tally = |hosts: &[String]| FailureTally::new(step.flow.tolerate, hosts.len());
         let Some(lists) = lists else { return self.batches(at, step, hosts.clone(), &mut tally(&hosts)).await };
@@ -436,13 +436,13 @@ pub(super) fn ids_within<'a>(at: &'a WalkPosition, step: &Step) -> Vec<&'a str> 
 }
 
 /// Returns the hosts that have this item.
-pub(super) fn hosts_with(step: &Step, hosts: &[String], items: &Items) -> Vec<String> {
+pub(super) fn hosts_with(step: &Step, hosts: &[String], items: &CurrentItems) -> Vec<String> {
     let has = |host: &&String| step.hosts.is_some() && items.of.contains_key(*host);
     hosts.iter().filter(has).cloned().collect()
 }
 
 /// Converts items to their recorded form: a list of maps by host.
-fn as_value(lists: &[Items]) -> Value {
-    let of = |items: &Items| Value::map(items.of.iter().map(|(host, item)| (host.clone(), item.clone())));
+fn as_value(lists: &[CurrentItems]) -> Value {
+    let of = |items: &CurrentItems| Value::map(items.of.iter().map(|(host, item)| (host.clone(), item.clone())));
     lists.iter().map(of).collect()
 }

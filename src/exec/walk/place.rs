@@ -10,7 +10,7 @@ use refloat_action::{Action, PlaceholderPolicy, PreparedAction, StepLogin};
 use refloat_base::ids::{RunId, UnitKey};
 use refloat_base::sync::Mutex;
 use refloat_event::{Unit, UnitPhase};
-use refloat_plan::{self as plan, Items, RunScope};
+use refloat_plan::{self as plan, CurrentItems, RunScope};
 use refloat_runbook::Step;
 use refloat_template::EvalError;
 use refloat_text::Amount;
@@ -111,7 +111,7 @@ impl WalkPosition {
     }
 
     /// Enters an item of a step.
-    pub(crate) fn of_item(&self, items: Items) -> Self {
+    pub(crate) fn of_item(&self, items: CurrentItems) -> Self {
         let pass = [&self.pass[..], &[items.index]].concat();
         Self { pass, ..self.with(self.scope.of_items(Some(items))) }
     }

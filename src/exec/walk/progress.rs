@@ -8,7 +8,7 @@ use tokio::time::Instant;
 use refloat_action::{RerunEffect, ServiceChange};
 use refloat_base::sync::Mutex;
 use refloat_event::{RunState, UnitPhase, UnitState};
-use refloat_plan::{Items, Plan, RunScope};
+use refloat_plan::{CurrentItems, Plan, RunScope};
 use refloat_runbook::{Body, Step};
 use refloat_transport::{Cursor, LinkError};
 
@@ -62,11 +62,11 @@ pub(crate) enum CursorError {
 
 /// The items of each `for_each` and the rounds of each `repeat` so far, by the path of its step.
 #[derive(Debug, Default)]
-pub(crate) struct LoopItems(Mutex<HashMap<String, Vec<Items>>>);
+pub(crate) struct LoopItems(Mutex<HashMap<String, Vec<CurrentItems>>>);
 
 impl LoopItems {
     /// Adds items, in order. Those of an earlier batch stay, since its hosts may be undone.
-    pub(crate) fn insert(&self, path: &str, lists: impl IntoIterator<Item = Items>) {
+    pub(crate) fn insert(&self, path: &str, lists: impl IntoIterator<Item = CurrentItems>) {
         let mut loops = self.0.lock();
         let known = loops.entry(path.to_owned()).or_default();
         for items in lists {
@@ -83,7 +83,7 @@ impl LoopItems {
     }
 
     /// Returns the item with this index in the innermost loop around a step.
-    pub(crate) fn items_of(&self, step: &Step, item: Option<u32>) -> Option<Items> {
+    pub(crate) fn items_of(&self, step: &Step, item: Option<u32>) -> Option<CurrentItems> {
         let loops = self.0.lock();
         let around = loops.iter().filter(|(path, _)| is_within(&step.path, path));
         let (_, lists) = around.max_by_key(|(path, _)| path.len())?;

@@ -15,7 +15,7 @@ use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_base::reason::ReasonCode;
 use refloat_base::words::count;
 use refloat_event::{LeftHost, NoteCode, Outcome, RoundEnd, RunState, UnitPhase};
-use refloat_plan::Items;
+use refloat_plan::CurrentItems;
 use refloat_runbook::{Body, Repeat, Step};
 
 use super::driver::StepSuccess;
@@ -55,12 +55,12 @@ impl RoundEnds {
     }
 
     /// Returns the rounds that the step has reached on these hosts.
-    pub(crate) fn reached(&self, step: &Step, hosts: &[String]) -> Vec<Items> {
-        let next = |round: &Items| {
+    pub(crate) fn reached(&self, step: &Step, hosts: &[String]) -> Vec<CurrentItems> {
+        let next = |round: &CurrentItems| {
             let again = round.of.keys().filter(|host| self.end(round.index, host) == Some(RoundEnd::Again));
             Some(round.next_round(again.cloned())).filter(|next| !next.of.is_empty())
         };
-        std::iter::successors(Some(Items::first_round(step, hosts)), next).collect()
+        std::iter::successors(Some(CurrentItems::first_round(step, hosts)), next).collect()
     }
 }
 
@@ -100,7 +100,7 @@ impl Run {
         hosts: Vec<String>,
     ) -> Result<StepSuccess, HaltedStep> {
         let here = |halt: Halt| (step.path.clone(), halt);
-        let first = at.of_item(Items::first_round(step, &hosts));
+        let first = at.of_item(CurrentItems::first_round(step, &hosts));
         // the guards are not asked for hosts that the step leaves out
         let meant = match self.wanted(&first, step, hosts.clone()).await {
             Ok(Wanted::Yes(meant)) => meant,
@@ -116,7 +116,7 @@ impl Run {
             self.log.with_state(|state| RoundEnds::of(state, step, &at.pass))
         };
         let mut looping = Looping { step, repeat, before, tally: FailureTally::new(step.flow.tolerate, hosts.len()) };
-        let (mut round, mut ended) = (Items::first_round(step, &meant), None);
+        let (mut round, mut ended) = (CurrentItems::first_round(step, &meant), None);
         while !round.of.is_empty() {
             let at = &self.enter_round(at, step, &hosts, round.clone());
             ended = Some(self.round(at, &mut looping, &round).await?.after(ended));
@@ -136,7 +136,13 @@ impl Run {
     }
 
     /// The place of a round. Of the step's `hosts`, only those of the round take part.
-    pub(crate) fn enter_round(&self, at: &WalkPosition, step: &Step, hosts: &[String], round: Items) -> WalkPosition {
+    pub(crate) fn enter_round(
+        &self,
+        at: &WalkPosition,
+        step: &Step,
+        hosts: &[String],
+        round: CurrentItems,
+    ) -> WalkPosition {
         self.progress.loops.insert(&step.path, [round.clone()]);
         let own = hosts_with(step, hosts, &round);
         let at = at.of_item(round).without(hosts.iter().filter(|host| !own.contains(host)).cloned());
@@ -151,7 +157,7 @@ impl Run {
         &self,
         at: &WalkPosition,
         looping: &mut Looping<'_>,
-        round: &Items,
+        round: &CurrentItems,
     ) -> Result<StepSuccess, HaltedStep> {
         let Looping { step, before, tally, .. } = looping;
         let hosts: Vec<String> = round.of.keys().filter(|_| step.hosts.is_some()).cloned().collect();
@@ -195,8 +201,8 @@ impl Run {
         &self,
         at: &WalkPosition,
         looping: &mut Looping<'_>,
-        round: &Items,
-    ) -> Result<Items, HaltedStep> {
+        round: &CurrentItems,
+    ) -> Result<CurrentItems, HaltedStep> {
         let (step, repeat, index) = (looping.step, looping.repeat, round.index);
         let here = |halt: Halt| (step.path.clone(), halt);
         let recorded = |host: &String| looping.before.end(index, host);

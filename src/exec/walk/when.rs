@@ -1,6 +1,6 @@
 //! Evaluates the `when` of a step.
 
-use refloat_plan::View;
+use refloat_plan::HostValues;
 use refloat_runbook::Step;
 use refloat_template::{UnknownReason, Value};
 
@@ -16,7 +16,7 @@ pub(crate) enum WhenResult {
 pub(crate) fn eval(at: &WalkPosition, step: &Step, host: Option<&str>) -> Result<WhenResult, RunStop> {
     let mut unknown: Option<UnknownReason> = None;
     for expression in &step.when {
-        match expression.eval(&View::new(&at.scope, host, None)) {
+        match expression.eval(&HostValues::new(&at.scope, host, None)) {
             Ok(Value::Bool(true)) => {}
             Ok(Value::Bool(false)) => return Ok(WhenResult::False),
             Ok(Value::Unknown(gap @ UnknownReason::Until(_))) => unknown = unknown.or(Some(gap)),

@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 use refloat_base::BoxFuture;
 use refloat_base::secret::Redactor;
 use refloat_exec::StepHook;
-use refloat_plan::{RunScope, View};
+use refloat_plan::{HostValues, RunScope};
 use refloat_runbook::{Body, Runbook, Step};
 use refloat_template::{Base, Scope as _, Value};
 
@@ -53,7 +53,7 @@ impl StepHook for Taker {
 
 fn of_step(step: &Step, scope: &RunScope) -> Value {
     let read = |host: Option<&str>| {
-        let read = View::new(scope, host, None).read(Base::Root, &["outputs", &step.id]);
+        let read = HostValues::new(scope, host, None).read(Base::Root, &["outputs", &step.id]);
         read.map_or(Value::Null, |read| read.value)
     };
     let hosts = step.hosts.as_ref().and_then(|hosts| scope.resolve(hosts).ok()).unwrap_or_default();

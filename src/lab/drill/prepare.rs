@@ -14,7 +14,7 @@ use refloat_base::nearest::suggest;
 use refloat_base::secret::SecretError;
 use refloat_base::span::{SourceId, Sources};
 use refloat_inventory::{HostName, Inventory, NameMeaning, Selector, SelectorNames};
-use refloat_plan::{self as plan, Given, Plan, RunScope};
+use refloat_plan::{self as plan, OperatorInputs, Plan, RunScope};
 use refloat_runbook::{self as runbook, Body, OnFailure, Runbook, SecretFrom, Templates, ValueType};
 use refloat_template::Value;
 use refloat_text::{Sp, Tree};
@@ -197,7 +197,7 @@ impl Planner<'_> {
         // the user's own secrets are not used
         let secrets = |_: &SecretFrom| Err(SecretError::NotGiven("drill"));
         let written = Some((&params, self.case.name.span));
-        let given = Given { params: &[], written, limit: None, dry: false, env: &env, secrets: &secrets };
+        let given = OperatorInputs { params: &[], written, limit: None, dry: false, env: &env, secrets: &secrets };
         let mut plan = plan::build(book, self.inventory.clone(), files, &given, sources, diags)?;
         let unknown = |name: &Sp<String>| (name.value.clone(), Value::unasked("the outputs of `setup` make it"));
         plan.params.extend(self.later.iter().map(unknown));

@@ -13,7 +13,7 @@ use refloat_base::ids::RunId;
 use refloat_base::secret::SecretError;
 use refloat_base::span::Sources;
 use refloat_inventory::{HostName, Inventory, Selector};
-use refloat_plan::{self as plan, Given, Plan};
+use refloat_plan::{self as plan, OperatorInputs, Plan};
 use refloat_runbook::{self as runbook, Runbook, SecretFrom, Templates};
 use refloat_text::{self as text, Node, Sp, Tree};
 
@@ -101,9 +101,9 @@ fn examine(
 }
 
 /// A test gets nothing from the user's environment.
-fn given<'a>(case: &TestCase, params: &'a IndexMap<Sp<String>, Tree>) -> Given<'a> {
+fn given<'a>(case: &TestCase, params: &'a IndexMap<Sp<String>, Tree>) -> OperatorInputs<'a> {
     let secrets = &|_: &SecretFrom| Err(SecretError::NotGiven("test"));
-    Given {
+    OperatorInputs {
         params: &[],
         written: Some((params, case.name.span)),
         limit: None,

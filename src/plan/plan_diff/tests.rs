@@ -1,7 +1,7 @@
 //! Tests the plan diff by changing each effective line of a runbook, and each of its inputs, once.
 
 use super::*;
-use crate::{Given, build, restore};
+use crate::{OperatorInputs, build, restore};
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Sources;
 use refloat_inventory::Inventory;
@@ -113,7 +113,8 @@ fn planned([book, inventory, template]: [&str; 3], token: &str) -> Option<Arc<Pl
     let inventory = Inventory::from_sources(&[(inventory, "/etc".into())], &sources, &diags)?;
     runbook::validate(&runbook, &sources, &templates, Some(&inventory), &diags);
     let env = |name: &str| (name == "TOKEN").then(|| token.to_owned());
-    let given = Given { params: &[], written: None, limit: None, dry: false, env: &env, secrets: &|_| Ok(None) };
+    let given =
+        OperatorInputs { params: &[], written: None, limit: None, dry: false, env: &env, secrets: &|_| Ok(None) };
     let plan =
         if diags.has_errors() { None } else { build(runbook, inventory, &templates, &given, &mut sources, &diags) };
     plan.map(Arc::new)
@@ -285,8 +286,14 @@ fn a_plan_that_was_stored_does_the_same_on_the_same_hosts() {
         );
         let plan = planned([&book, inventory, ""], "s3cret").unwrap_or_else(|| panic!("{selector}"));
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-        let given =
-            Given { params: &[], written: None, limit: None, dry: false, env: &|_| None, secrets: &|_| Ok(None) };
+        let given = OperatorInputs {
+            params: &[],
+            written: None,
+            limit: None,
+            dry: false,
+            env: &|_| None,
+            secrets: &|_| Ok(None),
+        };
         let back = restore(&plan.stored, plan.digest, &given, &mut sources, &diags);
         let back = Arc::new(back.unwrap_or_else(|| panic!("{:?}", diags.into_sorted())));
         let effects = Effects::of(&back);
