@@ -13,7 +13,7 @@ use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::span::Sources;
 use refloat_exec::{self as exec, CancelLevel, CancelSignal, SurveyResult};
 use refloat_inventory::Inventory;
-use refloat_project::{self as project, Inputs, Made, Recovery, Survey};
+use refloat_project::{self as project, PlanInputs, RecoveryRunbook, SourcedPlan, Survey};
 use refloat_report as report;
 use refloat_runbook::{Param, Proposed, Rank, ValueType};
 use refloat_template::Value;
@@ -36,7 +36,7 @@ pub struct Diagnosis {
     /// The recoveries that fit, by survey: each after those that it waits for, and of each the mildest first.
     pub fits: Vec<FittingRecovery>,
     /// Those that fit and lack a param, and a reset after them; each with the position of its survey.
-    needs_input: Vec<(usize, Rc<Recovery>, Proposed)>,
+    needs_input: Vec<(usize, Rc<RecoveryRunbook>, Proposed)>,
     /// For each survey, the secret params that it or a recovery needs.
     pub secrets: Vec<Vec<String>>,
     /// The files of the runbooks that cannot apply to these systems, each with the reason.
@@ -108,7 +108,7 @@ pub fn applicable(area: Option<&str>, diagnoser: &Diagnoser<'_>) -> (Result<Chos
 
 /// Runs read-only runbooks at once.
 pub(super) async fn read(
-    plans: &[Result<Made, Diagnostic>],
+    plans: &[Result<SourcedPlan, Diagnostic>],
     transport: &Arc<dyn Transport>,
     cancel: &CancelSignal,
 ) -> Vec<SurveyResult> {
@@ -117,7 +117,7 @@ pub(super) async fn read(
         failure: Some(Reason::new(ReasonCode::Invalid, why)),
         readings: Vec::new(),
     };
-    let one = async |plan: &Result<Made, Diagnostic>| match plan {
+    let one = async |plan: &Result<SourcedPlan, Diagnostic>| match plan {
         Ok(made) => Box::pin(exec::survey(Arc::clone(&made.plan), Arc::clone(transport), cancel.clone()))
             .await
             .unwrap_or_else(|error| failed(error.to_string())),
@@ -128,7 +128,7 @@ pub(super) async fn read(
 
 /// The same while silent hosts time out. If one of them answers late, everything is read again.
 pub(super) async fn read_early(
-    plans: &[Result<Made, Diagnostic>],
+    plans: &[Result<SourcedPlan, Diagnostic>],
     transport: &Arc<dyn Transport>,
     cancel: &CancelSignal,
 ) -> Vec<SurveyResult> {
@@ -160,9 +160,9 @@ pub struct FittingRecovery {
     /// The position of its survey.
     pub survey: usize,
     survey_name: String,
-    pub recovery: Rc<Recovery>,
+    pub recovery: Rc<RecoveryRunbook>,
     pub proposed: Proposed,
-    pub made: Made,
+    pub made: SourcedPlan,
 }
 
 impl Diagnoser<'_> {
@@ -207,7 +207,7 @@ impl Diagnoser<'_> {
             (recovery.book.diagnose[*position].rank, recovery.book.name.value.clone(), *position)
         });
         let (mut fits, mut warnings) = (Vec::new(), Vec::new());
-        let mut needs_input: Vec<(usize, Rc<Recovery>, Proposed)> = Vec::new();
+        let mut needs_input: Vec<(usize, Rc<RecoveryRunbook>, Proposed)> = Vec::new();
         let mut secrets: Vec<_> = read.iter().map(|surveyed| Survey::needs(&surveyed.outputs)).collect();
         for (recovery, position, survey) in proposals {
             let book = &recovery.book;
@@ -254,8 +254,8 @@ impl Diagnoser<'_> {
     }
 
     /// Plans a runbook with those params that it has, or returns its first error.
-    pub(super) fn plan(&mut self, file: &Path, params: &[(String, String)]) -> Result<Made, Diagnostic> {
-        let (inputs, diags) = (Inputs { params, shared: true, ..self.scope.inputs(file) }, Diagnostics::new());
+    pub(super) fn plan(&mut self, file: &Path, params: &[(String, String)]) -> Result<SourcedPlan, Diagnostic> {
+        let (inputs, diags) = (PlanInputs { params, shared: true, ..self.scope.inputs(file) }, Diagnostics::new());
         let made = project::plan_for(Some(self.inventory.clone()), inputs, &mut self.sources, &diags);
         match diags.into_sorted().into_iter().find(|finding| finding.severity == Severity::Error) {
             Some(error) => Err(error),
@@ -271,7 +271,12 @@ impl FittingRecovery {
     }
 }
 
-fn recommendation(survey: &str, recovery: &Recovery, proposed: &Proposed, inventory: &[String]) -> Recommendation {
+fn recommendation(
+    survey: &str,
+    recovery: &RecoveryRunbook,
+    proposed: &Proposed,
+    inventory: &[String],
+) -> Recommendation {
     let runbook = recovery.argument();
     let mut command = CommandLine::default().with(&["refloat", "run", &runbook]);
     for source in inventory {
@@ -295,7 +300,7 @@ fn recommendation(survey: &str, recovery: &Recovery, proposed: &Proposed, invent
 
 impl Diagnosis {
     /// All recoveries that fit, in the order of the view.
-    pub fn recoveries(&self) -> impl Iterator<Item = (&Recovery, &Proposed)> {
+    pub fn recoveries(&self) -> impl Iterator<Item = (&RecoveryRunbook, &Proposed)> {
         let lacking = self.needs_input.iter().map(|(_, recovery, proposed)| (&**recovery, proposed));
         self.fits.iter().map(|fit| (&*fit.recovery, &fit.proposed)).chain(lacking)
     }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use refloat_base::diag::Diagnostics;
 use refloat_base::health;
 use refloat_inventory::Inventory;
-use refloat_project::{self as project, FileKind, Listed};
+use refloat_project::{self as project, CatalogEntry, FileKind};
 use refloat_text as text;
 
 /// The files to check. Without an argument, they are those of the libraries, and of the folder `runbooks` or else the built-in ones
@@ -38,7 +38,7 @@ pub(super) fn of_systems(inventory: &Inventory, params: &[(String, String)]) -> 
 
 /// The built-in runbooks of an area that the project has not replaced.
 pub(super) fn built_in_of(area: &str, params: &[(String, String)]) -> Vec<PathBuf> {
-    usable(project::area(area).into_iter().filter(Listed::is_built_in).collect(), params)
+    usable(project::area(area).into_iter().filter(CatalogEntry::is_built_in).collect(), params)
 }
 
 /// Whether an argument names one runbook.
@@ -47,15 +47,15 @@ pub fn is_one(named: &Path) -> bool {
 }
 
 /// The runbooks of an area. A file, folder or runbook of that name comes first.
-fn area(named: &Path) -> Option<Vec<Listed>> {
+fn area(named: &Path) -> Option<Vec<CatalogEntry>> {
     if named.exists() || text::is_file(&project::find(named, ".yaml")) {
         return None;
     }
-    let all: Vec<Listed> = project::area_files(named.to_str()?).into_iter().map(Listed::read).collect();
+    let all: Vec<CatalogEntry> = project::area_files(named.to_str()?).into_iter().map(CatalogEntry::read).collect();
     (!all.is_empty()).then_some(all)
 }
 
 /// Leaves out the built-in runbooks that lack a param: the user cannot give them a `rehearse`.
-fn usable(runbooks: Vec<Listed>, params: &[(String, String)]) -> Vec<PathBuf> {
+fn usable(runbooks: Vec<CatalogEntry>, params: &[(String, String)]) -> Vec<PathBuf> {
     runbooks.into_iter().filter(|one| !(one.is_built_in() && one.lacks_param(params))).map(|one| one.file).collect()
 }

@@ -8,7 +8,7 @@ use refloat_base::words::shorten;
 use refloat_event::{Forecast, ForeseenUnit, RunState, SkipReason, Symptom};
 use refloat_exec::{CancelSignal, first_looks};
 use refloat_inventory::Inventory;
-use refloat_project::{self as project, Filled, Inputs, Unfilled};
+use refloat_project::{self as project, FilledPlan, PlanInputs, UnfilledReason};
 use refloat_runbook::{Body, Judge, LabelError, LabelFault, Labels, Runbook, Step};
 use refloat_template::Sketch;
 use refloat_transport::Transport;
@@ -18,14 +18,14 @@ use super::planned::PlannedRunbook;
 
 /// A runbook with the params of an alert, or its findings if nothing can run.
 pub struct AlertPlan {
-    filled: Result<Filled, Box<AlertFindings>>,
+    filled: Result<FilledPlan, Box<AlertFindings>>,
     /// The errors of an invalid runbook.
     pub errors: Vec<Diagnostic>,
 }
 
 impl AlertPlan {
     /// `sources` has those of the inventory.
-    pub fn new(inputs: Inputs<'_>, inventory: &Inventory, labels: &Labels, sources: &mut Sources) -> Self {
+    pub fn new(inputs: PlanInputs<'_>, inventory: &Inventory, labels: &Labels, sources: &mut Sources) -> Self {
         let diags = Diagnostics::new();
         let filled = project::plan_for_alert(inventory, labels, inputs, sources, &diags);
         let mut errors = diags.into_sorted();
@@ -35,10 +35,10 @@ impl AlertPlan {
             |verdict, why| Box::new(AlertFindings::unlooked(project::runbook_name(inputs.runbook), verdict, why));
         let filled = filled.map_err(|why| {
             let verdict = match why {
-                Unfilled::Label(LabelError { fault: LabelFault::NoHost { .. }, .. }) => AlertVerdict::NoSuchHost,
-                Unfilled::Label(_) => AlertVerdict::Refused,
-                Unfilled::LeftOut(_) => AlertVerdict::LeftOut,
-                Unfilled::Invalid => AlertVerdict::Invalid,
+                UnfilledReason::Label(LabelError { fault: LabelFault::NoHost { .. }, .. }) => AlertVerdict::NoSuchHost,
+                UnfilledReason::Label(_) => AlertVerdict::Refused,
+                UnfilledReason::LeftOut(_) => AlertVerdict::LeftOut,
+                UnfilledReason::Invalid => AlertVerdict::Invalid,
             };
             unlooked(verdict, errors.first().map_or_else(|| why.to_string(), |error| error.message.clone()))
         });
@@ -50,7 +50,7 @@ impl AlertPlan {
     }
 
     pub async fn look(self, transport: Arc<dyn Transport>, cancel: CancelSignal) -> AlertFindings {
-        let Filled { made, params } = match self.filled {
+        let FilledPlan { made, params } = match self.filled {
             Ok(filled) => filled,
             Err(findings) => return *findings,
         };

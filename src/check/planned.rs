@@ -18,7 +18,7 @@ use refloat_exec::Rehearsal;
 use refloat_inventory::{Inventory, InventoryReader};
 use refloat_notify::ProjectConfig;
 use refloat_plan::Plan;
-use refloat_project::{self as project, Inputs, Made, Params};
+use refloat_project::{self as project, GivenParams, PlanInputs, SourcedPlan};
 use refloat_runbook::{Risk, SecretFrom, as_typed};
 use refloat_template::Value;
 use refloat_text::built_in;
@@ -42,7 +42,7 @@ pub struct PlannedRunbook {
 pub struct PlanningScope<'a> {
     /// The files, folders or programs of the inventory.
     pub inventory: &'a [PathBuf],
-    pub params: &'a Params,
+    pub params: &'a GivenParams,
     /// The selector of `--limit`.
     pub limit: Option<&'a str>,
     pub read: &'a dyn InventoryReader,
@@ -50,10 +50,10 @@ pub struct PlanningScope<'a> {
 
 impl<'a> PlanningScope<'a> {
     /// The inputs of a run, with the variables and secrets of this machine.
-    pub fn inputs(self, runbook: &'a Path) -> Inputs<'a> {
+    pub fn inputs(self, runbook: &'a Path) -> PlanInputs<'a> {
         let Self { inventory, params, limit, read } = self;
         let (env, secrets) = (&controller::var, &secrets::read);
-        Inputs { runbook, inventory, params, limit, shared: false, dry: false, read, env, secrets }
+        PlanInputs { runbook, inventory, params, limit, shared: false, dry: false, read, env, secrets }
     }
 }
 
@@ -66,7 +66,7 @@ pub struct PlanAttempt {
 
 impl PlanAttempt {
     /// Makes a plan. `params` has the places of `inputs.params`.
-    pub fn new(inputs: Inputs<'_>, params: &Params) -> Self {
+    pub fn new(inputs: PlanInputs<'_>, params: &GivenParams) -> Self {
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
         let made = project::plan(inputs, &mut sources, &diags);
         if let Some(made) = &made {
@@ -81,14 +81,14 @@ impl PlanAttempt {
     }
 
     /// Makes the plans of a check: one with the params of `rehearse`, and those in which other hosts have their roles.
-    pub(super) fn in_all_roles(inputs: Inputs<'_>, params: &Params) -> Self {
+    pub(super) fn in_all_roles(inputs: PlanInputs<'_>, params: &GivenParams) -> Self {
         // a secret's command may ask a person
         let read = RefCell::new(HashMap::new());
         let secrets = |from: &SecretFrom| match read.borrow_mut().entry(format!("{from:?}")) {
             Entry::Occupied(known) => Ok(Clone::clone(known.get())),
             Entry::Vacant(new) => (inputs.secrets)(from).map(|secret| new.insert(secret).clone()),
         };
-        let inputs = Inputs { secrets: &secrets, ..inputs };
+        let inputs = PlanInputs { secrets: &secrets, ..inputs };
         let mut attempt = Self::new(inputs, params);
         if let (Ok(planned), None) = (&mut attempt.planned, inputs.limit) {
             planned.other_roles = roles::rehearsals(&planned.plan, &planned.rehearsed, inputs, &mut attempt.sources);
@@ -98,7 +98,7 @@ impl PlanAttempt {
 }
 
 impl PlannedRunbook {
-    pub(super) fn new(Made { plan, files, rehearsed }: Made, inputs: Inputs<'_>) -> Self {
+    pub(super) fn new(SourcedPlan { plan, files, rehearsed }: SourcedPlan, inputs: PlanInputs<'_>) -> Self {
         Self { origin: origin(inputs, &plan), plan, files, rehearsed, other_roles: Vec::new(), diagnosis: None }
     }
 
@@ -131,7 +131,7 @@ fn names_files(file: &Path) -> bool {
 }
 
 /// The absolute paths and params of a plan, without secrets.
-pub fn origin(inputs: Inputs<'_>, plan: &Arc<Plan>) -> RunOrigin {
+pub fn origin(inputs: PlanInputs<'_>, plan: &Arc<Plan>) -> RunOrigin {
     let redactor = Redactor::default();
     for secret in plan.secrets() {
         redactor.learn(&secret);

@@ -11,7 +11,7 @@ use refloat_base::secret::Redactor;
 use refloat_discovery as discovery;
 use refloat_exec::{CancelLevel, CancelSignal};
 use refloat_journal::{Journal, JournalError, RunSummary, SurveyReading};
-use refloat_project::{self as project, Listed};
+use refloat_project::{self as project, CatalogEntry};
 use refloat_report as report;
 use refloat_transport::shared::Shared;
 use refloat_view::{Findings, Recommendation};
@@ -115,8 +115,8 @@ pub(super) fn diagnosed(
 }
 
 /// These files and the others of a catalog, since a milder recovery may be among those.
-pub(super) fn runbooks<'a>(files: impl Iterator<Item = &'a PathBuf>, mut all: Vec<Listed>) -> Vec<Listed> {
-    let checked: Vec<Listed> = files.cloned().map(Listed::read).collect();
+pub(super) fn runbooks<'a>(files: impl Iterator<Item = &'a PathBuf>, mut all: Vec<CatalogEntry>) -> Vec<CatalogEntry> {
+    let checked: Vec<CatalogEntry> = files.cloned().map(CatalogEntry::read).collect();
     all.retain(|one| one.book.is_some() && !checked.iter().any(|own| own.name() == one.name()));
     all.extend(checked);
     all

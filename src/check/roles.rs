@@ -10,7 +10,7 @@ use refloat_base::span::Sources;
 use refloat_exec::Rehearsal;
 use refloat_inventory::{HostName, Selector};
 use refloat_plan::{self as plan, Plan};
-use refloat_project::{self as project, Inputs};
+use refloat_project::{self as project, PlanInputs};
 
 /// The largest group whose hosts take turns. Each turn is a dry run.
 const MOST: usize = 9;
@@ -66,7 +66,7 @@ fn shifts(roles: &[Role]) -> Vec<usize> {
 pub(super) fn rehearsals(
     plan: &Plan,
     rehearsed: &[String],
-    inputs: Inputs<'_>,
+    inputs: PlanInputs<'_>,
     sources: &mut Sources,
 ) -> Vec<Rehearsal> {
     let roles = Role::all(plan, rehearsed);
@@ -75,7 +75,7 @@ pub(super) fn rehearsals(
         let words: Vec<_> = own.iter().map(|(name, hosts)| format!("{name}={hosts}")).collect();
         let (params, diags) = ([inputs.params, &own].concat(), Diagnostics::new());
         let made =
-            project::plan_for(Some(plan.inventory.clone()), Inputs { params: &params, ..inputs }, sources, &diags);
+            project::plan_for(Some(plan.inventory.clone()), PlanInputs { params: &params, ..inputs }, sources, &diags);
         let error = diags.into_sorted().into_iter().find(|finding| finding.severity == Severity::Error);
         let plan = match error {
             Some(error) => Err(Reason { text: error.message.clone(), ..error.reason(sources) }),

@@ -12,7 +12,7 @@ use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::exit::Exit;
 use refloat_base::span::Sources;
 use refloat_inventory::Inventory;
-use refloat_project::{self as project, Inputs, Listed};
+use refloat_project::{self as project, CatalogEntry, PlanInputs};
 use refloat_runbook::Runbook;
 use refloat_view::Readiness;
 
@@ -127,7 +127,7 @@ impl<'a> RunbookSelector<'a> {
         table.take_revisions(&files);
         let (mut attempts, mut left_out, is_asked_for) = (Vec::new(), Vec::new(), self.is_asked_for());
         for file in files {
-            let book = (!found.is_empty()).then(|| Listed::read(project::find(&file, ".yaml")).book).flatten();
+            let book = (!found.is_empty()).then(|| CatalogEntry::read(project::find(&file, ".yaml")).book).flatten();
             let own = book.map(|book| found.params(&book)).unwrap_or_default();
             let params = [self.scope.params, &own[..]].concat();
             let why_not = || project::left_out(&file, &params, is_asked_for || !own.is_empty(), || self.inventory());
@@ -143,8 +143,8 @@ impl<'a> RunbookSelector<'a> {
     }
 
     fn attempt(&self, file: &Path, params: &[(String, String)], table: &mut CheckTable) -> PlanAttempt {
-        let typed = Inputs { dry: true, shared: self.is_shared, ..self.scope.inputs(file) };
-        let mut attempt = PlanAttempt::in_all_roles(Inputs { params, ..typed }, self.scope.params);
+        let typed = PlanInputs { dry: true, shared: self.is_shared, ..self.scope.inputs(file) };
+        let mut attempt = PlanAttempt::in_all_roles(PlanInputs { params, ..typed }, self.scope.params);
         match &mut attempt.planned {
             // the origin keeps no found params, so that this check is compared with the earlier ones
             Ok(planned) => planned.origin = origin(typed, &planned.plan),

@@ -16,7 +16,7 @@ use refloat_base::health::Health;
 use refloat_base::span::Sources;
 use refloat_exec::CancelSignal;
 use refloat_journal::Journal;
-use refloat_project::{self as project, Listed, Survey};
+use refloat_project::{self as project, CatalogEntry, Survey};
 use refloat_transport::shared::Shared;
 
 /// Gives each runbook with `diagnose` the findings of its survey, and a proposed one the plan with the found params. Moves
@@ -100,7 +100,7 @@ fn recovery(file: &Path, planned: &Result<PlannedRunbook, Exit>, occasion: Check
     if let Ok(planned) = planned {
         return (!planned.plan.runbook.diagnose.is_empty()).then(|| planned.files[0].clone());
     }
-    let listed = (occasion != CheckOccasion::Typed).then(|| Listed::read(project::find(file, ".yaml")))?;
+    let listed = (occasion != CheckOccasion::Typed).then(|| CatalogEntry::read(project::find(file, ".yaml")))?;
     let diagnoses = listed.book.as_ref().is_some_and(|book| !book.diagnose.is_empty());
     (diagnoses && listed.lacks_param(&[])).then_some(listed.file)
 }

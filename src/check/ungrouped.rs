@@ -12,7 +12,7 @@ use refloat_base::health::area;
 use refloat_base::span::Sources;
 use refloat_exec::CancelSignal;
 use refloat_inventory::Inventory;
-use refloat_project::{self as project, Listed, Survey};
+use refloat_project::{self as project, CatalogEntry, Survey};
 use refloat_runbook::Runbook;
 use refloat_transport::Transport;
 
@@ -60,8 +60,9 @@ impl UngroupedRunbooks {
         is_beside_own: bool,
     ) -> Self {
         let lacks = |group: &str| inventory.group(group).is_none();
-        let waiting =
-            files.iter().filter_map(|file| Some((file.clone(), Listed::read(project::find(file, ".yaml")).book?)));
+        let waiting = files
+            .iter()
+            .filter_map(|file| Some((file.clone(), CatalogEntry::read(project::find(file, ".yaml")).book?)));
         let mut runbooks: Vec<_> = waiting.filter(|(_, book)| groups(book).any(lacks)).collect();
         if runbooks.is_empty() && !is_beside_own {
             return Self::default();

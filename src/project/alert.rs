@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use indexmap::IndexMap;
 
 use super::applicable::unmet;
-use super::plan::{Inputs, Made, plan_loaded};
+use super::plan::{PlanInputs, SourcedPlan, plan_loaded};
 use super::runbook::runbook;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Sources;
@@ -13,15 +13,15 @@ use refloat_inventory::{Host, Inventory};
 use refloat_runbook::{LabelError, LabelFault, Labels};
 
 /// The plan for an alert.
-pub struct Filled {
-    pub made: Made,
+pub struct FilledPlan {
+    pub made: SourcedPlan,
     /// The params that its labels have filled.
     pub params: IndexMap<String, String>,
 }
 
 /// Why there is no plan for an alert.
 #[derive(Debug, thiserror::Error)]
-pub enum Unfilled {
+pub enum UnfilledReason {
     #[error(transparent)]
     Label(#[from] LabelError),
     /// The runbook does not apply to the inventory.
@@ -36,18 +36,18 @@ pub enum Unfilled {
 pub fn plan_for_alert(
     inventory: &Inventory,
     labels: &Labels,
-    inputs: Inputs<'_>,
+    inputs: PlanInputs<'_>,
     sources: &mut Sources,
     diags: &Diagnostics,
-) -> Result<Filled, Unfilled> {
+) -> Result<FilledPlan, UnfilledReason> {
     let book = runbook(inputs.runbook, None, sources, diags).filter(|_| !diags.has_errors());
-    let book = book.ok_or(Unfilled::Invalid)?.runbook;
-    let rule = book.alert.as_ref().ok_or(Unfilled::Invalid)?;
+    let book = book.ok_or(UnfilledReason::Invalid)?.runbook;
+    let rule = book.alert.as_ref().ok_or(UnfilledReason::Invalid)?;
     if let Some(why) = unmet(&book, inventory, &[]) {
-        return Err(Unfilled::LeftOut(why));
+        return Err(UnfilledReason::LeftOut(why));
     }
     let mut params = rule.values(labels)?;
-    let mut loaded = runbook(inputs.runbook, Some(inventory), sources, diags).ok_or(Unfilled::Invalid)?;
+    let mut loaded = runbook(inputs.runbook, Some(inventory), sources, diags).ok_or(UnfilledReason::Invalid)?;
     loaded.runbook.rehearse.clear();
     // hooks surround changes
     loaded.runbook.hooks.clear();
@@ -58,7 +58,7 @@ pub fn plan_for_alert(
             (param.default, param.env, param.limits.optional) = (None, None, false);
         }
         let params: Vec<_> = params.clone().into_iter().collect();
-        let inputs = Inputs { params: &params, dry: true, ..inputs };
+        let inputs = PlanInputs { params: &params, dry: true, ..inputs };
         plan_loaded(loaded, inventory.clone(), inputs, sources, diags).filter(|_| !diags.has_errors())
     };
     // no label is read as a selector: a host is first chosen among those that its param may have
@@ -66,14 +66,14 @@ pub fn plan_for_alert(
     let mut hosts: IndexMap<String, String> = params.extract_if(.., |name, _| is_host(name)).collect();
     hosts.sort_by_cached_key(|name, _| book.params.get_index_of(name));
     for (param, value) in hosts {
-        let open = plan(&params, Some(&param)).ok_or(Unfilled::Invalid)?.plan;
+        let open = plan(&params, Some(&param)).ok_or(UnfilledReason::Invalid)?.plan;
         let allowed = open.targets[&param].iter().filter_map(|name| inventory.host(name));
         let host = named_host(&param, &value, &allowed.collect::<Vec<_>>());
         let host = host.map_err(|fault| LabelError { label: rule.params[&param].label.clone(), fault })?;
         params.insert(param, host);
     }
     params.sort_by_cached_key(|name, _| book.params.get_index_of(name));
-    Ok(Filled { made: plan(&params, None).ok_or(Unfilled::Invalid)?, params })
+    Ok(FilledPlan { made: plan(&params, None).ok_or(UnfilledReason::Invalid)?, params })
 }
 
 /// The name of the one host that a label means: by its name, or else by an address.

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::catalog::Listed;
+use super::catalog::CatalogEntry;
 use super::runbook::runbook;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Sources;
@@ -23,7 +23,7 @@ pub fn left_out<'a>(
     let is_built_in = built_in::is_below(file);
     let book = if is_built_in {
         // it is valid, and validating takes time
-        Listed::read(file.to_owned()).book?
+        CatalogEntry::read(file.to_owned()).book?
     } else {
         runbook(file, None, &mut Sources::default(), &diags)?.runbook
     };

@@ -14,13 +14,13 @@ use refloat_text::{self as text, built_in};
 const EXAMPLES: [&str; 2] = ["examples", "web"];
 
 /// A runbook that can be run by its name.
-pub struct Listed {
+pub struct CatalogEntry {
     pub file: PathBuf,
     /// Without its steps. None: it cannot be listed. With Some it may still be invalid; [`super::runbook()`] tells.
     pub book: Option<Runbook>,
 }
 
-impl Listed {
+impl CatalogEntry {
     /// Reads a file, without its findings.
     pub fn read(file: PathBuf) -> Self {
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
@@ -50,8 +50,8 @@ impl Listed {
     }
 }
 
-pub fn built_in() -> impl Iterator<Item = Listed> {
-    built_in_files().map(Listed::read)
+pub fn built_in() -> impl Iterator<Item = CatalogEntry> {
+    built_in_files().map(CatalogEntry::read)
 }
 
 pub fn built_in_files() -> impl Iterator<Item = PathBuf> {
@@ -64,12 +64,12 @@ pub fn is_example(file: &Path) -> bool {
 }
 
 /// Those of the folder `runbooks` and of the libraries, and the built-in ones whose names are free, by name.
-pub fn catalog() -> Vec<Listed> {
+pub fn catalog() -> Vec<CatalogEntry> {
     catalog_of(|_| true, &[])
 }
 
 /// The same for an area.
-pub fn area(area: &str) -> Vec<Listed> {
+pub fn area(area: &str) -> Vec<CatalogEntry> {
     catalog_of(|name| is_in_area(name, area), &[])
 }
 
@@ -83,7 +83,7 @@ pub fn area_files(area: &str) -> Vec<PathBuf> {
 }
 
 /// The catalog without the built-in runbooks of areas whose survey does not apply, if that of another area does.
-pub fn catalog_for(applies: impl Fn(&Runbook) -> bool) -> Vec<Listed> {
+pub fn catalog_for(applies: impl Fn(&Runbook) -> bool) -> Vec<CatalogEntry> {
     let surveys = catalog_of(|name| name.ends_with("/survey"), &[]);
     let books = surveys.iter().filter(|survey| survey.is_built_in()).filter_map(|survey| survey.book.as_ref());
     let (applying, others): (Vec<&Runbook>, Vec<&Runbook>) = books.partition(|book| applies(book));
@@ -92,14 +92,15 @@ pub fn catalog_for(applies: impl Fn(&Runbook) -> bool) -> Vec<Listed> {
 }
 
 /// The runbooks with such names, but no built-in ones of the `idle` areas. No other file is parsed.
-pub(super) fn catalog_of(such: impl Fn(&str) -> bool, idle: &[&str]) -> Vec<Listed> {
+pub(super) fn catalog_of(such: impl Fn(&str) -> bool, idle: &[&str]) -> Vec<CatalogEntry> {
     let files = files_of(FileKind::Runbook, &[], &Diagnostics::new());
-    let mut all: Vec<Listed> = files.into_iter().filter(|file| such(&runbook_name(file))).map(Listed::read).collect();
-    let taken: Vec<String> = all.iter().map(Listed::name).collect();
+    let mut all: Vec<CatalogEntry> =
+        files.into_iter().filter(|file| such(&runbook_name(file))).map(CatalogEntry::read).collect();
+    let taken: Vec<String> = all.iter().map(CatalogEntry::name).collect();
     let is_wanted =
         |name: &String| such(name) && !taken.contains(name) && !idle.iter().any(|area| is_in_area(name, area));
-    all.extend(built_in_files().filter(|file| is_wanted(&runbook_name(file))).map(Listed::read));
-    all.sort_by_key(Listed::name);
+    all.extend(built_in_files().filter(|file| is_wanted(&runbook_name(file))).map(CatalogEntry::read));
+    all.sort_by_key(CatalogEntry::name);
     all
 }
 
@@ -112,7 +113,7 @@ pub fn is_in_area(name: &str, area: &str) -> bool {
 pub fn secret_vars() -> Vec<String> {
     let files = files_of(FileKind::Runbook, &[], &Diagnostics::new());
     let mut names = Vec::new();
-    for book in files.into_iter().filter_map(|file| Listed::read(file).book) {
+    for book in files.into_iter().filter_map(|file| CatalogEntry::read(file).book) {
         names.extend(book.vars.keys().filter(|name| book.var_is_secret(name) == Some(true)).cloned());
     }
     names

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use indexmap::{IndexMap, IndexSet};
 use serde_json::json;
 
-use super::catalog::{Listed, built_in_files};
+use super::catalog::{CatalogEntry, built_in_files};
 use super::files::{FileKind, built_in_runbook, files_of, find_runbook, runbook_name};
 use super::root::config;
 use super::runbook::{own_files, runbook};
@@ -86,7 +86,7 @@ impl Hooks {
     fn check_patterns(&self, own: Option<&str>, diags: &Diagnostics) {
         let all = known_runbooks();
         let changes =
-            |file: &PathBuf| Listed::read(file.clone()).book.is_none_or(|book| book.risk.value != Risk::ReadOnly);
+            |file: &PathBuf| CatalogEntry::read(file.clone()).book.is_none_or(|book| book.risk.value != Risk::ReadOnly);
         for (name, hook) in &self.all {
             if hook.around.0.iter().all(|pattern| pattern.value.starts_with('!')) {
                 let message = format!("the hook `{}` is around no recovery", name.value);
@@ -112,7 +112,7 @@ impl Hooks {
         let found = Diagnostics::new();
         let head = |(moment, name): (HookMoment, &'a Sp<String>)| {
             let file = find_runbook(&self.file, name, "refloat.yaml", &found)?;
-            Some(Used { moment, name, head: Listed::read(file).book })
+            Some(Used { moment, name, head: CatalogEntry::read(file).book })
         };
         let all: Vec<Used<'a>> = hook.runbooks().filter_map(head).collect();
         check_keys(name, hook, &found);

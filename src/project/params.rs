@@ -10,15 +10,15 @@ use refloat_runbook::{Runbook, ValueType};
 
 /// Params, each name once. A list or map of a file is its JSON, which `-p` takes too.
 #[derive(Clone, Debug, Default)]
-pub struct Params {
+pub struct GivenParams {
     pub pairs: Vec<(String, String)>,
     /// The places of those that come from files.
-    pub places: IndexMap<String, Place>,
+    pub places: IndexMap<String, ParamPlace>,
 }
 
 /// The place of a param in a file.
 #[derive(Clone, Debug)]
-pub struct Place {
+pub struct ParamPlace {
     pub file: String,
     pub line: usize,
     pub column: usize,
@@ -26,7 +26,7 @@ pub struct Place {
     pub collection: Option<&'static str>,
 }
 
-impl Params {
+impl GivenParams {
     /// Refuses a list or map of a file for a param that would take its JSON for a string.
     pub fn check_shapes(&self, book: &Runbook, sources: &mut Sources, diags: &Diagnostics) {
         for (name, place) in &self.places {
@@ -52,7 +52,7 @@ impl Params {
     }
 }
 
-impl Place {
+impl ParamPlace {
     /// The place of a name, in a copy of the file that has nothing else: a diagnostic shows no value, so no secret.
     fn span(&self, name: &str, sources: &mut Sources) -> Span {
         let before = "\n".repeat(self.line - 1) + &" ".repeat(self.column - 1);
@@ -61,7 +61,7 @@ impl Place {
     }
 }
 
-impl Deref for Params {
+impl Deref for GivenParams {
     type Target = [(String, String)];
 
     fn deref(&self) -> &Self::Target {
@@ -69,7 +69,7 @@ impl Deref for Params {
     }
 }
 
-impl FromIterator<(String, String)> for Params {
+impl FromIterator<(String, String)> for GivenParams {
     fn from_iter<I: IntoIterator<Item = (String, String)>>(pairs: I) -> Self {
         Self { pairs: pairs.into_iter().collect(), places: IndexMap::new() }
     }

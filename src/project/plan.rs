@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use super::runbook::{Loaded, runbook};
+use super::runbook::{LoadedRunbook, runbook};
 use super::typed_paths;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Sources;
@@ -16,7 +16,7 @@ use refloat_text::{Sp, Tree};
 
 /// Inputs of a plan.
 #[derive(Clone, Copy)]
-pub struct Inputs<'a> {
+pub struct PlanInputs<'a> {
     /// The file of the runbook, or its name.
     pub runbook: &'a Path,
     /// The files or folders of the inventory; without any, the controller is the only host.
@@ -39,7 +39,7 @@ pub struct Inputs<'a> {
 
 /// A plan, and its sources.
 #[derive(Clone)]
-pub struct Made {
+pub struct SourcedPlan {
     /// The plan.
     pub plan: Arc<Plan>,
     /// Every file that was read, first the runbook's own.
@@ -49,7 +49,7 @@ pub struct Made {
 }
 
 /// Makes a plan. `None` if there are errors.
-pub fn plan(inputs: Inputs<'_>, sources: &mut Sources, diags: &Diagnostics) -> Option<Made> {
+pub fn plan(inputs: PlanInputs<'_>, sources: &mut Sources, diags: &Diagnostics) -> Option<SourcedPlan> {
     let inventory = match inputs.inventory {
         [] => Some(Inventory::of_hosts("none", Vec::new(), &[])),
         paths => inventory(paths, inputs.read, sources, diags),
@@ -66,21 +66,21 @@ pub fn needs_inventory(file: &Path) -> bool {
 /// The same for an inventory that was read into `sources` before.
 pub fn plan_for(
     inventory: Option<Inventory>,
-    inputs: Inputs<'_>,
+    inputs: PlanInputs<'_>,
     sources: &mut Sources,
     diags: &Diagnostics,
-) -> Option<Made> {
+) -> Option<SourcedPlan> {
     let loaded = runbook(inputs.runbook, inventory.as_ref(), sources, diags);
     plan_loaded(loaded?, inventory?, inputs, sources, diags)
 }
 
 pub(super) fn plan_loaded(
-    loaded: Loaded,
+    loaded: LoadedRunbook,
     inventory: Inventory,
-    inputs: Inputs<'_>,
+    inputs: PlanInputs<'_>,
     sources: &mut Sources,
     diags: &Diagnostics,
-) -> Option<Made> {
+) -> Option<SourcedPlan> {
     if diags.has_errors() {
         return None;
     }
@@ -95,11 +95,11 @@ pub(super) fn plan_loaded(
     let values = rehearsed(&loaded.runbook, inputs);
     let rehearsed: Vec<String> = values.keys().map(|name| name.value.clone()).collect();
     let written = values.keys().next().map(|name| (&values, name.span));
-    let Inputs { limit, dry, env, secrets, .. } = inputs;
+    let PlanInputs { limit, dry, env, secrets, .. } = inputs;
     let given = OperatorInputs { params: &params, written, limit, dry, env, secrets };
     let plan = Arc::new(plan::build(loaded.runbook, inventory, &loaded.templates, &given, sources, diags)?);
     plan::refuse(&plan::preview(&plan), diags);
-    Some(Made { plan, files, rehearsed })
+    Some(SourcedPlan { plan, files, rehearsed })
 }
 
 /// Reads the inventory; several files are merged. `None` if there is none, or nothing of it can be read.
@@ -113,7 +113,7 @@ pub fn inventory<P: AsRef<Path>>(
 }
 
 /// The values of `rehearse` for params that neither the user nor the environment sets.
-fn rehearsed(book: &Runbook, inputs: Inputs<'_>) -> IndexMap<Sp<String>, Tree> {
+fn rehearsed(book: &Runbook, inputs: PlanInputs<'_>) -> IndexMap<Sp<String>, Tree> {
     let in_the_environment = |name: &str| {
         let variable = book.params.get(name).and_then(|param| param.env.as_ref());
         variable.and_then(|variable| (inputs.env)(variable)).is_some_and(|value| !value.is_empty())

@@ -20,7 +20,7 @@ use refloat_transport::MAX_STDIN;
 
 /// A runbook and its template files.
 #[derive(Clone)]
-pub struct Loaded {
+pub struct LoadedRunbook {
     /// The runbook, linked to those that it uses.
     pub runbook: Runbook,
     pub templates: Templates,
@@ -34,7 +34,7 @@ pub fn runbook(
     inventory: Option<&Inventory>,
     sources: &mut Sources,
     diags: &Diagnostics,
-) -> Option<Loaded> {
+) -> Option<LoadedRunbook> {
     let path = find(path, ".yaml");
     let source = read(&path, sources, diags)?;
     let mut runbook = parse(source, sources, diags)?;
@@ -45,7 +45,7 @@ pub fn runbook(
     }
     runbook::validate(&runbook, sources, &templates, inventory, diags);
     let runbook = runbook.with_params(&IndexMap::new(), &IndexMap::new(), sources, diags);
-    Some(Loaded { runbook, templates, files })
+    Some(LoadedRunbook { runbook, templates, files })
 }
 
 /// Parses a runbook that [`read`] has read, with the parts that it includes.

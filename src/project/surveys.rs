@@ -8,7 +8,7 @@ use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
-use super::catalog::{Listed, catalog_of};
+use super::catalog::{CatalogEntry, catalog_of};
 use super::files::{find, find_runbook};
 use refloat_base::diag::Diagnostics;
 use refloat_base::health::Health;
@@ -21,12 +21,12 @@ use refloat_text as text;
 use refloat_view::{Cause, Findings};
 
 /// A runbook with `diagnose`. It is parsed, but not yet validated.
-pub struct Recovery {
+pub struct RecoveryRunbook {
     pub file: PathBuf,
     pub book: Runbook,
 }
 
-impl Recovery {
+impl RecoveryRunbook {
     /// The argument for `refloat run`: the runbook's name if that resolves to its file, otherwise the path.
     pub fn argument(&self) -> String {
         let name = &self.book.name.value;
@@ -39,9 +39,9 @@ impl Recovery {
 /// A survey, and the proposals that read it.
 pub struct Survey {
     pub name: String,
-    pub listed: Listed,
+    pub listed: CatalogEntry,
     /// Each is a runbook and a position in its `diagnose`.
-    pub proposals: Vec<(Rc<Recovery>, usize)>,
+    pub proposals: Vec<(Rc<RecoveryRunbook>, usize)>,
     /// The params that name its servers, where these were found among other hosts, and the secrets that were typed for it.
     pub found: Vec<(String, String)>,
 }
@@ -143,14 +143,14 @@ fn cell(value: &Value) -> Json {
 }
 
 /// The surveys that these runbooks name, each once, and warnings about the runbooks that cannot take part.
-pub fn surveys(runbooks: Vec<Listed>) -> (Vec<Survey>, Vec<String>) {
+pub fn surveys(runbooks: Vec<CatalogEntry>) -> (Vec<Survey>, Vec<String>) {
     let (mut all, mut warnings) = (IndexMap::<(String, Option<String>), Survey>::new(), Vec::new());
-    for Listed { file, book } in runbooks {
+    for CatalogEntry { file, book } in runbooks {
         let Some(book) = book else {
             warnings.push(format!("{0} is invalid; for details: refloat validate {0}", file.display()));
             continue;
         };
-        let recovery = Rc::new(Recovery { file, book });
+        let recovery = Rc::new(RecoveryRunbook { file, book });
         for (position, Proposal { survey: name, .. }) in recovery.book.diagnose.iter().enumerate() {
             let Some(file) = find_runbook(&recovery.file, name, "the runbook", &Diagnostics::new()) else {
                 warnings.push(format!("{}: there is no survey `{}`", recovery.book.name.value, name.value));
@@ -160,7 +160,7 @@ pub fn surveys(runbooks: Vec<Listed>) -> (Vec<Survey>, Vec<String>) {
             let key = (name.value.clone(), text::read(&file).ok());
             let new = || Survey {
                 name: name.value.clone(),
-                listed: Listed::read(file),
+                listed: CatalogEntry::read(file),
                 proposals: Vec::new(),
                 found: Vec::new(),
             };
@@ -172,7 +172,8 @@ pub fn surveys(runbooks: Vec<Listed>) -> (Vec<Survey>, Vec<String>) {
 
 /// The surveys of the catalog that can find their servers, without their proposals.
 pub fn searching_surveys() -> Vec<Survey> {
-    let survey = |listed: Listed| Survey { name: listed.name(), listed, proposals: Vec::new(), found: Vec::new() };
+    let survey =
+        |listed: CatalogEntry| Survey { name: listed.name(), listed, proposals: Vec::new(), found: Vec::new() };
     catalog_of(|name| name.ends_with("/survey"), &[])
         .into_iter()
         .map(survey)
@@ -188,13 +189,13 @@ pub fn is_inner(runbook: &str, survey: &str) -> bool {
 
 /// The surveys that apply to an inventory, and the runbooks that do not.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Applicable {
+pub struct ApplicableSurveys {
     pub surveys: Vec<String>,
     pub left_out: Vec<String>,
 }
 
-impl Applicable {
-    pub fn of(inventory: &Inventory, runbooks: Vec<Listed>) -> Self {
+impl ApplicableSurveys {
+    pub fn of(inventory: &Inventory, runbooks: Vec<CatalogEntry>) -> Self {
         let books = runbooks.iter().filter_map(|one| one.book.as_ref());
         let left_out = books.filter(|book| super::unmet(book, inventory, &[]).is_some());
         let left_out = left_out.map(|book| book.name.value.clone()).collect();

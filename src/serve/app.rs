@@ -12,7 +12,7 @@ use super::offer::{in_one_line, restriction};
 use super::reload::LiveSettings;
 use refloat_base::sync::Mutex;
 use refloat_journal::Journal;
-use refloat_project::Applicable;
+use refloat_project::ApplicableSurveys;
 use refloat_report::space::Shortage;
 
 /// One server. Its methods are in [`super::team`].
@@ -33,7 +33,7 @@ pub struct App {
 /// The clusters that an inventory had when it was last read with success.
 #[derive(Clone, Debug, Default)]
 pub struct Listing {
-    pub applicable: Applicable,
+    pub applicable: ApplicableSurveys,
     /// The gaps between the settings and the inventory.
     pub warnings: Vec<String>,
     /// Why it cannot be read now.

@@ -13,7 +13,7 @@ use refloat_base::diag::{Diagnostics, Severity};
 use refloat_base::digest::Digest;
 use refloat_base::health::area;
 use refloat_base::span::Sources;
-use refloat_project::{self as project, Listed};
+use refloat_project::{self as project, CatalogEntry};
 use refloat_runbook::{AlertRule, Risk};
 use refloat_text::built_in;
 
@@ -46,7 +46,7 @@ pub struct Entry {
 impl Entry {
     /// Reads only its head.
     fn of(file: &Path) -> Self {
-        let listed = Listed::read(file.to_owned());
+        let listed = CatalogEntry::read(file.to_owned());
         let (lacks_param, book) = (listed.lacks_param(&[]), listed.book.as_ref());
         Self {
             name: book.map_or_else(|| project::runbook_name(file), |book| book.name.value.clone()),

@@ -36,7 +36,7 @@ fn each_destructive_runbook_has_its_row() {
     let mut rows = Vec::new();
     for listed in project::built_in().filter(|it| it.book.as_ref().is_some_and(|it| it.risk.value == Risk::Destructive))
     {
-        let project::Loaded { runbook: book, .. } =
+        let project::LoadedRunbook { runbook: book, .. } =
             project::runbook(&listed.file, None, &mut Sources::default(), &Diagnostics::default()).expect("a runbook");
         let steps = last_irreversible(&book);
         assert!(!steps.is_empty(), "{} changes nothing", book.name.value);

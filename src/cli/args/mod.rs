@@ -20,7 +20,7 @@ pub use params::ParamArgs;
 use refloat_base::ids::RunId;
 use refloat_check::PlanningScope;
 use refloat_discovery::RefreshPolicy;
-use refloat_project::Inputs;
+use refloat_project::PlanInputs;
 
 /// The options of every verb.
 #[derive(Args, Debug, Clone)]
@@ -99,7 +99,7 @@ pub struct SubjectArgs {
 }
 
 impl SubjectArgs {
-    pub fn inputs(&self) -> Inputs<'_> {
+    pub fn inputs(&self) -> PlanInputs<'_> {
         scope(&self.inventory, &self.param, self.limit.as_deref()).inputs(&self.runbook)
     }
 }

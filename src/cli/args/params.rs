@@ -9,7 +9,7 @@ use indexmap::IndexMap;
 
 use refloat_base::diag::{Diagnostics, Severity};
 use refloat_base::span::Sources;
-use refloat_project::Place;
+use refloat_project::ParamPlace;
 use refloat_report::escape;
 use refloat_template::Value;
 use refloat_text::{self as text, MAX_BYTES, Node, NotText};
@@ -19,7 +19,7 @@ use refloat_text::{self as text, MAX_BYTES, Node, NotText};
 enum Word {
     Pair(String, String),
     /// The entries of a file; null unsets a param.
-    File(IndexMap<String, (Option<String>, Place)>),
+    File(IndexMap<String, (Option<String>, ParamPlace)>),
 }
 
 /// No message quotes a file, which may hold secrets.
@@ -85,7 +85,7 @@ impl Word {
             let collection = matches!(tree.value, Node::List(_) | Node::Map(_)).then(|| tree.value.kind());
             let json = || collection.map(|_| Value::as_written(&tree).to_json().to_string());
             let value = tree.value.text().map(str::to_owned).or_else(json);
-            let place = Place { file: file.to_owned(), line, column, collection };
+            let place = ParamPlace { file: file.to_owned(), line, column, collection };
             if let Some((_, first)) = all.insert(name.value, (value, place)) {
                 return Err(ParamError::SameKey(line, first.line));
             }
@@ -96,10 +96,10 @@ impl Word {
 
 /// All `-p` of a command line.
 #[derive(Clone, Debug, Default)]
-pub struct ParamArgs(pub refloat_project::Params);
+pub struct ParamArgs(pub refloat_project::GivenParams);
 
 impl std::ops::Deref for ParamArgs {
-    type Target = refloat_project::Params;
+    type Target = refloat_project::GivenParams;
 
     fn deref(&self) -> &Self::Target {
         &self.0
@@ -134,7 +134,7 @@ impl ParamArgs {
             }
         }
         let pairs = values.into_iter().filter_map(|(name, value)| Some((name.clone(), value?.clone())));
-        Ok(Self(refloat_project::Params { pairs: pairs.collect(), places }))
+        Ok(Self(refloat_project::GivenParams { pairs: pairs.collect(), places }))
     }
 }
 

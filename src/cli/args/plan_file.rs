@@ -15,7 +15,7 @@ use refloat_base::span::Sources;
 use refloat_check::{self as check, PlannedRunbook};
 use refloat_controller as controller;
 use refloat_plan::{self as plan, Plan, PlanFile};
-use refloat_project::{self as project, Inputs};
+use refloat_project::{self as project, PlanInputs};
 use refloat_report::escape;
 use refloat_runbook::{Body, ValueType, Wants};
 
@@ -119,7 +119,7 @@ fn check_files(
     };
     let env = |name: &str| saved.env.get(name).cloned().unwrap_or_else(|| controller::var(name));
     // secrets are not compared, so none is read a second time
-    let inputs = Inputs { env: &env, secrets: &|_| Ok(None), ..subject.inputs() };
+    let inputs = PlanInputs { env: &env, secrets: &|_| Ok(None), ..subject.inputs() };
     let made = project::plan(inputs, &mut sources, &diags).filter(|_| !diags.has_errors());
     let name = plan.digest.short();
     let Some(now) = made.map(|made| made.plan) else {

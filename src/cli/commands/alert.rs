@@ -20,7 +20,7 @@ use refloat_base::nearest::nearest;
 use refloat_base::span::Sources;
 use refloat_check::{AlertPlan, AlertingRules};
 use refloat_inventory::Inventory;
-use refloat_project::{self as project, FileKind, Listed};
+use refloat_project::{self as project, CatalogEntry, FileKind};
 use refloat_report::{self as report, escape};
 use refloat_runbook::{ALERT_NAME, AlertRule, Labels};
 use refloat_transport::shared::Shared;
@@ -132,15 +132,15 @@ fn candidates(named: &[PathBuf], common: &CommonArgs) -> Result<Vec<Candidate>, 
     };
     let mut all = Vec::new();
     for file in files {
-        match Listed::read(project::find(&file, ".yaml")) {
-            Listed { file, book: Some(book) } if book.alert.is_some() || book.tree.get("alert").is_none() => {
+        match CatalogEntry::read(project::find(&file, ".yaml")) {
+            CatalogEntry { file, book: Some(book) } if book.alert.is_some() || book.tree.get("alert").is_none() => {
                 all.extend(book.alert.map(|rule| Candidate { name: book.name.value, file, rule }));
             }
-            Listed { file, .. } if named.is_empty() => {
+            CatalogEntry { file, .. } if named.is_empty() => {
                 let file = escape(&file.to_string_lossy());
                 print::warnings(&[format!("{file} is left out, since it is invalid; `refloat validate` says why")]);
             }
-            Listed { file, .. } => drop(project::runbook(&file, None, &mut sources, &diags)),
+            CatalogEntry { file, .. } => drop(project::runbook(&file, None, &mut sources, &diags)),
         }
     }
     if diags.has_errors() { Err(print::findings(&sources, &diags.into_sorted(), common)) } else { Ok(all) }

@@ -15,7 +15,7 @@ use refloat_base::exit::Exit;
 use refloat_controller as controller;
 use refloat_event::RunMode;
 use refloat_journal::{Journal, ListFilter};
-use refloat_project::{self as project, Listed};
+use refloat_project::{self as project, CatalogEntry};
 
 /// The first word by which a script asks. The words of the command line follow, up to the one at the cursor.
 pub const ASK: &str = "--complete";
@@ -140,7 +140,7 @@ fn kind(arg: &Arg) -> &str {
 
 fn names(line: &Line<'_>) -> Vec<String> {
     match line.wanted.map_or("", kind) {
-        "RUNBOOK" => project::catalog().iter().map(Listed::name).collect(),
+        "RUNBOOK" => project::catalog().iter().map(CatalogEntry::name).collect(),
         "AREA" => {
             let mut areas: Vec<_> =
                 project::catalog().iter().filter_map(|one| Some(one.name().split_once('/')?.0.to_owned())).collect();
@@ -149,7 +149,7 @@ fn names(line: &Line<'_>) -> Vec<String> {
         }
         "NAME=VALUE" => {
             let file = line.value(|arg| kind(arg) == "RUNBOOK").map(|name| project::find(Path::new(name), ".yaml"));
-            let book = file.and_then(|file| Listed::read(file).book);
+            let book = file.and_then(|file| CatalogEntry::read(file).book);
             book.iter().flat_map(|book| book.params.keys()).map(|name| format!("{name}=")).collect()
         }
         "RUN" => runs(line).unwrap_or_default(),

@@ -8,7 +8,7 @@ use refloat_check::PlanAttempt;
 use refloat_controller::secrets;
 use refloat_discovery::RefreshPolicy;
 use refloat_plan as plan;
-use refloat_project::Inputs;
+use refloat_project::PlanInputs;
 use refloat_report::stages_text;
 use refloat_runbook::SecretFrom;
 
@@ -20,7 +20,7 @@ pub fn run(args: &PlanArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     };
     // a server may have no cache, and its run must have the same hosts
     let refresh = if common.caller.is_server() { RefreshPolicy::Now } else { RefreshPolicy::Never };
-    let inputs = Inputs { read: &load::InteractiveReader(refresh), secrets: &unasked, ..args.subject.inputs() };
+    let inputs = PlanInputs { read: &load::InteractiveReader(refresh), secrets: &unasked, ..args.subject.inputs() };
     let plan = planned::show(PlanAttempt::new(inputs, &args.subject.param), common)?.plan;
     let steps = plan::preview(&plan);
     if let Some(file) = &args.out {

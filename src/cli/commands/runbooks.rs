@@ -17,7 +17,7 @@ use refloat_base::span::Sources;
 use refloat_base::words::last_segment;
 use refloat_lab::drill::load_drill;
 use refloat_lab::test::load_test;
-use refloat_project::{self as project, COPY_OF, FileKind, Listed};
+use refloat_project::{self as project, COPY_OF, CatalogEntry, FileKind};
 use refloat_report::{escape, wrap};
 use refloat_runbook::Runbook;
 use refloat_text::built_in;
@@ -60,10 +60,13 @@ pub fn run(args: &RunbooksArgs, common: &CommonArgs) -> Result<Exit, Exit> {
 }
 
 /// The names of the surveys, and of the runbooks that go with one.
-fn inner(all: &[Listed]) -> HashSet<String> {
+fn inner(all: &[CatalogEntry]) -> HashSet<String> {
     let surveys =
         all.iter().flat_map(|one| &one.book).flat_map(|book| &book.diagnose).map(|proposal| &proposal.survey.value);
-    all.iter().map(Listed::name).filter(|name| surveys.clone().any(|survey| project::is_inner(name, survey))).collect()
+    all.iter()
+        .map(CatalogEntry::name)
+        .filter(|name| surveys.clone().any(|survey| project::is_inner(name, survey)))
+        .collect()
 }
 
 fn list(with_inner: bool, common: &CommonArgs) -> Exit {

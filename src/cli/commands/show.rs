@@ -16,7 +16,7 @@ use refloat_base::span::{Sources, Span};
 use refloat_discovery::RefreshPolicy;
 use refloat_inventory::Selector;
 use refloat_plan::{InventoryTargets, describe, listed, procedure};
-use refloat_project::Loaded;
+use refloat_project::LoadedRunbook;
 use refloat_report::{runbook_json, runbook_markdown, runbook_overview, runbook_text};
 use refloat_runbook::{Runbook, Values};
 use refloat_text::{Node, Sp, Tree};
@@ -62,7 +62,7 @@ pub fn run(args: &ShowArgs, common: &CommonArgs) -> Exit {
         print::error("a param of hosts needs an inventory; name one with --inventory <FILE>");
         return Exit::Usage;
     }
-    let loaded = loaded.zip(given.as_ref()).map(|(loaded, (_, values))| Loaded {
+    let loaded = loaded.zip(given.as_ref()).map(|(loaded, (_, values))| LoadedRunbook {
         runbook: loaded.runbook.with_params(values, &IndexMap::new(), &sources, &diags),
         ..loaded
     });

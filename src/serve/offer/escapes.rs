@@ -9,7 +9,7 @@ use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::health::area;
 use refloat_base::span::Sources;
 use refloat_inventory::{HostName, Inventory};
-use refloat_project::{self as project, Listed};
+use refloat_project::{self as project, CatalogEntry};
 use refloat_runbook::{Risk, Runbook};
 
 const CODE: &str = "escapes-approval";
@@ -21,8 +21,8 @@ const NAMED: usize = 3;
 pub(super) fn escapes(
     (name, inventory): (&str, &Inventory),
     rules: &[Required],
-    runbooks: &[Listed],
-    starts: impl Fn(&Listed) -> bool,
+    runbooks: &[CatalogEntry],
+    starts: impl Fn(&CatalogEntry) -> bool,
     sources: &mut Sources,
 ) -> Vec<Diagnostic> {
     if rules.is_empty() {
@@ -64,7 +64,7 @@ pub(super) fn escapes(
 
 /// A runbook that changes hosts and applies to the inventory. Of the runbook of a system, the head is enough.
 fn changing_runbook(
-    one: &Listed,
+    one: &CatalogEntry,
     inventory: &Inventory,
     sources: &mut Sources,
     diags: &Diagnostics,
@@ -73,14 +73,14 @@ fn changing_runbook(
     if project::unmet(head, inventory, &[]).is_some() {
         None
     } else if is_of_system(one) {
-        Listed::read(one.file.clone()).book
+        CatalogEntry::read(one.file.clone()).book
     } else {
         project::runbook(&one.file, None, sources, diags).map(|loaded| loaded.runbook)
     }
 }
 
 /// Whether it is a built-in runbook of a system. Such a one keeps to its groups and its area.
-fn is_of_system(one: &Listed) -> bool {
+fn is_of_system(one: &CatalogEntry) -> bool {
     one.is_built_in() && !project::is_example(&one.file)
 }
 

@@ -10,7 +10,7 @@ use crate::settings::Settings;
 use refloat_base::diag::{Diagnostic, Severity};
 use refloat_base::span::{Sources, Span};
 use refloat_inventory::Inventory;
-use refloat_project::{self as project, Applicable, Listed};
+use refloat_project::{self as project, ApplicableSurveys, CatalogEntry};
 
 /// The settings of a server that concern one inventory.
 #[derive(Debug, Serialize, Deserialize)]
@@ -27,7 +27,7 @@ pub struct OfferTerms {
 /// The answer to [`OfferTerms`].
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct InventoryListing {
-    pub applicable: Applicable,
+    pub applicable: ApplicableSurveys,
     pub systems: InventorySystems,
     /// Each with its help, in one line.
     pub warnings: Vec<String>,
@@ -53,8 +53,9 @@ impl OfferTerms {
         let systems = self.systems(inventory);
         let runbooks = self.runbooks(&systems);
         let warnings = self.gaps(inventory, &systems, &runbooks, &mut Sources::default());
-        let hooks: Vec<String> = runbooks.iter().map(Listed::name).filter(|name| project::is_hook(name)).collect();
-        let mut applicable = Applicable::of(inventory, runbooks);
+        let hooks: Vec<String> =
+            runbooks.iter().map(CatalogEntry::name).filter(|name| project::is_hook(name)).collect();
+        let mut applicable = ApplicableSurveys::of(inventory, runbooks);
         applicable.left_out.extend(hooks);
         InventoryListing { applicable, systems, warnings: warnings.iter().map(in_one_line).collect() }
     }
@@ -72,27 +73,27 @@ impl OfferTerms {
         systems
     }
 
-    fn runbooks(&self, systems: &InventorySystems) -> Vec<Listed> {
-        self.choice.files(&systems.known()).0.into_iter().map(Listed::read).collect()
+    fn runbooks(&self, systems: &InventorySystems) -> Vec<CatalogEntry> {
+        self.choice.files(&systems.known()).0.into_iter().map(CatalogEntry::read).collect()
     }
 
     fn gaps(
         &self,
         inventory: &Inventory,
         systems: &InventorySystems,
-        runbooks: &[Listed],
+        runbooks: &[CatalogEntry],
         sources: &mut Sources,
     ) -> Vec<Diagnostic> {
         // the restricted ones do not start without a rule
         let is_beside_own = self.choice.is_beside_own();
-        let starts = |one: &Listed| !(is_beside_own && one.is_built_in());
+        let starts = |one: &CatalogEntry| !(is_beside_own && one.is_built_in());
         let mut all = escapes((&self.inventory, inventory), &self.rules, runbooks, starts, sources);
         all.extend(systems.known().iter().filter_map(|system| self.lacks_recovery(system, inventory, runbooks)));
         all
     }
 
     /// A warning if the team counts on the server for a system that it cannot recover.
-    fn lacks_recovery(&self, system: &str, inventory: &Inventory, runbooks: &[Listed]) -> Option<Diagnostic> {
+    fn lacks_recovery(&self, system: &str, inventory: &Inventory, runbooks: &[CatalogEntry]) -> Option<Diagnostic> {
         let (name, survey) = (&self.inventory, format!("{system}/survey"));
         let books = runbooks.iter().filter_map(|one| one.book.as_ref());
         let recoveries: Vec<_> =

@@ -15,7 +15,7 @@ use crate::ui::{help_text, print};
 use refloat_base::exit::Exit;
 use refloat_check::copies_runbook;
 use refloat_journal::Journal;
-use refloat_project::{self as project, Listed};
+use refloat_project::{self as project, CatalogEntry};
 use refloat_report::{copies_text, escape};
 use refloat_view::{KeptCopies, KeptCopy};
 
@@ -116,7 +116,7 @@ async fn delete(looker: &Looker<'_>, all: &[KeptCopies], names: &[String]) -> Ex
     for (survey, KeptCopies { service, copies, .. }) in looker.surveys.iter().zip(all) {
         let chosen = names.iter().filter(|name| copies.iter().any(|copy| is_named(copy, name)));
         let (chosen, runbook) = (chosen.map(String::as_str).collect::<Vec<_>>(), copies_runbook(service));
-        let book = Listed::read(project::find(Path::new(&runbook), ".yaml")).book;
+        let book = CatalogEntry::read(project::find(Path::new(&runbook), ".yaml")).book;
         let Some(book) = book.filter(|_| !chosen.is_empty()) else { continue };
         let params = survey.params(&looker.args.param).into_iter().filter(|(name, _)| book.params.contains_key(name));
         let ended = looker.run(&runbook, params.chain([("delete".to_owned(), chosen.join(","))]).collect()).await;

@@ -20,7 +20,7 @@ use refloat_base::nearest::nearest;
 use refloat_base::service::{ServiceDescription, ServiceDescriptions};
 use refloat_check::{Diagnoser, Diagnosis, FoundSystem, NoSurvey, SearchResult, SearchStart};
 use refloat_discovery::host_list;
-use refloat_project::{self as project, Listed, Survey};
+use refloat_project::{self as project, CatalogEntry, Survey};
 use refloat_report::escape;
 use refloat_transport::shared::Shared;
 
@@ -209,7 +209,7 @@ impl<'a> ClusterSearch<'a> {
             );
         } else {
             let (runbooks, word) = (project::catalog(), self.list.as_deref().unwrap_or_default().trim_end_matches(','));
-            let names: Vec<String> = runbooks.iter().map(Listed::name).collect();
+            let names: Vec<String> = runbooks.iter().map(CatalogEntry::name).collect();
             let area = nearest(word, names.iter().filter_map(|name| Some(name.split_once('/')?.0)));
             let area = area.filter(|_| !word.contains(|c: char| c.is_ascii_digit()));
             let hint = area.map(|area| format!("\nDid you mean the area `{area}`?")).unwrap_or_default();

@@ -6,14 +6,14 @@ use super::look::{Look, Looker};
 use crate::ui::print;
 use refloat_base::exit::Exit;
 use refloat_base::health::Health;
-use refloat_project::{self as project, Listed};
+use refloat_project::{self as project, CatalogEntry};
 
 /// Returns the exit code of the diagnosis, unless a write has failed.
 pub(super) async fn try_each(looker: &Looker<'_>, look: &Look) -> Exit {
     let mut exit = if look.view.state == Health::Healthy { Exit::Ok } else { Exit::Failed };
     for (survey, found) in looker.surveys.iter().zip(&look.diagnosis.findings) {
         let name = format!("{}/try-write", found.service());
-        let Some(book) = Listed::read(project::find(Path::new(&name), ".yaml")).book else {
+        let Some(book) = CatalogEntry::read(project::find(Path::new(&name), ".yaml")).book else {
             print::warnings(&[format!("no write was tried: there is no runbook {name}")]);
             continue;
         };
