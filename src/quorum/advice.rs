@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use super::host_set::HostSet;
-use super::reading::Member;
+use super::reading::RaftMember;
 
 /// A cause that a caller knows. The codes are open, since a runbook may name its own obstacles.
 pub trait CauseCode: Copy {
@@ -18,7 +18,7 @@ pub(super) type Causes = BTreeMap<String, HostSet>;
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Advice {
     /// `healthy`, `degraded`, `outage` or `unknown`.
-    pub state: Health,
+    pub state: QuorumHealth,
     /// The state in a sentence or two.
     pub summary: String,
     /// Whether there is one leader, with enough voters to commit.
@@ -32,42 +32,42 @@ pub struct Advice {
     /// The number of voters that an election needs.
     pub majority: usize,
     /// The members of the configuration that counts.
-    pub members: Vec<Member>,
+    pub members: Vec<RaftMember>,
     /// The members that are no host of the readings, and do not answer.
-    pub gone: Vec<Member>,
+    pub gone: Vec<RaftMember>,
     /// The servers that a forced quorum keeps.
     pub survivors: HostSet,
     /// The servers that it fences; never outsiders or observers.
     pub lost: HostSet,
     /// The servers, sorted into groups.
-    pub are: Groups,
+    pub are: ServerGroups,
     /// A row for each server, for the output `hosts` of a survey.
-    pub table: Vec<Row>,
+    pub table: Vec<SurveyRow>,
     /// The hosts of each cause and each obstacle, by its code. The part `raft/causes` has the messages.
     pub causes: Causes,
     /// The name of the mildest way that is advised.
     pub next: Option<&'static str>,
     /// Start each server alone, read its last entry, and stop it again.
-    pub ask: Way,
+    pub ask: QuorumWay,
     /// Start members with their data.
-    pub start: Way,
+    pub start: QuorumWay,
     /// Give the only voter its new address.
-    pub readdress: Way,
+    pub readdress: QuorumWay,
     /// Add servers to the working cluster, one at a time.
-    pub join: Way,
+    pub join: QuorumWay,
     /// Move their data aside, and add them again.
-    pub replace: Way,
+    pub replace: QuorumWay,
     /// Take members out of the configuration.
-    pub remove: Way,
+    pub remove: QuorumWay,
     /// Make the survivors the whole cluster, and fence the lost servers.
-    pub force: Way,
+    pub force: QuorumWay,
     /// Restore a backup.
-    pub restore: Way,
+    pub restore: QuorumWay,
     /// Whether no reachable server has a copy to go on with.
     #[serde(skip)]
     pub lacks_copies: bool,
     /// The advice for a duty.
-    pub fence: Fence,
+    pub fence: LateFence,
     /// The hosts whose writes each way may lose, by its name.
     pub at_risk: BTreeMap<&'static str, HostSet>,
 }
@@ -83,7 +83,7 @@ impl Advice {
     }
 
     /// The ways with their names, mildest first.
-    pub fn ways(&self) -> [(&'static str, &Way); 8] {
+    pub fn ways(&self) -> [(&'static str, &QuorumWay); 8] {
         let Self { ask, readdress, start, join, replace, remove, force, restore, .. } = self;
         let ways = [ask, readdress, start, join, replace, remove, force, restore];
         std::array::from_fn(|n| (WAYS[n], ways[n]))
@@ -92,7 +92,7 @@ impl Advice {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Health {
+pub enum QuorumHealth {
     Healthy,
     Degraded,
     Outage,
@@ -103,7 +103,7 @@ pub enum Health {
 /// A way on. In order: stop `stop`, back up `backup`, act on `first` together, wait for a leader that commits, and act on
 /// each of `later`.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Way {
+pub struct QuorumWay {
     /// `first` and `later`. Empty if this way is not advised.
     pub hosts: HostSet,
     /// The servers to stop beforehand.
@@ -124,7 +124,7 @@ pub struct Way {
     /// `loses` and `silent` in words; empty if nothing is lost.
     pub warning: String,
     /// Why a quorum is not forced.
-    pub refused: Option<Refusal>,
+    pub refused: Option<QuorumRefusal>,
     /// The `server`, `index` and `term` if a forced quorum starts from a snapshot. Only `inspect` advises that.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from_snapshot: Option<FromSnapshot>,
@@ -143,7 +143,7 @@ pub struct FromSnapshot {
 /// Why a quorum is not forced, or a lost server is not fenced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Refusal {
+pub enum QuorumRefusal {
     /// A survivor knows a leader.
     Leader,
     /// The survivors have no leader, so a lost server may have the best copy.
@@ -172,7 +172,7 @@ pub enum Refusal {
 
 /// The late fence of lost servers that have returned.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Fence {
+pub struct LateFence {
     /// The servers to fence.
     pub hosts: HostSet,
     /// Those that have, or may have, entries beyond the copy that the recovery kept.
@@ -182,12 +182,12 @@ pub struct Fence {
     /// The possible loss, in words.
     pub warning: String,
     /// The reason not to fence: `no_leader` or `needed`.
-    pub refused: Option<Refusal>,
+    pub refused: Option<QuorumRefusal>,
 }
 
 /// The servers, sorted by what they are.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Groups {
+pub struct ServerGroups {
     /// Client agents, and servers of other clusters.
     pub outsiders: HostSet,
     /// Servers that SSH does not reach.
@@ -231,7 +231,7 @@ pub struct Groups {
 
 /// A line of a survey's table. `None` is not known.
 #[derive(Clone, Debug, Serialize)]
-pub struct Row {
+pub struct SurveyRow {
     pub server: String,
     pub reachable: bool,
     pub running: Option<bool>,

@@ -4,34 +4,34 @@
 //! members again: it could elect an older copy, or a second leader of one term. So this way is a forced quorum of that
 //! server alone, which fences all others.
 
-use super::advice::{FromSnapshot, Way};
+use super::advice::{FromSnapshot, QuorumWay};
 use super::history::{Fit, fit};
 use super::host_set::HostSet;
-use super::reading::{Cluster, Kind, Log, Position, Reading};
+use super::reading::{ClusterReading, LogKind, LogReading, RaftPosition, ServerReading};
 use super::view::{View, names};
 
 /// The terms that the new log skips. The lost entries and the unreachable servers may be of terms that no reading shows.
 const SKIPPED_TERMS: u64 = 1000;
 
 /// The copy that is left of a damaged one without its log.
-fn without_log(copy: &Reading) -> Option<Reading> {
-    let floor = copy.log.floor.as_ref().filter(|_| copy.kind() == Kind::Damaged)?;
-    let log = Log {
+fn without_log(copy: &ServerReading) -> Option<ServerReading> {
+    let floor = copy.log.floor.as_ref().filter(|_| copy.kind() == LogKind::Damaged)?;
+    let log = LogReading {
         term: Some(floor.term),
         index: Some(floor.index),
         applied: Some(floor.index),
-        terms: vec![Position { term: floor.term, index: floor.index }],
+        terms: vec![RaftPosition { term: floor.term, index: floor.index }],
         servers: floor.servers.clone(),
-        ..Log::default()
+        ..LogReading::default()
     };
-    Some(Reading { log, since: copy.since.and(Some(floor.since)), ..copy.clone() }).filter(Reading::is_read)
+    Some(ServerReading { log, since: copy.since.and(Some(floor.since)), ..copy.clone() }).filter(ServerReading::is_read)
 }
 
 impl View<'_> {
     /// The snapshot to start from: that of the only survivor whom a person has left, or else one that beats all copies.
-    fn best_snapshot(&self) -> Option<Reading> {
+    fn best_snapshot(&self) -> Option<ServerReading> {
         let kept = self.those(|server| !self.is_lost(server));
-        let all: Vec<Reading> = kept.iter().copied().filter_map(without_log).collect();
+        let all: Vec<ServerReading> = kept.iter().copied().filter_map(without_log).collect();
         let newest =
             all.iter().rev().max_by_key(|server| (server.position(), server.is_able(), server.log.servers.len()))?;
         let is_best = || {
@@ -43,19 +43,19 @@ impl View<'_> {
     }
 
     /// The cluster in which the best snapshot takes the place of its damaged copy, and the name of that server.
-    pub fn rewound(&self) -> Option<(Cluster, String)> {
+    pub fn rewound(&self) -> Option<(ClusterReading, String)> {
         let is_open = self.cluster.starts_from_snapshot && self.cluster.only.is_none() && self.led.is_empty();
         let start = is_open.then(|| self.best_snapshot())??;
         let servers =
             self.cluster.servers.iter().map(|server| if *server == start { &start } else { server }).cloned().collect();
-        Some((Cluster { servers, ..self.cluster.clone() }, start.name))
+        Some((ClusterReading { servers, ..self.cluster.clone() }, start.name))
     }
 
     /// Adds the log that the survivor gives up to the losses of its forced quorum.
-    pub fn giving_up_log(&self, survivor: &Reading, mut way: Way) -> Way {
+    pub fn giving_up_log(&self, survivor: &ServerReading, mut way: QuorumWay) -> QuorumWay {
         let (server, index) = (survivor.name.clone(), survivor.log.index.unwrap_or(0));
         // a snapshot has no entries that would show another copy to be a part of it
-        way.backup = names(&self.those(|server| server.is_reachable() && server.kind() != Kind::Empty));
+        way.backup = names(&self.those(|server| server.is_reachable() && server.kind() != LogKind::Empty));
         for hosts in [&mut way.loses, &mut way.gives_up] {
             *hosts = HostSet::of([server.clone()]).union(hosts);
         }
@@ -66,6 +66,6 @@ impl View<'_> {
             .iter()
             .filter_map(|server| server.log.term.max(server.log.floor.as_ref().map(|floor| floor.term)));
         let term = terms.max().unwrap_or(0).saturating_add(SKIPPED_TERMS);
-        Way { warning, from_snapshot: Some(FromSnapshot { server, index, term }), ..way }
+        QuorumWay { warning, from_snapshot: Some(FromSnapshot { server, index, term }), ..way }
     }
 }

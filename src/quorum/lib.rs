@@ -17,24 +17,26 @@ mod stale;
 mod starting;
 mod view;
 
-pub use advice::{Advice, CauseCode, Fence, FromSnapshot, Groups, Health, Refusal, Row, WAYS, Way};
-pub use host_set::HostSet;
-pub use promise::{Due, due};
-pub use reading::{
-    Aside, Checksums, Cluster, Floor, Kind, Log, Member, MovedVotes, Note, Ports, Position, Reading, Role, Serves,
-    State,
+pub use advice::{
+    Advice, CauseCode, FromSnapshot, LateFence, QuorumHealth, QuorumRefusal, QuorumWay, ServerGroups, SurveyRow, WAYS,
 };
-pub use rebuilding::{Copies, ORIGIN, Rebuild, copies};
+pub use host_set::HostSet;
+pub use promise::{DuePromises, due};
+pub use reading::{
+    ClusterReading, LogKind, LogReading, MovedVotes, ProcessState, RaftMember, RaftPosition, RecoveryNote,
+    ServerReading, ServerRole, ServingState, SetAsideLog, SnapshotFloor, TermChecksums, TriedPorts,
+};
+pub use rebuilding::{ORIGIN, RankedCopies, RebuildInput, copies};
 
 use serde_json::Value as Json;
 use view::{View, names};
 
 /// Works out the state of a cluster and the ways on.
-pub fn advise(cluster: &Cluster) -> Advice {
+pub fn advise(cluster: &ClusterReading) -> Advice {
     let view = View::new(cluster);
     let mut ways = view.mild_ways();
     let mut force = view.force(&ways);
-    let rewound = view.rewound().filter(|_| force.way.refused != Some(Refusal::Milder));
+    let rewound = view.rewound().filter(|_| force.way.refused != Some(QuorumRefusal::Milder));
     let rewound = rewound.as_ref().and_then(|(cluster, survivor)| {
         Some(View { is_rewound: true, ..View::new(cluster) })
             .filter(|view| view.best.is_some_and(|best| best.name == *survivor))
@@ -49,8 +51,8 @@ pub fn advise(cluster: &Cluster) -> Advice {
     let state = view.health(&causes, &ways);
     if cluster.halted || !view.stale_leaders().is_empty() {
         ways = starting::MildWays { electors: ways.electors, ..Default::default() };
-        let refused = force.way.refused.or(Some(Refusal::Obstacle));
-        force.way = Way { hosts: HostSet::new(), first: HostSet::new(), refused, ..force.way };
+        let refused = force.way.refused.or(Some(QuorumRefusal::Obstacle));
+        force.way = QuorumWay { hosts: HostSet::new(), first: HostSet::new(), refused, ..force.way };
     }
     let advice = Advice {
         state,
@@ -81,11 +83,11 @@ pub fn advise(cluster: &Cluster) -> Advice {
         at_risk: [].into(),
     };
     let next = advice.ways().into_iter().find(|(_, way)| !way.hosts.is_empty()).map(|(name, _)| name);
-    let at_risk = |(name, way): (&'static str, &Way)| {
+    let at_risk = |(name, way): (&'static str, &QuorumWay)| {
         // the copies that are asked first may turn out to disagree
         let asked = if name == "start" { &advice.ask.hosts[..] } else { &[] };
         let is_named =
-            |server: &Reading| [&way.loses[..], &way.silent, asked].iter().any(|all| all.contains(&server.name));
+            |server: &ServerReading| [&way.loses[..], &way.silent, asked].iter().any(|all| all.contains(&server.name));
         (name, names(&view.those(is_named)))
     };
     Advice { next, at_risk: advice.ways().map(at_risk).into(), ..advice }
@@ -105,10 +107,10 @@ pub enum BadReading {
 /// [`advise`] for values of the language, in which null and an empty text stand for a missing key.
 pub fn advise_json(mut cluster: Json) -> Result<Json, BadReading> {
     drop_blanks(&mut cluster);
-    let mut cluster: Cluster = serde_json::from_value(cluster)?;
+    let mut cluster: ClusterReading = serde_json::from_value(cluster)?;
     // the output of a step that only one host ran reads the same on all hosts
-    for server in cluster.servers.iter_mut().filter(|server| server.state == State::Silent) {
-        (server.obstacle, server.full, server.ports) = (None, false, Ports::default());
+    for server in cluster.servers.iter_mut().filter(|server| server.state == ProcessState::Silent) {
+        (server.obstacle, server.full, server.ports) = (None, false, TriedPorts::default());
     }
     let count = |name: &String| cluster.servers.iter().filter(|server| server.name == *name).count();
     if let Some(server) = cluster.servers.iter().find(|server| count(&server.name) > 1) {

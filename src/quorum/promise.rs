@@ -5,7 +5,7 @@ use serde_json::Value as Json;
 
 /// The promises that are due.
 #[derive(Debug, Default, PartialEq, Eq, Deserialize)]
-pub struct Due {
+pub struct DuePromises {
     pub backup: Vec<String>,
     pub loses: Vec<String>,
 }
@@ -14,8 +14,8 @@ pub struct Due {
 ///
 /// An election puts every copy at stake. A leader that commits overrules only the copy that is started, and only an
 /// unknown copy can overrule that leader.
-pub fn due(advice: &Json, way: &str, acting: &[String]) -> Result<Due, serde_json::Error> {
-    let mut due = Due::deserialize(&advice[way])?;
+pub fn due(advice: &Json, way: &str, acting: &[String]) -> Result<DuePromises, serde_json::Error> {
+    let mut due = DuePromises::deserialize(&advice[way])?;
     if bool::deserialize(&advice["leads"])? {
         let hosts = Vec::<String>::deserialize(&advice[way]["hosts"])?;
         let unknown = Vec::<String>::deserialize(&advice["are"]["unknown"])?;

@@ -9,10 +9,10 @@ use super::host_set::HostSet;
 
 /// All that is known of a cluster.
 #[derive(Clone, Debug, Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[serde(default, deny_unknown_fields, expecting = "struct Cluster")]
 #[expect(clippy::struct_excessive_bools, reason = "they are keys of the language")]
-pub struct Cluster {
-    pub servers: Vec<Reading>,
+pub struct ClusterReading {
+    pub servers: Vec<ServerReading>,
     /// The name of the product, for the summary.
     pub product: Option<String>,
     pub moved_votes: MovedVotes,
@@ -27,9 +27,9 @@ pub struct Cluster {
     /// The server whose history stays, if there are two.
     pub history: Option<String>,
     /// The last entry of the copy that a recovery kept.
-    pub recovered_at: Option<Position>,
+    pub recovered_at: Option<RaftPosition>,
     /// The checksums of that copy.
-    pub recovered_checksums: Vec<Checksums>,
+    pub recovered_checksums: Vec<TermChecksums>,
     /// Marks of that copy. A log that lacks one has begun anew, and may have other writes however short it is.
     pub recovered_marks: BTreeMap<String, serde_json::Value>,
     /// The summary of an alarm with which the product refuses all writes.
@@ -66,34 +66,34 @@ pub enum MovedVotes {
 
 /// The reading of one host.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, expecting = "struct Reading")]
 #[expect(clippy::struct_excessive_bools, reason = "they are keys of the language")]
-pub struct Reading {
+pub struct ServerReading {
     /// The name of the host.
     pub name: String,
     /// The state of the server.
-    pub state: State,
+    pub state: ProcessState,
     /// Its ID in Raft.
     pub id: Option<String>,
     /// The address at which it listens for Raft now; for an unreachable host, the best guess.
     pub address: Option<String>,
     /// Its role; `server` by default.
     #[serde(default)]
-    pub role: Role,
+    pub role: ServerRole,
     /// The address or ID of the leader that it knows.
     pub leader: Option<String>,
     /// Its log, as the fact `raft_log` gives it; unknown by default.
     #[serde(default)]
-    pub log: Log,
+    pub log: LogReading,
     /// The index of its latest configuration. It shows which servers the cluster has dropped.
     pub since: Option<u64>,
     /// The checksums of its last entries, for a duty. If one differs from the kept copy's at the same term and index, its
     /// fence loses writes.
     #[serde(default)]
-    pub checksums: Vec<Checksums>,
+    pub checksums: Vec<TermChecksums>,
     /// The `term` and `index` that `raft/note-last-entry` has left. No quorum is forced if no copy reaches that entry, or
     /// if the note is unreadable.
-    pub noted: Option<Note>,
+    pub noted: Option<RecoveryNote>,
     /// Digests by name. Two copies with different digests under one name have different histories.
     #[serde(default)]
     pub marks: BTreeMap<String, serde_json::Value>,
@@ -106,7 +106,7 @@ pub struct Reading {
     pub uncompared: Option<String>,
     /// A copy that an earlier run has left. It changes no advice.
     #[serde(skip)]
-    pub fenced: Option<Aside>,
+    pub fenced: Option<SetAsideLog>,
     /// Whether its copy counts as corrupt only because the server fails on it. It changes no advice.
     #[serde(skip)]
     pub fails_on_data: bool,
@@ -118,9 +118,9 @@ pub struct Reading {
     pub too_old: bool,
     /// The Raft addresses that it has tried, as the lists `open`, `silent`, `refused`, `not_down` and `untried`.
     #[serde(default)]
-    pub ports: Ports,
+    pub ports: TriedPorts,
     /// The result of a consistent read through it: `ok`, `hung` or `refused`. The state `healthy` requires it.
-    pub serves: Option<Serves>,
+    pub serves: Option<ServingState>,
     /// Whether `address` is only a guess. If such a server has the newest copy and seems to have moved, no quorum is
     /// forced.
     #[serde(default)]
@@ -136,7 +136,7 @@ pub struct Reading {
 
 #[derive(Clone, Copy, Debug, Default, Deserialize, Serialize, PartialEq, Eq)]
 #[serde(rename_all = "snake_case")]
-pub enum State {
+pub enum ProcessState {
     /// It answers.
     Running,
     /// It takes no part in Raft until somebody starts or unseals it.
@@ -150,7 +150,7 @@ pub enum State {
 
 #[derive(Clone, Copy, Debug, Default, Deserialize, Serialize, PartialEq, Eq)]
 #[serde(rename_all = "snake_case")]
-pub enum Role {
+pub enum ServerRole {
     /// It is meant to vote.
     #[default]
     Server,
@@ -162,7 +162,7 @@ pub enum Role {
 
 #[derive(Clone, Copy, Debug, Deserialize, Serialize, PartialEq, Eq)]
 #[serde(rename_all = "snake_case")]
-pub enum Serves {
+pub enum ServingState {
     Ok,
     Hung,
     /// It has refused the connection or the request.
@@ -171,10 +171,10 @@ pub enum Serves {
 
 /// A server's Raft log. It takes the result of the probe `raft_log`, and ignores other keys.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
-#[serde(default)]
-pub struct Log {
+#[serde(default, expecting = "struct Log")]
+pub struct LogReading {
     /// Without it, a log with an index was read.
-    pub state: Option<Kind>,
+    pub state: Option<LogKind>,
     pub term: Option<u64>,
     pub index: Option<u64>,
     /// An index that is known to be committed.
@@ -182,27 +182,27 @@ pub struct Log {
     /// The index of its newest snapshot. A server with a shorter log needs that snapshot from it.
     pub snapshot: Option<u64>,
     /// The first entries of its last terms, as far as they are known.
-    pub terms: Vec<Position>,
+    pub terms: Vec<RaftPosition>,
     /// Its latest configuration.
-    pub servers: Vec<Member>,
+    pub servers: Vec<RaftMember>,
     /// Its sound snapshot. It counts only if the log is corrupt.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub floor: Option<Floor>,
+    pub floor: Option<SnapshotFloor>,
 }
 
 /// The last entry of a snapshot, and its configuration with the index of that.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
-#[serde(default)]
-pub struct Floor {
+#[serde(default, expecting = "struct Floor")]
+pub struct SnapshotFloor {
     pub term: u64,
     pub index: u64,
-    pub servers: Vec<Member>,
+    pub servers: Vec<RaftMember>,
     pub since: u64,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, Serialize, PartialEq, Eq)]
 #[serde(rename_all = "snake_case")]
-pub enum Kind {
+pub enum LogKind {
     Read,
     Empty,
     Damaged,
@@ -211,14 +211,16 @@ pub enum Kind {
 
 /// The last entry of a log. Raft compares logs in this order.
 #[derive(Clone, Copy, Debug, Deserialize, Serialize, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Position {
+#[serde(expecting = "struct Position")]
+pub struct RaftPosition {
     pub term: u64,
     pub index: u64,
 }
 
 /// The checksums of the entries of one term, from `index` on.
 #[derive(Clone, Debug, Deserialize, Serialize)]
-pub struct Checksums {
+#[serde(expecting = "struct Checksums")]
+pub struct TermChecksums {
     pub term: u64,
     pub index: u64,
     pub crc: Vec<u32>,
@@ -226,9 +228,9 @@ pub struct Checksums {
 
 /// The note that a recovery has left on a server.
 #[derive(Clone, Copy, Debug, Deserialize, Serialize)]
-#[serde(untagged)]
-pub enum Note {
-    Entry(Position),
+#[serde(untagged, expecting = "data did not match any variant of untagged enum Note")]
+pub enum RecoveryNote {
+    Entry(RaftPosition),
     /// There is a note, and it tells no entry.
     Unread(#[serde(serialize_with = "unread")] serde::de::IgnoredAny),
 }
@@ -239,7 +241,8 @@ fn unread<S: serde::Serializer>(_: &impl Sized, to: S) -> Result<S::Ok, S::Error
 
 /// An entry of a Raft configuration.
 #[derive(Clone, Debug, Deserialize, Serialize, PartialEq, Eq)]
-pub struct Member {
+#[serde(expecting = "struct Member")]
+pub struct RaftMember {
     #[serde(default)]
     pub id: String,
     #[serde(default)]
@@ -249,16 +252,16 @@ pub struct Member {
 
 /// A log that was moved aside, or a backup of the data folder.
 #[derive(Clone, Debug)]
-pub struct Aside {
+pub struct SetAsideLog {
     pub file: String,
     /// The last entry of a log. A backup is not read.
-    pub last: Option<Position>,
+    pub last: Option<RaftPosition>,
 }
 
 /// The Raft addresses that a host has tried, by their answer.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
-#[serde(default, deny_unknown_fields)]
-pub struct Ports {
+#[serde(default, deny_unknown_fields, expecting = "struct Ports")]
+pub struct TriedPorts {
     pub open: Vec<String>,
     pub silent: Vec<String>,
     pub refused: Vec<String>,
@@ -274,64 +277,64 @@ pub(super) fn majority(voters: usize) -> usize {
     voters / 2 + 1
 }
 
-impl Member {
+impl RaftMember {
     /// Whether two configurations may mean the same server. A wiped server has a new ID, and a moved one a new address.
     pub(super) fn resembles(&self, other: &Self) -> bool {
         self.id == other.id || self.address == other.address
     }
 }
 
-impl PartialEq for Reading {
+impl PartialEq for ServerReading {
     fn eq(&self, other: &Self) -> bool {
         self.name == other.name
     }
 }
 
-impl Reading {
+impl ServerReading {
     pub fn has_obstacle(&self, cause: impl CauseCode) -> bool {
         self.obstacle.as_deref() == Some(cause.code())
     }
 
     /// The kind of its copy. One that lacks its last entry or its configuration is unknown.
-    pub(super) fn kind(&self) -> Kind {
+    pub(super) fn kind(&self) -> LogKind {
         match (self.log.state, self.position()) {
-            _ if self.state == State::Silent => Kind::Unknown,
-            (Some(kind), _) if kind != Kind::Read => kind,
-            (_, Some(Position { index: 0, .. })) => Kind::Empty,
-            (_, Some(_)) if !self.log.servers.is_empty() => Kind::Read,
-            _ => Kind::Unknown,
+            _ if self.state == ProcessState::Silent => LogKind::Unknown,
+            (Some(kind), _) if kind != LogKind::Read => kind,
+            (_, Some(RaftPosition { index: 0, .. })) => LogKind::Empty,
+            (_, Some(_)) if !self.log.servers.is_empty() => LogKind::Read,
+            _ => LogKind::Unknown,
         }
     }
 
     pub(super) fn is_read(&self) -> bool {
-        self.kind() == Kind::Read
+        self.kind() == LogKind::Read
     }
 
     /// Whether its copy is corrupt, and does not even show its last entry.
     pub(super) fn is_blind(&self) -> bool {
-        self.kind() == Kind::Damaged && self.position().is_none()
+        self.kind() == LogKind::Damaged && self.position().is_none()
     }
 
-    pub(super) fn position(&self) -> Option<Position> {
-        let is_told = self.state != State::Silent && self.log.state != Some(Kind::Unknown);
-        Some(Position { term: self.log.term?, index: self.log.index? }).filter(|_| is_told)
+    pub(super) fn position(&self) -> Option<RaftPosition> {
+        let is_told = self.state != ProcessState::Silent && self.log.state != Some(LogKind::Unknown);
+        Some(RaftPosition { term: self.log.term?, index: self.log.index? }).filter(|_| is_told)
     }
 
     pub(super) fn is_reachable(&self) -> bool {
-        self.state != State::Silent
+        self.state != ProcessState::Silent
     }
 
     pub(super) fn runs(&self) -> bool {
-        matches!(self.state, State::Running | State::Hung)
+        matches!(self.state, ProcessState::Running | ProcessState::Hung)
     }
 
     /// Whether it works, or would once it is started.
     pub(super) fn is_able(&self) -> bool {
-        matches!(self.state, State::Running | State::Stopped) && self.obstacle.is_none() && !self.full
+        matches!(self.state, ProcessState::Running | ProcessState::Stopped) && self.obstacle.is_none() && !self.full
     }
 
     /// The voters of its own configuration.
-    pub(super) fn voters(&self) -> impl Iterator<Item = &Member> {
+    pub(super) fn voters(&self) -> impl Iterator<Item = &RaftMember> {
         self.log.servers.iter().filter(|member| member.voter)
     }
 
@@ -350,19 +353,20 @@ impl Reading {
     }
 
     /// Whether it is this member. Raft knows a server by its ID.
-    pub(super) fn is(&self, member: &Member) -> bool {
+    pub(super) fn is(&self, member: &RaftMember) -> bool {
         if self.id.is_some() { self.has_id(&member.id) } else { self.is_at(&member.address) }
     }
 
     /// Whether requests for this member may get to it.
-    pub(super) fn may_answer_for(&self, member: &Member) -> bool {
+    pub(super) fn may_answer_for(&self, member: &RaftMember) -> bool {
         self.has_id(&member.id) || self.is_at(&member.address)
     }
 
     /// Whether it has tried another server in vain. The port of a stopped one refuses, and that is no fault.
     pub(super) fn misses(&self, other: &Self) -> bool {
         let has_it = |tried: &[String]| tried.iter().any(|address| other.is_at(address));
-        self != other && (has_it(&self.ports.silent) || (other.state == State::Running && has_it(&self.ports.refused)))
+        self != other
+            && (has_it(&self.ports.silent) || (other.state == ProcessState::Running && has_it(&self.ports.refused)))
     }
 
     pub(super) fn is_linked_to(&self, other: &Self) -> bool {

@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use super::advice::Refusal;
+use super::advice::QuorumRefusal;
 use super::history::Fit;
 use super::host_set::HostSet;
-use super::reading::{Cluster, Kind, Reading, Serves, State};
+use super::reading::{ClusterReading, LogKind, ProcessState, ServerReading, ServingState};
 use super::view::{View, names};
 
 /// The start of the names of marks that tell clusters apart. Other marks may also differ by damage.
@@ -14,7 +14,7 @@ pub const ORIGIN: &str = "origin ";
 
 /// The input of [`copies`] beside the readings.
 #[derive(Clone, Debug, Default)]
-pub struct Rebuild {
+pub struct RebuildInput {
     /// The ID under which the cluster lists each host, by its name.
     pub listed: BTreeMap<String, String>,
     /// The hosts that may have data beside their log.
@@ -25,7 +25,7 @@ pub struct Rebuild {
 
 /// The servers by the worth of their copies. An unknown copy is in no list, unless its server serves.
 #[derive(Clone, Debug, Default)]
-pub struct Copies {
+pub struct RankedCopies {
     /// Members with data of the history that counts.
     pub intact: HostSet,
     /// Copies of another cluster, or of one that began anew or was forced under the same ID.
@@ -40,47 +40,55 @@ pub struct Copies {
     pub suffice: bool,
 }
 
-fn have_two_origins(one: &Reading, other: &Reading) -> bool {
+fn have_two_origins(one: &ServerReading, other: &ServerReading) -> bool {
     let mut own = one.marks.iter().filter(|(name, _)| name.starts_with(ORIGIN));
     own.any(|(name, mark)| other.marks.get(name).is_some_and(|theirs| theirs != mark))
 }
 
-fn would_elect(cluster: &Cluster, stays: impl Fn(&Reading) -> bool) -> bool {
-    let mended = |server: &Reading| Reading { state: State::Stopped, full: false, obstacle: None, ..server.clone() };
-    let mended = Cluster {
+fn would_elect(cluster: &ClusterReading, stays: impl Fn(&ServerReading) -> bool) -> bool {
+    let mended = |server: &ServerReading| ServerReading {
+        state: ProcessState::Stopped,
+        full: false,
+        obstacle: None,
+        ..server.clone()
+    };
+    let mended = ClusterReading {
         servers: cluster.servers.iter().map(mended).collect(),
         lost: Some(cluster.servers.iter().filter(|server| !stays(server)).map(|server| server.name.clone()).collect()),
         moved_votes: cluster.moved_votes,
-        ..Cluster::default()
+        ..ClusterReading::default()
     };
     let view = View::new(&mended);
-    matches!(view.force(&view.mild_ways()).way.refused, Some(Refusal::Milder | Refusal::Partition))
+    matches!(view.force(&view.mild_ways()).way.refused, Some(QuorumRefusal::Milder | QuorumRefusal::Partition))
 }
 
-pub fn copies(cluster: &Cluster, Rebuild { listed, with_database, left_out }: &Rebuild) -> Copies {
+pub fn copies(
+    cluster: &ClusterReading,
+    RebuildInput { listed, with_database, left_out }: &RebuildInput,
+) -> RankedCopies {
     let view = View::new(cluster);
     let (ahead, leads) = (view.ahead(), view.commits());
-    let serves = |server: &Reading| server.serves == Some(Serves::Ok);
-    let is_copy = |server: &Reading| server.log.state == Some(Kind::Read);
+    let serves = |server: &ServerReading| server.serves == Some(ServingState::Ok);
+    let is_copy = |server: &ServerReading| server.log.state == Some(LogKind::Read);
     // beside a leader, the log of a running server grows while it is read
-    let is_ahead = |server: &Reading| ahead.contains(&server) && !(leads && server.runs());
-    let is_apart = |server: &Reading| {
+    let is_ahead = |server: &ServerReading| ahead.contains(&server) && !(leads && server.runs());
+    let is_apart = |server: &ServerReading| {
         view.best.is_some_and(|best| serves(server) && !serves(best) || have_two_origins(server, best))
     };
-    let is_foreign = |server: &Reading| is_copy(server) && (is_ahead(server) || is_apart(server));
-    let is_intact = |server: &Reading| {
+    let is_foreign = |server: &ServerReading| is_copy(server) && (is_ahead(server) || is_apart(server));
+    let is_intact = |server: &ServerReading| {
         is_copy(server) && !is_foreign(server) && listed.get(&server.name).is_some_and(|id| server.has_id(id))
     };
-    let is_broken = |server: &Reading| match server.log.state {
-        Some(Kind::Read) => server.position().is_some() && !is_intact(server) && !is_foreign(server),
-        Some(Kind::Empty | Kind::Damaged) => true,
-        Some(Kind::Unknown) | None => false,
+    let is_broken = |server: &ServerReading| match server.log.state {
+        Some(LogKind::Read) => server.position().is_some() && !is_intact(server) && !is_foreign(server),
+        Some(LogKind::Empty | LogKind::Damaged) => true,
+        Some(LogKind::Unknown) | None => false,
     };
-    let may_be_newer = |server: &Reading| match server.position() {
+    let may_be_newer = |server: &ServerReading| match server.position() {
         Some(_) => view.fit(server) >= Fit::Unknown,
         None => with_database.contains(&server.name),
     };
-    Copies {
+    RankedCopies {
         intact: names(&view.those(is_intact)),
         foreign: names(&view.those(is_foreign)),
         rivals: names(

@@ -11,7 +11,7 @@ use refloat_facts::LogState;
 use refloat_facts::certificate::Certificate;
 use refloat_facts::last_exit::LastExit;
 use refloat_facts::volume::Volume;
-use refloat_quorum::{Reading, State};
+use refloat_quorum::{ProcessState, ServerReading};
 
 /// A process of less than this age may be between two crashes.
 const YOUNG_SECONDS: u64 = 10;
@@ -205,7 +205,7 @@ pub struct Observed {
 /// The result of the examination.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Condition {
-    pub state: State,
+    pub state: ProcessState,
     /// The first cause.
     pub cause: Option<Cause>,
     /// The evidence for that cause, or else why the copy is unknown.
@@ -228,11 +228,20 @@ impl Condition {
     }
 
     /// The part of a reading that the examination decides.
-    pub fn reading(&self, name: &str) -> Reading {
+    pub fn reading(&self, name: &str) -> ServerReading {
         let obstacle = self.obstacle().map(Into::into);
         let why = self.why.clone();
         let Self { state, full, too_old, unfenceable, .. } = *self;
-        Reading { name: name.to_owned(), state, obstacle, why, full, too_old, unfenceable, ..Reading::default() }
+        ServerReading {
+            name: name.to_owned(),
+            state,
+            obstacle,
+            why,
+            full,
+            too_old,
+            unfenceable,
+            ..ServerReading::default()
+        }
     }
 }
 
@@ -298,10 +307,10 @@ pub fn examine(subject: &Subject, signs: &Signs, observed: &Observed) -> Conditi
     ];
     let (cause, why) = causes.into_iter().flatten().next().unzip();
     let state = match signs.api {
-        Api::Answers => State::Running,
+        Api::Answers => ProcessState::Running,
         // a process may vote, unless it is shown to end after each start
-        Api::Silent if subject.running && failure.is_none() && damage.is_none() => State::Hung,
-        Api::Silent | Api::Idle => State::Stopped,
+        Api::Silent if subject.running && failure.is_none() && damage.is_none() => ProcessState::Hung,
+        Api::Silent | Api::Idle => ProcessState::Stopped,
     };
     let copy = match observed.copy {
         // a server that has started without its volume is empty, and its data is not

@@ -105,7 +105,7 @@ pub(crate) fn full_advice() -> Advice {
 /// A server with the keys that only some have.
 pub(crate) fn full_server<D: Default>() -> RaftServer<D> {
     let mut server = RaftServer { is_up: true, ..RaftServer::default() };
-    server.reading.log.floor = Some(quorum::Floor::default());
+    server.reading.log.floor = Some(quorum::SnapshotFloor::default());
     server.reading.ports.untried.push(String::new());
     server
 }

@@ -6,7 +6,7 @@ use serde::Serialize;
 use super::findings::Findings;
 use super::refusal::{RecoveryVerdict, RefusalReason, Refusals};
 use crate::cause::common::Common;
-use refloat_quorum::{Health, HostSet};
+use refloat_quorum::{HostSet, QuorumHealth};
 
 /// A way with the params that its runbook would get.
 pub struct Proposal<W, P> {
@@ -56,7 +56,7 @@ pub struct Judged {
 /// Judges proposals, which are in the order of their harm. If the first one needs a repair, that is a finding.
 pub fn judge<W, P>(
     proposals: &[Proposal<W, P>],
-    health: Health,
+    health: QuorumHealth,
     reachable: &HostSet,
     found: &mut Findings,
     guards: impl Fn(&Proposal<W, P>) -> Refusals,
@@ -64,7 +64,7 @@ pub fn judge<W, P>(
     let mut ways = Ways::new();
     for proposal in proposals {
         let refusal = guards(proposal).that(|reason| !reason.lacks_login());
-        let is_needed = proposal.is_needed && matches!(health, Health::Degraded | Health::Outage);
+        let is_needed = proposal.is_needed && matches!(health, QuorumHealth::Degraded | QuorumHealth::Outage);
         let has_advice = ways.values().any(|way| way.recommended);
         let awaits_repair = ways.values().any(|way| way.verdict == Some(RecoveryVerdict::NeedsRepair));
         let judged = match refusal.verdict(reachable) {
@@ -94,6 +94,6 @@ pub fn judge<W, P>(
 }
 
 /// The output `needless` of a way that is refused before its outage can be judged. A healthy cluster has none.
-pub fn unjudged(health: Health, refusals: &Refusals) -> Refusals {
-    refusals.that(|_| health == Health::Healthy)
+pub fn unjudged(health: QuorumHealth, refusals: &Refusals) -> Refusals {
+    refusals.that(|_| health == QuorumHealth::Healthy)
 }

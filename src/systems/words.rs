@@ -1,7 +1,7 @@
 //! The pieces of sentences and tables that all products use. Words are made last, and nothing reads them back.
 
 use refloat_base::words::shorten;
-use refloat_quorum::Health;
+use refloat_quorum::QuorumHealth;
 
 /// The parts of a service, each with whether a survey has checked it.
 pub struct Checked(Vec<(&'static str, bool)>);
@@ -12,9 +12,9 @@ impl Checked {
     }
 
     /// Adds to the summary of a healthy system what it does not cover.
-    pub fn qualify(&self, state: Health, summary: &mut String) {
+    pub fn qualify(&self, state: QuorumHealth, summary: &mut String) {
         let open: Vec<&str> = self.0.iter().filter(|(_, is_checked)| !is_checked).map(|(name, _)| *name).collect();
-        if state == Health::Healthy && !open.is_empty() {
+        if state == QuorumHealth::Healthy && !open.is_empty() {
             summary.extend([" Not checked: ", &open.join(", "), "."]);
         }
     }

@@ -47,15 +47,15 @@ TYPES = [
     ("## raft_log", "facts/raft/log.rs", "RaftLog"),
     ("### States of a log", "facts/host.rs", "LogState"),
     ("## etcd_log", "facts/etcd/mod.rs", "EtcdLog"),
-    ("## A reading for quorum", "quorum/reading.rs", "Reading"),
-    ("### state", "quorum/reading.rs", "State"),
-    ("### role", "quorum/reading.rs", "Role"),
+    ("## A reading for quorum", "quorum/reading.rs", "ServerReading"),
+    ("### state", "quorum/reading.rs", "ProcessState"),
+    ("### role", "quorum/reading.rs", "ServerRole"),
     ("### moved_votes", "quorum/reading.rs", "MovedVotes"),
     ("## Outputs of quorum", "quorum/advice.rs", "Advice"),
-    ("### are", "quorum/advice.rs", "Groups"),
-    ("### A way", "quorum/advice.rs", "Way"),
-    ("### fence", "quorum/advice.rs", "Fence"),
-    ("### refused", "quorum/advice.rs", "Refusal"),
+    ("### are", "quorum/advice.rs", "ServerGroups"),
+    ("### A way", "quorum/advice.rs", "QuorumWay"),
+    ("### fence", "quorum/advice.rs", "LateFence"),
+    ("### refused", "quorum/advice.rs", "QuorumRefusal"),
 ]
 
 Node = dict[str, Any]

@@ -7,7 +7,7 @@ use crate::walk::place::WalkPosition;
 use refloat_action::guard::GuardTruth;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{NoteCode, RunState, SkipReason, StepOutcome, StepStage, UnitPhase};
-use refloat_quorum::{self as quorum, Due};
+use refloat_quorum::{self as quorum, DuePromises};
 use refloat_runbook::Step;
 
 use super::Guards;
@@ -64,8 +64,8 @@ impl Guards<'_> {
             let there = at.with(at.scope.around(&follow.path));
             for (id, way) in follow.ways() {
                 let anyway = format!("to take the risk: refloat resume {} --skip {}", self.log.run(), follow.path);
-                let Due { backup, mut loses } =
-                    quorum::due(&there.scope.outputs(id).to_json(), way, hosts).map_err(|_| {
+                let DuePromises { backup, mut loses } = quorum::due(&there.scope.outputs(id).to_json(), way, hosts)
+                    .map_err(|_| {
                         refuse(format!("`{id}` has given no advice, so nobody knows what `{way}` overrules"))
                             .next(&anyway)
                     })?;

@@ -3,29 +3,31 @@
 use std::collections::{BTreeMap, HashSet};
 use std::fmt::Write;
 
-use refloat_quorum::{Advice, Cluster, Health, Note, Position, Refusal, Way, advise};
+use refloat_quorum::{
+    Advice, ClusterReading, QuorumHealth, QuorumRefusal, QuorumWay, RaftPosition, RecoveryNote, advise,
+};
 
-use super::judge::{self, Verdict, require};
-use super::log::{Set, each, subsets, those};
+use super::judge::{self, ModelVerdict, require};
+use super::log::{ServerBits, each, subsets, those};
 use super::outputs::facts;
 use super::person::mend;
 use super::readings::{names, number, position, set};
 use super::runbooks::{follow, start_together};
-use super::world::{Detail, World};
+use super::world::{ModelWorld, ReadingDetail};
 
-const REFUSALS: [Refusal; 12] = [
-    Refusal::Leader,
-    Refusal::NoLeader,
-    Refusal::Needed,
-    Refusal::NoData,
-    Refusal::Unread,
-    Refusal::TwoHistories,
-    Refusal::MayRun,
-    Refusal::Milder,
-    Refusal::Obstacle,
-    Refusal::Partition,
-    Refusal::Damaged,
-    Refusal::OlderMayWin,
+const REFUSALS: [QuorumRefusal; 12] = [
+    QuorumRefusal::Leader,
+    QuorumRefusal::NoLeader,
+    QuorumRefusal::Needed,
+    QuorumRefusal::NoData,
+    QuorumRefusal::Unread,
+    QuorumRefusal::TwoHistories,
+    QuorumRefusal::MayRun,
+    QuorumRefusal::Milder,
+    QuorumRefusal::Obstacle,
+    QuorumRefusal::Partition,
+    QuorumRefusal::Damaged,
+    QuorumRefusal::OlderMayWin,
 ];
 
 /// More steps than any recovery of five servers needs.
@@ -35,7 +37,7 @@ const PATIENCE: usize = 24;
 const ENOUGH: u64 = 100;
 
 #[derive(Default)]
-pub struct Checker {
+pub struct ModelChecker {
     /// Chooses one form of the readings and of each guard for a cluster. Without it, all forms are checked.
     turn: Option<u64>,
     clusters: u64,
@@ -45,10 +47,10 @@ pub struct Checker {
     faults: BTreeMap<String, (u64, String)>,
     /// The number of cases of each of [`REFUSALS`].
     refusals: [u64; REFUSALS.len()],
-    done: HashSet<World>,
+    done: HashSet<ModelWorld>,
 }
 
-impl Checker {
+impl ModelChecker {
     /// A checker that takes one form of each guard for a cluster.
     pub fn in_turn(seed: u64) -> Self {
         Self { turn: Some(seed), ..Self::default() }
@@ -63,7 +65,7 @@ impl Checker {
         assert!(self.faults.is_empty(), "\n{}", faults.collect::<Vec<_>>().concat());
     }
 
-    pub fn check(&mut self, world: World) {
+    pub fn check(&mut self, world: ModelWorld) {
         if self.faults.values().any(|(count, _)| *count >= ENOUGH) {
             return;
         }
@@ -71,8 +73,10 @@ impl Checker {
         if self.done.len() > 1_000_000 {
             self.done.clear();
         }
-        for detail in self.forms(&world, [Detail::LastEntry, Detail::Terms, Detail::TermsAndCommits]) {
-            let world = World { detail, ..world };
+        for detail in
+            self.forms(&world, [ReadingDetail::LastEntry, ReadingDetail::Terms, ReadingDetail::TermsAndCommits])
+        {
+            let world = ModelWorld { detail, ..world };
             self.recover(world, &mut Vec::new());
             for only in self.forms(&world, subsets(world.reachable() & !world.up)) {
                 self.guard_start(&world, only);
@@ -84,7 +88,7 @@ impl Checker {
     }
 
     /// Checks only the forced quorums of a cluster, but for each choice of lost servers.
-    pub fn check_forces(&mut self, world: &World) {
+    pub fn check_forces(&mut self, world: &ModelWorld) {
         self.clusters += 1;
         let advice = self.advise(&world.read());
         self.note(facts(world, &advice, 0), "diagnosis", || format!("{world}{}", gist(&advice)));
@@ -93,7 +97,7 @@ impl Checker {
         }
     }
 
-    fn forms<T: Copy>(&self, world: &World, all: impl IntoIterator<Item = T>) -> Vec<T> {
+    fn forms<T: Copy>(&self, world: &ModelWorld, all: impl IntoIterator<Item = T>) -> Vec<T> {
         let all: Vec<_> = all.into_iter().collect();
         let Some(turn) = self.turn.filter(|_| !all.is_empty()) else { return all };
         // the choice must not depend on the thread that takes this cluster
@@ -105,7 +109,7 @@ impl Checker {
         vec![all[usize::try_from(mixed % all.len() as u64).expect("a small number")]]
     }
 
-    fn advise(&mut self, cluster: &Cluster) -> Advice {
+    fn advise(&mut self, cluster: &ClusterReading) -> Advice {
         self.states += 1;
         let advice = advise(cluster);
         for refusal in advice.force.refused.into_iter().chain(advice.fence.refused.filter(|_| cluster.lost.is_some())) {
@@ -123,13 +127,13 @@ impl Checker {
         assert!(!self.refusals.contains(&0), "\nbroken: a refusal has no case");
     }
 
-    fn note(&mut self, verdict: Verdict, step: &str, case: impl Fn() -> String) -> bool {
+    fn note(&mut self, verdict: ModelVerdict, step: &str, case: impl Fn() -> String) -> bool {
         let Err(rule) = verdict else { return true };
         self.faults.entry(format!("{step}: {rule}")).or_insert_with(|| (0, case())).0 += 1;
         false
     }
 
-    fn recover(&mut self, world: World, path: &mut Vec<World>) {
+    fn recover(&mut self, world: ModelWorld, path: &mut Vec<ModelWorld>) {
         if path.contains(&world) || path.len() > PATIENCE {
             let story = || {
                 path.iter()
@@ -153,7 +157,7 @@ impl Checker {
                 next = ends;
             }
         }
-        if advice.next.is_none() && advice.state != Health::Healthy {
+        if advice.next.is_none() && advice.state != QuorumHealth::Healthy {
             let mended = mend(world, &advice);
             let needs_the_dead = mended.as_ref().is_some_and(|(code, _)| *code == "silent")
                 && world.silent & world.up == 0
@@ -171,7 +175,14 @@ impl Checker {
     }
 
     /// Follows a way, and gives the ends that break no rule.
-    fn try_way(&mut self, world: &World, advice: &Advice, way: (&str, &Way), step: &str, lost: Set) -> Vec<World> {
+    fn try_way(
+        &mut self,
+        world: &ModelWorld,
+        advice: &Advice,
+        way: (&str, &QuorumWay),
+        step: &str,
+        lost: ServerBits,
+    ) -> Vec<ModelWorld> {
         let (name, way) = way;
         let case = || format!("{world}  lost: {:?}\n{}", names(lost), gist(advice));
         self.note(judge::choice(world, name, way, lost), step, case);
@@ -186,21 +197,21 @@ impl Checker {
             let pending = set(&advice.lost) & world.silent;
             let kept = each(set(&way.hosts)).map(|server| world.log(server).last()).max().expect("a survivor");
             for end in ends.iter().copied() {
-                self.duty(end, pending, Position { term: kept.0, index: kept.1 });
+                self.duty(end, pending, RaftPosition { term: kept.0, index: kept.1 });
             }
         }
         ends
     }
 
     /// Breaks a forced quorum off after its fence, and takes the last write from the disk of each survivor.
-    fn roll_back(&mut self, before: &World, advice: &Advice) {
+    fn roll_back(&mut self, before: &ModelWorld, advice: &Advice) {
         let (mut world, survivors) = (*before, set(&advice.survivors));
         world.wipe(set(&advice.lost) & world.reachable());
         world.stop(survivors);
         each(survivors).for_each(|server| world.logs[server] = before.log(server).writes().nth(1));
         let mut cluster = world.replicate().read();
         for reading in cluster.servers.iter_mut().filter(|reading| advice.survivors.contains(&reading.name)) {
-            reading.noted = Some(Note::Entry(position(before.log(number(&reading.name)))));
+            reading.noted = Some(RecoveryNote::Entry(position(before.log(number(&reading.name)))));
         }
         let again = self.advise(&cluster);
         let keeps_all = |kept| each(survivors).all(|server| world.log(kept).last() >= before.log(server).last());
@@ -210,8 +221,8 @@ impl Checker {
     }
 
     /// Lets lost servers return in every order, after their side has taken a write if it can, and fences them.
-    fn duty(&mut self, mut world: World, pending: Set, kept: Position) {
-        if pending == 0 || world.stalled != 0 || !self.done.insert(World { torn: pending, ..world }) {
+    fn duty(&mut self, mut world: ModelWorld, pending: ServerBits, kept: RaftPosition) {
+        if pending == 0 || world.stalled != 0 || !self.done.insert(ModelWorld { torn: pending, ..world }) {
             return;
         }
         let at_recovery = world;
@@ -222,15 +233,16 @@ impl Checker {
         }
         self.late_leader(at_recovery, pending, kept);
         for back in subsets(pending) {
-            let returned = World { silent: world.silent & !back, up: world.up | back, far: 0, ..world };
+            let returned = ModelWorld { silent: world.silent & !back, up: world.up | back, far: 0, ..world };
             // they may name the leader of the survivors before they store any of its entries
-            let courted = |mut world: World| {
+            let courted = |mut world: ModelWorld| {
                 let leader = each(world.writers() & !pending).next()?;
                 each(back).for_each(|server| world.leaders[server] = Some(leader));
                 Some(world)
             };
             for now in returned.wait().into_iter().flat_map(|world| [Some(world), courted(world)]).flatten() {
-                let cluster = Cluster { lost: Some(names(pending).into()), recovered_at: Some(kept), ..now.read() };
+                let cluster =
+                    ClusterReading { lost: Some(names(pending).into()), recovered_at: Some(kept), ..now.read() };
                 let advice = self.advise(&cluster);
                 let mut fenced = now;
                 fenced.wipe(set(&advice.fence.hosts));
@@ -245,13 +257,16 @@ impl Checker {
     }
 
     /// Lets the lost servers elect a leader on their own, and brings one back alone. Its log may be shorter than the kept one.
-    fn late_leader(&mut self, at_recovery: World, pending: Set, kept: Position) {
-        for mut apart in start_together(World { silent: 0, far: pending, ..at_recovery }, pending) {
+    fn late_leader(&mut self, at_recovery: ModelWorld, pending: ServerBits, kept: RaftPosition) {
+        for mut apart in start_together(ModelWorld { silent: 0, far: pending, ..at_recovery }, pending) {
             apart.stop(pending);
             for back in each(pending).map(|server| 1 << server) {
-                let now = World { silent: at_recovery.silent & !back, far: 0, ..apart };
-                let advice =
-                    self.advise(&Cluster { lost: Some(names(pending).into()), recovered_at: Some(kept), ..now.read() });
+                let now = ModelWorld { silent: at_recovery.silent & !back, far: 0, ..apart };
+                let advice = self.advise(&ClusterReading {
+                    lost: Some(names(pending).into()),
+                    recovered_at: Some(kept),
+                    ..now.read()
+                });
                 let mut fenced = now;
                 fenced.wipe(set(&advice.fence.hosts));
                 let verdict = fence(&at_recovery, &now, &fenced.replicate(), back, &advice);
@@ -260,8 +275,8 @@ impl Checker {
         }
     }
 
-    fn guard_start(&mut self, world: &World, only: Set) {
-        let advice = self.advise(&Cluster { only: Some(names(only).into()), ..world.read() });
+    fn guard_start(&mut self, world: &ModelWorld, only: ServerBits) {
+        let advice = self.advise(&ClusterReading { only: Some(names(only).into()), ..world.read() });
         for (name, way) in advice.ways().into_iter().take(5).filter(|(_, way)| !way.hosts.is_empty()) {
             let step = format!("{name} with only");
             let others = set(&way.hosts) & !world.up & !only;
@@ -271,8 +286,8 @@ impl Checker {
         }
     }
 
-    fn guard_force(&mut self, world: &World, lost: Set) {
-        let advice = self.advise(&Cluster { lost: Some(names(lost).into()), ..world.read() });
+    fn guard_force(&mut self, world: &ModelWorld, lost: ServerBits) {
+        let advice = self.advise(&ClusterReading { lost: Some(names(lost).into()), ..world.read() });
         let case = || format!("{world}  lost: {:?}\n{}\n  {:?}", names(lost), gist(&advice), advice.fence);
         self.note(judge::spares_others(world, &advice).and(facts(world, &advice, lost)), "force with lost", case);
         if !advice.force.hosts.is_empty() {
@@ -292,7 +307,13 @@ impl Checker {
 }
 
 /// Checks the fence of the servers that have come back.
-fn fence(at_recovery: &World, now: &World, fenced: &World, back: Set, advice: &Advice) -> Verdict {
+fn fence(
+    at_recovery: &ModelWorld,
+    now: &ModelWorld,
+    fenced: &ModelWorld,
+    back: ServerBits,
+    advice: &Advice,
+) -> ModelVerdict {
     require(advice.fence.refused.is_none() && set(&advice.fence.hosts) == back, "a returned server is not fenced")?;
     require(fenced.leader().is_some(), "a working cluster is interrupted")?;
     require(fenced.silent != 0 || fenced.writers().is_power_of_two(), "two sides take writes")?;

@@ -1,11 +1,11 @@
 //! Lists the clusters: each past, with every copy and condition of each server, and every choice of leaders.
 
-use super::log::{Log, Set, each, has, subsets, those};
-use super::pasts::{Past, pasts};
-use super::world::{Dialling, World};
+use super::log::{ModelLog, ServerBits, each, has, subsets, those};
+use super::pasts::{ModelPast, pasts};
+use super::world::{Dialling, ModelWorld};
 
 /// The conditions of a server: it runs, is stopped or is dead; then the faults; then the complications.
-pub const CONDITIONS: [fn(&mut World, Set); 21] = [
+pub const CONDITIONS: [fn(&mut ModelWorld, ServerBits); 21] = [
     |w, bit| w.up |= bit,
     |_, _| {},
     |w, bit| w.silent |= bit,
@@ -34,12 +34,12 @@ const FIRST_COMPLICATION: usize = 11;
 
 /// The most servers of a cluster that have a fault or a complication, and the most of these that have a complication.
 #[derive(Clone, Copy)]
-pub struct Limits {
+pub struct ModelLimits {
     pub faults: usize,
     pub complications: usize,
 }
 
-impl Limits {
+impl ModelLimits {
     fn after(self, condition: usize) -> Option<Self> {
         Some(Self {
             faults: self.faults.checked_sub(usize::from(condition >= FIRST_FAULT))?,
@@ -49,15 +49,15 @@ impl Limits {
 }
 
 /// A server's copy and condition.
-type Choice = (Option<Log>, usize);
+type Choice = (Option<ModelLog>, usize);
 
-fn choices(past: &Past, server: usize) -> Vec<Choice> {
+fn choices(past: &ModelPast, server: usize) -> Vec<Choice> {
     let logs = past.logs.iter().filter(|(_, holders)| has(*holders, server)).map(|(log, _)| Some(*log));
     logs.chain([None]).flat_map(|log| (0..CONDITIONS.len()).map(move |condition| (log, condition))).collect()
 }
 
-fn build(past: &Past, chosen: &[Choice]) -> World {
-    let mut world = World { all: (1 << chosen.len()) - 1, observers: past.observers, ..World::default() };
+fn build(past: &ModelPast, chosen: &[Choice]) -> ModelWorld {
+    let mut world = ModelWorld { all: (1 << chosen.len()) - 1, observers: past.observers, ..ModelWorld::default() };
     for (server, (log, condition)) in chosen.iter().enumerate() {
         world.logs[server] = *log;
         CONDITIONS[*condition](&mut world, 1 << server);
@@ -66,18 +66,18 @@ fn build(past: &Past, chosen: &[Choice]) -> World {
 }
 
 /// Whether nothing in the past tells a server from the one before it.
-fn is_twin(past: &Past, server: usize) -> bool {
+fn is_twin(past: &ModelPast, server: usize) -> bool {
     let sets = past.logs.iter().flat_map(|(log, holders)| [*holders, log.config.members, log.config.voters]);
     server > 0 && sets.chain([past.observers]).all(|set| has(set, server) == has(set, server - 1))
 }
 
 /// Visits every cluster of a size within the limits, once for all orders of its twins. `takes` chooses the pasts by number.
-pub fn every(size: usize, limits: Limits, takes: impl Fn(usize) -> bool, visit: &mut dyn FnMut(World)) {
+pub fn every(size: usize, limits: ModelLimits, takes: impl Fn(usize) -> bool, visit: &mut dyn FnMut(ModelWorld)) {
     let pasts = pasts(size);
     for (number, past) in pasts.iter().enumerate().filter(|(number, _)| takes(*number)) {
         let choices: Vec<_> = (0..size).map(|server| (choices(past, server), is_twin(past, server))).collect();
         choose(&choices, 0, limits, &mut Vec::new(), &mut |chosen| {
-            let explains = |other: &Past| {
+            let explains = |other: &ModelPast| {
                 let may_have = |server, log| other.logs.iter().any(|held| held.0 == log && has(held.1, server));
                 let mut logs = chosen.iter().enumerate();
                 other.observers == past.observers && logs.all(|(at, held)| held.0.is_none_or(|log| may_have(at, log)))
@@ -92,7 +92,7 @@ pub fn every(size: usize, limits: Limits, takes: impl Fn(usize) -> bool, visit: 
 fn choose(
     choices: &[(Vec<Choice>, bool)],
     previous: usize,
-    limits: Limits,
+    limits: ModelLimits,
     chosen: &mut Vec<Choice>,
     visit: &mut dyn FnMut(&[Choice]),
 ) {
@@ -107,19 +107,19 @@ fn choose(
 }
 
 /// Visits the clusters of three servers with one history, in which each server is stopped or has this one condition.
-pub fn with_condition(condition: usize, visit: &mut dyn FnMut(World)) {
+pub fn with_condition(condition: usize, visit: &mut dyn FnMut(ModelWorld)) {
     let past = &pasts(3)[0];
     let own = |server| {
         let mut all = choices(past, server);
         all.retain(|(_, other)| [STOPPED, condition].contains(other));
         (all, is_twin(past, server))
     };
-    let limits = Limits { faults: 3, complications: 3 };
+    let limits = ModelLimits { faults: 3, complications: 3 };
     choose(&[0, 1, 2].map(own), 0, limits, &mut Vec::new(), &mut |chosen| variants(build(past, chosen), visit));
 }
 
 /// Visits the clusters of so many random choices. Half of their servers may have any condition.
-pub fn sample(size: usize, count: usize, mut seed: u64, visit: &mut dyn FnMut(World)) {
+pub fn sample(size: usize, count: usize, mut seed: u64, visit: &mut dyn FnMut(ModelWorld)) {
     let mut below = |limit: usize| {
         seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         usize::try_from(seed >> 33).expect("31 bits") % limit
@@ -136,7 +136,7 @@ pub fn sample(size: usize, count: usize, mut seed: u64, visit: &mut dyn FnMut(Wo
 }
 
 /// Visits a cluster with each kind of product that makes a difference to it.
-fn variants(world: World, visit: &mut dyn FnMut(World)) {
+fn variants(world: ModelWorld, visit: &mut dyn FnMut(ModelWorld)) {
     if world.damaged & !world.with_data() != 0 || world.far == world.all || world.all == 1 && world.deaf != 0 {
         return;
     }
@@ -151,15 +151,15 @@ fn variants(world: World, visit: &mut dyn FnMut(World)) {
     ];
     for (dialling, snapshot) in products.into_iter().take(if world.moved == 0 { 1 } else { 3 + usize::from(lags) }) {
         for can_ask in [false, true].into_iter().take(if world.hidden == 0 { 1 } else { 2 }) {
-            with_leaders(World { can_ask, dialling, snapshot, ..world }, visit);
+            with_leaders(ModelWorld { can_ask, dialling, snapshot, ..world }, visit);
         }
     }
 }
 
 /// Visits a cluster without a leader, and with each set of leaders that it may have. One that has just lost its majority, or
 /// has just failed, is still named by the servers that have its log.
-fn with_leaders(world: World, visit: &mut dyn FnMut(World)) {
-    let mut visit = |world: World| {
+fn with_leaders(world: ModelWorld, visit: &mut dyn FnMut(ModelWorld)) {
+    let mut visit = |world: ModelWorld| {
         if each(world.stalled).all(|server| world.leaders[server].is_some()) {
             visit(world);
         }
@@ -171,8 +171,8 @@ fn with_leaders(world: World, visit: &mut dyn FnMut(World)) {
         // a leader has the last entry of its term, and nobody has led a forced configuration before an election
         let is_last =
             world.logs.iter().flatten().all(|other| *other == log || other.term != log.term || !other.holds(log));
-        let alike = |set: Set| if has(set, server) { set } else { !set };
-        let World { up, hung, stalled, full, silent, far, deaf, blocked, damaged, hidden, moved, .. } = world;
+        let alike = |set: ServerBits| if has(set, server) { set } else { !set };
+        let ModelWorld { up, hung, stalled, full, silent, far, deaf, blocked, damaged, hidden, moved, .. } = world;
         let traits = [up, hung, stalled, full, silent, far, deaf, blocked, damaged, hidden, moved, log.config.voters];
         let equals = traits.into_iter().fold(with_log(log), |equals, set| equals & alike(set));
         has(log.config.voters, server)

@@ -1,18 +1,19 @@
 //! The start from a snapshot: clusters of the model in which some logs are damaged, each beside a sound snapshot.
 
-use refloat_quorum::{Cluster, Floor, advise};
+use refloat_quorum::{ClusterReading, SnapshotFloor, advise};
 
-use super::clusters::{self, Limits};
-use super::judge::{Verdict, choice, require, spares_others};
-use super::log::{Log, each, has, subsets};
+use super::clusters::{self, ModelLimits};
+use super::judge::{ModelVerdict, choice, require, spares_others};
+use super::log::{ModelLog, each, has, subsets};
 use super::readings::{members, number, set};
-use super::world::World;
+use super::world::ModelWorld;
 
 /// Checks the advice if each snapshot lacks so many writes. Counts the starts from one.
-fn check(world: &World, lag: usize, starts: &mut usize) -> Verdict {
+fn check(world: &ModelWorld, lag: usize, starts: &mut usize) -> ModelVerdict {
     let floor = |server| if lag == 0 { Some(world.log(server)) } else { world.log(server).writes().nth(lag) };
-    let told = |log: Log| Floor { term: log.term, index: log.index, servers: members(log.config), since: 0 };
-    let mut cluster = Cluster { starts_from_snapshot: true, ..world.read() };
+    let told =
+        |log: ModelLog| SnapshotFloor { term: log.term, index: log.index, servers: members(log.config), since: 0 };
+    let mut cluster = ClusterReading { starts_from_snapshot: true, ..world.read() };
     for reading in cluster.servers.iter_mut().filter(|reading| has(world.torn & !world.unread(), number(&reading.name)))
     {
         reading.log.floor = floor(number(&reading.name)).map(told);
@@ -54,16 +55,16 @@ fn check(world: &World, lag: usize, starts: &mut usize) -> Verdict {
 #[test]
 fn advice_holds_with_snapshots() {
     let mut starts = 0;
-    let mut visit = |world: World| {
+    let mut visit = |world: ModelWorld| {
         for torn in subsets(world.with_data() & world.reachable() & !world.up) {
-            let world = World { torn: world.torn | torn, damaged: world.damaged | torn, ..world };
+            let world = ModelWorld { torn: world.torn | torn, damaged: world.damaged | torn, ..world };
             for lag in [0, 1] {
                 assert_eq!(check(&world, lag, &mut starts), Ok(()), "snapshots lack {lag} writes in {world}");
             }
         }
     };
     for (size, faults) in [(1, 1), (2, 1), (3, 0)] {
-        clusters::every(size, Limits { faults, complications: faults }, |_| true, &mut visit);
+        clusters::every(size, ModelLimits { faults, complications: faults }, |_| true, &mut visit);
     }
     for size in 3..=5 {
         clusters::sample(size, 1000, 1, &mut visit);

@@ -16,8 +16,8 @@ mod world;
 
 use std::sync::Mutex;
 
-use checker::Checker;
-use clusters::Limits;
+use checker::ModelChecker;
+use clusters::ModelLimits;
 
 /// Chooses the samples: 1 in the gate, and the date in `make nightly`.
 fn seed() -> u64 {
@@ -26,20 +26,24 @@ fn seed() -> u64 {
 
 #[test]
 fn advice_holds_on_small_clusters() {
-    let mut checker = Checker::in_turn(seed());
+    let mut checker = ModelChecker::in_turn(seed());
     for (size, faults) in [(1, 1), (2, 0), (3, 0)] {
-        clusters::every(size, Limits { faults, complications: faults }, |_| true, &mut |world| checker.check(world));
+        clusters::every(size, ModelLimits { faults, complications: faults }, |_| true, &mut |world| {
+            checker.check(world)
+        });
     }
     checker.finish("up to 3 servers without faults");
 }
 
 #[test]
 fn advice_holds_with_each_refusal() {
-    let mut checker = Checker::default();
+    let mut checker = ModelChecker::default();
     for condition in 0..clusters::CONDITIONS.len() {
         clusters::with_condition(condition, &mut |world| checker.check_forces(&world));
     }
-    clusters::every(2, Limits { faults: 0, complications: 0 }, |_| true, &mut |world| checker.check_forces(&world));
+    clusters::every(2, ModelLimits { faults: 0, complications: 0 }, |_| true, &mut |world| {
+        checker.check_forces(&world)
+    });
     checker.finish("each condition, with any servers lost");
     checker.count_refusals();
 }
@@ -47,7 +51,7 @@ fn advice_holds_with_each_refusal() {
 #[test]
 fn advice_holds_on_sampled_clusters() {
     let seed = seed();
-    let mut checker = Checker::in_turn(seed);
+    let mut checker = ModelChecker::in_turn(seed);
     for (size, count) in [(2, 300), (3, 900), (4, 100), (5, 100)] {
         clusters::sample(size, count, seed, &mut |world| checker.check(world));
     }
@@ -65,9 +69,9 @@ fn campaign_of_quorums() {
     let turn = (size > 2 && std::env::var_os("REFLOAT_ALL_GUARDS").is_none()).then(seed);
     let taken = Mutex::new(std::collections::HashSet::new());
     let work = || {
-        let mut checker = turn.map_or_else(Checker::default, Checker::in_turn);
+        let mut checker = turn.map_or_else(ModelChecker::default, ModelChecker::in_turn);
         let takes = |past| taken.lock().expect("no panic").insert(past);
-        clusters::every(size, Limits { faults, complications }, takes, &mut |world| checker.check(world));
+        clusters::every(size, ModelLimits { faults, complications }, takes, &mut |world| checker.check(world));
         checker.finish(&piece);
     };
     std::thread::scope(|scope| {

@@ -1,36 +1,36 @@
 //! Compares each output that a runbook reads with the truth.
 
-use refloat_quorum::{Advice, Health, Refusal, Way};
+use refloat_quorum::{Advice, QuorumHealth, QuorumRefusal, QuorumWay};
 
-use super::judge::{Verdict, require};
-use super::log::{Config, NAMES, Set, each, has, those};
+use super::judge::{ModelVerdict, require};
+use super::log::{ModelConfig, NAMES, ServerBits, each, has, those};
 use super::readings::{OUTSIDER, number, set};
-use super::world::World;
+use super::world::ModelWorld;
 
-fn within(some: Set, all: Set) -> bool {
+fn within(some: ServerBits, all: ServerBits) -> bool {
     some & !all == 0
 }
 
-impl World {
+impl ModelWorld {
     /// The servers whose sound copy a reading shows.
-    fn shown(&self) -> Set {
+    fn shown(&self) -> ServerBits {
         self.with_data() & self.reachable() & !self.unread() & !self.damaged
     }
 
     /// The servers that answer and name a leader.
-    fn naming(&self) -> Set {
+    fn naming(&self) -> ServerBits {
         those(self.answering(), |server| self.leaders[server].is_some())
     }
 
     /// The copies of which a reading shows that Raft would prefer them to this one.
-    fn newer_than(&self, kept: usize) -> Set {
+    fn newer_than(&self, kept: usize) -> ServerBits {
         let told = self.with_data() & self.reachable() & !self.unread() & !self.torn;
         those(told, |server| self.log(server).last() > self.log(kept).last())
     }
 }
 
 /// Checks the outputs that say what is. `lost` are the servers that a person has given up.
-pub fn facts(world: &World, advice: &Advice, lost: Set) -> Verdict {
+pub fn facts(world: &ModelWorld, advice: &Advice, lost: ServerBits) -> ModelVerdict {
     kinds(world, advice)?;
     leaders(world, advice, lost)?;
     configuration(world, advice, lost)?;
@@ -52,7 +52,7 @@ pub fn facts(world: &World, advice: &Advice, lost: Set) -> Verdict {
     force(world, advice, lost)
 }
 
-fn kinds(world: &World, advice: &Advice) -> Verdict {
+fn kinds(world: &ModelWorld, advice: &Advice) -> ModelVerdict {
     let (are, seen) = (&advice.are, world.reachable() & !world.unread());
     let able = world.reachable() & !world.hung & !world.blocked & !world.full;
     for (found, truth, rule) in [
@@ -84,7 +84,7 @@ fn kinds(world: &World, advice: &Advice) -> Verdict {
     require(are.partitioned.is_empty() || world.far | world.deaf != 0, "a sound network is called cut")
 }
 
-fn leaders(world: &World, advice: &Advice, lost: Set) -> Verdict {
+fn leaders(world: &ModelWorld, advice: &Advice, lost: ServerBits) -> ModelVerdict {
     let (led, working) = (set(&advice.are.with_leader), set(&advice.are.working));
     require(within(led, world.naming() & !lost), "a server without a leader is called led")?;
     require(within(working, led), "a server without a leader is called working")?;
@@ -94,7 +94,7 @@ fn leaders(world: &World, advice: &Advice, lost: Set) -> Verdict {
     let is_open = world.silent | world.hung | world.stalled | world.unread() | world.deaf | lost == 0;
     let Some(true_leader) = world.leader().filter(|_| world.claiming().is_power_of_two()) else {
         return require(
-            !advice.leads || !is_open || advice.state == Health::Outage,
+            !advice.leads || !is_open || advice.state == QuorumHealth::Outage,
             "`leads` holds, and no writes are taken",
         );
     };
@@ -104,7 +104,7 @@ fn leaders(world: &World, advice: &Advice, lost: Set) -> Verdict {
     require(!is_open || within(sound, led) && within(sound & in_place, working), "a working server is not called so")
 }
 
-fn configuration(world: &World, advice: &Advice, lost: Set) -> Verdict {
+fn configuration(world: &ModelWorld, advice: &Advice, lost: ServerBits) -> ModelVerdict {
     let (are, led, copies) = (&advice.are, set(&advice.are.with_leader), world.shown() & !lost);
     let Some(newest) = advice.newest.as_deref().map(number) else {
         require(led != 0 || copies == 0, "no copy is called the newest")?;
@@ -121,8 +121,8 @@ fn configuration(world: &World, advice: &Advice, lost: Set) -> Verdict {
             .is_none_or(|server| server == newest || !has(copies & world.answering(), server)),
         "the leader is not `newest`",
     )?;
-    let Config { members, voters, moved } = world.log(newest).config;
-    let of = |all: &[refloat_quorum::Member], voters_only: bool| {
+    let ModelConfig { members, voters, moved } = world.log(newest).config;
+    let of = |all: &[refloat_quorum::RaftMember], voters_only: bool| {
         all.iter()
             .filter(|member| member.voter || !voters_only)
             .fold(0, |set, member| set | 1 << number(&member.address))
@@ -139,12 +139,12 @@ fn configuration(world: &World, advice: &Advice, lost: Set) -> Verdict {
         those(set(&are.ahead), |server| world.logs[server] == world.logs[newest]) == 0,
         "an equal copy is called ahead",
     )?;
-    let electors = World { up: set(&are.electors), stalled: 0, leaders: [None; 5], ..*world };
+    let electors = ModelWorld { up: set(&are.electors), stalled: 0, leaders: [None; 5], ..*world };
     require(electors.up == 0 || electors.must_win() != 0, "`are.electors` elect nobody")
 }
 
-fn force(world: &World, advice: &Advice, lost: Set) -> Verdict {
-    let Way { hosts, gives_up, refused, .. } = &advice.force;
+fn force(world: &ModelWorld, advice: &Advice, lost: ServerBits) -> ModelVerdict {
+    let QuorumWay { hosts, gives_up, refused, .. } = &advice.force;
     let (survivors, kept) = (set(&advice.survivors), world.all & !lost);
     require(hosts.is_empty() == refused.is_some(), "a force has hosts and a refusal, or neither")?;
     require(refused.is_some() || set(hosts) == survivors, "a force has other hosts than the survivors")?;
@@ -158,25 +158,27 @@ fn force(world: &World, advice: &Advice, lost: Set) -> Verdict {
     let copies = world.with_data() & world.reachable();
     let is_true = match refused {
         None => true,
-        Some(Refusal::Leader) => world.naming() & kept != 0,
-        Some(Refusal::NoData) => survivors == 0 || !within(survivors, world.shown()),
-        Some(Refusal::Unread) => world.unread() & kept != 0,
-        Some(Refusal::TwoHistories) => {
+        Some(QuorumRefusal::Leader) => world.naming() & kept != 0,
+        Some(QuorumRefusal::NoData) => survivors == 0 || !within(survivors, world.shown()),
+        Some(QuorumRefusal::Unread) => world.unread() & kept != 0,
+        Some(QuorumRefusal::TwoHistories) => {
             each(copies).any(|server| world.logs[server] != newest.and_then(|server| world.logs[server]))
         }
-        Some(Refusal::MayRun) => world.hung | world.silent & world.up != 0,
-        Some(Refusal::Milder) => advice.next.is_some() || !advice.are.electors.is_empty(),
-        Some(Refusal::Obstacle) => {
+        Some(QuorumRefusal::MayRun) => world.hung | world.silent & world.up != 0,
+        Some(QuorumRefusal::Milder) => advice.next.is_some() || !advice.are.electors.is_empty(),
+        Some(QuorumRefusal::Obstacle) => {
             let config = newest.map(|server| (server, world.log(server).config));
             // a majority needs no force, but its start waits for a server that hangs or cannot be read
             let waits =
                 world.hung | world.unread() != 0 && config.is_some_and(|(_, config)| config.is_quorum(copies & kept));
             world.blocked | world.full != 0 || waits || config.is_some_and(|(own, config)| config.voters == 1 << own)
         }
-        Some(Refusal::Partition) => world.far | world.deaf != 0,
-        Some(Refusal::Damaged) => world.damaged & kept != 0,
-        Some(Refusal::OlderMayWin) => newest.is_some_and(|server| Config::of(survivors).is_quorum(older(server))),
-        Some(Refusal::NoLeader | Refusal::Needed) => false,
+        Some(QuorumRefusal::Partition) => world.far | world.deaf != 0,
+        Some(QuorumRefusal::Damaged) => world.damaged & kept != 0,
+        Some(QuorumRefusal::OlderMayWin) => {
+            newest.is_some_and(|server| ModelConfig::of(survivors).is_quorum(older(server)))
+        }
+        Some(QuorumRefusal::NoLeader | QuorumRefusal::Needed) => false,
     };
     require(is_true, "a force is refused for a false reason")
 }

@@ -1,21 +1,21 @@
 //! The logs that Raft, disks that go back in time, and forced quorums can leave on the servers of a cluster.
 
-use super::log::{Config, Log, Set};
+use super::log::{ModelConfig, ModelLog, ServerBits};
 
 /// Logs that can be found together, each with the servers that may have it.
-pub struct Past {
-    pub observers: Set,
-    pub logs: Vec<(Log, Set)>,
+pub struct ModelPast {
+    pub observers: ServerBits,
+    pub logs: Vec<(ModelLog, ServerBits)>,
 }
 
-pub fn pasts(size: usize) -> Vec<Past> {
-    let (all, last): (Set, Set) = ((1 << size) - 1, 1 << (size - 1));
-    let whole = Config::of(all);
-    let begun = |config| Log::found(config, None).grow(1, 2);
+pub fn pasts(size: usize) -> Vec<ModelPast> {
+    let (all, last): (ServerBits, ServerBits) = ((1 << size) - 1, 1 << (size - 1));
+    let whole = ModelConfig::of(all);
+    let begun = |config| ModelLog::found(config, None).grow(1, 2);
     let old = begun(whole);
     let (stale, newest) = (old.grow(2, 3), old.grow(2, 4));
     let mut pasts = Vec::new();
-    let mut add = |observers, logs: &[(Log, Set)]| pasts.push(Past { observers, logs: logs.to_vec() });
+    let mut add = |observers, logs: &[(ModelLog, ServerBits)]| pasts.push(ModelPast { observers, logs: logs.to_vec() });
 
     // one history, with copies that lag or went back
     add(0, &[(old, all), (stale, all), (newest, all)]);
@@ -36,13 +36,13 @@ pub fn pasts(size: usize) -> Vec<Past> {
     add(0, &[(begun(fewer), all), (begun(fewer).change(whole), all)]);
     add(0, &[(old, all), (stale.change(fewer), all)]);
     if size > 2 {
-        let first = begun(Config::of(1));
-        add(0, &[(first, 1), (first.change(Config::of(3)).change(whole).grow(2, 5), all)]);
+        let first = begun(ModelConfig::of(1));
+        add(0, &[(first, 1), (first.change(ModelConfig::of(3)).change(whole).grow(2, 5), all)]);
     }
 
     // a quorum was forced; each side has taken no writes since, few or many
     for survivors in [1, 3].into_iter().filter(|survivors| *survivors < all) {
-        let forced = old.force(Config::of(survivors));
+        let forced = old.force(ModelConfig::of(survivors));
         for ours in [forced, forced.grow(2, 3), forced.grow(2, 5)] {
             let has_majority = whole.is_quorum(all & !survivors);
             for theirs in [old, dropped].into_iter().chain(has_majority.then(|| old.grow(3, 4))) {
@@ -52,15 +52,15 @@ pub fn pasts(size: usize) -> Vec<Past> {
     }
 
     // the last server has data of another cluster: its own, one with other servers, or one with the same names
-    for config in [Config::of(last), Config::of(last | 0b110_0000)] {
-        for foreign in [Log::found(config, None), Log::found(config, None).grow(3, 5)] {
+    for config in [ModelConfig::of(last), ModelConfig::of(last | 0b110_0000)] {
+        for foreign in [ModelLog::found(config, None), ModelLog::found(config, None).grow(3, 5)] {
             add(0, &[(newest, all), (foreign, last)]);
         }
     }
-    add(0, &[(Log::found(whole, Some(3)).grow(2, 4), all), (Log::found(whole, Some(4)).grow(3, 5), last)]);
+    add(0, &[(ModelLog::found(whole, Some(3)).grow(2, 4), all), (ModelLog::found(whole, Some(4)).grow(3, 5), last)]);
 
     // the last server has no vote: by design, or not yet
-    let watched = begun(Config { voters: all & !last, ..whole });
+    let watched = begun(ModelConfig { voters: all & !last, ..whole });
     add(last, &[(watched, all), (watched.grow(2, 3), all)]);
     add(0, &[(watched, all), (watched.change(whole), all)]);
     pasts

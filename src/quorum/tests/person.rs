@@ -2,9 +2,9 @@
 
 use refloat_quorum::Advice;
 
-use super::log::{Set, each, those};
+use super::log::{ServerBits, each, those};
 use super::readings::set;
-use super::world::World;
+use super::world::ModelWorld;
 
 /// The causes that a person turns to, in this order.
 const CAUSES: [&str; 15] = [
@@ -26,17 +26,18 @@ const CAUSES: [&str; 15] = [
 ];
 
 /// The first cause whose remedy changes something, with the states that it can lead to.
-pub fn mend(world: World, advice: &Advice) -> Option<(&'static str, Vec<World>)> {
+pub fn mend(world: ModelWorld, advice: &Advice) -> Option<(&'static str, Vec<ModelWorld>)> {
     CAUSES.into_iter().find_map(|code| {
         let hosts = set(advice.causes.get(code)?);
         let mended = if hosts == 0 { Vec::new() } else { remedies(world, code, hosts) };
         let is_wait = matches!(code, "catching_up" | "election" | "requests_hang" | "requests_fail");
-        let ends: Vec<_> = mended.into_iter().filter(|next| is_wait || *next != world).flat_map(World::wait).collect();
+        let ends: Vec<_> =
+            mended.into_iter().filter(|next| is_wait || *next != world).flat_map(ModelWorld::wait).collect();
         (!ends.is_empty() && !ends.contains(&world)).then_some((code, ends))
     })
 }
 
-fn remedies(mut world: World, code: &str, hosts: Set) -> Vec<World> {
+fn remedies(mut world: ModelWorld, code: &str, hosts: ServerBits) -> Vec<ModelWorld> {
     match code {
         "crash" => {
             // the reason of a crash shows whether the copy is damaged
@@ -50,7 +51,7 @@ fn remedies(mut world: World, code: &str, hosts: Set) -> Vec<World> {
         "two_leaders" => {
             let without = |leader| {
                 // both sides are read before one is stopped
-                let mut world = World { hidden: 0, ..world };
+                let mut world = ModelWorld { hidden: 0, ..world };
                 world.stop(those(world.all, |server| world.leaders[server] == Some(leader)));
                 world
             };
@@ -58,7 +59,7 @@ fn remedies(mut world: World, code: &str, hosts: Set) -> Vec<World> {
         }
         "two_histories" if world.history.is_none() => {
             let copies = world.with_data() & world.reachable() & !world.damaged & !world.unread();
-            return each(copies).map(|server| World { history: Some(server), ..world }).collect();
+            return each(copies).map(|server| ModelWorld { history: Some(server), ..world }).collect();
         }
         "two_histories" | "newer_data" | "damaged" | "diverged" => world.wipe(hosts),
         "requests_hang" => world.stalled = 0,

@@ -1,11 +1,11 @@
 //! Raft's rules: elections, replication and commits.
 
-use super::log::{Config, Set, each, has, those};
-use super::world::{Dialling, World};
+use super::log::{ModelConfig, ServerBits, each, has, those};
+use super::world::{Dialling, ModelWorld};
 
-impl World {
+impl ModelWorld {
     /// The running members that a server reaches by its own configuration, with itself.
-    pub fn peers(&self, server: usize) -> Set {
+    pub fn peers(&self, server: usize) -> ServerBits {
         let config = self.log(server).config;
         let in_place = !(config.moved ^ self.moved);
         // a snapshot goes to the address in the configuration
@@ -20,28 +20,28 @@ impl World {
     }
 
     /// The servers that take themselves for leaders.
-    pub fn claiming(&self) -> Set {
+    pub fn claiming(&self) -> ServerBits {
         those(self.up, |server| self.leaders[server] == Some(server))
     }
 
-    pub fn followers(&self, leader: usize) -> Set {
+    pub fn followers(&self, leader: usize) -> ServerBits {
         those(self.peers(leader), |server| self.leaders[server] == Some(leader))
     }
 
     /// Whether a leader has a majority among these servers, and is one of them.
-    pub fn leads_with(&self, leader: usize, servers: Set) -> bool {
+    pub fn leads_with(&self, leader: usize, servers: ServerBits) -> bool {
         has(servers & self.up, leader)
             && self.leaders[leader] == Some(leader)
             && self.log(leader).config.is_quorum(self.followers(leader) & servers)
     }
 
     /// The leaders that take writes.
-    pub fn writers(&self) -> Set {
+    pub fn writers(&self) -> ServerBits {
         those(self.up, |server| self.leads_with(server, self.storing()))
     }
 
     /// The servers whose leader has a majority.
-    pub fn led(&self) -> Set {
+    pub fn led(&self) -> ServerBits {
         each(those(self.up, |server| self.leads_with(server, self.up)))
             .fold(0, |led, server| led | self.followers(server))
     }
@@ -58,7 +58,7 @@ impl World {
     }
 
     /// The servers that may be elected. Empty servers vote for anybody, and those with a leader for any voter they know.
-    pub fn may_win(&self) -> Set {
+    pub fn may_win(&self) -> ServerBits {
         let led = self.led();
         those(self.with_data() & self.up & !led, |server| {
             self.is_elected_by(server, |voter| !has(led, voter) || self.lists(voter, server))
@@ -66,7 +66,7 @@ impl World {
     }
 
     /// The servers that every product would elect: by voters that have data of the same cluster, and know them.
-    pub fn must_win(&self) -> Set {
+    pub fn must_win(&self) -> ServerBits {
         let free = self.with_data() & self.up & !self.led() & !self.hung;
         let is_kin = |one: usize, other: usize| {
             self.log(one).mark.zip(self.log(other).mark).is_none_or(|(one, other)| one == other)
@@ -115,7 +115,7 @@ impl World {
     }
 
     /// Appends a configuration to the log of a leader.
-    pub fn reconfigure(&mut self, leader: usize, config: Config) {
+    pub fn reconfigure(&mut self, leader: usize, config: ModelConfig) {
         if self.log(leader).config != config {
             self.logs[leader] = Some(self.log(leader).change(config));
         }

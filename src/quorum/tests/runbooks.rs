@@ -1,13 +1,13 @@
 //! Follows a way as a runbook would, through every order of starts and every election.
 
-use refloat_quorum::{Advice, Way};
+use refloat_quorum::{Advice, QuorumWay};
 
-use super::log::{Config, Log, Set, each, has};
+use super::log::{ModelConfig, ModelLog, ServerBits, each, has};
 use super::readings::{number, set};
-use super::world::World;
+use super::world::ModelWorld;
 
 /// Every state that a way can end in.
-pub fn follow(mut world: World, name: &str, way: &Way, advice: &Advice) -> Vec<World> {
+pub fn follow(mut world: ModelWorld, name: &str, way: &QuorumWay, advice: &Advice) -> Vec<ModelWorld> {
     let first = set(&way.first);
     world.stop(set(&way.stop));
     match name {
@@ -20,7 +20,7 @@ pub fn follow(mut world: World, name: &str, way: &Way, advice: &Advice) -> Vec<W
         }
         "restore" => {
             world.wipe(first);
-            let backup = Log::found(world.config_of(first), Some(9));
+            let backup = ModelLog::found(world.config_of(first), Some(9));
             each(first).for_each(|server| world.logs[server] = Some(backup));
         }
         _ => {}
@@ -29,10 +29,12 @@ pub fn follow(mut world: World, name: &str, way: &Way, advice: &Advice) -> Vec<W
     for server in way.later.iter().map(|name| number(name)) {
         worlds = distinct(worlds.into_iter().flat_map(|world| act(world, name, server)));
     }
-    distinct(worlds.into_iter().map(|world| World { history: world.history.filter(|_| world.led() == 0), ..world }))
+    distinct(
+        worlds.into_iter().map(|world| ModelWorld { history: world.history.filter(|_| world.led() == 0), ..world }),
+    )
 }
 
-fn distinct(worlds: impl Iterator<Item = World>) -> Vec<World> {
+fn distinct(worlds: impl Iterator<Item = ModelWorld>) -> Vec<ModelWorld> {
     worlds.fold(Vec::new(), |mut found, world| {
         found.extend((!found.contains(&world)).then_some(world));
         found
@@ -40,7 +42,7 @@ fn distinct(worlds: impl Iterator<Item = World>) -> Vec<World> {
 }
 
 /// Starts servers in every order, with any election between two starts, and waits.
-pub fn start_together(world: World, servers: Set) -> Vec<World> {
+pub fn start_together(world: ModelWorld, servers: ServerBits) -> Vec<ModelWorld> {
     let mut states = vec![(world, servers & !world.up)];
     let (mut ends, mut done) = (Vec::new(), 0);
     while let Some(&(world, left)) = states.get(done) {
@@ -62,10 +64,10 @@ pub fn start_together(world: World, servers: Set) -> Vec<World> {
 }
 
 /// Acts on one server of `later`. All but `ask` need a leader that commits.
-fn act(mut world: World, name: &str, server: usize) -> Vec<World> {
+fn act(mut world: ModelWorld, name: &str, server: usize) -> Vec<ModelWorld> {
     let bit = 1 << server;
     if name == "ask" {
-        let stopped = |mut world: World| {
+        let stopped = |mut world: ModelWorld| {
             world.hidden &= !(bit & world.up);
             world.stop(bit);
             world.replicate()
@@ -86,23 +88,23 @@ fn act(mut world: World, name: &str, server: usize) -> Vec<World> {
     }
 }
 
-impl World {
+impl ModelWorld {
     /// The leader that takes writes from clients of the hosts that can be reached.
     pub fn leader(&self) -> Option<usize> {
         each(self.writers()).find(|server| self.followers(*server) & self.answering() != 0)
     }
 
-    fn config_of(&self, voters: Set) -> Config {
-        Config { moved: self.moved & voters, ..Config::of(voters) }
+    fn config_of(&self, voters: ServerBits) -> ModelConfig {
+        ModelConfig { moved: self.moved & voters, ..ModelConfig::of(voters) }
     }
 
     /// Lists the servers that the leader reaches at their address, with the vote that they are meant to have.
-    pub fn add(mut self, servers: Set) -> Self {
+    pub fn add(mut self, servers: ServerBits) -> Self {
         let Some(leader) = self.leader() else { return self };
         let servers = servers & self.side(leader) & self.storing();
         let rest = self.log(leader).config.without(servers);
         let keeps_vote = !self.observers | self.log(leader).config.voters;
-        let config = Config {
+        let config = ModelConfig {
             members: rest.members | servers,
             voters: rest.voters | servers & keeps_vote,
             moved: rest.moved | servers & self.moved,

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::log::{Log, NAMES, Set, each, has, those};
+use super::log::{ModelLog, NAMES, ServerBits, each, has, those};
 
 /// How a server takes part from an address that a configuration does not have.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -15,7 +15,7 @@ pub enum Dialling {
 
 /// How much a reading tells of a log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub enum Detail {
+pub enum ReadingDetail {
     #[default]
     LastEntry,
     Terms,
@@ -23,73 +23,73 @@ pub enum Detail {
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
-pub struct World {
-    pub all: Set,
+pub struct ModelWorld {
+    pub all: ServerBits,
     /// `None` is an empty disk.
-    pub logs: [Option<Log>; 5],
+    pub logs: [Option<ModelLog>; 5],
     /// The leader that each server knows.
     pub leaders: [Option<usize>; 5],
     /// Their processes run.
-    pub up: Set,
+    pub up: ServerBits,
     /// They do not answer, and may or may not take part in Raft.
-    pub hung: Set,
+    pub hung: ServerBits,
     /// They answer and know a leader, and their disks hang.
-    pub stalled: Set,
-    pub full: Set,
+    pub stalled: ServerBits,
+    pub full: ServerBits,
     /// No SSH. Those that are not up have no power.
-    pub silent: Set,
+    pub silent: ServerBits,
     /// They are on the other side of a partition.
-    pub far: Set,
+    pub far: ServerBits,
     /// They reach the others, and nobody reaches them.
-    pub deaf: Set,
+    pub deaf: ServerBits,
     /// They have an obstacle, and do not start.
-    pub blocked: Set,
+    pub blocked: ServerBits,
     /// Their copies are corrupt, and they do not start.
-    pub damaged: Set,
+    pub damaged: ServerBits,
     /// The damaged ones that do not even tell their last entry.
-    pub torn: Set,
+    pub torn: ServerBits,
     /// Their disks cannot be read.
-    pub hidden: Set,
+    pub hidden: ServerBits,
     /// They are at their second address.
-    pub moved: Set,
-    pub observers: Set,
+    pub moved: ServerBits,
+    pub observers: ServerBits,
     /// Whether a server that answers tells its log, also if its disk cannot be read.
     pub can_ask: bool,
     pub dialling: Dialling,
     /// The write up to which every log that has it is a snapshot.
-    pub snapshot: Option<Log>,
-    pub detail: Detail,
+    pub snapshot: Option<ModelLog>,
+    pub detail: ReadingDetail,
     /// The choice of a person between two histories.
     pub history: Option<usize>,
 }
 
-impl World {
-    pub fn reachable(&self) -> Set {
+impl ModelWorld {
+    pub fn reachable(&self) -> ServerBits {
         self.all & !self.silent
     }
 
-    pub fn answering(&self) -> Set {
+    pub fn answering(&self) -> ServerBits {
         self.up & !self.silent & !self.hung
     }
 
     /// The servers that can store a vote or an entry.
-    pub fn storing(&self) -> Set {
+    pub fn storing(&self) -> ServerBits {
         self.up & !self.full & !self.stalled
     }
 
-    pub fn unread(&self) -> Set {
+    pub fn unread(&self) -> ServerBits {
         self.hidden & self.reachable() & !if self.can_ask { self.answering() } else { 0 }
     }
 
-    pub fn with_data(&self) -> Set {
+    pub fn with_data(&self) -> ServerBits {
         those(self.all, |server| self.logs[server].is_some())
     }
 
-    pub fn holding(&self, write: Log) -> Set {
+    pub fn holding(&self, write: ModelLog) -> ServerBits {
         those(self.all, |server| self.logs[server].is_some_and(|log| log.holds(write)))
     }
 
-    pub fn log(&self, server: usize) -> Log {
+    pub fn log(&self, server: usize) -> ModelLog {
         self.logs[server].expect("a server with data")
     }
 
@@ -98,16 +98,16 @@ impl World {
     }
 
     /// The servers that one can call, with itself.
-    pub fn side(&self, server: usize) -> Set {
+    pub fn side(&self, server: usize) -> ServerBits {
         self.all & !self.deaf & if has(self.far, server) { self.far } else { !self.far } | 1 << server
     }
 
     /// The servers of which a host that can be reached sees at least the port.
-    pub fn in_sight(&self) -> Set {
+    pub fn in_sight(&self) -> ServerBits {
         each(self.reachable()).fold(0, |seen, server| seen | self.side(server))
     }
 
-    pub fn stop(&mut self, servers: Set) {
+    pub fn stop(&mut self, servers: ServerBits) {
         self.up &= !servers;
         self.hung &= !servers;
         self.stalled &= !servers;
@@ -115,7 +115,7 @@ impl World {
     }
 
     /// Stops servers, and moves their data aside.
-    pub fn wipe(&mut self, servers: Set) {
+    pub fn wipe(&mut self, servers: ServerBits) {
         self.stop(servers);
         self.damaged &= !servers;
         self.torn &= !servers;
@@ -135,7 +135,7 @@ impl World {
     }
 }
 
-impl fmt::Display for World {
+impl fmt::Display for ModelWorld {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let traits = [
             (self.up, "up"),
@@ -160,7 +160,7 @@ impl fmt::Display for World {
             writeln!(f, "  {}: {}{leader};{log}", NAMES[server], words.join(" "))?;
         }
         if self.moved != 0 {
-            writeln!(f, "  moved votes: {:?}, snapshot: {:?}", self.dialling, self.snapshot.map(Log::last))?;
+            writeln!(f, "  moved votes: {:?}, snapshot: {:?}", self.dialling, self.snapshot.map(ModelLog::last))?;
         }
         writeln!(f, "  readings: {:?}", self.detail)?;
         self.history.map_or(Ok(()), |server| writeln!(f, "  history: {}", NAMES[server]))

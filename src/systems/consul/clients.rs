@@ -18,7 +18,7 @@ use crate::text::{distinct, mentions};
 use crate::trouble;
 use crate::words::Checked;
 use refloat_base::address::HostPort;
-use refloat_quorum::{HostSet, Serves};
+use refloat_quorum::{HostSet, ServingState};
 
 const DNS: ReadOnlyScript = ReadOnlyScript { name: "dns.sh", text: include_str!("dns.sh") };
 /// The seconds in which an agent tells the servers of a change.
@@ -176,7 +176,7 @@ async fn ask(host: &InspectedHost<'_>, it: &Server) -> Agent {
 
 /// Asks the servers that serve, and then the client agents that run. Without a leader, each would only say so.
 pub(super) async fn read(hosts: &[InspectedHost<'_>], servers: &mut [Server]) {
-    let serving = those(servers, |it| it.serves == Some(Serves::Ok));
+    let serving = those(servers, |it| it.serves == Some(ServingState::Ok));
     let clients = those(servers, |it| !serving.is_empty() && it.own.is_client && it.running && it.is_up);
     let sample = serving.union(&clients.iter().take(SAMPLE).collect::<HostSet>());
     let each = hosts.iter().zip(servers).filter(|(_, it)| it.is_in(&sample));

@@ -15,7 +15,7 @@ use crate::raft::refusals::NeedsItsVote;
 use crate::raft::{fence, read, seed, those};
 use crate::refusal::Refusals;
 use crate::text::distinct;
-use refloat_quorum::{Advice, HostSet, State};
+use refloat_quorum::{Advice, HostSet, ProcessState};
 
 /// Refuses hosts of another datacenter, a key or token that no server has, and a change of a host that is no server.
 pub(super) fn settings(servers: &[Server], params: &Params, way: Option<Way>, refusals: &mut Refusals) {
@@ -128,7 +128,7 @@ pub(super) fn remove(
 
 /// Whether its service starts it again and again, so that its process comes and goes.
 fn crashes(server: &Server) -> bool {
-    server.reading.state == State::Stopped && server.cause.is_some()
+    server.reading.state == ProcessState::Stopped && server.cause.is_some()
 }
 
 /// Refuses unless each server can be stopped, and each survivor would read peers.json.

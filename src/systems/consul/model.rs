@@ -6,7 +6,7 @@ use super::config::Config;
 use crate::host::InspectedHost;
 use crate::raft::{Pod, Product, RaftServer, RaftServers, force, restart, seed, those};
 use refloat_facts::settings::FoundSettings;
-use refloat_quorum::{self as quorum, HostSet, MovedVotes, Reading};
+use refloat_quorum::{self as quorum, HostSet, MovedVotes, ServerReading};
 
 pub static PRODUCT: Product = Product {
     name: "Consul",
@@ -75,7 +75,7 @@ pub struct Params {
     pub left: HostSet,
     pub failed: HostSet,
     /// The outputs `answer` of the servers that were asked.
-    pub answers: Vec<Reading>,
+    pub answers: Vec<ServerReading>,
     #[serde(flatten)]
     pub force: force::Params,
 }
@@ -318,9 +318,9 @@ impl Server {
     }
 }
 
-pub(super) fn cluster(servers: &Servers) -> quorum::Cluster {
+pub(super) fn cluster(servers: &Servers) -> quorum::ClusterReading {
     let addresses_change = servers.iter().any(|it| it.pod.pod_state.is_some());
-    quorum::Cluster { moved_votes: MovedVotes::Always, addresses_change, ..servers.cluster(&PRODUCT) }
+    quorum::ClusterReading { moved_votes: MovedVotes::Always, addresses_change, ..servers.cluster(&PRODUCT) }
 }
 
 #[derive(Default, Serialize)]

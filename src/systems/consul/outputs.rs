@@ -13,7 +13,7 @@ use crate::raft::safety_copy::SafetyCopies;
 use crate::raft::seed::Seed;
 use crate::raft::{fence, force};
 use crate::refusal::Refusals;
-use refloat_quorum::{Advice, HostSet, Reading};
+use refloat_quorum::{Advice, HostSet, ServerReading};
 
 /// The causes beside those of Raft, in the order in which they are shown.
 const CAUSES: &[Cause] =
@@ -55,7 +55,7 @@ pub struct Cluster {
     /// The `folder`, `archive` and contents (`holds`) of each safety copy, by host.
     pub safety_copies: SafetyCopies,
     pub late: fence::Late,
-    pub answer: Option<Reading>,
+    pub answer: Option<ServerReading>,
     /// Why a start must be refused; otherwise empty.
     pub hopeless: Refusals,
     /// The number of servers in Raft after a removal.

@@ -18,7 +18,7 @@ use refloat_base::address::HostPort;
 use refloat_facts::LogState;
 use refloat_facts::raft::RaftLog;
 use refloat_facts::settings::FoundSettings;
-use refloat_quorum::{HostSet, Reading, Role, Serves};
+use refloat_quorum::{HostSet, ServerReading, ServerRole, ServingState};
 
 /// A server without a leader may know no other token than that for recovery. Just after an outage, this can take over 10 s.
 pub(super) const INFO: &str = r#"[ -n "${CONSUL_RECOVERY_TOKEN-}" ] && CONSUL_HTTP_TOKEN=$CONSUL_RECOVERY_TOKEN timeout 12 consul info || timeout 12 consul info"#;
@@ -155,10 +155,10 @@ impl RaftProduct for Consul {
             it.reading.id = Some(it.rpc_address.clone());
         }
         if let Some(what) = it.own.outsider.clone() {
-            it.reading.role = Role::Outsider;
+            it.reading.role = ServerRole::Outsider;
             it.reading.why = Some(what);
         } else if it.own.observer || it.own.shares_zone && entry.is_some_and(|entry| !entry.voter) {
-            it.reading.role = Role::Observer;
+            it.reading.role = ServerRole::Observer;
         }
     }
 
@@ -185,7 +185,7 @@ impl RaftProduct for Consul {
 async fn read_links(host: &InspectedHost<'_>, server: &mut Server, all: &[Server], as_client: bool) {
     let places =
         |is_up: bool| all.iter().filter(|it| it.is_up == is_up).map(|it| it.rpc_address.clone()).collect::<HostSet>();
-    let Reading { log, leader, ports, serves, .. } = &mut server.reading;
+    let ServerReading { log, leader, ports, serves, .. } = &mut server.reading;
     let members: Vec<String> = log.servers.iter().map(|member| member.address.clone()).collect();
     let near = places(true).union(&members).without(&places(false));
     let far = places(false);
@@ -198,16 +198,16 @@ async fn read_links(host: &InspectedHost<'_>, server: &mut Server, all: &[Server
         server.profile.trouble.request = trouble::error(answer);
     }
     *serves = request.and_then(|answer| match answer.map(|response| response.status) {
-        Ok(200) => Some(Serves::Ok),
+        Ok(200) => Some(ServingState::Ok),
         Ok(403) => None,
-        Ok(_) => Some(Serves::Refused),
-        Err(_) => Some(Serves::Hung),
+        Ok(_) => Some(ServingState::Refused),
+        Err(_) => Some(ServingState::Hung),
     });
     // a follower whose disk hangs still confirms the leader
     let is_behind = all.iter().any(|it| it.reading.address == *leader && it.reading.log.index > log.index);
     if let Some(index) = log.index.filter(|_| as_client && is_behind) {
         let stays = host.with_env(&[("INFO", Some(INFO))]).within(120).script(LAG, &[&index.to_string()]).await;
-        *serves = serves.filter(|serves| stays.is_ok() || *serves != Serves::Ok);
+        *serves = serves.filter(|serves| stays.is_ok() || *serves != ServingState::Ok);
         server.log_stalls = stays.is_ok_and(|printed| printed.exit == 0);
     }
 }

@@ -19,7 +19,7 @@ use crate::raft::summaries;
 use crate::raft::{causes, force, kept, restart, those};
 use crate::system::InspectionContext;
 use crate::text::distinct;
-use refloat_quorum::{self as quorum, Advice, HostSet, State};
+use refloat_quorum::{self as quorum, Advice, HostSet, ProcessState};
 
 pub(super) fn judge(
     servers: &Servers,
@@ -30,7 +30,7 @@ pub(super) fn judge(
     let is_down = |it: &Server| it.own.outsider.is_some() && it.leader.is_none() && it.has_data == Some(true);
     let down = those(servers, is_down).only_if(params.datacenter.is_none());
     let mut input =
-        quorum::Cluster { can_ask: true, other_is_down: !down.is_empty(), ..super::model::cluster(servers) };
+        quorum::ClusterReading { can_ask: true, other_is_down: !down.is_empty(), ..super::model::cluster(servers) };
     let mut found = servers.stability();
     clients::findings(servers, &mut found);
     found.add(those(servers, |it| awaits_upgrade(it, servers)), Found::OldProtocol);
@@ -153,7 +153,7 @@ fn sort(servers: &Servers, advice: &Advice) -> Survey {
         removable: those(servers, |it| it.is_in(&advice.remove.hosts) && !is_alive(it)),
         // with three servers, Consul mends the address by itself once they have joined
         misplaced: *leads && !advice.readdress.hosts.is_empty() && advice.members.len() == 1 && own.len() < 3,
-        stopped: servers.iter().any(|it| it.is_in(&to_start) && it.state == State::Stopped),
+        stopped: servers.iter().any(|it| it.is_in(&to_start) && it.state == ProcessState::Stopped),
         in_pods: servers.iter().any(|it| it.own.in_pod),
         discard: !are.damaged.is_empty() && force.gives_up.without(&are.damaged).is_empty(),
         forced: (voting.len() < servers.len()).then_some(voting),

@@ -8,7 +8,7 @@ use crate::raft::earlier::Picked;
 use crate::raft::{compare, entries, those};
 use crate::refusal::Refusals;
 use refloat_base::address::HostPort;
-use refloat_quorum::{self as quorum, Advice, CauseCode as _, HostSet, State};
+use refloat_quorum::{self as quorum, Advice, CauseCode as _, HostSet, ProcessState};
 
 /// The copies that a start, a join or a replacement may overrule, unless the newest log is shown to have their entries. It
 /// shows that only as far back as its snapshot.
@@ -17,19 +17,21 @@ pub(super) fn at_stake(servers: &Servers, Advice { start, join, replace, newest,
     let is_unproven = |it: &Server| newest.is_some_and(|log| log.terms.is_empty() && log.term != it.reading.log.term);
     let backup = start.backup.union(&join.backup).union(&replace.backup);
     let loses = start.loses.union(&join.loses).union(&replace.loses);
-    those(servers, |it| it.reading.state != State::Silent && it.is_in(&backup) && (it.is_in(&loses) || is_unproven(it)))
+    those(servers, |it| {
+        it.reading.state != ProcessState::Silent && it.is_in(&backup) && (it.is_in(&loses) || is_unproven(it))
+    })
 }
 
 pub(super) fn advise_force(servers: &Servers, params: &Params) -> Advice {
     // a survivor whose peers.json still waits cannot be compared, and need not be: of two, the newer one wins
     let are_two = servers.len() == params.force.lost.len() + 2;
     let lost = those(servers, |it| it.is_in(&params.force.lost) || are_two && it.has_peers_json == Some(true));
-    quorum::advise(&quorum::Cluster { lost: Some(lost), ..cluster(servers) })
+    quorum::advise(&quorum::ClusterReading { lost: Some(lost), ..cluster(servers) })
 }
 
 /// The cluster for a start of these servers. Only the next start tells whether the reason of a crash is gone.
-fn starting(servers: &Servers, only: HostSet) -> quorum::Cluster {
-    let mut cluster = quorum::Cluster { only: Some(only), ..cluster(servers) };
+fn starting(servers: &Servers, only: HostSet) -> quorum::ClusterReading {
+    let mut cluster = quorum::ClusterReading { only: Some(only), ..cluster(servers) };
     for reading in &mut cluster.servers {
         reading.obstacle.take_if(|code| code == Cause::CRASH.code());
     }
@@ -37,7 +39,7 @@ fn starting(servers: &Servers, only: HostSet) -> quorum::Cluster {
 }
 
 pub(super) fn ask(servers: &Servers, params: &Params, found: &mut Cluster, targets: &mut Targets) {
-    found.advice = quorum::advise(&quorum::Cluster { can_ask: true, ..starting(servers, params.left.clone()) });
+    found.advice = quorum::advise(&quorum::ClusterReading { can_ask: true, ..starting(servers, params.left.clone()) });
     let Advice { are, ask, .. } = &found.advice;
     targets.following = are.with_leader.clone();
     targets.paused = ask.stop.clone();
@@ -58,15 +60,16 @@ pub(super) fn start(
     let mut now = servers.clone();
     for Server { reading, .. } in &mut now.all {
         *reading = params.answers.iter().find(|it| it.name == reading.name).unwrap_or(reading).clone();
-        reading.state = if paused.contains(&reading.name) { State::Stopped } else { reading.state };
+        reading.state = if paused.contains(&reading.name) { ProcessState::Stopped } else { reading.state };
     }
     found.advice = quorum::advise(&starting(&now, left.union(paused)));
     let advice @ Advice { are, start, join, readdress, .. } = &found.advice;
-    let in_state = |state: State| those(&now, |it| it.reading.state == state);
+    let in_state = |state: ProcessState| those(&now, |it| it.reading.state == state);
     let is_led = !are.with_leader.is_empty();
     let misplaced = left.intersection(&readdress.hosts);
     // copies that are still unknown may do
-    let may_do = !are.unknown.is_empty() && start.hosts.union(&in_state(State::Running)).len() >= advice.majority;
+    let may_do =
+        !are.unknown.is_empty() && start.hosts.union(&in_state(ProcessState::Running)).len() >= advice.majority;
     let may_elect = !are.electors.is_empty() || !misplaced.is_empty() || may_do;
     if let Some(difference) = entries::difference(&now) {
         return refusals.add(CannotStart::EntriesDiffer { difference });
@@ -80,8 +83,9 @@ pub(super) fn start(
     );
     let are_strays = !is_led && start.hosts.is_empty() && may_elect && left.intersection(&are.members).is_empty();
     refusals.when(are_strays || !advice.cause(Cause::TWO_HISTORIES).is_empty(), CannotStart::NoMembers);
-    let is_idle =
-        |it: &Server| !is_led && !it.is_in(left) && it.reading.state == State::Stopped && it.is_in(&are.operable);
+    let is_idle = |it: &Server| {
+        !is_led && !it.is_in(left) && it.reading.state == ProcessState::Stopped && it.is_in(&are.operable)
+    };
     refusals.on(
         those(servers, |it| is_idle(it) && (it.is_in(&start.gives_up) || !may_elect && it.own.store.is_some())),
         CannotStart::AnotherIsStopped,
@@ -93,7 +97,7 @@ pub(super) fn start(
     if !targets.to_keep_running.is_empty() {
         found.hopeless = std::mem::take(refusals);
     }
-    let overruled = left.intersection(&join.backup.union(&are.unknown.intersection(&in_state(State::Stopped))));
+    let overruled = left.intersection(&join.backup.union(&are.unknown.intersection(&in_state(ProcessState::Stopped))));
     targets.force.to_back_up = start.backup.union(&readdress.backup).union(&overruled);
     let given_up = at_stake(servers, advice).intersection(left).union(&readdress.loses);
     targets.given_up = given_up.without(&start.loses.union(&are.silent));
@@ -116,7 +120,7 @@ fn is_passed_over(it: &Server, all: &[Server]) -> bool {
         other.log.servers.iter().any(|member| member.id == id && (!member.voter || has_joined))
             || roster.is_some_and(|roster| roster.has_twice(id))
     };
-    let waits = it.reading.state == State::Running && it.reading.leader.is_none();
+    let waits = it.reading.state == ProcessState::Running && it.reading.leader.is_none();
     waits && all.iter().filter(|other| other.reading.leader.is_some()).any(knows_it)
 }
 
@@ -129,11 +133,11 @@ pub(super) fn rejoin(
 ) {
     let failed = &params.failed;
     let discard = params.force.discard_data;
-    found.advice = quorum::advise(&quorum::Cluster { only: Some(failed.clone()), ..cluster(servers) });
+    found.advice = quorum::advise(&quorum::ClusterReading { only: Some(failed.clone()), ..cluster(servers) });
     let advice @ Advice { are, start, join, replace, .. } = &found.advice;
     let failed_that = |holds: &dyn Fn(&Server) -> bool| those(servers, |it| it.is_in(failed) && holds(it));
     let is_unplaced =
-        |it: &Server| it.reading.state == State::Stopped && it.own.store.is_some() && !it.is_in(&start.hosts);
+        |it: &Server| it.reading.state == ProcessState::Stopped && it.own.store.is_some() && !it.is_in(&start.hosts);
     // such a copy may lead a second cluster, or overrule this one
     let is_unreadable = |it: &Server| it.disk.error.is_some() && it.is_in(&are.operable) && advice.newest.is_some();
     let unreadable = failed_that(&|it| !discard && is_unplaced(it) && is_unreadable(it));

@@ -9,14 +9,14 @@ use super::Standing;
 use refloat_facts::LogState;
 use refloat_facts::etcd::{EtcdLog, WalPosition};
 use refloat_facts::raft::RaftLog;
-use refloat_quorum::Position;
+use refloat_quorum::RaftPosition;
 
 /// The log of a copy or of the leader, in the same form for all products.
 #[derive(Clone, Debug)]
 pub struct History {
-    pub last: Position,
+    pub last: RaftPosition,
     /// The lowest known entry of each of the last terms.
-    terms: Vec<Position>,
+    terms: Vec<RaftPosition>,
     /// A digest of some entries, by their place. It is empty for an entry without a command.
     marks: BTreeMap<String, String>,
     /// etcd's ID of the cluster.
@@ -33,7 +33,7 @@ pub struct History {
 #[derive(Clone, Debug)]
 pub struct Kept {
     pub run: String,
-    pub last: Position,
+    pub last: RaftPosition,
     /// The Raft ID of its server, or etcd's IDs of the clusters that were replaced.
     pub ids: Vec<String>,
     /// etcd's mark of its start.
@@ -44,20 +44,20 @@ pub struct Kept {
 
 const START: &str = "start";
 
-fn positions(points: &[WalPosition]) -> Vec<Position> {
-    points.iter().map(|point| Position { term: point.term, index: point.index }).collect()
+fn positions(points: &[WalPosition]) -> Vec<RaftPosition> {
+    points.iter().map(|point| RaftPosition { term: point.term, index: point.index }).collect()
 }
 
 impl History {
     /// A log of which only the last entry is known.
-    pub fn ending(last: Position) -> Self {
+    pub fn ending(last: RaftPosition) -> Self {
         let (terms, marks) = (Vec::new(), BTreeMap::new());
         Self { last, terms, marks, cluster: None, members: None, snapshot: None, is_whole: false }
     }
 
     /// `None` unless its last entry was read.
     pub fn of_raft(log: &RaftLog) -> Option<Self> {
-        let last = Position { term: log.term?, index: log.index? };
+        let last = RaftPosition { term: log.term?, index: log.index? };
         let sums =
             log.checksums.iter().flat_map(|term| (term.index..).zip(&term.crc).map(|(n, crc)| (term.term, n, *crc)));
         let mark = |(term, n, crc): (u64, u64, u32)| {
@@ -76,7 +76,7 @@ impl History {
 
     /// `None` unless its last entry was read.
     pub fn of_etcd(log: &EtcdLog) -> Option<Self> {
-        let last = Position { term: log.term?, index: log.index? };
+        let last = RaftPosition { term: log.term?, index: log.index? };
         let mut marks = log.marks.clone();
         marks.extend(log.mark.clone().filter(|_| log.snapshot == Some(0)).map(|mark| (START.to_owned(), mark)));
         // the first entries are made of the settings, and are the same each time
@@ -91,7 +91,7 @@ impl History {
     }
 
     /// Whether it has an entry of this term at this index. `None` if it no longer has that part.
-    fn has(&self, entry: Position) -> Option<bool> {
+    fn has(&self, entry: RaftPosition) -> Option<bool> {
         match self.terms.iter().rfind(|first| first.index <= entry.index) {
             _ if entry.index > self.last.index => Some(false),
             Some(first) => Some(first.term == entry.term),

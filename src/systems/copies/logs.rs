@@ -8,7 +8,7 @@ use crate::fact::EtcdLogAt;
 use crate::host::{HostAnswer, InspectedHost, NoAnswer};
 use crate::raft::compare::LogAt;
 use crate::system::InspectionContext;
-use refloat_quorum::{Reading, Role};
+use refloat_quorum::{ServerReading, ServerRole};
 
 /// A longer log no longer has its first entry, so it is not read for that.
 const YOUNG: u64 = 100_000;
@@ -17,13 +17,13 @@ const YOUNG: u64 = 100_000;
 pub struct Site<'a> {
     pub host: &'a InspectedHost<'a>,
     pub data_dir: &'a str,
-    pub reading: &'a Reading,
+    pub reading: &'a ServerReading,
     pub log: LogAt,
 }
 
 impl Site<'_> {
     fn is_member(&self) -> bool {
-        self.reading.role != Role::Outsider && self.reading.leader.is_some()
+        self.reading.role != ServerRole::Outsider && self.reading.leader.is_some()
     }
 
     fn leads(&self) -> bool {
@@ -43,7 +43,7 @@ pub async fn read(
     let lists = sites.iter().map(|site| super::of_server(site.host, site.data_dir, context.copies));
     let mut all = join_all(lists.collect::<Vec<_>>()).await;
     let before = all.clone();
-    let own = sites.iter().zip(&before).filter(|(site, _)| site.reading.role != Role::Outsider);
+    let own = sites.iter().zip(&before).filter(|(site, _)| site.reading.role != ServerRole::Outsider);
     let listed: Vec<Listed<'_>> =
         own.filter_map(|(site, list)| Some(Listed(site, list.as_ref()?.as_ref().ok()?))).collect();
     let leads = |server: &&Listed<'_>| server.0.leads();
@@ -129,7 +129,7 @@ impl Listed<'_> {
 }
 
 /// The members whose data in use is older than the copies of a run. One of them has carried the history on.
-fn witnesses<'a>(run: &str, listed: &'a [Listed<'a>]) -> Vec<&'a Reading> {
+fn witnesses<'a>(run: &str, listed: &'a [Listed<'a>]) -> Vec<&'a ServerReading> {
     let made = |server: &Listed<'_>| server.1.copies.iter().filter(|copy| copy.run == run).map(|copy| copy.made).min();
     let first = listed.iter().filter_map(made).min();
     let is_older = |server: &&Listed<'_>| {

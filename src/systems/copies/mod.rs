@@ -12,7 +12,7 @@ use jiff::Timestamp;
 use crate::fact::RaftLogAt;
 use crate::host::{HostAnswer, InspectedHost, ReadOnlyScript, ScriptOutput, ask_if};
 use refloat_base::ids::RunId;
-use refloat_quorum::{HostSet, Position};
+use refloat_quorum::{HostSet, RaftPosition};
 
 const LIST: ReadOnlyScript = ReadOnlyScript { name: "copies.sh", text: include_str!("copies.sh") };
 
@@ -84,7 +84,7 @@ pub enum Form {
         version: u32,
     },
     /// A packed backup, with the last entry that its run has noted.
-    Archive(Position),
+    Archive(RaftPosition),
 }
 
 /// How a copy relates to the data in use.
@@ -171,7 +171,7 @@ fn parse(host: &str, text: &str) -> Listing {
             "now" => now = rest.parse().unwrap_or(0),
             "noted" => {
                 let (seconds, json) = rest.split_once(' ').unwrap_or_default();
-                noted = seconds.parse::<i64>().ok().zip(serde_json::from_str::<Position>(json).ok());
+                noted = seconds.parse::<i64>().ok().zip(serde_json::from_str::<RaftPosition>(json).ok());
             }
             "copy" => {
                 let copy = parse_copy(host, rest, now, noted);
@@ -192,7 +192,7 @@ fn parse(host: &str, text: &str) -> Listing {
     all
 }
 
-fn parse_copy(host: &str, line: &str, now: i64, noted: Option<(i64, Position)>) -> Option<Copy> {
+fn parse_copy(host: &str, line: &str, now: i64, noted: Option<(i64, RaftPosition)>) -> Option<Copy> {
     let [seconds, kib, path] = line.splitn(3, ' ').collect::<Vec<_>>()[..] else { return None };
     let ((kind, run), made) = origin(path).zip(seconds.parse::<i64>().ok())?;
     // a forced quorum notes the last entry before it packs its backup

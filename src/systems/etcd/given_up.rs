@@ -15,7 +15,7 @@ use crate::refusal::Refusals;
 use crate::text::distinct;
 use refloat_base::address::HostPort;
 use refloat_base::ids::RunId;
-use refloat_quorum::{HostSet, Position};
+use refloat_quorum::{HostSet, RaftPosition};
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Note {
@@ -61,7 +61,7 @@ pub(super) fn unread(all: &[Server]) -> Option<(&String, &String)> {
 pub(super) fn kept(all: &[Server]) -> Option<history::Kept> {
     let (Note { run, clusters, kept }, _) = latest(all)?;
     let Kept { term, index, mark } = kept.clone()?;
-    let last = Position { term: term?, index: index? };
+    let last = RaftPosition { term: term?, index: index? };
     Some(history::Kept { run: run.clone(), last, ids: clusters.clone(), mark, is_replaced: false })
 }
 

@@ -12,7 +12,7 @@ use crate::tls::Tls;
 use refloat_facts::etcd::{EtcdLog, WalMember};
 use refloat_facts::settings::FoundSettings;
 use refloat_facts::volume::Volume;
-use refloat_quorum::{HostSet, Reading, Serves};
+use refloat_quorum::{HostSet, ServerReading, ServingState};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Way {
@@ -161,7 +161,7 @@ pub struct Live {
     pub frozen: bool,
     pub leader: String,
     #[serde(deserialize_with = "known")]
-    pub serves: Option<Serves>,
+    pub serves: Option<ServingState>,
     pub revision: u64,
     pub db_size: u64,
     /// 0 before etcd 3.4.
@@ -187,7 +187,7 @@ pub struct Server {
     pub live: Live,
     pub signs: Signs,
     pub condition: Condition,
-    pub reading: Reading,
+    pub reading: ServerReading,
     pub moved: bool,
     pub has_read_log: bool,
     /// The certificate that it serves to clients. Only a survey reads it.

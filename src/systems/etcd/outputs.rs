@@ -106,7 +106,7 @@ impl Serialize for Problem {
 }
 
 /// A line of the survey's table.
-pub fn row(it: &Server, row: &quorum::Row, advice: &Advice, copies: &quorum::Copies) -> Json {
+pub fn row(it: &Server, row: &quorum::SurveyRow, advice: &Advice, copies: &quorum::RankedCopies) -> Json {
     let why = match &row.why {
         _ if it.is_in(&copies.foreign) && !it.condition.full => "another history",
         _ if it.is_in(advice.cause(Cause::NO_ANSWER)) => "it does not answer",

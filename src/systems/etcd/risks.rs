@@ -18,7 +18,7 @@ use crate::risks::{self, Code, Risks, next_start};
 use crate::system::InspectionRequest;
 use refloat_facts::settings::FoundSettings;
 use refloat_inspect::backups::BackupVars;
-use refloat_quorum::Role;
+use refloat_quorum::ServerRole;
 
 /// A database that fills this share of its quota is nearly full.
 const HIGH_PERCENT: u64 = 80;
@@ -114,7 +114,7 @@ pub(super) async fn can_stop(request: &InspectionRequest<'_, Etcd>, all: &[Serve
     }
     let only = (*way == Some(Way::Restart)).then_some(&params.only);
     let is_meant = |it: &Server| {
-        it.reading.role != Role::Outsider && restart::may_restart(&it.reading.name, only, &params.lost, context)
+        it.reading.role != ServerRole::Outsider && restart::may_restart(&it.reading.name, only, &params.lost, context)
     };
     let meant = hosts.iter().zip(all).filter(|(_, it)| is_meant(it));
     let each = meant.map(|((host, _), it)| async move {
@@ -128,7 +128,7 @@ pub(super) async fn can_stop(request: &InspectionRequest<'_, Etcd>, all: &[Serve
 
 pub(super) async fn read(request: &InspectionRequest<'_, Etcd>, all: &[Server]) -> Risks {
     let own = request.hosts.iter().map(|(host, _)| host).zip(all);
-    let own: Vec<_> = own.filter(|(_, it)| it.reading.role != Role::Outsider).collect();
+    let own: Vec<_> = own.filter(|(_, it)| it.reading.role != ServerRole::Outsider).collect();
     let next = join_all(own.iter().map(|(host, it)| next_settings(host, it)).collect::<Vec<_>>()).await;
     let servers: Vec<_> = own.iter().zip(&next).map(|((host, it), next)| describe(host, it, next.as_ref())).collect();
     let mut risks = risks::read(&servers, &backups(request)).await;

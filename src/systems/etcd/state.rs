@@ -18,7 +18,7 @@ use crate::tls::{Name, Tls};
 use refloat_base::address::HostPort;
 use refloat_facts::LogState;
 use refloat_facts::etcd::{EtcdLog, WalMember};
-use refloat_quorum::{self as quorum, HostSet, Log, ORIGIN, Reading, Role, Serves};
+use refloat_quorum::{self as quorum, HostSet, LogReading, ORIGIN, ServerReading, ServerRole, ServingState};
 
 /// The room that a new WAL needs.
 pub(super) const WAL_BYTES: u64 = 150 << 20;
@@ -40,7 +40,9 @@ impl Server {
 
     /// Whether it is of this cluster, and its answers count.
     pub(super) fn is_known(&self) -> bool {
-        self.signs.reachable && self.reading.role != Role::Outsider && (self.own.problem.is_none() || self.live.works)
+        self.signs.reachable
+            && self.reading.role != ServerRole::Outsider
+            && (self.own.problem.is_none() || self.live.works)
     }
 
     pub fn is_copy(&self) -> bool {
@@ -249,22 +251,22 @@ impl Server {
         }
         // a member whose disk hangs does not learn of a new leader
         let witness =
-            led.find(|it| self.live.serves == Some(Serves::Hung) && it.own.disk.cluster == self.own.disk.cluster);
+            led.find(|it| self.live.serves == Some(ServingState::Hung) && it.own.disk.cluster == self.own.disk.cluster);
         Some(witness.unwrap_or(self).live.leader.clone()).filter(|id| !id.is_empty())
     }
 
-    fn to_reading(&self, all: &[Self]) -> Reading {
+    fn to_reading(&self, all: &[Self]) -> ServerReading {
         let Self { own, live: Live { works, serves, .. }, condition, reading: so_far, .. } = self;
         let disk = &own.disk;
         let mut it = condition.reading(&so_far.name);
-        let member = |WalMember { id, urls, learner, .. }| quorum::Member {
+        let member = |WalMember { id, urls, learner, .. }| quorum::RaftMember {
             id,
             address: address(&urls.join(",")),
             voter: !learner,
         };
         let state = Some(kind(condition.copy));
         let servers = self.members().iter().cloned().map(member).collect();
-        it.log = Log {
+        it.log = LogReading {
             state,
             applied: disk.commit.max(self.floor()),
             servers,
@@ -280,10 +282,11 @@ impl Server {
         it.serves = *serves;
         it.ports = so_far.ports.clone();
         it.marks = so_far.marks.clone();
-        it.why = own.problem.as_ref().map(Problem::to_string).or(it.why).filter(|_| so_far.role != Role::Outsider);
+        it.why =
+            own.problem.as_ref().map(Problem::to_string).or(it.why).filter(|_| so_far.role != ServerRole::Outsider);
         // beside three or five voters, one more vote would make up for no further failure
-        let voters = those(all, |other| other.reading.role != Role::Outsider && !other.is_learner()).len();
-        it.role = if self.is_learner() && [3, 5, 7].contains(&voters) { Role::Observer } else { so_far.role };
+        let voters = those(all, |other| other.reading.role != ServerRole::Outsider && !other.is_learner()).len();
+        it.role = if self.is_learner() && [3, 5, 7].contains(&voters) { ServerRole::Observer } else { so_far.role };
         if *works {
             it.obstacle = condition.cause.map(Into::into);
             it.full = false; // its open WAL has room
@@ -370,20 +373,20 @@ pub(super) async fn read(hosts: &[(InspectedHost<'_>, Vars)], all: &mut [Server]
     let company = Company::of(all);
     join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.look_closer(host, params, way, company))).await;
     for (n, host) in hosts.iter().enumerate() {
-        all[n].reading.role = if all[n].is_outsider(host, all) { Role::Outsider } else { Role::Server };
+        all[n].reading.role = if all[n].is_outsider(host, all) { ServerRole::Outsider } else { ServerRole::Server };
     }
     let members = anchor(all, params).map(|it| it.members().to_vec()).unwrap_or_default();
     // etcd knows a member by its ID, whatever its address is now
     let is = |it: &Server, member: &WalMember| it.is_copy() && it.own.disk.member.as_ref() == Some(&member.id);
     let free: Vec<WalMember> = members.iter().filter(|member| !all.iter().any(|it| is(it, member))).cloned().collect();
-    for (it, host) in all.iter_mut().zip(&hosts).filter(|(it, _)| it.reading.role != Role::Outsider) {
+    for (it, host) in all.iter_mut().zip(&hosts).filter(|(it, _)| it.reading.role != ServerRole::Outsider) {
         let by_url = free.iter().find(|member| it.has_url_of(member) || !host.is_up() && is_on(member, host));
         let by_name = free.iter().find(|member| member.name == it.own.name);
         it.own.entry = members.iter().find(|member| is(it, member)).or(by_name).or(by_url).cloned();
     }
     join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.locate(host))).await;
     let led = those(all, |it| it.is_known() && it.live.works);
-    let peers = all.iter().filter(|it| it.reading.role != Role::Outsider).map(|it| it.own.address.clone());
+    let peers = all.iter().filter(|it| it.reading.role != ServerRole::Outsider).map(|it| it.own.address.clone());
     let clients = all.iter().filter(|it| it.is_in(&led)).map(|it| address(&it.own.advertised));
     let unclaimed = free.iter().map(|it| address(&it.urls.join(",")));
     let places = distinct(peers.chain(clients).chain(unclaimed));

@@ -14,7 +14,10 @@ use crate::raft::{Product, RaftServer, RaftServers, kept, restart};
 use crate::refusal::Refusals;
 use crate::text::distinct;
 use refloat_base::address::HostPort;
-use refloat_quorum::{self as quorum, Advice, Copies, Health, HostSet, MovedVotes, Rebuild, Refusal, Role, State};
+use refloat_quorum::{
+    self as quorum, Advice, HostSet, MovedVotes, ProcessState, QuorumHealth, QuorumRefusal, RankedCopies, RebuildInput,
+    ServerRole,
+};
 
 pub(super) static PRODUCT: Product = Product {
     name: "etcd",
@@ -32,9 +35,9 @@ pub(super) struct Survey<'a> {
     pub all: &'a [Server],
     pub gaps: &'a Gaps,
     pub params: &'a Params,
-    pub cluster: quorum::Cluster,
+    pub cluster: quorum::ClusterReading,
     pub advice: Advice,
-    pub copies: Copies,
+    pub copies: RankedCopies,
     pub targets: Targets,
     /// The members that serve, the voters with their data, and the hosts whose disk and network let them take part.
     pub led: HostSet,
@@ -54,11 +57,11 @@ impl Server {
 
     /// Whether its peers or refloat refuse its certificate.
     pub(super) fn is_barred(&self) -> bool {
-        self.reading.role != Role::Outsider && self.reading.has_obstacle(Cause::CERTIFICATE)
+        self.reading.role != ServerRole::Outsider && self.reading.has_obstacle(Cause::CERTIFICATE)
     }
 
     pub(super) fn is_unmanaged(&self) -> bool {
-        self.own.problem.is_some() && self.reading.role != Role::Outsider
+        self.own.problem.is_some() && self.reading.role != ServerRole::Outsider
     }
 }
 
@@ -109,7 +112,7 @@ impl<'a> Survey<'a> {
         let with_database = those(all, |it| it.own.disk.db != Some(false));
         let left_out = params.lost.clone();
         let advice = quorum::advise(&cluster);
-        let copies = quorum::copies(&cluster, &Rebuild { listed, with_database, left_out });
+        let copies = quorum::copies(&cluster, &RebuildInput { listed, with_database, left_out });
         let Advice { are, start, join, readdress, newest, .. } = &advice;
         let able = known.without(
             &advice.cause(Cause::FILE_ACCESS).union(&those(all, |it| it.condition.full)).union(&are.partitioned),
@@ -122,7 +125,8 @@ impl<'a> Survey<'a> {
         let moved = intact.intersection(&those(all, |it| it.moved));
         let holders = intact.without(&learners);
         let electors = are.electors.union(&start.first);
-        let placed = join.hosts.union(&readdress.hosts).union(&those(all, |it| it.reading.state == State::Running));
+        let placed =
+            join.hosts.union(&readdress.hosts).union(&those(all, |it| it.reading.state == ProcessState::Running));
         let returning = able.intersection(&start.hosts.union(&moved.intersection(&placed)));
         let ranks = [&led.intersection(&holders), &electors, &holders, &holders.without(&moved), &HostSet::of(&best)];
         let guide = known.iter().rev().max_by_key(|name| ranks.map(|rank| rank.contains(name))).cloned();
@@ -180,10 +184,12 @@ impl<'a> Survey<'a> {
     }
 
     pub fn findings(&self) -> Findings {
-        let Self { all, advice: advice @ Advice { are, .. }, copies: Copies { intact, foreign, .. }, led, .. } = self;
+        let Self {
+            all, advice: advice @ Advice { are, .. }, copies: RankedCopies { intact, foreign, .. }, led, ..
+        } = self;
         let servers = shared(all, self.gaps);
         let mut causes = Causes::new(&PRODUCT, &servers, advice, of_clients(all, self.gaps));
-        let unmanaged = those(all, Server::is_unmanaged).only_if(advice.state != Health::Healthy);
+        let unmanaged = those(all, Server::is_unmanaged).only_if(advice.state != QuorumHealth::Healthy);
         for it in self.named(&unmanaged) {
             if let Some(why) = it.own.problem.clone() {
                 causes.add(
@@ -228,7 +234,7 @@ impl<'a> Survey<'a> {
             causes.add(corrupt, Found::Corrupt { revision });
         }
         let waiting =
-            self.among(&intact.intersection(&self.able).without(led), |it| it.reading.state == State::Running);
+            self.among(&intact.intersection(&self.able).without(led), |it| it.reading.state == ProcessState::Running);
         causes.add(waiting.only_if(self.elects() && self.targets.returning.is_empty()), Found::NotServingYet);
         causes.finish()
     }
@@ -253,7 +259,7 @@ impl<'a> Survey<'a> {
 
     /// Sorts the members by the runbook that they need.
     pub fn sort(&self) -> Proposed {
-        let Self { all, advice, copies: Copies { broken, rivals, doubtful, .. }, targets, led, able, .. } = self;
+        let Self { all, advice, copies: RankedCopies { broken, rivals, doubtful, .. }, targets, led, able, .. } = self;
         let Advice { are, start, join, readdress, force, gone, .. } = advice;
         let clear = those(all, Server::is_unmanaged).union(rivals).union(&those(all, Server::is_barred)).is_empty();
         // a silent host may be a member that is gone, at an address that is not known
@@ -269,7 +275,7 @@ impl<'a> Survey<'a> {
         // etcd adds no member while another is away, and takes only one learner
         let away = those(all, |it| it.own.entry.is_some()).without(&here).union(advice.cause(Cause::UNLISTED));
         let lacks_vote =
-            |it: &Server| leads && it.live.works && (it.reading.role == Role::Server || !broken.is_empty());
+            |it: &Server| leads && it.live.works && (it.reading.role == ServerRole::Server || !broken.is_empty());
 
         let at_risk = advice.replace.loses.union(&self.dropped());
         Proposed {
@@ -284,7 +290,7 @@ impl<'a> Survey<'a> {
             replace: broken.intersection(able).without(&are.ahead).only_if(leads && is_sure && away.is_empty()),
             gone: gone.iter().filter(|_| leads && is_sure).map(|it| it.id.clone()).collect(),
             force: clear && force.refused.is_none(),
-            split: force.refused == Some(Refusal::Partition),
+            split: force.refused == Some(QuorumRefusal::Partition),
             no_data: clear && !advice.restore.hosts.is_empty(),
             able: able.clone(),
             doubtful: doubtful.clone(),

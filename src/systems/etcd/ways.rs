@@ -18,7 +18,7 @@ use crate::refusal::{RefusalReason, Refusals};
 use crate::system::InspectionContext;
 use refloat_facts::LogState;
 use refloat_facts::etcd::WalMember;
-use refloat_quorum::{self as quorum, Advice, Copies, HostSet, Position, Role, State};
+use refloat_quorum::{self as quorum, Advice, HostSet, ProcessState, RaftPosition, RankedCopies, ServerRole};
 
 /// The outputs `needless` and `plan`.
 #[derive(Default)]
@@ -136,7 +136,7 @@ impl Survey<'_> {
                 || live.works && !guide.iter().any(|it| it.reading.ports.open.contains(address))
         };
         refuse.on(self.among(&targets.moved.intersection(returning), is_astray), CannotStart::NotAtItsUrl);
-        let awake = self.among(&self.holders.intersection(able), |it| it.reading.state == State::Running);
+        let awake = self.among(&self.holders.intersection(able), |it| it.reading.state == ProcessState::Running);
         let to = &mut Targets { moved: targets.moved.intersection(returning), ..targets.clone() };
         to.serving = returning.without(&targets.learners).union(&promoted).union(&awake);
         to.first = start.first.union(&targets.moved.intersection(&readdress.hosts));
@@ -159,7 +159,7 @@ impl Survey<'_> {
 
     pub fn replace(&mut self, refuse: &mut Refusals) -> Outcome {
         let Params { member, remove, discard_data, .. } = self.params;
-        let Copies { broken, foreign, .. } = &self.copies;
+        let RankedCopies { broken, foreign, .. } = &self.copies;
         let Advice { are, leads, force, join, replace, newest, .. } = &self.advice;
         let fresh = member.intersection(&self.targets.known);
         let staying = self.led.intersection(&self.holders).without(member);
@@ -192,7 +192,7 @@ impl Survey<'_> {
         let usable = self.among(&fresh, |it| !discard_data && (!it.is_in(broken) || *leads && it.is_in(&are.ahead)));
         let unnamed = member.union(remove).is_empty().then_some(CannotReplace::Unnamed);
         let dropped = self.dropped();
-        let voters = those(self.all, |it| it.reading.role == Role::Server);
+        let voters = those(self.all, |it| it.reading.role == ServerRole::Server);
         let to = &mut self.targets;
         to.guide = to.guide.take().filter(|it| staying.contains(it)).or(staying.first().cloned());
         to.given_up = fresh
@@ -277,7 +277,7 @@ impl Survey<'_> {
 
     pub fn force(&mut self, run: &str, refuse: &mut Refusals) -> Outcome {
         let mut plan = self.new_cluster(run, refuse);
-        let Copies { foreign, doubtful, suffice, .. } = &self.copies;
+        let RankedCopies { foreign, doubtful, suffice, .. } = &self.copies;
         let Some(Server { own: best, reading, spare_bytes, .. }) = self.named(self.advice.newest.as_slice()).pop()
         else {
             refuse.add(CannotRebuild::NoData);
@@ -342,7 +342,7 @@ impl Survey<'_> {
             let cluster = &mut self.cluster;
             let kept = &earlier.plan.kept;
             cluster.lost = Some(HostSet::of([name]));
-            cluster.recovered_at = kept.term.zip(kept.index).map(|(term, index)| Position { term, index });
+            cluster.recovered_at = kept.term.zip(kept.index).map(|(term, index)| RaftPosition { term, index });
             cluster.recovered_marks.insert("first".into(), kept.mark.clone().into());
             cluster.servers[self.all.len() - 1].marks.insert("first".into(), disk.mark.clone().into());
             self.advice = quorum::advise(cluster);

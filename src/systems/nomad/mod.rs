@@ -27,7 +27,7 @@ use super::system::{Inspection, InspectionRequest, System};
 use crate::refusal::ListedReason;
 use model::{Params, Server, Servers, Targets, Vars, Way};
 use outputs::{Cluster, Each};
-use refloat_quorum::State;
+use refloat_quorum::ProcessState;
 use settings::Logs;
 
 const HOLDS_TOKEN: ReadOnlyScript =
@@ -187,7 +187,7 @@ fn as_asked(host: &InspectedHost<'_>, vars: &Vars, params: &Params, earlier: &Ea
         it.data_dir.clone_from(&before.data_dir);
     }
     if it.is_in(&earlier.targets.paused) {
-        it.reading.state = State::Stopped;
+        it.reading.state = ProcessState::Stopped;
     }
     trust_start(&mut it, params);
     if let Some((_, log)) = params.answers.iter().find(|(asked, _)| asked == host.name) {

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::raft::{Pod, Product, RaftServer, RaftServers, force, restart, seed};
 use refloat_facts::launch::Launch;
 use refloat_facts::settings::FoundSettings;
-use refloat_quorum::{HostSet, Log};
+use refloat_quorum::{HostSet, LogReading};
 
 pub static PRODUCT: Product = Product {
     name: "Nomad",
@@ -58,7 +58,7 @@ pub struct Params {
     pub named: HostSet,
     pub only: HostSet,
     /// The name and the log of each server that was started alone.
-    pub answers: Vec<(String, Log)>,
+    pub answers: Vec<(String, LogReading)>,
     pub snapshot: String,
     /// The output of snapshot.sh for that file.
     pub saved: super::snapshot::Saved,

@@ -107,14 +107,14 @@ pub struct Survey {
 #[derive(Default, Serialize)]
 pub struct Rejoin {
     pub outside: HostSet,
-    pub emptied: Vec<quorum::Member>,
+    pub emptied: Vec<quorum::RaftMember>,
     pub in_the_way: Vec<String>,
 }
 
 /// The entries that leave Raft, the number of voters that stay, and the servers that still run.
 #[derive(Default, Serialize)]
 pub struct Remove {
-    pub entries: Vec<quorum::Member>,
+    pub entries: Vec<quorum::RaftMember>,
     pub voters: usize,
     pub not_down: HostSet,
 }

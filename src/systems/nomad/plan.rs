@@ -62,7 +62,7 @@ pub(super) fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
 }
 
 pub(super) fn advise_force(servers: &Servers, params: &Params) -> Advice {
-    quorum::advise(&quorum::Cluster { lost: Some(params.force.lost.clone()), ..servers.cluster(&PRODUCT) })
+    quorum::advise(&quorum::ClusterReading { lost: Some(params.force.lost.clone()), ..servers.cluster(&PRODUCT) })
 }
 
 /// The picture, without the outputs of each server.
@@ -85,8 +85,11 @@ pub(super) fn plan(
             (found.advice, found.late) = fence::judge(&PRODUCT, cluster, &answers.fence, context, earlier, &mut refuse);
         }
         Some(Way::Start) => {
-            found.advice =
-                quorum::advise(&quorum::Cluster { only: Some(params.named.union(paused)), can_ask: false, ..cluster });
+            found.advice = quorum::advise(&quorum::ClusterReading {
+                only: Some(params.named.union(paused)),
+                can_ask: false,
+                ..cluster
+            });
         }
         _ => found.advice = quorum::advise(&cluster),
     }

@@ -14,7 +14,7 @@ use crate::text::mentions;
 use refloat_facts::LogState;
 use refloat_facts::settings::FoundSettings;
 use refloat_facts::volume::Volume;
-use refloat_quorum::{HostSet, Ports, Role, Serves, State};
+use refloat_quorum::{HostSet, ProcessState, ServerRole, ServingState, TriedPorts};
 
 pub(super) const INFO: &str = r#"timeout 15 "$PROGRAM" agent-info"#;
 
@@ -42,10 +42,10 @@ fn broken_client_state(it: &Server) -> Option<String> {
 }
 
 /// Asks as a client. The leader answers this without a token, and only if it can decrypt its keyring.
-async fn request(host: &InspectedHost<'_>, it: &mut Server) -> Result<Serves, NoAnswer> {
+async fn request(host: &InspectedHost<'_>, it: &mut Server) -> Result<ServingState, NoAnswer> {
     let HttpAnswer { status, body: keys } = host.get("nomad", "/.well-known/jwks.json").await?;
     if keys.starts_with(r#"{"keys":"#) {
-        return Ok(Serves::Ok);
+        return Ok(ServingState::Ok);
     }
     // before 1.7, that path is unknown
     let leader = host.get("nomad", "/v1/status/leader").await?;
@@ -53,10 +53,10 @@ async fn request(host: &InspectedHost<'_>, it: &mut Server) -> Result<Serves, No
     it.own.lacks_keys = is_led && mentions(&keys, &["root key", "keyring"]);
     let has_failed = it.own.lacks_keys || is_led && status >= 500;
     let Some(why) = has_failed.then_some(keys).or((!is_led).then_some(leader.body)) else {
-        return Ok(Serves::Ok);
+        return Ok(ServingState::Ok);
     };
     it.reading.why = it.reading.why.take().or(why.lines().next().map(Into::into));
-    Ok(Serves::Refused)
+    Ok(ServingState::Refused)
 }
 
 async fn read_service(host: &InspectedHost<'_>, it: &mut Server) {
@@ -70,7 +70,7 @@ async fn read_service(host: &InspectedHost<'_>, it: &mut Server) {
 }
 
 async fn try_request(host: &InspectedHost<'_>, it: &mut Server) {
-    let failed = |why| if matches!(why, NoAnswer::Absent(_)) { Serves::Refused } else { Serves::Hung };
+    let failed = |why| if matches!(why, NoAnswer::Absent(_)) { ServingState::Refused } else { ServingState::Hung };
     let answer = request(&host.within(12), it).await;
     it.profile.trouble.request = answer.as_ref().err().map(ToString::to_string);
     it.reading.serves = Some(answer.unwrap_or_else(failed));
@@ -144,10 +144,10 @@ impl RaftProduct for Nomad {
 
     fn complete(it: &mut Server, _: &[Server]) {
         let region = it.own.other_region.as_ref().map(|region| format!("of region {region}"));
-        it.reading.role = if it.own.config.observer { Role::Observer } else { Role::Server };
+        it.reading.role = if it.own.config.observer { ServerRole::Observer } else { ServerRole::Server };
         it.reading.why = region.or(it.reading.why.take()).or(it.settings_error.clone()).filter(|_| !it.own.is_client);
         it.profile.gossip = Some(it.own.serf_address.clone());
-        it.reading.serves = it.expired.as_ref().map(|_| Serves::Refused);
+        it.reading.serves = it.expired.as_ref().map(|_| ServingState::Refused);
         it.unknowns.extend(it.own.id_error.as_ref().map(|why| format!("its node-id is unknown: {why}")));
     }
 
@@ -166,11 +166,11 @@ impl RaftProduct for Nomad {
             it.reading.ports = own.clone();
             let is_listed = all.iter().flat_map(|it| &it.log.servers).any(|entry| entry.address == it.rpc_address);
             if it.own.other_region.is_some() || it.own.is_client && it.disk.state == LogState::Empty && !is_listed {
-                it.reading.role = Role::Outsider;
+                it.reading.role = ServerRole::Outsider;
             }
             // if no other server reaches its API, its own answer says nothing of clients
             let mut others = all.iter().zip(&ports).filter(|(other, _)| serves(other) && other.name != it.name);
-            let misses = |ports: &Ports| {
+            let misses = |ports: &TriedPorts| {
                 ports.silent.iter().chain(&ports.refused).any(|at| it.own.api_place.as_ref() == Some(at))
             };
             if serves(it) && others.clone().count() > 0 && others.all(|(_, ports)| misses(ports)) {
@@ -185,24 +185,26 @@ impl RaftProduct for Nomad {
 }
 
 fn serves(it: &Server) -> bool {
-    it.reading.serves == Some(Serves::Ok) && it.own.other_region.is_none()
+    it.reading.serves == Some(ServingState::Ok) && it.own.other_region.is_none()
 }
 
 /// Tries the ports of the others. Those that serve with the same leader need no proof.
-async fn read_ports(host: &InspectedHost<'_>, Server { reading: own, .. }: &Server, all: &[Server]) -> Ports {
-    let up = all.iter().filter(|it| it.reading.state != State::Silent);
+async fn read_ports(host: &InspectedHost<'_>, Server { reading: own, .. }: &Server, all: &[Server]) -> TriedPorts {
+    let up = all.iter().filter(|it| it.reading.state != ProcessState::Silent);
     let with_it = up.clone().filter(|it| own.leader.is_some() && it.reading.leader == own.leader);
     let mut places: Vec<String> = own.log.servers.iter().map(|it| it.address.clone()).collect();
     places.extend(all.iter().map(|it| it.rpc_address.clone()));
     places = HostSet::of(places).without(&with_it.map(|it| &it.rpc_address).collect::<HostSet>()).to_vec();
     places.extend(
-        up.clone().filter(|it| !serves(it) || own.serves != Some(Serves::Ok)).map(|it| it.own.serf_address.clone()),
+        up.clone()
+            .filter(|it| !serves(it) || own.serves != Some(ServingState::Ok))
+            .map(|it| it.own.serf_address.clone()),
     );
     places.extend(up.clone().filter_map(|it| it.own.api_place.clone()));
-    let mut ports = Ports { open: Vec::new(), ..read::ports(host, "2", &places).await };
+    let mut ports = TriedPorts { open: Vec::new(), ..read::ports(host, "2", &places).await };
     // without gossip, the leader removes a server from Raft
     for it in up {
-        let refuses = it.reading.state == State::Running && ports.refused.contains(&it.own.serf_address);
+        let refuses = it.reading.state == ProcessState::Running && ports.refused.contains(&it.own.serf_address);
         ports.silent.extend((refuses || ports.silent.contains(&it.own.serf_address)).then(|| it.rpc_address.clone()));
     }
     ports

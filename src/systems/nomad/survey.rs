@@ -18,17 +18,22 @@ use crate::raft::summaries;
 use crate::raft::{causes, force, kept, restart, those};
 use crate::system::InspectionContext;
 use refloat_base::address::HostPort;
-use refloat_quorum::{self as quorum, Advice, HostSet, Role, Serves, State};
+use refloat_quorum::{self as quorum, Advice, HostSet, ProcessState, ServerRole, ServingState};
 
-pub(super) fn cluster(all: &Servers) -> quorum::Cluster {
-    let any = |holds: fn(&Server) -> bool| all.iter().any(|it| it.reading.role != Role::Outsider && holds(it));
+pub(super) fn cluster(all: &Servers) -> quorum::ClusterReading {
+    let any = |holds: fn(&Server) -> bool| all.iter().any(|it| it.reading.role != ServerRole::Outsider && holds(it));
     let is_unseen = any(|it| it.running && !it.own.is_server) && !any(|it| it.reading.leader.is_some());
     // the readings of a server in a container or under another supervisor do not explain a fault
-    let is_foreign = any(|it| it.own.in_charge.is_some()) && any(|it| it.reading.serves != Some(Serves::Ok));
+    let is_foreign = any(|it| it.own.in_charge.is_some()) && any(|it| it.reading.serves != Some(ServingState::Ok));
     let opaque = is_unseen || is_foreign || refuses_token(all);
     // without a leader, a server may know no token
     let can_ask = all.iter().all(|it| !it.own.acls);
-    quorum::Cluster { can_ask, opaque, other_is_down: all.iter().any(is_down_elsewhere), ..all.cluster(&PRODUCT) }
+    quorum::ClusterReading {
+        can_ask,
+        opaque,
+        other_is_down: all.iter().any(is_down_elsewhere),
+        ..all.cluster(&PRODUCT)
+    }
 }
 
 fn is_down_elsewhere(it: &Server) -> bool {
@@ -44,7 +49,7 @@ fn refuses_token(all: &[Server]) -> bool {
 
 /// The servers that need no join. One can follow the leader in Raft and not know it by gossip.
 pub(super) fn in_place(all: &[Server], Advice { are, .. }: &Advice) -> HostSet {
-    let forwards = |it: &Server| it.reading.serves != Some(Serves::Refused) || it.own.lacks_keys;
+    let forwards = |it: &Server| it.reading.serves != Some(ServingState::Refused) || it.own.lacks_keys;
     those(all, |it| it.is_in(&are.working) && (it.is_in(&are.leaders) || forwards(it)))
 }
 
@@ -98,7 +103,7 @@ fn unplaced(all: &[Server], advice: &Advice) -> HostSet {
 }
 
 fn waits_for_vault(it: &Server) -> bool {
-    it.role != Role::Outsider && it.own.lacks_keys && it.own.uses_vault
+    it.role != ServerRole::Outsider && it.own.lacks_keys && it.own.uses_vault
 }
 
 fn findings(all: &Servers, advice: &Advice, has_token: bool, so_far: Findings) -> Findings {
@@ -157,7 +162,7 @@ fn sort(all: &Servers, advice: &Advice) -> Survey {
     let voting = all.names().intersection(&advice.survivors.union(&advice.lost));
     Survey {
         waits_for: all.iter().any(waits_for_vault).then_some("vault/survey").into_iter().collect(),
-        to_start: those(all, |it| it.state == State::Stopped).intersection(if ask.hosts.is_empty() {
+        to_start: those(all, |it| it.state == ProcessState::Stopped).intersection(if ask.hosts.is_empty() {
             &start.hosts
         } else {
             &copies

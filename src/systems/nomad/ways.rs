@@ -11,13 +11,13 @@ use crate::nomad::refusals::{
 use crate::raft::{seed, those};
 use crate::refusal::{RefusalReason, Refusals};
 use refloat_facts::volume::Volume;
-use refloat_quorum::{Advice, HostSet, Kind, Member, Role, State};
+use refloat_quorum::{Advice, HostSet, LogKind, ProcessState, RaftMember, ServerRole};
 
 /// The first reason why a server could not run.
 fn cannot_run(it: &Server) -> Option<CannotRun> {
     let Volume { unmounted, denied, broken_link, writable, .. } = &it.volume;
     let faults = [
-        (it.state == State::Silent, CannotRun::Silent),
+        (it.state == ProcessState::Silent, CannotRun::Silent),
         (it.own.other_region.is_some(), CannotRun::OtherRegion),
         (!it.own.is_server && it.settings_error.is_some(), CannotRun::SettingsUnread),
         (!it.own.is_server || !it.has_service, CannotRun::NoService),
@@ -40,7 +40,9 @@ fn cannot_read_peers(it: &Server) -> Option<CannotRestart> {
 }
 
 fn has_copy(Server { reading: it, .. }: &Server) -> bool {
-    it.state != State::Silent && it.role != Role::Outsider && !matches!(it.log.state, Some(Kind::Empty | Kind::Damaged))
+    it.state != ProcessState::Silent
+        && it.role != ServerRole::Outsider
+        && !matches!(it.log.state, Some(LogKind::Empty | LogKind::Damaged))
 }
 
 pub(super) struct Plan<'a> {
@@ -67,12 +69,12 @@ impl Plan<'_> {
         self.refuse.on(unplaced.intersection(hosts), Unplaced::NoAddress);
     }
 
-    fn in_state(&self, state: State) -> HostSet {
-        those(self.all, |it| it.reading.state == state && it.reading.role != Role::Outsider)
+    fn in_state(&self, state: ProcessState) -> HostSet {
+        those(self.all, |it| it.reading.state == state && it.reading.role != ServerRole::Outsider)
     }
 
     /// The entries of these servers. Raft knows a server by its ID, whatever its address is now.
-    fn entries(&self, hosts: &[String]) -> Vec<Member> {
+    fn entries(&self, hosts: &[String]) -> Vec<RaftMember> {
         let Advice { members, are, .. } = self.advice;
         let by_id = |it: &Server| members.iter().find(|entry| it.reading.id.as_ref() == Some(&entry.id));
         let entry = |it: &Server| by_id(it).or(members.iter().find(|entry| entry.address == it.rpc_address)).cloned();
@@ -116,7 +118,7 @@ impl Plan<'_> {
     /// Refuses unless Nomad can be stopped on these servers, and the survivors will read peers.json.
     pub fn reads_peers(&mut self, survivors: HostSet, to_stop: &HostSet) {
         self.check(&survivors, cannot_read_peers);
-        self.refuse.on(to_stop.intersection(&self.in_state(State::Hung)), CannotRestart::NoAnswer);
+        self.refuse.on(to_stop.intersection(&self.in_state(ProcessState::Hung)), CannotRestart::NoAnswer);
         self.targets.awaited = survivors;
     }
 
@@ -141,7 +143,7 @@ impl Plan<'_> {
                 self.targets.to_ask = named.intersection(&ask.hosts);
                 self.targets.paused = if self.targets.to_ask.is_empty() { HostSet::new() } else { ask.stop.clone() };
                 self.targets.restore.leaderless =
-                    if are.with_leader.is_empty() { self.in_state(State::Running) } else { HostSet::new() };
+                    if are.with_leader.is_empty() { self.in_state(ProcessState::Running) } else { HostSet::new() };
             }
             Way::Readdress => {
                 let moved = HostSet::of(newest);
@@ -156,7 +158,7 @@ impl Plan<'_> {
 
     fn start(&mut self, paused: &[String]) -> More {
         let Self { params: Params { named, answers, .. }, advice: Advice { are, start, join, newest, .. }, .. } = *self;
-        let stopped = named.intersection(&self.in_state(State::Stopped)).without(paused);
+        let stopped = named.intersection(&self.in_state(ProcessState::Stopped)).without(paused);
         let copies = those(self.all, has_copy);
         self.refuse.on(named.without(&copies), CannotStart::NoData);
         self.refuse
@@ -170,7 +172,8 @@ impl Plan<'_> {
             self.refuse
                 .on(stopped.without(&start.hosts.union(&join.hosts.without(&join.loses))), CannotStart::NoMember);
         }
-        let running = self.in_state(State::Running).intersection(&copies).without(&are.partitioned.union(&start.stop));
+        let running =
+            self.in_state(ProcessState::Running).intersection(&copies).without(&are.partitioned.union(&start.stop));
         let to = &mut self.targets;
         let guides = running.union(&are.with_leader).union(&start.first);
         // the leader, else a server that will elect one
@@ -191,8 +194,9 @@ impl Plan<'_> {
         let useless =
             named.intersection(&are.damaged.union(&are.ahead).union(&failing).union(&self.advice.replace.hosts));
         self.refuse.on(those(all, |it| it.is_in(&useless) && !force.discard_data), CannotRejoin::UselessData);
-        let emptied =
-            self.entries(&named.intersection(&useless.union(&are.empty.intersection(&self.in_state(State::Stopped)))));
+        let emptied = self.entries(
+            &named.intersection(&useless.union(&are.empty.intersection(&self.in_state(ProcessState::Stopped)))),
+        );
         // an unknown copy may also overrule the leader
         let leader = self.advice.leader.clone().filter(|_| !named.intersection(&are.unknown).is_empty());
         self.targets.force.to_back_up = start.backup.union(&join.backup).intersection(&named.union(leader.as_slice()));
@@ -201,8 +205,8 @@ impl Plan<'_> {
         // Nomad soon removes the entry of a server with a new ID, and that of a leader with a new address
         let mut live = 0;
         let mut down = Vec::new();
-        let running = self.in_state(State::Running).union(&self.in_state(State::Hung));
-        for Member { id, address, .. } in self.advice.members.iter().filter(|it| it.voter) {
+        let running = self.in_state(ProcessState::Running).union(&self.in_state(ProcessState::Hung));
+        for RaftMember { id, address, .. } in self.advice.members.iter().filter(|it| it.voter) {
             let own = those(all, |it| it.reading.id.as_ref() == Some(id));
             let there = those(all, |it| it.rpc_address == *address);
             let replacing = there
@@ -224,11 +228,11 @@ impl Plan<'_> {
             those(all, |it| !it.is_in(&are.silent) && force.unlisted.contains(&it.rpc_address)),
             CannotRemove::IsListed,
         );
-        let leaves = |it: &Member| force.unlisted.contains(&it.address) || self.entries(named).contains(it);
+        let leaves = |it: &RaftMember| force.unlisted.contains(&it.address) || self.entries(named).contains(it);
         let (entries, staying): (Vec<_>, Vec<_>) = members.iter().cloned().partition(leaves);
         self.targets.to_stop = named.without(&are.silent);
         self.targets.awaited = HostSet::of(newest);
-        let not_down = self.targets.to_stop.without(&self.in_state(State::Stopped));
+        let not_down = self.targets.to_stop.without(&self.in_state(ProcessState::Stopped));
         More::Remove(Remove { entries, voters: staying.iter().filter(|it| it.voter).count(), not_down })
     }
 
@@ -240,7 +244,7 @@ impl Plan<'_> {
         self.targets.awaited = own.clone().map(|it| it.reading.name.clone()).collect();
         let is_led = params.beside_leader && !are.with_leader.is_empty();
         self.targets.restore = seed::Targets::emptying(self.targets.awaited.clone(), is_led);
-        self.targets.restore.leaderless = self.targets.restore.leaderless.without(&self.in_state(State::Hung));
+        self.targets.restore.leaderless = self.targets.restore.leaderless.without(&self.in_state(ProcessState::Hung));
         self.refuse.on(&are.silent, CannotRestore::Silent);
         self.refuse.on(self.advice.cause(Cause::UNLISTED), CannotRestore::Unlisted);
         if !params.force.discard_data {

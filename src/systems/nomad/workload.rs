@@ -10,7 +10,7 @@ use crate::findings::Findings;
 use crate::host::{HostAnswer, InspectedHost, ask_if};
 use crate::nomad::causes::Work;
 use crate::words::Checked;
-use refloat_quorum::Serves;
+use refloat_quorum::ServingState;
 
 /// The most jobs that are read.
 const JOBS: usize = 500;
@@ -100,7 +100,7 @@ async fn ask(host: &InspectedHost<'_>) -> HostAnswer<Workload> {
 }
 
 pub(super) async fn read(hosts: &[InspectedHost<'_>], servers: &mut [Server]) {
-    let serving = hosts.iter().zip(servers).filter(|(_, it)| it.serves == Some(Serves::Ok));
+    let serving = hosts.iter().zip(servers).filter(|(_, it)| it.serves == Some(ServingState::Ok));
     let own = serving.filter(|(_, it)| it.own.is_server && it.own.other_region.is_none());
     if let Some((host, it)) = own.max_by_key(|(_, it)| it.leader == it.address) {
         it.own.workload = ask(host).await.ok();

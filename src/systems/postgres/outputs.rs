@@ -14,7 +14,7 @@ use crate::postgres::words;
 use crate::proposal::Ways;
 use crate::raft::given_up::Fences;
 use crate::refusal::Refusals;
-use refloat_quorum::{Health, HostSet};
+use refloat_quorum::{HostSet, QuorumHealth};
 
 /// The causes in the order in which they are shown.
 const CAUSES: &[Cause] = &[
@@ -133,7 +133,7 @@ pub struct Members {
 #[derive(Default, Serialize)]
 #[expect(clippy::struct_excessive_bools, reason = "they are outputs")]
 pub struct Survey {
-    pub state: Health,
+    pub state: QuorumHealth,
     pub serves: bool,
     pub summary: String,
     pub hosts: Vec<Json>,

@@ -11,7 +11,7 @@ use crate::postgres::survey::connected;
 use crate::question_text::QuestionText;
 use crate::system::InspectionContext;
 use crate::words::Checked;
-use refloat_quorum::Health;
+use refloat_quorum::QuorumHealth;
 
 /// Lists the sentences whose conditions hold.
 macro_rules! sentences {
@@ -26,15 +26,15 @@ pub fn summary(view: &View<'_>, advice: &Advice<'_>) -> String {
     let summary = sentences! {
         !view.up.some() => "No server can be reached.";
         managed.but(&[installed]).some() => "refloat cannot read the PostgreSQL of {}.", managed.one().manager;
-        advice.state == Health::Unknown => "refloat cannot ask all that it must know.";
+        advice.state == QuorumHealth::Unknown => "refloat cannot ask all that it must know.";
         writers.0.len() > 1 => "There is more than one primary.";
         !head.and(&[&view.silent, &view.unknown]).some() => "No server is a primary.";
         !head.some() => "No server that can be reached and read is a primary.";
-        advice.state != Health::Outage && view.all.0.len() == 1 =>
+        advice.state != QuorumHealth::Outage && view.all.0.len() == 1 =>
             "{head} is the primary of PostgreSQL, and the only server that was asked.";
-        advice.state != Health::Outage && connected(view).some() => "{head} is the primary of PostgreSQL. Standbys that follow it: {} of \
+        advice.state != QuorumHealth::Outage && connected(view).some() => "{head} is the primary of PostgreSQL. Standbys that follow it: {} of \
             {}, and maybe {}.", following.0.len(), view.all.0.len() - 1, connected(view);
-        advice.state != Health::Outage =>
+        advice.state != QuorumHealth::Outage =>
             "{head} is the primary of PostgreSQL. Standbys that follow it: {} of {}.", following.0.len(), view.all.0.len() - 1;
         !writers.some() => "The primary {head} is stopped.";
         head.one().crowded => "The primary {head} refuses new clients.";

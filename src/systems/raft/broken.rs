@@ -21,7 +21,7 @@ pub struct Repair {
 }
 
 impl Repair {
-    pub fn of<D>(servers: &RaftServers<D>, without_id: &HostSet, mut cluster: quorum::Cluster) -> Self {
+    pub fn of<D>(servers: &RaftServers<D>, without_id: &HostSet, mut cluster: quorum::ClusterReading) -> Self {
         let broken = those(servers, |server| !server.broken_files.is_empty() && server.has_obstacle(Cause::CRASH))
             .union(without_id);
         if broken.is_empty() {

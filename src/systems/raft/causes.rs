@@ -8,7 +8,7 @@ use crate::findings::{Evidence, Findings};
 use crate::peer_comparison;
 use crate::raft::evidence::{General, Raft, WayOn};
 use crate::trouble::{self, Reply, Trouble};
-use refloat_quorum::{Advice, HostSet, Role, Serves, State};
+use refloat_quorum::{Advice, HostSet, ProcessState, ServerRole, ServingState};
 
 /// Collects the findings of a survey. A product adds its own first; each cause of the advice that is then still unexplained
 /// on a host gets a general finding.
@@ -187,7 +187,7 @@ impl<'a, D> Causes<'a, D> {
 
     /// The version of the servers that have not crashed, if this one has another.
     fn usual_version(&self, server: &RaftServer<D>) -> Option<String> {
-        let is_sound = |other: &&RaftServer<D>| other.role != Role::Outsider && !other.has_obstacle(Cause::CRASH);
+        let is_sound = |other: &&RaftServer<D>| other.role != ServerRole::Outsider && !other.has_obstacle(Cause::CRASH);
         server.profile.other_version(self.servers.iter().filter(is_sound).map(|other| &other.profile))
     }
 
@@ -241,16 +241,16 @@ impl<'a, D> Causes<'a, D> {
 
     fn quote_sick_servers(&mut self) {
         let is_sick = |server: &&RaftServer<D>| {
-            matches!(server.state, State::Running | State::Hung)
-                && server.serves != Some(Serves::Ok)
-                && server.role != Role::Outsider
+            matches!(server.state, ProcessState::Running | ProcessState::Hung)
+                && server.serves != Some(ServingState::Ok)
+                && server.role != ServerRole::Outsider
         };
         let sick: Vec<_> =
             self.servers.iter().filter(is_sick).map(|server| (&server.name, &server.profile.trouble)).collect();
         trouble::quote(&mut self.found, &sick, self.advice.leads);
         let peers = self.servers.iter().filter(|server| compare::is_peer(server));
         let peers: Vec<_> =
-            peers.map(|peer| (&peer.name, &peer.profile.traits, peer.serves == Some(Serves::Ok))).collect();
+            peers.map(|peer| (&peer.name, &peer.profile.traits, peer.serves == Some(ServingState::Ok))).collect();
         peer_comparison::remark(&mut self.found, &peers);
     }
 

@@ -12,7 +12,7 @@ use crate::settings::{DeclaredSettings, SettingSources};
 use crate::system::{InspectionContext, InspectionRequest, System};
 use refloat_base::address::HostPort;
 use refloat_facts::settings::FoundSettings;
-use refloat_quorum::{self as quorum, HostSet, Reading, Role, State};
+use refloat_quorum::{self as quorum, HostSet, ProcessState, ServerReading, ServerRole};
 
 /// Prints lines of a name and one of its addresses. DNS may be part of the outage.
 const LOOKUP: ReadOnlyScript = ReadOnlyScript {
@@ -99,23 +99,26 @@ impl Gaps {
     }
 }
 
-fn own<'a>(readings: &'a [&'a Reading]) -> impl Iterator<Item = &'a Reading> + Clone {
-    readings.iter().copied().filter(|reading| reading.role != Role::Outsider)
+fn own<'a>(readings: &'a [&'a ServerReading]) -> impl Iterator<Item = &'a ServerReading> + Clone {
+    readings.iter().copied().filter(|reading| reading.role != ServerRole::Outsider)
 }
 
 /// Says why there should be more servers than the hosts and Raft have.
 async fn missing<S: Hinting>(
     request: &InspectionRequest<'_, S>,
     clients: &[InspectedHost<'_>],
-    readings: &[&Reading],
+    readings: &[&ServerReading],
 ) -> Option<Shortfall> {
-    let of_host = |reading: &Reading| Member {
+    let of_host = |reading: &ServerReading| Member {
         id: reading.id.clone(),
         name: Some(reading.name.clone()),
         address: reading.address.clone().unwrap_or_default(),
     };
-    let of_raft =
-        |member: &quorum::Member| Member { id: Some(member.id.clone()), name: None, address: member.address.clone() };
+    let of_raft = |member: &quorum::RaftMember| Member {
+        id: Some(member.id.clone()),
+        name: None,
+        address: member.address.clone(),
+    };
     let known = &own(readings)
         .map(of_host)
         .chain(own(readings).flat_map(|reading| &reading.log.servers).map(of_raft))
@@ -124,11 +127,11 @@ async fn missing<S: Hinting>(
     let mut asked = Vec::new();
     let mut teller = None;
     for (((host, vars), client), reading) in request.hosts.iter().zip(clients).zip(readings) {
-        if reading.role == Role::Outsider || !host.is_up() {
+        if reading.role == ServerRole::Outsider || !host.is_up() {
             continue;
         }
         // one server tells the gossip, which may have thousands of clients
-        teller = teller.or((reading.state == State::Running && reading.leader.is_some()).then_some(client));
+        teller = teller.or((reading.state == ProcessState::Running && reading.leader.is_some()).then_some(client));
         asked.push(async move {
             let (_, mut hints) = read::<S>(host, vars).await;
             hints.own.extend(reading.address.clone());
@@ -155,8 +158,8 @@ async fn missing<S: Hinting>(
 }
 
 /// The hosts of the inventory that vote in Raft, and are not among the servers.
-fn left_out(context: &InspectionContext, readings: &[&Reading]) -> HostSet {
-    let is_here = |member: &quorum::Member| {
+fn left_out(context: &InspectionContext, readings: &[&ServerReading]) -> HostSet {
+    let is_here = |member: &quorum::RaftMember| {
         readings
             .iter()
             .any(|reading| reading.id.as_ref() == Some(&member.id) || reading.address.as_ref() == Some(&member.address))
@@ -174,7 +177,7 @@ fn left_out(context: &InspectionContext, readings: &[&Reading]) -> HostSet {
 pub async fn gaps<S: Hinting>(
     request: &InspectionRequest<'_, S>,
     clients: &[InspectedHost<'_>],
-    readings: Vec<&Reading>,
+    readings: Vec<&ServerReading>,
 ) -> Gaps {
     let is_survey = request.way.is_none();
     let left_out = left_out(&request.context, &readings);

@@ -18,7 +18,7 @@ use crate::trouble::Trouble;
 use crate::words::uncompared;
 use refloat_base::address::HostPort;
 use refloat_facts::raft::RaftLog;
-use refloat_quorum::{Kind, Reading, Role, Serves, State};
+use refloat_quorum::{LogKind, ProcessState, ServerReading, ServerRole, ServingState};
 
 /// Prints the start of the SHA-256 of each key in a keyring, and nothing without that file.
 const KEYS: ReadOnlyScript = ReadOnlyScript {
@@ -88,7 +88,7 @@ pub fn digest(key: Option<&str>) -> String {
     format!("{:08x}", u32::from_be_bytes([sum[0], sum[1], sum[2], sum[3]]))
 }
 
-async fn read(host: &InspectedHost<'_>, reading: &Reading, profile: &Profile) -> Credentials {
+async fn read(host: &InspectedHost<'_>, reading: &ServerReading, profile: &Profile) -> Credentials {
     let keys = async {
         let (file, setting) = profile.keyring.as_ref()?;
         let listed = host.script(KEYS, &[file]).await.and_then(ScriptOutput::text);
@@ -108,30 +108,32 @@ async fn read(host: &InspectedHost<'_>, reading: &Reading, profile: &Profile) ->
     }
 }
 
-pub fn is_peer(reading: &Reading) -> bool {
-    reading.state != State::Silent && reading.role != Role::Outsider
+pub fn is_peer(reading: &ServerReading) -> bool {
+    reading.state != ProcessState::Silent && reading.role != ServerRole::Outsider
 }
 
-fn serves(reading: &Reading) -> bool {
-    reading.serves == Some(Serves::Ok)
+fn serves(reading: &ServerReading) -> bool {
+    reading.serves == Some(ServingState::Ok)
 }
 
 /// Whether a server runs and does not serve, or has crashed. Only then are the traits of the servers read.
-pub fn is_sick(reading: &Reading) -> bool {
-    is_peer(reading) && !serves(reading) && (reading.state != State::Stopped || reading.has_obstacle(Cause::CRASH))
+pub fn is_sick(reading: &ServerReading) -> bool {
+    is_peer(reading)
+        && !serves(reading)
+        && (reading.state != ProcessState::Stopped || reading.has_obstacle(Cause::CRASH))
 }
 
 /// Adds the obstacles to the readings. Only a survey of a cluster with a fault compares credentials: a setup that
 /// refloat misreads must not keep a person from a recovery.
-pub async fn check(hosts: &[InspectedHost<'_>], servers: Vec<(&mut Reading, Profile)>, is_survey: bool) {
-    let (mut readings, profiles): (Vec<Reading>, Vec<Profile>) =
+pub async fn check(hosts: &[InspectedHost<'_>], servers: Vec<(&mut ServerReading, Profile)>, is_survey: bool) {
+    let (mut readings, profiles): (Vec<ServerReading>, Vec<Profile>) =
         servers.iter().map(|(reading, profile)| ((**reading).clone(), profile.clone())).unzip();
     let peers: Vec<bool> = readings.iter().filter(|reading| is_peer(reading)).map(serves).collect();
     let is_wanted = is_survey && peers.len() > 1 && peers.contains(&false);
     super::latest::reread(hosts, &mut readings, &profiles).await;
     let asked = (0..hosts.len())
         .map(|n| ask_if(is_wanted && is_peer(&readings[n]), read(&hosts[n], &readings[n], &profiles[n])));
-    let is_copy = |reading: &Reading| is_peer(reading) && reading.log.state == Some(Kind::Read);
+    let is_copy = |reading: &ServerReading| is_peer(reading) && reading.log.state == Some(LogKind::Read);
     let may_elect = readings.iter().all(|reading| !is_peer(reading) || reading.leader.is_none())
         && readings.iter().filter(|reading| is_copy(reading)).count() > 1;
     let logs = hosts.iter().zip(&readings).zip(&profiles).map(|((host, reading), profile)| async move {
@@ -142,8 +144,9 @@ pub async fn check(hosts: &[InspectedHost<'_>], servers: Vec<(&mut Reading, Prof
     let (found, logs) = tokio::join!(join_all(asked.collect::<Vec<_>>()), join_all(logs.collect::<Vec<_>>()));
     compare(&mut readings, &profiles, &found.into_iter().map(Option::unwrap_or_default).collect::<Vec<_>>());
     entries::mark(&mut readings, &logs);
-    let is_bare =
-        |reading: &Reading| !is_peer(reading) || matches!(reading.log.state, Some(Kind::Empty | Kind::Damaged));
+    let is_bare = |reading: &ServerReading| {
+        !is_peer(reading) || matches!(reading.log.state, Some(LogKind::Empty | LogKind::Damaged))
+    };
     if is_survey && readings.iter().all(is_bare) {
         for ((host, reading), profile) in hosts.iter().zip(&mut readings).zip(&profiles) {
             match ask_if(is_peer(reading) && host.is_up(), fenced::read(&host.within(10), profile)).await.transpose() {
@@ -161,31 +164,33 @@ fn is_local(place: &str) -> bool {
 }
 
 /// Whether some log has it with its ID at its address.
-fn is_listed(reading: &Reading, all: &[Reading]) -> bool {
+fn is_listed(reading: &ServerReading, all: &[ServerReading]) -> bool {
     let mut members = all.iter().flat_map(|reading| &reading.log.servers);
     members.any(|member| reading.id.as_ref() == Some(&member.id) && reading.address.as_ref() == Some(&member.address))
 }
 
 /// Whether another server has its address, and no less right to it.
-fn shares_address(reading: &Reading, all: &[Reading]) -> bool {
+fn shares_address(reading: &ServerReading, all: &[ServerReading]) -> bool {
     let mut twins =
         all.iter().filter(|other| *other != reading && is_peer(other) && own_address(other) == own_address(reading));
     twins.any(|twin| is_listed(twin, all) || !is_listed(reading, all))
 }
 
-fn own_address(reading: &Reading) -> Option<&String> {
+fn own_address(reading: &ServerReading) -> Option<&String> {
     reading.address.as_ref().filter(|_| !reading.address_guessed)
 }
 
 /// Why no peer can use its address. Servers on one machine may all have loopback addresses.
-fn address_fault(reading: &Reading, profile: &Profile, all: &[Reading]) -> Option<String> {
+fn address_fault(reading: &ServerReading, profile: &Profile, all: &[ServerReading]) -> Option<String> {
     let own = own_address(reading)?;
-    let others = all.iter().filter(|other| *other != reading && other.role != Role::Outsider).filter_map(own_address);
+    let others =
+        all.iter().filter(|other| *other != reading && other.role != ServerRole::Outsider).filter_map(own_address);
     let members = reading.log.servers.iter().filter(|member| reading.id.as_ref() != Some(&member.id));
     let is_spread = others.chain(members.map(|member| &member.address)).any(|place| !is_local(place));
     let listens = profile.listens.as_deref().and_then(ip).filter(|ip| ip.is_loopback() && is_spread);
     // a proxy may listen in its place
-    let is_refused = all.iter().any(|other| other.ports.refused.contains(own)) && reading.state != State::Stopped;
+    let is_refused =
+        all.iter().any(|other| other.ports.refused.contains(own)) && reading.state != ProcessState::Stopped;
     if is_local(own) && is_spread {
         Some(format!("it advertises {own}, which only its own host reaches"))
     } else if shares_address(reading, all) {
@@ -204,7 +209,7 @@ fn has_other_key(own: &Credentials, all: &[Credentials]) -> bool {
 }
 
 /// The pure part of [`check`]. All lists have the same order.
-pub fn compare(readings: &mut [Reading], profiles: &[Profile], found: &[Credentials]) {
+pub fn compare(readings: &mut [ServerReading], profiles: &[Profile], found: &[Credentials]) {
     let all = &readings.to_vec();
     let tls = found.iter().map(|credentials| credentials.tls.clone()).collect::<Vec<_>>();
     let is_led = all
@@ -242,41 +247,41 @@ pub fn compare(readings: &mut [Reading], profiles: &[Profile], found: &[Credenti
             faults.into_iter().find_map(|(code, why)| Some((code, why?))).filter(|_| !has_crashed)
         {
             unusable.extend(reading.address.clone().filter(|_| code == Cause::ADDRESS));
-            reading.serves = reading.serves.or((code == Cause::CERTIFICATE).then_some(Serves::Refused));
+            reading.serves = reading.serves.or((code == Cause::CERTIFICATE).then_some(ServingState::Refused));
             reading.obstacle = Some(code.into());
             reading.why = Some(why);
         } else if has_crashed
             && is_led
             && profile.trouble.is_of_data
             && is_like_them
-            && reading.log.state == Some(Kind::Read)
+            && reading.log.state == Some(LogKind::Read)
         {
             // nobody can repair that, and the leader has a new copy
             reading.obstacle = None;
-            reading.log.state = Some(Kind::Damaged);
+            reading.log.state = Some(LogKind::Damaged);
             reading.log.servers = Vec::new();
             reading.fails_on_data = true;
             reading.why = reading.why.take().map(|error| format!("it does not start on its data: {error}"));
         } else if profile.trouble.has_gap
-            && reading.state == State::Running
+            && reading.state == ProcessState::Running
             && !serves(reading)
             && reading.leader.is_none()
         {
             // it wins each election, and steps down at its first entry
-            reading.log.state = Some(Kind::Damaged);
+            reading.log.state = Some(LogKind::Damaged);
             reading.log.servers = Vec::new();
             reading.why = Some("its log has lost entries that it has applied, and takes no more".to_owned());
         }
     }
     // the network is not to blame for these
-    for Reading { ports, .. } in readings {
+    for ServerReading { ports, .. } in readings {
         ports.silent.retain(|place| !unusable.contains(place));
         ports.refused.retain(|place| !unusable.contains(place));
     }
 }
 
 /// The reasons why these servers must not get into Raft.
-pub fn refusals<'a>(readings: impl Iterator<Item = &'a Reading>, among: &[String]) -> Refusals {
+pub fn refusals<'a>(readings: impl Iterator<Item = &'a ServerReading>, among: &[String]) -> Refusals {
     let mut all = Refusals::default();
     for reading in readings.filter(|reading| among.contains(&reading.name) && reading.has_obstacle(Cause::ADDRESS)) {
         all.of_host(&reading.name, Some(CannotEnter::Address { why: reading.why.clone().unwrap_or_default() }));

@@ -13,7 +13,7 @@ use super::read::Stats;
 use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput};
 use crate::words::uncompared;
 use refloat_base::BoxFuture;
-use refloat_quorum::{Reading, Role, Serves};
+use refloat_quorum::{ServerReading, ServerRole, ServingState};
 
 /// A server counts an entry as applied a moment before its data shows it.
 const SETTLE: ReadOnlyScript = ReadOnlyScript { name: "settle.sh", text: "sleep 1" };
@@ -40,8 +40,9 @@ impl Digests {
     }
 
     /// Gives the servers marks, if their data is shown to differ. `hosts` and `readings` have the same order.
-    pub async fn compare(&self, hosts: &[InspectedHost<'_>], readings: &mut [Reading]) {
-        let serves = |reading: &Reading| reading.role != Role::Outsider && reading.serves == Some(Serves::Ok);
+    pub async fn compare(&self, hosts: &[InspectedHost<'_>], readings: &mut [ServerReading]) {
+        let serves =
+            |reading: &ServerReading| reading.role != ServerRole::Outsider && reading.serves == Some(ServingState::Ok);
         let mut serving: Vec<_> = hosts.iter().zip(&mut *readings).filter(|(_, reading)| serves(reading)).collect();
         let are_one = serving.len() > 1 && serving.iter().all(|(_, reading)| reading.leader == serving[0].1.leader);
         let Some(common) = serving.iter().filter_map(|(_, reading)| reading.log.applied).min().filter(|_| are_one)

@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 use super::RaftServer;
 use super::force::LastEntry;
-use refloat_quorum::{self as quorum, HostSet, Position};
+use refloat_quorum::{self as quorum, HostSet, RaftPosition};
 
 #[derive(Clone, Default, Deserialize)]
 pub struct NoDetails {}
@@ -17,7 +17,7 @@ pub struct Earlier<D = NoDetails> {
     /// Consul's datacenter, or Nomad's region.
     #[serde(rename = "datacenter", alias = "region")]
     pub site: Option<String>,
-    pub members: Vec<quorum::Member>,
+    pub members: Vec<quorum::RaftMember>,
     pub lost: HostSet,
     pub targets: Picked,
     pub forced: Kept,
@@ -36,7 +36,7 @@ pub struct Picked {
 #[serde(default)]
 pub struct Kept {
     pub entries: IndexMap<String, LastEntry>,
-    pub checksums: Vec<quorum::Checksums>,
+    pub checksums: Vec<quorum::TermChecksums>,
     pub note: Noted,
 }
 
@@ -54,9 +54,9 @@ impl<D> Earlier<D> {
     }
 
     /// The last entry of that data, if it is known.
-    pub fn kept(&self) -> Option<Position> {
+    pub fn kept(&self) -> Option<RaftPosition> {
         let entry = self.forced.entries.get(self.newest()?)?;
-        Some(Position { term: entry.term?, index: entry.index })
+        Some(RaftPosition { term: entry.term?, index: entry.index })
     }
 
     /// Whether one of these servers had this Raft address.

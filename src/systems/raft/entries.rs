@@ -6,13 +6,13 @@ use std::collections::BTreeMap;
 use super::RaftServer;
 use crate::words::uncompared;
 use refloat_facts::raft::RaftLog;
-use refloat_quorum::{HostSet, Reading};
+use refloat_quorum::{HostSet, ServerReading};
 
 /// The start of the name of a mark. Its value is the first server with the same command in that entry.
 const ENTRY: &str = "entry ";
 
 /// Marks the first entry in which each two logs differ. Both lists have the same order.
-pub(super) fn mark(readings: &mut [Reading], logs: &[RaftLog]) {
+pub(super) fn mark(readings: &mut [ServerReading], logs: &[RaftLog]) {
     let sums = |log: &RaftLog| -> BTreeMap<(u64, u64), u32> {
         let terms = log.checksums.iter();
         terms.flat_map(|term| (term.index..).zip(&term.crc).map(|(index, crc)| ((index, term.term), *crc))).collect()
@@ -42,7 +42,7 @@ pub(super) fn mark(readings: &mut [Reading], logs: &[RaftLog]) {
 }
 
 /// An entry that differs, and the servers that agree on it. The largest side comes first.
-fn sides(readings: &[&Reading]) -> Option<(String, Vec<HostSet>)> {
+fn sides(readings: &[&ServerReading]) -> Option<(String, Vec<HostSet>)> {
     let entry = readings.iter().flat_map(|reading| reading.marks.keys()).find(|name| name.starts_with(ENTRY))?;
     let mut sides: BTreeMap<&str, HostSet> = BTreeMap::new();
     for (name, mark) in readings.iter().filter_map(|reading| Some((&reading.name, reading.marks.get(entry)?.as_str()?)))

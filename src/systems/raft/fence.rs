@@ -13,7 +13,7 @@ use crate::refusal::Refusals;
 use crate::system::InspectionContext;
 use refloat_facts::LogState;
 use refloat_facts::raft::RaftLog;
-use refloat_quorum::{self as quorum, Advice, Cluster, HostSet, Member, Reading, Refusal};
+use refloat_quorum::{self as quorum, Advice, ClusterReading, HostSet, QuorumRefusal, RaftMember, ServerReading};
 
 /// The output `late`.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -114,7 +114,7 @@ pub async fn unhealthy(
 /// `cluster` has the readings of the survivors and of the returned server.
 pub fn judge<D>(
     product: &'static Product,
-    mut cluster: Cluster,
+    mut cluster: ClusterReading,
     read: &Read,
     context: &InspectionContext,
     earlier: &Earlier<D>,
@@ -176,15 +176,15 @@ pub fn judge<D>(
 
 /// A lost server that is back.
 struct Returned<'a, D> {
-    reading: Reading,
+    reading: ServerReading,
     /// The configuration of the newest survivor.
-    members: Vec<Member>,
+    members: Vec<RaftMember>,
     read: &'a Read,
     earlier: &'a Earlier<D>,
 }
 
 impl<D> Returned<'_, D> {
-    fn is_among(&self, members: &[Member]) -> bool {
+    fn is_among(&self, members: &[RaftMember]) -> bool {
         members.iter().any(|member| self.reading.id.as_ref() == Some(&member.id))
     }
 
@@ -209,7 +209,7 @@ impl<D> Returned<'_, D> {
             return self.is_among(&self.members);
         };
         let name = std::slice::from_ref(&self.reading.name);
-        let is_its_place = |member: &Member| {
+        let is_its_place = |member: &RaftMember| {
             self.reading.address.as_ref() == Some(&member.address) || self.earlier.was_at(name, &member.address)
         };
         self.is_among(&logged) || self.read.joins_only_empty && logged.iter().any(is_its_place)
@@ -229,7 +229,7 @@ impl<D> Returned<'_, D> {
 /// The reason why the advice allows no fence of this server.
 pub fn refusal(advice: &Advice, name: &str) -> Option<NeedsItsVote> {
     match advice.fence.refused {
-        Some(Refusal::NoLeader) => Some(NeedsItsVote::NoLeader),
+        Some(QuorumRefusal::NoLeader) => Some(NeedsItsVote::NoLeader),
         _ if advice.leader.as_deref() == Some(name) => Some(NeedsItsVote::Leads),
         refused => refused.map(|_| NeedsItsVote::Quorum),
     }

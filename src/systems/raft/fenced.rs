@@ -7,7 +7,7 @@ use crate::fact::RaftLogAt;
 use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput};
 use crate::raft::evidence::Raft;
 use refloat_facts::LogState;
-use refloat_quorum::{Aside, Position};
+use refloat_quorum::{RaftPosition, SetAsideLog};
 
 /// Lists the logs that were moved aside, and the backups. It takes the log in use and `copies_at`, and fails if the
 /// folder of either cannot be read.
@@ -24,19 +24,21 @@ fn run_of(file: &str) -> &str {
 }
 
 /// A server's latest copy that is not shown to be useless.
-pub(super) async fn read(host: &InspectedHost<'_>, profile: &Profile) -> HostAnswer<Option<Aside>> {
+pub(super) async fn read(host: &InspectedHost<'_>, profile: &Profile) -> HostAnswer<Option<SetAsideLog>> {
     let Some(RaftLogAt { path, state_file }) = profile.raft_log() else { return Ok(None) };
     let listed = host.script(LIST, &[path, &profile.copies_at]).await.and_then(ScriptOutput::text)?;
     // any other ending is that of an unfinished backup
     let mut files: Vec<&str> = listed.lines().filter(|file| !run_of(file).contains('.')).collect();
     files.sort_by_key(|file| run_of(file));
     for file in files.into_iter().rev() {
-        let Some(ending) = file.strip_prefix(path) else { return Ok(Some(Aside { file: file.into(), last: None })) };
+        let Some(ending) = file.strip_prefix(path) else {
+            return Ok(Some(SetAsideLog { file: file.into(), last: None }));
+        };
         let state_file = state_file.as_ref().map(|name| format!("{name}{ending}"));
         let log = host.fact(RaftLogAt { path: file.into(), state_file }).await.log;
         match (log.state, log.term.zip(log.index)) {
             (LogState::Read, Some((term, index))) => {
-                return Ok(Some(Aside { file: file.into(), last: Some(Position { term, index }) }));
+                return Ok(Some(SetAsideLog { file: file.into(), last: Some(RaftPosition { term, index }) }));
             }
             (LogState::Empty | LogState::Damaged, _) => {}
             _ => return Err(NoAnswer::Unknown(format!("{file}: {}", log.error.unwrap_or_default()))),
@@ -58,7 +60,7 @@ pub(super) fn add<D>(causes: &mut Causes<'_, D>) {
         return;
     };
     let evidence = match copy.last {
-        Some(Position { index, .. }) => {
+        Some(RaftPosition { index, .. }) => {
             let ending = copy.file.strip_prefix(&server.raft_dir).unwrap_or_default().to_owned();
             Raft::FencedCopy { product, index, files: server.log_at().files(), ending }
         }

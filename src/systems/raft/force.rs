@@ -15,7 +15,9 @@ use crate::raft::refusals::{CannotEnter, CannotForce, Incomplete, NeedsNoForce, 
 use crate::refusal::{ListedReason, Refusals};
 use refloat_base::address::HostPort;
 use refloat_facts::raft::RaftLog;
-use refloat_quorum::{self as quorum, Advice, FromSnapshot, HostSet, Member, Refusal, Role, State};
+use refloat_quorum::{
+    self as quorum, Advice, FromSnapshot, HostSet, ProcessState, QuorumRefusal, RaftMember, ServerRole,
+};
 
 /// The params of a forced quorum.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -87,7 +89,7 @@ pub struct Forced {
     /// The lost servers whose data is shown to be no newer.
     pub behind: HostSet,
     /// The checksums of the last entries of the newest copy, for the duties.
-    pub checksums: Option<Vec<quorum::Checksums>>,
+    pub checksums: Option<Vec<quorum::TermChecksums>>,
     /// The size of that copy.
     pub kib: u64,
     /// The log of a survivor that starts from its snapshot; otherwise empty.
@@ -116,7 +118,7 @@ impl Targets {
     fn of<D>(servers: &[RaftServer<D>], advice: &Advice, Params { lost, .. }: &Params) -> Self {
         let kept = those(servers, |server| !server.is_in(lost));
         let newest = advice.newest.clone().filter(|name| kept.contains(name)).or_else(|| kept.first().cloned());
-        let fenceable = those(servers, |server| server.is_in(lost) && server.state != State::Silent);
+        let fenceable = those(servers, |server| server.is_in(lost) && server.state != ProcessState::Silent);
         let to_back_up = HostSet::of(&newest).union(&advice.force.backup).without(&fenceable);
         let in_pods = those(servers, |server| server.is_in(lost) && server.pod.pod_state.is_some());
         Self { newest, fenceable, in_pods, to_back_up }
@@ -144,7 +146,7 @@ fn pod_ports<D>(servers: &[RaftServer<D>], pods: &[String]) -> HostSet {
 pub struct Read {
     /// The ports of servers that cannot be fenced, and are not shown to be down.
     answering: HostSet,
-    checksums: Option<Vec<quorum::Checksums>>,
+    checksums: Option<Vec<quorum::TermChecksums>>,
     /// The files of a survivor that starts from its snapshot.
     damaged: Option<RaftLog>,
 }
@@ -195,7 +197,7 @@ impl<D> Force<'_, D> {
         let targets = Targets::of(servers, advice, params);
         let newest = targets.newest.as_deref().unwrap_or("no server");
         // with a leader, logs grow while they are read
-        let is_comparable = advice.force.refused != Some(Refusal::Leader);
+        let is_comparable = advice.force.refused != Some(QuorumRefusal::Leader);
         refusals.extend(servers.gaps.refusal());
         self.check_members(newest, &targets, refusals);
         refusals.append(&compare::refusals(servers.iter().map(|server| &server.reading), &advice.survivors));
@@ -240,12 +242,12 @@ impl<D> Force<'_, D> {
         let Self { product, servers, advice, .. } = *self;
         let mut needless = Refusals::default();
         match advice.force.refused {
-            _ if servers.iter().any(|server| server.leader.is_some() && server.role != Role::Outsider) => {
+            _ if servers.iter().any(|server| server.leader.is_some() && server.role != ServerRole::Outsider) => {
                 needless.add(NeedsNoForce::HasLeader);
             }
             // a host that is not meant to vote is named first
             _ if advice.survivors.len() + advice.lost.len() < servers.len() => {}
-            Some(Refusal::Milder | Refusal::Partition) => needless.add(NeedsNoForce::Majority { product }),
+            Some(QuorumRefusal::Milder | QuorumRefusal::Partition) => needless.add(NeedsNoForce::Majority { product }),
             _ => {}
         }
         needless
@@ -290,7 +292,7 @@ impl<D> Force<'_, D> {
             return refusals.add(CannotForce::NoConfiguration { product });
         }
 
-        let addresses = |all: &[Member]| all.iter().map(|member| member.address.clone()).collect::<IndexSet<_>>();
+        let addresses = |all: &[RaftMember]| all.iter().map(|member| member.address.clone()).collect::<IndexSet<_>>();
         let differing = self
             .survivors_that(|server| server.is_in(&are.read) && addresses(&server.log.servers) != addresses(members));
         refusals.on(differing, CannotForce::OtherConfiguration { newest: newest.to_owned() });
@@ -318,11 +320,11 @@ impl<D> Force<'_, D> {
         let Self { advice, product, params, servers, .. } = *self;
         let newest = newest.to_owned();
         refusals.extend(advice.force.refused.map(|refusal| match refusal {
-            Refusal::Unread => CannotForce::Unread { product },
-            Refusal::TwoHistories => {
+            QuorumRefusal::Unread => CannotForce::Unread { product },
+            QuorumRefusal::TwoHistories => {
                 CannotForce::TwoHistories { others: advice.cause(Cause::TWO_HISTORIES).clone(), newest }
             }
-            Refusal::OlderMayWin => CannotForce::OlderMayWin { newest },
+            QuorumRefusal::OlderMayWin => CannotForce::OlderMayWin { newest },
             _ => CannotForce::NeedsRepair,
         }));
         if params.discard_data {
@@ -332,7 +334,7 @@ impl<D> Force<'_, D> {
         refusals.when(!newer.is_empty(), CannotForce::LostIsNewer { product, newer });
         refusals.on(
             those(servers, |server| {
-                server.is_in(&params.lost) && server.state == State::Silent && server.pod.is_stopped()
+                server.is_in(&params.lost) && server.state == ProcessState::Silent && server.pod.is_stopped()
             }),
             CannotForce::PodStopped,
         );

@@ -17,7 +17,7 @@ use crate::raft::refusals::NotGivenUp;
 use crate::refusal::Refusals;
 use refloat_base::address::HostPort;
 use refloat_base::ids::RunId;
-use refloat_quorum::{self as quorum, Advice, HostSet, Kind, Position, State};
+use refloat_quorum::{self as quorum, Advice, HostSet, LogKind, ProcessState, RaftPosition};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Note {
@@ -25,7 +25,7 @@ pub struct Note {
     /// The Raft ID of the survivor with the newest data, and the last entries of that.
     pub kept: String,
     pub entry: LastEntry,
-    pub checksums: Vec<quorum::Checksums>,
+    pub checksums: Vec<quorum::TermChecksums>,
     /// The Raft IDs of the servers that it has given up.
     pub lost: Vec<String>,
     /// Their Raft ports.
@@ -144,7 +144,7 @@ fn is_pending<D>(server: &RaftServer<D>) -> bool {
 /// The copy that the last forced quorum has gone on with.
 pub fn kept<D>(servers: &[RaftServer<D>]) -> Option<history::Kept> {
     let Note { run, kept, entry, restored, .. } = latest(servers)?;
-    let last = Position { term: entry.term?, index: entry.index };
+    let last = RaftPosition { term: entry.term?, index: entry.index };
     Some(history::Kept { run: run.clone(), last, ids: vec![kept.clone()], mark: None, is_replaced: *restored })
 }
 
@@ -167,7 +167,7 @@ impl Fences {
     /// A server that has not answered whether it was fenced counts as due.
     pub fn of<D>(servers: &[RaftServer<D>]) -> Self {
         let is_noted = |server: &RaftServer<D>| server.given_up.note.is_some() && is_pending(server);
-        let waiting = those(servers, |server| is_noted(server) && server.state == State::Stopped);
+        let waiting = those(servers, |server| is_noted(server) && server.state == ProcessState::Stopped);
         let Some(note @ Note { run, .. }) = latest(servers) else { return Self { waiting, ..Self::default() } };
         let is_open = |server: &RaftServer<D>| matches!(server.given_up.settled_by, Some(Ok(None) | Err(_)));
         let survivors: Vec<_> =
@@ -184,11 +184,11 @@ impl Fences {
             away,
             fenced: those(servers, |server| {
                 server.given_up.settled_by.is_some()
-                    && server.state == State::Stopped
-                    && server.log.state == Some(Kind::Empty)
+                    && server.state == ProcessState::Stopped
+                    && server.log.state == Some(LogKind::Empty)
             }),
             run: Some(run.clone()),
-            due: those(servers, |server| is_open(server) && server.log.state != Some(Kind::Empty)),
+            due: those(servers, |server| is_open(server) && server.log.state != Some(LogKind::Empty)),
             done: those(servers, |server| matches!(&server.given_up.settled_by, Some(Ok(Some(by))) if by > run)),
             waiting,
         }

@@ -5,7 +5,7 @@ use crate::host::InspectedHost;
 use crate::words::uncompared;
 use refloat_facts::etcd::EtcdLog;
 use refloat_facts::raft::RaftLog;
-use refloat_quorum::{Kind, Reading};
+use refloat_quorum::{LogKind, ServerReading};
 
 struct Last {
     term: Option<u64>,
@@ -13,7 +13,7 @@ struct Last {
     error: Option<String>,
 }
 
-pub(super) async fn reread(hosts: &[InspectedHost<'_>], readings: &mut [Reading], profiles: &[Profile]) {
+pub(super) async fn reread(hosts: &[InspectedHost<'_>], readings: &mut [ServerReading], profiles: &[Profile]) {
     let Some(n) = readings.iter().position(|reading| reading.leader.is_some() && reading.leader == reading.address)
     else {
         return;
@@ -21,7 +21,7 @@ pub(super) async fn reread(hosts: &[InspectedHost<'_>], readings: &mut [Reading]
     let term = readings[n].log.term;
     let index = readings[n].log.index;
     let seems_newer =
-        |reading: &Reading| reading.leader.is_none() && reading.log.term == term && reading.log.index > index;
+        |reading: &ServerReading| reading.leader.is_none() && reading.log.term == term && reading.log.index > index;
     if index.is_none() || !readings.iter().any(seems_newer) {
         return;
     }
@@ -44,7 +44,7 @@ pub(super) async fn reread(hosts: &[InspectedHost<'_>], readings: &mut [Reading]
     let why =
         format!("the leader could not be read after it: {}", now.error.as_deref().unwrap_or("its log has changed"));
     for reading in readings.iter_mut().filter(|reading| seems_newer(reading)) {
-        reading.log.state = Some(Kind::Unknown);
+        reading.log.state = Some(LogKind::Unknown);
         reading.why.get_or_insert(uncompared("log", &why));
     }
 }

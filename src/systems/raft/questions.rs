@@ -79,7 +79,7 @@ fn doubts<D>(servers: &[RaftServer<D>]) -> Vec<String> {
 }
 
 /// The writes that a late fence loses; empty if none.
-pub fn fence(name: &str, fence: &quorum::Fence) -> String {
+pub fn fence(name: &str, fence: &quorum::LateFence) -> String {
     let mut lines = Vec::new();
     if !fence.loses.is_empty() {
         lines.push(format!("{name} has, or may have, writes that the recovered cluster lacks."));

@@ -5,7 +5,7 @@ use serde::Deserialize;
 use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript};
 use refloat_facts::LogState;
 use refloat_facts::raft::RaftLog;
-use refloat_quorum::{self as quorum, Kind, Log, Member, Note, Ports, Position};
+use refloat_quorum::{self as quorum, LogKind, LogReading, RaftMember, RaftPosition, RecoveryNote, TriedPorts};
 
 const REACH: ReadOnlyScript = ReadOnlyScript { name: "reach.sh", text: include_str!("reach.sh") };
 const AGENTS: ReadOnlyScript = ReadOnlyScript { name: "agents.sh", text: include_str!("agents.sh") };
@@ -19,7 +19,7 @@ pub struct Stats {
     #[serde(default)]
     pub leader: String,
     #[serde(default)]
-    pub servers: Vec<Member>,
+    pub servers: Vec<RaftMember>,
     /// The members of its gossip that are alive, and those that have failed.
     #[serde(default)]
     pub alive: usize,
@@ -47,7 +47,7 @@ impl Stats {
         let member = |text: &str| {
             let (suffrage, rest) = text.split_once('}')?.0.split_once(" ID:")?;
             let (id, address) = rest.split_once(" Address:")?;
-            Some(Member { id: id.to_owned(), address: address.to_owned(), voter: suffrage == "Voter" })
+            Some(RaftMember { id: id.to_owned(), address: address.to_owned(), voter: suffrage == "Voter" })
         };
         let members = value("latest_configuration").unwrap_or_default().split("{Suffrage:").skip(1);
         // the gossip of the datacenter comes before that between datacenters
@@ -70,7 +70,7 @@ impl Stats {
 
     /// Its log, as far as these figures describe it.
     pub fn told_log(&self) -> RaftLog {
-        let server = |Member { id, address, voter }| refloat_facts::raft::RaftPeer { id, address, voter };
+        let server = |RaftMember { id, address, voter }| refloat_facts::raft::RaftPeer { id, address, voter };
         RaftLog {
             state: self.state(),
             term: Some(self.term),
@@ -82,47 +82,47 @@ impl Stats {
 }
 
 /// The log of a reading. A running server's figures count more than its files, which alone tell the earlier terms.
-pub fn log(state: LogState, stats: Option<&Stats>, disk: &RaftLog) -> Log {
-    let floor = disk.floor.as_ref().map(|floor| quorum::Floor {
+pub fn log(state: LogState, stats: Option<&Stats>, disk: &RaftLog) -> LogReading {
+    let floor = disk.floor.as_ref().map(|floor| quorum::SnapshotFloor {
         term: floor.term,
         index: floor.index,
         servers: members(&floor.servers),
         since: floor.since,
     });
-    let on_disk = Log {
+    let on_disk = LogReading {
         term: disk.term,
         index: disk.index,
         applied: disk.applied,
         terms: terms(&disk.terms),
         servers: members(disk.servers.iter().flatten()),
         floor,
-        ..Log::default()
+        ..LogReading::default()
     };
     let log = match stats.cloned() {
         Some(Stats { term, index, applied, servers, .. }) => {
-            Log { term: Some(term), index: Some(index), applied, servers, ..on_disk }
+            LogReading { term: Some(term), index: Some(index), applied, servers, ..on_disk }
         }
         None => on_disk,
     };
     let servers = if state == LogState::Read { log.servers } else { Vec::new() };
-    Log { state: Some(kind(state)), servers, floor: log.floor.filter(|_| state == LogState::Damaged), ..log }
+    LogReading { state: Some(kind(state)), servers, floor: log.floor.filter(|_| state == LogState::Damaged), ..log }
 }
 
-pub fn members<'a>(servers: impl IntoIterator<Item = &'a refloat_facts::raft::RaftPeer>) -> Vec<Member> {
+pub fn members<'a>(servers: impl IntoIterator<Item = &'a refloat_facts::raft::RaftPeer>) -> Vec<RaftMember> {
     servers
         .into_iter()
-        .map(|peer| Member { id: peer.id.clone(), address: peer.address.clone(), voter: peer.voter })
+        .map(|peer| RaftMember { id: peer.id.clone(), address: peer.address.clone(), voter: peer.voter })
         .collect()
 }
 
-pub fn terms(starts: &[refloat_facts::etcd::WalPosition]) -> Vec<Position> {
-    starts.iter().map(|start| Position { term: start.term, index: start.index }).collect()
+pub fn terms(starts: &[refloat_facts::etcd::WalPosition]) -> Vec<RaftPosition> {
+    starts.iter().map(|start| RaftPosition { term: start.term, index: start.index }).collect()
 }
 
-pub fn checksums(log: &RaftLog) -> Vec<quorum::Checksums> {
+pub fn checksums(log: &RaftLog) -> Vec<quorum::TermChecksums> {
     log.checksums
         .iter()
-        .map(|term| quorum::Checksums { term: term.term, index: term.index, crc: term.crc.clone() })
+        .map(|term| quorum::TermChecksums { term: term.term, index: term.index, crc: term.crc.clone() })
         .collect()
 }
 
@@ -131,44 +131,44 @@ pub fn is_bad_page(error: &str) -> bool {
     error.split_once("panic: ").is_some_and(|(_, rest)| rest.contains("page"))
 }
 
-pub fn kind(state: LogState) -> Kind {
+pub fn kind(state: LogState) -> LogKind {
     match state {
-        LogState::Read => Kind::Read,
-        LogState::Empty => Kind::Empty,
-        LogState::Damaged => Kind::Damaged,
-        LogState::Unknown => Kind::Unknown,
+        LogState::Read => LogKind::Read,
+        LogState::Empty => LogKind::Empty,
+        LogState::Damaged => LogKind::Damaged,
+        LogState::Unknown => LogKind::Unknown,
     }
 }
 
 /// The last entry that an earlier recovery has noted.
-pub async fn note(host: &InspectedHost<'_>, copies_at: &str) -> Option<Note> {
+pub async fn note(host: &InspectedHost<'_>, copies_at: &str) -> Option<RecoveryNote> {
     let text = match host.read(&format!("{copies_at}.last-entry.json")).await {
         Err(NoAnswer::Absent(_)) => return None,
         text => text.unwrap_or_default(),
     };
-    let entry = serde_json::from_str::<Position>(&text);
-    host.is_up().then(|| entry.map_or(Note::Unread(serde::de::IgnoredAny), Note::Entry))
+    let entry = serde_json::from_str::<RaftPosition>(&text);
+    host.is_up().then(|| entry.map_or(RecoveryNote::Unread(serde::de::IgnoredAny), RecoveryNote::Entry))
 }
 
 /// Tries ports from a host, each for so many seconds. Those that could not be tried are not down.
-pub async fn ports(host: &InspectedHost<'_>, seconds: &str, places: &[String]) -> Ports {
-    try_ports(host, seconds, places).await.unwrap_or_else(|why| Ports {
+pub async fn ports(host: &InspectedHost<'_>, seconds: &str, places: &[String]) -> TriedPorts {
+    try_ports(host, seconds, places).await.unwrap_or_else(|why| TriedPorts {
         not_down: places.to_vec(),
         untried: places.iter().map(|place| format!("{place} {why}")).collect(),
-        ..Ports::default()
+        ..TriedPorts::default()
     })
 }
 
 /// The same for a guard that needs an answer.
-pub async fn try_ports(host: &InspectedHost<'_>, seconds: &str, places: &[String]) -> HostAnswer<Ports> {
+pub async fn try_ports(host: &InspectedHost<'_>, seconds: &str, places: &[String]) -> HostAnswer<TriedPorts> {
     if places.is_empty() || !host.is_up() {
-        return Ok(Ports::default());
+        return Ok(TriedPorts::default());
     }
     host.script(REACH, &[seconds, &places.join(" ")]).await?.json()
 }
 
-pub fn joined(one: Ports, other: Ports) -> Ports {
-    Ports {
+pub fn joined(one: TriedPorts, other: TriedPorts) -> TriedPorts {
+    TriedPorts {
         open: [one.open, other.open].concat(),
         silent: [one.silent, other.silent].concat(),
         refused: [one.refused, other.refused].concat(),

@@ -9,7 +9,7 @@ use crate::raft::refusals::{CannotRoll, NeverRolls, WouldNotStart};
 use crate::refusal::{ListedReason, Refusals};
 use crate::system::InspectionContext;
 use crate::trouble::VAGUE;
-use refloat_quorum::{Advice, HostSet, Kind, Role, Serves, State};
+use refloat_quorum::{Advice, HostSet, LogKind, ProcessState, ServerRole, ServingState};
 
 /// The age below which a server without an answer may still be starting.
 const START_SECONDS: u64 = 600;
@@ -48,19 +48,19 @@ pub fn plan<D>(
     refusals.on(chosen.intersection(&are.outsiders), CannotRoll::Outsider);
     refusals.on(such(&|server| server.pod.pod_state.is_some()), NeverRolls::InPods);
     refusals.on(chosen.intersection(&are.silent), CannotRoll::Silent);
-    refusals.on(such(&|server| server.state == State::Stopped), CannotRoll::Stopped { product });
+    refusals.on(such(&|server| server.state == ProcessState::Stopped), CannotRoll::Stopped { product });
     refusals.on(such(&|server| server.profile.trouble.loading.is_some()), CannotRoll::Starting);
     let lacks_files = |server: &RaftServer<D>| {
         let has_fault = [Cause::NOT_MOUNTED, Cause::FILE_ACCESS, Cause::DAMAGED]
             .into_iter()
             .any(|cause| server.has_obstacle(cause));
-        has_fault || server.full || server.has_data == Some(false) || server.log.state == Some(Kind::Damaged)
+        has_fault || server.full || server.has_data == Some(false) || server.log.state == Some(LogKind::Damaged)
     };
-    refusals.on(such(&|server| server.state != State::Stopped && lacks_files(server)), CannotRoll::NoFiles);
+    refusals.on(such(&|server| server.state != ProcessState::Stopped && lacks_files(server)), CannotRoll::NoFiles);
     refusals.on(such(&|server| server.has_peers_json == Some(true)), CannotRoll::PeersFile);
     refusals.when(are.leaders.len() > 1, CannotRoll::TwoLeaders);
 
-    let working = those(servers, |server| server.serves != Some(Serves::Hung))
+    let working = those(servers, |server| server.serves != Some(ServingState::Hung))
         .intersection(&are.working)
         .intersection(&are.voters);
     let last = chosen.intersection(&are.leaders);
@@ -71,7 +71,7 @@ pub fn plan<D>(
     };
     if !are.with_leader.is_empty() {
         let mut voters = advice.members.iter().filter(|member| member.voter).count();
-        let meant_to_vote = those(servers, |server| server.role == Role::Server);
+        let meant_to_vote = those(servers, |server| server.role == ServerRole::Server);
         let mut voting = working;
         let mut needed = HostSet::new();
         for name in &targets.all() {
@@ -106,7 +106,7 @@ pub fn due<D>(product: &'static Product, servers: &[RaftServer<D>], advice: &Adv
         hangs || server.profile.traits.full_limit().is_some() || server.profile.traits.unread_files().next().is_some()
     };
     let runs = |server: &RaftServer<D>| {
-        compare::is_sick(server) && server.state != State::Stopped && server.obstacle.is_none()
+        compare::is_sick(server) && server.state != ProcessState::Stopped && server.obstacle.is_none()
     };
     let is_alone = [&advice.start, &advice.force, &advice.restore].iter().all(|way| way.hosts.is_empty());
     let due = those(servers, |server| is_alone && runs(server) && is_vague(server) && may_help(server));

@@ -15,7 +15,7 @@ use crate::text::distinct;
 use crate::trouble::{self, Reply};
 use refloat_facts::LogState;
 use refloat_facts::settings::FoundSettings;
-use refloat_quorum::{Reading, Role, Serves, State};
+use refloat_quorum::{ProcessState, ServerReading, ServerRole, ServingState};
 
 /// The steps in which a product differs from the others, in their order.
 pub trait RaftProduct: Hinting {
@@ -101,9 +101,9 @@ pub async fn read<P: RaftProduct>(
     // one that is silent may serve others, and one that answers with an error does not
     for server in servers
         .iter_mut()
-        .filter(|server| server.state == State::Hung && server.profile.trouble.reply == Some(Reply::Error))
+        .filter(|server| server.state == ProcessState::Hung && server.profile.trouble.reply == Some(Reply::Error))
     {
-        server.reading.serves = Some(Serves::Refused);
+        server.reading.serves = Some(ServingState::Refused);
     }
 
     if is_survey && servers.iter().any(|server| compare::is_sick(server)) {
@@ -186,7 +186,7 @@ fn assess<P: RaftProduct>(server: &mut Server<P>, all: &[Server<P>]) {
     let observed = P::observe(server, all, usual);
     server.profile.trouble.names_store = matches!(observed.ending, Ending::Damage | Ending::Storage);
     let condition = examine::examine(&P::subject(server), &server.signs, &observed);
-    server.reading = Reading {
+    server.reading = ServerReading {
         id: server.node_id.clone().filter(|id| !id.is_empty()),
         address: Some(server.rpc_address.clone()),
         address_guessed: server.own_rpc_address.is_none(),
@@ -202,7 +202,10 @@ fn assess<P: RaftProduct>(server: &mut Server<P>, all: &[Server<P>]) {
 
 /// Reads where the terms of a running server's log begin, if another copy ends in an earlier term.
 async fn read_terms<D>(host: &InspectedHost<'_>, server: &mut RaftServer<D>, oldest_term: Option<u64>) {
-    if !server.has_read_disk && server.role != Role::Outsider && oldest_term.is_some() && oldest_term < server.log.term
+    if !server.has_read_disk
+        && server.role != ServerRole::Outsider
+        && oldest_term.is_some()
+        && oldest_term < server.log.term
     {
         server.reading.log.terms = read::terms(&host.fact(server.log_at()).await.terms);
     }
@@ -222,6 +225,6 @@ fn spread_hangs<D>(servers: &mut [RaftServer<D>]) {
         server.serves.is_some() && !stuck.is_empty() && (is_held || storing.count() <= voters.count() / 2)
     });
     for server in servers.iter_mut().filter(|server| server.is_in(&hung)) {
-        server.reading.serves = Some(Serves::Hung);
+        server.reading.serves = Some(ServingState::Hung);
     }
 }

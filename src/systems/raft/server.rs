@@ -15,7 +15,7 @@ use crate::findings::Findings;
 use crate::host::InspectedHost;
 use refloat_base::address::HostPort;
 use refloat_facts::volume::Volume;
-use refloat_quorum::{self as quorum, HostSet, Kind, Reading, Role, State};
+use refloat_quorum::{self as quorum, HostSet, LogKind, ProcessState, ServerReading, ServerRole};
 
 /// The answer of a server's API.
 #[derive(Clone, Debug, Default)]
@@ -59,7 +59,7 @@ pub struct RaftServer<D> {
     #[serde(skip)]
     pub given_up: super::given_up::Kept,
     pub pod: Pod,
-    pub reading: Reading,
+    pub reading: ServerReading,
     pub cause: Option<Cause>,
     pub unknowns: Vec<String>,
     #[serde(flatten)]
@@ -98,7 +98,7 @@ pub struct RaftServer<D> {
 impl<D: Default> RaftServer<D> {
     /// A server of which nothing is read yet.
     pub fn on(host: &InspectedHost<'_>, pod: Pod) -> Self {
-        let reading = Reading { name: host.name.to_owned(), ..Reading::default() };
+        let reading = ServerReading { name: host.name.to_owned(), ..ServerReading::default() };
         Self { is_up: host.is_up(), inventory_address: host.address.to_owned(), pod, reading, ..Self::default() }
     }
 }
@@ -149,9 +149,9 @@ impl<D> RaftServer<D> {
 }
 
 impl<D> Deref for RaftServer<D> {
-    type Target = Reading;
+    type Target = ServerReading;
 
-    fn deref(&self) -> &Reading {
+    fn deref(&self) -> &ServerReading {
         &self.reading
     }
 }
@@ -188,7 +188,9 @@ impl<D> RaftServers<D> {
     /// The findings of [`super::stability`] for the servers of this cluster.
     pub fn stability(&self) -> Findings {
         super::stability::findings(
-            self.iter().filter(|server| server.role != Role::Outsider).map(|server| (&server.name, &server.profile)),
+            self.iter()
+                .filter(|server| server.role != ServerRole::Outsider)
+                .map(|server| (&server.name, &server.profile)),
         )
     }
 
@@ -199,8 +201,9 @@ impl<D> RaftServers<D> {
 
     /// The `bootstrap_expect` of each server, if the values differ among those that run and wait to form a cluster.
     pub fn unequal_expectations(&self) -> Vec<(String, usize)> {
-        let is_new = |server: &&RaftServer<D>| server.state == State::Running && server.log.state == Some(Kind::Empty);
-        let own = || self.iter().filter(|server| server.role != Role::Outsider);
+        let is_new =
+            |server: &&RaftServer<D>| server.state == ProcessState::Running && server.log.state == Some(LogKind::Empty);
+        let own = || self.iter().filter(|server| server.role != ServerRole::Outsider);
         let expects = own().filter(is_new).filter_map(|server| Some((server.name.clone(), server.profile.expects?)));
         let all: Vec<_> = expects.filter(|(_, count)| *count > 1).collect();
         let differ = all.iter().any(|(_, count)| *count != all[0].1) && own().all(|server| server.leader.is_none());
@@ -220,13 +223,13 @@ impl<D> RaftServers<D> {
     pub fn place_silent<'a>(
         &mut self,
         hosts: impl IntoIterator<Item = &'a InspectedHost<'a>>,
-        members: &[quorum::Member],
+        members: &[quorum::RaftMember],
     ) {
         for (n, host) in hosts.into_iter().enumerate() {
             if host.is_up() || members.iter().any(|member| member.address == self[n].rpc_address) {
                 continue;
             }
-            let is_free = |member: &&quorum::Member| {
+            let is_free = |member: &&quorum::RaftMember| {
                 self.iter()
                     .all(|server| server.node_id.as_ref() != Some(&member.id) && server.rpc_address != member.address)
             };
@@ -243,17 +246,20 @@ impl<D> RaftServers<D> {
     }
 
     /// The input of [`refloat_quorum::advise`], without the choices of a person.
-    pub fn cluster(&self, product: &Product) -> quorum::Cluster {
+    pub fn cluster(&self, product: &Product) -> quorum::ClusterReading {
         // a pod without a node does not run, also if nobody could try its port
-        let unplaced = self.iter().filter(|server| server.state == State::Silent && server.pod.no_node.is_some());
+        let unplaced =
+            self.iter().filter(|server| server.state == ProcessState::Silent && server.pod.no_node.is_some());
         let reading = |server: &RaftServer<D>| {
-            let mut own =
-                Reading { parked: server.state == State::Silent && server.pod.is_stopped(), ..server.reading.clone() };
+            let mut own = ServerReading {
+                parked: server.state == ProcessState::Silent && server.pod.is_stopped(),
+                ..server.reading.clone()
+            };
             let is_down = |at: &String| unplaced.clone().any(|pod| pod.address.as_ref() == Some(at));
             own.ports.not_down.retain(|at| !is_down(at) || server.untried(at).is_none());
             own
         };
-        quorum::Cluster {
+        quorum::ClusterReading {
             concerns: self
                 .gaps
                 .missing
@@ -265,7 +271,7 @@ impl<D> RaftServers<D> {
             product: Some(product.name.to_owned()),
             starts_from_snapshot: true,
             scaled_down: self.iter().any(|server| server.pod.scale_up.is_some()),
-            ..quorum::Cluster::default()
+            ..quorum::ClusterReading::default()
         }
     }
 }

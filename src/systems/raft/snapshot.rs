@@ -28,8 +28,8 @@ struct Entry {
 }
 
 impl SnapshotMeta {
-    pub fn members(&self) -> impl Iterator<Item = quorum::Member> {
-        self.configuration.servers.iter().map(|peer| quorum::Member {
+    pub fn members(&self) -> impl Iterator<Item = quorum::RaftMember> {
+        self.configuration.servers.iter().map(|peer| quorum::RaftMember {
             id: peer.id.clone(),
             address: peer.address.clone(),
             voter: true,

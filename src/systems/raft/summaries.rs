@@ -26,7 +26,7 @@ pub fn loss_after_asking(asked: &HostSet) -> String {
 }
 
 /// The loss of a way, with those of its backups that no log shows to be older.
-pub fn loss_with_doubts(way: &quorum::Way, doubted: &HostSet) -> String {
+pub fn loss_with_doubts(way: &quorum::QuorumWay, doubted: &HostSet) -> String {
     match way.backup.intersection(doubted) {
         more if more.is_empty() => way.warning.clone(),
         more if way.loses.is_empty() => format!("{}, if the disks of the others went back in time", writes_of(&more)),
@@ -35,6 +35,6 @@ pub fn loss_with_doubts(way: &quorum::Way, doubted: &HostSet) -> String {
 }
 
 /// The losses of several ways.
-pub fn losses(ways: &[&quorum::Way]) -> String {
+pub fn losses(ways: &[&quorum::QuorumWay]) -> String {
     distinct(ways.iter().map(|way| &way.warning).filter(|warning| !warning.is_empty())).join(", and ")
 }

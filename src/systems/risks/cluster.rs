@@ -4,7 +4,7 @@ use indexmap::{IndexMap, IndexSet};
 
 use super::{Code, Risks, Server};
 use crate::risks::words::{Found, Unchecked};
-use refloat_quorum::{HostSet, Reading};
+use refloat_quorum::{HostSet, ServerReading};
 
 /// The name under which versions are compared.
 pub const VERSION: &str = "version";
@@ -61,7 +61,7 @@ pub(super) fn differences(servers: &[Server<'_>], risks: &mut Risks) {
 }
 
 /// Counts the voters in the configuration of the newest log.
-pub fn voters(readings: &[&Reading], risks: &mut Risks) {
+pub fn voters(readings: &[&ServerReading], risks: &mut Risks) {
     let hosts = readings.iter().map(|reading| &reading.name);
     let listing = readings.iter().filter(|reading| !reading.log.servers.is_empty());
     let Some(newest) = listing.max_by_key(|reading| (reading.leader.is_some(), reading.log.term, reading.log.index))

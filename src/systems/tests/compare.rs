@@ -2,13 +2,13 @@
 
 use refloat_facts::certificate::{Certificate, ChainCertificate};
 use refloat_facts::last_exit::LastExit;
-use refloat_quorum::{Kind, Log, Member, Reading, Serves, State};
+use refloat_quorum::{LogKind, LogReading, ProcessState, RaftMember, ServerReading, ServingState};
 use refloat_systems::raft::compare::{Credentials, Profile, compare, digest, refusals};
 use refloat_systems::tls::{Name, Tls, expiry};
 use refloat_systems::trouble::Trouble;
 
 struct Case {
-    readings: [Reading; 3],
+    readings: [ServerReading; 3],
     profiles: [Profile; 3],
     found: [Credentials; 3],
 }
@@ -30,15 +30,15 @@ fn certificate() -> Certificate {
 }
 
 /// Compares three running servers without a leader, which fit each other before the change.
-fn compared(change: impl Fn(&mut Case)) -> [Reading; 3] {
-    let members = [0, 1, 2].map(|n| Member { id: n.to_string(), address: format!("10.0.0.{n}:1"), voter: true });
-    let readings = members.clone().map(|Member { id, address, .. }| Reading {
+fn compared(change: impl Fn(&mut Case)) -> [ServerReading; 3] {
+    let members = [0, 1, 2].map(|n| RaftMember { id: n.to_string(), address: format!("10.0.0.{n}:1"), voter: true });
+    let readings = members.clone().map(|RaftMember { id, address, .. }| ServerReading {
         name: id.clone(),
-        state: State::Running,
+        state: ProcessState::Running,
         id: Some(id),
         address: Some(address),
-        log: Log { state: Some(Kind::Read), servers: members.to_vec(), ..Log::default() },
-        ..Reading::default()
+        log: LogReading { state: Some(LogKind::Read), servers: members.to_vec(), ..LogReading::default() },
+        ..ServerReading::default()
     });
     let name = Name::Required("server.dc1.consul".into());
     let tls = Tls { own: certificate(), trusted: vec![link("root", "root")], name };
@@ -71,8 +71,8 @@ fn unusable_address_is_refused() {
 
 #[test]
 fn one_machine_may_use_loopback() {
-    let local = |reading: &mut Reading| {
-        (reading.address, reading.log) = (Some(format!("127.0.0.1:{}", reading.name)), Log::default())
+    let local = |reading: &mut ServerReading| {
+        (reading.address, reading.log) = (Some(format!("127.0.0.1:{}", reading.name)), LogReading::default())
     };
     assert_eq!(obstacles(|cluster| cluster.readings.iter_mut().for_each(local)), "- - -");
 }
@@ -148,7 +148,7 @@ fn panic_beside_a_leader_gets_a_new_copy() {
         });
         last.log.state.unwrap()
     };
-    assert_eq!([copy(Serves::Ok), copy(Serves::Hung)], [Kind::Damaged, Kind::Read]);
+    assert_eq!([copy(ServingState::Ok), copy(ServingState::Hung)], [LogKind::Damaged, LogKind::Read]);
 }
 
 #[test]
@@ -161,5 +161,5 @@ fn log_that_takes_no_entry_is_damaged() {
             .log
             .state
     };
-    assert_eq!([copy(None), copy(Some(Serves::Ok))], [Some(Kind::Damaged), Some(Kind::Read)]);
+    assert_eq!([copy(None), copy(Some(ServingState::Ok))], [Some(LogKind::Damaged), Some(LogKind::Read)]);
 }

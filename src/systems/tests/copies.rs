@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 use futures_util::FutureExt as _;
 use refloat_base::BoxFuture;
-use refloat_quorum::{Reading, advise_json};
+use refloat_quorum::{ServerReading, advise_json};
 use refloat_systems::host::{Asker, HostAnswer, HostQuestion, InspectedHost, RequestOptions, typed};
 use refloat_systems::raft::digests::Digests;
 use serde_json::{Value as Json, json};
@@ -237,7 +237,7 @@ fn writes_and_lag_are_no_difference() {
             [("bbb", 20), (digests, applied)].map(|(digests, applied)| Changing { digests, applied, asked: 0.into() });
         let hosts = [InspectedHost::new("a", "", Some(&servers[0])), InspectedHost::new("b", "", Some(&servers[1]))];
         let reading = |name| json!({ "name": name, "state": "running", "serves": "ok", "log": { "applied": 9 } });
-        let mut readings: [Reading; 2] = ["a", "b"].map(|name| typed(reading(name)).unwrap());
+        let mut readings: [ServerReading; 2] = ["a", "b"].map(|name| typed(reading(name)).unwrap());
         let digests =
             Digests { stats: "", up_to: |host, _| Box::pin(async { host.program(&["digest"]).await?.text() }) };
         digests.compare(&hosts, &mut readings).now_or_never().unwrap();

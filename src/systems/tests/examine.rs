@@ -2,7 +2,7 @@
 
 use refloat_facts::LogState;
 use refloat_facts::last_exit::LastExit;
-use refloat_quorum::State::{self, Hung, Running, Silent, Stopped};
+use refloat_quorum::ProcessState::{self, Hung, Running, Silent, Stopped};
 use refloat_systems::cause::Cause;
 use refloat_systems::examine::{Api, Condition, Ending, Observed, Signs, Subject, examine};
 use refloat_systems::host::NoAnswer;
@@ -32,7 +32,7 @@ fn late<T>() -> Result<T, NoAnswer> {
 
 #[test]
 fn states() {
-    let state = |error, change| -> State { after(error, change).state };
+    let state = |error, change| -> ProcessState { after(error, change).state };
     assert_eq!(state(None, |_| {}), Stopped);
     assert_eq!(state(None, |case| case.signs.reachable = false), Silent);
     assert_eq!(state(None, |case| case.signs.api = Api::Answers), Running);

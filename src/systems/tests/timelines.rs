@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use refloat_quorum::Health;
+use refloat_quorum::QuorumHealth;
 use refloat_systems::postgres::advice::advise;
 use refloat_systems::postgres::advice::set::Set;
 use refloat_systems::postgres::advice::view::{View, sample};
@@ -227,14 +227,14 @@ impl World<'_> {
             |text: &str, n| text.lines().any(|line| line.starts_with(&format!("{n} ")) && !line.contains("fenced"));
         rule(
             "an outage is all but one writer",
-            (advice.state == Health::Outage) == (writers.len() != 1) || !view.up.some(),
+            (advice.state == QuorumHealth::Outage) == (writers.len() != 1) || !view.up.some(),
         );
         if let [head] = view.head.0[..] {
             let fits = |server: &Server| disk(head).can_feed(disk(server));
             let follows = |server: &Server| server.name == head.name || server.streaming && fits(server);
             rule(
                 "healthy means that all follow",
-                (advice.state == Health::Healthy) == (head.running && servers.iter().all(follows)),
+                (advice.state == QuorumHealth::Healthy) == (head.running && servers.iter().all(follows)),
             );
             for server in advice.to_start.and(&[&advice.to_point]).0 {
                 rule("a server that keeps its data can follow", fits(server));

@@ -1,6 +1,6 @@
 //! The verdict of each way, and the findings that follow from it.
 
-use refloat_quorum::{Health, HostSet};
+use refloat_quorum::{HostSet, QuorumHealth};
 use refloat_systems::findings::Findings;
 use refloat_systems::nomad::refusals::{NoLogin, Partition, Unsupported};
 use refloat_systems::proposal::{Proposal, judge};
@@ -106,7 +106,7 @@ fn last_resort_waits_for_a_repair() {
             Proposal::new("mild", "", refuse, ()).when(true),
             Proposal::new("harsh", "", (|_| ()) as fn(&mut Refusals), ()).when(true).last_resort(),
         ];
-        let judged = judge(&ways, Health::Outage, &HostSet::of(["a"]), &mut Findings::default(), |proposal| {
+        let judged = judge(&ways, QuorumHealth::Outage, &HostSet::of(["a"]), &mut Findings::default(), |proposal| {
             let mut refusals = Refusals::default();
             (proposal.way)(&mut refusals);
             refusals

@@ -110,7 +110,7 @@ pub struct Survey {
 }
 
 /// A line of the survey's table.
-pub fn row(it: &Server, row: &quorum::Row) -> Json {
+pub fn row(it: &Server, row: &quorum::SurveyRow) -> Json {
     json!({
         "server": row.server,
         "reachable": row.reachable,

@@ -56,7 +56,7 @@ pub(super) fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
 pub(super) fn advise(servers: &Servers, way: Option<Way>, params: &Params) -> Advice {
     let only = Some(params.only.clone()).filter(|only| !only.is_empty() && way != Some(Way::Restart));
     let lost = (way == Some(Way::Force)).then(|| params.force.lost.clone());
-    quorum::advise(&quorum::Cluster { only, lost, ..cluster(servers) })
+    quorum::advise(&quorum::ClusterReading { only, lost, ..cluster(servers) })
 }
 
 /// The picture, without the outputs of each server.

@@ -11,7 +11,7 @@ use crate::tls::{Name, Tls};
 use refloat_base::address::HostPort;
 use refloat_facts::raft::RaftLog;
 use refloat_facts::settings::FoundSettings;
-use refloat_quorum::{self as quorum, Log, Serves};
+use refloat_quorum::{self as quorum, LogReading, ServingState};
 
 /// These count more than what a host says.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -99,7 +99,7 @@ pub struct Details {
     pub seal_checked: bool,
     pub seal_trouble: Option<String>,
     #[serde(skip)]
-    pub copy: Log,
+    pub copy: LogReading,
 
     #[serde(skip)]
     pub vars: Vars,
@@ -123,10 +123,10 @@ pub struct Details {
     #[serde(skip)]
     pub names: Vec<[String; 5]>,
     #[serde(skip)]
-    pub tried: quorum::Ports,
+    pub tried: quorum::TriedPorts,
     /// The result of its own request, whatever the others do.
     #[serde(skip)]
-    pub request: Option<Serves>,
+    pub request: Option<ServingState>,
     /// The expiry of its certificate: in the file, and as it is served.
     #[serde(skip)]
     pub expiries: [Option<String>; 2],
@@ -149,9 +149,9 @@ pub struct Details {
     pub lacks_agent: bool,
 }
 
-pub fn cluster(servers: &Servers) -> quorum::Cluster {
+pub fn cluster(servers: &Servers) -> quorum::ClusterReading {
     let stores_elsewhere = servers.iter().any(Server::stores_elsewhere);
-    quorum::Cluster { stores_elsewhere, ..servers.cluster(&PRODUCT) }
+    quorum::ClusterReading { stores_elsewhere, ..servers.cluster(&PRODUCT) }
 }
 
 impl Server {
@@ -186,7 +186,7 @@ impl Server {
     pub fn lacks_token(&self) -> bool {
         let locking = self.signs.exit.iter().flat_map(|exit| &exit.errors).filter(|it| it.contains("acquire lock"));
         let mut errors = self.profile.trouble.request.iter().chain(locking);
-        let is_failing = self.is_on_consul() && self.own.request != Some(Serves::Ok) && !self.own.waits;
+        let is_failing = self.is_on_consul() && self.own.request != Some(ServingState::Ok) && !self.own.waits;
         is_failing && errors.any(|it| it.contains("Unexpected response code: 403"))
     }
 

@@ -276,7 +276,7 @@ pub async fn read(hosts: &[(InspectedHost<'_>, Vars)], may_glance: bool) -> Serv
     let all_work = may_glance && agree && up().filter(|it| it.active).count() == 1;
     let all = hosts.iter().zip(&mut servers).map(|((host, _), it)| async move {
         it.own.in_pod = in_pods;
-        it.own.copy.state = Some(refloat_quorum::Kind::Unknown);
+        it.own.copy.state = Some(refloat_quorum::LogKind::Unknown);
         settle(it, usual);
         ask_if(host.is_up(), read_disk(host, it, all_work)).await;
         resolve(host, it, hosts.iter().all(|(host, _)| host.is_up())).await;

@@ -13,7 +13,7 @@ use crate::tls::{self, Name, Tls};
 use crate::trouble;
 use refloat_facts::LogState;
 use refloat_facts::settings::FoundSettings;
-use refloat_quorum::{Log, Member, Ports, Reading, Role, Serves};
+use refloat_quorum::{LogReading, RaftMember, ServerReading, ServerRole, ServingState, TriedPorts};
 
 /// The meaning of an error with which Vault ends. Its databases have no checksums.
 pub fn ending(error: &str, seal: &str) -> Ending {
@@ -85,9 +85,9 @@ async fn ask(host: &InspectedHost<'_>, it: &mut Server, all: &[Server]) {
     }
     // Vault answers every read from its memory, also while no write ends
     it.own.request = request.map(|answer| match answer.ok().filter(|_| !it.signs.disk_hangs()) {
-        Some(HttpAnswer { status: ..400, .. }) => Serves::Ok,
-        Some(_) => Serves::Refused,
-        None => Serves::Hung,
+        Some(HttpAnswer { status: ..400, .. }) => ServingState::Ok,
+        Some(_) => ServingState::Refused,
+        None => ServingState::Hung,
     });
     it.own.tried = ports;
 }
@@ -99,7 +99,7 @@ async fn ask_for_survey(host: &InspectedHost<'_>, it: &mut Server, all: &[Server
         let (leader, health) = tokio::join!(it.get(host, 10, "leader"), it.get(host, 10, "health"));
         let index = leader.and_then(HttpAnswer::json::<Standing>).ok().map(|it| it.raft_committed_index);
         it.own.lags = index < Some(active.own.committed) || !health.is_ok_and(|it| matches!(it.status, 429 | 473));
-    } else if active.is_none() && it.own.request == Some(Serves::Refused) {
+    } else if active.is_none() && it.own.request == Some(ServingState::Refused) {
         let mut lines = it.signs.exit.iter().flat_map(|exit| exit.errors.iter().chain(&exit.lines));
         it.own.setup_error = lines.rfind(|line| line.contains("post-unseal setup failed")).cloned();
     }
@@ -112,7 +112,7 @@ async fn ask_for_survey(host: &InspectedHost<'_>, it: &mut Server, all: &[Server
     if let Some(client) = it.consul(&host.within(10)) {
         let leader = client.get("consul", "/v1/status/leader").await.and_then(HttpAnswer::json::<String>);
         it.own.lacks_agent = matches!(leader, Err(crate::host::NoAnswer::Absent(_)));
-        it.own.waits = leader.map_or(it.own.request != Some(Serves::Ok), |leader| leader.is_empty());
+        it.own.waits = leader.map_or(it.own.request != Some(ServingState::Ok), |leader| leader.is_empty());
     }
 }
 
@@ -132,21 +132,22 @@ pub fn blocked_api(it: &Server, all: &[Server]) -> Option<String> {
     it.client_place().filter(|api| it.own.unsealed && !near.is_empty() && !near.iter().any(|open| open.contains(api)))
 }
 
-fn role(it: &Server, all: &[Server]) -> Role {
-    let is = |it: &Server, member: &Member| it.rpc_address == member.address || it.node_id.as_ref() == Some(&member.id);
+fn role(it: &Server, all: &[Server]) -> ServerRole {
+    let is =
+        |it: &Server, member: &RaftMember| it.rpc_address == member.address || it.node_id.as_ref() == Some(&member.id);
     let counts = |one: &Server, other: &Server| {
         one.reading != other.reading && one.own.copy.servers.iter().any(|it| is(other, it))
     };
     let is_linked = |one: &Server| all.iter().any(|other| counts(one, other) || counts(other, one));
     let is_other =
         it.own.copy.servers.len() > 1 && all.iter().any(is_linked) || it.own.client && it.has_data == Some(false);
-    let own = if it.own.config.observer { Role::Observer } else { Role::Server };
-    if is_other && !is_linked(it) { Role::Outsider } else { own }
+    let own = if it.own.config.observer { ServerRole::Observer } else { ServerRole::Server };
+    if is_other && !is_linked(it) { ServerRole::Outsider } else { own }
 }
 
 /// A standby goes on naming a dead leader. So it follows one that counts it, or one that takes its requests.
 fn leader(it: &Server, all: &[Server]) -> Option<String> {
-    let is_it = |member: &Member| it.node_id.as_ref() == Some(&member.id) && it.rpc_address == member.address;
+    let is_it = |member: &RaftMember| it.node_id.as_ref() == Some(&member.id) && it.rpc_address == member.address;
     let counts = |active: &&Server| active.own.copy.servers.is_empty() || active.own.copy.servers.iter().any(is_it);
     let address = |it: &Server| it.rpc_address.clone();
     match it.own.request {
@@ -155,20 +156,20 @@ fn leader(it: &Server, all: &[Server]) -> Option<String> {
         _ if all.iter().any(|it| it.own.active) => all.iter().filter(|it| it.own.active).find(counts).map(address),
         // a server that has just stepped down still answers what is passed on to it
         _ if all.iter().any(|old| old.own.unsealed && it.own.follows.as_ref() == Some(&old.rpc_address)) => None,
-        Some(Serves::Ok) => it.own.follows.clone().or(all.iter().find(|it| is_alive(it, all)).map(address)),
+        Some(ServingState::Ok) => it.own.follows.clone().or(all.iter().find(|it| is_alive(it, all)).map(address)),
         _ => None,
     }
 }
 
 /// No write ends anywhere if it does not on the active server.
-fn serves(it: &Server, all: &[Server]) -> Option<Serves> {
+fn serves(it: &Server, all: &[Server]) -> Option<ServingState> {
     let any = |serves| all.iter().filter(|it| it.own.active).chain([it]).any(|it| it.own.request == Some(serves));
-    let is_shut = any(Serves::Refused) || it.own.expiries[1].is_some() || blocked_api(it, all).is_some();
-    let answer = if is_shut { Serves::Refused } else { Serves::Ok };
+    let is_shut = any(ServingState::Refused) || it.own.expiries[1].is_some() || blocked_api(it, all).is_some();
+    let answer = if is_shut { ServingState::Refused } else { ServingState::Ok };
     it.own
         .waits
-        .then_some(Serves::Refused)
-        .or(it.own.unsealed.then(|| if any(Serves::Hung) { Serves::Hung } else { answer }))
+        .then_some(ServingState::Refused)
+        .or(it.own.unsealed.then(|| if any(ServingState::Hung) { ServingState::Hung } else { answer }))
 }
 
 impl RaftProduct for Vault {
@@ -218,13 +219,13 @@ impl RaftProduct for Vault {
     }
 
     fn complete(it: &mut Server, all: &[Server]) {
-        let log = Log { state: it.log.state, servers: it.log.servers.clone(), ..it.own.copy.clone() };
+        let log = LogReading { state: it.log.state, servers: it.log.servers.clone(), ..it.own.copy.clone() };
         // an open port does not show that a standby would know the server behind it as its leader
-        let mut ports = Ports { open: Vec::new(), ..it.own.tried.clone() };
+        let mut ports = TriedPorts { open: Vec::new(), ..it.own.tried.clone() };
         ports.not_down.extend(all.iter().filter(|it| is_alive(it, all)).map(|it| it.rpc_address.clone()));
         let why = it.why.clone().or(it.signs.failure().map(|error| format!("its last start: {error}")));
         let why = why.or(it.own.expiries.iter().flatten().next().cloned()).or(it.certificate_fault(all));
-        it.reading = Reading {
+        it.reading = ServerReading {
             role: role(it, all),
             leader: leader(it, all),
             serves: serves(it, all),

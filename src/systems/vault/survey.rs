@@ -20,7 +20,7 @@ use crate::text::distinct;
 use crate::vault::causes::Found;
 use crate::vault::outputs::{self, Cluster, Survey};
 use crate::words::Checked;
-use refloat_quorum::{self as quorum, Advice, Health, Serves};
+use refloat_quorum::{self as quorum, Advice, QuorumHealth, ServingState};
 
 fn each(servers: &[Server], of: impl Fn(&Server) -> Option<String>) -> Vec<String> {
     distinct(servers.iter().filter_map(of))
@@ -29,7 +29,7 @@ fn each(servers: &[Server], of: impl Fn(&Server) -> Option<String>) -> Vec<Strin
 fn of_storage(causes: &mut Causes<'_, Details>) {
     let Causes { servers, advice, .. } = *causes;
     causes.stores_elsewhere = servers.iter().any(Server::stores_elsewhere);
-    let unfit = those(servers, |it| it.unsupported().is_some()).only_if(advice.state != Health::Healthy);
+    let unfit = those(servers, |it| it.unsupported().is_some()).only_if(advice.state != QuorumHealth::Healthy);
     causes.add(unfit, Found::Unsupported { setups: each(servers, Server::unsupported) });
     let sealed =
         those(servers, |it| it.own.seal_status.sealed == Some(true) && it.stores_elsewhere() && !it.finds_no_data());
@@ -62,7 +62,7 @@ fn of_split(causes: &mut Causes<'_, Details>) {
     let is_split = are.leaders.overlaps(&are.stale);
     let leaders = advice.cause(Cause::TWO_LEADERS).union(&are.leaders.only_if(is_split));
     let active = are.leaders.clone();
-    if is_split && advice.state == Health::Degraded {
+    if is_split && advice.state == QuorumHealth::Degraded {
         return causes.add(
             leaders,
             Found::OldClusterServes { active, new: are.read.without(&are.stale), old: are.stale.clone() },
@@ -91,14 +91,14 @@ fn of_service(causes: &mut Causes<'_, Details>) {
     // without an active server, all requests fail
     let may_lead = servers.iter().any(|it| it.own.active || is_alive(it, servers));
     let failed = those(servers, |it| it.own.setup_error.is_some());
-    let refusing =
-        those(servers, |it| may_lead && it.own.request == Some(Serves::Refused) && !it.own.waits).without(&failed);
+    let refusing = those(servers, |it| may_lead && it.own.request == Some(ServingState::Refused) && !it.own.waits)
+        .without(&failed);
     let closed = each(servers, |it| blocked_api(it, servers));
     if !refusing.union(&failed).union(&closed).is_empty() {
         causes.explain(Cause::REQUESTS_FAIL, &servers.names());
     }
-    let hangs =
-        servers.iter().any(|it| it.own.request == Some(Serves::Hung)) || !advice.cause(Cause::NO_ANSWER).is_empty();
+    let hangs = servers.iter().any(|it| it.own.request == Some(ServingState::Hung))
+        || !advice.cause(Cause::NO_ANSWER).is_empty();
     if hangs || !failed.is_empty() {
         causes.explain(Cause::ELECTION, &servers.names());
     }
@@ -111,13 +111,13 @@ fn of_service(causes: &mut Causes<'_, Details>) {
 }
 
 /// The input of the advice, with the concerns that only a survey reads.
-fn input(servers: &Servers) -> quorum::Cluster {
+fn input(servers: &Servers) -> quorum::ClusterReading {
     let mut input = cluster(servers);
     input.halted |= servers.iter().any(|it| it.own.restoring || it.unsupported().is_some());
     input.opaque = servers.iter().any(Server::is_opaque);
     let Advice { are, leader, .. } = quorum::advise(&input);
-    let works = servers.iter().any(|it| it.own.active && it.reading.serves == Some(Serves::Ok));
-    let lags = |it: &Server| leader.is_some() && (it.own.lags || works && it.own.request != Some(Serves::Ok));
+    let works = servers.iter().any(|it| it.own.active && it.reading.serves == Some(ServingState::Ok));
+    let lags = |it: &Server| leader.is_some() && (it.own.lags || works && it.own.request != Some(ServingState::Ok));
     // Raft has certificates of its own, and a renewal of the listener's may need an unsealed Vault
     let concerns = [
         (Cause::CERTIFICATE_EXPIRED, those(servers, |it| it.own.expiries != [None, None])),

@@ -16,7 +16,7 @@ use crate::vault::refusals::{
     NeedsNoMove, NoCopy, OutOfReach, Unsupported, WouldLead,
 };
 use refloat_base::address::HostPort;
-use refloat_quorum::{Advice, HostSet, Member, Role, Serves};
+use refloat_quorum::{Advice, HostSet, RaftMember, ServerRole, ServingState};
 
 /// Whether it is a member with its data, at its address.
 pub fn is_in_place(it: &Server, Advice { are, members, .. }: &Advice) -> bool {
@@ -270,8 +270,8 @@ impl Plan<'_> {
     pub fn fence(&mut self, read: &fence::Read, context: &InspectionContext, earlier: &Earlier) {
         let mut now = cluster(self.servers);
         let back = context.subject.as_slice();
-        let old: Vec<Member> = earlier.members.iter().cloned().chain(self.params.restored.members()).collect();
-        let is_ours = |member: &Member| {
+        let old: Vec<RaftMember> = earlier.members.iter().cloned().chain(self.params.restored.members()).collect();
+        let is_ours = |member: &RaftMember| {
             old.iter().any(|it| it.id == member.id || it.address == member.address)
                 || self.servers.iter().any(|it| !it.is_in(back) && it.rpc_address == member.address)
         };
@@ -279,9 +279,9 @@ impl Plan<'_> {
         for (reading, it) in now.servers.iter_mut().zip(self.servers.iter()) {
             let is_foreign =
                 it.is_in(back) && !it.own.copy.servers.is_empty() && !it.own.copy.servers.iter().any(is_ours);
-            reading.role = if is_foreign { Role::Outsider } else { Role::Server };
+            reading.role = if is_foreign { ServerRole::Outsider } else { ServerRole::Server };
             // a survivor that the lost servers have taken over may never serve by itself again
-            let is_led = it.own.request == Some(Serves::Ok) && !it.own.follows.iter().any(is_lost);
+            let is_led = it.own.request == Some(ServingState::Ok) && !it.own.follows.iter().any(is_lost);
             reading.leader.take_if(|_| !it.is_in(back) && !is_led);
         }
         (self.found.advice, self.found.late) = fence::judge(&PRODUCT, now, read, context, earlier, &mut self.refusals);

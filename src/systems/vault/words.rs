@@ -3,7 +3,7 @@
 use super::server::{Server, Servers};
 use crate::trouble::Reply;
 use crate::words::{or, table};
-use refloat_quorum::{Advice, Health, State};
+use refloat_quorum::{Advice, ProcessState, QuorumHealth};
 
 /// The settings of the servers, as a table.
 pub fn overview(servers: &[Server]) -> String {
@@ -18,17 +18,17 @@ pub fn overview(servers: &[Server]) -> String {
 
 pub fn summary(servers: &Servers, advice: &Advice) -> String {
     match advice.state {
-        Health::Outage if servers.iter().any(|it| it.own.waits) => "Vault waits for Consul.".to_owned(),
-        Health::Outage if servers.iter().any(Server::lacks_token) => "Consul refuses Vault's token.".to_owned(),
-        Health::Outage if advice.leader.is_none() && servers.iter().any(Server::wants_lock) => {
+        QuorumHealth::Outage if servers.iter().any(|it| it.own.waits) => "Vault waits for Consul.".to_owned(),
+        QuorumHealth::Outage if servers.iter().any(Server::lacks_token) => "Consul refuses Vault's token.".to_owned(),
+        QuorumHealth::Outage if advice.leader.is_none() && servers.iter().any(Server::wants_lock) => {
             "Vault waits for its lock in Consul.".to_owned()
         }
-        Health::Outage
+        QuorumHealth::Outage
             if servers.iter().all(|it| it.profile.trouble.reply == Some(Reply::Error) && !it.own.unsealed) =>
         {
             "Vault answers with errors on every server.".to_owned()
         }
-        Health::Outage if servers.iter().all(|it| it.state == State::Stopped) => {
+        QuorumHealth::Outage if servers.iter().all(|it| it.state == ProcessState::Stopped) => {
             "Vault is sealed or stopped on every server.".to_owned()
         }
         _ => advice.summary.clone(),

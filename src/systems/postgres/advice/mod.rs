@@ -6,14 +6,14 @@ pub mod set;
 pub mod view;
 
 use super::model::{Failure, Role, Server};
-use refloat_quorum::Health;
+use refloat_quorum::QuorumHealth;
 use set::Set;
 use view::{View, lacks};
 
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "independent findings")]
 pub struct Advice<'a> {
-    pub state: Health,
+    pub state: QuorumHealth,
     pub serves: bool, // one primary takes writes, whatever else is unknown
     pub jammed: bool, // commits wait for a standby
     pub wraps: bool,
@@ -71,11 +71,13 @@ pub fn advise<'a>(view: &View<'a>) -> Advice<'a> {
     advice.serves =
         writers.0.len() <= 1 && live && !(head.crowded || head.shut || head.read_only || stuck || advice.jammed);
     advice.state = match writers.0.len() {
-        _ if blind || !installed.some() || view.managed.but(&[installed]).some() => Health::Unknown,
-        0 if fed.some() => Health::Unknown,
-        _ if !advice.serves => Health::Outage,
-        _ if whole && !(installed.any(ails) || advice.unarchived || advice.wraps || lacks_server) => Health::Healthy,
-        _ => Health::Degraded,
+        _ if blind || !installed.some() || view.managed.but(&[installed]).some() => QuorumHealth::Unknown,
+        0 if fed.some() => QuorumHealth::Unknown,
+        _ if !advice.serves => QuorumHealth::Outage,
+        _ if whole && !(installed.any(ails) || advice.unarchived || advice.wraps || lacks_server) => {
+            QuorumHealth::Healthy
+        }
+        _ => QuorumHealth::Degraded,
     };
     let mut unclaimed = head.idle_slots.clone();
     unclaimed.retain(|slot| !standbys.any(|it| it.slot == *slot));

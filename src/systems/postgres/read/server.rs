@@ -16,7 +16,7 @@ use crate::text::{distinct, mentions};
 use crate::trouble::with_limits;
 use refloat_facts::LogState;
 use refloat_facts::last_exit::LastExit;
-use refloat_quorum::State;
+use refloat_quorum::ProcessState;
 
 /// The settings that name servers. Each setting costs a start of `postgres`.
 const NAMING: &str = "cluster_name primary_slot_name synchronous_standby_names refloat.synchronous_standby_names";
@@ -304,7 +304,7 @@ async fn condition(host: &InspectedHost<'_>, it: &mut Server, files: &Lines, mut
         LogState::Damaged if !it.running => it.role = Role::Damaged,
         _ => {}
     }
-    it.answers = result.state == State::Running;
+    it.answers = result.state == ProcessState::Running;
     it.crashed = failed && result.cause.is_some();
     it.disk_full = result.full;
     it.disk_read_only = volume.writable == Some(false);
