@@ -9,7 +9,7 @@ use super::planned::PlannedRunbook;
 use refloat_base::exit::Exit;
 use refloat_event::{RunState, Verdict};
 use refloat_project as project;
-use refloat_report::{self as report, Unchecked};
+use refloat_report::{self as report, NotCheckedReason};
 use refloat_view::{ReadinessView, diagnoses};
 
 /// The result of one runbook.
@@ -19,7 +19,7 @@ pub struct CheckedRunbook {
     pub name: String,
     pub exit: Exit,
     /// The dry run, as recorded in the journal.
-    pub state: Result<RunState, Unchecked>,
+    pub state: Result<RunState, NotCheckedReason>,
     pub rehearsed: Vec<String>,
     /// The changes since the last check, as JSON.
     pub since: Option<Value>,
@@ -27,7 +27,7 @@ pub struct CheckedRunbook {
 
 impl CheckedRunbook {
     /// A runbook without a dry run.
-    pub fn not(runbook: PathBuf, planned: &Result<PlannedRunbook, Exit>, exit: Exit, why: Unchecked) -> Self {
+    pub fn not(runbook: PathBuf, planned: &Result<PlannedRunbook, Exit>, exit: Exit, why: NotCheckedReason) -> Self {
         let name = match planned {
             Ok(planned) => planned.plan.runbook.name.value.clone(),
             Err(_) => project::runbook_name(&runbook),
@@ -37,7 +37,7 @@ impl CheckedRunbook {
 
     /// Whether the check was cancelled before this runbook.
     pub fn is_left(&self) -> bool {
-        self.state.as_ref().err() == Some(&Unchecked::Ended)
+        self.state.as_ref().err() == Some(&NotCheckedReason::Ended)
     }
 }
 

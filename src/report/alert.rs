@@ -2,12 +2,12 @@
 
 use super::escape::{escape, escape_lines};
 use super::shown::shown_lines;
-use super::style::{BOLD, DIM, Look, wrap};
+use super::style::{BOLD, DIM, TerminalStyle, wrap};
 use refloat_base::words::count;
 use refloat_view::{AlertCoverage, AlertFindings, CommandLine, Mark};
 
 /// What a runbook has found. `run` starts it with the same params.
-pub fn alert_text(found: &AlertFindings, run: &CommandLine, look: Look) -> String {
+pub fn alert_text(found: &AlertFindings, run: &CommandLine, look: TerminalStyle) -> String {
     let params = found.params.iter().map(|(name, value)| format!(" {name}={value}"));
     let head = escape(&(found.runbook.clone() + &params.collect::<Vec<_>>().concat()));
     let mut lines = vec![look.paint(BOLD, &head), look.marked(found.verdict.mark(), found.verdict.words())];
@@ -30,7 +30,7 @@ pub fn alert_text(found: &AlertFindings, run: &CommandLine, look: Look) -> Strin
 }
 
 /// The alerts that lack a runbook, and the runbooks that no longer fit theirs.
-pub fn coverage_text(coverage: &AlertCoverage, look: Look) -> String {
+pub fn coverage_text(coverage: &AlertCoverage, look: TerminalStyle) -> String {
     let AlertCoverage { alerts, without_runbook, misfits } = coverage;
     let mut lines = Vec::new();
     if !without_runbook.is_empty() {

@@ -12,7 +12,7 @@ use super::escape::{escape, escape_lines};
 use super::evidence::Evidence;
 use super::run_view::{foreseen, run_view, status};
 use super::shown::{shown, shown_in, shown_lines};
-use super::style::{BOLD, DIM, Look, between, cut};
+use super::style::{BOLD, DIM, TerminalStyle, between, cut};
 use refloat_event::{Event, EventKind, NoteCode, RunState, UncheckedStep, UnitPhase};
 use refloat_journal::ChainHead;
 use refloat_view::{Answer, HostView, Mark, TextKind};
@@ -22,7 +22,7 @@ const LINES: usize = 8;
 
 /// Options for details besides the verdicts.
 #[derive(Clone, Debug, Default)]
-pub struct Detail {
+pub struct CheckDetail {
     /// The differences of files.
     pub diff: bool,
     /// Show the values read, the queries, and whole commands.
@@ -34,17 +34,17 @@ pub struct Detail {
 }
 
 /// Shows nothing.
-pub struct Silent;
+pub struct SilentReporter;
 
-impl Reporter for Silent {
+impl Reporter for SilentReporter {
     fn event(&mut self, _event: &Event, _state: &RunState) {}
 }
 
 /// Writes a dry run.
-pub struct Checks<W> {
+pub struct CheckReporter<W> {
     out: W,
-    look: Look,
-    detail: Detail,
+    look: TerminalStyle,
+    detail: CheckDetail,
     /// Forecasts that are shown already.
     shown: usize,
     /// The request texts that were already shown.
@@ -53,8 +53,8 @@ pub struct Checks<W> {
     output: Vec<Event>,
 }
 
-impl<W: Write + Send> Checks<W> {
-    pub fn new(out: W, look: Look, detail: Detail) -> Self {
+impl<W: Write + Send> CheckReporter<W> {
+    pub fn new(out: W, look: TerminalStyle, detail: CheckDetail) -> Self {
         Self { out, look, detail, shown: 0, sent: HashSet::new(), output: Vec::new() }
     }
 
@@ -157,7 +157,7 @@ impl<W: Write + Send> Checks<W> {
     }
 }
 
-impl<W: Write + Send> Reporter for Checks<W> {
+impl<W: Write + Send> Reporter for CheckReporter<W> {
     fn event(&mut self, event: &Event, state: &RunState) {
         match &event.kind {
             EventKind::RunOpened(_) => self.opened(state),

@@ -8,19 +8,19 @@ pub struct CheckedBook<'a> {
     /// The runbook: its name, or its file if the name cannot be read.
     pub name: &'a str,
     /// The dry run.
-    pub state: Result<&'a RunState, Unchecked>,
+    pub state: Result<&'a RunState, NotCheckedReason>,
 }
 
 /// Why a runbook was not checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unchecked {
+pub enum NotCheckedReason {
     /// Its text is wrong, or there is no journal.
     NotBegun,
     /// The check was ended before its turn.
     Ended,
 }
 
-impl Unchecked {
+impl NotCheckedReason {
     pub(super) fn words(self) -> &'static str {
         match self {
             Self::NotBegun => "invalid runbook, or the journal is unavailable",

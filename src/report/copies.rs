@@ -1,7 +1,7 @@
 //! The table of `refloat copies`.
 
 use super::escape::escape;
-use super::style::{DIM, Look, columns, pad, wrap};
+use super::style::{DIM, TerminalStyle, columns, pad, wrap};
 use refloat_base::words::bytes;
 use refloat_view::{KeptCopies, KeptCopy};
 
@@ -10,7 +10,7 @@ const FOLLOWED: &str = "A copy marked `followed` has followed the new leader bef
     index, and its own last writes are gone.";
 
 /// Each service's copies. No cell is cut, since a person passes it on.
-pub fn copies_text(all: &[KeptCopies], look: Look) -> String {
+pub fn copies_text(all: &[KeptCopies], look: TerminalStyle) -> String {
     let mut lines = Vec::new();
     for KeptCopies { service, copies, live, unread } in all {
         let service = escape(service);
@@ -28,7 +28,7 @@ pub fn copies_text(all: &[KeptCopies], look: Look) -> String {
     lines.join("\n") + "\n"
 }
 
-fn table(copies: &[KeptCopy], look: Look) -> Vec<String> {
+fn table(copies: &[KeptCopy], look: TerminalStyle) -> Vec<String> {
     let or_dash = |text: Option<String>| text.unwrap_or("-".to_owned());
     let cells = |KeptCopy { host, path, date, size_bytes, index, lsn, run, may_have_writes, followed }: &KeptCopy| {
         let (size, index) =

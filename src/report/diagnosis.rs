@@ -5,7 +5,7 @@ use serde_json::{Map, Value};
 
 use super::escape::escape;
 use super::risks;
-use super::style::{BOLD, DIM, Look, columns, cut, pad, wrap};
+use super::style::{BOLD, DIM, TerminalStyle, columns, cut, pad, wrap};
 use refloat_base::health::{DiagnosedState, Health};
 use refloat_base::hooks::is_pause;
 use refloat_base::words::clip;
@@ -41,21 +41,21 @@ const LAYOUTS: [Layout; 5] = [
 ];
 
 /// The diagnosis in the first layout that fits the screen. If none does, nothing is gained by cutting.
-pub fn diagnosis_text(view: &DiagnosisView, look: Look) -> String {
+pub fn diagnosis_text(view: &DiagnosisView, look: TerminalStyle) -> String {
     let all = LAYOUTS.map(|layout| screen(view, layout, look));
     let fitting = all.iter().find(|lines| lines.len() + PROMPT <= look.height);
     fitting.unwrap_or(&all[0]).join("\n") + "\n"
 }
 
 /// One line for each survey, between two runs that were agreed together.
-pub fn diagnosis_brief(view: &DiagnosisView, look: Look) -> String {
+pub fn diagnosis_brief(view: &DiagnosisView, look: TerminalStyle) -> String {
     let lines =
         view.surveys.iter().flat_map(|survey| headline(Some(&survey.survey), survey.state, &survey.summary, look));
     lines.map(|line| line + "\n").collect()
 }
 
 /// The findings of a survey before a check, and the recommended command.
-pub(super) fn diagnosed_lines(found: &DiagnosedState, look: Look) -> Vec<String> {
+pub(super) fn diagnosed_lines(found: &DiagnosedState, look: TerminalStyle) -> Vec<String> {
     let mut lines = headline(Some(&found.survey), found.state, &found.summary, look);
     lines.extend(found.command.iter().map(|command| format!("  recommended: {}", escape(command))));
     let is_healthy = found.state == Health::Healthy;
@@ -64,11 +64,11 @@ pub(super) fn diagnosed_lines(found: &DiagnosedState, look: Look) -> Vec<String>
 }
 
 /// The same as a text of its own.
-pub fn diagnosed_text(found: &DiagnosedState, look: Look) -> String {
+pub fn diagnosed_text(found: &DiagnosedState, look: TerminalStyle) -> String {
     diagnosed_lines(found, look).join("\n") + "\n"
 }
 
-fn screen(view: &DiagnosisView, layout: Layout, look: Look) -> Vec<String> {
+fn screen(view: &DiagnosisView, layout: Layout, look: TerminalStyle) -> Vec<String> {
     let mut sections = Vec::new();
     for found @ Findings { survey, state, summary, hosts, causes, .. } in &view.surveys {
         sections.push(headline((view.surveys.len() > 1).then_some(survey), *state, summary, look));
@@ -97,7 +97,7 @@ fn screen(view: &DiagnosisView, layout: Layout, look: Look) -> Vec<String> {
 }
 
 /// A recovery and its command. Among several services it names its own, and those to recover before.
-fn recommendation(one: &Recommendation, is_first: bool, view: &DiagnosisView, look: Look) -> Vec<String> {
+fn recommendation(one: &Recommendation, is_first: bool, view: &DiagnosisView, look: TerminalStyle) -> Vec<String> {
     let word = if is_first { "Recommended" } else { "Otherwise" };
     let found = view.surveys.iter().find(|found| found.survey == one.survey && view.surveys.len() > 1);
     let label = match found.map(|found| (escape(found.service()), awaited(found, view))) {
@@ -120,7 +120,7 @@ fn recommendation(one: &Recommendation, is_first: bool, view: &DiagnosisView, lo
 }
 
 /// The lines about services that have a fault and no recovery.
-fn without_recovery(view: &DiagnosisView, look: Look) -> Vec<String> {
+fn without_recovery(view: &DiagnosisView, look: TerminalStyle) -> Vec<String> {
     let has_fault = |state: Health| matches!(state, Health::Degraded | Health::Outage);
     let lacks = |found: &&Findings| has_fault(found.state) && view.recoveries().all(|one| one.survey != found.survey);
     let sentence = |found: &Findings| match awaited(found, view) {
@@ -145,32 +145,32 @@ fn awaited(found: &Findings, view: &DiagnosisView) -> Option<String> {
     (!others.is_empty()).then(|| others.join(", "))
 }
 
-fn headline(survey: Option<&String>, state: Health, summary: &str, look: Look) -> Vec<String> {
+fn headline(survey: Option<&String>, state: Health, summary: &str, look: TerminalStyle) -> Vec<String> {
     let survey = survey.map(|name| format!("{}: ", escape(name))).unwrap_or_default();
     let label = format!("{} {survey}{}:", Mark::from(state).symbol(), state.word());
     labelled(&label, &look.mark(state.into(), &label), summary, look)
 }
 
 /// A wrapped text that starts with a painted label.
-fn labelled(label: &str, painted: &str, text: &str, look: Look) -> Vec<String> {
+fn labelled(label: &str, painted: &str, text: &str, look: TerminalStyle) -> Vec<String> {
     let mut lines = paragraph("", 2, &format!("{label} {text}"), look);
     lines[0] = lines[0].replacen(label, painted, 1);
     lines
 }
 
 /// A wrapped text whose first line starts with `lead`, and whose other lines are indented.
-pub(super) fn paragraph(lead: &str, indent: usize, text: &str, look: Look) -> Vec<String> {
+pub(super) fn paragraph(lead: &str, indent: usize, text: &str, look: TerminalStyle) -> Vec<String> {
     let lines = wrap(&escape(text), look.width.saturating_sub(indent)).into_iter().enumerate();
     lines.map(|(n, line)| if n == 0 { format!("{lead}{line}") } else { format!("{:indent$}{line}", "") }).collect()
 }
 
 /// The open duties of one run.
-fn duty(duties: &[DutyView], look: Look) -> Vec<String> {
+fn duty(duties: &[DutyView], look: TerminalStyle) -> Vec<String> {
     let (pauses, work): (Vec<&DutyView>, Vec<&DutyView>) = duties.iter().partition(|duty| is_pause(&duty.step));
     [owed(&work, look), paused(&pauses, look)].concat()
 }
 
-fn open_run(open: &OpenRun, look: Look) -> Vec<String> {
+fn open_run(open: &OpenRun, look: TerminalStyle) -> Vec<String> {
     let list = |hosts: &[String]| names(&hosts.iter().map(String::as_str).collect::<Vec<_>>());
     let (run, hosts, what) = (&open.run, list(&open.hosts), open.runbook.as_deref().unwrap_or("A run"));
     let whose = if open.owner.is_empty() { what.to_owned() } else { format!("{what} of {}", open.owner) };
@@ -206,7 +206,7 @@ fn open_run(open: &OpenRun, look: Look) -> Vec<String> {
     lines
 }
 
-fn paused(pauses: &[&DutyView], look: Look) -> Vec<String> {
+fn paused(pauses: &[&DutyView], look: TerminalStyle) -> Vec<String> {
     let Some(first) = pauses.first() else { return Vec::new() };
     let hosts: IndexSet<&str> = pauses.iter().map(|duty| duty.host.as_str()).collect();
     let text = format!(
@@ -218,7 +218,7 @@ fn paused(pauses: &[&DutyView], look: Look) -> Vec<String> {
     [labelled("Paused:", &look.paint(BOLD, "Paused:"), &text, look), command(&lift, look)].concat()
 }
 
-fn owed(duties: &[&DutyView], look: Look) -> Vec<String> {
+fn owed(duties: &[&DutyView], look: TerminalStyle) -> Vec<String> {
     if duties.is_empty() {
         return Vec::new();
     }
@@ -231,7 +231,7 @@ fn owed(duties: &[&DutyView], look: Look) -> Vec<String> {
 }
 
 /// A command, continued with backslashes.
-fn command(command: &CommandLine, look: Look) -> Vec<String> {
+fn command(command: &CommandLine, look: TerminalStyle) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for part in command.parts.iter().map(|part| escape(part)) {
         if let Some(line) = lines.last_mut() {
@@ -251,7 +251,7 @@ fn command(command: &CommandLine, look: Look) -> Vec<String> {
     lines
 }
 
-fn table(hosts: &[Row], layout: Layout, look: Look) -> Vec<String> {
+fn table(hosts: &[Row], layout: Layout, look: TerminalStyle) -> Vec<String> {
     let hosts: &[Row] = &hosts.iter().map(for_people).collect::<Vec<_>>();
     let keys: IndexSet<&str> = hosts.iter().flat_map(Map::keys).map(String::as_str).filter(|key| *key != WHY).collect();
     let Some(&first) = keys.first() else { return Vec::new() };
@@ -314,7 +314,7 @@ fn for_people(row: &Row) -> Row {
 }
 
 /// A text below the table, in at most so many lines.
-fn explanation(text: &str, most: usize, look: Look) -> Vec<String> {
+fn explanation(text: &str, most: usize, look: TerminalStyle) -> Vec<String> {
     let mut lines = wrap(text, look.width.saturating_sub(4));
     let rest = lines.split_off(lines.len().min(most) - 1).join(" ");
     lines.push(rest);

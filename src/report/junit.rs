@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::check_files::CheckedBook;
 use super::escape::inert;
-use super::run::Report;
+use super::run::RunReport;
 use super::run_view::status;
 use refloat_view::{HostState, Mark, ResultView, RunKind, RunView};
 
@@ -13,7 +13,7 @@ use refloat_view::{HostState, Mark, ResultView, RunKind, RunView};
 pub fn junit(books: &[CheckedBook<'_>]) -> String {
     let suites = books.iter().map(|book| match book.state {
         Ok(state) => {
-            let view = Report { events: &[], state, status: status(state), head: None }.view();
+            let view = RunReport { events: &[], state, status: status(state), head: None }.view();
             suite(book.name, view.millis, &cases(&view))
         }
         Err(why) => suite(book.name, None, &[("text".to_owned(), Case::Error(why.words().to_owned()))]),

@@ -1,9 +1,9 @@
 //! Reporters: they show a run to people and programs. Each consumes events, live or replayed. Nothing here decides anything, and
 //! a reporter that fails or lags never stops a run.
 //!
-//! - [`Live`]: a terminal, with the [`progress`] in its last lines. [`Plain`]: lines for pipes and logs.
+//! - [`LiveReporter`]: a terminal, with the [`progress`] in its last lines. [`PlainReporter`]: lines for pipes and logs.
 //!   [`JsonLines`]: one event a line, for programs. [`for_stdout`] chooses.
-//! - [`Report`]: a run afterwards, as text or one JSON document. [`load_view`]: all of it, for [`html`], [`markdown()`]
+//! - [`RunReport`]: a run afterwards, as text or one JSON document. [`load_view`]: all of it, for [`html`], [`markdown()`]
 //!   and [`run_junit`].
 //!
 //! Invariant: text from outside (hosts, runbooks, people) reaches a terminal or a document only through [`escape`] or the escapes
@@ -62,15 +62,15 @@ use tokio::sync::watch;
 use refloat_event::RunActivity;
 
 pub use alert::{alert_text, coverage_text};
-pub use check::{Checks, Detail, Silent, check_json};
-pub use check_files::{CheckedBook, Unchecked};
+pub use check::{CheckDetail, CheckReporter, SilentReporter, check_json};
+pub use check_files::{CheckedBook, NotCheckedReason};
 pub use copies::copies_text;
 pub use diagnosis::{INCOMPLETE, diagnosed_text, diagnosis_brief, diagnosis_cells, diagnosis_text};
 pub use escape::{escape, escape_lines, in_markdown, inert};
 pub use junit::{junit, run_junit};
-pub use lines::{JsonLines, Plain};
-pub use live::{CLEAR, Live};
-pub use load::{Recorded, load_view};
+pub use lines::{JsonLines, PlainReporter};
+pub use live::{CLEAR, LiveReporter};
+pub use load::{RecordedRun, load_view};
 pub use log::{LogEntry, LogFilter};
 pub use markdown::markdown;
 pub use metrics::{Gauges, prometheus};
@@ -80,10 +80,10 @@ pub use question::{question_details, question_lead};
 pub use readiness_text::readiness_text;
 pub use reporter::Reporter;
 pub use routine::Verbosity;
-pub use run::{Report, timeline};
+pub use run::{RunReport, timeline};
 pub use runbook::{runbook_json, runbook_markdown, runbook_text};
 pub use shown::{shown_lines, shown_unkept, shown_view};
-pub use style::Look;
+pub use style::TerminalStyle;
 pub use why::{NoUnit, why, why_json, why_text};
 
 pub use events::verdict_mark;
@@ -103,10 +103,10 @@ pub fn for_stdout(
     if json {
         Box::new(JsonLines::new(out))
     } else if out.is_terminal() && supports_cursor {
-        Box::new(Live::new(out, Look::of_stdout, verbosity, activity.subscribe()))
+        Box::new(LiveReporter::new(out, TerminalStyle::of_stdout, verbosity, activity.subscribe()))
     } else {
-        let terminal = out.is_terminal().then(Look::of_stdout);
-        Box::new(Plain::new(out, verbosity).on(terminal).with_progress(activity.subscribe()))
+        let terminal = out.is_terminal().then(TerminalStyle::of_stdout);
+        Box::new(PlainReporter::new(out, verbosity).on(terminal).with_progress(activity.subscribe()))
     }
 }
 

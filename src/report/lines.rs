@@ -13,7 +13,7 @@ use super::routine::Verbosity;
 use super::run::{event_words, when};
 use super::shown::Blocks;
 use super::step_lines::StepLines;
-use super::style::Look;
+use super::style::TerminalStyle;
 use super::summary::Summary;
 use refloat_base::clock::Timestamp;
 use refloat_event::{Event, EventKind, NoteCode, RunActivity, RunState};
@@ -21,24 +21,24 @@ use refloat_journal::ChainHead;
 use refloat_view::EventView;
 
 /// Writes plain lines. A closed pipe does not stop a run.
-pub struct Plain<W> {
+pub struct PlainReporter<W> {
     out: W,
     /// None: every event has its line.
     steps: Option<StepLines>,
     progress: Option<(ProgressLines, watch::Receiver<RunActivity>)>,
     blocks: Blocks,
     summary: Summary,
-    terminal: Option<Look>,
+    terminal: Option<TerminalStyle>,
 }
 
-impl<W: Write + Send> Plain<W> {
+impl<W: Write + Send> PlainReporter<W> {
     pub fn new(out: W, verbosity: Verbosity) -> Self {
         let steps = (verbosity == Verbosity::Steps).then(StepLines::default);
         Self { out, steps, progress: None, blocks: Blocks::default(), summary: Summary::default(), terminal: None }
     }
 
     /// Fits the summary on the screen of a terminal.
-    pub fn on(self, terminal: Option<Look>) -> Self {
+    pub fn on(self, terminal: Option<TerminalStyle>) -> Self {
         Self { terminal, ..self }
     }
 
@@ -70,7 +70,7 @@ impl<W: Write + Send> Plain<W> {
     }
 }
 
-impl<W: Write + Send> Reporter for Plain<W> {
+impl<W: Write + Send> Reporter for PlainReporter<W> {
     fn event(&mut self, event: &Event, state: &RunState) {
         self.summary.event(event);
         if self.blocks.hold(event, state) {

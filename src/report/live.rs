@@ -19,7 +19,7 @@ use tokio::sync::watch;
 use super::progress::progress;
 use super::reporter::Reporter;
 use super::routine::Verbosity;
-use super::style::Look;
+use super::style::TerminalStyle;
 use super::summary::Summary;
 use refloat_base::clock::Timestamp;
 use refloat_event::{Event, EventKind, RunActivity, RunState};
@@ -33,9 +33,9 @@ const NO_WRAP: &str = "\x1b[?7l";
 const WRAP: &str = "\x1b[?7h";
 
 /// The live display.
-pub struct Live<W: Write> {
+pub struct LiveReporter<W: Write> {
     out: W,
-    look: Box<dyn Fn() -> Look + Send>,
+    look: Box<dyn Fn() -> TerminalStyle + Send>,
     activity: watch::Receiver<RunActivity>,
     history: History,
     summary: Summary,
@@ -45,11 +45,11 @@ pub struct Live<W: Write> {
     asking: bool,
 }
 
-impl<W: Write> Live<W> {
+impl<W: Write> LiveReporter<W> {
     /// Writes to a terminal, which `look` measures for each frame.
     pub fn new(
         out: W,
-        look: impl Fn() -> Look + Send + 'static,
+        look: impl Fn() -> TerminalStyle + Send + 'static,
         verbosity: Verbosity,
         activity: watch::Receiver<RunActivity>,
     ) -> Self {
@@ -79,13 +79,13 @@ impl<W: Write> Live<W> {
     }
 }
 
-impl<W: Write> Drop for Live<W> {
+impl<W: Write> Drop for LiveReporter<W> {
     fn drop(&mut self) {
         self.close();
     }
 }
 
-impl<W: Write + Send> Reporter for Live<W> {
+impl<W: Write + Send> Reporter for LiveReporter<W> {
     fn pause(&mut self) {
         self.close();
     }

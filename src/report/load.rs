@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::escape::without_colours;
-use super::run::Report;
+use super::run::RunReport;
 use super::run_view::{shown, status};
 use super::steps::urgency;
 use refloat_base::ids::RunId;
@@ -24,11 +24,11 @@ const ALL_OUTPUT: usize = 4 << 20;
 
 /// The whole view of a run, ended or not. Of a damaged run, the part before the damage, with a warning.
 pub async fn load_view(journal: &Journal, run: &RunId) -> Result<RunView, JournalError> {
-    Recorded::read(journal, run).await?.view(journal).await
+    RecordedRun::read(journal, run).await?.view(journal).await
 }
 
 /// The events of a run, as far as they are intact.
-pub struct Recorded {
+pub struct RecordedRun {
     events: Vec<Event>,
     state: RunState,
     status: RunStatus,
@@ -37,7 +37,7 @@ pub struct Recorded {
     pub damage: Option<HistoryDamage>,
 }
 
-impl Recorded {
+impl RecordedRun {
     /// Reads and folds them.
     pub async fn read(journal: &Journal, run: &RunId) -> Result<Self, JournalError> {
         // asked first: a run that ends in between was not cut off
@@ -54,8 +54,8 @@ impl Recorded {
     }
 
     /// The report from the events alone.
-    pub fn report(&self) -> Report<'_> {
-        Report { events: &self.events, state: &self.state, status: self.status, head: Some(self.head) }
+    pub fn report(&self) -> RunReport<'_> {
+        RunReport { events: &self.events, state: &self.state, status: self.status, head: Some(self.head) }
     }
 
     /// The view, with the stored output, params and hosts.

@@ -2,7 +2,7 @@
 
 use super::escape::escape;
 use super::events::{event_views, unit_step};
-use super::run::{Report, event_words};
+use super::run::{RunReport, event_words};
 use super::shown::{shown_lines, shown_view};
 use refloat_base::ids::RunId;
 use refloat_base::words::bytes;
@@ -61,7 +61,7 @@ impl LogEntry {
     }
 }
 
-impl Report<'_> {
+impl RunReport<'_> {
     /// The parts of its log, in order.
     pub fn log(&self, filter: &LogFilter) -> Vec<LogEntry> {
         let mut entries = Vec::new();

@@ -1,11 +1,11 @@
 //! Lays out a question in parts for a terminal.
 
 use crate::escape::escape_lines;
-use crate::style::{BOLD, Look, wrap};
+use crate::style::{BOLD, TerminalStyle, wrap};
 use refloat_view::{Mark, QUESTION_LABELS, QuestionParts};
 
 /// The act, the loss and what the person must do.
-pub fn question_lead(parts: &QuestionParts, look: Look) -> Vec<String> {
+pub fn question_lead(parts: &QuestionParts, look: TerminalStyle) -> Vec<String> {
     let mut rows = rows(&parts.lead(), look);
     if let Some(first) = rows.first_mut() {
         *first = format!("  {} {}", look.symbol(Mark::Ask), look.paint(BOLD, first.trim_start()));
@@ -14,12 +14,12 @@ pub fn question_lead(parts: &QuestionParts, look: Look) -> Vec<String> {
 }
 
 /// The rest.
-pub fn question_details(parts: &QuestionParts, look: Look) -> Vec<String> {
+pub fn question_details(parts: &QuestionParts, look: TerminalStyle) -> Vec<String> {
     parts.rest().map(|rest| rows(&rest, look)).unwrap_or_default()
 }
 
 /// Only the first row of a part stands out to the left.
-fn rows(text: &str, look: Look) -> Vec<String> {
+fn rows(text: &str, look: TerminalStyle) -> Vec<String> {
     let mut rows = Vec::new();
     for line in escape_lines(text).iter().filter(|line| !line.trim().is_empty()) {
         let (begins_part, words) = (!line.starts_with(' '), line.strip_prefix("  ").unwrap_or(line));

@@ -7,7 +7,7 @@ use super::columns::columns;
 use super::diagnosis::diagnosed_lines;
 use super::escape::escape;
 use super::fold::LIST;
-use super::style::{BOLD, DIM, Look, cut, took};
+use super::style::{BOLD, DIM, TerminalStyle, cut, took};
 use refloat_base::health::area;
 use refloat_view::{LastDrill, Mark, Readiness, ReadinessRow, ReadinessView, diagnoses, host_list};
 
@@ -15,12 +15,12 @@ use refloat_view::{LastDrill, Mark, Readiness, ReadinessRow, ReadinessView, diag
 const ROWS: usize = 14;
 
 /// One table for each inventory.
-pub fn readiness_text(view: &ReadinessView, look: Look) -> String {
+pub fn readiness_text(view: &ReadinessView, look: TerminalStyle) -> String {
     let inventories = view.runbooks.chunk_by(|one, other| one.inventory == other.inventory);
     inventories.map(|rows| inventory(rows, view.at, look).join("\n") + "\n").collect::<Vec<_>>().join("\n")
 }
 
-fn inventory(all: &[ReadinessRow], now: Timestamp, look: Look) -> Vec<String> {
+fn inventory(all: &[ReadinessRow], now: Timestamp, look: TerminalStyle) -> Vec<String> {
     let (left_out, mut rows): (Vec<_>, Vec<_>) = all.iter().partition(|row| row.state == Readiness::LeftOut);
     // problems last, where a full screen still shows them
     rows.sort_by_key(|row| (row.mark() == Mark::Bad, row.mark() != Mark::Good, row.reason.clone()));

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashSet};
 
 use super::columns::columns;
 use super::escape::escape;
-use super::style::{BOLD, DIM, Look, took};
+use super::style::{BOLD, DIM, TerminalStyle, took};
 use refloat_event::{RunMode, Verdict};
 use refloat_journal::{Journal, JournalError, ListFilter, ListedRun};
 use refloat_view::{Durations, RecoveryMonth, RecoveryTimes};
@@ -41,7 +41,7 @@ pub async fn load(
 }
 
 /// The chart of one runbook: a bar for the median of each month.
-pub fn chart(times: &RecoveryTimes, look: Look) -> String {
+pub fn chart(times: &RecoveryTimes, look: TerminalStyle) -> String {
     let mut rows = vec![["month", "from", "median", "slowest", ""].map(str::to_owned)];
     let medians = times.months.iter().flat_map(|month| [month.runs, month.drills]).flatten();
     let longest = medians.map(|one| one.median_millis).max().unwrap_or(0).max(1);

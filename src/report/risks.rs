@@ -4,7 +4,7 @@ use indexmap::{IndexMap, IndexSet};
 
 use super::diagnosis::{names, paragraph};
 use super::escape::escape;
-use super::style::{DIM, Look, cut};
+use super::style::{DIM, TerminalStyle, cut};
 use refloat_base::risk::{Risk, Risks, accepting_var};
 use refloat_view::Mark;
 
@@ -24,7 +24,7 @@ fn headline(risk: &Risk) -> String {
 }
 
 /// Each open risk with its remedy, and those that are unchecked or accepted.
-pub(super) fn in_full(service: &str, risks: &Risks, look: Look) -> Vec<String> {
+pub(super) fn in_full(service: &str, risks: &Risks, look: TerminalStyle) -> Vec<String> {
     let (lead, mut lines) = (format!("{} ", look.symbol(Mark::Doubt)), Vec::new());
     for risk in risks.open() {
         lines.extend(paragraph(&lead, 2, &format!("Risk {}", headline(risk)), look));
@@ -49,14 +49,14 @@ pub(super) fn in_full(service: &str, risks: &Risks, look: Look) -> Vec<String> {
 }
 
 /// The codes of the open risks, in one line. A person in trouble needs the screen for that.
-pub(super) fn in_brief(risks: &Risks, look: Look) -> Vec<String> {
+pub(super) fn in_brief(risks: &Risks, look: TerminalStyle) -> Vec<String> {
     let open = codes(risks.open().map(|risk| &risk.code));
     let line = (!open.is_empty()).then(|| cut(&escape(&format!("Risks: {open}")), look.width));
     Vec::from_iter(line.map(|line| look.paint(DIM, &line)))
 }
 
 /// A line for each of the first open risks, and one for all else.
-pub(super) fn for_check(risks: &Risks, look: Look) -> Vec<String> {
+pub(super) fn for_check(risks: &Risks, look: TerminalStyle) -> Vec<String> {
     let mut first: IndexMap<&String, &Risk> = IndexMap::new();
     for risk in risks.open() {
         first.entry(&risk.code).or_insert(risk);

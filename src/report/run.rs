@@ -22,7 +22,7 @@ use refloat_view::{EventView, HostState, HostView, Named, RunKind, RunView, Stag
 
 /// A run, read back.
 #[derive(Clone, Copy, Debug)]
-pub struct Report<'a> {
+pub struct RunReport<'a> {
     /// Its events, in order.
     pub events: &'a [Event],
     /// The fold over them.
@@ -35,10 +35,10 @@ pub struct Report<'a> {
 
 /// The text of a run that no process executes any more.
 pub fn timeline(events: &[Event], state: &RunState) -> String {
-    Report { events, state, status: status(state), head: None }.text()
+    RunReport { events, state, status: status(state), head: None }.text()
 }
 
-impl<'a> Report<'a> {
+impl<'a> RunReport<'a> {
     /// The view from the events alone. [`super::load_view`] adds output, params and inventory.
     pub fn view(&self) -> RunView {
         self.view_and_outputs().0

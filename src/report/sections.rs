@@ -3,7 +3,7 @@
 use anstyle::Style;
 
 use super::escape::escape;
-use super::style::{DIM, Look, columns, style, wrap};
+use super::style::{DIM, TerminalStyle, columns, style, wrap};
 use refloat_view::Mark;
 
 /// The lowest screen that is planned for; the shell's prompt needs a line of it.
@@ -81,7 +81,7 @@ impl Section {
         Self { shown, from_end: true, ..self }
     }
 
-    fn render(&self, look: Look) -> Vec<String> {
+    fn render(&self, look: TerminalStyle) -> Vec<String> {
         if self.shown == 0 {
             return Vec::new();
         }
@@ -103,13 +103,13 @@ impl Section {
 
     /// The number of terminal rows that it takes.
     fn rows(&self, width: usize) -> usize {
-        self.render(Look::PLAIN).iter().map(|line| columns(line).div_ceil(width).max(1)).sum()
+        self.render(TerminalStyle::PLAIN).iter().map(|line| columns(line).div_ceil(width).max(1)).sum()
     }
 }
 
 /// The lines of the sections: for one screen of a terminal or `most` of its rows, or else all of them.
-pub(super) fn fit(mut sections: Vec<Section>, terminal: Option<Look>, most: Option<usize>) -> Vec<String> {
-    let look = terminal.unwrap_or(Look { colour: false, width: usize::MAX, height: usize::MAX });
+pub(super) fn fit(mut sections: Vec<Section>, terminal: Option<TerminalStyle>, most: Option<usize>) -> Vec<String> {
+    let look = terminal.unwrap_or(TerminalStyle { colour: false, width: usize::MAX, height: usize::MAX });
     let room = most.filter(|_| terminal.is_some()).unwrap_or(look.height.max(SCREEN) - 1);
     for section in &mut sections {
         let width = look.width.saturating_sub(section.indent + 1);

@@ -9,7 +9,7 @@ use refloat_view::Mark;
 
 /// The size and colour support of a terminal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Look {
+pub struct TerminalStyle {
     /// Whether colours are wanted.
     pub colour: bool,
     /// Columns.
@@ -18,7 +18,7 @@ pub struct Look {
     pub height: usize,
 }
 
-impl Look {
+impl TerminalStyle {
     /// No colours, a page of ordinary width.
     pub const PLAIN: Self = Self { colour: false, width: 120, height: 40 };
 

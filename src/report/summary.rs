@@ -11,7 +11,7 @@ use super::evidence::Evidence;
 use super::fold::{FEW, LIST, causes, similar};
 use super::run_view::{run_view, status};
 use super::sections::{Keep, LABEL, Section, fit};
-use super::style::{BOLD, DIM, Look, cut, style, took, wrap};
+use super::style::{BOLD, DIM, TerminalStyle, cut, style, took, wrap};
 use refloat_event::{Event, EventKind, NoteCode, OutputStream, RunEnd, RunState, UnitPhase, UnitState};
 use refloat_journal::ChainHead;
 use refloat_view::{HostState, HostView, Mark, RunView, host_list, is_group};
@@ -44,7 +44,12 @@ impl Summary {
     }
 
     /// Starts with an empty line. Nothing after an undo that was refused: the run stands as it ended before.
-    pub(super) fn lines(&self, state: &RunState, head: Option<ChainHead>, terminal: Option<Look>) -> Vec<String> {
+    pub(super) fn lines(
+        &self,
+        state: &RunState,
+        head: Option<ChainHead>,
+        terminal: Option<TerminalStyle>,
+    ) -> Vec<String> {
         if state.undo_was_refused() {
             return Vec::new();
         }

@@ -304,23 +304,23 @@ fn shown(events: &[Event], mut reporter: impl Reporter, screen: &Screen) -> Stri
 
 fn plain(events: &[Event]) -> String {
     let screen = Screen::default();
-    shown(events, Plain::new(screen.clone(), Verbosity::Events), &screen)
+    shown(events, PlainReporter::new(screen.clone(), Verbosity::Events), &screen)
 }
 
 /// The final text on a terminal.
-fn live(events: &[Event], look: Look) -> String {
+fn live(events: &[Event], look: TerminalStyle) -> String {
     let screen = Screen::default();
     shown(events, terminal(&screen, look), &screen).replace(CLEAR, "")
 }
 
-fn terminal(screen: &Screen, look: Look) -> Live<Screen> {
-    Live::new(screen.clone(), move || look, Verbosity::Steps, tokio::sync::watch::Sender::default().subscribe())
+fn terminal(screen: &Screen, look: TerminalStyle) -> LiveReporter<Screen> {
+    LiveReporter::new(screen.clone(), move || look, Verbosity::Steps, tokio::sync::watch::Sender::default().subscribe())
 }
 
-fn report(events: &[Event], with: impl FnOnce(Report<'_>) -> String) -> String {
+fn report(events: &[Event], with: impl FnOnce(RunReport<'_>) -> String) -> String {
     let state = RunState::fold(events).expect("legal");
     let status = state.closed().map_or(RunStatus::CutOff, |(_, closed)| RunStatus::Closed(closed.verdict));
-    with(Report { events, state: &state, status, head: Some(head()) })
+    with(RunReport { events, state: &state, status, head: Some(head()) })
 }
 
 #[test]
@@ -440,7 +440,7 @@ fn a_page_needs_no_words_of_its_own() {
 #[test]
 fn a_check_as_text_and_live() {
     insta::assert_snapshot!("check_text", report(&check(), |report| report.text()));
-    insta::assert_snapshot!("check_live", live(&check(), Look { width: 78, ..Look::PLAIN }));
+    insta::assert_snapshot!("check_live", live(&check(), TerminalStyle { width: 78, ..TerminalStyle::PLAIN }));
 }
 
 #[test]
@@ -451,7 +451,7 @@ fn plain_lines() {
 /// The lines that the plain reporter adds in the seconds after these events.
 fn in_silence(events: &[Event], seconds: i64) -> Vec<String> {
     let (screen, state) = (Screen::default(), RunState::fold(events).expect("legal"));
-    let (mut plain, last) = (Plain::new(screen.clone(), Verbosity::Steps), &events[events.len() - 1]);
+    let (mut plain, last) = (PlainReporter::new(screen.clone(), Verbosity::Steps), &events[events.len() - 1]);
     plain.event(last, &state);
     let before = screen.text().len();
     (0..=seconds).for_each(|second| plain.tick(Timestamp(last.at.0 + 1000 * second), &state));
@@ -475,19 +475,19 @@ fn prompt_is_not_interrupted() {
 
 #[test]
 fn a_terminal_after_a_failed_and_a_recovered_run() {
-    insta::assert_snapshot!("live_failed", live(&failed(), Look { width: 78, ..Look::PLAIN }));
-    insta::assert_snapshot!("live_recovered", live(&recovered(), Look { width: 78, ..Look::PLAIN }));
+    insta::assert_snapshot!("live_failed", live(&failed(), TerminalStyle { width: 78, ..TerminalStyle::PLAIN }));
+    insta::assert_snapshot!("live_recovered", live(&recovered(), TerminalStyle { width: 78, ..TerminalStyle::PLAIN }));
 }
 
 #[test]
 fn colours_only_where_they_are_wanted_and_nothing_from_outside_steers_the_terminal() {
     let screen = Screen::default();
-    let coloured = shown(&failed(), terminal(&screen, Look { colour: true, width: 78, height: 24 }), &screen);
+    let coloured = shown(&failed(), terminal(&screen, TerminalStyle { colour: true, width: 78, height: 24 }), &screen);
     assert!(coloured.contains("\u{1b}[32m"), "green");
     for text in [
         plain(&failed()),
         plain(&recovered()),
-        live(&failed(), Look::PLAIN),
+        live(&failed(), TerminalStyle::PLAIN),
         report(&recovered(), |report| report.text()),
         report(&recovered(), |report| markdown(&report.view())),
         report(&failed(), |report| report.text()),

@@ -13,7 +13,7 @@ use super::reload::LiveSettings;
 use refloat_base::sync::Mutex;
 use refloat_journal::Journal;
 use refloat_project::ApplicableSurveys;
-use refloat_report::space::Shortage;
+use refloat_report::space::SpaceShortage;
 
 /// One server. Its methods are in [`super::team`].
 pub struct App {
@@ -23,7 +23,7 @@ pub struct App {
     pub channels: Arc<Channels>,
     pub settings: Arc<LiveSettings>,
     /// Whether the journal was running out of room when it was last measured.
-    pub shortage: Mutex<Option<Shortage>>,
+    pub shortage: Mutex<Option<SpaceShortage>>,
     /// By the name of each inventory that has been read.
     pub listings: Mutex<HashMap<String, Listing>>,
     /// Cancelled when the server stops.
@@ -61,7 +61,7 @@ impl App {
         unreadable.iter().chain(&restricted).map(in_one_line).chain(others).collect()
     }
 
-    pub fn shortage(&self) -> Option<Shortage> {
+    pub fn shortage(&self) -> Option<SpaceShortage> {
         self.shortage.lock().clone()
     }
 }

@@ -13,7 +13,7 @@ use refloat_controller as controller;
 use refloat_journal::prune::PrunePlan;
 use refloat_journal::{Journal, JournalError, ListFilter};
 use refloat_notify as notify;
-use refloat_report::space::{Shortage, Thresholds};
+use refloat_report::space::{SpaceShortage, SpaceThresholds};
 
 const PRUNE_EVERY: Duration = Duration::from_hours(1);
 const MEASURE_EVERY: Duration = Duration::from_secs(15);
@@ -52,7 +52,7 @@ async fn prune_once(journal: &Journal, retention: &Retention) -> Result<(), Jour
 }
 
 /// Never returns.
-pub async fn watch_space(app: Arc<App>, thresholds: Thresholds) {
+pub async fn watch_space(app: Arc<App>, thresholds: SpaceThresholds) {
     loop {
         if let Err(error) = measure(&app, thresholds).await {
             tracing::debug!("cannot measure the journal, or tell of it: {error}");
@@ -61,9 +61,9 @@ pub async fn watch_space(app: Arc<App>, thresholds: Thresholds) {
     }
 }
 
-async fn measure(app: &App, thresholds: Thresholds) -> Result<(), JournalError> {
+async fn measure(app: &App, thresholds: SpaceThresholds) -> Result<(), JournalError> {
     let (journal, before) = (&app.journal, app.shortage().map(|shortage| shortage.level));
-    let now = Shortage::of(journal.space().await?, thresholds, journal.location(), before);
+    let now = SpaceShortage::of(journal.space().await?, thresholds, journal.location(), before);
     match &now {
         Some(shortage) if Some(shortage.level) != before => tracing::warn!("{}", shortage.sentences()),
         None if before.is_some() => tracing::warn!("the journal has enough room again"),

@@ -6,7 +6,7 @@ use refloat::base::clock::{SystemClock, Timestamp};
 use refloat::base::health::Health::{self, Degraded, Healthy, Outage, Unknown};
 use refloat::base::secret::Redactor;
 use refloat::journal::{Journal, ListFilter, PastDiagnosis, SurveyReading, places};
-use refloat::report::incident::{Entry, Incident};
+use refloat::report::incident::{Incident, IncidentEntry};
 use serde_json::{Value, json};
 
 use crate::support::TestEnv;
@@ -151,7 +151,7 @@ fn hours(all: &[(i64, &str, &str, Health)]) -> (Vec<i64>, Option<i64>) {
     let entry = |&(hour, inventories, host, state): &(i64, &str, &str, Health)| {
         let places = inventories.split(' ').flat_map(|one| places(&[one.to_owned()])).collect();
         let (survey, summary, hosts) = ("web/survey".to_owned(), String::new(), vec![host.to_owned()]);
-        Entry::Diagnosis(PastDiagnosis {
+        IncidentEntry::Diagnosis(PastDiagnosis {
             at: Timestamp(hour * HOUR),
             ended: None,
             survey,
@@ -164,7 +164,7 @@ fn hours(all: &[(i64, &str, &str, Health)]) -> (Vec<i64>, Option<i64>) {
         })
     };
     let incident = Incident::around(&entry(&all[0]), all.iter().map(entry).collect());
-    let hour = |entry: &Entry| if let Entry::Diagnosis(one) = entry { one.at.0 / HOUR } else { -1 };
+    let hour = |entry: &IncidentEntry| if let IncidentEntry::Diagnosis(one) = entry { one.at.0 / HOUR } else { -1 };
     (incident.entries.iter().map(hour).collect(), incident.outages()[0].over.map(|at| at.0 / HOUR))
 }
 

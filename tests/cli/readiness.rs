@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use refloat::report::{Look, readiness, readiness_text};
+use refloat::report::{TerminalStyle, readiness, readiness_text};
 use refloat::view::{Readiness, ReadinessView};
 
 use crate::support::history::{block, book, copy, env, has, ids, json, sql};
@@ -197,7 +197,8 @@ fn every_shipped_runbook_says_what_it_needs() {
 fn the_table_fits_a_narrow_screen_and_its_texts_are_inert() {
     let (name, at) = ("consul/failed-server-remove-offline", jiff::Timestamp::UNIX_EPOCH);
     let row = readiness::without_check(name, &["\x1b[2J".to_owned()], Readiness::NotReady, "\x1b[2J", at);
-    let text = readiness_text(&ReadinessView::new(at, vec![row; 3]), Look { width: 60, ..Look::PLAIN });
+    let text =
+        readiness_text(&ReadinessView::new(at, vec![row; 3]), TerminalStyle { width: 60, ..TerminalStyle::PLAIN });
     has(&text, &format!("{name}\n not ready - now never\n"));
     assert!(text.contains("these 3: ") && text.matches("[2J").count() == 2, "{text}");
     assert!(!text.contains('\x1b') && text.lines().all(|line| line.chars().count() <= 60), "{text}");

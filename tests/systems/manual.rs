@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use refloat::project::{self, Survey};
-use refloat::report::{Look, diagnosis_text};
+use refloat::report::{TerminalStyle, diagnosis_text};
 use refloat::template::{Base, Read, ReadError, Scope, Value};
 use refloat::view::{CommandLine, DiagnosisView, Recommendation};
 use serde_json::{Map, Value as Json, json};
@@ -72,7 +72,7 @@ fn diagnoses_are_real() {
     for (page, system, recording) in SHOWN {
         let (survey, found) = surveyed(system, &Recording::of(system, recording));
         let view = DiagnosisView::new(vec![survey.findings(&found, None)], vec![], recommendations(&survey, &found));
-        let screen = diagnosis_text(&view, Look { width: 80, ..Look::PLAIN });
+        let screen = diagnosis_text(&view, TerminalStyle { width: 80, ..TerminalStyle::PLAIN });
         let text = fs::read_to_string(path(page)).unwrap();
         let (before, rest) = text.split_once(PROMPT).expect(page);
         let (shown, after) = rest.split_once("```").expect(page);

@@ -21,7 +21,7 @@ use refloat_inventory::Inventory;
 use refloat_journal::{ListFilter, ListedRun, file_system};
 use refloat_lab::{self as lab, Isolation, Kit, LabManager, MissingPrerequisite};
 use refloat_report::escape;
-use refloat_report::space::Shortage;
+use refloat_report::space::SpaceShortage;
 
 #[derive(Args, Debug)]
 pub struct DoctorArgs {
@@ -144,7 +144,7 @@ fn state(common: &CommonArgs) -> Finding {
 fn room(common: &CommonArgs) -> Option<Finding> {
     let journal = refloat_journal::Journal::read_at(&env::location(common).ok()?).ok()?;
     let shortage = runtime::block_on(space::shortage(&journal)).ok()??;
-    Some(Finding::new("space", Err(format!("{}. {}", shortage.what, Shortage::ADVICE))))
+    Some(Finding::new("space", Err(format!("{}. {}", shortage.what, SpaceShortage::ADVICE))))
 }
 
 /// Finds the files that hosts keep for runs that have not ended well. No later run frees them.

@@ -8,7 +8,7 @@ use refloat_base::exit::Exit;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::span::{Sources, Span};
 use refloat_journal::JournalError;
-use refloat_report::{Look, diagnostics, escape, escape_lines, inert};
+use refloat_report::{TerminalStyle, diagnostics, escape, escape_lines, inert};
 use refloat_serve::jobs::ErrorLine;
 
 use crate::args::{CommonArgs, OutputFormat};
@@ -54,9 +54,9 @@ pub fn print(text: &str) {
 }
 
 /// The display settings of standard output. Only a terminal has a width.
-pub fn look() -> Look {
-    let look = Look::of_stdout();
-    Look { width: if std::io::stdout().is_terminal() { look.width } else { usize::MAX }, ..look }
+pub fn look() -> TerminalStyle {
+    let look = TerminalStyle::of_stdout();
+    TerminalStyle { width: if std::io::stdout().is_terminal() { look.width } else { usize::MAX }, ..look }
 }
 
 /// Whether some output was lost.

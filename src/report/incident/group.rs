@@ -16,12 +16,12 @@ const FLAPPING: Duration = Duration::from_mins(3);
 const CLOSING: Duration = Duration::from_mins(3);
 
 #[derive(Clone, Debug, PartialEq)]
-pub enum Entry {
+pub enum IncidentEntry {
     Diagnosis(PastDiagnosis),
     Run(Box<ListedRun>),
 }
 
-impl Entry {
+impl IncidentEntry {
     pub(super) fn at(&self) -> Timestamp {
         match self {
             Self::Diagnosis(one) => one.at,
@@ -62,7 +62,7 @@ pub(super) fn dated(mut all: Vec<PastDiagnosis>, rows: &[ListedRun]) -> Vec<Past
 /// From the first trouble until each troubled cluster is healthy again, and each symptom is gone. A run outside of that stands alone.
 #[derive(Debug, Default)]
 pub struct Incident {
-    pub entries: Vec<Entry>,
+    pub entries: Vec<IncidentEntry>,
     /// The last diagnosis of each cluster that is still in trouble.
     pub troubled: Vec<PastDiagnosis>,
     /// The runs that have found their symptom, and that no diagnosis has followed yet.
@@ -91,7 +91,7 @@ impl SymptomRun {
 
 /// A time in which a service took no writes.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Outage {
+pub struct WriteOutage {
     pub service: String,
     /// The first diagnosis that found it.
     pub found: Timestamp,
@@ -104,16 +104,17 @@ pub struct Outage {
 
 impl Incident {
     /// The incident that has `anchor`, which is one of `all`.
-    pub fn around(anchor: &Entry, mut all: Vec<Entry>) -> Self {
+    pub fn around(anchor: &IncidentEntry, mut all: Vec<IncidentEntry>) -> Self {
         // a diagnosis that has saved its hosts as an inventory links the two
         let (mut here, mut known): (HashSet<String>, _) = (anchor.places().into_iter().collect(), 0);
         while std::mem::replace(&mut known, here.len()) < here.len() {
-            let linked = all.iter().map(Entry::places).filter(|own| own.iter().any(|place| here.contains(place)));
+            let linked =
+                all.iter().map(IncidentEntry::places).filter(|own| own.iter().any(|place| here.contains(place)));
             let linked: Vec<String> = linked.flatten().collect();
             here.extend(linked);
         }
         all.retain(|entry| entry == anchor || entry.places().iter().any(|place| here.contains(place)));
-        all.sort_by_key(Entry::at);
+        all.sort_by_key(IncidentEntry::at);
         let (mut incident, mut has_anchor) = (Self::default(), false);
         for entry in all {
             if incident.ends_before(&entry) {
@@ -128,11 +129,11 @@ impl Incident {
         incident
     }
 
-    fn ends_before(&self, entry: &Entry) -> bool {
-        let is_no_worse = matches!(entry, Entry::Diagnosis(one) if one.state == Health::Healthy
+    fn ends_before(&self, entry: &IncidentEntry) -> bool {
+        let is_no_worse = matches!(entry, IncidentEntry::Diagnosis(one) if one.state == Health::Healthy
             || self.troubled.iter().any(|last| last.is_same_cluster(one) && one.state < Health::Outage));
         let is_closing =
-            matches!(entry, Entry::Diagnosis(one) if self.symptoms.iter().any(|run| run.is_followed_by(one)));
+            matches!(entry, IncidentEntry::Diagnosis(one) if self.symptoms.iter().any(|run| run.is_followed_by(one)));
         self.is_over() && !is_closing && !self.flaps_with(entry) || entry.at().since(self.last) > QUIET && !is_no_worse
     }
 
@@ -158,28 +159,28 @@ impl Incident {
     }
 
     /// Whether this is the return of an outage that has just ended by itself.
-    fn flaps_with(&self, entry: &Entry) -> bool {
-        let Entry::Diagnosis(new) = entry else { return false };
-        let was_down = |entry: &Entry| matches!(entry, Entry::Diagnosis(old) if old.state == Health::Outage && old.is_same_cluster(new));
+    fn flaps_with(&self, entry: &IncidentEntry) -> bool {
+        let IncidentEntry::Diagnosis(new) = entry else { return false };
+        let was_down = |entry: &IncidentEntry| matches!(entry, IncidentEntry::Diagnosis(old) if old.state == Health::Outage && old.is_same_cluster(new));
         new.state == Health::Outage
             && new.at.since(self.last) <= FLAPPING
             && self.entries.iter().any(was_down)
-            && self.entries.iter().all(|entry| matches!(entry, Entry::Diagnosis(_)))
+            && self.entries.iter().all(|entry| matches!(entry, IncidentEntry::Diagnosis(_)))
     }
 
-    fn add(&mut self, entry: Entry) {
+    fn add(&mut self, entry: IncidentEntry) {
         let last = match &entry {
-            Entry::Run(run) => {
+            IncidentEntry::Run(run) => {
                 self.add_symptom(run);
                 run.updated
             }
-            Entry::Diagnosis(one) => {
+            IncidentEntry::Diagnosis(one) => {
                 let is_closing = self.close_symptoms(one);
                 let before = self.troubled.extract_if(.., |last| last.is_same_cluster(one)).last();
                 self.troubled.extend((one.state != Health::Healthy).then(|| one.clone()));
                 let is_same = |last: PastDiagnosis| (last.state, &last.summary) == (one.state, &one.summary);
                 // after a run, it is news that nothing has changed
-                let follows_run = matches!(self.entries.last(), Some(Entry::Run(_)));
+                let follows_run = matches!(self.entries.last(), Some(IncidentEntry::Run(_)));
                 if !is_closing && before.map_or(one.state == Health::Healthy, |last| is_same(last) && !follows_run) {
                     return;
                 }
@@ -190,38 +191,42 @@ impl Incident {
         self.entries.push(entry);
     }
 
-    pub fn outages(&self) -> Vec<Outage> {
-        let (mut open, mut all) = (Vec::<(&PastDiagnosis, Outage)>::new(), Vec::new());
+    pub fn outages(&self) -> Vec<WriteOutage> {
+        let (mut open, mut all) = (Vec::<(&PastDiagnosis, WriteOutage)>::new(), Vec::new());
         for entry in &self.entries {
             match entry {
-                Entry::Run(run) if run.has_succeeded() && !run.untouched => {
+                IncidentEntry::Run(run) if run.has_succeeded() && !run.untouched => {
                     let is_its =
-                        |outage: &&mut Outage| run.runbook.split('/').next() == outage.service.split('/').next();
+                        |outage: &&mut WriteOutage| run.runbook.split('/').next() == outage.service.split('/').next();
                     for outage in open.iter_mut().map(|pair| &mut pair.1).filter(is_its).filter(|outage| !outage.by_run)
                     {
                         (outage.over, outage.by_run) = (Some(run.ended()), true);
                     }
                 }
-                Entry::Run(_) => {}
-                Entry::Diagnosis(one) => match (open.iter().position(|pair| pair.0.is_same_cluster(one)), one.state) {
-                    // an outage after a recovery is another one
-                    (at, Health::Outage) if at.is_none_or(|at| open[at].1.over.is_some_and(|over| over <= one.at)) => {
-                        all.extend(at.map(|at| open.remove(at).1));
-                        let service = service(&one.survey).to_owned();
-                        open.push((
-                            one,
-                            Outage { service, found: one.at, over: None, by_run: false, last_found: None },
-                        ));
+                IncidentEntry::Run(_) => {}
+                IncidentEntry::Diagnosis(one) => {
+                    match (open.iter().position(|pair| pair.0.is_same_cluster(one)), one.state) {
+                        // an outage after a recovery is another one
+                        (at, Health::Outage)
+                            if at.is_none_or(|at| open[at].1.over.is_some_and(|over| over <= one.at)) =>
+                        {
+                            all.extend(at.map(|at| open.remove(at).1));
+                            let service = service(&one.survey).to_owned();
+                            open.push((
+                                one,
+                                WriteOutage { service, found: one.at, over: None, by_run: false, last_found: None },
+                            ));
+                        }
+                        (Some(at), Health::Healthy | Health::Degraded) => {
+                            let (_, outage) = open.remove(at);
+                            // a reading may have found it down after that run
+                            let over = outage.over.filter(|over| one.before.is_none_or(|down| down <= *over));
+                            let (by_run, last_found) = (over.is_some(), one.before.filter(|_| over.is_none()));
+                            all.push(WriteOutage { over: over.or(Some(one.at)), by_run, last_found, ..outage });
+                        }
+                        _ => {}
                     }
-                    (Some(at), Health::Healthy | Health::Degraded) => {
-                        let (_, outage) = open.remove(at);
-                        // a reading may have found it down after that run
-                        let over = outage.over.filter(|over| one.before.is_none_or(|down| down <= *over));
-                        let (by_run, last_found) = (over.is_some(), one.before.filter(|_| over.is_none()));
-                        all.push(Outage { over: over.or(Some(one.at)), by_run, last_found, ..outage });
-                    }
-                    _ => {}
-                },
+                }
             }
         }
         all.extend(open.into_iter().map(|(_, outage)| outage));

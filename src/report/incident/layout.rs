@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use crate::escape::{escape, in_markdown};
 use crate::html as parts;
 use crate::runbook::spans;
-use crate::style::{Look, wrap};
+use crate::style::{TerminalStyle, wrap};
 use refloat_view::IncidentView;
 
 const COPIES: &str = "Kept copies";
@@ -28,7 +28,7 @@ fn hour(time: &str) -> &str {
     time.get(11..19).unwrap_or(time)
 }
 
-pub fn text(view: &IncidentView, look: Look) -> String {
+pub fn text(view: &IncidentView, look: TerminalStyle) -> String {
     const INDENT: usize = 12;
     let mut lines = vec![escape(&title(view))];
     let summary = view.summary.iter().flat_map(|words| wrap(&escape(words), look.width.saturating_sub(2)));

@@ -17,12 +17,12 @@ use refloat_event::{Event, EventKind, NoteCode, RunMode, RunState, RunTakeover, 
 use refloat_journal::{Journal, JournalError, ListFilter, ListedRun, PastDiagnosis, places};
 use refloat_view::{IncidentCopy, IncidentEvent, IncidentView, Mark, OutageView};
 
-pub use group::{Entry, Incident, Outage};
+pub use group::{Incident, IncidentEntry, WriteOutage};
 pub use layout::{body, html, markdown, text, title};
 
 /// The entry whose incident is wanted.
 #[derive(Clone, Copy)]
-pub enum Anchor<'a> {
+pub enum IncidentAnchor<'a> {
     /// The latest trouble that a diagnosis or a run has found, or else the latest run.
     Latest,
     /// A run or a check.
@@ -33,46 +33,48 @@ pub enum Anchor<'a> {
 
 /// The incident of a run or check, or else the latest. None if the journal has no run and no trouble.
 pub async fn load(journal: &Journal, run: Option<&RunId>) -> Result<Option<IncidentView>, JournalError> {
-    load_among(journal, run.map_or(Anchor::Latest, Anchor::Run), |_| true).await
+    load_among(journal, run.map_or(IncidentAnchor::Latest, IncidentAnchor::Run), |_| true).await
 }
 
 /// The same, of such diagnoses and runs alone.
 pub async fn load_among(
     journal: &Journal,
-    anchor: Anchor<'_>,
-    such: impl Fn(&Entry) -> bool,
+    anchor: IncidentAnchor<'_>,
+    such: impl Fn(&IncidentEntry) -> bool,
 ) -> Result<Option<IncidentView>, JournalError> {
     let rows = journal.list(&ListFilter { drill: Some(false), ..ListFilter::default() }).await?;
     let read = group::dated(journal.diagnoses().await?, &rows);
     // a check repeats an earlier survey under its own time, so the readings of its cluster overrule it
-    let reading_for = |entry: &Entry| {
-        let Entry::Diagnosis(own) = entry else { return None };
+    let reading_for = |entry: &IncidentEntry| {
+        let IncidentEntry::Diagnosis(own) = entry else { return None };
         let is_here = |diagnosis: &PastDiagnosis| {
             diagnosis.survey == own.survey && diagnosis.places.iter().any(|at| own.places.contains(at))
         };
-        read.iter().rfind(|reading| reading.at <= own.at && is_here(reading)).cloned().map(Entry::Diagnosis)
+        read.iter().rfind(|reading| reading.at <= own.at && is_here(reading)).cloned().map(IncidentEntry::Diagnosis)
     };
     let named = |run: &RunId| rows.iter().find(|row| row.run == *run).cloned().and_then(entry);
     let others = rows.iter().rev().cloned().filter_map(entry).filter(|entry| reading_for(entry).is_none());
-    let all: Vec<Entry> = read.iter().cloned().map(Entry::Diagnosis).chain(others).filter(&such).collect();
-    let latest = |such: &dyn Fn(&&Entry) -> bool| all.iter().filter(such).max_by_key(|entry| entry.at()).cloned();
+    let all: Vec<IncidentEntry> =
+        read.iter().cloned().map(IncidentEntry::Diagnosis).chain(others).filter(&such).collect();
+    let latest =
+        |such: &dyn Fn(&&IncidentEntry) -> bool| all.iter().filter(such).max_by_key(|entry| entry.at()).cloned();
     let anchor = match anchor {
-        Anchor::Latest => {
-            latest(&|entry| entry.is_trouble()).or_else(|| latest(&|entry| matches!(entry, Entry::Run(_))))
+        IncidentAnchor::Latest => {
+            latest(&|entry| entry.is_trouble()).or_else(|| latest(&|entry| matches!(entry, IncidentEntry::Run(_))))
         }
-        Anchor::Run(run) => named(run).map(|entry| reading_for(&entry).unwrap_or(entry)).filter(&such),
-        Anchor::Trouble { survey, by } => latest(&|entry| {
+        IncidentAnchor::Run(run) => named(run).map(|entry| reading_for(&entry).unwrap_or(entry)).filter(&such),
+        IncidentAnchor::Trouble { survey, by } => latest(&|entry| {
             entry.is_trouble()
                 && by.is_none_or(|by| entry.at() <= by)
-                && matches!(entry, Entry::Diagnosis(one) if one.survey == survey)
+                && matches!(entry, IncidentEntry::Diagnosis(one) if one.survey == survey)
         }),
     };
     let Some(anchor) = anchor else { return Ok(None) };
     let (incident, mut timeline, mut copies) = (Incident::around(&anchor, all), Vec::new(), Vec::new());
     for entry in &incident.entries {
         match entry {
-            Entry::Diagnosis(one) => timeline.push(diagnosed(one)),
-            Entry::Run(run) => {
+            IncidentEntry::Diagnosis(one) => timeline.push(diagnosed(one)),
+            IncidentEntry::Run(run) => {
                 let events = journal.events(&run.run).await?;
                 timeline.extend(ran(run, &events));
                 copies.extend(RunState::fold(&events).iter().flat_map(copies::kept));
@@ -88,12 +90,12 @@ pub async fn load_among(
 }
 
 /// A run, or the diagnosis that a check has made.
-fn entry(row: ListedRun) -> Option<Entry> {
+fn entry(row: ListedRun) -> Option<IncidentEntry> {
     if row.mode == RunMode::Run {
-        return Some(Entry::Run(Box::new(row)));
+        return Some(IncidentEntry::Run(Box::new(row)));
     }
     let found = row.check?.diagnosis?;
-    Some(Entry::Diagnosis(PastDiagnosis {
+    Some(IncidentEntry::Diagnosis(PastDiagnosis {
         at: row.opened,
         ended: None,
         survey: found.survey,
@@ -114,14 +116,14 @@ fn view(
 ) -> IncidentView {
     let (mut services, mut healthy) = (IndexSet::new(), None);
     for entry in &incident.entries {
-        if let Entry::Diagnosis(one) = entry {
+        if let IncidentEntry::Diagnosis(one) = entry {
             services.insert(service(&one.survey).to_owned());
             healthy = incident.troubled.is_empty().then_some(one.at);
         }
     }
     let outages = incident.outages();
     let summary = summary::sentences(incident, &outages, healthy);
-    let outage = |Outage { service, found, over, .. }| OutageView {
+    let outage = |WriteOutage { service, found, over, .. }| OutageView {
         service,
         found: found.rfc3339(),
         over: over.map(Timestamp::rfc3339),

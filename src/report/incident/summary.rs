@@ -2,7 +2,7 @@
 
 use indexmap::IndexMap;
 
-use super::group::{Entry, Incident, Outage};
+use super::group::{Incident, IncidentEntry, WriteOutage};
 use crate::style::{between, took};
 use refloat_base::clock::{Timestamp, millis};
 use refloat_base::health::service;
@@ -12,14 +12,18 @@ use refloat_journal::ListedRun;
 const LISTED: usize = 2;
 
 /// `healthy` is the diagnosis that found the last cluster healthy again.
-pub(super) fn sentences(incident: &Incident, outages: &[Outage], healthy: Option<Timestamp>) -> Vec<String> {
+pub(super) fn sentences(incident: &Incident, outages: &[WriteOutage], healthy: Option<Timestamp>) -> Vec<String> {
     let Some(first) = incident.entries.first() else { return Vec::new() };
-    let runs =
-        || incident.entries.iter().filter_map(|entry| if let Entry::Run(run) = entry { Some(&**run) } else { None });
+    let runs = || {
+        incident
+            .entries
+            .iter()
+            .filter_map(|entry| if let IncidentEntry::Run(run) = entry { Some(&**run) } else { None })
+    };
     let mut all = Vec::new();
     let beginning = match first {
-        Entry::Diagnosis(_) => "the first diagnosis",
-        Entry::Run(run) => {
+        IncidentEntry::Diagnosis(_) => "the first diagnosis",
+        IncidentEntry::Run(run) => {
             all.extend(run.had_symptom.then(|| symptom(run)));
             "that run began"
         }
@@ -27,8 +31,8 @@ pub(super) fn sentences(incident: &Incident, outages: &[Outage], healthy: Option
     all.extend(downtime(outages));
     let doubt = match first {
         _ if !outages.is_empty() => "An outage begins before its diagnosis; refloat does not know when.",
-        Entry::Diagnosis(_) => "No diagnosis found an outage.",
-        Entry::Run(_) => "No diagnosis came before the run, so the time without service is not known.",
+        IncidentEntry::Diagnosis(_) => "No diagnosis found an outage.",
+        IncidentEntry::Run(_) => "No diagnosis came before the run, so the time without service is not known.",
     };
     all.push(doubt.to_owned());
     all.extend(healthy.map(|at| format!("Found healthy again {} after {beginning}.", between(first.at(), at))));
@@ -53,8 +57,8 @@ fn symptom(run: &ListedRun) -> String {
 }
 
 /// A sentence for each outage, or a total for a service with many.
-fn downtime(outages: &[Outage]) -> Vec<String> {
-    let mut services: IndexMap<&str, Vec<&Outage>> = IndexMap::new();
+fn downtime(outages: &[WriteOutage]) -> Vec<String> {
+    let mut services: IndexMap<&str, Vec<&WriteOutage>> = IndexMap::new();
     for outage in outages {
         services.entry(&outage.service).or_default().push(outage);
     }
@@ -82,7 +86,7 @@ fn total(service: &str, ended: &[(Timestamp, Timestamp)]) -> Option<String> {
     ))
 }
 
-fn without_service(Outage { service, found, over, by_run, last_found }: &Outage) -> String {
+fn without_service(WriteOutage { service, found, over, by_run, last_found }: &WriteOutage) -> String {
     let at = time(*found);
     let last = last_found.map(|last| format!(" It was last seen down at {}.", time(last))).unwrap_or_default();
     let end = if *by_run { "the end of the recovery" } else { "the one that found it working" };

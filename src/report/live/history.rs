@@ -10,7 +10,7 @@ use crate::events::event_views;
 use crate::fold::{FEW, LIST, about, causes, with_ranges, without_host};
 use crate::routine::{Verbosity, is_attempt, is_inner, is_routine, shown_as, stage};
 use crate::shown::Blocks;
-use crate::style::{BOLD, DIM, Look, columns, cut, outcome_words, time_of_day, took, wrap};
+use crate::style::{BOLD, DIM, TerminalStyle, columns, cut, outcome_words, time_of_day, took, wrap};
 use crate::summary::output_lines;
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::UnitKey;
@@ -216,7 +216,7 @@ impl History {
     }
 
     /// The lines of everything that was added since the last time.
-    pub(super) fn take(&mut self, look: Look) -> Vec<String> {
+    pub(super) fn take(&mut self, look: TerminalStyle) -> Vec<String> {
         self.urgent = false;
         let mut lines = Vec::new();
         if let Some((title, facts)) = self.banner.take() {
@@ -263,7 +263,7 @@ fn heading(step: &str, phase: UnitPhase, folds: bool, state: &RunState) -> Headi
 }
 
 impl Heading {
-    fn line(&self, look: Look) -> String {
+    fn line(&self, look: TerminalStyle) -> String {
         let title = cut(&self.title, look.width.saturating_sub(4));
         // a step without a title has its id as one
         let with_path = self.path != title && columns(&title) + columns(&self.path) + 6 <= look.width;
@@ -292,7 +292,7 @@ fn shortened(mut view: EventView, event: &Event, state: &RunState) -> EventView 
 }
 
 /// The hosts and the name of a shown text, and its lines as they are.
-fn block_lines(view: &EventView, look: Look) -> Vec<String> {
+fn block_lines(view: &EventView, look: TerminalStyle) -> Vec<String> {
     let head =
         format!("  {} {}  {}", look.symbol(view.mark), escape(&view.host), look.paint(BOLD, &escape(&view.what)));
     let below = view.more.iter().map(|line| format!("      {}", escape(line)).trim_end().to_owned());
@@ -300,7 +300,7 @@ fn block_lines(view: &EventView, look: Look) -> Vec<String> {
 }
 
 /// Merges equal entries, problems last.
-fn folded(mut entries: Vec<Entry>, look: Look) -> Vec<String> {
+fn folded(mut entries: Vec<Entry>, look: TerminalStyle) -> Vec<String> {
     entries.sort_by_key(|Entry { view, .. }| (view.host.is_empty(), matches!(view.mark, Mark::Bad | Mark::Doubt)));
     let mut kinds: IndexMap<_, IndexMap<String, Vec<&Entry>>> = IndexMap::new();
     for entry in &entries {
@@ -322,7 +322,7 @@ fn folded(mut entries: Vec<Entry>, look: Look) -> Vec<String> {
 }
 
 /// The lines of entries that say the same.
-fn entry_lines(same: &[&Entry], look: Look) -> Vec<String> {
+fn entry_lines(same: &[&Entry], look: TerminalStyle) -> Vec<String> {
     let Entry { view, work } = same[0];
     if let Some(parts) = refloat_view::QuestionParts::asked(&view.markdown).filter(|_| view.mark == Mark::Ask) {
         return crate::question_lead(&parts, look);

@@ -1,22 +1,22 @@
 //! Lays out the progress of a run for the last lines of a terminal.
 
 use crate::escape::escape;
-use crate::style::{BOLD, DIM, Look, columns, cut, took};
+use crate::style::{BOLD, DIM, TerminalStyle, columns, cut, took};
 use refloat_view::{HostGroup, Progress, host_list};
 
 /// The most lines for the panel: half of the screen is for the history.
-pub(super) fn room(look: Look) -> usize {
+pub(super) fn room(look: TerminalStyle) -> usize {
     (look.height / 2).min(look.height.saturating_sub(2))
 }
 
 /// The most detailed panel that fits.
-pub(super) fn lines(progress: &Progress, look: Look) -> Vec<String> {
+pub(super) fn lines(progress: &Progress, look: TerminalStyle) -> Vec<String> {
     let mut layouts = [5, 3, 1, 0].into_iter().map(|lines| layout(progress, look, Some(lines)));
     layouts.find(|lines| lines.len() <= room(look)).unwrap_or_else(|| layout(progress, look, None))
 }
 
 /// `detail`: the number of lines below each group of hosts; none: no hosts are shown.
-fn layout(progress: &Progress, look: Look, detail: Option<usize>) -> Vec<String> {
+fn layout(progress: &Progress, look: TerminalStyle, detail: Option<usize>) -> Vec<String> {
     let width = look.width.saturating_sub(1);
     let row = |label: &str, title: &str, after: &str| {
         let title = cut(&escape(title), width.saturating_sub(12 + columns(after)));
@@ -48,7 +48,7 @@ fn headline(progress: &Progress) -> String {
     parts.join(" · ")
 }
 
-fn group(group: &HostGroup, look: Look, detail: usize) -> Vec<String> {
+fn group(group: &HostGroup, look: TerminalStyle, detail: usize) -> Vec<String> {
     let state = format!("{:<16}", format!("{} {}", group.hosts.len(), group.state));
     let room = look.width.saturating_sub(8 + state.len());
     let hosts = cut(&escape(&host_list(&group.hosts, room)), room);

@@ -24,7 +24,7 @@ use refloat_base::sync::Mutex;
 use refloat_base::task;
 use refloat_event::RunState;
 use refloat_journal::{ListedRun, RunStatus};
-use refloat_report::Recorded;
+use refloat_report::RecordedRun;
 
 /// The shortest pause between polls. After a slow poll, the pause is twice its duration, up to [`LONGEST_PAUSE`].
 const PAUSE: Duration = Duration::from_millis(200);
@@ -35,7 +35,7 @@ const OUTPUT_EVERY: Duration = Duration::from_millis(700);
 
 /// A run at one moment.
 pub(super) struct Frame {
-    recorded: Arc<Recorded>,
+    recorded: Arc<RecordedRun>,
     pub sections: Arc<Sections>,
     pub progress: Section,
     pub live: Live,
@@ -134,7 +134,7 @@ async fn look(app: Arc<App>, run: RunId, last: Option<Arc<Frame>>) -> Rendered {
             (Arc::clone(&last.recorded), Arc::clone(&last.sections), next)
         }
         _ => {
-            let recorded = Recorded::read(&app.journal, &run).await?;
+            let recorded = RecordedRun::read(&app.journal, &run).await?;
             let mut view = recorded.view(&app.journal).await?;
             let next = Next::of(&app, &recorded.report()).await?;
             view.next.retain(|advice| next.keeps(advice));
@@ -152,7 +152,7 @@ async fn look(app: Arc<App>, run: RunId, last: Option<Arc<Frame>>) -> Rendered {
     Ok(Arc::new(Frame { recorded, sections, progress, live, status, next }))
 }
 
-async fn has_changed(app: &App, run: &RunId, known: &Recorded) -> Result<bool, Problem> {
+async fn has_changed(app: &App, run: &RunId, known: &RecordedRun) -> Result<bool, Problem> {
     let report = known.report();
     Ok(app.journal.alive(run).await? != (report.status == RunStatus::Alive)
         || app.journal.has_events_after(run, report.state.last_seq()).await?)

@@ -15,7 +15,7 @@ use refloat_base::words::count;
 use refloat_event::{Event, EventKind, NoteCode, RecordedQuestion, UnitPhase};
 use refloat_exec::ExpectedAnswer;
 use refloat_journal::ListedRun;
-use refloat_report::Report;
+use refloat_report::RunReport;
 use refloat_report::html::{badge, markdown, text};
 use refloat_view::{Mark, QuestionParts};
 
@@ -37,7 +37,7 @@ pub(super) struct Status {
 }
 
 impl Status {
-    pub fn of(app: &App, run: &Report<'_>) -> Self {
+    pub fn of(app: &App, run: &RunReport<'_>) -> Self {
         let listed = ListedRun::of(run.state);
         let mut status = Self {
             scope: app.scope(&listed),
@@ -186,7 +186,7 @@ impl Status {
 }
 
 /// A question, with the notes and the `why` that lead to it.
-fn words(run: &Report<'_>, asked: &RecordedQuestion) -> Markup {
+fn words(run: &RunReport<'_>, asked: &RecordedQuestion) -> Markup {
     let remarks = remarks_since_answer(run.events, &asked.step);
     let why = run.state.step(&asked.step, UnitPhase::Apply).and_then(|step| step.why.as_ref());
     html! {

@@ -18,7 +18,7 @@ use refloat_base::words::needs_terminal;
 use refloat_event::{EventKind, NoteCode, Verdict};
 use refloat_exec::{FailedStep, MarkedOutcome, ResumeMode, RunOptions};
 use refloat_journal::{ListedRun, OpenDuty};
-use refloat_report::Report;
+use refloat_report::RunReport;
 use refloat_report::html::{badge, text};
 use refloat_view::{Mark, start_path};
 
@@ -39,7 +39,7 @@ pub(super) struct Next {
 }
 
 impl Next {
-    pub async fn of(app: &App, run: &Report<'_>) -> Result<Arc<Self>, Problem> {
+    pub async fn of(app: &App, run: &RunReport<'_>) -> Result<Arc<Self>, Problem> {
         let (listed, mut follow_ups) = (ListedRun::of(run.state), app.follow_ups_of(run.state, run.status).await?);
         app.consider_later_runs(&listed, &mut follow_ups.options).await?;
         let is_foreign = listed.kind() == "run" && app.offers(&listed).await.is_err();
@@ -81,7 +81,7 @@ impl Next {
 }
 
 /// The setbacks that the last undo or duty noted, once it has ended.
-fn setbacks(run: &Report<'_>) -> Vec<String> {
+fn setbacks(run: &RunReport<'_>) -> Vec<String> {
     if run.state.closed().is_none() {
         return Vec::new();
     }

@@ -9,7 +9,7 @@ use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_event::{Event, EventKind, RunActivity};
 use refloat_journal::RunStatus;
 use refloat_report::html::{self as report, badge, names, text};
-use refloat_report::{Report, progress as progress_of};
+use refloat_report::{RunReport, progress as progress_of};
 use refloat_view::{DownloadView, Mark, Progress, RunView};
 
 /// The sections that change only with a run's events.
@@ -23,7 +23,7 @@ pub(super) struct Sections {
 }
 
 impl Sections {
-    pub fn of(view: &RunView, run: &Report<'_>, inventory: Option<&str>) -> Self {
+    pub fn of(view: &RunView, run: &RunReport<'_>, inventory: Option<&str>) -> Self {
         let header = run.state.header();
         let summary = html! { @if !is_running(run) || !view.warnings.is_empty() { (report::summary(view)) } };
         // a procedure shows its stages, and the rest on demand
@@ -92,7 +92,7 @@ pub(super) fn takeover() -> Section {
     Section::new("summary", &body)
 }
 
-pub(super) fn is_running(run: &Report<'_>) -> bool {
+pub(super) fn is_running(run: &RunReport<'_>) -> bool {
     run.status == RunStatus::Alive && run.state.closed().is_none()
 }
 
@@ -111,7 +111,7 @@ fn notes(events: &[Event]) -> Markup {
 }
 
 /// Empty unless the run is in progress.
-pub(super) fn progress(run: &Report<'_>) -> Section {
+pub(super) fn progress(run: &RunReport<'_>) -> Section {
     let now = SystemClock::default().now();
     Section::new(
         "progress",

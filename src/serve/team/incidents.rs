@@ -5,13 +5,14 @@ use crate::caller::{Caller, Role, Scope};
 use crate::problem::Problem;
 use refloat_base::clock::Timestamp;
 use refloat_journal::places;
-use refloat_report::incident::{self, Anchor, Entry};
+use refloat_report::incident::{self, IncidentAnchor, IncidentEntry};
 use refloat_view::IncidentView;
 
 impl App {
     pub async fn incident_of_run(&self, caller: &Caller, id: &str) -> Result<IncidentView, Problem> {
         let run = self.run(caller, id).await?;
-        self.incident(caller, self.folder.inventory_name(&run.inventory).as_deref(), Anchor::Run(&run.run)).await
+        self.incident(caller, self.folder.inventory_name(&run.inventory).as_deref(), IncidentAnchor::Run(&run.run))
+            .await
     }
 
     /// The last incident that had begun by that time.
@@ -21,20 +22,20 @@ impl App {
         (inventory, survey): (&str, &str),
         by: Option<Timestamp>,
     ) -> Result<IncidentView, Problem> {
-        self.incident(caller, Some(inventory), Anchor::Trouble { survey, by }).await
+        self.incident(caller, Some(inventory), IncidentAnchor::Trouble { survey, by }).await
     }
 
     async fn incident(
         &self,
         caller: &Caller,
         inventory: Option<&str>,
-        anchor: Anchor<'_>,
+        anchor: IncidentAnchor<'_>,
     ) -> Result<IncidentView, Problem> {
         let sources = inventory.map(|name| self.folder.recorded_as(name)).unwrap_or_default();
         let here: Vec<String> = sources.iter().flat_map(|sources| places(sources)).collect();
-        let is_visible = |entry: &Entry| match entry {
-            Entry::Run(run) => caller.may(Role::View, &self.scope(run)),
-            Entry::Diagnosis(one) => {
+        let is_visible = |entry: &IncidentEntry| match entry {
+            IncidentEntry::Run(run) => caller.may(Role::View, &self.scope(run)),
+            IncidentEntry::Diagnosis(one) => {
                 inventory.is_some_and(|name| caller.may(Role::View, &Scope::on(&one.survey, name)))
                     && one.places.iter().any(|place| here.contains(place))
             }

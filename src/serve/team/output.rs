@@ -10,7 +10,7 @@ use crate::caller::{Caller, Role};
 use crate::problem::Problem;
 use refloat_base::ids::RunId;
 use refloat_journal::{JournalError, ListedRun, RunRequestAnswer, RunRequestKind, RunRequestResult};
-use refloat_report::{LogEntry, LogFilter, Recorded};
+use refloat_report::{LogEntry, LogFilter, RecordedRun};
 use refloat_view::{DownloadView, LiveOutput};
 
 /// Pages wait for this, and they ask again soon.
@@ -45,7 +45,7 @@ impl App {
     ) -> Result<(RunId, impl Stream<Item = Result<String, JournalError>> + Send + use<>), Problem> {
         let found = self.run(caller, id).await?;
         let running = self.output_of(&found).await.unwrap_or_default();
-        let mut entries = Recorded::read(&self.journal, &found.run).await?.report().log(filter);
+        let mut entries = RecordedRun::read(&self.journal, &found.run).await?.report().log(filter);
         entries.extend(running.into_iter().filter_map(|output| LogEntry::live(output, filter)));
         if entries.is_empty() {
             return Err(Problem::not_found("this run has no output of that step or host"));
@@ -58,7 +58,13 @@ impl App {
     /// The files that the steps of a run have fetched.
     pub async fn downloads(&self, caller: &Caller, id: &str) -> Result<Vec<DownloadView>, Problem> {
         let run = self.run(caller, id).await?.run;
-        Ok(Recorded::read(&self.journal, &run).await?.report().downloads().into_iter().map(|(view, _)| view).collect())
+        Ok(RecordedRun::read(&self.journal, &run)
+            .await?
+            .report()
+            .downloads()
+            .into_iter()
+            .map(|(view, _)| view)
+            .collect())
     }
 
     /// Returns a fetched file. Its secrets are not masked, so this needs the role `run` and records an act.
@@ -67,7 +73,7 @@ impl App {
         let (run, scope) = (&found.run, self.scope(&found));
         let work = async {
             caller.require(Role::Run, &scope)?;
-            let all = Recorded::read(&self.journal, run).await?.report().downloads();
+            let all = RecordedRun::read(&self.journal, run).await?.report().downloads();
             let file = all.into_iter().find(|(view, _)| view.number.to_string() == number);
             let (view, blob) =
                 file.ok_or_else(|| Problem::not_found(format!("this run has no download `{number}`")))?;

@@ -37,7 +37,7 @@ use refloat_event::RunState;
 use refloat_exec::DryRunOptions;
 use refloat_journal::Journal;
 use refloat_notify::Notifier;
-use refloat_report::{self as report, CheckedBook, Checks, Detail, Unchecked, Verbosity, escape};
+use refloat_report::{self as report, CheckDetail, CheckReporter, CheckedBook, NotCheckedReason, Verbosity, escape};
 use refloat_transport::shared::Shared;
 use refloat_transport::ssh::Options;
 use refloat_view::{Readiness, ReadinessView, diagnoses};
@@ -249,7 +249,7 @@ impl Terminal<'_> {
             }
             let broken = checked.last().is_some_and(|last| last.exit == Exit::Bug || last.is_left());
             checked.push(if broken || self.handle.is_cancelled() {
-                CheckedRunbook::not(runbook, &planned, Exit::Cancelled, Unchecked::Ended)
+                CheckedRunbook::not(runbook, &planned, Exit::Cancelled, NotCheckedReason::Ended)
             } else {
                 let name = planned.as_ref().map_or("", |planned| &planned.plan.runbook.name.value);
                 let is_quiet = self.common.output == OutputFormat::Text && !self.shows_steps;
@@ -285,7 +285,7 @@ impl Terminal<'_> {
             }
             since = Some(self.announce(change).await);
         }
-        let none = CheckedRunbook::not(runbook, &planned, Exit::Unreachable, Unchecked::NotBegun);
+        let none = CheckedRunbook::not(runbook, &planned, Exit::Unreachable, NotCheckedReason::NotBegun);
         let planned = match planned {
             Ok(planned) => planned,
             Err(exit) => return CheckedRunbook { exit, since, ..none },
@@ -300,7 +300,7 @@ impl Terminal<'_> {
     async fn dry_run(&self, planned: PlannedRunbook) -> Option<(Exit, RunState)> {
         let CheckDetailArgs { diff, explain } = self.args.shown;
         let detail =
-            Detail { diff, explain, rehearsed: planned.rehearsed.clone(), commands: Arc::clone(&self.commands) };
+            CheckDetail { diff, explain, rehearsed: planned.rehearsed.clone(), commands: Arc::clone(&self.commands) };
         let started = self
             .checker
             .as_ref()?
@@ -311,8 +311,10 @@ impl Terminal<'_> {
             StartedCheck::New(session) => *session,
         };
         let reporter: Box<dyn report::Reporter> = match self.common.output {
-            OutputFormat::Text if self.shows_steps => Box::new(Checks::new(std::io::stdout(), print::look(), detail)),
-            OutputFormat::Text | OutputFormat::Json => Box::new(report::Silent),
+            OutputFormat::Text if self.shows_steps => {
+                Box::new(CheckReporter::new(std::io::stdout(), print::look(), detail))
+            }
+            OutputFormat::Text | OutputFormat::Json => Box::new(report::SilentReporter),
         };
         let (log, transport, handle) = (session.run.log.clone(), Arc::clone(&self.transport), self.handle.clone());
         let ended =

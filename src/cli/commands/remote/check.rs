@@ -17,7 +17,10 @@ use refloat_base::exit::Exit;
 use refloat_check::{CheckedRunbook, document, exit, worst};
 use refloat_event::RunState;
 use refloat_journal::ListedRun;
-use refloat_report::{self as report, CheckedBook, Checks, Detail, Reporter, Silent, Unchecked, escape, readiness};
+use refloat_report::{
+    self as report, CheckDetail, CheckReporter, CheckedBook, NotCheckedReason, Reporter, SilentReporter, escape,
+    readiness,
+};
 use refloat_serve::jobs::{Job, JobState, Work};
 use refloat_serve::team::NewCheck;
 use refloat_view::{LastDrill, Readiness, ReadinessRow, ReadinessView};
@@ -98,10 +101,10 @@ async fn follow(
         let job: Job = client.poll(&format!("/jobs/{id}")).await?;
         let new: Vec<&String> = job.runs.iter().filter(|run| !shown.contains_key(*run)).collect();
         for run in new {
-            let detail = Detail { diff: args.shown.diff, ..Detail::default() };
+            let detail = CheckDetail { diff: args.shown.diff, ..CheckDetail::default() };
             let mut reporter: Box<dyn Reporter> = match common.output {
-                OutputFormat::Json => Box::new(Silent),
-                OutputFormat::Text => Box::new(Checks::new(std::io::stdout(), print::look(), detail)),
+                OutputFormat::Json => Box::new(SilentReporter),
+                OutputFormat::Text => Box::new(CheckReporter::new(std::io::stdout(), print::look(), detail)),
             };
             shown.insert(run.clone(), events::show(client, &client.run_id(run)?, 0, &mut *reporter).await?);
         }
@@ -129,7 +132,7 @@ fn results(job: &Job, mut states: HashMap<String, RunState>, board: Board) -> (V
             None => Exit::Unreachable,
         };
         if row.state != Readiness::LeftOut {
-            let (runbook, state) = (PathBuf::from(name), state.ok_or(Unchecked::NotBegun));
+            let (runbook, state) = (PathBuf::from(name), state.ok_or(NotCheckedReason::NotBegun));
             checked.push(CheckedRunbook {
                 runbook,
                 name: name.clone(),

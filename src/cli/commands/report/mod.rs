@@ -11,7 +11,7 @@ use crate::runtime::{self, OrExit as _, VerbStop};
 use crate::ui::{help_text, print};
 use refloat_base::exit::Exit;
 use refloat_journal::{HistoryDamage, Journal, JournalError, JournalLocation};
-use refloat_report::{Recorded, html, incident, markdown, run_junit};
+use refloat_report::{RecordedRun, html, incident, markdown, run_junit};
 
 /// The formats of the report of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -94,7 +94,7 @@ async fn show_run(args: &ReportArgs, common: &CommonArgs, location: &JournalLoca
             }
         });
     }
-    let recorded = Recorded::read(&journal, &run).await?;
+    let recorded = RecordedRun::read(&journal, &run).await?;
     match format {
         RunReportFormat::Text => out!("{}", recorded.report().text()),
         RunReportFormat::Json => print::json(&recorded.report().json()),

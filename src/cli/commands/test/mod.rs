@@ -187,7 +187,7 @@ fn choose(args: &TestArgs, common: &CommonArgs) -> Result<Vec<Selected>, Exit> {
 fn show(log: &RunLog, clock: Arc<dyn Clock>) -> JoinHandle<()> {
     let (events, (questions, _)) = (log.subscribe(1), watch::channel(0));
     task::spawn(async move {
-        let mut reporter = report::Plain::new(std::io::stdout(), report::Verbosity::Events);
+        let mut reporter = report::PlainReporter::new(std::io::stdout(), report::Verbosity::Events);
         live_output::follow(events, None, &*clock, &mut reporter, &questions, true).await;
     })
 }
