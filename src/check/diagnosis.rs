@@ -15,7 +15,7 @@ use refloat_exec::{self as exec, CancelLevel, CancelSignal, SurveyResult};
 use refloat_inventory::Inventory;
 use refloat_project::{self as project, PlanInputs, RecoveryRunbook, SourcedPlan, Survey};
 use refloat_report as report;
-use refloat_runbook::{Param, Proposed, Rank, ValueType};
+use refloat_runbook::{FittingProposal, Param, RecoveryRank, ValueType};
 use refloat_template::Value;
 use refloat_transport::Transport;
 use refloat_transport::hasty::Hasty;
@@ -36,7 +36,7 @@ pub struct Diagnosis {
     /// The recoveries that fit, by survey: each after those that it waits for, and of each the mildest first.
     pub fits: Vec<FittingRecovery>,
     /// Those that fit and lack a param, and a reset after them; each with the position of its survey.
-    needs_input: Vec<(usize, Rc<RecoveryRunbook>, Proposed)>,
+    needs_input: Vec<(usize, Rc<RecoveryRunbook>, FittingProposal)>,
     /// For each survey, the secret params that it or a recovery needs.
     pub secrets: Vec<Vec<String>>,
     /// The files of the runbooks that cannot apply to these systems, each with the reason.
@@ -161,7 +161,7 @@ pub struct FittingRecovery {
     pub survey: usize,
     survey_name: String,
     pub recovery: Rc<RecoveryRunbook>,
-    pub proposed: Proposed,
+    pub proposed: FittingProposal,
     pub made: SourcedPlan,
 }
 
@@ -207,12 +207,12 @@ impl Diagnoser<'_> {
             (recovery.book.diagnose[*position].rank, recovery.book.name.value.clone(), *position)
         });
         let (mut fits, mut warnings) = (Vec::new(), Vec::new());
-        let mut needs_input: Vec<(usize, Rc<RecoveryRunbook>, Proposed)> = Vec::new();
+        let mut needs_input: Vec<(usize, Rc<RecoveryRunbook>, FittingProposal)> = Vec::new();
         let mut secrets: Vec<_> = read.iter().map(|surveyed| Survey::needs(&surveyed.outputs)).collect();
         for (recovery, position, survey) in proposals {
             let book = &recovery.book;
-            let waits =
-                book.diagnose[position].rank == Rank::Reset && needs_input.iter().any(|(own, ..)| *own == survey);
+            let waits = book.diagnose[position].rank == RecoveryRank::Reset
+                && needs_input.iter().any(|(own, ..)| *own == survey);
             let mut warn = |why: String| warnings.push(format!("cannot recommend {}: {why}", book.name.value));
             match book.diagnose[position].evaluate(&read[survey].outputs, book, &params[survey]) {
                 Ok(None) => {}
@@ -274,7 +274,7 @@ impl FittingRecovery {
 fn recommendation(
     survey: &str,
     recovery: &RecoveryRunbook,
-    proposed: &Proposed,
+    proposed: &FittingProposal,
     inventory: &[String],
 ) -> Recommendation {
     let runbook = recovery.argument();
@@ -300,7 +300,7 @@ fn recommendation(
 
 impl Diagnosis {
     /// All recoveries that fit, in the order of the view.
-    pub fn recoveries(&self) -> impl Iterator<Item = (&RecoveryRunbook, &Proposed)> {
+    pub fn recoveries(&self) -> impl Iterator<Item = (&RecoveryRunbook, &FittingProposal)> {
         let lacking = self.needs_input.iter().map(|(_, recovery, proposed)| (&**recovery, proposed));
         self.fits.iter().map(|fit| (&*fit.recovery, &fit.proposed)).chain(lacking)
     }

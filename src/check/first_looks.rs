@@ -9,7 +9,7 @@ use refloat_event::{Forecast, ForeseenUnit, RunState, SkipReason, Symptom};
 use refloat_exec::{CancelSignal, first_looks};
 use refloat_inventory::Inventory;
 use refloat_project::{self as project, FilledPlan, PlanInputs, UnfilledReason};
-use refloat_runbook::{Body, Judge, LabelError, LabelFault, Labels, Runbook, Step};
+use refloat_runbook::{AlertLabels, JudgeKind, LabelError, LabelFault, Runbook, Step, StepBody};
 use refloat_template::Sketch;
 use refloat_transport::Transport;
 use refloat_view::{AlertFindings, AlertVerdict};
@@ -25,7 +25,7 @@ pub struct AlertPlan {
 
 impl AlertPlan {
     /// `sources` has those of the inventory.
-    pub fn new(inputs: PlanInputs<'_>, inventory: &Inventory, labels: &Labels, sources: &mut Sources) -> Self {
+    pub fn new(inputs: PlanInputs<'_>, inventory: &Inventory, labels: &AlertLabels, sources: &mut Sources) -> Self {
         let diags = Diagnostics::new();
         let filled = project::plan_for_alert(inventory, labels, inputs, sources, &diags);
         let mut errors = diags.into_sorted();
@@ -82,7 +82,7 @@ fn findings(book: &Runbook, state: &RunState) -> AlertFindings {
     let mut said: Vec<String> = reached().filter_map(|(step, one)| said(book, step, &one.forecast)).collect();
     said.dedup();
     let shown = refloat_report::shown_unkept(state);
-    let has_symptom = steps.iter().any(|step| matches!(step.body, Body::Judge(Judge::Symptom, _)));
+    let has_symptom = steps.iter().any(|step| matches!(step.body, StepBody::Judge(JudgeKind::Symptom, _)));
     let is_cut_short = state.closed().is_none_or(|(_, closed)| !closed.verdict.is_final()) && state.ready().is_none();
     let verdict = match state.symptom() {
         Some(Symptom::Present) => AlertVerdict::Present,
@@ -139,8 +139,8 @@ fn said(book: &Runbook, step: &Step, forecast: &Forecast) -> Option<String> {
 /// A gate or change in a few words.
 fn gist(step: &Step) -> String {
     let words = match (&step.title, &step.body) {
-        (None, Body::Gate(gate)) => Sketch::default().of(gate.message.source()),
-        (None, Body::Action(action)) => refloat_plan::sketch(&**action, step, None),
+        (None, StepBody::Gate(gate)) => Sketch::default().of(gate.message.source()),
+        (None, StepBody::Action(action)) => refloat_plan::sketch(&**action, step, None),
         _ => step.heading().to_owned(),
     };
     shorten(words.lines().next().unwrap_or_default(), 100)

@@ -19,7 +19,7 @@ use refloat_inventory::{Inventory, InventoryReader};
 use refloat_notify::ProjectConfig;
 use refloat_plan::Plan;
 use refloat_project::{self as project, GivenParams, PlanInputs, SourcedPlan};
-use refloat_runbook::{Risk, SecretFrom, as_typed};
+use refloat_runbook::{RiskLevel, SecretFrom, as_typed};
 use refloat_template::Value;
 use refloat_text::built_in;
 
@@ -104,7 +104,7 @@ impl PlannedRunbook {
 
     /// Refuses a destructive plan if others can write its files.
     pub fn check_owners(&self) -> Result<(), trust::DistrustReason> {
-        let destructive = self.plan.runbook.risk.value == Risk::Destructive;
+        let destructive = self.plan.runbook.risk.value == RiskLevel::Destructive;
         if !destructive {
             return Ok(());
         }

@@ -9,7 +9,7 @@ use refloat_action::probe::Probe;
 use refloat_base::secret::{Redacted, RedactedJson, Redactor};
 use refloat_event::UnitStart;
 use refloat_plan::HostValues;
-use refloat_runbook::{Body, Pick, Step};
+use refloat_runbook::{Pick, Step, StepBody};
 use refloat_template::{Expr, Reference};
 
 use super::walk::place::WalkPosition;
@@ -25,7 +25,7 @@ type Values = serde_json::Map<String, serde_json::Value>;
 /// Adds the values that a step reads to the start of a unit, evaluated for the unit's host.
 pub(super) fn with_reads(redactor: &Redactor, at: &WalkPosition, step: &Step, start: UnitStart) -> UnitStart {
     let mut values = Values::new();
-    if let (false, Body::Action(action)) = (step.sensitive, &step.body) {
+    if let (false, StepBody::Action(action)) = (step.sensitive, &step.body) {
         let host = start.unit.about.as_deref();
         action.texts(&mut |text| read(at, text.references(), host, &mut values));
         step.when.iter().for_each(|when| read(at, when.references(), host, &mut values));

@@ -22,7 +22,7 @@ use refloat_action::{ControllerAction, ControllerOutcome};
 use refloat_inventory::HostName;
 use refloat_journal::JournalError;
 use refloat_plan::{HostValues, Plan, RunScope};
-use refloat_runbook::{Body, Step};
+use refloat_runbook::{Step, StepBody};
 use refloat_transport::{Link, LinkError};
 
 /// The age up to which a run takes the inspection of its head start.
@@ -31,15 +31,15 @@ const FRESH: Duration = Duration::from_secs(5);
 /// The first steps, as far as they only read and wait for nothing. A question that depends on a `when` is passed over.
 fn opening(plan: &Plan) -> impl Iterator<Item = &Step> {
     let mut has_inspected = false;
-    let is_side_question = |step: &Step| matches!(step.body, Body::Gate(_)) && !step.when.is_empty();
+    let is_side_question = |step: &Step| matches!(step.body, StepBody::Gate(_)) && !step.when.is_empty();
     plan.runbook.steps.iter().filter(move |step| !is_side_question(step)).take_while(move |step| {
-        let is_certain = step.when.is_empty() || matches!(step.body, Body::Judge(..));
+        let is_certain = step.when.is_empty() || matches!(step.body, StepBody::Judge(..));
         let is_plain = is_certain && step.guards().next().is_none() && !step.flow.has_items();
         let reads = match &step.body {
             _ if step.inspection().is_some() => step.hosts.is_none() && !std::mem::replace(&mut has_inspected, true),
-            Body::Controller(action) => action.key() == "set",
-            Body::Judge(_, guards) => guards.iter().all(|guard| guard.within.is_zero()),
-            body => matches!(body, Body::Pick(_)),
+            StepBody::Controller(action) => action.key() == "set",
+            StepBody::Judge(_, guards) => guards.iter().all(|guard| guard.within.is_zero()),
+            body => matches!(body, StepBody::Pick(_)),
         };
         is_plain && reads && !step.sensitive
     })
@@ -107,13 +107,15 @@ impl Run {
             }
             let hosts = step.hosts.as_ref().map_or(Ok(Vec::new()), |hosts| at.scope.subjects(hosts)).ok()?;
             match &step.body {
-                Body::Controller(action) if step.hosts.is_none() => self.set_early(at, &**action, step, None).await?,
-                Body::Controller(action) => {
+                StepBody::Controller(action) if step.hosts.is_none() => {
+                    self.set_early(at, &**action, step, None).await?
+                }
+                StepBody::Controller(action) => {
                     for host in &hosts {
                         self.set_early(at, &**action, step, Some(host)).await?;
                     }
                 }
-                Body::Pick(picks) => {
+                StepBody::Pick(picks) => {
                     for pick in picks {
                         let (chosen, _) = self.choose(at, pick).ok()?;
                         at.scope.pick(&pick.name.value, chosen.into_iter().map(HostName::from).collect());

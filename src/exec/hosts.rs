@@ -18,7 +18,7 @@ use refloat_event::{EventKind, NoteCode, RunMode, RunState};
 use refloat_inventory::{Host, HostName, Via};
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::Plan;
-use refloat_runbook::Body;
+use refloat_runbook::StepBody;
 use refloat_transport::destination::Destination;
 use refloat_transport::recording_link::recording;
 use refloat_transport::silences::Silences;
@@ -111,7 +111,7 @@ impl Hosts {
 
 /// Whether a run of this plan can have a lock or records on its hosts. Only an action takes those.
 pub(super) fn may_lock(plan: &Plan) -> bool {
-    plan.runbook.all_steps().iter().any(|step| matches!(step.body, Body::Action(_)))
+    plan.runbook.all_steps().iter().any(|step| matches!(step.body, StepBody::Action(_)))
 }
 
 /// Builds the ticket with which this process locks hosts.

@@ -1,6 +1,6 @@
 //! Position of a run that waits for approvers, so that its preview can tell finished steps from remaining ones.
 
-use refloat_runbook::{Body, Step};
+use refloat_runbook::{Step, StepBody};
 use refloat_view::StepView;
 
 use super::describe::named;
@@ -45,7 +45,7 @@ pub(super) fn list_as_done(step: &Step, outer: &str, n: usize, into: &mut Vec<St
     let view = StepView { done: true, ..named(step, outer, n) };
     let number = view.number.clone();
     into.push(view);
-    let inside = if let Body::Use(uses) = &step.body { uses.steps() } else { members(step) };
+    let inside = if let StepBody::Use(uses) = &step.body { uses.steps() } else { members(step) };
     for (n, inner) in (1..).zip(inside.iter().chain(&step.flow.always)) {
         list_as_done(inner, &number, n, into);
     }
@@ -60,5 +60,5 @@ pub(super) fn with_members(step: &Step, scope: &RunScope, visit: fn(&RunScope, &
 }
 
 fn members(step: &Step) -> &[Step] {
-    if let Body::Group(members) = &step.body { members } else { &[] }
+    if let StepBody::Group(members) = &step.body { members } else { &[] }
 }

@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 
 use refloat_action::guard::Guard;
 use refloat_inventory::Selector;
-use refloat_runbook::{Body, OnFailure, Pattern, Step};
+use refloat_runbook::{OnFailure, Step, StepBody, WatchPattern};
 
 use super::RunScope;
 use super::target_resolver::{RunTargets, TargetResolver};
@@ -81,13 +81,13 @@ impl Walk<'_> {
                 self.step(step, targets);
             }
             match &step.body {
-                Body::Group(members) => {
+                StepBody::Group(members) => {
                     self.late.extend(
                         step.hosts.clone().filter(|_| step.is_late()).map(|on| (format!("{}/", step.path), on)),
                     );
                     self.steps(members, targets);
                 }
-                Body::Use(uses) => {
+                StepBody::Use(uses) => {
                     targets.enter(step, uses);
                     self.steps(uses.steps(), targets);
                     targets.leave();
@@ -103,7 +103,7 @@ impl Walk<'_> {
         let on = step.flow.run_on.as_ref().or(step.hosts.as_ref());
         let idle = on.and_then(|on| targets.hosts(on)).is_some_and(|hosts| hosts.is_empty());
         if let Some(on) = on
-            && !matches!(step.body, Body::Group(_) | Body::Use(_))
+            && !matches!(step.body, StepBody::Group(_) | StepBody::Use(_))
         {
             add(if changes { &mut self.blast.changes } else { &mut self.blast.looks_at }, step, on, targets);
             if changes {
@@ -130,8 +130,8 @@ impl Walk<'_> {
         let entries = step.watch.iter().flat_map(|watch| watch.expect.iter().chain(&watch.never));
         for entry in entries.filter(|entry| entry.no_return) {
             let line = match &entry.pattern {
-                Pattern::Line(text) => &text.source().value,
-                Pattern::Matches(text) => &text.source().value,
+                WatchPattern::Line(text) => &text.source().value,
+                WatchPattern::Matches(text) => &text.source().value,
             };
             self.blast.no_return.push((step.path.clone(), line.clone()));
         }
@@ -149,14 +149,14 @@ pub(super) fn add_point(points: &mut Vec<String>, words: Option<String>) {
 /// Describes a step's point of no return, if any, by its guards' messages or its log lines.
 pub(super) fn no_return_words(step: &Step, stage: Option<&str>) -> Option<String> {
     let entries = step.watch.iter().flat_map(|watch| watch.expect.iter().chain(&watch.never));
-    let patterns: Vec<&Pattern> = entries.filter(|entry| entry.no_return).map(|entry| &entry.pattern).collect();
+    let patterns: Vec<&WatchPattern> = entries.filter(|entry| entry.no_return).map(|entry| &entry.pattern).collect();
     if patterns.is_empty() && step.no_return.is_empty() {
         return None;
     }
     let messages = step.no_return.iter().map(|guard| Some(guard.message.as_ref()?.source().value.trim().to_owned()));
     let lines = patterns.iter().map(|pattern| match pattern {
-        Pattern::Line(text) => Some(format!("the log says \"{}\"", text.source().value)),
-        Pattern::Matches(_) => None,
+        WatchPattern::Line(text) => Some(format!("the log says \"{}\"", text.source().value)),
+        WatchPattern::Matches(_) => None,
     });
     // any one of them rules out an undo, so list all or none
     let mut plain: Option<Vec<String>> =

@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Sources;
 use refloat_inventory::{HostName, Inventory};
-use refloat_runbook::{Runbook, Templates};
+use refloat_runbook::{Runbook, TemplateFiles};
 use refloat_template::Value;
 
 use super::{HostLimit, OperatorInputs, Plan, StoredPlan, external_values, hosts, params, unsupported, vault};
@@ -16,7 +16,7 @@ use super::{HostLimit, OperatorInputs, Plan, StoredPlan, external_values, hosts,
 pub fn build(
     runbook: Runbook,
     mut inventory: Inventory,
-    templates: &Templates,
+    templates: &TemplateFiles,
     given: &OperatorInputs<'_>,
     sources: &mut Sources,
     diags: &Diagnostics,

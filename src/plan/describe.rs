@@ -5,7 +5,7 @@ mod step;
 use refloat_action::seconds;
 use refloat_base::span::Span;
 use refloat_inventory::Selector;
-use refloat_runbook::{Body, Gate, OnFailure, Param, Risk, Runbook, Step, ValueType, Wants, as_typed};
+use refloat_runbook::{Gate, GateInput, OnFailure, Param, RiskLevel, Runbook, Step, StepBody, ValueType, as_typed};
 use refloat_template::Value;
 use refloat_view::{Named, RunbookView};
 
@@ -25,7 +25,7 @@ pub fn describe<'a>(book: &'a Runbook, targets: &mut dyn TargetResolver<'a>) -> 
     });
     let hosts = hosts.collect();
     let people = book.all_steps().into_iter().filter_map(|step| match &step.body {
-        Body::Gate(gate) => Some(Named::new(&step.path, expected(gate))),
+        StepBody::Gate(gate) => Some(Named::new(&step.path, expected(gate))),
         _ => None,
     });
     let mut steps = Vec::new();
@@ -37,9 +37,11 @@ pub fn describe<'a>(book: &'a Runbook, targets: &mut dyn TargetResolver<'a>) -> 
         owner: book.owner.clone(),
         risk: book.risk.value.word(),
         risk_words: match book.risk.value {
-            Risk::ReadOnly => "it changes nothing",
-            Risk::Reversible => "its changes can be undone",
-            Risk::Destructive => "some of its changes cannot be undone; it only runs after you confirm this exact plan",
+            RiskLevel::ReadOnly => "it changes nothing",
+            RiskLevel::Reversible => "its changes can be undone",
+            RiskLevel::Destructive => {
+                "some of its changes cannot be undone; it only runs after you confirm this exact plan"
+            }
         },
         locks: book.lock.iter().map(|lock| lock.source().value.clone()).collect(),
         hosts,
@@ -93,14 +95,14 @@ fn value(param: &Param, targets: &dyn TargetResolver<'_>) -> String {
 /// Summarizes the input that a gate expects from the operator.
 fn expected(gate: &Gate) -> String {
     let what = match &gate.wants {
-        Wants::Consent(None) => "type `yes` to confirm".to_owned(),
-        Wants::Consent(Some(text)) => format!("type `{}` to confirm", text.source().value),
-        Wants::Answer { .. } => {
+        GateInput::Consent(None) => "type `yes` to confirm".to_owned(),
+        GateInput::Consent(Some(text)) => format!("type `{}` to confirm", text.source().value),
+        GateInput::Answer { .. } => {
             let (values, default) = gate.wants.as_written().unwrap_or_default();
             let default = default.map(|value| format!(", default `{value}`"));
             format!("answer with {values}{}", default.unwrap_or_default())
         }
-        Wants::Deed => "do this by hand, then type `done`".to_owned(),
+        GateInput::Deed => "do this by hand, then type `done`".to_owned(),
     };
     let deadline = gate.deadline.map(|deadline| format!(", within {}", seconds(deadline)));
     format!("{}{}", gate.with_terms(&what), deadline.unwrap_or_default())
@@ -133,7 +135,7 @@ fn undo(book: &Runbook) -> Vec<String> {
     }
     let (kept, for_good): (Vec<&Step>, Vec<&Step>) = left.into_iter().partition(|step| step.can_be_undone());
     // its author has said that such steps need none
-    let lack = if book.risk.value == Risk::Reversible { "Without an undo" } else { "Cannot be undone" };
+    let lack = if book.risk.value == RiskLevel::Reversible { "Without an undo" } else { "Cannot be undone" };
     for (said, steps) in [("Not undone when a later step fails", kept), (lack, for_good)] {
         if !steps.is_empty() {
             words.push(format!("{said}: {}.", list(&steps)));

@@ -12,7 +12,7 @@ use super::{Plan, StoredPlan};
 use refloat_base::digest::Digest;
 use refloat_base::span::Sources;
 use refloat_inventory::{InVault, Inventory};
-use refloat_runbook::{Runbook, Templates};
+use refloat_runbook::{Runbook, TemplateFiles};
 
 /// Maximum number of diff lines shown for one text.
 const SHOWN: usize = 12;
@@ -23,7 +23,7 @@ pub struct CurrentSources<'a> {
     /// The text of the runbook.
     pub text: &'a str,
     /// The runbook, with its templates and files.
-    pub runbook: Option<(&'a Runbook, &'a Templates)>,
+    pub runbook: Option<(&'a Runbook, &'a TemplateFiles)>,
     pub inventory: Option<&'a Inventory>,
 }
 

@@ -4,7 +4,7 @@
 use indexmap::IndexMap;
 
 use refloat_base::diag::Diagnostics;
-use refloat_runbook::{Limits, Param, Runbook, SecretFrom, ValueType, Var};
+use refloat_runbook::{Param, Runbook, SecretFrom, ValueLimits, ValueType, Var};
 use refloat_template::Value;
 use refloat_text::{Node, Sp, Tree};
 
@@ -59,7 +59,7 @@ pub(super) fn external_value(param: &Param, given: &OperatorInputs<'_>, diags: &
 /// Fetches a secret from its source. Returns a placeholder if the lookup is deferred.
 fn secret(
     from: &SecretFrom,
-    limits: &Limits,
+    limits: &ValueLimits,
     name: &Sp<String>,
     given: &OperatorInputs<'_>,
     diags: &Diagnostics,
@@ -81,7 +81,7 @@ fn secret(
 }
 
 /// Converts text to the declared type. Reports errors to `diags` and returns null for them.
-fn said(text: String, limits: &Limits, name: &Sp<String>, diags: &Diagnostics) -> Value {
+fn said(text: String, limits: &ValueLimits, name: &Sp<String>, diags: &Diagnostics) -> Value {
     limits.typed_or_say(&Tree::new(Node::Str(text), name.span), diags).unwrap_or(Value::Null)
 }
 

@@ -8,7 +8,7 @@ use refloat_action::guard::{Guard, GuardKind};
 use refloat_base::diag::Diagnostic;
 use refloat_base::span::Span;
 use refloat_inventory::{HostName, Inventory, Selector, Via};
-use refloat_runbook::{Body, HOSTS, LogName, Risk, Runbook, Step, Use, Wait};
+use refloat_runbook::{HOSTS, LogName, RiskLevel, Runbook, Step, StepBody, UseStep, Wait};
 use refloat_template::Expr;
 use refloat_text::Sp;
 
@@ -42,7 +42,7 @@ pub fn limit_without(plan: &Plan, left_out: &[String]) -> Option<Vec<String>> {
     });
     let limit = HostLimit::of(&hosts);
     let is_refused = found(&plan.runbook, &plan.inventory, &plan.targets, &limit).refusals(&limit).next().is_some();
-    (plan.runbook.risk.value != Risk::Destructive && !is_refused)
+    (plan.runbook.risk.value != RiskLevel::Destructive && !is_refused)
         .then(|| hosts.iter().map(ToString::to_string).collect())
 }
 
@@ -163,7 +163,7 @@ impl<'a> Walk<'a> {
     }
 
     /// Collects the hosts that a part may touch, resolving names in its namespace.
-    fn part(&mut self, step: &Step, uses: &Use) {
+    fn part(&mut self, step: &Step, uses: &UseStep) {
         let Some(book) = &uses.book else { return };
         let (mut targets, mut open) = (IndexMap::new(), HashSet::new());
         for (name, param) in book.params.iter().filter(|(_, param)| param.limits.kind.value.is_target()) {
@@ -232,7 +232,9 @@ impl<'a> Walk<'a> {
         let all = self.resolve(selector);
         let admitted: Vec<HostName> = all.iter().filter(|host| limit.admits(host)).cloned().collect();
         // the limit may drop some hosts of a per-host guard, but with none left it would pass unchecked
-        if let (Body::Judge(_, guards) | Body::Wait(Wait { until: guards, .. }), []) = (&step.body, &admitted[..]) {
+        if let (StepBody::Judge(_, guards) | StepBody::Wait(Wait { until: guards, .. }), []) =
+            (&step.body, &admitted[..])
+        {
             for guard in guards {
                 self.needs("guard", guard.span, &all);
             }
@@ -273,12 +275,12 @@ impl<'a> Walk<'a> {
         step.progress().iter().filter_map(|probe| probe.from.as_ref()).for_each(|selector| self.add(selector));
         step.undo.steps().for_each(|entry| self.step(entry));
         match &step.body {
-            Body::Judge(_, guards) => self.guards(guards),
-            Body::Wait(wait) => self.guards(&wait.until),
-            Body::Gather(probes) => {
+            StepBody::Judge(_, guards) => self.guards(guards),
+            StepBody::Wait(wait) => self.guards(&wait.until),
+            StepBody::Gather(probes) => {
                 probes.values().filter_map(|probe| probe.from.as_ref()).for_each(|selector| self.add(selector));
             }
-            Body::Pick(picks) => {
+            StepBody::Pick(picks) => {
                 for pick in picks {
                     let hosts = self.resolve(&pick.from);
                     self.needs("pick", pick.name.span, &hosts);
@@ -287,9 +289,9 @@ impl<'a> Walk<'a> {
                     self.open.insert(pick.name.value.clone());
                 }
             }
-            Body::Use(uses) => self.part(step, uses),
-            Body::Group(members) => members.iter().for_each(|member| self.step(member)),
-            Body::Action(_) | Body::Watch | Body::Controller(_) | Body::Gate(_) => {}
+            StepBody::Use(uses) => self.part(step, uses),
+            StepBody::Group(members) => members.iter().for_each(|member| self.step(member)),
+            StepBody::Action(_) | StepBody::Watch | StepBody::Controller(_) | StepBody::Gate(_) => {}
         }
     }
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::span::{Sources, Span};
 use refloat_inventory::{HostName, Selector, SelectorNames};
-use refloat_runbook::{Risk, Runbook};
+use refloat_runbook::{RiskLevel, Runbook};
 use refloat_text::Sp;
 
 /// The hosts that steps may be about; all by default.
@@ -24,7 +24,7 @@ impl HostLimit {
         sources: &mut Sources,
         diags: &Diagnostics,
     ) -> Self {
-        if runbook.risk.value == Risk::Destructive {
+        if runbook.risk.value == RiskLevel::Destructive {
             let error = Diagnostic::error("limit", runbook.risk.span, "a destructive runbook cannot run with --limit");
             diags.push(error.help("leave out --limit: the steps that it skips may be those that make the rest safe"));
             return Self::default();

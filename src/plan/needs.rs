@@ -15,7 +15,7 @@ use refloat_action::probe::Probe;
 use refloat_action::{Action, InvokedProgram, PlaceholderPolicy, PreparedAction, StartedPrograms, known};
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_inventory::Selector;
-use refloat_runbook::{Body, OnFailure, Pick, Step, Use};
+use refloat_runbook::{OnFailure, Pick, Step, StepBody, UseStep};
 use refloat_template::{Context, EvalErrorKind, Expr, Value};
 use refloat_transport::{LogSource, MAX_SCRIPT};
 
@@ -145,7 +145,7 @@ impl<'a> PlacedStep<'a> {
 
     /// The possible changes of an action whose values depend on the outage.
     pub fn unrendered(&self) -> HostEffects {
-        let (Body::Action(action), true) = (&self.step.body, self.varies) else { return self.sketch.clone() };
+        let (StepBody::Action(action), true) = (&self.step.body, self.varies) else { return self.sketch.clone() };
         let brings = match action.invoked() {
             Some(invoked) => invoked.brings(),
             None if ["copy", "file", "link"].contains(&action.key()) => MayCreate::Files(vec![String::new()]),
@@ -276,30 +276,30 @@ impl<'a> Walk<'a, '_> {
                 here.unless.push(step);
             }
             match &step.body {
-                Body::Pick(picks) => {
+                StepBody::Pick(picks) => {
                     let certain = here.certain && matches!(condition(step, None, self.scope), Condition::Holds);
                     for pick in picks {
                         self.guess(pick, certain);
                     }
                 }
-                Body::Use(_) | Body::Group(_) => match condition(step, None, self.scope) {
+                StepBody::Use(_) | StepBody::Group(_) => match condition(step, None, self.scope) {
                     Condition::Fails(_) => continue,
                     Condition::Unknown(_) => here.certain = false,
                     Condition::Holds => {}
                 },
                 _ => self.leaf(step, &here),
             }
-            if let Body::Group(members) = &step.body {
+            if let StepBody::Group(members) = &step.body {
                 self.steps(members, &here);
             }
-            if let Body::Use(uses) = &step.body {
+            if let StepBody::Use(uses) = &step.body {
                 self.part(step, uses, &here);
             }
             self.steps(&step.flow.always, &here);
         }
     }
 
-    fn part(&mut self, step: &Step, uses: &'a Use, around: &Around<'a>) {
+    fn part(&mut self, step: &Step, uses: &'a UseStep, around: &Around<'a>) {
         let hosts = uses.hosts.and(step.hosts.as_ref()).map(|hosts| self.scope.subjects(hosts).unwrap_or_default());
         // values that cannot be evaluated yet are unknown inside the part
         let _ = self.scope.begin(&step.path, hosts);
@@ -409,7 +409,7 @@ impl<'a> Walk<'a, '_> {
 /// A step at a placement, with its needs. With `renders`, also with its action, if its values are known.
 pub(super) fn placed<'a>(step: &'a Step, placement: Placement, scope: &RunScope, renders: bool) -> PlacedStep<'a> {
     let mut one = PlacedStep::new(step, placement, scope);
-    let action: Option<&dyn Action> = if let Body::Action(action) = &step.body { Some(&**action) } else { None };
+    let action: Option<&dyn Action> = if let StepBody::Action(action) = &step.body { Some(&**action) } else { None };
     one.reads = !step.changes_hosts();
     let render = |holes| action.filter(|_| renders).map(|action| prepare(action, step, &one.placement, scope, holes));
     let too_large = |why: String| Reason::new(ReasonCode::Unsendable, why);
@@ -438,7 +438,7 @@ pub(super) fn placed<'a>(step: &'a Step, placement: Placement, scope: &RunScope,
     }
     one.may_need = (found(&one, possible.into_iter(), scope), has_more || is_lost);
     let programs = action.map(Action::programs).unwrap_or_default().into_iter().chain(certain);
-    let gathered = if let Body::Gather(probes) = &step.body { probes.values().collect() } else { Vec::new() };
+    let gathered = if let StepBody::Gather(probes) = &step.body { probes.values().collect() } else { Vec::new() };
     let probes =
         gathered.into_iter().map(|probe| (probe, &[][..])).chain(step.own_guards().iter().filter_map(own_probe));
     let programs = programs.chain(probes.flat_map(|probe| of_probe(probe, scope)));

@@ -2,7 +2,7 @@
 
 use refloat_action::guard::GuardKind;
 use refloat_inventory::Selector;
-use refloat_runbook::{Body, HOSTS, Step};
+use refloat_runbook::{HOSTS, Step, StepBody};
 use refloat_template::Expr;
 
 use super::RunScope;
@@ -58,7 +58,7 @@ impl RunScope {
         let has_change =
             |other: &&Step| other.hosts.as_ref().is_some_and(|own| own.text() == hosts.text()) && other.changes_hosts();
         let mut earlier = self.book().own_steps().into_iter().take_while(|other| other.path != step.path);
-        let follows_change = matches!(step.body, Body::Wait(_)) && earlier.any(|other| has_change(&other));
+        let follows_change = matches!(step.body, StepBody::Wait(_)) && earlier.any(|other| has_change(&other));
         let is_wanted = !matches!(condition(step, None, self), Condition::Fails(_));
         (asks && is_wanted && !follows_change && !inside.iter().any(|one| one.changes_hosts())).then_some(why)
     }

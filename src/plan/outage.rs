@@ -15,7 +15,7 @@ use refloat_action::probe::{Probe, ProbeKind};
 use refloat_action::{PlaceholderPolicy, PreparedAction, ServiceAction};
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_inventory::{HostName, Inventory, Selector};
-use refloat_runbook::{Body, HOSTS, Pick, Step, Use};
+use refloat_runbook::{HOSTS, Pick, Step, StepBody, UseStep};
 use refloat_template::{Expr, Reference, Value};
 
 use super::needs::{ITEMS, NeedRole, PlacedStep, placed, placed_after, watched};
@@ -220,9 +220,9 @@ impl<'a> Walk<'a, '_> {
         here.unless.extend((!step.done_when.is_empty()).then_some(step));
         let hosts: Vec<String> = places.iter().flatten().cloned().collect();
         match &step.body {
-            Body::Pick(picks) => picks.iter().for_each(|pick| self.pick(pick)),
-            Body::Group(members) => self.steps(members, &here),
-            Body::Use(uses) => self.part(step, uses, &hosts, &here),
+            StepBody::Pick(picks) => picks.iter().for_each(|pick| self.pick(pick)),
+            StepBody::Group(members) => self.steps(members, &here),
+            StepBody::Use(uses) => self.part(step, uses, &hosts, &here),
             _ => places.iter().for_each(|place| self.learn(step, place.as_deref(), here.conditions.is_empty())),
         }
         self.place(step, &hosts, &here);
@@ -236,7 +236,7 @@ impl<'a> Walk<'a, '_> {
         self.names.choose(&pick.name.value, hosts, conditions);
     }
 
-    fn part(&mut self, step: &Step, uses: &'a Use, hosts: &[String], around: &Around<'a>) {
+    fn part(&mut self, step: &Step, uses: &'a UseStep, hosts: &[String], around: &Around<'a>) {
         let Some(book) = &uses.book else { return };
         let mut names = Candidates { inventory: self.names.inventory, targets: IndexMap::new(), open: IndexMap::new() };
         for (name, param) in book.params.iter().filter(|(_, param)| param.limits.kind.value.is_target()) {
@@ -269,13 +269,13 @@ impl<'a> Walk<'a, '_> {
     fn learn(&self, step: &Step, host: Option<&str>, is_certain: bool) {
         let (id, place) = (&step.id.value, host.unwrap_or_default());
         match &step.body {
-            Body::Gather(probes) => {
+            StepBody::Gather(probes) => {
                 self.steady.foresee(id, place);
                 for (name, _) in probes.iter().filter(|(_, probe)| is_certain && is_steady(probe)) {
                     self.steady.output(id, place, name, &self.today.read_output(id, host, Some(name)));
                 }
             }
-            Body::Controller(action) => {
+            StepBody::Controller(action) => {
                 let is_missing = matches!(self.today.read_output(id, host, None), Value::Unknown(_));
                 for (scope, _) in
                     [(&self.steady, is_certain), (&self.today, is_missing)].iter().filter(|(_, wanted)| *wanted)
@@ -343,7 +343,7 @@ impl<'a> Walk<'a, '_> {
     }
 
     fn one(&self, step: &'a Step, placement: &Placement, around: &Around<'a>) -> PlacedStep<'a> {
-        let Body::Action(action) = &step.body else { return placed(step, placement.clone(), &self.today, false) };
+        let StepBody::Action(action) = &step.body else { return placed(step, placement.clone(), &self.today, false) };
         let steady: Option<Box<dyn PreparedAction>> =
             prepare(&**action, step, placement, &self.steady, PlaceholderPolicy::Contents).ok();
         // a value that decides whether the step runs will be another one then

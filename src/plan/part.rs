@@ -9,7 +9,7 @@ use indexmap::IndexMap;
 
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_inventory::{HostName, Selector};
-use refloat_runbook::{Argument, HOSTS, Param, Runbook, Templates, Use, ValueError, ValueType};
+use refloat_runbook::{HOSTS, Param, PartArgument, Runbook, TemplateFiles, UseStep, ValueError, ValueType};
 use refloat_template::{EvalError, Value};
 
 use super::{HostValues, Plan, RunScope};
@@ -132,7 +132,7 @@ impl RunScope {
         done
     }
 
-    fn given(&self, path: &str, uses: &Use, book: &Runbook, hosts: Option<Vec<String>>) -> Result<Part, PartError> {
+    fn given(&self, path: &str, uses: &UseStep, book: &Runbook, hosts: Option<Vec<String>>) -> Result<Part, PartError> {
         let mut part = Part::default();
         let fixed = self.plan().parts.get(path);
         for (name, param) in &book.params {
@@ -158,7 +158,7 @@ impl RunScope {
         Ok(part)
     }
 
-    fn argument(&self, param: &Param, argument: &Argument) -> Result<Value, ArgumentError> {
+    fn argument(&self, param: &Param, argument: &PartArgument) -> Result<Value, ArgumentError> {
         let value = argument.data.value(&HostValues::new(self, None, None))?;
         if value.gap().is_some() { Ok(value) } else { Ok(param.limits.typed(&value)?) }
     }
@@ -262,7 +262,7 @@ impl RunScope {
     }
 
     fn beside(&self, name: &str) -> String {
-        Templates::name_in(self.book.as_deref(), name)
+        TemplateFiles::name_in(self.book.as_deref(), name)
     }
 }
 

@@ -11,7 +11,7 @@ use indexmap::IndexMap;
 
 use refloat_base::span::Span;
 use refloat_inventory::HostName;
-use refloat_runbook::{Body, Runbook, Step, Use, as_typed};
+use refloat_runbook::{Runbook, Step, StepBody, UseStep, as_typed};
 use refloat_template::Expr;
 use refloat_text::{Node, Tree};
 
@@ -144,8 +144,8 @@ impl Walk<'_> {
             let each = step.flow.for_each.as_ref().or(each);
             self.step(step, each);
             match &step.body {
-                Body::Group(members) => self.steps(members, each),
-                Body::Use(uses) => self.part(step, uses),
+                StepBody::Group(members) => self.steps(members, each),
+                StepBody::Use(uses) => self.part(step, uses),
                 _ => {}
             }
             self.steps(&step.flow.always, each);
@@ -169,7 +169,7 @@ impl Walk<'_> {
     }
 
     /// Walks the steps of a part in its own namespace.
-    fn part(&mut self, step: &Step, uses: &Use) {
+    fn part(&mut self, step: &Step, uses: &UseStep) {
         let Some(book) = &uses.book else { return };
         // planning reports any error
         let (before, _) = enter_part(&mut self.scope, step, uses);

@@ -9,7 +9,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::secret::Redactor;
 use refloat_base::words::count;
 use refloat_inventory::Selector;
-use refloat_runbook::{Body, Step, Use};
+use refloat_runbook::{Step, StepBody, UseStep};
 use refloat_view::{HostState, HostView, StepView};
 
 use super::at_gate::{AtGate, list_as_done, with_members};
@@ -80,7 +80,7 @@ struct Around<'a> {
 impl Around<'_> {
     /// Whether to hide a step because it would mark the run's results as sensitive.
     fn hides(&self, step: &Step) -> bool {
-        self.gate.is_some() && step.sensitive && matches!(step.body, Body::Controller(_))
+        self.gate.is_some() && step.sensitive && matches!(step.body, StepBody::Controller(_))
     }
 }
 
@@ -124,7 +124,7 @@ fn visit(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope, into:
     if has_nobody {
         return;
     }
-    if let (Body::Controller(action), false, [None]) = (&step.body, perhaps || around.hides(step), each) {
+    if let (StepBody::Controller(action), false, [None]) = (&step.body, perhaps || around.hides(step), each) {
         foresee(&**action, step, scope);
     }
     // steps that enclose the waiting gate have already begun
@@ -132,7 +132,7 @@ fn visit(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope, into:
     let mut inner = Around { number: &number, perhaps: perhaps && !has_begun, each, ..around };
     let without;
     let mut members = 0;
-    if matches!(step.body, Body::Group(_) | Body::Use(_)) {
+    if matches!(step.body, StepBody::Group(_) | StepBody::Use(_)) {
         let hosts = step.hosts.as_ref().and_then(|hosts| scope.subjects(hosts).ok()).unwrap_or_default();
         let mut skipped = excluded_hosts(step, &hosts, scope);
         let nobody = !hosts.is_empty() && skipped.len() == hosts.len();
@@ -147,8 +147,8 @@ fn visit(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope, into:
         inner.without = &without;
     }
     match &step.body {
-        Body::Use(uses) => part(step, uses, inner, scope, into),
-        Body::Group(steps) => {
+        StepBody::Use(uses) => part(step, uses, inner, scope, into),
+        StepBody::Group(steps) => {
             walk(steps, 1, inner, scope, into);
             members = steps.len();
         }
@@ -158,7 +158,7 @@ fn visit(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope, into:
 }
 
 /// Previews the steps of a part in its own namespace. Arguments that are unknown at its start stay unknown.
-fn part(step: &Step, uses: &Use, inner: Around<'_>, scope: &mut RunScope, into: &mut Vec<StepView>) {
+fn part(step: &Step, uses: &UseStep, inner: Around<'_>, scope: &mut RunScope, into: &mut Vec<StepView>) {
     let (before, begun) = match inner.gate {
         Some(gate) if gate.is_in(step) => (scope.enter(&step.path), Ok(())),
         _ => enter_part(scope, step, uses),
@@ -232,7 +232,7 @@ fn one(
         rows.push(left_out(None, what));
     }
     for items in own.as_deref().unwrap_or(around.each).iter().filter(|_| !nobody) {
-        if matches!(step.body, Body::Group(_)) {
+        if matches!(step.body, StepBody::Group(_)) {
             match skipped(step, None, scope) {
                 Some(skipped) => rows.push(skipped),
                 None => rows.extend(hosts.iter().filter_map(|host| skipped(step, Some(host), scope))),
@@ -243,7 +243,7 @@ fn one(
         let about = |host: &&String| {
             items.as_ref().is_none_or(|items| items.round_of.is_some() || items.of.contains_key(*host))
         };
-        if hosts.is_empty() || matches!(step.body, Body::Use(_)) {
+        if hosts.is_empty() || matches!(step.body, StepBody::Use(_)) {
             rows.push(row(step, None, around, scope));
             continue;
         }
@@ -315,18 +315,18 @@ fn row(step: &Step, host: Option<&str>, around: Around<'_>, scope: &RunScope) ->
         let executor = elsewhere.unwrap_or_else(|| host.to_owned());
         user(step, &Placement { subject: host.to_owned(), executor }, scope)
     });
-    if let (Body::Action(action), Some(_)) = (&step.body, around.gate) {
+    if let (StepBody::Action(action), Some(_)) = (&step.body, around.gate) {
         let (what, sends) = (in_full(&**action, step, host, scope), sent_along(&**action, step, host, scope));
         return HostView { user, sends, ..on(host, what, false) };
     }
-    if let (Body::Action(action), true) = (&step.body, around.is_review) {
+    if let (StepBody::Action(action), true) = (&step.body, around.is_review) {
         return HostView { user, ..on(host, for_review(&**action, step, host, scope), false) };
     }
     let (what, broken) = match what(step, host, scope) {
         _ if around.hides(step) => ("not shown: the step is sensitive".to_owned(), false),
         Ok(what) => (what, false),
         Err(error) => match (hole(&error, host.is_none() && step.hosts.is_some()), &step.body) {
-            ((_, false), Body::Action(action)) => {
+            ((_, false), StepBody::Action(action)) => {
                 (sketch(&**action, step, Some(&HostValues::new(scope, host, None))), false)
             }
             (why, _) => why,

@@ -9,7 +9,7 @@ use super::render::sketch;
 use refloat_action::guard::Guard;
 use refloat_action::inspect::InspectStep;
 use refloat_action::{ControllerAction, RunEnding};
-use refloat_runbook::{Body, Runbook, Step, Sudo, Wants};
+use refloat_runbook::{GateInput, Runbook, Step, StepBody, Sudo};
 use refloat_template::Sketch;
 use refloat_view::{Change, HostState, StageView, StepView, host_list};
 
@@ -48,7 +48,7 @@ fn is_skipped(view: &StepView) -> bool {
 
 /// One change for the hosts that do the same. `around` ends with the step itself.
 fn changes(step: &Step, view: &StepView, around: &[&Step], is_conditional: bool) -> Vec<Change> {
-    let (Body::Action(action), true) = (&step.body, step.changes_hosts()) else { return Vec::new() };
+    let (StepBody::Action(action), true) = (&step.body, step.changes_hosts()) else { return Vec::new() };
     let mut alike: IndexMap<String, IndexSet<&String>> = IndexMap::new();
     for row in view.hosts.iter().filter(|row| row.state != HostState::Skipped) {
         alike.entry(row.what.clone()).or_default().extend(&row.host);
@@ -83,18 +83,18 @@ fn changes(step: &Step, view: &StepView, around: &[&Step], is_conditional: bool)
 /// A sentence for each way in which a step can hold up the run.
 fn guards(step: &Step) -> Vec<String> {
     let (verb, guards) = match &step.body {
-        Body::Judge(_, guards) => ("Stops if", guards),
-        Body::Wait(wait) => ("Waits while", &wait.until),
-        Body::Gate(gate) => {
+        StepBody::Judge(_, guards) => ("Stops if", guards),
+        StepBody::Wait(wait) => ("Waits while", &wait.until),
+        StepBody::Gate(gate) => {
             let asks = match gate.wants {
                 _ if gate.approvers.is_some() => "Asks for approval",
-                Wants::Consent(_) => "Asks you to confirm",
-                Wants::Answer { .. } => "Asks for a value",
-                Wants::Deed => "Asks you to do something by hand",
+                GateInput::Consent(_) => "Asks you to confirm",
+                GateInput::Answer { .. } => "Asks for a value",
+                GateInput::Deed => "Asks you to do something by hand",
             };
             return vec![sentence(step.title.as_deref().unwrap_or(asks))];
         }
-        Body::Controller(action) if let Some(ending) = step.ending() => return vec![end(step, &**action, ending)],
+        StepBody::Controller(action) if let Some(ending) = step.ending() => return vec![end(step, &**action, ending)],
         _ => return Vec::new(),
     };
     if let Some(title) = &step.title {

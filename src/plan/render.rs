@@ -11,7 +11,7 @@ use refloat_action::{
 use refloat_base::patience::stretch;
 use refloat_base::words::count;
 use refloat_inventory::{HostName, Selector};
-use refloat_runbook::{Body, Entry, LogName, Pattern, Step, Sudo, Wants, Watch};
+use refloat_runbook::{GateInput, LogName, Step, StepBody, Sudo, Watch, WatchEntry, WatchPattern};
 use refloat_template::{EvalError, Expr, Rendered, Scope, Sketch, Text, UnknownReason};
 use refloat_transport::LogSource;
 use refloat_watch::matcher;
@@ -164,7 +164,7 @@ fn ready(
     let nowhere = Placement::at("");
     let route = action.transfer().map(|transfer| route(transfer, step, placement.unwrap_or(&nowhere), scope, holes));
     action.prepare(&ActionContext {
-        is_final: matches!(step.undo, refloat_runbook::Undo::None),
+        is_final: matches!(step.undo, refloat_runbook::UndoStrategy::None),
         route: route.transpose()?.unwrap_or_default(),
         scope: &HostValues::new(scope, placement.map(|placement| placement.subject.as_str()), None),
         login,
@@ -187,7 +187,7 @@ fn start_follows(action: &dyn Action, step: &Step, host: &str, scope: &RunScope)
     };
     let later = scope.book().own_steps().into_iter().skip_while(|other| other.path != step.path).skip(1);
     service.is_started_by(later.filter_map(|other| match &other.body {
-        Body::Action(action) => action.as_service().filter(|_| may_run_here(other)),
+        StepBody::Action(action) => action.as_service().filter(|_| may_run_here(other)),
         _ => None,
     }))
 }
@@ -259,40 +259,40 @@ pub(super) fn sent_along(action: &dyn Action, step: &Step, host: Option<&str>, s
 pub(super) fn what(step: &Step, host: Option<&str>, scope: &RunScope) -> Result<String, EvalError> {
     let view = HostValues::new(scope, host, None);
     Ok(match &step.body {
-        Body::Action(action) => {
+        StepBody::Action(action) => {
             let placement = host.map(|host| first_placement(step, host, scope));
             ready(&**action, step, placement.as_ref(), &StepLogin::default(), scope, PlaceholderPolicy::No)?.summary()
         }
-        Body::Controller(_) if let Some(inspect) = step.inspection() => format!("reads {}", inspect.system.name()),
-        Body::Controller(action) => action.render(&view)?.summary,
-        Body::Gather(probes) => format!("reads {}", probes.keys().cloned().collect::<Vec<_>>().join(", ")),
-        Body::Pick(picks) => {
+        StepBody::Controller(_) if let Some(inspect) = step.inspection() => format!("reads {}", inspect.system.name()),
+        StepBody::Controller(action) => action.render(&view)?.summary,
+        StepBody::Gather(probes) => format!("reads {}", probes.keys().cloned().collect::<Vec<_>>().join(", ")),
+        StepBody::Pick(picks) => {
             let names: Vec<&str> = picks.iter().map(|pick| pick.name.value.as_str()).collect();
             format!("picks {}", names.join(", "))
         }
-        Body::Judge(_, guards) => format!("checks {}", count(guards.len(), "condition")),
-        Body::Wait(wait) => {
+        StepBody::Judge(_, guards) => format!("checks {}", count(guards.len(), "condition")),
+        StepBody::Wait(wait) => {
             format!("waits up to {} for {}", seconds(wait.within), count(wait.until.len(), "condition"))
         }
-        Body::Watch => {
+        StepBody::Watch => {
             let watch = step.watch.as_ref();
             let log = watch.map_or("", |watch| &watch.log.source().value);
             format!("watches {log}, within {}", watch.map_or_else(String::new, |w| seconds(w.within)))
         }
-        Body::Gate(gate) => gate.with_terms(&match &gate.wants {
-            Wants::Consent(Some(text)) => format!("type `{}` to confirm", text.render(&view)?.sketched().text),
-            Wants::Consent(None) => "type `yes` to confirm".to_owned(),
-            Wants::Answer { limits, default, found } => match found.resolve(limits, default.as_ref(), &view) {
+        StepBody::Gate(gate) => gate.with_terms(&match &gate.wants {
+            GateInput::Consent(Some(text)) => format!("type `{}` to confirm", text.render(&view)?.sketched().text),
+            GateInput::Consent(None) => "type `yes` to confirm".to_owned(),
+            GateInput::Answer { limits, default, found } => match found.resolve(limits, default.as_ref(), &view) {
                 Ok((limits, _)) => format!("answer: {}", limits.in_words()),
                 Err(_) => format!("answer: {}", gate.wants.as_written().unwrap_or_default().0),
             },
-            Wants::Deed => {
+            GateInput::Deed => {
                 let rendered = gate.message.render(&view).map(|rendered| rendered.sketched().text);
                 format!("by hand: {}", clip(&rendered.unwrap_or_else(|_| Sketch::default().of(gate.message.source()))))
             }
         }),
-        Body::Use(uses) => uses.runbook.value.clone(),
-        Body::Group(_) => String::new(),
+        StepBody::Use(uses) => uses.runbook.value.clone(),
+        StepBody::Group(_) => String::new(),
     })
 }
 
@@ -321,10 +321,10 @@ pub fn watch_spec(watch: &Watch, hosts: &[String], scope: &RunScope) -> Result<m
         if pattern.is_empty() { Err(invalid("a line to watch for is empty".to_owned())) } else { Ok(pattern) }
     };
     let text = |text: &Text| some(known(text.render(&view)?)?);
-    let entry = |entry: &Entry| {
+    let entry = |entry: &WatchEntry| {
         let pattern = match &entry.pattern {
-            Pattern::Line(line) => matcher::Pattern::Line(text(line)?),
-            Pattern::Matches(regex) => matcher::Pattern::Matches(
+            WatchPattern::Line(line) => matcher::Pattern::Line(text(line)?),
+            WatchPattern::Matches(regex) => matcher::Pattern::Matches(
                 refloat_template::pattern(&some(known(regex.render(&view)?)?)?)
                     .map_err(|why| invalid(why.to_string()))?,
             ),

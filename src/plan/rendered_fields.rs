@@ -12,7 +12,7 @@ use refloat_action::probe::Probe;
 use refloat_base::clock::Timestamp;
 use refloat_base::span::Span;
 use refloat_inventory::Selector;
-use refloat_runbook::{Body, Pick, Runbook, Step};
+use refloat_runbook::{Pick, Runbook, Step, StepBody};
 use refloat_template::{AnyText, Base, Compiled, EvalError, Expr, Read, ReadError, RefBase, Reference, Scope, Value};
 use refloat_text::Sp;
 
@@ -317,9 +317,9 @@ impl<'a> Finder<'a, '_> {
         }
     }
 
-    fn body(&mut self, body: &'a Body, own: &Hosts) {
+    fn body(&mut self, body: &'a StepBody, own: &Hosts) {
         match body {
-            Body::Action(action) => {
+            StepBody::Action(action) => {
                 action.texts(&mut |text| self.text(text, own));
                 if let Some(selector) = action.transfer().and_then(|transfer| transfer.selector()) {
                     self.hosts(selector);
@@ -332,9 +332,9 @@ impl<'a> Finder<'a, '_> {
                 let inline = action.inline().map(|(source, text)| Field::Inline(source, text));
                 self.all.extend(files.chain(templates).chain(inline).map(|field| (field, Rc::clone(own))));
             }
-            Body::Controller(action) => action.texts(&mut |text| self.text(text, own)),
-            Body::Gate(gate) => gate.texts(&mut |text| self.text(text, &no_host())),
-            Body::Use(uses) => {
+            StepBody::Controller(action) => action.texts(&mut |text| self.text(text, own)),
+            StepBody::Gate(gate) => gate.texts(&mut |text| self.text(text, &no_host())),
+            StepBody::Use(uses) => {
                 for given in uses.params.values() {
                     match &given.hosts {
                         Some(selector) => drop(self.hosts(selector)),
@@ -342,16 +342,16 @@ impl<'a> Finder<'a, '_> {
                     }
                 }
             }
-            Body::Gather(probes) => probes.values().for_each(|probe| self.probe(probe, own)),
-            Body::Judge(_, guards) => self.guards(guards, own),
-            Body::Wait(wait) => self.guards(&wait.until, own),
-            Body::Pick(picks) => {
+            StepBody::Gather(probes) => probes.values().for_each(|probe| self.probe(probe, own)),
+            StepBody::Judge(_, guards) => self.guards(guards, own),
+            StepBody::Wait(wait) => self.guards(&wait.until, own),
+            StepBody::Pick(picks) => {
                 for pick in picks {
                     let hosts = self.hosts(&pick.from);
                     pick.texts(&mut |text| self.text(text, &hosts));
                 }
             }
-            Body::Watch | Body::Group(_) => {}
+            StepBody::Watch | StepBody::Group(_) => {}
         }
     }
 

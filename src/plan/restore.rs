@@ -240,7 +240,7 @@ fn tree(json: &serde_json::Value, at: Span) -> Tree {
 mod tests {
     use super::*;
     use crate::build;
-    use refloat_runbook::Templates;
+    use refloat_runbook::TemplateFiles;
 
     const RUNBOOK: &str = r#"
 runbook: test/keep
@@ -283,7 +283,7 @@ groups: { servers: { hosts: "b-*" }, all_of_them: { children: servers } }
             env: &env,
             secrets: &|_| Ok(None),
         };
-        build(runbook, inventory, &Templates::new(), &given, &mut sources, &diags).unwrap_or_else(|| {
+        build(runbook, inventory, &TemplateFiles::new(), &given, &mut sources, &diags).unwrap_or_else(|| {
             panic!("{:?}", diags.into_sorted());
         })
     }

@@ -9,7 +9,7 @@ use indexmap::IndexSet;
 
 use refloat_base::nearest::nearest;
 use refloat_inventory::Selector;
-use refloat_runbook::{Body, Gate, Step, Wants};
+use refloat_runbook::{Gate, GateInput, Step, StepBody};
 use refloat_template::RefBase;
 
 use super::rendered_fields::{Fields, no_host};
@@ -54,7 +54,7 @@ fn chain<'a>(steps: &'a [Step], wanted: &str) -> Option<Vec<&'a Step>> {
         if step.path == wanted || step.id.value == wanted {
             return Some(vec![step]);
         }
-        if let Body::Group(members) = &step.body
+        if let StepBody::Group(members) = &step.body
             && let Some(mut rest) = chain(members, wanted)
         {
             rest.insert(0, step);
@@ -74,7 +74,7 @@ fn elsewhere(plan: &Plan, wanted: &str) -> StartStepError {
         return StartStepError::NoStep { wanted: wanted.to_owned(), near };
     };
     let holds = |whole: &&&Step| whole.encloses(&step.path);
-    let part = all.iter().filter(holds).find(|whole| matches!(whole.body, Body::Use(_)));
+    let part = all.iter().filter(holds).find(|whole| matches!(whole.body, StepBody::Use(_)));
     let (whole, why) = match (part, all.iter().rfind(holds)) {
         (Some(part), _) => (part.path.clone(), "is another runbook"),
         (None, group) => (group.map_or_else(String::new, |group| group.path.clone()), "always runs it"),
@@ -101,12 +101,12 @@ impl<'a> Walk<'a> {
                 self.left_out.push(step);
                 continue;
             }
-            if self.before && matches!(step.body, Body::Use(_)) {
+            if self.before && matches!(step.body, StepBody::Use(_)) {
                 self.asking.push(step);
             }
             self.kept.push(step);
             // skip the steps of a part: it has its own namespace, and its arguments are in the `use` step
-            if let Body::Group(members) = &step.body {
+            if let StepBody::Group(members) = &step.body {
                 self.steps(members, around);
             }
             self.steps(&step.flow.always, around);
@@ -176,6 +176,6 @@ pub fn readers(scope: &RunScope, step: &Step) -> Vec<String> {
 
 /// Whether a step is or contains a confirmation or approval.
 fn asks(step: &Step) -> bool {
-    let consents = |step: &&Step| matches!(&step.body, Body::Gate(Gate { wants: Wants::Consent(_), .. }));
+    let consents = |step: &&Step| matches!(&step.body, StepBody::Gate(Gate { wants: GateInput::Consent(_), .. }));
     step.needs_approval() || step.and_inside().iter().any(consents)
 }

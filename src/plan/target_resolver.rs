@@ -4,7 +4,7 @@
 use indexmap::IndexMap;
 
 use refloat_inventory::{HostName, Inventory, Selector};
-use refloat_runbook::{HOSTS, Runbook, Step, Use};
+use refloat_runbook::{HOSTS, Runbook, Step, UseStep};
 
 use super::RunScope;
 use super::params::Static;
@@ -17,7 +17,7 @@ pub trait TargetResolver<'a> {
     /// The runbook of the current namespace.
     fn book(&self) -> &Runbook;
     /// Switches to a part's namespace.
-    fn enter(&mut self, step: &'a Step, uses: &'a Use);
+    fn enter(&mut self, step: &'a Step, uses: &'a UseStep);
     /// Returns to the caller's namespace.
     fn leave(&mut self);
 
@@ -49,7 +49,7 @@ pub trait TargetResolver<'a> {
 }
 
 /// Describes the hosts that a step passes to its part, in the caller's namespace.
-fn given_words(step: &Step, uses: &Use, targets: &dyn TargetResolver<'_>) -> Option<String> {
+fn given_words(step: &Step, uses: &UseStep, targets: &dyn TargetResolver<'_>) -> Option<String> {
     let argument = uses.params.get(HOSTS).and_then(|argument| argument.hosts.as_ref());
     uses.hosts.and(step.hosts.as_ref()).or(argument).map(|hosts| targets.later(hosts))
 }
@@ -119,7 +119,7 @@ impl<'a> TargetResolver<'a> for InventoryTargets<'a> {
         self.parts.last().map_or(self.book, |(book, _)| book)
     }
 
-    fn enter(&mut self, step: &'a Step, uses: &'a Use) {
+    fn enter(&mut self, step: &'a Step, uses: &'a UseStep) {
         let Some(book) = &uses.book else { return };
         let given = |name: &String| uses.params.get(name).and_then(|argument| argument.hosts.clone());
         let hosts = uses.hosts.and(step.hosts.as_ref()).and_then(|hosts| self.resolve(hosts));
@@ -170,7 +170,7 @@ impl TargetResolver<'_> for RunTargets {
         self.scope.book()
     }
 
-    fn enter(&mut self, step: &Step, uses: &Use) {
+    fn enter(&mut self, step: &Step, uses: &UseStep) {
         let words = given_words(step, uses, self);
         self.given.push(words);
         let (before, begun) = enter_part(&mut self.scope, step, uses);
@@ -190,7 +190,7 @@ impl TargetResolver<'_> for RunTargets {
 }
 
 /// Begins a part and switches to its namespace. Returns the previous part, and an error if this one cannot start.
-pub(super) fn enter_part(scope: &mut RunScope, step: &Step, uses: &Use) -> (String, Result<(), PartError>) {
+pub(super) fn enter_part(scope: &mut RunScope, step: &Step, uses: &UseStep) -> (String, Result<(), PartError>) {
     let hosts = uses.hosts.and(step.hosts.as_ref()).and_then(|hosts| scope.subjects(hosts).ok());
     let begun = scope.begin(&step.path, hosts);
     (scope.enter(&step.path), begun)

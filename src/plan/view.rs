@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use refloat_runbook::{Body, VarValue};
+use refloat_runbook::{StepBody, VarValue};
 use refloat_template::{Base, Data, Read, ReadError, Rendered, Scope, Value};
 use refloat_text::Sp;
 
@@ -184,7 +184,7 @@ impl Scope for HostValues<'_> {
                 render(&uses.params.get(name)?.data, &scope.around(&step.path))
             }
             [root, id, name] if root == "outputs" => match &scope.book().step(id)?.body {
-                Body::Controller(action) => render(action.data(name)?, scope),
+                StepBody::Controller(action) => render(action.data(name)?, scope),
                 _ => None,
             },
             _ => None,

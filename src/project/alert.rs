@@ -10,7 +10,7 @@ use super::runbook::runbook;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Sources;
 use refloat_inventory::{Host, Inventory};
-use refloat_runbook::{LabelError, LabelFault, Labels};
+use refloat_runbook::{AlertLabels, LabelError, LabelFault};
 
 /// The plan for an alert.
 pub struct FilledPlan {
@@ -35,7 +35,7 @@ pub enum UnfilledReason {
 /// Fills the params of a runbook from labels. Others without a default stay unknown: `rehearse` is about no real outage.
 pub fn plan_for_alert(
     inventory: &Inventory,
-    labels: &Labels,
+    labels: &AlertLabels,
     inputs: PlanInputs<'_>,
     sources: &mut Sources,
     diags: &Diagnostics,

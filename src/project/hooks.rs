@@ -13,7 +13,7 @@ use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::hooks::HookMoment;
 use refloat_base::nearest::suggest;
 use refloat_base::span::{Sources, Span};
-use refloat_runbook::{Body, HOSTS, Hook, Risk, Runbook};
+use refloat_runbook::{HOSTS, Hook, RiskLevel, Runbook, StepBody};
 use refloat_template::Value;
 use refloat_text::{self as text, Node, Sp, Tree};
 
@@ -85,8 +85,9 @@ impl Hooks {
     /// Reports each pattern that means no recovery. Nobody can tell which recovery lacks its hook then.
     fn check_patterns(&self, own: Option<&str>, diags: &Diagnostics) {
         let all = known_runbooks();
-        let changes =
-            |file: &PathBuf| CatalogEntry::read(file.clone()).book.is_none_or(|book| book.risk.value != Risk::ReadOnly);
+        let changes = |file: &PathBuf| {
+            CatalogEntry::read(file.clone()).book.is_none_or(|book| book.risk.value != RiskLevel::ReadOnly)
+        };
         for (name, hook) in &self.all {
             if hook.around.0.iter().all(|pattern| pattern.value.starts_with('!')) {
                 let message = format!("the hook `{}` is around no recovery", name.value);
@@ -127,7 +128,7 @@ impl Hooks {
     /// The steps that the hooks add to a linked runbook, as an author would write them.
     pub(super) fn steps(&self, book: &Runbook, diags: &Diagnostics) -> Vec<Tree> {
         self.check_patterns(Some(&book.name.value), diags);
-        let changing = book.books().filter(|book| book.risk.value != Risk::ReadOnly);
+        let changing = book.books().filter(|book| book.risk.value != RiskLevel::ReadOnly);
         let names: Vec<&str> = changing.map(|book| book.name.value.as_str()).collect();
         let mut steps = Vec::new();
         for (name, hook) in self.all.iter().filter(|(_, hook)| self.is_around(hook, &names)) {
@@ -203,7 +204,7 @@ fn check_keys(name: &Sp<String>, hook: &Hook, diags: &Diagnostics) {
 fn check_inputs(hook: &Hook, all: &[Used<'_>], diags: &Diagnostics) {
     let heads = || all.iter().filter_map(|used| Some((used.name, used.head.as_ref()?)));
     for (at, book) in heads() {
-        if book.risk.value == Risk::Destructive {
+        if book.risk.value == RiskLevel::Destructive {
             let message = format!("`{}` is destructive, and a hook cannot be", at.value);
             diags.error("risk", at.span, message).help("write `risk: reversible` in that runbook");
         }
@@ -249,7 +250,7 @@ fn servers(book: &Runbook, span: Span) -> Option<Tree> {
         return Some(named(SERVERS));
     }
     let given = book.own_steps().into_iter().find_map(|step| {
-        let Body::Use(uses) = &step.body else { return None };
+        let StepBody::Use(uses) = &step.body else { return None };
         let default = param(uses.book.as_ref()?)?.default;
         uses.params.get(SERVERS).map(|argument| argument.tree.clone()).or(default)
     });

@@ -14,7 +14,7 @@ use refloat_action::probe::Probe;
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::span::{SourceId, Sources};
 use refloat_inventory::Inventory;
-use refloat_runbook::{self as runbook, Body, Risk, Runbook, Step, Templates};
+use refloat_runbook::{self as runbook, RiskLevel, Runbook, Step, StepBody, TemplateFiles};
 use refloat_text::{self as text, Sp, built_in};
 use refloat_transport::MAX_STDIN;
 
@@ -23,7 +23,7 @@ use refloat_transport::MAX_STDIN;
 pub struct LoadedRunbook {
     /// The runbook, linked to those that it uses.
     pub runbook: Runbook,
-    pub templates: Templates,
+    pub templates: TemplateFiles,
     /// Every file that was read, first the runbook's own.
     pub files: Vec<PathBuf>,
 }
@@ -79,7 +79,7 @@ pub fn complete(
     files: &mut Vec<PathBuf>,
     sources: &mut Sources,
     diags: &Diagnostics,
-) -> Templates {
+) -> TemplateFiles {
     runbook::link(book, &mut finder(from, files), &mut part, sources, diags);
     templates(from, book, files, sources, diags)
 }
@@ -91,9 +91,9 @@ pub fn complete_with_hooks(
     files: &mut Vec<PathBuf>,
     sources: &mut Sources,
     diags: &Diagnostics,
-) -> Templates {
+) -> TemplateFiles {
     runbook::link(book, &mut finder(from, files), &mut part, sources, diags);
-    let changes = book.risk.value != Risk::ReadOnly;
+    let changes = book.risk.value != RiskLevel::ReadOnly;
     if let Some(hooks) = changes.then(|| Hooks::of_project(sources, diags)).flatten() {
         let steps = hooks.steps(book, diags);
         files.extend((!steps.is_empty()).then(|| hooks.file.clone()));
@@ -139,8 +139,8 @@ fn templates(
     files: &mut Vec<PathBuf>,
     sources: &mut Sources,
     diags: &Diagnostics,
-) -> Templates {
-    let mut templates = Templates::new();
+) -> TemplateFiles {
+    let mut templates = TemplateFiles::new();
     for book in runbook.books() {
         let part = (!std::ptr::eq(book, runbook)).then_some(book);
         let from = part.map_or_else(|| from.to_owned(), |_| path_of(book.name.span.source, sources));
@@ -152,7 +152,7 @@ fn templates(
             }
         }
         let from = |name: &Sp<String>| included.get(&name.span.source).unwrap_or(&from);
-        let kept_as = |name: &str| Templates::name_in(part, name);
+        let kept_as = |name: &str| TemplateFiles::name_in(part, name);
         for (name, _) in actions(book).flat_map(|action| action.templates()) {
             let Some(file) = template(from(name), name, diags) else { continue };
             match text::read(&file) {
@@ -195,7 +195,7 @@ fn is_superseded(name: &str, content: &[u8]) -> bool {
 fn actions(runbook: &Runbook) -> impl Iterator<Item = &dyn Action> {
     let steps = runbook.own_steps().into_iter().flat_map(|step| std::iter::once(step).chain(step.undo.steps()));
     steps.flat_map(|step| std::iter::once(&step.body).chain(&step.besides)).filter_map(|body| match body {
-        Body::Action(action) => Some(&**action),
+        StepBody::Action(action) => Some(&**action),
         _ => None,
     })
 }

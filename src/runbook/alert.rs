@@ -6,8 +6,8 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::model::Broken;
-use super::params::{Limits, Param, ValueError, ValueType};
+use super::model::InvalidDeclarations;
+use super::params::{Param, ValueError, ValueLimits, ValueType};
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Span;
 use refloat_base::words::shorten;
@@ -15,7 +15,7 @@ use refloat_template::Value;
 use refloat_text::{self as text, OneOrMany, Sp, Tree};
 
 /// The labels of an alert, by name.
-pub type Labels = BTreeMap<String, String>;
+pub type AlertLabels = BTreeMap<String, String>;
 
 /// The label that has the name of an alert.
 pub const ALERT_NAME: &str = "alertname";
@@ -51,7 +51,7 @@ pub struct MappedLabel {
     /// Its place in the runbook.
     pub span: Span,
     /// The limits of the param.
-    pub limits: Limits,
+    pub limits: ValueLimits,
 }
 
 /// Why a label cannot fill its param.
@@ -87,7 +87,7 @@ impl AlertRule {
     pub(super) fn decode(
         tree: &Tree,
         declared: &IndexMap<String, Param>,
-        broken: &Broken,
+        broken: &InvalidDeclarations,
         diags: &Diagnostics,
     ) -> Option<Self> {
         let Fields { r#match, params } = text::decode(tree, diags)?;
@@ -117,19 +117,19 @@ impl AlertRule {
     }
 
     /// Whether the runbook is for this alert. As in Prometheus, a missing label is empty.
-    pub fn fits(&self, labels: &Labels) -> bool {
+    pub fn fits(&self, labels: &AlertLabels) -> bool {
         let has = |label: &String, value: &String| labels.get(label).map_or("", String::as_str) == value;
         self.matches.iter().all(|(label, values)| values.iter().any(|value| has(label, value)))
     }
 
     /// The labels that it matches or maps. No other reaches the runbook.
-    pub fn used(&self, labels: &Labels) -> Labels {
+    pub fn used(&self, labels: &AlertLabels) -> AlertLabels {
         let names = self.matches.keys().chain(self.params.values().map(|mapped| &mapped.label));
         names.filter_map(|name| Some((name.clone(), labels.get(name)?.clone()))).collect()
     }
 
     /// The text of each param. That of a host is still as the label has it; only an inventory can tell which host it is.
-    pub fn values(&self, labels: &Labels) -> Result<IndexMap<String, String>, LabelError> {
+    pub fn values(&self, labels: &AlertLabels) -> Result<IndexMap<String, String>, LabelError> {
         let mut values = IndexMap::new();
         for (param, mapped) in &self.params {
             let refused = |fault| LabelError { label: mapped.label.clone(), fault };
@@ -219,7 +219,7 @@ steps: [ { note: x } ]
         crate::parse(source, &sources, &diags).and_then(|book| book.alert).expect("a rule")
     }
 
-    fn labels(all: &[(&str, &str)]) -> Labels {
+    fn labels(all: &[(&str, &str)]) -> AlertLabels {
         all.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
     }
 

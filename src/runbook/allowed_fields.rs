@@ -7,13 +7,13 @@ use refloat_base::span::Span;
 use refloat_inventory::HostName;
 use refloat_text::{self as text, Tree};
 
-use super::model::{Body, Step};
+use super::model::{Step, StepBody};
 
 /// Refuses fields that have no effect on this step, or a harmful one. `each` is the loop around it, and `tolerate` where it
 /// or a group around it says that hosts may fail.
 pub(super) fn check(step: &Step, tree: &Tree, each: Option<(&str, Span)>, tolerate: Option<Span>, diags: &Diagnostics) {
     let at = |key: &str| text::key_span(tree, key);
-    let group = matches!(step.body, Body::Group(_));
+    let group = matches!(step.body, StepBody::Group(_));
     if let (true, Some(span)) = (group, at("parallel")) {
         diags
             .error("not-on-group", span, "`parallel` cannot be used on a group")
@@ -30,8 +30,10 @@ pub(super) fn check(step: &Step, tree: &Tree, each: Option<(&str, Span)>, tolera
             .help("put the steps below `steps:`, and `parallel_steps: true` beside `steps:`");
     }
     one_loop(tree, each, diags);
-    let touches =
-        matches!(step.body, Body::Action(_) | Body::Gather(_) | Body::Judge(..) | Body::Wait(_) | Body::Group(_));
+    let touches = matches!(
+        step.body,
+        StepBody::Action(_) | StepBody::Gather(_) | StepBody::Judge(..) | StepBody::Wait(_) | StepBody::Group(_)
+    );
     let of_hosts = ["run_on", "rolling", "parallel", "tolerate"].into_iter().filter_map(|key| Some((key, at(key)?)));
     for (key, span) in of_hosts {
         if touches && step.hosts.is_none() {
@@ -39,7 +41,7 @@ pub(super) fn check(step: &Step, tree: &Tree, each: Option<(&str, Span)>, tolera
             diags.error("no-hosts", span, message).help("add `hosts:` to the step");
         }
     }
-    if let (Body::Use(_), Some((key, outer))) = (&step.body, each) {
+    if let (StepBody::Use(_), Some((key, outer))) = (&step.body, each) {
         let message = format!("`use` cannot be inside a `{key}`");
         let help = match key {
             "repeat" => "set `repeat` in the used runbook",
@@ -47,7 +49,7 @@ pub(super) fn check(step: &Step, tree: &Tree, each: Option<(&str, Span)>, tolera
         };
         diags.error("not-on-this", step.id.span, message).and(outer, "the loop").help(help);
     }
-    if let (Body::Action(_), Some(watch), Some(span)) = (&step.body, &step.watch, tolerate) {
+    if let (StepBody::Action(_), Some(watch), Some(span)) = (&step.body, &step.watch, tolerate) {
         let message = "`watch` cannot be used with `tolerate`";
         let help = format!("move `watch` to a step of its own after this one, with `since: {}`", step.id.value);
         diags.error("not-on-this", watch.span, message).and(span, "hosts may fail here").help(help);
@@ -100,7 +102,7 @@ fn cwd(step: &Step, diags: &Diagnostics) {
     let Some(cwd) = &step.surroundings.cwd else { return };
     let may_be_relative = match step.flow.run_on.as_ref().or(step.hosts.as_ref()) {
         Some(hosts) if hosts.single_name() == Some(HostName::CONTROLLER) => true,
-        Some(_) if matches!(step.body, Body::Action(_)) => false,
+        Some(_) if matches!(step.body, StepBody::Action(_)) => false,
         _ => step.probes().is_empty(),
     };
     if (!may_be_relative || cwd.source().starts_with('~')) && !diags.has_errors_within(cwd.source().span) {
@@ -111,8 +113,8 @@ fn cwd(step: &Step, diags: &Diagnostics) {
 /// Whether a second attempt is harmless.
 fn retry(step: &Step, span: Span, diags: &Diagnostics) {
     let harmless = match &step.body {
-        Body::Action(action) => action.effect() != RerunEffect::Once || !step.done_when.is_empty(),
-        Body::Gather(_) => true,
+        StepBody::Action(action) => action.effect() != RerunEffect::Once || !step.done_when.is_empty(),
+        StepBody::Gather(_) => true,
         _ => {
             let message = format!("`retry` cannot be used with `{}`", step.body.key());
             diags.error("not-on-this", span, message).help("use `wait` for guards that hold later");
@@ -145,7 +147,7 @@ const NOT_ON_LOOK: [(&str, &str); 6] = [
 /// Records the fields of a step that mean nothing for what it does.
 fn without_effect(step: &Step, tree: &Tree, diags: &Diagnostics) {
     // what it does could not be understood
-    if matches!(&step.body, Body::Group(members) if members.is_empty()) {
+    if matches!(&step.body, StepBody::Group(members) if members.is_empty()) {
         return;
     }
     if step.body.is_look() {
@@ -176,14 +178,16 @@ fn without_effect(step: &Step, tree: &Tree, diags: &Diagnostics) {
 
 /// The first part among the steps of a group.
 fn part_in(step: &Step) -> Option<&Step> {
-    let Body::Group(members) = &step.body else { return None };
-    members.iter().find_map(|member| if matches!(member.body, Body::Use(_)) { Some(member) } else { part_in(member) })
+    let StepBody::Group(members) = &step.body else { return None };
+    members
+        .iter()
+        .find_map(|member| if matches!(member.body, StepBody::Use(_)) { Some(member) } else { part_in(member) })
 }
 
 fn refuse(step: &Step, key: &str, span: Span, help: Option<&str>, diags: &Diagnostics) {
     let instead = match &step.body {
-        Body::Use(_) => "set it in the used runbook; `defaults` applies to all of its steps",
-        Body::Group(_) => "set it on the steps of the group",
+        StepBody::Use(_) => "set it in the used runbook; `defaults` applies to all of its steps",
+        StepBody::Group(_) => "set it on the steps of the group",
         _ => "remove it",
     };
     let message = format!("`{key}` cannot be used with `{}`", step.body.key());
@@ -193,14 +197,15 @@ fn refuse(step: &Step, key: &str, span: Span, help: Option<&str>, diags: &Diagno
 /// Each field, whether it means something here, and what to write instead where there is more to say.
 fn fields(step: &Step) -> Vec<(&'static str, bool, Option<&'static str>)> {
     let body = &step.body;
-    let action = matches!(body, Body::Action(_));
-    let group = matches!(body, Body::Group(_));
-    let part = matches!(body, Body::Use(_));
-    let asks = matches!(body, Body::Gather(_) | Body::Judge(..) | Body::Wait(_) | Body::Watch);
-    let gate = matches!(body, Body::Gate(_));
+    let action = matches!(body, StepBody::Action(_));
+    let group = matches!(body, StepBody::Group(_));
+    let part = matches!(body, StepBody::Use(_));
+    let asks = matches!(body, StepBody::Gather(_) | StepBody::Judge(..) | StepBody::Wait(_) | StepBody::Watch);
+    let gate = matches!(body, StepBody::Gate(_));
     let around = !step.done_when.is_empty() || !step.verify.is_empty() || step.flow.repeat.is_some();
     let surrounded = action || asks || group || (gate && around);
-    let goes_over_hosts = action || matches!(body, Body::Gather(_) | Body::Judge(..) | Body::Wait(_)) || group;
+    let goes_over_hosts =
+        action || matches!(body, StepBody::Gather(_) | StepBody::Judge(..) | StepBody::Wait(_)) || group;
     let in_group = |what: &'static str| part.then_some(what);
     vec![
         ("sudo", surrounded || step.inspection().is_some(), None),
@@ -212,11 +217,11 @@ fn fields(step: &Step) -> Vec<(&'static str, bool, Option<&'static str>)> {
             (action && body.key() == "run") || step.transfer().is_some() || group,
             Some("only `run` and `copy` have an `idle_timeout`; every action has a `timeout`"),
         ),
-        ("give_up_after", action || group || matches!(body, Body::Wait(_) | Body::Watch), None),
+        ("give_up_after", action || group || matches!(body, StepBody::Wait(_) | StepBody::Watch), None),
         ("parse", action && ["run", "http"].contains(&body.key()), Some(parse(body))),
         (
             "show",
-            body.key() == "run" || matches!(body, Body::Gather(_)),
+            body.key() == "run" || matches!(body, StepBody::Gather(_)),
             Some("set it on a `run` or `gather` step; a `note` shows any value"),
         ),
         ("outputs", action, outputs(body)),
@@ -235,7 +240,7 @@ fn fields(step: &Step) -> Vec<(&'static str, bool, Option<&'static str>)> {
         ("tolerate", goes_over_hosts, in_group("put this step into a group, and set `hosts` and `tolerate` there")),
         (
             "for_each",
-            !part && !matches!(body, Body::Pick(_)) && step.inspection().is_none() && step.ending().is_none(),
+            !part && !matches!(body, StepBody::Pick(_)) && step.inspection().is_none() && step.ending().is_none(),
             Some(if part {
                 "pass the list as a param of type `list`, and loop in the used runbook"
             } else if step.ending().is_some() {
@@ -244,39 +249,41 @@ fn fields(step: &Step) -> Vec<(&'static str, bool, Option<&'static str>)> {
                 "remove it; a step picks its targets once"
             }),
         ),
-        ("repeat", action || group || gate || matches!(body, Body::Gather(_)), Some(repeat(body))),
+        ("repeat", action || group || gate || matches!(body, StepBody::Gather(_)), Some(repeat(body))),
     ]
 }
 
-fn repeat(body: &Body) -> &'static str {
+fn repeat(body: &StepBody) -> &'static str {
     match body {
-        Body::Use(_) => "set it in the used runbook",
-        Body::Judge(..) | Body::Wait(_) | Body::Watch => "write `wait: { within: 1m, until: … }` to ask again",
+        StepBody::Use(_) => "set it in the used runbook",
+        StepBody::Judge(..) | StepBody::Wait(_) | StepBody::Watch => {
+            "write `wait: { within: 1m, until: … }` to ask again"
+        }
         _ => "put this step into a group, and set `repeat` there",
     }
 }
 
-fn time(body: &Body) -> Option<&'static str> {
+fn time(body: &StepBody) -> Option<&'static str> {
     match body {
-        Body::Gather(_) | Body::Judge(..) => Some("set `timeout` on the probe"),
-        Body::Wait(_) => Some("set `within` in `wait`, and `timeout` on its probes"),
-        Body::Watch => Some("set `within` in `watch`"),
+        StepBody::Gather(_) | StepBody::Judge(..) => Some("set `timeout` on the probe"),
+        StepBody::Wait(_) => Some("set `within` in `wait`, and `timeout` on its probes"),
+        StepBody::Watch => Some("set `within` in `watch`"),
         _ => None,
     }
 }
 
-fn parse(body: &Body) -> &'static str {
+fn parse(body: &StepBody) -> &'static str {
     match body {
-        Body::Gather(_) | Body::Judge(..) | Body::Wait(_) => "set it on the probe",
+        StepBody::Gather(_) | StepBody::Judge(..) | StepBody::Wait(_) => "set it on the probe",
         _ => "remove it; only `run` and `http` have output to parse",
     }
 }
 
-fn outputs(body: &Body) -> Option<&'static str> {
+fn outputs(body: &StepBody) -> Option<&'static str> {
     match body {
-        Body::Gather(_) => Some("each probe is an output already; `value` chooses a part of its result"),
-        Body::Use(_) => Some("declare them under `outputs` of the used runbook"),
-        Body::Judge(..) | Body::Wait(_) => Some("save values with a `gather` step"),
+        StepBody::Gather(_) => Some("each probe is an output already; `value` chooses a part of its result"),
+        StepBody::Use(_) => Some("declare them under `outputs` of the used runbook"),
+        StepBody::Judge(..) | StepBody::Wait(_) => Some("save values with a `gather` step"),
         _ => None,
     }
 }

@@ -29,7 +29,7 @@ struct Fields {
 
 text::schema::forms! {
     /// The schema of both forms: a number, or a map.
-    Form, "number-or-approvers" => |g| {
+    ApproversForm, "number-or-approvers" => |g| {
         schemars::json_schema!({ "anyOf": [{ "type": "integer", "minimum": 1 }, g.subschema_for::<Fields>()] })
     };
 }

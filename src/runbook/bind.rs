@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
 
-use super::model::{Argument, Body, Runbook};
+use super::model::{PartArgument, Runbook, StepBody};
 use super::params::Param;
-use super::settings::{OnlyParams, Setting, Values, params_in};
+use super::settings::{OnlyParams, ParamSetting, ParamValues, params_in};
 use super::{link, parse};
 use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
 use refloat_base::span::Sources;
@@ -17,8 +17,8 @@ impl Runbook {
     /// path of its step. A param that is in neither has its default. A value that does not fit is reported.
     pub fn with_params(
         self,
-        params: &Values,
-        parts: &IndexMap<String, Values>,
+        params: &ParamValues,
+        parts: &IndexMap<String, ParamValues>,
         sources: &Sources,
         diags: &Diagnostics,
     ) -> Self {
@@ -28,8 +28,8 @@ impl Runbook {
     /// The same, or `None` if the runbook stays as it is.
     pub fn bound(
         &self,
-        params: &Values,
-        parts: &IndexMap<String, Values>,
+        params: &ParamValues,
+        parts: &IndexMap<String, ParamValues>,
         sources: &Sources,
         diags: &Diagnostics,
     ) -> Option<Self> {
@@ -37,12 +37,12 @@ impl Runbook {
             return None;
         }
         let unset = self.params.iter().filter_map(|(name, param)| Some((name.clone(), unset_value(param)?)));
-        let params: Values = unset.chain(params.clone()).collect();
+        let params: ParamValues = unset.chain(params.clone()).collect();
         // all else was reported when it was first read
         let again = Diagnostics::new();
         again.tolerate_slips();
         let book = self.decode_again("", &params, parts, sources, &again)?;
-        let settings: Vec<&Setting> = book.books().flat_map(|book| &book.settings).collect();
+        let settings: Vec<&ParamSetting> = book.books().flat_map(|book| &book.settings).collect();
         for error in again.into_sorted().into_iter().filter(|found| found.severity == Severity::Error) {
             diags.push(with_cause(error, &settings));
         }
@@ -51,9 +51,9 @@ impl Runbook {
 
     /// The params that decide a setting, here or in a part. They must be known when the plan is made.
     pub fn setting_params(&self) -> IndexSet<&str> {
-        let mut names: IndexSet<&str> = self.settings.iter().flat_map(Setting::params).collect();
+        let mut names: IndexSet<&str> = self.settings.iter().flat_map(ParamSetting::params).collect();
         for step in self.own_steps() {
-            let Body::Use(uses) = &step.body else { continue };
+            let StepBody::Use(uses) = &step.body else { continue };
             let needed = uses.book.iter().flat_map(|book| book.setting_params());
             for argument in needed.filter_map(|name| uses.params.get(name)) {
                 argument.data.texts(&mut |text| names.extend(params_in(text).flatten()));
@@ -66,8 +66,8 @@ impl Runbook {
     fn decode_again(
         &self,
         path: &str,
-        params: &Values,
-        parts: &IndexMap<String, Values>,
+        params: &ParamValues,
+        parts: &IndexMap<String, ParamValues>,
         sources: &Sources,
         diags: &Diagnostics,
     ) -> Option<Self> {
@@ -105,7 +105,7 @@ fn unset_value(param: &Param) -> Option<Value> {
 }
 
 /// The value that `use` passes to a param, if the caller's params are known.
-fn argument_value(argument: &Argument, param: &Param, around: &Values, diags: &Diagnostics) -> Option<Value> {
+fn argument_value(argument: &PartArgument, param: &Param, around: &ParamValues, diags: &Diagnostics) -> Option<Value> {
     let (around, mut is_known) = (OnlyParams(around), true);
     argument.data.texts(&mut |text| is_known &= around.decide(text));
     let wrong = |why: &dyn std::fmt::Display| {
@@ -117,13 +117,13 @@ fn argument_value(argument: &Argument, param: &Param, around: &Values, diags: &D
 }
 
 /// Names the params of the settings that an error points to. Without any, it is due to the nearest one.
-fn with_cause(error: Diagnostic, settings: &[&Setting]) -> Diagnostic {
+fn with_cause(error: Diagnostic, settings: &[&ParamSetting]) -> Diagnostic {
     let places = || error.span.iter().chain(error.others.iter().map(|(span, _)| span));
     let mut causes: Vec<_> = settings.iter().filter(|setting| places().any(|at| *at == setting.span())).collect();
     // an error about an argument of `use` names its param already
     if causes.is_empty() && error.others.is_empty() {
-        let same_file = |setting: &&&Setting| error.span.is_some_and(|at| at.source == setting.span().source);
-        let distance = |setting: &&&Setting| error.span.map(|at| at.start.abs_diff(setting.span().start));
+        let same_file = |setting: &&&ParamSetting| error.span.is_some_and(|at| at.source == setting.span().source);
+        let distance = |setting: &&&ParamSetting| error.span.map(|at| at.start.abs_diff(setting.span().start));
         causes.extend(settings.iter().filter(same_file).min_by_key(distance));
     }
     let names = causes.iter().flat_map(|cause| cause.params()).map(|name| format!("`{name}`"));

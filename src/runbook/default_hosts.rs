@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use super::model::{Body, Step};
+use super::model::{Step, StepBody};
 use refloat_action::guard::{Guard, GuardKind};
 use refloat_template::{AnyText, RefBase};
 use refloat_text::Tree;
@@ -16,11 +16,13 @@ impl Step {
     /// Whether it does something on its hosts, or asks them.
     pub fn touches_hosts(&self) -> bool {
         let itself = match &self.body {
-            Body::Action(_) | Body::Gather(_) => true,
-            Body::Judge(_, guards) => guards.iter().any(Guard::needs_host),
-            Body::Wait(wait) => wait.progress.is_some() || wait.until.iter().any(Guard::needs_host),
-            Body::Watch => self.watch.as_ref().is_some_and(|watch| watch.hosts.is_none()),
-            Body::Pick(_) | Body::Gate(_) | Body::Controller(_) | Body::Use(_) | Body::Group(_) => false,
+            StepBody::Action(_) | StepBody::Gather(_) => true,
+            StepBody::Judge(_, guards) => guards.iter().any(Guard::needs_host),
+            StepBody::Wait(wait) => wait.progress.is_some() || wait.until.iter().any(Guard::needs_host),
+            StepBody::Watch => self.watch.as_ref().is_some_and(|watch| watch.hosts.is_none()),
+            StepBody::Pick(_) | StepBody::Gate(_) | StepBody::Controller(_) | StepBody::Use(_) | StepBody::Group(_) => {
+                false
+            }
         };
         itself || self.guards().any(Guard::needs_host)
     }
@@ -30,9 +32,9 @@ impl Step {
         let mut texts: Vec<&dyn AnyText> = Vec::new();
         let mut guards: Vec<&Guard> = self.guards().collect();
         match &self.body {
-            Body::Controller(action) => action.texts(&mut |text| texts.push(text)),
-            Body::Judge(_, own) => guards.extend(own),
-            Body::Wait(wait) => guards.extend(&wait.until),
+            StepBody::Controller(action) => action.texts(&mut |text| texts.push(text)),
+            StepBody::Judge(_, own) => guards.extend(own),
+            StepBody::Wait(wait) => guards.extend(&wait.until),
             _ => {}
         }
         let conditions = guards.into_iter().flat_map(|guard| match &guard.kind {

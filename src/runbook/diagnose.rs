@@ -4,7 +4,7 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::model::{Risk, Runbook};
+use super::model::{RiskLevel, Runbook};
 use super::params::{Param, ValueType, as_typed};
 use refloat_template::{Base, Data, EvalError, Expr, Plain, Read, ReadError, Scope, Text, Value};
 use refloat_text::{OneOrMany, Sp, Tree};
@@ -22,7 +22,7 @@ pub struct Proposal {
     /// The read-only runbook whose outputs are `found`.
     pub survey: Sp<String>,
     /// How much harm the recovery can do; milder ones are recommended first.
-    pub rank: Rank,
+    pub rank: RecoveryRank,
     /// Conditions that must all hold.
     #[serde(default)]
     pub when: OneOrMany<Expr>,
@@ -43,7 +43,7 @@ pub struct Proposal {
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, PartialOrd, Ord, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[schemars(rename = "rank")]
-pub enum Rank {
+pub enum RecoveryRank {
     /// Start what is stopped.
     Start,
     /// Let a member join again.
@@ -60,7 +60,7 @@ pub enum Rank {
 
 /// A proposal that fits.
 #[derive(Debug)]
-pub struct Proposed {
+pub struct FittingProposal {
     /// The params, as `-p` takes them.
     pub params: Vec<(String, String)>,
     /// The params that have no value and need one, without secrets.
@@ -89,7 +89,7 @@ impl Proposal {
         found: &Value,
         book: &Runbook,
         given: &[(String, String)],
-    ) -> Result<Option<Proposed>, ProposalError> {
+    ) -> Result<Option<FittingProposal>, ProposalError> {
         let (scope, declared) = (Found(found), &book.params);
         if !self.holds(&scope)? {
             return Ok(None);
@@ -113,7 +113,7 @@ impl Proposal {
         let loses_hosts = self.loses_hosts.as_ref().map_or(Ok(Vec::new()), |hosts| hosts.host_names(&scope))?;
         let loses = match &self.loses {
             None if !loses_hosts.is_empty() => Some(format!("writes that only {} may have", loses_hosts.join(", "))),
-            None if book.risk.value == Risk::Destructive => Some(NOT_STATED.to_owned()),
+            None if book.risk.value == RiskLevel::Destructive => Some(NOT_STATED.to_owned()),
             written => scope.sentence(written.as_ref())?,
         };
         let is_needed = |param: &Param| {
@@ -124,7 +124,7 @@ impl Proposal {
         };
         let lacks = declared.iter().filter(|(name, param)| is_needed(param) && !params.contains_key(*name));
         let lacks = lacks.map(|(name, _)| name.clone()).collect();
-        Ok(Some(Proposed { params: params.into_iter().collect(), lacks, does, loses, loses_hosts }))
+        Ok(Some(FittingProposal { params: params.into_iter().collect(), lacks, does, loses, loses_hosts }))
     }
 
     /// Why its runbook cannot apply to the surveyed system. None if it can, or if that is not known.

@@ -3,19 +3,19 @@
 use refloat_action::RunEnding;
 use refloat_template::Expr;
 
-use super::model::{Body, Runbook, Step};
+use super::model::{Runbook, Step, StepBody};
 
 impl Step {
     /// How it ends the run, if it is an `end`.
     pub fn ending(&self) -> Option<RunEnding> {
-        if let Body::Controller(action) = &self.body { action.ending() } else { None }
+        if let StepBody::Controller(action) = &self.body { action.ending() } else { None }
     }
 
     /// Whether it may keep the later steps of its runbook from running. A used runbook does so only by handing over.
     pub fn may_end(&self) -> bool {
         match &self.body {
-            Body::Group(members) => members.iter().any(Self::may_end),
-            Body::Use(_) => self.and_inside().iter().any(|step| step.ending() == Some(RunEnding::HandedOver)),
+            StepBody::Group(members) => members.iter().any(Self::may_end),
+            StepBody::Use(_) => self.and_inside().iter().any(|step| step.ending() == Some(RunEnding::HandedOver)),
             _ => self.ending().is_some(),
         }
     }
@@ -24,7 +24,7 @@ impl Step {
 impl Runbook {
     /// The used runbook that an `end` finishes, by its `use` step; `None` if it finishes the whole run.
     pub fn ended_by(&self, end: &Step) -> Option<&Step> {
-        let user = self.around(end).into_iter().rfind(|outer| matches!(outer.body, Body::Use(_)));
+        let user = self.around(end).into_iter().rfind(|outer| matches!(outer.body, StepBody::Use(_)));
         user.filter(|_| end.ending() == Some(RunEnding::Done))
     }
 

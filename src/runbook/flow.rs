@@ -9,7 +9,7 @@ use refloat_inventory::Selector;
 use refloat_template::Expr;
 use refloat_text::{self as text, Amount, Node, Sp, Tree};
 
-use super::model::Flow;
+use super::model::StepFlow;
 use super::repeat::{self, Repeat};
 use super::retry::{self, Retry};
 use super::rolling::{Rolling, at_least_one};
@@ -58,7 +58,7 @@ pub(super) struct Fields {
     terminal: bool,
 }
 
-impl Flow {
+impl StepFlow {
     /// From a step's text; `always` and what is inherited are added by the step.
     pub(super) fn decode(tree: &Tree, diags: &Diagnostics) -> Self {
         let keys: Vec<&str> = KEYS.iter().copied().filter(|key| *key != "always").collect();

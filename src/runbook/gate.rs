@@ -12,13 +12,13 @@ use refloat_template::{AnyText, Data, EvalError, Expr, Plain, Scope, Text, Value
 use refloat_text::{self as text, Dur, Node, Sp, Tree};
 
 use super::approvers::Approvers;
-use super::params::{Limits, ValueType, as_typed, has_braces};
+use super::params::{ValueLimits, ValueType, as_typed, has_braces};
 
 /// A gate that the user opens.
 #[derive(Clone, Debug)]
 pub struct Gate {
     pub message: Text<Plain>,
-    pub wants: Wants,
+    pub wants: GateInput,
     /// The time limit for an answer; after it, the gate is refused.
     pub deadline: Option<Duration>,
     /// Further approvals required after the answer.
@@ -31,16 +31,16 @@ pub struct Gate {
 
 /// The input that opens a gate.
 #[derive(Clone, Debug)]
-pub enum Wants {
+pub enum GateInput {
     /// `confirm`: this text is typed; without one, `yes`.
     Consent(Option<Text<Plain>>),
     /// `ask`: any value that fits. It becomes the output `answer`.
     Answer {
-        limits: Box<Limits>,
+        limits: Box<ValueLimits>,
         /// The answer when nobody can be asked, or nothing is typed.
         default: Option<Value>,
         /// Expressions for `values` and `default`, resolved when the question is asked.
-        found: Box<Found>,
+        found: Box<AskExpressions>,
     },
     /// `manual`: it was done; the step's `done_when` may see that by itself.
     Deed,
@@ -48,19 +48,19 @@ pub enum Wants {
 
 /// The `values` and the `default` of an `ask`, where they have expressions.
 #[derive(Clone, Debug, Default)]
-pub struct Found {
+pub struct AskExpressions {
     values: Option<Data>,
     default: Option<Data>,
 }
 
-impl Found {
+impl AskExpressions {
     /// The limits and the default of the answer at a place. A default that is not among the values is none.
     pub fn resolve(
         &self,
-        limits: &Limits,
+        limits: &ValueLimits,
         default: Option<&Value>,
         scope: &dyn Scope,
-    ) -> Result<(Limits, Option<Value>), EvalError> {
+    ) -> Result<(ValueLimits, Option<Value>), EvalError> {
         let mut limits = limits.clone();
         if let Some(values) = &self.values {
             limits.values = Some(choices(&shown("values", values, scope)?, &limits)?);
@@ -104,7 +104,7 @@ fn is_choice(item: &Value) -> bool {
 }
 
 /// The answers in a list, each once.
-fn choices(list: &Value, limits: &Limits) -> Result<Vec<Value>, EvalError> {
+fn choices(list: &Value, limits: &ValueLimits) -> Result<Vec<Value>, EvalError> {
     let Value::List(items) = list else {
         let hint = if matches!(list, Value::Null) {
             format!("; {}", list_of_each("NAME", "outputs…"))
@@ -136,7 +136,7 @@ fn written(data: &Data) -> String {
     }
 }
 
-impl Wants {
+impl GateInput {
     /// Which answers an `ask` accepts, and its default, in the author's words.
     pub fn as_written(&self) -> Option<(String, Option<String>)> {
         let Self::Answer { limits, default, found } = self else { return None };
@@ -162,7 +162,7 @@ pub(super) struct ConfirmFields {
     /// Ask only at a terminal; an unattended run continues.
     optional: Option<Sp<bool>>,
     /// How many other people must approve with `refloat approve`, and who may.
-    #[schemars(with = "Option<super::approvers::Form>")]
+    #[schemars(with = "Option<super::approvers::ApproversForm>")]
     approvers: Option<Tree>,
     /// The time limit for an answer; after it, the run is refused.
     deadline: Option<Sp<Dur>>,
@@ -182,7 +182,7 @@ pub(super) struct AskFields {
     /// The answer when nobody can be asked.
     default: Option<Tree>,
     /// How many other people must approve with `refloat approve`, and who may.
-    #[schemars(with = "Option<super::approvers::Form>")]
+    #[schemars(with = "Option<super::approvers::ApproversForm>")]
     approvers: Option<Tree>,
     /// The time limit for an answer; after it, the run is refused.
     deadline: Option<Sp<Dur>>,
@@ -197,7 +197,7 @@ pub(super) struct ManualFields {
     /// A person may answer `skip`; the report says so.
     optional: Option<Sp<bool>>,
     /// How many other people must approve with `refloat approve`, and who may.
-    #[schemars(with = "Option<super::approvers::Form>")]
+    #[schemars(with = "Option<super::approvers::ApproversForm>")]
     approvers: Option<Tree>,
     /// The time limit for an answer; after it, the run is refused.
     deadline: Option<Sp<Dur>>,
@@ -209,9 +209,9 @@ impl Gate {
 
     pub fn key(&self) -> &'static str {
         match self.wants {
-            Wants::Consent(_) => "confirm",
-            Wants::Answer { .. } => "ask",
-            Wants::Deed => "manual",
+            GateInput::Consent(_) => "confirm",
+            GateInput::Answer { .. } => "ask",
+            GateInput::Deed => "manual",
         }
     }
 
@@ -223,20 +223,20 @@ impl Gate {
                 let wants = answer(fields.values.as_ref(), fields.r#type, fields.default.as_ref(), tree, diags);
                 (fields.message, wants, fields.deadline, fields.approvers)
             }
-            "manual" if tree.value.text().is_some() => (text::decode(tree, diags)?, Wants::Deed, None, None),
+            "manual" if tree.value.text().is_some() => (text::decode(tree, diags)?, GateInput::Deed, None, None),
             "manual" => {
                 let fields: ManualFields = text::decode(tree, diags)?;
                 optional = fields.optional.filter(|optional| optional.value);
-                (fields.instructions, Wants::Deed, fields.deadline, fields.approvers)
+                (fields.instructions, GateInput::Deed, fields.deadline, fields.approvers)
             }
             _ => {
                 let fields: ConfirmFields = text::decode(tree, diags)?;
                 (optional, loses) = (fields.optional.filter(|optional| optional.value), fields.loses);
-                (fields.message, Wants::Consent(fields.r#type), fields.deadline, fields.approvers)
+                (fields.message, GateInput::Consent(fields.r#type), fields.deadline, fields.approvers)
             }
         };
         if let (Some(optional), Some(_)) = (&optional, &approvers) {
-            let what = if matches!(wants, Wants::Deed) { "step" } else { "confirmation" };
+            let what = if matches!(wants, GateInput::Deed) { "step" } else { "confirmation" };
             let message = format!("a {what} with `approvers` cannot be optional");
             diags.error("optional", optional.span, message).help("remove `optional`");
         }
@@ -250,7 +250,7 @@ impl Gate {
         let others = self.approvers.as_ref().map(|approvers| format!("; then {}", approvers.words()));
         let optional = match self.wants {
             _ if !self.optional => "",
-            Wants::Deed => " (may be skipped)",
+            GateInput::Deed => " (may be skipped)",
             _ => ", at a terminal only",
         };
         format!("{expected}{optional}{}", others.unwrap_or_default())
@@ -259,7 +259,7 @@ impl Gate {
     /// Every text, for the reference check.
     pub fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
         visit(&self.message);
-        if let Wants::Consent(Some(text)) = &self.wants {
+        if let GateInput::Consent(Some(text)) = &self.wants {
             visit(text);
         }
         self.answer_texts(visit);
@@ -267,22 +267,22 @@ impl Gate {
 
     /// The texts of the `values` and the `default` of an `ask`.
     pub(crate) fn answer_texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
-        if let Wants::Answer { found, .. } = &self.wants {
+        if let GateInput::Answer { found, .. } = &self.wants {
             found.values.iter().chain(&found.default).for_each(|data| data.texts(visit));
         }
     }
 
     /// The same gate without its `values`, if there is nothing to choose from at this place.
     pub fn without_empty_values(&self, scope: &dyn Scope) -> Option<Self> {
-        let Wants::Answer { limits, found, .. } = &self.wants else { return None };
+        let GateInput::Answer { limits, found, .. } = &self.wants else { return None };
         let values = found.values.as_ref()?.known(scope).ok()?;
-        let wants = Wants::Answer { limits: limits.clone(), default: None, found: Box::default() };
+        let wants = GateInput::Answer { limits: limits.clone(), default: None, found: Box::default() };
         (!values.as_list()?.iter().any(is_choice)).then(|| Self { wants, ..self.clone() })
     }
 
     /// The text that is to give the list of `values`.
     pub(super) fn list(&self) -> Option<&Text<Plain>> {
-        let Wants::Answer { found, .. } = &self.wants else { return None };
+        let GateInput::Answer { found, .. } = &self.wants else { return None };
         if let Some(Data::Text(text)) = &found.values { Some(text) } else { None }
     }
 }
@@ -293,7 +293,7 @@ fn answer(
     default: Option<&Tree>,
     tree: &Tree,
     diags: &Diagnostics,
-) -> Wants {
+) -> GateInput {
     let kind = kind.unwrap_or_else(|| Sp::new(ValueType::String, text::head(tree)));
     let help = match kind.value {
         ValueType::Host | ValueType::Hosts => Some("use a param, or choose hosts with `pick`"),
@@ -307,9 +307,9 @@ fn answer(
         let message = format!("`ask` does not support the type `{}`", kind.value.word());
         diags.error("ask-type", kind.span, message).help(help);
     }
-    let mut limits = Limits { kind, values: None, min: None, max: None, pattern: None, optional: false };
+    let mut limits = ValueLimits { kind, values: None, min: None, max: None, pattern: None, optional: false };
     let later = |tree: Option<&Tree>| tree.filter(|tree| has_braces(tree)).map(Data::as_written);
-    let found = Box::new(Found { values: later(values), default: later(default) });
+    let found = Box::new(AskExpressions { values: later(values), default: later(default) });
     let values = values.filter(|_| found.values.is_none()).and_then(|tree| listed(tree, diags));
     if let Some(values) = values {
         if values.value.is_empty() && !diags.has_errors_within(values.span) {
@@ -319,7 +319,7 @@ fn answer(
         limits.list(&values.value, diags);
     }
     let default = default.filter(|_| found.default.is_none()).and_then(|tree| limits.typed_or_say(tree, diags));
-    Wants::Answer { limits: Box::new(limits), default, found }
+    GateInput::Answer { limits: Box::new(limits), default, found }
 }
 
 /// The values that are written out.

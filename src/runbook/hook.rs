@@ -5,8 +5,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::include::FindPart;
-use super::link::{self, Find};
-use super::model::{Broken, Runbook, Step};
+use super::link::{self, FindRunbook};
+use super::model::{InvalidDeclarations, Runbook, Step};
 use super::step::{self, Outer};
 use refloat_base::diag::Diagnostics;
 use refloat_base::hooks::{self, HookMoment};
@@ -65,11 +65,11 @@ impl Runbook {
     pub fn add_hooks(
         &mut self,
         trees: Vec<Tree>,
-        (find, parts): (&mut Find<'_>, &mut FindPart<'_>),
+        (find, parts): (&mut FindRunbook<'_>, &mut FindPart<'_>),
         sources: &mut Sources,
         diags: &Diagnostics,
     ) {
-        let mut steps = step::decode_all(&trees, &Outer::default(), diags, &mut Broken::default());
+        let mut steps = step::decode_all(&trees, &Outer::default(), diags, &mut InvalidDeclarations::default());
         link::link_steps(&self.name.value, &mut steps, find, parts, sources, diags);
         let at = |moment| steps.iter().filter(move |step| step.hook().is_some_and(|(_, own)| own == moment)).cloned();
         let changes = |step: &Step| step.and_inside().iter().any(|inner| inner.changes_hosts());

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value as Json, json};
 
-use super::model::{Body, Reach, Step};
+use super::model::{ReachPolicy, Step, StepBody};
 use refloat_action::inspect::{InspectStep, InspectionShare};
 use refloat_base::span::Span;
 use refloat_template::Data;
@@ -14,7 +14,7 @@ use refloat_text::{self as text, Node, Sp, Tree};
 
 impl Step {
     pub fn inspection(&self) -> Option<&InspectStep> {
-        if let Body::Controller(action) = &self.body { action.inspection() } else { None }
+        if let StepBody::Controller(action) = &self.body { action.inspection() } else { None }
     }
 }
 
@@ -45,9 +45,9 @@ pub(super) fn followers(
         let new =
             like(json!({ "id": name, "title": "Keep what is known of each server", "set": { "own": own } }), *span);
         next.extend(new.map(|new| Step {
-            body: Body::Controller(Arc::new(share)),
+            body: StepBody::Controller(Arc::new(share)),
             hosts: step.hosts.clone().or(Some(inspect.servers.clone())),
-            reach: if step.hosts.is_some() { step.reach } else { Reach::BestEffort },
+            reach: if step.hosts.is_some() { step.reach } else { ReachPolicy::BestEffort },
             ..new
         }));
     }
@@ -63,7 +63,7 @@ pub(super) fn followers(
     if !picks.is_empty()
         && let Some(mut new) =
             like(json!({ "id": format!("{id}-hosts"), "title": "Choose the hosts", "pick": picks }), step.id.span)
-        && let Body::Pick(picks) = &mut new.body
+        && let StepBody::Pick(picks) = &mut new.body
     {
         for (pick, name) in picks.iter_mut().zip(&inspect.pick) {
             (pick.name.span, pick.from) = (name.span, inspect.servers.clone());

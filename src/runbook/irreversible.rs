@@ -2,7 +2,7 @@
 
 use indexmap::IndexSet;
 
-use super::{Body, Gate, Runbook, Step, Undo, Wants};
+use super::{Gate, GateInput, Runbook, Step, StepBody, UndoStrategy};
 use refloat_action::guard::Guard;
 use refloat_action::probe::ProbeKind;
 use refloat_base::hooks::is_hook;
@@ -11,8 +11,8 @@ use refloat_template::AnyText;
 impl Step {
     /// Whether an undo takes its change back.
     pub fn can_be_undone(&self) -> bool {
-        let itself = || matches!(&self.body, Body::Action(action) if action.undoes_itself());
-        matches!(self.undo, Undo::List(_)) && (!self.undo.has_auto() || itself())
+        let itself = || matches!(&self.body, StepBody::Action(action) if action.undoes_itself());
+        matches!(self.undo, UndoStrategy::List(_)) && (!self.undo.has_auto() || itself())
     }
 
     /// Whether it has a point of no return, by guards or by a log line.
@@ -28,17 +28,21 @@ impl Step {
 
     /// Whether it reads the hosts for later steps.
     pub fn is_reading(&self) -> bool {
-        matches!(self.body, Body::Gather(_)) || self.inspection().is_some()
+        matches!(self.body, StepBody::Gather(_)) || self.inspection().is_some()
     }
 
     /// Whether it is a `confirm`.
     pub fn is_confirmation(&self) -> bool {
-        matches!(self.body, Body::Gate(Gate { wants: Wants::Consent(_), .. }))
+        matches!(self.body, StepBody::Gate(Gate { wants: GateInput::Consent(_), .. }))
     }
 
     /// The guards that must have held for the run to pass it. Those of work by hand are its `done_when`.
     pub fn passed_guards(&self) -> &[Guard] {
-        if let Body::Gate(Gate { wants: Wants::Deed, .. }) = self.body { &self.done_when } else { self.own_guards() }
+        if let StepBody::Gate(Gate { wants: GateInput::Deed, .. }) = self.body {
+            &self.done_when
+        } else {
+            self.own_guards()
+        }
     }
 
     /// Whether the steps inside it run several times, or for hosts that come back later.
@@ -74,7 +78,7 @@ impl Runbook {
         match &step.body {
             _ if !step.passed_guards().is_empty() => true,
             // the refusal of an inspection speaks for the hosts that it picks
-            Body::Pick(_) => self.inspection_of(step, "-hosts").is_none(),
+            StepBody::Pick(_) => self.inspection_of(step, "-hosts").is_none(),
             _ => step.is_confirmation() || self.is_backup(step),
         }
     }
@@ -89,14 +93,14 @@ impl Runbook {
     ///
     /// Restores in stored plans have no `backed_up`. There, the file that a step writes is in the `no_return` of the next.
     pub fn is_backup(&self, step: &Step) -> bool {
-        let Body::Action(action) = &step.body else { return false };
+        let StepBody::Action(action) = &step.body else { return false };
         if !step.backed_up.is_empty() {
             return step.changes_hosts() && action.key() != "move";
         }
         let mut named = Vec::new();
         action
             .texts(&mut |text| named.extend(Some(text.source().value.as_str()).filter(|text| text.contains("run.id"))));
-        if named.is_empty() || !matches!(step.undo, Undo::None) {
+        if named.is_empty() || !matches!(step.undo, UndoStrategy::None) {
             return false;
         }
         let next = self.all_steps().into_iter().skip_while(|other| other.path != step.path).nth(1);
@@ -122,8 +126,8 @@ impl Runbook {
             let mut read = |text: &'a dyn AnyText| ids.extend(self.outputs_in(text));
             match &step.body {
                 _ if step.is_reading() => {}
-                Body::Controller(action) => action.texts(&mut read),
-                Body::Pick(picks) => picks.iter().for_each(|pick| pick.texts(&mut read)),
+                StepBody::Controller(action) => action.texts(&mut read),
+                StepBody::Pick(picks) => picks.iter().for_each(|pick| pick.texts(&mut read)),
                 _ => continue,
             }
             found.push(step);

@@ -1,6 +1,6 @@
 //! Classifies steps for deferred work (`reach: later`): changes, and the guards before them.
 
-use super::{Body, Judge, Reach, Runbook, Step};
+use super::{JudgeKind, ReachPolicy, Runbook, Step, StepBody};
 use refloat_action::RerunEffect;
 use refloat_action::check::ObservedChanges;
 use refloat_action::guard::Guard;
@@ -8,17 +8,17 @@ use refloat_action::guard::Guard;
 impl Step {
     /// Whether it is an action that may change a host.
     pub fn changes_hosts(&self) -> bool {
-        matches!(&self.body, Body::Action(action) if action.effect() != RerunEffect::Reads)
+        matches!(&self.body, StepBody::Action(action) if action.effect() != RerunEffect::Reads)
     }
 
     /// Whether only a run that a person has started gets past it: it is a gate or a change.
     pub fn needs_person(&self) -> bool {
-        self.changes_hosts() || matches!(self.body, Body::Gate(_))
+        self.changes_hosts() || matches!(self.body, StepBody::Gate(_))
     }
 
     /// Whether it is left as a duty, with all its steps, for those of its hosts that are unreachable.
     pub fn is_late(&self) -> bool {
-        self.reach == Reach::Later && self.hosts.is_some()
+        self.reach == ReachPolicy::Later && self.hosts.is_some()
     }
 
     /// Whether the step with this path is inside of it, at any depth.
@@ -40,15 +40,15 @@ impl Runbook {
             let looks =
                 |guards: &[Guard]| gathered || guards.iter().any(|guard| guard.observes() != ObservedChanges::Nothing);
             let mut still = step.still.iter().filter_map(|id| self.step(&id.value));
-            if still.any(|asked| matches!(&asked.body, Body::Judge(Judge::Require, guards) if looks(guards))) {
+            if still.any(|asked| matches!(&asked.body, StepBody::Judge(JudgeKind::Require, guards) if looks(guards))) {
                 return None;
             }
             match &step.body {
-                Body::Gather(_) => gathered = true,
+                StepBody::Gather(_) => gathered = true,
                 _ if step.inspection().is_some() => gathered = true,
-                Body::Judge(_, guards) if looks(guards) => return None,
-                Body::Wait(wait) if looks(&wait.until) => return None,
-                Body::Gate(gate) if !gate.optional => return None,
+                StepBody::Judge(_, guards) if looks(guards) => return None,
+                StepBody::Wait(wait) if looks(&wait.until) => return None,
+                StepBody::Gate(gate) if !gate.optional => return None,
                 _ if step.changes_hosts() => return Some(step),
                 _ => {}
             }

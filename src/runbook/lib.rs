@@ -44,29 +44,32 @@ mod validate;
 mod wait;
 mod watch;
 
-pub use alert::{ALERT_NAME, AlertRule, LabelError, LabelFault, Labels, MappedLabel};
+pub use alert::{ALERT_NAME, AlertLabels, AlertRule, LabelError, LabelFault, MappedLabel};
 pub use applies_to::AppliesTo;
 pub use approvers::Approvers;
-pub use diagnose::{Proposal, ProposalError, Proposed, Rank};
-pub use gate::{ANSWER, Gate, Wants};
+pub use diagnose::{FittingProposal, Proposal, ProposalError, RecoveryRank};
+pub use gate::{ANSWER, Gate, GateInput};
 pub use hook::Hook;
 pub use include::{check_part, part_schema};
 pub use irreversible::{is_live, names_in};
 pub use link::link;
 pub use log::{LogError, LogName};
 pub use look::ONLY_ENTRY;
-pub use model::{Argument, Body, Broken, Judge, OnFailure, Reach, Risk, Runbook, Step, Target, Undo, UndoEntry, Use};
-pub use params::{Limits, Param, ValueError, ValueType, Var, VarValue, as_typed, joined};
+pub use model::{
+    InvalidDeclarations, JudgeKind, OnFailure, PartArgument, ReachPolicy, RiskLevel, Runbook, Step, StepBody, Target,
+    UndoEntry, UndoStrategy, UseStep,
+};
+pub use params::{Param, ValueError, ValueLimits, ValueType, Var, VarValue, as_typed, joined};
 pub use parse::{parse, parse_head, parse_with_parts, schema};
 pub use pick::{Pick, Ranking};
 pub use repeat::Repeat;
 pub use retry::Retry;
 pub use rolling::Rolling;
-pub use schema::{About, StepForm, all as bodies};
+pub use schema::{StepForm, StepKindInfo, all as bodies};
 pub use secret::SecretFrom;
-pub use settings::{Setting, Values};
-pub use surroundings::{Sudo, Surroundings};
+pub use settings::{ParamSetting, ParamValues};
+pub use surroundings::{StepEnvironment, Sudo};
 pub use uses::HOSTS;
-pub use validate::{Templates, outputs_of_hosts, validate, validate_survey};
+pub use validate::{TemplateFiles, outputs_of_hosts, validate, validate_survey};
 pub use wait::Wait;
-pub use watch::{Entry, Pattern, Watch};
+pub use watch::{Watch, WatchEntry, WatchPattern};

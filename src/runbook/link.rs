@@ -9,16 +9,16 @@ use refloat_inventory::Selector;
 use refloat_text::Sp;
 
 use super::include::FindPart;
-use super::model::{Body, Runbook, Step};
+use super::model::{Runbook, Step, StepBody};
 use super::parse;
 
 /// Gives the text of a runbook by its name, and says what is wrong when there is none.
-pub type Find<'a> = dyn FnMut(&Sp<String>, &mut Sources, &Diagnostics) -> Option<SourceId> + 'a;
+pub type FindRunbook<'a> = dyn FnMut(&Sp<String>, &mut Sources, &Diagnostics) -> Option<SourceId> + 'a;
 
 /// Puts the runbooks that this one uses into it, and those that they use.
 pub fn link(
     book: &mut Runbook,
-    find: &mut Find<'_>,
+    find: &mut FindRunbook<'_>,
     parts: &mut FindPart<'_>,
     sources: &mut Sources,
     diags: &Diagnostics,
@@ -30,7 +30,7 @@ pub fn link(
 pub(super) fn link_steps(
     name: &str,
     steps: &mut [Step],
-    find: &mut Find<'_>,
+    find: &mut FindRunbook<'_>,
     parts: &mut FindPart<'_>,
     sources: &mut Sources,
     diags: &Diagnostics,
@@ -40,7 +40,7 @@ pub(super) fn link_steps(
 
 /// A runbook used twice is read twice, since its steps have two paths. `Diagnostics` drops the duplicates.
 struct Linker<'a, 'f, 'p> {
-    find: &'a mut Find<'f>,
+    find: &'a mut FindRunbook<'f>,
     parts: &'a mut FindPart<'p>,
     sources: &'a mut Sources,
     diags: &'a Diagnostics,
@@ -83,8 +83,8 @@ pub(super) fn put_in(
     for step in steps {
         put_in(&mut step.flow.always, diags, book_of);
         match &mut step.body {
-            Body::Group(members) => put_in(members, diags, book_of),
-            Body::Use(uses) => {
+            StepBody::Group(members) => put_in(members, diags, book_of),
+            StepBody::Use(uses) => {
                 uses.book = book_of(&uses.runbook, &step.path).map(Arc::new);
                 let Some(book) = &uses.book else { continue };
                 for (name, argument) in &mut uses.params {

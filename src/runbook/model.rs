@@ -18,7 +18,7 @@ use refloat_text::{Amount, Sp, Tree};
 use super::alert::AlertRule;
 use super::applies_to::AppliesTo;
 use super::diagnose::Proposal;
-use super::{Gate, Param, Pick, Repeat, Retry, Rolling, Setting, Surroundings, Var, Wait, Watch};
+use super::{Gate, Param, ParamSetting, Pick, Repeat, Retry, Rolling, StepEnvironment, Var, Wait, Watch};
 
 #[derive(Clone, Debug)]
 pub struct Runbook {
@@ -27,7 +27,7 @@ pub struct Runbook {
     pub title: Option<String>,
     pub description: Option<String>,
     pub owner: Option<String>,
-    pub risk: Sp<Risk>,
+    pub risk: Sp<RiskLevel>,
     /// At most one run holds each of these.
     pub lock: Vec<Text<Plain>>,
     /// The advice that replaces the steps of an undo by hand, past a point of no return.
@@ -53,9 +53,9 @@ pub struct Runbook {
     /// Values exposed to callers and reports.
     pub outputs: IndexMap<String, Expr>,
     /// The durations and counts that params decide.
-    pub settings: Vec<Setting>,
+    pub settings: Vec<ParamSetting>,
     /// Names of what is written and could not be understood.
-    pub broken: Broken,
+    pub broken: InvalidDeclarations,
     /// Whether its steps are those of a drill, which uses the names of its runbook and declares none.
     pub of_drill: bool,
     /// The source tree, with includes expanded.
@@ -77,7 +77,7 @@ impl Runbook {
 
 /// Invalid declarations. They are already reported, so references to them are not reported as unknown.
 #[derive(Clone, Debug, Default)]
-pub struct Broken {
+pub struct InvalidDeclarations {
     /// Sections of which nothing could be understood: `params`, `vars`, `targets`.
     pub sections: HashSet<&'static str>,
     pub params: HashSet<String>,
@@ -99,7 +99,8 @@ pub struct Target {
 /// What a runbook may do to the world.
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, PartialOrd, Ord, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Risk {
+#[schemars(rename = "Risk")]
+pub enum RiskLevel {
     /// The runbook changes nothing.
     ReadOnly,
     /// Every change can be undone.
@@ -108,7 +109,7 @@ pub enum Risk {
     Destructive,
 }
 
-impl Risk {
+impl RiskLevel {
     /// The word that authors write.
     pub fn word(self) -> &'static str {
         match self {
@@ -137,7 +138,8 @@ pub enum OnFailure {
 /// What an unreachable host means.
 #[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Reach {
+#[schemars(rename = "Reach")]
+pub enum ReachPolicy {
     /// The step fails.
     #[default]
     Required,
@@ -162,14 +164,14 @@ pub struct Step {
     pub hosts: Option<Selector>,
     /// Whether it has `hosts` itself, and not from a group or the defaults.
     pub names_hosts: bool,
-    pub flow: Flow,
+    pub flow: StepFlow,
     /// Conditions without which it is skipped.
     pub when: Vec<Expr>,
     /// Guards that say that there is nothing to do (before), or that it is done (after).
     pub done_when: Vec<Guard>,
     /// `symptom` and `require` steps that are asked again immediately before the action.
     pub still: Vec<Sp<String>>,
-    pub surroundings: Surroundings,
+    pub surroundings: StepEnvironment,
     /// Parser for the output of `run`.
     pub parse: Option<ParseFormat>,
     /// Named values of its result.
@@ -183,21 +185,21 @@ pub struct Step {
     /// Guards that hold where its backup is there: asked before a way of `quorum` overrules that copy.
     pub backed_up: Vec<Guard>,
     /// Surplus actions beside the body: validated, but never run.
-    pub besides: Vec<Body>,
-    pub undo: Undo,
+    pub besides: Vec<StepBody>,
+    pub undo: UndoStrategy,
     pub on_failure: Option<Sp<OnFailure>>,
-    pub reach: Reach,
+    pub reach: ReachPolicy,
     /// Whether its output is neither shown nor kept.
     pub sensitive: bool,
     /// Whether its output is shown on screen and in the report.
     pub show: bool,
     /// An empty group stands in for a body that failed to decode.
-    pub body: Body,
+    pub body: StepBody,
 }
 
 /// Control flow of a step over its hosts and items.
 #[derive(Clone, Debug, Default)]
-pub struct Flow {
+pub struct StepFlow {
     /// The host that runs the action instead, once for each of `hosts`.
     pub run_on: Option<Selector>,
     /// The list whose items it is done for, one after the other.
@@ -221,7 +223,7 @@ pub struct Flow {
     pub broken: bool,
 }
 
-impl Flow {
+impl StepFlow {
     /// Whether the step runs once for each item, or for each round.
     pub fn has_items(&self) -> bool {
         self.for_each.is_some() || self.repeat.is_some()
@@ -235,7 +237,7 @@ impl Flow {
 
 /// The undo strategy of a step.
 #[derive(Clone, Debug)]
-pub enum Undo {
+pub enum UndoStrategy {
     /// Not at all, and that is right so.
     None,
     /// By these, in this order.
@@ -251,13 +253,13 @@ pub enum UndoEntry {
     Step(Box<Step>),
 }
 
-impl Default for Undo {
+impl Default for UndoStrategy {
     fn default() -> Self {
         Self::List(vec![UndoEntry::Auto])
     }
 }
 
-impl Undo {
+impl UndoStrategy {
     /// By what its action knows and nothing else.
     pub fn is_auto(&self) -> bool {
         matches!(self, Self::List(entries) if matches!(entries[..], [UndoEntry::Auto]))
@@ -280,7 +282,7 @@ impl Undo {
 
 /// The action of a step, or its nested steps.
 #[derive(Clone, Debug)]
-pub enum Body {
+pub enum StepBody {
     /// A leaf that may change a host.
     Action(Arc<dyn Action>),
     /// A leaf that touches no host.
@@ -290,7 +292,7 @@ pub enum Body {
     /// Targets chosen now.
     Pick(Vec<Pick>),
     /// Guards that must hold.
-    Judge(Judge, Vec<Guard>),
+    Judge(JudgeKind, Vec<Guard>),
     /// Guards that must come to hold.
     Wait(Wait),
     /// Logs that must say something: the step's `watch`.
@@ -298,17 +300,17 @@ pub enum Body {
     /// A person agrees, answers or does something.
     Gate(Gate),
     /// Another runbook.
-    Use(Use),
+    Use(UseStep),
     /// Steps that belong together.
     Group(Vec<Step>),
 }
 
 /// Run another runbook as a step of this one.
 #[derive(Clone, Debug)]
-pub struct Use {
+pub struct UseStep {
     pub runbook: Sp<String>,
     /// Values for its params.
-    pub params: IndexMap<String, Argument>,
+    pub params: IndexMap<String, PartArgument>,
     /// Span of the step's own `hosts`, which become the part's target `hosts`.
     pub hosts: Option<Span>,
     /// The runbook, its steps' paths beginning with this step's. `None`: it could not be understood, which was reported.
@@ -317,7 +319,7 @@ pub struct Use {
 
 /// The value passed to a param of a part.
 #[derive(Clone, Debug)]
-pub struct Argument {
+pub struct PartArgument {
     /// Span of the param's name.
     pub name: Span,
     /// The value, in the caller's namespace.
@@ -328,7 +330,7 @@ pub struct Argument {
     pub hosts: Option<Selector>,
 }
 
-impl Use {
+impl UseStep {
     pub fn steps(&self) -> &[Step] {
         self.book.as_ref().map_or(&[], |book| &book.steps)
     }
@@ -336,14 +338,14 @@ impl Use {
 
 /// The two kinds of judging step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Judge {
+pub enum JudgeKind {
     /// Is this the outage that the runbook is for?
     Symptom,
     /// Is it safe?
     Require,
 }
 
-impl Body {
+impl StepBody {
     /// Whether it shows a person what its probes say, and never fails.
     pub fn is_look(&self) -> bool {
         matches!(self, Self::Gather(probes) if probes.values().any(|probe| probe.in_look))
@@ -357,8 +359,8 @@ impl Body {
             Self::Gather(_) if self.is_look() => "look",
             Self::Gather(_) => "gather",
             Self::Pick(_) => "pick",
-            Self::Judge(Judge::Symptom, _) => "symptom",
-            Self::Judge(Judge::Require, _) => "require",
+            Self::Judge(JudgeKind::Symptom, _) => "symptom",
+            Self::Judge(JudgeKind::Require, _) => "require",
             Self::Wait(_) => "wait",
             Self::Watch => "watch",
             Self::Gate(gate) => gate.key(),
@@ -371,14 +373,14 @@ impl Body {
 impl Step {
     /// Whether it is a gate with `approvers`, or contains one.
     pub fn needs_approval(&self) -> bool {
-        self.and_inside().iter().any(|step| matches!(&step.body, Body::Gate(gate) if gate.approvers.is_some()))
+        self.and_inside().iter().any(|step| matches!(&step.body, StepBody::Gate(gate) if gate.approvers.is_some()))
     }
 
     /// The steps inside of it: of a group, or of the runbook that it uses.
     pub fn members(&self) -> &[Self] {
         match &self.body {
-            Body::Group(members) => members,
-            Body::Use(uses) => uses.steps(),
+            StepBody::Group(members) => members,
+            StepBody::Use(uses) => uses.steps(),
             _ => &[],
         }
     }
@@ -392,25 +394,25 @@ impl Step {
 
     /// The ways that a step `follow` names, each with the ID of its `quorum` step.
     pub fn ways(&self) -> Vec<(&str, &str)> {
-        if let Body::Controller(action) = &self.body { action.ways() } else { Vec::new() }
+        if let StepBody::Controller(action) = &self.body { action.ways() } else { Vec::new() }
     }
 
     /// The guards that are its body: of `require`, `symptom` or `wait`.
     pub fn own_guards(&self) -> &[Guard] {
         match &self.body {
-            Body::Judge(_, guards) | Body::Wait(Wait { until: guards, .. }) => guards,
+            StepBody::Judge(_, guards) | StepBody::Wait(Wait { until: guards, .. }) => guards,
             _ => &[],
         }
     }
 
     /// Whether it restarts or reloads a service.
     pub fn restarts_service(&self) -> bool {
-        matches!(&self.body, Body::Action(action) if action.key() == "service" && action.effect() == RerunEffect::Once)
+        matches!(&self.body, StepBody::Action(action) if action.key() == "service" && action.effect() == RerunEffect::Once)
     }
 
     /// The same, also for a command that reads like a restart or a reload.
     pub fn may_restart(&self) -> bool {
-        let Body::Action(action) = &self.body else { return false };
+        let StepBody::Action(action) = &self.body else { return false };
         let is_order = |word: &str| ["reload", "restart", "HUP", "SIGHUP"].contains(&word);
         let mut says_so = false;
         action.texts(&mut |text| says_so |= text.source().split([' ', '-', '\n', ';']).any(is_order));
@@ -419,13 +421,13 @@ impl Step {
 
     /// Whether it writes files that a service may read.
     pub fn writes_files(&self) -> bool {
-        matches!(&self.body, Body::Action(action) if action.writes_files())
+        matches!(&self.body, StepBody::Action(action) if action.writes_files())
     }
 
     /// Whether it has `undo: again`, which runs its own action.
     pub fn is_undone_by_itself(&self) -> bool {
         self.undo.steps().any(|entry| match (&self.body, &entry.body) {
-            (Body::Action(own), Body::Action(again)) => Arc::ptr_eq(own, again),
+            (StepBody::Action(own), StepBody::Action(again)) => Arc::ptr_eq(own, again),
             _ => false,
         })
     }

@@ -120,7 +120,7 @@ impl ValueType {
 
 /// Constraints on the value of a param or var.
 #[derive(Clone, Debug)]
-pub struct Limits {
+pub struct ValueLimits {
     pub kind: Sp<ValueType>,
     /// The closed list of values. Those of a list are lists themselves, and a value joins any of them.
     pub values: Option<Vec<Value>>,
@@ -137,7 +137,7 @@ pub struct Limits {
 #[derive(Clone, Debug)]
 pub struct Param {
     pub name: Sp<String>,
-    pub limits: Limits,
+    pub limits: ValueLimits,
     /// When nobody gives one. For targets, a selector's text.
     pub default: Option<Tree>,
     /// The superset of hosts.
@@ -154,7 +154,7 @@ pub struct Param {
 #[derive(Clone, Debug)]
 pub struct Var {
     pub name: Sp<String>,
-    pub limits: Limits,
+    pub limits: ValueLimits,
     /// When the inventory gives none; a text may use `host`, other vars and what steps found.
     pub default: Option<Sp<VarValue>>,
     /// The variable of the environment that gives it when the inventory does not.
@@ -226,7 +226,7 @@ pub(super) struct Fields {
     example: Option<Tree>,
 }
 
-fn limits(fields: &Fields, diags: &Diagnostics) -> Limits {
+fn limits(fields: &Fields, diags: &Diagnostics) -> ValueLimits {
     let pattern = fields.pattern.as_ref().and_then(|text| {
         let regex = refloat_template::pattern(&format!("^(?:{})$", text.value));
         regex.map_err(|why| diags.error("bad-regex", text.span, why.to_string())).ok()
@@ -244,7 +244,7 @@ fn limits(fields: &Fields, diags: &Diagnostics) -> Limits {
     bounds(fields, diags);
     let number = |bound: &Option<Sp<f64>>| bound.as_ref().map(|bound| bound.value);
     let (min, max) = (number(&fields.min), number(&fields.max));
-    let mut limits = Limits { kind: fields.r#type, values: None, min, max, pattern, optional };
+    let mut limits = ValueLimits { kind: fields.r#type, values: None, min, max, pattern, optional };
     if let Some(values) = &fields.values {
         limits.list(&values.value, diags);
     }
@@ -319,7 +319,7 @@ fn no_template(default: &Tree, diags: &Diagnostics) {
 }
 
 /// A runbook is stored with each of its runs, so no secret can be in it.
-fn no_secret_default(fields: &Fields, limits: &Limits, help: &str, diags: &Diagnostics) {
+fn no_secret_default(fields: &Fields, limits: &ValueLimits, help: &str, diags: &Diagnostics) {
     if let Some(Sp { value: Node::Str(text), span }) = &fields.default
         && limits.kind.value == ValueType::Secret
         && !text.contains("{{")
@@ -375,7 +375,7 @@ impl Param {
 }
 
 /// An example is a value that could be given, as one would type it.
-fn example(fields: &Fields, limits: &Limits, diags: &Diagnostics) -> Option<String> {
+fn example(fields: &Fields, limits: &ValueLimits, diags: &Diagnostics) -> Option<String> {
     let tree = fields.example.as_ref()?;
     match (&tree.value, limits.kind.is_target()) {
         (Node::Str(text), true) => Some(text.clone()),
@@ -426,7 +426,7 @@ impl Var {
     }
 }
 
-impl Limits {
+impl ValueLimits {
     /// A value of an inventory in the form of this type: there, `yes` and `1` are booleans too.
     pub fn converted(&self, tree: &Tree) -> Tree {
         let boolean = tree.text().filter(|_| self.kind.value == ValueType::Bool).and_then(text::yaml11::boolean);

@@ -15,10 +15,10 @@ use refloat_template::{Expr, Plain, Text};
 use refloat_text::{self as text, Dur, Node, OneOrMany, Sp, Tree};
 
 use super::include::{self, FindPart};
-use super::model::{Broken, OnFailure, Risk, Runbook, Target};
-use super::settings::{self, Values};
+use super::model::{InvalidDeclarations, OnFailure, RiskLevel, Runbook, Target};
+use super::settings::{self, ParamValues};
 use super::step::{self, Outer};
-use super::{AlertRule, AppliesTo, Param, Proposal, Surroundings, Var};
+use super::{AlertRule, AppliesTo, Param, Proposal, StepEnvironment, Var};
 
 /// The steps to recover a cluster.
 #[derive(Deserialize, JsonSchema)]
@@ -33,7 +33,7 @@ struct Fields {
     /// The team or person that maintains it.
     owner: Option<String>,
     /// What the runbook may change: `read-only`, `reversible` or `destructive`.
-    risk: Sp<Risk>,
+    risk: Sp<RiskLevel>,
     /// Parts whose declarations it takes, such as params and defaults.
     #[schemars(with = "Option<OneOrMany<String>>")]
     #[expect(dead_code, reason = "it is expanded before")]
@@ -106,7 +106,7 @@ struct Rehearse {
 }
 
 impl Rehearse {
-    fn check(&self, declared: &IndexMap<String, Param>, broken: &Broken, diags: &Diagnostics) {
+    fn check(&self, declared: &IndexMap<String, Param>, broken: &InvalidDeclarations, diags: &Diagnostics) {
         for (name, value) in &self.params {
             match broken.param(name, declared, diags) {
                 Some(param) if param.limits.kind.is_target() => drop(Selector::decode(value, diags)),
@@ -117,7 +117,7 @@ impl Rehearse {
     }
 }
 
-impl Broken {
+impl InvalidDeclarations {
     /// The param that a key names. Reports an unknown one, unless its declaration is invalid.
     pub(super) fn param<'a>(
         &self,
@@ -143,7 +143,7 @@ pub fn schema() -> serde_json::Value {
 /// Reads a runbook that includes nothing. `None`: the file cannot be used at all; with `Some` there may be errors in
 /// `diags` as well.
 pub fn parse(source: SourceId, sources: &Sources, diags: &Diagnostics) -> Option<Runbook> {
-    decode(Arc::new(tree_of(source, sources, diags)?), IndexMap::new(), "", &Values::new(), sources, diags)
+    decode(Arc::new(tree_of(source, sources, diags)?), IndexMap::new(), "", &ParamValues::new(), sources, diags)
 }
 
 /// Reads a runbook with the parts that it includes. The paths of its steps begin with `path`.
@@ -155,7 +155,7 @@ pub fn parse_with_parts(
     diags: &Diagnostics,
 ) -> Option<Runbook> {
     let (tree, included) = include::expand(tree_of(source, sources, diags)?, find, sources, diags)?;
-    decode(Arc::new(tree), included, path, &Values::new(), sources, diags)
+    decode(Arc::new(tree), included, path, &ParamValues::new(), sources, diags)
 }
 
 /// The same without its steps: all that lists and diagnoses need, in a fraction of the time.
@@ -173,7 +173,7 @@ pub fn parse_head(
             }
         }
     }
-    decode(Arc::new(tree), included, "", &Values::new(), sources, diags)
+    decode(Arc::new(tree), included, "", &ParamValues::new(), sources, diags)
 }
 
 fn tree_of(source: SourceId, sources: &Sources, diags: &Diagnostics) -> Option<Tree> {
@@ -190,7 +190,7 @@ pub(super) fn decode(
     tree: Arc<Tree>,
     included: IndexMap<String, SourceId>,
     path: &str,
-    params: &Values,
+    params: &ParamValues,
     sources: &Sources,
     diags: &Diagnostics,
 ) -> Option<Runbook> {
@@ -205,7 +205,7 @@ pub(super) fn decode(
             )
             .help("use lower-case letters, digits and dashes, with slashes between the parts");
     }
-    let mut broken = Broken::default();
+    let mut broken = InvalidDeclarations::default();
     for section in ["params", "vars", "targets"] {
         let strange = tree.get(section).is_some_and(|tree| !matches!(tree.value, Node::Map(_) | Node::Null));
         if strange || text::is_slip(&tree, section, &["runbook", "title", "risk", "lock", "steps"]) {
@@ -224,9 +224,9 @@ pub(super) fn decode(
     fields.rehearse.iter().for_each(|rehearse| rehearse.check(&params, &broken, diags));
     let alert = fields.alert.and_then(|tree| AlertRule::decode(&tree, &params, &broken, diags));
     let default_hosts = fields.defaults.as_ref().and_then(|d| Some(Selector::decode_anyway(d.hosts.as_ref()?, diags)));
-    let defaults = fields.defaults.map(|d| Surroundings {
+    let defaults = fields.defaults.map(|d| StepEnvironment {
         give_up_after: d.give_up_after.map(|Dur(after)| after),
-        ..Surroundings::from_fields(d.sudo.as_ref(), d.env, d.cwd, d.timeout, diags)
+        ..StepEnvironment::from_fields(d.sudo.as_ref(), d.env, d.cwd, d.timeout, diags)
     });
     let outer =
         Outer { surroundings: defaults.unwrap_or_default(), default_hosts, path: path.to_owned(), ..Outer::default() };
@@ -292,7 +292,7 @@ impl Runbook {
     /// The same runbook with other steps, which may change hosts, and without its locks and outputs: what a drill does
     /// before and after it.
     pub fn with_steps(&self, name: Sp<String>, steps: &[Tree], diags: &Diagnostics) -> Self {
-        let mut found = Broken::default();
+        let mut found = InvalidDeclarations::default();
         let steps = step::decode_all(steps, &Outer::default(), diags, &mut found);
         let mut broken = self.broken.clone();
         broken.steps.extend(found.steps);
@@ -303,7 +303,7 @@ impl Runbook {
             description: None,
             owner: None,
             // it has no place, so no finding about a drill's steps is due to it
-            risk: Sp::new(Risk::Reversible, Span::NOWHERE),
+            risk: Sp::new(RiskLevel::Reversible, Span::NOWHERE),
             lock: Vec::new(),
             instead_of_undo: None,
             params: self.params.clone(),

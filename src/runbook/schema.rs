@@ -11,7 +11,7 @@ use refloat_text::schema::{self, forms};
 
 /// One thing that a step can do, for people.
 #[derive(Clone, Debug)]
-pub struct About {
+pub struct StepKindInfo {
     /// The key under which an author writes it.
     pub key: &'static str,
     /// One-line summary.
@@ -23,42 +23,42 @@ pub struct About {
 }
 
 /// All that a step can do, by its keys.
-pub fn all() -> Vec<About> {
-    let leaves = registry::entries().map(|entry| About {
+pub fn all() -> Vec<StepKindInfo> {
+    let leaves = registry::entries().map(|entry| StepKindInfo {
         key: entry.key,
         about: entry.about,
         effect: entry.effect,
         example: entry.example,
         schema: entry.schema,
     });
-    let mut all: Vec<About> = OWN.iter().cloned().chain(leaves).collect();
+    let mut all: Vec<StepKindInfo> = OWN.iter().cloned().chain(leaves).collect();
     all.sort_by_key(|about| about.key);
     all
 }
 
-const OWN: &[About] = &[
-    About {
+const OWN: &[StepKindInfo] = &[
+    StepKindInfo {
         key: "ask",
         about: "Ask for a value; later steps read it as the output `answer`.",
         effect: "a gate: nothing is touched",
         example: "id: how\nask: { message: \"How many may fail?\", type: int, default: 1 }\n",
         schema: |g| g.subschema_for::<gate::AskFields>(),
     },
-    About {
+    StepKindInfo {
         key: "confirm",
         about: "Wait for a confirmation; without one, the run is refused.",
         effect: "a gate: nothing is touched",
         example: "id: agree\nconfirm: { message: \"This cannot be undone.\", type: web }\n",
         schema: |g| g.subschema_for::<gate::ConfirmFields>(),
     },
-    About {
+    StepKindInfo {
         key: "gather",
         about: "Read values from hosts and save them as outputs.",
         effect: "reads",
         example: "id: see\nhosts: web\ngather:\n  version: { command: web --version }\n  size: { path: /srv/web, value: result.size_bytes, optional: true }\n",
         schema: |g| map_of(&g.subschema_for::<actions::ProbeForm>()),
     },
-    About {
+    StepKindInfo {
         key: "look",
         about: "Show what commands and other probes say, also their errors, and save the values as outputs. A text is a command.",
         effect: "reads, and never fails",
@@ -68,63 +68,63 @@ const OWN: &[About] = &[
             json_schema!({ "anyOf": [{ "type": "string" }, map_of(&entry)] })
         },
     },
-    About {
+    StepKindInfo {
         key: "manual",
         about: "Wait for something done by hand; with `done_when`, the run continues once the guards hold.",
         effect: "a gate: nothing is touched",
         example: "id: power\nmanual: { instructions: \"Cut the power of {{targets.all_web}}.\", deadline: 30m }\n",
         schema: |g| json_schema!({ "anyOf": [{ "type": "string" }, g.subschema_for::<gate::ManualFields>()] }),
     },
-    About {
+    StepKindInfo {
         key: "inspect",
         about: "Read the servers of a built-in system, get the advice, and refuse a way that is not safe.",
         effect: "reads",
         example: "id: cluster\ninspect: { system: consul, servers: web }\n",
         schema: |g| g.subschema_for::<inspect::InspectFields>(),
     },
-    About {
+    StepKindInfo {
         key: "pick",
         about: "Choose hosts when the step runs; each choice becomes a target.",
         effect: "reads",
         example: "id: choose\npick:\n  up: { from: web, reachable: true }\n",
         schema: |g| map_of(&g.subschema_for::<pick::Fields>()),
     },
-    About {
+    StepKindInfo {
         key: "require",
         about: "Check that guards hold; if not, the run is refused, or fails after its first change.",
         effect: "reads",
         example: "id: safe\nhosts: web\nrequire: { path: /srv/web, message: there is nothing to serve }\n",
         schema: |g| g.subschema_for::<actions::GuardsForm>(),
     },
-    About {
+    StepKindInfo {
         key: "steps",
         about: "Group steps that share settings and are undone together.",
         effect: "what its steps do",
         example: "id: both\nhosts: web\nsteps:\n  - id: one\n    note: first\n  - id: two\n    note: second\n",
         schema: |g| json_schema!({ "type": "array", "items": g.subschema_for::<StepOrInclude>() }),
     },
-    About {
+    StepKindInfo {
         key: "symptom",
         about: "Check for the outage that the runbook is for; if the guards do not hold, there is nothing to recover.",
         effect: "reads",
         example: "id: lost\nsymptom: { down: { hosts: web, ports: [ 80 ] } }\n",
         schema: |g| g.subschema_for::<actions::GuardsForm>(),
     },
-    About {
+    StepKindInfo {
         key: "use",
         about: "Run another runbook as a step; its outputs become outputs of this step.",
         effect: "what its steps do",
         example: "id: part\nuse: { runbook: web/restart, params: { release: \"2\" } }\n",
         schema: |g| g.subschema_for::<uses::Fields>(),
     },
-    About {
+    StepKindInfo {
         key: "wait",
         about: "Wait until guards hold.",
         effect: "reads",
         example: "id: healthy\nhosts: web\nwait: { within: 30s, hold: 2s, until: { port: 80 } }\n",
         schema: |g| g.subschema_for::<wait::Fields>(),
     },
-    About {
+    StepKindInfo {
         key: "watch",
         about: "Check the logs for lines since an earlier step; beside an action, since the start of the action.",
         effect: "reads",

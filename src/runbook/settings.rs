@@ -14,7 +14,7 @@ use refloat_template::{AnyText, Base, Plain, Read, ReadError, RefBase, Scope, Te
 use refloat_text::{self as text, Amount, Node, Sp, Tree};
 
 /// The values of params that are known.
-pub type Values = IndexMap<String, Value>;
+pub type ParamValues = IndexMap<String, Value>;
 
 /// The type of a setting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,7 +49,7 @@ impl Measure {
 
 /// A duration or count that params decide.
 #[derive(Clone, Debug)]
-pub struct Setting {
+pub struct ParamSetting {
     pub key: String,
     pub text: Text<Plain>,
     /// The value in the model. Null omits the key.
@@ -59,7 +59,7 @@ pub struct Setting {
     pub(super) measure: Measure,
 }
 
-impl Setting {
+impl ParamSetting {
     pub fn span(&self) -> Span {
         self.text.source().span
     }
@@ -80,7 +80,7 @@ pub(super) fn params_in(text: &dyn AnyText) -> impl Iterator<Item = Option<&str>
 }
 
 /// Params, and no other names.
-pub(super) struct OnlyParams<'a>(pub(super) &'a Values);
+pub(super) struct OnlyParams<'a>(pub(super) &'a ParamValues);
 
 impl OnlyParams<'_> {
     /// Whether they have all that a text reads.
@@ -99,7 +99,7 @@ impl Scope for OnlyParams<'_> {
 }
 
 /// The tree of a runbook with the values of all settings in it, and the settings.
-pub(super) fn fill(mut book: Tree, params: &Values, diags: &Diagnostics) -> (Tree, Vec<Setting>) {
+pub(super) fn fill(mut book: Tree, params: &ParamValues, diags: &Diagnostics) -> (Tree, Vec<ParamSetting>) {
     let mut filler = Filler { params: OnlyParams(params), diags, found: Vec::new() };
     if let Node::Map(sections) = &mut book.value {
         for (key, tree) in sections.iter_mut().filter(|(key, _)| matches!(key.as_str(), "defaults" | "steps")) {
@@ -112,7 +112,7 @@ pub(super) fn fill(mut book: Tree, params: &Values, diags: &Diagnostics) -> (Tre
 struct Filler<'a> {
     params: OnlyParams<'a>,
     diags: &'a Diagnostics,
-    found: Vec<Setting>,
+    found: Vec<ParamSetting>,
 }
 
 impl Filler<'_> {
@@ -142,13 +142,19 @@ impl Filler<'_> {
         true
     }
 
-    fn setting(&self, key: &str, measure: Measure, written: Sp<String>) -> Setting {
+    fn setting(&self, key: &str, measure: Measure, written: Sp<String>) -> ParamSetting {
         let text = Text::<Plain>::new(written);
         let value = self.params.decide(&text).then(|| text.value(&self.params)).and_then(|value| {
             value.map_err(|why| self.diags.error("wrong-value", text.source().span, why.to_string())).ok()
         });
         let is_known = value.is_some();
-        Setting { key: key.to_owned(), text, value: value.unwrap_or_else(|| measure.stand_in()), is_known, measure }
+        ParamSetting {
+            key: key.to_owned(),
+            text,
+            value: value.unwrap_or_else(|| measure.stand_in()),
+            is_known,
+            measure,
+        }
     }
 }
 

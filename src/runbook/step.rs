@@ -17,8 +17,8 @@ use refloat_inventory::Selector;
 use refloat_template::{Expr, Plain, Text};
 use refloat_text::{self as text, Dur, Node, OneOrMany, Sp, Tree};
 
-use super::model::{Body, Broken, Flow, Judge, OnFailure, Reach, Step, Use};
-use super::{Gate, Pick, Surroundings, Wait, Watch, allowed_fields, default_hosts, flow, inspect, look, short_form};
+use super::model::{InvalidDeclarations, JudgeKind, OnFailure, ReachPolicy, Step, StepBody, StepFlow, UseStep};
+use super::{Gate, Pick, StepEnvironment, Wait, Watch, allowed_fields, default_hosts, flow, inspect, look, short_form};
 
 /// Step kinds other than the actions of the registry.
 const OWN: &[&str] =
@@ -86,7 +86,7 @@ pub(super) struct Fields {
     on_failure: Option<Sp<OnFailure>>,
     /// What to do about an unreachable host: `required`, `best-effort` or `later`.
     #[serde(default)]
-    reach: Reach,
+    reach: ReachPolicy,
     /// Do not show or store the output.
     #[serde(default)]
     sensitive: bool,
@@ -106,13 +106,18 @@ pub(super) struct Outer {
     pub each: Option<(&'static str, Span)>,
     /// Span of an enclosing group's `tolerate`.
     pub tolerate: Option<Span>,
-    pub surroundings: Surroundings,
-    pub reach: Reach,
+    pub surroundings: StepEnvironment,
+    pub reach: ReachPolicy,
     pub path: String,
 }
 
 /// Decodes a list of steps. Names of what cannot be understood go to `broken`.
-pub(super) fn decode_all(trees: &[Tree], outer: &Outer, diags: &Diagnostics, broken: &mut Broken) -> Vec<Step> {
+pub(super) fn decode_all(
+    trees: &[Tree],
+    outer: &Outer,
+    diags: &Diagnostics,
+    broken: &mut InvalidDeclarations,
+) -> Vec<Step> {
     let ids = written_ids(trees).into_iter().collect();
     let mut decoder = Decoder { diags, broken, ids, on_default_hosts: HashSet::new(), inspections: IndexMap::new() };
     decoder.steps(trees, outer)
@@ -132,7 +137,7 @@ fn written_ids(trees: &[Tree]) -> Vec<String> {
 
 pub(super) struct Decoder<'a> {
     pub(super) diags: &'a Diagnostics,
-    broken: &'a mut Broken,
+    broken: &'a mut InvalidDeclarations,
     /// The ids that are written anywhere, and those that were made so far.
     ids: IndexSet<String>,
     /// The ids of the steps so far that run on the `hosts` of `defaults`.
@@ -192,10 +197,10 @@ impl Decoder<'_> {
         let id =
             fields.id.clone().unwrap_or_else(|| Sp::new(self.new_id(n, fields.title.as_deref()), text::head(tree)));
         let path = if outer.path.is_empty() { id.value.clone() } else { format!("{}/{}", outer.path, id.value) };
-        let own = Surroundings {
+        let own = StepEnvironment {
             idle_timeout: fields.idle_timeout.map(|Dur(idle)| idle),
             give_up_after: fields.give_up_after.map(|Dur(after)| after),
-            ..Surroundings::from_fields(fields.sudo.as_ref(), fields.env, fields.cwd, fields.timeout, diags)
+            ..StepEnvironment::from_fields(fields.sudo.as_ref(), fields.env, fields.cwd, fields.timeout, diags)
         };
         let mut inner = Outer { path: path.clone(), surroundings: own.within(&outer.surroundings), ..outer.clone() };
         if let Some(hosts) = &fields.hosts {
@@ -203,10 +208,10 @@ impl Decoder<'_> {
         } else if text::is_slip(tree, "hosts", &known) {
             inner.hosts = Some(Selector::broken(text::head(tree)));
         }
-        if fields.reach != Reach::Required {
+        if fields.reach != ReachPolicy::Required {
             inner.reach = fields.reach;
         }
-        let mut flow = Flow::decode(tree, diags);
+        let mut flow = StepFlow::decode(tree, diags);
         inner.run_on = flow.run_on.take().or(inner.run_on);
         flow.run_on.clone_from(&inner.run_on);
         inner.each = allowed_fields::loops(tree).next().or(outer.each);
@@ -215,13 +220,13 @@ impl Decoder<'_> {
             flow.always = self.steps(&text::decode::<Vec<Tree>>(always, diags).unwrap_or_default(), &inner);
         }
         let mut bodies = self.bodies(tree, &id.value, &inner).into_iter();
-        let body = bodies.next().or_else(|| alone(tree).then_some(Body::Watch));
-        let besides: Vec<Body> = bodies.collect();
+        let body = bodies.next().or_else(|| alone(tree).then_some(StepBody::Watch));
+        let besides: Vec<StepBody> = bodies.collect();
         if body.is_none() || !besides.is_empty() {
             self.broken.steps.insert(id.value.clone());
         }
-        let mut body = body.unwrap_or_else(|| Body::Group(Vec::new()));
-        if let Body::Use(uses) = &mut body {
+        let mut body = body.unwrap_or_else(|| StepBody::Group(Vec::new()));
+        if let StepBody::Use(uses) = &mut body {
             uses.hosts = text::key_span(tree, "hosts");
         }
         if let Some(outputs) = tree.get("outputs") {
@@ -255,7 +260,11 @@ impl Decoder<'_> {
             besides,
             undo,
             on_failure: fields.on_failure,
-            reach: if body.is_look() && inner.reach == Reach::Required { Reach::BestEffort } else { inner.reach },
+            reach: if body.is_look() && inner.reach == ReachPolicy::Required {
+                ReachPolicy::BestEffort
+            } else {
+                inner.reach
+            },
             sensitive: fields.sensitive,
             show: fields.show || body.is_look(),
             body,
@@ -284,7 +293,7 @@ impl Decoder<'_> {
     }
 
     /// Everything that the step does: one thing, or it was reported.
-    pub(super) fn bodies(&mut self, tree: &Tree, id: &str, inner: &Outer) -> Vec<Body> {
+    pub(super) fn bodies(&mut self, tree: &Tree, id: &str, inner: &Outer) -> Vec<StepBody> {
         let Node::Map(entries) = &tree.value else { return Vec::new() };
         let found: Vec<_> = entries.iter().filter(|(key, _)| is_body(&key.value)).collect();
         match found.as_slice() {
@@ -324,7 +333,7 @@ impl Decoder<'_> {
         id: &str,
         entries: impl IntoIterator<Item = (Sp<String>, Tree)>,
         decode: fn(&Tree, &Diagnostics) -> Option<Probe>,
-    ) -> Body {
+    ) -> StepBody {
         let mut probes = IndexMap::new();
         for (name, tree) in entries {
             if !text::is_snake(&name.value) {
@@ -337,10 +346,10 @@ impl Decoder<'_> {
                 None => self.add_outputs(id, vec![name.value]),
             }
         }
-        Body::Gather(probes)
+        StepBody::Gather(probes)
     }
 
-    fn body(&mut self, key: &Sp<String>, tree: &Tree, id: &str, inner: &Outer) -> Option<Body> {
+    fn body(&mut self, key: &Sp<String>, tree: &Tree, id: &str, inner: &Outer) -> Option<StepBody> {
         let diags = self.diags;
         if let Some(error) = short_form::error(&key.value, tree) {
             diags.push(error);
@@ -362,26 +371,26 @@ impl Decoder<'_> {
                     return None;
                 };
                 self.inspections.insert(id.to_owned(), Arc::clone(&own));
-                Body::Controller(own)
+                StepBody::Controller(own)
             }
             "pick" => {
                 let picks = Pick::decode_all(tree, diags).unwrap_or_default();
                 let lost = |name: &String| !picks.iter().any(|pick| pick.name.value == *name);
                 self.broken.targets.extend(Pick::names(tree).into_iter().filter(lost));
-                Body::Pick(picks)
+                StepBody::Pick(picks)
             }
-            "require" => Body::Judge(Judge::Require, Guard::decode_all(tree, diags)),
-            "symptom" => Body::Judge(Judge::Symptom, Guard::decode_all(tree, diags)),
-            "wait" => Body::Wait(Wait::decode(tree, diags)?),
-            gate if Gate::KEYS.contains(&gate) => Body::Gate(Gate::decode(gate, tree, diags)?),
-            "use" => Body::Use(Use::decode(tree, diags)?),
+            "require" => StepBody::Judge(JudgeKind::Require, Guard::decode_all(tree, diags)),
+            "symptom" => StepBody::Judge(JudgeKind::Symptom, Guard::decode_all(tree, diags)),
+            "wait" => StepBody::Wait(Wait::decode(tree, diags)?),
+            gate if Gate::KEYS.contains(&gate) => StepBody::Gate(Gate::decode(gate, tree, diags)?),
+            "use" => StepBody::Use(UseStep::decode(tree, diags)?),
             "steps" => {
                 let trees: Vec<Tree> = text::decode(tree, diags)?;
-                Body::Group(self.steps(&trees, inner))
+                StepBody::Group(self.steps(&trees, inner))
             }
             leaf => match registry::decode(leaf, tree, diags)? {
-                Leaf::Action(action) => Body::Action(action.into()),
-                Leaf::Controller(action) => Body::Controller(action.into()),
+                Leaf::Action(action) => StepBody::Action(action.into()),
+                Leaf::Controller(action) => StepBody::Controller(action.into()),
             },
         })
     }

@@ -16,7 +16,7 @@ const DEFAULT_GIVE_UP: Duration = Duration::from_secs(30);
 
 /// The user, environment, working directory and timeouts of a step.
 #[derive(Clone, Debug, Default)]
-pub struct Surroundings {
+pub struct StepEnvironment {
     /// Another user.
     pub sudo: Option<Sudo>,
     pub env: IndexMap<String, Text<Plain>>,
@@ -93,7 +93,7 @@ impl Sudo {
     }
 }
 
-impl Surroundings {
+impl StepEnvironment {
     /// With what the outer ones say where these say nothing.
     pub fn within(mut self, outer: &Self) -> Self {
         let mut env = outer.env.clone();

@@ -4,7 +4,7 @@ use refloat_action::InvokedProgram;
 use refloat_base::diag::Diagnostics;
 use refloat_text::{self as text, Tree};
 
-use super::model::{Body, Step};
+use super::model::{Step, StepBody};
 
 const NO_OUTPUT: &str = "refloat does not see the output; read the result with a later `gather` or `verify`";
 const AT_MOST_ONCE: &str = "remove it: a command at a terminal runs at most once";
@@ -30,7 +30,7 @@ const RUN_KEYS: [(&str, &str); 3] = [
 
 pub(super) fn check(step: &Step, tree: &Tree, diags: &Diagnostics) {
     let Some(span) = text::key_span(tree, "terminal").filter(|_| step.flow.terminal) else { return };
-    let (Body::Action(action), Some(run)) = (&step.body, tree.get("run")) else {
+    let (StepBody::Action(action), Some(run)) = (&step.body, tree.get("run")) else {
         let message = format!("`terminal` cannot be used with `{}`", step.body.key());
         diags.error("not-on-this", span, message).help("set it on a `run` step");
         return;

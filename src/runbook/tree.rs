@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use super::{Body, Pick, Runbook, Setting, Step, Use};
+use super::{ParamSetting, Pick, Runbook, Step, StepBody, UseStep};
 use refloat_action::guard::Guard;
 use refloat_action::probe::Probe;
 use refloat_action::transfer::Transfer;
@@ -13,7 +13,7 @@ use refloat_template::{Plain, Text};
 impl Step {
     /// The file that its action reads and writes elsewhere, if it does.
     pub fn transfer(&self) -> Option<&Transfer> {
-        if let Body::Action(action) = &self.body { action.transfer() } else { None }
+        if let StepBody::Action(action) = &self.body { action.transfer() } else { None }
     }
 
     /// The host that has this file, if the step names one.
@@ -37,18 +37,18 @@ impl Step {
     /// Adds itself and the steps inside of it. `parts`: those of the runbooks that it uses too.
     pub fn walk<'a>(&'a self, parts: bool, all: &mut Vec<&'a Self>) {
         all.push(self);
-        let members = if parts || matches!(self.body, Body::Group(_)) { self.members() } else { &[] };
+        let members = if parts || matches!(self.body, StepBody::Group(_)) { self.members() } else { &[] };
         members.iter().chain(&self.flow.always).for_each(|step| step.walk(parts, all));
     }
 
     pub fn picks(&self) -> &[Pick] {
-        if let Body::Pick(picks) = &self.body { picks } else { &[] }
+        if let StepBody::Pick(picks) = &self.body { picks } else { &[] }
     }
 
     /// The probe that shows the progress of its wait or watch.
     pub fn progress(&self) -> Option<&Probe> {
         match &self.body {
-            Body::Wait(wait) => wait.progress.as_deref(),
+            StepBody::Wait(wait) => wait.progress.as_deref(),
             _ => self.watch.as_ref()?.progress.as_deref(),
         }
     }
@@ -60,9 +60,9 @@ impl Step {
         guards.extend(self.done_when.iter().chain(&self.verify).chain(self.flow.until()));
         for body in bodies.chain(self.undo.steps().map(|step| &step.body)) {
             match body {
-                Body::Gather(all) => probes.extend(all.values()),
-                Body::Judge(_, all) => guards.extend(all),
-                Body::Wait(wait) => guards.extend(&wait.until),
+                StepBody::Gather(all) => probes.extend(all.values()),
+                StepBody::Judge(_, all) => guards.extend(all),
+                StepBody::Wait(wait) => guards.extend(&wait.until),
                 _ => {}
             }
         }
@@ -79,8 +79,10 @@ fn assign_stages<'a>(steps: &'a [Step], stage: &mut Option<&'a str>, all: &mut H
         let stage = if step.hook().is_some() { &mut None } else { &mut *stage };
         *stage = step.stage.as_deref().or(*stage);
         match (&step.body, *stage) {
-            (Body::Use(_), Some(stage)) => all.extend(step.and_inside().iter().map(|one| (one.path.as_str(), stage))),
-            (Body::Use(_), None) => assign_stages(step.members(), &mut None, all),
+            (StepBody::Use(_), Some(stage)) => {
+                all.extend(step.and_inside().iter().map(|one| (one.path.as_str(), stage)))
+            }
+            (StepBody::Use(_), None) => assign_stages(step.members(), &mut None, all),
             (_, own) => {
                 all.extend(own.map(|own| (step.path.as_str(), own)));
                 assign_stages(step.members(), stage, all);
@@ -127,11 +129,11 @@ impl Runbook {
     }
 
     /// The settings that are written in one of its own steps, and the `timeout` that an action inherits.
-    pub fn settings_of<'a>(&'a self, step: &'a Step) -> impl Iterator<Item = &'a Setting> {
+    pub fn settings_of<'a>(&'a self, step: &'a Step) -> impl Iterator<Item = &'a ParamSetting> {
         self.settings.iter().filter(move |setting| {
             let has = |step: &Step| step.span.contains(setting.span());
             let is_default =
-                || matches!(step.body, Body::Action(_)) && step.surroundings.timeout_at == Some(setting.span());
+                || matches!(step.body, StepBody::Action(_)) && step.surroundings.timeout_at == Some(setting.span());
             if has(step) { !step.members().iter().chain(&step.flow.always).any(has) } else { is_default() }
         })
     }
@@ -142,9 +144,9 @@ impl Runbook {
     }
 
     /// The parts: what uses them, the path of the step first, the outer before the inner.
-    pub fn parts(&self) -> impl Iterator<Item = (&Step, &Use, &Arc<Self>)> {
+    pub fn parts(&self) -> impl Iterator<Item = (&Step, &UseStep, &Arc<Self>)> {
         self.all_steps().into_iter().filter_map(|step| match &step.body {
-            Body::Use(uses) => Some((step, uses, uses.book.as_ref()?)),
+            StepBody::Use(uses) => Some((step, uses, uses.book.as_ref()?)),
             _ => None,
         })
     }

@@ -7,7 +7,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::nearest::suggest;
 use refloat_text::{Node, Sp, Tree};
 
-use super::model::{Body, Flow, Step, Undo, UndoEntry};
+use super::model::{Step, StepBody, StepFlow, UndoEntry, UndoStrategy};
 use super::step::{Decoder, Outer, is_body};
 
 /// Refuses `auto` on an action that cannot be undone automatically.
@@ -16,7 +16,7 @@ pub(super) fn alone(step: &Step, undo: Option<&Tree>, diags: &Diagnostics) {
         Node::List(entries) => entries.iter().find(|entry| is_auto(entry)),
         _ => Some(undo).filter(|undo| is_auto(undo)),
     });
-    if let (Some(auto), Body::Action(action)) = (auto, &step.body)
+    if let (Some(auto), StepBody::Action(action)) = (auto, &step.body)
         && !action.undoes_itself()
         && action.effect() != RerunEffect::Reads
     {
@@ -31,35 +31,37 @@ fn is_auto(tree: &Tree) -> bool {
 }
 
 impl Decoder<'_> {
-    pub(super) fn undo(&mut self, tree: &Tree, id: &Sp<String>, body: &Body, inner: &Outer) -> Undo {
+    pub(super) fn undo(&mut self, tree: &Tree, id: &Sp<String>, body: &StepBody, inner: &Outer) -> UndoStrategy {
         match &tree.value {
-            _ if is_auto(tree) => Undo::default(),
-            Node::Str(word) if word == "none" => Undo::None,
-            Node::Str(word) if word == "again" && matches!(body, Body::Action(action) if !action.writes_files()) => {
-                Undo::List(vec![entry(tree, id, body.clone(), Vec::new(), inner)])
+            _ if is_auto(tree) => UndoStrategy::default(),
+            Node::Str(word) if word == "none" => UndoStrategy::None,
+            Node::Str(word)
+                if word == "again" && matches!(body, StepBody::Action(action) if !action.writes_files()) =>
+            {
+                UndoStrategy::List(vec![entry(tree, id, body.clone(), Vec::new(), inner)])
             }
             Node::Str(word) if word == "again" => {
                 let message = format!("`{}` is not undone by running it again", body.key());
                 self.diags.error("no-undo", tree.span, message).help("write `undo: again` on the step that reloads");
-                Undo::default()
+                UndoStrategy::default()
             }
             Node::List(entries) => {
                 for again in entries.iter().filter(|entry| is_auto(entry)).skip(1) {
                     let message = "duplicate `auto`";
                     self.diags.error("wrong-value", again.span, message).help("remove one of them");
                 }
-                Undo::List(entries.iter().filter_map(|entry| self.undo_entry(entry, id, inner)).collect())
+                UndoStrategy::List(entries.iter().filter_map(|entry| self.undo_entry(entry, id, inner)).collect())
             }
             Node::Str(word) => {
                 let near = suggest(word, ["auto", "again", "none"]);
                 let message = format!("expected `auto`, `again`, `none` or a list of actions, found `{word}`");
                 self.diags.error("unknown-value", tree.span, message).maybe_help(near);
-                Undo::default()
+                UndoStrategy::default()
             }
             other => {
                 let message = format!("expected `auto`, `again`, `none` or a list of actions, found {}", other.kind());
                 self.diags.error("wrong-type", tree.span, message).help("write a list: one `- ` line for each action");
-                Undo::default()
+                UndoStrategy::default()
             }
         }
     }
@@ -86,7 +88,7 @@ impl Decoder<'_> {
         }
         let mut bodies = self.bodies(tree, "", inner).into_iter();
         let body = bodies.next()?;
-        if !matches!(body, Body::Action(_) | Body::Wait(_)) {
+        if !matches!(body, StepBody::Action(_) | StepBody::Wait(_)) {
             let message = format!("`{}` cannot undo anything", body.key());
             self.diags.error("wrong-undo", tree.span, message).help("use actions and `wait` in an `undo` list");
         }
@@ -95,7 +97,7 @@ impl Decoder<'_> {
 }
 
 /// An entry of an undo, in the surroundings of its step.
-fn entry(tree: &Tree, id: &Sp<String>, body: Body, besides: Vec<Body>, inner: &Outer) -> UndoEntry {
+fn entry(tree: &Tree, id: &Sp<String>, body: StepBody, besides: Vec<StepBody>, inner: &Outer) -> UndoEntry {
     UndoEntry::Step(Box::new(Step {
         span: tree.span,
         id: id.clone(),
@@ -105,7 +107,7 @@ fn entry(tree: &Tree, id: &Sp<String>, body: Body, besides: Vec<Body>, inner: &O
         why: None,
         hosts: inner.hosts.clone(),
         names_hosts: false,
-        flow: Flow { run_on: inner.run_on.clone(), ..Flow::default() },
+        flow: StepFlow { run_on: inner.run_on.clone(), ..StepFlow::default() },
         when: Vec::new(),
         done_when: Vec::new(),
         still: Vec::new(),
@@ -117,7 +119,7 @@ fn entry(tree: &Tree, id: &Sp<String>, body: Body, besides: Vec<Body>, inner: &O
         no_return: Vec::new(),
         backed_up: Vec::new(),
         besides,
-        undo: Undo::None,
+        undo: UndoStrategy::None,
         on_failure: None,
         reach: inner.reach,
         sensitive: false,

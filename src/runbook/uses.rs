@@ -8,7 +8,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_template::Data;
 use refloat_text::{self as text, Sp, Tree};
 
-use super::model::{Argument, Use};
+use super::model::{PartArgument, UseStep};
 
 /// The target of a part that `hosts` of the step becomes.
 pub const HOSTS: &str = "hosts";
@@ -24,11 +24,11 @@ pub(super) struct Fields {
     params: IndexMap<Sp<String>, Tree>,
 }
 
-impl Use {
+impl UseStep {
     pub(super) fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Self> {
         let fields: Fields = text::decode(tree, diags)?;
         let argument = |(name, tree): (Sp<String>, Tree)| {
-            (name.value, Argument { name: name.span, data: Data::as_written(&tree), tree, hosts: None })
+            (name.value, PartArgument { name: name.span, data: Data::as_written(&tree), tree, hosts: None })
         };
         let params = fields.params.into_iter().map(argument).collect();
         Some(Self { runbook: fields.runbook, params, hosts: None, book: None })

@@ -38,16 +38,16 @@ pub struct Watch {
     /// Guards that decide the result instead of the lines.
     pub until: Option<Wait>,
     /// Lines that must appear. With `until`, they are only reported.
-    pub expect: Vec<Entry>,
+    pub expect: Vec<WatchEntry>,
     /// Lines that must not appear.
-    pub never: Vec<Entry>,
+    pub never: Vec<WatchEntry>,
 }
 
 /// One line that is waited for.
 #[derive(Clone, Debug)]
-pub struct Entry {
+pub struct WatchEntry {
     pub span: Span,
-    pub pattern: Pattern,
+    pub pattern: WatchPattern,
     /// On how many hosts; on every one when not written.
     pub amount: Option<CountBound>,
     /// A later line that takes it back.
@@ -58,7 +58,7 @@ pub struct Entry {
 
 /// A matcher for log lines.
 #[derive(Clone, Debug)]
-pub enum Pattern {
+pub enum WatchPattern {
     /// The line contains this string.
     Line(Text<Plain>),
     /// It matches this.
@@ -125,8 +125,8 @@ impl Watch {
         if let (true, Err(why)) = (fields.log.is_literal(), fields.log.source().parse::<LogName>()) {
             diags.error("wrong-value", fields.log.source().span, why.to_string());
         }
-        let expect: Vec<Entry> = fields.expect.iter().filter_map(|tree| Entry::decode(tree, diags)).collect();
-        let never: Vec<Entry> = fields.never.iter().filter_map(|tree| Entry::decode(tree, diags)).collect();
+        let expect: Vec<WatchEntry> = fields.expect.iter().filter_map(|tree| WatchEntry::decode(tree, diags)).collect();
+        let never: Vec<WatchEntry> = fields.never.iter().filter_map(|tree| WatchEntry::decode(tree, diags)).collect();
         if let (Some(within), Some(settle)) = (&fields.within, &fields.settle) {
             wait::never_in_time(("settle", settle), within, diags);
         }
@@ -165,9 +165,9 @@ impl Watch {
 
     /// The named groups of the lines that are expected.
     pub fn groups(&self) -> Vec<String> {
-        let regex = |entry: &Entry| match &entry.pattern {
-            Pattern::Matches(text) => regex::Regex::new(&text.source().value).ok(),
-            Pattern::Line(_) => None,
+        let regex = |entry: &WatchEntry| match &entry.pattern {
+            WatchPattern::Matches(text) => regex::Regex::new(&text.source().value).ok(),
+            WatchPattern::Line(_) => None,
         };
         let names = |regex: regex::Regex| regex.capture_names().flatten().map(str::to_owned).collect::<Vec<_>>();
         self.expect.iter().filter_map(regex).flat_map(names).collect()
@@ -178,28 +178,28 @@ impl Watch {
         visit(&self.log);
         for entry in self.expect.iter().chain(&self.never) {
             match &entry.pattern {
-                Pattern::Line(text) => visit(text),
-                Pattern::Matches(text) => visit(text),
+                WatchPattern::Line(text) => visit(text),
+                WatchPattern::Matches(text) => visit(text),
             }
             entry.revoked_by.iter().for_each(|text| visit(text));
         }
     }
 }
 
-impl Entry {
+impl WatchEntry {
     fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Self> {
         let fields: EntryFields = text::decode(tree, diags)?;
         let pattern = match (fields.line, fields.matches) {
-            (Some(line), None) => Pattern::Line(line),
-            (None, Some(matches)) => Pattern::Matches(matches),
+            (Some(line), None) => WatchPattern::Line(line),
+            (None, Some(matches)) => WatchPattern::Matches(matches),
             (line, matches) => {
                 if !diags.has_errors_within(tree.span) {
                     diags
                         .error("no-line", tree.span, "expected either `line` or `matches`")
                         .help("write for example `{ line: ready }`");
                 }
-                let nothing = || Pattern::Line(Text::new(Sp::new(String::new(), Span::NOWHERE)));
-                matches.map(Pattern::Matches).or_else(|| line.map(Pattern::Line)).unwrap_or_else(nothing)
+                let nothing = || WatchPattern::Line(Text::new(Sp::new(String::new(), Span::NOWHERE)));
+                matches.map(WatchPattern::Matches).or_else(|| line.map(WatchPattern::Line)).unwrap_or_else(nothing)
             }
         };
         let amount = CountBound::decode(fields.exactly, fields.at_least, fields.at_most, diags);

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::access::settings::Names;
 use super::caller::area;
 use refloat_base::diag::Diagnostics;
-use refloat_runbook::{Body, Runbook};
+use refloat_runbook::{Runbook, StepBody};
 use refloat_text::Sp;
 
 /// Makes runs wait for other people: at each confirmation, and at the latest before the first change.
@@ -57,7 +57,7 @@ impl Required {
     /// None unless the runbook, or one that it uses, is in one of the areas.
     pub fn approvers(&self, book: &Runbook) -> Option<u32> {
         let used = book.all_steps().into_iter().filter_map(|step| match &step.body {
-            Body::Use(used) => used.book.as_deref(),
+            StepBody::Use(used) => used.book.as_deref(),
             _ => None,
         });
         let mut all = used.chain([book]).map(|book| area(&book.name.value));

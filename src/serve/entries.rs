@@ -14,7 +14,7 @@ use refloat_base::digest::Digest;
 use refloat_base::health::area;
 use refloat_base::span::Sources;
 use refloat_project::{self as project, CatalogEntry};
-use refloat_runbook::{AlertRule, Risk};
+use refloat_runbook::{AlertRule, RiskLevel};
 use refloat_text::built_in;
 
 /// A runbook is reread after this time anyway: a new template may have replaced a built-in one.
@@ -32,7 +32,7 @@ pub struct Entry {
     /// The alerts that it is for.
     pub alert: Option<AlertRule>,
     /// None if its head cannot be read.
-    pub risk: Option<Risk>,
+    pub risk: Option<RiskLevel>,
     /// Whether it is built in, and has joined the project's own runbooks although the settings do not name it.
     pub is_beside_own: bool,
     /// Whether a check needs a param that `rehearse` does not set.
@@ -65,7 +65,7 @@ impl Entry {
 
     /// Whether the server starts it only under a rule of `approvals`.
     pub fn needs_rule(&self) -> bool {
-        self.is_beside_own && self.risk == Some(Risk::Destructive)
+        self.is_beside_own && self.risk == Some(RiskLevel::Destructive)
     }
 
     pub fn diagnoses(&self) -> bool {

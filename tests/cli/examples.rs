@@ -5,23 +5,23 @@ use std::os::unix::fs::MetadataExt as _;
 use refloat::base::diag::Diagnostics;
 use refloat::base::span::Sources;
 use refloat::project;
-use refloat::runbook::Risk;
+use refloat::runbook::RiskLevel;
 use serde_json::Value;
 
 use crate::support::terminal::Terminal;
 use crate::support::{Capture as _, TestEnv, manual, tier};
 
 /// The everyday examples. The destructive ones delete a file, a pod, a transaction or a resource.
-const EVERYDAY: [(&str, Risk); 9] = [
-    ("certificate-expires", Risk::Reversible),
-    ("deployment-down", Risk::Destructive),
-    ("disk-full", Risk::Destructive),
-    ("long-queries", Risk::Destructive),
-    ("pod-not-ready", Risk::ReadOnly),
-    ("replace-resource", Risk::Destructive),
-    ("rolling-reboot", Risk::Reversible),
-    ("rotate-token", Risk::Reversible),
-    ("too-many-series", Risk::ReadOnly),
+const EVERYDAY: [(&str, RiskLevel); 9] = [
+    ("certificate-expires", RiskLevel::Reversible),
+    ("deployment-down", RiskLevel::Destructive),
+    ("disk-full", RiskLevel::Destructive),
+    ("long-queries", RiskLevel::Destructive),
+    ("pod-not-ready", RiskLevel::ReadOnly),
+    ("replace-resource", RiskLevel::Destructive),
+    ("rolling-reboot", RiskLevel::Reversible),
+    ("rotate-token", RiskLevel::Reversible),
+    ("too-many-series", RiskLevel::ReadOnly),
 ];
 
 const HERE: &str = "{ inventory: one, hosts: { h-1: { connect: { via: local } } } }";
@@ -70,7 +70,7 @@ fn everyday_examples_need_no_detour() {
         assert_eq!(findings, [""; 0], "{name}");
         let book = loaded.expect("a runbook").runbook;
         let changes = book.all_steps().iter().any(|step| step.changes_hosts());
-        assert_eq!((book.risk.value, changes), (risk, risk != Risk::ReadOnly), "{name}");
+        assert_eq!((book.risk.value, changes), (risk, risk != RiskLevel::ReadOnly), "{name}");
     }
 }
 

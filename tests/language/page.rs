@@ -7,7 +7,7 @@ use proptest::test_runner::{RngSeed, TestRunner};
 use refloat::base::diag::{Diagnostic, Diagnostics};
 use refloat::base::span::Sources;
 use refloat::runbook::page::{MAX_PAGE, MAX_PARAMS, MAX_STEPS, Markup, PageError, draft};
-use refloat::runbook::{self, Body, Templates};
+use refloat::runbook::{self, StepBody, TemplateFiles};
 use refloat::text::{self, Node, Tree};
 
 /// What Markdown, YAML, templates and shells give a meaning to; `¦` separates them. Each `W` becomes another word.
@@ -37,13 +37,13 @@ fn holds(page: &str) -> Result<(), TestCaseError> {
     let source = sources.add("page.yaml", yaml.as_str());
     let book = runbook::parse(source, &sources, &diags);
     if let Some(book) = &book {
-        runbook::validate(book, &sources, &Templates::new(), None, &diags);
+        runbook::validate(book, &sources, &TemplateFiles::new(), None, &diags);
     }
     let findings = diags.into_sorted();
     prop_assert!(findings.is_empty(), "{findings:?}\n{yaml}");
     for step in book.expect("a runbook").all_steps() {
         prop_assert!(
-            matches!(step.body, Body::Group(_)) || ["ask", "manual", "note"].contains(&step.body.key()),
+            matches!(step.body, StepBody::Group(_)) || ["ask", "manual", "note"].contains(&step.body.key()),
             "{yaml}"
         );
     }
@@ -166,7 +166,7 @@ fn findings(yaml: &str) -> Vec<Diagnostic> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let source = sources.add("page.yaml", yaml);
     if let Some(book) = runbook::parse(source, &sources, &diags) {
-        runbook::validate(&book, &sources, &Templates::new(), None, &diags);
+        runbook::validate(&book, &sources, &TemplateFiles::new(), None, &diags);
     }
     diags.into_sorted()
 }

@@ -7,7 +7,7 @@ use refloat::base::digest::Digest;
 use refloat::base::span::{SourceId, Sources};
 use refloat::inventory::Inventory;
 use refloat::plan::{self, OperatorInputs};
-use refloat::runbook::{self, Templates};
+use refloat::runbook::{self, TemplateFiles};
 use refloat::template::ShellScript;
 use refloat::text::yaml11;
 
@@ -28,7 +28,7 @@ fn findings(step: &str, inventory: Option<&str>) -> Vec<Diagnostic> {
     let source = sources.add("book", book(step));
     refloat::register();
     if let Some(runbook) = runbook::parse(source, &sources, &diags) {
-        runbook::validate(&runbook, &sources, &Templates::new(), inventory.as_ref(), &diags);
+        runbook::validate(&runbook, &sources, &TemplateFiles::new(), inventory.as_ref(), &diags);
     }
     diags.into_sorted().into_iter().filter(|found| found.code != "reversible-no-undo").collect()
 }
@@ -307,7 +307,7 @@ fn stored_plan_with_slips_still_opens() {
     let inventory = Inventory::from_sources(&[(hosts, PathBuf::new())], &sources, &diags).expect("an inventory");
     let source = sources.add("book", book("run: HERE"));
     let runbook = runbook::parse(source, &sources, &diags).expect("a runbook");
-    let plan = plan::build(runbook, inventory, &Templates::new(), &given, &mut sources, &diags).expect("a plan");
+    let plan = plan::build(runbook, inventory, &TemplateFiles::new(), &given, &mut sources, &diags).expect("a plan");
     let stored = String::from_utf8_lossy(&plan.stored).replace("HERE", "! source a\\n    verify:");
     let diags = Diagnostics::new();
     assert!(plan::restore(stored.as_bytes(), Digest::of("a"), &given, &mut sources, &diags).is_some());

@@ -3,7 +3,7 @@
 use refloat::base::diag::Diagnostics;
 use refloat::base::span::Sources;
 use refloat::project;
-use refloat::runbook::{Body, Risk, Runbook, Step};
+use refloat::runbook::{RiskLevel, Runbook, Step, StepBody};
 
 /// The points of no return of a runbook, or else its last irreversible step before the verification.
 fn last_irreversible(book: &Runbook) -> Vec<&Step> {
@@ -24,7 +24,7 @@ fn row(book: &Runbook, step: &Step) -> String {
         let ids: Vec<&str> = grounds.iter().filter(|it| is_meant(it)).map(|it| it.id.value.as_str()).collect();
         if ids.is_empty() { "-".to_owned() } else { ids.join(" ") }
     };
-    let guards = column(&|it| matches!(it.body, Body::Judge(..) | Body::Wait(_)));
+    let guards = column(&|it| matches!(it.body, StepBody::Judge(..) | StepBody::Wait(_)));
     assert_ne!(guards, "-", "{} has no guard before `{}`", book.name.value, step.path);
     [book.name.value.clone(), step.path.clone(), guards, column(&Step::is_confirmation), column(&Step::changes_hosts)]
         .join("\t")
@@ -34,7 +34,8 @@ fn row(book: &Runbook, step: &Step) -> String {
 fn each_destructive_runbook_has_its_row() {
     refloat::register();
     let mut rows = Vec::new();
-    for listed in project::built_in().filter(|it| it.book.as_ref().is_some_and(|it| it.risk.value == Risk::Destructive))
+    for listed in
+        project::built_in().filter(|it| it.book.as_ref().is_some_and(|it| it.risk.value == RiskLevel::Destructive))
     {
         let project::LoadedRunbook { runbook: book, .. } =
             project::runbook(&listed.file, None, &mut Sources::default(), &Diagnostics::default()).expect("a runbook");

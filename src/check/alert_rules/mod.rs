@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 
 use promql::Kept;
 use refloat_base::nearest::nearest;
-use refloat_runbook::{ALERT_NAME, AlertRule, Labels};
+use refloat_runbook::{ALERT_NAME, AlertLabels, AlertRule};
 use refloat_text::{self as text, NotYaml};
 use refloat_view::{AlertCoverage, AlertMisfit};
 
@@ -37,7 +37,7 @@ pub struct AlertingRules {
 #[derive(Debug)]
 struct Rule {
     /// Its name, and the labels that it sets. A value may be a template.
-    labels: Labels,
+    labels: AlertLabels,
     /// The labels that its expression can give.
     kept: Kept,
 }

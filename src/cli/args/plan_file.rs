@@ -17,7 +17,7 @@ use refloat_controller as controller;
 use refloat_plan::{self as plan, Plan, PlanFile};
 use refloat_project::{self as project, PlanInputs};
 use refloat_report::escape;
-use refloat_runbook::{Body, ValueType, Wants};
+use refloat_runbook::{GateInput, StepBody, ValueType};
 
 /// The maximum number of differences to show.
 const SHOWN: usize = 20;
@@ -53,11 +53,11 @@ pub fn tell(file: &Path, plan: &Plan) {
     outln!("Run it: refloat run --plan {typed}");
     let gates = || {
         plan.runbook.all_steps().into_iter().filter_map(|step| match &step.body {
-            Body::Gate(gate) => Some(&gate.wants),
+            StepBody::Gate(gate) => Some(&gate.wants),
             _ => None,
         })
     };
-    if gates().any(|wants| matches!(wants, Wants::Consent(Some(_)))) {
+    if gates().any(|wants| matches!(wants, GateInput::Consent(Some(_)))) {
         let digest = plan.digest.short();
         outln!("Run it without a terminal: refloat run --plan {typed} --confirm VALUE@{digest}");
     }

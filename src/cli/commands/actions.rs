@@ -7,7 +7,7 @@ use crate::args::{CommonArgs, OutputFormat};
 use crate::ui::{help_text, print};
 use refloat_base::exit::Exit;
 use refloat_base::nearest::nearest;
-use refloat_runbook::{About, bodies};
+use refloat_runbook::{StepKindInfo, bodies};
 use refloat_text::schema;
 
 #[derive(Args, Debug)]
@@ -46,14 +46,14 @@ pub fn run(args: &ActionsArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     Ok(Exit::Ok)
 }
 
-fn document(about: &About) -> Value {
+fn document(about: &StepKindInfo) -> Value {
     json!({
         "name": about.key, "about": about.about, "effect": about.effect, "example": about.example,
         "schema": schema::whole(about.schema),
     })
 }
 
-fn text(about: &About) -> String {
+fn text(about: &StepKindInfo) -> String {
     use std::fmt::Write as _;
     let mut out = format!("{}: {}\n\nEffect: {}.\n", about.key, about.about, about.effect);
     let schema = schema::whole(about.schema);

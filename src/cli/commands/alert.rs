@@ -22,7 +22,7 @@ use refloat_check::{AlertPlan, AlertingRules};
 use refloat_inventory::Inventory;
 use refloat_project::{self as project, CatalogEntry, FileKind};
 use refloat_report::{self as report, escape};
-use refloat_runbook::{ALERT_NAME, AlertRule, Labels};
+use refloat_runbook::{ALERT_NAME, AlertLabels, AlertRule};
 use refloat_transport::shared::Shared;
 use refloat_transport::ssh::Options;
 use refloat_view::{AlertFindings, AlertReport, AlertVerdict, CommandLine};
@@ -146,8 +146,8 @@ fn candidates(named: &[PathBuf], common: &CommonArgs) -> Result<Vec<Candidate>, 
     if diags.has_errors() { Err(print::findings(&sources, &diags.into_sorted(), common)) } else { Ok(all) }
 }
 
-fn labels(given: &[(String, String)]) -> Result<Labels, Exit> {
-    let mut labels = Labels::new();
+fn labels(given: &[(String, String)]) -> Result<AlertLabels, Exit> {
+    let mut labels = AlertLabels::new();
     for (name, value) in given {
         if labels.insert(name.clone(), value.clone()).is_some() {
             return Err(format!("the label `{}` is given twice", escape(name))).or_exit(Exit::Usage);
@@ -160,7 +160,7 @@ fn labels(given: &[(String, String)]) -> Result<Labels, Exit> {
     }
 }
 
-fn no_runbook(labels: &Labels, candidates: &[Candidate]) -> String {
+fn no_runbook(labels: &AlertLabels, candidates: &[Candidate]) -> String {
     let name = &labels[ALERT_NAME];
     let needs = |one: &Candidate| {
         let others = one.rule.matches.iter().filter(|(label, _)| *label != ALERT_NAME);

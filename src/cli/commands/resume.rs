@@ -16,7 +16,7 @@ use refloat_base::ids::RunId;
 use refloat_exec::{Engine, EngineError, MarkedOutcome, ResumeRequest, Resumption};
 use refloat_journal::JournalLocation;
 use refloat_report::escape;
-use refloat_runbook::Risk;
+use refloat_runbook::RiskLevel;
 use refloat_transport::passwords::Passwords;
 
 #[derive(Args, Debug, Default)]
@@ -113,7 +113,7 @@ async fn resume_run(
     let resumption = Resumption::new(request, &run.state, found)?;
     let bytes = engine.stored_plan(&run).await?.ok_or_else(|| EngineError::PlanMissing(run.id.clone()))?;
     let plan = stored::restore_run(&bytes, &run.state, &args.param, common)?;
-    if is_unconfirmed && plan.runbook.risk.value == Risk::Destructive {
+    if is_unconfirmed && plan.runbook.risk.value == RiskLevel::Destructive {
         print::error(format!(
             "this run is destructive, and not the newest; to resume it, name it: refloat resume {}",
             run.id

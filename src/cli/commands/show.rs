@@ -18,7 +18,7 @@ use refloat_inventory::Selector;
 use refloat_plan::{InventoryTargets, describe, listed, procedure};
 use refloat_project::LoadedRunbook;
 use refloat_report::{runbook_json, runbook_markdown, runbook_overview, runbook_text};
-use refloat_runbook::{Runbook, Values};
+use refloat_runbook::{ParamValues, Runbook};
 use refloat_text::{Node, Sp, Tree};
 
 /// `refloat show`
@@ -89,8 +89,8 @@ fn given(
     book: &Runbook,
     sources: &mut Sources,
     diags: &Diagnostics,
-) -> (IndexMap<String, Selector>, Values) {
-    let (mut given, mut values, settings) = (IndexMap::new(), Values::new(), book.setting_params());
+) -> (IndexMap<String, Selector>, ParamValues) {
+    let (mut given, mut values, settings) = (IndexMap::new(), ParamValues::new(), book.setting_params());
     for (name, value) in params {
         match book.params.get(name) {
             Some(param) if param.limits.kind.is_target() => {}

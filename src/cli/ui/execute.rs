@@ -19,7 +19,7 @@ use refloat_exec::{CancelLevel, ClaimedRun, PromptPolicy, RunSession, SessionWir
 use refloat_journal::ListedRun;
 use refloat_plan::Plan;
 use refloat_report::{self as report, Reporter};
-use refloat_runbook::Risk;
+use refloat_runbook::RiskLevel;
 use refloat_transport::Transport;
 use refloat_transport::passwords::Passwords;
 use refloat_transport::route::Routes;
@@ -37,7 +37,7 @@ pub struct AnswerArgs {
 impl AnswerArgs {
     /// From `--confirm` and `--yes`.
     pub fn new(plan: &Plan, confirm: &[(String, String)], yes: bool) -> Self {
-        let destructive = plan.runbook.risk.value == Risk::Destructive;
+        let destructive = plan.runbook.risk.value == RiskLevel::Destructive;
         let given = confirm.iter().map(|(value, _)| value.clone()).collect();
         Self { given, yes: yes && !destructive, defaults: !destructive, asking: PromptPolicy::AtGates }
     }

@@ -15,7 +15,7 @@ use refloat_base::reason::ReasonCode;
 use refloat_base::words::clip;
 use refloat_event::{Duty, QuestionKind, StepStage, UnitPhase};
 use refloat_plan::{self as plan, HostValues};
-use refloat_runbook::{Body, Judge, Reach, Risk, Step};
+use refloat_runbook::{JudgeKind, ReachPolicy, RiskLevel, Step, StepBody};
 
 /// The word that confirms duties.
 const DUTY: &str = "duty";
@@ -43,7 +43,7 @@ impl Run {
             let still = step.still.iter().filter_map(|id| scope.book().step(&id.value));
             named.extend(
                 still
-                    .filter(|guard| !own || matches!(guard.body, Body::Judge(Judge::Symptom, _)))
+                    .filter(|guard| !own || matches!(guard.body, StepBody::Judge(JudgeKind::Symptom, _)))
                     .map(|guard| guard.path.clone()),
             );
         }
@@ -53,12 +53,12 @@ impl Run {
             let skipped = stage.as_ref().and_then(StepStage::skipped).is_some();
             // a guard in a loop or in another duty applies only to that item or duty
             let is_apart = book.around(step).iter().any(|outer| outer.flow.has_items() || outer.is_late());
-            stage.is_some() && !is_apart && !step.flow.has_items() && (!skipped || step.reach != Reach::Required)
+            stage.is_some() && !is_apart && !step.flow.has_items() && (!skipped || step.reach != ReachPolicy::Required)
         };
-        let destructive = book.risk.value == Risk::Destructive;
+        let destructive = book.risk.value == RiskLevel::Destructive;
         let before = book.all_steps().into_iter().take_while(|step| step.path != late.path);
         let counts = before.filter_map(|step| {
-            let general = bare && matches!(step.body, Body::Judge(Judge::Require, _)) && was_asked(step);
+            let general = bare && matches!(step.body, StepBody::Judge(JudgeKind::Require, _)) && was_asked(step);
             let named = named.contains(&step.path);
             (named || general).then_some(EarlierGuard { step, whole: named || destructive })
         });
@@ -82,7 +82,7 @@ impl Run {
                 changes.entry(own).or_default().push(&duty.host);
             }
         }
-        let destructive = self.plan.runbook.risk.value == Risk::Destructive;
+        let destructive = self.plan.runbook.risk.value == RiskLevel::Destructive;
         let Some((_, first)) =
             duties.first().filter(|_| !doubts.is_empty() || destructive && attended && !changes.is_empty())
         else {
@@ -119,8 +119,9 @@ impl Run {
     async fn doubts(&self, at: &WalkPosition, duty: &Duty, late: &Step) -> Result<Vec<String>, Halt> {
         let mut doubts = Vec::new();
         for EarlierGuard { step, whole } in self.earlier_guards(at, late) {
-            let counts =
-                |host: &str| step.reach == Reach::Required || at.includes(host) && self.hosts.link(host).is_some();
+            let counts = |host: &str| {
+                step.reach == ReachPolicy::Required || at.includes(host) && self.hosts.link(host).is_some()
+            };
             let mut judgements = self.guards().judge_again(&at.later_at(step), step, counts).await?;
             judgements.retain(|judged| {
                 let here = |host: &Option<String>| whole || host.as_ref() == Some(&duty.host);
@@ -145,7 +146,9 @@ impl Run {
 fn changes_of(at: &WalkPosition, late: &Step, host: &str) -> Vec<String> {
     let (all, mut lines) = (late.and_inside(), IndexSet::new());
     for &step in all.iter().filter(|step| step.changes_hosts()) {
-        let (at, Body::Action(action), Some(selector)) = (at.later_at(step), &step.body, &step.hosts) else { continue };
+        let (at, StepBody::Action(action), Some(selector)) = (at.later_at(step), &step.body, &step.hosts) else {
+            continue;
+        };
         let titled = all[1..].iter().find(|outer| outer.title.is_some() && outer.encloses(&step.path)).unwrap_or(&step);
         let scope = at.scope.ahead();
         let sketch =

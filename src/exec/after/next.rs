@@ -6,7 +6,7 @@ use crate::walk::place::WalkPosition;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{Outcome, RunState, StepOutcome, StepStage, UnitPhase, UnitState};
 use refloat_plan as plan;
-use refloat_runbook::{Body, Step};
+use refloat_runbook::{Step, StepBody};
 
 impl Run {
     /// Builds the `next` lines of a stopped run. Commands that the stop itself names come first.
@@ -60,7 +60,7 @@ impl Run {
         let failed: Vec<&Step> = self.plan.runbook.all_steps().into_iter().filter(has_failed).collect();
         let [step] = failed[..] else { return false };
         step.path == path
-            && matches!(step.body, Body::Action(_))
+            && matches!(step.body, StepBody::Action(_))
             && state.open_units().next().is_none()
             && plan::readers(&at.scope.around(path), step).is_empty()
     }

@@ -10,7 +10,7 @@ use crate::walk::progress::changes;
 use refloat_base::clock::Timestamp;
 use refloat_event::{RunState, StepOutcome, StepStage, UnitPhase, UnitState, Verdict};
 use refloat_plan::Plan;
-use refloat_runbook::{Body, Step};
+use refloat_runbook::{Step, StepBody};
 use refloat_transport::Claims;
 
 use super::next::has_to_retry;
@@ -159,10 +159,10 @@ fn skippable(plan: &Plan, state: &RunState) -> Vec<FailedStep> {
     let has_changed = changes(plan, state).next().is_some();
     let can_skip = |step: &&Step| {
         let inside = step.and_inside();
-        let has_gate = inside.iter().any(|inner| matches!(inner.body, Body::Gate(_)));
+        let has_gate = inside.iter().any(|inner| matches!(inner.body, StepBody::Gate(_)));
         let is_open = state.open_units().any(|unit| unit.start.unit.step == step.path);
         let is_innermost = is_bad(step) && !inside.iter().any(|inner| inner.path != step.path && is_bad(inner));
-        is_innermost && !has_gate && !is_open && (has_changed || matches!(step.body, Body::Action(_)))
+        is_innermost && !has_gate && !is_open && (has_changed || matches!(step.body, StepBody::Action(_)))
     };
     let failed = |step: &Step| FailedStep {
         step: step.path.clone(),
@@ -173,7 +173,7 @@ fn skippable(plan: &Plan, state: &RunState) -> Vec<FailedStep> {
 
 /// Whether a step is a pending, conditional gate with approvers. Skipping another step could change the condition and bypass it.
 fn may_be_left_out(plan: &Plan, state: &RunState, gate: &Step) -> bool {
-    if !matches!(gate.body, Body::Gate(_)) || !gate.needs_approval() {
+    if !matches!(gate.body, StepBody::Gate(_)) || !gate.needs_approval() {
         return false;
     }
     let mut steps = plan.runbook.around(gate);

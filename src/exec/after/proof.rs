@@ -17,7 +17,7 @@ use refloat_base::hooks::is_hook;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{RunEnd, RunState, SkipReason, StepStage, UnitPhase, Verdict};
 use refloat_journal::{JournalError, RunLog};
-use refloat_runbook::{Body, Judge, Reach, Runbook, Step};
+use refloat_runbook::{JudgeKind, ReachPolicy, Runbook, Step, StepBody};
 
 /// Timeout for judging an earlier guard.
 const GLANCE: Duration = Duration::from_secs(15);
@@ -46,7 +46,7 @@ impl<'a> ProofSteps<'a> {
         let Some((first, last)) = all.iter().position(is_change).zip(all.iter().rposition(is_change)) else {
             return Self::default();
         };
-        let counts = |step: &&Step| step.reach != Reach::Later && ran(step) && !in_loop(step);
+        let counts = |step: &&Step| step.reach != ReachPolicy::Later && ran(step) && !in_loop(step);
         let repeats = |step: &&Step| {
             only_reads(step) && !matches!(stage(step).and_then(StepStage::skipped), Some((SkipReason::ByOperator, _)))
         };
@@ -57,12 +57,12 @@ impl<'a> ProofSteps<'a> {
             }
         }
         // reads after the last guard prove nothing
-        let judges = |step: &&Step| matches!(step.body, Body::Judge(..) | Body::Wait(_));
+        let judges = |step: &&Step| matches!(step.body, StepBody::Judge(..) | StepBody::Wait(_));
         let needed = proof.last.iter().rposition(|step| step.and_inside().iter().any(judges));
         proof.last.truncate(needed.map_or(0, |last| last + 1));
         let is_result = |(n, step): &(usize, &Step)| {
             let is_repeated = proof.last.iter().any(|whole| whole.path == step.path || whole.encloses(&step.path));
-            let waits = *n > first && matches!(step.body, Body::Wait(_));
+            let waits = *n > first && matches!(step.body, StepBody::Wait(_));
             (waits || !step.verify.is_empty()) && !step.flow.has_items() && !is_repeated
         };
         proof.earlier =
@@ -73,17 +73,21 @@ impl<'a> ProofSteps<'a> {
 
 /// Whether repeating a step changes nothing, asks no question and keeps the targets.
 fn only_reads(step: &Step) -> bool {
-    step.reach != Reach::Later
+    step.reach != ReachPolicy::Later
         && match step.body {
-            Body::Gather(_) | Body::Judge(Judge::Require, _) | Body::Wait(_) | Body::Group(_) | Body::Use(_) => true,
-            Body::Controller(_) => ["set", "inspect"].contains(&step.body.key()),
+            StepBody::Gather(_)
+            | StepBody::Judge(JudgeKind::Require, _)
+            | StepBody::Wait(_)
+            | StepBody::Group(_)
+            | StepBody::Use(_) => true,
+            StepBody::Controller(_) => ["set", "inspect"].contains(&step.body.key()),
             _ => false,
         }
 }
 
 /// Returns the guards of a step in [`ProofSteps::earlier`].
 fn result(step: &Step) -> &[Guard] {
-    if let Body::Wait(wait) = &step.body { &wait.until } else { &step.verify }
+    if let StepBody::Wait(wait) = &step.body { &wait.until } else { &step.verify }
 }
 
 impl Run {
@@ -126,7 +130,7 @@ impl Run {
         for &step in &proof.earlier {
             let (at, Some(hosts)) = (at.later_at(step), self.proved_on(step)) else { continue };
             let held = match &step.body {
-                Body::Wait(wait) => self.guards().wait(&at, wait, step, &hosts).await,
+                StepBody::Wait(wait) => self.guards().wait(&at, wait, step, &hosts).await,
                 _ => self.guards().verify(&at, step, &hosts).await,
             };
             held.map_err(|halt| (step.path.clone(), halt))?;

@@ -18,7 +18,7 @@ use refloat_action::guard::{Guard, GuardJudgement, GuardKind, GuardObservation, 
 use refloat_action::probe::Probe;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::Forecast;
-use refloat_runbook::{Judge, OnFailure, Step};
+use refloat_runbook::{JudgeKind, OnFailure, Step};
 use refloat_template::Value;
 
 use super::Check;
@@ -30,7 +30,7 @@ use crate::steps::show;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Asked {
     /// `require`, `symptom`.
-    Judge(Judge),
+    Judge(JudgeKind),
     /// `wait`, with its timeout. A dry run polls once.
     Wait(Duration),
     /// `verify`, on hosts that need no change.
@@ -80,7 +80,7 @@ impl Check<'_> {
                 found.extend(own);
             }
         }
-        if asked == Asked::Judge(Judge::Symptom) {
+        if asked == Asked::Judge(JudgeKind::Symptom) {
             found = self.check_symptom(step, &findings, found).await?;
         }
         if found.is_empty() && !matches!(asked, Asked::Afterwards | Asked::Until) {
@@ -114,7 +114,7 @@ impl Check<'_> {
             // a change on another host may fix this: a server started there can become the leader here
             let afar = || self.decided_afar().filter(|_| judgement.others);
             let changed = || match asked {
-                Asked::Judge(Judge::Require) => self.likely_decided_by(guard, &hosts).or_else(afar),
+                Asked::Judge(JudgeKind::Require) => self.likely_decided_by(guard, &hosts).or_else(afar),
                 _ => self.decided_by(hosts.iter().copied(), judgement.observes).or_else(afar),
             };
             let why = match &judgement.message {
@@ -134,7 +134,7 @@ impl Check<'_> {
                 (None, Asked::Until) => {
                     Forecast::UnknownUntil { step: step.id.value.clone(), reason: redact(format!("fails now: {why}")) }
                 }
-                (None, Asked::Judge(Judge::Symptom)) if seen.verdict == GuardTruth::Fails => {
+                (None, Asked::Judge(JudgeKind::Symptom)) if seen.verdict == GuardTruth::Fails => {
                     Forecast::Absent { reason: reason(ReasonCode::SymptomAbsent, why) }
                 }
                 (None, _) if seen.unheard => Forecast::Blocked { reason: reason(ReasonCode::GuardUnknown, why) },

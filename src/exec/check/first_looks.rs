@@ -8,7 +8,7 @@ use crate::run::DryRunOptions;
 use refloat_action::RunEnding;
 use refloat_event::{Forecast, RunState};
 use refloat_plan::Plan;
-use refloat_runbook::{Body, Judge, Step};
+use refloat_runbook::{JudgeKind, Step, StepBody};
 use refloat_transport::Transport;
 
 use super::Check;
@@ -26,7 +26,7 @@ pub async fn first_looks(
 
 /// Whether the looks go on after a step that has no answer.
 pub(super) fn only_informs(step: &Step) -> bool {
-    step.body.is_look() || matches!(step.body, Body::Judge(Judge::Symptom, _))
+    step.body.is_look() || matches!(step.body, StepBody::Judge(JudgeKind::Symptom, _))
 }
 
 impl Check<'_> {

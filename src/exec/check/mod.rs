@@ -33,7 +33,7 @@ use refloat_base::secret::Redacted;
 use refloat_event::{EventKind, Forecast, RunEnd, RunState, SkipReason, StepOutcome, Unit, Verdict};
 use refloat_journal::JournalError;
 use refloat_plan::{HostValues, StepNeed};
-use refloat_runbook::{Body, Reach, Step};
+use refloat_runbook::{ReachPolicy, Step, StepBody};
 use refloat_template::{UnknownReason, Value};
 use refloat_transport::Claims;
 
@@ -180,7 +180,7 @@ impl StepDriver for DryRun {
 
     fn picked_later(&self, at: &WalkPosition, step: &Step) -> Option<String> {
         let given = match &step.body {
-            Body::Use(uses) => uses.params.values().filter_map(|argument| argument.hosts.as_ref()).collect(),
+            StepBody::Use(uses) => uses.params.values().filter_map(|argument| argument.hosts.as_ref()).collect(),
             _ => Vec::new(),
         };
         step.hosts.iter().chain(given).find_map(|selector| at.scope.waits_for(selector))
@@ -240,8 +240,8 @@ impl StepDriver for DryRun {
             return;
         }
         match step.body {
-            Body::Action(_) => at.scope.foresee(id, ""),
-            Body::Group(_) | Body::Use(_) => {
+            StepBody::Action(_) => at.scope.foresee(id, ""),
+            StepBody::Group(_) | StepBody::Use(_) => {
                 at.scope.foresee(id, "");
                 for host in hosts {
                     at.scope.foresee(id, host);
@@ -264,8 +264,8 @@ impl StepDriver for DryRun {
             let check = self.check(run, at);
             let events = whys.iter().map(|(host, why)| check.foreseen_unreachable(step, host, why));
             match run.reach(step) {
-                Reach::Required => missing.keys().for_each(|host| at.scope.foresee(&step.id.value, host)),
-                Reach::BestEffort | Reach::Later => run.lose_unreachable(at, step, &whys),
+                ReachPolicy::Required => missing.keys().for_each(|host| at.scope.foresee(&step.id.value, host)),
+                ReachPolicy::BestEffort | ReachPolicy::Later => run.lose_unreachable(at, step, &whys),
             }
             Ok(run.record(events.collect::<Vec<_>>()).await?)
         })
@@ -365,15 +365,17 @@ impl Check<'_> {
         }
         self.look_closer(step, hosts).await?;
         match &step.body {
-            Body::Action(action) => self.check_action(&**action, step, hosts).await,
-            Body::Gather(probes) => self.check_gather(probes, step, hosts).await,
-            Body::Pick(picks) => self.check_pick(picks, step).await,
-            Body::Judge(judge, guards) => self.check_guards(guards, step, hosts, asking::Asked::Judge(*judge)).await,
-            Body::Wait(wait) => self.check_guards(&wait.until, step, hosts, asking::Asked::Wait(wait.within)).await,
-            Body::Watch => self.check_watch(step, hosts).await,
-            Body::Gate(gate) => self.check_gate(gate, step, hosts).await,
-            Body::Controller(action) => self.check_controller(&**action, step, hosts).await,
-            Body::Use(_) | Body::Group(_) => Ok(()),
+            StepBody::Action(action) => self.check_action(&**action, step, hosts).await,
+            StepBody::Gather(probes) => self.check_gather(probes, step, hosts).await,
+            StepBody::Pick(picks) => self.check_pick(picks, step).await,
+            StepBody::Judge(judge, guards) => {
+                self.check_guards(guards, step, hosts, asking::Asked::Judge(*judge)).await
+            }
+            StepBody::Wait(wait) => self.check_guards(&wait.until, step, hosts, asking::Asked::Wait(wait.within)).await,
+            StepBody::Watch => self.check_watch(step, hosts).await,
+            StepBody::Gate(gate) => self.check_gate(gate, step, hosts).await,
+            StepBody::Controller(action) => self.check_controller(&**action, step, hosts).await,
+            StepBody::Use(_) | StepBody::Group(_) => Ok(()),
         }
     }
 
@@ -428,7 +430,7 @@ impl Check<'_> {
         if stop.kind == StopKind::Cancelled {
             return Err(stop.into());
         }
-        if let Body::Pick(picks) = &step.body {
+        if let StepBody::Pick(picks) = &step.body {
             for pick in picks {
                 self.at.scope.leave_open(&pick.name.value);
             }
@@ -547,9 +549,9 @@ impl Check<'_> {
     pub(super) fn foreseen_unreachable(&self, step: &Step, host: &str, why: &Reason<String>) -> EventKind {
         let text = |words: &str| self.run.redactor().redact(format!("{words}{why}"));
         let forecast = match self.run.reach(step) {
-            Reach::Required => self.blocked(why),
-            Reach::BestEffort => Forecast::Skipped { code: SkipReason::Unreachable, reason: text("") },
-            Reach::Later => Forecast::Skipped {
+            ReachPolicy::Required => self.blocked(why),
+            ReachPolicy::BestEffort => Forecast::Skipped { code: SkipReason::Unreachable, reason: text("") },
+            ReachPolicy::Later => Forecast::Skipped {
                 code: SkipReason::Unreachable,
                 reason: text("a duty until the host is reachable: "),
             },

@@ -18,7 +18,7 @@ use refloat_base::health::Health;
 use refloat_base::reason::Reason;
 use refloat_event::{Forecast, NoteCode, RunState, Symptom, UncheckedReason, UncheckedStep};
 use refloat_plan::{self as plan, HostValues, NeedKind, NeedRole, PlacedStep};
-use refloat_runbook::{Body, Step};
+use refloat_runbook::{Step, StepBody};
 
 use super::Check;
 
@@ -201,7 +201,7 @@ impl Check<'_> {
         };
         let is_decided = !of.only_if.is_empty();
         let gathered = scope.book().own_steps().into_iter().filter_map(|step| match &step.body {
-            Body::Gather(probes) if is_decided => Some(probes.values()),
+            StepBody::Gather(probes) if is_decided => Some(probes.values()),
             _ => None,
         });
         gathered.flatten().chain(of.unless.iter().flat_map(|step| &step.done_when).filter_map(Guard::probe)).any(asks)

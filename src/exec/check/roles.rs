@@ -12,7 +12,7 @@ use refloat_base::health::Health;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::{EventKind, Obstacle, RunState, Unit};
 use refloat_plan::{Plan, StepNeed};
-use refloat_runbook::Judge;
+use refloat_runbook::JudgeKind;
 
 use super::asking::Asked;
 use super::{Check, survey};
@@ -96,7 +96,7 @@ impl Check<'_> {
     pub(super) fn adds_nothing(&self, asked: Asked) -> bool {
         matches!(self.dry.roles, RehearsalRole::Other(_))
             && match asked {
-                Asked::Judge(judge) => judge == Judge::Symptom,
+                Asked::Judge(judge) => judge == JudgeKind::Symptom,
                 Asked::Wait(_) | Asked::Afterwards | Asked::Until => self.dry.known().changes.all().next().is_some(),
             }
     }

@@ -9,7 +9,7 @@ use refloat_base::ids::RunId;
 use refloat_base::secret::Redactor;
 use refloat_event::{Duty, EventKind, HeldLocks, RunHeader, RunState, RunTakeover};
 use refloat_journal::{Journal, JournalError};
-use refloat_runbook::Risk;
+use refloat_runbook::RiskLevel;
 
 use super::stored::StoredRun;
 
@@ -37,7 +37,7 @@ impl Successor {
 
 /// The locks of a run that may replace duties. Dry runs and drills record none.
 pub(super) fn locks_of_recovery(run: &RunHeader) -> Option<&HeldLocks> {
-    run.locks.as_ref().filter(|_| run.risk == Risk::Destructive.word())
+    run.locks.as_ref().filter(|_| run.risk == RiskLevel::Destructive.word())
 }
 
 /// Closes the duties of a run that are replaced, and opens those that are no longer. Returns whether there were any.

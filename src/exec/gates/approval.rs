@@ -27,7 +27,7 @@ use refloat_event::{
 };
 use refloat_journal::RunLog;
 use refloat_plan::Plan;
-use refloat_runbook::{Approvers, Body, Step};
+use refloat_runbook::{Approvers, Step, StepBody};
 use refloat_template::Value;
 use refloat_view::ApprovalView;
 
@@ -265,7 +265,7 @@ impl Poll<'_> {
             losses: Some(briefing.losses.clone()),
             earlier: briefing.earlier.clone(),
             votes: votes.map(|(at, vote)| format!("{} {}: {}", at.rfc3339(), vote.words(), vote.reason)).collect(),
-            by_rule: !matches!(step.body, Body::Gate(_)) && self.request.answer.is_none(),
+            by_rule: !matches!(step.body, StepBody::Gate(_)) && self.request.answer.is_none(),
             missing: self.missing(state),
             cannot_approve: self.cannot_approve(state, reader).map(|why| why.to_string()),
         }

@@ -18,7 +18,7 @@ use refloat_base::words::names;
 use refloat_event::{EventKind, GateAnswer, NoteCode, QuestionKind};
 use refloat_journal::RunLog;
 use refloat_plan::HostValues;
-use refloat_runbook::{ANSWER, Approvers, Gate, Step, Wants, as_typed};
+use refloat_runbook::{ANSWER, Approvers, Gate, GateInput, Step, as_typed};
 use refloat_template::{EvalError, Rendered, Value};
 use refloat_view::{BlastRadius, QuestionParts};
 
@@ -102,7 +102,7 @@ impl Gates<'_> {
         hosts: &[String],
     ) -> Result<StepSuccess, Halt> {
         let done = self.guards.done_on_all(at, step, hosts).await?;
-        let required = self.required().filter(|_| matches!(gate.wants, Wants::Consent(_)) && done.is_none());
+        let required = self.required().filter(|_| matches!(gate.wants, GateInput::Consent(_)) && done.is_none());
         if let Some(judgements) = &done {
             self.guards.write_judgements(&step.path, judgements).await?;
             if gate.approvers.is_none() {
@@ -413,7 +413,7 @@ impl Gates<'_> {
             message = format!("{}\n{line}", message.trim_end());
         }
         let silent: Vec<String> = self.silent.lock().iter().cloned().collect();
-        let asks_consent = matches!(gate.wants, Wants::Consent(_)) || gate.approvers.is_some();
+        let asks_consent = matches!(gate.wants, GateInput::Consent(_)) || gate.approvers.is_some();
         let blast = asks_consent.then(|| at.blast_after(&at.scope, step));
         // the rest of the blast radius follows from the stored plan
         let mut values = serde_json::json!([message, silent, blast.as_ref().map(|blast| &blast.changes.hosts)]);
@@ -439,9 +439,9 @@ impl Gates<'_> {
             (fit::fitted(message, is_host), markdown::stored(&pieces, self.log.redactor()))
         };
         let expects = match &gate.wants {
-            Wants::Consent(Some(text)) => ExpectedAnswer::Consent(known(render(text)?)?),
-            Wants::Consent(None) => ExpectedAnswer::Consent("yes".to_owned()),
-            Wants::Answer { limits, default, found } => {
+            GateInput::Consent(Some(text)) => ExpectedAnswer::Consent(known(render(text)?)?),
+            GateInput::Consent(None) => ExpectedAnswer::Consent("yes".to_owned()),
+            GateInput::Answer { limits, default, found } => {
                 let (limits, default) = match found.resolve(limits, default.as_ref(), &view) {
                     Err(error) if holes != PlaceholderPolicy::No && error.waits_for().is_some() => {
                         ((**limits).clone(), None)
@@ -454,7 +454,7 @@ impl Gates<'_> {
                 }
                 ExpectedAnswer::Answer { limits: Box::new(limits), default: default.as_ref().map(as_typed) }
             }
-            Wants::Deed => ExpectedAnswer::Deed { skip: gate.optional },
+            GateInput::Deed => ExpectedAnswer::Deed { skip: gate.optional },
         };
         Ok(OperatorQuestion { step: step.path.clone(), kind: QuestionKind::Gate, values, message, markdown, expects })
     }

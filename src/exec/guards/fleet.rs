@@ -10,7 +10,7 @@ use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostic;
 use refloat_inventory::{HostName, Inventory, Selector};
 use refloat_plan::HostValues;
-use refloat_runbook::{Body, Step};
+use refloat_runbook::{Step, StepBody};
 use refloat_template::{EvalError, Scope, Value};
 use refloat_transport::Link;
 use refloat_transport::destination::Destination;
@@ -69,6 +69,6 @@ impl Fleet for StepFleet<'_> {
 
     /// `still` judges in the step that it names. Guards that wait for a change or verify one take the full timeout.
     fn patience(&self) -> Patience {
-        if matches!(self.step.body, Body::Judge(..)) { Patience::Shared } else { Patience::Full }
+        if matches!(self.step.body, StepBody::Judge(..)) { Patience::Shared } else { Patience::Full }
     }
 }

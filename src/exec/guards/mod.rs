@@ -22,7 +22,7 @@ use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::{EventKind, GuardVerdict};
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::Plan;
-use refloat_runbook::{Body, Judge, Step};
+use refloat_runbook::{JudgeKind, Step, StepBody};
 
 use super::cancel::CancelSignal;
 use super::evidence::with_evidence;
@@ -119,7 +119,7 @@ impl<'a> Guards<'a> {
             for seen in judged.seen.iter_mut().filter(|_| !step.sensitive) {
                 with_evidence(at, guard, seen, placement.as_ref().map(|placement| placement.subject.as_str()));
             }
-            if matches!(step.body, Body::Judge(Judge::Symptom, _)) {
+            if matches!(step.body, StepBody::Judge(JudgeKind::Symptom, _)) {
                 self.mark_unanswered(at, guard, &mut judged);
             }
             judged
@@ -201,7 +201,7 @@ impl<'a> Guards<'a> {
         for id in &step.still {
             let Some(earlier) = at.scope.book().step(&id.value) else { continue };
             // the recovery has ended the symptom; the duty reported that before it started
-            if at.late && matches!(earlier.body, Body::Judge(Judge::Symptom, _)) {
+            if at.late && matches!(earlier.body, StepBody::Judge(JudgeKind::Symptom, _)) {
                 continue;
             }
             let judgements = self.judge_again(at, earlier, |_| true).await?;
@@ -220,7 +220,7 @@ impl<'a> Guards<'a> {
         earlier: &Step,
         counts: impl Fn(&str) -> bool + Send,
     ) -> Result<Vec<GuardJudgement>, Halt> {
-        let Body::Judge(_, guards) = &earlier.body else { return Ok(Vec::new()) };
+        let StepBody::Judge(_, guards) = &earlier.body else { return Ok(Vec::new()) };
         let hosts = match &earlier.hosts {
             Some(selector) => {
                 let mut hosts = at
@@ -259,7 +259,7 @@ pub(super) fn against(judgements: &[GuardJudgement]) -> Vec<String> {
 
 /// The code for a guard of a `require` or `symptom` step that does not hold.
 pub(super) fn unmet_code(step: &Step) -> ReasonCode {
-    if matches!(step.body, Body::Judge(Judge::Symptom, _)) {
+    if matches!(step.body, StepBody::Judge(JudgeKind::Symptom, _)) {
         ReasonCode::SymptomAbsent
     } else {
         ReasonCode::GuardFailed

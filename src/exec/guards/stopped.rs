@@ -11,10 +11,10 @@ use refloat_action::guard::GuardTruth;
 use refloat_base::hooks;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{RunState, UnitPhase};
-use refloat_runbook::{Body, Step};
+use refloat_runbook::{Step, StepBody};
 
 fn service(step: &Step) -> Option<&ServiceAction> {
-    if let Body::Action(action) = &step.body { action.as_service() } else { None }
+    if let StepBody::Action(action) = &step.body { action.as_service() } else { None }
 }
 
 fn restarts(step: &Step, stop: &Step) -> bool {
@@ -58,7 +58,7 @@ impl Guards<'_> {
 
     /// Asks the service manager, and the stop's `verify` for a process that was started by hand.
     async fn require_stopped_on(&self, at: &WalkPosition, stop: &Step, host: &str) -> Result<(), Halt> {
-        let (Body::Action(action), Some(link)) = (&stop.body, self.hosts.link(host)) else { return Ok(()) };
+        let (StepBody::Action(action), Some(link)) = (&stop.body, self.hosts.link(host)) else { return Ok(()) };
         let (at, hosts) =
             (&at.with(at.scope.around(&stop.path).of_items(at.scope.items().cloned())), [host.to_owned()]);
         let Some(service) =

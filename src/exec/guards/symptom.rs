@@ -5,7 +5,7 @@ use crate::walk::place::WalkPosition;
 use refloat_action::guard::{Guard, GuardJudgement, GuardKind, GuardObservation, GuardTruth, ObservationText};
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_inventory::Selector;
-use refloat_runbook::{Body, Judge, Reach, Step};
+use refloat_runbook::{JudgeKind, ReachPolicy, Step, StepBody};
 use refloat_template::Expr;
 
 use super::Guards;
@@ -15,11 +15,11 @@ const NOBODY: &str = "no host could be asked";
 impl Guards<'_> {
     /// Stops at a runbook's only symptom if it would hold, or be skipped, because all its hosts are unreachable.
     pub(crate) fn require_reachable(&self, at: &WalkPosition, step: &Step, hosts: &[String]) -> Result<(), RunStop> {
-        let is_symptom = |step: &Step| matches!(step.body, Body::Judge(Judge::Symptom, _));
-        let Body::Judge(Judge::Symptom, guards) = &step.body else { return Ok(()) };
+        let is_symptom = |step: &Step| matches!(step.body, StepBody::Judge(JudgeKind::Symptom, _));
+        let StepBody::Judge(JudgeKind::Symptom, guards) = &step.body else { return Ok(()) };
         let silent = |host: &String| self.hosts.link(host).is_none();
         let nobody = step.hosts.as_ref().is_some_and(|selector| self.is_silenced(at, selector))
-            || step.reach == Reach::BestEffort
+            || step.reach == ReachPolicy::BestEffort
                 && step.flow.run_on.is_none()
                 && !hosts.is_empty()
                 && hosts.iter().all(silent)
@@ -70,7 +70,7 @@ impl Guards<'_> {
     /// Whether a picked target is empty because all its candidates are unreachable.
     fn is_silent_pick(&self, at: &WalkPosition, name: &str) -> bool {
         let mut picks = at.scope.book().own_steps().into_iter().flat_map(|step| match &step.body {
-            Body::Pick(picks) => picks.as_slice(),
+            StepBody::Pick(picks) => picks.as_slice(),
             _ => &[],
         });
         let Some(pick) = picks.find(|pick| pick.name.value == name) else { return false };

@@ -11,7 +11,7 @@ use crate::pauses::holds;
 use refloat_base::hooks::{self, HookMoment, is_hook};
 use refloat_event::{RunState, UnitPhase};
 use refloat_inventory::HostName;
-use refloat_runbook::{Body, Runbook};
+use refloat_runbook::{Runbook, StepBody};
 use refloat_transport::RunRecord;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
@@ -127,7 +127,7 @@ fn pauses<'a>(book: &Runbook, state: &'a RunState) -> Vec<(&'a str, RecordedPaus
     let each = state.open_duties().filter_map(|duty| {
         let (hook, _) = hooks::of(&duty.step)?;
         let (pause, lift) = (book.hook_step(hook, HookMoment::Pause)?, book.hook_step(hook, HookMoment::Lift)?);
-        let Body::Use(lift) = &lift.body else { return None };
+        let StepBody::Use(lift) = &lift.body else { return None };
         let own = RecordedPause {
             hook: hook.to_owned(),
             lift: lift.book.as_ref()?.name.value.clone(),

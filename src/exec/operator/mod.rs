@@ -13,7 +13,7 @@ use refloat_base::BoxFuture;
 use refloat_base::digest::Digest;
 use refloat_base::secret::{Redacted, Redactor};
 use refloat_event::{self as event, QuestionKey, QuestionKind};
-use refloat_runbook::{Approvers, Limits, Runbook, ValueError, as_typed};
+use refloat_runbook::{Approvers, Runbook, ValueError, ValueLimits, as_typed};
 use refloat_template::Value;
 use refloat_view::{ApprovalView, StepView};
 
@@ -71,7 +71,7 @@ pub enum ExpectedAnswer {
     Consent(String),
     /// A value within limits.
     Answer {
-        limits: Box<Limits>,
+        limits: Box<ValueLimits>,
         /// The answer for empty input, or if there is no operator.
         default: Option<String>,
     },
@@ -320,7 +320,7 @@ mod tests {
     fn which_answers_go_on() {
         let limits = |kind, values| {
             let kind = Sp::new(kind, Span::NOWHERE);
-            Box::new(Limits { kind, values, min: None, max: None, pattern: None, optional: false })
+            Box::new(ValueLimits { kind, values, min: None, max: None, pattern: None, optional: false })
         };
         let answer =
             |kind, values: Option<Vec<Value>>| ExpectedAnswer::Answer { limits: limits(kind, values), default: None };

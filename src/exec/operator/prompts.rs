@@ -22,7 +22,7 @@ use refloat_base::span::Span;
 use refloat_event::{EventKind, GateAnswer, QuestionKind, Unit, Verdict};
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan as plan;
-use refloat_runbook::{Body, Limits, OnFailure, Step, ValueType};
+use refloat_runbook::{OnFailure, Step, StepBody, ValueLimits, ValueType};
 use refloat_template::Value;
 use refloat_text::Sp;
 use refloat_transport::silences::Silences;
@@ -194,7 +194,7 @@ impl Prompts<'_> {
         let choices: &[&str] = if last { &[UNDO, STOP] } else { &[UNDO, STOP, CONTINUE] };
         let values = Some(choices.iter().map(|&choice| Value::str(choice)).collect());
         let kind = Sp::new(ValueType::String, Span::NOWHERE);
-        let limits = Box::new(Limits { kind, values, min: None, max: None, pattern: None, optional: false });
+        let limits = Box::new(ValueLimits { kind, values, min: None, max: None, pattern: None, optional: false });
         let question = OperatorQuestion {
             step: path.to_owned(),
             kind: QuestionKind::Failure,
@@ -279,7 +279,7 @@ fn shall_it(
 /// Returns the `on_failure` of a step, or else of the runbook that it uses.
 pub(crate) fn on_failure(step: &Step) -> Option<OnFailure> {
     let of_part = || match &step.body {
-        Body::Use(uses) => uses.book.as_ref().map(|book| book.on_failure),
+        StepBody::Use(uses) => uses.book.as_ref().map(|book| book.on_failure),
         _ => None,
     };
     step.on_failure.as_ref().map(|on_failure| on_failure.value).or_else(of_part)

@@ -7,7 +7,7 @@ use indexmap::{IndexMap, IndexSet};
 use crate::walk::place::is_within;
 use refloat_base::hooks::{self, HookMoment};
 use refloat_event::{RunState, UnitPhase, UnitState};
-use refloat_runbook::{Body, Risk, Runbook, Step, Undo};
+use refloat_runbook::{RiskLevel, Runbook, Step, StepBody, UndoStrategy};
 
 /// Why a host stays paused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,7 +46,7 @@ fn work<'a>(book: &'a Runbook, state: &'a RunState) -> impl Iterator<Item = (&'a
 
 /// Whether a step leaves its host in service; `None` if it does not decide that. A fence has that word in its path.
 fn puts_in_service(step: &Step) -> Option<bool> {
-    let Body::Action(action) = &step.body else { return None };
+    let StepBody::Action(action) = &step.body else { return None };
     if step.path.split(['/', '-']).any(|word| word == "fence") { Some(false) } else { action.as_service()?.runs() }
 }
 
@@ -73,7 +73,8 @@ pub(crate) fn stopped(book: &Runbook, state: &RunState, is_finished: bool) -> In
 pub(super) fn is_wholly_undone(book: &Runbook, state: &RunState) -> bool {
     let is_left = |(step, unit): (&Step, &UnitState)| {
         let is_harmless = || !step.backed_up.is_empty() || step.body.key() == "file" || is_passed(state, unit);
-        unit.is_unresolved() || unit.may_have_had_an_effect() && !(matches!(step.undo, Undo::None) && is_harmless())
+        unit.is_unresolved()
+            || unit.may_have_had_an_effect() && !(matches!(step.undo, UndoStrategy::None) && is_harmless())
     };
     state.units().any(|unit| !unit.is_of_hook() && state.is_undone(&unit.start.unit))
         && state.no_return().is_empty()
@@ -95,8 +96,8 @@ fn is_harmless(book: &Runbook, state: &RunState, step: &Step, unit: &UnitState) 
     let host = unit.start.unit.host();
     let later = state.units().skip_while(|other| other.start.key != unit.start.key);
     let mut undos = later.filter(|other| other.start.unit.phase == UnitPhase::Undo && other.start.unit.host() == host);
-    matches!(step.undo, Undo::None)
-        && (book.risk.value == Risk::Reversible
+    matches!(step.undo, UndoStrategy::None)
+        && (book.risk.value == RiskLevel::Reversible
             || !step.backed_up.is_empty()
             || step.body.key() == "file"
             || undos.next().is_some())

@@ -19,7 +19,7 @@ use refloat_action::guard::Guard;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{Outcome, RunState, Unit, UnitPhase, UnitState};
 use refloat_plan::HostValues;
-use refloat_runbook::{Body, Step};
+use refloat_runbook::{Step, StepBody};
 use refloat_template::AnyText;
 
 /// The last copy that a backup has made on a host, before a gap.
@@ -95,7 +95,8 @@ impl<'a> Recheck<'a> {
             let there = keys.filter_map(|key| state.unit(key)).filter(|unit| unit.start.unit.host() == host);
             there.filter(|unit| has_copied(state, unit)).filter_map(|unit| state.place_of(&unit.start.key)).max()
         };
-        let service = |step: &'a Step| if let Body::Action(action) = &step.body { action.as_service() } else { None };
+        let service =
+            |step: &'a Step| if let StepBody::Action(action) = &step.body { action.as_service() } else { None };
         let mut stops = before.iter().filter(|step| service(step).is_some_and(ServiceAction::checks_stopped));
         let last = after[1..].iter().rfind(|step| step.is_irreversible()).filter(|step| !step.flow.has_items());
         let mut later = after.iter().filter(|step| service(step).is_some() || step.body.key() == "move").chain(last);
@@ -112,7 +113,7 @@ impl<'a> Recheck<'a> {
         };
         let mut probes = ground.step.backed_up.iter().filter_map(Guard::probe).peekable();
         let mut is_renamed = false;
-        if let (None, Body::Action(action)) = (probes.peek(), &ground.step.body) {
+        if let (None, StepBody::Action(action)) = (probes.peek(), &ground.step.body) {
             action.texts(&mut |text| is_renamed |= differs(text));
             return is_renamed;
         }

@@ -12,7 +12,7 @@ use refloat_action::fleet::Placement;
 use refloat_action::probe::{Probe, ProbeKind};
 use refloat_event::{Outcome, RunState, StepOutcome, UnitPhase, UnitState};
 use refloat_plan::HostValues;
-use refloat_runbook::{Body, Gate, Step, Wants};
+use refloat_runbook::{Gate, GateInput, Step, StepBody};
 use refloat_template::{Plain, Text};
 
 /// The author of a difference between two readings. The later variants outweigh the earlier ones.
@@ -128,7 +128,7 @@ impl<'a> Recheck<'a> {
         let (book, mut found) = (&self.run.plan.runbook, Vec::new());
         self.run.log.with_state(|state| {
             for &step in self.all[from..].iter().filter(|step| !book.is_backup(step)) {
-                if let Body::Gate(Gate { wants: Wants::Deed, .. }) = step.body {
+                if let StepBody::Gate(Gate { wants: GateInput::Deed, .. }) = step.body {
                     let opening = super::grounds::opening(state, self.at, step);
                     let is_done = opening.is_some_and(|opening| opening.outcome == Some(StepOutcome::Ok));
                     found.extend(is_done.then_some(Change::new(step, None, None)));
@@ -154,7 +154,7 @@ impl<'a> Recheck<'a> {
     }
 
     fn render(&self, change: &Change<'_>) -> HostEffects {
-        let (Body::Action(action), Some(placement)) = (&change.step.body, &change.placement) else {
+        let (StepBody::Action(action), Some(placement)) = (&change.step.body, &change.placement) else {
             return HostEffects::default();
         };
         let at = self.run.progress.loops.place_of(self.at, change.step, change.item);
@@ -205,7 +205,7 @@ impl<'a> Recheck<'a> {
         }
         let mut blames = Vec::new();
         for reading in &ground.aged {
-            let Body::Gather(probes) = &reading.body else { return Blame::Unclear };
+            let StepBody::Gather(probes) = &reading.body else { return Blame::Unclear };
             blames.extend(probes.values().map(|probe| self.blame_probe(&ground.at, probe, host, changes)));
         }
         blames

@@ -12,7 +12,7 @@ use crate::walk::place::WalkPosition;
 use crate::walk::when;
 use refloat_inventory::HostName;
 use refloat_plan::HostValues;
-use refloat_runbook::{Gate, Step, Wants};
+use refloat_runbook::{Gate, GateInput, Step};
 use refloat_template::{EvalError, Text};
 use refloat_view::QuestionParts;
 
@@ -42,7 +42,7 @@ impl Terms {
         }
         let view = HostValues::new(&at.scope, None, None);
         let render = |text: &Text| refloat_action::known(text.render(&view)?.told());
-        let word = if let Wants::Consent(Some(word)) = &gate.wants { render(word)? } else { "yes".to_owned() };
+        let word = if let GateInput::Consent(Some(word)) = &gate.wants { render(word)? } else { "yes".to_owned() };
         let parts = QuestionParts::written(&gate.message.render(&view)?.parts());
         Ok(Self { message: render(&gate.message)?, parts, word, loses: given_up(picked, gate, &hosts)? })
     }

@@ -2,11 +2,11 @@
 
 use refloat_action::guard::Guard;
 use refloat_action::probe::ProbeKind;
-use refloat_runbook::{Body, Step};
+use refloat_runbook::{Step, StepBody};
 
 fn texts(step: &Step) -> Vec<&str> {
     let mut all = Vec::new();
-    if let Body::Action(action) = &step.body {
+    if let StepBody::Action(action) = &step.body {
         action.texts(&mut |text| all.push(text.source().value.as_str()));
     }
     for probe in step.passed_guards().iter().filter_map(Guard::probe) {

@@ -9,7 +9,7 @@ use refloat_base::sync::Mutex;
 use refloat_event::RunState;
 use refloat_journal::RunLog;
 use refloat_plan::RunScope;
-use refloat_runbook::{Gate, Step, Wants};
+use refloat_runbook::{Gate, GateInput, Step};
 
 /// The length of an interruption, which no clock is trusted to measure.
 pub(super) const INTERRUPTED: Duration = Duration::MAX;
@@ -28,7 +28,7 @@ pub(crate) enum WaitReason {
 
 impl WaitReason {
     pub(crate) fn at(gate: &Gate, step: &Step) -> Self {
-        if step.sensitive || matches!(gate.wants, Wants::Deed) { Self::Task } else { Self::Decision }
+        if step.sensitive || matches!(gate.wants, GateInput::Deed) { Self::Task } else { Self::Decision }
     }
 }
 

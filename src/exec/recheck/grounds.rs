@@ -10,7 +10,7 @@ use crate::walk::place::WalkPosition;
 use crate::walk::progress::changes;
 use refloat_action::guard::{Guard, GuardKind, GuardTruth};
 use refloat_event::{RunState, SkipReason, StepOpening, StepOutcome, UnitPhase};
-use refloat_runbook::{Body, Judge, Runbook, Step, Use, is_live, names_in};
+use refloat_runbook::{JudgeKind, Runbook, Step, StepBody, UseStep, is_live, names_in};
 use refloat_template::{AnyText, Expr};
 
 /// The age from which an inspection is repeated. It takes long, and an answer that comes sooner leaves it about as new.
@@ -65,11 +65,11 @@ fn texts_of(step: &Step, is_condition: bool) -> Vec<&dyn AnyText> {
     let mut expressions = Vec::new();
     match &step.body {
         _ if is_condition => expressions.extend(step.when.iter().chain(&step.flow.for_each)),
-        Body::Gate(gate) if step.is_confirmation() => {
+        StepBody::Gate(gate) if step.is_confirmation() => {
             gate.texts(&mut |text| texts.push(text));
             expressions.extend(step.when.iter().chain(&gate.loses));
         }
-        Body::Pick(picks) => picks.iter().for_each(|pick| pick.texts(&mut |text| texts.push(text))),
+        StepBody::Pick(picks) => picks.iter().for_each(|pick| pick.texts(&mut |text| texts.push(text))),
         _ => {
             for guard in step.passed_guards().iter().filter(|guard| !is_live(guard)) {
                 expressions.extend(&step.when);
@@ -98,7 +98,7 @@ pub(super) fn expressions_of(guard: &Guard) -> Vec<&Expr> {
 
 /// The targets whose writes a confirmation gives up.
 fn given_up_targets(step: &Step) -> Vec<&str> {
-    let Body::Gate(gate) = &step.body else { return Vec::new() };
+    let StepBody::Gate(gate) = &step.body else { return Vec::new() };
     let paths = gate.loses.iter().flat_map(Expr::references).map(|reference| reference.path.as_slice());
     paths.filter_map(|path| path.get(1).filter(|_| path[0] == "targets")).map(String::as_str).collect()
 }
@@ -131,7 +131,7 @@ impl<'a> Recheck<'a> {
             return Vec::new();
         }
         let tells_fit = |step: &&Step| {
-            matches!(step.body, Body::Judge(Judge::Symptom, _)) || book.inspection_of(step, "-safe").is_some()
+            matches!(step.body, StepBody::Judge(JudgeKind::Symptom, _)) || book.inspection_of(step, "-safe").is_some()
         };
         let grounds =
             book.leading_to(self.step).into_iter().filter(tells_fit).filter_map(|step| self.ground(step, false));
@@ -178,7 +178,7 @@ impl<'a> Recheck<'a> {
     }
 
     /// The innermost step that uses the runbook of a step.
-    fn user_of(&self, step: &Step) -> Option<(&'a Step, &'a Use, &'a Arc<Runbook>)> {
+    fn user_of(&self, step: &Step) -> Option<(&'a Step, &'a UseStep, &'a Arc<Runbook>)> {
         let around = self.run.plan.runbook.parts().filter(|(user, ..)| user.encloses(&step.path));
         around.max_by_key(|(user, ..)| user.path.len())
     }
@@ -226,7 +226,7 @@ impl<'a> Recheck<'a> {
         match &ground.step.body {
             // the refusal of an inspection speaks for the steps that follow its advice
             _ if ground.is_condition => !ground.aged.is_empty() && !ground.reads_advice(),
-            Body::Action(_) => !self.old_copies(ground).is_empty(),
+            StepBody::Action(_) => !self.old_copies(ground).is_empty(),
             _ => !ground.aged.is_empty() || !ground.age.is_zero() && ground.step.passed_guards().iter().any(is_live),
         }
     }

@@ -13,7 +13,7 @@ use crate::walk::place::WalkPosition;
 use crate::walk::{hosts_with, when};
 use refloat_action::guard::{Guard, GuardJudgement, GuardKind, GuardTruth};
 use refloat_event::UnitPhase;
-use refloat_runbook::{Body, Judge, Reach, Step, is_live};
+use refloat_runbook::{JudgeKind, ReachPolicy, Step, StepBody, is_live};
 
 /// A judgement, with its guard and the place at which it was made.
 struct Judged<'a> {
@@ -61,8 +61,8 @@ impl<'a> Recheck<'a> {
         let is_still = self.names_in_still(self.step, step);
         hosts.retain(|host| is_still || !self.run.progress.gaps.is_settled(&judged.key(step, *host)));
         // a wait is often for a state that the next start or stop ends
-        let is_over =
-            !matches!(step.body, Body::Judge(..)) && changes.iter().any(|change| change.step.body.key() == "service");
+        let is_over = !matches!(step.body, StepBody::Judge(..))
+            && changes.iter().any(|change| change.step.body.key() == "service");
         let broken = || Some(Finding::Broken(step, judged.judgement.clone()));
         match hosts.iter().map(|host| self.blame(ground, judged, *host, changes)).max()? {
             Blame::Others => broken(),
@@ -137,7 +137,8 @@ impl<'a> Recheck<'a> {
             when::holds(&at, step, host).unwrap_or(true)
                 || !ground.inspects() && when::holds(renewed, step, host).unwrap_or(false)
         };
-        let must_answer = step.reach == Reach::Required && !matches!(step.body, Body::Judge(Judge::Symptom, _));
+        let must_answer =
+            step.reach == ReachPolicy::Required && !matches!(step.body, StepBody::Judge(JudgeKind::Symptom, _));
         hosts.retain(|host| applies(Some(host)) && (must_answer || self.run.hosts.link(host).is_some()));
         if if step.hosts.is_some() { hosts.is_empty() } else { !applies(None) } {
             return Ok(Vec::new());

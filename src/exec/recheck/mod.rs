@@ -25,7 +25,7 @@ use crate::walk::halt::{Halt, RunStop};
 use crate::walk::place::{WalkPosition, is_within};
 use refloat_base::hooks::is_hook;
 use refloat_base::ids::UnitKey;
-use refloat_runbook::{Body, Risk, Step};
+use refloat_runbook::{RiskLevel, Step, StepBody};
 
 use grounds::Ground;
 use verdict::Finding;
@@ -107,7 +107,7 @@ impl Run {
     /// Whether all grounds count at a step: the run is destructive, and an irreversible change is to come.
     pub(crate) fn is_careful(&self, step: &Step) -> bool {
         let book = &self.plan.runbook;
-        book.risk.value == Risk::Destructive && book.has_irreversible_from(step)
+        book.risk.value == RiskLevel::Destructive && book.has_irreversible_from(step)
     }
 }
 
@@ -118,8 +118,8 @@ impl<'a> Recheck<'a> {
             _ if ground.is_condition => self.judge_condition(ground).into_iter().collect(),
             _ if self.awaits_copy(ground, all) => Vec::new(),
             _ if !ground.step.passed_guards().is_empty() => self.judge_guards(ground).await?,
-            Body::Gate(gate) => self.judge_consent(ground, gate).into_iter().collect(),
-            Body::Pick(picks) => picks.iter().filter_map(|pick| self.judge_pick(ground, pick)).collect(),
+            StepBody::Gate(gate) => self.judge_consent(ground, gate).into_iter().collect(),
+            StepBody::Pick(picks) => picks.iter().filter_map(|pick| self.judge_pick(ground, pick)).collect(),
             _ => self.judge_backup(ground).into_iter().collect(),
         })
     }

@@ -14,7 +14,7 @@ use refloat_action::ControllerAction;
 use refloat_action::inspect::InspectStep;
 use refloat_action::probe::Probe;
 use refloat_plan::HostValues;
-use refloat_runbook::{Body, Step};
+use refloat_runbook::{Step, StepBody};
 use refloat_template::Value;
 
 impl Recheck<'_> {
@@ -40,7 +40,7 @@ impl Recheck<'_> {
     pub(super) async fn read_into(&self, at: &WalkPosition, step: &Step) -> Result<(), RunStop> {
         let places = self.places(at, step);
         match (&step.body, step.inspection()) {
-            (Body::Gather(probes), _) => {
+            (StepBody::Gather(probes), _) => {
                 let hosts = places.iter().flatten().map(|host| self.gather(at, probes, step, host));
                 self.run.cancel.unless_stopped(join_all(hosts)).await?;
             }
@@ -118,10 +118,10 @@ impl Recheck<'_> {
                     at.scope.adopt(&read, &step.id.value);
                     is_renewed = true;
                 }
-                Body::Controller(action) if is_renewed && !step.is_reading() && !step.flow.has_items() => {
+                StepBody::Controller(action) if is_renewed && !step.is_reading() && !step.flow.has_items() => {
                     self.compute(&at, &**action, step);
                 }
-                Body::Use(uses) if is_renewed => {
+                StepBody::Use(uses) if is_renewed => {
                     let hosts = uses.hosts.map(|_| self.places(&at, step).into_iter().flatten().collect());
                     // a param that has become unknown keeps its value
                     let _ = at.scope.begin(&step.path, hosts);

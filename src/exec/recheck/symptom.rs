@@ -21,7 +21,7 @@ use refloat_event::{NoteCode, RunState, StepOpening, StepOutcome, Symptom, UnitP
 use refloat_inventory::{HostName, Selector};
 use refloat_journal::JournalError;
 use refloat_plan::{CurrentItems, RunScope};
-use refloat_runbook::{Body, Judge, Step, is_live, names_in};
+use refloat_runbook::{JudgeKind, Step, StepBody, is_live, names_in};
 use refloat_template::AnyText;
 use refloat_text::built_in;
 
@@ -83,7 +83,7 @@ impl Run {
         let mut outages: IndexMap<_, Asked<'_>> = IndexMap::new();
         for (pass, asked) in join_all(questions).await.into_iter().filter(|(_, asked)| !asked.answers.is_empty()) {
             let around = self.plan.runbook.around(asked.step).into_iter();
-            let within = around.rev().find(|outer| is_loop(outer) || matches!(outer.body, Body::Use(_)));
+            let within = around.rev().find(|outer| is_loop(outer) || matches!(outer.body, StepBody::Use(_)));
             let outage = (within.map(|outer| outer.path.as_str()), pass);
             if outages.get(&outage).is_none_or(|first| asked.truth() > first.truth()) {
                 outages.insert(outage, asked);
@@ -118,7 +118,7 @@ impl Run {
     }
 
     fn symptom_name(&self, step: &Step) -> String {
-        let user = self.plan.runbook.around(step).into_iter().rfind(|outer| matches!(outer.body, Body::Use(_)));
+        let user = self.plan.runbook.around(step).into_iter().rfind(|outer| matches!(outer.body, StepBody::Use(_)));
         match (&step.title, user) {
             (Some(title), Some(user)) => format!("\"{title}\" of `{}`", user.path),
             (Some(title), None) => format!("\"{title}\""),
@@ -221,8 +221,8 @@ impl<'a> Recheck<'a> {
     async fn renew(&self, source: &Step) -> Result<(), RunStop> {
         match &source.body {
             _ if source.is_reading() => self.read_into(self.at, source).await?,
-            Body::Controller(action) if !source.flow.has_items() => self.compute(self.at, &**action, source),
-            Body::Pick(picks) => {
+            StepBody::Controller(action) if !source.flow.has_items() => self.compute(self.at, &**action, source),
+            StepBody::Pick(picks) => {
                 for pick in picks {
                     let (hosts, _) = self.run.choose(self.at, pick)?;
                     self.at.scope.pick(&pick.name.value, hosts.into_iter().map(HostName::from).collect());
@@ -235,7 +235,7 @@ impl<'a> Recheck<'a> {
 }
 
 fn is_symptom(step: &Step) -> bool {
-    matches!(step.body, Body::Judge(Judge::Symptom, _))
+    matches!(step.body, StepBody::Judge(JudgeKind::Symptom, _))
 }
 
 /// Whether the steps inside a step run in several passes.

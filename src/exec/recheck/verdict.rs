@@ -13,7 +13,7 @@ use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_base::digest::Digest;
 use refloat_base::reason::Reason;
 use refloat_event::QuestionKind;
-use refloat_runbook::{Body, Gate, Judge, Step};
+use refloat_runbook::{Gate, JudgeKind, Step, StepBody};
 use refloat_view::QuestionParts;
 
 /// Maximum number of doubts in a question.
@@ -84,7 +84,7 @@ impl Recheck<'_> {
 
     async fn refusal(&self, broken: &[(&Step, Vec<GuardJudgement>)]) -> RunStop {
         let why = |(step, judgements): &(&Step, Vec<GuardJudgement>)| {
-            let is_symptom = matches!(step.body, Body::Judge(Judge::Symptom, _));
+            let is_symptom = matches!(step.body, StepBody::Judge(JudgeKind::Symptom, _));
             let lead = match judgements.iter().any(|judgement| judgement.verdict == GuardTruth::Fails) {
                 _ if !is_symptom || self.names_in_still(self.step, step) => no_longer_holds(step),
                 true => "the outage of this run has ended or changed".to_owned(),

@@ -12,7 +12,7 @@ use crate::walk::halt::RunStop;
 use crate::walk::place::WalkPosition;
 use refloat_base::secret::{MASK, Redacted, RedactedJson, Redactor};
 use refloat_event::{UnitEnd, UnitOutputs};
-use refloat_runbook::{Body, Step};
+use refloat_runbook::{Step, StepBody};
 use refloat_template::{UnknownReason, Value};
 
 /// The reason why a resumed run cannot read a value.
@@ -150,7 +150,7 @@ pub(crate) fn keep_failure(redactor: &Redactor, at: &WalkPosition, step: &Step, 
 /// Marks the outputs of a step and its members as unknown on a host.
 pub(crate) fn lose(at: &WalkPosition, step: &Step, host: &str, why: &str) {
     at.scope.lose(&step.id.value, host, why);
-    for member in if let Body::Group(members) = &step.body { &members[..] } else { &[] } {
+    for member in if let StepBody::Group(members) = &step.body { &members[..] } else { &[] } {
         lose(at, member, host, why);
     }
 }
@@ -159,7 +159,7 @@ pub(crate) fn lose(at: &WalkPosition, step: &Step, host: &str, why: &str) {
 pub(crate) fn regain(at: &WalkPosition, step: &Step, host: &str) {
     at.scope.regain(&step.id.value, host);
     let hosts = |step: &Step| step.hosts.as_ref().map(|hosts| hosts.text().clone());
-    let members = if let Body::Group(members) = &step.body { &members[..] } else { &[] };
+    let members = if let StepBody::Group(members) = &step.body { &members[..] } else { &[] };
     for member in members.iter().filter(|member| hosts(member) == hosts(step)) {
         regain(at, member, host);
     }

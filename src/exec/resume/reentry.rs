@@ -13,13 +13,13 @@ use crate::walk::place::{RedoWork, WalkPosition, is_within};
 use refloat_action::RerunEffect;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{RunState, UnitPhase, UnitState};
-use refloat_runbook::{Body, Step};
+use refloat_runbook::{Step, StepBody};
 
 /// A unit that was to change a host, with its step.
 pub(super) type Work<'a> = (&'a Step, &'a UnitState);
 
 pub(super) fn effect(step: &Step) -> RerunEffect {
-    if let Body::Action(action) = &step.body { action.effect() } else { RerunEffect::Reads }
+    if let StepBody::Action(action) = &step.body { action.effect() } else { RerunEffect::Reads }
 }
 
 fn ended_well(unit: &UnitState) -> bool {
@@ -125,7 +125,7 @@ impl Run {
         }
         redo.add_units(before());
         // a wait shows that a lock or drain has taken effect
-        let repeats = |step: &Step| effect(step) != RerunEffect::Reads || matches!(step.body, Body::Wait(_));
+        let repeats = |step: &Step| effect(step) != RerunEffect::Reads || matches!(step.body, StepBody::Wait(_));
         let inside = group.members().iter().flat_map(Step::and_inside);
         redo.add_steps(inside.filter(|step| step.and_inside().into_iter().any(repeats)));
         Ok(())

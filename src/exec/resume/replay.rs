@@ -22,7 +22,7 @@ use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::secret::Redacted;
 use refloat_event::{NoteCode, Outcome, RunState, StepOpening, StepOutcome, UnitPhase, UnitState};
 use refloat_plan::CurrentItems;
-use refloat_runbook::{Body, OnFailure, Step, Use};
+use refloat_runbook::{OnFailure, Step, StepBody, UseStep};
 use refloat_template::Value;
 
 use super::memory::{again, last_units, listed_in};
@@ -46,7 +46,7 @@ impl Run {
         let hosts: Vec<String> = hosts.into_iter().cloned().collect();
         let id = &step.id.value;
         // the outputs of a part are the same for every host
-        at.scope.open(id, if matches!(step.body, Body::Use(_)) { &[] } else { &hosts });
+        at.scope.open(id, if matches!(step.body, StepBody::Use(_)) { &[] } else { &hosts });
         let away = openings.iter().flat_map(|opening| left_out(opening));
         let owed = state.open_duties().filter(|duty| duty.step == step.path);
         for (host, why) in away.chain(owed.map(|duty| (&*duty.host, duty.reason.as_str()))) {
@@ -89,7 +89,7 @@ impl Run {
         let mut tally = FailureTally::new(step.flow.tolerate, hosts.len());
         let left = stops_at(state, at, step);
         match &step.body {
-            Body::Group(members) => {
+            StepBody::Group(members) => {
                 let at = at.inside(EnteredGroup::default());
                 self.leave_again(&at, step, &mut tally, &left);
                 let at = at.inside(EnteredGroup::new(step, hosts, tally));
@@ -99,7 +99,7 @@ impl Run {
                     self.replay(&at, state, &step.flow.always);
                 }
             }
-            Body::Use(uses) => self.replay_part(&at.inside(EnteredGroup::default()), state, step, uses, hosts),
+            StepBody::Use(uses) => self.replay_part(&at.inside(EnteredGroup::default()), state, step, uses, hosts),
             _ => {
                 self.replay_units(at, state, step, hosts);
                 self.leave_again(at, step, &mut tally, &left);
@@ -107,7 +107,7 @@ impl Run {
         }
     }
 
-    fn replay_part(&self, at: &WalkPosition, state: &RunState, step: &Step, uses: &Use, hosts: &[String]) {
+    fn replay_part(&self, at: &WalkPosition, state: &RunState, step: &Step, uses: &UseStep, hosts: &[String]) {
         // keep a host whose `when` can no longer be evaluated: it could be in the original run
         let meant = |host: &&String| self.when(at, step, Some(host)).unwrap_or(true);
         let meant: Vec<String> = hosts.iter().filter(meant).cloned().collect();
@@ -141,12 +141,12 @@ impl Run {
                 at.scope.pick(name, hosts.iter().map(|host| host.as_str().into()).collect());
             }
             match &step.body {
-                Body::Gate(gate) if !gate.optional => self.progress.silent.lock().clear(),
+                StepBody::Gate(gate) if !gate.optional => self.progress.silent.lock().clear(),
                 _ => self.progress.silent.lock().extend(opening.silent.iter().cloned()),
             }
             groups_of(at, step, opening.matched.iter().filter(|matched| item.is_none() || matched.item == item));
         }
-        if matches!(step.body, Body::Controller(_)) {
+        if matches!(step.body, StepBody::Controller(_)) {
             let nobody = [String::new()];
             for host in if step.hosts.is_none() { &nobody[..] } else { hosts } {
                 at.scope.outcome(id, host, "ok");
@@ -206,7 +206,7 @@ pub(crate) fn replay_unit(at: &WalkPosition, step: &Step, unit: &UnitState) -> R
     }
     let mut found = outputs::read(end);
     // earlier versions stored neither `changed` nor the named outputs
-    if let (Body::Action(_), false) = (&step.body, end.whole) {
+    if let (StepBody::Action(_), false) = (&step.body, end.whole) {
         if let (true, Some(by)) = (found.is_empty() && step.done_when.is_empty(), &end.marked_by) {
             at.scope.lose(id, &host, &format!("{by} set its outcome, so its outputs are unknown"));
             return Ok(());

@@ -12,7 +12,7 @@ use crate::run::Run;
 use crate::walk::place::{RedoWork, WalkPosition, is_within};
 use refloat_action::RerunEffect;
 use refloat_event::{Outcome, RunState, SkipReason, StepOpening, StepOutcome, Unit, UnitPhase};
-use refloat_runbook::{Body, OnFailure, Step};
+use refloat_runbook::{OnFailure, Step, StepBody};
 
 /// Whether an action makes its host match a description, and so finds out by itself if it has anything to do.
 fn describes_state(step: &Step) -> bool {
@@ -126,15 +126,15 @@ impl<'a> Undone<'a> {
         for step in steps.iter().filter(|step| step.hook().is_none() && !step.is_late()) {
             let old = self.old_openings(step);
             let is_due = match &step.body {
-                Body::Action(_) if step.changes_hosts() => {
+                StepBody::Action(_) if step.changes_hosts() => {
                     let is_due = self.add_units(step, &old, redo);
                     *follows = is_due || self.units_of(step).any(|(_, unit)| self.state.is_undone(&unit.start.unit));
                     is_due
                 }
-                Body::Wait(_) => *follows && !old.is_empty(),
-                Body::Judge(..) => *follows && !old.is_empty() && !self.precedes_command(step),
-                Body::Gather(_) => !old.is_empty() && !self.precedes_command(step),
-                Body::Group(_) | Body::Use(_) => {
+                StepBody::Wait(_) => *follows && !old.is_empty(),
+                StepBody::Judge(..) => *follows && !old.is_empty() && !self.precedes_command(step),
+                StepBody::Gather(_) => !old.is_empty() && !self.precedes_command(step),
+                StepBody::Group(_) | StepBody::Use(_) => {
                     let is_new = |member: &Step| self.state.step(&member.path, UnitPhase::Apply).is_none();
                     let had_nothing_to_do = !old.is_empty() && step.members().iter().all(is_new);
                     self.add_states(step.members(), follows, redo) || had_nothing_to_do
@@ -167,7 +167,9 @@ impl<'a> Undone<'a> {
     /// Adds all steps after the last one whose change, answer or choice still stands.
     fn add_last_steps(&self, steps: &[Step], redo: &mut RedoWork) {
         let stands = |step: &Step| match step.body {
-            Body::Gate(_) | Body::Pick(_) => !step.sensitive && self.state.step(&step.path, UnitPhase::Apply).is_some(),
+            StepBody::Gate(_) | StepBody::Pick(_) => {
+                !step.sensitive && self.state.step(&step.path, UnitPhase::Apply).is_some()
+            }
             _ => self
                 .units_of(step)
                 .any(|(_, unit)| unit.may_have_had_an_effect() && !self.state.is_undone(&unit.start.unit)),

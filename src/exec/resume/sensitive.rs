@@ -4,7 +4,7 @@ use crate::run::Run;
 use crate::walk::place::WalkPosition;
 use refloat_event::UnitPhase;
 use refloat_plan as plan;
-use refloat_runbook::{Body, Gate, Step, Wants};
+use refloat_runbook::{Gate, GateInput, Step, StepBody};
 
 impl Run {
     /// Whether a finished step provides a sensitive value that a pending step reads.
@@ -23,7 +23,10 @@ impl Run {
 
     /// Whether `source` provided a sensitive value that a `wanted` step reads, directly or through a sensitive `set`.
     pub(crate) fn is_read(&self, at: &WalkPosition, source: &Step, wanted: &(dyn Fn(&Step) -> bool + Sync)) -> bool {
-        let gives = matches!(source.body, Body::Controller(_) | Body::Gate(Gate { wants: Wants::Answer { .. }, .. }));
+        let gives = matches!(
+            source.body,
+            StepBody::Controller(_) | StepBody::Gate(Gate { wants: GateInput::Answer { .. }, .. })
+        );
         if !(source.sensitive && gives) {
             return false;
         }

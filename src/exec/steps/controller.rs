@@ -18,7 +18,7 @@ use refloat_base::secret::Redacted;
 use refloat_event::{EventKind, NoteCode, Outcome, Unit, UnitStart};
 use refloat_journal::RunLog;
 use refloat_plan::HostValues;
-use refloat_runbook::{Body, Step};
+use refloat_runbook::{Step, StepBody};
 use refloat_template::{EvalError, Value};
 
 use super::inspect::InspectionArguments;
@@ -118,7 +118,7 @@ pub(crate) async fn set_outputs(
     let starts = setting.iter().map(|(place, said)| {
         let unit = Unit { about: place.map(str::to_owned), on: None, ..at.unit(log.run(), step, &Placement::at("")) };
         // start a new attempt for sensitive values, which the journal lacks, and for duties, which need current values
-        let anew = step.sensitive || at.late && matches!(step.body, Body::Controller(_));
+        let anew = step.sensitive || at.late && matches!(step.body, StepBody::Controller(_));
         let attempt = log.with_state(|state| {
             let last = state.last_attempt(&unit);
             last.map_or(1, |last| last.start.unit.attempt + u32::from(anew && last.end.is_some()))

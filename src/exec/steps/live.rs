@@ -20,7 +20,7 @@ use crate::walk::when;
 use refloat_base::BoxFuture;
 use refloat_base::reason::Reason;
 use refloat_event::{EventKind, NoteCode, QuestionKind, RunEnd, RunState};
-use refloat_runbook::{Body, Reach, Step};
+use refloat_runbook::{ReachPolicy, Step, StepBody};
 use refloat_template::UnknownReason;
 use refloat_transport::Claims;
 
@@ -44,7 +44,7 @@ impl StepDriver for LiveDriver {
         Box::pin(async move {
             // a `set` or an `inspect` that is opened again keeps the values of its unit
             let has_values = |state: &RunState| !last_units(state, at, step, &[]).is_empty();
-            if !matches!(step.body, Body::Controller(_)) || !run.log.with_state(has_values) {
+            if !matches!(step.body, StepBody::Controller(_)) || !run.log.with_state(has_values) {
                 run.progress.gaps.runs(&step.path);
             }
             run.note_pause(at, step).await?;
@@ -65,28 +65,28 @@ impl StepDriver for LiveDriver {
                 Wanted::No(why) => return Ok(StepSuccess::Skipped(why)),
             };
             match &step.body {
-                Body::Action(action) => return run.act(at, &**action, step, hosts).await,
-                Body::Gather(probes) => run.gather(at, probes, step, &hosts).await,
-                Body::Pick(picks) => run.pick(at, picks, step).await,
-                Body::Judge(_, guards) => run.guards().require(at, guards, step, &hosts).await,
-                Body::Wait(wait) => loop {
+                StepBody::Action(action) => return run.act(at, &**action, step, hosts).await,
+                StepBody::Gather(probes) => run.gather(at, probes, step, &hosts).await,
+                StepBody::Pick(picks) => run.pick(at, picks, step).await,
+                StepBody::Judge(_, guards) => run.guards().require(at, guards, step, &hosts).await,
+                StepBody::Wait(wait) => loop {
                     let waited = run.guards().wait(at, wait, step, &hosts).await;
                     if !run.prompts().keeps_waiting(at, step, &waited).await? {
                         break waited;
                     }
                 },
-                Body::Watch => run.watch_alone(at, step, &hosts).await,
-                Body::Gate(gate) if let Some(skip) = run.gates().waived(at, gate, step) => {
+                StepBody::Watch => run.watch_alone(at, step, &hosts).await,
+                StepBody::Gate(gate) if let Some(skip) = run.gates().waived(at, gate, step) => {
                     return Ok(StepSuccess::Skipped(skip));
                 }
-                Body::Gate(gate) => {
+                StepBody::Gate(gate) => {
                     if WaitReason::at(gate, step) == WaitReason::Decision {
                         Box::pin(run.judge_before_question(at, step)).await?;
                     }
                     return run.gates().pass(at, gate, step, &hosts).await;
                 }
-                Body::Controller(action) => run.controller(at, &**action, step, &hosts).await,
-                Body::Use(_) | Body::Group(_) => Ok(()),
+                StepBody::Controller(action) => run.controller(at, &**action, step, &hosts).await,
+                StepBody::Use(_) | StepBody::Group(_) => Ok(()),
             }
             .map(|()| StepSuccess::Ok)
         })
@@ -181,12 +181,12 @@ impl Run {
 
     /// Returns the effective `reach` of a step. Guards and probes inside a late group cannot be deferred: the group's changes
     /// would run without them.
-    pub(crate) fn reach(&self, step: &Step) -> Reach {
+    pub(crate) fn reach(&self, step: &Step) -> ReachPolicy {
         let for_group =
-            || step.reach == Reach::Later && self.plan.runbook.around(step).iter().any(|outer| outer.is_late());
+            || step.reach == ReachPolicy::Later && self.plan.runbook.around(step).iter().any(|outer| outer.is_late());
         match step.body {
-            Body::Judge(..) | Body::Wait(_) if for_group() => Reach::Required,
-            Body::Gather(_) if for_group() => Reach::BestEffort,
+            StepBody::Judge(..) | StepBody::Wait(_) if for_group() => ReachPolicy::Required,
+            StepBody::Gather(_) if for_group() => ReachPolicy::BestEffort,
             _ => step.reach,
         }
     }
@@ -196,14 +196,14 @@ impl Run {
         let whys: IndexMap<&String, Reason<String>> =
             missing.iter().map(|(host, on)| (host, self.hosts.why_not(host, on))).collect();
         let events: Vec<EventKind> = match self.reach(step) {
-            Reach::Required => {
+            ReachPolicy::Required => {
                 let why = Reason::join(whys.into_iter().map(|(host, why)| why.prefixed(host))).unwrap_or_default();
                 let unreachable = missing.values().flatten().cloned().collect::<BTreeSet<_>>().into_iter().collect();
                 return Err(RunStop::of(StopKind::Unreachable, Reason { unreachable, ..why })
                     .on(missing.keys())
                     .into());
             }
-            Reach::BestEffort => {
+            ReachPolicy::BestEffort => {
                 let noted = |(host, why): (&&String, &Reason<String>)| {
                     let text = self.redactor().redact(format!("left out, {host}: {why}"));
                     let note =
@@ -212,7 +212,7 @@ impl Run {
                 };
                 whys.iter().map(noted).collect()
             }
-            Reach::Later => {
+            ReachPolicy::Later => {
                 // the duty of an enclosing group already covers this step
                 let new = self.log.with_state(|state| {
                     let owed = |host: &str| state.open_duties().any(|duty| duty.covers(&step.path, host));

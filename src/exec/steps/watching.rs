@@ -553,7 +553,7 @@ pub(crate) fn groups_of<'a>(at: &WalkPosition, step: &Step, lines: impl IntoIter
     for matched in lines {
         let view = HostValues::new(&at.scope, Some(&matched.host), None);
         let of = watch.expect.iter().find(|entry| name(entry) == matched.entry.as_str());
-        let Some(runbook::Pattern::Matches(text)) = of.map(|entry| &entry.pattern) else { continue };
+        let Some(runbook::WatchPattern::Matches(text)) = of.map(|entry| &entry.pattern) else { continue };
         let Some(regex) =
             text.render(&view).and_then(known).ok().and_then(|text| refloat_template::pattern(&text).ok())
         else {
@@ -614,9 +614,9 @@ async fn follow(
     }
 }
 
-fn name(entry: &runbook::Entry) -> String {
+fn name(entry: &runbook::WatchEntry) -> String {
     match &entry.pattern {
-        runbook::Pattern::Line(text) => text.source().value.clone(),
-        runbook::Pattern::Matches(text) => format!("/{}/", text.source().value),
+        runbook::WatchPattern::Line(text) => text.source().value.clone(),
+        runbook::WatchPattern::Matches(text) => format!("/{}/", text.source().value),
     }
 }

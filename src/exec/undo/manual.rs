@@ -6,7 +6,7 @@ use refloat_action::fleet::Placement;
 use refloat_base::ids::UnitKey;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{RunState, UnitPhase, UnitState};
-use refloat_runbook::{Body, Step, Undo, UndoEntry};
+use refloat_runbook::{Step, StepBody, UndoEntry, UndoStrategy};
 
 use super::no_return::Past;
 use super::order::{UndoBatch, unwind};
@@ -95,7 +95,7 @@ impl Undoer<'_> {
         placement: &Placement,
     ) -> Option<String> {
         let step = back.step;
-        let Undo::List(entries) = &step.undo else { return None };
+        let UndoStrategy::List(entries) = &step.undo else { return None };
         let units = state.step(&step.path, UnitPhase::Apply)?.units.iter().filter_map(|key| state.unit(key));
         let here =
             |unit: &&UnitState| unit.start.unit.host() == placement.subject && unit.start.unit.item == at.scope.index();
@@ -106,7 +106,7 @@ impl Undoer<'_> {
         let lines = open.filter_map(|(_, entry)| match entry {
             UndoEntry::Auto => self.manual_action(at, applied.last()?, back, placement),
             UndoEntry::Step(entry) => match &entry.body {
-                Body::Action(action) => {
+                StepBody::Action(action) => {
                     Some(at.prepare(&**action, entry, std::slice::from_ref(placement)).ok()?.pop()?.summary())
                 }
                 _ => None,
@@ -125,7 +125,7 @@ impl Undoer<'_> {
         placement: &Placement,
     ) -> Option<String> {
         let step = back.step;
-        let Body::Action(action) = &step.body else { return None };
+        let StepBody::Action(action) = &step.body else { return None };
         let none = serde_json::Value::Null;
         let outputs = unit.end.as_ref().map_or(&none, |end| end.outputs.as_value());
         let login = at.login(step, placement).ok()?.user.unwrap_or_default();

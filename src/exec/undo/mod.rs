@@ -24,7 +24,7 @@ use refloat_base::secret::RedactedJson;
 use refloat_event::{EventKind, Outcome, RunState, StepOutcome, Unit, UnitPhase, UnitStart, UnitState};
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::Plan;
-use refloat_runbook::{Body, Risk, Step, Undo, UndoEntry};
+use refloat_runbook::{RiskLevel, Step, StepBody, UndoEntry, UndoStrategy};
 use refloat_transport::HostWriter;
 
 use super::guards::Guards;
@@ -49,13 +49,13 @@ pub(super) fn undoable_hosts(plan: &Plan, state: &RunState) -> IndexMap<String, 
         state.unit(key).and_then(|unit| unit.end.as_ref()).is_some_and(|end| end.outcome == Outcome::Changed)
     };
     let (mut hosts, mut left) = (IndexMap::new(), Vec::new());
-    for back in unwind(state, &steps, None).iter().filter(|back| !matches!(back.step.undo, Undo::None)) {
+    for back in unwind(state, &steps, None).iter().filter(|back| !matches!(back.step.undo, UndoStrategy::None)) {
         let is_auto = back.step.undo.has_auto();
         for (placement, keys) in &back.placements {
             *hosts.entry(placement.subject.clone()).or_insert(false) |= is_auto && keys.iter().any(changed);
         }
         // a host on which one step cannot be undone is left as it is
-        if is_auto && !matches!(&back.step.body, Body::Action(action) if action.undoes_itself()) {
+        if is_auto && !matches!(&back.step.body, StepBody::Action(action) if action.undoes_itself()) {
             left.extend(back.hosts().into_iter().map(str::to_owned));
         }
     }
@@ -137,7 +137,7 @@ impl Undoer<'_> {
             }
         }
         if left.is_empty() {
-            let none = |back: &&UndoBatch<'_>| matches!(back.step.undo, Undo::None);
+            let none = |back: &&UndoBatch<'_>| matches!(back.step.undo, UndoStrategy::None);
             let (kept, backs): (Vec<&UndoBatch<'_>>, Vec<_>) = before.iter().chain(&backs).partition(none);
             if stop.kind == StopKind::Unknown && kept.is_empty() {
                 // the unknown outcome no longer matters: everything is undone
@@ -199,7 +199,7 @@ impl Undoer<'_> {
         let is_restart = back.step.may_restart() || earlier.any(repeats);
         let is_repeated = |host: &str| undone.iter().any(|other| repeats(other.step) && other.hosts().contains(host));
         let is_outdated = back.follows_files && is_restart && !back.hosts().into_iter().all(is_repeated);
-        self.plan.runbook.risk.value == Risk::Reversible && !is_outdated
+        self.plan.runbook.risk.value == RiskLevel::Reversible && !is_outdated
     }
 
     /// Whether `refloat undo` would undo something, as far as that is known without trying.
@@ -244,8 +244,8 @@ impl Undoer<'_> {
         self.log.write([opened]).await?;
         let before = left.len();
         let outcome = match &step.undo {
-            Undo::None => SkipCause::NoUndo(step.why.clone().unwrap_or_default()).outcome(self.log.redactor()),
-            Undo::List(entries) => {
+            UndoStrategy::None => SkipCause::NoUndo(step.why.clone().unwrap_or_default()).outcome(self.log.redactor()),
+            UndoStrategy::List(entries) => {
                 self.undo_list(at, back, entries, placements, left).await?;
                 StepOutcome::Changed
             }
@@ -335,7 +335,7 @@ impl Undoer<'_> {
             }
             let entry = match (entry, &step.body) {
                 (UndoEntry::Step(entry), _) => entry,
-                (UndoEntry::Auto, Body::Action(action)) => {
+                (UndoEntry::Auto, StepBody::Action(action)) => {
                     self.undo_action(at, &**action, back, &placements, left).await?;
                     continue;
                 }
@@ -345,9 +345,9 @@ impl Undoer<'_> {
             let open = placements.iter().filter(|(one, keys)| !self.is_undone(at, back, one, number, keys));
             let open: Vec<Placement> = open.map(|(placement, _)| placement.clone()).collect();
             let done = match &entry.body {
-                Body::Action(_) if open.is_empty() => Ok(()),
-                Body::Action(action) => self.units.apply(at, &**action, entry, &open).await,
-                Body::Wait(wait) => self.guards.wait(at, wait, entry, &hosts).await,
+                StepBody::Action(_) if open.is_empty() => Ok(()),
+                StepBody::Action(action) => self.units.apply(at, &**action, entry, &open).await,
+                StepBody::Wait(wait) => self.guards.wait(at, wait, entry, &hosts).await,
                 _ => Ok(()),
             };
             match done {

@@ -6,7 +6,7 @@ use crate::walk::place::WalkPosition;
 use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_event::{EventKind, RunState};
 use refloat_journal::JournalError;
-use refloat_runbook::{Body, Step};
+use refloat_runbook::{Step, StepBody};
 
 use super::Undoer;
 use super::order::{Point, UndoBatch, past, points};
@@ -84,7 +84,7 @@ impl Undoer<'_> {
         back: &UndoBatch<'_>,
     ) -> Result<Past, JournalError> {
         let mut found = Past::default();
-        let stopped = matches!(&back.step.body, Body::Action(action) if action.key() == "service");
+        let stopped = matches!(&back.step.body, StepBody::Action(action) if action.key() == "service");
         if stopped && back.step.undo.is_auto() && !back.step.no_return.is_empty() {
             let hosts = back.hosts().into_iter().map(str::to_owned).collect();
             self.judge_point(at, &Point { step: back.step, item: back.item, hosts }, &mut found).await?;

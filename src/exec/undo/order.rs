@@ -13,7 +13,7 @@ use refloat_action::PreparedAction;
 use refloat_action::fleet::Placement;
 use refloat_base::ids::UnitKey;
 use refloat_event::{RunState, UnitPhase, UnitState};
-use refloat_runbook::{Body, Step, Undo};
+use refloat_runbook::{Step, StepBody, UndoStrategy};
 
 /// A step to undo for one item, on hosts that ran it consecutively.
 #[derive(Debug)]
@@ -63,7 +63,7 @@ fn going_back<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>,
     let mut backs: Vec<UndoBatch<'a>> = Vec::new();
     for (Part { step, item, placement, keys }, follows_files) in behind_files(state, parts, &restored, &order) {
         // hosts that took turns at one file are undone in turns
-        let writes = matches!(&step.body, Body::Action(action) if action.writes_files());
+        let writes = matches!(&step.body, StepBody::Action(action) if action.writes_files());
         let shares =
             |back: &UndoBatch<'_>| writes && back.placements.keys().any(|other| other.executor == placement.executor);
         match backs.last_mut().filter(|back| {
@@ -139,7 +139,7 @@ fn behind_files<'a>(
         let is_started =
             || here.iter().take_while(|&&other| other < n).any(|&other| parts[other].service(state) == service);
         let moves = part.step.is_repeated() || service.is_some() && part.step.undo.is_auto() && is_started();
-        if !moves && !matches!(part.step.undo, Undo::None) || !part.ran_before(state) {
+        if !moves && !matches!(part.step.undo, UndoStrategy::None) || !part.ran_before(state) {
             return ((n, 0), false);
         }
         let older = here.iter().copied().filter(|&other| other > n);
@@ -252,7 +252,7 @@ fn leaves<'a>(steps: &[&'a Step]) -> Vec<&'a Step> {
     let mut found = Vec::new();
     // a pause ends with its lift, and not with an undo
     for &step in steps.iter().filter(|step| step.hook().is_none()) {
-        if let Body::Action(_) = &step.body {
+        if let StepBody::Action(_) = &step.body {
             found.push(step);
         }
         found.extend(leaves(&step.members().iter().collect::<Vec<_>>()));

@@ -14,7 +14,7 @@ use refloat_base::ids::UnitKey;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{Outcome, RunState, UnitPhase, UnitState};
 use refloat_journal::JournalError;
-use refloat_runbook::{Body, Step, Undo, UndoEntry};
+use refloat_runbook::{Step, StepBody, UndoEntry, UndoStrategy};
 use refloat_transport::{Command, LinkError, Record};
 
 use super::order::UndoBatch;
@@ -61,9 +61,9 @@ impl Undoer<'_> {
         since: &[UnitKey],
     ) -> Option<String> {
         let step = back.step;
-        let Undo::List(entries) = &step.undo else { return None };
+        let UndoStrategy::List(entries) = &step.undo else { return None };
         let ready = |step: &Step| match &step.body {
-            Body::Action(action) => at.prepare(&**action, step, std::slice::from_ref(placement)).ok()?.pop(),
+            StepBody::Action(action) => at.prepare(&**action, step, std::slice::from_ref(placement)).ok()?.pop(),
             _ => None,
         };
         let open = numbered(entries)
@@ -113,11 +113,11 @@ impl Undoer<'_> {
             let (step, at) = (*step, &self.loops.place_of(at, step, *item));
             let mut copies = Vec::new();
             for (placement, keys) in placements {
-                let Undo::List(entries) = &step.undo else { continue };
+                let UndoStrategy::List(entries) = &step.undo else { continue };
                 let auto = numbered(entries).find(|(_, entry)| matches!(entry, UndoEntry::Auto));
                 let why = match &step.body {
                     // check the backup only if an interrupted undo has not yet used it
-                    Body::Action(action)
+                    StepBody::Action(action)
                         if auto.is_some_and(|(n, _)| !self.is_undone(at, back, placement, n, keys)) =>
                     {
                         copies.push((placement, keys));

@@ -30,7 +30,7 @@ use refloat_event::{EventKind, NoteCode, QuestionKind, RunEnd, RunState, UnitSta
 use refloat_inventory::HostName;
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::{self as plan, Plan, RunScope};
-use refloat_runbook::{Step, Undo};
+use refloat_runbook::{Step, UndoStrategy};
 use refloat_transport::Claims;
 
 use super::order::{UndoBatch, past, points, undone, unwind};
@@ -61,7 +61,7 @@ pub enum UndoResult {
 pub fn can_be_undone(plan: &Plan, state: &RunState) -> bool {
     let steps: Vec<&Step> = plan.runbook.steps.iter().collect();
     let interrupted = state.was_undone() && state.closed().is_none();
-    interrupted || unwind(state, &steps, None).iter().any(|back| !matches!(back.step.undo, Undo::None))
+    interrupted || unwind(state, &steps, None).iter().any(|back| !matches!(back.step.undo, UndoStrategy::None))
 }
 
 /// Undoes a run, newest step first. `setup.log` is the run's reopened journal; `before` is its end, if it has one.
@@ -241,7 +241,7 @@ impl UndoRequest<'_> {
         for DeniedStep { of, error } in self.preflight.become_users(at).await? {
             let is_it =
                 |back: &UndoBatch<'_>| back.step.path == of.step.path && back.placements.contains_key(&of.placement);
-            if !matches!(of.step.undo, Undo::None) && backs.iter().any(is_it) {
+            if !matches!(of.step.undo, UndoStrategy::None) && backs.iter().any(is_it) {
                 return Err(RunStop::of(StopKind::Unready, error.reason().prefixed(&of.placement)).into());
             }
         }
@@ -250,7 +250,7 @@ impl UndoRequest<'_> {
             return Err(self.undoer.refuse_request(at, state, &backs, &past).into());
         }
         let mut left = self.undoer.obstacles(at, &backs).await;
-        let meant = backs.iter().filter(|back| !matches!(back.step.undo, Undo::None));
+        let meant = backs.iter().filter(|back| !matches!(back.step.undo, UndoStrategy::None));
         let placements: Vec<&Placement> = meant.flat_map(|back| back.placements.keys()).collect();
         if placements.is_empty() {
             // an earlier process undid everything, but did not record its end

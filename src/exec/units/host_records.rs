@@ -13,7 +13,7 @@ use refloat_action::fleet::Placement;
 use refloat_action::{Action, PreparedAction, RerunEffect};
 use refloat_base::reason::ReasonCode;
 use refloat_event::{Outcome, RunState, StepStage, Unit, UnitPhase, UnitState};
-use refloat_runbook::{Body, Step};
+use refloat_runbook::{Step, StepBody};
 use refloat_transport::{Command, LinkError, Record};
 
 use super::{Attempt, Units};
@@ -33,7 +33,7 @@ impl Preflight<'_> {
         let steps: HashMap<&str, &Step> =
             self.plan.runbook.all_steps().into_iter().map(|step| (step.path.as_str(), step)).collect();
         let effect = |unit: &UnitState| match &steps.get(unit.start.unit.step.as_str())?.body {
-            Body::Action(action) if unit.start.unit.phase == UnitPhase::Apply => Some(action.effect()),
+            StepBody::Action(action) if unit.start.unit.phase == UnitPhase::Apply => Some(action.effect()),
             _ => None,
         };
         let acts = |unit: &UnitState| effect(unit).is_some_and(|effect| effect != RerunEffect::Reads);

@@ -4,7 +4,7 @@ use super::halt::{Halt, HaltedStep, StopKind};
 use super::place::{RedoWork, WalkPosition, is_within};
 use crate::run::Run;
 use refloat_event::UnitPhase;
-use refloat_runbook::{Body, Step};
+use refloat_runbook::{Step, StepBody};
 
 /// Adds the result of an `always` step to that of its group.
 fn merge(result: Result<(), HaltedStep>, after: Result<(), HaltedStep>) -> Result<(), HaltedStep> {
@@ -89,7 +89,7 @@ impl Run {
 
 /// Says how to do an `always` action that was left out.
 fn by_hand(at: &WalkPosition, group: &Step, step: &Step) -> Option<String> {
-    let Body::Action(action) = &step.body else { return None };
+    let StepBody::Action(action) = &step.body else { return None };
     let at = at.with(at.scope.around(&step.path));
     let mut hosts = step.hosts.as_ref().and_then(|hosts| at.scope.subjects(hosts).ok()).unwrap_or_default();
     hosts.retain(|host| at.includes(host) && super::when::holds(&at, step, Some(host)).unwrap_or(true));

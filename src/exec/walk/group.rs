@@ -10,7 +10,7 @@ use crate::resume::outputs;
 use crate::run::Run;
 use refloat_base::reason::ReasonCode;
 use refloat_event::EventKind;
-use refloat_runbook::{OnFailure, Step, Use};
+use refloat_runbook::{OnFailure, Step, UseStep};
 
 use super::driver::StepSuccess;
 use super::halt::{Halt, HaltedStep, RunStop, StopKind};
@@ -84,7 +84,7 @@ impl Run {
         &self,
         at: &WalkPosition,
         step: &Step,
-        uses: &Use,
+        uses: &UseStep,
         hosts: Vec<String>,
     ) -> Result<StepSuccess, HaltedStep> {
         let here = |halt: Halt| (step.path.clone(), halt);

@@ -28,7 +28,7 @@ use refloat_base::reason::ReasonCode;
 use refloat_base::secret::RedactedJson;
 use refloat_event::{EventKind, StepOutcome, UnitPhase};
 use refloat_plan::CurrentItems;
-use refloat_runbook::{Body, OnFailure, Step};
+use refloat_runbook::{OnFailure, Step, StepBody};
 use refloat_template::Value;
 
 use super::cancel::CancelLevel;
@@ -113,7 +113,7 @@ impl Run {
         };
         self.record([opened]).await.map_err(|error| here(error.into()))?;
         // the outputs of a part are the same for every host
-        let own = if matches!(step.body, Body::Use(_)) { Vec::new() } else { hosts.clone() };
+        let own = if matches!(step.body, StepBody::Use(_)) { Vec::new() } else { hosts.clone() };
         at.scope.open(&step.id.value, &own);
         for host in own.iter().filter(|_| at.late) {
             outputs::regain(at, step, host);
@@ -175,7 +175,7 @@ impl Run {
         let decided =
             self.prompts().ask_on_failure(at, written, Some(&step.path), &path, &stop, step.needs_approval()).await;
         let decided = decided.map_err(|error| (path.clone(), error.into()))?;
-        let group = matches!(step.body, Body::Group(_));
+        let group = matches!(step.body, StepBody::Group(_));
         let about_hosts = group && step.hosts.is_some();
         match decided {
             // a group with `hosts` was already undone batch by batch, unless the operator chose the undo just now
@@ -187,7 +187,7 @@ impl Run {
                 }
             }
             Some(OnFailure::Continue) if stop.kind != StopKind::Cancelled => {
-                if !matches!(step.body, Body::Gather(_)) {
+                if !matches!(step.body, StepBody::Gather(_)) {
                     outputs::keep_failure(self.redactor(), at, step, &stop);
                 }
                 self.progress.went_on.lock().push((path, stop));
@@ -251,7 +251,7 @@ impl Run {
         mut hosts: Vec<String>,
         tally: &mut FailureTally,
     ) -> Result<StepSuccess, HaltedStep> {
-        if !matches!(step.body, Body::Group(_)) {
+        if !matches!(step.body, StepBody::Group(_)) {
             return self.each_batch(at, step, &hosts, tally).await;
         }
         let here = |halt: Halt| (step.path.clone(), halt);
@@ -298,8 +298,8 @@ impl Run {
                 self.may_continue(at, step, batch).await.map_err(|stop| here(stop.into()))?;
             }
             let now = match &step.body {
-                Body::Group(members) => self.group(at, step, members, batch, hosts, tally).await?,
-                Body::Use(uses) => self.part(at, step, uses, batch.to_vec()).await?,
+                StepBody::Group(members) => self.group(at, step, members, batch, hosts, tally).await?,
+                StepBody::Use(uses) => self.part(at, step, uses, batch.to_vec()).await?,
                 _ => self.waves(at, step, batch, tally).await.map_err(here)?,
             };
             ended = Some(now.after(ended));
@@ -399,7 +399,7 @@ impl Run {
         if meant.is_empty() {
             return Ok(Wanted::No(SkipCause::WhenFalse));
         }
-        if matches!(&step.body, Body::Controller(action) if !action.needs_link()) {
+        if matches!(&step.body, StepBody::Controller(action) if !action.needs_link()) {
             return Ok(Wanted::Yes(meant));
         }
         let mut missing = UnreachableExecutors::new();
@@ -422,7 +422,7 @@ impl Run {
 
 /// Sets the targets of a skipped `pick` to no hosts.
 pub(super) fn nobody_picked(at: &WalkPosition, step: &Step) {
-    if let Body::Pick(picks) = &step.body {
+    if let StepBody::Pick(picks) = &step.body {
         for pick in picks {
             at.scope.pick(&pick.name.value, Vec::new());
         }

@@ -4,7 +4,7 @@ use crate::run::Run;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::{RunState, SkipReason, UnitPhase};
 use refloat_inventory::HostName;
-use refloat_runbook::{Reach, Risk, Step};
+use refloat_runbook::{ReachPolicy, RiskLevel, Step};
 
 use super::halt::{RunStop, StopKind};
 use super::place::WalkPosition;
@@ -31,7 +31,8 @@ fn refuse(step: &Step, why: Option<String>) -> Result<(), RunStop> {
 impl Run {
     /// Whether a guard asks a host that its batch or the `when` of its group leaves out. One that has failed stays out.
     pub(super) fn asks_anyway(&self, at: &WalkPosition, step: &Step, host: &str) -> bool {
-        let names_it = step.names_hosts && !step.own_guards().is_empty() && !at.late && step.reach != Reach::Later;
+        let names_it =
+            step.names_hosts && !step.own_guards().is_empty() && !at.late && step.reach != ReachPolicy::Later;
         names_it && !self.log.with_state(|state| state.left().iter().any(|left| left.host == host))
     }
 
@@ -39,7 +40,7 @@ impl Run {
     pub(crate) fn reached_nobody(&self, at: &WalkPosition) -> Option<(&Step, RunStop)> {
         let is_host = |host: &&String| *host != HostName::CONTROLLER;
         // to a survey, silence is a finding
-        let is_survey = self.plan.runbook.risk.value == Risk::ReadOnly && !self.plan.runbook.outputs.is_empty();
+        let is_survey = self.plan.runbook.risk.value == RiskLevel::ReadOnly && !self.plan.runbook.outputs.is_empty();
         if is_survey || self.hosts.links.keys().filter(is_host).any(|host| self.hosts.link(host).is_some()) {
             return None;
         }
@@ -78,7 +79,7 @@ impl Run {
             let why = format!("no host was reached: `{hosts}` has none; check the inventory");
             return Some((step, RunStop::new(StopKind::Refused, ReasonCode::NoHosts, why)));
         }
-        let is_owed = steps.iter().any(|step| step.reach == Reach::Later);
+        let is_owed = steps.iter().any(|step| step.reach == ReachPolicy::Later);
         let acts_here = |step: &Step| {
             step.changes_hosts() && step.hosts.as_ref().is_some_and(|on| on.single_name() == Some(HostName::CONTROLLER))
         };

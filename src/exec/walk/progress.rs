@@ -9,7 +9,7 @@ use refloat_action::{RerunEffect, ServiceChange};
 use refloat_base::sync::Mutex;
 use refloat_event::{RunState, UnitPhase, UnitState};
 use refloat_plan::{CurrentItems, Plan, RunScope};
-use refloat_runbook::{Body, Step};
+use refloat_runbook::{Step, StepBody};
 use refloat_transport::{Cursor, LinkError};
 
 use super::halt::RunStop;
@@ -93,7 +93,7 @@ impl LoopItems {
 
 /// The units of the recovery that have changed a host, or may have.
 pub(crate) fn changes<'a>(plan: &Plan, state: &'a RunState) -> impl Iterator<Item = &'a UnitState> {
-    let acts = |step: &&Step| matches!(&step.body, Body::Action(action) if action.effect() != RerunEffect::Reads);
+    let acts = |step: &&Step| matches!(&step.body, StepBody::Action(action) if action.effect() != RerunEffect::Reads);
     let acting = plan.runbook.all_steps().into_iter().filter(acts);
     let known: Vec<_> = acting.filter_map(|step| state.step(&step.path, UnitPhase::Apply)).collect();
     let units = known.into_iter().flat_map(|known| &known.units).filter_map(|key| state.unit(key));

@@ -16,7 +16,7 @@ use refloat_base::reason::ReasonCode;
 use refloat_base::words::count;
 use refloat_event::{LeftHost, NoteCode, Outcome, RoundEnd, RunState, UnitPhase};
 use refloat_plan::CurrentItems;
-use refloat_runbook::{Body, Repeat, Step};
+use refloat_runbook::{Repeat, Step, StepBody};
 
 use super::driver::StepSuccess;
 use super::halt::{Halt, HaltedStep, RunStop, StopKind};
@@ -272,7 +272,7 @@ impl Run {
     /// Fails the hosts that have no round left, like any other failure.
     async fn give_up(&self, at: &WalkPosition, looping: &mut Looping<'_>, stop: RunStop) -> Result<(), HaltedStep> {
         let step = looping.step;
-        let is_group = matches!(step.body, Body::Group(_));
+        let is_group = matches!(step.body, StepBody::Group(_));
         let at = &if is_group { at.inside(EnteredGroup::default()) } else { at.same() };
         if self.tolerates(at, step, &mut looping.tally, &stop).await.map_err(|halt| (step.path.clone(), halt))? {
             return self.undo_spent(at, step, |host| stop.hosts.contains(host)).await;
@@ -289,7 +289,7 @@ impl Run {
         is_spent: impl Fn(&String) -> bool,
     ) -> Result<(), HaltedStep> {
         let mut left = self.left_in_round(at, step);
-        left.retain(|host, _| is_spent(host) && matches!(step.body, Body::Group(_)));
+        left.retain(|host, _| is_spent(host) && matches!(step.body, StepBody::Group(_)));
         self.undo_failed(at, step, &[], left, Ok(())).await
     }
 }

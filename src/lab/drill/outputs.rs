@@ -8,7 +8,7 @@ use refloat_base::BoxFuture;
 use refloat_base::secret::Redactor;
 use refloat_exec::StepHook;
 use refloat_plan::{HostValues, RunScope};
-use refloat_runbook::{Body, Runbook, Step};
+use refloat_runbook::{Runbook, Step, StepBody};
 use refloat_template::{Base, Scope as _, Value};
 
 /// The outputs as far as they are known before the setup has run.
@@ -16,7 +16,9 @@ pub(super) fn foreseen(setup: &Runbook) -> Value {
     let of = |step: &Step| {
         let later = || Value::unknown(step.id.as_str());
         match &step.body {
-            Body::Gather(probes) => Value::map(probes.keys().chain(step.outputs.keys()).map(|name| (name, later()))),
+            StepBody::Gather(probes) => {
+                Value::map(probes.keys().chain(step.outputs.keys()).map(|name| (name, later())))
+            }
             _ => later(),
         }
     };

@@ -15,7 +15,7 @@ use refloat_base::secret::SecretError;
 use refloat_base::span::{SourceId, Sources};
 use refloat_inventory::{HostName, Inventory, NameMeaning, Selector, SelectorNames};
 use refloat_plan::{self as plan, OperatorInputs, Plan, RunScope};
-use refloat_runbook::{self as runbook, Body, OnFailure, Runbook, SecretFrom, Templates, ValueType};
+use refloat_runbook::{self as runbook, OnFailure, Runbook, SecretFrom, StepBody, TemplateFiles, ValueType};
 use refloat_template::Value;
 use refloat_text::{Sp, Tree};
 
@@ -101,7 +101,7 @@ impl LabAccess {
 }
 
 /// A runbook and the files that it uses.
-pub(super) type Linked = (Runbook, Templates);
+pub(super) type Linked = (Runbook, TemplateFiles);
 
 /// The runbooks of a case.
 pub(super) struct Books {
@@ -311,7 +311,7 @@ pub fn check_approvals(approvals: &IndexMap<Sp<String>, ApproverDecisions>, runb
         let Some(found) = runbook.all_steps().into_iter().find(|step| Some(&step.path) == path.as_ref()) else {
             continue;
         };
-        let Body::Gate(runbook::Gate { approvers: Some(approvers), .. }) = &found.body else {
+        let StepBody::Gate(runbook::Gate { approvers: Some(approvers), .. }) = &found.body else {
             let none = Diagnostic::error("approvers", id.span, format!("step `{}` has no `approvers`", id.value));
             diags.push(none.help("remove it, or add `approvers` to the gate"));
             continue;
@@ -339,7 +339,7 @@ pub fn check_answers(answers: &IndexMap<Sp<String>, Succession<Sp<String>>>, run
         let asks = |step: &runbook::Step| {
             let between = step.flow.rolling.as_ref().is_some_and(|rolling| rolling.confirm_after.is_some());
             let fails = step.on_failure.as_ref().is_some_and(|what| what.value == OnFailure::Ask);
-            between || fails || step.flow.terminal || matches!(step.body, Body::Gate(_))
+            between || fails || step.flow.terminal || matches!(step.body, StepBody::Gate(_))
         };
         let asked = runbook.all_steps().into_iter().find(|step| step.path == id.value || step.id.value == id.value);
         let gate = asked.is_none_or(asks);
@@ -380,7 +380,7 @@ pub(super) fn host(name: &Sp<String>, inventory: &Inventory, diags: &Diagnostics
 /// Refuses steps of setup and verify that run on this machine.
 pub(super) fn own_hosts_only(part: DrillPart, book: &Runbook, diags: &Diagnostics) {
     for step in book.all_steps() {
-        if let (Body::Action(_), Some(hosts)) = (&step.body, &step.hosts) {
+        if let (StepBody::Action(_), Some(hosts)) = (&step.body, &step.hosts) {
             not_the_controller(hosts, &format!("a step of `{}`", part.word()), diags);
         }
     }
@@ -435,7 +435,7 @@ pub fn answers(
 /// Whether a list of answers to a step is one answer: it is an `ask` of the type `list`, outside of loops and batches.
 fn asks_once_for_list(path: &str, runbook: &Runbook) -> bool {
     let Some(step) = runbook.all_steps().into_iter().find(|step| step.path == path) else { return false };
-    let Body::Gate(runbook::Gate { wants: runbook::Wants::Answer { limits, .. }, .. }) = &step.body else {
+    let StepBody::Gate(runbook::Gate { wants: runbook::GateInput::Answer { limits, .. }, .. }) = &step.body else {
         return false;
     };
     let repeats = |step: &runbook::Step| step.flow.has_items() || step.flow.rolling.is_some();

@@ -8,7 +8,7 @@ use super::{PreparedCase, TestCase, TestFile};
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::{SourceId, Sources};
 use refloat_project::{self as project, FileKind};
-use refloat_runbook::{Runbook, Templates};
+use refloat_runbook::{Runbook, TemplateFiles};
 
 /// A test, and the source of its runbook.
 pub struct LoadedTest {
@@ -19,7 +19,7 @@ pub struct LoadedTest {
     runbook: SourceId,
     runbook_path: PathBuf,
     /// The runbook and the files that it uses, read once for all cases.
-    linked: OnceCell<Option<(Runbook, Templates)>>,
+    linked: OnceCell<Option<(Runbook, TemplateFiles)>>,
 }
 
 /// Reads a test and finds its runbook. `None` if it cannot be parsed.
@@ -68,7 +68,7 @@ impl LoadedTest {
         }
     }
 
-    fn linked(&self, sources: &mut Sources, diags: &Diagnostics) -> Option<&(Runbook, Templates)> {
+    fn linked(&self, sources: &mut Sources, diags: &Diagnostics) -> Option<&(Runbook, TemplateFiles)> {
         let link = || {
             let mut book = project::parse(self.runbook, sources, diags)?;
             let templates = project::complete(&self.runbook_path, &mut book, &mut Vec::new(), sources, diags);

@@ -14,7 +14,7 @@ use refloat_base::secret::SecretError;
 use refloat_base::span::Sources;
 use refloat_inventory::{HostName, Inventory, Selector};
 use refloat_plan::{self as plan, OperatorInputs, Plan};
-use refloat_runbook::{self as runbook, Runbook, SecretFrom, Templates};
+use refloat_runbook::{self as runbook, Runbook, SecretFrom, TemplateFiles};
 use refloat_text::{self as text, Node, Sp, Tree};
 
 /// A case that is ready to run.
@@ -38,7 +38,7 @@ pub struct PreparedCase {
 pub(super) fn prepare(
     test: &TestFile,
     case: &TestCase,
-    (book, templates): &(Runbook, Templates),
+    (book, templates): &(Runbook, TemplateFiles),
     sources: &mut Sources,
     diags: &Diagnostics,
 ) -> Option<PreparedCase> {
@@ -52,7 +52,7 @@ pub(super) fn prepare(
 pub(super) fn check(
     test: &TestFile,
     case: &TestCase,
-    (book, templates): &(Runbook, Templates),
+    (book, templates): &(Runbook, TemplateFiles),
     sources: &mut Sources,
     diags: &Diagnostics,
 ) {
@@ -73,7 +73,7 @@ fn examine(
     test: &TestFile,
     case: &TestCase,
     book: &Runbook,
-    templates: &Templates,
+    templates: &TemplateFiles,
     sources: &Sources,
     diags: &Diagnostics,
 ) -> Examined {

@@ -6,8 +6,8 @@ use refloat_action::probe::Probe;
 use refloat_action::{ActionDescription, seconds, written};
 use refloat_inventory::Selector;
 use refloat_runbook::{
-    Body, Judge, OnFailure, Pattern, Pick, Ranking, Reach, Repeat, Setting, Step, Sudo, Undo, UndoEntry, Use, Wait,
-    Wants, Watch, as_typed,
+    GateInput, JudgeKind, OnFailure, ParamSetting, Pick, Ranking, ReachPolicy, Repeat, Step, StepBody, Sudo, UndoEntry,
+    UndoStrategy, UseStep, Wait, Watch, WatchPattern, as_typed,
 };
 use refloat_template::{Expr, Value};
 use refloat_view::{Line, StepView};
@@ -31,11 +31,11 @@ pub(super) fn describe<'a>(
         into.push(view);
         let mut inside = 0;
         match &step.body {
-            Body::Group(members) => {
+            StepBody::Group(members) => {
                 describe(members, (&number, Some(step)), 1, targets, into);
                 inside = members.len();
             }
-            Body::Use(uses) => {
+            StepBody::Use(uses) => {
                 targets.enter(step, uses);
                 describe(uses.steps(), (&number, None), 1, targets, into);
                 targets.leave();
@@ -124,8 +124,8 @@ fn lines(step: &Step, group: Option<&Step>, targets: &dyn TargetResolver<'_>) ->
 }
 
 /// Describes a duration or count that comes from params, with its value.
-pub(crate) fn set_by_params(setting: &Setting) -> String {
-    let Setting { key, text, value, is_known, .. } = setting;
+pub(crate) fn set_by_params(setting: &ParamSetting) -> String {
+    let ParamSetting { key, text, value, is_known, .. } = setting;
     let value = match value {
         Value::Null => "not set".to_owned(),
         _ if *is_known => as_typed(value),
@@ -144,28 +144,28 @@ fn guards(words: &str, guards: &[Guard], lines: &mut Vec<Line>) {
 
 fn body(step: &Step, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Line>) {
     match &step.body {
-        Body::Action(action) => told(action.describe(), lines),
-        Body::Controller(action) => {
+        StepBody::Action(action) => told(action.describe(), lines),
+        StepBody::Controller(action) => {
             told(action.describe(), lines);
             if let Some(reasons) = action.inspection().map(InspectStep::reasons).filter(|all| !all.is_empty()) {
                 lines.push(say("Refuses if:"));
                 lines.extend(reasons.into_iter().map(|reason| Line::Point(reason.summary.to_owned())));
             }
         }
-        Body::Gather(probes) => {
+        StepBody::Gather(probes) => {
             lines.push(say(if step.body.is_look() { "Shows:" } else { "Reads for later steps:" }));
             lines.extend(probes.iter().map(|(name, probe)| {
                 let value = probe.value.as_ref().map(|value| format!(", value `{}`", value.words()));
                 Line::Point(format!("{name}: {}{}", probe.asked(), value.unwrap_or_default()))
             }));
         }
-        Body::Pick(picks) => {
+        StepBody::Pick(picks) => {
             lines.push(say("Picks:"));
             lines.extend(picks.iter().map(|pick| Line::Point(picked(pick, targets))));
         }
-        Body::Judge(Judge::Symptom, list) => guards("Continues only if:", list, lines),
-        Body::Judge(Judge::Require, list) => guards("Requires:", list, lines),
-        Body::Wait(Wait { until, within, hold, progress, every: _ }) => {
+        StepBody::Judge(JudgeKind::Symptom, list) => guards("Continues only if:", list, lines),
+        StepBody::Judge(JudgeKind::Require, list) => guards("Requires:", list, lines),
+        StepBody::Wait(Wait { until, within, hold, progress, every: _ }) => {
             let hold = if hold.is_zero() { String::new() } else { format!(" for {}", seconds(*hold)) };
             guards(
                 &format!("Waits up to {} until this holds{hold}:", time_limit(*within, progress.as_deref())),
@@ -173,9 +173,9 @@ fn body(step: &Step, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Line>) {
                 lines,
             );
         }
-        Body::Gate(gate) => {
+        StepBody::Gate(gate) => {
             let itself = match gate.wants {
-                Wants::Deed if !step.done_when.is_empty() && gate.approvers.is_none() => {
+                GateInput::Deed if !step.done_when.is_empty() && gate.approvers.is_none() => {
                     "; the run continues by itself once it is done"
                 }
                 _ => "",
@@ -183,8 +183,8 @@ fn body(step: &Step, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Line>) {
             lines.push(say(format!("{}{itself}:", capital(&super::expected(gate)))));
             lines.push(Line::Text(gate.message.source().value.trim_end().to_owned()));
         }
-        Body::Use(uses) => part(uses, lines),
-        Body::Watch | Body::Group(_) => {}
+        StepBody::Use(uses) => part(uses, lines),
+        StepBody::Watch | StepBody::Group(_) => {}
     }
 }
 
@@ -209,7 +209,7 @@ fn picked(pick: &Pick, targets: &dyn TargetResolver<'_>) -> String {
     }
 }
 
-fn part(uses: &Use, lines: &mut Vec<Line>) {
+fn part(uses: &UseStep, lines: &mut Vec<Line>) {
     let with = if uses.params.is_empty() { "." } else { " with:" };
     lines.push(say(format!("Runs the runbook {}{with}", uses.runbook.value)));
     for (name, argument) in &uses.params {
@@ -225,9 +225,9 @@ fn part(uses: &Use, lines: &mut Vec<Line>) {
 }
 
 fn watched(watch: &Watch, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Line>) {
-    let said = |pattern: &Pattern| match pattern {
-        Pattern::Line(text) => written(text),
-        Pattern::Matches(text) => format!("a match of {}", written(text)),
+    let said = |pattern: &WatchPattern| match pattern {
+        WatchPattern::Line(text) => written(text),
+        WatchPattern::Matches(text) => format!("a match of {}", written(text)),
     };
     let hosts = watch.hosts.as_ref().map(|hosts| format!(" of {}", targets.whom(hosts))).unwrap_or_default();
     let since = watch.since.as_ref().map(|since| format!(" since `{}` started", since.value)).unwrap_or_default();
@@ -260,7 +260,7 @@ fn watched(watch: &Watch, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Line
 /// hosts, or 0 if not known yet.
 pub(crate) fn how(step: &Step, hosts: usize, whom: &dyn Fn(&Selector) -> String) -> Vec<String> {
     let flow = &step.flow;
-    let run_on = flow.run_on.as_ref().filter(|_| !matches!(step.body, Body::Group(_)));
+    let run_on = flow.run_on.as_ref().filter(|_| !matches!(step.body, StepBody::Group(_)));
     let mut how: Vec<String> = run_on.map(|run_on| format!("runs on {}", whom(run_on))).into_iter().collect();
     if let Some(rolling) = &flow.rolling {
         let known: Vec<String> = rolling.sizes(hosts).iter().map(ToString::to_string).collect();
@@ -289,9 +289,9 @@ fn ends(step: &Step, group: Option<&Step>) -> impl Iterator<Item = &'static str>
     let reach = match step.reach {
         _ if step.body.is_look() => None,
         reach if group.is_some_and(|group| group.reach == reach) => None,
-        Reach::Required => None,
-        Reach::BestEffort => Some("Unreachable hosts are skipped."),
-        Reach::Later => Some("For an unreachable host it becomes a duty, to be done when the host is back."),
+        ReachPolicy::Required => None,
+        ReachPolicy::BestEffort => Some("Unreachable hosts are skipped."),
+        ReachPolicy::Later => Some("For an unreachable host it becomes a duty, to be done when the host is back."),
     };
     let failure = match step.on_failure.as_ref().map(|on_failure| on_failure.value) {
         None | Some(OnFailure::Stop) => None,
@@ -309,15 +309,15 @@ fn undo(step: &Step, lines: &mut Vec<Line>) {
     }
     match &step.undo {
         _ if step.is_undone_by_itself() => lines.push(say("An undo runs it again, after it has restored the files.")),
-        Undo::List(entries) if !step.undo.is_auto() => {
+        UndoStrategy::List(entries) if !step.undo.is_auto() => {
             lines.push(say("Undo:"));
             for entry in entries {
                 match entry {
                     UndoEntry::Auto => lines.push(say("Restores what was there before.")),
                     UndoEntry::Step(entry) => match &entry.body {
-                        Body::Action(action) => told(action.describe(), lines),
-                        Body::Controller(action) => told(action.describe(), lines),
-                        Body::Wait(wait) => guards("waits until this holds:", &wait.until, lines),
+                        StepBody::Action(action) => told(action.describe(), lines),
+                        StepBody::Controller(action) => told(action.describe(), lines),
+                        StepBody::Wait(wait) => guards("waits until this holds:", &wait.until, lines),
                         _ => {}
                     },
                 }

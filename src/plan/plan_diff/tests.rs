@@ -5,7 +5,7 @@ use crate::{OperatorInputs, build, restore};
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Sources;
 use refloat_inventory::Inventory;
-use refloat_runbook::{self as runbook, Templates};
+use refloat_runbook::{self as runbook, TemplateFiles};
 
 const BOOK: &str = r#"
 runbook: test/deeds
@@ -107,7 +107,7 @@ fn planned([book, inventory, template]: [&str; 3], token: &str) -> Option<Arc<Pl
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let source = sources.add("book.yaml", book);
     let runbook = runbook::parse(source, &sources, &diags)?;
-    let mut templates = Templates::new();
+    let mut templates = TemplateFiles::new();
     templates.texts.insert("x.hbs".to_owned(), sources.add("x.hbs", template));
     let inventory = sources.add("inventory.yaml", inventory);
     let inventory = Inventory::from_sources(&[(inventory, "/etc".into())], &sources, &diags)?;

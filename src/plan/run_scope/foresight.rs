@@ -2,7 +2,7 @@
 
 use super::RunScope;
 use refloat_inventory::Selector;
-use refloat_runbook::{Body, Step};
+use refloat_runbook::{Step, StepBody};
 use refloat_template::Value;
 
 impl RunScope {
@@ -31,7 +31,7 @@ impl RunScope {
         let (id, mut known) = (self.qualified(&step.id.value), self.lock());
         known.results.remove(&id);
         known.over.remove(&id);
-        if let Body::Pick(picks) = &step.body {
+        if let StepBody::Pick(picks) = &step.body {
             for pick in picks {
                 known.picks.shift_remove(&self.qualified(&pick.name.value));
             }

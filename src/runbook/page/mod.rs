@@ -29,7 +29,7 @@ pub const MAX_PARAMS: usize = 500;
 
 /// A runbook that is made of a page.
 #[derive(Debug, Default)]
-pub struct Draft {
+pub struct RunbookDraft {
     /// The text of its file.
     pub yaml: String,
     /// The number of its steps, without groups.
@@ -60,7 +60,7 @@ pub enum PageError {
 }
 
 /// Makes the runbook `name` of a page. With `hosts`, the steps that are commands are about these.
-pub fn draft(name: &str, page: &str, hosts: Option<&str>) -> Result<Draft, PageError> {
+pub fn draft(name: &str, page: &str, hosts: Option<&str>) -> Result<RunbookDraft, PageError> {
     if page.len() > MAX_PAGE {
         return Err(PageError::TooLarge);
     }
@@ -85,7 +85,7 @@ pub fn draft(name: &str, page: &str, hosts: Option<&str>) -> Result<Draft, PageE
     }
     let commands = || leaves.iter().filter_map(|step| step.command());
     let prose = sections.iter().flat_map(|section| &section.blocks).filter_map(outline::Block::prose);
-    Ok(Draft {
+    Ok(RunbookDraft {
         yaml,
         steps: leaves.len(),
         commands: commands().count(),

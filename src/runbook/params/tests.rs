@@ -3,7 +3,7 @@
 use super::*;
 use refloat_base::span::{Sources, Span};
 
-fn limits(yaml: &str) -> Limits {
+fn limits(yaml: &str) -> ValueLimits {
     let mut sources = Sources::default();
     let source = sources.add("limits", yaml);
     let diags = Diagnostics::new();
@@ -14,7 +14,7 @@ fn limits(yaml: &str) -> Limits {
 }
 
 /// The value as JSON, or why not.
-fn typed(limits: &Limits, value: &Value) -> Result<String, String> {
+fn typed(limits: &ValueLimits, value: &Value) -> Result<String, String> {
     limits.typed(value).map(|value| value.to_json().to_string()).map_err(|error| error.to_string())
 }
 

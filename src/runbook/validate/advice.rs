@@ -1,6 +1,6 @@
 //! Checks that a runbook which changes hosts says which advice of `quorum` it follows.
 
-use crate::{Body, Reach, Runbook, Step};
+use crate::{ReachPolicy, Runbook, Step, StepBody};
 use refloat_base::diag::Diagnostics;
 
 pub(super) fn check(runbook: &Runbook, diags: &Diagnostics) {
@@ -13,9 +13,9 @@ pub(super) fn check(runbook: &Runbook, diags: &Diagnostics) {
             diags.error("wrong-value", follow.id.span, message).and(other.id.span, "this step");
         }
     }
-    let advice = steps.iter().rfind(|step| step.body.key() == "quorum" && step.reach != Reach::Later);
+    let advice = steps.iter().rfind(|step| step.body.key() == "quorum" && step.reach != ReachPolicy::Later);
     let mut held = steps.iter().skip_while(|step| step.body.key() != "follow");
-    let follows = held.any(|step| step.changes_hosts() || matches!(step.body, Body::Use(_)));
+    let follows = held.any(|step| step.changes_hosts() || matches!(step.body, StepBody::Use(_)));
     if let Some(advice) = advice.filter(|_| !follows && steps.iter().any(|step| step.changes_hosts())) {
         let id = &advice.id.value;
         diags

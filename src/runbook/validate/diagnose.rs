@@ -1,7 +1,7 @@
 //! Checks each `diagnose` proposal against its runbook and its survey.
 
 use crate::diagnose::{FOUND, Proposal};
-use crate::model::{Risk, Runbook};
+use crate::model::{RiskLevel, Runbook};
 use crate::params::ValueType;
 use refloat_base::diag::Diagnostics;
 use refloat_base::nearest::suggest;
@@ -58,7 +58,7 @@ pub(super) fn check(runbook: &Runbook, texts: &Texts<'_>) {
 /// Checks that a survey only reads, and has the outputs that a diagnosis and this proposal need.
 pub fn validate_survey(proposal: &Proposal, survey: &Runbook, sources: &Sources, diags: &Diagnostics) {
     let name = &proposal.survey;
-    if survey.risk.value != Risk::ReadOnly {
+    if survey.risk.value != RiskLevel::ReadOnly {
         diags
             .error("risk", name.span, format!("the survey `{}` is not read-only", name.value))
             .and(survey.risk.span, "declared here");

@@ -4,12 +4,12 @@ use refloat_action::RunEnding;
 use refloat_template::{Expr, RefBase};
 
 use super::Check;
-use crate::{Body, Step};
+use crate::{Step, StepBody};
 
 impl Check<'_> {
     /// `size` is the number of the step's hosts, if the inventory tells.
     pub(super) fn end(&self, step: &Step, size: Option<usize>) {
-        if !step.may_end() || matches!(step.body, Body::Group(_)) {
+        if !step.may_end() || matches!(step.body, StepBody::Group(_)) {
             return;
         }
         let around = self.known.runbook().around(step);

@@ -1,6 +1,6 @@
 //! Checks guards and probes: their position, references, hosts and use of `result`.
 
-use crate::{Body, Gate, Runbook, Step, Wants};
+use crate::{Gate, GateInput, Runbook, Step, StepBody};
 use refloat_action::ScriptFile;
 use refloat_action::guard::{Guard, GuardKind, HostCondition};
 use refloat_action::probe::{Probe, ProbeKind};
@@ -22,7 +22,10 @@ impl Check<'_> {
         for (key, _, help) in written.into_iter().filter(|(_, empty, _)| !empty) {
             let body = step.body.key();
             match &step.body {
-                Body::Action(_) | Body::Gate(Gate { wants: Wants::Deed, .. }) | Body::Group(_) | Body::Use(_) => {}
+                StepBody::Action(_)
+                | StepBody::Gate(Gate { wants: GateInput::Deed, .. })
+                | StepBody::Group(_)
+                | StepBody::Use(_) => {}
                 _ => {
                     let message = format!("`{key}` cannot be used with `{body}`");
                     self.diags.error("around-nothing", step.id.span, message).help(help);

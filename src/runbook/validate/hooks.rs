@@ -3,8 +3,8 @@
 use super::labels::Foreign;
 use super::names::Known;
 use super::texts::Texts;
-use super::{Check, Templates, Usage, selectors, whole};
-use crate::{Body, Runbook, Step, Use};
+use super::{Check, TemplateFiles, Usage, selectors, whole};
+use crate::{Runbook, Step, StepBody, UseStep};
 use refloat_base::diag::Diagnostics;
 use refloat_base::hooks::HookMoment;
 use refloat_base::span::Sources;
@@ -14,7 +14,7 @@ use refloat_inventory::{HostName, Inventory};
 pub(super) fn check_apart(
     runbook: &Runbook,
     sources: &Sources,
-    templates: &Templates,
+    templates: &TemplateFiles,
     inventory: Option<&Inventory>,
     diags: &Diagnostics,
 ) -> Runbook {
@@ -37,7 +37,7 @@ pub(super) fn check_apart(
                 .error("not-on-this", step.id.span, "a hook cannot hand the run over")
                 .help("let it fail with `require`");
         }
-        if let Body::Use(uses @ Use { book: Some(book), hosts, .. }) = &step.body {
+        if let StepBody::Use(uses @ UseStep { book: Some(book), hosts, .. }) = &step.body {
             whole(book, Usage::of(uses, book, &check.texts.foreign), sources, templates, inventory, diags);
             if hosts.is_none() && step.hook().is_some_and(|(_, moment)| moment != HookMoment::Proof) {
                 changes_no_host(step, diags);

@@ -6,8 +6,8 @@
 use std::collections::HashMap;
 use std::ops::Range;
 
-use crate::gate::{ANSWER, Wants};
-use crate::model::{Body, Step};
+use crate::gate::{ANSWER, GateInput};
+use crate::model::{Step, StepBody};
 use crate::params::ValueType;
 use refloat_action::probe::{ParseFormat, Probe, ProbeKind as Probed};
 use refloat_template::{AnyText, Base, EvalError, EvalErrorKind, Read, ReadError, Scope, TypeMismatch, Value};
@@ -128,25 +128,25 @@ impl Outputs {
             }
         };
         match &step.body {
-            Body::Action(action) => {
+            StepBody::Action(action) => {
                 for name in action.outputs() {
                     // a text of the answer beside the value that `parse` makes of it
                     let parse = step.parse.as_ref().filter(|_| *name == "value");
                     put(name, Sort::of_field(name, parse));
                 }
             }
-            Body::Gather(probes) => {
+            StepBody::Gather(probes) => {
                 for (name, probe) in probes {
                     let main = probe.kind.main_field().filter(|_| probe.value.is_none());
                     put(name, main.and_then(|field| Sort::of_field(field, probe.parse.as_ref())));
                 }
             }
-            Body::Gate(gate) => {
-                if let Wants::Answer { limits, .. } = &gate.wants {
+            StepBody::Gate(gate) => {
+                if let GateInput::Answer { limits, .. } = &gate.wants {
                     put(ANSWER, Sort::of_kind(limits.kind.value));
                 }
             }
-            Body::Controller(action) => {
+            StepBody::Controller(action) => {
                 let place = NameScope::host();
                 let said =
                     [Which::Some, Which::None].map(|which| action.render(&Samples { known, place: &place, which }));

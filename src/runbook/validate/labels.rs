@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 
 use regex::{Captures, Regex};
 
-use crate::{Body, Runbook, Step, Use, ValueType};
+use crate::{Runbook, Step, StepBody, UseStep, ValueType};
 use refloat_base::diag::Diagnostic;
 use refloat_base::span::Span;
 use refloat_template::{AnyText, Compiled, Context, Data, Insertion, InsertionKind, RefBase, Reference};
@@ -31,7 +31,7 @@ impl Foreign {
     }
 
     /// Of a runbook that this one uses.
-    pub(super) fn passed(&self, uses: &Use, book: &Runbook) -> Self {
+    pub(super) fn passed(&self, uses: &UseStep, book: &Runbook) -> Self {
         let given = uses.params.iter().filter(|(_, argument)| self.is_in_data(&argument.data));
         Self::spread(book, given.map(|(name, _)| name))
     }
@@ -69,22 +69,22 @@ impl Foreign {
         let mut names: Vec<Option<&str>> = Vec::new();
         let mut whole = false;
         match &step.body {
-            Body::Controller(action) if action.key() == "set" => {
+            StepBody::Controller(action) if action.key() == "set" => {
                 let is_foreign = |name: &&str| action.data(name).is_some_and(|data| self.is_in_data(data));
                 names.extend(action.outputs().into_iter().filter(is_foreign).map(Some));
             }
-            Body::Gather(probes) => {
+            StepBody::Gather(probes) => {
                 let reads = probes.iter().filter(|(_, probe)| probe.value.iter().any(|value| self.is_in(value)));
                 names.extend(reads.map(|(name, _)| Some(name.as_str())));
             }
-            Body::Use(uses @ Use { book: Some(book), .. }) => {
+            StepBody::Use(uses @ UseStep { book: Some(book), .. }) => {
                 let inside = self.passed(uses, book);
                 names.extend(
                     book.outputs.iter().filter(|(_, value)| inside.is_in(*value)).map(|(name, _)| Some(&**name)),
                 );
             }
             // a person may take the default unread
-            Body::Gate(gate) => gate.answer_texts(&mut |text| whole |= self.is_in(text)),
+            StepBody::Gate(gate) => gate.answer_texts(&mut |text| whole |= self.is_in(text)),
             _ => {}
         }
         names.extend(step.outputs.iter().filter(|(_, value)| self.is_in(*value)).map(|(name, _)| Some(name.as_str())));

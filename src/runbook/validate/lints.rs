@@ -5,7 +5,7 @@ use std::sync::{Arc, LazyLock};
 
 use regex::Regex;
 
-use crate::{Body, Risk, Runbook, Step, Undo};
+use crate::{RiskLevel, Runbook, Step, StepBody, UndoStrategy};
 use refloat_action::guard::{Guard, GuardKind};
 use refloat_action::probe::{Probe, ProbeKind};
 use refloat_action::{Action, RerunEffect};
@@ -25,12 +25,12 @@ pub(super) fn check(runbook: &Runbook, part: bool, sources: &Sources, diags: &Di
         lints.missing_restart(runbook, step);
         lints.without_auto(step);
         lints.wider_guard(runbook, step);
-        if runbook.risk.value == Risk::Reversible {
+        if runbook.risk.value == RiskLevel::Reversible {
             lints.undo(runbook, step);
         }
     }
     // what could not be understood may be the question
-    if runbook.risk.value == Risk::Destructive && !part && !diags.has_errors() {
+    if runbook.risk.value == RiskLevel::Destructive && !part && !diags.has_errors() {
         lints.unguarded(runbook);
         lints.late_unguarded(runbook);
         lints.irreversible_unguarded(runbook);
@@ -48,13 +48,13 @@ impl Lints<'_> {
         let entries = step.undo.steps().filter(|_| !step.is_undone_by_itself());
         for body in std::iter::once(&step.body).chain(entries.map(|entry| &entry.body)) {
             match body {
-                Body::Action(action) => {
+                StepBody::Action(action) => {
                     action.texts(&mut |text| self.shell(text, false));
                     self.argv(action.argv().first());
                 }
-                Body::Gather(probes) => probes.values().for_each(|probe| self.probe(probe, probe.value.as_slice())),
-                Body::Judge(_, guards) => self.guards(guards),
-                Body::Wait(wait) => self.guards(&wait.until),
+                StepBody::Gather(probes) => probes.values().for_each(|probe| self.probe(probe, probe.value.as_slice())),
+                StepBody::Judge(_, guards) => self.guards(guards),
+                StepBody::Wait(wait) => self.guards(&wait.until),
                 _ => {}
             }
         }
@@ -116,13 +116,13 @@ impl Lints<'_> {
     /// A response is evidence: it is shown and stored, unless the step is sensitive.
     fn shown_secret(&self, step: &Step) {
         let asks = |probe: &&Probe| matches!(&probe.kind, ProbeKind::Http(request) if request.reads_secret());
-        let sends = matches!(&step.body, Body::Action(action) if action.reads_secret());
+        let sends = matches!(&step.body, StepBody::Action(action) if action.reads_secret());
         if step.sensitive || !sends && !step.probes().iter().any(asks) {
             return;
         }
         let help = match step.body {
             _ if step.body.is_look() => "read it with `gather` and `sensitive: true`",
-            Body::Group(_) | Body::Use(_) => "read it in a step of its own, with `sensitive: true`",
+            StepBody::Group(_) | StepBody::Use(_) => "read it in a step of its own, with `sensitive: true`",
             _ => "set `sensitive: true` on the step; a failure still tells its status",
         };
         self.diags
@@ -135,7 +135,7 @@ impl Lints<'_> {
     fn old_evidence(&self, runbook: &Runbook, step: &Step) {
         for id in &step.still {
             let Some(asked) = runbook.step(&id.value) else { continue };
-            let Body::Judge(_, guards) = &asked.body else { continue };
+            let StepBody::Judge(_, guards) = &asked.body else { continue };
             let understood = !self.diags.has_errors_within(asked.span);
             if guards.is_empty() || guards.iter().flat_map(Guard::kinds).any(is_live) || !understood {
                 continue;
@@ -150,7 +150,7 @@ impl Lints<'_> {
 
     /// A reversible runbook has an undo for each change.
     fn undo(&self, runbook: &Runbook, step: &Step) {
-        let Body::Action(action) = &step.body else { return };
+        let StepBody::Action(action) = &step.body else { return };
         let understood = !self.diags.has_errors_within(step.span);
         let says = action.undoes_itself() || !step.undo.is_auto();
         if action.effect() == RerunEffect::Reads || says || !understood {
@@ -190,7 +190,8 @@ impl Lints<'_> {
 
     /// A restart in the `undo` of one file is left out where that file has not changed, though another one has.
     fn missing_restart(&self, runbook: &Runbook, step: &Step) {
-        let (files, Undo::None, Body::Action(action)) = (self.files_before(runbook, step), &step.undo, &step.body)
+        let (files, UndoStrategy::None, StepBody::Action(action)) =
+            (self.files_before(runbook, step), &step.undo, &step.body)
         else {
             return;
         };
@@ -198,7 +199,7 @@ impl Lints<'_> {
             let is_same = |other: &Arc<dyn Action>| {
                 other.describe().text == action.describe().text && other.describe().what == action.describe().what
             };
-            file.undo.steps().any(|entry| matches!(&entry.body, Body::Action(other) if is_same(other)))
+            file.undo.steps().any(|entry| matches!(&entry.body, StepBody::Action(other) if is_same(other)))
         };
         let (Some(first), Some(other)) = (files.iter().find(repeats), files.iter().find(|file| file.undo.is_auto()))
         else {
@@ -215,7 +216,7 @@ impl Lints<'_> {
 
     /// An `undo` list replaces the action's own undo. One that names the same path or service does that on purpose.
     fn without_auto(&self, step: &Step) {
-        let (Body::Action(action), Some(first)) = (&step.body, step.undo.steps().next()) else { return };
+        let (StepBody::Action(action), Some(first)) = (&step.body, step.undo.steps().next()) else { return };
         if !action.undoes_itself() || step.undo.has_auto() || step.is_undone_by_itself() {
             return;
         }
@@ -223,7 +224,7 @@ impl Lints<'_> {
         action.texts(&mut |text| subjects.push(text.source().value.as_str()));
         let mut is_named = false;
         for entry in step.undo.steps() {
-            let Body::Action(other) = &entry.body else { continue };
+            let StepBody::Action(other) = &entry.body else { continue };
             // `/etc/web.conf` in `cp /etc/web.conf.old /etc/web.conf`, but not in `web reload /etc/web.conf.d`
             let names = |text: &str| subjects.first().is_some_and(|subject| has_word(text, subject));
             other.texts(&mut |text| is_named |= names(text.source()));
@@ -300,13 +301,13 @@ impl Lints<'_> {
         let mut evidence = HashSet::new();
         for step in runbook.all_steps() {
             // one that may be skipped asks nobody
-            if matches!(&step.body, Body::Gate(gate) if !gate.optional) && step.when.is_empty() {
+            if matches!(&step.body, StepBody::Gate(gate) if !gate.optional) && step.when.is_empty() {
                 return;
             }
             if !step.still.is_empty() {
                 evidence.insert(step.path.as_str());
             }
-            let Body::Action(action) = &step.body else { continue };
+            let StepBody::Action(action) = &step.body else { continue };
             let mut around = step.path.match_indices('/').map(|(at, _)| &step.path[..at]).chain([step.path.as_str()]);
             let within = around.any(|path| evidence.contains(path));
             if action.effect() == RerunEffect::Reads || within || step.flow.terminal {

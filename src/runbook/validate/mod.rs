@@ -33,7 +33,7 @@ use refloat_base::nearest::nearest;
 use refloat_base::span::{SourceId, Sources};
 use refloat_inventory::{HostName, Inventory, Selector};
 
-use super::model::{Body, Runbook, Step, Use};
+use super::model::{Runbook, Step, StepBody, UseStep};
 use super::surroundings::Sudo;
 use super::uses::HOSTS;
 pub use diagnose::validate_survey;
@@ -45,14 +45,14 @@ use texts::Texts;
 
 /// The files beside a runbook that were found, by the names that authors write.
 #[derive(Clone, Debug, Default)]
-pub struct Templates {
+pub struct TemplateFiles {
     /// The templates.
     pub texts: IndexMap<String, SourceId>,
     /// The files that are sent as they are.
     pub files: IndexMap<String, Arc<[u8]>>,
 }
 
-impl Templates {
+impl TemplateFiles {
     /// None at all.
     pub fn new() -> Self {
         Self::default()
@@ -68,7 +68,7 @@ impl Templates {
 pub fn validate(
     runbook: &Runbook,
     sources: &Sources,
-    templates: &Templates,
+    templates: &TemplateFiles,
     inventory: Option<&Inventory>,
     diags: &Diagnostics,
 ) {
@@ -88,7 +88,7 @@ struct Usage<'a> {
 }
 
 impl<'a> Usage<'a> {
-    fn of(uses: &Use, book: &'a Runbook, outside: &Foreign) -> Self {
+    fn of(uses: &UseStep, book: &'a Runbook, outside: &Foreign) -> Self {
         Self { part: Some(book), of_hosts: uses.hosts.is_some(), foreign: outside.passed(uses, book) }
     }
 }
@@ -97,7 +97,7 @@ fn whole(
     runbook: &Runbook,
     Usage { part, of_hosts, foreign }: Usage<'_>,
     sources: &Sources,
-    templates: &Templates,
+    templates: &TemplateFiles,
     inventory: Option<&Inventory>,
     diags: &Diagnostics,
 ) {
@@ -135,7 +135,7 @@ fn whole(
     lints::check(runbook, part.is_some(), sources, diags);
     nulls::check(runbook, sources, diags);
     for step in runbook.own_steps() {
-        if let Body::Use(uses @ Use { book: Some(book), .. }) = &step.body {
+        if let StepBody::Use(uses @ UseStep { book: Some(book), .. }) = &step.body {
             whole(book, Usage::of(uses, book, &check.texts.foreign), sources, templates, inventory, diags);
         }
     }
@@ -145,7 +145,7 @@ struct Check<'a> {
     known: Known<'a>,
     texts: Texts<'a>,
     selectors: Option<selectors::Selectors<'a>>,
-    templates: &'a Templates,
+    templates: &'a TemplateFiles,
     /// The runbook, when it is a part of another.
     part: Option<&'a Runbook>,
     /// Whether a command that names no shell may get a plain sh.
@@ -183,14 +183,14 @@ impl Check<'_> {
         self.around(step);
         self.still(self.known.runbook(), step);
         // these are of each host that anything is asked of, also in a step that is about none; a part has its own
-        if !matches!(step.body, Body::Use(_)) {
+        if !matches!(step.body, StepBody::Use(_)) {
             step.surroundings.texts(&mut |text| self.texts.check(text, &self.known, &NameScope::host()));
         }
         self.labels_around(step);
         step.when.iter().for_each(|e| self.texts.truth(e, &self.known, &place));
         self.guards(&step.done_when, &place);
         match &step.body {
-            Body::Group(members) if step.flow.parallel_steps => self.branches(members),
+            StepBody::Group(members) if step.flow.parallel_steps => self.branches(members),
             body => self.body(body, &place),
         }
         step.besides.iter().for_each(|body| self.body(body, &place));
@@ -204,7 +204,7 @@ impl Check<'_> {
             }
         }
         let with_result = match &step.body {
-            Body::Action(action) if step.besides.is_empty() => place.after_action(&**action, step.parse.as_ref()),
+            StepBody::Action(action) if step.besides.is_empty() => place.after_action(&**action, step.parse.as_ref()),
             _ => place.with_result(Answer::Any),
         };
         step.outputs.values().for_each(|e| self.texts.check(e, &self.known, &with_result));
@@ -254,9 +254,9 @@ impl Check<'_> {
         }
     }
 
-    fn body(&mut self, body: &Body, place: &NameScope) {
+    fn body(&mut self, body: &StepBody, place: &NameScope) {
         match body {
-            Body::Action(action) => {
+            StepBody::Action(action) => {
                 action.texts(&mut |text| self.texts.check(text, &self.known, place));
                 action.argv().iter().for_each(|word| self.texts.check_word(word, &self.known));
                 match action.invoked() {
@@ -269,7 +269,7 @@ impl Check<'_> {
                     self.texts.check_compiled(source, compiled, &self.known, place);
                 }
                 for (name, context) in action.templates() {
-                    match self.templates.texts.get(&Templates::name_in(self.part, &name.value)) {
+                    match self.templates.texts.get(&TemplateFiles::name_in(self.part, &name.value)) {
                         Some(source) => self.texts.check_file(*source, context, &self.known, place),
                         None => self.diags.push(
                             Diagnostic::error(
@@ -285,8 +285,8 @@ impl Check<'_> {
                     self.file(name).into_iter().for_each(|content| action.inspect(name, &content, self.diags));
                 }
             }
-            Body::Gather(probes) => probes.values().for_each(|probe| self.probe(probe, place)),
-            Body::Pick(picks) => {
+            StepBody::Gather(probes) => probes.values().for_each(|probe| self.probe(probe, place)),
+            StepBody::Pick(picks) => {
                 for pick in picks {
                     if let Some(selectors) = &mut self.selectors {
                         selectors.pick(pick);
@@ -295,26 +295,26 @@ impl Check<'_> {
                     self.known.add_pick(pick);
                 }
             }
-            Body::Judge(_, guards) => self.guards(guards, place),
-            Body::Wait(wait) => self.guards(&wait.until, place),
+            StepBody::Judge(_, guards) => self.guards(guards, place),
+            StepBody::Wait(wait) => self.guards(&wait.until, place),
             // with the step, as every watch
-            Body::Watch => {}
+            StepBody::Watch => {}
             // one person is asked once, whatever hosts the step is about
-            Body::Gate(gate) => {
+            StepBody::Gate(gate) => {
                 gate.loses.iter().for_each(|hosts| self.texts.check(hosts, &self.known, place));
                 let place = if gate.list().is_some() { NameScope::choices() } else { NameScope::once() };
                 gate.texts(&mut |text| self.texts.check(text, &self.known, &place));
                 gate.list().into_iter().for_each(|list| self.texts.list(list, &self.known, &place));
             }
-            Body::Controller(action) => action.texts(&mut |text| self.texts.check(text, &self.known, place)),
-            Body::Use(uses) => self.uses(uses),
-            Body::Group(members) => members.iter().for_each(|member| self.step(member)),
+            StepBody::Controller(action) => action.texts(&mut |text| self.texts.check(text, &self.known, place)),
+            StepBody::Use(uses) => self.uses(uses),
+            StepBody::Group(members) => members.iter().for_each(|member| self.step(member)),
         }
     }
 
     /// Returns the content of a file beside the runbook, or reports it as missing.
     fn file(&self, name: &Sp<String>) -> Option<Arc<[u8]>> {
-        let content = self.templates.files.get(&Templates::name_in(self.part, &name.value)).cloned();
+        let content = self.templates.files.get(&TemplateFiles::name_in(self.part, &name.value)).cloned();
         if content.is_none() {
             let message = format!("there is no file `{}`", name.value);
             let help = "use a path below the folder of the runbook or `scripts` there, without `..`; `copy` with `from_host: controller` sends any other file";
@@ -357,7 +357,7 @@ impl Check<'_> {
                 .error("done-and-outputs", step.id.span, "`outputs` cannot be used with `done_when`")
                 .help("a skipped step has no outputs; read the values with a `gather` step");
         }
-        if step.watch.is_some() && !matches!(step.body, Body::Action(_) | Body::Watch) {
+        if step.watch.is_some() && !matches!(step.body, StepBody::Action(_) | StepBody::Watch) {
             self.diags
                 .error(
                     "watch-without-action",
@@ -372,22 +372,22 @@ impl Check<'_> {
     fn since(&self, runbook: &Runbook, step: &Step) {
         let Some(watch) = &step.watch else { return };
         let error = match (&watch.since, &step.body) {
-            (None, Body::Watch) => Diagnostic::error("missing-key", watch.span, "missing key `since`")
+            (None, StepBody::Watch) => Diagnostic::error("missing-key", watch.span, "missing key `since`")
                 .label("needs `since`")
                 .help("name an earlier step: lines count from its start"),
-            (Some(since), Body::Action(_)) => {
+            (Some(since), StepBody::Action(_)) => {
                 Diagnostic::error("since-beside-action", since.span, "`since` cannot be used with an action")
                     .help("remove it: lines count from the start of the action")
             }
-            (Some(since), Body::Watch) if self.known.is_beside(&since.value) => {
+            (Some(since), StepBody::Watch) if self.known.is_beside(&since.value) => {
                 Wrong::beside(&since.value).at(since.span)
             }
-            (Some(since), Body::Watch) if self.known.ids().any(|id| id == since.value) => return,
-            (Some(since), Body::Watch) if runbook.step(&since.value).is_some() => {
+            (Some(since), StepBody::Watch) if self.known.ids().any(|id| id == since.value) => return,
+            (Some(since), StepBody::Watch) if runbook.step(&since.value).is_some() => {
                 let message = format!("step `{}` runs later", since.value);
                 Diagnostic::error("later-step", since.span, message).help("name an earlier step")
             }
-            (Some(since), Body::Watch) => {
+            (Some(since), StepBody::Watch) => {
                 let near = nearest(&since.value, self.known.ids());
                 let message = format!("there is no earlier step `{}`", since.value);
                 Diagnostic::error("unknown-step", since.span, message)

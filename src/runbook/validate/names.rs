@@ -4,11 +4,11 @@ use std::collections::{HashMap, HashSet};
 
 use indexmap::IndexMap;
 
-use crate::gate::{ANSWER, Gate, Wants, list_of_each};
-use crate::model::{Body, Runbook, Step};
+use crate::gate::{ANSWER, Gate, GateInput, list_of_each};
+use crate::model::{Runbook, Step, StepBody};
 use crate::params::ValueType;
 use crate::pick::Pick;
-use crate::watch::Pattern;
+use crate::watch::WatchPattern;
 use refloat_action::Action;
 use refloat_action::guard::CountBound;
 use refloat_action::probe::{ParseFormat, Probe};
@@ -253,7 +253,7 @@ impl<'a> Known<'a> {
         } else {
             self.beside.remove(&step.id.value);
         }
-        let members = if let Body::Group(members) = &step.body { &members[..] } else { &[] };
+        let members = if let StepBody::Group(members) = &step.body { &members[..] } else { &[] };
         for inner in members.iter().chain(&step.flow.always) {
             self.set_beside(inner, beside);
         }
@@ -293,18 +293,23 @@ impl<'a> Known<'a> {
         let mut open = self.runbook.broken.steps.contains(&step.id.value);
         outputs.extend(self.runbook.broken.outputs.get(&step.id.value).into_iter().flatten().cloned());
         match &step.body {
-            Body::Action(action) => outputs.extend(action.outputs().iter().map(|name| (*name).to_owned())),
-            Body::Controller(action) => outputs.extend(action.outputs().into_iter().map(str::to_owned)),
-            Body::Gather(probes) => outputs.extend(probes.keys().cloned()),
-            Body::Use(uses) => match &uses.book {
+            StepBody::Action(action) => outputs.extend(action.outputs().iter().map(|name| (*name).to_owned())),
+            StepBody::Controller(action) => outputs.extend(action.outputs().into_iter().map(str::to_owned)),
+            StepBody::Gather(probes) => outputs.extend(probes.keys().cloned()),
+            StepBody::Use(uses) => match &uses.book {
                 Some(book) => outputs.extend(book.outputs.keys().cloned()),
                 None => open = true,
             },
-            Body::Gate(Gate { wants: Wants::Answer { .. }, .. }) => drop(outputs.insert(ANSWER.to_owned())),
-            Body::Pick(_) | Body::Judge(..) | Body::Wait(_) | Body::Watch | Body::Gate(_) | Body::Group(_) => {}
+            StepBody::Gate(Gate { wants: GateInput::Answer { .. }, .. }) => drop(outputs.insert(ANSWER.to_owned())),
+            StepBody::Pick(_)
+            | StepBody::Judge(..)
+            | StepBody::Wait(_)
+            | StepBody::Watch
+            | StepBody::Gate(_)
+            | StepBody::Group(_) => {}
         }
         for entry in step.watch.iter().flat_map(|watch| &watch.expect) {
-            if let Pattern::Matches(text) = &entry.pattern {
+            if let WatchPattern::Matches(text) = &entry.pattern {
                 match regex::Regex::new(&text.source().value) {
                     Ok(regex) => outputs.extend(regex.capture_names().flatten().map(str::to_owned)),
                     Err(_) => open = true,
@@ -314,11 +319,11 @@ impl<'a> Known<'a> {
         if step.hosts.as_ref().is_some_and(|hosts| self.is_many(hosts, size)) {
             let id = &step.id.value;
             match &step.body {
-                Body::Use(uses) => {
+                StepBody::Use(uses) => {
                     let own = uses.book.iter().flat_map(|book| outputs_of_hosts(book));
                     self.many.extend(own.map(|name| format!("{id}.{name}")));
                 }
-                Body::Gate(_) | Body::Group(_) => {}
+                StepBody::Gate(_) | StepBody::Group(_) => {}
                 _ => drop(self.many.insert(id.clone())),
             }
         }
@@ -327,7 +332,7 @@ impl<'a> Known<'a> {
             self.kinds.add(given);
         }
         self.steps.insert(step.id.value.clone(), (!open).then_some(outputs));
-        let judges = matches!(step.body, Body::Judge(..)) || self.runbook.broken.steps.contains(&step.id.value);
+        let judges = matches!(step.body, StepBody::Judge(..)) || self.runbook.broken.steps.contains(&step.id.value);
         self.judges.insert(step.id.value.clone(), judges);
     }
 
@@ -497,7 +502,7 @@ impl<'a> Known<'a> {
     }
 
     fn nested_output(&self, step: &str, path: &[&str]) -> Result<(), Wrong> {
-        let Some(Body::Controller(action)) = self.runbook.step(step).map(|step| &step.body) else { return Ok(()) };
+        let Some(StepBody::Controller(action)) = self.runbook.step(step).map(|step| &step.body) else { return Ok(()) };
         match action.shape().and_then(|shape| shape.first_unknown(path)) {
             Some((at @ 1.., known)) => {
                 Err(Wrong::lacks(&format!("`outputs.{step}.{}`", path[..at].join(".")), "field", path[at], known))
@@ -507,7 +512,7 @@ impl<'a> Known<'a> {
     }
 
     fn outcome(&self, step: Option<&str>) -> Result<(), Wrong> {
-        let group = step.and_then(|id| self.runbook.step(id)).filter(|step| matches!(step.body, Body::Group(_)));
+        let group = step.and_then(|id| self.runbook.step(id)).filter(|step| matches!(step.body, StepBody::Group(_)));
         if let Some(group) = group.filter(|step| !self.runbook.broken.steps.contains(&step.id.value)) {
             let message = format!("`{}` is a group and has no outcome", group.id.value);
             return Err(Wrong::new("no-outcome", message).help("name one of its steps"));

@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 
-use crate::{Body, OnFailure, Runbook, Step, Watch};
+use crate::{OnFailure, Runbook, Step, StepBody, Watch};
 use refloat_action::guard::Guard;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Sources;
@@ -72,15 +72,15 @@ impl Nulls<'_> {
         self.rule_out(step);
         step.surroundings.texts(&mut |text| self.look(text));
         match &step.body {
-            Body::Action(action) => action.texts(&mut |text| self.look(text)),
-            Body::Controller(action) => action.texts(&mut |text| self.look(text)),
-            Body::Gate(gate) => gate.texts(&mut |text| self.look(text)),
-            Body::Use(uses) => uses.params.values().for_each(|given| given.data.texts(&mut |text| self.look(text))),
-            Body::Gather(probes) => probes.values().for_each(|probe| probe.texts(&mut |text| self.look(text))),
-            Body::Judge(_, guards) => self.guards(guards),
-            Body::Wait(wait) => self.guards(&wait.until),
-            Body::Group(members) => self.steps(members),
-            Body::Pick(_) | Body::Watch => {}
+            StepBody::Action(action) => action.texts(&mut |text| self.look(text)),
+            StepBody::Controller(action) => action.texts(&mut |text| self.look(text)),
+            StepBody::Gate(gate) => gate.texts(&mut |text| self.look(text)),
+            StepBody::Use(uses) => uses.params.values().for_each(|given| given.data.texts(&mut |text| self.look(text))),
+            StepBody::Gather(probes) => probes.values().for_each(|probe| probe.texts(&mut |text| self.look(text))),
+            StepBody::Judge(_, guards) => self.guards(guards),
+            StepBody::Wait(wait) => self.guards(&wait.until),
+            StepBody::Group(members) => self.steps(members),
+            StepBody::Pick(_) | StepBody::Watch => {}
         }
         self.rule_out(step);
         self.guards(step.guards());
@@ -115,7 +115,7 @@ impl Nulls<'_> {
             all.push(Why { words, unless: Vec::new(), within: None, output: None });
         }
         // in a group the host that failed has left it
-        if step.flow.tolerate.is_some() && !matches!(step.body, Body::Group(_)) {
+        if step.flow.tolerate.is_some() && !matches!(step.body, StepBody::Group(_)) {
             let words = format!("`{}` may have failed on this host", step.id.value);
             all.push(Why { words, unless: Vec::new(), within: None, output: None });
         }
@@ -129,7 +129,7 @@ impl Nulls<'_> {
             let words = format!("`{}` runs at a terminal, or by hand", step.id.value);
             all.push(Why { words, unless: Vec::new(), within: None, output: Some(name.to_owned()) });
         }
-        if let Body::Gather(probes) = &step.body {
+        if let StepBody::Gather(probes) = &step.body {
             for (name, _) in probes.iter().filter(|(_, probe)| probe.optional) {
                 let words = format!("`{name}` of `{}` is optional", step.id.value);
                 all.push(Why { words, unless: Vec::new(), within: None, output: Some(name.clone()) });

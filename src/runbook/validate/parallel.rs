@@ -1,6 +1,6 @@
 //! `parallel_steps`: rejects steps that cannot run concurrently. The name checks reject references between parallel steps.
 
-use crate::{Body, OnFailure, Step};
+use crate::{OnFailure, Step, StepBody};
 use refloat_base::diag::Diagnostics;
 
 /// Logs that may be followed at once. A connection has three channels for bulk data, and one must stay free for output.
@@ -10,8 +10,8 @@ const WATCHES: usize = 2;
 pub(super) fn check(steps: &[Step], diags: &Diagnostics) {
     for step in steps {
         match &step.body {
-            Body::Group(members) if step.flow.parallel_steps => group(step, members, diags),
-            Body::Group(members) => check(members, diags),
+            StepBody::Group(members) if step.flow.parallel_steps => group(step, members, diags),
+            StepBody::Group(members) => check(members, diags),
             _ => {}
         }
         check(&step.flow.always, diags);
@@ -37,7 +37,7 @@ fn group(group: &Step, members: &[Step], diags: &Diagnostics) {
 /// The feature that keeps a step from running in parallel, and a suggested fix.
 fn obstacle(step: &Step) -> Option<(&'static str, &'static str)> {
     let (of_part, failure) = match &step.body {
-        Body::Use(uses) => (
+        StepBody::Use(uses) => (
             uses.book.as_ref().map(|book| book.on_failure),
             "set `on_failure: stop` on this step, and this `on_failure` on the group: it acts when all steps have ended",
         ),
@@ -47,9 +47,13 @@ fn obstacle(step: &Step) -> Option<(&'static str, &'static str)> {
     match (&step.body, step.on_failure.as_ref().map(|written| written.value).or(of_part)) {
         _ if key == "follow" => Some((key, "move it before the group: the other steps would not wait for it")),
         _ if step.flow.terminal => Some(("terminal", "move it before or after the group: it needs the terminal alone")),
-        (Body::Gate(_), _) => Some((key, "move it before or after the group: the other steps would not wait for it")),
-        (Body::Pick(_), _) => Some((key, "move it before or after the group, so that all steps see the same targets")),
-        (Body::Action(action), _) if action.restarts_host() => {
+        (StepBody::Gate(_), _) => {
+            Some((key, "move it before or after the group: the other steps would not wait for it"))
+        }
+        (StepBody::Pick(_), _) => {
+            Some((key, "move it before or after the group, so that all steps see the same targets"))
+        }
+        (StepBody::Action(action), _) if action.restarts_host() => {
             Some((key, "move it before or after the group: it would kill other steps on its hosts"))
         }
         (_, Some(OnFailure::Undo)) => Some(("on_failure: undo", failure)),

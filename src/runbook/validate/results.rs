@@ -1,6 +1,6 @@
 //! Warns of reading the outputs or the outcome of a step in a way that does not give what the author expects.
 
-use crate::{Body, OnFailure, Runbook, Step};
+use crate::{OnFailure, Runbook, Step, StepBody};
 use refloat_action::RerunEffect;
 use refloat_base::diag::Diagnostic;
 use refloat_base::span::Span;
@@ -45,8 +45,8 @@ fn never(reference: &Reference, step: &Step, book: &Runbook, at: impl Fn() -> Sp
 /// The outcomes that an action or a `gather` can have on a host.
 fn outcomes(step: &Step, book: &Runbook) -> Option<Vec<&'static str>> {
     let effect = match &step.body {
-        Body::Action(action) => action.effect(),
-        Body::Gather(_) => RerunEffect::Reads,
+        StepBody::Action(action) => action.effect(),
+        StepBody::Gather(_) => RerunEffect::Reads,
         _ => return None,
     };
     // `run` reports a change whenever it runs
@@ -69,7 +69,7 @@ fn shared(step: &Step, steps: &[&Step], reader: &Step) -> Option<Diagnostic> {
     };
     // the `when` of a leaf leaves its other hosts without outputs, and shares nothing
     let narrows = |other: &&&Step| {
-        matches!(other.body, Body::Group(_) | Body::Use(_))
+        matches!(other.body, StepBody::Group(_) | StepBody::Use(_))
             && other.hosts.as_ref().is_some_and(|hosts| !hosts.is_one() && step.hosts.as_ref() == Some(hosts))
     };
     let is_own = |when: &&Expr| with_groups(reader).any(|other| other.when.contains(when));

@@ -14,7 +14,7 @@ use refloat_template::{Problem, ShellScript, Text, leftovers_of_argument};
 use refloat_text::{self as text, Sp};
 use refloat_transport::MAX_SCRIPT;
 
-use super::{Check, Templates, labels, values};
+use super::{Check, TemplateFiles, labels, values};
 
 /// A value of the runbook in braces. Other braces are those of the script's own language.
 static VALUE: LazyLock<Regex> = LazyLock::new(|| {
@@ -128,7 +128,7 @@ impl Check<'_> {
         if let ScriptSource::Inline(text) = source {
             self.inline_script(text);
         }
-        let read = |name: &str| self.templates.files.get(&Templates::name_in(self.part, name)).cloned();
+        let read = |name: &str| self.templates.files.get(&TemplateFiles::name_in(self.part, name)).cloned();
         let Ok(file) = source.load(read) else { return };
         if file.interpreter.is_some() {
             if let Some(shell) = shell {

@@ -2,13 +2,13 @@
 
 use super::Check;
 use super::names::NameScope;
-use crate::settings::{Measure, Setting, params_in};
-use crate::{Runbook, Use, ValueType};
+use crate::settings::{Measure, ParamSetting, params_in};
+use crate::{Runbook, UseStep, ValueType};
 use refloat_template::AnyText;
 
 impl Check<'_> {
-    pub(super) fn setting(&self, setting: &Setting) {
-        let Setting { key, text, measure, .. } = setting;
+    pub(super) fn setting(&self, setting: &ParamSetting) {
+        let ParamSetting { key, text, measure, .. } = setting;
         if !self.is_early(text, &format!("`{key}`")) {
             return;
         }
@@ -26,7 +26,7 @@ impl Check<'_> {
     }
 
     /// The arguments of a `use` that decide settings of its runbook.
-    pub(super) fn setting_arguments(&self, uses: &Use, book: &Runbook) {
+    pub(super) fn setting_arguments(&self, uses: &UseStep, book: &Runbook) {
         for (name, argument) in book.setting_params().into_iter().filter_map(|name| uses.params.get_key_value(name)) {
             let what = format!("`{name}` sets a duration or count of `{}`, so it", book.name.value);
             argument.data.texts(&mut |text| {

@@ -11,8 +11,8 @@ use refloat_inventory::{HostName, Selector};
 use refloat_template::{Mention, ShellScript, ShellState, StallKind, Text};
 use refloat_text::Sp;
 
-use super::{Check, Templates};
-use crate::{Body, OnFailure, Runbook, Step};
+use super::{Check, TemplateFiles};
+use crate::{OnFailure, Runbook, Step, StepBody};
 
 /// Variables that a login or the shell sets. A name that ends with `_` stands for all that begin with it.
 const USUAL: &str = "BASH_ COLUMNS EDITOR EUID HOME HOSTNAME IFS LANG LANGUAGE LC_ LINENO LINES LOGNAME MAIL OLDPWD \
@@ -116,11 +116,11 @@ impl Check<'_> {
     fn collect<'a>(&self, step: &'a Step, all: &mut Vec<Command<'a>>) {
         let mut probes: Vec<&Probe> = Vec::new();
         match &step.body {
-            Body::Action(action) => {
+            StepBody::Action(action) => {
                 all.extend(action.invoked().and_then(|invoked| self.command_of(step, invoked, None)))
             }
-            Body::Gather(entries) => probes.extend(entries.values()),
-            Body::Group(members) => members.iter().for_each(|member| self.collect(member, all)),
+            StepBody::Gather(entries) => probes.extend(entries.values()),
+            StepBody::Group(members) => members.iter().for_each(|member| self.collect(member, all)),
             _ => {}
         }
         probes.extend(step.own_guards().iter().chain(step.guards()).filter_map(|guard| guard.probe()));
@@ -143,7 +143,7 @@ impl Check<'_> {
                 (ShellScript::new(&line.join(" ")), Written::Whole(words.first()?.source().span))
             }
             InvokedProgram::Script(source) => {
-                let read = |name: &str| self.templates.files.get(&Templates::name_in(self.part, name)).cloned();
+                let read = |name: &str| self.templates.files.get(&TemplateFiles::name_in(self.part, name)).cloned();
                 let file = source.load(read).ok().filter(|file| file.interpreter.is_none())?;
                 let script = ShellScript::new(&file.text);
                 match source {

@@ -25,7 +25,7 @@ fn all(risk: &str, head: &str, steps: &str, severity: Severity) -> Vec<String> {
     let yaml = format!("runbook: a/b\nrisk: {risk}\n{head}steps:\n{steps}");
     let source = sources.add("runbook", yaml);
     if let Some(runbook) = parse(source, &sources, &diags) {
-        validate(&runbook, &sources, &Templates::new(), Some(&inventory), &diags);
+        validate(&runbook, &sources, &TemplateFiles::new(), Some(&inventory), &diags);
     }
     let shown = |d: Diagnostic| format!("{} @{}", d.code, d.span.map(|span| sources.slice(span)).unwrap_or_default());
     diags.into_sorted().into_iter().filter(|d| d.severity == severity).map(shown).collect()

@@ -1,13 +1,13 @@
 //! Checks that the promises of `risk`, `undo` and `on_failure: undo` can be kept.
 
-use crate::{Body, OnFailure, Risk, Runbook, Step, Undo, Use};
+use crate::{OnFailure, RiskLevel, Runbook, Step, StepBody, UndoStrategy, UseStep};
 use refloat_action::RerunEffect;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Span;
 
 /// Checks all steps; `scope` is what asks for undo, from the outside in.
 pub(super) fn check(runbook: &Runbook, diags: &Diagnostics) {
-    if runbook.risk.value == Risk::ReadOnly {
+    if runbook.risk.value == RiskLevel::ReadOnly {
         changes_nothing(runbook, diags);
     }
     let whole = (runbook.on_failure == OnFailure::Undo).then_some(runbook.name.span);
@@ -18,7 +18,7 @@ pub(super) fn check(runbook: &Runbook, diags: &Diagnostics) {
 
 fn changes_nothing(runbook: &Runbook, diags: &Diagnostics) {
     for step in runbook.own_steps() {
-        if let Body::Action(action) = &step.body
+        if let StepBody::Action(action) = &step.body
             && action.effect() != RerunEffect::Reads
         {
             let help = match action.key() {
@@ -50,12 +50,12 @@ fn check_step(step: &Step, scope: Option<Span>, diags: &Diagnostics) {
     // what always runs is not a part of what is put back
     step.flow.always.iter().for_each(|member| check_step(member, None, diags));
     match &step.body {
-        Body::Group(members) => members.iter().for_each(|member| check_step(member, scope, diags)),
-        Body::Use(Use { book: Some(book), .. }) => {
+        StepBody::Group(members) => members.iter().for_each(|member| check_step(member, scope, diags)),
+        StepBody::Use(UseStep { book: Some(book), .. }) => {
             book.steps.iter().for_each(|member| check_step(member, scope, diags));
         }
-        Body::Action(action) if action.effect() != RerunEffect::Reads => match &step.undo {
-            Undo::List(_) if step.undo.has_auto() && !action.undoes_itself() => {
+        StepBody::Action(action) if action.effect() != RerunEffect::Reads => match &step.undo {
+            UndoStrategy::List(_) if step.undo.has_auto() && !action.undoes_itself() => {
                 if let Some(scope) = scope.filter(|_| !diags.has_errors_within(step.span)) {
                     let message = format!("`{}` cannot be undone automatically", action.key());
                     diags
@@ -64,12 +64,12 @@ fn check_step(step: &Step, scope: Option<Span>, diags: &Diagnostics) {
                         .help(how_to_add(step));
                 }
             }
-            Undo::List(entries) if entries.is_empty() && !diags.has_errors_within(step.span) => {
+            UndoStrategy::List(entries) if entries.is_empty() && !diags.has_errors_within(step.span) => {
                 diags
                     .error("no-undo", step.id.span, "`undo` is empty")
                     .help("write `undo: none` if nothing needs to be undone");
             }
-            Undo::None | Undo::List(_) => {}
+            UndoStrategy::None | UndoStrategy::List(_) => {}
         },
         _ => {}
     }

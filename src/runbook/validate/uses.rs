@@ -1,6 +1,6 @@
 //! Checks `use` steps: the part gets the inputs it needs, and stays within the declarations of the calling runbook.
 
-use crate::{HOSTS, Runbook, Use};
+use crate::{HOSTS, Runbook, UseStep};
 use refloat_base::nearest::nearest;
 use refloat_template::Data;
 
@@ -8,7 +8,7 @@ use super::Check;
 use super::names::NameScope;
 
 impl Check<'_> {
-    pub(super) fn uses(&self, uses: &Use) {
+    pub(super) fn uses(&self, uses: &UseStep) {
         // values are those of the run: a part is used once, whatever hosts the step is about
         let once = NameScope::once();
         for argument in uses.params.values() {
@@ -42,7 +42,7 @@ impl Check<'_> {
         }
     }
 
-    fn arguments(&self, uses: &Use, book: &Runbook) {
+    fn arguments(&self, uses: &UseStep, book: &Runbook) {
         let broken = |name: &str| book.broken.sections.contains("params") || book.broken.params.contains(name);
         for (name, argument) in &uses.params {
             let Some(param) = book.params.get(name) else {

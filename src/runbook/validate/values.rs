@@ -1,6 +1,6 @@
 //! Static analysis of string values: the possible values of a name, and whether it ends with a newline.
 
-use crate::{ANSWER, Body, Gate, Limits, Step, ValueType, Wants};
+use crate::{ANSWER, Gate, GateInput, Step, StepBody, ValueLimits, ValueType};
 use refloat_action::probe::{ParseFormat, Probe, ProbeKind};
 use refloat_base::nearest::nearest;
 use refloat_template::{EvalError, EvalErrorKind, Expr, Possible, Problem, RefBase, Reference, Value};
@@ -24,7 +24,7 @@ fn path(reference: &Reference) -> Vec<&str> {
 }
 
 fn gathered<'a>(step: &'a Step, name: &str) -> Option<&'a Probe> {
-    if let Body::Gather(probes) = &step.body { probes.get(name) } else { None }
+    if let StepBody::Gather(probes) = &step.body { probes.get(name) } else { None }
 }
 
 /// A comparison with a string that the value never has: with `!=`, it is always true.
@@ -50,7 +50,7 @@ fn can_be(reference: &Reference, literal: &str, known: &Known<'_>, place: &NameS
 fn choices(path: &[&str], literal: &str, known: &Known<'_>, place: &NameScope) -> Option<Vec<String>> {
     let runbook = known.runbook();
     let all = |words: &[&str]| Some(words.iter().map(|word| (*word).to_owned()).collect());
-    let listed = |limits: &Limits| {
+    let listed = |limits: &ValueLimits| {
         Some(limits.values.as_ref()?.iter().filter_map(Value::as_str).map(str::to_owned).collect::<Vec<_>>())
     };
     let of_probe = |field: &str| match field {
@@ -68,7 +68,7 @@ fn choices(path: &[&str], literal: &str, known: &Known<'_>, place: &NameScope) -
         ["result", "state"] if place.sorts.contains_key("state") && !place.sorts.contains_key("pid") => all(LOG_STATES),
         ["result", field] if place.sorts.contains_key(field) => of_probe(field),
         ["outputs", step, ANSWER] => match &runbook.step(step)?.body {
-            Body::Gate(Gate { wants: Wants::Answer { limits, .. }, .. }) => listed(limits),
+            StepBody::Gate(Gate { wants: GateInput::Answer { limits, .. }, .. }) => listed(limits),
             _ => None,
         },
         ["outputs", step, name, field] => {
@@ -93,7 +93,7 @@ pub(super) fn judged(problem: &Problem, known: &Known<'_>) -> Option<Problem> {
 /// All that a path can lead to, if its declaration limits that.
 fn possible(path: &[&str], known: &Known<'_>) -> Option<Possible> {
     let runbook = known.runbook();
-    let of_limits = |limits: &Limits| match (&limits.values, limits.kind.value) {
+    let of_limits = |limits: &ValueLimits| match (&limits.values, limits.kind.value) {
         (Some(values), _) => values.iter().map(Value::to_text).collect::<Option<_>>().map(Possible::Texts),
         (None, ValueType::Int | ValueType::Float | ValueType::Size) => {
             Some(Possible::Number { may_be_negative: limits.min.is_none_or(|min| min < 0.0) })
@@ -112,7 +112,7 @@ fn possible(path: &[&str], known: &Known<'_>) -> Option<Possible> {
         ["outputs", step, name] => {
             let step = runbook.step(step).filter(|step| !step.outputs.contains_key(*name))?;
             match (&step.body, gathered(step, name)) {
-                (Body::Gate(Gate { wants: Wants::Answer { limits, .. }, .. }), _) => of_limits(limits),
+                (StepBody::Gate(Gate { wants: GateInput::Answer { limits, .. }, .. }), _) => of_limits(limits),
                 (_, Some(probe)) => {
                     parsed(probe.parse.as_ref().filter(|_| probe.value.is_none() && probe.invoked().is_some()))
                 }
@@ -137,7 +137,7 @@ pub(super) fn has_slash(reference: &Reference, known: &Known<'_>) -> bool {
 pub(super) fn parsed_instead(error: &EvalError, known: &Known<'_>) -> Option<String> {
     let EvalErrorKind::NoFields { path, segment, .. } = &*error.kind else { return None };
     let (owner, _) = path.rsplit_once('.').filter(|(_, field)| matches!(*field, "body" | "stdout"))?;
-    let is_action = |id| known.runbook().step(id).is_some_and(|step| matches!(step.body, Body::Action(_)));
+    let is_action = |id| known.runbook().step(id).is_some_and(|step| matches!(step.body, StepBody::Action(_)));
     (owner == "result" || owner.strip_prefix("outputs.").is_some_and(is_action))
         .then(|| format!("write `{owner}.value.{segment}`: `value` is what `parse: json` makes of the text"))
 }

@@ -12,7 +12,7 @@ use crate::jobs::FIRES_FOR;
 use refloat_base::digest::Digest;
 use refloat_base::secret::Redactor;
 use refloat_base::words::shorten;
-use refloat_runbook::{ALERT_NAME, AlertRule, Labels};
+use refloat_runbook::{ALERT_NAME, AlertLabels, AlertRule};
 use refloat_view::{AlertVerdict, Mark};
 
 /// A repeated alert is looked at again once its findings are this old.
@@ -36,7 +36,7 @@ pub struct RunbookAlert {
     /// Its label `alertname`.
     pub name: String,
     /// Long ones are cut.
-    pub labels: Labels,
+    pub labels: AlertLabels,
     pub runbook: String,
     pub inventory: String,
     pub state: AlertState,
@@ -76,7 +76,7 @@ pub struct AlertRecord {
     /// The same for all records of these labels.
     pub series: String,
     /// The labels that the runbook matches or maps.
-    pub used: Labels,
+    pub used: AlertLabels,
     /// Its start, by its sender's clock.
     pub starts: Option<Timestamp>,
     /// The verdicts that the channels have heard, and the time of the last message.
@@ -87,7 +87,7 @@ pub struct AlertRecord {
 /// An alert of a request.
 pub struct Received<'a> {
     pub series: String,
-    pub labels: &'a Labels,
+    pub labels: &'a AlertLabels,
     pub is_firing: bool,
     /// The time at which it began or ended, by its sender's clock. An end without a time has that of its start.
     pub at: Option<Timestamp>,
@@ -147,7 +147,7 @@ impl AlertRecord {
     pub fn new(received: &Received<'_>, runbook: &str, rule: &AlertRule, inventory: &str, now: Timestamp) -> Self {
         let redactor = Redactor::default();
         let kept = |text: &String, length| shorten(redactor.redact(text.as_str()).as_str(), length);
-        let used: Labels =
+        let used: AlertLabels =
             rule.used(received.labels).into_iter().map(|(name, value)| (name, kept(&value, USED_LENGTH))).collect();
         let others = received.labels.iter().filter(|(name, _)| !used.contains_key(*name));
         let shown = used.iter().chain(others).take(SHOWN_LABELS);
@@ -247,7 +247,7 @@ pub(super) mod tests {
 
     /// An alert that was received in that minute.
     pub(in crate::alerts) fn record(series: &str, runbook: &str, inventory: &str, at: i64) -> AlertRecord {
-        let labels = Labels::from([(ALERT_NAME.to_owned(), "Full".to_owned())]);
+        let labels = AlertLabels::from([(ALERT_NAME.to_owned(), "Full".to_owned())]);
         let rule = AlertRule { matches: [(ALERT_NAME.to_owned(), Vec::new())].into(), params: IndexMap::new() };
         let received = Received { series: series.to_owned(), labels: &labels, is_firing: true, at: Some(minute(at)) };
         AlertRecord::new(&received, runbook, &rule, inventory, minute(at))

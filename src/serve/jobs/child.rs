@@ -29,7 +29,7 @@ use refloat_base::process;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::task;
 use refloat_notify::{NotifierHandover, ServerLinks};
-use refloat_runbook::Labels;
+use refloat_runbook::AlertLabels;
 use refloat_text::Dur;
 use refloat_view::{AlertFindings, AlertReport};
 
@@ -196,7 +196,7 @@ impl Launcher {
         &self,
         runbook: &Path,
         inventory: &str,
-        labels: &Labels,
+        labels: &AlertLabels,
         limit: Duration,
     ) -> Result<AlertFindings, Problem> {
         let mut options = self.subject(inventory, &IndexMap::new())?;

@@ -44,7 +44,7 @@ use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
 use refloat_base::task;
 use refloat_journal::Journal;
-use refloat_runbook::Labels;
+use refloat_runbook::AlertLabels;
 use refloat_view::AlertFindings;
 use schedule::{Schedules, failures};
 use worker::Worker;
@@ -243,7 +243,7 @@ impl Jobs {
         &self,
         runbook: &Path,
         inventory: &str,
-        labels: &Labels,
+        labels: &AlertLabels,
         limit: Duration,
     ) -> Result<AlertFindings, Problem> {
         self.worker.launcher.look(runbook, inventory, labels, limit).await

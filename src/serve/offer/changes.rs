@@ -7,7 +7,7 @@ use indexmap::{IndexMap, IndexSet};
 use refloat_base::diag::Diagnostics;
 use refloat_inventory::{HostName, Inventory, NameMeaning, Selector, SelectorNames};
 use refloat_plan::named_hosts;
-use refloat_runbook::{Body, HOSTS, OnFailure, Param, Runbook, Step, Use};
+use refloat_runbook::{HOSTS, OnFailure, Param, Runbook, Step, StepBody, UseStep};
 
 /// The hosts of the groups that a runbook applies to.
 pub(super) fn in_groups(book: &Runbook, inventory: &Inventory) -> Vec<HostName> {
@@ -59,12 +59,12 @@ impl Changes {
             scope.choose(&pick.name.value, scope.candidates(&pick.from));
         }
         let approves = match &step.body {
-            Body::Gate(gate) => gate.approvers.is_some(),
-            Body::Group(members) if step.flow.parallel_steps => {
+            StepBody::Gate(gate) => gate.approvers.is_some(),
+            StepBody::Group(members) if step.flow.parallel_steps => {
                 members.iter().filter(|member| self.step(member, scope, is_approved)).count() > 0
             }
-            Body::Group(members) => self.steps(members, scope, is_approved),
-            Body::Use(uses) => {
+            StepBody::Group(members) => self.steps(members, scope, is_approved),
+            StepBody::Use(uses) => {
                 scope.enter(step, uses).is_some_and(|mut inner| self.steps(uses.steps(), &mut inner, is_approved))
             }
             _ => false,
@@ -76,7 +76,7 @@ impl Changes {
 
 /// Whether a run can get past a step without the approval that is in it.
 fn can_be_passed_over(step: &Step) -> bool {
-    let is_done = !step.done_when.is_empty() && !matches!(step.body, Body::Gate(_));
+    let is_done = !step.done_when.is_empty() && !matches!(step.body, StepBody::Gate(_));
     let goes_on = step.on_failure.as_ref().is_some_and(|then| then.value == OnFailure::Continue);
     !step.when.is_empty() || step.flow.for_each.is_some() || is_done || goes_on
 }
@@ -127,7 +127,7 @@ impl<'a> Scope<'a> {
     }
 
     /// The scope of the runbook that a step uses.
-    fn enter(&self, step: &Step, uses: &Use) -> Option<Self> {
+    fn enter(&self, step: &Step, uses: &UseStep) -> Option<Self> {
         let given = uses.hosts.and(step.hosts.as_ref()).map(|hosts| self.candidates(hosts));
         Some(Self::new(uses.book.as_ref()?, self.inventory, given, |inner, param| {
             let argument = uses.params.get(&param.name.value).and_then(|argument| argument.hosts.as_ref());

@@ -10,7 +10,7 @@ use refloat_base::health::area;
 use refloat_base::span::Sources;
 use refloat_inventory::{HostName, Inventory};
 use refloat_project::{self as project, CatalogEntry};
-use refloat_runbook::{Risk, Runbook};
+use refloat_runbook::{RiskLevel, Runbook};
 
 const CODE: &str = "escapes-approval";
 
@@ -40,7 +40,7 @@ pub(super) fn escapes(
         .collect();
     let mut found: IndexMap<&str, Diagnostic> = IndexMap::new();
     for (one, book) in &others {
-        if book.risk.value != Risk::Destructive || !starts(one) {
+        if book.risk.value != RiskLevel::Destructive || !starts(one) {
             continue;
         }
         let changed = if is_of_system(one) { in_groups(book, inventory) } else { unapproved(book, inventory) };
@@ -69,7 +69,7 @@ fn changing_runbook(
     sources: &mut Sources,
     diags: &Diagnostics,
 ) -> Option<Runbook> {
-    let head = one.book.as_ref().filter(|book| book.risk.value != Risk::ReadOnly)?;
+    let head = one.book.as_ref().filter(|book| book.risk.value != RiskLevel::ReadOnly)?;
     if project::unmet(head, inventory, &[]).is_some() {
         None
     } else if is_of_system(one) {

@@ -19,7 +19,7 @@ use crate::offer::restriction::is_restricted;
 use crate::problem::Problem;
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::health::{DiagnosedState, Health};
-use refloat_runbook::Risk;
+use refloat_runbook::RiskLevel;
 use refloat_view::{Readiness, ReadinessRow, diagnoses};
 
 /// The state of the clusters, and the readiness of runbooks as of the last checks.
@@ -100,7 +100,7 @@ impl App {
                 Some(last) if !changed => last.state != Readiness::LeftOut,
                 _ => !self.is_left_out(&entry.name, &inventory),
             },
-            read_only: entry.risk == Some(Risk::ReadOnly),
+            read_only: entry.risk == Some(RiskLevel::ReadOnly),
             area: area(&entry.name).to_owned(),
             next_check: self.jobs.next_check(&entry.name, &inventory, at),
             runbook: entry.name,

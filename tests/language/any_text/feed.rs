@@ -7,7 +7,7 @@ use refloat::base::diag::{Diagnostic, Diagnostics};
 use refloat::base::span::{SourceId, Sources, Span};
 use refloat::inventory::{Inventory, InventoryReader, Selector};
 use refloat::report::diagnostics;
-use refloat::runbook::{self, Templates};
+use refloat::runbook::{self, TemplateFiles};
 use refloat::template::{
     Base, Compiled, Context, Expr, Problem, Read, ReadError, Scope, ShellScript, Value, respelled,
 };
@@ -38,7 +38,7 @@ fn runbook(text: &str) {
     drawn(text, |source, sources, diags| {
         refloat::register();
         if let Some(runbook) = runbook::parse(source, sources, diags) {
-            runbook::validate(&runbook, sources, &Templates::new(), None, diags);
+            runbook::validate(&runbook, sources, &TemplateFiles::new(), None, diags);
         }
     });
 }

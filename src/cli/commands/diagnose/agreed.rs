@@ -6,7 +6,7 @@ use super::look::Look;
 use refloat_base::hooks::is_hook;
 use refloat_base::ids::RunId;
 use refloat_check::OfferedChange;
-use refloat_runbook::Risk;
+use refloat_runbook::RiskLevel;
 use refloat_view::Recommendation;
 
 #[derive(Default)]
@@ -39,7 +39,7 @@ impl Agreed {
     /// Whether a recovery may be agreed with others: it loses nothing, or asks by itself.
     pub fn may_cover(look: &Look, at: usize) -> bool {
         let fit = look.diagnosis.fits.get(at);
-        fit.is_some_and(|fit| fit.proposed.loses.is_none() || fit.recovery.book.risk.value == Risk::Destructive)
+        fit.is_some_and(|fit| fit.proposed.loses.is_none() || fit.recovery.book.risk.value == RiskLevel::Destructive)
     }
 
     pub fn add(&mut self, look: &Look, positions: &[usize]) {

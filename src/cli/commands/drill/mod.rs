@@ -33,7 +33,7 @@ use refloat_journal::{DrillResult, JournalLocation, StoreRelay};
 use refloat_lab::drill::{Drill, DrillCase, DrillOutcome, DrillStage, LabDrills, load_drill};
 use refloat_lab::{Isolation, Lab, LabEnvironment, LabError, LabSpec, job_labs};
 use refloat_project::{self as project, FileKind};
-use refloat_runbook::Risk;
+use refloat_runbook::RiskLevel;
 use refloat_text::built_in;
 
 /// `refloat drill`
@@ -122,7 +122,7 @@ fn choose(args: &DrillArgs, common: &CommonArgs) -> Result<Vec<Selected>, Exit> 
             let runs = args.variant.as_ref().is_none_or(|wanted| *wanted == case.name.value);
             let plan =
                 loaded.check(case, if runs { DrillStage::Start } else { DrillStage::Files }, &mut sources, &diags);
-            destructive |= plan.is_some_and(|plan| plan.runbook.risk.value == Risk::Destructive);
+            destructive |= plan.is_some_and(|plan| plan.runbook.risk.value == RiskLevel::Destructive);
             let (file, drill, case) = (loaded.path.clone(), Arc::clone(&drill), case.clone());
             selected.push(Selected { file, drill, case });
         }

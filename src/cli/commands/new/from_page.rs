@@ -8,7 +8,7 @@ use crate::commands::schema::SchemaOf;
 use crate::ui::{files, print, welcome};
 use refloat_base::exit::Exit;
 use refloat_base::words::count;
-use refloat_runbook::page::{self, Draft, Markup, PageError};
+use refloat_runbook::page::{self, Markup, PageError, RunbookDraft};
 use refloat_text as text;
 
 pub(super) fn run(name: &str, path: &Path, hosts: Option<&str>, common: &CommonArgs) -> Result<Exit, Exit> {
@@ -36,7 +36,7 @@ pub(super) fn run(name: &str, path: &Path, hosts: Option<&str>, common: &CommonA
 }
 
 /// Names what the page has besides Markdown.
-fn warnings(path: &Path, markup: Option<&Markup>, draft: &Draft) -> Vec<String> {
+fn warnings(path: &Path, markup: Option<&Markup>, draft: &RunbookDraft) -> Vec<String> {
     let page = path.display();
     let other = markup.map(|markup| {
         let read = if markup.is_known() {
@@ -51,7 +51,7 @@ fn warnings(path: &Path, markup: Option<&Markup>, draft: &Draft) -> Vec<String> 
     other.into_iter().chain(draft.has_template_code.then_some(code)).collect()
 }
 
-fn print_next_steps(name: &str, file: &Path, draft: &Draft, has_hosts: bool) {
+fn print_next_steps(name: &str, file: &Path, draft: &RunbookDraft, has_hosts: bool) {
     let (steps, params) = (count(draft.steps, "step"), count(draft.params.len(), "param"));
     outln!("wrote {}: {steps}, {} with commands; {params}", file.display(), draft.commands);
     if draft.commands == 0 {
