@@ -16,7 +16,7 @@ use refloat_event::RunState;
 use refloat_notify::{NotifierHandover, ServerLinks};
 use refloat_plan::Plan;
 use refloat_runbook::Runbook;
-use refloat_serve::jobs::{Assignment, Errand};
+use refloat_serve::jobs::{Errand, JobAssignment};
 
 /// The time that a process may take to detach.
 const GRACE: Duration = Duration::from_secs(20);
@@ -26,15 +26,15 @@ const GRACE: Duration = Duration::from_secs(20);
 pub struct CliCaller {
     /// The person for whom a server has started this process.
     pub served_for: Option<String>,
-    assignment: Option<Arc<Assignment>>,
+    assignment: Option<Arc<JobAssignment>>,
 }
 
 impl CliCaller {
     /// Reads the environment. The process of a job reports errors as JSON from here on, and ends with its server.
     pub fn of_process() -> Self {
-        let json = controller::var(Assignment::VARIABLE);
+        let json = controller::var(JobAssignment::VARIABLE);
         // programs that this process starts are not part of the job
-        withhold_from_children(Assignment::VARIABLE);
+        withhold_from_children(JobAssignment::VARIABLE);
         let assignment = json.and_then(|json| serde_json::from_str(&json).ok()).map(Arc::new);
         if assignment.is_some() {
             print::errors_as_json();

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
 
 use super::channels::Channels;
-use super::folder::{Entry, Folder};
+use super::folder::{RunbookEntry, ServedFolder};
 use super::jobs::Jobs;
 use super::offer::{in_one_line, restriction};
 use super::reload::LiveSettings;
@@ -18,21 +18,21 @@ use refloat_report::space::SpaceShortage;
 /// One server. Its methods are in [`super::team`].
 pub struct App {
     pub journal: Journal,
-    pub folder: Arc<Folder>,
+    pub folder: Arc<ServedFolder>,
     pub jobs: Jobs,
     pub channels: Arc<Channels>,
     pub settings: Arc<LiveSettings>,
     /// Whether the journal was running out of room when it was last measured.
     pub shortage: Mutex<Option<SpaceShortage>>,
     /// By the name of each inventory that has been read.
-    pub listings: Mutex<HashMap<String, Listing>>,
+    pub listings: Mutex<HashMap<String, ClusterListing>>,
     /// Cancelled when the server stops.
     pub stopping: CancellationToken,
 }
 
 /// The clusters that an inventory had when it was last read with success.
 #[derive(Clone, Debug, Default)]
-pub struct Listing {
+pub struct ClusterListing {
     pub applicable: ApplicableSurveys,
     /// The gaps between the settings and the inventory.
     pub warnings: Vec<String>,
@@ -52,7 +52,7 @@ impl App {
     }
 
     /// The warnings that `refloat validate` has about the runbooks that this server offers.
-    pub fn offer_warnings(&self, entries: &[Entry]) -> Vec<String> {
+    pub fn offer_warnings(&self, entries: &[RunbookEntry]) -> Vec<String> {
         let settings = self.settings.current();
         let restricted = restriction::summary(&settings, entries, &self.folder.systems());
         let unreadable = settings.runbook_choice().unreadable();

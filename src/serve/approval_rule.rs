@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::access::settings::Names;
+use super::access::settings::NameList;
 use super::caller::area;
 use refloat_base::diag::Diagnostics;
 use refloat_runbook::{Runbook, StepBody};
@@ -14,9 +14,9 @@ use refloat_text::Sp;
 #[schemars(rename = "approval-rule", deny_unknown_fields)]
 pub struct ApprovalRule {
     /// The parts of runbook names before the slash; by default all.
-    pub areas: Option<Sp<Names>>,
+    pub areas: Option<Sp<NameList>>,
     /// Names under `inventories`; by default all.
-    inventories: Option<Sp<Names>>,
+    inventories: Option<Sp<NameList>>,
     /// How many other people must approve; by default 1.
     at_least: Option<Sp<u32>>,
 }
@@ -38,22 +38,22 @@ impl ApprovalRule {
     }
 
     /// None if the rule is for other inventories.
-    pub fn on(&self, inventory: &str) -> Option<Required> {
-        let names = |names: &Sp<Names>| names.value.iter().map(|one| one.value.clone()).collect::<Vec<_>>();
+    pub fn on(&self, inventory: &str) -> Option<RequiredApprovals> {
+        let names = |names: &Sp<NameList>| names.value.iter().map(|one| one.value.clone()).collect::<Vec<_>>();
         let applies = self.inventories.as_ref().is_none_or(|all| all.value.iter().any(|one| one.value == inventory));
         let at_least = self.at_least.map_or(1, |number| number.value);
-        applies.then(|| Required { areas: self.areas.as_ref().map(names), at_least })
+        applies.then(|| RequiredApprovals { areas: self.areas.as_ref().map(names), at_least })
     }
 }
 
 /// A rule for the inventory of a run.
 #[derive(Debug, Serialize, Deserialize)]
-pub struct Required {
+pub struct RequiredApprovals {
     areas: Option<Vec<String>>,
     at_least: u32,
 }
 
-impl Required {
+impl RequiredApprovals {
     /// None unless the runbook, or one that it uses, is in one of the areas.
     pub fn approvers(&self, book: &Runbook) -> Option<u32> {
         let used = book.all_steps().into_iter().filter_map(|step| match &step.body {

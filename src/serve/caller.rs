@@ -4,13 +4,14 @@ use axum::http::StatusCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::problem::Problem;
+use super::problem::HttpProblem;
 pub use refloat_base::health::area;
 
 /// A set of permissions. Every role includes `view`, and `run` includes `check`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-pub enum Role {
+#[schemars(rename = "Role")]
+pub enum AccessRole {
     /// Read the board, runbooks and runs.
     View,
     /// Start and cancel checks and drills.
@@ -21,7 +22,7 @@ pub enum Role {
     Run,
 }
 
-impl Role {
+impl AccessRole {
     pub const ALL: [Self; 4] = [Self::View, Self::Check, Self::Approve, Self::Run];
 
     pub fn word(self) -> &'static str {
@@ -41,7 +42,7 @@ impl Role {
 /// A role in an area, on an inventory.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Grant {
-    pub role: Role,
+    pub role: AccessRole,
     /// Null: in all areas.
     pub area: Option<String>,
     /// Null: on all inventories.
@@ -49,11 +50,11 @@ pub struct Grant {
 }
 
 impl Grant {
-    pub fn everywhere(role: Role) -> Self {
+    pub fn everywhere(role: AccessRole) -> Self {
         Self { role, area: None, inventory: None }
     }
 
-    fn covers(&self, scope: &Scope) -> bool {
+    fn covers(&self, scope: &AccessScope) -> bool {
         let on_hosts = |own: &String| match &scope.hosts {
             Hosts::Inventory(name) => name == own,
             Hosts::Any => true,
@@ -65,7 +66,7 @@ impl Grant {
 
 /// The runbook and the hosts that a role is needed for.
 #[derive(Clone, Debug)]
-pub struct Scope {
+pub struct AccessScope {
     pub runbook: String,
     hosts: Hosts,
 }
@@ -77,7 +78,7 @@ enum Hosts {
     Other,
 }
 
-impl Scope {
+impl AccessScope {
     /// On one of the server's inventories.
     pub fn on(runbook: &str, inventory: &str) -> Self {
         Self { runbook: runbook.to_owned(), hosts: Hosts::Inventory(inventory.to_owned()) }
@@ -122,12 +123,12 @@ impl Caller {
         Self {
             name: String::new(),
             groups: Vec::new(),
-            grants: vec![Grant::everywhere(Role::View)],
+            grants: vec![Grant::everywhere(AccessRole::View)],
             csrf: String::new(),
         }
     }
 
-    pub fn may(&self, role: Role, scope: &Scope) -> bool {
+    pub fn may(&self, role: AccessRole, scope: &AccessScope) -> bool {
         self.grants.iter().any(|grant| grant.covers(scope) && grant.role.includes(role))
     }
 
@@ -137,23 +138,23 @@ impl Caller {
     }
 
     /// Whether they may add notes: any role but `view` does.
-    pub fn may_note(&self, scope: &Scope) -> bool {
-        self.may(Role::Check, scope) || self.may(Role::Approve, scope)
+    pub fn may_note(&self, scope: &AccessScope) -> bool {
+        self.may(AccessRole::Check, scope) || self.may(AccessRole::Approve, scope)
     }
 
     /// Refuses a caller who lacks a role.
-    pub fn require(&self, role: Role, scope: &Scope) -> Result<(), Problem> {
+    pub fn require(&self, role: AccessRole, scope: &AccessScope) -> Result<(), HttpProblem> {
         if self.may(role, scope) {
             return Ok(());
         }
         let hosts = match &scope.hosts {
-            _ if !self.may(role, &Scope::anywhere(&scope.runbook)) => String::new(),
+            _ if !self.may(role, &AccessScope::anywhere(&scope.runbook)) => String::new(),
             Hosts::Inventory(name) => format!(" on the inventory `{name}`"),
             Hosts::Any | Hosts::Other => " on all inventories".to_owned(),
         };
         let (name, role, area) = (&self.name, role.word(), area(&scope.runbook));
         let area = if area.is_empty() { "all areas".to_owned() } else { format!("the area `{area}`") };
         let message = format!("{name} lacks the role `{role}` in {area}{hosts}; roles are set in serve.yaml");
-        Err(Problem::new(StatusCode::FORBIDDEN, message))
+        Err(HttpProblem::new(StatusCode::FORBIDDEN, message))
     }
 }

@@ -22,7 +22,7 @@ const TRUSTED: Duration = Duration::from_mins(1);
 
 /// A runbook, valid or not.
 #[derive(Clone, Debug)]
-pub struct Entry {
+pub struct RunbookEntry {
     pub name: String,
     pub file: PathBuf,
     pub title: Option<String>,
@@ -43,7 +43,7 @@ pub struct Entry {
     pub error: Option<String>,
 }
 
-impl Entry {
+impl RunbookEntry {
     /// Reads only its head.
     fn of(file: &Path) -> Self {
         let listed = CatalogEntry::read(file.to_owned());
@@ -86,13 +86,13 @@ impl Entry {
 }
 
 /// The runbooks for inventories with these systems, by name, without their revisions and errors.
-pub fn entries(choice: &RunbookChoice, systems: &BTreeSet<String>) -> Vec<Entry> {
+pub fn entries(choice: &RunbookChoice, systems: &BTreeSet<String>) -> Vec<RunbookEntry> {
     let (files, is_beside_own) = choice.files(systems);
-    arranged(files.iter().map(|file| Entry::of(file)).collect(), is_beside_own)
+    arranged(files.iter().map(|file| RunbookEntry::of(file)).collect(), is_beside_own)
 }
 
 /// Sorts the runbooks by name, and marks the built-in ones that nobody has asked for.
-fn arranged(mut all: Vec<Entry>, is_beside_own: bool) -> Vec<Entry> {
+fn arranged(mut all: Vec<RunbookEntry>, is_beside_own: bool) -> Vec<RunbookEntry> {
     for entry in &mut all {
         entry.is_beside_own = is_beside_own && built_in::is_below(&entry.file);
     }
@@ -111,7 +111,7 @@ pub(super) struct Shelf {
 
 impl Shelf {
     /// The runbooks for inventories with these systems, by name.
-    pub fn read(&mut self, choice: &RunbookChoice, systems: &BTreeSet<String>) -> Vec<Entry> {
+    pub fn read(&mut self, choice: &RunbookChoice, systems: &BTreeSet<String>) -> Vec<RunbookEntry> {
         let (mut before, listing) =
             (std::mem::take(&mut self.loaded), project::files(&choice.named, &Diagnostics::new()));
         before.retain(|_| listing == self.listing);
@@ -126,7 +126,7 @@ impl Shelf {
 }
 
 struct Loaded {
-    entry: Entry,
+    entry: RunbookEntry,
     files: Vec<PathBuf>,
     /// None if it has to be read again: it may lack a file, or one was written while it was read.
     stamps: Option<Vec<Option<Stamp>>>,
@@ -138,7 +138,7 @@ impl Loaded {
         // the times of files may be rounded to seconds
         let settled = SystemClock::default().now().0 / 1_000 - 1;
         let (mut files, error) = (project::used_files(file), first_error(file));
-        let entry = Entry { revision: Some(project::revision(&files)), error, ..Entry::of(file) };
+        let entry = RunbookEntry { revision: Some(project::revision(&files)), error, ..RunbookEntry::of(file) };
         // it may get a hook
         files.push(project::root().join("refloat.yaml"));
         let stamps = stamps(&files);

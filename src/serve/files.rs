@@ -6,14 +6,14 @@ use axum::response::{IntoResponse as _, Response};
 
 use super::app::App;
 use super::caller::Caller;
-use super::problem::Problem;
+use super::problem::HttpProblem;
 use refloat_report::LogFilter;
 
 pub const TEXT: &str = "text/plain";
 pub const BYTES: &str = "application/octet-stream";
 
 /// Served inline, so that the browser's search finds any line.
-pub async fn log(app: &App, caller: &Caller, id: &str, filter: &LogFilter) -> Result<Response, Problem> {
+pub async fn log(app: &App, caller: &Caller, id: &str, filter: &LogFilter) -> Result<Response, HttpProblem> {
     let (run, text) = app.log(caller, id, filter).await?;
     let name = format!("inline; filename=\"refloat-{run}.log\"");
     let headers = [(CONTENT_TYPE, format!("{TEXT}; charset=utf-8")), (CONTENT_DISPOSITION, name)];
@@ -21,7 +21,7 @@ pub async fn log(app: &App, caller: &Caller, id: &str, filter: &LogFilter) -> Re
 }
 
 /// Served as an attachment, whatever its content.
-pub async fn download(app: &App, caller: &Caller, id: &str, number: &str) -> Result<Response, Problem> {
+pub async fn download(app: &App, caller: &Caller, id: &str, number: &str) -> Result<Response, HttpProblem> {
     let (file, bytes) = app.download(caller, id, number).await?;
     let name = format!("attachment; filename=\"{}\"", plain(&format!("{}-{}", file.host, file.name)));
     Ok(([(CONTENT_TYPE, BYTES.to_owned()), (CONTENT_DISPOSITION, name)], bytes).into_response())

@@ -9,9 +9,9 @@ use serde_json::json;
 use tokio::sync::watch;
 
 use super::entries::Shelf;
-pub use super::entries::{Entry, entries};
+pub use super::entries::{RunbookEntry, entries};
 use super::offer::{InventorySystems, RunbookChoice};
-use super::problem::Problem;
+use super::problem::HttpProblem;
 use super::release::ReleaseLink;
 use refloat_base::health::area;
 use refloat_base::sync::Mutex;
@@ -21,11 +21,11 @@ use refloat_journal::{Journal, JournalError};
 pub(super) const INVENTORY_NAME: &str = "inventory name ";
 
 /// The sources of each inventory, as runs record them.
-pub type Inventories = IndexMap<String, Vec<String>>;
+pub type InventorySources = IndexMap<String, Vec<String>>;
 
-pub struct Folder {
+pub struct ServedFolder {
     pub link: ReleaseLink,
-    inventories: Mutex<Arc<Inventories>>,
+    inventories: Mutex<Arc<InventorySources>>,
     choice: Mutex<RunbookChoice>,
     /// By the name of each inventory that was tried.
     systems: watch::Sender<HashMap<String, InventorySystems>>,
@@ -37,8 +37,8 @@ pub struct Folder {
     shelf: Arc<tokio::sync::Mutex<Shelf>>,
 }
 
-impl Folder {
-    pub fn new(link: ReleaseLink, inventories: Inventories, choice: RunbookChoice) -> Self {
+impl ServedFolder {
+    pub fn new(link: ReleaseLink, inventories: InventorySources, choice: RunbookChoice) -> Self {
         Self {
             link,
             inventories: Mutex::new(Arc::new(inventories)),
@@ -51,7 +51,7 @@ impl Folder {
     }
 
     /// Offers other inventories and runbooks from now on.
-    pub fn offer(&self, inventories: Inventories, choice: RunbookChoice) {
+    pub fn offer(&self, inventories: InventorySources, choice: RunbookChoice) {
         *self.inventories.lock() = Arc::new(inventories);
         *self.choice.lock() = choice;
     }
@@ -80,7 +80,7 @@ impl Folder {
     }
 
     /// Whether a runbook is for an inventory. One that is beside the project's own needs its system there.
-    pub fn is_for(&self, entry: &Entry, inventory: &str) -> bool {
+    pub fn is_for(&self, entry: &RunbookEntry, inventory: &str) -> bool {
         let has_system = |systems: &InventorySystems| systems.present.contains(area(&entry.name));
         !entry.is_beside_own || self.systems.borrow().get(inventory).is_some_and(has_system)
     }
@@ -92,7 +92,7 @@ impl Folder {
     }
 
     /// The runbooks as their files are now, by name.
-    pub async fn runbooks(&self) -> Result<Arc<[Entry]>, Problem> {
+    pub async fn runbooks(&self) -> Result<Arc<[RunbookEntry]>, HttpProblem> {
         let mut shelf = Arc::clone(&self.shelf).lock_owned().await;
         let (link, choice) = (self.link.clone(), self.choice.lock().clone());
         let systems: BTreeSet<String> = self.systems().iter().flat_map(|(_, systems)| systems.possible()).collect();
@@ -101,10 +101,10 @@ impl Folder {
             shelf
                 .read(&choice, &systems)
                 .into_iter()
-                .map(|entry| Entry { file: link.name(&entry.file), ..entry })
+                .map(|entry| RunbookEntry { file: link.name(&entry.file), ..entry })
                 .collect()
         });
-        let all: Arc<[Entry]> = read.await?;
+        let all: Arc<[RunbookEntry]> = read.await?;
         let mut offered = self.offered.lock();
         for entry in all.iter() {
             offered.entry(entry.name.clone()).or_default();
@@ -113,7 +113,7 @@ impl Folder {
     }
 
     /// Whether the project has a runbook with such a name, or had one before its files changed.
-    pub async fn has_offered(&self, is_meant: impl Fn(&str) -> bool) -> Result<bool, Problem> {
+    pub async fn has_offered(&self, is_meant: impl Fn(&str) -> bool) -> Result<bool, HttpProblem> {
         self.runbooks().await?;
         Ok(self.offered.lock().keys().any(|name| is_meant(name)))
     }
@@ -124,16 +124,16 @@ impl Folder {
     }
 
     /// The one runbook of a name.
-    pub async fn runbook(&self, name: &str) -> Result<Entry, Problem> {
+    pub async fn runbook(&self, name: &str) -> Result<RunbookEntry, HttpProblem> {
         named(&self.runbooks().await?, name).cloned()
     }
 
-    pub fn inventories(&self) -> Arc<Inventories> {
+    pub fn inventories(&self) -> Arc<InventorySources> {
         Arc::clone(&self.inventories.lock())
     }
 
     /// The name and the sources of an inventory. The name may be left out if there is only one.
-    pub fn inventory(&self, name: Option<&str>) -> Result<(String, Vec<String>), Problem> {
+    pub fn inventory(&self, name: Option<&str>) -> Result<(String, Vec<String>), HttpProblem> {
         let all = self.inventories();
         let found = match name {
             Some(name) => all.get_key_value(name),
@@ -141,7 +141,7 @@ impl Folder {
         };
         found.map(|(name, sources)| (name.clone(), sources.clone())).ok_or_else(|| {
             let names: Vec<&str> = all.keys().map(String::as_str).collect();
-            Problem::not_found(format!("name one of this server's inventories: {}", names.join(", ")))
+            HttpProblem::not_found(format!("name one of this server's inventories: {}", names.join(", ")))
         })
     }
 
@@ -204,18 +204,20 @@ impl Folder {
 }
 
 /// The one runbook of a name among these.
-pub fn named<'a>(all: &'a [Entry], name: &str) -> Result<&'a Entry, Problem> {
+pub fn named<'a>(all: &'a [RunbookEntry], name: &str) -> Result<&'a RunbookEntry, HttpProblem> {
     match all.iter().filter(|entry| entry.name == name).collect::<Vec<_>>()[..] {
-        [] => Err(Problem::not_found(format!("this server has no runbook `{name}`"))),
+        [] => Err(HttpProblem::not_found(format!("this server has no runbook `{name}`"))),
         [entry] => Ok(entry),
         [one, other, ..] => {
             let (one, other) = (one.file.display(), other.file.display());
-            Err(Problem::conflict(format!("{one} and {other} are both named `{name}`; rename one")))
+            Err(HttpProblem::conflict(format!("{one} and {other} are both named `{name}`; rename one")))
         }
     }
 }
 
 /// Reads files or computes, without holding up other requests.
-pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, Problem> {
-    tokio::task::spawn_blocking(work).await.map_err(|panic| Problem::unavailable(format!("bug in refloat: {panic}")))
+pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, HttpProblem> {
+    tokio::task::spawn_blocking(work)
+        .await
+        .map_err(|panic| HttpProblem::unavailable(format!("bug in refloat: {panic}")))
 }

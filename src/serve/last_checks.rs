@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use jiff::Timestamp;
 
-use super::folder::{Entry, Folder, blocking};
-use super::problem::Problem;
+use super::folder::{RunbookEntry, ServedFolder, blocking};
+use super::problem::HttpProblem;
 use refloat_base::digest::Digest;
 use refloat_base::health::Health;
 use refloat_controller as controller;
@@ -17,7 +17,7 @@ use refloat_view::{Mark, Readiness, ReadinessRow, diagnoses};
 
 /// A runbook on an inventory.
 pub struct LastCheck {
-    pub entry: Entry,
+    pub entry: RunbookEntry,
     pub inventory: String,
     /// None if it was never checked.
     pub row: Option<ReadinessRow>,
@@ -26,7 +26,7 @@ pub struct LastCheck {
 }
 
 /// By runbook, then in the order of the inventories.
-pub async fn load(journal: &Journal, folder: &Folder, now: Timestamp) -> Result<Vec<LastCheck>, Problem> {
+pub async fn load(journal: &Journal, folder: &ServedFolder, now: Timestamp) -> Result<Vec<LastCheck>, HttpProblem> {
     let (entries, inventories) = (folder.runbooks().await?, folder.inventories());
     let known = readiness::load(journal, now, readiness::MAX_AGE).await?.runbooks;
     let known: HashMap<_, _> = known.iter().map(|row| ((&row.runbook, &row.inventory), row)).collect();
@@ -58,7 +58,7 @@ pub async fn load(journal: &Journal, folder: &Folder, now: Timestamp) -> Result<
 /// Updates a row to the current files: an invalid runbook shows without a check. Also returns whether the files changed since.
 fn as_it_is_now(
     last: Option<&ReadinessRow>,
-    entry: &Entry,
+    entry: &RunbookEntry,
     sources: &[String],
     changed: bool,
     now: Timestamp,

@@ -7,12 +7,12 @@ use refloat_journal::JournalError;
 /// An HTTP status with a message for the user.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{message}")]
-pub struct Problem {
+pub struct HttpProblem {
     pub status: StatusCode,
     pub message: String,
 }
 
-impl Problem {
+impl HttpProblem {
     pub fn new(status: StatusCode, message: impl Into<String>) -> Self {
         Self { status, message: message.into() }
     }
@@ -37,7 +37,7 @@ impl Problem {
     }
 }
 
-impl From<JournalError> for Problem {
+impl From<JournalError> for HttpProblem {
     fn from(error: JournalError) -> Self {
         match error {
             JournalError::NoSuchRun { .. } | JournalError::NoRuns { .. } => Self::not_found(error.to_string()),

@@ -10,7 +10,7 @@ use tokio::time::{Instant, timeout};
 
 use super::access::{Logins, SiteError};
 use super::folder::blocking;
-use super::settings::Settings;
+use super::settings::ServeSettings;
 use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
 use refloat_base::span::Sources;
 use refloat_base::sync::Mutex;
@@ -49,8 +49,8 @@ enum Refusal {
 /// The settings of a running server.
 pub struct LiveSettings {
     file: PathBuf,
-    at_start: Arc<Settings>,
-    current: watch::Sender<Arc<Settings>>,
+    at_start: Arc<ServeSettings>,
+    current: watch::Sender<Arc<ServeSettings>>,
     /// Why the file, as it is now, is not used.
     refused: Mutex<Option<String>>,
     asked: Notify,
@@ -58,17 +58,17 @@ pub struct LiveSettings {
 
 impl LiveSettings {
     /// The file need not exist yet.
-    pub fn new(file: PathBuf, settings: Arc<Settings>) -> Self {
+    pub fn new(file: PathBuf, settings: Arc<ServeSettings>) -> Self {
         let current = watch::Sender::new(Arc::clone(&settings));
         Self { file, at_start: settings, current, refused: Mutex::default(), asked: Notify::new() }
     }
 
     /// The last valid settings.
-    pub fn current(&self) -> Arc<Settings> {
+    pub fn current(&self) -> Arc<ServeSettings> {
         Arc::clone(&self.current.borrow())
     }
 
-    pub fn subscribe(&self) -> watch::Receiver<Arc<Settings>> {
+    pub fn subscribe(&self) -> watch::Receiver<Arc<ServeSettings>> {
         self.current.subscribe()
     }
 
@@ -137,9 +137,9 @@ impl LiveSettings {
     }
 }
 
-fn read(file: &Path, before: &Settings) -> Result<Settings, Refusal> {
+fn read(file: &Path, before: &ServeSettings) -> Result<ServeSettings, Refusal> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-    let settings = Settings::read(file, &mut sources, &diags);
+    let settings = ServeSettings::read(file, &mut sources, &diags);
     // an area that lost its last runbook must not block this edit, which may revoke a user's access
     let is_stale = |error: &Diagnostic| {
         let area = settings.as_ref().and_then(|settings| settings.area_at(error));
@@ -157,7 +157,7 @@ fn read(file: &Path, before: &Settings) -> Result<Settings, Refusal> {
 }
 
 /// The keys that were added, removed or changed.
-fn changed(before: &Settings, after: &Settings) -> BTreeSet<String> {
+fn changed(before: &ServeSettings, after: &ServeSettings) -> BTreeSet<String> {
     let keys = before.written.keys().chain(after.written.keys());
     keys.filter(|key| before.written.get(*key) != after.written.get(*key)).cloned().collect()
 }

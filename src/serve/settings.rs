@@ -7,10 +7,12 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::access::settings::{Limits, Names, Oidc, Rule, Tls, Token, User};
+use super::access::settings::{
+    AccessRule, NameList, OidcSettings, ServerLimits, TlsSettings, TokenSettings, UserSettings,
+};
 use super::access::validate::validate;
-use super::approval_rule::{ApprovalRule, Required};
-use super::entries::{Entry, entries};
+use super::approval_rule::{ApprovalRule, RequiredApprovals};
+use super::entries::{RunbookEntry, entries};
 use super::jobs::JobSettings;
 use super::jobs::schedule::ScheduleSettings;
 use super::offer::RunbookChoice;
@@ -26,28 +28,28 @@ use refloat_text::{self as text, Node, OneOrMany, Sp, Tree, schema};
 
 /// The settings of `refloat serve`. Runbooks and inventories are looked for in the working folder.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
-#[schemars(deny_unknown_fields)]
-pub struct Settings {
+#[schemars(rename = "Settings", deny_unknown_fields)]
+pub struct ServeSettings {
     /// IP address and port; by default `127.0.0.1:7380`. Any address but loopback needs logins and TLS.
     pub listen: Option<Sp<String>>,
     /// The address that people open, such as `https://refloat.example.com` or `https://ops.example.com/refloat`.
     pub url: Option<Sp<String>>,
     /// Serve HTTPS with this certificate.
-    pub tls: Option<Tls>,
+    pub tls: Option<TlsSettings>,
     /// The addresses or networks of proxies in front, which do the TLS and set `X-Forwarded-For`.
-    pub proxy: Option<Names>,
+    pub proxy: Option<NameList>,
     /// People with a password, by name.
-    pub users: Option<IndexMap<String, User>>,
+    pub users: Option<IndexMap<String, UserSettings>>,
     /// Tokens for programs and the command line, by name.
-    pub tokens: Option<IndexMap<String, Token>>,
+    pub tokens: Option<IndexMap<String, TokenSettings>>,
     /// Single sign-on.
-    pub oidc: Option<Oidc>,
+    pub oidc: Option<OidcSettings>,
     /// Rules that give roles to users and groups. Access needs at least one role.
-    pub roles: Option<Vec<Sp<Rule>>>,
+    pub roles: Option<Vec<Sp<AccessRule>>>,
     /// Rules that make runs wait for other people, whatever their runbooks say.
     pub approvals: Option<Vec<ApprovalRule>>,
     /// Rates, connections and lifetimes.
-    pub limits: Option<Limits>,
+    pub limits: Option<ServerLimits>,
     /// Inventories by name, each with sources as `-i` takes them.
     pub inventories: Option<IndexMap<String, OneOrMany<String>>>,
     /// Runbook files, folders, names and areas; by default the folder `runbooks`, and the built-in ones that apply.
@@ -70,7 +72,7 @@ pub struct Settings {
     pub watches_all: bool,
 }
 
-impl Settings {
+impl ServeSettings {
     /// Decodes and validates a file. The result is complete only if `diags` has no error.
     pub fn read(file: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<Self> {
         let file = project::read(file, sources, diags)?;
@@ -94,7 +96,7 @@ impl Settings {
 
     /// Finds the names that match none of these runbooks. Such a name may have been right before the last `git pull`, so
     /// a server goes on with it.
-    pub fn validate_names(&self, runbooks: &[Entry], diags: &Diagnostics) {
+    pub fn validate_names(&self, runbooks: &[RunbookEntry], diags: &Diagnostics) {
         for named in self.runbooks.iter().flatten() {
             if !RunbookChoice::can_find(named.value.as_ref()) {
                 let error = Diagnostic::error("no-runbook", named.span, format!("no runbook `{}`", named.value));
@@ -119,7 +121,7 @@ impl Settings {
     }
 
     /// The rules of approval for the runs on an inventory.
-    pub fn approvers(&self, inventory: &str) -> Vec<Required> {
+    pub fn approvers(&self, inventory: &str) -> Vec<RequiredApprovals> {
         self.approvals.iter().flatten().filter_map(|rule| rule.on(inventory)).collect()
     }
 
@@ -144,7 +146,7 @@ impl Settings {
     }
 
     /// The runbooks that are offered whatever the inventories have, without their revisions and errors.
-    pub fn entries(&self) -> Vec<Entry> {
+    pub fn entries(&self) -> Vec<RunbookEntry> {
         entries(&self.runbook_choice(), &BTreeSet::new())
     }
 

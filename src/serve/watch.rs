@@ -76,7 +76,7 @@ impl WatchSettings {
 
 /// The times that decide when a cluster is read.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Timing {
+pub struct WatchTiming {
     pub read: Option<Timestamp>,
     /// None unless it is watched.
     pub every: Option<Duration>,
@@ -88,7 +88,7 @@ pub struct Timing {
     pub works: Option<Timestamp>,
 }
 
-impl Timing {
+impl WatchTiming {
     pub fn is_due(&self, now: Timestamp) -> bool {
         let unread = |at: Option<Timestamp>| at.filter(|at| Some(*at) > self.read && *at <= now);
         if unread(self.ran).is_some() {
@@ -112,18 +112,18 @@ mod tests {
     #[test]
     fn survey_is_due_by_interval_run_or_request() {
         let at = |seconds: i64| Some(Timestamp(seconds * 1_000));
-        let idle = Timing { read: at(100), ..Timing::default() };
-        let watched = Timing { every: WatchSettings::default().every(true), ..idle };
+        let idle = WatchTiming { read: at(100), ..WatchTiming::default() };
+        let watched = WatchTiming { every: WatchSettings::default().every(true), ..idle };
         for (timing, first) in [
             (idle, None),
             (watched, Some(160)),
-            (Timing { read: None, ..watched }, Some(100)),
-            (Timing { read: at(9_000), ..watched }, Some(100)),
-            (Timing { ran: at(90), asked: at(90), ..idle }, None),
-            (Timing { ran: at(110), ..idle }, Some(110)),
-            (Timing { asked: at(110), ..idle }, Some(125)),
-            (Timing { works: at(155), ..watched }, Some(170)),
-            (Timing { works: at(900), ..watched }, Some(220)),
+            (WatchTiming { read: None, ..watched }, Some(100)),
+            (WatchTiming { read: at(9_000), ..watched }, Some(100)),
+            (WatchTiming { ran: at(90), asked: at(90), ..idle }, None),
+            (WatchTiming { ran: at(110), ..idle }, Some(110)),
+            (WatchTiming { asked: at(110), ..idle }, Some(125)),
+            (WatchTiming { works: at(155), ..watched }, Some(170)),
+            (WatchTiming { works: at(900), ..watched }, Some(220)),
         ] {
             assert_eq!((100..1_000).find(|now| timing.is_due(Timestamp(now * 1_000))), first, "{timing:?}");
         }

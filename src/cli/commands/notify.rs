@@ -64,7 +64,7 @@ pub fn context(file: PathBuf) -> ChannelContext {
 /// Reads and validates a settings file.
 pub fn read(file: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<ProjectConfig> {
     if FileKind::of(file) == FileKind::Server {
-        let settings = refloat_serve::settings::Settings::read(file, sources, diags)?;
+        let settings = refloat_serve::settings::ServeSettings::read(file, sources, diags)?;
         settings.validate_names(&settings.entries(), diags);
         return Some(ProjectConfig {
             inventory: OneOrMany::default(),

@@ -42,7 +42,7 @@ pub fn schema(of: SchemaOf) -> serde_json::Value {
         SchemaOf::Part => runbook::part_schema(),
         SchemaOf::Inventory => inventory::schema(),
         SchemaOf::Config => ProjectConfig::schema(),
-        SchemaOf::Serve => refloat_serve::settings::Settings::schema(),
+        SchemaOf::Serve => refloat_serve::settings::ServeSettings::schema(),
         SchemaOf::Openapi => refloat_serve::api::document().clone(),
         SchemaOf::Drill => lab::drill::schema(),
         SchemaOf::Kit => lab::kit_schema(),

@@ -24,9 +24,9 @@ pub enum NameError {
 }
 
 /// The claims of the ID token, then those of userinfo if it was queried.
-pub struct Claims(pub Vec<Value>);
+pub struct IdentityClaims(pub Vec<Value>);
 
-impl Claims {
+impl IdentityClaims {
     /// The first valid name, or else the first error if the claim is present.
     pub fn name(&self, claim: &str) -> Result<String, NameError> {
         let judge = |source: &Value| {
@@ -112,7 +112,7 @@ mod tests {
 
     #[test]
     fn reads_the_shapes_of_keycloak() {
-        let claims = Claims(vec![json!({
+        let claims = IdentityClaims(vec![json!({
             "iss": "x", "sub": "1", "https://example.com/groups": "dba",
             "realm_access": { "roles": ["sre"] }, "resource_access": { "ops.refloat": { "roles": ["on-call"] } },
         })]);
@@ -133,7 +133,7 @@ mod tests {
         let guest = "o'neil_example.org#EXT#@corp.onmicrosoft.com";
         let token =
             json!({ "upn": guest, "email": "a@example.org", "name": "A B", "_claim_names": { "groups": "src1" } });
-        let claims = Claims(vec![token, json!({ "sub": "1" })]);
+        let claims = IdentityClaims(vec![token, json!({ "sub": "1" })]);
         assert_eq!(claims.name("upn").unwrap(), guest);
         assert!(claims.about_groups("groups").contains("too many"));
         for (claim, words) in
@@ -142,13 +142,13 @@ mod tests {
             let message = claims.name(claim).unwrap_err().to_string();
             assert!(message.contains(words), "{message}");
         }
-        assert!(Claims(vec![json!({ "email": "a@example.org", "xms_edov": true })]).name("email").is_ok());
+        assert!(IdentityClaims(vec![json!({ "email": "a@example.org", "xms_edov": true })]).name("email").is_ok());
     }
 
     #[test]
     fn verification_counts_only_beside_its_address() {
         let (unverified, other) = (json!({ "email": "boss@a" }), json!({ "email": "eve@a", "email_verified": true }));
-        assert_eq!(Claims(vec![unverified.clone(), other]).name("email").unwrap(), "eve@a");
-        assert!(Claims(vec![unverified, json!({ "email_verified": true })]).name("email").is_err());
+        assert_eq!(IdentityClaims(vec![unverified.clone(), other]).name("email").unwrap(), "eve@a");
+        assert!(IdentityClaims(vec![unverified, json!({ "email_verified": true })]).name("email").is_err());
     }
 }

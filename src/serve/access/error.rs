@@ -4,12 +4,12 @@ use std::net::SocketAddr;
 
 use super::oidc::OidcError;
 use super::tls::CertificateError;
-use super::validate::Exposed;
+use super::validate::ExposedError;
 
 #[derive(Debug, thiserror::Error)]
 pub enum SiteError {
     #[error("{0}; or keep to loopback and use `ssh -L`")]
-    Exposed(Exposed),
+    Exposed(ExposedError),
     #[error(transparent)]
     Certificate(#[from] CertificateError),
     #[error(transparent)]

@@ -19,10 +19,10 @@ use tracing::{Instrument as _, info, info_span};
 
 use super::cookies::Cookies;
 use super::people::{forbidden, unauthorized};
-use super::state::{Access, Peer, Visitor};
+use super::state::{AccessState, PeerAddress, Visitor};
 use super::{login, network, page, rate, secrets};
 use crate::caller::Caller;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use refloat_base::clock::millis;
 use refloat_base::task;
 use refloat_text::Size;
@@ -45,8 +45,8 @@ const HEADERS: [(&str, &str); 7] = [
 ];
 
 pub async fn guard(
-    State(access): State<Arc<Access>>,
-    Extension(Peer(peer)): Extension<Peer>,
+    State(access): State<Arc<AccessState>>,
+    Extension(PeerAddress(peer)): Extension<PeerAddress>,
     request: Request,
     next: Next,
 ) -> Response {
@@ -92,7 +92,7 @@ fn accept_grafana(parts: &mut Parts) {
 }
 
 /// Resolves when a reload revokes the request's login or changes its roles.
-fn revoked(access: Arc<Access>, parts: &Parts) -> impl Future<Output = ()> + Send + use<> {
+fn revoked(access: Arc<AccessState>, parts: &Parts) -> impl Future<Output = ()> + Send + use<> {
     let known = parts.extensions.get::<Visitor>().cloned().zip(parts.extensions.get::<Caller>().cloned());
     let (headers, mut reloads) = (parts.headers.clone(), access.site.logins.subscribe());
     async move {
@@ -104,7 +104,7 @@ fn revoked(access: Arc<Access>, parts: &Parts) -> impl Future<Output = ()> + Sen
 }
 
 /// Adds the visitor and the caller to a request, and returns its body.
-async fn admit(access: &Access, peer: IpAddr, parts: &mut Parts, body: Body) -> Result<Bytes, Problem> {
+async fn admit(access: &AccessState, peer: IpAddr, parts: &mut Parts, body: Body) -> Result<Bytes, HttpProblem> {
     let path = parts.uri.path();
     // load balancers and supervisors ask from anywhere, by any name
     if path == "/healthz" {
@@ -118,7 +118,7 @@ async fn admit(access: &Access, peer: IpAddr, parts: &mut Parts, body: Body) -> 
         _ => access.anonymous_requests.take(network::subscriber(visitor.address)),
     };
     if !is_within_rate {
-        return Err(Problem::new(StatusCode::TOO_MANY_REQUESTS, "too many requests; try again in a minute"));
+        return Err(HttpProblem::new(StatusCode::TOO_MANY_REQUESTS, "too many requests; try again in a minute"));
     }
     let caller = caller?;
     let body = read(access, body, if is_public { MAX_ANONYMOUS_BODY } else { MAX_BODY }).await?;
@@ -132,21 +132,21 @@ async fn admit(access: &Access, peer: IpAddr, parts: &mut Parts, body: Body) -> 
     Ok(body)
 }
 
-fn visitor(access: &Access, peer: IpAddr, headers: &HeaderMap) -> Result<Visitor, Problem> {
+fn visitor(access: &AccessState, peer: IpAddr, headers: &HeaderMap) -> Result<Visitor, HttpProblem> {
     let site = &access.site;
     if !site.accepts_peer(peer) {
         return Err(forbidden(format!("open {}; {peer} is not a `proxy` in serve.yaml", site.url())));
     }
     if !site.accepts_host(header(headers, "host")) {
         let message = "unknown host name; use localhost, or set `url` in serve.yaml and use that";
-        return Err(Problem::new(StatusCode::MISDIRECTED_REQUEST, message));
+        return Err(HttpProblem::new(StatusCode::MISDIRECTED_REQUEST, message));
     }
     let hops = headers.get_all("x-forwarded-for").iter().map(|line| String::from_utf8_lossy(line.as_bytes()));
     let address = network::client(peer, &hops.collect::<Vec<_>>().join(","), &site.proxies);
     Ok(Visitor { address, cookies: Cookies::read(site, headers) })
 }
 
-async fn identify(access: &Access, visitor: &Visitor, headers: &HeaderMap) -> Result<Caller, Problem> {
+async fn identify(access: &AccessState, visitor: &Visitor, headers: &HeaderMap) -> Result<Caller, HttpProblem> {
     match bearer(headers) {
         Some(token) => access.site.people().by_token(token),
         None => access
@@ -166,22 +166,22 @@ fn bearer(headers: &HeaderMap) -> Option<&str> {
     scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
 }
 
-async fn read(access: &Access, body: Body, most: usize) -> Result<Bytes, Problem> {
+async fn read(access: &AccessState, body: Body, most: usize) -> Result<Bytes, HttpProblem> {
     let too_large =
-        || Problem::new(StatusCode::PAYLOAD_TOO_LARGE, format!("the request is larger than {}", Size(most as u64)));
+        || HttpProblem::new(StatusCode::PAYLOAD_TOO_LARGE, format!("the request is larger than {}", Size(most as u64)));
     if body.size_hint().lower() > most as u64 {
         return Err(too_large());
     }
     match timeout(access.site.limits.timeout(), Limited::new(body, most).collect()).await {
         Ok(Ok(body)) => Ok(body.to_bytes()),
         Ok(Err(error)) if error.is::<LengthLimitError>() => Err(too_large()),
-        Ok(Err(_)) => Err(Problem::new(StatusCode::BAD_REQUEST, "the request is incomplete")),
-        Err(_) => Err(Problem::new(StatusCode::REQUEST_TIMEOUT, "the request did not arrive in time")),
+        Ok(Err(_)) => Err(HttpProblem::new(StatusCode::BAD_REQUEST, "the request is incomplete")),
+        Err(_) => Err(HttpProblem::new(StatusCode::REQUEST_TIMEOUT, "the request did not arrive in time")),
     }
 }
 
 /// A browser adds cookies on its own, so a request with a session must show that it comes from one of our pages.
-fn check_csrf(caller: Option<&Caller>, headers: &HeaderMap, body: &[u8]) -> Result<(), Problem> {
+fn check_csrf(caller: Option<&Caller>, headers: &HeaderMap, body: &[u8]) -> Result<(), HttpProblem> {
     if matches!(header(headers, "sec-fetch-site"), "cross-site" | "same-site") {
         return Err(forbidden("this request comes from another site"));
     }
@@ -194,7 +194,7 @@ fn check_csrf(caller: Option<&Caller>, headers: &HeaderMap, body: &[u8]) -> Resu
     Err(forbidden("this form has no valid CSRF token; go back, reload the page, and try again"))
 }
 
-fn refusal(parts: &Parts, problem: &Problem) -> Response {
+fn refusal(parts: &Parts, problem: &HttpProblem) -> Response {
     let is_program = matches!(parts.uri.path().split('/').nth(1), Some("api" | "metrics"))
         || bearer(&parts.headers).is_some()
         || header(&parts.headers, "accept") == "text/event-stream";
@@ -210,7 +210,11 @@ fn refusal(parts: &Parts, problem: &Problem) -> Response {
     }
 }
 
-fn finish(access: &Access, mut response: Response, revoked: impl Future<Output = ()> + Send + 'static) -> Response {
+fn finish(
+    access: &AccessState,
+    mut response: Response,
+    revoked: impl Future<Output = ()> + Send + 'static,
+) -> Response {
     let status = response.status();
     let headers = response.headers_mut();
     let is_stream = header(headers, "content-type").starts_with("text/event-stream");

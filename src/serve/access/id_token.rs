@@ -11,11 +11,11 @@ const LEEWAY: i64 = 60;
 
 /// The provider's public keys.
 #[derive(Deserialize)]
-pub struct Keys {
+pub struct ProviderKeys {
     keys: Vec<Value>,
 }
 
-pub struct Expected<'a> {
+pub struct ExpectedClaims<'a> {
     pub issuer: &'a str,
     pub client: &'a str,
     pub nonce: &'a str,
@@ -84,7 +84,7 @@ impl Algorithm {
 }
 
 /// Returns the claims.
-pub fn verify(token: &str, keys: &Keys, expected: &Expected<'_>) -> Result<Value, TokenError> {
+pub fn verify(token: &str, keys: &ProviderKeys, expected: &ExpectedClaims<'_>) -> Result<Value, TokenError> {
     let json = |part: &str| serde_json::from_slice::<Value>(&decode(part)?).ok();
     let (signed, signature) = token.rsplit_once('.').ok_or(TokenError::Malformed)?;
     let (header, claims) = signed.split_once('.').ok_or(TokenError::Malformed)?;

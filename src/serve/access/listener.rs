@@ -19,7 +19,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::error::SiteError;
 use super::site::Site;
-use super::state::{Access, Peer};
+use super::state::{AccessState, PeerAddress};
 use super::{guard, login, network};
 use crate::folder::blocking;
 use refloat_base::ByteStream;
@@ -35,12 +35,12 @@ const CONNECTION_LASTS: Duration = Duration::from_mins(10);
 const GRACE: Duration = Duration::from_secs(5);
 
 /// A bound socket.
-pub struct Listener {
+pub struct SiteListener {
     socket: TcpListener,
     pub site: Site,
 }
 
-impl Listener {
+impl SiteListener {
     pub async fn bind(mut site: Site) -> Result<Self, SiteError> {
         let address = site.address;
         let failed = |error: std::io::Error| match error.kind() {
@@ -55,7 +55,7 @@ impl Listener {
     /// Serves the routes behind the guard until `stopping` is cancelled.
     pub async fn serve(self, routes: Router, journal: Journal, stopping: CancellationToken) {
         let Self { mut socket, site } = self;
-        let access = Arc::new(Access::new(site, journal, stopping));
+        let access = Arc::new(AccessState::new(site, journal, stopping));
         let guard = middleware::from_fn_with_state(Arc::clone(&access), guard::guard);
         let routes = routes.merge(login::routes(&access)).layer(guard);
         let (mut tasks, mut open) = (JoinSet::<()>::new(), HashMap::<Id, IpAddr>::new());
@@ -70,7 +70,7 @@ impl Listener {
             let address = network::subscriber(peer);
             let own = open.values().filter(|other| **other == address).count();
             if open.len() < most && (own < most.div_ceil(2) || access.site.is_proxy(peer)) {
-                let task = tasks.spawn(connect(Arc::clone(&access), routes.clone(), stream, Peer(peer)));
+                let task = tasks.spawn(connect(Arc::clone(&access), routes.clone(), stream, PeerAddress(peer)));
                 open.insert(task.id(), address);
             }
         }
@@ -79,7 +79,7 @@ impl Listener {
     }
 }
 
-async fn connect(access: Arc<Access>, routes: Router, stream: TcpStream, peer: Peer) {
+async fn connect(access: Arc<AccessState>, routes: Router, stream: TcpStream, peer: PeerAddress) {
     // events are small, and must not wait for more
     let _ = stream.set_nodelay(true);
     let Some(certificate) = access.site.certificate.clone() else {
@@ -91,7 +91,7 @@ async fn connect(access: Arc<Access>, routes: Router, stream: TcpStream, peer: P
     }
 }
 
-async fn answer(access: &Access, routes: Router, stream: Box<dyn ByteStream>, peer: Peer) {
+async fn answer(access: &AccessState, routes: Router, stream: Box<dyn ByteStream>, peer: PeerAddress) {
     let (routes, mount) = (TowerToHyperService::new(routes), access.site.mount.clone());
     let service = service_fn(move |mut request: hyper::Request<Incoming>| {
         if let Some(route) = mount.strip(request.uri()) {

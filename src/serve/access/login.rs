@@ -11,14 +11,14 @@ use axum::{Extension, Form, Json, Router};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::oidc::{Attempt, CALLBACK, Provider};
+use super::oidc::{CALLBACK, LoginAttempt, OidcProvider};
 use super::people::{forbidden, unauthorized};
-use super::sessions::{self, Login};
-use super::state::{Access, Visitor, no_journal};
+use super::sessions::{self, UserLogin};
+use super::state::{AccessState, Visitor, no_journal};
 use super::{network, page, secrets};
 use crate::caller::Caller;
-use crate::problem::Problem;
-use crate::team::Act;
+use crate::problem::HttpProblem;
+use crate::team::AuditEntry;
 
 /// The routes that need no caller.
 pub const PUBLIC: [&str; 4] = ["/login", "/login/link", "/login/oidc", CALLBACK];
@@ -29,7 +29,7 @@ const FORM_LASTS: Duration = Duration::from_hours(24);
 /// Recorded in place of an unknown name, which may be a password in the wrong field.
 const STRANGER: &str = "unknown user";
 
-type Shared = State<Arc<Access>>;
+type Shared = State<Arc<AccessState>>;
 
 /// The fields of a login form, a link or the provider's callback.
 #[derive(Default, Deserialize)]
@@ -54,7 +54,7 @@ impl Fields {
     }
 }
 
-pub fn routes(access: &Arc<Access>) -> Router {
+pub fn routes(access: &Arc<AccessState>) -> Router {
     Router::new()
         .route("/login", get(show).post(by_password))
         // a link checker does not use the link up
@@ -73,7 +73,7 @@ async fn show(State(access): Shared, Extension(visitor): Extension<Visitor>, Que
     }
 }
 
-fn form(access: &Access, visitor: &Visitor, fields: &Fields, problem: Option<&Problem>) -> Response {
+fn form(access: &AccessState, visitor: &Visitor, fields: &Fields, problem: Option<&HttpProblem>) -> Response {
     let secret = browser_secret(visitor);
     let page = page::login(&access.site, &secrets::csrf(&secret), fields.wanted(), &fields.name, problem);
     (visitor.cookies.login.set(&secret, FORM_LASTS), page).into_response()
@@ -108,14 +108,14 @@ async fn by_link(
         async { login.await.map_err(no_journal)?.ok_or_else(|| unauthorized("this link is used or has expired")) };
     if let Ok(Some(_)) = access.logged_in(&visitor).await {
         // the browser's history has the link now, so it must not work again
-        let _: Result<Login, Problem> = login.await;
+        let _: Result<UserLogin, HttpProblem> = login.await;
         return Redirect::to("/").into_response();
     }
     log_in(&access, &visitor, &fields, STRANGER, login).await
 }
 
-fn provider(access: &Access) -> Result<Arc<Provider>, Problem> {
-    access.site.people().provider.clone().ok_or_else(|| Problem::not_found("this server has no single sign-on"))
+fn provider(access: &AccessState) -> Result<Arc<OidcProvider>, HttpProblem> {
+    access.site.people().provider.clone().ok_or_else(|| HttpProblem::not_found("this server has no single sign-on"))
 }
 
 async fn to_provider(
@@ -124,7 +124,7 @@ async fn to_provider(
     Query(fields): Query<Fields>,
 ) -> Response {
     let secret = browser_secret(&visitor);
-    let attempt = Attempt::new(&secret, fields.wanted());
+    let attempt = LoginAttempt::new(&secret, fields.wanted());
     let url = async { provider(&access)?.login_url(&access.site.url(), &attempt).await.map_err(provider_failed) };
     match url.await {
         Ok(url) => (visitor.cookies.login.set(&secret, FORM_LASTS), Redirect::to(url.as_str())).into_response(),
@@ -137,7 +137,7 @@ async fn from_provider(
     Extension(visitor): Extension<Visitor>,
     Query(mut fields): Query<Fields>,
 ) -> Response {
-    let Some(attempt) = Attempt::resume(&browser_secret(&visitor), &fields.state) else {
+    let Some(attempt) = LoginAttempt::resume(&browser_secret(&visitor), &fields.state) else {
         let foreign = forbidden("this login did not start in this browser; try again");
         return form(&access, &visitor, &fields, Some(&foreign));
     };
@@ -152,24 +152,24 @@ async fn from_provider(
     log_in(&access, &visitor, &fields, STRANGER, login).await
 }
 
-fn provider_failed(why: impl std::fmt::Display) -> Problem {
-    Problem::new(StatusCode::BAD_GATEWAY, format!("single sign-on failed: {why}"))
+fn provider_failed(why: impl std::fmt::Display) -> HttpProblem {
+    HttpProblem::new(StatusCode::BAD_GATEWAY, format!("single sign-on failed: {why}"))
 }
 
 /// Shared by all login methods: limits failures, records the act and starts the session.
 async fn log_in(
-    access: &Access,
+    access: &AccessState,
     visitor: &Visitor,
     fields: &Fields,
     claimed: &str,
-    login: impl Future<Output = Result<Login, Problem>>,
+    login: impl Future<Output = Result<UserLogin, HttpProblem>>,
 ) -> Response {
     let address = network::subscriber(visitor.address);
     // counted as failed until it has succeeded, or parallel attempts would all get through
     let session = if access.failed_logins.take(address) {
         begin_session(access, visitor, claimed, login.await).await
     } else {
-        Err(Problem::new(StatusCode::TOO_MANY_REQUESTS, "too many failed logins; try again in a minute"))
+        Err(HttpProblem::new(StatusCode::TOO_MANY_REQUESTS, "too many failed logins; try again in a minute"))
     };
     match session {
         Ok(secret) => {
@@ -182,13 +182,13 @@ async fn log_in(
 }
 
 async fn begin_session(
-    access: &Access,
+    access: &AccessState,
     visitor: &Visitor,
     claimed: &str,
-    login: Result<Login, Problem>,
-) -> Result<String, Problem> {
-    let Access { journal, site, .. } = access;
-    let mut act = Act::new(login.as_ref().map_or(claimed, |login| login.name.as_str()), "log in", &[]);
+    login: Result<UserLogin, HttpProblem>,
+) -> Result<String, HttpProblem> {
+    let AccessState { journal, site, .. } = access;
+    let mut act = AuditEntry::new(login.as_ref().map_or(claimed, |login| login.name.as_str()), "log in", &[]);
     let login = login.and_then(|login| site.people().by_login(&login).map(|caller| (login, caller)));
     if let Ok((_, caller)) = &login {
         act.by.clone_from(&caller.name);
@@ -211,10 +211,10 @@ async fn log_out(
 ) -> Response {
     let cookie = &visitor.cookies.session;
     let end = async {
-        let secret = cookie.value.as_ref().ok_or_else(|| Problem::conflict("a token has no session to end"))?;
-        sessions::end(&access.journal, secret).await.map_err(Problem::from)
+        let secret = cookie.value.as_ref().ok_or_else(|| HttpProblem::conflict("a token has no session to end"))?;
+        sessions::end(&access.journal, secret).await.map_err(HttpProblem::from)
     };
-    match Act::new(&caller.name, "log out", &[]).perform(&access.journal, end).await {
+    match AuditEntry::new(&caller.name, "log out", &[]).perform(&access.journal, end).await {
         Ok(()) => (cookie.set("", Duration::ZERO), Redirect::to("/login")).into_response(),
         Err(problem) => page::refusal(&problem),
     }

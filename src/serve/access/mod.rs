@@ -31,8 +31,8 @@ mod tls;
 pub(super) mod validate;
 
 pub use error::SiteError;
-pub use listener::Listener;
+pub use listener::SiteListener;
 pub use logins::{Logins, is_local, may_still};
-pub use mount::Mount;
+pub use mount::MountPath;
 pub use network::is_loopback;
 pub use site::Site;

@@ -15,9 +15,9 @@ const ADDRESSES: [&str; 6] = ["href", "src", "action", "formaction", "data-live"
 
 /// The path of a server, without a final slash; empty at the root.
 #[derive(Clone, Debug, Default)]
-pub struct Mount(String);
+pub struct MountPath(String);
 
-impl Mount {
+impl MountPath {
     /// None unless the path can stand as it is in HTML, JSON and a cookie, and nothing else follows the host.
     pub(super) fn of(url: &Url) -> Option<Self> {
         let path = url.path().strip_suffix('/').unwrap_or(url.path());
@@ -93,8 +93,8 @@ mod tests {
 
     use super::*;
 
-    fn mount(url: &str) -> Option<Mount> {
-        Mount::of(&Url::parse(url).unwrap())
+    fn mount(url: &str) -> Option<MountPath> {
+        MountPath::of(&Url::parse(url).unwrap())
     }
 
     #[test]

@@ -13,10 +13,10 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use url::{Url, form_urlencoded};
 
-use super::claims::{Claims, NameError};
-use super::id_token::{self, Expected, Keys, TokenError};
-use super::sessions::{Login, Method};
-use super::settings::Oidc;
+use super::claims::{IdentityClaims, NameError};
+use super::id_token::{self, ExpectedClaims, ProviderKeys, TokenError};
+use super::sessions::{LoginMethod, UserLogin};
+use super::settings::OidcSettings;
 use super::{network, secrets};
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::digest::Digest;
@@ -57,14 +57,14 @@ pub enum OidcError {
 
 /// One visit to the provider. All of it derives from a secret of the browser, so any controller can finish it, and
 /// strangers make the server store nothing.
-pub struct Attempt {
+pub struct LoginAttempt {
     pub next: String,
     state: String,
     nonce: String,
     verifier: String,
 }
 
-impl Attempt {
+impl LoginAttempt {
     pub fn new(browser: &str, next: &str) -> Self {
         Self::derive(browser, &secrets::random(), next)
     }
@@ -101,31 +101,31 @@ struct Tokens {
     access_token: String,
 }
 
-pub struct Provider {
-    settings: Oidc,
+pub struct OidcProvider {
+    settings: OidcSettings,
     context: ChannelContext,
     discovered: Mutex<Option<(SystemClock, Arc<Discovery>)>>,
 }
 
 /// Changes when the names and groups of earlier logins no longer mean the same.
-pub fn stamp(settings: &Oidc) -> Digest {
+pub fn stamp(settings: &OidcSettings) -> Digest {
     let (name, groups) = claim_names(settings);
     Digest::of_parts([settings.issuer.value.as_str(), settings.client_id.as_str(), name, groups])
 }
 
-fn claim_names(settings: &Oidc) -> (&str, &str) {
+fn claim_names(settings: &OidcSettings) -> (&str, &str) {
     (settings.name_claim.as_deref().unwrap_or("email"), settings.groups_claim.as_deref().unwrap_or("groups"))
 }
 
-impl Provider {
+impl OidcProvider {
     /// Fails if the secret cannot be read.
-    pub fn new(settings: Oidc, context: ChannelContext) -> Result<Self, OidcError> {
+    pub fn new(settings: OidcSettings, context: ChannelContext) -> Result<Self, OidcError> {
         let provider = Self { settings, context, discovered: Mutex::default() };
         provider.secret().map(|_| provider)
     }
 
     /// The provider's authorization URL for this attempt.
-    pub async fn login_url(&self, own_url: &str, attempt: &Attempt) -> Result<Url, OidcError> {
+    pub async fn login_url(&self, own_url: &str, attempt: &LoginAttempt) -> Result<Url, OidcError> {
         let mut url = endpoint(&self.discover().await?.authorization_endpoint)?;
         let scopes = self.settings.scopes.as_ref().map_or_else(|| "profile email".to_owned(), |all| all.join(" "));
         url.query_pairs_mut()
@@ -141,23 +141,23 @@ impl Provider {
     }
 
     /// Exchanges the authorization code for a login.
-    pub async fn redeem(&self, own_url: &str, attempt: &Attempt, code: &str) -> Result<Login, OidcError> {
+    pub async fn redeem(&self, own_url: &str, attempt: &LoginAttempt, code: &str) -> Result<UserLogin, OidcError> {
         let discovery = self.discover().await?;
         let (authorization, form) = self.token_request(&discovery, own_url, attempt, code)?;
         let tokens: Tokens = self.ask(&discovery.token_endpoint, authorization, Some(form)).await?;
         // read each time, since providers rotate them
-        let keys: Keys = self.ask(&discovery.jwks_uri, None, None).await?;
+        let keys: ProviderKeys = self.ask(&discovery.jwks_uri, None, None).await?;
         let now = SystemClock::default().now().seconds();
         let expected =
-            Expected { issuer: &discovery.issuer, client: &self.settings.client_id, nonce: &attempt.nonce, now };
+            ExpectedClaims { issuer: &discovery.issuer, client: &self.settings.client_id, nonce: &attempt.nonce, now };
         let claims = id_token::verify(&tokens.id_token, &keys, &expected).map_err(OidcError::Token)?;
         self.person(claims, discovery.userinfo_endpoint.as_deref(), &tokens.access_token).await
     }
 
     /// Asks userinfo for claims that the ID token lacks. If that fails, the user has fewer groups at worst.
-    async fn person(&self, token: Value, userinfo: Option<&str>, access_token: &str) -> Result<Login, OidcError> {
+    async fn person(&self, token: Value, userinfo: Option<&str>, access_token: &str) -> Result<UserLogin, OidcError> {
         let (name_claim, groups_claim) = claim_names(&self.settings);
-        let (mut claims, mut failure) = (Claims(vec![token]), None);
+        let (mut claims, mut failure) = (IdentityClaims(vec![token]), None);
         if let Some(url) =
             userinfo.filter(|_| claims.name(name_claim).is_err() || claims.groups(groups_claim).is_none())
         {
@@ -175,9 +175,9 @@ impl Provider {
             (Err(name), Some(error)) => return Err(OidcError::NameAndUserinfo { name, userinfo: error.into() }),
             (name, failure) => (name?, failure.map(|error| format!(", and userinfo failed: {error}"))),
         };
-        Ok(Login {
+        Ok(UserLogin {
             name,
-            method: Method::Oidc { stamp: stamp(&self.settings), groups },
+            method: LoginMethod::Oidc { stamp: stamp(&self.settings), groups },
             came: Some(format!("{}{}", claims.about_groups(groups_claim), failure.unwrap_or_default())),
         })
     }
@@ -193,7 +193,7 @@ impl Provider {
         &self,
         discovery: &Discovery,
         own_url: &str,
-        attempt: &Attempt,
+        attempt: &LoginAttempt,
         code: &str,
     ) -> Result<(Option<String>, String), OidcError> {
         let mut form = form_urlencoded::Serializer::new(String::new());

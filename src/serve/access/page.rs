@@ -5,7 +5,7 @@ use axum::response::{Html, IntoResponse as _, Response};
 use maud::{DOCTYPE, Markup, html};
 
 use super::site::Site;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 
 /// A URL that carries the page to return to.
 pub fn with_next(url: &str, next: &str) -> String {
@@ -16,7 +16,7 @@ pub fn with_next(url: &str, next: &str) -> String {
 }
 
 /// The ways to log in, and why the last attempt failed.
-pub fn login(site: &Site, csrf: &str, next: &str, name: &str, problem: Option<&Problem>) -> Response {
+pub fn login(site: &Site, csrf: &str, next: &str, name: &str, problem: Option<&HttpProblem>) -> Response {
     let people = site.people();
     let has_provider = people.provider.is_some();
     let content = html! {
@@ -47,12 +47,12 @@ pub fn login(site: &Site, csrf: &str, next: &str, name: &str, problem: Option<&P
     page("Log in to refloat", problem, &content)
 }
 
-pub fn refusal(problem: &Problem) -> Response {
+pub fn refusal(problem: &HttpProblem) -> Response {
     let link = if problem.status == StatusCode::UNAUTHORIZED { "Log in" } else { "Go to the board" };
     page("Nothing was done", Some(problem), &html! { p { a href="/" { (link) } } })
 }
 
-fn page(title: &str, problem: Option<&Problem>, content: &Markup) -> Response {
+fn page(title: &str, problem: Option<&HttpProblem>, content: &Markup) -> Response {
     let page = html! {
         (DOCTYPE)
         html lang="en" {

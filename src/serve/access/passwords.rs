@@ -4,7 +4,7 @@ use argon2::{Algorithm, Argon2, Params, PasswordHash, PasswordHasher as _, Passw
 use tokio::sync::Semaphore;
 
 use crate::folder::blocking;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 
 /// Each hash takes a core and 19 MiB.
 static HASHING: Semaphore = Semaphore::const_new(2);
@@ -32,7 +32,7 @@ pub(super) fn is_hash(text: &str) -> bool {
     })
 }
 
-pub(super) async fn verify(password: String, hash: String) -> Result<bool, Problem> {
+pub(super) async fn verify(password: String, hash: String) -> Result<bool, HttpProblem> {
     let turn = HASHING.acquire().await;
     blocking(move || {
         // held by the thread, which outlives a cancelled request

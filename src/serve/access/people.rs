@@ -6,31 +6,31 @@ use std::sync::Arc;
 use axum::http::StatusCode;
 use indexmap::IndexMap;
 
-use super::oidc::Provider;
-use super::sessions::{Login, Method};
-use super::settings::{Names, Rule, User, each};
+use super::oidc::OidcProvider;
+use super::sessions::{LoginMethod, UserLogin};
+use super::settings::{AccessRule, NameList, UserSettings, each};
 use super::{oidc, passwords};
-use crate::caller::{Caller, Grant, Role};
-use crate::problem::Problem;
-use crate::settings::Settings;
+use crate::caller::{AccessRole, Caller, Grant};
+use crate::problem::HttpProblem;
+use crate::settings::ServeSettings;
 use refloat_base::digest::Digest;
 use refloat_text::Sp;
 
 /// The users and tokens that the settings allow.
-pub struct People {
-    pub users: IndexMap<String, User>,
+pub struct AllowedUsers {
+    pub users: IndexMap<String, UserSettings>,
     pub accepts_links: bool,
-    pub provider: Option<Arc<Provider>>,
+    pub provider: Option<Arc<OidcProvider>>,
     /// The user name for each token.
     tokens: HashMap<Digest, String>,
     /// The names of local users and of programs, which a provider cannot give out.
     reserved: Vec<String>,
     stamp: Option<Digest>,
-    rules: Vec<Rule>,
+    rules: Vec<AccessRule>,
 }
 
-impl People {
-    pub fn new(settings: &Settings, provider: Option<Provider>, accepts_links: bool) -> Self {
+impl AllowedUsers {
+    pub fn new(settings: &ServeSettings, provider: Option<OidcProvider>, accepts_links: bool) -> Self {
         let users = settings.users.clone().unwrap_or_default();
         let tokens = || settings.tokens.iter().flatten();
         let programs = tokens().filter(|(_, token)| token.user.is_none()).map(|(name, _)| name.to_lowercase());
@@ -48,39 +48,39 @@ impl People {
         }
     }
 
-    pub async fn check_password(&self, name: &str, password: String) -> Result<Login, Problem> {
+    pub async fn check_password(&self, name: &str, password: String) -> Result<UserLogin, HttpProblem> {
         let wrong = || unauthorized("wrong name or password");
         let user = self.users.get(name);
         // an unknown name takes as long as a known one
         let hash = &user.or(self.users.values().next()).ok_or_else(wrong)?.password.value;
         if passwords::verify(password, hash.clone()).await? && user.is_some() {
-            return Ok(Login {
+            return Ok(UserLogin {
                 name: name.to_owned(),
-                method: Method::Password { stamp: Digest::of(hash) },
+                method: LoginMethod::Password { stamp: Digest::of(hash) },
                 came: None,
             });
         }
         Err(wrong())
     }
 
-    pub fn by_token(&self, token: &str) -> Result<Caller, Problem> {
+    pub fn by_token(&self, token: &str) -> Result<Caller, HttpProblem> {
         let unknown = || unauthorized("unknown token; tokens are set in serve.yaml");
         self.local(self.tokens.get(&Digest::of(token)).ok_or_else(unknown)?)
     }
 
     /// Checks a login against the current settings.
-    pub fn by_login(&self, Login { name, method, came }: &Login) -> Result<Caller, Problem> {
+    pub fn by_login(&self, UserLogin { name, method, came }: &UserLogin) -> Result<Caller, HttpProblem> {
         let password = self.users.get(name).map(|user| Digest::of(&user.password.value));
         match method {
-            Method::Link if self.accepts_links => {
-                let grants = Role::ALL.map(Grant::everywhere).to_vec();
+            LoginMethod::Link if self.accepts_links => {
+                let grants = AccessRole::ALL.map(Grant::everywhere).to_vec();
                 Ok(Caller { name: name.clone(), groups: Vec::new(), grants, csrf: String::new() })
             }
-            Method::Password { stamp } if Some(*stamp) == password => self.local(name),
-            Method::Oidc { .. } if self.is_reserved(name) => Err(forbidden(format!(
+            LoginMethod::Password { stamp } if Some(*stamp) == password => self.local(name),
+            LoginMethod::Oidc { .. } if self.is_reserved(name) => Err(forbidden(format!(
                 "the name {name} belongs to a local user or a token, so it cannot use single sign-on"
             ))),
-            Method::Oidc { stamp, groups } if Some(*stamp) == self.stamp => {
+            LoginMethod::Oidc { stamp, groups } if Some(*stamp) == self.stamp => {
                 // Keycloak writes groups as paths
                 let short = groups.iter().filter_map(|group| group.strip_prefix('/')).map(str::to_owned);
                 let groups: Vec<String> = groups.iter().cloned().chain(short).collect();
@@ -105,12 +105,12 @@ impl People {
         self.reserved.contains(&name.to_lowercase())
     }
 
-    pub fn local(&self, name: &str) -> Result<Caller, Problem> {
+    pub fn local(&self, name: &str) -> Result<Caller, HttpProblem> {
         self.with_roles(name, each(self.users.get(name).and_then(|user| user.groups.as_ref())))
     }
 
-    fn with_roles(&self, name: &str, groups: &[String]) -> Result<Caller, Problem> {
-        let applies = |rule: &&Rule| {
+    fn with_roles(&self, name: &str, groups: &[String]) -> Result<Caller, HttpProblem> {
+        let applies = |rule: &&AccessRule| {
             each(rule.users.as_ref()).iter().any(|user| user.value == name)
                 || each(rule.groups.as_ref()).iter().any(|group| groups.contains(&group.value))
         };
@@ -123,8 +123,8 @@ impl People {
 }
 
 /// Each role of a rule, in each of its areas, on each of its inventories.
-fn grants(rule: &Rule) -> Vec<Grant> {
-    let or_all = |names: Option<&Sp<Names>>| match names {
+fn grants(rule: &AccessRule) -> Vec<Grant> {
+    let or_all = |names: Option<&Sp<NameList>>| match names {
         Some(names) => names.value.iter().map(|name| Some(name.value.clone())).collect(),
         None => vec![None],
     };
@@ -141,10 +141,10 @@ fn grants(rule: &Rule) -> Vec<Grant> {
     grants
 }
 
-pub fn unauthorized(message: impl Into<String>) -> Problem {
-    Problem::new(StatusCode::UNAUTHORIZED, message)
+pub fn unauthorized(message: impl Into<String>) -> HttpProblem {
+    HttpProblem::new(StatusCode::UNAUTHORIZED, message)
 }
 
-pub fn forbidden(message: impl Into<String>) -> Problem {
-    Problem::new(StatusCode::FORBIDDEN, message)
+pub fn forbidden(message: impl Into<String>) -> HttpProblem {
+    HttpProblem::new(StatusCode::FORBIDDEN, message)
 }

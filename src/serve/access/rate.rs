@@ -12,14 +12,14 @@ pub const WINDOW: Duration = Duration::from_mins(1);
 /// Further keys wait for the next minute.
 const MOST_KEYS: usize = 100_000;
 
-pub struct Rate<K> {
+pub struct RateLimiter<K> {
     per_minute: usize,
     clock: SystemClock,
     /// The end of the current minute, and its counts.
     window: Mutex<(Duration, HashMap<K, usize>)>,
 }
 
-impl<K: Eq + Hash> Rate<K> {
+impl<K: Eq + Hash> RateLimiter<K> {
     pub fn new(per_minute: usize) -> Self {
         Self { per_minute, clock: SystemClock::default(), window: Mutex::default() }
     }
@@ -54,7 +54,7 @@ mod tests {
 
     #[test]
     fn counts_and_keys_are_bounded_until_the_next_minute() {
-        let rate = Rate::new(2);
+        let rate = RateLimiter::new(2);
         let take = |key: usize| rate.take_at(key, Duration::ZERO);
         assert_eq!((0..MOST_KEYS + 5).filter(|key| take(*key)).count(), MOST_KEYS);
         assert_eq!([take(0), take(0)], [true, false]);

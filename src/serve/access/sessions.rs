@@ -19,9 +19,9 @@ const LINK_SERVER: (&str, &str) = ("server", "link url");
 
 /// An authenticated user.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Login {
+pub struct UserLogin {
     pub name: String,
-    pub method: Method,
+    pub method: LoginMethod,
     /// Describes the groups that the provider just sent, for the message of a refusal.
     #[serde(skip)]
     pub came: Option<String>,
@@ -30,7 +30,7 @@ pub struct Login {
 /// The login method. A session ends when the settings behind `stamp` change.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Method {
+pub enum LoginMethod {
     Link,
     Password { stamp: Digest },
     Oidc { stamp: Digest, groups: Vec<String> },
@@ -38,7 +38,7 @@ pub enum Method {
 
 #[derive(Serialize, Deserialize)]
 struct Stored {
-    login: Login,
+    login: UserLogin,
     began: Timestamp,
 }
 
@@ -46,13 +46,13 @@ fn key(secret: &str) -> String {
     Digest::of(secret).to_string()
 }
 
-fn unexpired(document: Value, lasts: Duration) -> Option<Login> {
+fn unexpired(document: Value, lasts: Duration) -> Option<UserLogin> {
     let Stored { login, began } = serde_json::from_value(document).ok()?;
     (SystemClock::default().now().since(began) < lasts).then_some(login)
 }
 
 /// Stores a login under a new secret, and removes the expired ones of its kind.
-async fn store(journal: &Journal, kind: &str, login: Login, lasts: Duration) -> Result<String, JournalError> {
+async fn store(journal: &Journal, kind: &str, login: UserLogin, lasts: Duration) -> Result<String, JournalError> {
     for (key, document) in journal.documents(kind).await? {
         if unexpired(document, lasts).is_none() {
             journal.remove(kind, &key).await?;
@@ -65,11 +65,11 @@ async fn store(journal: &Journal, kind: &str, login: Login, lasts: Duration) -> 
 }
 
 /// Returns the secret for the cookie.
-pub(super) async fn begin(journal: &Journal, login: Login, lasts: Duration) -> Result<String, JournalError> {
+pub(super) async fn begin(journal: &Journal, login: UserLogin, lasts: Duration) -> Result<String, JournalError> {
     store(journal, SESSIONS, login, lasts).await
 }
 
-pub(super) async fn find(journal: &Journal, secret: &str, lasts: Duration) -> Result<Option<Login>, JournalError> {
+pub(super) async fn find(journal: &Journal, secret: &str, lasts: Duration) -> Result<Option<UserLogin>, JournalError> {
     Ok(journal.get(SESSIONS, &key(secret)).await?.and_then(|document| unexpired(document, lasts)))
 }
 
@@ -85,12 +85,12 @@ pub async fn accept_links(journal: &Journal, url: &str) -> Result<(), JournalErr
 /// A link that logs in once. None if no server has accepted links on this journal.
 pub async fn new_link(journal: &Journal, name: String) -> Result<Option<String>, JournalError> {
     let Some(Value::String(url)) = journal.get(LINK_SERVER.0, LINK_SERVER.1).await? else { return Ok(None) };
-    let secret = store(journal, LINKS, Login { name, method: Method::Link, came: None }, LINK_LASTS).await?;
+    let secret = store(journal, LINKS, UserLogin { name, method: LoginMethod::Link, came: None }, LINK_LASTS).await?;
     Ok(Some(format!("{url}/login/link?code={secret}")))
 }
 
 /// If a link is used concurrently, only one request gets the login.
-pub(super) async fn use_link(journal: &Journal, secret: &str) -> Result<Option<Login>, JournalError> {
+pub(super) async fn use_link(journal: &Journal, secret: &str) -> Result<Option<UserLogin>, JournalError> {
     let Some(document) = journal.get(LINKS, &key(secret)).await? else { return Ok(None) };
     let is_first = journal.swap(LINKS, &key(secret), Some(&document), None).await?;
     Ok(unexpired(document, LINK_LASTS).filter(|_| is_first))

@@ -5,17 +5,17 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 
-use crate::caller::Role;
+use crate::caller::AccessRole;
 use refloat_notify::ChannelValue;
 use refloat_text::{Dur, OneOrMany, Sp};
 
 /// One name, or several.
-pub type Names = OneOrMany<Sp<String>>;
+pub type NameList = OneOrMany<Sp<String>>;
 
 /// PEM files, relative to this one. Renewed files are used without a restart.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[schemars(deny_unknown_fields)]
-pub struct Tls {
+#[schemars(rename = "Tls", deny_unknown_fields)]
+pub struct TlsSettings {
     /// The certificate, followed by its chain.
     pub cert: String,
     /// Its private key.
@@ -24,8 +24,8 @@ pub struct Tls {
 
 /// A person who logs in with a password.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[schemars(deny_unknown_fields)]
-pub struct User {
+#[schemars(rename = "User", deny_unknown_fields)]
+pub struct UserSettings {
     /// The hash that `refloat serve password` prints.
     pub password: Sp<String>,
     /// For `roles`, and for the `approvers` of gates.
@@ -34,15 +34,15 @@ pub struct User {
 
 /// A bearer token.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[schemars(deny_unknown_fields)]
-pub struct Token {
+#[schemars(rename = "Token", deny_unknown_fields)]
+pub struct TokenSettings {
     /// The hash that `refloat serve token` prints.
     pub sha256: Sp<String>,
     /// The user that the token acts as; by default it acts under its own name.
     pub user: Option<Sp<String>>,
 }
 
-impl Token {
+impl TokenSettings {
     /// The user that the token called `name` acts as.
     pub(super) fn acts_as<'a>(&'a self, name: &'a str) -> &'a str {
         self.user.as_ref().map_or(name, |user| user.value.as_str())
@@ -51,8 +51,8 @@ impl Token {
 
 /// A provider of single sign-on.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[schemars(deny_unknown_fields)]
-pub struct Oidc {
+#[schemars(rename = "Oidc", deny_unknown_fields)]
+pub struct OidcSettings {
     /// The provider's URL, exactly as its tokens name it.
     pub issuer: Sp<String>,
     /// The name of this server at the provider.
@@ -71,31 +71,31 @@ pub struct Oidc {
 
 /// Gives roles to users and groups.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[schemars(deny_unknown_fields)]
-pub struct Rule {
+#[schemars(rename = "Rule", deny_unknown_fields)]
+pub struct AccessRule {
     /// Names of people and tokens.
-    pub users: Option<Names>,
+    pub users: Option<NameList>,
     /// Groups of local users, or of the provider.
-    pub groups: Option<Names>,
+    pub groups: Option<NameList>,
     /// The roles.
-    pub may: OneOrMany<Role>,
+    pub may: OneOrMany<AccessRole>,
     /// The parts of runbook names before the slash; by default all.
     #[serde(default, deserialize_with = "not_null")]
-    pub areas: Option<Sp<Names>>,
+    pub areas: Option<Sp<NameList>>,
     /// Names under `inventories`; by default all, and also runs from a terminal on other hosts.
     #[serde(default, deserialize_with = "not_null")]
-    pub inventories: Option<Sp<Names>>,
+    pub inventories: Option<Sp<NameList>>,
 }
 
 /// Deleting the last line under `areas:` or `inventories:` must not open them all.
-fn not_null<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Sp<Names>>, D::Error> {
+fn not_null<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Sp<NameList>>, D::Error> {
     Sp::deserialize(deserializer).map(Some)
 }
 
 /// The limits of each server.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
-#[schemars(deny_unknown_fields)]
-pub struct Limits {
+#[schemars(rename = "Limits", deny_unknown_fields)]
+pub struct ServerLimits {
     /// For each caller, and before a login for each address; by default 12000.
     pub requests_per_minute: Option<Sp<usize>>,
     /// For each address; by default 10.
@@ -110,7 +110,7 @@ pub struct Limits {
     pub stream: Option<Sp<Dur>>,
 }
 
-impl Limits {
+impl ServerLimits {
     pub(super) fn requests_per_minute(&self) -> usize {
         self.requests_per_minute.map_or(12_000, |set| set.value)
     }

@@ -8,37 +8,41 @@ use url::Url;
 
 use super::error::SiteError;
 use super::logins::Logins;
-use super::mount::Mount;
+use super::mount::MountPath;
 use super::network;
-use super::people::People;
-use super::settings::{Limits, each};
-use super::tls::Certificate;
+use super::people::AllowedUsers;
+use super::settings::{ServerLimits, each};
+use super::tls::ServerCertificate;
 use super::validate::{self, DEFAULT_ADDRESS};
-use crate::settings::Settings;
+use crate::settings::ServeSettings;
 use refloat_notify::ChannelContext;
 
 /// Settings that are safe to listen with.
 pub struct Site {
     pub(super) address: SocketAddr,
     url: Option<Url>,
-    pub(super) certificate: Option<Arc<Certificate>>,
+    pub(super) certificate: Option<Arc<ServerCertificate>>,
     pub(super) proxies: Vec<IpNet>,
-    pub(super) mount: Mount,
+    pub(super) mount: MountPath,
     pub logins: Arc<Logins>,
-    pub(super) limits: Limits,
+    pub(super) limits: ServerLimits,
 }
 
 impl Site {
     /// Expects valid settings. `listen` overrides their address.
-    pub fn new(settings: &Settings, listen: Option<SocketAddr>, context: &ChannelContext) -> Result<Self, SiteError> {
+    pub fn new(
+        settings: &ServeSettings,
+        listen: Option<SocketAddr>,
+        context: &ChannelContext,
+    ) -> Result<Self, SiteError> {
         let address = listen.or_else(|| settings.listen.as_ref()?.value.parse().ok()).unwrap_or(DEFAULT_ADDRESS);
         let logins = Arc::new(Logins::new(settings, address, context.clone())?);
         let url = settings.url.as_ref().and_then(|url| network::secure_url(&url.value));
         let certificate =
-            settings.tls.as_ref().map(|tls| Certificate::load(context.path(&tls.cert), context.path(&tls.key)));
+            settings.tls.as_ref().map(|tls| ServerCertificate::load(context.path(&tls.cert), context.path(&tls.key)));
         Ok(Self {
             address,
-            mount: url.as_ref().and_then(Mount::of).unwrap_or_default(),
+            mount: url.as_ref().and_then(MountPath::of).unwrap_or_default(),
             url,
             certificate: certificate.transpose()?.map(Arc::new),
             proxies: each(settings.proxy.as_ref()).iter().filter_map(|proxy| network::parse(&proxy.value)).collect(),
@@ -48,7 +52,7 @@ impl Site {
     }
 
     /// Whether a server with these settings accepts one-time links when it listens on loopback.
-    pub fn allows_links(settings: &Settings) -> bool {
+    pub fn allows_links(settings: &ServeSettings) -> bool {
         validate::allows_links(settings, DEFAULT_ADDRESS)
     }
 
@@ -56,7 +60,7 @@ impl Site {
         self.people().accepts_links
     }
 
-    pub(super) fn people(&self) -> Arc<People> {
+    pub(super) fn people(&self) -> Arc<AllowedUsers> {
         self.logins.people()
     }
 

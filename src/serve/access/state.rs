@@ -5,26 +5,26 @@ use std::net::IpAddr;
 use tokio_util::sync::CancellationToken;
 
 use super::cookies::Cookies;
-use super::rate::Rate;
+use super::rate::RateLimiter;
 use super::site::Site;
 use super::{secrets, sessions};
 use crate::caller::Caller;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use refloat_journal::Journal;
 
-pub struct Access {
+pub struct AccessState {
     pub site: Site,
     pub journal: Journal,
     pub stopping: CancellationToken,
-    pub requests: Rate<String>,
+    pub requests: RateLimiter<String>,
     /// Counted separately, so that anonymous clients cannot crowd out logged-in users.
-    pub anonymous_requests: Rate<IpAddr>,
-    pub failed_logins: Rate<IpAddr>,
+    pub anonymous_requests: RateLimiter<IpAddr>,
+    pub failed_logins: RateLimiter<IpAddr>,
 }
 
 /// The other end of a connection.
 #[derive(Clone, Copy)]
-pub struct Peer(pub IpAddr);
+pub struct PeerAddress(pub IpAddr);
 
 /// The sender of a request, logged in or not.
 #[derive(Clone)]
@@ -33,12 +33,12 @@ pub struct Visitor {
     pub cookies: Cookies,
 }
 
-impl Access {
+impl AccessState {
     pub fn new(site: Site, journal: Journal, stopping: CancellationToken) -> Self {
         Self {
-            requests: Rate::new(site.limits.requests_per_minute()),
-            anonymous_requests: Rate::new(site.limits.requests_per_minute()),
-            failed_logins: Rate::new(site.limits.failed_logins_per_minute()),
+            requests: RateLimiter::new(site.limits.requests_per_minute()),
+            anonymous_requests: RateLimiter::new(site.limits.requests_per_minute()),
+            failed_logins: RateLimiter::new(site.limits.failed_logins_per_minute()),
             site,
             journal,
             stopping,
@@ -46,7 +46,7 @@ impl Access {
     }
 
     /// The caller of the visitor's session, if the session is valid.
-    pub async fn logged_in(&self, visitor: &Visitor) -> Result<Option<Caller>, Problem> {
+    pub async fn logged_in(&self, visitor: &Visitor) -> Result<Option<Caller>, HttpProblem> {
         let Some(secret) = &visitor.cookies.session.value else { return Ok(None) };
         let login = sessions::find(&self.journal, secret, self.site.limits.session()).await.map_err(no_journal)?;
         let caller = login.and_then(|login| self.site.people().by_login(&login).ok());
@@ -55,7 +55,7 @@ impl Access {
 }
 
 /// Hides the journal's location from anonymous clients.
-pub fn no_journal(error: impl std::fmt::Display) -> Problem {
+pub fn no_journal(error: impl std::fmt::Display) -> HttpProblem {
     tracing::warn!("cannot check a login: {error}");
-    Problem::unavailable("the journal is unavailable, so logins cannot be checked; see the server's log")
+    HttpProblem::unavailable("the journal is unavailable, so logins cannot be checked; see the server's log")
 }

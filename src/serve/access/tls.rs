@@ -30,14 +30,14 @@ pub enum CertificateError {
 /// The texts of the certificate and of the key.
 type Texts = Result<(String, String), CertificateError>;
 
-pub struct Certificate {
+pub struct ServerCertificate {
     cert: PathBuf,
     key: PathBuf,
     /// The texts last read, and the last valid pair.
     last: Mutex<(Texts, TlsAcceptor)>,
 }
 
-impl Certificate {
+impl ServerCertificate {
     pub fn load(cert: PathBuf, key: PathBuf) -> Result<Self, CertificateError> {
         let texts = read(&cert, &key);
         let acceptor = parse(&texts)?;

@@ -4,12 +4,12 @@ use std::collections::{BTreeSet, HashMap};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
-use super::mount::Mount;
+use super::mount::MountPath;
 use super::network;
 use super::passwords;
-use super::settings::{Limits, NAME_RULE, Names, Rule, each, is_name};
+use super::settings::{AccessRule, NAME_RULE, NameList, ServerLimits, each, is_name};
 use crate::caller::area;
-use crate::settings::Settings;
+use crate::settings::ServeSettings;
 use refloat_base::diag::Diagnostics;
 use refloat_base::digest::Digest;
 use refloat_base::nearest::nearest;
@@ -20,7 +20,7 @@ use refloat_text::Sp;
 
 pub(super) const DEFAULT_ADDRESS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 7380);
 
-pub fn validate(settings: &Settings, diags: &Diagnostics) {
+pub fn validate(settings: &ServeSettings, diags: &Diagnostics) {
     addresses(settings, diags);
     logins(settings, diags);
     roles(settings, diags);
@@ -36,28 +36,28 @@ pub fn validate(settings: &Settings, diags: &Diagnostics) {
 }
 
 /// Whether only this machine can reach the server.
-fn is_private(settings: &Settings, address: SocketAddr) -> bool {
+fn is_private(settings: &ServeSettings, address: SocketAddr) -> bool {
     let url = settings.url.as_ref().and_then(|url| network::secure_url(&url.value));
     address.ip().to_canonical().is_loopback()
         && each(settings.proxy.as_ref()).is_empty()
         && url.is_none_or(|url| network::is_loopback(&url))
 }
 
-pub(super) fn allows_links(settings: &Settings, address: SocketAddr) -> bool {
+pub(super) fn allows_links(settings: &ServeSettings, address: SocketAddr) -> bool {
     !has_logins(settings) && is_private(settings, address)
 }
 
-fn has_logins(settings: &Settings) -> bool {
+fn has_logins(settings: &ServeSettings) -> bool {
     settings.oidc.is_some() || settings.users.as_ref().is_some_and(|users| !users.is_empty())
 }
 
 /// Other machines can reach the server, and these settings are missing.
 #[derive(Debug, thiserror::Error)]
 #[error("other machines can reach this server, so serve.yaml needs {}", .0.join(" and "))]
-pub struct Exposed(Vec<&'static str>);
+pub struct ExposedError(Vec<&'static str>);
 
 /// Refuses a server that other machines could reach without TLS or logins.
-pub(super) fn exposure(settings: &Settings, address: SocketAddr) -> Result<(), Exposed> {
+pub(super) fn exposure(settings: &ServeSettings, address: SocketAddr) -> Result<(), ExposedError> {
     let has_tokens = settings.tokens.as_ref().is_some_and(|tokens| !tokens.is_empty());
     let is_encrypted = settings.tls.is_some() || !each(settings.proxy.as_ref()).is_empty();
     let needs = [
@@ -69,10 +69,10 @@ pub(super) fn exposure(settings: &Settings, address: SocketAddr) -> Result<(), E
     if missing.is_empty() || is_private(settings, address) {
         return Ok(());
     }
-    Err(Exposed(missing))
+    Err(ExposedError(missing))
 }
 
-fn has_https_url(settings: &Settings) -> bool {
+fn has_https_url(settings: &ServeSettings) -> bool {
     settings.url.as_ref().and_then(|url| network::secure_url(&url.value)).is_some_and(|url| url.scheme() == "https")
 }
 
@@ -83,7 +83,7 @@ fn wrong(span: Span, message: &str, help: &str, diags: &Diagnostics) {
     }
 }
 
-fn addresses(settings: &Settings, diags: &Diagnostics) {
+fn addresses(settings: &ServeSettings, diags: &Diagnostics) {
     if let Some(listen) = settings.listen.as_ref().filter(|listen| listen.value.parse::<SocketAddr>().is_err()) {
         wrong(listen.span, "expected an IP address and a port", "write `127.0.0.1:7380` or `'[::]:443'`", diags);
     }
@@ -92,7 +92,7 @@ fn addresses(settings: &Settings, diags: &Diagnostics) {
         let needs_https = settings.tls.is_some() || settings.proxy.is_some();
         if parsed.is_none() || (needs_https && !has_https_url(settings)) {
             wrong(url.span, "expected an https URL", "write `https://HOST`, with a port and a path if needed", diags);
-        } else if parsed.as_ref().and_then(Mount::of).is_none() {
+        } else if parsed.as_ref().and_then(MountPath::of).is_none() {
             let help = "a path has letters, digits and `-._~` between single slashes; leave out a login, `?` and `#`";
             wrong(url.span, "expected only a host, a port and a plain path", help, diags);
         }
@@ -106,7 +106,7 @@ fn addresses(settings: &Settings, diags: &Diagnostics) {
     }
 }
 
-fn logins(settings: &Settings, diags: &Diagnostics) {
+fn logins(settings: &ServeSettings, diags: &Diagnostics) {
     let check_name = |name: &str, span: Span| {
         if !is_name(name) {
             wrong(span, &format!("invalid name `{}`", name.escape_debug()), NAME_RULE, diags);
@@ -143,7 +143,7 @@ fn logins(settings: &Settings, diags: &Diagnostics) {
     }
 }
 
-fn roles(settings: &Settings, diags: &Diagnostics) {
+fn roles(settings: &ServeSettings, diags: &Diagnostics) {
     let local = || settings.users.iter().flatten();
     let of_tokens = settings.tokens.iter().flatten().map(|(name, token)| token.acts_as(name));
     let all_users: BTreeSet<&str> = local().map(|(name, _)| name.as_str()).chain(of_tokens).collect();
@@ -152,7 +152,7 @@ fn roles(settings: &Settings, diags: &Diagnostics) {
     // a provider's names are known only at login
     let all_are_known = settings.oidc.is_none();
     for rule in settings.roles.iter().flatten() {
-        let Rule { users, groups, may, .. } = &rule.value;
+        let AccessRule { users, groups, may, .. } = &rule.value;
         let (users, groups) = (each(users.as_ref()), each(groups.as_ref()));
         if users.is_empty() && groups.is_empty() {
             wrong(rule.span, "this rule names nobody", "add `users` or `groups`", diags);
@@ -174,7 +174,7 @@ fn roles(settings: &Settings, diags: &Diagnostics) {
 }
 
 /// A rule for an unknown area or inventory would silently grant nothing.
-fn scopes(settings: &Settings, diags: &Diagnostics) {
+fn scopes(settings: &ServeSettings, diags: &Diagnostics) {
     let rules = || settings.roles.iter().flatten().map(|rule| &rule.value);
     let has_areas = settings.areas().next().is_some();
     let runbooks = if has_areas { settings.entries() } else { Vec::new() };
@@ -197,7 +197,7 @@ fn scopes(settings: &Settings, diags: &Diagnostics) {
     }
 }
 
-fn all_known((what, key): (&str, &str), names: Option<&Sp<Names>>, all: &BTreeSet<&str>, diags: &Diagnostics) {
+fn all_known((what, key): (&str, &str), names: Option<&Sp<NameList>>, all: &BTreeSet<&str>, diags: &Diagnostics) {
     let Some(names) = names else { return };
     if names.value.is_empty() {
         wrong(names.span, &format!("this rule has no {what}"), &format!("leave `{key}` out for all"), diags);
@@ -222,7 +222,7 @@ fn known(what: &str, name: &Sp<String>, all: &BTreeSet<&str>, diags: &Diagnostic
     }
 }
 
-fn limits(limits: &Limits, diags: &Diagnostics) {
+fn limits(limits: &ServerLimits, diags: &Diagnostics) {
     let help = "leave the key out for the default";
     let counts = [limits.requests_per_minute, limits.failed_logins_per_minute, limits.connections];
     for count in counts.into_iter().flatten().filter(|count| count.value == 0) {

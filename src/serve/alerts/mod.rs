@@ -12,7 +12,7 @@ pub mod queue;
 mod record;
 mod store;
 
-pub use record::{AlertRecord, AlertState, Received, RunbookAlert, over, worth_showing};
+pub use record::{AlertRecord, AlertState, ReceivedAlert, RunbookAlert, over, worth_showing};
 pub use store::AlertStore;
 
 /// The page of an alert.

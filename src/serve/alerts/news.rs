@@ -19,14 +19,14 @@ const LINKED: usize = 5;
 
 /// The pauses between two messages about one runbook on one inventory.
 #[derive(Clone, Copy)]
-pub struct Pauses {
+pub struct MessagePauses {
     pub usual: Duration,
     /// While more of its alerts wait for their first look.
     pub in_storm: Duration,
 }
 
 /// The alerts with a new verdict, in groups that share a message. All of a group have one runbook and one inventory.
-pub fn due(open: &[AlertRecord], pauses: Pauses, now: Timestamp) -> Vec<Vec<&RunbookAlert>> {
+pub fn due(open: &[AlertRecord], pauses: MessagePauses, now: Timestamp) -> Vec<Vec<&RunbookAlert>> {
     let mut groups: BTreeMap<_, Vec<&AlertRecord>> = BTreeMap::new();
     for record in worth_showing(open) {
         groups.entry((&record.alert.runbook, &record.alert.inventory)).or_default().push(record);
@@ -34,7 +34,7 @@ pub fn due(open: &[AlertRecord], pauses: Pauses, now: Timestamp) -> Vec<Vec<&Run
     groups.into_values().map(|group| news(&group, pauses, now)).filter(|news| !news.is_empty()).collect()
 }
 
-fn news<'a>(group: &[&'a AlertRecord], pauses: Pauses, now: Timestamp) -> Vec<&'a RunbookAlert> {
+fn news<'a>(group: &[&'a AlertRecord], pauses: MessagePauses, now: Timestamp) -> Vec<&'a RunbookAlert> {
     let is_storm = group.iter().any(|record| record.alert.verdict.is_none());
     let pause = if is_storm { pauses.in_storm.max(pauses.usual) } else { pauses.usual };
     let last = group.iter().filter_map(|record| record.told_at).max();
@@ -89,7 +89,7 @@ mod tests {
     use super::*;
     use AlertVerdict::{Absent, Present};
 
-    const PAUSES: Pauses = Pauses { usual: Duration::from_mins(1), in_storm: Duration::from_mins(15) };
+    const PAUSES: MessagePauses = MessagePauses { usual: Duration::from_mins(1), in_storm: Duration::from_mins(15) };
 
     fn sizes(open: &[AlertRecord], at: i64) -> Vec<usize> {
         due(open, PAUSES, minute(at)).iter().map(Vec::len).collect()

@@ -7,7 +7,7 @@ use jiff::{SignedDuration, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::caller::Scope;
+use crate::caller::AccessScope;
 use crate::jobs::FIRES_FOR;
 use refloat_base::digest::Digest;
 use refloat_base::secret::Redactor;
@@ -85,7 +85,7 @@ pub struct AlertRecord {
 }
 
 /// An alert of a request.
-pub struct Received<'a> {
+pub struct ReceivedAlert<'a> {
     pub series: String,
     pub labels: &'a AlertLabels,
     pub is_firing: bool,
@@ -94,8 +94,8 @@ pub struct Received<'a> {
 }
 
 impl RunbookAlert {
-    pub fn scope(&self) -> Scope {
-        Scope::on(&self.runbook, &self.inventory)
+    pub fn scope(&self) -> AccessScope {
+        AccessScope::on(&self.runbook, &self.inventory)
     }
 
     pub fn is_firing(&self) -> bool {
@@ -144,7 +144,7 @@ impl RunbookAlert {
 
 impl AlertRecord {
     /// The record of an alert that begins to fire.
-    pub fn new(received: &Received<'_>, runbook: &str, rule: &AlertRule, inventory: &str, now: Timestamp) -> Self {
+    pub fn new(received: &ReceivedAlert<'_>, runbook: &str, rule: &AlertRule, inventory: &str, now: Timestamp) -> Self {
         let redactor = Redactor::default();
         let kept = |text: &String, length| shorten(redactor.redact(text.as_str()).as_str(), length);
         let used: AlertLabels =
@@ -249,7 +249,8 @@ pub(super) mod tests {
     pub(in crate::alerts) fn record(series: &str, runbook: &str, inventory: &str, at: i64) -> AlertRecord {
         let labels = AlertLabels::from([(ALERT_NAME.to_owned(), "Full".to_owned())]);
         let rule = AlertRule { matches: [(ALERT_NAME.to_owned(), Vec::new())].into(), params: IndexMap::new() };
-        let received = Received { series: series.to_owned(), labels: &labels, is_firing: true, at: Some(minute(at)) };
+        let received =
+            ReceivedAlert { series: series.to_owned(), labels: &labels, is_firing: true, at: Some(minute(at)) };
         AlertRecord::new(&received, runbook, &rule, inventory, minute(at))
     }
 

@@ -6,9 +6,9 @@ use futures_util::FutureExt as _;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 
-use super::route::Call;
+use super::route::ApiCall;
 use crate::app::App;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use refloat_base::digest::Digest;
 use refloat_event::{Event, Verdict};
 use refloat_journal::{JournalError, ListedRun};
@@ -56,11 +56,11 @@ fn events_schema(_: &mut SchemaGenerator) -> Schema {
     })
 }
 
-pub async fn page(call: Call, query: EventQuery) -> Result<EventPage, Problem> {
-    let Call { app, caller, id, .. } = call;
+pub async fn page(call: ApiCall, query: EventQuery) -> Result<EventPage, HttpProblem> {
+    let ApiCall { app, caller, id, .. } = call;
     let run = app.run(&caller, &id).await?;
     if query.after > run.seq {
-        return Err(Problem::conflict(format!("the run has only {} readable events", run.seq)));
+        return Err(HttpProblem::conflict(format!("the run has only {} readable events", run.seq)));
     }
     let mut page = EventPage::default();
     if query.after == run.seq && run.state == ListedRun::RUNNING && !query.wait {
@@ -82,7 +82,7 @@ pub async fn page(call: Call, query: EventQuery) -> Result<EventPage, Problem> {
 }
 
 /// The digest of a run that no process executes, unless a server is going to resume it.
-async fn end(app: &App, run: &ListedRun, after: u64) -> Result<Option<Digest>, Problem> {
+async fn end(app: &App, run: &ListedRun, after: u64) -> Result<Option<Digest>, HttpProblem> {
     if run.kind() == "run" && matches!(run.verdict, None | Some(Verdict::Detached)) {
         let jobs = app.jobs.open().await?;
         if jobs.iter().any(|job| job.runs.iter().any(|id| id == run.run.as_str())) {
@@ -97,6 +97,6 @@ async fn end(app: &App, run: &ListedRun, after: u64) -> Result<Option<Digest>, P
 }
 
 /// Damage is permanent, so a client must not retry.
-fn problem(error: JournalError) -> Problem {
-    if matches!(error, JournalError::Damaged { .. }) { Problem::conflict(error.to_string()) } else { error.into() }
+fn problem(error: JournalError) -> HttpProblem {
+    if matches!(error, JournalError::Damaged { .. }) { HttpProblem::conflict(error.to_string()) } else { error.into() }
 }

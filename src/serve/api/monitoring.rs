@@ -14,7 +14,7 @@ use super::route::refusal;
 use crate::app::App;
 use crate::caller::Caller;
 use crate::jobs::JobState;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use crate::team::{AlarmKind, Board};
 use refloat_base::health::Health;
 use refloat_journal::{ListFilter, ListedRun};
@@ -37,7 +37,7 @@ pub async fn metrics(State(app): State<Arc<App>>, Extension(caller): Extension<C
     }
 }
 
-async fn gauges(app: &App, caller: &Caller) -> Result<Gauges, Problem> {
+async fn gauges(app: &App, caller: &Caller) -> Result<Gauges, HttpProblem> {
     let board = app.board(caller).await?;
     let jobs = app.open_jobs(caller).await?;
     let running =

@@ -5,7 +5,7 @@ use schemars::SchemaGenerator;
 use schemars::generate::SchemaSettings;
 use serde_json::{Value, json};
 
-use super::route::{BASE, JSON, Refusal, Route};
+use super::route::{ApiError, ApiRoute, BASE, JSON};
 
 /// Status, name and meaning.
 const REFUSALS: [(&str, &str, &str); 12] = [
@@ -23,7 +23,7 @@ const REFUSALS: [(&str, &str, &str); 12] = [
     ("503", "Unavailable", "The journal or the process of a run does not answer."),
 ];
 
-pub fn document(routes: &[Route]) -> Value {
+pub fn document(routes: &[ApiRoute]) -> Value {
     let settings =
         SchemaSettings::draft2020_12().with(|settings| settings.definitions_path = "/components/schemas".into());
     // a field with a default is optional in a request, and always present in a response
@@ -33,7 +33,7 @@ pub fn document(routes: &[Route]) -> Value {
     for route in routes {
         paths[route.path][route.method.as_str().to_lowercase()] = operation(route, &mut inputs, &mut outputs);
     }
-    let refusal = content(outputs.subschema_for::<Refusal>().as_value());
+    let refusal = content(outputs.subschema_for::<ApiError>().as_value());
     for (_, name, meaning) in REFUSALS {
         responses[name] = json!({ "description": meaning, "content": refusal });
     }
@@ -51,7 +51,7 @@ pub fn document(routes: &[Route]) -> Value {
     })
 }
 
-fn operation(route: &Route, inputs: &mut SchemaGenerator, outputs: &mut SchemaGenerator) -> Value {
+fn operation(route: &ApiRoute, inputs: &mut SchemaGenerator, outputs: &mut SchemaGenerator) -> Value {
     let words = route.summary.split(' ').filter(|word| !["a", "the", "this"].contains(word));
     let id = words.collect::<Vec<_>>().join("_").to_lowercase();
     let mut operation = json!({ "operationId": id, "summary": route.summary });

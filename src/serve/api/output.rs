@@ -4,9 +4,9 @@ use axum::response::Response;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::route::{Call, Nothing};
+use super::route::{ApiCall, NoQuery};
 use crate::files;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use refloat_report::LogFilter;
 use refloat_view::{DownloadView, LiveOutput};
 
@@ -16,7 +16,7 @@ pub struct OutputList {
     running: Vec<LiveOutput>,
 }
 
-pub async fn running(call: Call, _: Nothing) -> Result<OutputList, Problem> {
+pub async fn running(call: ApiCall, _: NoQuery) -> Result<OutputList, HttpProblem> {
     Ok(OutputList { running: call.app.output(&call.caller, &call.id).await? })
 }
 
@@ -29,7 +29,7 @@ pub struct LogQuery {
     host: Option<String>,
 }
 
-pub async fn log(call: Call, LogQuery { step, host }: LogQuery) -> Result<Response, Problem> {
+pub async fn log(call: ApiCall, LogQuery { step, host }: LogQuery) -> Result<Response, HttpProblem> {
     files::log(&call.app, &call.caller, &call.id, &LogFilter { step, host }).await
 }
 
@@ -39,11 +39,11 @@ pub struct DownloadList {
     downloads: Vec<DownloadView>,
 }
 
-pub async fn downloads(call: Call, _: Nothing) -> Result<DownloadList, Problem> {
+pub async fn downloads(call: ApiCall, _: NoQuery) -> Result<DownloadList, HttpProblem> {
     Ok(DownloadList { downloads: call.app.downloads(&call.caller, &call.id).await? })
 }
 
-pub async fn download(call: Call, _: Nothing) -> Result<Response, Problem> {
+pub async fn download(call: ApiCall, _: NoQuery) -> Result<Response, HttpProblem> {
     let (id, number) = call.id.split_once('/').unwrap_or_default();
     files::download(&call.app, &call.caller, id, number).await
 }

@@ -14,10 +14,10 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::access::Mount;
+use crate::access::MountPath;
 use crate::app::App;
 use crate::caller::Caller;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use refloat_base::BoxFuture;
 
 /// The prefix of all paths.
@@ -26,36 +26,38 @@ pub const BASE: &str = "/api/v1";
 pub const JSON: &str = "application/json";
 
 /// The context that every handler gets besides its input.
-pub struct Call {
+pub struct ApiCall {
     pub app: Arc<App>,
     pub caller: Caller,
     /// The parameters of the path, joined by slashes: an ID, or the name of a runbook.
     pub id: String,
-    pub mount: Mount,
+    pub mount: MountPath,
 }
 
 /// The query of a route that takes none.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Nothing {}
+#[schemars(rename = "Nothing")]
+pub struct NoQuery {}
 
 /// Why a request failed.
 #[derive(Serialize, Deserialize, JsonSchema)]
-pub struct Refusal {
+#[schemars(rename = "Refusal")]
+pub struct ApiError {
     /// For people; the wording may change.
     pub error: String,
 }
 
-pub fn refusal(problem: Problem) -> Response {
-    (problem.status, Json(Refusal { error: problem.message })).into_response()
+pub fn refusal(problem: HttpProblem) -> Response {
+    (problem.status, Json(ApiError { error: problem.message })).into_response()
 }
 
-type Reply = BoxFuture<'static, Result<Response, Problem>>;
-type Handler = Arc<dyn Fn(Call, &Uri, &[u8]) -> Result<Reply, Problem> + Send + Sync>;
+type Reply = BoxFuture<'static, Result<Response, HttpProblem>>;
+type Handler = Arc<dyn Fn(ApiCall, &Uri, &[u8]) -> Result<Reply, HttpProblem> + Send + Sync>;
 type Describe = fn(&mut SchemaGenerator) -> Schema;
 
 /// A method on a path.
-pub struct Route {
+pub struct ApiRoute {
     pub method: Method,
     pub path: &'static str,
     /// It also gives the operation its ID, which generated clients depend on.
@@ -68,14 +70,14 @@ pub struct Route {
     handler: Handler,
 }
 
-impl Route {
-    pub fn get<I, O, F>(path: &'static str, summary: &'static str, handle: fn(Call, I) -> F) -> Self
+impl ApiRoute {
+    pub fn get<I, O, F>(path: &'static str, summary: &'static str, handle: fn(ApiCall, I) -> F) -> Self
     where
         I: DeserializeOwned + JsonSchema + 'static,
         O: Serialize + JsonSchema + 'static,
-        F: Future<Output = Result<O, Problem>> + Send + 'static,
+        F: Future<Output = Result<O, HttpProblem>> + Send + 'static,
     {
-        let handler: Handler = Arc::new(move |call: Call, uri: &Uri, _: &[u8]| {
+        let handler: Handler = Arc::new(move |call: ApiCall, uri: &Uri, _: &[u8]| {
             let Query(input) = Query::try_from_uri(uri).map_err(|error| invalid("query", &error))?;
             Ok(reply(handle(call, input)))
         });
@@ -84,25 +86,30 @@ impl Route {
     }
 
     /// A GET whose success is a file of this media type.
-    pub fn file<I, F>(path: &'static str, summary: &'static str, media: &'static str, handle: fn(Call, I) -> F) -> Self
+    pub fn file<I, F>(
+        path: &'static str,
+        summary: &'static str,
+        media: &'static str,
+        handle: fn(ApiCall, I) -> F,
+    ) -> Self
     where
         I: DeserializeOwned + JsonSchema + 'static,
-        F: Future<Output = Result<Response, Problem>> + Send + 'static,
+        F: Future<Output = Result<Response, HttpProblem>> + Send + 'static,
     {
-        let handler: Handler = Arc::new(move |call: Call, uri: &Uri, _: &[u8]| {
+        let handler: Handler = Arc::new(move |call: ApiCall, uri: &Uri, _: &[u8]| {
             let Query(input) = Query::try_from_uri(uri).map_err(|error| invalid("query", &error))?;
             Ok(Box::pin(handle(call, input)) as Reply)
         });
         Self { method: Method::GET, path, summary, input: I::json_schema, output: String::json_schema, media, handler }
     }
 
-    pub fn post<I, O, F>(path: &'static str, summary: &'static str, handle: fn(Call, I) -> F) -> Self
+    pub fn post<I, O, F>(path: &'static str, summary: &'static str, handle: fn(ApiCall, I) -> F) -> Self
     where
         I: DeserializeOwned + JsonSchema + 'static,
         O: Serialize + JsonSchema + 'static,
-        F: Future<Output = Result<O, Problem>> + Send + 'static,
+        F: Future<Output = Result<O, HttpProblem>> + Send + 'static,
     {
-        let handler: Handler = Arc::new(move |call: Call, _: &Uri, body: &[u8]| {
+        let handler: Handler = Arc::new(move |call: ApiCall, _: &Uri, body: &[u8]| {
             let Json(input) = Json::from_bytes(body).map_err(|error| invalid("body", &error))?;
             Ok(reply(handle(call, input)))
         });
@@ -110,11 +117,11 @@ impl Route {
         Self { method: Method::POST, path, summary, input: I::json_schema, output, media: JSON, handler }
     }
 
-    pub fn put<I, O, F>(path: &'static str, summary: &'static str, handle: fn(Call, I) -> F) -> Self
+    pub fn put<I, O, F>(path: &'static str, summary: &'static str, handle: fn(ApiCall, I) -> F) -> Self
     where
         I: DeserializeOwned + JsonSchema + 'static,
         O: Serialize + JsonSchema + 'static,
-        F: Future<Output = Result<O, Problem>> + Send + 'static,
+        F: Future<Output = Result<O, HttpProblem>> + Send + 'static,
     {
         Self { method: Method::PUT, ..Self::post(path, summary, handle) }
     }
@@ -133,42 +140,42 @@ impl Route {
     }
 }
 
-fn reply<O: Serialize + 'static>(work: impl Future<Output = Result<O, Problem>> + Send + 'static) -> Reply {
+fn reply<O: Serialize + 'static>(work: impl Future<Output = Result<O, HttpProblem>> + Send + 'static) -> Reply {
     Box::pin(async move { work.await.map(|output| Json(output).into_response()) })
 }
 
-async fn respond(app: Arc<App>, handler: Handler, request: Request) -> Result<Response, Problem> {
+async fn respond(app: Arc<App>, handler: Handler, request: Request) -> Result<Response, HttpProblem> {
     let (mut parts, body) = request.into_parts();
     let caller = parts.extensions.remove::<Caller>();
-    let caller = caller.ok_or_else(|| Problem::new(StatusCode::UNAUTHORIZED, "this route needs a token"))?;
-    let (uri, mount) = (parts.uri.clone(), parts.extensions.remove::<Mount>().unwrap_or_default());
+    let caller = caller.ok_or_else(|| HttpProblem::new(StatusCode::UNAUTHORIZED, "this route needs a token"))?;
+    let (uri, mount) = (parts.uri.clone(), parts.extensions.remove::<MountPath>().unwrap_or_default());
     if uri.to_string().contains("%00") {
-        return Err(Problem::invalid("the URL contains NUL"));
+        return Err(HttpProblem::invalid("the URL contains NUL"));
     }
     let params = RawPathParams::from_request_parts(&mut parts, &()).await.map_err(|error| invalid("path", &error))?;
     let id = params.iter().map(|(_, value)| value).collect::<Vec<_>>().join("/");
     let body =
         if parts.method == Method::POST { json_body(Request::from_parts(parts, body)).await? } else { Bytes::new() };
-    let reply = handler(Call { app, caller, id, mount }, &uri, &body)?;
+    let reply = handler(ApiCall { app, caller, id, mount }, &uri, &body)?;
     reply.await
 }
 
 /// Reads a JSON object.
-async fn json_body(request: Request) -> Result<Bytes, Problem> {
+async fn json_body(request: Request) -> Result<Bytes, HttpProblem> {
     if request.uri().query().is_some_and(|query| !query.is_empty()) {
-        return Err(Problem::invalid("this route takes no query; send the values in the body"));
+        return Err(HttpProblem::invalid("this route takes no query; send the values in the body"));
     }
     let kind = request.headers().get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok()?.split(';').next());
     if !kind.is_some_and(|kind| kind.trim().eq_ignore_ascii_case(JSON)) {
-        return Err(Problem::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "expected `Content-Type: application/json`"));
+        return Err(HttpProblem::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "expected `Content-Type: application/json`"));
     }
     let body = Bytes::from_request(request, &()).await;
-    let body = body.map_err(|error| Problem::new(error.status(), error.body_text()))?;
+    let body = body.map_err(|error| HttpProblem::new(error.status(), error.body_text()))?;
     let body = body.slice_ref(body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&body[..]));
     match serde_json::from_slice::<Value>(&body) {
-        Err(error) => Err(Problem::new(StatusCode::BAD_REQUEST, format!("the body is not JSON: {error}"))),
-        Ok(value) if !value.is_object() => Err(Problem::invalid("invalid body: expected a JSON object")),
-        Ok(value) if has_nul(&value) => Err(Problem::invalid("the body contains NUL")),
+        Err(error) => Err(HttpProblem::new(StatusCode::BAD_REQUEST, format!("the body is not JSON: {error}"))),
+        Ok(value) if !value.is_object() => Err(HttpProblem::invalid("invalid body: expected a JSON object")),
+        Ok(value) if has_nul(&value) => Err(HttpProblem::invalid("the body contains NUL")),
         Ok(_) => Ok(body),
     }
 }
@@ -183,6 +190,6 @@ fn has_nul(value: &Value) -> bool {
     }
 }
 
-fn invalid(part: &str, rejection: &(dyn std::error::Error + 'static)) -> Problem {
-    Problem::invalid(format!("invalid {part}: {}", rejection.source().unwrap_or(rejection)))
+fn invalid(part: &str, rejection: &(dyn std::error::Error + 'static)) -> HttpProblem {
+    HttpProblem::invalid(format!("invalid {part}: {}", rejection.source().unwrap_or(rejection)))
 }

@@ -3,11 +3,11 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::paging::Limit;
-use super::route::{Call, Nothing};
+use super::paging::PageLimit;
+use super::route::{ApiCall, NoQuery};
 use crate::jobs::Job;
-use crate::problem::Problem;
-use crate::team::{Approvals, FollowUps, NewAnswer, NewDuties, NewResume, NewUndo, NewVote, OpenQuestion};
+use crate::problem::HttpProblem;
+use crate::team::{FollowUps, NewAnswer, NewDuties, NewResume, NewUndo, NewVote, OpenQuestion, PendingApprovals};
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
 use refloat_event::RunMode;
@@ -47,15 +47,16 @@ pub struct RunFilter {
 }
 
 impl RunFilter {
-    fn resolve(self) -> Result<ListFilter, Problem> {
+    fn resolve(self) -> Result<ListFilter, HttpProblem> {
         let states: Result<Vec<String>, _> =
             self.status.iter().flat_map(|list| list.split(',')).map(ListedRun::parse_state).collect();
-        let before = |id: String| RunId::parse(&id).ok_or_else(|| Problem::invalid("before: expected the ID of a run"));
+        let before =
+            |id: String| RunId::parse(&id).ok_or_else(|| HttpProblem::invalid("before: expected the ID of a run"));
         Ok(ListFilter {
             runbook: self.runbook,
             mode: self.kind.map(|kind| if kind == Kind::Check { RunMode::Check } else { RunMode::Run }),
             drill: self.kind.map(|kind| kind == Kind::Drill),
-            states: states.map_err(|why| Problem::invalid(format!("status: {why}")))?,
+            states: states.map_err(|why| HttpProblem::invalid(format!("status: {why}")))?,
             who: self.by,
             since: self.since.map(|at| Timestamp(at.as_millisecond())),
             until: self.until.map(|at| Timestamp(at.as_millisecond())),
@@ -77,7 +78,7 @@ pub struct RunQuery {
     #[serde(default)]
     duties: bool,
     #[serde(default)]
-    limit: Limit,
+    limit: PageLimit,
 }
 
 /// Runs, newest first.
@@ -88,8 +89,8 @@ pub struct RunPage {
     pub next: Option<String>,
 }
 
-pub async fn list(call: Call, query: RunQuery) -> Result<RunPage, Problem> {
-    let (Call { app, caller, .. }, limit) = (call, query.limit.get()?);
+pub async fn list(call: ApiCall, query: RunQuery) -> Result<RunPage, HttpProblem> {
+    let (ApiCall { app, caller, .. }, limit) = (call, query.limit.get()?);
     let filter = ListFilter { limit: Some(limit + 1), ..query.filter.resolve()? };
     let on = query.inventory.as_deref();
     let mut runs =
@@ -106,7 +107,7 @@ pub struct RecoveryList {
     pub runbooks: Vec<RecoveryTimes>,
 }
 
-pub async fn recovery_times(call: Call, filter: RunFilter) -> Result<RecoveryList, Problem> {
+pub async fn recovery_times(call: ApiCall, filter: RunFilter) -> Result<RecoveryList, HttpProblem> {
     Ok(RecoveryList { runbooks: call.app.recovery_times(&call.caller, filter.resolve()?).await? })
 }
 
@@ -117,7 +118,7 @@ pub struct RunDetails {
     pub question: Option<OpenQuestion>,
 }
 
-pub async fn details(call: Call, _: Nothing) -> Result<RunDetails, Problem> {
+pub async fn details(call: ApiCall, _: NoQuery) -> Result<RunDetails, HttpProblem> {
     let summary = call.app.run(&call.caller, &call.id).await?;
     if summary.state != ListedRun::RUNNING {
         return Ok(RunDetails { summary, question: None });
@@ -126,33 +127,34 @@ pub async fn details(call: Call, _: Nothing) -> Result<RunDetails, Problem> {
     Ok(RunDetails { summary, question: OpenQuestion::of(&state) })
 }
 
-pub async fn report(call: Call, _: Nothing) -> Result<RunView, Problem> {
+pub async fn report(call: ApiCall, _: NoQuery) -> Result<RunView, HttpProblem> {
     let run = call.app.run(&call.caller, &call.id).await?.run;
     Ok(load_view(&call.app.journal, &run).await?)
 }
 
-pub async fn approvals(call: Call, _: Nothing) -> Result<Approvals, Problem> {
+pub async fn approvals(call: ApiCall, _: NoQuery) -> Result<PendingApprovals, HttpProblem> {
     call.app.approvals(&call.caller).await
 }
 
-pub async fn approval(call: Call, _: Nothing) -> Result<PendingApproval, Problem> {
+pub async fn approval(call: ApiCall, _: NoQuery) -> Result<PendingApproval, HttpProblem> {
     call.app.approval(&call.caller, &call.id).await
 }
 
-pub async fn vote(call: Call, vote: NewVote) -> Result<PendingApproval, Problem> {
+pub async fn vote(call: ApiCall, vote: NewVote) -> Result<PendingApproval, HttpProblem> {
     call.app.vote(&call.caller, &call.id, vote).await
 }
 
 /// A request that the run has accepted.
 #[derive(Serialize, JsonSchema)]
-pub struct Accepted {
+#[schemars(rename = "Accepted")]
+pub struct AcceptedRequest {
     /// For people; the wording may change.
     message: String,
 }
 
-pub async fn answer(call: Call, answer: NewAnswer) -> Result<Accepted, Problem> {
+pub async fn answer(call: ApiCall, answer: NewAnswer) -> Result<AcceptedRequest, HttpProblem> {
     call.app.answer(&call.caller, &call.id, answer).await?;
-    Ok(Accepted { message: "answered".to_owned() })
+    Ok(AcceptedRequest { message: "answered".to_owned() })
 }
 
 /// A note for the report.
@@ -162,43 +164,44 @@ pub struct NewNote {
     text: String,
 }
 
-pub async fn note(call: Call, note: NewNote) -> Result<Accepted, Problem> {
+pub async fn note(call: ApiCall, note: NewNote) -> Result<AcceptedRequest, HttpProblem> {
     call.app.note(&call.caller, &call.id, &note.text).await?;
-    Ok(Accepted { message: "noted".to_owned() })
+    Ok(AcceptedRequest { message: "noted".to_owned() })
 }
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Cancel {
+#[schemars(rename = "Cancel")]
+pub struct CancelRequest {
     /// Also stop running steps on the hosts.
     #[serde(default)]
     now: bool,
 }
 
-pub async fn cancel(call: Call, cancel: Cancel) -> Result<Accepted, Problem> {
-    Ok(Accepted { message: call.app.cancel(&call.caller, &call.id, cancel.now).await? })
+pub async fn cancel(call: ApiCall, cancel: CancelRequest) -> Result<AcceptedRequest, HttpProblem> {
+    Ok(AcceptedRequest { message: call.app.cancel(&call.caller, &call.id, cancel.now).await? })
 }
 
-pub async fn cancel_job(call: Call, _: Nothing) -> Result<Accepted, Problem> {
-    Ok(Accepted { message: call.app.cancel_job(&call.caller, &call.id).await? })
+pub async fn cancel_job(call: ApiCall, _: NoQuery) -> Result<AcceptedRequest, HttpProblem> {
+    Ok(AcceptedRequest { message: call.app.cancel_job(&call.caller, &call.id).await? })
 }
 
-pub async fn options(call: Call, _: Nothing) -> Result<FollowUps, Problem> {
+pub async fn options(call: ApiCall, _: NoQuery) -> Result<FollowUps, HttpProblem> {
     call.app.follow_ups(&call.caller, &call.id).await
 }
 
-pub async fn resume(call: Call, new: NewResume) -> Result<Job, Problem> {
+pub async fn resume(call: ApiCall, new: NewResume) -> Result<Job, HttpProblem> {
     Box::pin(call.app.resume(&call.caller, &call.id, new)).await
 }
 
-pub async fn undo(call: Call, new: NewUndo) -> Result<Job, Problem> {
+pub async fn undo(call: ApiCall, new: NewUndo) -> Result<Job, HttpProblem> {
     call.app.undo(&call.caller, &call.id, new).await
 }
 
-pub async fn carry_out_duties(call: Call, new: NewDuties) -> Result<Job, Problem> {
+pub async fn carry_out_duties(call: ApiCall, new: NewDuties) -> Result<Job, HttpProblem> {
     call.app.carry_out_duties(&call.caller, &call.id, new).await
 }
 
-pub async fn close_duties(call: Call, new: NewDuties) -> Result<Job, Problem> {
+pub async fn close_duties(call: ApiCall, new: NewDuties) -> Result<Job, HttpProblem> {
     call.app.close_duties(&call.caller, &call.id, new).await
 }

@@ -3,36 +3,37 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::paging::Limit;
-use super::route::{Call, Nothing};
+use super::paging::PageLimit;
+use super::route::{ApiCall, NoQuery};
 use crate::jobs::Job;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use crate::team::{
-    Act, AlertDetails, Board, Cluster, NewCheck, NewDiagnosis, NewMute, NewRun, Notification, RunbookDetails, Subject,
+    AlertDetails, AlertmanagerBody, AuditEntry, Board, NewCheck, NewDiagnosis, NewMute, RunSubject, RunbookDetails,
+    ServedCluster, StartRequest,
 };
 use refloat_view::PlanView;
 
-pub async fn board(call: Call, _: Nothing) -> Result<Board, Problem> {
+pub async fn board(call: ApiCall, _: NoQuery) -> Result<Board, HttpProblem> {
     call.app.board(&call.caller).await
 }
 
-pub async fn runbook(call: Call, _: Nothing) -> Result<RunbookDetails, Problem> {
+pub async fn runbook(call: ApiCall, _: NoQuery) -> Result<RunbookDetails, HttpProblem> {
     call.app.runbook(&call.caller, &call.id).await
 }
 
-pub async fn plan(call: Call, subject: Subject) -> Result<PlanView, Problem> {
+pub async fn plan(call: ApiCall, subject: RunSubject) -> Result<PlanView, HttpProblem> {
     call.app.plan(&call.caller, &subject).await
 }
 
-pub async fn start(call: Call, new: NewRun) -> Result<Job, Problem> {
+pub async fn start(call: ApiCall, new: StartRequest) -> Result<Job, HttpProblem> {
     call.app.start(&call.caller, new).await
 }
 
-pub async fn check(call: Call, new: NewCheck) -> Result<Job, Problem> {
+pub async fn check(call: ApiCall, new: NewCheck) -> Result<Job, HttpProblem> {
     call.app.check(&call.caller, new).await
 }
 
-pub async fn diagnose(call: Call, new: NewDiagnosis) -> Result<Job, Problem> {
+pub async fn diagnose(call: ApiCall, new: NewDiagnosis) -> Result<Job, HttpProblem> {
     call.app.diagnose(&call.caller, new).await
 }
 
@@ -42,16 +43,16 @@ pub struct AlertJobs {
     jobs: Vec<Job>,
 }
 
-pub async fn alerts(call: Call, notification: Notification) -> Result<AlertJobs, Problem> {
+pub async fn alerts(call: ApiCall, notification: AlertmanagerBody) -> Result<AlertJobs, HttpProblem> {
     call.app.alert(&call.caller, notification).await.map(|jobs| AlertJobs { jobs })
 }
 
-pub async fn alert(call: Call, _: Nothing) -> Result<AlertDetails, Problem> {
+pub async fn alert(call: ApiCall, _: NoQuery) -> Result<AlertDetails, HttpProblem> {
     call.app.runbook_alert(&call.caller, &call.id).await
 }
 
 /// Answers with the board.
-pub async fn dismiss(call: Call, _: Nothing) -> Result<Board, Problem> {
+pub async fn dismiss(call: ApiCall, _: NoQuery) -> Result<Board, HttpProblem> {
     call.app.dismiss(&call.caller, &call.id).await?;
     call.app.board(&call.caller).await
 }
@@ -65,12 +66,12 @@ pub struct NewDismissal {
 }
 
 /// Answers with the board.
-pub async fn dismiss_entry(call: Call, new: NewDismissal) -> Result<Board, Problem> {
+pub async fn dismiss_entry(call: ApiCall, new: NewDismissal) -> Result<Board, HttpProblem> {
     call.app.dismiss_entry(&call.caller, &new.id).await?;
     call.app.board(&call.caller).await
 }
 
-pub async fn mute(call: Call, new: NewMute) -> Result<Cluster, Problem> {
+pub async fn mute(call: ApiCall, new: NewMute) -> Result<ServedCluster, HttpProblem> {
     call.app.mute(&call.caller, new).await
 }
 
@@ -81,11 +82,11 @@ pub struct NewDrill {
     runbook: String,
 }
 
-pub async fn drill(call: Call, new: NewDrill) -> Result<Job, Problem> {
+pub async fn drill(call: ApiCall, new: NewDrill) -> Result<Job, HttpProblem> {
     call.app.drill(&call.caller, &new.runbook).await
 }
 
-pub async fn job(call: Call, _: Nothing) -> Result<Job, Problem> {
+pub async fn job(call: ApiCall, _: NoQuery) -> Result<Job, HttpProblem> {
     call.app.job(&call.caller, &call.id).await
 }
 
@@ -96,7 +97,7 @@ pub struct JobQuery {
     #[serde(default)]
     offset: usize,
     #[serde(default)]
-    limit: Limit,
+    limit: PageLimit,
 }
 
 /// Jobs that wait or run, oldest first.
@@ -107,7 +108,7 @@ pub struct JobPage {
     next: Option<usize>,
 }
 
-pub async fn jobs(call: Call, query: JobQuery) -> Result<JobPage, Problem> {
+pub async fn jobs(call: ApiCall, query: JobQuery) -> Result<JobPage, HttpProblem> {
     let end = query.offset.saturating_add(query.limit.get()?);
     let all = call.app.open_jobs(&call.caller).await?;
     let next = (end < all.len()).then_some(end);
@@ -122,18 +123,18 @@ pub struct ActQuery {
     /// The `next` of the previous page.
     before: Option<usize>,
     #[serde(default)]
-    limit: Limit,
+    limit: PageLimit,
 }
 
 /// The acts of a month, newest first.
 #[derive(Serialize, JsonSchema)]
 pub struct ActPage {
-    acts: Vec<Act>,
+    acts: Vec<AuditEntry>,
     /// The `before` of the next page; null on the last one.
     next: Option<usize>,
 }
 
-pub async fn acts(call: Call, query: ActQuery) -> Result<ActPage, Problem> {
+pub async fn acts(call: ApiCall, query: ActQuery) -> Result<ActPage, HttpProblem> {
     let limit = query.limit.get()?;
     let mut all = call.app.acts(&call.caller, query.month.as_deref()).await?;
     // counted from the oldest, so that new acts do not shift the pages

@@ -13,16 +13,16 @@ use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::time::timeout;
 
 use super::decide::End;
-use super::job::{Lane, Work};
+use super::job::{JobWork, Lane};
 use super::progress::{Progress, Stage};
 use super::records::Record;
 use super::settings::JobSettings;
-use crate::approval_rule::Required;
+use crate::approval_rule::RequiredApprovals;
 use crate::channels::Channels;
-use crate::folder::Folder;
+use crate::folder::ServedFolder;
 use crate::offer::OfferTerms;
 use crate::offer::restriction;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use crate::reload::LiveSettings;
 use refloat_base::ids::RunId;
 use refloat_base::process;
@@ -41,7 +41,7 @@ const LAST_WORDS: Duration = Duration::from_secs(5);
 
 /// The details of a job that its process gets in addition to the command line.
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub struct Assignment {
+pub struct JobAssignment {
     /// The name of the job in the journal.
     pub label: String,
     /// The ID of a new run.
@@ -61,7 +61,7 @@ pub struct Assignment {
     pub server: Option<ServerLinks>,
     /// The rules of approval for a new run.
     #[serde(default)]
-    pub approvers: Vec<Required>,
+    pub approvers: Vec<RequiredApprovals>,
     pub errand: Option<Errand>,
 }
 
@@ -74,7 +74,7 @@ pub enum Errand {
     Survey(String),
 }
 
-impl Assignment {
+impl JobAssignment {
     /// The environment variable that holds it, as JSON.
     pub const VARIABLE: &str = "REFLOAT_JOB";
 }
@@ -86,8 +86,8 @@ pub struct ErrorLine {
 }
 
 /// The settings that the processes of all jobs share.
-pub struct Launcher {
-    pub folder: Arc<Folder>,
+pub struct JobLauncher {
+    pub folder: Arc<ServedFolder>,
     /// The address that people open.
     pub url: String,
     pub settings: JobSettings,
@@ -98,18 +98,18 @@ pub struct Launcher {
     pub channels: Arc<Channels>,
 }
 
-impl Launcher {
+impl JobLauncher {
     /// The command line. A value is joined to its option, and a file follows `--`, so no text becomes an option.
-    pub(super) async fn arguments(&self, record: &Record, stage: &Stage) -> Result<Vec<OsString>, Problem> {
+    pub(super) async fn arguments(&self, record: &Record, stage: &Stage) -> Result<Vec<OsString>, HttpProblem> {
         let mut options: Vec<String> = Vec::new();
         let (job, label) = (&record.job, record.job.label());
         let (verb, operands): (&str, Vec<PathBuf>) = match &job.work {
             // an undo asks again, and duties that are done stay so
-            Work::Undo { run, reason, .. } => {
+            JobWork::Undo { run, reason, .. } => {
                 options.extend(reason.iter().map(|reason| format!("--reason={reason}")));
                 ("undo", vec![run.into()])
             }
-            Work::Duty { run, inventory, duties, close, reason, .. } => {
+            JobWork::Duty { run, inventory, duties, close, reason, .. } => {
                 // its hosts may have moved since
                 if !close {
                     options.extend(self.subject(inventory, &IndexMap::new())?);
@@ -122,14 +122,14 @@ impl Launcher {
                 options.push(format!("--reason=the server resumed {label} after an interruption"));
                 ("resume", record.run.iter().map(|run| PathBuf::from(run.as_str())).collect())
             }
-            Work::Resume { run, retry_failed, skip, marks, reason, .. } => {
+            JobWork::Resume { run, retry_failed, skip, marks, reason, .. } => {
                 options.push(format!("--reason={}", reason.as_ref().unwrap_or(&label)));
                 options.extend(retry_failed.then(|| "--retry-failed".to_owned()));
                 options.extend(skip.iter().map(|step| format!("--skip={step}")));
                 options.extend(marks.iter().map(|(key, mark)| format!("--mark={key}={}", mark.word())));
                 ("resume", vec![run.into()])
             }
-            Work::Run { runbook, inventory, params, reason, .. } => {
+            JobWork::Run { runbook, inventory, params, reason, .. } => {
                 options.extend(self.subject(inventory, params)?);
                 options.extend(reason.iter().map(|reason| format!("--reason={reason}")));
                 // the settings may have changed while the job waited
@@ -137,16 +137,16 @@ impl Launcher {
                 restriction::require_none(&entry, inventory, &self.logins.current(), &self.folder)?;
                 ("run", vec![entry.file])
             }
-            Work::Check { runbooks, inventory, .. } | Work::Diagnose { runbooks, inventory, .. } => {
-                let params = if let Work::Check { params, .. } = &job.work { params } else { &IndexMap::new() };
+            JobWork::Check { runbooks, inventory, .. } | JobWork::Diagnose { runbooks, inventory, .. } => {
+                let params = if let JobWork::Check { params, .. } = &job.work { params } else { &IndexMap::new() };
                 options.extend(self.subject(inventory, params)?);
                 let all = self.folder.runbooks().await?;
                 let wanted = all.iter().filter(|entry| runbooks.contains(&entry.name));
                 ("check", wanted.map(|entry| entry.file.clone()).collect())
             }
-            Work::Drill { runbook } => {
+            JobWork::Drill { runbook } => {
                 let none = || {
-                    Problem::not_found(format!(
+                    HttpProblem::not_found(format!(
                         "`{runbook}` has no drill: a file NAME.drill.yaml beside it, or in `tests` there"
                     ))
                 };
@@ -154,7 +154,7 @@ impl Launcher {
             }
         };
         if operands.is_empty() {
-            return Err(Problem::not_found("this server no longer has these runbooks"));
+            return Err(HttpProblem::not_found("this server no longer has these runbooks"));
         }
         Ok(self.command_line(verb, options, operands))
     }
@@ -167,11 +167,11 @@ impl Launcher {
         words.map(OsString::from).chain(operands.into_iter().map(OsString::from)).collect()
     }
 
-    fn command(&self, arguments: Vec<OsString>, by: &str, assignment: &Assignment) -> tokio::process::Command {
+    fn command(&self, arguments: Vec<OsString>, by: &str, assignment: &JobAssignment) -> tokio::process::Command {
         let mut command = process::piped(process::THIS_PROGRAM);
         command.arg0("refloat").args(arguments).envs(self.variables.clone()).env("REFLOAT_SERVED_FOR", by);
         command
-            .env(Assignment::VARIABLE, serde_json::json!(assignment).to_string())
+            .env(JobAssignment::VARIABLE, serde_json::json!(assignment).to_string())
             .env("NO_COLOR", "1")
             .kill_on_drop(false);
         command
@@ -184,10 +184,10 @@ impl Launcher {
         inventory: &str,
         files: Vec<PathBuf>,
         limit: Duration,
-    ) -> Result<Vec<u8>, Problem> {
+    ) -> Result<Vec<u8>, HttpProblem> {
         let label = format!("the watch of {inventory}");
         let arguments = self.command_line("check", self.subject(inventory, &IndexMap::new())?, files);
-        let assignment = Assignment { label, errand: Some(errand), ..Assignment::default() };
+        let assignment = JobAssignment { label, errand: Some(errand), ..JobAssignment::default() };
         self.output(arguments, assignment, limit, |output| output.status.success().then_some(output.stdout)).await
     }
 
@@ -198,11 +198,11 @@ impl Launcher {
         inventory: &str,
         labels: &AlertLabels,
         limit: Duration,
-    ) -> Result<AlertFindings, Problem> {
+    ) -> Result<AlertFindings, HttpProblem> {
         let mut options = self.subject(inventory, &IndexMap::new())?;
         options.extend(["--output=json".to_owned(), format!("--runbook={}", runbook.display())]);
         let labels = labels.iter().map(|(name, value)| format!("{name}={value}").into()).collect();
-        let assignment = Assignment { label: format!("an alert on {inventory}"), ..Assignment::default() };
+        let assignment = JobAssignment { label: format!("an alert on {inventory}"), ..JobAssignment::default() };
         let findings = |output: Output| serde_json::from_slice::<AlertReport>(&output.stdout).ok()?.runbooks.pop();
         self.output(self.command_line("alert", options, labels), assignment, limit, findings).await
     }
@@ -211,32 +211,32 @@ impl Launcher {
     async fn output<T>(
         &self,
         arguments: Vec<OsString>,
-        assignment: Assignment,
+        assignment: JobAssignment,
         limit: Duration,
         read: impl FnOnce(Output) -> Option<T>,
-    ) -> Result<T, Problem> {
-        let failed = |error: io::Error| Problem::unavailable(format!("cannot run its process: {error}"));
+    ) -> Result<T, HttpProblem> {
+        let failed = |error: io::Error| HttpProblem::unavailable(format!("cannot run its process: {error}"));
         let mut child = self.command(arguments, "refloat serve", &assignment).spawn().map_err(failed)?;
         let (_lifeline, errors) =
             (child.stdin.take(), task::spawn_owned(errors(child.stderr.take(), assignment.label)));
-        let late = |_| Problem::unavailable(format!("it took more than {}", Dur(limit)));
+        let late = |_| HttpProblem::unavailable(format!("it took more than {}", Dur(limit)));
         let output = timeout(limit, child.wait_with_output()).await.map_err(late)?.map_err(failed)?;
         let status = output.status;
         if let Some(result) = read(output) {
             return Ok(result);
         }
         let error = timeout(LAST_WORDS, errors).await.ok().and_then(Result::ok).flatten();
-        Err(Problem::conflict(error.map_or_else(|| format!("its process ended ({status})"), |error| error.text)))
+        Err(HttpProblem::conflict(error.map_or_else(|| format!("its process ended ({status})"), |error| error.text)))
     }
 
-    fn subject(&self, inventory: &str, params: &IndexMap<String, String>) -> Result<Vec<String>, Problem> {
+    fn subject(&self, inventory: &str, params: &IndexMap<String, String>) -> Result<Vec<String>, HttpProblem> {
         let sources =
             self.folder.inventory(Some(inventory))?.1.into_iter().map(|source| format!("--inventory={source}"));
         Ok(sources.chain(params.iter().map(|(name, value)| format!("--param={name}={value}"))).collect())
     }
 
-    async fn server(&self, work: &Work) -> Option<ServerLinks> {
-        let (Work::Check { inventory, .. } | Work::Diagnose { inventory, .. }) = work else { return None };
+    async fn server(&self, work: &JobWork) -> Option<ServerLinks> {
+        let (JobWork::Check { inventory, .. } | JobWork::Diagnose { inventory, .. }) = work else { return None };
         let runbooks = self.folder.runbooks().await.ok()?.iter().map(|entry| entry.name.clone()).collect();
         Some(ServerLinks { url: self.url.clone(), inventory: inventory.clone(), runbooks })
     }
@@ -250,14 +250,14 @@ impl Launcher {
         detach: impl Future<Output = ()>,
     ) -> io::Result<End> {
         let (job, Progress { sessions, finished, .. }) = (&record.job, progress);
-        let plan = if let Work::Run { plan, .. } = &job.work { Some(plan.clone()) } else { None };
-        let (diagnosis, server) = (matches!(job.work, Work::Diagnose { .. }), self.server(&job.work).await);
+        let plan = if let JobWork::Run { plan, .. } = &job.work { Some(plan.clone()) } else { None };
+        let (diagnosis, server) = (matches!(job.work, JobWork::Diagnose { .. }), self.server(&job.work).await);
         let channels = self
             .channels
             .current()
             .filter(|_| matches!(job.work.lane(), Lane::Checks | Lane::Diagnoses))
             .map(|all| all.hand_over());
-        let assignment = Assignment {
+        let assignment = JobAssignment {
             label: job.label(),
             run: record.run.clone(),
             plan,
@@ -268,7 +268,7 @@ impl Launcher {
             channels,
             errand: None,
             approvers: match &job.work {
-                Work::Run { inventory, .. } => self.logins.current().approvers(inventory),
+                JobWork::Run { inventory, .. } => self.logins.current().approvers(inventory),
                 _ => Vec::new(),
             },
         };

@@ -10,13 +10,13 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::job::{Job, JobState, Work, now};
+use super::job::{Job, JobState, JobWork, now};
 use super::moved::DIAGNOSES;
 use super::records::{Record, Records};
 use crate::caller::area;
-use crate::folder::Folder;
+use crate::folder::ServedFolder;
 use crate::last_checks::{self, LastCheck};
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use refloat_base::digest::Digest;
 use refloat_base::ids::RunId;
 use refloat_base::words::shorten;
@@ -38,7 +38,7 @@ const RETRY_AFTER: SignedDuration = SignedDuration::from_mins(5);
 pub const FIRES_FOR: SignedDuration = SignedDuration::from_hours(5);
 
 /// The last request for a diagnosis.
-pub struct Asked {
+pub struct LastDiagnosisRequest {
     pub inventory: String,
     pub runbooks: Vec<String>,
     pub at: Timestamp,
@@ -61,21 +61,21 @@ pub struct FiringAlerts {
 }
 
 /// A request for a diagnosis.
-pub struct Wanted {
+pub struct DiagnosisRequest {
     pub runbooks: Vec<String>,
     pub inventory: String,
     /// A short reason.
     pub cause: Option<String>,
     pub by: String,
     /// Empty for a direct request, which always counts as new.
-    pub alerts: Vec<Signal>,
+    pub alerts: Vec<AlertSignal>,
     /// Whether the last checks show trouble. If so, a resolved alert triggers a diagnosis; if not, a repeated one does.
     pub shows_trouble: bool,
 }
 
 /// The parts of an alert that distinguish one outage from another.
 #[derive(Clone)]
-pub struct Signal {
+pub struct AlertSignal {
     /// Stable across repetitions.
     pub id: String,
     /// The same for all alerts with its labels, whenever they began.
@@ -120,12 +120,12 @@ enum Decision {
 
 impl State {
     /// `last` is the state of the last job.
-    fn decide(&self, wanted: &Wanted, last: JobState) -> Decision {
-        let is_news = |alert: &&Signal| {
+    fn decide(&self, wanted: &DiagnosisRequest, last: JobState) -> Decision {
+        let is_news = |alert: &&AlertSignal| {
             let before = self.alerts.get(&alert.id).map(|(firing, _)| *firing);
             before != Some(alert.firing) && (alert.firing || wanted.shows_trouble)
         };
-        let news: Vec<&Signal> = wanted.alerts.iter().filter(is_news).collect();
+        let news: Vec<&AlertSignal> = wanted.alerts.iter().filter(is_news).collect();
         let began_later = |job: &Job| news.iter().all(|alert| alert.since.is_none_or(|since| since <= job.queued));
         match last {
             _ if news.is_empty() && !wanted.alerts.is_empty() => Decision::Known,
@@ -141,8 +141,8 @@ impl State {
         last.state == JobState::Ended && is_unexplained && now.duration_since(last.queued) >= RETRY_AFTER
     }
 
-    fn asked(self, id: String, now: Timestamp) -> Option<Asked> {
-        let Job { work: Work::Diagnose { runbooks, inventory, .. }, queued, .. } = self.last? else { return None };
+    fn asked(self, id: String, now: Timestamp) -> Option<LastDiagnosisRequest> {
+        let Job { work: JobWork::Diagnose { runbooks, inventory, .. }, queued, .. } = self.last? else { return None };
         let firing = self.alerts.iter().filter(|(_, (firing, at))| *firing && now.duration_since(*at) < FIRES_FOR);
         let names: Vec<&String> = firing.clone().filter_map(|(id, _)| self.names.get(id)).collect();
         let firing = firing.map(|(_, (_, at))| *at).max().map(|received| FiringAlerts {
@@ -152,10 +152,10 @@ impl State {
             cause: if names.is_empty() { self.cause } else { Some(named(names)) },
             received,
         });
-        Some(Asked { inventory, runbooks, at: queued, firing })
+        Some(LastDiagnosisRequest { inventory, runbooks, at: queued, firing })
     }
 
-    fn hear(&mut self, alerts: &[Signal], now: Timestamp) {
+    fn hear(&mut self, alerts: &[AlertSignal], now: Timestamp) {
         self.alerts.retain(|_, (_, told)| now.duration_since(*told) < FORGOTTEN);
         if self.alerts.len() > REMEMBERED {
             self.alerts.retain(|_, (firing, _)| *firing);
@@ -173,8 +173,8 @@ impl State {
 }
 
 /// Returns the job that covers the request, or `None` if its alerts are already known.
-pub(super) async fn queue(records: &Records, wanted: &Wanted) -> Result<Option<Job>, JournalError> {
-    let Wanted { runbooks, inventory, cause, by, .. } = wanted;
+pub(super) async fn queue(records: &Records, wanted: &DiagnosisRequest) -> Result<Option<Job>, JournalError> {
+    let DiagnosisRequest { runbooks, inventory, cause, by, .. } = wanted;
     let kind = records.kind(DIAGNOSES);
     let key = Digest::of_parts([inventory].into_iter().chain(runbooks).map(String::as_str)).to_string();
     loop {
@@ -198,8 +198,11 @@ pub(super) async fn queue(records: &Records, wanted: &Wanted) -> Result<Option<J
             Decision::Known => None,
             Decision::Join => last,
             Decision::Start => {
-                let work =
-                    Work::Diagnose { runbooks: runbooks.clone(), inventory: inventory.clone(), cause: cause.clone() };
+                let work = JobWork::Diagnose {
+                    runbooks: runbooks.clone(),
+                    inventory: inventory.clone(),
+                    cause: cause.clone(),
+                };
                 Some(state.last.insert(Job::new(work, by)).clone())
             }
         };
@@ -212,7 +215,7 @@ pub(super) async fn queue(records: &Records, wanted: &Wanted) -> Result<Option<J
     }
 }
 
-pub(super) async fn asked(records: &Records) -> Result<Vec<Asked>, JournalError> {
+pub(super) async fn asked(records: &Records) -> Result<Vec<LastDiagnosisRequest>, JournalError> {
     let all = records.journal.documents(&records.kind(DIAGNOSES)).await?.into_iter();
     Ok(all.filter_map(|(id, json)| serde_json::from_value::<State>(json).ok()?.asked(id, now())).collect())
 }
@@ -231,7 +234,7 @@ async fn current(records: &Records, job: &Job) -> Result<Option<Job>, JournalErr
 }
 
 /// Diagnoses the area and the inventory of a finished run again, if their checks show trouble.
-pub(super) async fn after_run(records: &Records, folder: &Folder, run: &RunId) -> Result<(), Problem> {
+pub(super) async fn after_run(records: &Records, folder: &ServedFolder, run: &RunId) -> Result<(), HttpProblem> {
     let filter = ListFilter { run: Some(run.clone()), ..ListFilter::default() };
     let Some(run) = records.journal.list(&filter).await?.pop() else { return Ok(()) };
     let Some(inventory) = folder.inventory_name(&run.inventory) else { return Ok(()) };
@@ -240,10 +243,10 @@ pub(super) async fn after_run(records: &Records, folder: &Folder, run: &RunId) -
 
 pub(super) async fn again(
     records: &Records,
-    folder: &Folder,
+    folder: &ServedFolder,
     (inventory, wanted): (&str, &str),
     cause: String,
-) -> Result<(), Problem> {
+) -> Result<(), HttpProblem> {
     let all = last_checks::load(&records.journal, folder, now()).await?;
     let is_near = |check: &&LastCheck| {
         let can_be_checked = check.entry.diagnoses() || !check.entry.lacks_param;
@@ -251,7 +254,7 @@ pub(super) async fn again(
     };
     let near: Vec<&LastCheck> = all.iter().filter(is_near).filter(|check| check.row.is_some()).collect();
     if last_checks::show_trouble(&near) {
-        let wanted = Wanted {
+        let wanted = DiagnosisRequest {
             runbooks: near.iter().map(|check| check.entry.name.clone()).collect(),
             inventory: inventory.to_owned(),
             cause: Some(cause),
@@ -270,7 +273,7 @@ mod tests {
 
     #[test]
     fn unexplained_alert_is_diagnosed_again() {
-        let mut job = Job { state: JobState::Ended, ..Job::new(Work::Drill { runbook: String::new() }, "") };
+        let mut job = Job { state: JobState::Ended, ..Job::new(JobWork::Drill { runbook: String::new() }, "") };
         let is_due = |job: &Job, shows_trouble, after| State::is_due_again(job, shows_trouble, job.queued + after);
         assert!(!is_due(&job, false, SignedDuration::ZERO));
         assert!(is_due(&job, true, RETRY_AFTER), "it has checked nothing");
@@ -283,10 +286,10 @@ mod tests {
     fn only_news_starts_a_diagnosis() {
         use Decision::{Join, Known, Start};
         use JobState::{Ended, Queued, Running};
-        let job = Job::new(Work::Drill { runbook: String::new() }, "");
+        let job = Job::new(JobWork::Drill { runbook: String::new() }, "");
         let minute = SignedDuration::from_mins(1);
         let (before, after) = (Some(job.queued - minute), Some(job.queued + minute));
-        let alert = |id: &str, firing, since| Signal {
+        let alert = |id: &str, firing, since| AlertSignal {
             id: id.to_owned(),
             series: id.to_owned(),
             name: id.to_owned(),
@@ -313,7 +316,7 @@ mod tests {
         ];
         for (case, (alerts, shows_trouble, last, expected)) in cases.into_iter().enumerate() {
             let (inventory, by) = (String::new(), String::new());
-            let wanted = Wanted { runbooks: Vec::new(), inventory, cause: None, by, alerts, shows_trouble };
+            let wanted = DiagnosisRequest { runbooks: Vec::new(), inventory, cause: None, by, alerts, shows_trouble };
             assert_eq!(state.decide(&wanted, last), expected, "case {case}");
         }
     }

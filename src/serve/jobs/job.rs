@@ -13,7 +13,8 @@ use refloat_exec::MarkedOutcome;
 /// The work of a job. Runbooks and inventories have the names that the server gives them. It holds no secret.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "snake_case")]
-pub enum Work {
+#[schemars(rename = "Work")]
+pub enum JobWork {
     /// Checks runbooks in one go, so that one cause makes one notification.
     Check { runbooks: Vec<String>, inventory: String, params: IndexMap<String, String> },
     /// Checks runbooks to diagnose current problems. `cause` names the alerts, or the run that has ended.
@@ -42,7 +43,7 @@ pub enum Work {
     Duty { runbook: String, run: String, inventory: String, duties: Vec<String>, close: bool, reason: Option<String> },
 }
 
-impl Work {
+impl JobWork {
     pub(super) fn lane(&self) -> Lane {
         match self {
             Self::Check { .. } => Lane::Checks,
@@ -86,7 +87,7 @@ impl Work {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Job {
     pub id: String,
-    pub work: Work,
+    pub work: JobWork,
     /// The user or schedule that requested it.
     pub by: String,
     #[schemars(with = "String")]
@@ -105,7 +106,7 @@ pub struct Job {
 }
 
 impl Job {
-    pub(super) fn new(work: Work, by: &str) -> Self {
+    pub(super) fn new(work: JobWork, by: &str) -> Self {
         let (id, by) = (RunId::generate().to_string(), by.to_owned());
         Self {
             id,

@@ -33,7 +33,7 @@ use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::access::is_local;
-use super::problem::Problem;
+use super::problem::HttpProblem;
 use super::reload::LiveSettings;
 use job::Lane;
 use local::LocalQueue;
@@ -49,10 +49,10 @@ use refloat_view::AlertFindings;
 use schedule::{Schedules, failures};
 use worker::Worker;
 
-pub use child::{Assignment, Errand, ErrorLine, Launcher};
-pub use diagnoses::{Asked, FIRES_FOR, FiringAlerts, Signal, Wanted, named};
+pub use child::{Errand, ErrorLine, JobAssignment, JobLauncher};
+pub use diagnoses::{AlertSignal, DiagnosisRequest, FIRES_FOR, FiringAlerts, LastDiagnosisRequest, named};
 pub(crate) use job::now;
-pub use job::{Job, JobState, Work};
+pub use job::{Job, JobState, JobWork};
 pub use moved::{ALERT_FINDINGS, ENDED_ALERTS, MUTES, OPEN_ALERTS, SERVER_NOTE, STRAY_ALERTS};
 pub use records::open_runs;
 pub use settings::JobSettings;
@@ -66,13 +66,13 @@ const PATIENCE: Duration = Duration::from_secs(30);
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
 /// The parts of a server that jobs need.
-pub struct Setup {
+pub struct JobSetup {
     pub journal: Journal,
     /// The database of the journal, unless it is local.
     pub database: Option<PgConnectOptions>,
     /// Servers with the same project share their jobs and schedules.
     pub project: String,
-    pub launcher: Launcher,
+    pub launcher: JobLauncher,
     /// Has the schedules.
     pub settings: Arc<LiveSettings>,
     pub stopping: CancellationToken,
@@ -94,8 +94,8 @@ enum Queue {
 
 impl Jobs {
     /// Opens the queue. Nothing runs before [`Self::start`].
-    pub async fn new(setup: Setup) -> Result<Self, Error> {
-        let Setup { journal, database, project, launcher, settings, stopping } = setup;
+    pub async fn new(setup: JobSetup) -> Result<Self, Error> {
+        let JobSetup { journal, database, project, launcher, settings, stopping } = setup;
         moved::adopt(&journal, &project).await?;
         launcher.folder.remember(&journal, &project).await?;
         let worker = Arc::new(Worker::new(Records { journal, project }, launcher, stopping));
@@ -173,12 +173,12 @@ impl Jobs {
     }
 
     /// Queues a job. It is durable when this returns.
-    pub async fn submit(&self, work: Work, by: &str) -> Result<Job, Problem> {
+    pub async fn submit(&self, work: JobWork, by: &str) -> Result<Job, HttpProblem> {
         let (records, lane, most) = (&self.worker.records, work.lane(), self.worker.launcher.settings.max_open());
         if self.unended().await?.iter().filter(|record| record.job.work.lane() == lane).count() >= most {
             let kind = lane.word();
             let message = format!("the limit of {most} open {kind} is reached; wait for one, or raise `jobs.max_open`");
-            return Err(Problem::new(StatusCode::TOO_MANY_REQUESTS, message));
+            return Err(HttpProblem::new(StatusCode::TOO_MANY_REQUESTS, message));
         }
         let mut record = Record::new(Job::new(work, by));
         if lane == Lane::Runs {
@@ -196,34 +196,34 @@ impl Jobs {
     }
 
     /// Queues a diagnosis, or returns an open one that covers it. `None` if its alerts are already known.
-    pub async fn diagnose(&self, wanted: &Wanted) -> Result<Option<Job>, Problem> {
+    pub async fn diagnose(&self, wanted: &DiagnosisRequest) -> Result<Option<Job>, HttpProblem> {
         let job = diagnoses::queue(&self.worker.records, wanted).await?;
         self.submitted.notify_one();
         Ok(job)
     }
 
     /// The last request for each diagnosis, with its alerts.
-    pub async fn asked(&self) -> Result<Vec<Asked>, Problem> {
+    pub async fn asked(&self) -> Result<Vec<LastDiagnosisRequest>, HttpProblem> {
         Ok(diagnoses::asked(&self.worker.records).await?)
     }
 
     /// Takes the alerts of a diagnosis for resolved, until they are sent again.
-    pub async fn dismiss_alerts(&self, id: &str) -> Result<(), Problem> {
+    pub async fn dismiss_alerts(&self, id: &str) -> Result<(), HttpProblem> {
         Ok(diagnoses::dismiss(&self.worker.records, id).await?)
     }
 
     /// Checks an area again if its checks show trouble.
-    pub async fn check_again(&self, inventory: &str, area: &str, cause: String) -> Result<(), Problem> {
+    pub async fn check_again(&self, inventory: &str, area: &str, cause: String) -> Result<(), HttpProblem> {
         diagnoses::again(&self.worker.records, &self.worker.launcher.folder, (inventory, area), cause).await
     }
 
     /// Whether a server of this project has started a run, as far as its jobs are kept.
-    pub async fn has_started(&self, run: &RunId) -> Result<bool, Problem> {
+    pub async fn has_started(&self, run: &RunId) -> Result<bool, HttpProblem> {
         Ok(self.worker.records.has_started(run).await?)
     }
 
     /// Queues the checks that are due to be repeated.
-    pub async fn repeat_checks(&self) -> Result<(), Problem> {
+    pub async fn repeat_checks(&self) -> Result<(), HttpProblem> {
         repeats::queue(&self.worker.records, &self.worker.launcher).await
     }
 
@@ -234,7 +234,7 @@ impl Jobs {
         inventory: &str,
         files: Vec<PathBuf>,
         limit: Duration,
-    ) -> Result<Vec<u8>, Problem> {
+    ) -> Result<Vec<u8>, HttpProblem> {
         self.worker.launcher.errand(errand, inventory, files, limit).await
     }
 
@@ -245,12 +245,12 @@ impl Jobs {
         inventory: &str,
         labels: &AlertLabels,
         limit: Duration,
-    ) -> Result<AlertFindings, Problem> {
+    ) -> Result<AlertFindings, HttpProblem> {
         self.worker.launcher.look(runbook, inventory, labels, limit).await
     }
 
     /// Whether a run or a diagnosis is open.
-    pub async fn has_urgent(&self) -> Result<bool, Problem> {
+    pub async fn has_urgent(&self) -> Result<bool, HttpProblem> {
         Ok(self.unended().await?.iter().any(|record| matches!(record.job.work.lane(), Lane::Runs | Lane::Diagnoses)))
     }
 
@@ -269,31 +269,32 @@ impl Jobs {
     }
 
     /// Ends a waiting job, or stops a check or drill, on any server. Returns a message for the user.
-    pub async fn cancel(&self, id: &str, by: &str) -> Result<&'static str, Problem> {
-        let record = self.worker.records.get(id).await?.ok_or_else(|| Problem::not_found(format!("no job `{id}`")))?;
+    pub async fn cancel(&self, id: &str, by: &str) -> Result<&'static str, HttpProblem> {
+        let record =
+            self.worker.records.get(id).await?.ok_or_else(|| HttpProblem::not_found(format!("no job `{id}`")))?;
         match (record.job.state, record.job.code) {
             (JobState::Ended, Some(ReasonCode::Cancelled)) => return Ok("the job is cancelled already"),
-            (JobState::Ended, _) => return Err(Problem::conflict("this job has ended")),
+            (JobState::Ended, _) => return Err(HttpProblem::conflict("this job has ended")),
             _ => {}
         }
         if self.worker.withdraw(&record, by).await? {
             return Ok("the job will not start");
         }
         if record.job.work.changes_hosts() {
-            return Err(Problem::conflict("this job has started; cancel its run"));
+            return Err(HttpProblem::conflict("this job has started; cancel its run"));
         }
         self.worker.records.cancel(id, by).await?;
         Ok("the job stops")
     }
 
-    pub async fn get(&self, id: &str) -> Result<Option<Job>, Problem> {
+    pub async fn get(&self, id: &str) -> Result<Option<Job>, HttpProblem> {
         let Some(id) = RunId::parse(id) else { return Ok(None) };
         let Some(record) = self.worker.records.get(id.as_str()).await? else { return Ok(None) };
         self.with_runs(record).await.map(Some)
     }
 
     /// The jobs that have not ended, oldest first.
-    pub async fn open(&self) -> Result<Vec<Job>, Problem> {
+    pub async fn open(&self) -> Result<Vec<Job>, HttpProblem> {
         let mut all = Vec::new();
         for record in self.unended().await? {
             all.push(self.with_runs(record).await?);
@@ -302,22 +303,22 @@ impl Jobs {
     }
 
     /// The runs of the jobs that have not ended.
-    pub async fn attended(&self) -> Result<Vec<RunId>, Problem> {
+    pub async fn attended(&self) -> Result<Vec<RunId>, HttpProblem> {
         Ok(self.unended().await?.into_iter().filter_map(|record| record.run).collect())
     }
 
     /// The checks of schedules that could not start the last time, each with the reason.
-    pub async fn failing_schedules(&self) -> Result<Vec<(String, String)>, Problem> {
+    pub async fn failing_schedules(&self) -> Result<Vec<(String, String)>, HttpProblem> {
         Ok(failures::read(&self.worker.records, &self.schedules.current(), &self.worker.launcher.folder).await?)
     }
 
-    async fn unended(&self) -> Result<Vec<Record>, Problem> {
+    async fn unended(&self) -> Result<Vec<Record>, HttpProblem> {
         let mut all = self.worker.records.open().await?;
         all.retain(|record| record.job.state != JobState::Ended);
         Ok(all)
     }
 
-    async fn with_runs(&self, mut record: Record) -> Result<Job, Problem> {
+    async fn with_runs(&self, mut record: Record) -> Result<Job, HttpProblem> {
         if record.job.state == JobState::Running {
             record.job.runs = Progress::read(&self.worker.records.journal, &record).await?.runs;
         }

@@ -1,6 +1,6 @@
 //! Reads a job's progress from the journal.
 
-use super::job::{Lane, Work};
+use super::job::{JobWork, Lane};
 use super::records::Record;
 use refloat_base::clock::Timestamp;
 use refloat_event::{Event, EventKind, NoteCode, RunMode, Verdict};
@@ -111,7 +111,7 @@ fn stage(events: &[Event], record: &Record) -> (Stage, usize) {
         sessions += usize::from(matches!(event.kind, EventKind::RunResumed(_)));
         stage = match (&event.kind, stage) {
             (_, last @ (Stage::Ended(_) | Stage::TakenOver(_))) => last,
-            (EventKind::RunOpened(_), _) if matches!(record.job.work, Work::Run { .. }) => Stage::Interrupted,
+            (EventKind::RunOpened(_), _) if matches!(record.job.work, JobWork::Run { .. }) => Stage::Interrupted,
             (EventKind::RunResumed(resumed), _) if sessions > record.sessions => {
                 if resumed.job.as_ref() == Some(&label) {
                     Stage::Interrupted

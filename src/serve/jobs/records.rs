@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::job::{Job, JobState, Work, now};
+use super::job::{Job, JobState, JobWork, now};
 use refloat_base::ids::RunId;
 use refloat_journal::{Journal, JournalError};
 
@@ -73,7 +73,7 @@ impl Records {
     pub async fn due(&self) -> Result<Vec<Record>, JournalError> {
         let (mut all, mut busy) = (self.open().await?, HashSet::new());
         all.retain(|Record { job, .. }| match &job.work {
-            Work::Diagnose { inventory, .. } => busy.insert(inventory.clone()) || job.state != JobState::Queued,
+            JobWork::Diagnose { inventory, .. } => busy.insert(inventory.clone()) || job.state != JobState::Queued,
             _ => true,
         });
         Ok(all)
@@ -82,7 +82,7 @@ impl Records {
     /// Whether a job that is still stored has started this run.
     pub async fn has_started(&self, run: &RunId) -> Result<bool, JournalError> {
         let mut all = self.all(OPEN).await?.into_iter().chain(self.all(ENDED).await?);
-        Ok(all.any(|record| record.run.as_ref() == Some(run) && matches!(record.job.work, Work::Run { .. })))
+        Ok(all.any(|record| record.run.as_ref() == Some(run) && matches!(record.job.work, JobWork::Run { .. })))
     }
 
     async fn all(&self, what: &str) -> Result<Vec<Record>, JournalError> {

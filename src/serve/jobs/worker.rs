@@ -11,7 +11,7 @@ use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::child::Launcher;
+use super::child::JobLauncher;
 use super::decide::{self, End, Next};
 use super::diagnoses;
 use super::job::{Job, JobState, Lane, now};
@@ -37,7 +37,7 @@ const STABLE: jiff::SignedDuration = jiff::SignedDuration::from_mins(10);
 
 pub(super) struct Worker {
     pub records: Records,
-    pub launcher: Launcher,
+    pub launcher: JobLauncher,
     pub stopping: CancellationToken,
     pub tasks: TaskTracker,
     lanes: [Semaphore; Lane::ALL.len()],
@@ -54,7 +54,7 @@ struct Delivery {
 }
 
 impl Worker {
-    pub fn new(records: Records, launcher: Launcher, stopping: CancellationToken) -> Self {
+    pub fn new(records: Records, launcher: JobLauncher, stopping: CancellationToken) -> Self {
         let lanes = Lane::ALL.map(|lane| Semaphore::new(launcher.settings.at_once(lane)));
         Self { records, launcher, stopping, tasks: TaskTracker::new(), lanes, taken: Mutex::default() }
     }

@@ -4,7 +4,7 @@ use indexmap::{IndexMap, IndexSet};
 
 use super::changes::{in_groups, meant, unapproved};
 use super::listing::warning;
-use crate::approval_rule::Required;
+use crate::approval_rule::RequiredApprovals;
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::health::area;
 use refloat_base::span::Sources;
@@ -20,7 +20,7 @@ const NAMED: usize = 3;
 /// A warning for each such runbook that `starts` without a rule; for the built-in ones, one for each area.
 pub(super) fn escapes(
     (name, inventory): (&str, &Inventory),
-    rules: &[Required],
+    rules: &[RequiredApprovals],
     runbooks: &[CatalogEntry],
     starts: impl Fn(&CatalogEntry) -> bool,
     sources: &mut Sources,

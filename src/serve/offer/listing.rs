@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use super::choice::RunbookChoice;
 use super::escapes::escapes;
 use super::systems::{InventorySystems, has_hook};
-use crate::approval_rule::Required;
-use crate::settings::Settings;
+use crate::approval_rule::RequiredApprovals;
+use crate::settings::ServeSettings;
 use refloat_base::diag::{Diagnostic, Severity};
 use refloat_base::span::{Sources, Span};
 use refloat_inventory::Inventory;
@@ -17,7 +17,7 @@ use refloat_project::{self as project, ApplicableSurveys, CatalogEntry};
 pub struct OfferTerms {
     inventory: String,
     choice: RunbookChoice,
-    rules: Vec<Required>,
+    rules: Vec<RequiredApprovals>,
     /// Whether the server is expected to watch every cluster.
     watches_all: bool,
     /// The systems that the journal has seen there.
@@ -34,7 +34,7 @@ pub struct InventoryListing {
 }
 
 impl OfferTerms {
-    pub fn new(settings: &Settings, inventory: &str) -> Self {
+    pub fn new(settings: &ServeSettings, inventory: &str) -> Self {
         Self {
             inventory: inventory.to_owned(),
             choice: settings.runbook_choice(),

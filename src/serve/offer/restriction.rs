@@ -8,9 +8,9 @@ use indexmap::IndexSet;
 
 use super::listing::warning;
 use super::systems::InventorySystems;
-use crate::folder::{Entry, Folder};
-use crate::problem::Problem;
-use crate::settings::Settings;
+use crate::folder::{RunbookEntry, ServedFolder};
+use crate::problem::HttpProblem;
+use crate::settings::ServeSettings;
 use refloat_base::diag::Diagnostic;
 use refloat_base::health::area;
 use refloat_project as project;
@@ -27,12 +27,12 @@ pub struct Restriction {
 
 impl Restriction {
     /// None if a runbook may start on an inventory.
-    pub fn of(entry: &Entry, inventory: &str, settings: &Settings, folder: &Folder) -> Option<Self> {
+    pub fn of(entry: &RunbookEntry, inventory: &str, settings: &ServeSettings, folder: &ServedFolder) -> Option<Self> {
         let systems = || folder.systems().iter().flat_map(|(_, systems)| systems.known()).collect();
         is_restricted(entry, inventory, settings).then(|| Self::new(&[area(&entry.name)], settings, systems()))
     }
 
-    fn new(areas: &[&str], settings: &Settings, mut systems: BTreeSet<String>) -> Self {
+    fn new(areas: &[&str], settings: &ServeSettings, mut systems: BTreeSet<String>) -> Self {
         let (rule, has_approvals) = (format!("{{ areas: [ {} ] }}", areas.join(", ")), settings.approvals.is_some());
         systems.extend(areas.iter().copied().map(str::to_owned));
         let libraries = project::libraries().into_iter().map(runbooks_of);
@@ -52,20 +52,29 @@ impl Restriction {
 }
 
 /// Refuses to start a restricted runbook.
-pub fn require_none(entry: &Entry, inventory: &str, settings: &Settings, folder: &Folder) -> Result<(), Problem> {
+pub fn require_none(
+    entry: &RunbookEntry,
+    inventory: &str,
+    settings: &ServeSettings,
+    folder: &ServedFolder,
+) -> Result<(), HttpProblem> {
     let Some(restriction) = Restriction::of(entry, inventory, settings, folder) else { return Ok(()) };
     let why = "it is destructive and built in, and the settings neither name it nor ask for approval";
     let message = format!("{} does not start on {inventory}: {why}; {}", entry.name, restriction.help());
-    Err(Problem::new(StatusCode::FORBIDDEN, message))
+    Err(HttpProblem::new(StatusCode::FORBIDDEN, message))
 }
 
-pub fn is_restricted(entry: &Entry, inventory: &str, settings: &Settings) -> bool {
+pub fn is_restricted(entry: &RunbookEntry, inventory: &str, settings: &ServeSettings) -> bool {
     let is_covered = || settings.approvers(inventory).iter().any(|rule| rule.covers(area(&entry.name)));
     entry.needs_rule() && !is_covered()
 }
 
 /// One warning for all systems whose destructive runbooks do not start. `found` has the systems of each inventory.
-pub fn summary(settings: &Settings, entries: &[Entry], found: &[(String, InventorySystems)]) -> Option<Diagnostic> {
+pub fn summary(
+    settings: &ServeSettings,
+    entries: &[RunbookEntry],
+    found: &[(String, InventorySystems)],
+) -> Option<Diagnostic> {
     let (mut areas, mut inventories, mut all) = (IndexSet::new(), IndexSet::new(), BTreeSet::new());
     for (inventory, systems) in found {
         let known = systems.known();

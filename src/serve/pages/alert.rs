@@ -12,9 +12,9 @@ use super::layout::{Page, post};
 use super::live::{self, Section};
 use super::parts::{self, age, empty, moment, prose, runbook_link, runbook_path, table};
 use crate::alerts::{AlertState, RunbookAlert, alert_path};
-use crate::caller::{Caller, Role};
+use crate::caller::{AccessRole, Caller};
 use crate::jobs::now;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use crate::team::AlertDetails;
 use refloat_base::words::{count, shorten};
 use refloat_journal::ListedRun;
@@ -103,7 +103,7 @@ pub(super) async fn look_again(Path(id): Path<String>, visit: Visit) -> Result<R
     Ok(Redirect::to(&alert_path(&id)))
 }
 
-async fn content(Visit { app, caller, .. }: &Visit, details: &AlertDetails) -> Result<Section, Problem> {
+async fn content(Visit { app, caller, .. }: &Visit, details: &AlertDetails) -> Result<Section, HttpProblem> {
     let (AlertDetails { alert, findings, .. }, now) = (details, now());
     let mut runs = app.recent_runs(caller).await?;
     runs.retain(|run| alert.is_named_in(run.reason.as_deref()));
@@ -143,10 +143,10 @@ fn state(alert: &RunbookAlert, now: Timestamp) -> Markup {
 fn controls(alert: &RunbookAlert, caller: &Caller) -> Markup {
     html! {
         div.actions {
-            @if alert.queued.is_none() && caller.may(Role::Check, &alert.scope()) {
+            @if alert.queued.is_none() && caller.may(AccessRole::Check, &alert.scope()) {
                 (post(caller, &alert_path(&alert.id), &html! { button { "Look again" } }))
             }
-            @if caller.may(Role::Run, &alert.scope()) {
+            @if caller.may(AccessRole::Run, &alert.scope()) {
                 (post(caller, "/dismissals", &html! { (hidden("id", &alert.id)) button { "Dismiss" } }))
             }
         }
@@ -189,7 +189,7 @@ fn next(details: &AlertDetails, findings: &AlertFindings, runs: &[ListedRun], ca
             }
             @if let Some(run) = runs.iter().find(|run| run.state == ListedRun::RUNNING) {
                 a.button href={ "/runs/" (run.run) } { (text(&alert.runbook)) " is running" }
-            } @else if !caller.may(Role::Run, &alert.scope()) {
+            } @else if !caller.may(AccessRole::Run, &alert.scope()) {
                 p.meta { "Starting " (text(&alert.runbook)) " needs the role " code { "run" } "." }
             } @else if alert.params.is_some() {
                 (post(caller, "/plans", &html! {

@@ -14,8 +14,8 @@ use super::live::{self, Section};
 use super::parts::{self, empty, prose, risk, run_link, runbook_link};
 use super::plan::plan;
 use crate::caller::Caller;
-use crate::problem::Problem;
-use crate::team::{Cluster, NewVote};
+use crate::problem::HttpProblem;
+use crate::team::{NewVote, ServedCluster};
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::health::AdvisedRecovery;
 use refloat_base::words::count;
@@ -51,7 +51,7 @@ pub(super) async fn state_updates(Path(run): Path<String>, visit: Visit) -> Resp
 }
 
 /// The present state of the clusters of a run, which may have changed since it asked.
-async fn states(Visit { app, caller, .. }: &Visit, id: &str) -> Result<Section, Problem> {
+async fn states(Visit { app, caller, .. }: &Visit, id: &str) -> Result<Section, HttpProblem> {
     let clusters = app.clusters_of(caller, &app.run(caller, id).await?).await?;
     let body = html! {
         @for one in &clusters {
@@ -71,7 +71,7 @@ pub(super) async fn vote(Path(run): Path<String>, visit: Visit) -> Result<Redire
         vote @ ("approve" | "refuse") => {
             app.vote(caller, &run, NewVote { question, approved: vote == "approve", reason }).await
         }
-        _ => Err(Problem::invalid("choose Approve or Refuse")),
+        _ => Err(HttpProblem::invalid("choose Approve or Refuse")),
     };
     match voted {
         // show that the vote counted, and which approvals are missing
@@ -85,7 +85,7 @@ pub(super) async fn vote(Path(run): Path<String>, visit: Visit) -> Result<Redire
     }
 }
 
-async fn waiting(visit: &Visit) -> Result<Section, Problem> {
+async fn waiting(visit: &Visit) -> Result<Section, HttpProblem> {
     let all = visit.app.approvals(&visit.caller).await?;
     let body = html! {
         @for gate in all.waiting.iter().map(|pending| &pending.gate) {
@@ -107,7 +107,7 @@ async fn waiting(visit: &Visit) -> Result<Section, Problem> {
     Ok(Section::new("approvals", &body))
 }
 
-async fn page(visit @ Visit { app, caller, .. }: &Visit, id: &str, reason: &str) -> Result<Page, Problem> {
+async fn page(visit @ Visit { app, caller, .. }: &Visit, id: &str, reason: &str) -> Result<Page, HttpProblem> {
     let (run, states) = (app.run(caller, id).await?, states(visit, id).await?);
     let body = match app.approval(caller, id).await {
         Ok(pending) => html! {
@@ -132,7 +132,7 @@ async fn page(visit @ Visit { app, caller, .. }: &Visit, id: &str, reason: &str)
 }
 
 /// What the run will do, in one line: by its own question, by the diagnosis that has proposed it, or by its name.
-fn lead(gate: &ApprovalView, clusters: &[Cluster]) -> Markup {
+fn lead(gate: &ApprovalView, clusters: &[ServedCluster]) -> Markup {
     if let Some(asked) = gate.own_words().lines().next().filter(|_| !gate.by_rule) {
         return markdown::first_line(asked, &gate.markdown);
     }

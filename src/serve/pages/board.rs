@@ -13,9 +13,9 @@ use super::layout::{Page, post};
 use super::live::{self, Section};
 use super::parts::{self, empty, prose};
 use super::readiness::rows;
-use crate::caller::{Caller, Role, Scope};
-use crate::jobs::{JobState, Work};
-use crate::problem::Problem;
+use crate::caller::{AccessRole, AccessScope, Caller};
+use crate::jobs::{JobState, JobWork};
+use crate::problem::HttpProblem;
 use crate::team::{Board, BoardRow, NewDiagnosis};
 use refloat_journal::{ListFilter, ListedRun};
 use refloat_report::html::{section, text};
@@ -56,13 +56,13 @@ pub(super) async fn dismiss(Visit { app, caller, fields }: Visit) -> Result<Redi
     Ok(Redirect::to("/"))
 }
 
-async fn content(Visit { app, caller, fields }: &Visit, board: &Board) -> Result<Section, Problem> {
+async fn content(Visit { app, caller, fields }: &Visit, board: &Board) -> Result<Section, HttpProblem> {
     let running =
         app.runs(caller, ListFilter { states: vec![ListedRun::RUNNING.to_owned()], ..ListFilter::default() }).await?;
     let jobs = app.open_jobs(caller).await?;
     let now = html! {
         (parts::runs(&app.folder, &running, false))
-        @for job in jobs.iter().filter(|job| job.runs.is_empty() || matches!(job.work, Work::Diagnose { .. })) {
+        @for job in jobs.iter().filter(|job| job.runs.is_empty() || matches!(job.work, JobWork::Diagnose { .. })) {
             p.job {
                 a href={ "/jobs/" (job.id) } { (text(&super::job::title(job))) } " by " (text(&job.by))
                 @if job.state == JobState::Queued { " is queued" } @else { " has started" }
@@ -133,7 +133,8 @@ fn filters(rows: &[&BoardRow], fields: &Fields) -> Markup {
 }
 
 fn buttons(board: &Board, caller: &Caller) -> Markup {
-    let allowed = board.rows.iter().filter(|row| caller.may(Role::Check, &Scope::on(&row.runbook, &row.inventory)));
+    let allowed =
+        board.rows.iter().filter(|row| caller.may(AccessRole::Check, &AccessScope::on(&row.runbook, &row.inventory)));
     let inventories: IndexSet<&str> = allowed.map(|row| row.inventory.as_str()).collect();
     let buttons = html! {
         div.actions {

@@ -2,7 +2,7 @@
 
 use indexmap::IndexSet;
 
-use crate::team::{Board, BoardRun, Cluster};
+use crate::team::{Board, BoardRun, ServedCluster};
 use refloat_base::health::AdvisedRecovery;
 
 /// Open duties on servers that can be reached.
@@ -12,7 +12,7 @@ pub(super) struct DueDuties<'a> {
 }
 
 impl<'a> DueDuties<'a> {
-    pub fn of(cluster: &'a Cluster, board: &'a Board) -> Option<Self> {
+    pub fn of(cluster: &'a ServedCluster, board: &'a Board) -> Option<Self> {
         let back = &cluster.reading.as_ref().filter(|reading| cluster.duties > 0 && !reading.back.is_empty())?.back;
         let is_here =
             |one: &&BoardRun| one.inventory.as_ref().is_some_and(|on| cluster.is_hit_by(&one.run.runbook, on));

@@ -10,9 +10,9 @@ use super::grid::{grid, lasting};
 use super::layout::post;
 use super::parts::{self, age, prose, run_link};
 use crate::app::App;
-use crate::caller::{Caller, Role, Scope};
+use crate::caller::{AccessRole, AccessScope, Caller};
 use crate::jobs::FiringAlerts;
-use crate::team::{Alarm, AlarmKind, Awaited, Board, BoardRow, BoardRun, Cluster, Finding};
+use crate::team::{Alarm, AlarmKind, AwaitedInput, Board, BoardFinding, BoardRow, BoardRun, ServedCluster};
 use refloat_base::health::{AdvisedRecovery, DiagnosedState, Health, area, service};
 use refloat_base::words::count;
 use refloat_journal::ListedRun;
@@ -105,7 +105,7 @@ impl Lead<'_> {
     pub fn open_runs<'c>(
         &self,
         such: impl Fn(&&BoardRun) -> bool,
-        shown: impl IntoIterator<Item = &'c Cluster>,
+        shown: impl IntoIterator<Item = &'c ServedCluster>,
     ) -> Markup {
         let led: Vec<_> =
             shown.into_iter().filter_map(|one| Some(DueDuties::of(one, self.board)?.run.run.run.clone())).collect();
@@ -117,7 +117,7 @@ impl Lead<'_> {
         }
     }
 
-    fn finding(&self, Finding { inventory, checked, run, found }: &Finding) -> Markup {
+    fn finding(&self, BoardFinding { inventory, checked, run, found }: &BoardFinding) -> Markup {
         let (mark, survey) = (Mark::from(found.state), &found.survey);
         html! {
             section.card {
@@ -178,7 +178,7 @@ impl Lead<'_> {
                         @if !is_explained { p { "The checks have found no cause so far." } }
                         p.meta { @if let Some(cause) = cause { (text(cause)) " · " } (self.when(*received)) }
                     }
-                    @if runbooks.iter().all(|name| self.caller.may(Role::Run, &Scope::on(name, inventory))) { (self.dismiss(id, "Dismiss")) }
+                    @if runbooks.iter().all(|name| self.caller.may(AccessRole::Run, &AccessScope::on(name, inventory))) { (self.dismiss(id, "Dismiss")) }
                 }
             }
         }
@@ -188,7 +188,7 @@ impl Lead<'_> {
         html! {
             div.advice data-key=(one.id) {
                 div { p { b { (prose(&one.subject)) } } p.lines { (prose(&one.text)) } }
-                @if one.dismissible && self.caller.may(Role::Run, &Scope::everywhere()) { (self.dismiss(&one.id, "Dismiss")) }
+                @if one.dismissible && self.caller.may(AccessRole::Run, &AccessScope::everywhere()) { (self.dismiss(&one.id, "Dismiss")) }
             }
         }
     }
@@ -240,7 +240,7 @@ impl Lead<'_> {
         html! {
             @if let Some(run) = self.running.iter().find(is_same) {
                 a.button href={ "/runs/" (run.run) } { (text(runbook)) " is running" }
-            } @else if !self.caller.may(Role::Run, &Scope::on(runbook, inventory)) {
+            } @else if !self.caller.may(AccessRole::Run, &AccessScope::on(runbook, inventory)) {
                 p.meta { "Starting " (text(runbook)) " needs the role " code { "run" } "." }
             } @else if self.board.restricted.iter().any(|(name, on)| name == runbook && on == inventory) {
                 div {
@@ -272,7 +272,7 @@ impl Lead<'_> {
 
     fn duties_button(&self, BoardRun { run, .. }: &BoardRun, look: &str) -> Markup {
         let label =
-            if self.caller.may(Role::Run, &self.app.scope(run)) { "Finish the duties" } else { "See the duties" };
+            if self.caller.may(AccessRole::Run, &self.app.scope(run)) { "Finish the duties" } else { "See the duties" };
         html! { a.button.(look) href={ "/runs/" (run.run) "#duties" } { (label) } }
     }
 
@@ -283,19 +283,19 @@ impl Lead<'_> {
                 (self.about(one))
                 p {
                     @match one.waits_for {
-                        Some(Awaited::Answer) => (badge(Mark::Ask, "waits for an answer")),
-                        Some(Awaited::Approval) => (badge(Mark::Ask, "waits for approval")),
+                        Some(AwaitedInput::Answer) => (badge(Mark::Ask, "waits for an answer")),
+                        Some(AwaitedInput::Approval) => (badge(Mark::Ask, "waits for approval")),
                         None => { (parts::state(run)) @if let Some(why) = &run.failure { " " (text(why)) } },
                     }
                 }
             }
             div.actions {
-                @if one.waits_for == Some(Awaited::Approval) {
+                @if one.waits_for == Some(AwaitedInput::Approval) {
                     a.button href={ "/approvals/" (run.run) } { "Open the approval" }
                 } @else {
                     a.button href={ "/runs/" (run.run) } { "Open the run" }
                 }
-                @if one.waits_for.is_none() && self.caller.may(Role::Run, &self.app.scope(run)) {
+                @if one.waits_for.is_none() && self.caller.may(AccessRole::Run, &self.app.scope(run)) {
                     (post(self.caller, "/dismissals", &html! { (hidden("run", run.run.as_str())) button { "Dismiss" } }))
                 }
             }

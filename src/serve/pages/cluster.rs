@@ -11,9 +11,9 @@ use super::layout::{Page, post};
 use super::live::{self, Section};
 use super::parts::{self, age, moment, table};
 use super::{grid, readiness, risks};
-use crate::caller::Role;
-use crate::problem::Problem;
-use crate::team::{Board, Cluster, NewMute};
+use crate::caller::AccessRole;
+use crate::problem::HttpProblem;
+use crate::team::{Board, NewMute, ServedCluster};
 use refloat_base::clock::Timestamp;
 use refloat_base::health::{Health, area};
 use refloat_journal::{ListFilter, ListedRun};
@@ -45,20 +45,20 @@ pub(super) async fn mute(visit: Visit) -> Result<Redirect, Page> {
     }
 }
 
-fn find<'a>(board: &'a Board, fields: &Fields) -> Result<&'a Cluster, Problem> {
+fn find<'a>(board: &'a Board, fields: &Fields) -> Result<&'a ServedCluster, HttpProblem> {
     let found = board.cluster(fields.text("inventory"), fields.text("survey"));
-    found.ok_or_else(|| Problem::not_found("this server has no such cluster, or you have no role for it"))
+    found.ok_or_else(|| HttpProblem::not_found("this server has no such cluster, or you have no role for it"))
 }
 
-fn incident_path(one: &Cluster, at: Timestamp) -> String {
+fn incident_path(one: &ServedCluster, at: Timestamp) -> String {
     address("/incident", [("inventory", &*one.inventory), ("survey", &*one.survey), ("at", &at.0.to_string())])
 }
 
-fn names(one: &Cluster) -> Markup {
+fn names(one: &ServedCluster) -> Markup {
     html! { (hidden("inventory", &one.inventory)) (hidden("survey", &one.survey)) }
 }
 
-async fn page(visit: &Visit) -> Result<Page, Problem> {
+async fn page(visit: &Visit) -> Result<Page, HttpProblem> {
     let Visit { app, caller, fields } = visit;
     let board = app.board(caller).await?;
     let one = find(&board, fields)?;
@@ -74,11 +74,11 @@ async fn page(visit: &Visit) -> Result<Page, Problem> {
     let body = html! {
         header.heading {
             h1 { (text(&one.name())) }
-            @if caller.may(Role::Check, &one.scope()) {
+            @if caller.may(AccessRole::Check, &one.scope()) {
                 (post(caller, "/diagnoses", &html! { (names(one)) (hidden("area", area(&one.survey))) div.actions { button { "Diagnose" } } }))
             }
         }
-        @if caller.may(Role::Run, &one.scope()) {
+        @if caller.may(AccessRole::Run, &one.scope()) {
             details.unfold #mute open[fields.get("duration").is_some()] { summary { "Mute…" } (post(caller, "/mutes", &mute)) }
         }
         (content)
@@ -87,7 +87,11 @@ async fn page(visit: &Visit) -> Result<Page, Problem> {
         .live(address("/live/cluster", [("inventory", &*one.inventory), ("survey", &*one.survey)])))
 }
 
-async fn content(Visit { app, caller, .. }: &Visit, board: &Board, one: &Cluster) -> Result<Section, Problem> {
+async fn content(
+    Visit { app, caller, .. }: &Visit,
+    board: &Board,
+    one: &ServedCluster,
+) -> Result<Section, HttpProblem> {
     let mut runs = app.runs_on(caller, ListFilter::real_runs(), Some(&one.inventory)).await?;
     runs.retain(|run| one.is_hit_by(&run.runbook, &one.inventory));
     let running: Vec<ListedRun> = runs.iter().filter(|run| run.state == ListedRun::RUNNING).cloned().collect();
@@ -122,8 +126,8 @@ async fn content(Visit { app, caller, .. }: &Visit, board: &Board, one: &Cluster
     Ok(Section::new("cluster", &body))
 }
 
-fn state(lead: &Lead<'_>, one: &Cluster) -> Markup {
-    let (mark, may_run) = (grid::mark(one), lead.caller.may(Role::Run, &one.scope()));
+fn state(lead: &Lead<'_>, one: &ServedCluster) -> Markup {
+    let (mark, may_run) = (grid::mark(one), lead.caller.may(AccessRole::Run, &one.scope()));
     html! {
         section.card #state {
             div.banner.(tone(mark)) {

@@ -9,7 +9,7 @@ use super::feed::off_thread;
 use super::form::Visit;
 use super::layout::Page;
 use super::parts::{empty, moment, run_link};
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use refloat_journal::ListFilter;
 use refloat_report::html::{badge, section, text};
 use refloat_report::{load_view, took};
@@ -38,7 +38,7 @@ pub(super) async fn show(Visit { app, caller, fields }: Visit) -> Result<Page, P
             [earlier.run, later.run]
         }
         _ => {
-            let problem = Problem::invalid(format!("expected one or two runs, got {}", ids.len()));
+            let problem = HttpProblem::invalid(format!("expected one or two runs, got {}", ids.len()));
             return Err(nothing("Go back, and select one or two runs.").refused(problem));
         }
     };

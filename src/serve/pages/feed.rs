@@ -18,7 +18,7 @@ use super::run_output;
 use super::run_sections::{self, Sections};
 use crate::app::App;
 use crate::folder::blocking;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use refloat_base::ids::RunId;
 use refloat_base::sync::Mutex;
 use refloat_base::task;
@@ -73,7 +73,7 @@ impl Live {
     }
 }
 
-type Rendered = Result<Arc<Frame>, Problem>;
+type Rendered = Result<Arc<Frame>, HttpProblem>;
 
 /// The start time and result of the last poll of a run.
 type Latest = Option<(Instant, Rendered)>;
@@ -152,7 +152,7 @@ async fn look(app: Arc<App>, run: RunId, last: Option<Arc<Frame>>) -> Rendered {
     Ok(Arc::new(Frame { recorded, sections, progress, live, status, next }))
 }
 
-async fn has_changed(app: &App, run: &RunId, known: &RecordedRun) -> Result<bool, Problem> {
+async fn has_changed(app: &App, run: &RunId, known: &RecordedRun) -> Result<bool, HttpProblem> {
     let report = known.report();
     Ok(app.journal.alive(run).await? != (report.status == RunStatus::Alive)
         || app.journal.has_events_after(run, report.state.last_seq()).await?)
@@ -161,9 +161,9 @@ async fn has_changed(app: &App, run: &RunId, known: &RecordedRun) -> Result<bool
 /// Reads and renders a run, which can take long, without holding up other requests.
 pub(super) async fn off_thread<T: Send + 'static>(
     app: &App,
-    work: impl Future<Output = Result<T, Problem>> + Send + 'static,
-) -> Result<T, Problem> {
+    work: impl Future<Output = Result<T, HttpProblem>> + Send + 'static,
+) -> Result<T, HttpProblem> {
     let (runtime, stopping) = (Handle::current(), app.stopping.clone());
     let done = blocking(move || runtime.block_on(stopping.run_until_cancelled(work))).await?;
-    done.unwrap_or_else(|| Err(Problem::unavailable("the server is stopping")))
+    done.unwrap_or_else(|| Err(HttpProblem::unavailable("the server is stopping")))
 }

@@ -12,7 +12,7 @@ use url::form_urlencoded::Serializer;
 use super::layout::Page;
 use crate::app::App;
 use crate::caller::Caller;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use refloat_report::html::text;
 use refloat_view::PARAM_FIELD;
 
@@ -28,11 +28,11 @@ impl FromRequest<Arc<App>> for Visit {
 
     async fn from_request(request: Request, app: &Arc<App>) -> Result<Self, Page> {
         let caller = request.extensions().get::<Caller>().cloned();
-        let caller = caller.ok_or_else(|| Problem::new(StatusCode::UNAUTHORIZED, "log in first"))?;
+        let caller = caller.ok_or_else(|| HttpProblem::new(StatusCode::UNAUTHORIZED, "log in first"))?;
         let sent = Form::<Vec<(String, String)>>::from_request(request, app).await;
-        let Form(mut fields) = sent.map_err(|error| Problem::new(error.status(), error.body_text()))?;
+        let Form(mut fields) = sent.map_err(|error| HttpProblem::new(error.status(), error.body_text()))?;
         if fields.iter().any(|(name, value)| name.contains('\0') || value.contains('\0')) {
-            return Err(Problem::invalid("a field cannot contain NUL").into());
+            return Err(HttpProblem::invalid("a field cannot contain NUL").into());
         }
         fields.retain(|(name, value)| name != "csrf" && !value.is_empty());
         Ok(Self { app: Arc::clone(app), caller, fields: Fields::joined(fields) })

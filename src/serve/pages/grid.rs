@@ -8,7 +8,7 @@ use maud::{Markup, html};
 
 use super::board_fences::DueDuties;
 use super::parts::{age, moment, relative};
-use crate::team::{Board, BoardRow, Cluster};
+use crate::team::{Board, BoardRow, ServedCluster};
 use refloat_base::health::{Health, service};
 use refloat_base::words::clip;
 use refloat_project as project;
@@ -37,7 +37,7 @@ pub(super) fn grid(board: &Board) -> Markup {
     }
 }
 
-fn cell(one: &Cluster, board: &Board) -> Markup {
+fn cell(one: &ServedCluster, board: &Board) -> Markup {
     let rank = if one.is_in_trouble() {
         one.state().map_or("", Health::word)
     } else if one.is_fine() {
@@ -63,12 +63,12 @@ fn cell(one: &Cluster, board: &Board) -> Markup {
 }
 
 /// An old reading is never green.
-pub(super) fn mark(one: &Cluster) -> Mark {
+pub(super) fn mark(one: &ServedCluster) -> Mark {
     one.state().filter(|_| one.is_in_trouble() || !one.outdated).map_or(Mark::Doubt, Mark::from)
 }
 
 /// The time for which trouble has lasted.
-pub(super) fn lasting(one: &Cluster, now: Timestamp) -> Markup {
+pub(super) fn lasting(one: &ServedCluster, now: Timestamp) -> Markup {
     let since = one
         .reading
         .as_ref()
@@ -82,7 +82,7 @@ pub(super) fn lasting(one: &Cluster, now: Timestamp) -> Markup {
 }
 
 /// The state, with the time that trouble has lasted, or else with the age of the reading.
-pub(super) fn state(one: &Cluster, now: Timestamp) -> Markup {
+pub(super) fn state(one: &ServedCluster, now: Timestamp) -> Markup {
     html! {
         (badge(mark(one), one.state().map_or("never checked", Health::word)))
         (lasting(one, now))
@@ -91,7 +91,7 @@ pub(super) fn state(one: &Cluster, now: Timestamp) -> Markup {
     }
 }
 
-pub(super) fn mute(one: &Cluster) -> Markup {
+pub(super) fn mute(one: &ServedCluster) -> Markup {
     html! {
         @if let Some(mute) = &one.mute {
             span.meta.muted { "Muted by " (text(&mute.by)) " until " (moment(mute.until)) @if mute.except_outage { ", except for an outage" } ": " (text(&clip(&mute.reason))) }
@@ -100,7 +100,7 @@ pub(super) fn mute(one: &Cluster) -> Markup {
 }
 
 /// The runbooks that apply to a cluster. Its survey and other inner ones show only if they are invalid.
-pub(super) fn runbooks<'a>(one: &Cluster, board: &'a Board) -> Vec<&'a BoardRow> {
+pub(super) fn runbooks<'a>(one: &ServedCluster, board: &'a Board) -> Vec<&'a BoardRow> {
     let is_invalid = |row: &BoardRow| row.last.as_ref().is_some_and(|last| last.state == Readiness::Invalid);
     let own = board
         .rows
@@ -110,7 +110,7 @@ pub(super) fn runbooks<'a>(one: &Cluster, board: &'a Board) -> Vec<&'a BoardRow>
 }
 
 /// In trouble, only the recommended recovery counts.
-fn readiness(one: &Cluster, board: &Board) -> Markup {
+fn readiness(one: &ServedCluster, board: &Board) -> Markup {
     let best = one.found.iter().flat_map(|found| &found.recoveries).next();
     let rows: Vec<&BoardRow> = runbooks(one, board).into_iter().filter(|row| !row.read_only).collect();
     let checks: Vec<_> = rows.iter().filter_map(|row| row.last.as_ref()).collect();

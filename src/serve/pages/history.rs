@@ -8,8 +8,8 @@ use super::form::{Fields, Visit, hidden};
 use super::layout::Page;
 use super::parts::{self, empty, moment, run_link, runbook_link, table};
 use crate::app::App;
-use crate::problem::Problem;
-use crate::team::Act;
+use crate::problem::HttpProblem;
+use crate::team::AuditEntry;
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
 use refloat_base::words::count;
@@ -66,7 +66,7 @@ pub(super) async fn acts(Visit { app, caller, fields }: Visit) -> Page {
     page("Acts", &search, found.map(|all| act_list(&all, &fields)))
 }
 
-fn page(tab: &str, search: &Markup, found: Result<Markup, Problem>) -> Page {
+fn page(tab: &str, search: &Markup, found: Result<Markup, HttpProblem>) -> Page {
     let body = html! {
         h1 { "History" }
         nav.tabs aria-label="History" {
@@ -92,7 +92,7 @@ fn scope(fields: &Fields) -> Markup {
     }
 }
 
-fn filter(fields: &Fields) -> Result<ListFilter, Problem> {
+fn filter(fields: &Fields) -> Result<ListFilter, HttpProblem> {
     let zone = fields.get("zone").and_then(|name| TimeZone::get(name).ok()).unwrap_or(TimeZone::UTC);
     let (mode, drill) = match fields.get("kind") {
         // checks would bury the runs, but only they have these states
@@ -100,7 +100,7 @@ fn filter(fields: &Fields) -> Result<ListFilter, Problem> {
         None | Some("all") => (None, None),
         Some("check") => (Some(RunMode::Check), None),
         Some(kind @ ("run" | "drill")) => (Some(RunMode::Run), Some(kind == "drill")),
-        Some(other) => return Err(Problem::invalid(format!("expected run, check, drill or all, got `{other}`"))),
+        Some(other) => return Err(HttpProblem::invalid(format!("expected run, check, drill or all, got `{other}`"))),
     };
     Ok(ListFilter {
         runbook: fields.owned("runbook"),
@@ -116,10 +116,10 @@ fn filter(fields: &Fields) -> Result<ListFilter, Problem> {
 }
 
 /// The start of the day that is `after` days later than `day`.
-fn midnight(day: &str, after: i32, zone: &TimeZone) -> Result<Timestamp, Problem> {
+fn midnight(day: &str, after: i32, zone: &TimeZone) -> Result<Timestamp, HttpProblem> {
     let date = day.parse::<Date>().and_then(|date| date.checked_add(jiff::Span::new().days(after)));
     let start = date.and_then(|date| date.to_zoned_datetime(zone.clone()));
-    let start = start.map_err(|_| Problem::invalid(format!("expected a day such as 2026-11-30, got `{day}`")))?;
+    let start = start.map_err(|_| HttpProblem::invalid(format!("expected a day such as 2026-11-30, got `{day}`")))?;
     Ok(Timestamp(start.timestamp().as_millisecond()))
 }
 
@@ -171,9 +171,9 @@ fn chart(times: &RecoveryTimes) -> Markup {
     html! { section { h2 { (runbook_link(&times.runbook)) } (table("times", &["Month", "Median", "Slowest", "Median and slowest"], &rows)) } }
 }
 
-fn act_list(all: &[Act], fields: &Fields) -> Markup {
+fn act_list(all: &[AuditEntry], fields: &Fields) -> Markup {
     let skip: usize = fields.text("skip").parse().unwrap_or(0);
-    let found: Vec<&Act> =
+    let found: Vec<&AuditEntry> =
         all.iter().filter(|act| act.by.contains(fields.text("by").trim())).skip(skip).take(ROWS + 1).collect();
     if found.is_empty() {
         return empty(

@@ -6,7 +6,7 @@ use maud::html;
 
 use super::form::{Visit, address};
 use super::layout::Page;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use refloat_base::clock::Timestamp;
 use refloat_report::html::text;
 use refloat_report::incident;
@@ -32,7 +32,7 @@ pub(super) async fn download(visit: Visit) -> Result<Response, Page> {
     Ok(([(header::CONTENT_DISPOSITION, name)], Html(incident::html(&view).0)).into_response())
 }
 
-async fn find(Visit { app, caller, fields }: &Visit) -> Result<IncidentView, Problem> {
+async fn find(Visit { app, caller, fields }: &Visit) -> Result<IncidentView, HttpProblem> {
     if let Some(run) = fields.get("run") {
         return app.incident_of_run(caller, run).await;
     }

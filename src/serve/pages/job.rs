@@ -10,8 +10,8 @@ use super::form::Visit;
 use super::layout::{Page, post};
 use super::live::{self, Section};
 use super::parts::{self, moment};
-use crate::jobs::{Job, JobState, Work};
-use crate::problem::Problem;
+use crate::jobs::{Job, JobState, JobWork};
+use crate::problem::HttpProblem;
 use refloat_base::reason::ReasonCode;
 use refloat_base::words::count;
 use refloat_journal::ListedRun;
@@ -48,7 +48,7 @@ pub(super) async fn cancel(Path(id): Path<String>, visit: Visit) -> Result<Redir
     Ok(Redirect::to(&format!("/jobs/{id}")))
 }
 
-async fn load(Visit { app, caller, .. }: &Visit, id: &str) -> Result<(Job, Vec<ListedRun>), Problem> {
+async fn load(Visit { app, caller, .. }: &Visit, id: &str) -> Result<(Job, Vec<ListedRun>), HttpProblem> {
     let (job, mut runs) = (app.job(caller, id).await?, Vec::new());
     for run in &job.runs {
         match app.run(caller, run).await {
@@ -68,17 +68,17 @@ fn only_run(job: &Job, runs: &[ListedRun]) -> Option<String> {
 
 pub(super) fn title(job: &Job) -> String {
     let kind = match &job.work {
-        Work::Diagnose { inventory, cause, .. } => {
+        JobWork::Diagnose { inventory, cause, .. } => {
             return format!(
                 "Diagnosis of {inventory}{}",
                 cause.as_ref().map_or_else(String::new, |why| format!(" ({why})"))
             );
         }
-        Work::Check { .. } => "Check",
-        Work::Drill { .. } => "Drill",
-        Work::Run { .. } | Work::Resume { .. } => "Run",
-        Work::Undo { .. } => "Undo",
-        Work::Duty { .. } => "Duties",
+        JobWork::Check { .. } => "Check",
+        JobWork::Drill { .. } => "Drill",
+        JobWork::Run { .. } | JobWork::Resume { .. } => "Run",
+        JobWork::Undo { .. } => "Undo",
+        JobWork::Duty { .. } => "Duties",
     };
     match job.work.runbooks() {
         [one] => format!("{kind} of {one}"),
@@ -86,14 +86,14 @@ pub(super) fn title(job: &Job) -> String {
     }
 }
 
-async fn content(Visit { app, caller, .. }: &Visit, job: &Job, runs: &[ListedRun]) -> Result<Section, Problem> {
+async fn content(Visit { app, caller, .. }: &Visit, job: &Job, runs: &[ListedRun]) -> Result<Section, HttpProblem> {
     let may_cancel = app.may_cancel_job(caller, job).await?;
     let (mark, words) = match (job.state, job.exit) {
         (JobState::Queued, _) => (Mark::Start, "Queued".to_owned()),
         (JobState::Running, _) => (Mark::Start, "Running".to_owned()),
         (JobState::Ended, Some(0)) => (Mark::Good, "Done".to_owned()),
         (JobState::Ended, _) if job.code == Some(ReasonCode::Cancelled) => (Mark::Skip, "Cancelled".to_owned()),
-        (JobState::Ended, Some(1)) if matches!(job.work, Work::Check { .. } | Work::Diagnose { .. }) => {
+        (JobState::Ended, Some(1)) if matches!(job.work, JobWork::Check { .. } | JobWork::Diagnose { .. }) => {
             (Mark::Bad, "Ended: not all are ready".to_owned())
         }
         (JobState::Ended, Some(exit)) => (Mark::Bad, format!("Ended with exit code {exit}")),
@@ -114,7 +114,7 @@ async fn content(Visit { app, caller, .. }: &Visit, job: &Job, runs: &[ListedRun
             }
             @if let Some(error) = &job.error { p { code { (text(error)) } } }
             @if may_cancel {
-                @let kind = if matches!(job.work, Work::Drill { .. }) { "drill" } else { "job" };
+                @let kind = if matches!(job.work, JobWork::Drill { .. }) { "drill" } else { "job" };
                 (post(caller, &format!("/jobs/{}/cancel", job.id), &html! { div.way { button.danger { "Cancel the " (kind) } } }))
             }
         }

@@ -11,7 +11,7 @@ use maud::{DOCTYPE, Markup, html};
 use super::parts::prose;
 use crate::app::App;
 use crate::caller::Caller;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use refloat_report::html::text;
 
 /// The content of a page. [`lay_out`] makes a document of it.
@@ -21,7 +21,7 @@ pub(super) struct Page {
     body: Markup,
     /// The address of its updates.
     live: Option<String>,
-    problem: Option<Problem>,
+    problem: Option<HttpProblem>,
 }
 
 impl Page {
@@ -34,13 +34,13 @@ impl Page {
     }
 
     /// With the reason why its form was refused.
-    pub fn refused(self, problem: Problem) -> Self {
+    pub fn refused(self, problem: HttpProblem) -> Self {
         Self { problem: Some(problem), ..self }
     }
 }
 
-impl From<Problem> for Page {
-    fn from(problem: Problem) -> Self {
+impl From<HttpProblem> for Page {
+    fn from(problem: HttpProblem) -> Self {
         let title = match problem.status {
             StatusCode::NOT_FOUND => "Not found",
             StatusCode::FORBIDDEN => "Not allowed",
@@ -63,7 +63,7 @@ impl IntoResponse for Page {
 pub(super) async fn lay_out(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
     let (caller, path) = (request.extensions().get::<Caller>().cloned(), request.uri().path().to_owned());
     let mut response = if path.contains("%00") {
-        Page::from(Problem::invalid("an address cannot contain NUL")).into_response()
+        Page::from(HttpProblem::invalid("an address cannot contain NUL")).into_response()
     } else {
         next.run(request).await
     };

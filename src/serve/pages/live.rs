@@ -24,7 +24,7 @@ use tokio::time::{Instant, sleep};
 
 use super::form::Visit;
 use crate::app::App;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 
 const HEARTBEAT: Duration = Duration::from_secs(5);
 
@@ -56,7 +56,7 @@ impl Render for Section {
 }
 
 /// All sections of a page at one moment.
-pub(super) type Update = Result<Vec<Section>, Problem>;
+pub(super) type Update = Result<Vec<Section>, HttpProblem>;
 
 /// The state already sent to one reader.
 #[derive(Default)]
@@ -100,7 +100,7 @@ pub(super) fn respond(app: &App, updates: impl Stream<Item = Update> + Send + 's
 /// The updates of a small page that differs for each caller: it is rendered again after each pause.
 pub(super) fn poll<F>(visit: Visit, pause: Duration, render: impl Fn(Arc<Visit>) -> F + Send + 'static) -> Response
 where
-    F: Future<Output = Result<Section, Problem>> + Send + 'static,
+    F: Future<Output = Result<Section, HttpProblem>> + Send + 'static,
 {
     let (app, visit) = (Arc::clone(&visit.app), Arc::new(visit));
     let ticks = stream::iter([Duration::ZERO]).chain(stream::repeat(pause)).then(sleep);

@@ -39,7 +39,7 @@ use axum::routing::{get, post};
 use axum::{Extension, Router, middleware};
 
 use super::app::App;
-use super::problem::Problem;
+use super::problem::HttpProblem;
 use refloat_report::html::STYLESHEET;
 
 use layout::Page;
@@ -86,9 +86,12 @@ pub(super) fn routes(app: &Arc<App>) -> Router {
         )
         .route("/assets/live.js", get(|| async { asset("text/javascript", include_str!("live.js").to_owned()) }))
         .route("/assets/icon.svg", get(|| async { asset("image/svg+xml", include_str!("icon.svg").to_owned()) }))
-        .fallback(|| async { Page::from(Problem::not_found("there is no page at this address")) })
+        .fallback(|| async { Page::from(HttpProblem::not_found("there is no page at this address")) })
         .method_not_allowed_fallback(|| async {
-            Page::from(Problem::new(StatusCode::METHOD_NOT_ALLOWED, "nothing was done; go back and use the form again"))
+            Page::from(HttpProblem::new(
+                StatusCode::METHOD_NOT_ALLOWED,
+                "nothing was done; go back and use the form again",
+            ))
         })
         .layer(middleware::from_fn_with_state(Arc::clone(app), layout::lay_out))
         .layer(Extension(Arc::new(feed::Feeds::default())))

@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use maud::{Markup, html};
 
-use crate::folder::Folder;
+use crate::folder::ServedFolder;
 use refloat_journal::ListedRun;
 use refloat_report::html::{badge, text};
 use refloat_report::{ago, took, verdict_mark};
@@ -68,7 +68,7 @@ pub(super) fn state(run: &ListedRun) -> Markup {
 }
 
 /// Runs as a table; with `pick`, each has a checkbox.
-pub(super) fn runs(folder: &Folder, all: &[ListedRun], pick: bool) -> Markup {
+pub(super) fn runs(folder: &ServedFolder, all: &[ListedRun], pick: bool) -> Markup {
     let rows = html! {
         @for run in all {
             @let id = run.run.as_str();

@@ -6,7 +6,7 @@ use maud::{Markup, html};
 use super::form::address;
 use super::parts::{relative, run_link, runbook_path, table};
 use crate::alerts::{RunbookAlert, alert_path};
-use crate::team::{Board, BoardRow, Cluster};
+use crate::team::{Board, BoardRow, ServedCluster};
 use refloat_base::words::count;
 use refloat_report::html::{badge, text};
 use refloat_report::{ago, took};
@@ -81,7 +81,7 @@ fn readiness(last: &ReadinessRow, row: &BoardRow, board: &Board) -> Markup {
     let (mark, words) = match last.state {
         _ if is_overtaken => (Mark::Fact, "overtaken by a run"),
         // green would pass for its answer
-        Readiness::Ready if row.read_only && board.cluster_of(row).is_some_and(Cluster::is_in_trouble) => {
+        Readiness::Ready if row.read_only && board.cluster_of(row).is_some_and(ServedCluster::is_in_trouble) => {
             (Mark::Fact, "can start")
         }
         // the symptom has a column of its own

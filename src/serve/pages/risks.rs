@@ -2,18 +2,18 @@
 
 use maud::{Markup, html};
 
-use crate::team::Cluster;
+use crate::team::ServedCluster;
 use refloat_base::health::service;
 use refloat_base::risk::accepting_var;
 use refloat_base::words::count;
 use refloat_report::html::{badge, section, text};
 use refloat_view::Mark;
 
-pub(super) fn are_clear(one: &Cluster) -> bool {
+pub(super) fn are_clear(one: &ServedCluster) -> bool {
     one.found.iter().all(|found| found.risks.is_clear() && found.risks.errors.is_empty())
 }
 
-pub(super) fn pill(one: &Cluster) -> Markup {
+pub(super) fn pill(one: &ServedCluster) -> Markup {
     let open = one.found.iter().flat_map(|found| found.risks.open()).count();
     html! {
         @if open > 0 {
@@ -28,7 +28,7 @@ fn about(code: &str, hosts: &[String]) -> Markup {
     html! { code { (text(code)) } @if !hosts.is_empty() { " on " (text(&hosts.join(", "))) } }
 }
 
-pub(super) fn list(one: &Cluster) -> Markup {
+pub(super) fn list(one: &ServedCluster) -> Markup {
     let Some(risks) = one.found.as_ref().map(|found| &found.risks) else { return Markup::default() };
     let mut found: Vec<_> = risks.found.iter().collect();
     found.sort_by_key(|risk| risk.accepted.is_some());

@@ -14,8 +14,8 @@ use super::form::{Fields, Visit};
 use super::layout::{Page, post};
 use super::live::{self, Section};
 use super::{run_next, run_output};
-use crate::caller::{Caller, Role};
-use crate::problem::Problem;
+use crate::caller::{AccessRole, Caller};
+use crate::problem::HttpProblem;
 use crate::team::{NewAnswer, NewUndo};
 use refloat_report::html::{document, text};
 use refloat_report::load_view;
@@ -57,7 +57,7 @@ pub(super) async fn act(
 }
 
 /// Returns the address to go to next.
-async fn perform(Visit { app, caller, fields }: &Visit, id: &str, act: &str) -> Result<String, Problem> {
+async fn perform(Visit { app, caller, fields }: &Visit, id: &str, act: &str) -> Result<String, HttpProblem> {
     let job = match act {
         "answer" => {
             let question = fields.text("question").parse().unwrap_or_default();
@@ -72,7 +72,7 @@ async fn perform(Visit { app, caller, fields }: &Visit, id: &str, act: &str) -> 
         "undo" => app.undo(caller, id, NewUndo { reason: fields.owned("reason") }).await?,
         "duties" => app.carry_out_duties(caller, id, run_next::duties(fields)).await?,
         "close-duty" => app.close_duties(caller, id, run_next::duties(fields)).await?,
-        _ => return Err(Problem::not_found("there is no form at this address")),
+        _ => return Err(HttpProblem::not_found("there is no form at this address")),
     };
     Ok(format!("/jobs/{}", job.id))
 }
@@ -86,10 +86,10 @@ fn unsent(typed: &Fields) -> Page {
     Page::new("That did not work", body)
 }
 
-async fn page(visit: &Visit, feeds: &Arc<Feeds>, id: &str, typed: &Fields) -> Result<Page, Problem> {
+async fn page(visit: &Visit, feeds: &Arc<Feeds>, id: &str, typed: &Fields) -> Result<Page, HttpProblem> {
     let found = visit.app.run(&visit.caller, id).await?;
     let first = feeds.watch(&visit.app, &found.run).boxed().next().await;
-    let frame = first.ok_or_else(|| Problem::unavailable("the server is stopping"))??;
+    let frame = first.ok_or_else(|| HttpProblem::unavailable("the server is stopping"))??;
     Ok(Page::new(&frame.status.title(), body(&frame, &visit.caller, typed)).live(format!("/live/runs/{}", found.run)))
 }
 
@@ -105,7 +105,7 @@ fn sections(frame: &Frame, caller: &Caller) -> Vec<Section> {
 }
 
 fn downloads(Frame { sections, status, .. }: &Frame, caller: &Caller) -> Section {
-    run_output::downloads(status.listed.run.as_str(), &sections.downloads, caller.may(Role::Run, &status.scope))
+    run_output::downloads(status.listed.run.as_str(), &sections.downloads, caller.may(AccessRole::Run, &status.scope))
 }
 
 fn body(frame: &Frame, caller: &Caller, typed: &Fields) -> Markup {

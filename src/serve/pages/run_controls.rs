@@ -8,7 +8,7 @@ use super::live::Section;
 use super::run_next::Next;
 use super::run_sections::is_running;
 use crate::app::App;
-use crate::caller::{Caller, Role, Scope};
+use crate::caller::{AccessRole, AccessScope, Caller};
 use crate::team::OpenQuestion;
 use refloat_base::secret::Redacted;
 use refloat_base::words::count;
@@ -22,7 +22,7 @@ use refloat_view::{Mark, QuestionParts};
 /// The state of a run that its controls depend on.
 pub(super) struct Status {
     pub listed: ListedRun,
-    pub scope: Scope,
+    pub scope: AccessScope,
     pub question: Option<OpenQuestion>,
     /// Whether the last question is an `ask`, which takes a value and no fixed word.
     asks_value: bool,
@@ -111,7 +111,7 @@ impl Status {
         if !self.served {
             return html! { p.meta { "This run was started at a terminal, and takes its answer there." } };
         }
-        if !caller.may(Role::Run, &self.scope) {
+        if !caller.may(AccessRole::Run, &self.scope) {
             return html! { p.meta { "Answering needs the role " code { "run" } "." } };
         }
         let number = asked.question.to_string();
@@ -163,7 +163,7 @@ impl Status {
     /// Buttons to run again or cancel. Cancel unfolds first, so that a single tap cannot trigger it.
     pub fn actions(&self, caller: &Caller, next: &Next) -> Section {
         let (run, kind) = (&self.listed.run, self.listed.kind());
-        let may = caller.may(if kind == "run" { Role::Run } else { Role::Check }, &self.scope);
+        let may = caller.may(if kind == "run" { AccessRole::Run } else { AccessRole::Check }, &self.scope);
         let body = html! {
             @if may { (next.again()) }
             @if may && (self.listed.state == ListedRun::RUNNING || self.listed.is_cut_off()) {

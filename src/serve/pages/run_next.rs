@@ -11,8 +11,8 @@ use super::layout::post;
 use super::live::Section;
 use super::run_controls::Status;
 use crate::app::App;
-use crate::caller::{Caller, Role};
-use crate::problem::Problem;
+use crate::caller::{AccessRole, Caller};
+use crate::problem::HttpProblem;
 use crate::team::{FollowUps, NewDuties, NewResume};
 use refloat_base::words::needs_terminal;
 use refloat_event::{EventKind, NoteCode, Verdict};
@@ -39,7 +39,7 @@ pub(super) struct Next {
 }
 
 impl Next {
-    pub async fn of(app: &App, run: &RunReport<'_>) -> Result<Arc<Self>, Problem> {
+    pub async fn of(app: &App, run: &RunReport<'_>) -> Result<Arc<Self>, HttpProblem> {
         let (listed, mut follow_ups) = (ListedRun::of(run.state), app.follow_ups_of(run.state, run.status).await?);
         app.consider_later_runs(&listed, &mut follow_ups.options).await?;
         let is_foreign = listed.kind() == "run" && app.offers(&listed).await.is_err();
@@ -65,7 +65,7 @@ impl Next {
 
     pub fn section(&self, status: &Status, caller: &Caller, typed: &Fields) -> Section {
         let forms = Forms { run: &status.listed, options: &self.follow_ups.options, caller, typed };
-        let may = caller.may(Role::Run, &status.scope);
+        let may = caller.may(AccessRole::Run, &status.scope);
         let body = html! {
             @if !self.setbacks.is_empty() {
                 section.card #setbacks {
@@ -93,15 +93,15 @@ fn setbacks(run: &RunReport<'_>) -> Vec<String> {
     notes.collect()
 }
 
-pub(super) fn resume(fields: &Fields) -> Result<NewResume, Problem> {
+pub(super) fn resume(fields: &Fields) -> Result<NewResume, HttpProblem> {
     let marks = fields.all().filter_map(|(name, word)| Some((name.strip_prefix(MARK)?, word))).map(|(key, word)| {
         let outcome = [MarkedOutcome::Ok, MarkedOutcome::Failed].into_iter().find(|one| one.word() == word);
-        Ok((key.to_owned(), outcome.ok_or_else(|| Problem::invalid("expected the outcome `ok` or `failed`"))?))
+        Ok((key.to_owned(), outcome.ok_or_else(|| HttpProblem::invalid("expected the outcome `ok` or `failed`"))?))
     });
     Ok(NewResume {
         retry_failed: fields.get("retry_failed").map(|_| true),
         skip: Vec::from_iter(fields.owned("skip")),
-        marks: marks.collect::<Result<_, Problem>>()?,
+        marks: marks.collect::<Result<_, HttpProblem>>()?,
         reason: fields.owned("reason"),
     })
 }

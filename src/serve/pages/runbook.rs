@@ -12,10 +12,10 @@ use super::readiness;
 use super::restriction;
 use super::runbook_text;
 use super::start_form::{self, subject};
-use crate::caller::{Role, Scope};
+use crate::caller::{AccessRole, AccessScope};
 use crate::jobs::Job;
-use crate::problem::Problem;
-use crate::team::{NewCheck, NewRun, Subject};
+use crate::problem::HttpProblem;
+use crate::team::{NewCheck, RunSubject, StartRequest};
 use refloat_journal::ListFilter;
 use refloat_report::html::{pairs, section, text};
 use refloat_view::Named;
@@ -25,7 +25,7 @@ pub(super) async fn show(Path(name): Path<String>, visit: Visit) -> Result<Page,
 }
 
 pub(super) async fn check(visit: Visit) -> Result<Redirect, Page> {
-    let Subject { inventory, params, .. } = subject(&visit.fields);
+    let RunSubject { inventory, params, .. } = subject(&visit.fields);
     let new = NewCheck { runbooks: Vec::from_iter(visit.fields.owned("runbook")), inventory, params };
     or_form(&visit, visit.app.check(&visit.caller, new).await).await.map(|job| follow(&job))
 }
@@ -36,7 +36,8 @@ pub(super) async fn drill(visit: Visit) -> Result<Redirect, Page> {
 
 pub(super) async fn start(visit: Visit) -> Result<Redirect, Page> {
     let Visit { app, caller, fields } = &visit;
-    let new = NewRun { subject: subject(fields), plan: fields.text("plan").to_owned(), reason: fields.owned("reason") };
+    let new =
+        StartRequest { subject: subject(fields), plan: fields.text("plan").to_owned(), reason: fields.owned("reason") };
     or_form(&visit, app.start(caller, new).await).await.map(|job| follow(&job))
 }
 
@@ -83,7 +84,7 @@ fn follow(job: &Job) -> Redirect {
 }
 
 /// Shows a problem with the form as it was filled in.
-async fn or_form<T>(visit: &Visit, result: Result<T, Problem>) -> Result<T, Page> {
+async fn or_form<T>(visit: &Visit, result: Result<T, HttpProblem>) -> Result<T, Page> {
     match result {
         Ok(done) => Ok(done),
         Err(problem) => Err(match page(visit, visit.fields.text("runbook")).await {
@@ -93,12 +94,12 @@ async fn or_form<T>(visit: &Visit, result: Result<T, Problem>) -> Result<T, Page
     }
 }
 
-async fn page(visit: &Visit, name: &str) -> Result<Page, Problem> {
+async fn page(visit: &Visit, name: &str) -> Result<Page, HttpProblem> {
     let Visit { app, caller, fields } = visit;
     let details = app.runbook(caller, name).await?;
     let has_drill = app.folder.runbook(name).await?.drill_file().is_some();
     let form = start_form::form(visit, &details, has_drill).await;
-    let offered = app.inventories(caller, Role::Check, name);
+    let offered = app.inventories(caller, AccessRole::Check, name);
     let inventory = fields.get("inventory").or(offered.first().map(String::as_str));
     let inventory = inventory.filter(|chosen| details.inventories.iter().any(|name| name == chosen));
     let restricted = match inventory {
@@ -120,7 +121,7 @@ async fn page(visit: &Visit, name: &str) -> Result<Page, Problem> {
                 p.meta { (risk(view.risk)) " " (view.risk_words) }
             }
             div.actions {
-                @if caller.may(Role::Run, &Scope::anywhere(name)) && restricted.is_none() { a.button.primary href="#start" { "Start a run" } }
+                @if caller.may(AccessRole::Run, &AccessScope::anywhere(name)) && restricted.is_none() { a.button.primary href="#start" { "Start a run" } }
                 a.button href="#history" { "Last runs" }
             }
         }
@@ -129,8 +130,8 @@ async fn page(visit: &Visit, name: &str) -> Result<Page, Problem> {
             section.side #start {
                 h2 { "Start" }
                 @if let Some(notice) = &restricted { (notice) }
-                @if caller.may(Role::Check, &Scope::anywhere(name)) { (form) }
-                @if !caller.may(Role::Run, &Scope::anywhere(name)) { p.meta { "Starting a run needs the role " code { "run" } "." } }
+                @if caller.may(AccessRole::Check, &AccessScope::anywhere(name)) { (form) }
+                @if !caller.may(AccessRole::Run, &AccessScope::anywhere(name)) { p.meta { "Starting a run needs the role " code { "run" } "." } }
             }
             div {
                 (section("readiness", "Readiness", &readiness::rows(&rows, &all)))

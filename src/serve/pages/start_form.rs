@@ -5,8 +5,8 @@ use maud::{Markup, html};
 
 use super::form::{Fields, Visit, hidden, ticks};
 use super::layout::post;
-use crate::caller::{Role, Scope};
-use crate::team::{KnownHost, ParamField, RunbookDetails, Subject};
+use crate::caller::{AccessRole, AccessScope};
+use crate::team::{KnownHost, ParamField, RunSubject, RunbookDetails};
 use refloat_plan::listed;
 use refloat_report::html::{markdown, text};
 use refloat_view::{EMPTY_FIELD, PARAM_FIELD, start_path};
@@ -15,25 +15,25 @@ use refloat_view::{EMPTY_FIELD, PARAM_FIELD, start_path};
 const SHOWN: usize = 4;
 
 /// Reads the runbook, inventory and params from a form.
-pub(super) fn subject(fields: &Fields) -> Subject {
+pub(super) fn subject(fields: &Fields) -> RunSubject {
     let param = |(name, value): (&str, &str)| Some((name.strip_prefix(PARAM_FIELD)?.to_owned(), value.to_owned()));
     let mut params: IndexMap<String, String> = fields.all().filter_map(param).collect();
     for (_, name) in fields.all().filter(|(field, _)| *field == EMPTY_FIELD) {
         params.entry(name.to_owned()).or_default();
     }
-    Subject { runbook: fields.text("runbook").to_owned(), inventory: fields.owned("inventory"), params }
+    RunSubject { runbook: fields.text("runbook").to_owned(), inventory: fields.owned("inventory"), params }
 }
 
 pub(super) async fn form(visit: &Visit, details: &RunbookDetails, has_drill: bool) -> Markup {
     let (Visit { app, caller, fields }, runbook) = (visit, details.view.runbook.as_str());
-    let offered = app.inventories(caller, Role::Check, runbook);
+    let offered = app.inventories(caller, AccessRole::Check, runbook);
     let Some(inventory) = fields.get("inventory").or(offered.first().map(String::as_str)) else { return html! {} };
     let choice = inventories(runbook, &offered, inventory);
     // values that are meant for one inventory must not reach another
     if !offered.iter().any(|name| name == inventory) {
         return html! { p { "You cannot start it on " code { (text(inventory)) } "." } (choice) };
     }
-    let may_run = caller.may(Role::Run, &Scope::on(runbook, inventory));
+    let may_run = caller.may(AccessRole::Run, &AccessScope::on(runbook, inventory));
     let hosts = if may_run && details.params.iter().any(ParamField::takes_hosts) {
         app.hosts(caller, runbook, inventory).await
     } else {

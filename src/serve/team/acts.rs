@@ -5,8 +5,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::app::App;
-use crate::caller::{Caller, Role, Scope};
-use crate::problem::Problem;
+use crate::caller::{AccessRole, AccessScope, Caller};
+use crate::problem::HttpProblem;
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::ids::{self, RunId};
 use refloat_journal::Journal;
@@ -16,7 +16,8 @@ const LONGEST: usize = 500;
 
 /// An entry of the audit log: an action, or an attempt at one.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct Act {
+#[schemars(rename = "Act")]
+pub struct AuditEntry {
     #[schemars(with = "String")]
     pub at: Timestamp,
     pub by: String,
@@ -31,7 +32,7 @@ pub struct Act {
     pub error: Option<String>,
 }
 
-impl Act {
+impl AuditEntry {
     /// An act of this moment.
     pub fn new(by: &str, what: &str, runbooks: &[String]) -> Self {
         let runbooks = runbooks.iter().map(|name| cut(name)).collect();
@@ -50,7 +51,7 @@ impl Act {
         Self { inventory: Some(cut(inventory)), ..self }
     }
 
-    pub(super) fn on_run(by: &Caller, what: &str, scope: &Scope, run: &RunId) -> Self {
+    pub(super) fn on_run(by: &Caller, what: &str, scope: &AccessScope, run: &RunId) -> Self {
         let (run, inventory) = (Some(run.to_string()), scope.inventory().map(str::to_owned));
         Self { inventory, run, ..Self::new(&by.name, what, std::slice::from_ref(&scope.runbook)) }
     }
@@ -59,8 +60,8 @@ impl Act {
     pub async fn perform<T>(
         mut self,
         journal: &Journal,
-        work: impl Future<Output = Result<T, Problem>>,
-    ) -> Result<T, Problem> {
+        work: impl Future<Output = Result<T, HttpProblem>>,
+    ) -> Result<T, HttpProblem> {
         let kind = kind(&self.at.strftime("%Y-%m").to_string());
         let key = format!("{:015} {}", self.at.as_millisecond(), ids::nonce());
         journal.put(&kind, &key, &serde_json::json!(self)).await?;
@@ -75,11 +76,11 @@ impl Act {
     /// Acts without a runbook, such as logins, are visible only to callers who see all areas and inventories.
     fn is_visible_to(&self, caller: &Caller) -> bool {
         let scope = |runbook: &str| match &self.inventory {
-            Some(inventory) => Scope::on(runbook, inventory),
-            None if self.what.ends_with("drill") => Scope::anywhere(runbook),
-            None => Scope::elsewhere(runbook),
+            Some(inventory) => AccessScope::on(runbook, inventory),
+            None if self.what.ends_with("drill") => AccessScope::anywhere(runbook),
+            None => AccessScope::elsewhere(runbook),
         };
-        let sees = |runbook: &str| caller.may(Role::View, &scope(runbook));
+        let sees = |runbook: &str| caller.may(AccessRole::View, &scope(runbook));
         self.by == caller.name
             || if self.runbooks.is_empty() { sees("") } else { self.runbooks.iter().all(|name| sees(name)) }
     }
@@ -95,14 +96,14 @@ fn kind(month: &str) -> String {
 
 impl App {
     /// The acts of a month in UTC, such as `2026-11`, newest first; by default of this one.
-    pub async fn acts(&self, caller: &Caller, month: Option<&str>) -> Result<Vec<Act>, Problem> {
+    pub async fn acts(&self, caller: &Caller, month: Option<&str>) -> Result<Vec<AuditEntry>, HttpProblem> {
         let now = Timestamp::from(SystemClock::default().now()).strftime("%Y-%m").to_string();
         let month = month.unwrap_or(&now);
         if month.len() != now.len() || format!("{month}-01").parse::<jiff::civil::Date>().is_err() {
-            return Err(Problem::invalid(format!("expected a month such as {now}")));
+            return Err(HttpProblem::invalid(format!("expected a month such as {now}")));
         }
         let all = self.journal.documents(&kind(month)).await?.into_iter().rev();
-        let all = all.filter_map(|(_, act)| serde_json::from_value::<Act>(act).ok());
+        let all = all.filter_map(|(_, act)| serde_json::from_value::<AuditEntry>(act).ok());
         Ok(all.filter(|act| act.is_visible_to(caller)).collect())
     }
 }

@@ -3,10 +3,10 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::clusters::Cluster;
+use super::clusters::ServedCluster;
 use crate::app::App;
-use crate::caller::{Caller, Role, Scope};
-use crate::problem::Problem;
+use crate::caller::{AccessRole, AccessScope, Caller};
+use crate::problem::HttpProblem;
 use refloat_base::health::Health;
 use refloat_notify::MessageScope;
 
@@ -57,7 +57,7 @@ impl Alarm {
         Self { id, kind, subject, text: text.to_owned(), about, dismissible: false, is_quiet: false }
     }
 
-    fn of_cluster(one: &Cluster) -> Option<Self> {
+    fn of_cluster(one: &ServedCluster) -> Option<Self> {
         let name = one.name();
         let (kind, subject, text) = match one.state() {
             Some(Health::Unknown) if one.alert && !one.reading.as_ref().is_some_and(|reading| reading.serves) => (
@@ -80,10 +80,10 @@ impl Alarm {
 
 impl App {
     /// The alarms of the server, and of these clusters.
-    pub(super) async fn alarms(&self, caller: &Caller, clusters: &[Cluster]) -> Result<Vec<Alarm>, Problem> {
+    pub(super) async fn alarms(&self, caller: &Caller, clusters: &[ServedCluster]) -> Result<Vec<Alarm>, HttpProblem> {
         let mut all = self.channel_alarms(caller).await?;
         // a stray may be meant for anybody, and its labels are not for everybody
-        let sees_all = caller.may(Role::View, &Scope::everywhere());
+        let sees_all = caller.may(AccessRole::View, &AccessScope::everywhere());
         all.extend(self.strays().await?.into_iter().map(|stray| {
             let subject = stray.subject(sees_all);
             let text = if sees_all { &stray.why } else { "Somebody with a role in all areas can see which." };
@@ -115,7 +115,7 @@ impl App {
         Ok(all)
     }
 
-    async fn channel_alarms(&self, caller: &Caller) -> Result<Vec<Alarm>, Problem> {
+    async fn channel_alarms(&self, caller: &Caller) -> Result<Vec<Alarm>, HttpProblem> {
         let Some(notifier) = self.channels.current() else { return Ok(Vec::new()) };
         let (inventories, areas, mut all) = (self.folder.inventories(), self.folder.offered_areas(), Vec::new());
         for name in notifier.names() {

@@ -5,10 +5,10 @@ use std::collections::HashSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::acts::Act;
+use super::acts::AuditEntry;
 use crate::app::App;
-use crate::caller::{Caller, Role};
-use crate::problem::Problem;
+use crate::caller::{AccessRole, Caller};
+use crate::problem::HttpProblem;
 use refloat_event::EventKind;
 use refloat_journal::{ListFilter, ListedRun, Settlements};
 
@@ -19,20 +19,21 @@ pub struct BoardRun {
     /// Null if the server does not have its inventory.
     pub inventory: Option<String>,
     /// Null unless it runs and waits for a person.
-    pub waits_for: Option<Awaited>,
+    pub waits_for: Option<AwaitedInput>,
 }
 
 /// The input that a run waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-pub enum Awaited {
+#[schemars(rename = "Awaited")]
+pub enum AwaitedInput {
     Answer,
     Approval,
 }
 
 impl App {
     /// The runs with open duties, and those that need attention. Newest first.
-    pub(super) async fn open_runs(&self, caller: &Caller) -> Result<(Vec<BoardRun>, Vec<BoardRun>), Problem> {
+    pub(super) async fn open_runs(&self, caller: &Caller) -> Result<(Vec<BoardRun>, Vec<BoardRun>), HttpProblem> {
         // first, so that a run that a job takes up meanwhile is not listed as stopped
         let in_jobs: HashSet<String> = self.jobs.open().await?.into_iter().flat_map(|job| job.runs).collect();
         let runs = self.runs(caller, ListFilter::real_runs()).await?;
@@ -49,37 +50,37 @@ impl App {
     }
 
     /// The failures among these runs that have ended. An inventory may have had other sources.
-    pub async fn settlements(&self, runs: &[ListedRun]) -> Result<Settlements, Problem> {
+    pub async fn settlements(&self, runs: &[ListedRun]) -> Result<Settlements, HttpProblem> {
         let inventory =
             |run: &ListedRun| self.folder.inventory_name(&run.inventory).ok_or_else(|| run.inventory.clone());
         Ok(self.journal.settlements(runs, inventory).await?)
     }
 
     /// Reads only the last events of a run, which is cheap.
-    pub(super) async fn awaited(&self, run: &ListedRun) -> Result<Option<Awaited>, Problem> {
+    pub(super) async fn awaited(&self, run: &ListedRun) -> Result<Option<AwaitedInput>, HttpProblem> {
         const LAST: u64 = 50;
         let events = self.journal.events_after(&run.run, run.seq.saturating_sub(LAST)).await?;
         let mut kinds = events.iter().rev().map(|event| &event.kind);
         Ok(match kinds.find(|kind| !matches!(kind, EventKind::Noted { .. } | EventKind::Voted(_))) {
-            Some(EventKind::Asked { .. }) => Some(Awaited::Answer),
-            Some(EventKind::ApprovalAsked { .. }) => Some(Awaited::Approval),
+            Some(EventKind::Asked { .. }) => Some(AwaitedInput::Answer),
+            Some(EventKind::ApprovalAsked { .. }) => Some(AwaitedInput::Approval),
             _ => None,
         })
     }
 
     /// Ends the failure of a run, until it stops again. Its duties stay.
-    pub async fn dismiss(&self, caller: &Caller, id: &str) -> Result<(), Problem> {
+    pub async fn dismiss(&self, caller: &Caller, id: &str) -> Result<(), HttpProblem> {
         let found = self.run(caller, id).await?;
         let scope = self.scope(&found);
         let work = async {
-            caller.require(Role::Run, &scope)?;
+            caller.require(AccessRole::Run, &scope)?;
             if !found.can_be_dismissed() {
                 let (kind, state) = (found.kind(), &found.state);
-                return Err(Problem::conflict(format!("this {kind} cannot be dismissed; its state: {state}")));
+                return Err(HttpProblem::conflict(format!("this {kind} cannot be dismissed; its state: {state}")));
             }
             Ok(self.journal.dismiss(&found).await?)
         };
-        Act::on_run(caller, "dismiss", &scope, &found.run).perform(&self.journal, work).await
+        AuditEntry::on_run(caller, "dismiss", &scope, &found.run).perform(&self.journal, work).await
     }
 }
 

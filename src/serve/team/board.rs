@@ -9,14 +9,14 @@ use serde::Serialize;
 
 use super::alarms::Alarm;
 use super::attention::BoardRun;
-use super::clusters::Cluster;
+use super::clusters::ServedCluster;
 use crate::alerts::RunbookAlert;
 use crate::app::App;
-use crate::caller::{Caller, Role, Scope, area};
+use crate::caller::{AccessRole, AccessScope, Caller, area};
 use crate::jobs::FiringAlerts;
 use crate::last_checks::{self, LastCheck};
 use crate::offer::restriction::is_restricted;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::health::{DiagnosedState, Health};
 use refloat_runbook::RiskLevel;
@@ -28,10 +28,10 @@ pub struct Board {
     #[schemars(with = "String")]
     pub at: Timestamp,
     /// The worst first.
-    pub clusters: Vec<Cluster>,
+    pub clusters: Vec<ServedCluster>,
     pub alarms: Vec<Alarm>,
     /// The problems that the last surveys found, the worst first.
-    pub findings: Vec<Finding>,
+    pub findings: Vec<BoardFinding>,
     /// The firing alerts that have led to a diagnosis, whatever it has found.
     pub alerts: Vec<FiringAlerts>,
     /// The firing alerts that a runbook is for. Those that most need a person come first.
@@ -51,8 +51,7 @@ pub struct Board {
 
 /// The finding of a survey on an inventory.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-#[schemars(rename = "BoardFinding")]
-pub struct Finding {
+pub struct BoardFinding {
     pub inventory: String,
     #[schemars(with = "String")]
     pub checked: Timestamp,
@@ -84,10 +83,10 @@ pub struct BoardRow {
 }
 
 impl App {
-    pub async fn board(&self, caller: &Caller) -> Result<Board, Problem> {
+    pub async fn board(&self, caller: &Caller) -> Result<Board, HttpProblem> {
         let at = SystemClock::default().now().into();
         let mut checks = last_checks::load(&self.journal, &self.folder, at).await?;
-        checks.retain(|check| caller.may(Role::View, &Scope::on(&check.entry.name, &check.inventory)));
+        checks.retain(|check| caller.may(AccessRole::View, &AccessScope::on(&check.entry.name, &check.inventory)));
         // nobody has asked for it, so it must not count as unchecked
         checks.retain(|one| {
             !(one.entry.is_beside_own && one.row.is_none() && self.is_left_out(&one.entry.name, &one.inventory))
@@ -113,11 +112,13 @@ impl App {
         let rows: Vec<BoardRow> = checks.into_iter().map(row).collect();
         let (duties, attention) = self.open_runs(caller).await?;
         let mut alerts: Vec<FiringAlerts> = self.jobs.asked().await?.into_iter().filter_map(|one| one.firing).collect();
-        alerts.retain(|one| one.runbooks.iter().any(|name| caller.may(Role::View, &Scope::on(name, &one.inventory))));
+        alerts.retain(|one| {
+            one.runbooks.iter().any(|name| caller.may(AccessRole::View, &AccessScope::on(name, &one.inventory)))
+        });
         let clusters = self.clusters(caller).await?;
         let (alarms, findings) = (self.alarms(caller, &clusters).await?, findings(&clusters, &rows));
         let runbook_alerts = self.runbook_alerts(caller).await?;
-        let warnings = if caller.may(Role::Run, &Scope::everywhere()) {
+        let warnings = if caller.may(AccessRole::Run, &AccessScope::everywhere()) {
             self.offer_warnings(&self.folder.runbooks().await?)
         } else {
             Vec::new()
@@ -139,7 +140,7 @@ impl App {
 }
 
 impl Board {
-    pub fn cluster(&self, inventory: &str, survey: &str) -> Option<&Cluster> {
+    pub fn cluster(&self, inventory: &str, survey: &str) -> Option<&ServedCluster> {
         self.clusters.iter().find(|one| one.inventory == inventory && one.survey == survey)
     }
 
@@ -149,18 +150,18 @@ impl Board {
     }
 
     /// The cluster on whose page a runbook is listed.
-    pub fn cluster_of(&self, row: &BoardRow) -> Option<&Cluster> {
+    pub fn cluster_of(&self, row: &BoardRow) -> Option<&ServedCluster> {
         self.clusters.iter().find(|one| one.inventory == row.inventory && one.runbooks.contains(&row.runbook))
     }
 }
 
 /// The readings with trouble. A check counts only where there is no reading, as when its params name the servers.
-fn findings(clusters: &[Cluster], rows: &[BoardRow]) -> Vec<Finding> {
-    let mut all: IndexMap<(&String, &String), Finding> = IndexMap::new();
+fn findings(clusters: &[ServedCluster], rows: &[BoardRow]) -> Vec<BoardFinding> {
+    let mut all: IndexMap<(&String, &String), BoardFinding> = IndexMap::new();
     for inventory in rows.iter().map(|row| &row.inventory).collect::<IndexSet<_>>() {
         let checks = rows.iter().filter(|row| row.inventory == *inventory).filter_map(|row| row.last.as_ref());
         for (last, found) in diagnoses(checks) {
-            let finding = Finding {
+            let finding = BoardFinding {
                 inventory: inventory.clone(),
                 checked: last.checked,
                 run: last.run.clone(),
@@ -169,15 +170,15 @@ fn findings(clusters: &[Cluster], rows: &[BoardRow]) -> Vec<Finding> {
             all.insert((inventory, &found.survey), finding);
         }
     }
-    for Cluster { inventory, survey, found, read, .. } in clusters {
+    for ServedCluster { inventory, survey, found, read, .. } in clusters {
         let Some((found, checked)) = found.clone().zip(*read) else { continue };
         let check = all.shift_remove(&(inventory, survey)).filter(|check| check.found.state == found.state);
         all.insert(
             (inventory, survey),
-            Finding { inventory: inventory.clone(), checked, run: check.and_then(|check| check.run), found },
+            BoardFinding { inventory: inventory.clone(), checked, run: check.and_then(|check| check.run), found },
         );
     }
-    let mut all: Vec<Finding> = all.into_values().filter(|one| one.found.state != Health::Healthy).collect();
+    let mut all: Vec<BoardFinding> = all.into_values().filter(|one| one.found.state != Health::Healthy).collect();
     all.sort_by_key(|one| Reverse(one.found.state));
     all
 }

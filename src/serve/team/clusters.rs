@@ -8,14 +8,14 @@ use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::acts::Act;
+use super::acts::AuditEntry;
 use super::start::check_reason;
 use crate::app::App;
-use crate::caller::{Caller, Role, Scope};
-use crate::folder::Entry;
-use crate::jobs::{Asked, MUTES};
-use crate::problem::Problem;
-use crate::watch::{Timing, WatchSettings};
+use crate::caller::{AccessRole, AccessScope, Caller};
+use crate::folder::RunbookEntry;
+use crate::jobs::{LastDiagnosisRequest, MUTES};
+use crate::problem::HttpProblem;
+use crate::watch::{WatchSettings, WatchTiming};
 use refloat_base::clock::{self, Clock as _, SystemClock};
 use refloat_base::digest::Digest;
 use refloat_base::health::{DiagnosedState, Health, area, service};
@@ -29,7 +29,8 @@ const MUTE_DAYS: u64 = 30;
 
 /// A system on an inventory.
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]
-pub struct Cluster {
+#[schemars(rename = "Cluster")]
+pub struct ServedCluster {
     /// The same for as long as the names of its inventory and its survey are.
     pub id: String,
     pub inventory: String,
@@ -45,17 +46,18 @@ pub struct Cluster {
     pub alert: bool,
     /// The number of its open duties.
     pub duties: usize,
-    pub mute: Option<Mute>,
+    pub mute: Option<ClusterMute>,
     pub runbooks: Vec<String>,
     #[serde(skip)]
     pub reading: Option<SurveyReading>,
     #[serde(skip)]
-    pub(super) timing: Timing,
+    pub(super) timing: WatchTiming,
 }
 
 /// A time in which the state and the checks of a cluster raise no alert.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct Mute {
+#[schemars(rename = "Mute")]
+pub struct ClusterMute {
     pub by: String,
     pub reason: String,
     #[schemars(with = "String")]
@@ -82,8 +84,8 @@ pub struct NewMute {
     pub except_outage: bool,
 }
 
-impl Cluster {
-    fn new(inventory: &str, survey: &str, reading: Option<&SurveyReading>, entries: &[Entry]) -> Self {
+impl ServedCluster {
+    fn new(inventory: &str, survey: &str, reading: Option<&SurveyReading>, entries: &[RunbookEntry]) -> Self {
         Self {
             id: format!("{:.16}", Digest::of_parts([inventory, survey]).to_string()),
             inventory: inventory.to_owned(),
@@ -125,14 +127,14 @@ impl Cluster {
             && (area(runbook) == area(&self.survey) || self.runbooks.iter().any(|own| own == runbook))
     }
 
-    pub fn scope(&self) -> Scope {
-        Scope::on(&self.survey, &self.inventory)
+    pub fn scope(&self) -> AccessScope {
+        AccessScope::on(&self.survey, &self.inventory)
     }
 
     /// Adds its alerts and runs, and with them the time of its next reading. Each run has its inventory, and whether it waits.
     fn add_activity(
         &mut self,
-        asked: &[Asked],
+        asked: &[LastDiagnosisRequest],
         runs: &[(ListedRun, String, bool)],
         watch: &WatchSettings,
         now: clock::Timestamp,
@@ -145,7 +147,7 @@ impl Cluster {
         self.duties = stopped.iter().map(|(run, ..)| run.owed().len()).sum();
         let usual = watch.every(self.is_in_trouble() || self.alert || self.duties > 0 || !running.is_empty());
         let lasted = self.reading.as_ref().and_then(|reading| Some(reading.at.since(reading.spells().last_change()?)));
-        self.timing = Timing {
+        self.timing = WatchTiming {
             read: self.reading.as_ref().map(|reading| reading.at),
             every: usual.into_iter().chain(lasted.and_then(|lasted| watch.after_change(lasted))).min(),
             ran: stopped.iter().map(|(run, ..)| run.updated).max(),
@@ -162,13 +164,13 @@ impl App {
     }
 
     /// The clusters that a caller may see, the worst first.
-    pub async fn clusters(&self, caller: &Caller) -> Result<Vec<Cluster>, Problem> {
+    pub async fn clusters(&self, caller: &Caller) -> Result<Vec<ServedCluster>, HttpProblem> {
         let mut all = self.known_clusters().await?;
         all.retain(|one| {
             one.runbooks
                 .iter()
                 .chain([&one.survey])
-                .any(|name| caller.may(Role::View, &Scope::on(name, &one.inventory)))
+                .any(|name| caller.may(AccessRole::View, &AccessScope::on(name, &one.inventory)))
         });
         if all.is_empty() {
             return Ok(all);
@@ -181,7 +183,7 @@ impl App {
         let mut mutes: HashMap<_, _> = self.journal.documents(&self.jobs.kind(MUTES)).await?.into_iter().collect();
         for one in &mut all {
             one.add_activity(&asked, &runs, &self.watch(), now);
-            let mute = mutes.remove(&one.id).and_then(|json| serde_json::from_value::<Mute>(json).ok());
+            let mute = mutes.remove(&one.id).and_then(|json| serde_json::from_value::<ClusterMute>(json).ok());
             one.mute = mute.filter(|mute| mute.until > Timestamp::from(now));
         }
         all.sort_by_key(|one| (Reverse(one.state().unwrap_or(Health::Healthy)), one.is_fine()));
@@ -189,7 +191,7 @@ impl App {
     }
 
     /// Those that an inventory has, and those that were ever read: neither a broken file nor a lost group hides one.
-    async fn known_clusters(&self) -> Result<Vec<Cluster>, Problem> {
+    async fn known_clusters(&self) -> Result<Vec<ServedCluster>, HttpProblem> {
         let (entries, mut readings) = (self.folder.runbooks().await?, self.journal.readings().await?);
         let (areas, listings) = (self.folder.offered_areas(), self.listings.lock().clone());
         readings.retain(|SurveyReading { found, .. }| {
@@ -201,21 +203,26 @@ impl App {
             let read = readings.iter().filter(|one| sources.contains(&one.inventory)).map(|one| &one.found.survey);
             let listed = listings.get(name).into_iter().flat_map(|listing| &listing.applicable.surveys);
             for survey in read.chain(listed).collect::<BTreeSet<_>>() {
-                all.push(Cluster::new(name, survey, SurveyReading::newest(&readings, survey, &sources), &entries));
+                all.push(ServedCluster::new(
+                    name,
+                    survey,
+                    SurveyReading::newest(&readings, survey, &sources),
+                    &entries,
+                ));
             }
         }
         Ok(all)
     }
 
     /// The clusters that a run concerns.
-    pub async fn clusters_of(&self, caller: &Caller, run: &ListedRun) -> Result<Vec<Cluster>, Problem> {
+    pub async fn clusters_of(&self, caller: &Caller, run: &ListedRun) -> Result<Vec<ServedCluster>, HttpProblem> {
         let (inventory, mut all) = (self.folder.inventory_name(&run.inventory), self.clusters(caller).await?);
         all.retain(|one| inventory.as_ref().is_some_and(|inventory| one.is_hit_by(&run.runbook, inventory)));
         Ok(all)
     }
 
     /// The changes of a cluster's state, newest first.
-    pub async fn changes(&self, cluster: &Cluster) -> Result<Vec<PastDiagnosis>, Problem> {
+    pub async fn changes(&self, cluster: &ServedCluster) -> Result<Vec<PastDiagnosis>, HttpProblem> {
         let mut all: Vec<_> = self.diagnoses_of(cluster, &self.journal.diagnoses().await?).cloned().collect();
         all.dedup_by_key(|one| one.state);
         all.reverse();
@@ -224,7 +231,7 @@ impl App {
 
     pub(super) fn diagnoses_of<'a>(
         &self,
-        cluster: &'a Cluster,
+        cluster: &'a ServedCluster,
         all: &'a [PastDiagnosis],
     ) -> impl Iterator<Item = &'a PastDiagnosis> {
         let own: Vec<String> =
@@ -233,7 +240,7 @@ impl App {
     }
 
     /// Repeats the checks of a cluster that show trouble. They may be stale, or their alerts may have been kept back.
-    pub(super) async fn check_again(&self, cluster: &Cluster, now: &str) -> Result<(), Problem> {
+    pub(super) async fn check_again(&self, cluster: &ServedCluster, now: &str) -> Result<(), HttpProblem> {
         let areas: BTreeSet<&str> = cluster.runbooks.iter().chain([&cluster.survey]).map(|name| area(name)).collect();
         for area in areas {
             self.jobs.check_again(&cluster.inventory, area, format!("{} is {now} now", cluster.name())).await?;
@@ -241,35 +248,40 @@ impl App {
         Ok(())
     }
 
-    pub async fn mute(&self, caller: &Caller, new: NewMute) -> Result<Cluster, Problem> {
+    pub async fn mute(&self, caller: &Caller, new: NewMute) -> Result<ServedCluster, HttpProblem> {
         let (inventory, _) = self.folder.inventory(new.inventory.as_deref())?;
-        let length = new.duration.trim().parse::<Dur>().map_err(|why| Problem::invalid(format!("duration: {why}")))?.0;
-        let act =
-            Act::new(&caller.name, if length.is_zero() { "unmute" } else { "mute" }, std::slice::from_ref(&new.survey));
+        let length =
+            new.duration.trim().parse::<Dur>().map_err(|why| HttpProblem::invalid(format!("duration: {why}")))?.0;
+        let act = AuditEntry::new(
+            &caller.name,
+            if length.is_zero() { "unmute" } else { "mute" },
+            std::slice::from_ref(&new.survey),
+        );
         let work = async {
-            caller.require(Role::Run, &Scope::on(&new.survey, &inventory))?;
+            caller.require(AccessRole::Run, &AccessScope::on(&new.survey, &inventory))?;
             let cluster = self
                 .clusters(caller)
                 .await?
                 .into_iter()
                 .find(|one| one.inventory == inventory && one.survey == new.survey);
-            let none =
-                || Problem::not_found(format!("{inventory} has no cluster with the survey `{}`", clip(&new.survey)));
+            let none = || {
+                HttpProblem::not_found(format!("{inventory} has no cluster with the survey `{}`", clip(&new.survey)))
+            };
             let (cluster, kind) = (cluster.ok_or_else(none)?, self.jobs.kind(MUTES));
             if length.is_zero() {
                 self.journal.remove(&kind, &cluster.id).await?;
-                return Ok(Cluster { mute: None, ..cluster });
+                return Ok(ServedCluster { mute: None, ..cluster });
             }
             if length > Duration::from_hours(24 * MUTE_DAYS) {
-                return Err(Problem::invalid(format!("a mute lasts at most {MUTE_DAYS}d")));
+                return Err(HttpProblem::invalid(format!("a mute lasts at most {MUTE_DAYS}d")));
             }
             let reason =
-                check_reason(new.reason.clone())?.ok_or_else(|| Problem::invalid("give a reason for the mute"))?;
+                check_reason(new.reason.clone())?.ok_or_else(|| HttpProblem::invalid("give a reason for the mute"))?;
             let until = Timestamp::from(SystemClock::default().now()) + length;
             let reason = Redactor::default().redact(reason).to_string();
-            let mute = Mute { by: caller.name.clone(), reason, until, except_outage: new.except_outage };
+            let mute = ClusterMute { by: caller.name.clone(), reason, until, except_outage: new.except_outage };
             self.journal.put(&kind, &cluster.id, &serde_json::json!(mute)).await?;
-            Ok(Cluster { mute: Some(mute), ..cluster })
+            Ok(ServedCluster { mute: Some(mute), ..cluster })
         };
         act.on(&inventory).perform(&self.journal, work).await
     }

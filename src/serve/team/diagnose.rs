@@ -7,15 +7,15 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::acts::Act;
+use super::acts::AuditEntry;
 use super::strays::Stray;
-use crate::alerts::Received;
+use crate::alerts::ReceivedAlert;
 use crate::app::App;
-use crate::caller::{Caller, Role, Scope, area};
-use crate::folder::Entry;
-use crate::jobs::{Job, Signal, Wanted, named};
+use crate::caller::{AccessRole, AccessScope, Caller, area};
+use crate::folder::RunbookEntry;
+use crate::jobs::{AlertSignal, DiagnosisRequest, Job, named};
 use crate::last_checks::{self, LastCheck};
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::digest::Digest;
 use refloat_base::secret::Redactor;
@@ -39,7 +39,8 @@ pub struct NewDiagnosis {
 /// The body of Alertmanager's webhook. Other fields are ignored.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-pub struct Notification {
+#[schemars(rename = "Notification")]
+pub struct AlertmanagerBody {
     /// For the alerts that have none; by default `firing`.
     status: Option<AlertStatus>,
     alerts: Vec<Alert>,
@@ -49,11 +50,17 @@ pub struct Notification {
     group_key: Option<String>,
 }
 
-impl Notification {
+impl AlertmanagerBody {
     /// A signal that fires while the sender leaves alerts of this group out.
-    fn truncation(&self, caller: &Caller) -> Signal {
+    fn truncation(&self, caller: &Caller) -> AlertSignal {
         let series = Digest::of(json!([caller.name, self.group_key]).to_string()).short();
-        Signal { id: series.clone(), series, name: String::new(), firing: self.truncated_alerts > Some(0), since: None }
+        AlertSignal {
+            id: series.clone(),
+            series,
+            name: String::new(),
+            firing: self.truncated_alerts > Some(0),
+            since: None,
+        }
     }
 }
 
@@ -86,10 +93,10 @@ impl Alert {
         self.status != Some(AlertStatus::Resolved)
     }
 
-    fn signal(&self) -> Signal {
+    fn signal(&self) -> AlertSignal {
         let id = Digest::of(json!([self.labels, self.fingerprint, self.starts_at]).to_string()).to_string();
         let since = if self.is_firing() { &self.starts_at } else { &self.ends_at };
-        Signal {
+        AlertSignal {
             id: format!("{id:.16}"),
             series: format!("{:.16}", Digest::of(json!(self.labels).to_string()).to_string()),
             name: shown(self.label(ALERT_NAME).unwrap_or("without a name")),
@@ -98,10 +105,10 @@ impl Alert {
         }
     }
 
-    fn received(&self) -> Received<'_> {
-        let Signal { series, firing, since, .. } = self.signal();
+    fn received(&self) -> ReceivedAlert<'_> {
+        let AlertSignal { series, firing, since, .. } = self.signal();
         let at = since.or_else(|| self.starts_at.as_ref()?.parse().ok());
-        Received { series, labels: &self.labels, is_firing: firing, at }
+        ReceivedAlert { series, labels: &self.labels, is_firing: firing, at }
     }
 }
 
@@ -119,18 +126,18 @@ fn shown(label: &str) -> String {
 
 impl App {
     /// Queues a diagnosis, or returns one that has not begun yet.
-    pub async fn diagnose(&self, caller: &Caller, new: NewDiagnosis) -> Result<Job, Problem> {
+    pub async fn diagnose(&self, caller: &Caller, new: NewDiagnosis) -> Result<Job, HttpProblem> {
         let job = self.request(caller, new.inventory.as_deref(), new.area.as_deref(), None).await?;
-        job.ok_or_else(|| Problem::unavailable("the diagnosis was not queued; try again"))
+        job.ok_or_else(|| HttpProblem::unavailable("the diagnosis was not queued; try again"))
     }
 
     /// Returns the jobs that cover the new alerts. A refused alert does not block the others.
-    pub async fn alert(&self, caller: &Caller, mut notification: Notification) -> Result<Vec<Job>, Problem> {
+    pub async fn alert(&self, caller: &Caller, mut notification: AlertmanagerBody) -> Result<Vec<Job>, HttpProblem> {
         for alert in &mut notification.alerts {
             alert.status = alert.status.or(notification.status);
         }
         let entries = self.folder.runbooks().await?;
-        let received: Vec<Received<'_>> = notification.alerts.iter().map(Alert::received).collect();
+        let received: Vec<ReceivedAlert<'_>> = notification.alerts.iter().map(Alert::received).collect();
         let (mut firing, mut diagnosed, mut may_stray) = (Vec::new(), Vec::new(), Vec::new());
         for (alert, received) in notification.alerts.iter().zip(&received) {
             let (claims, wanted) = (self.claims(caller, &entries, received), alert.label(AREA_LABEL));
@@ -148,7 +155,7 @@ impl App {
             strays.push(Stray::of_truncation(&truncation));
         }
         // only a caller with the role `check` can raise these alarms
-        if entries.iter().any(|entry| caller.may(Role::Check, &Scope::anywhere(&entry.name))) {
+        if entries.iter().any(|entry| caller.may(AccessRole::Check, &AccessScope::anywhere(&entry.name))) {
             let heard = received.iter().map(|one| one.series.clone()).chain([truncation.series]).collect();
             self.hear_strays(&heard, &strays).await?;
         }
@@ -164,8 +171,8 @@ impl App {
         caller: &Caller,
         alerts: &[&Alert],
         is_truncated: bool,
-        entries: &[Entry],
-    ) -> (Vec<Job>, Vec<Problem>) {
+        entries: &[RunbookEntry],
+    ) -> (Vec<Job>, Vec<HttpProblem>) {
         let inventories = self.folder.inventories();
         let mut groups: IndexMap<(&str, Option<&str>), Vec<&Alert>> = IndexMap::new();
         for &alert in alerts {
@@ -207,7 +214,7 @@ impl App {
     }
 
     /// The alerts for which nothing is diagnosed.
-    fn misfits(&self, caller: &Caller, alerts: &[&Alert], entries: &[Entry]) -> Vec<Stray> {
+    fn misfits(&self, caller: &Caller, alerts: &[&Alert], entries: &[RunbookEntry]) -> Vec<Stray> {
         let mut groups: IndexMap<_, Vec<&Alert>> = IndexMap::new();
         for &alert in alerts {
             groups.entry((alert.label(INVENTORY_LABEL), alert.label(AREA_LABEL))).or_default().push(alert);
@@ -226,7 +233,7 @@ impl App {
     fn misfit(
         &self,
         caller: &Caller,
-        entries: &[Entry],
+        entries: &[RunbookEntry],
         (inventory, wanted): (Option<&str>, Option<&str>),
     ) -> Option<(String, bool)> {
         let inventories = self.folder.inventories();
@@ -256,23 +263,24 @@ impl App {
         inventory: Option<&str>,
         wanted: Option<&str>,
         alerts: Option<&[&Alert]>,
-    ) -> Result<Option<Job>, Problem> {
+    ) -> Result<Option<Job>, HttpProblem> {
         let (for_alerts, alerts) = (alerts.is_some(), alerts.unwrap_or_default());
         let entries = self.folder.runbooks().await?;
         let inventory = self.folder.inventory(inventory).map(|(name, _)| name);
         let chosen = inventory.clone().and_then(|name| {
-            let entries: Vec<Entry> = entries.iter().filter(|one| self.folder.is_for(one, &name)).cloned().collect();
+            let entries: Vec<RunbookEntry> =
+                entries.iter().filter(|one| self.folder.is_for(one, &name)).cloned().collect();
             Ok((choose(caller, &entries, &name, wanted, for_alerts)?, name))
         });
         let runbooks = chosen.as_ref().map(|(runbooks, _)| runbooks.as_slice()).unwrap_or_default();
-        let act = Act::new(&caller.name, if alerts.is_empty() { "diagnose" } else { "alert" }, runbooks);
+        let act = AuditEntry::new(&caller.name, if alerts.is_empty() { "diagnose" } else { "alert" }, runbooks);
         let act = if let Ok(name) = &inventory { act.on(name) } else { act };
         let work = async {
             let (runbooks, inventory) = chosen?;
             if runbooks.is_empty() {
                 return Ok(None);
             }
-            let wanted = Wanted {
+            let wanted = DiagnosisRequest {
                 shows_trouble: !alerts.is_empty() && self.shows_trouble(&runbooks, &inventory).await?,
                 runbooks,
                 inventory,
@@ -289,7 +297,7 @@ impl App {
         }
     }
 
-    async fn shows_trouble(&self, runbooks: &[String], inventory: &str) -> Result<bool, Problem> {
+    async fn shows_trouble(&self, runbooks: &[String], inventory: &str) -> Result<bool, HttpProblem> {
         let all = last_checks::load(&self.journal, &self.folder, SystemClock::default().now().into()).await?;
         let is_meant = |check: &&LastCheck| check.inventory == inventory && runbooks.contains(&check.entry.name);
         let clusters = self.clusters(&Caller::reader()).await?;
@@ -300,40 +308,43 @@ impl App {
     }
 }
 
-fn in_area<'a>(entries: &'a [Entry], wanted: Option<&'a str>) -> impl Iterator<Item = &'a Entry> {
+fn in_area<'a>(entries: &'a [RunbookEntry], wanted: Option<&'a str>) -> impl Iterator<Item = &'a RunbookEntry> {
     entries.iter().filter(move |entry| wanted.is_none_or(|wanted| area(&entry.name) == wanted))
 }
 
-fn may_check(caller: &Caller, entry: &Entry, inventory: &str) -> bool {
-    caller.may(Role::Check, &Scope::on(&entry.name, inventory))
+fn may_check(caller: &Caller, entry: &RunbookEntry, inventory: &str) -> bool {
+    caller.may(AccessRole::Check, &AccessScope::on(&entry.name, inventory))
 }
 
 /// A runbook with `alert` is only for its own: its rehearsed values are about something else. A survey finds real ones.
-fn is_for_any_alert(entry: &Entry) -> bool {
+fn is_for_any_alert(entry: &RunbookEntry) -> bool {
     entry.alert.is_none() || entry.diagnoses()
 }
 
 /// The runbooks with `diagnose` that a caller may check. An area without any falls back to its other runbooks' symptoms.
 fn choose(
     caller: &Caller,
-    entries: &[Entry],
+    entries: &[RunbookEntry],
     inventory: &str,
     wanted: Option<&str>,
     for_alerts: bool,
-) -> Result<Vec<String>, Problem> {
-    let mut allowed: Vec<&Entry> = in_area(entries, wanted).filter(|one| may_check(caller, one, inventory)).collect();
+) -> Result<Vec<String>, HttpProblem> {
+    let mut allowed: Vec<&RunbookEntry> =
+        in_area(entries, wanted).filter(|one| may_check(caller, one, inventory)).collect();
     if allowed.is_empty() {
         if let Some(first) = in_area(entries, wanted).next() {
-            caller.require(Role::Check, &Scope::on(&first.name, inventory))?;
+            caller.require(AccessRole::Check, &AccessScope::on(&first.name, inventory))?;
         }
         let place = wanted.map(|wanted| format!(" in the area `{}`", shorten(wanted, 100))).unwrap_or_default();
-        return Err(Problem::not_found(format!("this server has no runbook{place}")));
+        return Err(HttpProblem::not_found(format!("this server has no runbook{place}")));
     }
     allowed.retain(|entry| !for_alerts || is_for_any_alert(entry));
-    let rank = |entry: &Entry| (entry.diagnoses(), entry.diagnoses() || !entry.lacks_param);
+    let rank = |entry: &RunbookEntry| (entry.diagnoses(), entry.diagnoses() || !entry.lacks_param);
     // a built-in runbook that has joined an area displaces none of the project's own
-    let competes =
-        |one: &Entry, other: &Entry| area(&one.name) == area(&other.name) && one.is_beside_own == other.is_beside_own;
-    let is_best = |entry: &&&Entry| allowed.iter().all(|other| !competes(entry, other) || rank(other) <= rank(entry));
+    let competes = |one: &RunbookEntry, other: &RunbookEntry| {
+        area(&one.name) == area(&other.name) && one.is_beside_own == other.is_beside_own
+    };
+    let is_best =
+        |entry: &&&RunbookEntry| allowed.iter().all(|other| !competes(entry, other) || rank(other) <= rank(entry));
     Ok(allowed.iter().filter(is_best).map(|entry| entry.name.clone()).collect())
 }

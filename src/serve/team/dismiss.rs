@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
-use super::acts::Act;
+use super::acts::AuditEntry;
 use crate::alerts::AlertStore;
 use crate::app::App;
-use crate::caller::{Caller, Role, Scope};
-use crate::problem::Problem;
+use crate::caller::{AccessRole, AccessScope, Caller};
+use crate::problem::HttpProblem;
 use refloat_journal::LockName;
 
 impl App {
     /// Dismisses the entry of the board with this ID. It comes back if its cause does.
-    pub async fn dismiss_entry(&self, caller: &Caller, id: &str) -> Result<(), Problem> {
+    pub async fn dismiss_entry(&self, caller: &Caller, id: &str) -> Result<(), HttpProblem> {
         if let Some(record) = AlertStore::of(self).get(id).await? {
             return self.dismiss_alert(caller, &record.alert).await;
         }
@@ -21,10 +21,10 @@ impl App {
                 alerts
                     .runbooks
                     .iter()
-                    .try_for_each(|name| caller.require(Role::Run, &Scope::on(name, &alerts.inventory)))?;
+                    .try_for_each(|name| caller.require(AccessRole::Run, &AccessScope::on(name, &alerts.inventory)))?;
                 self.jobs.dismiss_alerts(id).await
             };
-            return Act::new(&caller.name, "dismiss alert", &alerts.runbooks)
+            return AuditEntry::new(&caller.name, "dismiss alert", &alerts.runbooks)
                 .on(&alerts.inventory)
                 .perform(&self.journal, work)
                 .await;
@@ -35,7 +35,7 @@ impl App {
             .find(|one| one.id == id && one.reading.as_ref().is_some_and(|reading| reading.is_gone))
         {
             let work = async {
-                caller.require(Role::Run, &cluster.scope())?;
+                caller.require(AccessRole::Run, &cluster.scope())?;
                 // a survey that is under way would bring it back
                 let _lock = loop {
                     match self.journal.try_lock(LockName::Survey(id), "").await? {
@@ -51,19 +51,19 @@ impl App {
                 }
                 Ok(())
             };
-            let act = Act::new(&caller.name, "forget cluster", std::slice::from_ref(&cluster.survey));
+            let act = AuditEntry::new(&caller.name, "forget cluster", std::slice::from_ref(&cluster.survey));
             return act.on(&cluster.inventory).perform(&self.journal, work).await;
         }
         let alarm = board.alarms.iter().find(|one| one.id == id && one.dismissible);
         let alarm =
-            alarm.ok_or_else(|| Problem::not_found("the board has nothing with this ID that can be dismissed"))?;
+            alarm.ok_or_else(|| HttpProblem::not_found("the board has nothing with this ID that can be dismissed"))?;
         let work = async {
-            caller.require(Role::Run, &Scope::everywhere())?;
+            caller.require(AccessRole::Run, &AccessScope::everywhere())?;
             match alarm.about.channel.as_ref().zip(self.channels.current()) {
                 Some((channel, notifier)) => Ok(notifier.clear(&self.journal, channel).await?),
                 None => self.change_strays(|all| all.retain(|one| one.id != id)).await,
             }
         };
-        Act::new(&caller.name, "dismiss alarm", &[]).perform(&self.journal, work).await
+        AuditEntry::new(&caller.name, "dismiss alarm", &[]).perform(&self.journal, work).await
     }
 }

@@ -4,11 +4,11 @@ use futures_util::future::join_all;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::acts::Act;
+use super::acts::AuditEntry;
 use super::start::check_text;
 use crate::app::App;
-use crate::caller::{Caller, Role};
-use crate::problem::Problem;
+use crate::caller::{AccessRole, Caller};
+use crate::problem::HttpProblem;
 use refloat_base::sealed::OneTimeKey;
 use refloat_event::{RecordedQuestion, RunMode, RunState};
 use refloat_exec::Ballot;
@@ -71,7 +71,8 @@ pub struct NewVote {
 
 /// The gates that wait for approvers.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
-pub struct Approvals {
+#[schemars(rename = "Approvals")]
+pub struct PendingApprovals {
     pub waiting: Vec<PendingApproval>,
     /// Runs that may wait too: their process did not answer.
     pub silent: Vec<String>,
@@ -79,39 +80,39 @@ pub struct Approvals {
 
 impl App {
     /// Answers a question of a run that a server executes. After a wrong answer the question stays open.
-    pub async fn answer(&self, caller: &Caller, id: &str, answer: NewAnswer) -> Result<(), Problem> {
+    pub async fn answer(&self, caller: &Caller, id: &str, answer: NewAnswer) -> Result<(), HttpProblem> {
         let found = self.run(caller, id).await?;
         let (run, scope) = (found.run.clone(), self.scope(&found));
         let NewAnswer { question, text } = answer;
         let work = async {
-            caller.require(Role::Run, &scope)?;
+            caller.require(AccessRole::Run, &scope)?;
             self.offers(&found).await?;
             check_text("the answer", &text)?;
             // an answer to any other question may be a secret too, so it does not go into the journal
             let open =
                 OpenQuestion::of(&self.journal.summary(&run).await?.state).filter(|open| open.question == question);
             let open =
-                open.ok_or_else(|| Problem::conflict("the run does not wait at this question; look at it again"))?;
+                open.ok_or_else(|| HttpProblem::conflict("the run does not wait at this question; look at it again"))?;
             let want = if open.sensitive {
                 let address = self.ask(&caller.name, &run, &RunRequestKind::Address { question }).await?;
                 let sealed = OneTimeKey::new().and_then(|key| key.seal(&text, &address));
                 RunRequestKind::Secret {
                     question,
-                    sealed: sealed.map_err(|error| Problem::unavailable(error.to_string()))?,
+                    sealed: sealed.map_err(|error| HttpProblem::unavailable(error.to_string()))?,
                 }
             } else {
                 RunRequestKind::Answer { question, text }
             };
             self.ask(&caller.name, &run, &want).await.map(drop)
         };
-        Act::on_run(caller, "answer", &scope, &run).perform(&self.journal, work).await
+        AuditEntry::on_run(caller, "answer", &scope, &run).perform(&self.journal, work).await
     }
 
-    pub async fn approvals(&self, caller: &Caller) -> Result<Approvals, Problem> {
+    pub async fn approvals(&self, caller: &Caller) -> Result<PendingApprovals, HttpProblem> {
         let runs = self.runs(caller, running()).await?;
         let want = RunRequestKind::Approval { groups: caller.groups.clone() };
         let answers = join_all(runs.iter().map(|one| self.call_gate(caller, one, &want))).await;
-        let mut all = Approvals::default();
+        let mut all = PendingApprovals::default();
         for (one, answer) in runs.iter().zip(answers) {
             match answer {
                 Ok(pending) => all.waiting.push(pending),
@@ -123,19 +124,19 @@ impl App {
     }
 
     /// The pending approval of a run. A conflict if there is none.
-    pub async fn approval(&self, caller: &Caller, id: &str) -> Result<PendingApproval, Problem> {
+    pub async fn approval(&self, caller: &Caller, id: &str) -> Result<PendingApproval, HttpProblem> {
         let run = self.run(caller, id).await?;
         self.call_gate(caller, &run, &RunRequestKind::Approval { groups: caller.groups.clone() }).await
     }
 
     /// Returns the state of the approval once the vote is durable.
-    pub async fn vote(&self, caller: &Caller, id: &str, vote: NewVote) -> Result<PendingApproval, Problem> {
+    pub async fn vote(&self, caller: &Caller, id: &str, vote: NewVote) -> Result<PendingApproval, HttpProblem> {
         let run = self.run(caller, id).await?;
         let scope = self.scope(&run);
         let NewVote { question, approved, reason } = vote;
         let work = async {
-            caller.require(Role::Approve, &scope)?;
-            Ballot::check_reason(&reason).map_err(|why| Problem::invalid(why.to_string()))?;
+            caller.require(AccessRole::Approve, &scope)?;
+            Ballot::check_reason(&reason).map_err(|why| HttpProblem::invalid(why.to_string()))?;
             self.call_gate(
                 caller,
                 &run,
@@ -144,7 +145,7 @@ impl App {
             .await
         };
         let what = if approved { "approve" } else { "refuse" };
-        Act::on_run(caller, what, &scope, &run.run).perform(&self.journal, work).await
+        AuditEntry::on_run(caller, what, &scope, &run.run).perform(&self.journal, work).await
     }
 
     async fn call_gate(
@@ -152,14 +153,14 @@ impl App {
         caller: &Caller,
         found: &ListedRun,
         want: &RunRequestKind,
-    ) -> Result<PendingApproval, Problem> {
+    ) -> Result<PendingApproval, HttpProblem> {
         let run = &found.run;
         let mut pending: PendingApproval = serde_json::from_str(&self.ask(&caller.name, run, want).await?)
-            .map_err(|error| Problem::unavailable(format!("cannot read the answer of run {run}: {error}")))?;
+            .map_err(|error| HttpProblem::unavailable(format!("cannot read the answer of run {run}: {error}")))?;
         if let Some(inventory) = self.inventory_of(found) {
             pending.gate.facts.shift_insert(0, "inventory".to_owned(), inventory);
         }
-        if let Err(problem) = caller.require(Role::Approve, &self.scope(found)) {
+        if let Err(problem) = caller.require(AccessRole::Approve, &self.scope(found)) {
             pending.gate.cannot_approve = Some(problem.message);
             pending.may_refuse = false;
         }

@@ -6,8 +6,8 @@ use serde::Deserialize;
 use tokio::sync::Semaphore;
 
 use crate::app::App;
-use crate::caller::{Caller, Role, Scope};
-use crate::problem::Problem;
+use crate::caller::{AccessRole, AccessScope, Caller};
+use crate::problem::HttpProblem;
 use refloat_base::process;
 
 /// After this time a form is shown without the hosts: a dynamic inventory may be part of the outage.
@@ -26,8 +26,8 @@ pub struct KnownHost {
 
 impl App {
     /// `refloat hosts` lists them, so the server runs no inventory program itself.
-    pub async fn hosts(&self, caller: &Caller, runbook: &str, inventory: &str) -> Result<Vec<KnownHost>, Problem> {
-        caller.require(Role::Run, &Scope::on(runbook, inventory))?;
+    pub async fn hosts(&self, caller: &Caller, runbook: &str, inventory: &str) -> Result<Vec<KnownHost>, HttpProblem> {
+        caller.require(AccessRole::Run, &AccessScope::on(runbook, inventory))?;
         let (_, sources) = self.folder.inventory(Some(inventory))?;
         let mut command = process::piped(process::THIS_PROGRAM);
         command.env("REFLOAT_SERVED_FOR", &caller.name);
@@ -37,8 +37,8 @@ impl App {
             command.output().await
         };
         let output = tokio::time::timeout(TIMEOUT, read).await.unwrap_or_else(|late| Err(late.into()));
-        let output = output.map_err(|error| Problem::unavailable(format!("cannot list the hosts: {error}")))?;
+        let output = output.map_err(|error| HttpProblem::unavailable(format!("cannot list the hosts: {error}")))?;
         serde_json::from_slice(&output.stdout)
-            .map_err(|_| Problem::conflict("cannot list the hosts: the inventory is invalid, or does not answer"))
+            .map_err(|_| HttpProblem::conflict("cannot list the hosts: the inventory is invalid, or does not answer"))
     }
 }

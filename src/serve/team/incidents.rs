@@ -1,15 +1,15 @@
 //! Finds the incident of a run or of a cluster, with what the caller may see of it.
 
 use crate::app::App;
-use crate::caller::{Caller, Role, Scope};
-use crate::problem::Problem;
+use crate::caller::{AccessRole, AccessScope, Caller};
+use crate::problem::HttpProblem;
 use refloat_base::clock::Timestamp;
 use refloat_journal::places;
 use refloat_report::incident::{self, IncidentAnchor, IncidentEntry};
 use refloat_view::IncidentView;
 
 impl App {
-    pub async fn incident_of_run(&self, caller: &Caller, id: &str) -> Result<IncidentView, Problem> {
+    pub async fn incident_of_run(&self, caller: &Caller, id: &str) -> Result<IncidentView, HttpProblem> {
         let run = self.run(caller, id).await?;
         self.incident(caller, self.folder.inventory_name(&run.inventory).as_deref(), IncidentAnchor::Run(&run.run))
             .await
@@ -21,7 +21,7 @@ impl App {
         caller: &Caller,
         (inventory, survey): (&str, &str),
         by: Option<Timestamp>,
-    ) -> Result<IncidentView, Problem> {
+    ) -> Result<IncidentView, HttpProblem> {
         self.incident(caller, Some(inventory), IncidentAnchor::Trouble { survey, by }).await
     }
 
@@ -30,17 +30,17 @@ impl App {
         caller: &Caller,
         inventory: Option<&str>,
         anchor: IncidentAnchor<'_>,
-    ) -> Result<IncidentView, Problem> {
+    ) -> Result<IncidentView, HttpProblem> {
         let sources = inventory.map(|name| self.folder.recorded_as(name)).unwrap_or_default();
         let here: Vec<String> = sources.iter().flat_map(|sources| places(sources)).collect();
         let is_visible = |entry: &IncidentEntry| match entry {
-            IncidentEntry::Run(run) => caller.may(Role::View, &self.scope(run)),
+            IncidentEntry::Run(run) => caller.may(AccessRole::View, &self.scope(run)),
             IncidentEntry::Diagnosis(one) => {
-                inventory.is_some_and(|name| caller.may(Role::View, &Scope::on(&one.survey, name)))
+                inventory.is_some_and(|name| caller.may(AccessRole::View, &AccessScope::on(&one.survey, name)))
                     && one.places.iter().any(|place| here.contains(place))
             }
         };
         let found = incident::load_among(&self.journal, anchor, is_visible).await?;
-        found.ok_or_else(|| Problem::not_found("there is no such incident, or you have no role for it"))
+        found.ok_or_else(|| HttpProblem::not_found("there is no such incident, or you have no role for it"))
     }
 }

@@ -9,12 +9,12 @@ use indexmap::IndexMap;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::alerts::news::{self, Pauses};
+use crate::alerts::news::{self, MessagePauses};
 use crate::alerts::{AlertRecord, AlertStore, RunbookAlert, over, queue};
 use crate::app::App;
 use crate::caller::Caller;
 use crate::jobs::now;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use refloat_base::secret::Redactor;
 use refloat_base::task;
 use refloat_journal::{JournalLock, ListedRun, LockName};
@@ -31,7 +31,7 @@ const RETRY_AFTER: Duration = Duration::from_secs(30);
 /// The most bytes of output that are stored for a look.
 const MAX_OUTPUT: usize = 1 << 20;
 
-pub struct Looker {
+pub struct AlertExaminer {
     app: Arc<App>,
     /// The address of the server, without a slash at its end.
     url: String,
@@ -45,7 +45,7 @@ pub struct Looker {
     pruned: Option<Instant>,
 }
 
-impl Looker {
+impl AlertExaminer {
     pub fn new(app: Arc<App>, url: String) -> Self {
         Self { app, url, lock: None, waiting: VecDeque::new(), slots: 0, looks: HashMap::new(), pruned: None }
     }
@@ -57,7 +57,7 @@ impl Looker {
             let began = Instant::now();
             let done = timeout(PATIENCE, self.tick())
                 .await
-                .unwrap_or_else(|_| Err(Problem::unavailable("the journal does not answer")));
+                .unwrap_or_else(|_| Err(HttpProblem::unavailable("the journal does not answer")));
             if let (Err(problem), false) = (&done, is_failing) {
                 tracing::warn!("alerts wait: {problem}");
             }
@@ -89,7 +89,7 @@ impl Looker {
         }
     }
 
-    async fn tick(&mut self) -> Result<(), Problem> {
+    async fn tick(&mut self) -> Result<(), HttpProblem> {
         let app = Arc::clone(&self.app);
         let (store, keep) = (AlertStore::of(&app), app.jobs.keep());
         self.waiting.clear();
@@ -123,9 +123,9 @@ impl Looker {
     }
 
     /// Queues the messages that are due. Those about a muted cluster wait for the end of the mute.
-    async fn tell(&self, open: &[AlertRecord]) -> Result<(), Problem> {
+    async fn tell(&self, open: &[AlertRecord]) -> Result<(), HttpProblem> {
         let (app, now) = (&*self.app, now());
-        let due = news::due(open, Pauses { usual: app.watch().lasting(), in_storm: app.watch().remind() }, now);
+        let due = news::due(open, MessagePauses { usual: app.watch().lasting(), in_storm: app.watch().remind() }, now);
         let Some(notifier) = (!due.is_empty()).then(|| app.channels.current()).flatten() else { return Ok(()) };
         let mut muted = app.clusters(&Caller::reader()).await?;
         muted.retain(|cluster| cluster.mute.is_some());
@@ -160,7 +160,7 @@ async fn look_or_pause(app: Arc<App>, id: String) {
     }
 }
 
-async fn look(app: &App, id: &str) -> Result<(), Problem> {
+async fn look(app: &App, id: &str) -> Result<(), HttpProblem> {
     let store = AlertStore::of(app);
     let Some(record) = store.get(id).await?.filter(|record| record.alert.queued.is_some()) else { return Ok(()) };
     let began = now();

@@ -11,7 +11,7 @@ use super::reminders;
 use crate::app::App;
 use crate::caller::{Caller, area};
 use crate::folder::blocking;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use refloat_base::clock::Timestamp;
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::health::Health;
@@ -86,7 +86,7 @@ async fn tell_of_runs(
     url: &str,
     since: Timestamp,
     limit: Option<usize>,
-) -> Result<(), Problem> {
+) -> Result<(), HttpProblem> {
     let mut rows = app.journal.list(&ListFilter { limit, ..ListFilter::real_runs() }).await?;
     for run in notifier.open_runs(&app.journal).await?.iter().filter_map(|id| RunId::parse(id)) {
         if rows.iter().all(|row| row.run != run) {
@@ -109,7 +109,7 @@ async fn tell_of_runs(
 }
 
 /// `logged` has the warnings that the log has already.
-async fn tell_of_settings(app: &App, logged: &mut Vec<ActiveWarning>) -> Result<(), Problem> {
+async fn tell_of_settings(app: &App, logged: &mut Vec<ActiveWarning>) -> Result<(), HttpProblem> {
     let warning = |id: String, subject: &str, text: &str| ActiveWarning {
         id,
         topic: Some(Topic::Invalid),
@@ -140,7 +140,7 @@ async fn tell_of_settings(app: &App, logged: &mut Vec<ActiveWarning>) -> Result<
 }
 
 /// The names in the settings that match nothing that the server has now.
-async fn stale_names(app: &App) -> Result<Vec<Diagnostic>, Problem> {
+async fn stale_names(app: &App) -> Result<Vec<Diagnostic>, HttpProblem> {
     let settings = app.settings.current();
     if settings.schedules.is_none() && settings.runbooks.is_none() && settings.areas().next().is_none() {
         return Ok(Vec::new());

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::attention::Awaited;
+use super::attention::AwaitedInput;
 use super::gates::running;
 use crate::app::App;
 use crate::caller::Caller;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_base::digest::Digest;
 use refloat_base::ids::RunId;
@@ -33,7 +33,7 @@ const QUESTION: usize = 1_500;
 const UNATTENDED: Duration = Duration::from_mins(5);
 
 /// Queues messages for gates that began or stopped waiting. `url` is the server's address, without a final slash.
-pub(super) async fn queue(app: &App, notifier: &Notifier, url: &str) -> Result<(), Problem> {
+pub(super) async fn queue(app: &App, notifier: &Notifier, url: &str) -> Result<(), HttpProblem> {
     let mut sent: HashMap<_, _> = app.journal.documents(KIND).await?.into_iter().collect();
     let (now, at) = (app.approvals(&Caller::reader()).await?, SystemClock::default().now());
     for mut message in now.waiting.iter().map(|pending| waits(pending, url, at)) {
@@ -62,7 +62,7 @@ async fn ask(
     kind: &str,
     sent: Option<Value>,
     mut message: Message,
-) -> Result<(), Problem> {
+) -> Result<(), HttpProblem> {
     if let Some(sent) = &sent {
         if message.at.since(Timestamp(sent["at"].as_i64().unwrap_or_default())) < app.watch().remind() {
             return Ok(());
@@ -85,7 +85,7 @@ async fn is_in_incident(app: &App, question: &Message) -> bool {
 }
 
 /// A step that asks in rounds, as for unseal keys, gets one message.
-async fn queue_questions(app: &App, notifier: &Notifier, url: &str, at: Timestamp) -> Result<(), Problem> {
+async fn queue_questions(app: &App, notifier: &Notifier, url: &str, at: Timestamp) -> Result<(), HttpProblem> {
     let mut sent: HashMap<_, _> = app.journal.documents(QUESTIONS).await?.into_iter().collect();
     let attended = app.jobs.attended().await?;
     let runs = if attended.is_empty() { Vec::new() } else { app.runs(&Caller::reader(), running()).await? };
@@ -94,7 +94,7 @@ async fn queue_questions(app: &App, notifier: &Notifier, url: &str, at: Timestam
     for row in runs.iter().filter(|row| attended.contains(&row.run)) {
         pausing.retain(|run| **run != row.run);
         let is_known = sent.keys().any(|key| key.contains(row.run.as_str()));
-        if !is_known && app.awaited(row).await? != Some(Awaited::Answer) {
+        if !is_known && app.awaited(row).await? != Some(AwaitedInput::Answer) {
             continue;
         }
         let state = app.journal.summary(&row.run).await?.state;
@@ -158,7 +158,7 @@ async fn votes(app: &App, key: &str) -> Option<Vec<Vote>> {
 }
 
 /// Whether the run of a message has left its gate only for a moment, as during a restart of the server.
-async fn is_interrupted(app: &App, key: &str) -> Result<bool, Problem> {
+async fn is_interrupted(app: &App, key: &str) -> Result<bool, HttpProblem> {
     let Some((run, question)) = ids(key) else { return Ok(false) };
     let goes_on = app.jobs.attended().await?.contains(&run) || app.journal.alive(&run).await?;
     match app.journal.history(&run).await {

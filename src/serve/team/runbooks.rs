@@ -7,10 +7,10 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::app::App;
-use crate::caller::{Caller, Role, Scope};
+use crate::caller::{AccessRole, AccessScope, Caller};
 use crate::folder::blocking;
 use crate::offer::restriction::Restriction;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use refloat_base::diag::{Diagnostics, Severity};
 use refloat_base::span::Sources;
 use refloat_inventory::Selector;
@@ -82,26 +82,26 @@ impl ParamField {
 
 impl App {
     /// A conflict if the runbook is invalid.
-    pub async fn runbook(&self, caller: &Caller, name: &str) -> Result<RunbookDetails, Problem> {
-        caller.require(Role::View, &Scope::anywhere(name))?;
+    pub async fn runbook(&self, caller: &Caller, name: &str) -> Result<RunbookDetails, HttpProblem> {
+        caller.require(AccessRole::View, &AccessScope::anywhere(name))?;
         let file = self.folder.runbook(name).await?.file;
-        let inventories = self.inventories(caller, Role::View, name);
+        let inventories = self.inventories(caller, AccessRole::View, name);
         blocking(move || details(&file, inventories)).await?
     }
 
     /// Why a runbook does not start on an inventory, whoever asks.
-    pub async fn restriction(&self, runbook: &str, inventory: &str) -> Result<Option<Restriction>, Problem> {
+    pub async fn restriction(&self, runbook: &str, inventory: &str) -> Result<Option<Restriction>, HttpProblem> {
         Ok(Restriction::of(&self.folder.runbook(runbook).await?, inventory, &self.settings.current(), &self.folder))
     }
 }
 
-fn details(file: &Path, inventories: Vec<String>) -> Result<RunbookDetails, Problem> {
+fn details(file: &Path, inventories: Vec<String>) -> Result<RunbookDetails, HttpProblem> {
     let diags = Diagnostics::new();
     let loaded = project::runbook(file, None, &mut Sources::default(), &diags).filter(|_| !diags.has_errors());
     let Some(book) = loaded.map(|loaded| loaded.runbook) else {
         let first = diags.into_sorted().into_iter().find(|one| one.severity == Severity::Error);
         let (first, file) = (first.map(|one| one.message).unwrap_or_default(), file.display());
-        return Err(Problem::conflict(format!(
+        return Err(HttpProblem::conflict(format!(
             "the runbook is invalid: {first}; for details: refloat validate {file}"
         )));
     };

@@ -8,13 +8,13 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 use tokio::sync::Semaphore;
 
-use super::acts::Act;
+use super::acts::AuditEntry;
 use crate::app::App;
-use crate::caller::{Caller, Role, Scope};
+use crate::caller::{AccessRole, AccessScope, Caller};
 use crate::folder;
-use crate::jobs::{Job, Work};
+use crate::jobs::{Job, JobWork};
 use crate::offer::restriction;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use refloat_base::process;
 use refloat_view::PlanView;
 
@@ -26,7 +26,8 @@ static PLANNERS: Semaphore = Semaphore::const_new(4);
 /// A runbook, its hosts and its params.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Subject {
+#[schemars(rename = "Subject")]
+pub struct RunSubject {
     pub runbook: String,
     /// May be left out if the server has only one.
     pub inventory: Option<String>,
@@ -39,8 +40,9 @@ pub struct Subject {
 /// A run to start.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct NewRun {
-    pub subject: Subject,
+#[schemars(rename = "NewRun")]
+pub struct StartRequest {
+    pub subject: RunSubject,
     /// The digest of the plan that was read.
     pub plan: String,
     pub reason: Option<String>,
@@ -80,8 +82,8 @@ fn as_typed<'de, D: Deserializer<'de>>(params: D) -> Result<IndexMap<String, Str
 
 impl App {
     /// Runs `refloat plan`, so the plan is the same as at a terminal.
-    pub async fn plan(&self, caller: &Caller, subject: &Subject) -> Result<PlanView, Problem> {
-        caller.require(Role::Run, &self.asked(&subject.runbook, subject.inventory.as_deref()))?;
+    pub async fn plan(&self, caller: &Caller, subject: &RunSubject) -> Result<PlanView, HttpProblem> {
+        caller.require(AccessRole::Run, &self.asked(&subject.runbook, subject.inventory.as_deref()))?;
         let file = self.folder.runbook(&subject.runbook).await?.file;
         let (_, sources) = self.folder.inventory(subject.inventory.as_deref())?;
         self.check_params(caller, std::slice::from_ref(&subject.runbook), &subject.params).await?;
@@ -91,31 +93,31 @@ impl App {
         command.args(subject.params.iter().map(|(name, value)| format!("--param={name}={value}"))).arg("--").arg(file);
         let _turn = PLANNERS.acquire().await;
         let output = tokio::time::timeout(PLAN_TIMEOUT, command.output()).await.unwrap_or_else(|late| Err(late.into()));
-        let output = output.map_err(|error| Problem::unavailable(format!("cannot make the plan: {error}")))?;
-        serde_json::from_slice(&output.stdout).map_err(|_| Problem::invalid(errors(&output.stdout)))
+        let output = output.map_err(|error| HttpProblem::unavailable(format!("cannot make the plan: {error}")))?;
+        serde_json::from_slice(&output.stdout).map_err(|_| HttpProblem::invalid(errors(&output.stdout)))
     }
 
     /// Queues a run. Its questions are answered with [`Self::answer`].
-    pub async fn start(&self, caller: &Caller, new: NewRun) -> Result<Job, Problem> {
-        let NewRun { subject, plan, reason } = new;
-        let act = Act::new(&caller.name, "run", std::slice::from_ref(&subject.runbook));
+    pub async fn start(&self, caller: &Caller, new: StartRequest) -> Result<Job, HttpProblem> {
+        let StartRequest { subject, plan, reason } = new;
+        let act = AuditEntry::new(&caller.name, "run", std::slice::from_ref(&subject.runbook));
         let act = self.naming(act, subject.inventory.as_deref());
         let work = async {
-            caller.require(Role::Run, &self.asked(&subject.runbook, subject.inventory.as_deref()))?;
+            caller.require(AccessRole::Run, &self.asked(&subject.runbook, subject.inventory.as_deref()))?;
             let entry = self.folder.runbook(&subject.runbook).await?;
             let inventory = self.folder.inventory(subject.inventory.as_deref())?.0;
             restriction::require_none(&entry, &inventory, &self.settings.current(), &self.folder)?;
             if self.plan(caller, &subject).await?.plan != plan {
-                return Err(Problem::conflict("the plan has changed since it was shown; review it again"));
+                return Err(HttpProblem::conflict("the plan has changed since it was shown; review it again"));
             }
             let reason = check_reason(reason)?;
-            let Subject { runbook, params, .. } = subject;
-            self.jobs.submit(Work::Run { runbook, inventory, params, plan, reason }, &caller.name).await
+            let RunSubject { runbook, params, .. } = subject;
+            self.jobs.submit(JobWork::Run { runbook, inventory, params, plan, reason }, &caller.name).await
         };
         act.perform(&self.journal, work).await
     }
 
-    pub async fn check(&self, caller: &Caller, new: NewCheck) -> Result<Job, Problem> {
+    pub async fn check(&self, caller: &Caller, new: NewCheck) -> Result<Job, HttpProblem> {
         let NewCheck { mut runbooks, inventory, params } = new;
         let scope = |runbook: &str| self.asked(runbook, inventory.as_deref());
         let all = self.folder.runbooks().await?;
@@ -123,10 +125,10 @@ impl App {
             let on = self.folder.inventory(inventory.as_deref()).unwrap_or_default().0;
             let all: Vec<_> = all.iter().filter(|entry| self.folder.is_for(entry, &on)).collect();
             // a caller who may check nothing is refused below
-            let role = if all.iter().any(|entry| caller.may(Role::Check, &scope(&entry.name))) {
-                Role::Check
+            let role = if all.iter().any(|entry| caller.may(AccessRole::Check, &scope(&entry.name))) {
+                AccessRole::Check
             } else {
-                Role::View
+                AccessRole::View
             };
             runbooks.extend(all.iter().map(|entry| entry.name.clone()).filter(|name| caller.may(role, &scope(name))));
         }
@@ -134,43 +136,43 @@ impl App {
         runbooks.dedup();
         // an act has no more names than there are runbooks, whatever a request sends
         let most = runbooks.len().min(all.len());
-        let act = self.naming(Act::new(&caller.name, "check", &runbooks[..most]), inventory.as_deref());
+        let act = self.naming(AuditEntry::new(&caller.name, "check", &runbooks[..most]), inventory.as_deref());
         let work = async {
-            runbooks.first().ok_or_else(|| Problem::not_found("there is no runbook that you may check"))?;
+            runbooks.first().ok_or_else(|| HttpProblem::not_found("there is no runbook that you may check"))?;
             for name in &runbooks {
-                caller.require(Role::Check, &scope(name))?;
+                caller.require(AccessRole::Check, &scope(name))?;
                 folder::named(&all, name)?;
             }
             // a param can decide what a probe runs on a host
             if !params.is_empty() {
-                runbooks.iter().try_for_each(|name| caller.require(Role::Run, &scope(name)))?;
+                runbooks.iter().try_for_each(|name| caller.require(AccessRole::Run, &scope(name)))?;
             }
             self.check_params(caller, &runbooks, &params).await?;
             let inventory = self.folder.inventory(inventory.as_deref())?.0;
-            self.jobs.submit(Work::Check { runbooks, inventory, params }, &caller.name).await
+            self.jobs.submit(JobWork::Check { runbooks, inventory, params }, &caller.name).await
         };
         act.perform(&self.journal, work).await
     }
 
-    pub async fn drill(&self, caller: &Caller, runbook: &str) -> Result<Job, Problem> {
+    pub async fn drill(&self, caller: &Caller, runbook: &str) -> Result<Job, HttpProblem> {
         let work = async {
-            caller.require(Role::Check, &Scope::anywhere(runbook))?;
-            self.jobs.submit(Work::Drill { runbook: self.folder.runbook(runbook).await?.name }, &caller.name).await
+            caller.require(AccessRole::Check, &AccessScope::anywhere(runbook))?;
+            self.jobs.submit(JobWork::Drill { runbook: self.folder.runbook(runbook).await?.name }, &caller.name).await
         };
-        Act::new(&caller.name, "drill", &[runbook.to_owned()]).perform(&self.journal, work).await
+        AuditEntry::new(&caller.name, "drill", &[runbook.to_owned()]).perform(&self.journal, work).await
     }
 
-    pub async fn job(&self, caller: &Caller, id: &str) -> Result<Job, Problem> {
-        let job = self.jobs.get(id).await?.ok_or_else(|| Problem::not_found(format!("no job `{id}`")))?;
-        self.job_scopes(&job).await?.iter().try_for_each(|scope| caller.require(Role::View, scope))?;
+    pub async fn job(&self, caller: &Caller, id: &str) -> Result<Job, HttpProblem> {
+        let job = self.jobs.get(id).await?.ok_or_else(|| HttpProblem::not_found(format!("no job `{id}`")))?;
+        self.job_scopes(&job).await?.iter().try_for_each(|scope| caller.require(AccessRole::View, scope))?;
         Ok(job)
     }
 
     /// The jobs that wait or run, oldest first.
-    pub async fn open_jobs(&self, caller: &Caller) -> Result<Vec<Job>, Problem> {
+    pub async fn open_jobs(&self, caller: &Caller) -> Result<Vec<Job>, HttpProblem> {
         let mut visible = Vec::new();
         for job in self.jobs.open().await? {
-            if self.job_scopes(&job).await?.iter().all(|scope| caller.may(Role::View, scope)) {
+            if self.job_scopes(&job).await?.iter().all(|scope| caller.may(AccessRole::View, scope)) {
                 visible.push(job);
             }
         }
@@ -178,13 +180,13 @@ impl App {
     }
 
     /// The scope of a request. If it names no inventory of the server, it fails later with the names to choose from.
-    fn asked(&self, runbook: &str, inventory: Option<&str>) -> Scope {
+    fn asked(&self, runbook: &str, inventory: Option<&str>) -> AccessScope {
         self.folder
             .inventory(inventory)
-            .map_or_else(|_| Scope::anywhere(runbook), |(name, _)| Scope::on(runbook, &name))
+            .map_or_else(|_| AccessScope::anywhere(runbook), |(name, _)| AccessScope::on(runbook, &name))
     }
 
-    fn naming(&self, act: Act, inventory: Option<&str>) -> Act {
+    fn naming(&self, act: AuditEntry, inventory: Option<&str>) -> AuditEntry {
         match self.folder.inventory(inventory) {
             Ok((name, _)) => act.on(&name),
             Err(_) => act,
@@ -197,7 +199,7 @@ impl App {
         caller: &Caller,
         runbooks: &[String],
         params: &IndexMap<String, String>,
-    ) -> Result<(), Problem> {
+    ) -> Result<(), HttpProblem> {
         if params.is_empty() {
             return Ok(());
         }
@@ -207,10 +209,10 @@ impl App {
         }
         for (name, value) in params {
             match fields.iter().filter(|field| field.name == *name).map(|field| field.secret).max() {
-                None => return Err(Problem::invalid(format!("no param `{name}`"))),
+                None => return Err(HttpProblem::invalid(format!("no param `{name}`"))),
                 Some(true) => {
                     let how = "give it `env` or `from` in the runbook, so that the server reads it";
-                    return Err(Problem::invalid(format!("`{name}` is a secret and cannot be sent; {how}")));
+                    return Err(HttpProblem::invalid(format!("`{name}` is a secret and cannot be sent; {how}")));
                 }
                 Some(false) => check_text(name, value)?,
             }
@@ -220,16 +222,16 @@ impl App {
 }
 
 /// Refuses a text that no command line can hold.
-pub(super) fn check_text(name: &str, text: &str) -> Result<(), Problem> {
+pub(super) fn check_text(name: &str, text: &str) -> Result<(), HttpProblem> {
     const LONGEST: usize = 10_000;
     if text.contains('\0') || text.chars().count() > LONGEST {
-        return Err(Problem::invalid(format!("{name}: expected at most {LONGEST} characters, and no NUL")));
+        return Err(HttpProblem::invalid(format!("{name}: expected at most {LONGEST} characters, and no NUL")));
     }
     Ok(())
 }
 
 /// A blank reason is none.
-pub(super) fn check_reason(reason: Option<String>) -> Result<Option<String>, Problem> {
+pub(super) fn check_reason(reason: Option<String>) -> Result<Option<String>, HttpProblem> {
     let reason = reason.filter(|reason| !reason.trim().is_empty());
     reason.iter().try_for_each(|reason| check_text("the reason", reason))?;
     Ok(reason)

@@ -6,8 +6,8 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::app::App;
-use crate::jobs::{FIRES_FOR, STRAY_ALERTS, Signal, named};
-use crate::problem::Problem;
+use crate::jobs::{AlertSignal, FIRES_FOR, STRAY_ALERTS, named};
+use crate::problem::HttpProblem;
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::words::clip;
 
@@ -39,7 +39,7 @@ pub(super) struct Stray {
 }
 
 impl Stray {
-    pub fn new(id: String, why: String, inventory: Option<&str>, alerts: &[Signal]) -> Self {
+    pub fn new(id: String, why: String, inventory: Option<&str>, alerts: &[AlertSignal]) -> Self {
         let firing = alerts.iter().filter(|one| one.firing).take(ALERTS);
         let names: BTreeMap<_, _> = firing.map(|one| (one.series.clone(), one.name.clone())).collect();
         let (alerts, received) = (names.keys().cloned().collect(), SystemClock::default().now().into());
@@ -56,7 +56,7 @@ impl Stray {
     }
 
     /// Stands for the alerts that their sender has left out.
-    pub fn of_truncation(signal: &Signal) -> Self {
+    pub fn of_truncation(signal: &AlertSignal) -> Self {
         let why = "Raise `max_alerts` of its receiver, or make its groups smaller with `group_by`.";
         Self::new(TRUNCATED.to_owned(), why.to_owned(), None, std::slice::from_ref(signal))
     }
@@ -88,12 +88,12 @@ fn decode(stored: Option<serde_json::Value>) -> Vec<Stray> {
 }
 
 impl App {
-    pub(super) async fn strays(&self) -> Result<Vec<Stray>, Problem> {
+    pub(super) async fn strays(&self) -> Result<Vec<Stray>, HttpProblem> {
         Ok(decode(self.journal.get(&self.jobs.kind(STRAY_ALERTS), "all").await?))
     }
 
     /// Adds the strays of a request. Its other alerts are resolved or accepted, and so are no strays.
-    pub(super) async fn hear_strays(&self, heard: &BTreeSet<String>, new: &[Stray]) -> Result<(), Problem> {
+    pub(super) async fn hear_strays(&self, heard: &BTreeSet<String>, new: &[Stray]) -> Result<(), HttpProblem> {
         self.change_strays(|all| {
             for old in &mut *all {
                 old.alerts.retain(|id| !heard.contains(id));
@@ -113,7 +113,7 @@ impl App {
         .await
     }
 
-    pub(super) async fn change_strays(&self, edit: impl Fn(&mut Vec<Stray>)) -> Result<(), Problem> {
+    pub(super) async fn change_strays(&self, edit: impl Fn(&mut Vec<Stray>)) -> Result<(), HttpProblem> {
         let kind = self.jobs.kind(STRAY_ALERTS);
         loop {
             let stored = self.journal.get(&kind, "all").await?;

@@ -9,13 +9,13 @@ use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
-use super::clusters::Cluster;
-use crate::app::{App, Listing};
-use crate::folder::{Entry, blocking};
+use super::clusters::ServedCluster;
+use crate::app::{App, ClusterListing};
+use crate::folder::{RunbookEntry, blocking};
 use crate::jobs::Errand;
 use crate::offer::{InventoryListing, InventorySystems, OfferTerms};
-use crate::problem::Problem;
-use crate::watch::Timing;
+use crate::problem::HttpProblem;
+use crate::watch::WatchTiming;
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::digest::Digest;
 use refloat_base::health::Health;
@@ -51,11 +51,11 @@ pub(super) struct Surveyor {
 
 impl Surveyor {
     /// Lists each inventory that is new, or whose files, runbooks or settings have changed.
-    pub async fn list(&mut self, app: &Arc<App>) -> Result<(), Problem> {
+    pub async fn list(&mut self, app: &Arc<App>) -> Result<(), HttpProblem> {
         let (entries, inventories) = (app.folder.runbooks().await?, app.folder.inventories());
         self.listers.retain(|name, _| inventories.contains_key(name));
         // the others follow from a listing
-        let entries: Arc<[Entry]> = entries.iter().filter(|entry| !entry.is_beside_own).cloned().collect();
+        let entries: Arc<[RunbookEntry]> = entries.iter().filter(|entry| !entry.is_beside_own).cloned().collect();
         let runbooks = serde_json::json!(entries.iter().map(|entry| entry.revision).collect::<Vec<_>>()).to_string();
         let settings = app.settings.current();
         let revisions = blocking(move || {
@@ -83,7 +83,7 @@ impl Surveyor {
     }
 
     /// Starts the survey of a cluster, unless this server is at it.
-    pub fn read(&mut self, app: &Arc<App>, cluster: &Cluster) {
+    pub fn read(&mut self, app: &Arc<App>, cluster: &ServedCluster) {
         self.surveys.retain(|_, survey| !survey.is_finished());
         self.surveys.entry(cluster.id.clone()).or_insert_with(|| {
             let (app, cluster) = (Arc::clone(app), cluster.clone());
@@ -97,7 +97,7 @@ impl Surveyor {
     }
 }
 
-async fn keep_listing(app: Arc<App>, inventory: String, entries: Arc<[Entry]>) {
+async fn keep_listing(app: Arc<App>, inventory: String, entries: Arc<[RunbookEntry]>) {
     let mut failing: Option<Instant> = None;
     loop {
         let on_record = systems_on_record(&app, &inventory, &entries).await.unwrap_or_default();
@@ -116,9 +116,9 @@ async fn keep_listing(app: Arc<App>, inventory: String, entries: Arc<[Entry]>) {
         let before = app.listings.lock().get(&inventory).cloned().unwrap_or_default();
         let (listing, systems) = match listed {
             Ok(InventoryListing { applicable, systems, warnings }) => {
-                (Listing { applicable, warnings, error: None }, systems)
+                (ClusterListing { applicable, warnings, error: None }, systems)
             }
-            Err(problem) => (Listing { error: Some(clean(&problem)), ..before }, on_record),
+            Err(problem) => (ClusterListing { error: Some(clean(&problem)), ..before }, on_record),
         };
         app.listings.lock().insert(inventory.clone(), listing);
         app.folder.note_systems(&inventory, systems);
@@ -126,7 +126,7 @@ async fn keep_listing(app: Arc<App>, inventory: String, entries: Arc<[Entry]>) {
     }
 }
 
-async fn systems_on_record(app: &App, inventory: &str, own: &[Entry]) -> Result<InventorySystems, Problem> {
+async fn systems_on_record(app: &App, inventory: &str, own: &[RunbookEntry]) -> Result<InventorySystems, HttpProblem> {
     let (sources, readings) = (app.folder.recorded_as(inventory), app.journal.readings().await?);
     let checks = readiness::load(&app.journal, SystemClock::default().now().into(), readiness::MAX_AGE).await?.runbooks;
     Ok(InventorySystems::on_record(
@@ -139,26 +139,26 @@ async fn systems_on_record(app: &App, inventory: &str, own: &[Entry]) -> Result<
 async fn list(
     app: &App,
     inventory: &str,
-    entries: &[Entry],
+    entries: &[RunbookEntry],
     on_record: InventorySystems,
-) -> Result<InventoryListing, Problem> {
+) -> Result<InventoryListing, HttpProblem> {
     let mut terms = OfferTerms::new(&app.settings.current(), inventory);
     terms.on_record = on_record;
-    if !entries.iter().any(Entry::diagnoses) && !terms.needs_inventory() {
+    if !entries.iter().any(RunbookEntry::diagnoses) && !terms.needs_inventory() {
         return Ok(InventoryListing::default());
     }
     let _turn = ROUTINE.acquire().await;
     let printed = app.jobs.errand(Errand::List(terms), inventory, Vec::new(), app.watch().timeout()).await?;
-    serde_json::from_slice(&printed).map_err(|error| Problem::unavailable(format!("bug in refloat: {error}")))
+    serde_json::from_slice(&printed).map_err(|error| HttpProblem::unavailable(format!("bug in refloat: {error}")))
 }
 
-async fn read(app: &App, cluster: &Cluster) -> Result<(), Problem> {
+async fn read(app: &App, cluster: &ServedCluster) -> Result<(), HttpProblem> {
     let is_urgent =
         cluster.is_in_trouble() || cluster.alert || cluster.timing.ran.max(cluster.timing.asked) > cluster.timing.read;
     // when many hosts fall silent at once, the routine turns are not enough
     let routine = if is_urgent { None } else { timeout(PATIENCE, ROUTINE.acquire()).await.ok() };
     let _turn = if let Some(turn) = routine { turn } else { URGENT.acquire().await };
-    let (Cluster { id, inventory, survey, .. }, sources) = (cluster, app.folder.recorded_as(&cluster.inventory));
+    let (ServedCluster { id, inventory, survey, .. }, sources) = (cluster, app.folder.recorded_as(&cluster.inventory));
     // of several controllers, the first with the lock reads; the next finds a new reading
     let Some(_lock) = app.journal.try_lock(LockName::Survey(id), "").await? else { return Ok(()) };
     if SurveyReading::newest(&app.journal.readings().await?, survey, &sources) != cluster.reading.as_ref() {
@@ -173,15 +173,15 @@ async fn read(app: &App, cluster: &Cluster) -> Result<(), Problem> {
     }
     let readings = app.journal.readings().await?;
     let new = SurveyReading::newest(&readings, survey, &sources).filter(|new| new.at >= at);
-    let new = new.ok_or_else(|| Problem::unavailable("its survey has stored no reading"))?;
+    let new = new.ok_or_else(|| HttpProblem::unavailable("its survey has stored no reading"))?;
     // a run of this server has asked for new checks already
-    let Timing { read, ran, asked, .. } = cluster.timing;
+    let WatchTiming { read, ran, asked, .. } = cluster.timing;
     if new.found.state <= Health::Degraded && Some(new.found.state) < cluster.state() && !(ran > read && asked > ran) {
         app.check_again(cluster, new.found.state.word()).await?;
     }
     Ok(())
 }
 
-fn clean(problem: &Problem) -> String {
+fn clean(problem: &HttpProblem) -> String {
     Redactor::default().redact(problem.message.lines().next().unwrap_or_default()).to_string()
 }

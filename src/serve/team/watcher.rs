@@ -7,13 +7,13 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::alarms::{Alarm, AlarmKind};
-use super::clusters::Cluster;
+use super::clusters::ServedCluster;
 use super::surveyor::Surveyor;
 use crate::app::App;
 use crate::caller::Caller;
-use crate::folder::Entry;
+use crate::folder::RunbookEntry;
 use crate::jobs::SERVER_NOTE;
-use crate::problem::Problem;
+use crate::problem::HttpProblem;
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_journal::SurveyReading;
 use refloat_notify::{
@@ -30,7 +30,7 @@ const PATIENCE: Duration = Duration::from_mins(1);
 /// The number of intervals after a start in which surveys and schedules can catch up, before a missing reading is sent.
 const GRACE: u32 = 5;
 
-pub struct Watcher {
+pub struct ClusterWatcher {
     app: Arc<App>,
     /// The address of the server, without a slash at its end.
     url: String,
@@ -45,9 +45,9 @@ pub struct Watcher {
     raised: HashMap<String, Instant>,
 }
 
-impl Watcher {
+impl ClusterWatcher {
     /// Call it before anything notifies, since it finds the alerts of a project that has moved.
-    pub async fn new(app: Arc<App>, url: String) -> Result<Self, Problem> {
+    pub async fn new(app: Arc<App>, url: String) -> Result<Self, HttpProblem> {
         let rows =
             readiness::load(&app.journal, SystemClock::default().now().into(), readiness::MAX_AGE).await?.runbooks;
         let checked = diagnoses(&rows).into_iter();
@@ -81,7 +81,7 @@ impl Watcher {
             let began = Instant::now();
             let done = timeout(PATIENCE, self.tick())
                 .await
-                .unwrap_or_else(|_| Err(Problem::unavailable("the journal does not answer")));
+                .unwrap_or_else(|_| Err(HttpProblem::unavailable("the journal does not answer")));
             if let (Err(problem), false) = (&done, is_failing) {
                 tracing::warn!("the clusters are not watched: {problem}");
             }
@@ -91,7 +91,7 @@ impl Watcher {
         }
     }
 
-    async fn tick(&mut self) -> Result<(), Problem> {
+    async fn tick(&mut self) -> Result<(), HttpProblem> {
         self.surveyor.list(&self.app).await?;
         let is_listed = self.app.is_listed();
         let (clusters, now) = (self.app.clusters(&Caller::reader()).await?, SystemClock::default().now());
@@ -129,7 +129,7 @@ impl Watcher {
     }
 
     /// A cluster without a reading keeps its alerts as they are.
-    fn watched(&self, one: &Cluster) -> WatchedCluster {
+    fn watched(&self, one: &ServedCluster) -> WatchedCluster {
         let muted = one
             .mute
             .as_ref()
@@ -149,7 +149,7 @@ impl Watcher {
     }
 
     /// An unknown state during an alert is left out here: it is the page of its cluster.
-    async fn raise_alarms(&mut self, mut clusters: Vec<Cluster>, is_listed: bool) -> Result<(), Problem> {
+    async fn raise_alarms(&mut self, mut clusters: Vec<ServedCluster>, is_listed: bool) -> Result<(), HttpProblem> {
         clusters.retain(|one| one.mute.is_none());
         let (app, has_caught_up) =
             (&self.app, is_listed && self.started.elapsed() >= GRACE * self.app.watch().trouble());
@@ -181,14 +181,15 @@ impl Watcher {
     }
 
     /// Tells checks which clusters this server reports on, and which checks it repeats.
-    async fn publish(&mut self, notifier: &Notifier, clusters: &[Cluster]) -> Result<(), Problem> {
+    async fn publish(&mut self, notifier: &Notifier, clusters: &[ServedCluster]) -> Result<(), HttpProblem> {
         let App { journal, folder, jobs, .. } = &*self.app;
         let entries = folder.runbooks().await?;
         let inventory = |name: &String| {
             let own = clusters.iter().filter(|one| one.inventory == *name);
             let muted = own.clone().filter(|one| one.mute.is_some()).map(|one| one.survey.clone()).collect();
             let surveys: Vec<String> = own.map(|one| one.survey.clone()).collect();
-            let survey_of = |entry: &Entry| entry.surveys.iter().find(|survey| surveys.contains(survey)).cloned();
+            let survey_of =
+                |entry: &RunbookEntry| entry.surveys.iter().find(|survey| surveys.contains(survey)).cloned();
             let recoveries = entries.iter().filter_map(|entry| Some((entry.name.clone(), survey_of(entry)?))).collect();
             ServedInventory { name: name.clone(), sources: folder.recorded_as(name), surveys, muted, recoveries }
         };
@@ -218,7 +219,7 @@ impl Watcher {
 }
 
 /// The note that a server of this project has last published.
-async fn last_note(app: &App) -> Result<Option<ServerNote>, Problem> {
+async fn last_note(app: &App) -> Result<Option<ServerNote>, HttpProblem> {
     let stored = app.journal.get(&app.jobs.kind(SERVER_NOTE), "last").await?;
     Ok(stored.and_then(|json| serde_json::from_value(json).ok()))
 }

@@ -13,8 +13,8 @@ use refloat::base::clock::SystemClock;
 use refloat::base::secret::Redactor;
 use refloat::journal::Journal;
 use refloat::notify::ChannelContext;
-use refloat::serve::access::{Listener, Site};
-use refloat::serve::settings::Settings;
+use refloat::serve::access::{Site, SiteListener};
+use refloat::serve::settings::ServeSettings;
 use tokio_util::sync::CancellationToken;
 
 use super::client::{CERTIFICATES, Client, PASSWORD, between, header, team};
@@ -103,11 +103,11 @@ fn an_endless_stream_ends_after_its_time_and_when_the_server_stops() {
     for (limits, stop) in [("limits: { stream: 1s }", false), ("", true)] {
         let (team, runtime) = (Team::new(limits), tokio::runtime::Runtime::new().expect("a runtime"));
         let (file, diags) = (team.path("serve.yaml"), refloat::base::diag::Diagnostics::new());
-        let settings = Settings::read(&file, &mut refloat::base::span::Sources::default(), &diags).expect("valid");
+        let settings = ServeSettings::read(&file, &mut refloat::base::span::Sources::default(), &diags).expect("valid");
         let context =
             ChannelContext { file, controller: String::new(), variables: |_| None, redactor: Redactor::default() };
         let site = Site::new(&settings, "127.0.0.1:0".parse().ok(), &context).expect("valid");
-        let listener = runtime.block_on(Listener::bind(site)).expect("a port");
+        let listener = runtime.block_on(SiteListener::bind(site)).expect("a port");
         let journal = Journal::open(&team.path("state"), Arc::new(SystemClock::default()), Redactor::default());
         let endless = get(|| async { Sse::new(futures_util::stream::pending::<Result<Event, Infallible>>()) });
         let (url, stopping) = (listener.site.url(), CancellationToken::new());

@@ -10,14 +10,14 @@ use crate::ui::plan_text;
 use refloat_base::exit::Exit;
 use refloat_exec::Ballot;
 use refloat_exec::approval_socket::WaitingGate;
-use refloat_serve::team::{Approvals, NewVote};
+use refloat_serve::team::{NewVote, PendingApprovals};
 use refloat_view::PendingApproval;
 
 pub async fn run(client: &ApiClient, args: &ApproveArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     args.reason.as_deref().map_or(Ok(()), Ballot::check_reason).or_exit(Exit::Usage)?;
     let command = client.command();
     let Some(run) = &args.run else {
-        let Approvals { waiting, silent } = client.get("/approvals").await?;
+        let PendingApprovals { waiting, silent } = client.get("/approvals").await?;
         let silent = silent.into_iter().map(|run| Err((run, "unconfirmed: its process does not answer".to_owned())));
         print_gates(waiting.into_iter().map(|one| Ok(one.gate)).chain(silent).collect(), &client.url, &command, common);
         return Ok(Exit::Ok);

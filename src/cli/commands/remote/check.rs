@@ -21,7 +21,7 @@ use refloat_report::{
     self as report, CheckDetail, CheckReporter, CheckedBook, NotCheckedReason, Reporter, SilentReporter, escape,
     readiness,
 };
-use refloat_serve::jobs::{Job, JobState, Work};
+use refloat_serve::jobs::{Job, JobState, JobWork};
 use refloat_serve::team::NewCheck;
 use refloat_view::{LastDrill, Readiness, ReadinessRow, ReadinessView};
 
@@ -119,7 +119,7 @@ async fn follow(
 }
 
 fn results(job: &Job, mut states: HashMap<String, RunState>, board: Board) -> (Vec<CheckedRunbook>, ReadinessView) {
-    let is_ours = |row: &BoardRow| matches!(&job.work, Work::Check { inventory, .. } if *inventory == row.inventory);
+    let is_ours = |row: &BoardRow| matches!(&job.work, JobWork::Check { inventory, .. } if *inventory == row.inventory);
     let known: HashMap<String, Last> =
         board.rows.into_iter().filter(is_ours).filter_map(|row| Some((row.runbook, row.last?))).collect();
     let (mut checked, mut rows) = (Vec::new(), Vec::new());

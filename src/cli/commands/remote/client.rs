@@ -17,7 +17,7 @@ use refloat_http::{ClientRequest, HttpExchange, fetch_up_to};
 use refloat_journal::ListedRun;
 use refloat_report::escape;
 use refloat_serve::access::is_loopback;
-use refloat_serve::api::{BASE, Refusal, RunDetails};
+use refloat_serve::api::{ApiError, BASE, RunDetails};
 use refloat_text as text;
 
 /// Longer than a server waits for an event.
@@ -134,7 +134,7 @@ impl ApiClient {
         if status == 200 {
             return Ok(body);
         }
-        let message = match (status, serde_json::from_str::<Refusal>(&body)) {
+        let message = match (status, serde_json::from_str::<ApiError>(&body)) {
             (401, _) => format!("{} does not accept the token; {NO_TOKEN}", self.url),
             (_, Ok(refusal)) => refusal.error,
             (_, Err(_)) => format!("{} answered with status {status}, and not as a refloat server", self.url),

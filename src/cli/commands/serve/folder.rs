@@ -15,9 +15,9 @@ use refloat_discovery as discovery;
 use refloat_inventory::Inventory;
 use refloat_journal::{Journal, JournalError};
 use refloat_project as project;
-use refloat_serve::folder::{Folder, Inventories};
+use refloat_serve::folder::{InventorySources, ServedFolder};
 use refloat_serve::release::ReleaseLink;
-use refloat_serve::settings::Settings;
+use refloat_serve::settings::ServeSettings;
 use refloat_text as text;
 
 /// The inventory names to try when no setting names an inventory.
@@ -44,7 +44,7 @@ pub fn usual_inventory() -> Option<PathBuf> {
 }
 
 /// The sources of each inventory as they are written: from `-i`, else from the settings, else by a usual name.
-pub(super) fn written(given: &[PathBuf], settings: &Settings) -> Result<Vec<(String, Vec<PathBuf>)>, NoInventory> {
+pub(super) fn written(given: &[PathBuf], settings: &ServeSettings) -> Result<Vec<(String, Vec<PathBuf>)>, NoInventory> {
     let single = |sources: Vec<PathBuf>| vec![("default".to_owned(), sources)];
     Ok(match &settings.inventories {
         _ if !given.is_empty() => single(given.to_vec()),
@@ -61,13 +61,17 @@ pub(super) fn written(given: &[PathBuf], settings: &Settings) -> Result<Vec<(Str
 }
 
 /// The sources of each inventory, in the form that runs record.
-pub fn inventories(given: &[PathBuf], settings: &Settings, link: &ReleaseLink) -> Result<Inventories, NoInventory> {
+pub fn inventories(
+    given: &[PathBuf],
+    settings: &ServeSettings,
+    link: &ReleaseLink,
+) -> Result<InventorySources, NoInventory> {
     let located = |sources: &[PathBuf]| sources.iter().map(|one| locate(one, link)).collect::<Vec<_>>();
     Ok(written(given, settings)?.into_iter().map(|(name, sources)| (name, located(&sources))).collect())
 }
 
 /// Updates the offered inventories and runbooks whenever the settings change.
-pub async fn follow(folder: Arc<Folder>, given: Vec<PathBuf>, mut settings: watch::Receiver<Arc<Settings>>) {
+pub async fn follow(folder: Arc<ServedFolder>, given: Vec<PathBuf>, mut settings: watch::Receiver<Arc<ServeSettings>>) {
     while settings.changed().await.is_ok() {
         let now = Arc::clone(&settings.borrow_and_update());
         match inventories(&given, &now, &folder.link) {
@@ -78,7 +82,7 @@ pub async fn follow(folder: Arc<Folder>, given: Vec<PathBuf>, mut settings: watc
 }
 
 /// A server does not start without its inventories. If one goes missing later, its checks say so.
-pub fn require_inventories(given: &[PathBuf], settings: &Settings) -> Result<(), NoInventory> {
+pub fn require_inventories(given: &[PathBuf], settings: &ServeSettings) -> Result<(), NoInventory> {
     let is_missing = |source: &PathBuf| {
         let found = discovery::locate(source);
         !(found.exists() || text::is_file(&found) || discovery::is_inline(&found))

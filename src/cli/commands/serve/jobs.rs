@@ -11,14 +11,14 @@ use refloat_base::exit::Exit;
 use refloat_journal::Journal;
 use refloat_lab::job_labs;
 use refloat_serve::channels::Channels;
-use refloat_serve::folder::Folder;
-use refloat_serve::jobs::{Jobs, Launcher, Setup};
+use refloat_serve::folder::ServedFolder;
+use refloat_serve::jobs::{JobLauncher, JobSetup, Jobs};
 use refloat_serve::reload::LiveSettings;
 
 pub async fn open(
     (project, url): (String, String),
     live: &Arc<LiveSettings>,
-    folder: &Arc<Folder>,
+    folder: &Arc<ServedFolder>,
     journal: &Journal,
     channels: &Arc<Channels>,
     stopping: &CancellationToken,
@@ -26,7 +26,7 @@ pub async fn open(
 ) -> Result<Jobs, Exit> {
     let state = common.state.iter().map(|state| ("REFLOAT_STATE", OsString::from(state)));
     let store = common.store.as_deref();
-    let launcher = Launcher {
+    let launcher = JobLauncher {
         folder: Arc::clone(folder),
         url,
         settings: live.current().jobs.clone().unwrap_or_default(),
@@ -35,7 +35,7 @@ pub async fn open(
         channels: Arc::clone(channels),
     };
     let database = store.map(refloat_journal::connect_options).transpose().or_exit(Exit::Unreachable)?;
-    let setup = Setup {
+    let setup = JobSetup {
         journal: journal.clone(),
         database,
         project,

@@ -16,7 +16,7 @@ use refloat_controller as controller;
 use refloat_journal::Journal;
 use refloat_serve::access::settings::{NAME_RULE, is_name};
 use refloat_serve::access::{Site, passwords, secrets, sessions};
-use refloat_serve::settings::Settings;
+use refloat_serve::settings::ServeSettings;
 use refloat_text as text;
 
 #[derive(Debug, Subcommand)]
@@ -43,7 +43,7 @@ fn valid_name(text: &str) -> Result<String, &'static str> {
 /// Only a link needs the settings: the others help to write them.
 pub fn run(
     command: &LoginCommand,
-    settings: impl FnOnce() -> Result<Settings, Exit>,
+    settings: impl FnOnce() -> Result<ServeSettings, Exit>,
     common: &CommonArgs,
 ) -> Result<Exit, Exit> {
     let (json, text) = match command {

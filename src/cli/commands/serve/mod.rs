@@ -27,13 +27,13 @@ use refloat_base::sync::Mutex;
 use refloat_base::task;
 use refloat_journal::{Journal, JournalLocation, StorePatience};
 use refloat_project as project;
-use refloat_serve::access::{Listener, Site};
+use refloat_serve::access::{Site, SiteListener};
 use refloat_serve::caller::area;
 use refloat_serve::channels::Channels;
-use refloat_serve::folder::Folder;
+use refloat_serve::folder::ServedFolder;
 use refloat_serve::reload::LiveSettings;
-use refloat_serve::settings::Settings;
-use refloat_serve::team::{Looker, Watcher, notices};
+use refloat_serve::settings::ServeSettings;
+use refloat_serve::team::{AlertExaminer, ClusterWatcher, notices};
 use refloat_serve::{self as serve, App, upkeep};
 
 pub use folder::usual_inventory;
@@ -76,7 +76,8 @@ Exit codes:
 pub fn run(args: &ServeArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     let file = args.config.clone().or_else(project::server_settings);
     // only the journal knows whether an area is misspelt, or has lost its runbooks
-    let settings = || file.as_deref().map_or_else(|| Ok(Settings::default()), |file| load_but(file, common, |_| true));
+    let settings =
+        || file.as_deref().map_or_else(|| Ok(ServeSettings::default()), |file| load_but(file, common, |_| true));
     if let Some(command) = &args.command {
         return logins::run(command, settings, common);
     }
@@ -93,7 +94,7 @@ pub fn run(args: &ServeArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     } else if project::config().is_some() {
         tracing::warn!("the server does not notify the channels of refloat.yaml, since it has its own");
     }
-    let folder = Folder::new(link, inventories, settings.runbook_choice());
+    let folder = ServedFolder::new(link, inventories, settings.runbook_choice());
     // the journal stays where it is when the working folder changes
     let state = common.state.as_ref().map(|state| std::path::absolute(state).unwrap_or_else(|_| state.clone()));
     let common = &CommonArgs { state, ..common.clone() };
@@ -103,10 +104,10 @@ pub fn run(args: &ServeArgs, common: &CommonArgs) -> Result<Exit, Exit> {
 async fn serve(
     args: &ServeArgs,
     common: &CommonArgs,
-    settings: &Arc<Settings>,
-    folder: Arc<Folder>,
+    settings: &Arc<ServeSettings>,
+    folder: Arc<ServedFolder>,
 ) -> Result<Exit, Exit> {
-    let listener = Listener::bind(site(args, settings)?).await.or_exit(Exit::Unreachable)?;
+    let listener = SiteListener::bind(site(args, settings)?).await.or_exit(Exit::Unreachable)?;
     let stopping = on_signal().or_exit(Exit::Unreachable)?;
     let file = args.config.clone().or_else(project::server_settings).unwrap_or_else(|| "serve.yaml".into());
     let live = Arc::new(LiveSettings::new(file.clone(), Arc::clone(settings)));
@@ -134,7 +135,7 @@ async fn serve(
     task::spawn(live.follow(Arc::clone(&listener.site.logins)));
 
     let (url, since) = (listener.site.url(), SystemClock::default().now());
-    let watcher = Watcher::new(Arc::clone(&app), url.clone()).await.or_exit(Exit::Unreachable)?;
+    let watcher = ClusterWatcher::new(Arc::clone(&app), url.clone()).await.or_exit(Exit::Unreachable)?;
     task::spawn(app.stopping.clone().run_until_cancelled_owned(watcher.run()));
     // an alert or a schedule would miss the built-in runbooks
     app.stopping.run_until_cancelled(tokio::time::timeout(FIRST_LOOK, app.folder.await_systems())).await;
@@ -143,7 +144,9 @@ async fn serve(
     app.jobs.start();
     task::spawn(app.stopping.clone().run_until_cancelled_owned(upkeep::prune(Arc::clone(&app))));
     task::spawn(upkeep::watch_space(Arc::clone(&app), space::thresholds()));
-    task::spawn(app.stopping.clone().run_until_cancelled_owned(Looker::new(Arc::clone(&app), url.clone()).run()));
+    task::spawn(
+        app.stopping.clone().run_until_cancelled_owned(AlertExaminer::new(Arc::clone(&app), url.clone()).run()),
+    );
     task::spawn(notices::send(Arc::clone(&app), url, since));
 
     listener.serve(serve::routes(&app), app.journal.clone(), app.stopping.clone()).await;
@@ -180,13 +183,18 @@ fn reload_on_hangup(settings: &Arc<LiveSettings>) -> std::io::Result<()> {
     Ok(())
 }
 
-fn site(args: &ServeArgs, settings: &Settings) -> Result<Site, Exit> {
+fn site(args: &ServeArgs, settings: &ServeSettings) -> Result<Site, Exit> {
     let file = args.config.clone().or_else(project::server_settings).unwrap_or_default();
     Site::new(settings, args.listen, &notify::context(file)).or_exit(Exit::Text)
 }
 
 /// Refuses a role for an area in which this project has never had a runbook.
-async fn require_areas(file: &Path, settings: &Settings, folder: &Folder, common: &CommonArgs) -> Result<(), Exit> {
+async fn require_areas(
+    file: &Path,
+    settings: &ServeSettings,
+    folder: &ServedFolder,
+    common: &CommonArgs,
+) -> Result<(), Exit> {
     let mut unknown = Vec::new();
     for named in settings.areas() {
         if !folder.has_offered(|runbook| area(runbook) == named.value).await.or_exit(Exit::Unreachable)? {
@@ -196,14 +204,14 @@ async fn require_areas(file: &Path, settings: &Settings, folder: &Folder, common
     if unknown.is_empty() { Ok(()) } else { load_but(file, common, |area| !unknown.contains(&area)).map(drop) }
 }
 
-pub(super) fn load(file: &Path, common: &CommonArgs) -> Result<Settings, Exit> {
+pub(super) fn load(file: &Path, common: &CommonArgs) -> Result<ServeSettings, Exit> {
     load_but(file, common, |_| false)
 }
 
 /// Leaves out the errors about the areas that are `forgiven`.
-fn load_but(file: &Path, common: &CommonArgs, forgiven: impl Fn(&str) -> bool) -> Result<Settings, Exit> {
+fn load_but(file: &Path, common: &CommonArgs, forgiven: impl Fn(&str) -> bool) -> Result<ServeSettings, Exit> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-    let settings = Settings::read(file, &mut sources, &diags);
+    let settings = ServeSettings::read(file, &mut sources, &diags);
     let mut found = diags.into_sorted();
     found.retain(|one| !settings.as_ref().and_then(|settings| settings.area_at(one)).is_some_and(&forgiven));
     let exit = print::findings_of_a_plan(&sources, &found, common);

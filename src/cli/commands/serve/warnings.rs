@@ -9,7 +9,7 @@ use refloat_base::span::Sources;
 use refloat_discovery::RefreshPolicy;
 use refloat_serve::folder::entries;
 use refloat_serve::offer::{InventorySystems, OfferTerms, restriction};
-use refloat_serve::settings::Settings;
+use refloat_serve::settings::ServeSettings;
 
 #[derive(Default)]
 pub struct ServerWarnings {
@@ -22,7 +22,7 @@ impl ServerWarnings {
     /// `given` stands in for the default inventory. Invalid settings have no warnings.
     pub fn of(file: &Path, given: &[PathBuf], sources: &mut Sources) -> Self {
         let (mut all, mut systems, diags) = (Self::default(), Vec::new(), Diagnostics::new());
-        let Some(settings) = Settings::read(file, &mut Sources::default(), &diags).filter(|_| !diags.has_errors())
+        let Some(settings) = ServeSettings::read(file, &mut Sources::default(), &diags).filter(|_| !diags.has_errors())
         else {
             return all;
         };

@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::{PREFIX, Schedule};
-use crate::folder::Folder;
-use crate::jobs::job::{Job, Work};
+use crate::folder::ServedFolder;
+use crate::jobs::job::{Job, JobWork};
 use crate::jobs::records::Records;
 use refloat_base::exit::Exit;
 use refloat_base::reason::ReasonCode;
@@ -22,7 +22,7 @@ struct Failure {
 
 /// Records or clears the failure of a finished job.
 pub(in crate::jobs) async fn record(records: &Records, job: &Job) -> Result<(), JournalError> {
-    let (Work::Check { inventory, .. }, true) = (&job.work, job.by.starts_with(PREFIX)) else { return Ok(()) };
+    let (JobWork::Check { inventory, .. }, true) = (&job.work, job.by.starts_with(PREFIX)) else { return Ok(()) };
     let (kind, key) = (records.kind(KIND), json!([job.by, inventory]).to_string());
     // the check itself reports invalid files
     if !job.runs.is_empty() || job.exit == Some(Exit::Text.code()) || job.code == Some(ReasonCode::Cancelled) {
@@ -36,7 +36,7 @@ pub(in crate::jobs) async fn record(records: &Records, job: &Job) -> Result<(), 
 pub(in crate::jobs) async fn read(
     records: &Records,
     schedules: &[Schedule],
-    folder: &Folder,
+    folder: &ServedFolder,
 ) -> Result<Vec<(String, String)>, JournalError> {
     let stored = records.journal.documents(&records.kind(KIND)).await?.into_iter();
     let stored = stored.filter_map(|(_, json)| serde_json::from_value::<Failure>(json).ok());

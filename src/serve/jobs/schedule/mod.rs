@@ -12,12 +12,12 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::job::{Job, Work, now};
+use super::job::{Job, JobWork, now};
 use super::records::{Record, Records};
-use crate::folder::Folder;
-use crate::problem::Problem;
+use crate::folder::ServedFolder;
+use crate::problem::HttpProblem;
 use crate::reload::LiveSettings;
-use crate::settings::Settings;
+use crate::settings::ServeSettings;
 use refloat_base::sync::Mutex;
 use times::Times;
 
@@ -30,7 +30,7 @@ const PREFIX: &str = "schedule ";
 pub(super) struct Schedules {
     settings: Arc<LiveSettings>,
     /// With the settings that they were made of.
-    loaded: Mutex<(Arc<Settings>, Arc<[Schedule]>)>,
+    loaded: Mutex<(Arc<ServeSettings>, Arc<[Schedule]>)>,
 }
 
 impl Schedules {
@@ -74,7 +74,7 @@ struct State {
 }
 
 impl Schedule {
-    fn all(settings: &Settings) -> impl Iterator<Item = Self> {
+    fn all(settings: &ServeSettings) -> impl Iterator<Item = Self> {
         settings.schedules.iter().flatten().filter_map(|(name, settings)| {
             let times = settings.times().inspect_err(|why| tracing::warn!("schedule {name}: {}", why.message)).ok()?;
             let times = times.with_jitter(settings.jitter.unwrap_or_default().0, name);
@@ -87,7 +87,7 @@ impl Schedule {
     }
 
     /// Queues the jobs that are due.
-    pub(super) async fn tick(&self, records: &Records, folder: &Folder) -> Result<(), Problem> {
+    pub(super) async fn tick(&self, records: &Records, folder: &ServedFolder) -> Result<(), HttpProblem> {
         let (kind, now) = (records.kind("schedule"), now());
         let since = self.since.filter(|since| *since <= now).unwrap_or(Timestamp::MIN);
         loop {
@@ -112,18 +112,19 @@ impl Schedule {
     }
 
     /// The jobs of a slot, without those that are still open from an earlier one.
-    async fn jobs(&self, open: &[Record], folder: &Folder, queued: Timestamp) -> Result<Vec<Job>, Problem> {
+    async fn jobs(&self, open: &[Record], folder: &ServedFolder, queued: Timestamp) -> Result<Vec<Job>, HttpProblem> {
         let entries = folder.runbooks().await?;
         let inventories = folder.inventories();
         let checks = inventories.keys().map(|inventory| {
             let names = entries.iter().filter(|entry| folder.is_for(entry, inventory)).map(|entry| entry.name.clone());
             let runbooks = names.filter(|name| self.settings.checks(name, inventory)).collect();
-            Work::Check { runbooks, inventory: inventory.clone(), params: IndexMap::new() }
+            JobWork::Check { runbooks, inventory: inventory.clone(), params: IndexMap::new() }
         });
         let drills = entries.iter().filter(|entry| self.settings.drills(entry));
-        let all = checks.chain(drills.map(|entry| Work::Drill { runbook: entry.name.clone() }));
-        let is_open = |work: &Work| open.iter().any(|one| one.job.by == self.name && one.job.work == *work);
-        let (skipped, due): (Vec<Work>, Vec<Work>) = all.filter(|work| !work.runbooks().is_empty()).partition(is_open);
+        let all = checks.chain(drills.map(|entry| JobWork::Drill { runbook: entry.name.clone() }));
+        let is_open = |work: &JobWork| open.iter().any(|one| one.job.by == self.name && one.job.work == *work);
+        let (skipped, due): (Vec<JobWork>, Vec<JobWork>) =
+            all.filter(|work| !work.runbooks().is_empty()).partition(is_open);
         if !skipped.is_empty() {
             tracing::warn!("{} skips what has not ended since its last time", self.name);
         } else if due.is_empty() {

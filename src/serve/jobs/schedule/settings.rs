@@ -6,7 +6,7 @@ use serde::Deserialize;
 
 use super::times::Times;
 use crate::caller::area;
-use crate::folder::Entry;
+use crate::folder::RunbookEntry;
 use crate::jobs::job::now;
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_text::{Dur, OneOrMany, Sp};
@@ -84,11 +84,11 @@ impl ScheduleSettings {
     }
 
     /// Finds the names that match nothing.
-    pub fn validate_names(&self, schedule: &str, runbooks: &[Entry], diags: &Diagnostics) {
+    pub fn validate_names(&self, schedule: &str, runbooks: &[RunbookEntry], diags: &Diagnostics) {
         for (list, code, what) in [(&self.check, "no-runbook", "runbook"), (&self.drill, "no-drill", "drill")] {
             let Some(list) = list else { continue };
             for name in &list.value.0 {
-                let is_usable = |entry: &Entry| what == "runbook" || entry.drill_file().is_some();
+                let is_usable = |entry: &RunbookEntry| what == "runbook" || entry.drill_file().is_some();
                 if !runbooks.iter().any(|entry| selects(name, &entry.name) && is_usable(entry)) {
                     let message = format!("schedule `{schedule}`: `{name}` matches no {what} of this server");
                     diags.error(code, list.span, message).help("write the name of a runbook, an area, or `all`");
@@ -120,7 +120,7 @@ impl ScheduleSettings {
             && (self.inventories.is_none() || names(self.inventories.as_ref()).any(|name| name == inventory))
     }
 
-    pub(super) fn drills(&self, entry: &Entry) -> bool {
+    pub(super) fn drills(&self, entry: &RunbookEntry) -> bool {
         // `all` means the project's own, as it does for `refloat drill`
         let mut names = names(self.drill.as_ref()).filter(|name| *name != "all" || !entry.is_beside_own);
         names.any(|name| selects(name, &entry.name)) && entry.drill_file().is_some()
