@@ -30,7 +30,7 @@ const UNCHANGED: ReadOnlyScript = ReadOnlyScript {
 
 /// A server, as its settings describe it.
 #[derive(Clone, Debug, Default)]
-pub struct Subject {
+pub struct ExaminedServer {
     pub service: String,
     /// `None` for the log of its supervisor.
     pub log: Option<String>,
@@ -53,7 +53,7 @@ pub struct Subject {
 
 /// The answer of a server's API.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Api {
+pub enum ApiState {
     Answers,
     /// It takes no part in the cluster yet, as a sealed Vault.
     Idle,
@@ -63,7 +63,7 @@ pub enum Api {
 
 /// The meaning of the error with which a server has ended.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Ending {
+pub enum ExitMeaning {
     /// Its data is corrupt, in a way that no reading of the files shows.
     Damage,
     /// It may be about its data, and is over once that is gone.
@@ -76,13 +76,13 @@ pub enum Ending {
 
 /// A snapshot or a log in which a server reads on.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Loading {
+pub struct LoadingProgress {
     pub file: String,
     pub read_bytes: u64,
     pub size_bytes: u64,
 }
 
-impl Loading {
+impl LoadingProgress {
     fn parse(line: &str) -> Option<Self> {
         let mut words = line.splitn(3, ' ');
         let (read_bytes, size_bytes) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);
@@ -92,20 +92,20 @@ impl Loading {
 
 /// The answers of a host about a server. `None` was not asked.
 #[derive(Clone, Debug, Default)]
-pub struct Signs {
+pub struct ServerSigns {
     pub reachable: bool,
     /// `Silent` also for a server that answers between two crashes.
-    pub api: Api,
+    pub api: ApiState,
     pub exit: Option<LastExit>,
     /// A file in its store that its user cannot read.
     pub denied: Option<HostAnswer<Option<String>>>,
     pub unchanged_seconds: Option<HostAnswer<u64>>,
     pub disk_hangs: Option<HostAnswer<bool>>,
     /// `None` unless it is silent, and shown to get on.
-    pub loading: Option<Loading>,
+    pub loading: Option<LoadingProgress>,
 }
 
-impl Signs {
+impl ServerSigns {
     /// The error of its last start, if that has failed.
     pub fn failure(&self) -> Option<&str> {
         let exit = self.exit.as_ref().filter(|exit| exit.failed == Some(true))?;
@@ -113,8 +113,13 @@ impl Signs {
     }
 
     /// Its own account, with the result of a request to it.
-    pub fn trouble(&self, request: Option<String>, reply: Option<trouble::Reply>) -> trouble::Trouble {
-        trouble::Trouble { request, reply, loading: self.loading.clone(), ..trouble::Trouble::of(self.exit.as_ref()) }
+    pub fn trouble(&self, request: Option<String>, reply: Option<trouble::FailedReply>) -> trouble::ServerTrouble {
+        trouble::ServerTrouble {
+            request,
+            reply,
+            loading: self.loading.clone(),
+            ..trouble::ServerTrouble::of(self.exit.as_ref())
+        }
     }
 
     pub fn shows_log(&self) -> bool {
@@ -151,31 +156,31 @@ pub async fn expired(host: &InspectedHost<'_>, files: &[Option<&str>]) -> Option
     None
 }
 
-pub async fn signs(host: &InspectedHost<'_>, subject: &Subject, api: Api) -> Signs {
+pub async fn signs(host: &InspectedHost<'_>, subject: &ExaminedServer, api: ApiState) -> ServerSigns {
     if !host.is_up() {
-        return Signs::default();
+        return ServerSigns::default();
     }
-    let may_crash = api == Api::Silent || subject.age_seconds.unwrap_or(0) < YOUNG_SECONDS;
+    let may_crash = api == ApiState::Silent || subject.age_seconds.unwrap_or(0) < YOUNG_SECONDS;
     let last_exit = LastExitOf { service: &subject.service, log: subject.log.as_deref() };
     let pid = subject.pid.unwrap_or(0).to_string();
     let process = [&*pid, &subject.data_dir];
     let (mut exit, blocked, loading) = tokio::join!(
         host.fact(last_exit),
         ask_if(subject.pid.is_some(), host.script(BLOCKED, &process)),
-        ask_if(subject.pid.is_some() && api == Api::Silent, host.script(LOADING, &process))
+        ask_if(subject.pid.is_some() && api == ApiState::Silent, host.script(LOADING, &process))
     );
     exit.failed = if may_crash { exit.failed } else { Some(false) };
-    let mut signs = Signs { reachable: true, api, exit: Some(exit), ..Signs::default() };
+    let mut signs = ServerSigns { reachable: true, api, exit: Some(exit), ..ServerSigns::default() };
     if signs.failure().is_some() {
         let paths: Vec<&str> =
             std::iter::once(&subject.data_dir).chain(&subject.settings).map(String::as_str).collect();
         signs.unchanged_seconds = Some(host.script(UNCHANGED, &paths).await.and_then(ScriptOutput::json));
-        signs.api = Api::Silent;
+        signs.api = ApiState::Silent;
     } else {
         signs.disk_hangs = blocked.map(|answer| answer.and_then(ScriptOutput::json));
-        signs.loading = loading.and_then(|answer| Loading::parse(&answer.and_then(ScriptOutput::text).ok()?));
+        signs.loading = loading.and_then(|answer| LoadingProgress::parse(&answer.and_then(ScriptOutput::text).ok()?));
     }
-    if signs.api != Api::Answers {
+    if signs.api != ApiState::Answers {
         let Volume { denied, error, .. } = volume(host, &subject.store, Some(&subject.user)).await;
         signs.denied = Some(error.filter(|_| denied.is_none()).map_or(Ok(denied), |why| Err(NoAnswer::Unknown(why))));
     }
@@ -184,12 +189,12 @@ pub async fn signs(host: &InspectedHost<'_>, subject: &Subject, api: Api) -> Sig
 
 /// The findings that only the product can make.
 #[derive(Clone, Debug, Default)]
-pub struct Observed {
+pub struct ProductObservations {
     pub copy: LogState,
     /// Why the copy is damaged or unknown.
     pub copy_why: Option<String>,
-    /// The meaning of [`Signs::failure`].
-    pub ending: Ending,
+    /// The meaning of [`ServerSigns::failure`].
+    pub ending: ExitMeaning,
     /// The result of [`expired`].
     pub expired: Option<String>,
     /// Whether a peers.json waits to be read.
@@ -204,7 +209,7 @@ pub struct Observed {
 
 /// The result of the examination.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Condition {
+pub struct ServerCondition {
     pub state: ProcessState,
     /// The first cause.
     pub cause: Option<Cause>,
@@ -221,7 +226,7 @@ pub struct Condition {
     pub unknowns: Vec<String>,
 }
 
-impl Condition {
+impl ServerCondition {
     /// The cause, if a person must mend it. The advice has ways on for the others.
     pub fn obstacle(&self) -> Option<Cause> {
         self.cause.filter(|cause| cause.is_obstacle())
@@ -246,31 +251,31 @@ impl Condition {
 }
 
 /// Whether the reason of a crash is gone, or is read anew. If that cannot be told, the crash counts.
-fn is_mended(error: &str, subject: &Subject, signs: &Signs, observed: &Observed) -> bool {
+fn is_mended(error: &str, subject: &ExaminedServer, signs: &ServerSigns, observed: &ProductObservations) -> bool {
     let lower = error.to_lowercase();
     let is_in = |folder: &str| error.contains(&format!("{folder}/"));
     let is_of_volume = lower.contains("no space left")
         || is_in(&subject.data_dir) && lower.contains("read-only file system")
         || is_in(&subject.store) && lower.contains("permission denied") && matches!(signs.denied, Some(Ok(_)));
-    let is_of_data = matches!(observed.ending, Ending::Damage | Ending::Storage)
+    let is_of_data = matches!(observed.ending, ExitMeaning::Damage | ExitMeaning::Storage)
         || !subject.running && mentions(&lower, &["panic", "fatal error"]);
-    observed.ending == Ending::ReadAnew
+    observed.ending == ExitMeaning::ReadAnew
         || is_of_volume && subject.volume.error.is_none()
         || is_of_data && observed.copy == LogState::Empty && !lower.contains("permission denied")
         || signs.has_changed()
 }
 
-pub fn examine(subject: &Subject, signs: &Signs, observed: &Observed) -> Condition {
+pub fn examine(subject: &ExaminedServer, signs: &ServerSigns, observed: &ProductObservations) -> ServerCondition {
     if !signs.reachable {
-        return Condition::default();
+        return ServerCondition::default();
     }
-    let Subject { volume, data_dir, user, .. } = subject;
+    let ExaminedServer { volume, data_dir, user, .. } = subject;
     let failure = signs.failure();
-    let answers = signs.api == Api::Answers;
+    let answers = signs.api == ApiState::Answers;
     let crash = failure.filter(|error| !is_mended(error, subject, signs, observed)).map(str::to_owned);
     let damage = match observed.copy {
         LogState::Damaged => observed.copy_why.clone().or_else(|| Some("its data is corrupt".to_owned())),
-        LogState::Read if observed.ending == Ending::Damage => crash.clone(),
+        LogState::Read if observed.ending == ExitMeaning::Damage => crash.clone(),
         _ => None,
     };
     let crash = crash.or(signs.exit.as_ref().filter(|_| failure.is_none()).and_then(trouble::crash_loop));
@@ -278,7 +283,7 @@ pub fn examine(subject: &Subject, signs: &Signs, observed: &Observed) -> Conditi
     let ran_out = failure.is_some_and(|error| error.to_lowercase().contains("no space left"));
     let needs = subject.needs_bytes.max(if ran_out { SEGMENT_BYTES } else { 0 });
     let full = volume.full == Some(true) || volume.free_bytes.is_some_and(|free| free < needs);
-    let is_missing = !subject.installed && !subject.running && signs.api == Api::Silent;
+    let is_missing = !subject.installed && !subject.running && signs.api == ApiState::Silent;
     // a link to nothing in place of the data may lead to a volume that is not there
     let link = volume.broken_link.as_ref().filter(|_| !answers && observed.copy != LogState::Read);
     let hidden = volume.unmounted.as_ref().or(link);
@@ -307,10 +312,10 @@ pub fn examine(subject: &Subject, signs: &Signs, observed: &Observed) -> Conditi
     ];
     let (cause, why) = causes.into_iter().flatten().next().unzip();
     let state = match signs.api {
-        Api::Answers => ProcessState::Running,
+        ApiState::Answers => ProcessState::Running,
         // a process may vote, unless it is shown to end after each start
-        Api::Silent if subject.running && failure.is_none() && damage.is_none() => ProcessState::Hung,
-        Api::Silent | Api::Idle => ProcessState::Stopped,
+        ApiState::Silent if subject.running && failure.is_none() && damage.is_none() => ProcessState::Hung,
+        ApiState::Silent | ApiState::Idle => ProcessState::Stopped,
     };
     let copy = match observed.copy {
         // a server that has started without its volume is empty, and its data is not
@@ -321,7 +326,7 @@ pub fn examine(subject: &Subject, signs: &Signs, observed: &Observed) -> Conditi
     let why = why.or_else(|| observed.copy_why.clone()).or(unseen_loop(subject, signs));
     let too_old = observed.too_old.is_some();
     let unfenceable = volume.writable == Some(false) || signs.disk_hangs();
-    Condition {
+    ServerCondition {
         state,
         cause,
         why,
@@ -335,13 +340,13 @@ pub fn examine(subject: &Subject, signs: &Signs, observed: &Observed) -> Conditi
 }
 
 /// Says so if a server has just started, and nothing shows how it ended before.
-fn unseen_loop(subject: &Subject, signs: &Signs) -> Option<String> {
+fn unseen_loop(subject: &ExaminedServer, signs: &ServerSigns) -> Option<String> {
     let age = subject.age_seconds.filter(|age| *age < 60)?;
     let why = signs.exit.as_ref()?.error.as_ref()?;
     Some(format!("it started {age} s ago, and earlier crashes are unknown: {why}"))
 }
 
-fn unknowns(subject: &Subject, signs: &Signs, observed: &Observed) -> Vec<String> {
+fn unknowns(subject: &ExaminedServer, signs: &ServerSigns, observed: &ProductObservations) -> Vec<String> {
     let all = [
         ("its data", observed.copy_why.clone().filter(|_| observed.copy == LogState::Unknown)),
         ("its volume", subject.volume.error.clone()),

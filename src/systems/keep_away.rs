@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 /// The end of the block.
 #[derive(Clone, Copy)]
-pub enum Until {
+pub enum BlockUntil {
     Fenced,
     /// Patroni has no fence, and may rewind a server as soon as it is back.
     Saved,
@@ -15,7 +15,7 @@ pub fn keep_away<'a>(
     lost: &[String],
     survivors: &[String],
     ports: impl IntoIterator<Item = &'a str>,
-    until: Until,
+    until: BlockUntil,
 ) -> Option<String> {
     let ports: BTreeSet<u16> =
         ports.into_iter().filter_map(|port| port.parse().ok()).filter(|port| *port > 0).collect();
@@ -28,8 +28,8 @@ pub fn keep_away<'a>(
     let (them, they_are, they_have) =
         if lost.len() == 1 { ("it", "it is", "it has") } else { ("them", "they are", "they have") };
     let until = match until {
-        Until::Fenced => format!("{they_are} fenced"),
-        Until::Saved => format!("you have saved the commits that only {they_have}"),
+        BlockUntil::Fenced => format!("{they_are} fenced"),
+        BlockUntil::Saved => format!("you have saved the commits that only {they_have}"),
     };
     (!lost.is_empty()).then(|| {
         format!(

@@ -14,7 +14,7 @@ for kind in pid net; do readlink /proc/self/ns/$kind; done
 
 /// A machine as a server knows it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub struct Member {
+pub struct KnownMember {
     pub id: Option<String>,
     pub name: Option<String>,
     /// A host name or an IP address, also with a port or as a URL.
@@ -23,16 +23,16 @@ pub struct Member {
 
 /// A host with a server.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Entry {
+pub struct MembersEntry {
     pub host: String,
     pub id: Option<String>,
     /// The result of [`machine`].
     pub machine: Option<String>,
     /// The names and addresses by which the others may know it.
     pub addresses: Vec<String>,
-    pub members: Vec<Member>,
+    pub members: Vec<KnownMember>,
     /// The machines that may be the members which it lacks.
-    pub hints: Vec<Member>,
+    pub hints: Vec<KnownMember>,
     /// The number of servers that there should be; 0 if nothing tells.
     pub expected: usize,
     /// Whether it may know only some of the members.
@@ -40,12 +40,12 @@ pub struct Entry {
     /// The addresses of servers of the same product that serve its cluster, and are no members.
     pub uses: Vec<String>,
     /// Its service, if it runs.
-    pub service: Option<Seen>,
+    pub service: Option<RunningService>,
 }
 
 /// What a saved inventory keeps of a server that runs.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Seen {
+pub struct RunningService {
     pub name: String,
     pub program: Option<String>,
     pub data: Option<String>,

@@ -54,9 +54,9 @@ pub(crate) const RAFT_CAUSES: &[Cause] = &[
 
 /// The sentences of each cause, by its code. They are empty if the cause is absent.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Messages(pub(crate) IndexMap<Cause, String>);
+pub struct CauseMessages(pub(crate) IndexMap<Cause, String>);
 
-impl Messages {
+impl CauseMessages {
     /// The causes come in the order of `shown`, and then the rest of those that the product has `declared`. Any other
     /// comes last, and only if it is found.
     pub(crate) fn of(found: &Findings, shown: &[&[Cause]], declared: &[&[Cause]]) -> Self {
@@ -77,7 +77,7 @@ impl Messages {
 
 /// The commands of a late fence, for stored runs and for copies of runbooks that do not spell them out.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Commands {
+pub struct LateFenceCommands {
     /// The product's client on the newest survivor, as `env` takes it.
     pub client: Vec<String>,
     /// Its arguments to take the server out of gossip.

@@ -3,8 +3,8 @@
 use indexmap::IndexMap;
 
 use crate::cause::Cause;
-use crate::cause::common::Common;
-use crate::examine::Subject;
+use crate::cause::common::CommonEvidence;
+use crate::examine::ExaminedServer;
 use crate::findings::Findings;
 use crate::host::{InspectedHost, ReadOnlyScript, ScriptOutput};
 use crate::text::distinct;
@@ -24,7 +24,7 @@ const SHOWN: usize = 3;
 
 /// The traits of one server. They are empty unless a survey has found a sick server.
 #[derive(Clone, Debug, Default)]
-pub struct Traits {
+pub struct ServerTraits {
     /// The settings in its files. A value that may be secret is empty. `None` unless all files were read.
     settings: Option<IndexMap<String, String>>,
     /// The limits of its process and its unit.
@@ -38,17 +38,17 @@ pub struct Traits {
 
 /// A value that all sound servers share, and a sick one does not. `None` is not set.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Difference {
+pub struct PeerDifference {
     pub name: String,
     pub own: Option<String>,
     pub usual: Option<String>,
 }
 
-impl Traits {
+impl ServerTraits {
     /// `settings` is `None` for a product whose settings are in .conf files. `more` are further files that a start reads.
     pub async fn read(
         host: &InspectedHost<'_>,
-        subject: &Subject,
+        subject: &ExaminedServer,
         settings: Option<&FoundSettings>,
         more: &[Option<&str>],
     ) -> Self {
@@ -113,7 +113,7 @@ impl Traits {
         })
     }
 
-    fn differences(&self, sound: &[&Self]) -> Vec<Difference> {
+    fn differences(&self, sound: &[&Self]) -> Vec<PeerDifference> {
         let mut found = Vec::new();
         let settings: Vec<_> = sound.iter().filter_map(|peer| peer.settings.as_ref()).collect();
         if let Some(own) = &self.settings {
@@ -132,19 +132,20 @@ impl Traits {
 fn differences<'a>(
     own: &'a IndexMap<String, String>,
     others: &'a [&'a IndexMap<String, String>],
-) -> impl Iterator<Item = Difference> + 'a {
+) -> impl Iterator<Item = PeerDifference> + 'a {
     let names = distinct(own.keys().chain(others.iter().flat_map(|other| other.keys())));
     names.into_iter().filter_map(move |name| {
         let usual = others.first()?.get(&name);
         let differs = others.iter().all(|other| other.get(&name) == usual) && own.get(&name) != usual;
-        differs.then(|| Difference { own: own.get(&name).cloned(), usual: usual.cloned(), name })
+        differs.then(|| PeerDifference { own: own.get(&name).cloned(), usual: usual.cloned(), name })
     })
 }
 
 /// Adds what sets each sick server apart to the cause that names it, unless that cause explains enough. Each server
 /// comes with whether it is sound.
-pub fn remark(found: &mut Findings, servers: &[(&String, &Traits, bool)]) {
-    let sound: Vec<&Traits> = servers.iter().filter(|(.., is_sound)| *is_sound).map(|(_, traits, _)| *traits).collect();
+pub fn remark(found: &mut Findings, servers: &[(&String, &ServerTraits, bool)]) {
+    let sound: Vec<&ServerTraits> =
+        servers.iter().filter(|(.., is_sound)| *is_sound).map(|(_, traits, _)| *traits).collect();
     let is_about =
         |cause: Cause, host| found.hosts(cause).contains(host) || cause == Cause::ELECTION && found.has(cause);
     let cause_of =
@@ -157,17 +158,17 @@ pub fn remark(found: &mut Findings, servers: &[(&String, &Traits, bool)]) {
         let mut differences = traits.differences(&sound);
         differences.truncate(SHOWN);
         if !differences.is_empty() {
-            found.remark(Common::Differs { cause, host: host.clone(), differences });
+            found.remark(CommonEvidence::Differs { cause, host: host.clone(), differences });
         }
         if let Some(limit) = traits.full_limit() {
-            found.remark(Common::OutOfFiles { cause, host: host.clone(), limit });
+            found.remark(CommonEvidence::OutOfFiles { cause, host: host.clone(), limit });
         }
         if traits.is_paused {
-            found.remark(Common::Paused { cause, host: host.clone() });
+            found.remark(CommonEvidence::Paused { cause, host: host.clone() });
         }
         let files: Vec<_> = traits.suspect_files(&sound).take(SHOWN).cloned().collect();
         if !files.is_empty() {
-            found.remark(Common::Changed {
+            found.remark(CommonEvidence::Changed {
                 cause,
                 host: host.clone(),
                 files,

@@ -5,11 +5,11 @@ use serde::Serialize;
 
 use super::findings::Findings;
 use super::refusal::{RecoveryVerdict, RefusalReason, Refusals};
-use crate::cause::common::Common;
+use crate::cause::common::CommonEvidence;
 use refloat_quorum::{HostSet, QuorumHealth};
 
 /// A way with the params that its runbook would get.
-pub struct Proposal<W, P> {
+pub struct SurveyProposal<W, P> {
     /// Its key in the output `ways`.
     name: &'static str,
     runbook: &'static str,
@@ -21,7 +21,7 @@ pub struct Proposal<W, P> {
     is_last_resort: bool,
 }
 
-impl<W, P> Proposal<W, P> {
+impl<W, P> SurveyProposal<W, P> {
     pub fn new(name: &'static str, runbook: &'static str, way: W, params: P) -> Self {
         Self { name, runbook, way, params, servers: None, is_needed: false, is_last_resort: false }
     }
@@ -41,10 +41,10 @@ impl<W, P> Proposal<W, P> {
 }
 
 /// The output `ways`, by the name of each proposal.
-pub type Ways = IndexMap<&'static str, Judged>;
+pub type JudgedProposals = IndexMap<&'static str, JudgedProposal>;
 
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Judged {
+pub struct JudgedProposal {
     pub recommended: bool,
     /// `None` if the cluster does not need this way now.
     pub verdict: Option<RecoveryVerdict>,
@@ -55,29 +55,29 @@ pub struct Judged {
 
 /// Judges proposals, which are in the order of their harm. If the first one needs a repair, that is a finding.
 pub fn judge<W, P>(
-    proposals: &[Proposal<W, P>],
+    proposals: &[SurveyProposal<W, P>],
     health: QuorumHealth,
     reachable: &HostSet,
     found: &mut Findings,
-    guards: impl Fn(&Proposal<W, P>) -> Refusals,
-) -> Ways {
-    let mut ways = Ways::new();
+    guards: impl Fn(&SurveyProposal<W, P>) -> Refusals,
+) -> JudgedProposals {
+    let mut ways = JudgedProposals::new();
     for proposal in proposals {
         let refusal = guards(proposal).that(|reason| !reason.lacks_login());
         let is_needed = proposal.is_needed && matches!(health, QuorumHealth::Degraded | QuorumHealth::Outage);
         let has_advice = ways.values().any(|way| way.recommended);
         let awaits_repair = ways.values().any(|way| way.verdict == Some(RecoveryVerdict::NeedsRepair));
         let judged = match refusal.verdict(reachable) {
-            verdict @ RecoveryVerdict::NeverApplies => Judged {
+            verdict @ RecoveryVerdict::NeverApplies => JudgedProposal {
                 recommended: false,
                 verdict: Some(verdict),
                 left_out: refusal.that(RefusalReason::rules_out),
                 refusal,
             },
-            _ if !is_needed => Judged::default(),
+            _ if !is_needed => JudgedProposal::default(),
             verdict => {
                 let recommended = verdict == RecoveryVerdict::Fits && !(proposal.is_last_resort && awaits_repair);
-                Judged { recommended, verdict: Some(verdict), refusal, left_out: Refusals::default() }
+                JudgedProposal { recommended, verdict: Some(verdict), refusal, left_out: Refusals::default() }
             }
         };
         // a milder way may be the repair
@@ -85,7 +85,7 @@ pub fn judge<W, P>(
             let hosts = Some(judged.refusal.hosts()).filter(|hosts| !hosts.is_empty());
             found.add(
                 hosts.as_ref().unwrap_or(reachable),
-                Common::Refused { runbook: proposal.runbook, refusals: judged.refusal.clone() },
+                CommonEvidence::Refused { runbook: proposal.runbook, refusals: judged.refusal.clone() },
             );
         }
         ways.insert(proposal.name, judged);

@@ -7,16 +7,16 @@ use refloat_facts::certificate::{Certificate, ChainCertificate};
 
 /// The certificates of one server, for one purpose.
 #[derive(Clone, Debug, Default)]
-pub struct Tls {
+pub struct ServerTls {
     pub own: Certificate,
     /// The authorities that it accepts of the others. Empty if they are unknown.
     pub trusted: Vec<ChainCertificate>,
-    pub name: Name,
+    pub name: CertificateName,
 }
 
 /// The name that a certificate must have.
 #[derive(Clone, Debug, Default)]
-pub enum Name {
+pub enum CertificateName {
     #[default]
     Any,
     Required(String),
@@ -52,7 +52,7 @@ pub fn expiry(found: &Certificate) -> Option<String> {
     Some(format!("has an intermediate certificate, {}, that expired at {}", old.subject, old.not_after))
 }
 
-impl Tls {
+impl ServerTls {
     /// Why this server refuses the certificate of another.
     fn refusal(&self, other: &Self) -> Option<String> {
         let path = path(&other.own.chain, &self.trusted);
@@ -65,7 +65,7 @@ impl Tls {
 
     /// Whether it has its name, if that is known. Programs built before Go 1.15 also take the common name.
     pub fn has_name(&self) -> Option<bool> {
-        let (Name::Required(name) | Name::Likely(name)) = &self.name else { return None };
+        let (CertificateName::Required(name) | CertificateName::Likely(name)) = &self.name else { return None };
         let wildcard = name.split_once('.').map(|(_, domain)| format!("*.{domain}")).unwrap_or_default();
         let fits = |own: &String| match ip(name) {
             Some(address) => ip(own) == Some(address),
@@ -85,8 +85,8 @@ impl Tls {
     /// The fault of this server among all.
     pub fn fault(&self, all: &[Self]) -> Option<String> {
         let missing = match &self.name {
-            Name::Required(name) => Some(name),
-            Name::Likely(name) if all.iter().any(|peer| peer.has_name() == Some(true)) => Some(name),
+            CertificateName::Required(name) => Some(name),
+            CertificateName::Likely(name) if all.iter().any(|peer| peer.has_name() == Some(true)) => Some(name),
             _ => None,
         };
         let missing = missing.filter(|_| self.has_name() == Some(false));

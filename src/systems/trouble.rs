@@ -1,12 +1,12 @@
 //! A server's own account of its trouble: the errors of its requests and its log, its restarts, and its limits.
 
 use super::cause::Cause;
-use super::examine::{Loading, Subject};
+use super::examine::{ExaminedServer, LoadingProgress};
 use super::fact::LastExitOf;
 use super::findings::Findings;
 use super::host::{HostAnswer, HttpAnswer, InspectedHost};
 use super::text::mentions;
-use crate::cause::common::Common;
+use crate::cause::common::CommonEvidence;
 use refloat_facts::last_exit::{LastExit, LoggedLine};
 
 /// Errors that follow from any outage, and explain none. In lower case.
@@ -29,13 +29,13 @@ pub(crate) const VAGUE: [Cause; 8] = [
 
 /// The reply of a server that has not served a request. Without any, it is silent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reply {
+pub enum FailedReply {
     /// It limits the rate or the connections of this host, and may serve others.
     Overload,
     Error,
 }
 
-impl Reply {
+impl FailedReply {
     pub fn of(answer: &HostAnswer<HttpAnswer>) -> Option<Self> {
         match answer.as_ref().ok()?.status {
             429 => Some(Self::Overload),
@@ -47,11 +47,11 @@ impl Reply {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent answers")]
-pub struct Trouble {
+pub struct ServerTrouble {
     /// The error of a request to it.
     pub request: Option<String>,
-    pub reply: Option<Reply>,
-    pub loading: Option<Loading>,
+    pub reply: Option<FailedReply>,
+    pub loading: Option<LoadingProgress>,
     /// The seconds since each recent election that it has won, and since each slow write.
     pub elections: Vec<u64>,
     pub slow_writes: Vec<u64>,
@@ -69,7 +69,7 @@ pub struct Trouble {
     pub lacks_memory: bool,
 }
 
-impl Trouble {
+impl ServerTrouble {
     pub fn of(exit: Option<&LastExit>) -> Self {
         let Some(exit) = exit else { return Self::default() };
         let reason = exit.reason.as_deref().unwrap_or_default().to_lowercase();
@@ -91,7 +91,7 @@ impl Trouble {
     /// Takes the result of a request to it.
     pub fn note(&mut self, answer: &HostAnswer<HttpAnswer>) {
         self.request = error(answer);
-        self.reply = Reply::of(answer);
+        self.reply = FailedReply::of(answer);
     }
 }
 
@@ -101,7 +101,11 @@ fn explains(line: &str) -> bool {
 }
 
 /// Reads the log again after a failed request, for the last line that `before` lacks.
-pub async fn logged_since(host: &InspectedHost<'_>, subject: &Subject, before: Option<&LastExit>) -> Option<String> {
+pub async fn logged_since(
+    host: &InspectedHost<'_>,
+    subject: &ExaminedServer,
+    before: Option<&LastExit>,
+) -> Option<String> {
     let before = before.filter(|before| before.error.is_none())?;
     let now = host.within(10).fact(LastExitOf { service: &subject.service, log: subject.log.as_deref() }).await;
     let is_new = |logged: &LoggedLine| {
@@ -140,17 +144,17 @@ pub fn with_limits(why: &str, exit: Option<&LastExit>) -> String {
 
 /// Quotes the servers that run and do not serve, each in the cause that names it. Beside a leader, one that no cause
 /// names gets `not_serving`. A cause has the words of one server, since the others mostly say the same.
-pub fn quote(found: &mut Findings, sick: &[(&String, &Trouble)], is_led: bool) {
+pub fn quote(found: &mut Findings, sick: &[(&String, &ServerTrouble)], is_led: bool) {
     let mut quoted = Vec::new();
     let mut sick = sick.to_vec();
     sick.sort_by_key(|(_, trouble)| (trouble.log.is_none(), trouble.request.is_none()));
-    for (host, Trouble { request, meanwhile, log, .. }) in sick {
+    for (host, ServerTrouble { request, meanwhile, log, .. }) in sick {
         let is_about =
             |cause: &Cause| found.hosts(*cause).contains(host) || *cause == Cause::ELECTION && found.has(*cause);
         let cause = match VAGUE.into_iter().find(is_about) {
             Some(cause) => cause,
             None if is_led && log.is_some() && !found.all().iter().any(|finding| finding.hosts.contains(host)) => {
-                found.add([host.clone()], Common::NotServing);
+                found.add([host.clone()], CommonEvidence::NotServing);
                 Cause::NOT_SERVING
             }
             None => continue,
@@ -161,13 +165,13 @@ pub fn quote(found: &mut Findings, sick: &[(&String, &Trouble)], is_led: bool) {
         quoted.push(cause);
         let first_line = |text: &Option<String>| text.as_ref()?.lines().next().map(str::to_owned);
         if let Some(line) = first_line(request) {
-            found.remark(Common::RequestSays { cause, host: host.clone(), line });
+            found.remark(CommonEvidence::RequestSays { cause, host: host.clone(), line });
         }
         if let Some(line) = first_line(meanwhile).filter(|_| meanwhile != log) {
-            found.remark(Common::LoggedMeanwhile { cause, line });
+            found.remark(CommonEvidence::LoggedMeanwhile { cause, line });
         }
         if let Some(line) = first_line(log) {
-            found.remark(Common::LogSays { cause, host: host.clone(), line });
+            found.remark(CommonEvidence::LogSays { cause, host: host.clone(), line });
         }
     }
 }

@@ -15,7 +15,7 @@ const FED: ReadOnlyScript =
 const UNKNOWN_CALL: [&str; 3] = ["Usage: ", "usage: ", "flag provided but not defined"];
 
 /// How a product checks its settings.
-pub struct Command {
+pub struct ValidatorCommand {
     pub subcommand: &'static [&'static str],
     /// The words of a rejection. They count even if a wrapper has lost the exit code.
     pub rejects: &'static str,
@@ -24,7 +24,7 @@ pub struct Command {
 }
 
 /// A setting that a start may get as a flag. A validator takes only files.
-pub struct Flag {
+pub struct StartFlag {
     /// Its dotted path in a file.
     pub key: &'static str,
     /// Its value at the start, from any source.
@@ -33,7 +33,7 @@ pub struct Flag {
     pub errors: &'static [&'static str],
 }
 
-pub struct Validator {
+pub struct SettingsValidator {
     /// Such as `consul validate`.
     pub name: String,
     words: Vec<String>,
@@ -44,9 +44,9 @@ pub struct Validator {
     excuses: Vec<&'static str>,
 }
 
-impl Validator {
+impl SettingsValidator {
     /// The command, for the files and folders that the server was started with.
-    pub fn of(settings: &FoundSettings, command: &Command, flags: &[Flag]) -> Option<Self> {
+    pub fn of(settings: &FoundSettings, command: &ValidatorCommand, flags: &[StartFlag]) -> Option<Self> {
         let FoundSettings { launch, files, folders, defaults, malformed_file, error, .. } = settings;
         let is_apart = |file: &&String| !folders.iter().any(|folder| Path::new(file).starts_with(folder));
         let apart = files.iter().chain(malformed_file).filter(is_apart);
@@ -83,9 +83,9 @@ impl Validator {
 }
 
 /// The flags that no file sets, in JSON. The parsers of HCL read that too.
-fn as_file(settings: &FoundSettings, flags: &[Flag]) -> Option<String> {
+fn as_file(settings: &FoundSettings, flags: &[StartFlag]) -> Option<String> {
     let mut file = json!({});
-    for Flag { key, value, .. } in flags.iter().filter(|flag| !settings.outline.contains_key(flag.key)) {
+    for StartFlag { key, value, .. } in flags.iter().filter(|flag| !settings.outline.contains_key(flag.key)) {
         if let Some(value) = value {
             *key.split('.').fold(&mut file, |block, name| &mut block[name]) = value.clone();
         }
@@ -94,7 +94,7 @@ fn as_file(settings: &FoundSettings, flags: &[Flag]) -> Option<String> {
 }
 
 /// The arguments that add the input to the files. That needs all their names, and perhaps one format.
-fn with_input(FoundSettings { files, error, .. }: &FoundSettings, command: &Command) -> Option<Vec<String>> {
+fn with_input(FoundSettings { files, error, .. }: &FoundSettings, command: &ValidatorCommand) -> Option<Vec<String>> {
     let is_of_all = |format: &&str| {
         files.iter().all(|file| Path::new(file).extension().is_some_and(|extension| extension == *format))
     };

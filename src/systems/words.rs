@@ -4,9 +4,9 @@ use refloat_base::words::shorten;
 use refloat_quorum::QuorumHealth;
 
 /// The parts of a service, each with whether a survey has checked it.
-pub struct Checked(Vec<(&'static str, bool)>);
+pub struct CheckedParts(Vec<(&'static str, bool)>);
 
-impl Checked {
+impl CheckedParts {
     pub fn of(parts: impl Into<Vec<(&'static str, bool)>>) -> Self {
         Self(parts.into())
     }

@@ -207,8 +207,8 @@ def fields(file: str, name: str) -> Iterator[list[str]]:
         sys.exit(f"src/{file} has no type {name}")
     for above, field, rest in re.findall(r"((?:    (?:///|#).*\n)*)    (?:pub )?(\w+)(.*)\n", body[1]):
         comment = " ".join(re.findall(r"/// (.*)", above)).replace("`None`", "null")
-        if shared := re.fullmatch(r": (?:crate::raft::)?(force|restart|seed)::Targets,", rest):
-            yield from fields(f"systems/raft/{shared[1]}.rs", "Targets")
+        if shared := re.fullmatch(r": (?:crate::raft::)?(force|restart|seed)::(\w+Targets),", rest):
+            yield from fields(f"systems/raft/{shared[1]}.rs", shared[2])
         elif "serde(skip)" not in above:
             if not comment:
                 sys.exit(f"src/{file}: give `{field}` of {name} a doc comment, for the manual")

@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::time::{Duration, UNIX_EPOCH};
 
-use refloat::systems::risks::Code;
+use refloat::systems::risks::RiskCode;
 
 use crate::support::{Capture as _, TestEnv, manual};
 
@@ -44,5 +44,5 @@ fn manual_lists_the_codes() {
     let page = manual::read("docs/risks.md").text;
     let table = page.split("## Codes").nth(1).and_then(|rest| rest.split("###").next()).unwrap();
     let listed: Vec<&str> = table.lines().filter_map(|line| line.strip_prefix("| `")?.split('`').next()).collect();
-    assert_eq!(serde_json::json!(listed), serde_json::json!(Code::ALL));
+    assert_eq!(serde_json::json!(listed), serde_json::json!(RiskCode::ALL));
 }

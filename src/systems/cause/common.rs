@@ -1,15 +1,15 @@
 //! The evidence that every product may have.
 
 use crate::cause::Cause;
-use crate::copies::Copy;
-use crate::peer_comparison::Difference;
-use crate::raft::Product;
+use crate::copies::DataCopy;
+use crate::peer_comparison::PeerDifference;
+use crate::raft::ProductNames;
 use crate::refusal::Refusals;
 use refloat_base::words::shorten;
 use refloat_quorum::HostSet;
 
 /// The causes that this file declares.
-pub const DECLARED: &[&[Cause]] = &[SHARED_CAUSES, Common::DECLARED];
+pub const DECLARED: &[&[Cause]] = &[SHARED_CAUSES, CommonEvidence::DECLARED];
 
 // Each product has its own evidence for these.
 causes! {
@@ -32,13 +32,13 @@ causes! {
 
 evidence! {
     /// A refused recovery, what an earlier one has left, and a server's own words.
-    pub enum Common(hosts) {
+    pub enum CommonEvidence(hosts) {
         /// The recovery that the cluster needs [would be refused](inspect.md#verdicts). The diagnosis gives its reason.
         #[cause(REFUSED = "refused", Access)]
         Refused { runbook: &'static str, refusals: Refusals } =>
             "{runbook} is needed, and would be refused: {}. After a repair, diagnose again.",
             refusals.iter().map(ToString::to_string).collect::<Vec<_>>().join(". Also, ");
-        StartedEmpty { product: &'static str, copy: Box<Copy>, raft: Option<&'static Product> }
+        StartedEmpty { product: &'static str, copy: Box<DataCopy>, raft: Option<&'static ProductNames> }
             as Cause::ROLLED_BACK =>
             "{product} has started empty since run {} set its data aside, and serves without that data. It is in \
              {}:{}{}. {} To go on without it, move the copies of that run to another folder on {hosts}.",
@@ -65,7 +65,7 @@ evidence! {
             "The log of {host} says: “{}”.",
             shorten(line, WIDTH);
         LoggedMeanwhile { cause: Cause, line: String } as *cause => "Meanwhile it logged: “{}”.", shorten(line, WIDTH);
-        Differs { cause: Cause, host: String, differences: Vec<Difference> } as *cause =>
+        Differs { cause: Cause, host: String, differences: Vec<PeerDifference> } as *cause =>
             "{host} differs from the servers that work: {}.",
             differences.iter().map(difference).collect::<Vec<_>>().join("; ");
         Paused { cause: Cause, host: String } as *cause =>
@@ -81,8 +81,8 @@ evidence! {
 }
 
 /// Only the products with Raft have a runbook for that.
-fn bring_back(Copy { host, path, .. }: &Copy, raft: Option<&Product>) -> String {
-    let Some(Product { restore: runbook, backup: param, restores_online, .. }) = raft else {
+fn bring_back(DataCopy { host, path, .. }: &DataCopy, raft: Option<&ProductNames>) -> String {
+    let Some(ProductNames { restore: runbook, backup: param, restores_online, .. }) = raft else {
         return "To get it back, stop every server, put that copy in the place of the data there, and diagnose again."
             .to_owned();
     };
@@ -91,7 +91,7 @@ fn bring_back(Copy { host, path, .. }: &Copy, raft: Option<&Product>) -> String 
     format!("Restore a backup, or that copy: run {runbook} with `-p {param}_host={host} -p {param}={path}{stops}`.")
 }
 
-fn difference(Difference { name, own, usual }: &Difference) -> String {
+fn difference(PeerDifference { name, own, usual }: &PeerDifference) -> String {
     let value = |value: &Option<String>| match value.as_deref() {
         None => "not set".to_owned(),
         Some("") if name.starts_with("the ") => "empty".to_owned(),

@@ -9,14 +9,14 @@ use serde_json::{Map, Value as Json};
 
 use super::model::{Member, Server, Servers};
 use crate::cause::Cause;
-use crate::cause::common::Common;
+use crate::cause::common::CommonEvidence;
 use crate::consul::causes::Client;
 use crate::findings::Findings;
 use crate::host::{HostAnswer, HttpAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ask_if};
 use crate::raft::those;
 use crate::text::{distinct, mentions};
 use crate::trouble;
-use crate::words::Checked;
+use crate::words::CheckedParts;
 use refloat_base::address::HostPort;
 use refloat_quorum::{HostSet, ServingState};
 
@@ -229,7 +229,11 @@ pub(super) fn findings(servers: &[Server], found: &mut Findings) {
         match (other_id, sync_error(it)) {
             (Some(id), _) => found.remark(Client::NameIsTaken { node: it.own.node_name.clone(), id }),
             (None, Some(line)) => {
-                found.remark(Common::LogSays { cause: Cause::CATALOG, host: it.name.clone(), line: line.clone() });
+                found.remark(CommonEvidence::LogSays {
+                    cause: Cause::CATALOG,
+                    host: it.name.clone(),
+                    line: line.clone(),
+                });
             }
             (None, None) => found.remark(Client::CheckAgentToken),
         }
@@ -242,13 +246,13 @@ pub(super) fn name_stopped(servers: &[Server], found: &mut Findings) {
     found.add(stopped.iter().map(|it| &it.name).collect::<HostSet>(), Client::Stopped);
     for (host, line) in stopped.iter().filter_map(|it| Some((it.name.clone(), it.signs.failure()?.to_owned()))).take(1)
     {
-        found.remark(Common::LogSays { cause: Cause::CLIENTS, host, line });
+        found.remark(CommonEvidence::LogSays { cause: Cause::CLIENTS, host, line });
     }
 }
 
-pub(super) fn checked(servers: &Servers) -> Checked {
+pub(super) fn checked(servers: &Servers) -> CheckedParts {
     let any = |holds: fn(&Agent) -> bool| servers.iter().any(|it| holds(&it.own.agent));
-    Checked::of([
+    CheckedParts::of([
         ("reads", true),
         ("DNS", any(|it| it.dns.is_some())),
         ("the catalog", any(|it| it.catalog.is_some())),

@@ -4,9 +4,9 @@ use std::net::IpAddr;
 
 use super::model::TokenKind;
 use crate::address::{ip, place};
-use crate::raft::compare::{Profile, digest};
+use crate::raft::compare::{ServerProfile, digest};
 use crate::settings::{SettingKind, SettingSources};
-use crate::tls::Name;
+use crate::tls::CertificateName;
 use refloat_facts::launch::Launch;
 
 crate::settings! {
@@ -132,18 +132,18 @@ impl Config {
     }
 
     /// The settings that must fit those of the other servers.
-    pub fn profile(&self, data_dir: &str) -> Profile {
+    pub fn profile(&self, data_dir: &str) -> ServerProfile {
         let site = self.datacenter.as_deref().unwrap_or("dc1");
         let domain = self.domain.as_deref().unwrap_or("consul");
-        let name = Name::Required(format!("server.{site}.{}", domain.trim_end_matches('.')));
+        let name = CertificateName::Required(format!("server.{site}.{}", domain.trim_end_matches('.')));
         let verifies = [self.verify_outgoing, self.verify_name].contains(&Some(true));
-        Profile {
+        ServerProfile {
             listens: self.bind.clone(),
             keyring: Some((format!("{data_dir}/serf/local.keyring"), digest(self.encrypt.as_deref()))),
             cert: self.rpc_cert.clone(),
             ca: self.rpc_ca.clone().filter(|_| verifies),
-            name: if self.verify_name == Some(true) { name } else { Name::Any },
-            ..Profile::default()
+            name: if self.verify_name == Some(true) { name } else { CertificateName::Any },
+            ..ServerProfile::default()
         }
     }
 

@@ -3,7 +3,7 @@
 use super::model::{Params, Server};
 use super::state::INFO;
 use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput};
-use crate::raft::digests::Digests;
+use crate::raft::digests::DigestQuestions;
 use refloat_base::BoxFuture;
 
 const KEYS: ReadOnlyScript = ReadOnlyScript { name: "keys.sh", text: include_str!("keys.sh") };
@@ -28,5 +28,5 @@ pub(super) async fn compare(hosts: &[InspectedHost<'_>], servers: &mut [Server],
     let up_to = if lacks_token { without_token } else { up_to };
     let hosts: Vec<_> =
         hosts.iter().zip(&*servers).map(|(host, it)| host.with_env(&[("RAFT_DIR", Some(&it.raft_dir))])).collect();
-    Digests { stats: INFO, up_to }.compare_servers(&hosts, servers).await;
+    DigestQuestions { stats: INFO, up_to }.compare_servers(&hosts, servers).await;
 }

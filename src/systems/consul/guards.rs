@@ -10,7 +10,7 @@ use crate::consul::refusals::{
     WouldLead, WrongCluster,
 };
 use crate::host::InspectedHost;
-use crate::raft::earlier::Earlier;
+use crate::raft::earlier::EarlierInspection;
 use crate::raft::refusals::NeedsItsVote;
 use crate::raft::{fence, read, seed, those};
 use crate::refusal::Refusals;
@@ -190,7 +190,7 @@ pub(super) async fn unhealthy(
     hosts: &[InspectedHost<'_>],
     servers: &Servers,
     params: &Params,
-    earlier: &Earlier<Details>,
+    earlier: &EarlierInspection<Details>,
 ) -> Option<NeedsItsVote> {
     servers.named(earlier.newest()).filter(|it| it.own.protocol == 3)?;
     fence::unhealthy(hosts, "consul", |at| earlier.was_at(&params.force.lost, at), earlier.newest()).await

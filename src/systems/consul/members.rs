@@ -3,13 +3,13 @@
 use super::model::{self, Params, Vars, Way};
 use super::{Consul, config, settings};
 use crate::host::{HttpAnswer, InspectedHost, ask_if};
-use crate::members::Member;
-use crate::raft::census::Hinting;
-use crate::raft::finder::{Finder, Told, configuration};
-use crate::raft::hints::Standing;
+use crate::members::KnownMember;
+use crate::raft::census::HintSources;
+use crate::raft::finder::{MemberFinder, ServerAccount, configuration};
+use crate::raft::hints::GossipStanding;
 use crate::settings::{SettingKind, SettingSources};
 
-impl Hinting for Consul {
+impl HintSources for Consul {
     const JOIN_LIST: &'static str = "retry_join";
 
     fn sources(vars: &Vars) -> SettingSources {
@@ -22,22 +22,22 @@ impl Hinting for Consul {
         vars.consul_expected_servers
     }
 
-    async fn gossip(client: &InspectedHost<'_>) -> Vec<(Member, Standing)> {
+    async fn gossip(client: &InspectedHost<'_>) -> Vec<(KnownMember, GossipStanding)> {
         let all = client.within(2).get("consul", "/v1/agent/members").await.and_then(HttpAnswer::json::<Vec<_>>);
         let peer = |model::Member { name, addr, status, mut tags }| {
             let standing = match (tags.get("role")?.as_str(), status) {
-                ("consul", 2 | 3) => Standing::Left,
-                ("consul", _) => Standing::Present,
-                _ => Standing::Foreign,
+                ("consul", 2 | 3) => GossipStanding::Left,
+                ("consul", _) => GossipStanding::Present,
+                _ => GossipStanding::Foreign,
             };
-            Some((Member { id: tags.remove("id"), name, address: addr? }, standing))
+            Some((KnownMember { id: tags.remove("id"), name, address: addr? }, standing))
         };
         all.into_iter().flatten().filter_map(peer).collect()
     }
 }
 
-impl Finder for Consul {
-    async fn tell(own: &(InspectedHost<'_>, Vars), params: &Params) -> Option<Told> {
+impl MemberFinder for Consul {
+    async fn tell(own: &(InspectedHost<'_>, Vars), params: &Params) -> Option<ServerAccount> {
         let mut all = settings::read(std::slice::from_ref(own), params, Some(Way::Settings), None).await;
         let it = all.pop().filter(|it| it.own.outsider.is_none())?;
         let client = it.client(&own.0, params);
@@ -47,13 +47,21 @@ impl Finder for Consul {
         let members = configuration(&log);
         let gossip = gossip.unwrap_or_default();
         let data = Some(it.data_dir);
-        Some(Told { id: it.node_id, address: it.rpc_address, members, gossip, snapshot, data, ..Told::default() })
+        Some(ServerAccount {
+            id: it.node_id,
+            address: it.rpc_address,
+            members,
+            gossip,
+            snapshot,
+            data,
+            ..ServerAccount::default()
+        })
     }
 
-    async fn servers_of(own: &(InspectedHost<'_>, Vars), params: &Params) -> Vec<Member> {
+    async fn servers_of(own: &(InspectedHost<'_>, Vars), params: &Params) -> Vec<KnownMember> {
         let all = settings::read(std::slice::from_ref(own), params, Some(Way::Settings), None).await;
         let Some(it) = all.first().filter(|it| it.running && !it.own.mute) else { return Vec::new() };
         let gossip = Self::gossip(&it.client(&own.0, params)).await.into_iter();
-        gossip.filter(|(_, standing)| *standing == Standing::Present).map(|(member, _)| member).collect()
+        gossip.filter(|(_, standing)| *standing == GossipStanding::Present).map(|(member, _)| member).collect()
     }
 }

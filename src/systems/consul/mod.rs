@@ -27,7 +27,7 @@ pub use state::ending;
 
 use super::cause::Cause;
 use super::host::{InspectedHost, ask_if};
-use super::raft::earlier::Earlier;
+use super::raft::earlier::EarlierInspection;
 use super::raft::{fence, force, given_up, kept, safety_copy, seed, sequence};
 use super::system::{Inspection, InspectionRequest, System};
 use crate::consul::refusals::NotRead;
@@ -59,7 +59,7 @@ impl System for Consul {
     type Way = Way;
     type Params = Params;
     type Vars = Vars;
-    type Earlier = Earlier<Details>;
+    type Earlier = EarlierInspection<Details>;
     type Read = (Servers, plan::Answers);
     type Server = Each;
     type Cluster = Cluster;
@@ -70,7 +70,7 @@ impl System for Consul {
     ) -> Self::Read {
         let mut answers = plan::Answers::default();
         let mut servers = Servers::default();
-        let none = Earlier::default();
+        let none = EarlierInspection::default();
         let earlier = earlier.as_ref().unwrap_or(&none);
         if matches!(way, Some(Way::Answer | Way::Start)) {
             for (host, _) in hosts {
@@ -131,8 +131,14 @@ impl System for Consul {
         InspectionRequest { way, params, context, earlier, .. }: &InspectionRequest<'_, Self>,
         (servers, answers): Self::Read,
     ) -> Inspection<Self> {
-        let mut picture =
-            plan::plan(&servers, &answers, *way, params, context, earlier.as_ref().unwrap_or(&Earlier::default()));
+        let mut picture = plan::plan(
+            &servers,
+            &answers,
+            *way,
+            params,
+            context,
+            earlier.as_ref().unwrap_or(&EarlierInspection::default()),
+        );
         if way.is_none() {
             picture.may_pass = survey::judge(&servers, params, context, &mut picture.cluster).has(Cause::ELECTION);
         }

@@ -4,11 +4,11 @@ use serde::{Deserialize, Serialize};
 
 use super::config::Config;
 use crate::host::InspectedHost;
-use crate::raft::{Pod, Product, RaftServer, RaftServers, force, restart, seed, those};
+use crate::raft::{PodVars, ProductNames, RaftServer, RaftServers, force, restart, seed, those};
 use refloat_facts::settings::FoundSettings;
 use refloat_quorum::{self as quorum, HostSet, MovedVotes, ServerReading};
 
-pub static PRODUCT: Product = Product {
+pub static PRODUCT: ProductNames = ProductNames {
     name: "Consul",
     start: ("consul/rejoin-after-leave", "left"),
     rejoin: "consul/failed-server-rejoin",
@@ -77,7 +77,7 @@ pub struct Params {
     /// The outputs `answer` of the servers that were asked.
     pub answers: Vec<ServerReading>,
     #[serde(flatten)]
-    pub force: force::Params,
+    pub force: force::ForceParams,
 }
 
 impl Params {
@@ -122,7 +122,7 @@ pub struct Vars {
     pub rpc_address: Option<String>,
     pub serf_address: Option<String>,
     #[serde(flatten)]
-    pub pod: Pod,
+    pub pod: PodVars,
 }
 
 /// A member of gossip.
@@ -360,11 +360,11 @@ pub struct Targets {
     /// The server that starts before it, empty, to show that no cluster is in reach.
     pub scout: Option<String>,
     #[serde(flatten)]
-    pub restore: seed::Targets,
+    pub restore: seed::RestoreTargets,
     #[serde(flatten)]
-    pub force: force::Targets,
+    pub force: force::ForceTargets,
     #[serde(flatten)]
-    pub restart: restart::Targets,
+    pub restart: restart::RestartTargets,
 }
 
 impl Targets {

@@ -6,11 +6,11 @@ use serde_json::json;
 use crate::cause::Cause;
 use crate::consul::model::{Holds, Params, Server};
 use crate::findings::Findings;
-use crate::outputs::{Commands, Messages, merged};
-use crate::proposal::Ways;
-use crate::raft::broken::Repair;
+use crate::outputs::{CauseMessages, LateFenceCommands, merged};
+use crate::proposal::JudgedProposals;
+use crate::raft::broken::BrokenFileRepair;
 use crate::raft::safety_copy::SafetyCopies;
-use crate::raft::seed::Seed;
+use crate::raft::seed::RestoreSeed;
 use crate::raft::{fence, force};
 use crate::refusal::Refusals;
 use refloat_quorum::{Advice, HostSet, ServerReading};
@@ -19,8 +19,8 @@ use refloat_quorum::{Advice, HostSet, ServerReading};
 const CAUSES: &[Cause] =
     &[Cause::NO_FORWARDING, Cause::LOG_STORE, Cause::OTHER_CLUSTER, Cause::CLIENTS, Cause::DNS, Cause::CATALOG];
 
-pub fn messages(found: &Findings) -> Messages {
-    Messages::of(found, &[crate::outputs::RAFT_CAUSES, CAUSES], super::causes::DECLARED)
+pub fn messages(found: &Findings) -> CauseMessages {
+    CauseMessages::of(found, &[crate::outputs::RAFT_CAUSES, CAUSES], super::causes::DECLARED)
 }
 
 /// The outputs of a server.
@@ -39,22 +39,22 @@ impl Serialize for Each {
 pub struct Cluster {
     #[serde(flatten)]
     pub advice: Advice,
-    pub messages: Messages,
+    pub messages: CauseMessages,
     /// The other outputs of `consul/survey`.
     pub survey: Option<Survey>,
-    pub ways: Ways,
+    pub ways: JudgedProposals,
     pub datacenter: Option<String>,
-    pub seed: Seed,
+    pub seed: RestoreSeed,
     /// The settings of the servers, for people.
     pub overview: String,
     /// Whether a server is shown to have the canary key.
     pub has_canary: bool,
     /// The number of servers that are certain to be meant to vote.
     pub expected_voters: usize,
-    pub forced: force::Forced,
+    pub forced: force::ForcedOutput,
     /// The `folder`, `archive` and contents (`holds`) of each safety copy, by host.
     pub safety_copies: SafetyCopies,
-    pub late: fence::Late,
+    pub late: fence::LateFenceOutput,
     pub answer: Option<ServerReading>,
     /// Why a start must be refused; otherwise empty.
     pub hopeless: Refusals,
@@ -108,13 +108,13 @@ pub struct Survey {
     /// The empty servers that the datacenter has never known.
     pub new: HostSet,
     pub to_restart: HostSet,
-    pub fences: crate::raft::given_up::Fences,
-    pub repair: Repair,
+    pub fences: crate::raft::given_up::FencesOutput,
+    pub repair: BrokenFileRepair,
 }
 
-pub fn commands(survivor: &Server, late: &fence::Late) -> Commands {
+pub fn commands(survivor: &Server, late: &fence::LateFenceOutput) -> LateFenceCommands {
     let env = survivor.env().into_iter().chain(survivor.own.path.as_deref().map(|path| ("PATH", Some(path))));
-    Commands {
+    LateFenceCommands {
         client: env.map(|(name, value)| format!("{name}={}", value.unwrap_or(""))).chain(["consul".into()]).collect(),
         remove: ["operator", "raft", "remove-peer", "-id", &late.id].map(Into::into).into(),
         forget: vec!["force-leave".into(), late.name.clone()],

@@ -7,9 +7,11 @@ use crate::consul::refusals::{
     CannotAdd, CannotChange, CannotJoin, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotStart, Mute,
     NoDatacenter, NoLogin, NoMembers, NotRead, WouldLead, WrongCluster,
 };
-use crate::raft::earlier::Earlier;
-use crate::raft::force::Force;
-use crate::raft::refusals::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, Stranger, WouldNotStart};
+use crate::raft::earlier::EarlierInspection;
+use crate::raft::force::ForcedQuorum;
+use crate::raft::refusals::{
+    CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, StrangerMayJoin, WouldNotStart,
+};
 use crate::raft::{fence, force, given_up, restart, safety_copy, seed};
 use crate::refusal::{ListedReason, Refusals};
 use crate::system::{Inspection, InspectionContext};
@@ -18,10 +20,10 @@ use refloat_quorum::{self as quorum, HostSet};
 /// The answers that only the run of a way asks for.
 #[derive(Default)]
 pub struct Answers {
-    pub force: force::Read,
-    pub sizes: safety_copy::Read,
-    pub fence: fence::Read,
-    pub joins: seed::Joins,
+    pub force: force::ForceAnswers,
+    pub sizes: safety_copy::DataSizes,
+    pub fence: fence::FenceAnswers,
+    pub joins: seed::JoinLists,
     /// Whether the leader would refuse the token for a snapshot.
     pub is_barred: bool,
     /// The servers that crash at each start. Only a restore asks.
@@ -48,7 +50,7 @@ pub(super) fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
         Way::Restore => {
             vec![
                 CannotRestore::ALL,
-                Stranger::ALL,
+                StrangerMayJoin::ALL,
                 WouldLead::ALL,
                 Mute::ALL,
                 CannotChange::ALL,
@@ -77,7 +79,7 @@ pub(super) fn plan(
     way: Option<Way>,
     params: &Params,
     context: &InspectionContext,
-    earlier: &Earlier<Details>,
+    earlier: &EarlierInspection<Details>,
 ) -> Inspection<Consul> {
     let mut found = Cluster::of(servers, params);
     let mut targets = Targets::of(servers, params);
@@ -120,7 +122,7 @@ pub(super) fn plan(
             restarted.clone_from(&needs);
             found.advice = ways::advise_force(servers, params);
             let protocol = guards::reads_peers(servers, params, &found.advice, &mut refusals);
-            let asked = Force {
+            let asked = ForcedQuorum {
                 product: &PRODUCT,
                 servers,
                 advice: &found.advice,
@@ -130,7 +132,7 @@ pub(super) fn plan(
             };
             (found.forced, targets.force) = asked.judge(&answers.force, &mut refusals);
             if protocol == 2 {
-                found.forced.peers = found.forced.addresses.iter().cloned().map(force::Peer::Address).collect();
+                found.forced.peers = found.forced.addresses.iter().cloned().map(force::PeersEntry::Address).collect();
             }
         }
         Some(Way::Returned) => {
@@ -154,8 +156,12 @@ pub(super) fn plan(
     if targets.restore.leading.is_none() {
         refusals.append(&answers.next_start);
     }
-    let work =
-        safety_copy::Work { product: &PRODUCT, params: &params.force.copy, restarted: &restarted, run: &context.run };
+    let work = safety_copy::RoomNeeds {
+        product: &PRODUCT,
+        params: &params.force.copy,
+        restarted: &restarted,
+        run: &context.run,
+    };
     found.safety_copies = answers.sizes.plan(servers, &work, &targets.force.to_back_up, &mut refusals);
     found.forced.kib = answers.sizes.kib(targets.force.newest.as_ref());
     Inspection { servers: Vec::new(), cluster: found, targets, refusals, needs, ..Inspection::default() }

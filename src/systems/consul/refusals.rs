@@ -1,7 +1,7 @@
 //! The reasons against Consul's ways.
 
 use crate::host::NoAnswer;
-use crate::raft::entries::Difference;
+use crate::raft::entries::EntryDifference;
 use refloat_quorum::HostSet;
 
 reasons! {
@@ -196,7 +196,7 @@ reasons! {
     /// A start would give no leader, or the wrong one.
     pub enum CannotStart {
         /// The logs differ in an entry.
-        EntriesDiffer { difference: Difference } as DataLoss => "{difference}";
+        EntriesDiffer { difference: EntryDifference } as DataLoss => "{difference}";
         /// A server has no data.
         NoData as WrongTarget =>
             "a server has no data: see consul/add-servers if it is new, else consul/failed-server-rejoin";

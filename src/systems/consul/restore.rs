@@ -8,10 +8,10 @@ use super::model::{Params, Server, Servers, Targets};
 use super::plan::Answers;
 use super::token;
 use crate::consul::refusals::{CannotRestore, Mute, NoDatacenter, WouldLead};
-use crate::examine::Subject;
+use crate::examine::ExaminedServer;
 use crate::fact::LastExitOf;
 use crate::host::InspectedHost;
-use crate::raft::seed::{self, Joins, Seed};
+use crate::raft::seed::{self, JoinLists, RestoreSeed};
 use crate::raft::those;
 use crate::refusal::Refusals;
 use crate::system::InspectionContext;
@@ -42,7 +42,7 @@ pub(super) async fn is_barred(hosts: &[InspectedHost<'_>], servers: &[Server], p
 /// The servers that run and do not tell their leader, since their service restarts them after each crash.
 pub(super) async fn crashing(hosts: &[InspectedHost<'_>], servers: &[Server]) -> HostSet {
     let mute = hosts.iter().zip(servers).filter(|(_, it)| is_mute(it)).map(|(host, it)| async move {
-        let Subject { service, log, .. } = it.subject();
+        let ExaminedServer { service, log, .. } = it.subject();
         let exit = host.fact(LastExitOf { service: &service, log: log.as_deref() }).await;
         (exit.failed == Some(true)).then_some(&it.name)
     });
@@ -56,7 +56,7 @@ pub(super) fn plan(
     context: &InspectionContext,
     targets: &mut Targets,
     refusals: &mut Refusals,
-) -> Seed {
+) -> RestoreSeed {
     let leading = leading(servers, params);
     let are_two = distinct(servers.iter().filter_map(leader_of)).len() > 1;
     match leading {
@@ -65,8 +65,8 @@ pub(super) fn plan(
                 those(servers, |it| leader_of(it).is_some() && it.own.version.is_none()),
                 CannotRestore::NotInstalled,
             );
-            targets.restore = seed::Targets::through(&it.name, targets.following.clone());
-            return Seed::default();
+            targets.restore = seed::RestoreTargets::through(&it.name, targets.following.clone());
+            return RestoreSeed::default();
         }
         Some(_) if !params.data_is_useless => {
             refusals.add(if are_two { CannotRestore::TwoLeaders } else { CannotRestore::Barred });
@@ -77,7 +77,7 @@ pub(super) fn plan(
         _ => can_empty(servers, crashing, params, refusals),
     }
     refusals.append(&joins.refusals);
-    targets.restore = seed::Targets::emptying(servers.names(), leading.is_some());
+    targets.restore = seed::RestoreTargets::emptying(servers.names(), leading.is_some());
     found(servers, joins, context, targets)
 }
 
@@ -97,9 +97,9 @@ fn can_empty(servers: &[Server], crashing: &HostSet, params: &Params, refusals: 
 }
 
 /// Chooses the founder and the scout of a restore. A server that bootstraps must not start empty.
-fn found(servers: &Servers, joins: &Joins, context: &InspectionContext, targets: &mut Targets) -> Seed {
+fn found(servers: &Servers, joins: &JoinLists, context: &InspectionContext, targets: &mut Targets) -> RestoreSeed {
     let Some(it) = servers.iter().min_by_key(|it| (!it.own.bootstraps, it.own.observer)) else {
-        return Seed::default();
+        return RestoreSeed::default();
     };
     targets.founder = Some(it.name.clone());
     targets.scout = servers.iter().map(|it| &it.name).find(|name| *name != &it.name).cloned();
@@ -109,5 +109,5 @@ fn found(servers: &Servers, joins: &Joins, context: &InspectionContext, targets:
         let ip = host.parse::<std::net::Ipv4Addr>().ok().filter(|ip| !ip.is_loopback());
         (joins.addresses.iter().any(|it| it == host), ip.map(|ip| ip.is_private()), **at == it.rpc_address)
     });
-    Seed::of(it.node_id.as_deref(), address.unwrap_or(&it.rpc_address), it.own.protocol, joins, context)
+    RestoreSeed::of(it.node_id.as_deref(), address.unwrap_or(&it.rpc_address), it.own.protocol, joins, context)
 }

@@ -6,66 +6,70 @@ use crate::host::InspectedHost;
 use crate::raft::compare::digest;
 use crate::raft::restart;
 use crate::refusal::Refusals;
-use crate::risks::backups::Places;
-use crate::risks::certificates::TlsFiles;
-use crate::risks::cluster::{self, Compared, VERSION};
-use crate::risks::{self, Risks, next_start};
+use crate::risks::backups::BackupPlaces;
+use crate::risks::certificates::CertificateFiles;
+use crate::risks::cluster::{self, SharedSetting, VERSION};
+use crate::risks::{self, RiskFindings, next_start};
 use crate::system::InspectionRequest;
-use crate::validator::{Command, Flag, Validator};
+use crate::validator::{SettingsValidator, StartFlag, ValidatorCommand};
 
-fn validator(Details { settings, config, .. }: &Details) -> Option<Validator> {
+fn validator(Details { settings, config, .. }: &Details) -> Option<SettingsValidator> {
     let address = config.address.as_deref().filter(|it| !["0.0.0.0", "::", "[::]"].contains(it));
     let flags = [
-        Flag { key: "data_dir", value: config.data_dir.clone().map(Into::into), errors: &["data_dir cannot be empty"] },
-        Flag {
+        StartFlag {
+            key: "data_dir",
+            value: config.data_dir.clone().map(Into::into),
+            errors: &["data_dir cannot be empty"],
+        },
+        StartFlag {
             key: "server",
             value: config.server.filter(|is_on| *is_on).map(Into::into),
             errors: &["requires 'server = true'", "only be used on a server", "for client agents"],
         },
-        Flag {
+        StartFlag {
             key: "bind_addr",
             value: address.map(Into::into),
             errors: &["private IPv4 address", "public IPv6 address", "Advertise address cannot be"],
         },
     ];
-    let command = Command {
+    let command = ValidatorCommand {
         subcommand: &["validate"],
         rejects: "Config validation failed",
         format_option: Some("-config-format"),
     };
-    Validator::of(settings, &command, &flags)
+    SettingsValidator::of(settings, &command, &flags)
 }
 
-fn describe<'a>(host: &InspectedHost<'a>, it: &Server) -> risks::Server<'a> {
+fn describe<'a>(host: &InspectedHost<'a>, it: &Server) -> risks::RiskSubject<'a> {
     let (own, config) = (&it.own, &it.own.config);
     let switch = |on: Option<bool>| (on == Some(true)).to_string();
     let text = |value: &Option<String>, default: &str| value.as_deref().unwrap_or(default).to_lowercase();
     let site = text(&own.datacenter, "dc1");
     let compared = [
-        own.running_version.as_ref().map(|version| Compared::now(VERSION, version)),
-        own.version.as_ref().map(|version| Compared::next(VERSION, version)),
-        Some(Compared::next("acl.enabled", switch(own.acls))),
-        (own.acls == Some(true)).then(|| Compared::next("acl.default_policy", text(&config.acl_policy, "allow"))),
-        Some(Compared::next("primary_datacenter", text(&config.primary_datacenter, &site))),
-        Some(Compared::next("verify_outgoing", switch(config.verify_outgoing.max(config.verify_name)))),
-        Some(Compared::next("raft_protocol", own.protocol.to_string())),
-        config.encrypt.as_deref().map(|key| Compared::next("The digest of encrypt", digest(Some(key)))),
+        own.running_version.as_ref().map(|version| SharedSetting::now(VERSION, version)),
+        own.version.as_ref().map(|version| SharedSetting::next(VERSION, version)),
+        Some(SharedSetting::next("acl.enabled", switch(own.acls))),
+        (own.acls == Some(true)).then(|| SharedSetting::next("acl.default_policy", text(&config.acl_policy, "allow"))),
+        Some(SharedSetting::next("primary_datacenter", text(&config.primary_datacenter, &site))),
+        Some(SharedSetting::next("verify_outgoing", switch(config.verify_outgoing.max(config.verify_name)))),
+        Some(SharedSetting::next("raft_protocol", own.protocol.to_string())),
+        config.encrypt.as_deref().map(|key| SharedSetting::next("The digest of encrypt", digest(Some(key)))),
         own.bootstrap_expect
             .filter(|count| *count > 1)
-            .map(|count| Compared::next("bootstrap_expect", count.to_string())),
+            .map(|count| SharedSetting::next("bootstrap_expect", count.to_string())),
     ];
-    risks::Server {
+    risks::RiskSubject {
         data: Some((it.data_dir.clone(), it.volume.clone())),
         copies: it.profile.copies.clone(),
         tls: vec![
-            TlsFiles::of([&config.rpc_cert, &config.rpc_key, &config.rpc_ca]),
-            TlsFiles::of([&config.cert, &config.key, &config.ca]),
-            TlsFiles::of([&config.grpc_cert, &config.grpc_key, &config.grpc_ca]),
+            CertificateFiles::of([&config.rpc_cert, &config.rpc_key, &config.rpc_ca]),
+            CertificateFiles::of([&config.cert, &config.key, &config.ca]),
+            CertificateFiles::of([&config.grpc_cert, &config.grpc_key, &config.grpc_ca]),
         ],
         other_files: Vec::from_iter(config.ca_path.clone()),
         validator: validator(own),
         compared: compared.into_iter().flatten().filter(|_| it.is_up).collect(),
-        ..risks::Server::new(host, &own.settings)
+        ..risks::RiskSubject::new(host, &own.settings)
     }
 }
 
@@ -82,10 +86,10 @@ pub(super) async fn can_stop(request: &InspectionRequest<'_, Consul>, all: &Serv
     next_start::refusals(meant.map(|((host, _), it)| describe(host, it)).collect()).await
 }
 
-pub(super) async fn read(request: &InspectionRequest<'_, Consul>, all: &Servers) -> Risks {
+pub(super) async fn read(request: &InspectionRequest<'_, Consul>, all: &Servers) -> RiskFindings {
     let own: Vec<_> = request.hosts.iter().zip(all.iter()).filter(|(_, it)| it.own.outsider.is_none()).collect();
     let servers: Vec<_> = own.iter().map(|((host, _), it)| describe(host, it)).collect();
-    let mut risks = risks::read(&servers, &Places::of(request, Some(PRODUCT.restore))).await;
+    let mut risks = risks::read(&servers, &BackupPlaces::of(request, Some(PRODUCT.restore))).await;
     cluster::bootstrap(&servers, &own.iter().map(|(_, it)| it.own.bootstraps).collect::<Vec<_>>(), &mut risks);
     cluster::voters(&own.iter().map(|(_, it)| &it.reading).collect::<Vec<_>>(), &mut risks);
     risks

@@ -6,10 +6,10 @@ use super::Consul;
 use super::model::{Details, Params, Roster, Server, Store, Way};
 use crate::address::place;
 use crate::cause::Cause;
-use crate::examine::{Api, Ending, Observed, SEGMENT_BYTES, Subject};
+use crate::examine::{ApiState, ExaminedServer, ExitMeaning, ProductObservations, SEGMENT_BYTES};
 use crate::host::{HttpAnswer, InspectedHost, ReadOnlyScript, ScriptOutput, ask_if};
-use crate::raft::Status;
-use crate::raft::read::{self, Stats};
+use crate::raft::ApiStatus;
+use crate::raft::read::{self, RaftStats};
 use crate::raft::sequence::RaftProduct;
 use crate::system::InspectionContext;
 use crate::text::mentions;
@@ -36,16 +36,16 @@ const OFF: ReadOnlyScript = ReadOnlyScript {
 const DOOMED: [&str; 2] = ["rejoin_age_max", "error reading server metadata"];
 
 /// The meaning of an error with which Consul ends.
-pub fn ending(error: &str) -> Ending {
+pub fn ending(error: &str) -> ExitMeaning {
     if mentions(error, &["rejoin_age_max", "peers.json", "invalid database"]) {
-        Ending::ReadAnew
+        ExitMeaning::ReadAnew
     } else if error.contains("failed to decode request") || read::is_bad_page(error) {
         // raft.db has no checksums
-        Ending::Damage
+        ExitMeaning::Damage
     } else if mentions(&error.to_lowercase(), &["raft", "bolt"]) {
-        Ending::Storage
+        ExitMeaning::Storage
     } else {
-        Ending::Other
+        ExitMeaning::Other
     }
 }
 
@@ -72,18 +72,18 @@ impl RaftProduct for Consul {
     type Details = Details;
     type Depth = Option<Way>;
 
-    async fn status(host: &InspectedHost<'_>, it: &mut Server) -> Status {
-        let stats = ask_if(!it.own.mute, Stats::ask(host, INFO)).await.and_then(Result::ok);
+    async fn status(host: &InspectedHost<'_>, it: &mut Server) -> ApiStatus {
+        let stats = ask_if(!it.own.mute, RaftStats::ask(host, INFO)).await.and_then(Result::ok);
         let told = it.own.told_leader.clone().filter(|_| it.running);
-        Status {
-            api: if stats.is_some() || told.is_some() { Api::Answers } else { Api::Silent },
+        ApiStatus {
+            api: if stats.is_some() || told.is_some() { ApiState::Answers } else { ApiState::Silent },
             leader: stats.as_ref().map(|it| it.leader.clone()).filter(|at| !at.is_empty()).or(told),
             stats,
         }
     }
 
-    fn subject(it: &Server) -> Subject {
-        Subject {
+    fn subject(it: &Server) -> ExaminedServer {
+        ExaminedServer {
             installed: it.own.installed || it.own.may_be_installed,
             running: it.running || it.own.may_run,
             pid: it.pid.filter(|_| it.own.outsider.is_none()),
@@ -101,7 +101,7 @@ impl RaftProduct for Consul {
     }
 
     async fn ask_more(host: &InspectedHost<'_>, it: &mut Server, _: &[Server], _: Option<Way>) {
-        if let Some(exit) = it.signs.exit.as_mut().filter(|_| it.status.api == Api::Silent)
+        if let Some(exit) = it.signs.exit.as_mut().filter(|_| it.status.api == ApiState::Silent)
             && let Some(error) = exit.errors.iter().find(|error| mentions(error, &DOOMED))
         {
             exit.failed = Some(true);
@@ -115,9 +115,9 @@ impl RaftProduct for Consul {
         }
     }
 
-    fn observe(it: &Server, all: &[Server], usual: Observed) -> Observed {
+    fn observe(it: &Server, all: &[Server], usual: ProductObservations) -> ProductObservations {
         let error = it.signs.failure().unwrap_or_default();
-        let mut observed = Observed { ending: ending(error), ..usual };
+        let mut observed = ProductObservations { ending: ending(error), ..usual };
         if it.own.is_overdue && (!it.running || error.contains("rejoin_age_max")) {
             observed.too_old = Some("it has been off for longer than server_rejoin_age_max".to_owned());
         }
@@ -238,7 +238,7 @@ pub(super) async fn read_last_entries(hosts: &[InspectedHost<'_>], servers: &mut
 pub(super) async fn read_answer(hosts: &[InspectedHost<'_>], servers: &mut [Server], context: &InspectionContext) {
     for (host, server) in hosts.iter().zip(servers) {
         if context.subject.as_ref() == Some(&server.name)
-            && let Ok(stats) = Stats::ask(host, INFO).await
+            && let Ok(stats) = RaftStats::ask(host, INFO).await
         {
             server.reading.log = read::log(stats.state(), Some(&stats), &RaftLog::default());
         }

@@ -8,13 +8,13 @@ use crate::consul::causes::Found;
 use crate::consul::outputs::{self, Cluster, Survey};
 use crate::findings::Findings;
 use crate::proposal;
-use crate::proposal::Proposal;
-use crate::raft::broken::Repair;
-use crate::raft::causes::Causes;
-use crate::raft::earlier::Earlier;
-use crate::raft::evidence::Raft;
+use crate::proposal::SurveyProposal;
+use crate::raft::broken::BrokenFileRepair;
+use crate::raft::causes::RaftFindings;
+use crate::raft::earlier::EarlierInspection;
+use crate::raft::evidence::RaftEvidence;
 use crate::raft::force::is_outsider;
-use crate::raft::given_up::Fences;
+use crate::raft::given_up::FencesOutput;
 use crate::raft::summaries;
 use crate::raft::{causes, force, kept, restart, those};
 use crate::system::InspectionContext;
@@ -34,21 +34,28 @@ pub(super) fn judge(
     let mut found = servers.stability();
     clients::findings(servers, &mut found);
     found.add(those(servers, |it| awaits_upgrade(it, servers)), Found::OldProtocol);
-    let fences = Fences::of(servers);
+    let fences = FencesOutput::of(servers);
     fences.findings(&PRODUCT, servers, &mut found);
     kept::findings(&PRODUCT, servers, &mut found);
     input.concerns.extend(found.concerns());
     let mut advice = quorum::advise(&input);
     let mut found = findings(servers, &advice, &down, found);
     let to_restart = restart::due(&PRODUCT, servers, &advice, &found);
-    let repair = Repair::of(servers, &those(servers, |it| it.own.lost_id.is_some()), input);
+    let repair = BrokenFileRepair::of(servers, &those(servers, |it| it.own.lost_id.is_some()), input);
     let survey = Survey { to_restart, fences, repair, ..sort(servers, &advice) };
     cluster.ways =
         proposal::judge(&proposals(servers, &advice, &survey), advice.state, &servers.reachable(), &mut found, |it| {
             let hosts = it.servers.as_ref().or(survey.servers.as_ref()).map(|hosts| hosts.union(&it.params.agents));
             let servers = servers.limited_to(hosts.as_ref());
-            plan::plan(&servers, &plan::Answers::default(), Some(it.way), &it.params, context, &Earlier::default())
-                .refusals
+            plan::plan(
+                &servers,
+                &plan::Answers::default(),
+                Some(it.way),
+                &it.params,
+                context,
+                &EarlierInspection::default(),
+            )
+            .refusals
         });
     summaries::conclude(&PRODUCT, &mut advice, &found, &clients::checked(servers));
     clients::name_stopped(servers, &mut found);
@@ -59,8 +66,8 @@ pub(super) fn judge(
 }
 
 fn findings(servers: &Servers, advice: &Advice, down: &HostSet, so_far: Findings) -> Findings {
-    let mut causes = Causes::new(&PRODUCT, servers, advice, so_far);
-    causes.keep_away(&Fences::of(servers));
+    let mut causes = RaftFindings::new(&PRODUCT, servers, advice, so_far);
+    causes.keep_away(&FencesOutput::of(servers));
     let are = &advice.are;
     let best = servers.named(advice.newest.as_ref());
     causes.explain(Cause::REQUESTS_FAIL, &are.partitioned.without(advice.leader.as_slice()));
@@ -69,7 +76,7 @@ fn findings(servers: &Servers, advice: &Advice, down: &HostSet, so_far: Findings
     causes.add_for_rest(Found::NotMounted {
         points: distinct(servers.iter().filter_map(|it| it.own.unmounted.as_ref())),
     });
-    causes.add_for_rest(Raft::DataDiffers { snapshot: "consul snapshot" });
+    causes.add_for_rest(RaftEvidence::DataDiffers { snapshot: "consul snapshot" });
     causes.add_for_rest(Found::IgnoresWal);
     for it in servers.iter() {
         if let Some(id) = it.own.lost_id.clone() {
@@ -173,24 +180,25 @@ fn sort(servers: &Servers, advice: &Advice) -> Survey {
     }
 }
 
-fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposal<Way, Params>> {
+fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<SurveyProposal<Way, Params>> {
     let Survey { to_start, returning, one_by_one, removable, joining, gone, misplaced, new, .. } = survey;
     let useless = &advice.replace.hosts;
     // the copies that only a start can show decide on the rest
     let first = if advice.ask.hosts.is_empty() { Way::Start } else { Way::Ask };
     let start = |name, left: &HostSet| {
-        Proposal::new(name, PRODUCT.start.0, first, Params { left: left.clone(), ..Params::default() })
+        SurveyProposal::new(name, PRODUCT.start.0, first, Params { left: left.clone(), ..Params::default() })
     };
     let rejoin = |name, failed: &HostSet, discard| {
-        let params = Params { failed: failed.clone(), force: force::Params::discarding(discard), ..Params::default() };
-        Proposal::new(name, PRODUCT.rejoin, Way::Rejoin, params).when(!failed.is_empty())
+        let params =
+            Params { failed: failed.clone(), force: force::ForceParams::discarding(discard), ..Params::default() };
+        SurveyProposal::new(name, PRODUCT.rejoin, Way::Rejoin, params).when(!failed.is_empty())
     };
     let remove = Params {
         failed: removable.clone(),
-        force: force::Params { unlisted: gone.clone(), ..force::Params::default() },
+        force: force::ForceParams { unlisted: gone.clone(), ..force::ForceParams::default() },
         ..Params::default()
     };
-    let force = force::Params { discard_data: survey.discard, ..force::Params::advised(servers, advice) };
+    let force = force::ForceParams { discard_data: survey.discard, ..force::ForceParams::advised(servers, advice) };
     let restore =
         Params { changed: servers.names(), data_is_useless: !advice.are.damaged.is_empty(), ..Params::default() };
     let agents = Params { agents: survey.apart.clone(), ..Params::default() };
@@ -204,33 +212,41 @@ fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposa
     let is_bare =
         own.len() == 1 && servers.iter().any(|it| it.is_in(&own) && it.has_data == Some(false) && !it.running);
     let alone = || Params { changed: own.clone(), ..Params::default() };
-    let returned = force::Params { lost: survey.fences.due.clone(), ..force::Params::default() };
+    let returned = force::ForceParams { lost: survey.fences.due.clone(), ..force::ForceParams::default() };
     vec![
-        Proposal::new("fence", "consul/fence-returned", Way::Returned, Params { force: returned, ..Params::default() })
-            .when(survey.fences.can_begin(servers, advice)),
+        SurveyProposal::new(
+            "fence",
+            "consul/fence-returned",
+            Way::Returned,
+            Params { force: returned, ..Params::default() },
+        )
+        .when(survey.fences.can_begin(servers, advice)),
         start("start", to_start).when(!to_start.is_empty()),
         start("set_aside", &survey.repair.hosts).when(!survey.repair.hosts.is_empty()),
         start("bring_back", returning).when(!returning.is_empty() && !misplaced),
-        Proposal::new("upgrade", "consul/single-server-raft-upgrade", Way::Change, alone()).when(is_old),
-        Proposal::new("restart", "consul/rolling-restart", Way::Restart, restart).when(!survey.to_restart.is_empty()),
-        Proposal::new("readdress", "consul/single-server-new-address", Way::Change, Params::default()).when(*misplaced),
-        Proposal::new("wait", "consul/proof", Way::Settings, Params::default())
+        SurveyProposal::new("upgrade", "consul/single-server-raft-upgrade", Way::Change, alone()).when(is_old),
+        SurveyProposal::new("restart", "consul/rolling-restart", Way::Restart, restart)
+            .when(!survey.to_restart.is_empty()),
+        SurveyProposal::new("readdress", "consul/single-server-new-address", Way::Change, Params::default())
+            .when(*misplaced),
+        SurveyProposal::new("wait", "consul/proof", Way::Settings, Params::default())
             .among(Some(advice.are.with_leader.clone()))
             .when(only_votes_lack && survey.fences.due.is_empty()),
-        Proposal::new("add", "consul/add-servers", Way::Add, Params { new: new.clone(), ..Params::default() })
+        SurveyProposal::new("add", "consul/add-servers", Way::Add, Params { new: new.clone(), ..Params::default() })
             .when(!new.is_empty()),
         rejoin("rejoin", one_by_one, false),
         rejoin("replace", useless, true),
-        Proposal::new("remove", "consul/failed-server-remove", Way::Remove, remove)
+        SurveyProposal::new("remove", "consul/failed-server-remove", Way::Remove, remove)
             .when(advice.leads && !removable.union(gone).is_empty() && joining.is_empty()),
-        Proposal::new("join_agents", "consul/join-agents", Way::Join, agents).when(!survey.apart.is_empty()),
-        Proposal::new("deregister", "consul/deregister-old-nodes", Way::Settings, shadowed)
+        SurveyProposal::new("join_agents", "consul/join-agents", Way::Join, agents).when(!survey.apart.is_empty()),
+        SurveyProposal::new("deregister", "consul/deregister-old-nodes", Way::Settings, shadowed)
             .when(!survey.shadowed.is_empty()),
-        Proposal::new("force", PRODUCT.force, Way::Force, Params { force, ..Params::default() })
+        SurveyProposal::new("force", PRODUCT.force, Way::Force, Params { force, ..Params::default() })
             .among(survey.forced.clone())
             .when(!advice.force.hosts.is_empty() && !is_old)
             .last_resort(),
-        Proposal::new("restore", PRODUCT.restore, Way::Restore, restore).when(needs_backup).last_resort(),
-        Proposal::new("reset", "consul/single-server-restart", Way::Change, alone()).when(needs_backup && is_bare),
+        SurveyProposal::new("restore", PRODUCT.restore, Way::Restore, restore).when(needs_backup).last_resort(),
+        SurveyProposal::new("reset", "consul/single-server-restart", Way::Change, alone())
+            .when(needs_backup && is_bare),
     ]
 }

@@ -4,7 +4,7 @@ use super::model::{Params, Server, Servers, Targets, cluster};
 use crate::cause::Cause;
 use crate::consul::outputs::Cluster;
 use crate::consul::refusals::{CannotRejoin, CannotStart, NoDatacenter, NoMembers, WouldLead};
-use crate::raft::earlier::Picked;
+use crate::raft::earlier::EarlierTargets;
 use crate::raft::{compare, entries, those};
 use crate::refusal::Refusals;
 use refloat_base::address::HostPort;
@@ -51,7 +51,7 @@ pub(super) fn ask(servers: &Servers, params: &Params, found: &mut Cluster, targe
 pub(super) fn start(
     servers: &Servers,
     params: &Params,
-    Picked { paused, to_ask: asked, .. }: &Picked,
+    EarlierTargets { paused, to_ask: asked, .. }: &EarlierTargets,
     found: &mut Cluster,
     targets: &mut Targets,
     refusals: &mut Refusals,

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use super::Standing;
+use super::CopyStanding;
 use refloat_facts::LogState;
 use refloat_facts::etcd::{EtcdLog, WalPosition};
 use refloat_facts::raft::RaftLog;
@@ -13,7 +13,7 @@ use refloat_quorum::RaftPosition;
 
 /// The log of a copy or of the leader, in the same form for all products.
 #[derive(Clone, Debug)]
-pub struct History {
+pub struct CopyHistory {
     pub last: RaftPosition,
     /// The lowest known entry of each of the last terms.
     terms: Vec<RaftPosition>,
@@ -31,7 +31,7 @@ pub struct History {
 
 /// The copy that the last forced quorum has gone on with.
 #[derive(Clone, Debug)]
-pub struct Kept {
+pub struct KeptHistory {
     pub run: String,
     pub last: RaftPosition,
     /// The Raft ID of its server, or etcd's IDs of the clusters that were replaced.
@@ -48,7 +48,7 @@ fn positions(points: &[WalPosition]) -> Vec<RaftPosition> {
     points.iter().map(|point| RaftPosition { term: point.term, index: point.index }).collect()
 }
 
-impl History {
+impl CopyHistory {
     /// A log of which only the last entry is known.
     pub fn ending(last: RaftPosition) -> Self {
         let (terms, marks) = (Vec::new(), BTreeMap::new());
@@ -119,7 +119,7 @@ impl History {
     }
 
     /// Whether the kept copy had all its entries.
-    fn is_within(&self, kept: &Kept) -> bool {
+    fn is_within(&self, kept: &KeptHistory) -> bool {
         let is_same_start = self.marks.get(START).zip(kept.mark.as_ref()).is_none_or(|(own, theirs)| own == theirs);
         let is_ours = self.cluster.as_ref().map(|id| kept.ids.contains(id)).or(self.names_any(&kept.ids));
         self.last.term == kept.last.term
@@ -129,17 +129,17 @@ impl History {
     }
 
     /// Whether it has got the snapshot that a forced quorum has made, and a place in the new cluster.
-    fn has_joined(&self, kept: &Kept) -> bool {
+    fn has_joined(&self, kept: &KeptHistory) -> bool {
         let is_later = self.members.as_ref().is_some_and(|(_, since)| *since > kept.last.index);
         self.snapshot == Some(kept.last.index) && is_later && self.names_any(&kept.ids) == Some(true)
     }
 }
 
 /// The known state of the cluster, and its history since a copy was made.
-pub struct Since<'a> {
+pub struct HistorySinceCopy<'a> {
     /// The log of the leader.
-    pub live: Option<&'a History>,
-    pub kept: Option<&'a Kept>,
+    pub live: Option<&'a CopyHistory>,
+    pub kept: Option<&'a KeptHistory>,
     /// The IDs of the members whose data is older than the copy.
     pub witnesses: &'a [String],
     /// Whether the run of the copy, or a later one, is a restore.
@@ -147,20 +147,20 @@ pub struct Since<'a> {
 }
 
 /// Judges a copy. `is_fenced` says that a fence has set it aside.
-pub fn standing(copy: &History, is_fenced: bool, since: &Since<'_>) -> Standing {
-    let Since { live, kept, witnesses, was_restored } = *since;
+pub fn standing(copy: &CopyHistory, is_fenced: bool, since: &HistorySinceCopy<'_>) -> CopyStanding {
+    let HistorySinceCopy { live, kept, witnesses, was_restored } = *since;
     let is_part = live.is_some_and(|live| copy.is_part_of(live));
     let is_beyond = kept.is_none_or(|kept| copy.last.index > kept.last.index);
     let has_followed = is_fenced && is_beyond && (is_part || kept.is_some_and(|kept| copy.has_joined(kept)));
     // an unbroken history has had only one leader in each term
     let is_unbroken = kept.is_none() && !witnesses.is_empty() && copy.names_any(witnesses) != Some(false);
     match live.map(|live| (copy.agrees(live), live.has(copy.last))) {
-        _ if copy.last.index == 0 => Standing::Empty,
-        _ if was_restored => Standing::Replaced,
-        _ if has_followed && copy.cluster.is_none() => Standing::Followed,
-        _ if is_part || kept.is_some_and(|kept| !kept.is_replaced && copy.is_within(kept)) => Standing::Contained,
-        Some((Some(false), _) | (_, Some(false))) => Standing::Differs,
-        Some((_, Some(true))) if is_unbroken => Standing::Contained,
-        _ => Standing::Unknown,
+        _ if copy.last.index == 0 => CopyStanding::Empty,
+        _ if was_restored => CopyStanding::Replaced,
+        _ if has_followed && copy.cluster.is_none() => CopyStanding::Followed,
+        _ if is_part || kept.is_some_and(|kept| !kept.is_replaced && copy.is_within(kept)) => CopyStanding::Contained,
+        Some((Some(false), _) | (_, Some(false))) => CopyStanding::Differs,
+        Some((_, Some(true))) if is_unbroken => CopyStanding::Contained,
+        _ => CopyStanding::Unknown,
     }
 }

@@ -2,8 +2,8 @@
 
 use futures_util::future::join_all;
 
-use super::history::{self, History, Kept, Since};
-use super::{Copy, End, Form, Listing, SetAside, Standing};
+use super::history::{self, CopyHistory, HistorySinceCopy, KeptHistory};
+use super::{CopyForm, CopyListing, CopyStanding, DataCopy, LogEnd, SetAside};
 use crate::fact::EtcdLogAt;
 use crate::host::{HostAnswer, InspectedHost, NoAnswer};
 use crate::raft::compare::LogAt;
@@ -14,14 +14,14 @@ use refloat_quorum::{ServerReading, ServerRole};
 const YOUNG: u64 = 100_000;
 
 /// A server, as its survey has read it.
-pub struct Site<'a> {
+pub struct CopySite<'a> {
     pub host: &'a InspectedHost<'a>,
     pub data_dir: &'a str,
     pub reading: &'a ServerReading,
     pub log: LogAt,
 }
 
-impl Site<'_> {
+impl CopySite<'_> {
     fn is_member(&self) -> bool {
         self.reading.role != ServerRole::Outsider && self.reading.leader.is_some()
     }
@@ -32,14 +32,14 @@ impl Site<'_> {
 }
 
 /// A server of this cluster whose copies were listed.
-struct Listed<'a>(&'a Site<'a>, &'a Listing);
+struct Listed<'a>(&'a CopySite<'a>, &'a CopyListing);
 
 /// The listing of each site. Only `context.copies` reads every copy.
 pub async fn read(
-    sites: &[Site<'_>],
-    kept: Option<Kept>,
+    sites: &[CopySite<'_>],
+    kept: Option<KeptHistory>,
     context: &InspectionContext,
-) -> Vec<Option<HostAnswer<Listing>>> {
+) -> Vec<Option<HostAnswer<CopyListing>>> {
     let lists = sites.iter().map(|site| super::of_server(site.host, site.data_dir, context.copies));
     let mut all = join_all(lists.collect::<Vec<_>>()).await;
     let before = all.clone();
@@ -54,7 +54,7 @@ pub async fn read(
         sites.iter().filter(|site| site.is_member()).all(|site| listed.iter().any(|own| std::ptr::eq(own.0, site)));
     let suspects =
         leader.filter(|leader| has_all && leader.may_be_new()).map(|_| suspects(&listed)).unwrap_or_default();
-    let is_wanted = |copy: &&Copy| context.copies || suspects.contains(&copy.run.as_str());
+    let is_wanted = |copy: &&DataCopy| context.copies || suspects.contains(&copy.run.as_str());
     let wanted: Vec<_> =
         listed.iter().flat_map(|server| server.1.copies.iter().filter(is_wanted).map(|own| (server.0, own))).collect();
     if wanted.is_empty() {
@@ -71,14 +71,14 @@ pub async fn read(
     for (site, list) in sites.iter().zip(&mut all) {
         let Some(Ok(list)) = list else { continue };
         if let Some(leader) = leader.filter(|leader| std::ptr::eq(leader.0, site)) {
-            list.end = site.reading.log.index.map(End::Index).filter(|_| context.copies);
+            list.end = site.reading.log.index.map(LogEnd::Index).filter(|_| context.copies);
             list.empty_start = suspects.iter().find_map(|run| empty_start(run, &copies, leader, &live));
         }
         for copy in list.copies.iter_mut().filter(|_| context.copies) {
             // Vault's database is a part of the log beside it
-            let is_its_log = |own: &Copy| {
+            let is_its_log = |own: &DataCopy| {
                 own.path == copy.path
-                    || matches!(&own.form, Form::Raft(at) if at.state_file.as_ref() == Some(&copy.path))
+                    || matches!(&own.form, CopyForm::Raft(at) if at.state_file.as_ref() == Some(&copy.path))
             };
             let log = copies
                 .iter()
@@ -90,26 +90,26 @@ pub async fn read(
     all
 }
 
-async fn of_log(host: &InspectedHost<'_>, at: &LogAt) -> HostAnswer<History> {
+async fn of_log(host: &InspectedHost<'_>, at: &LogAt) -> HostAnswer<CopyHistory> {
     let host = host.within(120);
     let (history, error) = match at {
         LogAt::Raft(at) => {
             let log = host.fact(at.tail()).await.log;
-            (History::of_raft(&log), log.error)
+            (CopyHistory::of_raft(&log), log.error)
         }
         LogAt::Etcd(at) => {
             let log = host.fact(at.clone()).await;
-            (History::of_etcd(&log), log.error)
+            (CopyHistory::of_etcd(&log), log.error)
         }
     };
     history.ok_or_else(|| NoAnswer::Unknown(error.unwrap_or("its log cannot be read".to_owned())))
 }
 
-async fn of_copy(host: &InspectedHost<'_>, copy: &Copy) -> Option<History> {
+async fn of_copy(host: &InspectedHost<'_>, copy: &DataCopy) -> Option<CopyHistory> {
     let at = match &copy.form {
-        Form::Archive(last) => return Some(History::ending(*last)),
-        Form::Raft(at) => Some(LogAt::Raft(at.clone())),
-        Form::Etcd => Some(LogAt::Etcd(EtcdLogAt { path: copy.path.clone(), wal: String::new() })),
+        CopyForm::Archive(last) => return Some(CopyHistory::ending(*last)),
+        CopyForm::Raft(at) => Some(LogAt::Raft(at.clone())),
+        CopyForm::Etcd => Some(LogAt::Etcd(EtcdLogAt { path: copy.path.clone(), wal: String::new() })),
         _ => None,
     };
     of_log(host, &at?).await.ok()
@@ -155,11 +155,11 @@ fn suspects<'a>(listed: &'a [Listed<'a>]) -> Vec<&'a str> {
 /// The data of a suspect, if the cluster has neither gone on with it nor got a backup.
 fn empty_start(
     run: &str,
-    copies: &[(&Copy, Option<History>)],
+    copies: &[(&DataCopy, Option<CopyHistory>)],
     leader: &Listed<'_>,
-    live: &HostAnswer<History>,
+    live: &HostAnswer<CopyHistory>,
 ) -> Option<HostAnswer<SetAside>> {
-    let has_data = |log: &Option<History>| log.as_ref().is_none_or(|log| log.last.index > 0);
+    let has_data = |log: &Option<CopyHistory>| log.as_ref().is_none_or(|log| log.last.index > 0);
     let own =
         copies.iter().filter(|(copy, log)| copy.run == run && copy.has_log() && !copy.is_scrap() && has_data(log));
     let (best, log) = own.clone().rev().max_by_key(|(_, log)| log.as_ref().map(|log| log.last))?;
@@ -170,24 +170,33 @@ fn empty_start(
         Ok(_) => return None,
         Err(why) => return Some(Err(why.clone())),
     }
-    let copy = Box::new(Copy { end: log.as_ref().map(|log| End::Index(log.last.index)), ..(*best).clone() });
+    let copy = Box::new(DataCopy { end: log.as_ref().map(|log| LogEnd::Index(log.last.index)), ..(*best).clone() });
     Some(Ok(SetAside { copy, hosts: own.map(|(copy, _)| &copy.host).collect() }))
 }
 
-fn judge(copy: &mut Copy, log: Option<&History>, listed: &[Listed<'_>], live: Option<&History>, kept: Option<&Kept>) {
+fn judge(
+    copy: &mut DataCopy,
+    log: Option<&CopyHistory>,
+    listed: &[Listed<'_>],
+    live: Option<&CopyHistory>,
+    kept: Option<&KeptHistory>,
+) {
     let all = listed.iter().flat_map(|server| &server.1.copies);
     let restored = all.filter(|copy| copy.is_of_restore()).map(|copy| &copy.run).max();
     let was_restored = restored >= Some(&copy.run) || copy.kind == "undone";
     let Some(log) = log else {
-        if was_restored && copy.standing == Standing::Unknown {
-            copy.standing = Standing::Replaced;
+        if was_restored && copy.standing == CopyStanding::Unknown {
+            copy.standing = CopyStanding::Replaced;
         }
         return;
     };
     let witnesses: Vec<String> = witnesses(&copy.run, listed).iter().filter_map(|witness| witness.id.clone()).collect();
     // a restore of an earlier version has left the note of the old history
     let kept = kept.filter(|kept| restored < Some(&kept.run));
-    copy.end = Some(End::Index(log.last.index));
-    copy.standing =
-        history::standing(log, copy.kind == "fenced", &Since { live, kept, witnesses: &witnesses, was_restored });
+    copy.end = Some(LogEnd::Index(log.last.index));
+    copy.standing = history::standing(
+        log,
+        copy.kind == "fenced",
+        &HistorySinceCopy { live, kept, witnesses: &witnesses, was_restored },
+    );
 }

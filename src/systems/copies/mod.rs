@@ -18,18 +18,18 @@ const LIST: ReadOnlyScript = ReadOnlyScript { name: "copies.sh", text: include_s
 
 /// The copies of a host, and what they say about its data in use.
 #[derive(Clone, Debug, Default)]
-pub struct Listing {
-    pub copies: Vec<Copy>,
+pub struct CopyListing {
+    pub copies: Vec<DataCopy>,
     /// The data in use.
-    pub store: Store,
+    pub store: StoreInfo,
     /// On request, the end of that data, if this server leads.
-    pub end: Option<End>,
+    pub end: Option<LogEnd>,
     /// On the leader: the data beside which its cluster has started empty, or why that is unknown.
     pub empty_start: Option<HostAnswer<SetAside>>,
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Store {
+pub struct StoreInfo {
     /// Known only on request.
     pub size_bytes: Option<u64>,
     /// The earliest time at which it is known to have been there, by the clock of its host.
@@ -39,7 +39,7 @@ pub struct Store {
 
 /// The end of a log.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum End {
+pub enum LogEnd {
     Index(u64),
     /// A position in PostgreSQL's WAL.
     Lsn(String),
@@ -49,13 +49,13 @@ pub enum End {
 #[derive(Clone, Debug)]
 pub struct SetAside {
     /// The best of its copies.
-    pub copy: Box<Copy>,
+    pub copy: Box<DataCopy>,
     /// The hosts that have one.
     pub hosts: HostSet,
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Copy {
+pub struct DataCopy {
     pub host: String,
     pub path: String,
     pub run: String,
@@ -64,16 +64,16 @@ pub struct Copy {
     /// When it was made or renamed, by the clock of its host.
     pub made: i64,
     pub age_seconds: u64,
-    pub form: Form,
+    pub form: CopyForm,
     /// This and the rest are known only on request.
     pub size_bytes: Option<u64>,
-    pub end: Option<End>,
-    pub standing: Standing,
+    pub end: Option<LogEnd>,
+    pub standing: CopyStanding,
 }
 
 /// The contents of a copy.
 #[derive(Clone, Debug, Default)]
-pub enum Form {
+pub enum CopyForm {
     #[default]
     Unknown,
     /// Only settings, IDs and empty folders.
@@ -89,7 +89,7 @@ pub enum Form {
 
 /// How a copy relates to the data in use.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum Standing {
+pub enum CopyStanding {
     /// It has no data.
     Empty,
     /// The cluster has all its writes.
@@ -104,20 +104,20 @@ pub enum Standing {
     Unknown,
 }
 
-impl Standing {
+impl CopyStanding {
     /// Whether the copy may have writes that the cluster lacks.
     pub fn may_have_writes(&self) -> bool {
         matches!(self, Self::Differs | Self::Replaced | Self::Unknown)
     }
 }
 
-impl Copy {
+impl DataCopy {
     pub fn date(&self) -> Timestamp {
         Timestamp::from_second(self.made).unwrap_or_default()
     }
 
     pub fn has_log(&self) -> bool {
-        matches!(self.form, Form::Raft(_) | Form::Etcd)
+        matches!(self.form, CopyForm::Raft(_) | CopyForm::Etcd)
     }
 
     /// Whether it was the data in use until its run. A copy of another kind may have been made beside that.
@@ -137,7 +137,7 @@ impl Copy {
 }
 
 /// The copies in and beside a data folder. `in_full` adds their sizes, and looks into packed ones.
-pub async fn list(host: &InspectedHost<'_>, data_dir: &str, in_full: bool) -> HostAnswer<Listing> {
+pub async fn list(host: &InspectedHost<'_>, data_dir: &str, in_full: bool) -> HostAnswer<CopyListing> {
     let printed = if in_full {
         host.within(120).script(LIST, &[data_dir, "in-full"]).await
     } else {
@@ -147,7 +147,7 @@ pub async fn list(host: &InspectedHost<'_>, data_dir: &str, in_full: bool) -> Ho
 }
 
 /// The same for a server. `None` if its host cannot be reached, or it has no data folder.
-pub async fn of_server(host: &InspectedHost<'_>, data_dir: &str, in_full: bool) -> Option<HostAnswer<Listing>> {
+pub async fn of_server(host: &InspectedHost<'_>, data_dir: &str, in_full: bool) -> Option<HostAnswer<CopyListing>> {
     ask_if(host.is_up() && data_dir.starts_with('/'), list(host, data_dir, in_full)).await
 }
 
@@ -162,8 +162,8 @@ fn bytes(kib: &str) -> Option<u64> {
     kib.parse::<u64>().ok()?.checked_mul(1024)
 }
 
-fn parse(host: &str, text: &str) -> Listing {
-    let (mut all, mut now, mut noted) = (Listing::default(), 0, None);
+fn parse(host: &str, text: &str) -> CopyListing {
+    let (mut all, mut now, mut noted) = (CopyListing::default(), 0, None);
     // the copy that the next lines are about; none after a file that no run has made
     let mut last = None;
     for (key, rest) in text.lines().map(|line| line.split_once(' ').unwrap_or((line, ""))) {
@@ -192,33 +192,33 @@ fn parse(host: &str, text: &str) -> Listing {
     all
 }
 
-fn parse_copy(host: &str, line: &str, now: i64, noted: Option<(i64, RaftPosition)>) -> Option<Copy> {
+fn parse_copy(host: &str, line: &str, now: i64, noted: Option<(i64, RaftPosition)>) -> Option<DataCopy> {
     let [seconds, kib, path] = line.splitn(3, ' ').collect::<Vec<_>>()[..] else { return None };
     let ((kind, run), made) = origin(path).zip(seconds.parse::<i64>().ok())?;
     // a forced quorum notes the last entry before it packs its backup
     let is_its_own = |at: i64| path.ends_with(".tar.gz") && run.began() <= Some(at) && at <= made;
-    Some(Copy {
+    Some(DataCopy {
         host: host.to_owned(),
         path: path.to_owned(),
         run: run.to_string(),
         kind: kind.to_owned(),
         made,
         age_seconds: u64::try_from(now.saturating_sub(made)).unwrap_or(0),
-        form: noted.filter(|(at, _)| is_its_own(*at)).map_or(Form::Unknown, |(_, entry)| Form::Archive(entry)),
+        form: noted.filter(|(at, _)| is_its_own(*at)).map_or(CopyForm::Unknown, |(_, entry)| CopyForm::Archive(entry)),
         size_bytes: bytes(kib),
-        ..Copy::default()
+        ..DataCopy::default()
     })
 }
 
-fn describe(copy: &mut Copy, key: &str, value: &str) {
+fn describe(copy: &mut DataCopy, key: &str, value: &str) {
     match (key, &mut copy.form) {
-        ("log", _) => copy.form = Form::Raft(RaftLogAt { path: value.to_owned(), state_file: None }),
-        ("state", Form::Raft(at)) => at.state_file = Some(value.to_owned()),
-        ("etcd", _) => copy.form = Form::Etcd,
-        ("postgres", _) => copy.form = Form::Postgres { version: value.parse().unwrap_or(0) },
-        ("bare", Form::Unknown) => (copy.form, copy.standing) = (Form::Bare, Standing::Empty),
-        ("index", _) => copy.end = value.parse().ok().map(End::Index),
-        ("holds", _) if let Ok(entry) = serde_json::from_str(value) => copy.form = Form::Archive(entry),
+        ("log", _) => copy.form = CopyForm::Raft(RaftLogAt { path: value.to_owned(), state_file: None }),
+        ("state", CopyForm::Raft(at)) => at.state_file = Some(value.to_owned()),
+        ("etcd", _) => copy.form = CopyForm::Etcd,
+        ("postgres", _) => copy.form = CopyForm::Postgres { version: value.parse().unwrap_or(0) },
+        ("bare", CopyForm::Unknown) => (copy.form, copy.standing) = (CopyForm::Bare, CopyStanding::Empty),
+        ("index", _) => copy.end = value.parse().ok().map(LogEnd::Index),
+        ("holds", _) if let Ok(entry) = serde_json::from_str(value) => copy.form = CopyForm::Archive(entry),
         _ => {}
     }
 }

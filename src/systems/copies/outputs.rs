@@ -3,17 +3,17 @@
 use serde_json::{Value as Json, json};
 
 use crate::copies::words;
-use crate::copies::{Copy, End, Listing, Standing};
+use crate::copies::{CopyListing, CopyStanding, DataCopy, LogEnd};
 
-fn index(end: Option<&End>) -> Option<u64> {
-    if let Some(End::Index(index)) = end { Some(*index) } else { None }
+fn index(end: Option<&LogEnd>) -> Option<u64> {
+    if let Some(LogEnd::Index(index)) = end { Some(*index) } else { None }
 }
 
-fn lsn(end: Option<&End>) -> Option<&String> {
-    if let Some(End::Lsn(lsn)) = end { Some(lsn) } else { None }
+fn lsn(end: Option<&LogEnd>) -> Option<&String> {
+    if let Some(LogEnd::Lsn(lsn)) = end { Some(lsn) } else { None }
 }
 
-fn entry(copy: &Copy) -> Json {
+fn entry(copy: &DataCopy) -> Json {
     json!({
         "host": copy.host,
         "path": copy.path,
@@ -24,13 +24,13 @@ fn entry(copy: &Copy) -> Json {
         "index": index(copy.end.as_ref()),
         "lsn": lsn(copy.end.as_ref()),
         "may_have_writes": copy.standing.may_have_writes(),
-        "followed": copy.standing == Standing::Followed,
+        "followed": copy.standing == CopyStanding::Followed,
         "summary": words::copy(copy),
     })
 }
 
 /// `unread` has the reasons why there may be more.
-pub fn output(all: &[(String, Listing)], unread: &[String]) -> Json {
+pub fn output(all: &[(String, CopyListing)], unread: &[String]) -> Json {
     let kept: Vec<Json> = all.iter().flat_map(|(_, listing)| &listing.copies).map(entry).collect();
     let live = all.iter().find(|(_, listing)| listing.end.is_some()).map(|(host, listing)| {
         json!({

@@ -2,10 +2,10 @@
 
 use std::fmt;
 
-use crate::copies::{Copy, End, Listing, Standing};
+use crate::copies::{CopyListing, CopyStanding, DataCopy, LogEnd};
 use refloat_base::words::bytes;
 
-impl fmt::Display for End {
+impl fmt::Display for LogEnd {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Index(index) => write!(f, "index {index}"),
@@ -14,24 +14,24 @@ impl fmt::Display for End {
     }
 }
 
-fn figures(end: Option<&End>, size_bytes: Option<u64>) -> String {
+fn figures(end: Option<&LogEnd>, size_bytes: Option<u64>) -> String {
     let end = end.map_or("unknown end".to_owned(), |end| format!("up to {end}"));
     format!("{end}, {}", size_bytes.map_or("unknown size".to_owned(), bytes))
 }
 
-pub fn live(host: &str, listing: &Listing) -> String {
+pub fn live(host: &str, listing: &CopyListing) -> String {
     format!("The data in use, on {host}: {}.", figures(listing.end.as_ref(), listing.store.size_bytes))
 }
 
 /// The end and the size of a copy, and how it relates to the data in use.
-pub fn copy(kept: &Copy) -> String {
+pub fn copy(kept: &DataCopy) -> String {
     let standing = match kept.standing {
-        Standing::Empty => return "It has no data.".to_owned(),
-        Standing::Contained => "The cluster has its writes",
-        Standing::Followed => "It has followed the new leader, and has no writes of its own",
-        Standing::Differs => "It has entries that the cluster lacks",
-        Standing::Replaced => "A restore has replaced this data",
-        Standing::Unknown => "It cannot be compared with the data in use",
+        CopyStanding::Empty => return "It has no data.".to_owned(),
+        CopyStanding::Contained => "The cluster has its writes",
+        CopyStanding::Followed => "It has followed the new leader, and has no writes of its own",
+        CopyStanding::Differs => "It has entries that the cluster lacks",
+        CopyStanding::Replaced => "A restore has replaced this data",
+        CopyStanding::Unknown => "It cannot be compared with the data in use",
     };
     format!("{standing}: {}.", figures(kept.end.as_ref(), kept.size_bytes))
 }

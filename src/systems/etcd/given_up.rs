@@ -8,8 +8,8 @@ use super::model::{Server, Targets, those};
 use crate::copies::history;
 use crate::etcd::outputs::{Kept, NewCluster};
 use crate::host::InspectedHost;
-use crate::keep_away::{self as words, Until};
-use crate::raft::given_up::{Fences, read_note};
+use crate::keep_away::{self as words, BlockUntil};
+use crate::raft::given_up::{FencesOutput, read_note};
 use crate::raft::refusals::NotGivenUp;
 use crate::refusal::Refusals;
 use crate::text::distinct;
@@ -58,25 +58,25 @@ pub(super) fn unread(all: &[Server]) -> Option<(&String, &String)> {
 }
 
 /// The copy that the last new cluster was made of.
-pub(super) fn kept(all: &[Server]) -> Option<history::Kept> {
+pub(super) fn kept(all: &[Server]) -> Option<history::KeptHistory> {
     let (Note { run, clusters, kept }, _) = latest(all)?;
     let Kept { term, index, mark } = kept.clone()?;
     let last = RaftPosition { term: term?, index: index? };
-    Some(history::Kept { run: run.clone(), last, ids: clusters.clone(), mark, is_replaced: false })
+    Some(history::KeptHistory { run: run.clone(), last, ids: clusters.clone(), mark, is_replaced: false })
 }
 
 /// The sentence on how to keep the `lost` members away from those of the new cluster.
 pub(super) fn keep_away(lost: &HostSet, members: &[&Server]) -> Option<String> {
     let names: Vec<String> = members.iter().map(|it| it.reading.name.clone()).collect();
-    words::keep_away(lost, &names, members.iter().map(|it| HostPort::split(&it.own.address).port), Until::Fenced)
+    words::keep_away(lost, &names, members.iter().map(|it| HostPort::split(&it.own.address).port), BlockUntil::Fenced)
 }
 
-pub(super) fn fences(all: &[Server]) -> Fences {
-    let Some((note, new)) = latest(all) else { return Fences::default() };
+pub(super) fn fences(all: &[Server]) -> FencesOutput {
+    let Some((note, new)) = latest(all) else { return FencesOutput::default() };
     let is_fenced = |it: &Server| it.own.disk.fenced == Some(true) && !it.subject.running;
     let away = those(all, |it| !it.signs.reachable && it.own.entry.is_none());
     let members: Vec<&Server> = all.iter().filter(|it| it.own.disk.cluster == new.own.disk.cluster).collect();
-    Fences {
+    FencesOutput {
         keep_away: keep_away(&away, &members),
         away,
         fenced: those(all, is_fenced),

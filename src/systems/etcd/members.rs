@@ -3,12 +3,12 @@
 use super::model::{Params, Vars};
 use super::{Etcd, config, settings};
 use crate::host::{InspectedHost, ask_if};
-use crate::members::Member;
-use crate::raft::census::Hinting;
-use crate::raft::finder::{Finder, Told};
+use crate::members::KnownMember;
+use crate::raft::census::HintSources;
+use crate::raft::finder::{MemberFinder, ServerAccount};
 use crate::settings::{SettingKind, SettingSources};
 
-impl Hinting for Etcd {
+impl HintSources for Etcd {
     const JOIN_LIST: &'static str = "initial-cluster";
 
     fn sources(vars: &Vars) -> SettingSources {
@@ -21,18 +21,18 @@ impl Hinting for Etcd {
     }
 }
 
-impl Finder for Etcd {
-    async fn tell((host, vars): &(InspectedHost<'_>, Vars), _: &Params) -> Option<Told> {
+impl MemberFinder for Etcd {
+    async fn tell((host, vars): &(InspectedHost<'_>, Vars), _: &Params) -> Option<ServerAccount> {
         let own = settings::read(host, vars, None).await.own;
         let patient = host.within(300);
         let log = patient.fact(own.log_at());
         let log = ask_if(!own.data_dir.is_empty(), log).await.unwrap_or_default();
         let members = log.members.into_iter().flatten().filter_map(|it| {
             let name = Some(it.name).filter(|name| !name.is_empty());
-            Some(Member { id: Some(it.id), name, address: it.urls.into_iter().next()? })
+            Some(KnownMember { id: Some(it.id), name, address: it.urls.into_iter().next()? })
         });
         let address = own.peer_url.split(',').next().unwrap_or_default().to_owned();
         let data = Some(own.data_dir).filter(|it| !it.is_empty());
-        Some(Told { id: log.member, address, data, members: members.collect(), ..Told::default() })
+        Some(ServerAccount { id: log.member, address, data, members: members.collect(), ..ServerAccount::default() })
     }
 }

@@ -19,10 +19,10 @@ pub mod words;
 use futures_util::future::join_all;
 
 use super::cause::Cause;
-use super::copies::logs::{self, Site};
+use super::copies::logs::{self, CopySite};
 use super::host::InspectedHost;
 use super::proposal;
-use super::raft::census::Gaps;
+use super::raft::census::UnseenServers;
 use super::raft::compare::LogAt;
 use super::raft::{census, kept, restart};
 use super::refusal::Refusals;
@@ -31,10 +31,10 @@ use crate::etcd::refusals::{
     CannotChange, CannotCompact, CannotForm, CannotRebuild, CannotReplace, CannotRestore, CannotRetire, CannotStart,
     DiskFull, NoLogin, Problem, Unsupported,
 };
-use crate::raft::refusals::{CannotEnter, Incomplete, NeedsItsVote, NotGivenUp, WouldNotStart};
+use crate::raft::refusals::{CannotEnter, IncompleteInventory, NeedsItsVote, NotGivenUp, WouldNotStart};
 use crate::raft::summaries;
 use crate::refusal::ListedReason;
-use crate::words::Checked;
+use crate::words::CheckedParts;
 use earlier::Earlier;
 use model::{Server, Setup, Way};
 use outputs::{Cluster, Plan};
@@ -59,7 +59,7 @@ impl System for Etcd {
     type Params = model::Params;
     type Vars = model::Vars;
     type Earlier = Earlier;
-    type Read = (Vec<Server>, Gaps, Refusals);
+    type Read = (Vec<Server>, UnseenServers, Refusals);
     type Server = Setup;
     type Cluster = Cluster;
     type Targets = model::Targets;
@@ -72,7 +72,7 @@ impl System for Etcd {
             .map(|(host, vars)| settings::read(host, vars, earlier.as_ref().and_then(|it| it.each.get(host.name))));
         let mut all = join_all(each).await;
         if *way == Some(Way::Settings) {
-            return (all, Gaps::default(), Refusals::default());
+            return (all, UnseenServers::default(), Refusals::default());
         }
         state::read(hosts, &mut all, params, *way).await;
         let hosts: Vec<_> = hosts.iter().map(|(host, _)| host.clone()).collect();
@@ -126,7 +126,7 @@ impl System for Etcd {
         let needs = advice.are.silent.only_if(is_rehearsed).union(&params.only.only_if(*way == Some(Way::Restart)));
         if way.is_none() {
             let has_read = all.iter().all(|it| it.has_read_log || !it.live.works);
-            let checked = Checked::of([
+            let checked = CheckedParts::of([
                 ("reads", true),
                 ("writes", false),
                 ("elections", all.iter().any(|it| it.signs.shows_log())),
@@ -163,7 +163,7 @@ impl System for Etcd {
 }
 
 async fn read_copies(hosts: &[InspectedHost<'_>], all: &mut [Server], context: &InspectionContext) {
-    let sites = hosts.iter().zip(&*all).map(|(host, it)| Site {
+    let sites = hosts.iter().zip(&*all).map(|(host, it)| CopySite {
         host,
         data_dir: &it.own.data_dir,
         reading: &it.reading,
@@ -189,12 +189,12 @@ fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
             CannotRebuild::ALL,
             CannotForm::ALL,
             DiskFull::ALL,
-            Incomplete::ALL,
+            IncompleteInventory::ALL,
             CannotEnter::ALL,
             WouldNotStart::ALL,
         ],
         Way::Restore => {
-            vec![CannotRestore::ALL, CannotForm::ALL, Incomplete::ALL, CannotEnter::ALL, WouldNotStart::ALL]
+            vec![CannotRestore::ALL, CannotForm::ALL, IncompleteInventory::ALL, CannotEnter::ALL, WouldNotStart::ALL]
         }
     };
     [own, vec![NoLogin::ALL, CannotChange::ALL, Problem::ALL, Unsupported::ALL]].concat()

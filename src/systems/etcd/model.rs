@@ -5,10 +5,10 @@ use serde_json::Value as Json;
 
 use super::config::Config;
 use crate::etcd::refusals::Problem;
-use crate::examine::{Condition, Signs, Subject};
+use crate::examine::{ExaminedServer, ServerCondition, ServerSigns};
 use crate::fact::EtcdLogAt;
-use crate::raft::compare::Profile;
-use crate::tls::Tls;
+use crate::raft::compare::ServerProfile;
+use crate::tls::ServerTls;
 use refloat_facts::etcd::{EtcdLog, WalMember};
 use refloat_facts::settings::FoundSettings;
 use refloat_facts::volume::Volume;
@@ -182,18 +182,18 @@ pub struct Server {
     pub own: Setup,
     pub found: FoundSettings,
     pub(super) config: Config,
-    pub subject: Subject,
-    pub profile: Profile,
+    pub subject: ExaminedServer,
+    pub profile: ServerProfile,
     pub live: Live,
-    pub signs: Signs,
-    pub condition: Condition,
+    pub signs: ServerSigns,
+    pub condition: ServerCondition,
     pub reading: ServerReading,
     pub moved: bool,
     pub has_read_log: bool,
     /// The certificate that it serves to clients. Only a survey reads it.
-    pub client_tls: Tls,
+    pub client_tls: ServerTls,
     /// The note of the last recovery, if it has one.
-    pub note: Option<Result<super::given_up::Note, crate::raft::given_up::Unread>>,
+    pub note: Option<Result<super::given_up::Note, crate::raft::given_up::UnreadNote>>,
 
     /// The help of its program for a restore, and the room in the spare folder. Only a run asks.
     pub restore_help: Option<String>,
@@ -233,7 +233,7 @@ pub struct Targets {
     /// The members that must take a write at the end.
     pub serving: HostSet,
     #[serde(flatten)]
-    pub restart: crate::raft::restart::Targets,
+    pub restart: crate::raft::restart::RestartTargets,
 }
 
 /// The host and port of a URL, or of the first in a list.

@@ -7,28 +7,28 @@ use crate::cause::Cause;
 use crate::etcd::model::Server;
 use crate::etcd::refusals::Problem;
 use crate::findings::Findings;
-use crate::outputs::Messages;
-use crate::proposal::Ways;
+use crate::outputs::CauseMessages;
+use crate::proposal::JudgedProposals;
 use crate::refusal::Refusals;
 use refloat_quorum::{self as quorum, Advice, HostSet};
 
 /// The causes beside those of Raft, in the order in which they are shown.
 const CAUSES: &[Cause] = &[Cause::NOT_MANAGED, Cause::LOGIN, Cause::CORRUPT];
 
-pub fn messages(found: &Findings) -> Messages {
-    Messages::of(found, &[crate::outputs::RAFT_CAUSES, CAUSES], super::causes::DECLARED)
+pub fn messages(found: &Findings) -> CauseMessages {
+    CauseMessages::of(found, &[crate::outputs::RAFT_CAUSES, CAUSES], super::causes::DECLARED)
 }
 
 #[derive(Default, Serialize)]
 pub struct Cluster {
     #[serde(flatten)]
     pub advice: Advice,
-    pub messages: Messages,
+    pub messages: CauseMessages,
     /// The reason why the way does not fit the outage; otherwise empty.
     pub needless: Refusals,
     /// The values that only this way or the survey has.
     pub plan: Option<Plan>,
-    pub ways: Ways,
+    pub ways: JudgedProposals,
 }
 
 #[derive(Serialize)]
@@ -63,7 +63,7 @@ pub struct Proposed {
     pub lost: Option<HostSet>,
     pub salvage: Option<Salvage>,
     pub to_restart: HostSet,
-    pub fences: crate::raft::given_up::Fences,
+    pub fences: crate::raft::given_up::FencesOutput,
 }
 
 /// A sound database from which a new cluster can start.

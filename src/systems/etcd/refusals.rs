@@ -2,7 +2,7 @@
 
 use crate::host::NoAnswer;
 use crate::raft::refusals::NoRoom;
-use crate::raft::safety_copy::Lack;
+use crate::raft::safety_copy::MissingRoom;
 use refloat_quorum::HostSet;
 
 reasons! {
@@ -81,7 +81,7 @@ reasons! {
     /// A member has no room for new data.
     pub enum DiskFull {
         /// A disk lacks room for the new data.
-        ForData { lack: Lack, is_optional: bool } as Failure =>
+        ForData { lack: MissingRoom, is_optional: bool } as Failure =>
             "free some space on the disk of etcd's data: {lack}{}",
             if *is_optional { ". Or leave that member out with `-p lost=…`" } else { "" };
     }
@@ -105,7 +105,7 @@ reasons! {
             "it is neither at the URL that the cluster has, nor at its `initial-advertise-peer-urls`: correct that \
              setting, or set `peer_url` in the inventory";
         /// A disk lacks room for the backup (see copy_to, safety_copy).
-        NoRoom { folder: String, lack: Lack } as Failure =>
+        NoRoom { folder: String, lack: MissingRoom } as Failure =>
             "{}", NoRoom::ForBackup { folder: folder.clone(), lack: Some(*lack) };
     }
 }
@@ -198,7 +198,7 @@ reasons! {
         NewerData { newer: HostSet, name: String } as Failure =>
             "{newer} may have writes that {name} lacks, in corrupt or foreign data. {DISCARD}";
         /// No disk has room for a copy of the data (see copy_to).
-        NoRoom { name: String, folder: String, lack: Lack } as Failure =>
+        NoRoom { name: String, folder: String, lack: MissingRoom } as Failure =>
             "free some space on {name} for a copy of etcd's data, beside it or in {folder}: {lack}. Or name another \
              folder with `-p copy_to=FOLDER`";
     }

@@ -9,12 +9,12 @@ use super::survey::PRODUCT;
 use crate::host::{InspectedHost, ask_if};
 use crate::raft::restart;
 use crate::refusal::Refusals;
-use crate::risks::backups::Places;
-use crate::risks::certificates::TlsFiles;
-use crate::risks::cluster::{self, Compared, VERSION};
+use crate::risks::backups::BackupPlaces;
+use crate::risks::certificates::CertificateFiles;
+use crate::risks::cluster::{self, SharedSetting, VERSION};
 use crate::risks::server::SECONDS;
-use crate::risks::words::{Found, Unchecked, percent};
-use crate::risks::{self, Code, Risks, next_start};
+use crate::risks::words::{RiskEvidence, UnjudgedReason, percent};
+use crate::risks::{self, RiskCode, RiskFindings, next_start};
 use crate::system::InspectionRequest;
 use refloat_facts::settings::FoundSettings;
 use refloat_inspect::backups::BackupVars;
@@ -41,69 +41,73 @@ async fn next_settings(host: &InspectedHost<'_>, it: &Server) -> Option<(FoundSe
     ask_if(is_service, Config::read_next(&host.within(SECONDS), launch.service.as_deref())).await
 }
 
-fn tls(config: &Config) -> Vec<TlsFiles> {
+fn tls(config: &Config) -> Vec<CertificateFiles> {
     vec![
-        TlsFiles::of([&config.cert_file, &config.key_file, &config.trusted_ca_file]),
-        TlsFiles::of([&config.peer_cert_file, &config.peer_key_file, &config.peer_trusted_ca_file]),
-        TlsFiles::of([&config.peer_client_cert_file, &config.peer_client_key_file, &None]),
+        CertificateFiles::of([&config.cert_file, &config.key_file, &config.trusted_ca_file]),
+        CertificateFiles::of([&config.peer_cert_file, &config.peer_key_file, &config.peer_trusted_ca_file]),
+        CertificateFiles::of([&config.peer_client_cert_file, &config.peer_client_key_file, &None]),
     ]
 }
 
-fn describe<'a>(host: &InspectedHost<'a>, it: &Server, next: Option<&(FoundSettings, Config)>) -> risks::Server<'a> {
+fn describe<'a>(
+    host: &InspectedHost<'a>,
+    it: &Server,
+    next: Option<&(FoundSettings, Config)>,
+) -> risks::RiskSubject<'a> {
     let config = &it.config;
-    let version = it.own.settings.version.iter().map(|version| Compared::next(VERSION, version));
-    let now = numbers(config).map(|(name, value)| Compared::now(name, value));
+    let version = it.own.settings.version.iter().map(|version| SharedSetting::next(VERSION, version));
+    let now = numbers(config).map(|(name, value)| SharedSetting::now(name, value));
     let coming = next.filter(|(found, _)| found.error.is_none()).map(|(_, next)| next);
     let later = coming.into_iter().flat_map(numbers);
-    let mut server = risks::Server {
+    let mut server = risks::RiskSubject {
         data: Some((it.own.data_dir.clone(), it.own.settings.volume.clone())),
         copies: it.profile.copies.clone(),
         tls: tls(config),
         mistake: coming.and_then(|next| obstacle(it, next)),
-        compared: version.chain(now).chain(later.map(|(name, value)| Compared::next(name, value))).collect(),
-        ..risks::Server::new(host, &it.found)
+        compared: version.chain(now).chain(later.map(|(name, value)| SharedSetting::next(name, value))).collect(),
+        ..risks::RiskSubject::new(host, &it.found)
     };
     server.malformed = server.malformed.or(next.and_then(|(found, _)| found.malformed.clone()));
     server
 }
 
 /// The reason why etcd would refuse its next settings, or not find its data with them.
-fn obstacle(it: &Server, next: &Config) -> Option<Found> {
+fn obstacle(it: &Server, next: &Config) -> Option<RiskEvidence> {
     let all = numbers(next);
     let is_number = |value: &str| value.parse::<f64>().is_ok() || value.starts_with("0x");
     if let Some((name, value)) = all.into_iter().find(|(_, value)| !is_number(value)) {
-        return Some(Found::NoNumber { name, value: value.to_owned() });
+        return Some(RiskEvidence::NoNumber { name, value: value.to_owned() });
     }
     if let (Ok(heartbeat), Ok(election)) = (all[0].1.parse::<u64>(), all[1].1.parse::<u64>())
         && heartbeat.saturating_mul(5) > election
     {
-        return Some(Found::ShortElection { heartbeat, election });
+        return Some(RiskEvidence::ShortElection { heartbeat, election });
     }
     let [now, next] = [&it.config, next].map(|config| match &config.data_dir {
         Some(folder) => folder.trim_end_matches('/').to_owned(),
         None => format!("{}.etcd", config.name.as_deref().unwrap_or("default")),
     });
-    (it.found.error.is_none() && now != next).then_some(Found::OtherFolder { now, next })
+    (it.found.error.is_none() && now != next).then_some(RiskEvidence::OtherFolder { now, next })
 }
 
-fn quota(it: &Server, server: &risks::Server<'_>, risks: &mut Risks) {
+fn quota(it: &Server, server: &risks::RiskSubject<'_>, risks: &mut RiskFindings) {
     let (name, size) = ([server.host.name], it.live.db_size);
-    if let Some(why) = server.doubt().or((size == 0).then_some(Unchecked::Untold("the size of its database"))) {
-        risks.doubt(&[Code::QuotaNearlyFull], name, &why);
+    if let Some(why) = server.doubt().or((size == 0).then_some(UnjudgedReason::Untold("the size of its database"))) {
+        risks.doubt(&[RiskCode::QuotaNearlyFull], name, &why);
     } else if let Ok(quota) = u64::try_from(it.own.quota)
         && percent(size, quota) >= HIGH_PERCENT
     {
-        risks.add(name, Found::Quota { size, quota });
+        risks.add(name, RiskEvidence::Quota { size, quota });
     }
 }
 
 /// `etcd_backup` names the file for a restore, on the controller. It counts unless `etcd_backups` is set.
-fn backups<'a>(request: &InspectionRequest<'a, Etcd>) -> Places<'a> {
+fn backups<'a>(request: &InspectionRequest<'a, Etcd>) -> BackupPlaces<'a> {
     let vars = request.hosts.iter().zip(&request.backups).map(|((_, vars), own)| match &own.path {
         Some(_) => own.clone(),
         None => BackupVars { path: vars.etcd_backup.clone(), on_controller: true, ..own.clone() },
     });
-    Places::at(request, &vars.collect::<Vec<_>>(), Some(PRODUCT.restore))
+    BackupPlaces::at(request, &vars.collect::<Vec<_>>(), Some(PRODUCT.restore))
 }
 
 /// Refuses to stop the members of a way that would not start again.
@@ -121,12 +125,12 @@ pub(super) async fn can_stop(request: &InspectionRequest<'_, Etcd>, all: &[Serve
         let next = next_settings(host, it).await;
         // a restart may be meant to replace the files that are in use
         let coming = next.as_ref().filter(|(found, _)| found.error.is_none()).map_or(&it.config, |(_, next)| next);
-        risks::Server { tls: tls(coming), ..describe(host, it, next.as_ref()) }
+        risks::RiskSubject { tls: tls(coming), ..describe(host, it, next.as_ref()) }
     });
     next_start::refusals(join_all(each.collect::<Vec<_>>()).await).await
 }
 
-pub(super) async fn read(request: &InspectionRequest<'_, Etcd>, all: &[Server]) -> Risks {
+pub(super) async fn read(request: &InspectionRequest<'_, Etcd>, all: &[Server]) -> RiskFindings {
     let own = request.hosts.iter().map(|(host, _)| host).zip(all);
     let own: Vec<_> = own.filter(|(_, it)| it.reading.role != ServerRole::Outsider).collect();
     let next = join_all(own.iter().map(|(host, it)| next_settings(host, it)).collect::<Vec<_>>()).await;
@@ -135,7 +139,7 @@ pub(super) async fn read(request: &InspectionRequest<'_, Etcd>, all: &[Server]) 
     for (((host, it), server), next) in own.iter().zip(&servers).zip(&next) {
         quota(it, server, &mut risks);
         if let Some((FoundSettings { error: Some(why), malformed: None, .. }, _)) = next {
-            risks.doubt(&[Code::StartWouldFail], [host.name], &Unchecked::Failed(why.clone()));
+            risks.doubt(&[RiskCode::StartWouldFail], [host.name], &UnjudgedReason::Failed(why.clone()));
         }
     }
     cluster::voters(&own.iter().map(|(_, it)| &it.reading).collect::<Vec<_>>(), &mut risks);

@@ -5,10 +5,10 @@ use super::config::Config;
 use super::earlier::OldMember;
 use super::model::{Client, Installation, Server, Setup, Vars};
 use crate::etcd::refusals::Problem;
-use crate::examine::{self, Condition, Subject};
+use crate::examine::{self, ExaminedServer, ServerCondition};
 use crate::fact::LaunchOf;
 use crate::host::{InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ServiceActivity, ask_if};
-use crate::raft::compare::Profile;
+use crate::raft::compare::ServerProfile;
 use refloat_facts::launch::Launch;
 use refloat_facts::settings::FoundSettings;
 use refloat_facts::volume::Volume;
@@ -172,12 +172,16 @@ pub(super) async fn read(host: &InspectedHost<'_>, vars: &Vars, before: Option<&
     };
     // no probe names the scripts and files of variables, so their usual places stand in
     let settings = [&found.files[..], &["/etc/default/etcd".into(), "/etc/etcd".into()]].concat();
-    let mut subject = Subject { log, user, store, settings, running, pid, age_seconds, volume, ..Subject::default() };
+    let mut subject =
+        ExaminedServer { log, user, store, settings, running, pid, age_seconds, volume, ..ExaminedServer::default() };
     subject.service.clone_from(&own.service);
     subject.data_dir.clone_from(&own.data_dir);
     subject.installed = true;
-    let profile =
-        Profile { cert: config.peer_cert_file.clone(), ca: config.peer_trusted_ca_file.clone(), ..Profile::default() };
+    let profile = ServerProfile {
+        cert: config.peer_cert_file.clone(),
+        ca: config.peer_trusted_ca_file.clone(),
+        ..ServerProfile::default()
+    };
     let (found, config) = (found.clone(), config.clone());
     Server {
         own,
@@ -185,7 +189,7 @@ pub(super) async fn read(host: &InspectedHost<'_>, vars: &Vars, before: Option<&
         config,
         subject,
         profile,
-        reading: Condition::default().reading(host.name),
+        reading: ServerCondition::default().reading(host.name),
         ..Server::default()
     }
 }

@@ -7,14 +7,14 @@ use super::model::{Client, Live, Params, Server, Vars, Way, address, those};
 use crate::address::place;
 use crate::cause::Cause;
 use crate::etcd::refusals::Problem;
-use crate::examine::{self, Api, Ending, Observed};
+use crate::examine::{self, ApiState, ExitMeaning, ProductObservations};
 use crate::host::{HostAnswer, InspectedHost, ReadOnlyScript, ScriptOutput, ask_if};
-use crate::peer_comparison::Traits;
+use crate::peer_comparison::ServerTraits;
 use crate::raft::compare::LogAt;
 use crate::raft::read::{kind, try_ports};
 use crate::raft::{compare, read};
 use crate::text::{distinct, mentions};
-use crate::tls::{Name, Tls};
+use crate::tls::{CertificateName, ServerTls};
 use refloat_base::address::HostPort;
 use refloat_facts::LogState;
 use refloat_facts::etcd::{EtcdLog, WalMember};
@@ -101,7 +101,7 @@ impl Server {
                 let running = self.subject.running.to_string();
                 let live = host.with_env(&folders).within(120).script(STATE, &[&running, &self.own.listens]).await;
                 let live = live.and_then(ScriptOutput::json::<Live>);
-                let api = if live.as_ref().is_ok_and(|it| it.answers) { Api::Answers } else { Api::Silent };
+                let api = if live.as_ref().is_ok_and(|it| it.answers) { ApiState::Answers } else { ApiState::Silent };
                 (live, examine::signs(host, &self.subject, api).await)
             };
             // without a leader, a member takes seconds to answer
@@ -150,9 +150,9 @@ impl Server {
             };
         }
         if way.is_none() && self.live.works && self.own.advertised.starts_with("https:") {
-            let name = Name::Likely(HostPort::split(&address(&self.own.advertised)).host.to_owned());
+            let name = CertificateName::Likely(HostPort::split(&address(&self.own.advertised)).host.to_owned());
             let own = examine::certificate(host, self.config.cert_file.as_deref()).await.unwrap_or_default();
-            self.client_tls = Tls { own, trusted: Vec::new(), name };
+            self.client_tls = ServerTls { own, trusted: Vec::new(), name };
         }
         if self.is_known() && matches!(way, Some(Way::Force | Way::Restore)) {
             let help = host.script(ReadOnlyScript { name: "snapshot restore --help", text: HELP }, &[]).await;
@@ -205,16 +205,16 @@ impl Server {
         let error = self.signs.failure().unwrap_or_default();
         let ending = match signs.exit.as_ref().and_then(|exit| exit.age_seconds) {
             // etcd reads more of its database than refloat. Data that never ran is not to blame
-            _ if disk.started == Some(true) && DAMAGE.split('|').any(|it| error.contains(it)) => Ending::Damage,
-            _ if mentions(error, &["already been bootstrapped", "not a directory"]) => Ending::ReadAnew,
+            _ if disk.started == Some(true) && DAMAGE.split('|').any(|it| error.contains(it)) => ExitMeaning::Damage,
+            _ if mentions(error, &["already been bootstrapped", "not a directory"]) => ExitMeaning::ReadAnew,
             // a person may have mended an older error where no reading shows it, and only the start tells
-            None | Some(20..) if way == Some(Way::Start) => Ending::ReadAnew,
-            _ => Ending::Storage,
+            None | Some(20..) if way == Some(Way::Start) => ExitMeaning::ReadAnew,
+            _ => ExitMeaning::Storage,
         };
         let copy = match ending {
             _ if !self.is_known() => LogState::Unknown,
             _ if live.works => LogState::Read,
-            Ending::Damage => LogState::Damaged,
+            ExitMeaning::Damage => LogState::Damaged,
             _ => disk.state,
         };
         let is_spent = |copy| matches!(copy, LogState::Empty | LogState::Damaged);
@@ -226,19 +226,19 @@ impl Server {
             signs.exit = None; // nothing shows that it does not vote
         } else if !live.answers && subject.running && error.is_empty() && (!live.barred || own.expired.is_some()) {
             // without a leader, a member that has just started answers only on its peer port
-            let api = if live.frozen && copy == LogState::Read { Api::Silent } else { Api::Answers };
-            signs.api = if self.reading.ports.refused.contains(&own.address) { Api::Idle } else { api };
+            let api = if live.frozen && copy == LogState::Read { ApiState::Silent } else { ApiState::Answers };
+            signs.api = if self.reading.ports.refused.contains(&own.address) { ApiState::Idle } else { api };
         }
         let problem = own.problem.clone().filter(|_| !(live.works && own.settings.kept));
         let barred = own.expired.clone().or(live.barred.then(|| live.why.clone()));
         let setup =
             problem.map(|why| (Cause::NOT_MANAGED, why.to_string())).or(barred.map(|why| (Cause::CERTIFICATE, why)));
         let copy_why = disk.error.clone().or((disk.fenced == Some(true)).then(|| "fenced".into()));
-        let copy_why = copy_why.or(disk.damage.clone()).or((ending == Ending::Damage).then(|| error.to_owned()));
+        let copy_why = copy_why.or(disk.damage.clone()).or((ending == ExitMeaning::Damage).then(|| error.to_owned()));
         let is_bare = live.works && own.problem.is_none() && is_spent(disk.state);
         let setup = setup.or(is_bare.then(|| (Cause::DAMAGED, copy_why.clone().unwrap_or("no data".into()))));
         let other = is_shut.then(|| (Cause::REQUESTS_FAIL, "the others do not reach its client port".into()));
-        let observed = Observed { copy, copy_why, ending, setup, other, ..Observed::default() };
+        let observed = ProductObservations { copy, copy_why, ending, setup, other, ..ProductObservations::default() };
         self.condition = examine::examine(&subject, &signs, &observed);
     }
 
@@ -305,7 +305,7 @@ impl Server {
 
     async fn read_traits(&mut self, host: &InspectedHost<'_>) {
         let files = [&self.profile.cert, &self.profile.ca, &self.config.cert_file].map(Option::as_deref);
-        self.profile.traits = Traits::read(host, &self.subject, Some(&self.found), &files).await;
+        self.profile.traits = ServerTraits::read(host, &self.subject, Some(&self.found), &files).await;
     }
 
     fn complete_profile(&mut self) {
@@ -314,7 +314,7 @@ impl Server {
         profile.listens = (!own.listens.contains(',')).then_some(listens);
         profile.log = Some(LogAt::Etcd(own.log_at()));
         profile.cert.take_if(|_| !own.urls[0].starts_with("https:"));
-        profile.name = Name::Likely(HostPort::split(&own.address).host.to_owned());
+        profile.name = CertificateName::Likely(HostPort::split(&own.address).host.to_owned());
         profile.trouble = signs.trouble(Some(live.why.clone()).filter(|why| !why.is_empty()), None);
         profile.version.clone_from(&own.settings.version);
     }

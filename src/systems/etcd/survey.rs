@@ -6,11 +6,11 @@ use crate::cause::Cause;
 use crate::etcd::causes::Found;
 use crate::etcd::outputs::{self, Proposed, Salvage};
 use crate::findings::Findings;
-use crate::proposal::Proposal;
-use crate::raft::causes::Causes;
-use crate::raft::census::Gaps;
+use crate::proposal::SurveyProposal;
+use crate::raft::causes::RaftFindings;
+use crate::raft::census::UnseenServers;
 use crate::raft::summaries;
-use crate::raft::{Product, RaftServer, RaftServers, kept, restart};
+use crate::raft::{ProductNames, RaftServer, RaftServers, kept, restart};
 use crate::refusal::Refusals;
 use crate::text::distinct;
 use refloat_base::address::HostPort;
@@ -19,7 +19,7 @@ use refloat_quorum::{
     ServerRole,
 };
 
-pub(super) static PRODUCT: Product = Product {
+pub(super) static PRODUCT: ProductNames = ProductNames {
     name: "etcd",
     start: ("etcd/start-members", "servers"),
     rejoin: "etcd/replace-member",
@@ -33,7 +33,7 @@ pub(super) static PRODUCT: Product = Product {
 /// The advice, with the groups that the survey and all ways share.
 pub(super) struct Survey<'a> {
     pub all: &'a [Server],
-    pub gaps: &'a Gaps,
+    pub gaps: &'a UnseenServers,
     pub params: &'a Params,
     pub cluster: quorum::ClusterReading,
     pub advice: Advice,
@@ -66,7 +66,7 @@ impl Server {
 }
 
 /// The members, as the shared causes see them.
-pub(super) fn shared(all: &[Server], gaps: &Gaps) -> RaftServers<()> {
+pub(super) fn shared(all: &[Server], gaps: &UnseenServers) -> RaftServers<()> {
     let server = |it: &Server| RaftServer {
         reading: it.reading.clone(),
         profile: it.profile.clone(),
@@ -77,7 +77,7 @@ pub(super) fn shared(all: &[Server], gaps: &Gaps) -> RaftServers<()> {
 }
 
 /// The troubles of clients while a leader works. They block no way.
-fn of_clients(all: &[Server], gaps: &Gaps) -> Findings {
+fn of_clients(all: &[Server], gaps: &UnseenServers) -> Findings {
     let servers = shared(all, gaps);
     let mut found = servers.stability();
     kept::findings(&PRODUCT, &servers, &mut found);
@@ -91,7 +91,7 @@ fn of_clients(all: &[Server], gaps: &Gaps) -> Findings {
 }
 
 impl<'a> Survey<'a> {
-    pub fn of(all: &'a [Server], gaps: &'a Gaps, params: &'a Params) -> Self {
+    pub fn of(all: &'a [Server], gaps: &'a UnseenServers, params: &'a Params) -> Self {
         let known = those(all, Server::is_known);
         let any = |holds: fn(&Server) -> bool| all.iter().any(holds);
         let led = those(all, |it| it.is_known() && it.live.works);
@@ -188,7 +188,7 @@ impl<'a> Survey<'a> {
             all, advice: advice @ Advice { are, .. }, copies: RankedCopies { intact, foreign, .. }, led, ..
         } = self;
         let servers = shared(all, self.gaps);
-        let mut causes = Causes::new(&PRODUCT, &servers, advice, of_clients(all, self.gaps));
+        let mut causes = RaftFindings::new(&PRODUCT, &servers, advice, of_clients(all, self.gaps));
         let unmanaged = those(all, Server::is_unmanaged).only_if(advice.state != QuorumHealth::Healthy);
         for it in self.named(&unmanaged) {
             if let Some(why) = it.own.problem.clone() {
@@ -311,29 +311,29 @@ fn starting_anew(found: &Proposed, given: &Params) -> Params {
 }
 
 /// `given` has the login of the survey.
-pub(super) fn proposals(found: &Proposed, given: &Params) -> Vec<Proposal<Way, Params>> {
+pub(super) fn proposals(found: &Proposed, given: &Params) -> Vec<SurveyProposal<Way, Params>> {
     let replace = replacing(found.replace.first(), found, given);
     let anew = starting_anew(found, given);
     let returned = Params { lost: found.fences.due.clone(), ..given.clone() };
     vec![
-        Proposal::new("fence", "etcd/fence-returned", Way::Returned, returned).when(!found.fences.due.is_empty()),
-        Proposal::new("compact", "etcd/nospace", Way::Compact, given.clone()).when(found.over_quota),
-        Proposal::new("start", PRODUCT.start.0, Way::Start, given.clone()).when(!found.returning.is_empty()),
-        Proposal::new(
+        SurveyProposal::new("fence", "etcd/fence-returned", Way::Returned, returned).when(!found.fences.due.is_empty()),
+        SurveyProposal::new("compact", "etcd/nospace", Way::Compact, given.clone()).when(found.over_quota),
+        SurveyProposal::new("start", PRODUCT.start.0, Way::Start, given.clone()).when(!found.returning.is_empty()),
+        SurveyProposal::new(
             "restart",
             "etcd/rolling-restart",
             Way::Restart,
             Params { only: found.to_restart.clone(), ..given.clone() },
         )
         .when(!found.to_restart.is_empty()),
-        Proposal::new("promote", PRODUCT.start.0, Way::Start, Params { promote: true, ..given.clone() })
+        SurveyProposal::new("promote", PRODUCT.start.0, Way::Start, Params { promote: true, ..given.clone() })
             .when(!found.learners.is_empty()),
-        Proposal::new("replace", PRODUCT.rejoin, Way::Replace, replace)
+        SurveyProposal::new("replace", PRODUCT.rejoin, Way::Replace, replace)
             .when(!found.replace.is_empty() || !found.gone.is_empty()),
-        Proposal::new("force", PRODUCT.force, Way::Force, anew.clone()).when(found.force).last_resort(),
-        Proposal::new("salvage", PRODUCT.restore, Way::Restore, Params { discard_data: true, ..anew.clone() })
+        SurveyProposal::new("force", PRODUCT.force, Way::Force, anew.clone()).when(found.force).last_resort(),
+        SurveyProposal::new("salvage", PRODUCT.restore, Way::Restore, Params { discard_data: true, ..anew.clone() })
             .when(found.no_data && found.salvage.is_some())
             .last_resort(),
-        Proposal::new("restore", PRODUCT.restore, Way::Restore, anew).when(found.no_data).last_resort(),
+        SurveyProposal::new("restore", PRODUCT.restore, Way::Restore, anew).when(found.no_data).last_resort(),
     ]
 }

@@ -5,7 +5,7 @@ use serde::Deserialize;
 use super::model::Server;
 use super::state::INFO;
 use crate::host::{HostAnswer, InspectedHost, NoAnswer};
-use crate::raft::digests::Digests;
+use crate::raft::digests::DigestQuestions;
 use refloat_base::BoxFuture;
 
 /// A longer list would take too long, and burden the server.
@@ -36,5 +36,5 @@ fn up_to<'a>(host: &'a InspectedHost<'a>, index: u64) -> BoxFuture<'a, HostAnswe
 }
 
 pub(super) async fn compare(hosts: &[InspectedHost<'_>], all: &mut [Server]) {
-    Digests { stats: INFO, up_to }.compare_servers(hosts, all).await;
+    DigestQuestions { stats: INFO, up_to }.compare_servers(hosts, all).await;
 }

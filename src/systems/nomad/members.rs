@@ -6,10 +6,10 @@ use super::model::{Params, Vars};
 use super::settings::Logs;
 use super::{Nomad, client, settings};
 use crate::host::{HttpAnswer, InspectedHost, ask_if};
-use crate::members::Member;
-use crate::raft::census::Hinting;
-use crate::raft::finder::{Finder, Told, configuration};
-use crate::raft::hints::{self, Standing};
+use crate::members::KnownMember;
+use crate::raft::census::HintSources;
+use crate::raft::finder::{MemberFinder, ServerAccount, configuration};
+use crate::raft::hints::{self, GossipStanding};
 use crate::settings::{DeclaredSettings, SettingKind, SettingSources};
 
 /// The answer of `/v1/agent/members`.
@@ -38,7 +38,7 @@ struct Known {
 
 impl DeclaredSettings for Known {}
 
-impl Hinting for Nomad {
+impl HintSources for Nomad {
     const JOIN_LIST: &'static str = "retry_join";
 
     fn sources(vars: &Vars) -> SettingSources {
@@ -60,24 +60,24 @@ impl Hinting for Nomad {
         vars.nomad_expected_servers
     }
 
-    async fn gossip(client: &InspectedHost<'_>) -> Vec<(Member, Standing)> {
+    async fn gossip(client: &InspectedHost<'_>) -> Vec<(KnownMember, GossipStanding)> {
         let answer = client.within(2).get("nomad", "/v1/agent/members").await.and_then(HttpAnswer::json);
         let Ok(Gossip { server_region, members }) = answer else { return Vec::new() };
         let peer = |mut it: Peer| {
             let name = it.name.strip_suffix(&format!(".{server_region}")).map(str::to_owned);
             let standing = match it.status?.as_str() {
-                _ if name.is_none() => Standing::Foreign,
-                "leaving" | "left" => Standing::Left,
-                _ => Standing::Present,
+                _ if name.is_none() => GossipStanding::Foreign,
+                "leaving" | "left" => GossipStanding::Left,
+                _ => GossipStanding::Present,
             };
-            Some((Member { id: it.tags.remove("id"), name, address: it.addr? }, standing))
+            Some((KnownMember { id: it.tags.remove("id"), name, address: it.addr? }, standing))
         };
         members.into_iter().filter_map(peer).collect()
     }
 }
 
-impl Finder for Nomad {
-    async fn tell(own: &(InspectedHost<'_>, Vars), params: &Params) -> Option<Told> {
+impl MemberFinder for Nomad {
+    async fn tell(own: &(InspectedHost<'_>, Vars), params: &Params) -> Option<ServerAccount> {
         let (mut all, region) = settings::read(std::slice::from_ref(own), None, Logs::All).await;
         let it = all.all.pop().filter(|it| !it.own.is_client)?;
         let gossip = ask_if(it.running, Self::gossip(&client(&own.0, &it, params))).await.unwrap_or_default();
@@ -85,10 +85,18 @@ impl Finder for Nomad {
             Some((format!("{}/serf/snapshot", it.data_dir), format!(".{}", region.as_deref().unwrap_or("global"))));
         let members = configuration(&it.disk);
         let data = Some(it.data_dir);
-        Some(Told { id: it.node_id, address: it.rpc_address, members, gossip, snapshot, data, ..Told::default() })
+        Some(ServerAccount {
+            id: it.node_id,
+            address: it.rpc_address,
+            members,
+            gossip,
+            snapshot,
+            data,
+            ..ServerAccount::default()
+        })
     }
 
-    async fn servers_of((host, vars): &(InspectedHost<'_>, Vars), _: &Params) -> Vec<Member> {
+    async fn servers_of((host, vars): &(InspectedHost<'_>, Vars), _: &Params) -> Vec<KnownMember> {
         let places = ["-servers", "client.servers", "client.server_join.retry_join"];
         let sources = Self::sources(vars).with(SettingKind::Lists, "servers", &places);
         hints::joins(&host.settings::<Known>(&sources).await.1.servers)

@@ -21,7 +21,7 @@ use futures_util::future::join_all;
 
 use super::cause::Cause;
 use super::host::{InspectedHost, ReadOnlyScript, ask_if};
-use super::raft::earlier::Earlier;
+use super::raft::earlier::EarlierInspection;
 use super::raft::{fence, force, given_up, kept, safety_copy, seed, sequence};
 use super::system::{Inspection, InspectionRequest, System};
 use crate::refusal::ListedReason;
@@ -62,7 +62,7 @@ impl System for Nomad {
     type Way = Way;
     type Params = Params;
     type Vars = Vars;
-    type Earlier = Earlier;
+    type Earlier = EarlierInspection;
     type Read = Read;
     type Server = Each;
     type Cluster = Cluster;
@@ -72,7 +72,7 @@ impl System for Nomad {
         request @ InspectionRequest { hosts, way, params, context, earlier, .. }: &InspectionRequest<'_, Self>,
     ) -> Read {
         let mut answers = plan::Answers::default();
-        let none = Earlier::default();
+        let none = EarlierInspection::default();
         let earlier = earlier.as_ref().unwrap_or(&none);
         let (mut servers, region) = match way {
             Some(Way::Start) => {
@@ -130,7 +130,8 @@ impl System for Nomad {
         InspectionRequest { way, params, context, earlier, .. }: &InspectionRequest<'_, Self>,
         mut read: Read,
     ) -> Inspection<Self> {
-        let mut picture = plan::plan(&read, *way, params, context, earlier.as_ref().unwrap_or(&Earlier::default()));
+        let mut picture =
+            plan::plan(&read, *way, params, context, earlier.as_ref().unwrap_or(&EarlierInspection::default()));
         if way.is_none() {
             picture.may_pass = survey::judge(&read, params, context, &mut picture.cluster).has(Cause::ELECTION);
         }
@@ -180,7 +181,7 @@ fn trust_start(it: &mut Server, params: &Params) {
 }
 
 /// A server as the way `ask` has left it.
-fn as_asked(host: &InspectedHost<'_>, vars: &Vars, params: &Params, earlier: &Earlier) -> Server {
+fn as_asked(host: &InspectedHost<'_>, vars: &Vars, params: &Params, earlier: &EarlierInspection) -> Server {
     let mut it = Server::on(host, vars.pod.clone());
     if let Some(before) = earlier.each.get(host.name) {
         it.reading = before.reading.clone();

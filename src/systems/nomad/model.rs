@@ -2,12 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::raft::{Pod, Product, RaftServer, RaftServers, force, restart, seed};
+use crate::raft::{PodVars, ProductNames, RaftServer, RaftServers, force, restart, seed};
 use refloat_facts::launch::Launch;
 use refloat_facts::settings::FoundSettings;
 use refloat_quorum::{HostSet, LogReading};
 
-pub static PRODUCT: Product = Product {
+pub static PRODUCT: ProductNames = ProductNames {
     name: "Nomad",
     start: ("nomad/start", "stopped"),
     rejoin: "nomad/rejoin",
@@ -68,7 +68,7 @@ pub struct Params {
     /// Whether a restore may replace the data of a cluster that has a leader.
     pub beside_leader: bool,
     #[serde(flatten)]
-    pub force: force::Params,
+    pub force: force::ForceParams,
 }
 
 #[derive(Default, Serialize, Deserialize)]
@@ -78,7 +78,7 @@ pub struct Vars {
     pub nomad_addr: Option<String>,
     pub nomad_address: Option<String>,
     #[serde(flatten)]
-    pub pod: Pod,
+    pub pod: PodVars,
 }
 
 #[derive(Clone, Deserialize)]
@@ -207,9 +207,9 @@ pub struct Targets {
     /// The servers whose writes a rejoin may lose.
     pub given_up: HostSet,
     #[serde(flatten)]
-    pub restore: seed::Targets,
+    pub restore: seed::RestoreTargets,
     #[serde(flatten)]
-    pub force: force::Targets,
+    pub force: force::ForceTargets,
     #[serde(flatten)]
-    pub restart: restart::Targets,
+    pub restart: restart::RestartTargets,
 }

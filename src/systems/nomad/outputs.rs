@@ -6,11 +6,11 @@ use serde_json::json;
 use crate::cause::Cause;
 use crate::findings::Findings;
 use crate::nomad::model::{Details, Server};
-use crate::outputs::{Commands, Messages, merged};
-use crate::proposal::Ways;
-use crate::raft::broken::Repair;
+use crate::outputs::{CauseMessages, LateFenceCommands, merged};
+use crate::proposal::JudgedProposals;
+use crate::raft::broken::BrokenFileRepair;
 use crate::raft::safety_copy::SafetyCopies;
-use crate::raft::seed::Seed;
+use crate::raft::seed::RestoreSeed;
 use crate::raft::{fence, force};
 use refloat_quorum::{self as quorum, Advice, HostSet};
 
@@ -25,8 +25,8 @@ const CAUSES: &[Cause] = &[
     Cause::JOBS,
 ];
 
-pub fn messages(found: &Findings) -> Messages {
-    Messages::of(found, &[crate::outputs::RAFT_CAUSES, CAUSES], super::causes::DECLARED)
+pub fn messages(found: &Findings) -> CauseMessages {
+    CauseMessages::of(found, &[crate::outputs::RAFT_CAUSES, CAUSES], super::causes::DECLARED)
 }
 
 /// The outputs of a server.
@@ -62,18 +62,18 @@ impl Serialize for Each {
 pub struct Cluster {
     #[serde(flatten)]
     pub advice: Advice,
-    pub messages: Messages,
+    pub messages: CauseMessages,
     pub region: Option<String>,
     pub overview: String,
     /// The program on the `guide`, as `env` takes it.
     pub client: Vec<String>,
     /// The values that only the survey or the required way has.
     pub more: Option<More>,
-    pub ways: Ways,
-    pub forced: force::Forced,
+    pub ways: JudgedProposals,
+    pub forced: force::ForcedOutput,
     /// The `folder`, `archive` and contents (`holds`) of each safety copy, by host.
     pub safety_copies: SafetyCopies,
-    pub late: fence::Late,
+    pub late: fence::LateFenceOutput,
 }
 
 #[derive(Serialize)]
@@ -99,8 +99,8 @@ pub struct Survey {
     pub unknown_copies: HostSet,
     pub outsider: bool,
     pub to_restart: HostSet,
-    pub fences: crate::raft::given_up::Fences,
-    pub repair: Repair,
+    pub fences: crate::raft::given_up::FencesOutput,
+    pub repair: BrokenFileRepair,
 }
 
 /// The servers that must join, and the entries and IDs that leave Raft first.
@@ -126,7 +126,7 @@ pub struct Restore {
     pub saved_at: u64,
     pub keys_lost: bool,
     pub warnings: String,
-    pub seed: Seed,
+    pub seed: RestoreSeed,
 }
 
 /// The program on a server, as `env` takes it.
@@ -136,8 +136,8 @@ pub fn client(server: Option<&Server>) -> Vec<String> {
     variables.chain(env.get("PROGRAM").cloned().flatten()).collect()
 }
 
-pub fn commands(survivor: Option<&Server>, late: &fence::Late) -> Commands {
-    Commands {
+pub fn commands(survivor: Option<&Server>, late: &fence::LateFenceOutput) -> LateFenceCommands {
+    LateFenceCommands {
         client: client(survivor),
         forget: ["server", "force-leave", &late.name].map(Into::into).into(),
         remove: ["operator", "raft", "remove-peer", "-peer-id", &late.id].map(Into::into).into(),

@@ -8,9 +8,11 @@ use crate::nomad::refusals::{
     CannotAdd, CannotChange, CannotJoin, CannotLeave, CannotRejoin, CannotRemove, CannotRestart, CannotRestore,
     CannotRun, CannotStart, NoLeader, NoLogin, Partition, Unplaced, Unsupported, WrongCluster,
 };
-use crate::raft::earlier::Earlier;
-use crate::raft::force::Force;
-use crate::raft::refusals::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, Stranger, WouldNotStart};
+use crate::raft::earlier::EarlierInspection;
+use crate::raft::force::ForcedQuorum;
+use crate::raft::refusals::{
+    CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, StrangerMayJoin, WouldNotStart,
+};
 use crate::raft::{compare, fence, force, given_up, restart, safety_copy, seed};
 use crate::refusal::{ListedReason, Refusals};
 use crate::system::{Inspection, InspectionContext};
@@ -19,10 +21,10 @@ use refloat_quorum::{self as quorum, Advice, HostSet};
 /// The answers that only the run of a way asks for.
 #[derive(Default)]
 pub struct Answers {
-    pub force: force::Read,
-    pub sizes: safety_copy::Read,
-    pub fence: fence::Read,
-    pub joins: seed::Joins,
+    pub force: force::ForceAnswers,
+    pub sizes: safety_copy::DataSizes,
+    pub fence: fence::FenceAnswers,
+    pub joins: seed::JoinLists,
     pub unhealthy: Option<NeedsItsVote>,
     pub left: Option<Vec<snapshot::Left>>,
     /// The reasons against a stop of the servers.
@@ -49,7 +51,7 @@ pub(super) fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
         Way::Restore => {
             vec![
                 CannotRestore::ALL,
-                Stranger::ALL,
+                StrangerMayJoin::ALL,
                 CannotRun::ALL,
                 Unplaced::ALL,
                 Partition::ALL,
@@ -71,7 +73,7 @@ pub(super) fn plan(
     way: Option<Way>,
     params: &Params,
     context: &InspectionContext,
-    earlier: &Earlier,
+    earlier: &EarlierInspection,
 ) -> Inspection<Nomad> {
     let mut found = Cluster { region: region.clone(), ..Cluster::default() };
     let mut refuse = Refusals::default();
@@ -118,7 +120,7 @@ pub(super) fn plan(
         }
         Some(Way::Force) => {
             plan.reads_peers(own.without(&params.force.lost), &own);
-            let asked = Force {
+            let asked = ForcedQuorum {
                 product: &PRODUCT,
                 servers: all,
                 advice,
@@ -145,7 +147,7 @@ pub(super) fn plan(
             let mut with_data = HostSet::new();
             if let Some(leader) = leading {
                 plan.targets.awaited = advice.are.with_leader.clone();
-                plan.targets.restore = seed::Targets::through(leader, advice.are.with_leader.clone());
+                plan.targets.restore = seed::RestoreTargets::through(leader, advice.are.with_leader.clone());
             } else {
                 with_data = plan.restore();
                 plan.refuse.append(&answers.joins.refusals);
@@ -170,8 +172,12 @@ pub(super) fn plan(
         refusals.append(&answers.next_start.among(&targets.awaited));
     }
     let restarted = targets.awaited.only_if(matches!(way, Some(Way::Readdress | Way::Force)));
-    let work =
-        safety_copy::Work { product: &PRODUCT, params: &params.force.copy, restarted: &restarted, run: &context.run };
+    let work = safety_copy::RoomNeeds {
+        product: &PRODUCT,
+        params: &params.force.copy,
+        restarted: &restarted,
+        run: &context.run,
+    };
     found.safety_copies = answers.sizes.plan(all, &work, &targets.force.to_back_up, &mut refusals);
     found.forced.kib = answers.sizes.kib(targets.force.newest.as_ref());
     found.client = outputs::client(all.named(targets.guide.as_ref()));

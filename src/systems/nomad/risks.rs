@@ -9,13 +9,13 @@ use crate::host::{InspectedHost, ScriptOutput};
 use crate::raft::compare::digest;
 use crate::raft::restart;
 use crate::refusal::Refusals;
-use crate::risks::backups::Places;
-use crate::risks::certificates::TlsFiles;
-use crate::risks::cluster::{self, Compared, VERSION};
+use crate::risks::backups::BackupPlaces;
+use crate::risks::certificates::CertificateFiles;
+use crate::risks::cluster::{self, SharedSetting, VERSION};
 use crate::risks::server::SECONDS;
-use crate::risks::{self, Risks, next_start};
+use crate::risks::{self, RiskFindings, next_start};
 use crate::system::InspectionRequest;
-use crate::validator::{Command, Flag, Validator};
+use crate::validator::{SettingsValidator, StartFlag, ValidatorCommand};
 
 /// The version of its program. Its API tells that of the process only with a token.
 pub(super) async fn version(host: &InspectedHost<'_>, it: &Server) -> Option<String> {
@@ -24,44 +24,45 @@ pub(super) async fn version(host: &InspectedHost<'_>, it: &Server) -> Option<Str
     Some(said.strip_prefix("Nomad v")?.split_whitespace().next()?.to_owned())
 }
 
-fn validator(Details { settings, config, .. }: &Details) -> Option<Validator> {
+fn validator(Details { settings, config, .. }: &Details) -> Option<SettingsValidator> {
     let flags = [
-        Flag {
+        StartFlag {
             key: "data_dir",
             value: config.data_dir.clone().map(Into::into),
             errors: &[r#"Must specify "data_dir""#],
         },
-        Flag {
+        StartFlag {
             key: "server.enabled",
             value: config.server.filter(|is_on| *is_on).map(Into::into),
             errors: &["Must specify either server", "requires server mode"],
         },
     ];
-    let command = Command { subcommand: &["config", "validate"], rejects: "Error loading", format_option: None };
-    Validator::of(settings, &command, &flags)
+    let command =
+        ValidatorCommand { subcommand: &["config", "validate"], rejects: "Error loading", format_option: None };
+    SettingsValidator::of(settings, &command, &flags)
 }
 
 /// A server, as far as its next start depends on it.
-fn startable<'a>(host: &InspectedHost<'a>, it: &Server) -> risks::Server<'a> {
+fn startable<'a>(host: &InspectedHost<'a>, it: &Server) -> risks::RiskSubject<'a> {
     let Details { settings, config, .. } = &it.own;
     let has_tls = is_on(&config.https_on) || is_on(&config.tls_rpc_on);
-    risks::Server {
-        tls: Vec::from_iter(has_tls.then(|| TlsFiles::of([&config.cert, &config.key, &config.ca]))),
+    risks::RiskSubject {
+        tls: Vec::from_iter(has_tls.then(|| CertificateFiles::of([&config.cert, &config.key, &config.ca]))),
         validator: validator(&it.own),
-        ..risks::Server::new(host, settings)
+        ..risks::RiskSubject::new(host, settings)
     }
 }
 
-async fn describe<'a>(host: &InspectedHost<'a>, it: &Server) -> risks::Server<'a> {
+async fn describe<'a>(host: &InspectedHost<'a>, it: &Server) -> risks::RiskSubject<'a> {
     let Details { config, acls, bootstraps, .. } = &it.own;
     let compared = [
-        version(host, it).await.map(|version| Compared::next(VERSION, version)),
-        Some(Compared::next("acl.enabled", acls.to_string())),
-        Some(Compared::next("tls.rpc", is_on(&config.tls_rpc_on).to_string())),
-        config.encrypt.as_deref().map(|key| Compared::next("The digest of encrypt", digest(Some(key)))),
-        config.expect.as_ref().filter(|_| !bootstraps).map(|count| Compared::next("bootstrap_expect", count)),
+        version(host, it).await.map(|version| SharedSetting::next(VERSION, version)),
+        Some(SharedSetting::next("acl.enabled", acls.to_string())),
+        Some(SharedSetting::next("tls.rpc", is_on(&config.tls_rpc_on).to_string())),
+        config.encrypt.as_deref().map(|key| SharedSetting::next("The digest of encrypt", digest(Some(key)))),
+        config.expect.as_ref().filter(|_| !bootstraps).map(|count| SharedSetting::next("bootstrap_expect", count)),
     ];
-    risks::Server {
+    risks::RiskSubject {
         data: Some((it.data_dir.clone(), it.volume.clone())),
         copies: it.profile.copies.clone(),
         compared: compared.into_iter().flatten().collect(),
@@ -81,11 +82,11 @@ pub(super) async fn can_stop(request: &InspectionRequest<'_, Nomad>, all: &Serve
     next_start::refusals(meant.map(|((host, _), it)| startable(host, it)).collect()).await
 }
 
-pub(super) async fn read(request: &InspectionRequest<'_, Nomad>, all: &Servers) -> Risks {
+pub(super) async fn read(request: &InspectionRequest<'_, Nomad>, all: &Servers) -> RiskFindings {
     let is_own = |it: &Server| !it.own.is_client && it.own.other_region.is_none();
     let own: Vec<_> = request.hosts.iter().zip(all.iter()).filter(|(_, it)| is_own(it)).collect();
     let servers = join_all(own.iter().map(|((host, _), it)| describe(host, it)).collect::<Vec<_>>()).await;
-    let mut risks = risks::read(&servers, &Places::of(request, Some(PRODUCT.restore))).await;
+    let mut risks = risks::read(&servers, &BackupPlaces::of(request, Some(PRODUCT.restore))).await;
     cluster::bootstrap(&servers, &own.iter().map(|(_, it)| it.own.bootstraps).collect::<Vec<_>>(), &mut risks);
     cluster::voters(&own.iter().map(|(_, it)| &it.reading).collect::<Vec<_>>(), &mut risks);
     risks

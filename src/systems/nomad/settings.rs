@@ -7,11 +7,11 @@ use crate::address::{ip, place};
 use crate::examine;
 use crate::fact::CertificateIn;
 use crate::host::{InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput};
-use crate::raft::compare::{Profile, digest};
+use crate::raft::compare::{ServerProfile, digest};
 use crate::raft::read;
 use crate::settings::SettingSources;
 use crate::text::distinct;
-use crate::tls::Name;
+use crate::tls::CertificateName;
 use refloat_base::address::HostPort;
 use refloat_facts::LogState;
 use refloat_facts::launch::Launch;
@@ -116,8 +116,8 @@ async fn read_own(host: &InspectedHost<'_>, vars: &Vars) -> Server {
     if it.own.is_server && is_whole {
         let [ca, cert] = [&ca, &cert].map(|file| file.clone().filter(|_| is_on(&config.tls_rpc_on)));
         let keyring = Some((format!("{}/serf.keyring", it.data_dir), digest(config.encrypt.as_deref())));
-        let name = name.clone().map_or(Name::Any, Name::Required);
-        it.profile = Profile { listens: config.rpc.clone(), keyring, cert, ca, name, ..Profile::default() };
+        let name = name.clone().map_or(CertificateName::Any, CertificateName::Required);
+        it.profile = ServerProfile { listens: config.rpc.clone(), keyring, cert, ca, name, ..ServerProfile::default() };
     }
     if it.own.is_server {
         // settings that were read in part may lack the region

@@ -8,7 +8,7 @@ use crate::host::{HostAnswer, InspectedHost, ReadOnlyScript, ScriptOutput, ask_i
 use crate::nomad::outputs::Restore;
 use crate::nomad::refusals::CannotRestore;
 use crate::nomad::words::NomadRestore;
-use crate::raft::seed::{Joins, Seed};
+use crate::raft::seed::{JoinLists, RestoreSeed};
 use crate::raft::snapshot::SnapshotMeta;
 use crate::system::InspectionContext;
 use refloat_quorum::{Advice, HostSet};
@@ -89,7 +89,7 @@ pub(super) fn judge(
     plan: &mut Plan<'_>,
     with_data: &HostSet,
     left: &[Left],
-    joins: &Joins,
+    joins: &JoinLists,
     context: &InspectionContext,
 ) -> Restore {
     let Plan { all, params: Params { snapshot, saved, token, without_keys, .. }, advice, targets, refuse } = plan;
@@ -134,7 +134,8 @@ pub(super) fn judge(
     targets.scout = targets.restore.emptied.without(targets.guide.as_slice()).first().cloned();
     let founder = all.named(targets.guide.as_ref()).filter(|it| it.is_in(&targets.restore.emptied));
     targets.founder = founder.map(|it| it.name.clone());
-    let seed = founder.map(|it| Seed::of(it.id.as_deref(), &it.rpc_address, 3, joins, context)).unwrap_or_default();
+    let seed =
+        founder.map(|it| RestoreSeed::of(it.id.as_deref(), &it.rpc_address, 3, joins, context)).unwrap_or_default();
     let warnings = seed.left_out.clone() + &warnings.iter().map(NomadRestore::line).collect::<Vec<_>>().join("\n");
     Restore { index, saved_at: saved.meta.saved_at().unwrap_or(0), keys_lost, warnings, seed }
 }

@@ -5,10 +5,10 @@ use futures_util::future::join_all;
 use super::Nomad;
 use super::model::{Details, Params, Server, Way};
 use crate::cause::Cause;
-use crate::examine::{self, Api, Ending, Observed, Subject};
+use crate::examine::{self, ApiState, ExaminedServer, ExitMeaning, ProductObservations};
 use crate::host::{HttpAnswer, InspectedHost, NoAnswer, ServiceActivity, ask_if};
-use crate::raft::Status;
-use crate::raft::read::{self, Stats};
+use crate::raft::ApiStatus;
+use crate::raft::read::{self, RaftStats};
 use crate::raft::sequence::RaftProduct;
 use crate::text::mentions;
 use refloat_facts::LogState;
@@ -19,18 +19,18 @@ use refloat_quorum::{HostSet, ProcessState, ServerRole, ServingState, TriedPorts
 pub(super) const INFO: &str = r#"timeout 15 "$PROGRAM" agent-info"#;
 
 /// The meaning of an error with which Nomad has ended.
-fn ending(error: &str, it: &Server) -> Ending {
+fn ending(error: &str, it: &Server) -> ExitMeaning {
     let folder = error.split_once("mkdir ").and_then(|(_, rest)| rest.split(':').next());
     let is_mounted = it.has_data == Some(true) && folder.is_some_and(|top| it.raft_dir.starts_with(&format!("{top}/")));
     match error {
-        _ if is_mounted || error.contains("peers.json") => Ending::ReadAnew,
-        _ if it.has_data == Some(false) && !it.own.torn.is_empty() => Ending::ReadAnew,
+        _ if is_mounted || error.contains("peers.json") => ExitMeaning::ReadAnew,
+        _ if it.has_data == Some(false) && !it.own.torn.is_empty() => ExitMeaning::ReadAnew,
         // raft.db has no checksums, so only Nomad finds a changed byte
         _ if read::is_bad_page(error) || mentions(error, &["failed to decode request", "failed to get log"]) => {
-            Ending::Damage
+            ExitMeaning::Damage
         }
-        _ if !it.running && error.to_lowercase().contains("start raft") => Ending::Storage,
-        _ => Ending::Other,
+        _ if !it.running && error.to_lowercase().contains("start raft") => ExitMeaning::Storage,
+        _ => ExitMeaning::Other,
     }
 }
 
@@ -80,7 +80,7 @@ impl RaftProduct for Nomad {
     type Details = Details;
     type Depth = Option<Way>;
 
-    async fn status(host: &InspectedHost<'_>, it: &mut Server) -> Status {
+    async fn status(host: &InspectedHost<'_>, it: &mut Server) -> ApiStatus {
         read_service(host, it).await;
         // a server that was restarted without a leader may know no token, and then tells only this
         let ping = ask_if(it.running, host.within(5).get("nomad", "/v1/status/leader?stale")).await;
@@ -88,15 +88,15 @@ impl RaftProduct for Nomad {
             it.profile.trouble.note(answer);
         }
         let is_mute = matches!(ping, None | Some(Err(NoAnswer::Unknown(_))));
-        let stats = ask_if(!is_mute, Stats::ask(host, INFO)).await.and_then(Result::ok);
+        let stats = ask_if(!is_mute, RaftStats::ask(host, INFO)).await.and_then(Result::ok);
         let told = stats.as_ref().map(|it| Ok(it.leader.clone())).or(ping.map(|it| it.and_then(HttpAnswer::json)));
         let leader =
             told.and_then(|told| told.inspect_err(|why| it.unknowns.push(format!("its API is mute: {why}"))).ok());
-        Status { api: if leader.is_some() { Api::Answers } else { Api::Silent }, stats, leader }
+        ApiStatus { api: if leader.is_some() { ApiState::Answers } else { ApiState::Silent }, stats, leader }
     }
 
-    fn subject(it: &Server) -> Subject {
-        Subject {
+    fn subject(it: &Server) -> ExaminedServer {
+        ExaminedServer {
             store: it.data_dir.clone(),
             pid: it.pid.filter(|_| it.running && it.own.other_region.is_none()),
             ..it.subject()
@@ -127,12 +127,13 @@ impl RaftProduct for Nomad {
         }
     }
 
-    fn observe(it: &Server, all: &[Server], usual: Observed) -> Observed {
+    fn observe(it: &Server, all: &[Server], usual: ProductObservations) -> ProductObservations {
         let is_missing = it.own.in_charge.is_none() && !(it.own.is_server && it.has_service);
         let missing = is_missing.then(|| (Cause::NOT_INSTALLED, "no service runs a Nomad server".to_owned()));
         let setup =
             it.settings_error.clone().filter(|_| !it.own.is_server).map(|why| (Cause::SETTINGS, why)).or(missing);
-        let mut observed = Observed { ending: ending(it.signs.failure().unwrap_or_default(), it), setup, ..usual };
+        let mut observed =
+            ProductObservations { ending: ending(it.signs.failure().unwrap_or_default(), it), setup, ..usual };
         if it.own.bootstraps
             && all.len() > 1
             && examine::examine(&Self::subject(it), &it.signs, &observed).copy != LogState::Read

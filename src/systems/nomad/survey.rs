@@ -7,13 +7,13 @@ use crate::findings::Findings;
 use crate::nomad::causes::Found;
 use crate::nomad::outputs::{self, Cluster, More, Survey};
 use crate::proposal;
-use crate::proposal::Proposal;
-use crate::raft::broken::Repair;
-use crate::raft::causes::Causes;
-use crate::raft::earlier::Earlier;
-use crate::raft::evidence::Raft;
+use crate::proposal::SurveyProposal;
+use crate::raft::broken::BrokenFileRepair;
+use crate::raft::causes::RaftFindings;
+use crate::raft::earlier::EarlierInspection;
+use crate::raft::evidence::RaftEvidence;
 use crate::raft::force::is_outsider;
-use crate::raft::given_up::Fences;
+use crate::raft::given_up::FencesOutput;
 use crate::raft::summaries;
 use crate::raft::{causes, force, kept, restart, those};
 use crate::system::InspectionContext;
@@ -62,7 +62,7 @@ pub(super) fn judge(
     let mut input = self::cluster(all);
     let mut found = all.stability();
     workload::findings(all, &mut found);
-    let fences = Fences::of(all);
+    let fences = FencesOutput::of(all);
     fences.findings(&PRODUCT, all, &mut found);
     kept::findings(&PRODUCT, all, &mut found);
     input.concerns.extend(found.concerns());
@@ -71,7 +71,8 @@ pub(super) fn judge(
     let advice = &cluster.advice;
     let mut found = findings(all, advice, params.token.is_some(), found);
     let to_restart = restart::due(&PRODUCT, all, advice, &found);
-    let survey = Survey { repair: Repair::of(all, &HostSet::new(), input), to_restart, fences, ..sort(all, advice) };
+    let survey =
+        Survey { repair: BrokenFileRepair::of(all, &HostSet::new(), input), to_restart, fences, ..sort(all, advice) };
     cluster.ways =
         proposal::judge(&proposals(all, advice, &survey), advice.state, &all.reachable(), &mut found, |it| {
             let mut servers = all.limited_to(it.servers.as_ref());
@@ -79,7 +80,8 @@ pub(super) fn judge(
                 servers.iter_mut().for_each(|server| super::trust_start(server, &it.params));
             }
             let read = Read { servers, region: region.clone(), answers: plan::Answers::default() };
-            let refusals = |way| plan::plan(&read, Some(way), &it.params, context, &Earlier::default()).refusals;
+            let refusals =
+                |way| plan::plan(&read, Some(way), &it.params, context, &EarlierInspection::default()).refusals;
             match refusals(it.way) {
                 // the start follows at once unless some copies must be asked
                 none if none.is_empty() && it.way == Way::Ask && advice.ask.hosts.is_empty() => refusals(Way::Start),
@@ -107,8 +109,8 @@ fn waits_for_vault(it: &Server) -> bool {
 }
 
 fn findings(all: &Servers, advice: &Advice, has_token: bool, so_far: Findings) -> Findings {
-    let mut causes = Causes::new(&PRODUCT, all, advice, so_far);
-    causes.keep_away(&Fences::of(all));
+    let mut causes = RaftFindings::new(&PRODUCT, all, advice, so_far);
+    causes.keep_away(&FencesOutput::of(all));
     let own = all.names().without(&advice.are.outsiders);
     if let Some(cut) = all.named(advice.are.partitioned.first()) {
         let [rpc, gossip] = [&cut.rpc_address, &cut.own.serf_address].map(|at| HostPort::split(at).port.to_owned());
@@ -126,7 +128,7 @@ fn findings(all: &Servers, advice: &Advice, has_token: bool, so_far: Findings) -
         }
     }
     causes.remark(Found::NeedsService);
-    causes.add_for_rest(Raft::DataDiffers { snapshot: "nomad operator snapshot" });
+    causes.add_for_rest(RaftEvidence::DataDiffers { snapshot: "nomad operator snapshot" });
     causes.add_for_rest(Found::NotInstalled);
     causes.add_for_rest(Found::Bootstraps);
 
@@ -182,39 +184,45 @@ fn sort(all: &Servers, advice: &Advice) -> Survey {
     }
 }
 
-fn proposals(all: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposal<Way, Params>> {
+fn proposals(all: &Servers, advice: &Advice, survey: &Survey) -> Vec<SurveyProposal<Way, Params>> {
     let Survey { to_start, returning, gone, .. } = survey;
     let Advice { replace, remove, .. } = advice;
     let params = |named: &HostSet, force| Params { named: named.clone(), force, ..Params::default() };
     let mild = |name, runbook, way, named: &HostSet, discard| {
-        Proposal::new(name, runbook, way, params(named, force::Params::discarding(discard))).when(!named.is_empty())
+        SurveyProposal::new(name, runbook, way, params(named, force::ForceParams::discarding(discard)))
+            .when(!named.is_empty())
     };
-    let removal = params(&remove.hosts, force::Params { unlisted: gone.clone(), ..force::Params::default() });
-    let forced = params(&HostSet::new(), force::Params::advised(all, advice));
-    let restore = params(&HostSet::new(), force::Params::discarding(!advice.are.damaged.is_empty()));
-    let returned = force::Params { lost: survey.fences.due.clone(), ..force::Params::default() };
+    let removal = params(&remove.hosts, force::ForceParams { unlisted: gone.clone(), ..force::ForceParams::default() });
+    let forced = params(&HostSet::new(), force::ForceParams::advised(all, advice));
+    let restore = params(&HostSet::new(), force::ForceParams::discarding(!advice.are.damaged.is_empty()));
+    let returned = force::ForceParams { lost: survey.fences.due.clone(), ..force::ForceParams::default() };
     vec![
-        Proposal::new("fence", "nomad/fence-returned", Way::Returned, Params { force: returned, ..Params::default() })
-            .when(survey.fences.can_begin(all, advice)),
+        SurveyProposal::new(
+            "fence",
+            "nomad/fence-returned",
+            Way::Returned,
+            Params { force: returned, ..Params::default() },
+        )
+        .when(survey.fences.can_begin(all, advice)),
         mild("start", PRODUCT.start.0, Way::Ask, to_start, false),
         mild("set_aside", PRODUCT.start.0, Way::Ask, &survey.repair.hosts, false),
-        Proposal::new(
+        SurveyProposal::new(
             "restart",
             "nomad/rolling-restart",
             Way::Restart,
             Params { only: survey.to_restart.clone(), ..Params::default() },
         )
         .when(!survey.to_restart.is_empty()),
-        Proposal::new("readdress", "nomad/new-address", Way::Readdress, Params::default()).when(survey.misplaced),
+        SurveyProposal::new("readdress", "nomad/new-address", Way::Readdress, Params::default()).when(survey.misplaced),
         mild("rejoin", PRODUCT.rejoin, Way::Rejoin, returning, false),
         mild("replace", PRODUCT.rejoin, Way::Rejoin, &replace.hosts, true),
-        Proposal::new("remove", "nomad/remove-servers", Way::Remove, removal)
+        SurveyProposal::new("remove", "nomad/remove-servers", Way::Remove, removal)
             .when(advice.leads && !remove.hosts.union(gone).is_empty()),
-        Proposal::new("force", PRODUCT.force, Way::Force, forced)
+        SurveyProposal::new("force", PRODUCT.force, Way::Force, forced)
             .among(survey.voting.clone())
             .when(!advice.force.hosts.is_empty())
             .last_resort(),
-        Proposal::new("restore", PRODUCT.restore, Way::Restore, restore)
+        SurveyProposal::new("restore", PRODUCT.restore, Way::Restore, restore)
             .when(!advice.restore.hosts.is_empty() && all.unequal_expectations().is_empty())
             .last_resort(),
     ]

@@ -243,7 +243,7 @@ impl Plan<'_> {
         let with_data = those(all, |it| has_copy(it) || it.is_in(&are.damaged));
         self.targets.awaited = own.clone().map(|it| it.reading.name.clone()).collect();
         let is_led = params.beside_leader && !are.with_leader.is_empty();
-        self.targets.restore = seed::Targets::emptying(self.targets.awaited.clone(), is_led);
+        self.targets.restore = seed::RestoreTargets::emptying(self.targets.awaited.clone(), is_led);
         self.targets.restore.leaderless = self.targets.restore.leaderless.without(&self.in_state(ProcessState::Hung));
         self.refuse.on(&are.silent, CannotRestore::Silent);
         self.refuse.on(self.advice.cause(Cause::UNLISTED), CannotRestore::Unlisted);

@@ -9,7 +9,7 @@ use super::model::{Server, Servers};
 use crate::findings::Findings;
 use crate::host::{HostAnswer, InspectedHost, ask_if};
 use crate::nomad::causes::Work;
-use crate::words::Checked;
+use crate::words::CheckedParts;
 use refloat_quorum::ServingState;
 
 /// The most jobs that are read.
@@ -143,10 +143,10 @@ pub(super) fn findings(servers: &[Server], found: &mut Findings) {
     }
 }
 
-pub(super) fn checked(servers: &Servers) -> Checked {
+pub(super) fn checked(servers: &Servers) -> CheckedParts {
     let it = told(servers).map(|(_, it)| it);
     let is_cut = it.is_some_and(|it| !it.is_whole);
-    Checked::of([
+    CheckedParts::of([
         ("reads", true),
         ("clients", it.is_some()),
         (if is_cut { "some jobs" } else { "jobs" }, it.is_some() && !is_cut),

@@ -6,9 +6,9 @@ use serde::Deserialize;
 
 use super::model::{Role, Server, Vars};
 use crate::host::InspectedHost;
-use crate::keep_away::{self as words, Until};
+use crate::keep_away::{self as words, BlockUntil};
 use crate::postgres::refusals::NotGivenUp;
-use crate::raft::given_up::{Fences, read_note};
+use crate::raft::given_up::{FencesOutput, read_note};
 use crate::refusal::Refusals;
 use refloat_base::ids::RunId;
 use refloat_quorum::HostSet;
@@ -35,26 +35,28 @@ pub(super) async fn read(hosts: &[(InspectedHost<'_>, Vars)], servers: &mut [Ser
 }
 
 /// A note counts if its server has the newest timeline, and has left the noted one last.
-pub(super) fn fences(servers: &[Server]) -> Fences {
+pub(super) fn fences(servers: &[Server]) -> FencesOutput {
     let Some(new) = servers.iter().filter(|it| is_writer(it)).max_by_key(|it| it.timeline) else {
-        return Fences::default();
+        return FencesOutput::default();
     };
     let is_connected = |it: &Server| it.addresses.iter().any(|at| new.downstream.contains(at));
     let silent: Vec<&Server> = servers.iter().filter(|it| !it.reachable && !is_connected(it)).collect();
     // Patroni fails over without a note
     if new.patroni.is_some() && new.timeline > 1 {
-        return Fences { keep_away: keep_away(&silent, new, Until::Saved), ..Fences::default() };
+        return FencesOutput { keep_away: keep_away(&silent, new, BlockUntil::Saved), ..FencesOutput::default() };
     }
     let left = new.forks.iter().map(|fork| fork.timeline).max();
-    let Some(note) = new.note.as_ref().filter(|note| Some(note.timeline) == left) else { return Fences::default() };
+    let Some(note) = new.note.as_ref().filter(|note| Some(note.timeline) == left) else {
+        return FencesOutput::default();
+    };
     let such = |holds: &dyn Fn(&Server) -> bool| -> HostSet {
         servers.iter().filter(|it| it.system == new.system && holds(it)).map(|it| it.name.clone()).collect()
     };
     let was_away = |it: &Server| note.away.as_ref().is_none_or(|all| it.addresses.iter().any(|at| all.contains(at)));
     let away: Vec<&Server> = silent.into_iter().filter(|it| was_away(it)).collect();
-    Fences {
+    FencesOutput {
         // the note stays after the fence
-        keep_away: keep_away(&away, new, Until::Fenced)
+        keep_away: keep_away(&away, new, BlockUntil::Fenced)
             .map(|sentence| sentence + " A server that has rejoined since the failover needs none of this."),
         away: away.iter().map(|it| &it.name).collect(),
         fenced: such(&|it| it.role == Role::Fenced),
@@ -66,7 +68,7 @@ pub(super) fn fences(servers: &[Server]) -> Fences {
 }
 
 /// The sentence on how to keep the `lost` servers away from the new primary.
-pub(super) fn keep_away(lost: &[&Server], new: &Server, until: Until) -> Option<String> {
+pub(super) fn keep_away(lost: &[&Server], new: &Server, until: BlockUntil) -> Option<String> {
     let names: Vec<String> = lost.iter().map(|it| it.name.clone()).collect();
     let ports: Vec<String> = lost.iter().chain([&new]).map(|it| it.port.to_string()).collect();
     words::keep_away(&names, std::slice::from_ref(&new.name), ports.iter().map(String::as_str), until)

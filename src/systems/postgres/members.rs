@@ -4,14 +4,14 @@ use super::advice::roll::{means, unmatched};
 use super::advice::set::Set;
 use super::model::{Hint, Role, Server, Source};
 use crate::address::ip;
-use crate::members::{Entry, Member, Seen};
+use crate::members::{KnownMember, MembersEntry, RunningService};
 use crate::postgres::outputs::Members;
 use crate::postgres::words;
 
-fn member(hint: &Hint) -> Option<Member> {
+fn member(hint: &Hint) -> Option<KnownMember> {
     let name = hint.addresses.iter().find(|name| ip(name).is_none());
     let address = hint.addresses.iter().find(|name| hint.source > Source::Patroni && ip(name).is_some());
-    Some(Member { id: None, name: name.cloned(), address: address.or(hint.addresses.first())?.clone() })
+    Some(KnownMember { id: None, name: name.cloned(), address: address.or(hint.addresses.first())?.clone() })
 }
 
 /// The hints of these servers at hosts that have not been asked, and do not stream.
@@ -21,7 +21,7 @@ fn open<'a>(all: &Set<'_>, of: &Set<'a>) -> Vec<&'a Hint> {
     hints
 }
 
-fn entry(it: &Server, all: &Set<'_>) -> Entry {
+fn entry(it: &Server, all: &Set<'_>) -> MembersEntry {
     let is_kin = |other: &Server| other.present && (other.system == it.system || other.system.is_empty());
     // a host refutes a hint by having no server, and a weak one also by having another cluster
     let confirms = |hint: &Hint, other: &Server| {
@@ -32,7 +32,7 @@ fn entry(it: &Server, all: &Set<'_>) -> Entry {
             || all.any(|other| other.name != it.name && means(hint, other) && confirms(hint, other))
     };
     let named = |hint: &Hint| match all.that(|other| hint.source > Source::Patroni && means(hint, other)).0.first() {
-        Some(other) => Some(Member { address: other.name.clone(), ..Member::default() }),
+        Some(other) => Some(KnownMember { address: other.name.clone(), ..KnownMember::default() }),
         None => member(hint),
     };
     let mut members: Vec<&Hint> = it.hints.iter().filter(is_member).collect();
@@ -40,24 +40,25 @@ fn entry(it: &Server, all: &Set<'_>) -> Entry {
     let is_new = |(at, hint): &(usize, &&Hint)| {
         !all.any(|other| means(hint, other) && members[..*at].iter().any(|earlier| means(earlier, other)))
     };
-    let members: Vec<Member> = members.iter().enumerate().filter(is_new).filter_map(|(_, hint)| named(hint)).collect();
+    let members: Vec<KnownMember> =
+        members.iter().enumerate().filter(is_new).filter_map(|(_, hint)| named(hint)).collect();
     let open = open(all, &all.that(is_kin));
     // a standby knows no siblings
     let tells = it.role == Role::Primary && (it.answers || it.hints.iter().any(|hint| hint.source == Source::Sender));
     let is_alone = it.lets_replicate && members.is_empty() && all.that(is_kin).0.len() == 1;
-    Entry {
+    MembersEntry {
         host: it.name.clone(),
         machine: it.machine.clone(),
         addresses: it.addresses.clone(),
         members,
         hints: open.iter().filter_map(|hint| member(hint)).collect(),
         partial: !tells || is_alone || !open.is_empty(),
-        service: (it.running && it.manager.is_empty()).then(|| Seen {
+        service: (it.running && it.manager.is_empty()).then(|| RunningService {
             name: it.unit.clone(),
             program: it.bin.as_ref().map(|folder| format!("{folder}/postgres")),
             data: Some(it.data.clone()),
         }),
-        ..Entry::default()
+        ..MembersEntry::default()
     }
 }
 

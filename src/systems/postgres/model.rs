@@ -261,7 +261,7 @@ pub struct Server {
     pub disabled: bool,
 
     #[serde(skip)]
-    pub traits: crate::peer_comparison::Traits,
+    pub traits: crate::peer_comparison::ServerTraits,
     pub running: bool,
     pub answers: bool,
     pub up_since: String,     // in UTC, if it answers
@@ -347,7 +347,7 @@ pub struct Server {
     pub note: Option<super::given_up::Note>, // of the failover that has promoted it
 
     #[serde(skip)]
-    pub copies: Option<crate::host::HostAnswer<crate::copies::Listing>>, // those that runs have kept on its host
+    pub copies: Option<crate::host::HostAnswer<crate::copies::CopyListing>>, // those that runs have kept on its host
 
     // only its risks need these
     #[serde(skip)]

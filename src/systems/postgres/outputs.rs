@@ -5,14 +5,14 @@ use serde_json::{Value as Json, json};
 
 use crate::cause::Cause;
 use crate::findings::Findings;
-use crate::outputs::Messages;
+use crate::outputs::CauseMessages;
 use crate::postgres::advice::Advice;
 use crate::postgres::advice::view::View;
 use crate::postgres::model::{Blocker, Server, WayBack};
 use crate::postgres::survey;
 use crate::postgres::words;
-use crate::proposal::Ways;
-use crate::raft::given_up::Fences;
+use crate::proposal::JudgedProposals;
+use crate::raft::given_up::FencesOutput;
 use crate::refusal::Refusals;
 use refloat_quorum::{HostSet, QuorumHealth};
 
@@ -71,7 +71,7 @@ const CAUSES: &[Cause] = &[
 pub struct Cluster {
     pub summary: String,
     pub survey: Option<Survey>,
-    pub ways: Ways,
+    pub ways: JudgedProposals,
     pub members: Option<Members>,
     pub in_charge: bool,    // no other program is, and the servers can be read
     pub needless: Refusals, // why the way does not fit the outage
@@ -124,7 +124,7 @@ pub struct Failover {
 /// The outputs of `postgres/members`.
 #[derive(Default, Serialize)]
 pub struct Members {
-    pub servers: Vec<crate::members::Entry>,
+    pub servers: Vec<crate::members::MembersEntry>,
     pub without: HostSet,
     pub caveat: Option<String>,
 }
@@ -137,7 +137,7 @@ pub struct Survey {
     pub serves: bool,
     pub summary: String,
     pub hosts: Vec<Json>,
-    pub causes: Messages,
+    pub causes: CauseMessages,
     pub primary: Option<String>,
     pub waits_for: Vec<String>,
     pub to_start: HostSet,
@@ -156,7 +156,7 @@ pub struct Survey {
     pub to_restart: HostSet,
     /// The process that holds others up.
     pub blocker: Option<u32>,
-    pub fences: Fences,
+    pub fences: FencesOutput,
 }
 
 impl Serialize for WayBack {
@@ -183,8 +183,8 @@ fn row(view: &View<'_>, it: &Server) -> Json {
 }
 
 impl Survey {
-    pub fn of(view: &View<'_>, advice: &Advice<'_>, found: &Findings, fences: Fences) -> Self {
-        let mut causes = Messages::of(found, &[CAUSES], super::causes::DECLARED);
+    pub fn of(view: &View<'_>, advice: &Advice<'_>, found: &Findings, fences: FencesOutput) -> Self {
+        let mut causes = CauseMessages::of(found, &[CAUSES], super::causes::DECLARED);
         if view.managed.any(|it| it.patroni.is_some()) {
             causes.0.values_mut().for_each(|text| *text = words::through_patroni(text));
         }

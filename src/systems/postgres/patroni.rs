@@ -10,7 +10,7 @@ use crate::postgres::causes::Found;
 use crate::postgres::outputs::{Cluster, Patronized};
 use crate::postgres::refusals::{CannotChange, CannotDrive, CannotFailOver, CannotRejoin, CannotStart, NoPatroni};
 use crate::postgres::words;
-use crate::proposal::Proposal;
+use crate::proposal::SurveyProposal;
 use crate::refusal::Refusals;
 use refloat_quorum::HostSet;
 
@@ -90,7 +90,7 @@ impl<'a> Sorted<'a> {
         }
     }
 
-    pub fn proposals(&self, view: &View<'_>, advice: &Advice<'_>) -> Vec<Proposal<Way, Params>> {
+    pub fn proposals(&self, view: &View<'_>, advice: &Advice<'_>) -> Vec<SurveyProposal<Way, Params>> {
         let rejoin = Params { server: HostSet::of(self.to_rebuild.first_name()), ..Params::default() };
         let failover =
             Params { primary: advice.failed.names(), discard_data: view.damaged.some(), ..Params::default() };
@@ -99,11 +99,11 @@ impl<'a> Sorted<'a> {
         // between two histories, a person chooses
         let takes_sides = !view.head.one().running && view.rivals.some();
         vec![
-            Proposal::new("patroni_start", "postgres/patroni-start", Way::PatroniStart, Params::default())
+            SurveyProposal::new("patroni_start", "postgres/patroni-start", Way::PatroniStart, Params::default())
                 .when(has_store && self.to_start.some() && !takes_sides),
-            Proposal::new("patroni_rejoin", "postgres/patroni-rejoin", Way::PatroniRejoin, rejoin)
+            SurveyProposal::new("patroni_rejoin", "postgres/patroni-rejoin", Way::PatroniRejoin, rejoin)
                 .when(has_store && self.to_rebuild.some()),
-            Proposal::new("patroni_failover", "postgres/patroni-failover", Way::PatroniFailover, failover)
+            SurveyProposal::new("patroni_failover", "postgres/patroni-failover", Way::PatroniFailover, failover)
                 .when(has_store && is_stuck)
                 .last_resort(),
         ]

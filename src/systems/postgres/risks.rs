@@ -7,76 +7,82 @@ use super::model::{Role, Server, Way};
 use super::read::ask::{Lines, RISKS, ask};
 use super::read::server::LIMITS;
 use crate::host::InspectedHost;
-use crate::risks::backups::Places;
-use crate::risks::certificates::TlsFiles;
-use crate::risks::cluster::{Compared, VERSION};
+use crate::risks::backups::BackupPlaces;
+use crate::risks::certificates::CertificateFiles;
+use crate::risks::cluster::{SharedSetting, VERSION};
 use crate::risks::server::SECONDS;
-use crate::risks::words::{Found, Unchecked};
-use crate::risks::{self, Code, Risks, next_start};
+use crate::risks::words::{RiskEvidence, UnjudgedReason};
+use crate::risks::{self, RiskCode, RiskFindings, next_start};
 use crate::system::InspectionRequest;
 use refloat_facts::settings::FoundSettings;
 
 /// A slot that holds less may only wait for a reader that restarts.
 const MUCH_WAL: u64 = 100 << 20;
 
-type Said = Result<Lines, Unchecked>;
+type Said = Result<Lines, UnjudgedReason>;
 
 async fn said(host: &InspectedHost<'_>, it: &Server) -> Said {
     match (it.reachable, it.running, it.answers) {
-        (false, ..) => Err(Unchecked::Silent),
+        (false, ..) => Err(UnjudgedReason::Silent),
         (.., true) => ask(&host.within(SECONDS), it, RISKS, &[]).await.map_err(|why| (&why).into()),
-        _ if !it.problem.is_empty() => Err(Unchecked::Failed(it.problem.clone())),
-        (_, true, _) => Err(Unchecked::Untold("its settings")),
-        _ => Err(Unchecked::Stopped),
+        _ if !it.problem.is_empty() => Err(UnjudgedReason::Failed(it.problem.clone())),
+        (_, true, _) => Err(UnjudgedReason::Untold("its settings")),
+        _ => Err(UnjudgedReason::Stopped),
     }
 }
 
-fn describe<'a>(host: &InspectedHost<'a>, it: &Server, said: &Said) -> risks::Server<'a> {
+fn describe<'a>(host: &InspectedHost<'a>, it: &Server, said: &Said) -> risks::RiskSubject<'a> {
     let none = Lines::default();
     let lines = said.as_ref().unwrap_or(&none);
     let file = |name| {
         let file = lines.get::<String>(name).filter(|_| lines.has("ssl", "on"))?;
         Some(std::path::Path::new(&it.data).join(file).display().to_string())
     };
-    let value = |name| Some(Compared::now(name, lines.get::<String>(name)?));
-    let version = lines.text("server_version").split_whitespace().next().map(|it| Compared::now(VERSION, it));
+    let value = |name| Some(SharedSetting::now(name, lines.get::<String>(name)?));
+    let version = lines.text("server_version").split_whitespace().next().map(|it| SharedSetting::now(VERSION, it));
     // `always` differs from `on` only while it is a standby
     let archives =
-        lines.get::<String>("archive_mode").map(|it| Compared::now("archive_mode", it.replace("always", "on")));
+        lines.get::<String>("archive_mode").map(|it| SharedSetting::now("archive_mode", it.replace("always", "on")));
     let shared = LIMITS.split(' ').chain(["wal_level", "wal_log_hints"]).filter_map(value);
     // Debian's clusters start with their group
     let units = [it.unit.clone()].into_iter().chain(it.start_conf.as_ref().map(|_| "postgresql".to_owned()));
-    risks::Server {
+    risks::RiskSubject {
         runs: it.running,
         unread: said.as_ref().err().map(ToString::to_string),
         malformed: it.malformed.clone().or(lines.get("hba")),
         services: units.filter(|unit| !unit.is_empty() && it.manager.is_empty()).collect(),
         data: Some((it.data.clone(), it.volume.clone())),
         copies: it.copies.clone(),
-        tls: vec![TlsFiles { cert: it.certificate.clone(), key: file("ssl_key_file"), ca: file("ssl_ca_file") }],
+        tls: vec![CertificateFiles {
+            cert: it.certificate.clone(),
+            key: file("ssl_key_file"),
+            ca: file("ssl_ca_file"),
+        }],
         compared: version.into_iter().chain(archives).chain(shared).collect(),
-        ..risks::Server::new(host, &FoundSettings::default())
+        ..risks::RiskSubject::new(host, &FoundSettings::default())
     }
 }
 
-fn of_wal(it: &Server, said: &Said, has_peers: bool, risks: &mut Risks) {
+fn of_wal(it: &Server, said: &Said, has_peers: bool, risks: &mut RiskFindings) {
     let name = [it.name.as_str()];
     let lines = match said {
         Ok(lines) => lines,
-        Err(why) => return risks.doubt(&[Code::SlotHoldsWal, Code::ArchiveDiscards, Code::NoRewind], name, why),
+        Err(why) => {
+            return risks.doubt(&[RiskCode::SlotHoldsWal, RiskCode::ArchiveDiscards, RiskCode::NoRewind], name, why);
+        }
     };
     for line in lines.all("slot") {
         if let Some((slot, held)) = line.split_once(' ')
             && let Ok(held @ MUCH_WAL..) = held.parse()
         {
-            risks.add(name, Found::Slot { slot: slot.to_owned(), held });
+            risks.add(name, RiskEvidence::Slot { slot: slot.to_owned(), held });
         }
     }
     if lines.has("archive_discards", "t") {
-        risks.add(name, Found::ArchiveDiscards);
+        risks.add(name, RiskEvidence::ArchiveDiscards);
     }
     if has_peers && !it.rewindable {
-        risks.add(name, Found::NoRewind);
+        risks.add(name, RiskEvidence::NoRewind);
     }
 }
 
@@ -98,12 +104,12 @@ pub(super) async fn can_stop(
     join_all(each.collect::<Vec<_>>()).await;
 }
 
-pub(super) async fn read(request: &InspectionRequest<'_, Postgres>, all: &[Server]) -> Risks {
+pub(super) async fn read(request: &InspectionRequest<'_, Postgres>, all: &[Server]) -> RiskFindings {
     let own = request.hosts.iter().map(|(host, _)| host).zip(all);
     let own: Vec<_> = own.filter(|(_, it)| it.role != Role::Absent || it.present).collect();
     let said = join_all(own.iter().map(|(host, it)| said(host, it)).collect::<Vec<_>>()).await;
     let servers: Vec<_> = own.iter().zip(&said).map(|((host, it), said)| describe(host, it, said)).collect();
-    let mut risks = risks::read(&servers, &Places::of(request, None)).await;
+    let mut risks = risks::read(&servers, &BackupPlaces::of(request, None)).await;
     for ((_, it), said) in own.iter().zip(&said) {
         of_wal(it, said, own.len() > 1, &mut risks);
     }

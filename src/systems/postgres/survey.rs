@@ -6,15 +6,15 @@ use super::advice::view::{View, lacks, mark_error};
 use super::model::{Blocker, Failure, Params, Role, Server, Way};
 use super::pause::Resume;
 use crate::cause::Cause;
-use crate::cause::common::Common;
+use crate::cause::common::CommonEvidence;
 use crate::copies::SetAside;
 use crate::findings::Findings;
 use crate::peer_comparison;
 use crate::postgres::causes::{Found, Without};
-use crate::proposal::Proposal;
-use crate::raft::given_up::Fences;
+use crate::proposal::SurveyProposal;
+use crate::raft::given_up::FencesOutput;
 use crate::text::distinct;
-use crate::trouble::{self, Trouble};
+use crate::trouble::{self, ServerTrouble};
 use refloat_quorum::HostSet;
 
 /// The servers whose Patroni gets no answer from its store, and the kinds of those stores.
@@ -24,16 +24,16 @@ pub fn waiting<'a>(view: &View<'a>) -> (Set<'a>, Vec<String>) {
     (waiting, stores)
 }
 
-pub fn findings(view: &View<'_>, advice: &Advice<'_>, fences: &Fences) -> Findings {
+pub fn findings(view: &View<'_>, advice: &Advice<'_>, fences: &FencesOutput) -> Findings {
     let mut found = Findings::default();
     fences.warn(&mut found);
     found.add(
         cut(view, &advice.out).names().intersection(&fences.due),
-        Common::StillBlocked { due: fences.due.clone() },
+        CommonEvidence::StillBlocked { due: fences.due.clone() },
     );
-    found.add(cut(view, &advice.out).names().intersection(&fences.fenced), Common::Unblock);
+    found.add(cut(view, &advice.out).names().intersection(&fences.fenced), CommonEvidence::Unblock);
     if let Some(SetAside { copy, hosts }) = view.writers.0.iter().find_map(|it| it.empty_start()) {
-        found.add(hosts, Common::StartedEmpty { product: "PostgreSQL", copy: copy.clone(), raft: None });
+        found.add(hosts, CommonEvidence::StartedEmpty { product: "PostgreSQL", copy: copy.clone(), raft: None });
     }
     let (waiting, stores) = waiting(view);
     found.add(waiting.names(), Found::WaitsForStore { store: stores.first().cloned() });
@@ -45,7 +45,7 @@ pub fn findings(view: &View<'_>, advice: &Advice<'_>, fences: &Fences) -> Findin
     of_members(view, advice, &mut found);
     ways_on(view, advice, &mut found);
     let mute = view.installed.that(|it| it.running && !it.answers);
-    let troubles = mute.each(|it| Trouble { log: it.logged.clone(), ..Trouble::default() });
+    let troubles = mute.each(|it| ServerTrouble { log: it.logged.clone(), ..ServerTrouble::default() });
     trouble::quote(&mut found, &mute.0.iter().map(|it| &it.name).zip(&troubles).collect::<Vec<_>>(), false);
     peer_comparison::remark(
         &mut found,
@@ -54,24 +54,25 @@ pub fn findings(view: &View<'_>, advice: &Advice<'_>, fences: &Fences) -> Findin
     found
 }
 
-pub fn proposals(view: &View<'_>, advice: &Advice<'_>) -> Vec<Proposal<Way, Params>> {
+pub fn proposals(view: &View<'_>, advice: &Advice<'_>) -> Vec<SurveyProposal<Way, Params>> {
     let rejoin = |name, servers: &Set<'_>, new_copy| {
         let params = Params { server: HostSet::of(servers.first_name()), new_copy, ..Params::default() };
-        Proposal::new(name, "postgres/rejoin", Way::Rejoin, params).when(servers.some())
+        SurveyProposal::new(name, "postgres/rejoin", Way::Rejoin, params).when(servers.some())
     };
     let synchronous = |name, required| {
-        Proposal::new(name, "postgres/synchronous", Way::Synchronous, Params { required, ..Params::default() })
+        SurveyProposal::new(name, "postgres/synchronous", Way::Synchronous, Params { required, ..Params::default() })
     };
     let failover = Params { primary: advice.failed.names(), discard_data: view.damaged.some(), ..Params::default() };
     vec![
-        Proposal::new("start", "postgres/start", Way::Start, Params::default()).when(advice.to_start.some()),
-        Proposal::new("restart", "postgres/restart", Way::Restart, Params::default()).when(unbound(view).some()),
-        Proposal::new("cancel", "postgres/cancel-query", Way::Cancel, Params::default()).when(blocker(view).is_some()),
+        SurveyProposal::new("start", "postgres/start", Way::Start, Params::default()).when(advice.to_start.some()),
+        SurveyProposal::new("restart", "postgres/restart", Way::Restart, Params::default()).when(unbound(view).some()),
+        SurveyProposal::new("cancel", "postgres/cancel-query", Way::Cancel, Params::default())
+            .when(blocker(view).is_some()),
         rejoin("rejoin", &advice.to_point, false),
         synchronous("require", true).when(advice.require_standbys),
         rejoin("replace", &advice.to_rebuild, advice.new_copy),
         synchronous("release", false).when(advice.release_commits),
-        Proposal::new("failover", "postgres/failover", Way::Failover, failover)
+        SurveyProposal::new("failover", "postgres/failover", Way::Failover, failover)
             .when(advice.promote.some())
             .last_resort(),
     ]

@@ -4,7 +4,7 @@ use super::advice::set::Set;
 use super::advice::view::{View, apart, left_at, mark_error, skips};
 use super::model::{Params, Role, Server, Targets, WayBack};
 use super::survey;
-use crate::keep_away::Until;
+use crate::keep_away::BlockUntil;
 use crate::postgres::outputs::{Cluster, Failover, Plan, Rejoin};
 use crate::postgres::refusals::{
     CannotCancel, CannotChange, CannotFailOver, CannotPromote, CannotRejoin, CannotRestart, CannotRetire, CannotStart,
@@ -134,7 +134,7 @@ pub fn failover(view: &View<'_>, params: &Params, found: &mut Cluster, targets: 
         keep_away: super::given_up::keep_away(
             &cut_off.0,
             new,
-            if new.patroni.is_some() { Until::Saved } else { Until::Fenced },
+            if new.patroni.is_some() { BlockUntil::Saved } else { BlockUntil::Fenced },
         ),
         slots: direct.each(|it| it.slot.clone()).join(" "),
         standbys: standbys.but(&[newest]).names(),

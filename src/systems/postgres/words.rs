@@ -10,7 +10,7 @@ use crate::postgres::outputs::Rejoin;
 use crate::postgres::survey::connected;
 use crate::question_text::QuestionText;
 use crate::system::InspectionContext;
-use crate::words::Checked;
+use crate::words::CheckedParts;
 use refloat_quorum::QuorumHealth;
 
 /// Lists the sentences whose conditions hold.
@@ -44,7 +44,7 @@ pub fn summary(view: &View<'_>, advice: &Advice<'_>) -> String {
         true => "The primary {head} takes no writes.";
     };
     let mut summary = summary[0].clone();
-    Checked::of([("reads", true), ("writes", false)]).qualify(advice.state, &mut summary);
+    CheckedParts::of([("reads", true), ("writes", false)]).qualify(advice.state, &mut summary);
     summary
 }
 

@@ -8,7 +8,7 @@ use refloat_quorum::{self as quorum, Advice, HostSet};
 
 /// The start that follows once the files are aside.
 #[derive(Clone, Default, Serialize)]
-pub struct Repair {
+pub struct BrokenFileRepair {
     /// The servers to start. Empty unless one of them has such a file.
     pub hosts: HostSet,
     /// The servers with such a file, and the files.
@@ -20,7 +20,7 @@ pub struct Repair {
     pub at_risk: HostSet,
 }
 
-impl Repair {
+impl BrokenFileRepair {
     pub fn of<D>(servers: &RaftServers<D>, without_id: &HostSet, mut cluster: quorum::ClusterReading) -> Self {
         let broken = those(servers, |server| !server.broken_files.is_empty() && server.has_obstacle(Cause::CRASH))
             .union(without_id);

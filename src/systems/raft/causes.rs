@@ -1,19 +1,19 @@
 //! The findings that every product with Raft has.
 
-use super::given_up::Fences;
-use super::{Product, RaftServer, RaftServers, compare, copies, fenced, those};
+use super::given_up::FencesOutput;
+use super::{ProductNames, RaftServer, RaftServers, compare, copies, fenced, those};
 use crate::cause::Cause;
-use crate::cause::common::Common;
+use crate::cause::common::CommonEvidence;
 use crate::findings::{Evidence, Findings};
 use crate::peer_comparison;
-use crate::raft::evidence::{General, Raft, WayOn};
-use crate::trouble::{self, Reply, Trouble};
+use crate::raft::evidence::{GeneralEvidence, RaftEvidence, WayOn};
+use crate::trouble::{self, FailedReply, ServerTrouble};
 use refloat_quorum::{Advice, HostSet, ProcessState, ServerRole, ServingState};
 
 /// Collects the findings of a survey. A product adds its own first; each cause of the advice that is then still unexplained
 /// on a host gets a general finding.
-pub struct Causes<'a, D> {
-    pub product: &'static Product,
+pub struct RaftFindings<'a, D> {
+    pub product: &'static ProductNames,
     pub servers: &'a RaftServers<D>,
     pub advice: &'a Advice,
     /// Whether another service keeps the data, so that no runbook can replace it.
@@ -24,9 +24,14 @@ pub struct Causes<'a, D> {
     explained: Vec<(Cause, HostSet)>,
 }
 
-impl<'a, D> Causes<'a, D> {
+impl<'a, D> RaftFindings<'a, D> {
     /// `found` has the findings that the advice has got as concerns.
-    pub fn new(product: &'static Product, servers: &'a RaftServers<D>, advice: &'a Advice, found: Findings) -> Self {
+    pub fn new(
+        product: &'static ProductNames,
+        servers: &'a RaftServers<D>,
+        advice: &'a Advice,
+        found: Findings,
+    ) -> Self {
         let mut causes = Self {
             product,
             servers,
@@ -45,16 +50,16 @@ impl<'a, D> Causes<'a, D> {
     }
 
     /// Says to keep the servers away that a recovery has given up. Between them and the others, a block is no fault.
-    pub fn keep_away(&mut self, fences: &Fences) {
+    pub fn keep_away(&mut self, fences: &FencesOutput) {
         fences.warn(&mut self.found);
         let due = &fences.due;
         if self.advice.cause(Cause::PARTITION).overlaps(due) {
-            self.add_for_rest(Common::StillBlocked { due: due.clone() });
+            self.add_for_rest(CommonEvidence::StillBlocked { due: due.clone() });
         }
-        self.add(self.unexplained(Cause::PARTITION).intersection(&fences.fenced), Common::Unblock);
+        self.add(self.unexplained(Cause::PARTITION).intersection(&fences.fenced), CommonEvidence::Unblock);
         self.blocked = self.found.hosts(Cause::PARTITION);
         if fences.has_two_sides(self.advice) {
-            self.add_for_rest(Raft::OldSideLeads { due: due.clone() });
+            self.add_for_rest(RaftEvidence::OldSideLeads { due: due.clone() });
         }
     }
 
@@ -101,16 +106,16 @@ impl<'a, D> Causes<'a, D> {
         let mute = servers.iter().filter(|server| server.is_in(advice.cause(Cause::NO_ANSWER)));
         for server in mute.clone() {
             if let Some(loading) = server.profile.trouble.loading.clone() {
-                self.add([server.name.clone()], Raft::Starting { product, loading });
-                self.remark(Raft::WaitForStart);
+                self.add([server.name.clone()], RaftEvidence::Starting { product, loading });
+                self.remark(RaftEvidence::WaitForStart);
             }
         }
         let replying = |reply| {
-            let fits = |trouble: &Trouble| trouble.loading.is_none() && trouble.reply == Some(reply);
+            let fits = |trouble: &ServerTrouble| trouble.loading.is_none() && trouble.reply == Some(reply);
             mute.clone().filter(|server| fits(&server.profile.trouble)).map(|server| &server.name).collect::<HostSet>()
         };
-        self.add(replying(Reply::Overload), Raft::Overloaded { product });
-        self.add(replying(Reply::Error), Raft::ErrorReply { product });
+        self.add(replying(FailedReply::Overload), RaftEvidence::Overloaded { product });
+        self.add(replying(FailedReply::Error), RaftEvidence::ErrorReply { product });
     }
 
     fn of_silent_hosts(&mut self) {
@@ -127,19 +132,22 @@ impl<'a, D> Causes<'a, D> {
         let untried = are.alive.without(&answering);
         if !answering.is_empty() {
             let in_pods = servers.iter().any(|server| server.pod.pod_state.is_some());
-            self.add(self.advice.cause(Cause::SILENT), Raft::SilentButAnswers { product, answering, in_pods });
+            self.add(self.advice.cause(Cause::SILENT), RaftEvidence::SilentButAnswers { product, answering, in_pods });
         } else if !untried.is_empty() {
-            self.add_for_rest(Raft::SilentAndUntried);
+            self.add_for_rest(RaftEvidence::SilentAndUntried);
         } else if *leads && !are.silent.without(&are.members).is_empty() {
-            self.add_for_rest(Raft::SilentFormerMember);
+            self.add_for_rest(RaftEvidence::SilentFormerMember);
         }
         if let Some(why) = silent.clone().filter(|server| server.is_in(&untried)).flat_map(tries).flatten().next() {
-            self.remark(Raft::PortUntried { product, untried, why: why.to_owned() });
+            self.remark(RaftEvidence::PortUntried { product, untried, why: why.to_owned() });
         }
         for (host, why) in silent.filter_map(|server| Some((server.name.clone(), server.pod.no_node.clone()?))) {
-            self.remark(Raft::NoNode { host, why });
+            self.remark(RaftEvidence::NoNode { host, why });
         }
-        self.add(those(servers, |server| server.pod.is_stopped() && server.is_in(&are.silent)), Raft::PodStopped);
+        self.add(
+            those(servers, |server| server.pod.is_stopped() && server.is_in(&are.silent)),
+            RaftEvidence::PodStopped,
+        );
     }
 
     fn of_other_members(&mut self) {
@@ -149,39 +157,39 @@ impl<'a, D> Causes<'a, D> {
         let lacks_voters = advice.gone.iter().filter(|member| member.voter).count()
             > servers.names().without(&advice.are.members).len();
         match servers.first().and_then(|server| server.pod.scale_up.clone()) {
-            Some(command) => self.add(gone.only_if(lacks_voters), Raft::ScaledDown { command }),
+            Some(command) => self.add(gone.only_if(lacks_voters), RaftEvidence::ScaledDown { command }),
             None if gone.len() > servers.gaps.left_out.len() => {
-                self.add(gone.only_if(lacks_voters && advice.are.with_leader.is_empty()), Raft::Unasked);
+                self.add(gone.only_if(lacks_voters && advice.are.with_leader.is_empty()), RaftEvidence::Unasked);
             }
             None => {}
         }
         if let Some(reason) = servers.gaps.refusal() {
-            self.add(&servers.gaps.left_out, Raft::LeftOut { reason });
+            self.add(&servers.gaps.left_out, RaftEvidence::LeftOut { reason });
         }
         if let Some(shortfall) = servers.gaps.missing.clone() {
-            self.add([shortfall.host.clone()], Raft::Missing { shortfall });
+            self.add([shortfall.host.clone()], RaftEvidence::Missing { shortfall });
         }
     }
 
     fn of_crashes(&mut self) {
         let Self { product, servers, .. } = *self;
-        self.add(those(servers, |server| server.fails_on_data), Raft::FailsOnData { product });
-        self.add(self.lacking_memory(), Raft::OutOfMemory { product });
+        self.add(those(servers, |server| server.fails_on_data), RaftEvidence::FailsOnData { product });
+        self.add(self.lacking_memory(), RaftEvidence::OutOfMemory { product });
         let crashed = self.advice.cause(Cause::CRASH);
         for server in servers.iter().filter(|server| server.is_in(crashed)) {
             if !server.broken_files.is_empty() {
                 let alike = those(servers, |other| other.broken_files == server.broken_files).intersection(crashed);
-                self.add(alike, Raft::BrokenFile { product, files: server.broken_files.clone() });
+                self.add(alike, RaftEvidence::BrokenFile { product, files: server.broken_files.clone() });
             }
             if let Some(usual) = self.usual_version(server) {
                 let own = server.profile.version.clone().unwrap_or_default();
-                self.remark(Raft::OtherVersion { host: server.name.clone(), own, usual });
+                self.remark(RaftEvidence::OtherVersion { host: server.name.clone(), own, usual });
             }
         }
         let values = servers.unequal_expectations();
         self.add(
             values.iter().map(|(host, _)| host).collect::<HostSet>(),
-            Raft::UnequalExpectations { product, values },
+            RaftEvidence::UnequalExpectations { product, values },
         );
     }
 
@@ -203,36 +211,36 @@ impl<'a, D> Causes<'a, D> {
         if !guessed.is_empty() {
             self.explain(Cause::NO_DATA, advice.cause(Cause::NO_DATA));
         }
-        self.add(guessed, General::FolderGuessed { product });
+        self.add(guessed, GeneralEvidence::FolderGuessed { product });
         let general = [
-            General::TwoLeaders { product },
-            General::NotMounted { product },
-            General::FileAccess { product },
-            General::DiskFull { product },
-            General::CertificateExpired { product },
-            General::Certificate { product },
-            General::Address { product },
-            General::Settings { product },
-            General::Crash { product },
-            General::NotInstalled { product },
-            General::NoAnswer { product },
-            General::RequestsHang { product },
-            General::Diverged { product },
-            General::NewerData { product },
-            General::NoData { product },
-            General::Silent,
-            General::Partition,
-            General::Interrupted,
-            General::RequestsFail,
-            General::NotAsked,
-            General::RolledBack,
-            General::UnreadNote,
-            General::Unlisted,
-            General::CatchingUp,
-            General::Election,
-            General::TwoHistories { product, newest: advice.newest.clone().unwrap_or_default() },
-            General::Damaged { product, has_other_copy: advice.newest.is_some() },
-            General::Unread { why: unread.map(|row| row.why.clone()).unwrap_or_default() },
+            GeneralEvidence::TwoLeaders { product },
+            GeneralEvidence::NotMounted { product },
+            GeneralEvidence::FileAccess { product },
+            GeneralEvidence::DiskFull { product },
+            GeneralEvidence::CertificateExpired { product },
+            GeneralEvidence::Certificate { product },
+            GeneralEvidence::Address { product },
+            GeneralEvidence::Settings { product },
+            GeneralEvidence::Crash { product },
+            GeneralEvidence::NotInstalled { product },
+            GeneralEvidence::NoAnswer { product },
+            GeneralEvidence::RequestsHang { product },
+            GeneralEvidence::Diverged { product },
+            GeneralEvidence::NewerData { product },
+            GeneralEvidence::NoData { product },
+            GeneralEvidence::Silent,
+            GeneralEvidence::Partition,
+            GeneralEvidence::Interrupted,
+            GeneralEvidence::RequestsFail,
+            GeneralEvidence::NotAsked,
+            GeneralEvidence::RolledBack,
+            GeneralEvidence::UnreadNote,
+            GeneralEvidence::Unlisted,
+            GeneralEvidence::CatchingUp,
+            GeneralEvidence::Election,
+            GeneralEvidence::TwoHistories { product, newest: advice.newest.clone().unwrap_or_default() },
+            GeneralEvidence::Damaged { product, has_other_copy: advice.newest.is_some() },
+            GeneralEvidence::Unread { why: unread.map(|row| row.why.clone()).unwrap_or_default() },
         ];
         for evidence in general {
             self.add_for_rest(evidence);
@@ -276,7 +284,7 @@ impl<'a, D> Causes<'a, D> {
             }
             // advice about data needs evidence about data
             let blames_data = |server: &RaftServer<D>| {
-                let Trouble { is_of_data, names_store, .. } = server.profile.trouble;
+                let ServerTrouble { is_of_data, names_store, .. } = server.profile.trouble;
                 (is_of_data || names_store) && self.usual_version(server).is_none()
             };
             self.remark(if cause == Cause::CRASH && !those(servers, blames_data).overlaps(&open) {

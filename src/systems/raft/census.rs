@@ -3,11 +3,11 @@
 use futures_util::future::join_all;
 use serde::Deserialize;
 
-use super::hints::{Hints, Source, Standing, joins};
+use super::hints::{GossipStanding, HintKind, MemberHints, joins};
 use crate::address::ip;
 use crate::host::{InspectedHost, ReadOnlyScript, ScriptOutput, ask_if};
-use crate::members::Member;
-use crate::raft::refusals::Incomplete;
+use crate::members::KnownMember;
+use crate::raft::refusals::IncompleteInventory;
 use crate::settings::{DeclaredSettings, SettingSources};
 use crate::system::{InspectionContext, InspectionRequest, System};
 use refloat_base::address::HostPort;
@@ -21,7 +21,7 @@ const LOOKUP: ReadOnlyScript = ReadOnlyScript {
 };
 
 /// The hints of a product.
-pub trait Hinting: System {
+pub trait HintSources: System {
     /// The name of its join list, for people.
     const JOIN_LIST: &'static str;
 
@@ -32,7 +32,7 @@ pub trait Hinting: System {
     fn given(vars: &Self::Vars) -> Option<usize>;
 
     /// Asks a running server for the members of its gossip.
-    fn gossip(_client: &InspectedHost<'_>) -> impl Future<Output = Vec<(Member, Standing)>> + Send {
+    fn gossip(_client: &InspectedHost<'_>) -> impl Future<Output = Vec<(KnownMember, GossipStanding)>> + Send {
         std::future::ready(Vec::new())
     }
 }
@@ -47,17 +47,17 @@ struct Values {
 impl DeclaredSettings for Values {}
 
 /// Reads the hints in the settings. They are asked apart from the others, since a start script often works a join list out.
-pub(super) async fn read<S: Hinting>(host: &InspectedHost<'_>, vars: &S::Vars) -> (FoundSettings, Hints) {
+pub(super) async fn read<S: HintSources>(host: &InspectedHost<'_>, vars: &S::Vars) -> (FoundSettings, MemberHints) {
     let (found, values) = host.settings::<Values>(&S::sources(vars)).await;
     let mut own: Vec<String> = found.addresses.iter().map(|address| address.ip.clone()).collect();
     own.push(found.hostname.clone().unwrap_or(host.name.into()));
     let size = values.size.parse().unwrap_or(0);
     let joins = joins(&values.joins);
-    (found, Hints { given: S::given(vars), size, joins, own, ..Hints::default() })
+    (found, MemberHints { given: S::given(vars), size, joins, own, ..MemberHints::default() })
 }
 
 /// Looks host names up, so that no machine counts twice.
-pub(super) async fn resolve(host: &InspectedHost<'_>, hints: &mut Hints, known: &[Member]) {
+pub(super) async fn resolve(host: &InspectedHost<'_>, hints: &mut MemberHints, known: &[KnownMember]) {
     let names = hints.joins.iter().chain(known).map(|member| HostPort::parse(&member.address).host);
     let names: indexmap::IndexSet<&str> = names.filter(|name| ip(name).is_none() && !name.is_empty()).collect();
     let names: Vec<&str> = names.into_iter().collect();
@@ -71,12 +71,12 @@ pub(super) async fn resolve(host: &InspectedHost<'_>, hints: &mut Hints, known: 
 
 /// The evidence that there should be more servers.
 #[derive(Clone, Debug)]
-pub struct Shortfall {
+pub struct ServerShortfall {
     pub system: &'static str,
     pub join_list: &'static str,
     /// The server with that hint.
     pub host: String,
-    pub source: Source,
+    pub source: HintKind,
     pub expected: usize,
     pub count: usize,
     pub suspects: HostSet,
@@ -84,18 +84,18 @@ pub struct Shortfall {
 
 /// The servers that an inspection has not seen.
 #[derive(Clone, Debug, Default)]
-pub struct Gaps {
-    pub missing: Option<Shortfall>,
+pub struct UnseenServers {
+    pub missing: Option<ServerShortfall>,
     /// The voters that the inventory has, and `servers` lacks.
     pub left_out: HostSet,
     /// Whether no advice can be given without those.
     pub halts: bool,
 }
 
-impl Gaps {
+impl UnseenServers {
     /// The reason against a new quorum without the servers that were left out.
-    pub fn refusal(&self) -> Option<Incomplete> {
-        (!self.left_out.is_empty()).then(|| Incomplete::LeftOut { voters: self.left_out.clone() })
+    pub fn refusal(&self) -> Option<IncompleteInventory> {
+        (!self.left_out.is_empty()).then(|| IncompleteInventory::LeftOut { voters: self.left_out.clone() })
     }
 }
 
@@ -104,17 +104,17 @@ fn own<'a>(readings: &'a [&'a ServerReading]) -> impl Iterator<Item = &'a Server
 }
 
 /// Says why there should be more servers than the hosts and Raft have.
-async fn missing<S: Hinting>(
+async fn missing<S: HintSources>(
     request: &InspectionRequest<'_, S>,
     clients: &[InspectedHost<'_>],
     readings: &[&ServerReading],
-) -> Option<Shortfall> {
-    let of_host = |reading: &ServerReading| Member {
+) -> Option<ServerShortfall> {
+    let of_host = |reading: &ServerReading| KnownMember {
         id: reading.id.clone(),
         name: Some(reading.name.clone()),
         address: reading.address.clone().unwrap_or_default(),
     };
-    let of_raft = |member: &quorum::RaftMember| Member {
+    let of_raft = |member: &quorum::RaftMember| KnownMember {
         id: Some(member.id.clone()),
         name: None,
         address: member.address.clone(),
@@ -140,13 +140,14 @@ async fn missing<S: Hinting>(
         });
     }
     let (all, gossip) = tokio::join!(join_all(asked), async { Some(S::gossip(teller?).await) });
-    let all =
-        all.into_iter().map(|(host, hints)| (host, Hints { gossip: gossip.clone().unwrap_or_default(), ..hints }));
+    let all = all
+        .into_iter()
+        .map(|(host, hints)| (host, MemberHints { gossip: gossip.clone().unwrap_or_default(), ..hints }));
     let (host, hints) = all.rev().max_by_key(|(_, hints)| hints.expected(known, count))?;
     let (expected, source) = hints.expected(known, count);
     let suspects =
         hints.suspects(known, usize::MAX).into_iter().map(|suspect| suspect.name.unwrap_or(suspect.address)).collect();
-    (expected > count).then(|| Shortfall {
+    (expected > count).then(|| ServerShortfall {
         system: S::NAME,
         join_list: S::JOIN_LIST,
         host: host.to_owned(),
@@ -174,13 +175,13 @@ fn left_out(context: &InspectionContext, readings: &[&ServerReading]) -> HostSet
 }
 
 /// Finds the servers that an inspection has not seen. Only a survey asks the hosts for that.
-pub async fn gaps<S: Hinting>(
+pub async fn gaps<S: HintSources>(
     request: &InspectionRequest<'_, S>,
     clients: &[InspectedHost<'_>],
     readings: Vec<&ServerReading>,
-) -> Gaps {
+) -> UnseenServers {
     let is_survey = request.way.is_none();
     let left_out = left_out(&request.context, &readings);
     let halts = is_survey && !left_out.is_empty() && own(&readings).all(|reading| reading.leader.is_none());
-    Gaps { missing: ask_if(is_survey, missing(request, clients, &readings)).await.flatten(), left_out, halts }
+    UnseenServers { missing: ask_if(is_survey, missing(request, clients, &readings)).await.flatten(), left_out, halts }
 }

@@ -6,15 +6,15 @@ use sha2::{Digest as _, Sha256};
 use super::{entries, fenced};
 use crate::address::ip;
 use crate::cause::Cause;
-use crate::copies::Listing;
+use crate::copies::CopyListing;
 use crate::examine;
 use crate::fact::{EtcdLogAt, RaftLogAt};
 use crate::host::{HostAnswer, InspectedHost, ReadOnlyScript, ScriptOutput, ask_if};
-use crate::peer_comparison::Traits;
+use crate::peer_comparison::ServerTraits;
 use crate::raft::refusals::CannotEnter;
 use crate::refusal::Refusals;
-use crate::tls::{Name, Tls};
-use crate::trouble::Trouble;
+use crate::tls::{CertificateName, ServerTls};
+use crate::trouble::ServerTrouble;
 use crate::words::uncompared;
 use refloat_base::address::HostPort;
 use refloat_facts::raft::RaftLog;
@@ -28,7 +28,7 @@ const KEYS: ReadOnlyScript = ReadOnlyScript {
 
 /// The settings and errors of a server that its reading lacks.
 #[derive(Clone, Debug, Default)]
-pub struct Profile {
+pub struct ServerProfile {
     /// The address at which it listens for its peers, if that is set apart from the one that it advertises.
     pub listens: Option<String>,
     /// The file of its gossip keys, and the [`digest`] of the key that counts without that file.
@@ -36,9 +36,9 @@ pub struct Profile {
     /// The files with which it talks to its peers, and the name that they verify.
     pub cert: Option<String>,
     pub ca: Option<String>,
-    pub name: Name,
-    pub trouble: Trouble,
-    pub traits: Traits,
+    pub name: CertificateName,
+    pub trouble: ServerTrouble,
+    pub traits: ServerTraits,
     /// The version of its program.
     pub version: Option<String>,
     /// Its `bootstrap_expect`.
@@ -47,7 +47,7 @@ pub struct Profile {
     /// The start of the names of its backups.
     pub copies_at: String,
     /// The copies that runs have kept on its host.
-    pub copies: Option<HostAnswer<Listing>>,
+    pub copies: Option<HostAnswer<CopyListing>>,
     /// Its address for gossip.
     pub gossip: Option<String>,
 }
@@ -58,7 +58,7 @@ pub enum LogAt {
     Etcd(EtcdLogAt),
 }
 
-impl Profile {
+impl ServerProfile {
     /// The version of the others, if they agree on one and it has another.
     pub(super) fn other_version<'a>(&self, others: impl Iterator<Item = &'a Self>) -> Option<String> {
         let versions = crate::text::distinct(others.filter_map(|other| other.version.as_ref()));
@@ -74,11 +74,11 @@ impl Profile {
 
 /// The values by which its peers know and accept a server.
 #[derive(Clone, Debug, Default)]
-pub struct Credentials {
+pub struct PeerCredentials {
     pub id: Option<String>,
     /// The digests of its keys. It sends with the first. Empty if they are unknown.
     pub keys: Vec<String>,
-    pub tls: Tls,
+    pub tls: ServerTls,
     /// The first of these that could not be read, and why.
     pub uncompared: Option<String>,
 }
@@ -88,7 +88,7 @@ pub fn digest(key: Option<&str>) -> String {
     format!("{:08x}", u32::from_be_bytes([sum[0], sum[1], sum[2], sum[3]]))
 }
 
-async fn read(host: &InspectedHost<'_>, reading: &ServerReading, profile: &Profile) -> Credentials {
+async fn read(host: &InspectedHost<'_>, reading: &ServerReading, profile: &ServerProfile) -> PeerCredentials {
     let keys = async {
         let (file, setting) = profile.keyring.as_ref()?;
         let listed = host.script(KEYS, &[file]).await.and_then(ScriptOutput::text);
@@ -99,8 +99,9 @@ async fn read(host: &InspectedHost<'_>, reading: &ServerReading, profile: &Profi
     let of_keys = keys.iter().find_map(|key| Some(uncompared("gossip keys", key.as_ref().err()?)));
     let of_files =
         own.iter().chain(&ca).find_map(|certificate| Some(uncompared("certificate", certificate.error.as_ref()?)));
-    let tls = Tls { own: own.unwrap_or_default(), trusted: ca.unwrap_or_default().chain, name: profile.name.clone() };
-    Credentials {
+    let tls =
+        ServerTls { own: own.unwrap_or_default(), trusted: ca.unwrap_or_default().chain, name: profile.name.clone() };
+    PeerCredentials {
         id: reading.id.clone(),
         keys: keys.and_then(Result::ok).unwrap_or_default(),
         tls,
@@ -125,8 +126,8 @@ pub fn is_sick(reading: &ServerReading) -> bool {
 
 /// Adds the obstacles to the readings. Only a survey of a cluster with a fault compares credentials: a setup that
 /// refloat misreads must not keep a person from a recovery.
-pub async fn check(hosts: &[InspectedHost<'_>], servers: Vec<(&mut ServerReading, Profile)>, is_survey: bool) {
-    let (mut readings, profiles): (Vec<ServerReading>, Vec<Profile>) =
+pub async fn check(hosts: &[InspectedHost<'_>], servers: Vec<(&mut ServerReading, ServerProfile)>, is_survey: bool) {
+    let (mut readings, profiles): (Vec<ServerReading>, Vec<ServerProfile>) =
         servers.iter().map(|(reading, profile)| ((**reading).clone(), profile.clone())).unzip();
     let peers: Vec<bool> = readings.iter().filter(|reading| is_peer(reading)).map(serves).collect();
     let is_wanted = is_survey && peers.len() > 1 && peers.contains(&false);
@@ -181,7 +182,7 @@ fn own_address(reading: &ServerReading) -> Option<&String> {
 }
 
 /// Why no peer can use its address. Servers on one machine may all have loopback addresses.
-fn address_fault(reading: &ServerReading, profile: &Profile, all: &[ServerReading]) -> Option<String> {
+fn address_fault(reading: &ServerReading, profile: &ServerProfile, all: &[ServerReading]) -> Option<String> {
     let own = own_address(reading)?;
     let others =
         all.iter().filter(|other| *other != reading && other.role != ServerRole::Outsider).filter_map(own_address);
@@ -201,7 +202,7 @@ fn address_fault(reading: &ServerReading, profile: &Profile, all: &[ServerReadin
 }
 
 /// Whether its keys do not fit those of a server that has at least as many others on its side.
-fn has_other_key(own: &Credentials, all: &[Credentials]) -> bool {
+fn has_other_key(own: &PeerCredentials, all: &[PeerCredentials]) -> bool {
     let known = || all.iter().map(|credentials| &credentials.keys[..]).filter(|keys| !keys.is_empty());
     let fit = |one: &[String], other: &[String]| one.contains(&other[0]) && other.contains(&one[0]);
     let side = |keys: &[String]| known().filter(|other| fit(keys, other)).count();
@@ -209,7 +210,7 @@ fn has_other_key(own: &Credentials, all: &[Credentials]) -> bool {
 }
 
 /// The pure part of [`check`]. All lists have the same order.
-pub fn compare(readings: &mut [ServerReading], profiles: &[Profile], found: &[Credentials]) {
+pub fn compare(readings: &mut [ServerReading], profiles: &[ServerProfile], found: &[PeerCredentials]) {
     let all = &readings.to_vec();
     let tls = found.iter().map(|credentials| credentials.tls.clone()).collect::<Vec<_>>();
     let is_led = all

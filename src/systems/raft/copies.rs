@@ -1,9 +1,9 @@
 //! The findings on copies that are damaged or cannot be compared. Each shows both ways on.
 
-use super::causes::Causes;
+use super::causes::RaftFindings;
 use super::{RaftServer, entries};
 use crate::cause::Cause;
-use crate::raft::evidence::{Raft, WayOn};
+use crate::raft::evidence::{RaftEvidence, WayOn};
 use refloat_quorum::{Advice, FromSnapshot, HostSet};
 
 /// The servers that a forced quorum gives up to keep this one.
@@ -11,17 +11,17 @@ fn all_but(server: &String, advice: &Advice) -> HostSet {
     advice.survivors.union(&advice.lost).without(std::slice::from_ref(server))
 }
 
-pub(super) fn add<D>(causes: &mut Causes<'_, D>) {
-    let Causes { product, servers, advice, .. } = *causes;
+pub(super) fn add<D>(causes: &mut RaftFindings<'_, D>) {
+    let RaftFindings { product, servers, advice, .. } = *causes;
     causes.remark(WayOn::KeepOverruled { cause: Cause::NEWER_DATA, product, led: advice.are.with_leader.clone() });
     match entries::difference(servers) {
-        Some(difference) => causes.add_for_rest(Raft::EntriesDiffer { difference }),
+        Some(difference) => causes.add_for_rest(RaftEvidence::EntriesDiffer { difference }),
         None => offer_each_history(causes),
     }
     let damaged = servers.iter().filter(|server| server.is_in(advice.cause(Cause::DAMAGED)));
     let floors = damaged.filter_map(|server| Some((server.log.floor.as_ref()?.index, &server.name)));
     if let Some(FromSnapshot { server, index, .. }) = advice.force.from_snapshot.clone() {
-        causes.add(&advice.are.damaged, Raft::SoundSnapshot { product, server, index });
+        causes.add(&advice.are.damaged, RaftEvidence::SoundSnapshot { product, server, index });
     } else if let Some((index, server)) = floors.max()
         && servers.named(advice.newest.as_ref()).and_then(|server| server.log.index) < Some(index)
     {
@@ -29,8 +29,8 @@ pub(super) fn add<D>(causes: &mut Causes<'_, D>) {
     }
 }
 
-fn offer_each_history<D>(causes: &mut Causes<'_, D>) {
-    let Causes { servers, advice, .. } = *causes;
+fn offer_each_history<D>(causes: &mut RaftFindings<'_, D>) {
+    let RaftFindings { servers, advice, .. } = *causes;
     let is_listed = |server: &RaftServer<D>| {
         server.log.servers.iter().any(|member| server.id.as_ref().is_none_or(|id| *id == member.id))
     };

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use futures_util::future::{join_all, try_join_all};
 
 use super::RaftServer;
-use super::read::Stats;
+use super::read::RaftStats;
 use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput};
 use crate::words::uncompared;
 use refloat_base::BoxFuture;
@@ -19,8 +19,8 @@ use refloat_quorum::{ServerReading, ServerRole, ServingState};
 const SETTLE: ReadOnlyScript = ReadOnlyScript { name: "settle.sh", text: "sleep 1" };
 
 /// The questions of a product.
-pub struct Digests {
-    /// The command for [`Stats::ask`].
+pub struct DigestQuestions {
+    /// The command for [`RaftStats::ask`].
     pub stats: &'static str,
     /// Gives the digest up to an index, from the server's own data.
     pub up_to: for<'a> fn(&'a InspectedHost<'a>, u64) -> BoxFuture<'a, HostAnswer<String>>,
@@ -32,7 +32,7 @@ fn differing(found: Found<'_>) -> Option<Found<'_>> {
     (found.iter().map(|(_, digest)| digest).collect::<BTreeSet<_>>().len() > 1).then_some(found)
 }
 
-impl Digests {
+impl DigestQuestions {
     pub async fn compare_servers<D>(&self, hosts: &[InspectedHost<'_>], servers: &mut [RaftServer<D>]) {
         let mut readings: Vec<_> = servers.iter().map(|server| server.reading.clone()).collect();
         self.compare(hosts, &mut readings).await;
@@ -93,7 +93,7 @@ impl Digests {
             if settled {
                 host.script(SETTLE, &[]).await.and_then(ScriptOutput::text)?;
             }
-            let applied = Stats::ask(host, self.stats).await?.applied;
+            let applied = RaftStats::ask(host, self.stats).await?.applied;
             applied.ok_or_else(|| NoAnswer::Unknown(format!("{} tells no applied index", host.name)))
         });
         try_join_all(each.collect::<Vec<_>>()).await

@@ -12,20 +12,20 @@ pub struct NoDetails {}
 
 #[derive(Default, Deserialize)]
 #[serde(default, bound(deserialize = "D: Default + Deserialize<'de>"))]
-pub struct Earlier<D = NoDetails> {
+pub struct EarlierInspection<D = NoDetails> {
     pub each: IndexMap<String, RaftServer<D>>,
     /// Consul's datacenter, or Nomad's region.
     #[serde(rename = "datacenter", alias = "region")]
     pub site: Option<String>,
     pub members: Vec<quorum::RaftMember>,
     pub lost: HostSet,
-    pub targets: Picked,
-    pub forced: Kept,
+    pub targets: EarlierTargets,
+    pub forced: EarlierForcedQuorum,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub struct Picked {
+pub struct EarlierTargets {
     pub newest: Option<String>,
     pub fenceable: HostSet,
     pub paused: HostSet,
@@ -34,20 +34,20 @@ pub struct Picked {
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub struct Kept {
+pub struct EarlierForcedQuorum {
     pub entries: IndexMap<String, LastEntry>,
     pub checksums: Vec<quorum::TermChecksums>,
-    pub note: Noted,
+    pub note: EarlierNote,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub struct Noted {
+pub struct EarlierNote {
     /// The recovery, which may be another run than that of its fence. It is empty in runs of earlier versions.
     pub run: String,
 }
 
-impl<D> Earlier<D> {
+impl<D> EarlierInspection<D> {
     /// The survivor whose data the recovery has kept.
     pub fn newest(&self) -> Option<&String> {
         self.targets.newest.as_ref()

@@ -56,7 +56,7 @@ fn sides(readings: &[&ServerReading]) -> Option<(String, Vec<HostSet>)> {
 
 /// An entry in which the logs differ.
 #[derive(Clone, Debug)]
-pub struct Difference {
+pub struct EntryDifference {
     pub entry: String,
     /// The servers that agree on it; two sides at least, with the largest first.
     pub sides: Vec<HostSet>,
@@ -64,9 +64,9 @@ pub struct Difference {
     pub files: Vec<String>,
 }
 
-pub fn difference<D>(servers: &[RaftServer<D>]) -> Option<Difference> {
+pub fn difference<D>(servers: &[RaftServer<D>]) -> Option<EntryDifference> {
     let (entry, sides) = sides(&servers.iter().map(|server| &server.reading).collect::<Vec<_>>())?;
     let second = sides.get(1)?;
     let files = servers.iter().find(|server| server.is_in(second))?.log_at().files();
-    Some(Difference { entry, sides, files })
+    Some(EntryDifference { entry, sides, files })
 }

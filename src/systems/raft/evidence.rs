@@ -3,23 +3,24 @@
 use std::fmt;
 
 use crate::cause::Cause;
-use crate::examine::Loading;
-use crate::raft::census::Shortfall;
-use crate::raft::entries::Difference;
-use crate::raft::refusals::Incomplete;
-use crate::raft::{Product, hints};
+use crate::examine::LoadingProgress;
+use crate::raft::census::ServerShortfall;
+use crate::raft::entries::EntryDifference;
+use crate::raft::refusals::IncompleteInventory;
+use crate::raft::{ProductNames, hints};
 use refloat_base::words::bytes;
 use refloat_quorum::HostSet;
 
 /// The causes that this file declares.
-pub const DECLARED: &[&[Cause]] = &[General::DECLARED, Raft::DECLARED, Unstable::DECLARED, WayOn::DECLARED];
+pub const DECLARED: &[&[Cause]] =
+    &[GeneralEvidence::DECLARED, RaftEvidence::DECLARED, UnstableEvidence::DECLARED, WayOn::DECLARED];
 
 evidence! {
     /// A cause of the advice about which no more is known.
-    pub enum General(hosts) {
+    pub enum GeneralEvidence(hosts) {
         /// Split brain: two parts of the cluster take writes. [Stop one](on-call.md#there-are-two-leaders).
         #[cause(TWO_LEADERS = "two_leaders", Data)]
-        TwoLeaders { product: &'static Product } =>
+        TwoLeaders { product: &'static ProductNames } =>
             "Both {} lead and take writes. Decide which side keeps its data by what clients have written there, and not \
              by its index. Back both up, and stop {product} on the other. Keep it stopped, with its data, and diagnose \
              again.",
@@ -36,48 +37,48 @@ evidence! {
              firewall.";
         /// The volume of the data is not mounted, or the folder is a link to nothing.
         #[cause(NOT_MOUNTED = "not_mounted", Start)]
-        NotMounted { product: &'static Product } =>
+        NotMounted { product: &'static ProductNames } =>
             "The data volume is not mounted on {hosts}, and may have the newest data. Stop {product} there if it \
              runs, and mount it.";
         /// The server's user cannot read its data, or the volume is read-only.
         #[cause(FILE_ACCESS = "file_access", Start)]
-        FileAccess { product: &'static Product } =>
+        FileAccess { product: &'static ProductNames } =>
             "{product} cannot use its files on {hosts}. Repair their owner, mode or volume: that loses nothing.";
         /// Less than 1 MiB or 10 inodes are free. PostgreSQL needs 16 MiB, Consul's `raft/wal` one segment, and an etcd
         /// member that must join 150 MiB. After a crash for lack of space, any server needs 64 MiB.
         #[cause(DISK_FULL = "disk_full", Start)]
-        DiskFull { product: &'static Product } =>
+        DiskFull { product: &'static ProductNames } =>
             "The disk for {product}'s data is full on {hosts}. Free some space, but delete nothing in its folder.";
         /// A certificate of the chain has expired.
         #[cause(CERTIFICATE_EXPIRED = "certificate_expired", Start)]
-        CertificateExpired { product: &'static Product } =>
+        CertificateExpired { product: &'static ProductNames } =>
             "A certificate has expired on {hosts}. Renew it, and restart {product} there.";
         /// Peers refuse a certificate for its issuer, chain or name. For etcd also: it has expired, or lacks the name
         /// that clients use.
         #[cause(CERTIFICATE = "certificate", Start)]
-        Certificate { product: &'static Product } =>
+        Certificate { product: &'static ProductNames } =>
             "TLS between {hosts} and the other servers fails. Correct the certificate or the CA file, and restart \
              {product} there.";
         /// Peers cannot use a server's address: it is loopback, or another server has it too. No recovery writes it
         /// into Raft. For Consul and Nomad also: it is unknown, or cannot be corrected yet.
         #[cause(ADDRESS = "address", Network)]
-        Address { product: &'static Product } =>
+        Address { product: &'static ProductNames } =>
             "The other servers cannot use the address of {hosts}. Correct it in the settings, and restart {product} \
              there.";
         /// Two servers have the same ID or different gossip keys, or new ones differ in `bootstrap_expect`. For Consul
         /// also: the only server has data of Raft protocol 2. For Nomad also: the settings cannot be read.
         #[cause(SETTINGS = "settings", Start)]
-        Settings { product: &'static Product } =>
+        Settings { product: &'static ProductNames } =>
             "The settings of {hosts} do not fit those of the other servers. Correct them, and restart {product} \
              there.";
         /// The last start ended with another error, which the diagnosis quotes. The cause stays until the settings or
         /// the data change. Also: the server [keeps being restarted](diagnose.md#a-sick-server).
         #[cause(CRASH = "crash", Start)]
-        Crash { product: &'static Product } =>
+        Crash { product: &'static ProductNames } =>
             "{product} ends with an error on {hosts}. Correct what its log names, and start it.";
         /// The host has no such server.
         #[cause(NOT_INSTALLED = "not_installed", Start)]
-        NotInstalled { product: &'static Product } =>
+        NotInstalled { product: &'static ProductNames } =>
             "{product} is not installed on {hosts}, or has no service there. Install and configure it, and do not start \
              it. Another supervisor needs `connect.services`.";
         /// A `raft/peers.json` would be read at the next start, or Vault's restore has not ended. Resume or undo that
@@ -88,11 +89,11 @@ evidence! {
              that: `refloat runs`. Otherwise remove it.";
         /// The process runs, and its API does not answer.
         #[cause(NO_ANSWER = "no_answer", Serving)]
-        NoAnswer { product: &'static Product } =>
+        NoAnswer { product: &'static ProductNames } =>
             "{product} runs on {hosts} and does not answer. Check the address of its API, or restart it.";
         /// A read does not end, the server waits for its disk, or Consul's log is behind and does not grow.
         #[cause(REQUESTS_HANG = "requests_hang", Serving)]
-        RequestsHang { product: &'static Product } =>
+        RequestsHang { product: &'static ProductNames } =>
             "Requests to {hosts} get no answer. If all do so, the leader's disk may hang: check it. If the others \
              are a majority, stop {product} there so that another server leads.";
         /// A read fails, or the server does not answer at its address. Also: Nomad cannot decrypt its keyring; no audit
@@ -106,27 +107,27 @@ evidence! {
             "refloat could not send a client's request to {hosts}, so it cannot tell whether clients are served.";
         /// Servers follow one leader, and [their data differs](safety.md#copies-that-differ).
         #[cause(DIVERGED = "diverged", Data)]
-        Diverged { product: &'static Product } =>
+        Diverged { product: &'static ProductNames } =>
             "The data of {hosts} differs from that of the others, so answers depend on the server. Compare what \
              each answers, and decide which is right. Replace the other with {} and discard_data=true, which sets \
              its data aside.",
             product.rejoin;
         /// A server outside the cluster may have writes that the cluster lacks.
         #[cause(NEWER_DATA = "newer_data", Data)]
-        NewerData { product: &'static Product } =>
+        NewerData { product: &'static ProductNames } =>
             "{hosts} may have writes that the cluster lacks, and must not start with them. To give them up, run {} \
              with discard_data=true.",
             product.rejoin;
         /// Each of two copies may have writes that the other lacks. Decide which one stays.
         #[cause(TWO_HISTORIES = "two_histories", Data)]
-        TwoHistories { product: &'static Product, newest: String } =>
+        TwoHistories { product: &'static ProductNames, newest: String } =>
             "{hosts} and {newest} have different histories, as after a recovery without a fence. Decide whose data \
              stays, and name the others as `lost` of {}.",
             product.force;
         /// The newest copy is corrupt, though [its snapshot may be intact](safety.md#starting-from-a-snapshot). For
         /// PostgreSQL: any copy is corrupt. For etcd also: a member serves, but its files are gone or corrupt.
         #[cause(DAMAGED = "damaged", Data)]
-        Damaged { product: &'static Product, has_other_copy: bool } =>
+        Damaged { product: &'static ProductNames, has_other_copy: bool } =>
             "The data of {hosts} is corrupt, and is the newest. Repair it: a snapshot beside a corrupt log may be \
              sound. Or give it up: run {}.",
             if *has_other_copy { format!("{} with discard_data=true", product.force) } else { product.restore.into() };
@@ -154,12 +155,12 @@ evidence! {
         #[cause(UNREAD = "unread", Data)]
         Unread { why: String } =>
             "The Raft log of {hosts} cannot be read, and may be the newest: {why}. Repair that if you can.";
-        FolderGuessed { product: &'static Product } as Cause::UNREAD =>
+        FolderGuessed { product: &'static ProductNames } as Cause::UNREAD =>
             "refloat finds no {product} on {hosts}, so it only guessed the data folder, and the data may be elsewhere. Start \
              its supervisor, or describe the service in the inventory, under `connect.services`.";
         /// No reachable server has usable data. Check the mounts, and then restore a backup.
         #[cause(NO_DATA = "no_data", Data)]
-        NoData { product: &'static Product } =>
+        NoData { product: &'static ProductNames } =>
             "No reachable server has usable data. Is its disk mounted? `refloat copies` lists the copies that \
              earlier recoveries have kept. If the data is gone, restore a backup with {}.",
             product.restore;
@@ -176,8 +177,8 @@ evidence! {
 
 evidence! {
     /// A finding with evidence of its own.
-    pub enum Raft(hosts) {
-        NeverFenced { product: &'static Product, run: String } as Cause::OPEN_FENCE =>
+    pub enum RaftEvidence(hosts) {
+        NeverFenced { product: &'static ProductNames, run: String } as Cause::OPEN_FENCE =>
             "Run {run} has given up {hosts}, but never fenced the old data, which may be in use again. If \
              the fence refuses because the old servers have taken over, check that the writes since that run are \
              there, and keep them: {}/fence-returned with `-p keep=true`.",
@@ -186,7 +187,7 @@ evidence! {
             "Both {} lead and take writes. A recovery has given up {due}: fence that side, and keep it away from the other \
              and from clients until then.",
             hosts.join(" and ");
-        SilentButAnswers { product: &'static Product, answering: HostSet, in_pods: bool } as Cause::SILENT =>
+        SilentButAnswers { product: &'static ProductNames, answering: HostSet, in_pods: bool } as Cause::SILENT =>
             "{hosts} cannot be reached, but {product} answers on {answering}. If it has just booted, diagnose again; \
              otherwise repair {} there.",
             if *in_pods { "`kubectl exec`" } else { "SSH" };
@@ -194,7 +195,7 @@ evidence! {
         SilentFormerMember as Cause::SILENT =>
             "{hosts} cannot be reached. With data from before a recovery, a server may lead a second cluster: if a \
              recovery has left a duty for it, finish that as soon as it is back.";
-        PortUntried { product: &'static Product, untried: HostSet, why: String } as Cause::SILENT =>
+        PortUntried { product: &'static ProductNames, untried: HostSet, why: String } as Cause::SILENT =>
             "{product} may still run on {untried}, whose port could not be tried: {why}.";
         NoNode { host: String, why: String } as Cause::SILENT => "{host} has no node: {why}.";
         /// A [pod](containers.md#stop-and-start) does not run, and still has its volume.
@@ -213,19 +214,19 @@ evidence! {
             "Raft also has {hosts}, which the inventory lacks, so refloat has not asked there and cannot fence. If \
              these servers still exist, add them and diagnose again: they may work without the others, or have \
              newer data.";
-        LeftOut { reason: Incomplete } as Cause::UNASKED => "{reason}.";
+        LeftOut { reason: IncompleteInventory } as Cause::UNASKED => "{reason}.";
         /// There are [fewer servers than there should be](diagnose.md#missing-servers), or a PostgreSQL primary [lacks
         /// a standby](postgres-failover.md#finding-the-servers).
         #[cause(MISSING = "missing", Network)]
-        Missing { shortfall: Shortfall } => "{shortfall}";
-        FailsOnData { product: &'static Product } as Cause::CRASH =>
+        Missing { shortfall: ServerShortfall } => "{shortfall}";
+        FailsOnData { product: &'static ProductNames } as Cause::CRASH =>
             "{product} ends at each start on {hosts}. A new copy may mend that.";
-        OutOfMemory { product: &'static Product } as Cause::CRASH =>
+        OutOfMemory { product: &'static ProductNames } as Cause::CRASH =>
             "{product} was killed on {hosts} for lack of memory. Raise its memory limit, or give it a larger host.";
         /// The server is still loading its snapshot or log. [Wait](on-call.md#it-has-been-loading-for-ten-minutes),
         /// since a restart would begin that again.
         #[cause(STARTING = "starting", Serving)]
-        Starting { product: &'static Product, loading: Loading } =>
+        Starting { product: &'static ProductNames, loading: LoadingProgress } =>
             "{product} is starting on {hosts}, and has read {} of {} of {}.",
             bytes(loading.read_bytes),
             bytes(loading.size_bytes),
@@ -233,23 +234,23 @@ evidence! {
         WaitForStart as Cause::STARTING => "Wait: a restart would begin that anew.";
         /// Its API answers 429 to this host, and may serve others.
         #[cause(OVERLOADED = "overloaded", Serving)]
-        Overloaded { product: &'static Product } =>
+        Overloaded { product: &'static ProductNames } =>
             "{product} on {hosts} turns requests away for their number, and may serve other clients. Find the \
              client that sends so many, or raise the limit.";
         /// Its API answers with an error. If all servers do, that is an outage.
         #[cause(ERROR_REPLY = "error_reply", Serving)]
-        ErrorReply { product: &'static Product } =>
+        ErrorReply { product: &'static ProductNames } =>
             "{product} runs on {hosts}, and answers with an error.";
         /// Consul, Nomad: the start fails on a [file that the product can recreate](diagnose.md#corrupt-files). A
         /// recovery moves it aside.
         #[cause(BROKEN_FILE = "broken_file", Start)]
-        BrokenFile { product: &'static Product, files: Vec<String> } =>
+        BrokenFile { product: &'static ProductNames, files: Vec<String> } =>
             "{product} does not start on {hosts} with the corrupt file {}. It makes a new one if that is moved \
              aside. Its Raft data is not at fault.",
             files.join(" and ");
         OtherVersion { host: String, own: String, usual: String } as Cause::CRASH =>
             "{host} has version {own}, and the others {usual}. If an upgrade has failed, go back to that.";
-        UnequalExpectations { product: &'static Product, values: Vec<(String, usize)> } as Cause::SETTINGS =>
+        UnequalExpectations { product: &'static ProductNames, values: Vec<(String, usize)> } as Cause::SETTINGS =>
             "The servers form no cluster, since their `bootstrap_expect` differs: {}. Give all the same value, and \
              restart {product} where it changes.",
             values.iter().map(|(host, count)| format!("{count} on {host}")).collect::<Vec<_>>().join(", ");
@@ -257,21 +258,21 @@ evidence! {
             "The data of {hosts} differs from that of the others at the same index, so answers depend on the \
              server. Before any restart, run `{snapshot} save -stale FILE` on each server. Decide which is right, \
              and give its file to all with `{snapshot} restore FILE`: writes that only the others have are lost.";
-        EntriesDiffer { difference: Difference } as Cause::TWO_HISTORIES => "{difference}";
-        SoundSnapshot { product: &'static Product, server: String, index: u64 } as Cause::DAMAGED =>
+        EntriesDiffer { difference: EntryDifference } as Cause::TWO_HISTORIES => "{difference}";
+        SoundSnapshot { product: &'static ProductNames, server: String, index: u64 } as Cause::DAMAGED =>
             "The data of {hosts} is corrupt, but {server} has a sound snapshot up to index {index}, and no copy \
              that was read is newer. {} can start from it, and later writes are lost. If you have a later backup, \
              use {}.",
             product.force,
             product.restore;
         SearchFailed { host: String, why: String } as Cause::NO_DATA => "{host}: {why}.";
-        FencedCopy { product: &'static Product, index: u64, files: Vec<String>, ending: String } as Cause::ROLLED_BACK =>
+        FencedCopy { product: &'static ProductNames, index: u64, files: Vec<String>, ending: String } as Cause::ROLLED_BACK =>
             "No data in use is sound, but {hosts} has a sound copy up to index {index} from an earlier recovery. To \
              go on with it, stop {product} there, and copy its data folder elsewhere. Then put {}, likewise any \
              node-id{ending}, enable its service, and diagnose again. If your own backup is newer, restore that with {}.",
             files.iter().map(|file| format!("{file}{ending} in place of {file}")).collect::<Vec<_>>().join(" and "),
             product.restore;
-        KeptBackup { product: &'static Product, file: String, data_dir: String } as Cause::ROLLED_BACK =>
+        KeptBackup { product: &'static ProductNames, file: String, data_dir: String } as Cause::ROLLED_BACK =>
             "No data in use is sound, but {hosts} has a backup of its data from an earlier recovery. To go on with \
              it, stop {product} there, and copy {data_dir} elsewhere. Then put the files of {file} in place of those \
              in {data_dir}, enable its service, and diagnose again. If your own backup is newer, restore that with {}.",
@@ -281,7 +282,7 @@ evidence! {
 
 evidence! {
     /// A trouble that comes and goes.
-    pub enum Unstable(hosts) {
+    pub enum UnstableEvidence(hosts) {
         /// Only etcd: five writes in two minutes have waited over a second, the last within a minute.
         #[cause(SLOW_DISK = "slow_disk", Clients)]
         SlowDisk =>
@@ -306,26 +307,26 @@ evidence! {
             "If you cannot, shut down the hosts of one side and diagnose again. Let the side with a leader run, or else \
              the one with the highest index, and keep the disks of the other.";
         NoMajority as Cause::DIVERGED => "No majority agrees, so the leader's data may be the wrong one.";
-        Rejoin { cause: Cause, product: &'static Product } as *cause =>
+        Rejoin { cause: Cause, product: &'static ProductNames } as *cause =>
             "If its data is beyond repair, copy the leader's data: run {} with discard_data=true.",
             product.rejoin;
-        Force { cause: Cause, product: &'static Product } as *cause =>
+        Force { cause: Cause, product: &'static ProductNames } as *cause =>
             "If its data is beyond repair, name the host as `lost` of {}, with discard_data=true.",
             product.force;
-        Restore { cause: Cause, product: &'static Product } as *cause =>
+        Restore { cause: Cause, product: &'static ProductNames } as *cause =>
             "If its data is beyond repair, restore a backup with {}.",
             product.restore;
         NoSignOfDamage as Cause::CRASH => "Nothing shows that its data is corrupt.";
         NewHost { cause: Cause } as *cause =>
             "No other sound copy was read. If the host is beyond repair, move its data to a new one.";
-        KeepOverruled { cause: Cause, product: &'static Product, led: HostSet } as *cause =>
+        KeepOverruled { cause: Cause, product: &'static ProductNames, led: HostSet } as *cause =>
             "To keep them instead, and give up the writes that only the working cluster has, close any open duty, \
              stop {product} on {led}, move the Raft data aside there, and diagnose again.";
         KeepHistory { server: String, index: u64, lost: HostSet, has_left: bool } as Cause::TWO_HISTORIES =>
             "To keep {server}, at index {index}: `-p lost={} -p discard_data=true`{}.",
             lost.join(","),
             if *has_left { " and `-p allow_outsider=true`" } else { "" };
-        FromSnapshot { product: &'static Product, server: String, index: u64, lost: HostSet } as Cause::DAMAGED =>
+        FromSnapshot { product: &'static ProductNames, server: String, index: u64, lost: HostSet } as Cause::DAMAGED =>
             "To start from the sound snapshot of {server} at index {index}, run {} with `-p lost={} -p \
              discard_data=true`.",
             product.force,
@@ -333,16 +334,16 @@ evidence! {
     }
 }
 
-impl fmt::Display for Shortfall {
+impl fmt::Display for ServerShortfall {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { system, join_list, host, source, expected, count, suspects } = self;
         let var = format!("{system}_expected_servers");
         let setting = format!("correct that on each server, or set `{var}: {count}` in the inventory");
         let (by, way) = match source {
-            hints::Source::Inventory => (format!("`{var}`"), "lower that var".to_owned()),
-            hints::Source::Size => (format!("`bootstrap_expect` on {host}"), setting),
-            hints::Source::JoinList => (format!("`{join_list}` on {host}"), setting),
-            hints::Source::Gossip => {
+            hints::HintKind::Inventory => (format!("`{var}`"), "lower that var".to_owned()),
+            hints::HintKind::Size => (format!("`bootstrap_expect` on {host}"), setting),
+            hints::HintKind::JoinList => (format!("`{join_list}` on {host}"), setting),
+            hints::HintKind::Gossip => {
                 ("gossip".to_owned(), format!("use `force-leave -prune`, or set `{var}: {count}` in the inventory"))
             }
         };
@@ -355,7 +356,7 @@ impl fmt::Display for Shortfall {
     }
 }
 
-impl fmt::Display for Difference {
+impl fmt::Display for EntryDifference {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { entry, sides, files } = self;
         let usual = &sides[0];

@@ -2,11 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::earlier::Earlier;
-use super::{Product, RaftServer, read};
+use super::earlier::EarlierInspection;
+use super::{ProductNames, RaftServer, read};
 use crate::cause::Cause;
 use crate::host::{InspectedHost, NoAnswer};
-use crate::outputs::Commands;
+use crate::outputs::LateFenceCommands;
 use crate::raft::questions;
 use crate::raft::refusals::{CannotFence, NeedsItsVote};
 use crate::refusal::Refusals;
@@ -17,7 +17,7 @@ use refloat_quorum::{self as quorum, Advice, ClusterReading, HostSet, QuorumRefu
 
 /// The output `late`.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Late {
+pub struct LateFenceOutput {
     /// Whether it must be fenced. A server that a later run has made a member stays.
     pub due: bool,
     /// The words on what the fence loses; empty if nothing.
@@ -32,12 +32,12 @@ pub struct Late {
     /// Its name in gossip.
     pub name: String,
     #[serde(flatten)]
-    pub commands: Commands,
+    pub commands: LateFenceCommands,
 }
 
 /// The answers that only a late fence needs.
 #[derive(Clone, Debug, Default)]
-pub struct Read {
+pub struct FenceAnswers {
     returned: RaftLog,
     /// The run that has last joined the server.
     joined: Option<Result<String, NoAnswer>>,
@@ -47,7 +47,7 @@ pub struct Read {
     in_pod: bool,
 }
 
-impl Read {
+impl FenceAnswers {
     /// Marks a product that adds only servers without data. Its configuration then shows who has joined anew.
     pub fn joining_only_empty(self) -> Self {
         Self { joins_only_empty: true, ..self }
@@ -60,8 +60,8 @@ pub async fn read<D>(
     servers: &[RaftServer<D>],
     back: Option<&String>,
     newest: Option<&String>,
-) -> Read {
-    let mut read = Read::default();
+) -> FenceAnswers {
+    let mut read = FenceAnswers::default();
     for (host, server) in hosts.iter().zip(servers) {
         if back == Some(&server.name) {
             read.returned = host.within(120).fact(server.log_at().tail()).await.log;
@@ -113,13 +113,13 @@ pub async fn unhealthy(
 
 /// `cluster` has the readings of the survivors and of the returned server.
 pub fn judge<D>(
-    product: &'static Product,
+    product: &'static ProductNames,
     mut cluster: ClusterReading,
-    read: &Read,
+    read: &FenceAnswers,
     context: &InspectionContext,
-    earlier: &Earlier<D>,
+    earlier: &EarlierInspection<D>,
     refusals: &mut Refusals,
-) -> (Advice, Late) {
+) -> (Advice, LateFenceOutput) {
     let name = context.subject.clone().unwrap_or_default();
     let survivor = cluster.servers.iter().find(|server| Some(&server.name) == earlier.newest());
     let members = survivor.map(|server| server.log.servers.clone()).unwrap_or_default();
@@ -139,12 +139,12 @@ pub fn judge<D>(
 
     let recovery = Some(&earlier.forced.note.run).filter(|run| !run.is_empty()).unwrap_or(&context.run);
     match read.joined.as_ref().filter(|_| back.is_among(&back.members)) {
-        Some(Ok(run)) if run >= recovery => return (advice, Late::default()),
+        Some(Ok(run)) if run >= recovery => return (advice, LateFenceOutput::default()),
         Some(Err(NoAnswer::Unknown(why))) => refusals.add(CannotFence::JoinUnknown { why: why.clone() }),
         _ => {}
     }
     if back.is_new_pod(&advice) {
-        return (advice, Late::default());
+        return (advice, LateFenceOutput::default());
     }
     refusals.when(!advice.fence.hosts.contains(&name), CannotFence::Outsider);
     // without its data, nobody can tell whether it has got a vote again
@@ -159,17 +159,19 @@ pub fn judge<D>(
     let has_joined_anew = read.kept.since.zip(earlier.kept()).is_some_and(|(since, kept)| since > kept.index);
     match against {
         _ if needs_log && is_unread => refusals.add(CannotFence::SurvivorUnread),
-        _ if read.joins_only_empty && back.is_counted() && has_joined_anew => return (advice, Late::default()),
+        _ if read.joins_only_empty && back.is_counted() && has_joined_anew => {
+            return (advice, LateFenceOutput::default());
+        }
         _ if read.joins_only_empty && back.is_counted() => refusals.add(CannotFence::OldConfiguration),
         Some(reason) => refusals.add(reason),
         None => refusals.when(back.is_counted() && !has_joined_anew, CannotFence::StillCounted),
     }
-    let late = Late {
+    let late = LateFenceOutput {
         due: true,
         loses: advice.fence.loses.union(&back.side()).only_if(!advice.fence.loses.is_empty()),
         id: back.id().unwrap_or("no ID").to_owned(),
         question: questions::fence(&name, &advice.fence),
-        ..Late::default()
+        ..LateFenceOutput::default()
     };
     (advice, late)
 }
@@ -179,8 +181,8 @@ struct Returned<'a, D> {
     reading: ServerReading,
     /// The configuration of the newest survivor.
     members: Vec<RaftMember>,
-    read: &'a Read,
-    earlier: &'a Earlier<D>,
+    read: &'a FenceAnswers,
+    earlier: &'a EarlierInspection<D>,
 }
 
 impl<D> Returned<'_, D> {

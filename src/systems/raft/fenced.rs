@@ -1,11 +1,11 @@
 //! Finds the copies that earlier runs have set aside. If the data in use is lost, one of those may be newer than any backup.
 
-use super::causes::Causes;
-use super::compare::Profile;
+use super::causes::RaftFindings;
+use super::compare::ServerProfile;
 use crate::cause::Cause;
 use crate::fact::RaftLogAt;
 use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput};
-use crate::raft::evidence::Raft;
+use crate::raft::evidence::RaftEvidence;
 use refloat_facts::LogState;
 use refloat_quorum::{RaftPosition, SetAsideLog};
 
@@ -24,7 +24,7 @@ fn run_of(file: &str) -> &str {
 }
 
 /// A server's latest copy that is not shown to be useless.
-pub(super) async fn read(host: &InspectedHost<'_>, profile: &Profile) -> HostAnswer<Option<SetAsideLog>> {
+pub(super) async fn read(host: &InspectedHost<'_>, profile: &ServerProfile) -> HostAnswer<Option<SetAsideLog>> {
     let Some(RaftLogAt { path, state_file }) = profile.raft_log() else { return Ok(None) };
     let listed = host.script(LIST, &[path, &profile.copies_at]).await.and_then(ScriptOutput::text)?;
     // any other ending is that of an unfinished backup
@@ -48,23 +48,23 @@ pub(super) async fn read(host: &InspectedHost<'_>, profile: &Profile) -> HostAns
 }
 
 /// Names the newest such copy in place of the cause `no_data`. That one gets the searches that failed.
-pub(super) fn add<D>(causes: &mut Causes<'_, D>) {
-    let Causes { product, servers, advice, .. } = *causes;
+pub(super) fn add<D>(causes: &mut RaftFindings<'_, D>) {
+    let RaftFindings { product, servers, advice, .. } = *causes;
     let copies = servers.iter().filter_map(|server| Some((server.fenced.as_ref()?, server)));
     // a run backs up the copy that it keeps
     let Some((copy, server)) = copies.max_by_key(|(copy, _)| (run_of(&copy.file), copy.last.is_none(), copy.last))
     else {
         for (host, why) in servers.iter().filter_map(|server| Some((server.name.clone(), server.uncompared.clone()?))) {
-            causes.remark(Raft::SearchFailed { host, why });
+            causes.remark(RaftEvidence::SearchFailed { host, why });
         }
         return;
     };
     let evidence = match copy.last {
         Some(RaftPosition { index, .. }) => {
             let ending = copy.file.strip_prefix(&server.raft_dir).unwrap_or_default().to_owned();
-            Raft::FencedCopy { product, index, files: server.log_at().files(), ending }
+            RaftEvidence::FencedCopy { product, index, files: server.log_at().files(), ending }
         }
-        None => Raft::KeptBackup { product, file: copy.file.clone(), data_dir: server.data_dir.clone() },
+        None => RaftEvidence::KeptBackup { product, file: copy.file.clone(), data_dir: server.data_dir.clone() },
     };
     causes.add([server.name.clone()], evidence);
     causes.explain(Cause::NO_DATA, advice.cause(Cause::NO_DATA));

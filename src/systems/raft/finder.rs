@@ -6,11 +6,11 @@ use futures_util::future::join_all;
 use serde::Serialize;
 use serde_json::json;
 
-use super::census::{self, Hinting};
-use super::hints::{Hints, Standing};
+use super::census::{self, HintSources};
+use super::hints::{GossipStanding, MemberHints};
 use crate::address::{ip, place};
 use crate::host::{InspectedHost, ReadOnlyScript, ScriptOutput, ask_if};
-use crate::members::{Entry, Member, Seen, machine};
+use crate::members::{KnownMember, MembersEntry, RunningService, machine};
 use crate::refusal::ListedReason;
 use crate::system::{AnySystem, Inspection, InspectionInput, InspectionOutput, InspectionRequest, System, SystemNames};
 use crate::text::distinct;
@@ -26,40 +26,42 @@ const NAMES: ReadOnlyScript = ReadOnlyScript { name: "names.sh", text: include_s
 
 /// The account of one server.
 #[derive(Default)]
-pub struct Told {
+pub struct ServerAccount {
     pub id: Option<String>,
     /// Its address for Raft.
     pub address: String,
     /// Its Raft configuration.
-    pub members: Vec<Member>,
-    pub gossip: Vec<(Member, Standing)>,
+    pub members: Vec<KnownMember>,
+    pub gossip: Vec<(KnownMember, GossipStanding)>,
     /// The path of Serf's snapshot, and the ending of the names of this cluster in it.
     pub snapshot: Option<(String, String)>,
     /// Its data folder, if it has one on the host.
     pub data: Option<String>,
-    /// See [`Entry::uses`].
+    /// See [`MembersEntry::uses`].
     pub uses: Vec<String>,
 }
 
-pub trait Finder: Hinting {
+pub trait MemberFinder: HintSources {
     /// Reads a host that has the program. `None` if that is only a client.
-    fn tell(host: &(InspectedHost<'_>, Self::Vars), params: &Self::Params)
-    -> impl Future<Output = Option<Told>> + Send;
+    fn tell(
+        host: &(InspectedHost<'_>, Self::Vars),
+        params: &Self::Params,
+    ) -> impl Future<Output = Option<ServerAccount>> + Send;
 
     /// The servers that a client knows, beside those of its join list.
     fn servers_of(
         _client: &(InspectedHost<'_>, Self::Vars),
         _params: &Self::Params,
-    ) -> impl Future<Output = Vec<Member>> + Send {
+    ) -> impl Future<Output = Vec<KnownMember>> + Send {
         std::future::ready(Vec::new())
     }
 }
 
-pub fn configuration(log: &RaftLog) -> Vec<Member> {
+pub fn configuration(log: &RaftLog) -> Vec<KnownMember> {
     log.servers
         .iter()
         .flatten()
-        .map(|peer| Member { id: Some(peer.id.clone()), name: None, address: peer.address.clone() })
+        .map(|peer| KnownMember { id: Some(peer.id.clone()), name: None, address: peer.address.clone() })
         .collect()
 }
 
@@ -67,8 +69,8 @@ pub fn configuration(log: &RaftLog) -> Vec<Member> {
 async fn read_names(
     host: &InspectedHost<'_>,
     (file, ending): &(String, String),
-    members: &mut [Member],
-    hints: &mut Hints,
+    members: &mut [KnownMember],
+    hints: &mut MemberHints,
 ) {
     let listed = hints.joins.iter().map(|member| place(&member.address, "0"));
     let places = members.iter().map(|member| member.address.clone()).chain(listed).collect::<Vec<_>>().join(" ");
@@ -83,32 +85,32 @@ async fn read_names(
         {
             member.name = Some(name.strip_suffix(ending).unwrap_or(short).to_owned());
         }
-        let foreign = Member { address: at.into(), ..Member::default() };
-        hints.gossip.extend((!name.ends_with(ending)).then_some((foreign, Standing::Foreign)));
+        let foreign = KnownMember { address: at.into(), ..KnownMember::default() };
+        hints.gossip.extend((!name.ends_with(ending)).then_some((foreign, GossipStanding::Foreign)));
     }
 }
 
-async fn entry<S: Finder>(
+async fn entry<S: MemberFinder>(
     own: &(InspectedHost<'_>, S::Vars),
     params: &S::Params,
     launch: Launch,
-    mut hints: Hints,
-) -> Option<Entry> {
+    mut hints: MemberHints,
+) -> Option<MembersEntry> {
     let host = &own.0;
     let (told, machine) = tokio::join!(S::tell(own, params), machine(host));
-    let Told { id, address, mut members, gossip, snapshot, data, uses } = told?;
+    let ServerAccount { id, address, mut members, gossip, snapshot, data, uses } = told?;
     let name =
         launch.service.clone().filter(|_| launch.pid.is_some() && launch.is_service() && launch.container.is_none());
-    let service = name.map(|name| Seen { name, program: launch.program, data });
+    let service = name.map(|name| RunningService { name, program: launch.program, data });
     hints.own = distinct([address].iter().chain(&hints.own));
     hints.gossip = gossip;
     let count = members.len().max(1);
     let partial = members.is_empty();
     ask_if(partial || hints.expected(&members, count).0 > count, census::resolve(host, &mut hints, &members)).await;
     // a name may mean something only on the servers
-    let by_ip = |member: &Member| match hints.places(member)[..] {
+    let by_ip = |member: &KnownMember| match hints.places(member)[..] {
         [name, at] if ip(name).is_none() => {
-            Member { id: None, name: member.name.clone().or(Some(name.into())), address: at.into() }
+            KnownMember { id: None, name: member.name.clone().or(Some(name.into())), address: at.into() }
         }
         _ => member.clone(),
     };
@@ -123,7 +125,7 @@ async fn entry<S: Finder>(
     }
     let (expected, _) = hints.expected(&members, count);
     let suspects = hints.suspects(&members, if partial { usize::MAX } else { expected.saturating_sub(count) });
-    Some(Entry {
+    Some(MembersEntry {
         host: host.name.into(),
         id,
         machine,
@@ -139,7 +141,7 @@ async fn entry<S: Finder>(
 
 #[derive(Default, Serialize)]
 struct Found {
-    servers: Vec<Entry>,
+    servers: Vec<MembersEntry>,
     /// The hosts that are shown to have no server.
     without: Vec<String>,
     /// Those of them that have a client.
@@ -150,12 +152,12 @@ struct Found {
 struct Client {
     host: String,
     /// The servers that it knows. Only the first few clients are asked, and only if no server was found.
-    servers: Vec<Member>,
+    servers: Vec<KnownMember>,
 }
 
 struct Search<S>(PhantomData<S>);
 
-impl<S: Finder> System for Search<S> {
+impl<S: MemberFinder> System for Search<S> {
     const NAME: &'static str = S::NAME;
     const WAYS: &'static [(&'static str, ())] = &[(WAY, ())];
 
@@ -222,7 +224,7 @@ impl<S: Finder> System for Search<S> {
 /// A product with the way `members`, and its outputs `servers`, `without` and `clients`.
 pub struct WithMembers<S>(pub S);
 
-impl<S: Finder> AnySystem for WithMembers<S> {
+impl<S: MemberFinder> AnySystem for WithMembers<S> {
     fn name(&self) -> &'static str {
         S::NAME
     }

@@ -3,15 +3,15 @@
 use indexmap::{IndexMap, IndexSet};
 use serde::{Deserialize, Serialize};
 
-use super::given_up::{self, Note};
-use super::new_log::{self, Move, NewLog};
+use super::given_up::{self, GivenUpNote};
+use super::new_log::{self, FileMove, NewLog};
 use super::read::ports;
-use super::{Product, RaftServer, RaftServers, causes, compare, read, those};
+use super::{ProductNames, RaftServer, RaftServers, causes, compare, read, those};
 use crate::address::{ip, place};
 use crate::cause::Cause;
 use crate::host::InspectedHost;
 use crate::raft::questions;
-use crate::raft::refusals::{CannotEnter, CannotForce, Incomplete, NeedsNoForce, NoRoom, WouldNotStart};
+use crate::raft::refusals::{CannotEnter, CannotForce, IncompleteInventory, NeedsNoForce, NoRoom, WouldNotStart};
 use crate::refusal::{ListedReason, Refusals};
 use refloat_base::address::HostPort;
 use refloat_facts::raft::RaftLog;
@@ -22,16 +22,16 @@ use refloat_quorum::{
 /// The params of a forced quorum.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Params {
+pub struct ForceParams {
     pub lost: HostSet,
     pub unlisted: HostSet,
     pub allow_outsider: bool,
     pub discard_data: bool,
     #[serde(flatten)]
-    pub copy: super::safety_copy::Params,
+    pub copy: super::safety_copy::SafetyCopyParams,
 }
 
-impl Params {
+impl ForceParams {
     /// The params that a survey proposes.
     pub fn advised<D>(servers: &[RaftServer<D>], advice: &Advice) -> Self {
         Self {
@@ -56,7 +56,7 @@ pub struct LastEntry {
 
 #[derive(Clone, Debug, Serialize)]
 #[serde(untagged)]
-pub enum Peer {
+pub enum PeersEntry {
     Server {
         id: Option<String>,
         address: Option<String>,
@@ -68,7 +68,7 @@ pub enum Peer {
 
 /// The output `forced`.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Forced {
+pub struct ForcedOutput {
     pub needed: bool,
     /// Why the survivors need no peers.json, or the returned servers no fence; otherwise empty.
     pub needless: Refusals,
@@ -77,7 +77,7 @@ pub struct Forced {
     /// The word that confirms it.
     pub word: String,
     /// The entries of peers.json, for a runbook without a template.
-    pub peers: Vec<Peer>,
+    pub peers: Vec<PeersEntry>,
     /// The Raft addresses of the survivors.
     pub addresses: Vec<String>,
     /// The Raft ports that only a server can try: those of lost pods, and `unlisted`.
@@ -95,15 +95,15 @@ pub struct Forced {
     /// The log of a survivor that starts from its snapshot; otherwise empty.
     pub new_log: Vec<NewLog>,
     /// The moves that put it in the place of the damaged one.
-    pub moves: Vec<Move>,
+    pub moves: Vec<FileMove>,
     /// The note for the survivors, with which anybody can fence a lost server.
-    pub note: Note,
+    pub note: GivenUpNote,
     /// The sentence on how to keep the lost servers away that cannot be fenced now.
     pub keep_away: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Targets {
+pub struct ForceTargets {
     /// The survivor with the newest copy; in a restore of Vault, the server that gets the snapshot.
     pub newest: Option<String>,
     /// The lost servers that can be reached.
@@ -114,8 +114,8 @@ pub struct Targets {
     pub to_back_up: HostSet,
 }
 
-impl Targets {
-    fn of<D>(servers: &[RaftServer<D>], advice: &Advice, Params { lost, .. }: &Params) -> Self {
+impl ForceTargets {
+    fn of<D>(servers: &[RaftServer<D>], advice: &Advice, ForceParams { lost, .. }: &ForceParams) -> Self {
         let kept = those(servers, |server| !server.is_in(lost));
         let newest = advice.newest.clone().filter(|name| kept.contains(name)).or_else(|| kept.first().cloned());
         let fenceable = those(servers, |server| server.is_in(lost) && server.state != ProcessState::Silent);
@@ -143,7 +143,7 @@ fn pod_ports<D>(servers: &[RaftServer<D>], pods: &[String]) -> HostSet {
 
 /// The answers that only the run of a forced quorum needs.
 #[derive(Clone, Debug, Default)]
-pub struct Read {
+pub struct ForceAnswers {
     /// The ports of servers that cannot be fenced, and are not shown to be down.
     answering: HostSet,
     checksums: Option<Vec<quorum::TermChecksums>>,
@@ -151,13 +151,19 @@ pub struct Read {
     damaged: Option<RaftLog>,
 }
 
-pub async fn read<D>(hosts: &[InspectedHost<'_>], servers: &[RaftServer<D>], advice: &Advice, params: &Params) -> Read {
-    let targets = Targets::of(servers, advice, params);
+pub async fn read<D>(
+    hosts: &[InspectedHost<'_>],
+    servers: &[RaftServer<D>],
+    advice: &Advice,
+    params: &ForceParams,
+) -> ForceAnswers {
+    let targets = ForceTargets::of(servers, advice, params);
     let Some(n) = servers.iter().position(|server| server.is_in(targets.newest.as_slice())) else {
-        return Read::default();
+        return ForceAnswers::default();
     };
     let unfenced = params.unlisted.union(&pod_ports(servers, &targets.in_pods.without(&targets.fenceable)));
-    let mut found = Read { answering: ports(&hosts[n], "2", &unfenced).await.not_down.into(), ..Read::default() };
+    let mut found =
+        ForceAnswers { answering: ports(&hosts[n], "2", &unfenced).await.not_down.into(), ..ForceAnswers::default() };
     let host = hosts[n].within(120);
     if advice.force.from_snapshot.is_some() {
         found.damaged = Some(host.fact(servers[n].log_at()).await.log);
@@ -176,11 +182,11 @@ pub fn is_outsider<D>(servers: &[RaftServer<D>], Advice { newest, members, are, 
 }
 
 /// A forced quorum as a person has asked for it.
-pub struct Force<'a, D> {
-    pub product: &'static Product,
+pub struct ForcedQuorum<'a, D> {
+    pub product: &'static ProductNames,
     pub servers: &'a RaftServers<D>,
     pub advice: &'a Advice,
-    pub params: &'a Params,
+    pub params: &'a ForceParams,
     /// The name of the cluster.
     pub cluster: Option<&'a str>,
     /// The ID of the run.
@@ -189,12 +195,12 @@ pub struct Force<'a, D> {
 
 /// The reasons for which every forced quorum may be refused.
 pub const REASONS: [&[ListedReason]; 6] =
-    [NeedsNoForce::ALL, CannotForce::ALL, Incomplete::ALL, CannotEnter::ALL, NoRoom::ALL, WouldNotStart::ALL];
+    [NeedsNoForce::ALL, CannotForce::ALL, IncompleteInventory::ALL, CannotEnter::ALL, NoRoom::ALL, WouldNotStart::ALL];
 
-impl<D> Force<'_, D> {
-    pub fn judge(&self, read: &Read, refusals: &mut Refusals) -> (Forced, Targets) {
+impl<D> ForcedQuorum<'_, D> {
+    pub fn judge(&self, read: &ForceAnswers, refusals: &mut Refusals) -> (ForcedOutput, ForceTargets) {
         let Self { servers, advice, params, .. } = *self;
-        let targets = Targets::of(servers, advice, params);
+        let targets = ForceTargets::of(servers, advice, params);
         let newest = targets.newest.as_deref().unwrap_or("no server");
         // with a leader, logs grow while they are read
         let is_comparable = advice.force.refused != Some(QuorumRefusal::Leader);
@@ -208,13 +214,13 @@ impl<D> Force<'_, D> {
         }
 
         let needless = self.needless();
-        let peer = |server: &RaftServer<D>| Peer::Server {
+        let peer = |server: &RaftServer<D>| PeersEntry::Server {
             id: server.id.clone(),
             address: server.address.clone(),
             non_voter: false,
         };
         let entry = |server: &RaftServer<D>| LastEntry { term: server.log.term, index: server.log.index.unwrap_or(0) };
-        let mut forced = Forced {
+        let mut forced = ForcedOutput {
             needed: needless.is_empty(),
             needless,
             question: questions::force(self, newest),
@@ -226,12 +232,12 @@ impl<D> Force<'_, D> {
             entries: servers.iter().map(|server| (server.name.clone(), entry(server))).collect(),
             behind: targets.fenceable.without(&advice.force.gives_up).only_if(is_comparable),
             checksums: read.checksums.clone(),
-            ..Forced::default()
+            ..ForcedOutput::default()
         };
         self.replace_log(read.damaged.as_ref(), &mut forced, refusals);
         if let Some(newest) = servers.named(targets.newest.as_ref()) {
             let survivors: Vec<_> = self.survivors().filter_map(|survivor| survivor.id.as_ref()).collect();
-            forced.note = Note::of(self.run, newest, advice, &survivors, &forced);
+            forced.note = GivenUpNote::of(self.run, newest, advice, &survivors, &forced);
             let away = params.lost.without(&targets.fenceable);
             forced.keep_away = given_up::keep_away(&forced.note, &away, &self.survivors().collect::<Vec<_>>());
         }
@@ -254,7 +260,7 @@ impl<D> Force<'_, D> {
     }
 
     /// Plans the start from a snapshot, if the advice has one.
-    fn replace_log(&self, damaged: Option<&RaftLog>, forced: &mut Forced, refusals: &mut Refusals) {
+    fn replace_log(&self, damaged: Option<&RaftLog>, forced: &mut ForcedOutput, refusals: &mut Refusals) {
         let Some(FromSnapshot { server, index, term }) = &self.advice.force.from_snapshot else { return };
         refusals.of_host(server, (!self.params.discard_data).then_some(CannotForce::DamagedLog { index: *index }));
         let Some((own, damaged)) = self.servers.named(Some(server)).zip(damaged) else { return };
@@ -276,7 +282,7 @@ impl<D> Force<'_, D> {
     }
 
     /// Refuses unless the survivors fit the Raft configuration.
-    fn check_members(&self, newest: &str, targets: &Targets, refusals: &mut Refusals) {
+    fn check_members(&self, newest: &str, targets: &ForceTargets, refusals: &mut Refusals) {
         let Self {
             advice: Advice { are, members, gone, survivors, lost, force, .. }, product, params, servers, ..
         } = *self;

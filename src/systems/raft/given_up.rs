@@ -5,14 +5,14 @@ use futures_util::future::join_all;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::force::{Forced, LastEntry, Targets};
-use super::{Product, RaftServer, those};
-use crate::cause::common::Common;
+use super::force::{ForceTargets, ForcedOutput, LastEntry};
+use super::{ProductNames, RaftServer, those};
+use crate::cause::common::CommonEvidence;
 use crate::copies::{self, history};
 use crate::findings::Findings;
 use crate::host::{HostAnswer, InspectedHost, NoAnswer};
-use crate::keep_away::{self as words, Until};
-use crate::raft::evidence::Raft;
+use crate::keep_away::{self as words, BlockUntil};
+use crate::raft::evidence::RaftEvidence;
 use crate::raft::refusals::NotGivenUp;
 use crate::refusal::Refusals;
 use refloat_base::address::HostPort;
@@ -20,7 +20,7 @@ use refloat_base::ids::RunId;
 use refloat_quorum::{self as quorum, Advice, HostSet, LogKind, ProcessState, RaftPosition};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Note {
+pub struct GivenUpNote {
     pub run: String,
     /// The Raft ID of the survivor with the newest data, and the last entries of that.
     pub kept: String,
@@ -38,9 +38,9 @@ pub struct Note {
 
 /// A server's note of the last forced quorum, and the state of its own fence.
 #[derive(Clone, Debug, Default)]
-pub struct Kept {
+pub struct GivenUpState {
     /// `None` if it has no note.
-    note: Option<Result<Note, Unread>>,
+    note: Option<Result<GivenUpNote, UnreadNote>>,
     /// Whether the peers.json of that note is still a draft.
     is_drafted: bool,
     /// If it was given up: the latest run that has set its data aside or has made it a member, from that recovery on.
@@ -49,7 +49,7 @@ pub struct Kept {
 
 /// The output `fences`: the state of the servers that the last forced quorum has given up.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Fences {
+pub struct FencesOutput {
     pub run: Option<String>,
     /// Those that are back with their old data.
     pub due: HostSet,
@@ -69,20 +69,20 @@ pub struct Fences {
 
 /// Why a note cannot be read.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Unread(pub String);
+pub struct UnreadNote(pub String);
 
 /// `None` if the host has no note.
 pub async fn read_note<N: DeserializeOwned>(
     host: &InspectedHost<'_>,
     copies_at: &str,
     is_sound: fn(&N) -> bool,
-) -> Option<Result<N, Unread>> {
+) -> Option<Result<N, UnreadNote>> {
     let text = match host.read(&format!("{copies_at}.given-up.json")).await {
         Err(NoAnswer::Absent(_)) => return None,
         text => text.map_err(|why| why.to_string()),
     };
     let parse = |text: String| serde_json::from_str(&text).ok().filter(is_sound).ok_or("it is corrupt".to_owned());
-    host.is_up().then(|| text.and_then(parse).map_err(Unread))
+    host.is_up().then(|| text.and_then(parse).map_err(UnreadNote))
 }
 
 async fn read_settled(
@@ -107,17 +107,17 @@ async fn read_settled(
 pub async fn read<D: Send + Sync>(hosts: &[InspectedHost<'_>], servers: &mut [RaftServer<D>]) {
     let notes = hosts.iter().zip(servers.iter_mut()).map(|(host, server)| async move {
         server.given_up.note =
-            read_note(host, &server.copies_at(), |note: &Note| RunId::parse(&note.run).is_some()).await;
+            read_note(host, &server.copies_at(), |note: &GivenUpNote| RunId::parse(&note.run).is_some()).await;
         if server.given_up.note.is_some() {
             match host.read(&format!("{}/peers.draft", server.raft_dir)).await {
                 Ok(_) => server.given_up.is_drafted = true,
                 Err(NoAnswer::Absent(_)) => {}
-                Err(why) => server.given_up.note = Some(Err(Unread(why.to_string()))),
+                Err(why) => server.given_up.note = Some(Err(UnreadNote(why.to_string()))),
             }
         }
     });
     join_all(notes.collect::<Vec<_>>()).await;
-    let Some(Note { run, lost, .. }) = &latest(servers).cloned() else { return };
+    let Some(GivenUpNote { run, lost, .. }) = &latest(servers).cloned() else { return };
     let back = hosts
         .iter()
         .zip(servers)
@@ -128,12 +128,12 @@ pub async fn read<D: Send + Sync>(hosts: &[InspectedHost<'_>], servers: &mut [Ra
     join_all(each.collect::<Vec<_>>()).await;
 }
 
-fn latest<D>(servers: &[RaftServer<D>]) -> Option<&Note> {
+fn latest<D>(servers: &[RaftServer<D>]) -> Option<&GivenUpNote> {
     servers.iter().filter_map(in_force).max_by_key(|note| &note.run)
 }
 
 /// A server's note, once it has read the peers.json of that run.
-fn in_force<D>(server: &RaftServer<D>) -> Option<&Note> {
+fn in_force<D>(server: &RaftServer<D>) -> Option<&GivenUpNote> {
     server.given_up.note.as_ref()?.as_ref().ok().filter(|_| !is_pending(server))
 }
 
@@ -142,20 +142,20 @@ fn is_pending<D>(server: &RaftServer<D>) -> bool {
 }
 
 /// The copy that the last forced quorum has gone on with.
-pub fn kept<D>(servers: &[RaftServer<D>]) -> Option<history::Kept> {
-    let Note { run, kept, entry, restored, .. } = latest(servers)?;
+pub fn kept<D>(servers: &[RaftServer<D>]) -> Option<history::KeptHistory> {
+    let GivenUpNote { run, kept, entry, restored, .. } = latest(servers)?;
     let last = RaftPosition { term: entry.term?, index: entry.index };
-    Some(history::Kept { run: run.clone(), last, ids: vec![kept.clone()], mark: None, is_replaced: *restored })
+    Some(history::KeptHistory { run: run.clone(), last, ids: vec![kept.clone()], mark: None, is_replaced: *restored })
 }
 
 /// The sentence on how to keep the `lost` servers of a note away from these survivors.
-pub(super) fn keep_away<D>(note: &Note, lost: &HostSet, survivors: &[&RaftServer<D>]) -> Option<String> {
+pub(super) fn keep_away<D>(note: &GivenUpNote, lost: &HostSet, survivors: &[&RaftServer<D>]) -> Option<String> {
     let places =
         survivors.iter().flat_map(|survivor| std::iter::once(&survivor.rpc_address).chain(&survivor.profile.gossip));
     let theirs: Vec<String> = note.ports.iter().map(u16::to_string).collect();
     let ports = places.map(|at| HostPort::split(at).port).chain(theirs.iter().map(String::as_str));
     let names: Vec<String> = survivors.iter().map(|survivor| survivor.name.clone()).collect();
-    words::keep_away(lost, &names, ports, Until::Fenced)
+    words::keep_away(lost, &names, ports, BlockUntil::Fenced)
 }
 
 /// The servers whose note cannot be read, each with the reason.
@@ -163,12 +163,12 @@ pub fn unread<D>(servers: &[RaftServer<D>]) -> impl Iterator<Item = (&String, &S
     servers.iter().filter_map(|server| Some((&server.name, &server.given_up.note.as_ref()?.as_ref().err()?.0)))
 }
 
-impl Fences {
+impl FencesOutput {
     /// A server that has not answered whether it was fenced counts as due.
     pub fn of<D>(servers: &[RaftServer<D>]) -> Self {
         let is_noted = |server: &RaftServer<D>| server.given_up.note.is_some() && is_pending(server);
         let waiting = those(servers, |server| is_noted(server) && server.state == ProcessState::Stopped);
-        let Some(note @ Note { run, .. }) = latest(servers) else { return Self { waiting, ..Self::default() } };
+        let Some(note @ GivenUpNote { run, .. }) = latest(servers) else { return Self { waiting, ..Self::default() } };
         let is_open = |server: &RaftServer<D>| matches!(server.given_up.settled_by, Some(Ok(None) | Err(_)));
         let survivors: Vec<_> =
             servers.iter().filter(|server| in_force(server).is_some_and(|own| own.run == *run)).collect();
@@ -208,13 +208,13 @@ impl Fences {
     /// Says to keep the silent ones away.
     pub fn warn(&self, found: &mut Findings) {
         if let Some(sentence) = self.keep_away.clone() {
-            found.add(&self.away, Common::Away);
-            found.remark(Common::KeepAway { sentence });
+            found.add(&self.away, CommonEvidence::Away);
+            found.remark(CommonEvidence::KeepAway { sentence });
         }
     }
 
     /// Names those that vote again.
-    pub fn findings<D>(&self, product: &'static Product, servers: &[RaftServer<D>], found: &mut Findings) {
+    pub fn findings<D>(&self, product: &'static ProductNames, servers: &[RaftServer<D>], found: &mut Findings) {
         let leaders = servers.iter().filter(|server| server.leader.is_some() && server.leader == server.address);
         let voters: Vec<_> = leaders
             .flat_map(|leader| &leader.log.servers)
@@ -224,13 +224,19 @@ impl Fences {
         let voting = those(servers, |server| {
             server.is_in(&self.due) && server.id.as_ref().is_some_and(|id| voters.contains(&id))
         });
-        found.add(voting, Raft::NeverFenced { product, run: self.run.clone().unwrap_or_default() });
+        found.add(voting, RaftEvidence::NeverFenced { product, run: self.run.clone().unwrap_or_default() });
     }
 }
 
-impl Note {
+impl GivenUpNote {
     /// The note of a forced quorum that keeps `newest`, and gives up the other members.
-    pub fn of<D>(run: &str, newest: &RaftServer<D>, advice: &Advice, survivors: &[&String], forced: &Forced) -> Self {
+    pub fn of<D>(
+        run: &str,
+        newest: &RaftServer<D>,
+        advice: &Advice,
+        survivors: &[&String],
+        forced: &ForcedOutput,
+    ) -> Self {
         let lost = advice.members.iter().filter(|member| !survivors.contains(&&member.id));
         Self {
             run: run.to_owned(),
@@ -245,7 +251,7 @@ impl Note {
 }
 
 /// The note that a restore leaves. The `restored` servers are members of its history, and the others stay given up.
-pub fn after_restore<D>(servers: &[RaftServer<D>], restored: &HostSet) -> Note {
+pub fn after_restore<D>(servers: &[RaftServer<D>], restored: &HostSet) -> GivenUpNote {
     let is_restored = |id: &String| {
         servers.iter().any(|server| {
             server.is_in(restored) && [&server.id, &server.node_id].iter().any(|own| own.as_ref() == Some(id))
@@ -253,31 +259,31 @@ pub fn after_restore<D>(servers: &[RaftServer<D>], restored: &HostSet) -> Note {
     };
     let mut note = latest(servers).cloned().unwrap_or_default();
     note.lost.retain(|id| !is_restored(id));
-    Note { restored: true, ..note }
+    GivenUpNote { restored: true, ..note }
 }
 
 /// Gives the outputs that a late fence reads of its recovery. It is `needed` if the servers `lost` are those of the note.
-pub fn recall<D>(servers: &[RaftServer<D>], lost: &HostSet) -> (Forced, Targets) {
+pub fn recall<D>(servers: &[RaftServer<D>], lost: &HostSet) -> (ForcedOutput, ForceTargets) {
     let mut needless = Refusals::default();
     let Some(note) = latest(servers) else {
         let unread =
             unread(servers).map(|(host, why)| NotGivenUp::Unread { host: host.clone(), why: why.clone() }).next();
         needless.add(unread.unwrap_or(NotGivenUp::NoNote));
-        return (Forced { needless, ..Forced::default() }, Targets::default());
+        return (ForcedOutput { needless, ..ForcedOutput::default() }, ForceTargets::default());
     };
-    needless.on(lost.without(&Fences::of(servers).due), NotGivenUp::Another);
+    needless.on(lost.without(&FencesOutput::of(servers).due), NotGivenUp::Another);
     let led = servers
         .iter()
         .filter(|server| server.leader.is_some() && server.given_up.note.is_some() && !server.is_in(lost));
     let newest = led.max_by_key(|server| server.id.as_ref() == Some(&note.kept)).map(|server| server.name.clone());
     needless.when(newest.is_none(), NotGivenUp::NoSurvivor);
-    let forced = Forced {
+    let forced = ForcedOutput {
         needed: needless.is_empty(),
         needless,
         entries: newest.iter().map(|name| (name.clone(), note.entry)).collect(),
         checksums: Some(note.checksums.clone()),
         note: note.clone(),
-        ..Forced::default()
+        ..ForcedOutput::default()
     };
-    (forced, Targets { newest, ..Targets::default() })
+    (forced, ForceTargets { newest, ..ForceTargets::default() })
 }

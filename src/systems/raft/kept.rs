@@ -1,10 +1,10 @@
 //! Gives the servers their kept copies, and finds a cluster that has started empty beside one.
 
 use super::compare::LogAt;
-use super::{Product, RaftServer, given_up};
-use crate::cause::common::Common;
-use crate::copies::logs::{self, Site};
-use crate::copies::{Listing, SetAside};
+use super::{ProductNames, RaftServer, given_up};
+use crate::cause::common::CommonEvidence;
+use crate::copies::logs::{self, CopySite};
+use crate::copies::{CopyListing, SetAside};
 use crate::findings::Findings;
 use crate::host::{HostAnswer, InspectedHost};
 use crate::system::InspectionContext;
@@ -15,7 +15,7 @@ pub async fn read<D: Send + Sync>(
     servers: &mut [RaftServer<D>],
     context: &InspectionContext,
 ) {
-    let sites = hosts.iter().zip(&*servers).map(|(host, server)| Site {
+    let sites = hosts.iter().zip(&*servers).map(|(host, server)| CopySite {
         host,
         data_dir: &server.data_dir,
         reading: &server.reading,
@@ -30,7 +30,7 @@ pub async fn read<D: Send + Sync>(
 
 fn empty_starts<D>(servers: &[RaftServer<D>]) -> impl Iterator<Item = &HostAnswer<SetAside>> {
     let listings = servers.iter().filter_map(|server| server.profile.copies.as_ref()?.as_ref().ok());
-    listings.filter_map(|Listing { empty_start, .. }| empty_start.as_ref())
+    listings.filter_map(|CopyListing { empty_start, .. }| empty_start.as_ref())
 }
 
 /// The part of a survey that looks for such a start, and whether it was checked.
@@ -38,8 +38,11 @@ pub fn checked<D>(servers: &[RaftServer<D>]) -> (&'static str, bool) {
     ("the data that a run has set aside", empty_starts(servers).all(Result::is_ok))
 }
 
-pub fn findings<D>(product: &'static Product, servers: &[RaftServer<D>], found: &mut Findings) {
+pub fn findings<D>(product: &'static ProductNames, servers: &[RaftServer<D>], found: &mut Findings) {
     for SetAside { copy, hosts } in empty_starts(servers).flatten() {
-        found.add(hosts, Common::StartedEmpty { product: product.name, copy: copy.clone(), raft: Some(product) });
+        found.add(
+            hosts,
+            CommonEvidence::StartedEmpty { product: product.name, copy: copy.clone(), raft: Some(product) },
+        );
     }
 }

@@ -1,6 +1,6 @@
 //! Reads the leader's log again if a copy seems newer. Logs grow while they are read, so only the later reading counts.
 
-use super::compare::{LogAt, Profile};
+use super::compare::{LogAt, ServerProfile};
 use crate::host::InspectedHost;
 use crate::words::uncompared;
 use refloat_facts::etcd::EtcdLog;
@@ -13,7 +13,7 @@ struct Last {
     error: Option<String>,
 }
 
-pub(super) async fn reread(hosts: &[InspectedHost<'_>], readings: &mut [ServerReading], profiles: &[Profile]) {
+pub(super) async fn reread(hosts: &[InspectedHost<'_>], readings: &mut [ServerReading], profiles: &[ServerProfile]) {
     let Some(n) = readings.iter().position(|reading| reading.leader.is_some() && reading.leader == reading.address)
     else {
         return;

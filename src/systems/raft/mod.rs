@@ -32,6 +32,6 @@ pub mod snapshot;
 pub mod stability;
 pub mod summaries;
 
-pub use pod::Pod;
-pub use product::Product;
-pub use server::{RaftServer, RaftServers, Status, those};
+pub use pod::PodVars;
+pub use product::ProductNames;
+pub use server::{ApiStatus, RaftServer, RaftServers, those};

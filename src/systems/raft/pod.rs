@@ -5,14 +5,14 @@ use serde::{Deserialize, Serialize};
 /// The vars of the parts `raft/pods` and `raft/copies`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Pod {
+pub struct PodVars {
     pub pod_state: Option<String>,
     pub scale_up: Option<String>,
     pub no_node: Option<String>,
     pub copies_at: Option<String>,
 }
 
-impl Pod {
+impl PodVars {
     /// Whether its container does not run, on a node that works.
     pub fn is_stopped(&self) -> bool {
         self.pod_state.as_deref() == Some("stopped")

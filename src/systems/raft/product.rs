@@ -3,7 +3,7 @@
 use std::fmt;
 
 #[derive(Debug)]
-pub struct Product {
+pub struct ProductNames {
     pub name: &'static str,
     /// The runbook that starts stopped servers, and its param for them.
     pub start: (&'static str, &'static str),
@@ -18,7 +18,7 @@ pub struct Product {
     pub to_compare: &'static str,
 }
 
-impl fmt::Display for Product {
+impl fmt::Display for ProductNames {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name)
     }

@@ -1,13 +1,13 @@
 //! The questions before a recovery of a product with Raft.
 
 use crate::question_text::QuestionText;
-use crate::raft::entries::Difference;
-use crate::raft::force::Force;
+use crate::raft::entries::EntryDifference;
+use crate::raft::force::ForcedQuorum;
 use crate::raft::{RaftServer, entries};
 use refloat_quorum::{self as quorum, Advice, HostSet};
 
 /// A line for each server on what a forced quorum does to it.
-pub fn force<D>(asked: &Force<'_, D>, newest: &str) -> String {
+pub fn force<D>(asked: &ForcedQuorum<'_, D>, newest: &str) -> String {
     let Advice { are, force, .. } = asked.advice;
     let index = asked.servers.iter().find(|server| server.name == newest).and_then(|server| server.log.index);
     let index = force.from_snapshot.as_ref().map(|start| start.index).or(index);
@@ -70,7 +70,7 @@ pub fn force<D>(asked: &Force<'_, D>, newest: &str) -> String {
 
 /// The lines on entries that differ, or that were not compared.
 fn doubts<D>(servers: &[RaftServer<D>]) -> Vec<String> {
-    let differing = entries::difference(servers).map(|Difference { entry, sides, .. }| {
+    let differing = entries::difference(servers).map(|EntryDifference { entry, sides, .. }| {
         let sides: Vec<String> = sides.iter().map(HostSet::to_string).collect();
         format!("The logs differ in {entry}: {}. The new leader's counts.", sides.join(" against "))
     });

@@ -12,7 +12,7 @@ const AGENTS: ReadOnlyScript = ReadOnlyScript { name: "agents.sh", text: include
 
 /// The figures of the Raft library of Consul and Nomad in a running server.
 #[derive(Clone, Debug, Default, Deserialize)]
-pub struct Stats {
+pub struct RaftStats {
     pub term: u64,
     pub index: u64,
     pub applied: Option<u64>,
@@ -27,7 +27,7 @@ pub struct Stats {
     pub failed: usize,
 }
 
-impl Stats {
+impl RaftStats {
     /// Runs shell text that prints them, such as `consul info`. A test describes it as `raft.sh`.
     pub async fn ask(host: &InspectedHost<'_>, command: &'static str) -> HostAnswer<Self> {
         let text = host.script(ReadOnlyScript { name: "raft.sh", text: command }, &[]).await?.text()?;
@@ -82,7 +82,7 @@ impl Stats {
 }
 
 /// The log of a reading. A running server's figures count more than its files, which alone tell the earlier terms.
-pub fn log(state: LogState, stats: Option<&Stats>, disk: &RaftLog) -> LogReading {
+pub fn log(state: LogState, stats: Option<&RaftStats>, disk: &RaftLog) -> LogReading {
     let floor = disk.floor.as_ref().map(|floor| quorum::SnapshotFloor {
         term: floor.term,
         index: floor.index,
@@ -99,7 +99,7 @@ pub fn log(state: LogState, stats: Option<&Stats>, disk: &RaftLog) -> LogReading
         ..LogReading::default()
     };
     let log = match stats.cloned() {
-        Some(Stats { term, index, applied, servers, .. }) => {
+        Some(RaftStats { term, index, applied, servers, .. }) => {
             LogReading { term: Some(term), index: Some(index), applied, servers, ..on_disk }
         }
         None => on_disk,

@@ -1,10 +1,10 @@
 //! The reasons that the products with Raft share.
 
 use crate::host::NoAnswer;
-use crate::raft::Product;
+use crate::raft::ProductNames;
 use crate::raft::questions::FENCE;
-use crate::raft::safety_copy::Lack;
-use crate::risks::words::Found;
+use crate::raft::safety_copy::MissingRoom;
+use crate::risks::words::RiskEvidence;
 use refloat_quorum::HostSet;
 
 reasons! {
@@ -13,7 +13,7 @@ reasons! {
         /// A server still knows a leader.
         HasLeader as WrongTarget => "there is still a leader";
         /// The survivors are a majority, and need no forced quorum.
-        Majority { product: &'static Product } as WrongTarget =>
+        Majority { product: &'static ProductNames } as WrongTarget =>
             "the survivors are a majority of the voters, so they need no peers.json: start those that are stopped \
              with {}, or find out why they do not reach each other",
             product.start.0;
@@ -24,7 +24,7 @@ reasons! {
     /// A forced quorum would fail, or lose more than it must.
     pub enum CannotForce {
         /// A lost server in reach may have newer data (overrule: discard_data).
-        LostIsNewer { product: &'static Product, newer: HostSet } as DataLoss =>
+        LostIsNewer { product: &'static ProductNames, newer: HostSet } as DataLoss =>
             "{newer} can be reached, and may have newer data than the survivors. To keep it, take them out of \
              `lost`, or start them if they are stopped: `refloat run {} -p {}={}`.{} To give up that data, add `-p \
              discard_data=true`",
@@ -40,7 +40,7 @@ reasons! {
         TwoHistories { others: HostSet, newest: String } as DataLoss =>
             "{others} and {newest} have different histories; decide whose data stays, and name the others in `lost`";
         /// The log of a survivor cannot be read.
-        Unread { product: &'static Product } as NoEvidence =>
+        Unread { product: &'static ProductNames } as NoEvidence =>
             "the Raft log of a survivor cannot be read, so it cannot be compared: start {product} there, or see \
              `refloat diagnose`.{}",
             product.to_compare;
@@ -84,7 +84,7 @@ reasons! {
         /// Two survivors have the same ID.
         SameId as Failure => "two survivors have the same node-id";
         /// No survivor shows its Raft configuration.
-        NoConfiguration { product: &'static Product } as NoEvidence =>
+        NoConfiguration { product: &'static ProductNames } as NoEvidence =>
             "no survivor could show its Raft configuration; start {} on one of them and run this again, but first \
              remove raft/peers.json there if an interrupted run left one",
             product;
@@ -130,7 +130,7 @@ reasons! {
         /// A server cannot be reached.
         Silent as NoEvidence => "it cannot be reached; name the servers to restart with `-p only=`";
         /// A server is stopped.
-        Stopped { product: &'static Product } as WrongTarget => "it is stopped; start it with {}", product.start.0;
+        Stopped { product: &'static ProductNames } as WrongTarget => "it is stopped; start it with {}", product.start.0;
         /// A server is starting.
         Starting as Outage => "it is starting, and a restart would begin that anew";
         /// The files of a server are gone or unusable, or its disk is full.
@@ -150,7 +150,7 @@ reasons! {
     /// A server that the way stops would not start again.
     pub enum WouldNotStart {
         /// The settings of a server are invalid, or name a file that is gone.
-        Obstacle { found: Found } as Outage =>
+        Obstacle { found: RiskEvidence } as Outage =>
             "it would not start again. {} Correct that; if you know that it starts, {SKIP_CHECK}", found.message();
         /// The settings of a server cannot be checked.
         Unanswered { why: NoAnswer } as NoEvidence =>
@@ -173,7 +173,7 @@ reasons! {
 
 reasons! {
     /// The run would not see all servers.
-    pub enum Incomplete {
+    pub enum IncompleteInventory {
         /// `servers` leaves out a voter that the inventory has.
         LeftOut { voters: HostSet } as DataLoss =>
             "Raft also has {voters}, which the inventory has and `servers` leaves out. The newest data may be \
@@ -191,7 +191,7 @@ reasons! {
 
 reasons! {
     /// Another server could overrun a restored one.
-    pub enum Stranger {
+    pub enum StrangerMayJoin {
         /// A join list names another machine that may run.
         InJoinList as DataLoss =>
             "a join list names it, and it is not shown to be down. Add it to the servers and see `refloat \
@@ -203,10 +203,10 @@ reasons! {
     /// A disk is too full.
     pub enum NoRoom {
         /// A data disk lacks room for the recovery.
-        ToRecover { product: &'static Product, folder: String, lack: Lack } as Failure =>
+        ToRecover { product: &'static ProductNames, folder: String, lack: MissingRoom } as Failure =>
             "not enough disk space in {folder} for {product} to recover: {lack}";
         /// A disk lacks room for the backup (see copy_to, safety_copy).
-        ForBackup { folder: String, lack: Option<Lack> } as DataLoss =>
+        ForBackup { folder: String, lack: Option<MissingRoom> } as DataLoss =>
             "not enough disk space for the backup in {folder}{}",
             lack.map(other_places).unwrap_or_default();
         /// The folder for the backup cannot be used.
@@ -251,7 +251,7 @@ reasons! {
         Outsider as WrongTarget =>
             "it is a client, a read replica or a server of another cluster, and needs no fence; close this duty";
         /// The volume with its old data is not mounted.
-        NotMounted { product: &'static Product } as Failure =>
+        NotMounted { product: &'static ProductNames } as Failure =>
             "the volume with its old data is not mounted; stop {product} there, mount it, and try this duty again";
         /// The log of the survivor cannot be read.
         SurvivorUnread as DataLoss =>
@@ -270,7 +270,7 @@ reasons! {
     }
 }
 
-fn other_places(lack: Lack) -> String {
+fn other_places(lack: MissingRoom) -> String {
     format!(
         ": {lack}. Name a folder on another disk with `-p copy_to=FOLDER`, or do without a backup with `-p \
          safety_copy=false`"

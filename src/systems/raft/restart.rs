@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::{Product, RaftServer, compare, those};
+use super::{ProductNames, RaftServer, compare, those};
 use crate::cause::Cause;
 use crate::findings::Findings;
 use crate::raft::refusals::{CannotRoll, NeverRolls, WouldNotStart};
@@ -18,7 +18,7 @@ pub const REASONS: [&[ListedReason]; 3] = [CannotRoll::ALL, NeverRolls::ALL, Wou
 
 /// The servers of a restart, in its order.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Targets {
+pub struct RestartTargets {
     /// The servers of a restart that the quorum does not count on. They go first.
     pub sick: HostSet,
     /// The others, without the leader.
@@ -27,7 +27,7 @@ pub struct Targets {
     pub last: HostSet,
 }
 
-impl Targets {
+impl RestartTargets {
     pub fn all(&self) -> HostSet {
         self.sick.union(&self.followers).union(&self.last)
     }
@@ -35,12 +35,12 @@ impl Targets {
 
 /// Plans the restart of `only`, or of all servers if that is empty.
 pub fn plan<D>(
-    product: &'static Product,
+    product: &'static ProductNames,
     servers: &[RaftServer<D>],
     advice: &Advice,
     only: &HostSet,
     refusals: &mut Refusals,
-) -> Targets {
+) -> RestartTargets {
     let are = &advice.are;
     let chosen =
         those(servers, |server| if only.is_empty() { !server.is_in(&are.outsiders) } else { server.is_in(only) });
@@ -64,7 +64,7 @@ pub fn plan<D>(
         .intersection(&are.working)
         .intersection(&are.voters);
     let last = chosen.intersection(&are.leaders);
-    let targets = Targets {
+    let targets = RestartTargets {
         sick: chosen.without(&working).without(&last),
         followers: chosen.intersection(&working).without(&last),
         last,
@@ -95,7 +95,7 @@ pub fn plan<D>(
 
 /// The sick servers that a restart may mend, if no other way is advised: one has run out of files, has not read its
 /// changed files, or has long run and hangs beside a leader.
-pub fn due<D>(product: &'static Product, servers: &[RaftServer<D>], advice: &Advice, found: &Findings) -> HostSet {
+pub fn due<D>(product: &'static ProductNames, servers: &[RaftServer<D>], advice: &Advice, found: &Findings) -> HostSet {
     let is_vague = |server: &RaftServer<D>| {
         let mut causes = VAGUE.into_iter().chain([Cause::NOT_SERVING]).filter(|cause| *cause != Cause::REQUESTS_HANG);
         causes.any(|cause| server.is_in(&found.hosts(cause)) || cause == Cause::ELECTION && found.has(cause))

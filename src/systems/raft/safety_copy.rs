@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 
-use super::{Product, RaftServer};
+use super::{ProductNames, RaftServer};
 use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput};
 use crate::raft::refusals::NoRoom;
 use crate::refusal::Refusals;
@@ -18,7 +18,7 @@ const PACK_KIB: u64 = 256 << 10;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Params {
+pub struct SafetyCopyParams {
     /// None in a runbook that packs the data at once, by the part `raft/backup`.
     pub safety_copy: Option<bool>,
     pub copy_to: Option<String>,
@@ -33,11 +33,11 @@ pub struct SafetyCopy {
     /// The archive that replaces the folder once the service is back; none if it stays a folder.
     pub archive: Option<String>,
     /// The origin and last entry of the data, for the note in the copy.
-    pub holds: Contents,
+    pub holds: SafetyCopyContents,
 }
 
 #[derive(Clone, Debug, Serialize)]
-pub struct Contents {
+pub struct SafetyCopyContents {
     system: String,
     host: String,
     run: String,
@@ -72,19 +72,19 @@ enum Place {
 
 /// A disk without the room that it needs, in KiB.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Lack {
+pub struct MissingRoom {
     needed: u64,
     free: u64,
 }
 
-impl std::fmt::Display for Lack {
+impl std::fmt::Display for MissingRoom {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "it needs {} MiB, and {} MiB are free", self.needed.div_ceil(1024), self.free >> 10)
     }
 }
 
-pub fn fits(needed: u64, free: u64) -> Result<(), Lack> {
-    if needed < free { Ok(()) } else { Err(Lack { needed, free }) }
+pub fn fits(needed: u64, free: u64) -> Result<(), MissingRoom> {
+    if needed < free { Ok(()) } else { Err(MissingRoom { needed, free }) }
 }
 
 impl Sizes {
@@ -98,7 +98,7 @@ impl Sizes {
     }
 
     /// Chooses the quickest place with room. `reserved` must stay free on the data volume.
-    fn place(&self, reserved: u64, may_choose: bool) -> Result<Place, Lack> {
+    fn place(&self, reserved: u64, may_choose: bool) -> Result<Place, MissingRoom> {
         let copied = self.data.saturating_sub(self.linked());
         let on_volume = copied + copied / 10 + reserved + SPARE_KIB;
         if !self.is_apart {
@@ -112,7 +112,7 @@ impl Sizes {
     }
 }
 
-impl Params {
+impl SafetyCopyParams {
     /// The start of the names of a server's copies. Servers may share the folder `copy_to`.
     fn prefix<D>(&self, server: &RaftServer<D>) -> String {
         match &self.copy_to {
@@ -137,7 +137,7 @@ async fn free(host: &InspectedHost<'_>, folder: &str) -> HostAnswer<u64> {
     Ok(host.free_bytes(folder).await? >> 10)
 }
 
-async fn sizes<D>(host: &InspectedHost<'_>, server: &RaftServer<D>, params: &Params) -> HostAnswer<Sizes> {
+async fn sizes<D>(host: &InspectedHost<'_>, server: &RaftServer<D>, params: &SafetyCopyParams) -> HostAnswer<Sizes> {
     let folders = [server.data_dir.as_str(), &params.folder(server)];
     let (said, own, beside) =
         tokio::join!(host.script(SIZES, &folders), free(host, folders[0]), free(host, folders[1]));
@@ -158,35 +158,35 @@ async fn sizes<D>(host: &InspectedHost<'_>, server: &RaftServer<D>, params: &Par
 
 /// The sizes of the servers that can be reached.
 #[derive(Clone, Debug, Default)]
-pub struct Read(BTreeMap<String, HostAnswer<Sizes>>);
+pub struct DataSizes(BTreeMap<String, HostAnswer<Sizes>>);
 
 /// `hosts` and `servers` have the same order. `writes_peers`: the way needs room even in a runbook without the params.
 pub async fn read<D>(
     hosts: &[InspectedHost<'_>],
     servers: &[RaftServer<D>],
-    params: &Params,
+    params: &SafetyCopyParams,
     writes_peers: bool,
-) -> Read {
+) -> DataSizes {
     let mut all = Vec::new();
     for (host, server) in hosts.iter().zip(servers) {
         if host.is_up() && (writes_peers || params.safety_copy.is_some()) {
             all.push(async move { (server.name.clone(), sizes(host, server, params).await) });
         }
     }
-    Read(join_all(all).await.into_iter().collect())
+    DataSizes(join_all(all).await.into_iter().collect())
 }
 
 /// The work of a recovery that takes room.
-pub struct Work<'a> {
-    pub product: &'static Product,
-    pub params: &'a Params,
+pub struct RoomNeeds<'a> {
+    pub product: &'static ProductNames,
+    pub params: &'a SafetyCopyParams,
     /// The servers that take in a peers.json.
     pub restarted: &'a [String],
     /// The ID of the run.
     pub run: &'a str,
 }
 
-impl Read {
+impl DataSizes {
     /// The KiB of a server's data; 0 if that is unknown.
     pub fn kib(&self, name: Option<&String>) -> u64 {
         name.and_then(|name| self.0.get(name)?.as_ref().ok()).map_or(0, |sizes| sizes.data)
@@ -196,7 +196,7 @@ impl Read {
     pub fn plan<D>(
         &self,
         servers: &[RaftServer<D>],
-        work: &Work<'_>,
+        work: &RoomNeeds<'_>,
         to_back_up: &[String],
         refusals: &mut Refusals,
     ) -> SafetyCopies {
@@ -220,14 +220,14 @@ impl Read {
     }
 }
 
-impl Work<'_> {
+impl RoomNeeds<'_> {
     fn reserved<D>(&self, server: &RaftServer<D>, sizes: &Sizes) -> u64 {
         // Vault keeps its state in a file of its own, and writes no snapshot
         let writes = self.restarted.contains(&server.name) && server.state_file.is_none();
         if writes { sizes.new_snapshot() } else { 0 }
     }
 
-    fn place<D>(&self, server: &RaftServer<D>, sizes: &Sizes) -> Result<Place, Lack> {
+    fn place<D>(&self, server: &RaftServer<D>, sizes: &Sizes) -> Result<Place, MissingRoom> {
         sizes.place(self.reserved(server, sizes), self.params.prefix(server) == server.data_dir)
     }
 
@@ -257,7 +257,7 @@ impl Work<'_> {
         SafetyCopy {
             archive: (is_inside || sizes.data < PACK_KIB).then(|| format!("{beside}.tar.gz")),
             folder: if is_inside { format!("{}/refloat.before-{run}", server.data_dir) } else { beside },
-            holds: Contents {
+            holds: SafetyCopyContents {
                 system: self.product.name.to_lowercase(),
                 host: server.name.clone(),
                 run: run.to_owned(),
@@ -304,6 +304,6 @@ mod tests {
 
     #[test]
     fn chosen_folder_needs_room_for_all() {
-        assert_eq!(server(5000, Some(700)).place(0, false), Err(Lack { needed: 771 * MIB, free: 700 * MIB }));
+        assert_eq!(server(5000, Some(700)).place(0, false), Err(MissingRoom { needed: 771 * MIB, free: 700 * MIB }));
     }
 }

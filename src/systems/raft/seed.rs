@@ -6,12 +6,12 @@ use serde::Serialize;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
-use super::census::{self, Hinting};
+use super::census::{self, HintSources};
 use super::read;
 use crate::address::{ip, place};
 use crate::host::InspectedHost;
 use crate::raft::questions;
-use crate::raft::refusals::Stranger;
+use crate::raft::refusals::StrangerMayJoin;
 use crate::refusal::Refusals;
 use crate::system::InspectionContext;
 use refloat_base::address::HostPort;
@@ -19,7 +19,7 @@ use refloat_quorum::HostSet;
 
 /// The hosts of a restore. It either goes through a leader, or stops and empties the servers.
 #[derive(Default, Serialize)]
-pub struct Targets {
+pub struct RestoreTargets {
     /// The leader that takes the snapshot by the product's own command.
     pub leading: Option<String>,
     /// The servers that are stopped, and whose data is moved aside.
@@ -30,7 +30,7 @@ pub struct Targets {
     pub leaderless: HostSet,
 }
 
-impl Targets {
+impl RestoreTargets {
     pub fn through(leader: &str, followers: HostSet) -> Self {
         Self { leading: Some(leader.to_owned()), restored: followers, ..Self::default() }
     }
@@ -43,20 +43,20 @@ impl Targets {
 
 /// The arguments of unpack.sh, and a line for the question.
 #[derive(Default, Serialize)]
-pub struct Seed {
+pub struct RestoreSeed {
     pub node_id: String,
     pub configuration: String,
     /// Warns of the strangers that cannot be ruled out: other hosts of the group, and those in an unread join list.
     pub left_out: String,
 }
 
-impl Seed {
+impl RestoreSeed {
     /// A valid node ID stays, since the settings may fix it. With Raft protocol 2, the address stands for it.
     pub fn of(
         id: Option<&str>,
         address: &str,
         protocol: u8,
-        joins: &Joins,
+        joins: &JoinLists,
         InspectionContext { run, others, .. }: &InspectionContext,
     ) -> Self {
         let node_id = id.filter(|id| is_node_id(id)).map_or_else(|| new_id(&format!("{run} {address}")), str::to_owned);
@@ -81,7 +81,7 @@ fn new_id(source: &str) -> String {
 
 /// The join lists of the servers.
 #[derive(Default)]
-pub struct Joins {
+pub struct JoinLists {
     pub addresses: Vec<String>,
     /// The reasons against a restore.
     pub refusals: Refusals,
@@ -90,14 +90,14 @@ pub struct Joins {
 }
 
 /// Tries the Raft port of each other machine in a join list. `servers` has the Raft address of each host.
-pub async fn joins<S: Hinting>(servers: Vec<(&(InspectedHost<'_>, S::Vars), &String)>) -> Joins {
+pub async fn joins<S: HintSources>(servers: Vec<(&(InspectedHost<'_>, S::Vars), &String)>) -> JoinLists {
     let hints = servers.iter().map(|((host, vars), _)| async move {
         let (settings, mut hints) = census::read::<S>(host, vars).await;
         census::resolve(host, &mut hints, &[]).await;
         (settings.error, hints)
     });
     let mut own = Vec::new();
-    let mut found = Joins::default();
+    let mut found = JoinLists::default();
     for (((host, _), address), (error, hints)) in servers.iter().zip(join_all(hints.collect::<Vec<_>>()).await) {
         found.unread = found.unread.or(error.map(|why| (host.name.to_owned(), why)));
         own.extend(
@@ -111,6 +111,6 @@ pub async fn joins<S: Hinting>(servers: Vec<(&(InspectedHost<'_>, S::Vars), &Str
     let others = HostSet::of(&found.addresses).without(&own);
     let others = others.iter().filter(|name| !ip(name).is_some_and(|ip| ip.is_loopback()));
     let places: Vec<String> = others.map(|name| place(name, HostPort::split(address).port)).collect();
-    found.refusals.on(read::ports(host, "2", &places).await.not_down, Stranger::InJoinList);
+    found.refusals.on(read::ports(host, "2", &places).await.not_down, StrangerMayJoin::InJoinList);
     found
 }

@@ -2,32 +2,32 @@
 
 use futures_util::future::join_all;
 
-use super::census::Hinting;
+use super::census::HintSources;
 use super::compare::LogAt;
-use super::{RaftServer, RaftServers, Status, census, compare, read, those};
+use super::{ApiStatus, RaftServer, RaftServers, census, compare, read, those};
 use crate::cause::Cause;
 use crate::examine;
-use crate::examine::{Api, Ending, Observed, Subject};
+use crate::examine::{ApiState, ExaminedServer, ExitMeaning, ProductObservations};
 use crate::host::{InspectedHost, ask_if};
-use crate::peer_comparison::Traits;
+use crate::peer_comparison::ServerTraits;
 use crate::system::InspectionRequest;
 use crate::text::distinct;
-use crate::trouble::{self, Reply};
+use crate::trouble::{self, FailedReply};
 use refloat_facts::LogState;
 use refloat_facts::settings::FoundSettings;
 use refloat_quorum::{ProcessState, ServerReading, ServerRole, ServingState};
 
 /// The steps in which a product differs from the others, in their order.
-pub trait RaftProduct: Hinting {
+pub trait RaftProduct: HintSources {
     type Details: Clone + Default + Send + Sync;
     /// The product's own questions that a survey or a recovery wants asked.
     type Depth: Copy + Send + Sync;
 
     /// Asks the API of a server.
-    fn status(host: &InspectedHost<'_>, server: &mut Server<Self>) -> impl Future<Output = Status> + Send;
+    fn status(host: &InspectedHost<'_>, server: &mut Server<Self>) -> impl Future<Output = ApiStatus> + Send;
 
     /// Describes it for the examination.
-    fn subject(server: &Server<Self>) -> Subject;
+    fn subject(server: &Server<Self>) -> ExaminedServer;
 
     fn settings(server: &Server<Self>) -> &FoundSettings;
 
@@ -40,7 +40,7 @@ pub trait RaftProduct: Hinting {
     ) -> impl Future<Output = ()> + Send;
 
     /// Adds what only the product can tell to the input of the examination.
-    fn observe(server: &Server<Self>, all: &[Server<Self>], usual: Observed) -> Observed;
+    fn observe(server: &Server<Self>, all: &[Server<Self>], usual: ProductObservations) -> ProductObservations;
 
     /// Completes the reading of a server.
     fn complete(server: &mut Server<Self>, all: &[Server<Self>]);
@@ -101,7 +101,7 @@ pub async fn read<P: RaftProduct>(
     // one that is silent may serve others, and one that answers with an error does not
     for server in servers
         .iter_mut()
-        .filter(|server| server.state == ProcessState::Hung && server.profile.trouble.reply == Some(Reply::Error))
+        .filter(|server| server.state == ProcessState::Hung && server.profile.trouble.reply == Some(FailedReply::Error))
     {
         server.reading.serves = Some(ServingState::Refused);
     }
@@ -125,7 +125,7 @@ async fn ask<P: RaftProduct>(host: &InspectedHost<'_>, server: &mut Server<P>, a
     server.reading.noted = noted;
     server.signs = examine::signs(host, &P::subject(server), status.api).await;
     // a server may answer between two crashes
-    server.status = if server.signs.api == Api::Answers { status } else { Status::default() };
+    server.status = if server.signs.api == ApiState::Answers { status } else { ApiStatus::default() };
     if server.status.stats.is_none() {
         server.read_disk(host).await;
     }
@@ -144,7 +144,7 @@ async fn look_closer<P: RaftProduct>(host: &InspectedHost<'_>, server: &mut Serv
     let files = [profile.cert.as_deref(), profile.ca.as_deref()];
     let has_failed = profile.trouble.request.is_some() && server.leader.is_some();
     let (traits, meanwhile) = tokio::join!(
-        Traits::read(host, &subject, Some(P::settings(server)), &files),
+        ServerTraits::read(host, &subject, Some(P::settings(server)), &files),
         ask_if(has_failed, trouble::logged_since(host, &subject, server.signs.exit.as_ref()))
     );
     server.profile.traits = traits;
@@ -176,15 +176,15 @@ fn copy<D>(server: &RaftServer<D>) -> (LogState, Option<String>) {
 /// Examines a server, and makes its reading. Pure.
 fn assess<P: RaftProduct>(server: &mut Server<P>, all: &[Server<P>]) {
     let (copy, copy_why) = copy(server);
-    let usual = Observed {
+    let usual = ProductObservations {
         copy,
         copy_why,
         expired: server.expired.clone(),
         interrupted: server.has_peers_json == Some(true),
-        ..Observed::default()
+        ..ProductObservations::default()
     };
     let observed = P::observe(server, all, usual);
-    server.profile.trouble.names_store = matches!(observed.ending, Ending::Damage | Ending::Storage);
+    server.profile.trouble.names_store = matches!(observed.ending, ExitMeaning::Damage | ExitMeaning::Storage);
     let condition = examine::examine(&P::subject(server), &server.signs, &observed);
     server.reading = ServerReading {
         id: server.node_id.clone().filter(|id| !id.is_empty()),

@@ -4,12 +4,12 @@ use std::ops::{Deref, DerefMut};
 
 use serde::{Deserialize, Serialize};
 
-use super::census::Gaps;
-use super::compare::Profile;
-use super::read::Stats;
-use super::{Pod, Product};
+use super::census::UnseenServers;
+use super::compare::ServerProfile;
+use super::read::RaftStats;
+use super::{PodVars, ProductNames};
 use crate::cause::Cause;
-use crate::examine::{Api, Signs, Subject};
+use crate::examine::{ApiState, ExaminedServer, ServerSigns};
 use crate::fact::{DiskLog, RaftLogAt};
 use crate::findings::Findings;
 use crate::host::InspectedHost;
@@ -19,9 +19,9 @@ use refloat_quorum::{self as quorum, HostSet, LogKind, ProcessState, ServerReadi
 
 /// The answer of a server's API.
 #[derive(Clone, Debug, Default)]
-pub struct Status {
-    pub api: Api,
-    pub stats: Option<Stats>,
+pub struct ApiStatus {
+    pub api: ApiState,
+    pub stats: Option<RaftStats>,
     /// The Raft address of the leader that it names.
     pub leader: Option<String>,
 }
@@ -57,8 +57,8 @@ pub struct RaftServer<D> {
     /// The work on its host that a stop takes out of service, in words. Only a way that may stop it asks.
     pub work: Option<String>,
     #[serde(skip)]
-    pub given_up: super::given_up::Kept,
-    pub pod: Pod,
+    pub given_up: super::given_up::GivenUpState,
+    pub pod: PodVars,
     pub reading: ServerReading,
     pub cause: Option<Cause>,
     pub unknowns: Vec<String>,
@@ -78,11 +78,11 @@ pub struct RaftServer<D> {
     #[serde(skip)]
     pub volume: Volume,
     #[serde(skip)]
-    pub profile: Profile,
+    pub profile: ServerProfile,
     #[serde(skip)]
-    pub status: Status,
+    pub status: ApiStatus,
     #[serde(skip)]
-    pub signs: Signs,
+    pub signs: ServerSigns,
     #[serde(skip)]
     pub disk: DiskLog,
     #[serde(skip)]
@@ -97,7 +97,7 @@ pub struct RaftServer<D> {
 
 impl<D: Default> RaftServer<D> {
     /// A server of which nothing is read yet.
-    pub fn on(host: &InspectedHost<'_>, pod: Pod) -> Self {
+    pub fn on(host: &InspectedHost<'_>, pod: PodVars) -> Self {
         let reading = ServerReading { name: host.name.to_owned(), ..ServerReading::default() };
         Self { is_up: host.is_up(), inventory_address: host.address.to_owned(), pod, reading, ..Self::default() }
     }
@@ -117,8 +117,8 @@ impl<D> RaftServer<D> {
         self.pod.copies_at(&self.data_dir)
     }
 
-    pub fn subject(&self) -> Subject {
-        Subject {
+    pub fn subject(&self) -> ExaminedServer {
+        ExaminedServer {
             service: self.service.clone(),
             log: self.service_log.clone(),
             user: self.user.clone(),
@@ -165,12 +165,12 @@ pub fn those<D>(servers: &[RaftServer<D>], holds: impl Fn(&RaftServer<D>) -> boo
 #[derive(Clone, Default)]
 pub struct RaftServers<D> {
     pub all: Vec<RaftServer<D>>,
-    pub gaps: Gaps,
+    pub gaps: UnseenServers,
 }
 
 impl<D> RaftServers<D> {
     pub fn new(all: Vec<RaftServer<D>>) -> Self {
-        Self { all, gaps: Gaps::default() }
+        Self { all, gaps: UnseenServers::default() }
     }
 
     pub fn names(&self) -> HostSet {
@@ -246,7 +246,7 @@ impl<D> RaftServers<D> {
     }
 
     /// The input of [`refloat_quorum::advise`], without the choices of a person.
-    pub fn cluster(&self, product: &Product) -> quorum::ClusterReading {
+    pub fn cluster(&self, product: &ProductNames) -> quorum::ClusterReading {
         // a pod without a node does not run, also if nobody could try its port
         let unplaced =
             self.iter().filter(|server| server.state == ProcessState::Silent && server.pod.no_node.is_some());

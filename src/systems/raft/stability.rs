@@ -1,8 +1,8 @@
 //! Troubles that no single reading shows: leaders that keep changing, and disks that are slow again and again.
 
-use super::compare::Profile;
+use super::compare::ServerProfile;
 use crate::findings::Findings;
-use crate::raft::evidence::Unstable;
+use crate::raft::evidence::UnstableEvidence;
 use refloat_quorum::HostSet;
 
 /// The elections within two minutes that make a cluster unstable. A restart of each of three servers has fewer.
@@ -16,10 +16,10 @@ fn goes_on(ages: &[u64], count: usize) -> bool {
     ages.len() >= count && ages.iter().any(|age| *age < CALM)
 }
 
-pub fn findings<'a>(servers: impl Iterator<Item = (&'a String, &'a Profile)>) -> Findings {
+pub fn findings<'a>(servers: impl Iterator<Item = (&'a String, &'a ServerProfile)>) -> Findings {
     let (mut found, mut winners, mut slow, mut elections) =
         (Findings::default(), HostSet::new(), HostSet::new(), Vec::new());
-    for (name, Profile { trouble, .. }) in servers {
+    for (name, ServerProfile { trouble, .. }) in servers {
         elections.extend(&trouble.elections);
         if !trouble.elections.is_empty() {
             winners.insert(name.clone());
@@ -28,7 +28,10 @@ pub fn findings<'a>(servers: impl Iterator<Item = (&'a String, &'a Profile)>) ->
             slow.insert(name.clone());
         }
     }
-    found.add(slow, Unstable::SlowDisk);
-    found.add(winners.only_if(goes_on(&elections, ELECTIONS)), Unstable::Flapping { elections: elections.len() });
+    found.add(slow, UnstableEvidence::SlowDisk);
+    found.add(
+        winners.only_if(goes_on(&elections, ELECTIONS)),
+        UnstableEvidence::Flapping { elections: elections.len() },
+    );
     found
 }

@@ -2,13 +2,13 @@
 
 use crate::cause::Cause;
 use crate::findings::Findings;
-use crate::raft::Product;
+use crate::raft::ProductNames;
 use crate::text::distinct;
-use crate::words::Checked;
+use crate::words::CheckedParts;
 use refloat_quorum::{self as quorum, Advice, HostSet};
 
 /// Completes the summary of a survey.
-pub fn conclude(product: &Product, advice: &mut Advice, found: &Findings, checked: &Checked) {
+pub fn conclude(product: &ProductNames, advice: &mut Advice, found: &Findings, checked: &CheckedParts) {
     let starting = found.hosts(Cause::STARTING);
     if !starting.is_empty() && !advice.leads {
         advice.summary = format!("{product} is starting on {starting}, and has no leader yet.");

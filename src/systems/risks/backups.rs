@@ -6,9 +6,9 @@ use futures_util::future::join_all;
 use jiff::Timestamp;
 
 use super::server::SECONDS;
-use super::{Code, Risks};
+use super::{RiskCode, RiskFindings};
 use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput};
-use crate::risks::words::{Found, Unchecked};
+use crate::risks::words::{RiskEvidence, UnjudgedReason};
 use crate::system::{InspectionRequest, System};
 use crate::text::distinct;
 use refloat_inspect::backups::{BackupVarError, BackupVars};
@@ -25,7 +25,7 @@ struct Place<'a> {
 }
 
 /// The places of a cluster's backups.
-pub struct Places<'a> {
+pub struct BackupPlaces<'a> {
     all: Vec<Place<'a>>,
     /// The runbook that needs a backup.
     restore: Option<&'static str>,
@@ -39,7 +39,7 @@ pub(super) struct Newest {
     age: Duration,
 }
 
-impl<'a> Places<'a> {
+impl<'a> BackupPlaces<'a> {
     pub fn of<S: System>(request: &InspectionRequest<'a, S>, restore: Option<&'static str>) -> Self {
         Self::at(request, &request.backups, restore)
     }
@@ -65,10 +65,10 @@ impl<'a> Places<'a> {
         join_all(self.all.iter().map(Place::read).collect::<Vec<_>>()).await
     }
 
-    pub(super) fn judge(&self, answers: &[HostAnswer<Option<Newest>>], servers: &HostSet, risks: &mut Risks) {
+    pub(super) fn judge(&self, answers: &[HostAnswer<Option<Newest>>], servers: &HostSet, risks: &mut RiskFindings) {
         if let Some(mistake) = &self.mistake {
-            let why = Unchecked::Failed(mistake.to_string());
-            return risks.doubt(&[Code::BackupMissing, Code::BackupOld], servers, &why);
+            let why = UnjudgedReason::Failed(mistake.to_string());
+            return risks.doubt(&[RiskCode::BackupMissing, RiskCode::BackupOld], servers, &why);
         }
         let each = || self.all.iter().zip(answers);
         let found = || each().filter_map(|(place, answer)| Some((place, answer.as_ref().ok()?.as_ref()?)));
@@ -78,15 +78,18 @@ impl<'a> Places<'a> {
         let restore = self.restore;
         // a place that was not read may have a recent one
         if let Some((place, why)) = each().find_map(|(place, answer)| Some((place, answer.as_ref().err()?))) {
-            let why = Unchecked::Backups { host: place.host.name.to_owned(), why: why.to_string() };
-            risks.doubt(&[Code::BackupMissing, Code::BackupOld], servers, &why);
+            let why = UnjudgedReason::Backups { host: place.host.name.to_owned(), why: why.to_string() };
+            risks.doubt(&[RiskCode::BackupMissing, RiskCode::BackupOld], servers, &why);
         } else if let Some((place, Newest { file, at, age })) = found().min_by_key(|(_, newest)| newest.age) {
             let (file, host) = (file.clone(), place.host.name.to_owned());
-            risks.add(servers, Found::OldBackup { file, host, at: *at, age: *age, max_age: place.max_age, restore });
+            risks.add(
+                servers,
+                RiskEvidence::OldBackup { file, host, at: *at, age: *age, max_age: place.max_age, restore },
+            );
         } else {
             let paths = distinct(self.all.iter().map(|place| &place.path));
             let hosts = self.all.iter().map(|place| place.host.name).collect();
-            risks.add(servers, Found::NoBackup { paths, hosts, restore });
+            risks.add(servers, RiskEvidence::NoBackup { paths, hosts, restore });
         }
     }
 }

@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 
 use jiff::Timestamp;
 
-use super::{Code, Risks, Server};
-use crate::risks::words::{Ending, Found, Unchecked};
+use super::{RiskCode, RiskFindings, RiskSubject};
+use crate::risks::words::{CertificateExpiry, RiskEvidence, UnjudgedReason};
 use crate::tls;
 use refloat_facts::certificate::{Certificate, ChainCertificate};
 
@@ -14,23 +14,24 @@ const SOON_SECONDS: i64 = 28 * 86_400;
 
 /// The files of one listener, or of its links to its peers.
 #[derive(Clone, Default)]
-pub struct TlsFiles {
+pub struct CertificateFiles {
     pub cert: Option<String>,
     pub key: Option<String>,
     pub ca: Option<String>,
 }
 
-impl TlsFiles {
+impl CertificateFiles {
     pub fn of([cert, key, ca]: [&Option<String>; 3]) -> Self {
         Self { cert: cert.clone(), key: key.clone(), ca: ca.clone() }
     }
 }
 
 /// The end of a certificate, if that is near. `read` gives the time of the host.
-fn soon(not_after: &str, read: &Certificate) -> Option<Ending> {
+fn soon(not_after: &str, read: &Certificate) -> Option<CertificateExpiry> {
     let now = read.not_after.as_ref()?.parse::<Timestamp>().ok()?.as_second() - read.seconds_left?;
     let at: Timestamp = not_after.parse().ok()?;
-    Some(Ending { at, seconds_left: at.as_second() - now }).filter(|ending| ending.seconds_left <= SOON_SECONDS)
+    Some(CertificateExpiry { at, seconds_left: at.as_second() - now })
+        .filter(|ending| ending.seconds_left <= SOON_SECONDS)
 }
 
 /// The authorities on which a certificate depends. A bundle may have many others, and the old one beside its successor.
@@ -43,16 +44,19 @@ fn authorities(own: Option<&Certificate>, bundle: Option<&Certificate>) -> Vec<C
     path.into_iter().skip(1).chain(last).cloned().collect()
 }
 
-pub(super) fn judge(server: &Server<'_>, read: &[(String, Certificate)], risks: &mut Risks) {
+pub(super) fn judge(server: &RiskSubject<'_>, read: &[(String, Certificate)], risks: &mut RiskFindings) {
     let name = [server.host.name];
     if let Some(why) = server.doubt().filter(|_| read.is_empty()) {
-        return risks.doubt(&[Code::CertificateEnds, Code::CaEnds], name, &why);
+        return risks.doubt(&[RiskCode::CertificateEnds, RiskCode::CaEnds], name, &why);
     }
-    for TlsFiles { cert, ca, .. } in &server.tls {
-        let [own, bundle] = [(cert, Code::CertificateEnds), (ca, Code::CaEnds)].map(|(file, code)| {
+    for CertificateFiles { cert, ca, .. } in &server.tls {
+        let [own, bundle] = [(cert, RiskCode::CertificateEnds), (ca, RiskCode::CaEnds)].map(|(file, code)| {
             let (file, found) = read.iter().find(|(own, _)| Some(own) == file.as_ref())?;
             if found.seconds_left.is_none() {
-                let why = found.error.clone().map_or(Unchecked::Untold("the end of a certificate"), Unchecked::Failed);
+                let why = found
+                    .error
+                    .clone()
+                    .map_or(UnjudgedReason::Untold("the end of a certificate"), UnjudgedReason::Failed);
                 risks.doubt(&[code], name, &why);
             }
             found.seconds_left.map(|_| (file, found))
@@ -60,14 +64,14 @@ pub(super) fn judge(server: &Server<'_>, read: &[(String, Certificate)], risks: 
         if let Some((file, own)) = own
             && let Some(ends) = own.not_after.as_ref().and_then(|end| soon(end, own))
         {
-            risks.add(name, Found::Certificate { file: file.clone(), ends });
+            risks.add(name, RiskEvidence::Certificate { file: file.clone(), ends });
         }
         for link in authorities(own.map(|own| own.1), bundle.map(|bundle| bundle.1)) {
             if let Some((file, holder)) =
                 bundle.into_iter().chain(own).find(|(_, certificate)| certificate.chain.contains(&link))
                 && let Some(ends) = soon(&link.not_after, holder)
             {
-                risks.add(name, Found::Authority { file: file.clone(), subject: link.subject, ends });
+                risks.add(name, RiskEvidence::Authority { file: file.clone(), subject: link.subject, ends });
             }
         }
     }
@@ -75,6 +79,6 @@ pub(super) fn judge(server: &Server<'_>, read: &[(String, Certificate)], risks: 
     if let Some(served) = server.served.as_ref().filter(is_replaced)
         && let Some(ends) = served.not_after.as_ref().and_then(|end| soon(end, served))
     {
-        risks.add(name, Found::Served { ends });
+        risks.add(name, RiskEvidence::Served { ends });
     }
 }

@@ -2,8 +2,8 @@
 
 use indexmap::{IndexMap, IndexSet};
 
-use super::{Code, Risks, Server};
-use crate::risks::words::{Found, Unchecked};
+use super::{RiskCode, RiskFindings, RiskSubject};
+use crate::risks::words::{RiskEvidence, UnjudgedReason};
 use refloat_quorum::{HostSet, ServerReading};
 
 /// The name under which versions are compared.
@@ -11,14 +11,14 @@ pub const VERSION: &str = "version";
 
 /// A value that all servers must share.
 #[derive(Clone, Debug)]
-pub struct Compared {
+pub struct SharedSetting {
     pub name: &'static str,
     /// Whether it is the value on the disk, which counts from the next start on.
     pub is_next: bool,
     pub value: String,
 }
 
-impl Compared {
+impl SharedSetting {
     pub fn now(name: &'static str, value: impl Into<String>) -> Self {
         Self { name, is_next: false, value: value.into() }
     }
@@ -29,21 +29,21 @@ impl Compared {
 }
 
 /// Names the servers whose value is not that of most. Each name is reported once.
-pub(super) fn differences(servers: &[Server<'_>], risks: &mut Risks) {
+pub(super) fn differences(servers: &[RiskSubject<'_>], risks: &mut RiskFindings) {
     let mut all: IndexMap<(&str, bool), IndexMap<&str, Vec<&str>>> = IndexMap::new();
     for server in servers.iter().filter(|_| servers.len() > 1) {
         let doubt = server.doubt();
         // a setting that was not read looks like its default
         let known = server.compared.iter().filter(|one| one.name == VERSION || doubt.is_none());
-        for Compared { name, is_next, value } in known {
+        for SharedSetting { name, is_next, value } in known {
             all.entry((name, *is_next)).or_default().entry(value).or_default().push(server.host.name);
         }
         if server.compared.iter().all(|one| one.name != VERSION) {
-            let why = doubt.clone().unwrap_or(Unchecked::Untold("its version"));
-            risks.doubt(&[Code::VersionsDiffer], [server.host.name], &why);
+            let why = doubt.clone().unwrap_or(UnjudgedReason::Untold("its version"));
+            risks.doubt(&[RiskCode::VersionsDiffer], [server.host.name], &why);
         }
         if let Some(why) = doubt {
-            risks.doubt(&[Code::SettingsDiffer], [server.host.name], &why);
+            risks.doubt(&[RiskCode::SettingsDiffer], [server.host.name], &why);
         }
     }
     let mut reported = IndexSet::new();
@@ -55,33 +55,33 @@ pub(super) fn differences(servers: &[Server<'_>], risks: &mut Risks) {
         let Some((usual, others)) = sides.shift_remove_index(0) else { continue };
         for (own, hosts) in sides {
             let (name, own, usual, others) = (name.to_owned(), own.into(), usual.into(), HostSet::of(others.clone()));
-            risks.add(hosts, Found::Differs { name, is_next, own, usual, others });
+            risks.add(hosts, RiskEvidence::Differs { name, is_next, own, usual, others });
         }
     }
 }
 
 /// Counts the voters in the configuration of the newest log.
-pub fn voters(readings: &[&ServerReading], risks: &mut Risks) {
+pub fn voters(readings: &[&ServerReading], risks: &mut RiskFindings) {
     let hosts = readings.iter().map(|reading| &reading.name);
     let listing = readings.iter().filter(|reading| !reading.log.servers.is_empty());
     let Some(newest) = listing.max_by_key(|reading| (reading.leader.is_some(), reading.log.term, reading.log.index))
     else {
-        return risks.doubt(&[Code::FewVoters, Code::EvenVoters], hosts, &Unchecked::Untold("the voters"));
+        return risks.doubt(&[RiskCode::FewVoters, RiskCode::EvenVoters], hosts, &UnjudgedReason::Untold("the voters"));
     };
     match newest.log.servers.iter().filter(|member| member.voter).count() {
-        voters @ ..3 => risks.add(hosts, Found::FewVoters { voters }),
-        voters if voters % 2 == 0 => risks.add(hosts, Found::EvenVoters { voters }),
+        voters @ ..3 => risks.add(hosts, RiskEvidence::FewVoters { voters }),
+        voters if voters % 2 == 0 => risks.add(hosts, RiskEvidence::EvenVoters { voters }),
         _ => {}
     }
 }
 
 /// Names the servers that would found a cluster of their own. `bootstraps` has an entry for each server.
-pub fn bootstrap(servers: &[Server<'_>], bootstraps: &[bool], risks: &mut Risks) {
+pub fn bootstrap(servers: &[RiskSubject<'_>], bootstraps: &[bool], risks: &mut RiskFindings) {
     for (server, bootstraps) in servers.iter().zip(bootstraps).filter(|_| servers.len() > 1) {
         if *bootstraps {
-            risks.add([server.host.name], Found::Bootstraps { servers: servers.len() });
+            risks.add([server.host.name], RiskEvidence::Bootstraps { servers: servers.len() });
         } else if let Some(why) = server.doubt() {
-            risks.doubt(&[Code::BootstrapOn], [server.host.name], &why);
+            risks.doubt(&[RiskCode::BootstrapOn], [server.host.name], &why);
         }
     }
 }

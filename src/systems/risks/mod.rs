@@ -1,6 +1,6 @@
 //! The risks of a cluster: what will cause its next outage, or spoil the recovery.
 //!
-//! A product describes each of its servers as a [`Server`]. [`read`] asks the few questions that a survey has not asked, and
+//! A product describes each of its servers as a [`RiskSubject`]. [`read`] asks the few questions that a survey has not asked, and
 //! the judges are pure. A risk is found, ruled out, or unchecked: a failed reading never rules one out.
 
 pub mod backups;
@@ -15,15 +15,15 @@ pub mod words;
 use futures_util::future::join_all;
 use serde::Serialize;
 
-use crate::copies::Listing;
-use crate::risks::words::{Found, Unchecked};
+use crate::copies::CopyListing;
+use crate::risks::words::{RiskEvidence, UnjudgedReason};
 use refloat_quorum::HostSet;
-pub use server::Server;
+pub use server::RiskSubject;
 
 /// The promised codes, the most urgent first. `docs/risks.md` explains each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Code {
+pub enum RiskCode {
     CertificateEnds,
     CaEnds,
     DiskNearlyFull,
@@ -43,7 +43,7 @@ pub enum Code {
     CopiesOld,
 }
 
-impl Code {
+impl RiskCode {
     pub const ALL: [Self; 17] = [
         Self::CertificateEnds,
         Self::CaEnds,
@@ -67,30 +67,35 @@ impl Code {
 
 /// The risks of a survey. They only add up.
 #[derive(Debug, Default)]
-pub struct Risks {
-    pub found: Vec<(HostSet, Found)>,
-    pub unchecked: Vec<(Code, HostSet, Unchecked)>,
+pub struct RiskFindings {
+    pub found: Vec<(HostSet, RiskEvidence)>,
+    pub unchecked: Vec<(RiskCode, HostSet, UnjudgedReason)>,
     /// The copies that runs have kept, by host.
-    pub copies: Vec<(String, Listing)>,
+    pub copies: Vec<(String, CopyListing)>,
 }
 
-impl Risks {
-    pub fn add(&mut self, hosts: impl IntoIterator<Item = impl Into<String>>, found: Found) {
+impl RiskFindings {
+    pub fn add(&mut self, hosts: impl IntoIterator<Item = impl Into<String>>, found: RiskEvidence) {
         self.found.push((HostSet::of(hosts), found));
     }
 
     /// Notes that these risks are neither found nor ruled out on some hosts.
-    pub fn doubt(&mut self, codes: &[Code], hosts: impl IntoIterator<Item = impl Into<String>>, why: &Unchecked) {
+    pub fn doubt(
+        &mut self,
+        codes: &[RiskCode],
+        hosts: impl IntoIterator<Item = impl Into<String>>,
+        why: &UnjudgedReason,
+    ) {
         let hosts = HostSet::of(hosts);
         self.unchecked.extend(codes.iter().map(|code| (*code, hosts.clone(), why.clone())));
     }
 }
 
 /// Reads and judges the risks that every product has. All questions go out at once.
-pub async fn read(servers: &[Server<'_>], backups: &backups::Places<'_>) -> Risks {
+pub async fn read(servers: &[RiskSubject<'_>], backups: &backups::BackupPlaces<'_>) -> RiskFindings {
     let answers = join_all(servers.iter().map(server::read).collect::<Vec<_>>());
     let (answers, newest) = tokio::join!(answers, backups.read());
-    let mut risks = Risks::default();
+    let mut risks = RiskFindings::default();
     for (server, answers) in servers.iter().zip(&answers) {
         server::judge(server, answers, &mut risks);
         copies::judge(server, &mut risks);

@@ -2,11 +2,11 @@
 
 use futures_util::future::{OptionFuture, join_all};
 
-use super::Server;
+use super::RiskSubject;
 use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ask_if};
 use crate::raft::refusals::WouldNotStart;
 use crate::refusal::Refusals;
-use crate::risks::words::Found;
+use crate::risks::words::RiskEvidence;
 use crate::text::distinct;
 
 const ABSENT: ReadOnlyScript = ReadOnlyScript { name: "absent.sh", text: include_str!("absent.sh") };
@@ -18,14 +18,14 @@ pub enum NextStart {
     #[default]
     NoObstacle,
     /// The first obstacle.
-    Fails(Found),
+    Fails(RiskEvidence),
     /// The host has not answered.
     Unanswered(NoAnswer),
     /// A check has failed for a reason of ours.
     Unchecked(NoAnswer),
 }
 
-pub(super) async fn ask(host: &InspectedHost<'_>, server: &Server<'_>) -> NextStart {
+pub(super) async fn ask(host: &InspectedHost<'_>, server: &RiskSubject<'_>) -> NextStart {
     let tls = server.tls.iter().flat_map(|tls| [&tls.cert, &tls.key, &tls.ca]).flatten();
     let files = distinct(tls.chain(&server.other_files));
     let files: Vec<&str> = files.iter().map(String::as_str).collect();
@@ -37,20 +37,21 @@ pub(super) async fn ask(host: &InspectedHost<'_>, server: &Server<'_>) -> NextSt
 }
 
 fn judge(
-    server: &Server<'_>,
+    server: &RiskSubject<'_>,
     validated: Option<HostAnswer<ScriptOutput>>,
     absent: Option<HostAnswer<ScriptOutput>>,
 ) -> NextStart {
     let verdict = server.validator.as_ref().zip(validated.iter().flatten().next());
     let rejected = verdict.and_then(|(validator, printed)| {
-        Some(Found::Rejected { by: validator.name.clone(), error: validator.rejection(printed)? })
+        Some(RiskEvidence::Rejected { by: validator.name.clone(), error: validator.rejection(printed)? })
     });
     // the product's own verdict counts more than that of our parser
     let is_accepted = verdict.is_some_and(|(_, printed)| printed.exit == 0);
-    let malformed = server.malformed.clone().filter(|_| !is_accepted).map(|error| Found::InvalidSettings { error });
+    let malformed =
+        server.malformed.clone().filter(|_| !is_accepted).map(|error| RiskEvidence::InvalidSettings { error });
     let gone =
         absent.iter().flatten().filter(|output| output.exit == 0).flat_map(|output| output.stdout.lines()).next();
-    let gone = gone.map(|file| Found::FileMissing { file: file.to_owned() });
+    let gone = gone.map(|file| RiskEvidence::FileMissing { file: file.to_owned() });
     if let Some(found) = rejected.or(malformed).or(gone).or(server.mistake.clone()) {
         return NextStart::Fails(found);
     }
@@ -63,7 +64,7 @@ fn judge(
 }
 
 /// Refuses a stop of those of these servers that run, and would not start again.
-pub async fn refusals(servers: Vec<Server<'_>>) -> Refusals {
+pub async fn refusals(servers: Vec<RiskSubject<'_>>) -> Refusals {
     let each = servers.iter().filter(|server| server.host.is_up() && server.runs).map(|server| async move {
         let reason = match ask(&server.host.within(GUARD_SECONDS), server).await {
             NextStart::Fails(found) => Some(WouldNotStart::Obstacle { found }),

@@ -5,8 +5,8 @@ use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::json;
 
-use crate::risks::words::{Found, percent};
-use crate::risks::{Code, Risks};
+use crate::risks::words::{RiskEvidence, percent};
+use crate::risks::{RiskCode, RiskFindings};
 use crate::system::RiskOutlook;
 use refloat_quorum::HostSet;
 
@@ -21,30 +21,34 @@ struct Entry {
     spoils: Vec<&'static str>,
 }
 
-fn date(found: &Found) -> Option<Timestamp> {
+fn date(found: &RiskEvidence) -> Option<Timestamp> {
     match found {
-        Found::Certificate { ends, .. } | Found::Served { ends } | Found::Authority { ends, .. } => Some(ends.at),
-        Found::OldBackup { at, .. } => Some(*at),
+        RiskEvidence::Certificate { ends, .. }
+        | RiskEvidence::Served { ends }
+        | RiskEvidence::Authority { ends, .. } => Some(ends.at),
+        RiskEvidence::OldBackup { at, .. } => Some(*at),
         _ => None,
     }
 }
 
-fn figure(found: &Found) -> Option<(u64, &'static str)> {
+fn figure(found: &RiskEvidence) -> Option<(u64, &'static str)> {
     Some(match found {
-        Found::FewBytes { used, .. } => (*used, "percent"),
-        Found::FewInodes { used, .. } => (*used, "percent_of_inodes"),
-        Found::Quota { size, quota } => (percent(*size, *quota), "percent"),
-        Found::Slot { held, .. } => (*held, "bytes"),
-        Found::NoBackup { .. } => (0, "backups"),
-        Found::OldBackup { age, .. } => (age.as_secs(), "seconds"),
-        Found::FewVoters { voters } | Found::EvenVoters { voters } => (u64::try_from(*voters).ok()?, "voters"),
+        RiskEvidence::FewBytes { used, .. } => (*used, "percent"),
+        RiskEvidence::FewInodes { used, .. } => (*used, "percent_of_inodes"),
+        RiskEvidence::Quota { size, quota } => (percent(*size, *quota), "percent"),
+        RiskEvidence::Slot { held, .. } => (*held, "bytes"),
+        RiskEvidence::NoBackup { .. } => (0, "backups"),
+        RiskEvidence::OldBackup { age, .. } => (age.as_secs(), "seconds"),
+        RiskEvidence::FewVoters { voters } | RiskEvidence::EvenVoters { voters } => {
+            (u64::try_from(*voters).ok()?, "voters")
+        }
         _ => return None,
     })
 }
 
 /// Hosts with the same sentence share an entry, with the earliest date and the highest figure.
-fn entries(risks: &Risks, code: Code) -> impl Iterator<Item = Entry> {
-    let mut alike: IndexMap<String, Vec<&(HostSet, Found)>> = IndexMap::new();
+fn entries(risks: &RiskFindings, code: RiskCode) -> impl Iterator<Item = Entry> {
+    let mut alike: IndexMap<String, Vec<&(HostSet, RiskEvidence)>> = IndexMap::new();
     for one in risks.found.iter().filter(|(_, found)| found.code() == code) {
         alike.entry(one.1.message()).or_default().push(one);
     }
@@ -55,7 +59,9 @@ fn entries(risks: &Risks, code: Code) -> impl Iterator<Item = Entry> {
         let (figure, unit) = all.iter().filter_map(|(_, found)| figure(found)).max().or(servers).unzip();
         let first = &all[0].1;
         let spoils = match first {
-            Found::NoBackup { restore, .. } | Found::OldBackup { restore, .. } => Vec::from_iter(*restore),
+            RiskEvidence::NoBackup { restore, .. } | RiskEvidence::OldBackup { restore, .. } => {
+                Vec::from_iter(*restore)
+            }
             _ => Vec::new(),
         };
         Entry { hosts, message, remedy: first.remedy(), date, figure, unit, spoils }
@@ -63,8 +69,8 @@ fn entries(risks: &Risks, code: Code) -> impl Iterator<Item = Entry> {
 }
 
 /// The entries of every code, also of those that are ruled out or that the product cannot have.
-pub fn output(risks: &Risks) -> RiskOutlook {
-    let of = |code: Code| {
+pub fn output(risks: &RiskFindings) -> RiskOutlook {
+    let of = |code: RiskCode| {
         let mut unchecked: IndexMap<String, HostSet> = IndexMap::new();
         for (_, hosts, why) in risks.unchecked.iter().filter(|doubt| doubt.0 == code) {
             let all = unchecked.entry(why.to_string()).or_default();
@@ -73,8 +79,8 @@ pub fn output(risks: &Risks) -> RiskOutlook {
         let unchecked = unchecked.into_iter().map(|(why, hosts)| json!({ "hosts": hosts, "unchecked": why }));
         (code, entries(risks, code).map(|entry| json!(entry)).chain(unchecked).collect::<Vec<_>>())
     };
-    let unread = risks.unchecked.iter().filter(|doubt| doubt.0 == Code::CopiesOld);
+    let unread = risks.unchecked.iter().filter(|doubt| doubt.0 == RiskCode::CopiesOld);
     let unread: Vec<_> = unread.map(|(_, hosts, why)| format!("{hosts}: {why}")).collect();
     let copies = crate::copies::outputs::output(&risks.copies, &unread);
-    RiskOutlook { risks: json!(IndexMap::from(Code::ALL.map(of))), copies }
+    RiskOutlook { risks: json!(IndexMap::from(RiskCode::ALL.map(of))), copies }
 }

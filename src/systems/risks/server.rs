@@ -2,16 +2,16 @@
 
 use futures_util::future::join_all;
 
-use super::certificates::{self, TlsFiles};
-use super::cluster::Compared;
+use super::certificates::{self, CertificateFiles};
+use super::cluster::SharedSetting;
 use super::next_start::{self, NextStart};
-use super::{Code, Risks};
-use crate::copies::Listing;
+use super::{RiskCode, RiskFindings};
+use crate::copies::CopyListing;
 use crate::examine;
 use crate::host::{HostAnswer, InspectedHost, ServiceInfo, ask_if};
-use crate::risks::words::{Found, Unchecked};
+use crate::risks::words::{RiskEvidence, UnjudgedReason};
 use crate::text::distinct;
-use crate::validator::Validator;
+use crate::validator::SettingsValidator;
 use refloat_facts::certificate::Certificate;
 use refloat_facts::settings::FoundSettings;
 use refloat_facts::volume::Volume;
@@ -22,7 +22,7 @@ const LOW_PERCENT: u64 = 10;
 pub const SECONDS: u64 = 5;
 
 /// A server, as the survey has read it.
-pub struct Server<'a> {
+pub struct RiskSubject<'a> {
     pub host: InspectedHost<'a>,
     pub runs: bool,
     /// Why some of its settings are unknown.
@@ -30,24 +30,24 @@ pub struct Server<'a> {
     /// The mistake that keeps a file of its settings from being parsed.
     pub malformed: Option<String>,
     /// A value with which it would not start, if its product has no validator.
-    pub mistake: Option<Found>,
+    pub mistake: Option<RiskEvidence>,
     /// The services that start it at boot; none if another program does.
     pub services: Vec<String>,
     /// The folder of its data, with its volume.
     pub data: Option<(String, Volume)>,
     /// The copies in and beside that folder.
-    pub copies: Option<HostAnswer<Listing>>,
-    pub tls: Vec<TlsFiles>,
+    pub copies: Option<HostAnswer<CopyListing>>,
+    pub tls: Vec<CertificateFiles>,
     /// The other files and folders without which it does not start.
     pub other_files: Vec<String>,
     /// The certificate that it serves, which may be older than its file.
     pub served: Option<Certificate>,
-    pub validator: Option<Validator>,
+    pub validator: Option<SettingsValidator>,
     /// The values that must equal those of the other servers.
-    pub compared: Vec<Compared>,
+    pub compared: Vec<SharedSetting>,
 }
 
-impl<'a> Server<'a> {
+impl<'a> RiskSubject<'a> {
     /// Takes what the fact `settings` tells of every product.
     pub fn new(host: &InspectedHost<'a>, settings: &FoundSettings) -> Self {
         let launch = &settings.launch;
@@ -70,14 +70,14 @@ impl<'a> Server<'a> {
     }
 
     /// Why its settings cannot rule a risk out.
-    pub fn doubt(&self) -> Option<Unchecked> {
-        if self.host.is_up() { self.unread.clone().map(Unchecked::Failed) } else { Some(Unchecked::Silent) }
+    pub fn doubt(&self) -> Option<UnjudgedReason> {
+        if self.host.is_up() { self.unread.clone().map(UnjudgedReason::Failed) } else { Some(UnjudgedReason::Silent) }
     }
 }
 
 /// The answers of a host. `None` was not asked.
 #[derive(Default)]
-pub struct Answers {
+pub struct RiskAnswers {
     /// By file.
     pub certificates: Vec<(String, Certificate)>,
     services: Vec<HostAnswer<ServiceInfo>>,
@@ -85,10 +85,10 @@ pub struct Answers {
 }
 
 /// Only a server that runs is asked about its next start. One that is stopped may be fenced, and has its causes.
-pub(super) async fn read(server: &Server<'_>) -> Answers {
+pub(super) async fn read(server: &RiskSubject<'_>) -> RiskAnswers {
     let host = &server.host;
     if !host.is_up() {
-        return Answers::default();
+        return RiskAnswers::default();
     }
     let certificate = async |file: String| {
         let found = examine::certificate(host, Some(&file)).await.unwrap_or_default();
@@ -100,48 +100,54 @@ pub(super) async fn read(server: &Server<'_>) -> Answers {
         join_all(server.services.iter().filter(|_| server.runs).map(|name| host.service(name)).collect::<Vec<_>>()),
         ask_if(server.runs, next_start::ask(host, server)),
     );
-    Answers { certificates, services, next_start: next_start.unwrap_or_default() }
+    RiskAnswers { certificates, services, next_start: next_start.unwrap_or_default() }
 }
 
-pub(super) fn judge(server: &Server<'_>, answers: &Answers, risks: &mut Risks) {
+pub(super) fn judge(server: &RiskSubject<'_>, answers: &RiskAnswers, risks: &mut RiskFindings) {
     let name = [server.host.name];
     certificates::judge(server, &answers.certificates, risks);
     if let Some((folder, volume)) = &server.data {
         disk(server, folder, volume, risks);
     }
     if !server.runs {
-        let why = server.doubt().unwrap_or(Unchecked::Stopped);
-        return risks.doubt(&[Code::StartWouldFail, Code::NotEnabled], name, &why);
+        let why = server.doubt().unwrap_or(UnjudgedReason::Stopped);
+        return risks.doubt(&[RiskCode::StartWouldFail, RiskCode::NotEnabled], name, &why);
     }
     match (&answers.next_start, server.doubt()) {
         (NextStart::Fails(found), _) => risks.add(name, found.clone()),
         (NextStart::Unanswered(why) | NextStart::Unchecked(why), _) => {
-            risks.doubt(&[Code::StartWouldFail], name, &why.into());
+            risks.doubt(&[RiskCode::StartWouldFail], name, &why.into());
         }
-        (NextStart::NoObstacle, Some(why)) => risks.doubt(&[Code::StartWouldFail], name, &why),
+        (NextStart::NoObstacle, Some(why)) => risks.doubt(&[RiskCode::StartWouldFail], name, &why),
         (NextStart::NoObstacle, None) => {}
     }
     for (service, answer) in server.services.iter().zip(&answers.services) {
         match answer.as_ref().map(|service| service.enabled) {
             Ok(Some(true)) => {}
-            Ok(Some(false)) => risks.add(name, Found::NotEnabled { service: service.clone() }),
-            Ok(None) => risks.doubt(&[Code::NotEnabled], name, &Unchecked::Untold("whether it starts at boot")),
-            Err(why) => risks.doubt(&[Code::NotEnabled], name, &why.into()),
+            Ok(Some(false)) => risks.add(name, RiskEvidence::NotEnabled { service: service.clone() }),
+            Ok(None) => {
+                risks.doubt(&[RiskCode::NotEnabled], name, &UnjudgedReason::Untold("whether it starts at boot"))
+            }
+            Err(why) => risks.doubt(&[RiskCode::NotEnabled], name, &why.into()),
         }
     }
 }
 
-fn disk(server: &Server<'_>, folder: &str, volume: &Volume, risks: &mut Risks) {
+fn disk(server: &RiskSubject<'_>, folder: &str, volume: &Volume, risks: &mut RiskFindings) {
     let name = [server.host.name];
     // the figures of a volume that is not mounted are those of another disk
     let Some(free) = volume.free_percent.filter(|_| volume.unmounted.is_none()) else {
-        let why = server.doubt().or(volume.error.clone().map(Unchecked::Failed));
-        return risks.doubt(&[Code::DiskNearlyFull], name, &why.unwrap_or(Unchecked::Untold("the size of its disk")));
+        let why = server.doubt().or(volume.error.clone().map(UnjudgedReason::Failed));
+        return risks.doubt(
+            &[RiskCode::DiskNearlyFull],
+            name,
+            &why.unwrap_or(UnjudgedReason::Untold("the size of its disk")),
+        );
     };
     if free <= LOW_PERCENT {
-        risks.add(name, Found::FewBytes { folder: folder.to_owned(), used: 100 - free });
+        risks.add(name, RiskEvidence::FewBytes { folder: folder.to_owned(), used: 100 - free });
     }
     if let Some(free) = volume.free_inodes_percent.filter(|free| *free <= LOW_PERCENT) {
-        risks.add(name, Found::FewInodes { folder: folder.to_owned(), used: 100 - free });
+        risks.add(name, RiskEvidence::FewInodes { folder: folder.to_owned(), used: 100 - free });
     }
 }

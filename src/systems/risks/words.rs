@@ -6,7 +6,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 
 use crate::host::NoAnswer;
-use crate::risks::Code;
+use crate::risks::RiskCode;
 use crate::risks::cluster::VERSION;
 use refloat_base::words::{bytes, count, seconds, shorten};
 use refloat_quorum::HostSet;
@@ -14,12 +14,12 @@ use refloat_quorum::HostSet;
 const DAY: u64 = 86_400;
 
 #[derive(Clone, Copy, Debug)]
-pub struct Ending {
+pub struct CertificateExpiry {
     pub at: Timestamp,
     pub seconds_left: i64,
 }
 
-impl fmt::Display for Ending {
+impl fmt::Display for CertificateExpiry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let day = self.at.strftime("%Y-%m-%d");
         match u64::try_from(self.seconds_left) {
@@ -31,18 +31,18 @@ impl fmt::Display for Ending {
 }
 
 #[derive(Clone, Debug)]
-pub enum Found {
+pub enum RiskEvidence {
     Certificate {
         file: String,
-        ends: Ending,
+        ends: CertificateExpiry,
     },
     Served {
-        ends: Ending,
+        ends: CertificateExpiry,
     },
     Authority {
         file: String,
         subject: String,
-        ends: Ending,
+        ends: CertificateExpiry,
     },
     FewBytes {
         folder: String,
@@ -122,31 +122,31 @@ pub enum Found {
     },
 }
 
-impl Found {
-    pub fn code(&self) -> Code {
+impl RiskEvidence {
+    pub fn code(&self) -> RiskCode {
         match self {
-            Self::Certificate { .. } | Self::Served { .. } => Code::CertificateEnds,
-            Self::Authority { .. } => Code::CaEnds,
-            Self::FewBytes { .. } | Self::FewInodes { .. } => Code::DiskNearlyFull,
-            Self::Quota { .. } => Code::QuotaNearlyFull,
-            Self::Slot { .. } => Code::SlotHoldsWal,
+            Self::Certificate { .. } | Self::Served { .. } => RiskCode::CertificateEnds,
+            Self::Authority { .. } => RiskCode::CaEnds,
+            Self::FewBytes { .. } | Self::FewInodes { .. } => RiskCode::DiskNearlyFull,
+            Self::Quota { .. } => RiskCode::QuotaNearlyFull,
+            Self::Slot { .. } => RiskCode::SlotHoldsWal,
             Self::InvalidSettings { .. }
             | Self::Rejected { .. }
             | Self::FileMissing { .. }
             | Self::OtherFolder { .. }
             | Self::NoNumber { .. }
-            | Self::ShortElection { .. } => Code::StartWouldFail,
-            Self::NoBackup { .. } => Code::BackupMissing,
-            Self::OldBackup { .. } => Code::BackupOld,
-            Self::ArchiveDiscards => Code::ArchiveDiscards,
-            Self::NotEnabled { .. } => Code::NotEnabled,
-            Self::Bootstraps { .. } => Code::BootstrapOn,
-            Self::FewVoters { .. } => Code::FewVoters,
-            Self::EvenVoters { .. } => Code::EvenVoters,
-            Self::Differs { name, .. } if name == VERSION => Code::VersionsDiffer,
-            Self::Differs { .. } => Code::SettingsDiffer,
-            Self::NoRewind => Code::NoRewind,
-            Self::OldCopies { .. } => Code::CopiesOld,
+            | Self::ShortElection { .. } => RiskCode::StartWouldFail,
+            Self::NoBackup { .. } => RiskCode::BackupMissing,
+            Self::OldBackup { .. } => RiskCode::BackupOld,
+            Self::ArchiveDiscards => RiskCode::ArchiveDiscards,
+            Self::NotEnabled { .. } => RiskCode::NotEnabled,
+            Self::Bootstraps { .. } => RiskCode::BootstrapOn,
+            Self::FewVoters { .. } => RiskCode::FewVoters,
+            Self::EvenVoters { .. } => RiskCode::EvenVoters,
+            Self::Differs { name, .. } if name == VERSION => RiskCode::VersionsDiffer,
+            Self::Differs { .. } => RiskCode::SettingsDiffer,
+            Self::NoRewind => RiskCode::NoRewind,
+            Self::OldCopies { .. } => RiskCode::CopiesOld,
         }
     }
 
@@ -230,7 +230,7 @@ impl Found {
 
 /// The reason why a risk could not be judged.
 #[derive(Clone, Debug)]
-pub enum Unchecked {
+pub enum UnjudgedReason {
     Silent,
     Stopped,
     /// The answer lacks this.
@@ -243,13 +243,13 @@ pub enum Unchecked {
     },
 }
 
-impl From<&NoAnswer> for Unchecked {
+impl From<&NoAnswer> for UnjudgedReason {
     fn from(why: &NoAnswer) -> Self {
         Self::Failed(why.to_string())
     }
 }
 
-impl fmt::Display for Unchecked {
+impl fmt::Display for UnjudgedReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Silent => f.write_str("the host cannot be reached"),

@@ -3,14 +3,14 @@
 use refloat_facts::certificate::{Certificate, ChainCertificate};
 use refloat_facts::last_exit::LastExit;
 use refloat_quorum::{LogKind, LogReading, ProcessState, RaftMember, ServerReading, ServingState};
-use refloat_systems::raft::compare::{Credentials, Profile, compare, digest, refusals};
-use refloat_systems::tls::{Name, Tls, expiry};
-use refloat_systems::trouble::Trouble;
+use refloat_systems::raft::compare::{PeerCredentials, ServerProfile, compare, digest, refusals};
+use refloat_systems::tls::{CertificateName, ServerTls, expiry};
+use refloat_systems::trouble::ServerTrouble;
 
 struct Case {
     readings: [ServerReading; 3],
-    profiles: [Profile; 3],
-    found: [Credentials; 3],
+    profiles: [ServerProfile; 3],
+    found: [PeerCredentials; 3],
 }
 
 fn link(subject: &str, issuer: &str) -> ChainCertificate {
@@ -40,9 +40,9 @@ fn compared(change: impl Fn(&mut Case)) -> [ServerReading; 3] {
         log: LogReading { state: Some(LogKind::Read), servers: members.to_vec(), ..LogReading::default() },
         ..ServerReading::default()
     });
-    let name = Name::Required("server.dc1.consul".into());
-    let tls = Tls { own: certificate(), trusted: vec![link("root", "root")], name };
-    let found = [0, 1, 2].map(|n| Credentials {
+    let name = CertificateName::Required("server.dc1.consul".into());
+    let tls = ServerTls { own: certificate(), trusted: vec![link("root", "root")], name };
+    let found = [0, 1, 2].map(|n| PeerCredentials {
         id: Some(n.to_string()),
         keys: vec!["a".into()],
         tls: tls.clone(),
@@ -105,7 +105,7 @@ fn other_key_blames_the_minority() {
 
 #[test]
 fn certificates_as_peers_verify_them() {
-    type Fault = fn(&mut Tls);
+    type Fault = fn(&mut ServerTls);
     let faults: [(Fault, &str); 5] = [
         (|tls| tls.own.chain.truncate(1), "the issuer middle is not trusted"),
         (|tls| tls.own.chain[1].issuer_key_id = Some("another".into()), "the issuer root is not trusted"),
@@ -123,7 +123,7 @@ fn certificates_as_peers_verify_them() {
 #[test]
 fn likely_name_needs_a_server_that_has_it() {
     let named = |count: usize| {
-        obstacles(|cluster| (0..count).for_each(|n| cluster.found[n].tls.name = Name::Likely("lb".into())))
+        obstacles(|cluster| (0..count).for_each(|n| cluster.found[n].tls.name = CertificateName::Likely("lb".into())))
     };
     assert_eq!([named(1), named(3)], ["certificate - -", "- - -"]);
 }
@@ -154,7 +154,7 @@ fn panic_beside_a_leader_gets_a_new_copy() {
 #[test]
 fn log_that_takes_no_entry_is_damaged() {
     let errors = ["nothing new to snapshot", "non-monotonic log entries: tried to append index 63 after 60"];
-    let trouble = Trouble::of(Some(&LastExit { errors: errors.map(Into::into).into(), ..LastExit::default() }));
+    let trouble = ServerTrouble::of(Some(&LastExit { errors: errors.map(Into::into).into(), ..LastExit::default() }));
     assert_eq!(trouble.log.as_deref(), Some(errors[1]));
     let copy = |serves| {
         compared(|cluster| (cluster.readings[0].serves, cluster.profiles[0].trouble) = (serves, trouble.clone()))[0]

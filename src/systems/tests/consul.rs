@@ -2,8 +2,8 @@
 //! power. Then consul-3 loses its power too.
 
 use refloat_systems::consul::{Config, ending};
-use refloat_systems::examine::Ending;
-use refloat_systems::raft::read::Stats;
+use refloat_systems::examine::ExitMeaning;
+use refloat_systems::raft::read::RaftStats;
 use refloat_systems::system::InspectionContext;
 use serde_json::{Value as Json, json};
 
@@ -213,9 +213,9 @@ fn restore_stops_a_server_that_keeps_crashing() {
 #[test]
 fn stats_need_a_whole_position() {
     let log = "last_log_index = 3\nlast_log_term = 1\n";
-    let stats = Stats::parse(&format!("{log}last_snapshot_index = 9\nlast_snapshot_term = 2")).unwrap();
+    let stats = RaftStats::parse(&format!("{log}last_snapshot_index = 9\nlast_snapshot_term = 2")).unwrap();
     assert_eq!((stats.term, stats.index), (2, 9));
-    assert!(Stats::parse(&format!("{log}last_snapshot_index = 9")).is_none());
+    assert!(RaftStats::parse(&format!("{log}last_snapshot_index = 9")).is_none());
 }
 
 /// Has the sections and keys that Consul 1.21 prints.
@@ -229,7 +229,7 @@ fn stats_of_current_consul() {
         \tlatest_configuration_index = 0\n\tnum_peers = 0\n\tstate = Follower\n\tterm = 8\n\
         runtime:\n\tversion = go1.25.1\nserf_lan:\n\tfailed = 1\n\tleft = 2\n\tmember_time = 90\n\tmembers = 40\n\
         serf_wan:\n\tfailed = 0\n\tleft = 0\n\tmembers = 2\n";
-    let Stats { term, index, applied, leader, servers, alive, failed } = Stats::parse(text).unwrap();
+    let RaftStats { term, index, applied, leader, servers, alive, failed } = RaftStats::parse(text).unwrap();
     assert_eq!((term, index, applied, &*leader, alive, failed), (7, 70003, Some(70001), "[fd00::2]:8300", 37, 1));
     let servers: Vec<_> = servers.iter().map(|server| (&*server.address, server.voter)).collect();
     assert_eq!(servers, [("[fd00::2]:8300", true), ("[fd00::3]:8300", false)]);
@@ -250,7 +250,7 @@ fn settings_and_errors() {
     assert_eq!(api("10.0.0.1 0.0.0.0"), "http://127.0.0.1:8500");
     assert_eq!(api("{{ GetPrivateIP }}"), "http://[fd00::1]:8500");
     assert_eq!(Config { rejoin_age: Some("1h30m".into()), ..Config::default() }.rejoin_seconds(), 5400);
-    assert_eq!(ending("panic: failed to decode request: EOF"), Ending::Damage);
+    assert_eq!(ending("panic: failed to decode request: EOF"), ExitMeaning::Damage);
 }
 
 /// The healthy cluster, in which consul-1 has these errors in its log.

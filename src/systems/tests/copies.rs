@@ -6,7 +6,7 @@ use futures_util::FutureExt as _;
 use refloat_base::BoxFuture;
 use refloat_quorum::{ServerReading, advise_json};
 use refloat_systems::host::{Asker, HostAnswer, HostQuestion, InspectedHost, RequestOptions, typed};
-use refloat_systems::raft::digests::Digests;
+use refloat_systems::raft::digests::DigestQuestions;
 use serde_json::{Value as Json, json};
 
 use super::recording::Recording;
@@ -239,7 +239,7 @@ fn writes_and_lag_are_no_difference() {
         let reading = |name| json!({ "name": name, "state": "running", "serves": "ok", "log": { "applied": 9 } });
         let mut readings: [ServerReading; 2] = ["a", "b"].map(|name| typed(reading(name)).unwrap());
         let digests =
-            Digests { stats: "", up_to: |host, _| Box::pin(async { host.program(&["digest"]).await?.text() }) };
+            DigestQuestions { stats: "", up_to: |host, _| Box::pin(async { host.program(&["digest"]).await?.text() }) };
         digests.compare(&hosts, &mut readings).now_or_never().unwrap();
         readings[0].marks != readings[1].marks
     };

@@ -4,23 +4,30 @@ use refloat_facts::LogState;
 use refloat_facts::last_exit::LastExit;
 use refloat_quorum::ProcessState::{self, Hung, Running, Silent, Stopped};
 use refloat_systems::cause::Cause;
-use refloat_systems::examine::{Api, Condition, Ending, Observed, Signs, Subject, examine};
+use refloat_systems::examine::{
+    ApiState, ExaminedServer, ExitMeaning, ProductObservations, ServerCondition, ServerSigns, examine,
+};
 use refloat_systems::host::NoAnswer;
 
 struct Case {
-    subject: Subject,
-    signs: Signs,
-    findings: Observed,
+    subject: ExaminedServer,
+    signs: ServerSigns,
+    findings: ProductObservations,
 }
 
 /// Examines a stopped server with its data, whose last start has failed with `error` a minute ago.
-fn after(error: Option<&str>, change: fn(&mut Case)) -> Condition {
+fn after(error: Option<&str>, change: fn(&mut Case)) -> ServerCondition {
     let reason = error.map(Into::into);
     let exit = LastExit { failed: Some(error.is_some()), age_seconds: Some(60), reason, ..LastExit::default() };
     let mut case = Case {
-        subject: Subject { data_dir: "/d".into(), store: "/d/raft".into(), installed: true, ..Subject::default() },
-        signs: Signs { reachable: true, exit: Some(exit), denied: Some(Ok(None)), ..Signs::default() },
-        findings: Observed { copy: LogState::Read, ..Observed::default() },
+        subject: ExaminedServer {
+            data_dir: "/d".into(),
+            store: "/d/raft".into(),
+            installed: true,
+            ..ExaminedServer::default()
+        },
+        signs: ServerSigns { reachable: true, exit: Some(exit), denied: Some(Ok(None)), ..ServerSigns::default() },
+        findings: ProductObservations { copy: LogState::Read, ..ProductObservations::default() },
     };
     change(&mut case);
     examine(&case.subject, &case.signs, &case.findings)
@@ -35,17 +42,17 @@ fn states() {
     let state = |error, change| -> ProcessState { after(error, change).state };
     assert_eq!(state(None, |_| {}), Stopped);
     assert_eq!(state(None, |case| case.signs.reachable = false), Silent);
-    assert_eq!(state(None, |case| case.signs.api = Api::Answers), Running);
+    assert_eq!(state(None, |case| case.signs.api = ApiState::Answers), Running);
     assert_eq!(state(None, |case| case.subject.running = true), Hung);
     assert_eq!(state(None, |case| (case.subject.running, case.subject.volume.full) = (true, Some(true))), Hung);
-    assert_eq!(state(None, |case| (case.subject.running, case.signs.api) = (true, Api::Idle)), Stopped);
+    assert_eq!(state(None, |case| (case.subject.running, case.signs.api) = (true, ApiState::Idle)), Stopped);
     assert_eq!(state(Some("bad key"), |case| case.subject.running = true), Stopped);
 }
 
 #[test]
 fn young_server_names_an_unread_log() {
     fn unread(case: &mut Case, age: u64) {
-        (case.signs.api, case.subject.age_seconds) = (Api::Answers, Some(age));
+        (case.signs.api, case.subject.age_seconds) = (ApiState::Answers, Some(age));
         case.signs.exit = Some(LastExit { error: Some("denied".into()), ..LastExit::default() });
     }
     assert!(after(None, |case| unread(case, 20)).why.unwrap().ends_with("earlier crashes are unknown: denied"));
@@ -78,11 +85,11 @@ fn first_cause_wins() {
         Cause::DISK_FULL
     );
     assert_eq!(
-        cause(|case| (case.findings.ending, case.subject.volume.full) = (Ending::Damage, Some(true))),
+        cause(|case| (case.findings.ending, case.subject.volume.full) = (ExitMeaning::Damage, Some(true))),
         Cause::DAMAGED
     );
     assert_eq!(
-        cause(|case| (case.findings.ending, case.subject.volume.writable) = (Ending::Damage, Some(false))),
+        cause(|case| (case.findings.ending, case.subject.volume.writable) = (ExitMeaning::Damage, Some(false))),
         Cause::FILE_ACCESS
     );
 }
@@ -104,7 +111,7 @@ fn unknown_keeps_its_reason() {
 fn loop_shows_between_two_crashes() {
     fn restarted(case: &mut Case, restarts: &[u64]) {
         let exit = LastExit { restarts: restarts.into(), memory_limit: Some("1 GiB".into()), ..LastExit::default() };
-        (case.signs.api, case.signs.exit) = (Api::Answers, Some(exit));
+        (case.signs.api, case.signs.exit) = (ApiState::Answers, Some(exit));
     }
     let found = after(None, |case| restarted(case, &[15, 35]));
     assert_eq!((found.state, found.cause), (Running, Some(Cause::CRASH)));

@@ -1,24 +1,24 @@
 //! The machines of a cluster: how many there should be, which are missing, and which host is which member.
 
-use refloat_systems::members::Member;
-use refloat_systems::raft::hints::Standing::{Foreign, Left, Present};
-use refloat_systems::raft::hints::{Hints, Standing, joins};
+use refloat_systems::members::KnownMember;
+use refloat_systems::raft::hints::GossipStanding::{Foreign, Left, Present};
+use refloat_systems::raft::hints::{GossipStanding, MemberHints, joins};
 use serde_json::{Value as Json, json};
 
 use super::recording::Recording;
 
-fn at(number: u8) -> Member {
-    Member { address: format!("10.0.0.{number}"), ..Member::default() }
+fn at(number: u8) -> KnownMember {
+    KnownMember { address: format!("10.0.0.{number}"), ..KnownMember::default() }
 }
 
-fn all(numbers: &[u8]) -> Vec<Member> {
+fn all(numbers: &[u8]) -> Vec<KnownMember> {
     numbers.iter().copied().map(at).collect()
 }
 
 /// The hints of the server at 10.0.0.1.
-fn hints(size: usize, listed: &[u8], gossip: &[(u8, Standing)]) -> Hints {
+fn hints(size: usize, listed: &[u8], gossip: &[(u8, GossipStanding)]) -> MemberHints {
     let gossip = gossip.iter().map(|(number, standing)| (at(*number), *standing)).collect();
-    Hints { size, joins: all(listed), gossip, own: vec![at(1).address], ..Hints::default() }
+    MemberHints { size, joins: all(listed), gossip, own: vec![at(1).address], ..MemberHints::default() }
 }
 
 #[test]
@@ -34,9 +34,9 @@ fn hints_name_the_missing() {
         ("whole with a balancer", hints(3, &[1, 2, 3, 99], &[]), 3, 0, &[]),
         ("dead or a balancer", hints(3, &[1, 2, 3, 99], &[]), 2, 1, &[]),
         ("another region", hints(3, &[1, 2, 3, 8, 9], &[(8, Foreign), (9, Foreign)]), 3, 0, &[]),
-        ("shrunk on purpose", Hints { given: Some(2), ..hints(3, &[1, 2, 3], &[(3, Left)]) }, 2, 0, &[]),
+        ("shrunk on purpose", MemberHints { given: Some(2), ..hints(3, &[1, 2, 3], &[(3, Left)]) }, 2, 0, &[]),
     ] {
-        let known: Vec<Member> = (1..=members).map(at).collect();
+        let known: Vec<KnownMember> = (1..=members).map(at).collect();
         let places = hints.expected(&known, known.len()).0.saturating_sub(known.len());
         assert_eq!((places, hints.suspects(&known, places)), (lacking, all(suspects)), "{case}");
     }

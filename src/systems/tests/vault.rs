@@ -1,6 +1,6 @@
 //! Vault 2.0: healthy, with a mistake in the settings of vault-3, and with only vault-1 left.
 
-use refloat_systems::examine::Ending;
+use refloat_systems::examine::ExitMeaning;
 use refloat_systems::vault::ending;
 use serde_json::{Value as Json, json};
 
@@ -70,10 +70,10 @@ fn timeouts_refuse_a_restore() {
 
 #[test]
 fn endings() {
-    assert_eq!(ending("panic: Page expected to be: 5", "shamir"), Ending::Damage);
-    assert_eq!(ending("Seal: Error making API request: decryption failed", "transit"), Ending::ReadAnew);
-    assert_eq!(ending("Error initializing storage of type raft: failed to create fsm", "shamir"), Ending::Storage);
-    assert_eq!(ending("Error parsing Seal configuration", "awskms"), Ending::Other);
+    assert_eq!(ending("panic: Page expected to be: 5", "shamir"), ExitMeaning::Damage);
+    assert_eq!(ending("Seal: Error making API request: decryption failed", "transit"), ExitMeaning::ReadAnew);
+    assert_eq!(ending("Error initializing storage of type raft: failed to create fsm", "shamir"), ExitMeaning::Storage);
+    assert_eq!(ending("Error parsing Seal configuration", "awskms"), ExitMeaning::Other);
 }
 
 /// vault-3 is back after a recovery that kept index 50. vault-1 has so many members since that index.

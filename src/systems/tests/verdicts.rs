@@ -3,7 +3,7 @@
 use refloat_quorum::{HostSet, QuorumHealth};
 use refloat_systems::findings::Findings;
 use refloat_systems::nomad::refusals::{NoLogin, Partition, Unsupported};
-use refloat_systems::proposal::{Proposal, judge};
+use refloat_systems::proposal::{SurveyProposal, judge};
 use refloat_systems::refusal::{RecoveryVerdict, Refusals};
 use serde_json::{Value as Json, json};
 
@@ -103,8 +103,8 @@ fn refused_way_becomes_a_cause() {
 fn last_resort_waits_for_a_repair() {
     let recommended = |refuse: fn(&mut Refusals)| {
         let ways = [
-            Proposal::new("mild", "", refuse, ()).when(true),
-            Proposal::new("harsh", "", (|_| ()) as fn(&mut Refusals), ()).when(true).last_resort(),
+            SurveyProposal::new("mild", "", refuse, ()).when(true),
+            SurveyProposal::new("harsh", "", (|_| ()) as fn(&mut Refusals), ()).when(true).last_resort(),
         ];
         let judged = judge(&ways, QuorumHealth::Outage, &HostSet::of(["a"]), &mut Findings::default(), |proposal| {
             let mut refusals = Refusals::default();

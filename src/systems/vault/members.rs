@@ -6,12 +6,12 @@ use super::model::Params;
 use super::server::{Server, Vars};
 use super::{Vault, seal, settings};
 use crate::host::{HttpAnswer, InspectedHost, ask_if};
-use crate::members::Member;
-use crate::raft::census::Hinting;
-use crate::raft::finder::{Finder, Told, configuration};
+use crate::members::KnownMember;
+use crate::raft::census::HintSources;
+use crate::raft::finder::{MemberFinder, ServerAccount, configuration};
 use crate::settings::{SettingKind, SettingSources};
 
-impl Hinting for Vault {
+impl HintSources for Vault {
     const JOIN_LIST: &'static str = "retry_join";
 
     fn sources(vars: &Vars) -> SettingSources {
@@ -34,28 +34,30 @@ struct Listed {
 }
 
 /// The servers that have registered in the Consul that keeps their data. With ACLs, it may list none.
-async fn in_catalog(host: &InspectedHost<'_>, it: &Server) -> Option<impl Iterator<Item = Member> + use<>> {
+async fn in_catalog(host: &InspectedHost<'_>, it: &Server) -> Option<impl Iterator<Item = KnownMember> + use<>> {
     let service = it.own.consul.as_ref()?.service.as_deref().unwrap_or("vault");
     let (client, path) = (it.consul(&host.within(2))?, format!("/v1/catalog/service/{service}?stale"));
     let all: Vec<Listed> = client.get("consul", &path).await.and_then(HttpAnswer::json).ok()?;
     // several servers may use one agent, whose node then has no name of theirs
     let member = |it: Listed| match it.service_address {
-        own if own.is_empty() || own == it.address => Member { id: None, name: Some(it.node), address: it.address },
-        own => Member { id: None, name: None, address: own },
+        own if own.is_empty() || own == it.address => {
+            KnownMember { id: None, name: Some(it.node), address: it.address }
+        }
+        own => KnownMember { id: None, name: None, address: own },
     };
     Some(all.into_iter().map(member))
 }
 
-impl Finder for Vault {
-    async fn tell(own: &(InspectedHost<'_>, Vars), _: &Params) -> Option<Told> {
+impl MemberFinder for Vault {
+    async fn tell(own: &(InspectedHost<'_>, Vars), _: &Params) -> Option<ServerAccount> {
         let it = settings::read(std::slice::from_ref(own), true).await.all.pop()?;
         // an ID is often the name of the host
-        let members = it.raft().into_iter().flat_map(configuration).map(|it| Member { name: it.id.clone(), ..it });
+        let members = it.raft().into_iter().flat_map(configuration).map(|it| KnownMember { name: it.id.clone(), ..it });
         let (mut members, sources) = (members.collect::<Vec<_>>(), settings::sources(&own.1));
         members.extend(in_catalog(&own.0, &it).await.into_iter().flatten());
         let seal = ask_if(it.own.seal == "transit", seal::address(&own.0, &sources, &it.own.settings.launch)).await;
         let uses = seal.flatten().into_iter().collect();
         let data = it.own.config.data_dir;
-        Some(Told { members, id: it.node_id, address: it.rpc_address, data, uses, ..Told::default() })
+        Some(ServerAccount { members, id: it.node_id, address: it.rpc_address, data, uses, ..ServerAccount::default() })
     }
 }

@@ -21,7 +21,7 @@ pub use state::ending;
 
 use super::cause::Cause;
 use super::host::{InspectedHost, ReadOnlyScript};
-use super::raft::earlier::Earlier;
+use super::raft::earlier::EarlierInspection;
 use super::raft::{fence, force, given_up, kept, safety_copy, sequence};
 use super::system::{Inspection, InspectionRequest, System};
 use crate::refusal::ListedReason;
@@ -53,7 +53,7 @@ impl System for Vault {
     type Way = Way;
     type Params = Params;
     type Vars = server::Vars;
-    type Earlier = Earlier;
+    type Earlier = EarlierInspection;
     type Read = (Servers, plan::Answers);
     type Server = Each;
     type Cluster = Cluster;
@@ -81,7 +81,7 @@ impl System for Vault {
                     force::read(&hosts, &servers, &plan::advise(&servers, *way, params), &params.force).await;
             }
             Some(Way::Fence) => {
-                let newest = earlier.as_ref().and_then(Earlier::newest);
+                let newest = earlier.as_ref().and_then(EarlierInspection::newest);
                 answers.fence =
                     fence::read(&hosts, &servers, context.subject.as_ref(), newest).await.joining_only_empty();
             }
@@ -103,8 +103,14 @@ impl System for Vault {
         InspectionRequest { way, params, context, earlier, .. }: &InspectionRequest<'_, Self>,
         (servers, answers): Self::Read,
     ) -> Inspection<Self> {
-        let mut picture =
-            plan::plan(&servers, &answers, *way, params, context, earlier.as_ref().unwrap_or(&Earlier::default()));
+        let mut picture = plan::plan(
+            &servers,
+            &answers,
+            *way,
+            params,
+            context,
+            earlier.as_ref().unwrap_or(&EarlierInspection::default()),
+        );
         if way.is_none() {
             picture.may_pass = survey::judge(&servers, context, &mut picture.cluster).has(Cause::ELECTION);
         }

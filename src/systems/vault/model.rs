@@ -3,10 +3,10 @@
 use serde::{Deserialize, Serialize};
 
 use crate::raft::snapshot::SnapshotMeta;
-use crate::raft::{Product, force, restart, seed};
+use crate::raft::{ProductNames, force, restart, seed};
 use refloat_quorum::HostSet;
 
-pub static PRODUCT: Product = Product {
+pub static PRODUCT: ProductNames = ProductNames {
     name: "Vault",
     start: ("vault/unseal", "only"),
     rejoin: "vault/rejoin",
@@ -60,7 +60,7 @@ pub struct Params {
     pub snapshot: String,
     pub snapshot_host: HostSet,
     #[serde(flatten)]
-    pub force: force::Params,
+    pub force: force::ForceParams,
 }
 
 #[derive(Default, Serialize)]
@@ -84,9 +84,9 @@ pub struct Targets {
     /// The server to join.
     pub contact: Option<String>,
     #[serde(flatten)]
-    pub restore: seed::Targets,
+    pub restore: seed::RestoreTargets,
     #[serde(flatten)]
-    pub force: force::Targets,
+    pub force: force::ForceTargets,
     #[serde(flatten)]
-    pub restart: restart::Targets,
+    pub restart: restart::RestartTargets,
 }

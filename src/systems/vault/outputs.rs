@@ -5,8 +5,8 @@ use serde_json::{Value as Json, json};
 
 use crate::cause::Cause;
 use crate::findings::Findings;
-use crate::outputs::{Messages, merged};
-use crate::proposal::Ways;
+use crate::outputs::{CauseMessages, merged};
+use crate::proposal::JudgedProposals;
 use crate::raft::safety_copy::SafetyCopies;
 use crate::raft::{fence, force};
 use crate::refusal::Refusals;
@@ -17,8 +17,8 @@ use refloat_quorum::{self as quorum, Advice, HostSet};
 const CAUSES: &[Cause] =
     &[Cause::UNSUPPORTED, Cause::WAITS_FOR, Cause::STALE, Cause::SEAL, Cause::API_REFUSES, Cause::MOVED];
 
-pub fn messages(found: &Findings) -> Messages {
-    Messages::of(found, &[crate::outputs::RAFT_CAUSES, CAUSES], super::causes::DECLARED)
+pub fn messages(found: &Findings) -> CauseMessages {
+    CauseMessages::of(found, &[crate::outputs::RAFT_CAUSES, CAUSES], super::causes::DECLARED)
 }
 
 /// The outputs of a server.
@@ -73,9 +73,9 @@ impl Serialize for Each {
 pub struct Cluster {
     #[serde(flatten)]
     pub advice: Advice,
-    pub messages: Messages,
+    pub messages: CauseMessages,
     pub survey: Option<Survey>,
-    pub ways: Ways,
+    pub ways: JudgedProposals,
     pub overview: String,
     /// Why the way does not fit the outage; otherwise empty.
     pub needless: Refusals,
@@ -85,10 +85,10 @@ pub struct Cluster {
     pub threshold: Option<u32>,
     /// Whether Vault answers on a host that SSH does not reach.
     pub may_be_led: bool,
-    pub forced: force::Forced,
+    pub forced: force::ForcedOutput,
     /// The `folder`, `archive` and contents (`holds`) of each safety copy, by host.
     pub safety_copies: SafetyCopies,
-    pub late: fence::Late,
+    pub late: fence::LateFenceOutput,
 }
 
 /// The state in Vault's words, and the params and losses of the proposed runbooks.
@@ -106,7 +106,7 @@ pub struct Survey {
     pub missing: HostSet,
     pub outsider: bool,
     pub to_restart: HostSet,
-    pub fences: crate::raft::given_up::Fences,
+    pub fences: crate::raft::given_up::FencesOutput,
 }
 
 /// A line of the survey's table.

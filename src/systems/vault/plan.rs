@@ -4,7 +4,7 @@ use super::model::{PRODUCT, Params, Targets, Way};
 use super::server::{Servers, cluster};
 use super::{Vault, ways};
 use crate::proposal;
-use crate::raft::earlier::Earlier;
+use crate::raft::earlier::EarlierInspection;
 use crate::raft::refusals::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, WouldNotStart};
 use crate::raft::{fence, force, given_up, restart, safety_copy};
 use crate::refusal::{ListedReason, Refusals};
@@ -19,9 +19,9 @@ use refloat_quorum::{self as quorum, Advice};
 /// The answers that only the run of a way asks for.
 #[derive(Default)]
 pub struct Answers {
-    pub force: force::Read,
-    pub sizes: safety_copy::Read,
-    pub fence: fence::Read,
+    pub force: force::ForceAnswers,
+    pub sizes: safety_copy::DataSizes,
+    pub fence: fence::FenceAnswers,
     /// Whether the source of a restore is a kept copy, which no running Vault takes.
     pub is_copy: bool,
     /// The reasons against a stop of the servers.
@@ -66,7 +66,7 @@ pub(super) fn plan(
     way: Option<Way>,
     params: &Params,
     context: &InspectionContext,
-    earlier: &Earlier,
+    earlier: &EarlierInspection,
 ) -> Inspection<Vault> {
     let advice = if way == Some(Way::Settings) { Advice::default() } else { advise(servers, way, params) };
     let threshold = servers.iter().find_map(|it| it.own.seal_status.t.filter(|keys| *keys > 0));
@@ -105,8 +105,12 @@ pub(super) fn plan(
     let ways::Plan { mut found, targets, mut refusals, .. } = plan;
     refusals.append(&answers.next_start.among(&targets.waking.union(&targets.restore.restored)));
     let restarted = targets.waking.only_if(!matches!(way, Some(Way::Start | Way::Restart)));
-    let work =
-        safety_copy::Work { product: &PRODUCT, params: &params.force.copy, restarted: &restarted, run: &context.run };
+    let work = safety_copy::RoomNeeds {
+        product: &PRODUCT,
+        params: &params.force.copy,
+        restarted: &restarted,
+        run: &context.run,
+    };
     found.safety_copies = answers.sizes.plan(servers, &work, &targets.force.to_back_up, &mut refusals);
     found.forced.kib = answers.sizes.kib(targets.force.newest.as_ref());
     let needs = targets.waking.only_if(way == Some(Way::Force)).union(&params.only.only_if(way == Some(Way::Restart)));

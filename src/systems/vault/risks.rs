@@ -6,32 +6,32 @@ use super::server::{Details, Server, Servers};
 use crate::host::InspectedHost;
 use crate::raft::restart;
 use crate::refusal::Refusals;
-use crate::risks::backups::Places;
-use crate::risks::certificates::TlsFiles;
-use crate::risks::cluster::{self, Compared, VERSION};
-use crate::risks::{self, Risks, next_start};
+use crate::risks::backups::BackupPlaces;
+use crate::risks::certificates::CertificateFiles;
+use crate::risks::cluster::{self, SharedSetting, VERSION};
+use crate::risks::{self, RiskFindings, next_start};
 use crate::system::InspectionRequest;
 
 /// Vault has no check of its settings that leaves its storage alone.
-fn describe<'a>(host: &InspectedHost<'a>, it: &Server) -> risks::Server<'a> {
+fn describe<'a>(host: &InspectedHost<'a>, it: &Server) -> risks::RiskSubject<'a> {
     let Details { settings, config, seal_status, storage, tls, .. } = &it.own;
     let listeners = config.listeners.iter().filter(|it| !it.tls_disable);
     let other_files = listeners.clone().filter_map(|it| it.tls_client_ca_file.clone()).collect();
-    let listeners = listeners.map(|it| TlsFiles::of([&it.tls_cert_file, &it.tls_key_file, &config.join_ca]));
-    let join = TlsFiles::of([&config.join_cert, &config.join_key, &config.join_ca]);
+    let listeners = listeners.map(|it| CertificateFiles::of([&it.tls_cert_file, &it.tls_key_file, &config.join_ca]));
+    let join = CertificateFiles::of([&config.join_cert, &config.join_key, &config.join_ca]);
     let compared = [
-        seal_status.version.as_ref().map(|version| Compared::now(VERSION, version)),
-        Some(Compared::next("seal", config.seal_type())),
-        storage.as_ref().map(|storage| Compared::now("storage", storage)),
+        seal_status.version.as_ref().map(|version| SharedSetting::now(VERSION, version)),
+        Some(SharedSetting::next("seal", config.seal_type())),
+        storage.as_ref().map(|storage| SharedSetting::now("storage", storage)),
     ];
-    risks::Server {
+    risks::RiskSubject {
         data: (!it.stores_elsewhere()).then(|| (it.data_dir.clone(), it.volume.clone())),
         copies: it.profile.copies.clone(),
         tls: listeners.chain(config.join_cert.as_ref().map(|_| join)).collect(),
         other_files,
         served: Some(tls.own.clone()),
         compared: compared.into_iter().flatten().collect(),
-        ..risks::Server::new(host, settings)
+        ..risks::RiskSubject::new(host, settings)
     }
 }
 
@@ -47,10 +47,10 @@ pub(super) async fn can_stop(request: &InspectionRequest<'_, Vault>, all: &Serve
     next_start::refusals(meant.map(|((host, _), it)| describe(host, it)).collect()).await
 }
 
-pub(super) async fn read(request: &InspectionRequest<'_, Vault>, all: &Servers) -> Risks {
+pub(super) async fn read(request: &InspectionRequest<'_, Vault>, all: &Servers) -> RiskFindings {
     let own: Vec<_> = request.hosts.iter().zip(all.iter()).filter(|(_, it)| !it.own.client).collect();
     let servers: Vec<_> = own.iter().map(|((host, _), it)| describe(host, it)).collect();
-    let mut risks = risks::read(&servers, &Places::of(request, Some(PRODUCT.restore))).await;
+    let mut risks = risks::read(&servers, &BackupPlaces::of(request, Some(PRODUCT.restore))).await;
     if !all.iter().any(Server::stores_elsewhere) {
         cluster::voters(&own.iter().map(|(_, it)| &it.reading).collect::<Vec<_>>(), &mut risks);
     }

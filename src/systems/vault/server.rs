@@ -6,8 +6,8 @@ use serde_json::Value as Json;
 use super::config::{Advertised, Config, Listener, Storage, is_literal};
 use super::model::PRODUCT;
 use crate::host::{HostAnswer, HttpAnswer, HttpQuestion, InspectedHost};
-use crate::raft::{Pod, RaftServer, RaftServers};
-use crate::tls::{Name, Tls};
+use crate::raft::{PodVars, RaftServer, RaftServers};
+use crate::tls::{CertificateName, ServerTls};
 use refloat_base::address::HostPort;
 use refloat_facts::raft::RaftLog;
 use refloat_facts::settings::FoundSettings;
@@ -27,7 +27,7 @@ pub struct Vars {
     pub vault_client_key: Option<String>,
     pub vault_rpc_address: Option<String>,
     #[serde(flatten)]
-    pub pod: Pod,
+    pub pod: PodVars,
 }
 
 /// The answer to `sys/seal-status`.
@@ -135,7 +135,7 @@ pub struct Details {
     pub setup_error: Option<String>,
     /// The certificate that it serves, and the CA by which it joins.
     #[serde(skip)]
-    pub tls: Tls,
+    pub tls: ServerTls,
     /// Whether only its state file was read, and not its log.
     #[serde(skip)]
     pub is_glanced: bool,
@@ -214,7 +214,7 @@ impl Server {
 
     /// Why clients or joining servers refuse its certificate.
     pub fn certificate_fault(&self, all: &[Self]) -> Option<String> {
-        let all: Vec<Tls> = all.iter().map(|it| it.own.tls.clone()).collect();
+        let all: Vec<ServerTls> = all.iter().map(|it| it.own.tls.clone()).collect();
         self.own.tls.fault(&all).filter(|_| self.own.expiries == [None, None])
     }
 
@@ -243,8 +243,14 @@ impl Server {
         let outside = self.own.api_places.last().map(|place| format!("{scheme}://{place}"));
         let lacks_name = |url: &String| {
             let host = url::Url::parse(url).ok().and_then(|url| Some(url.host()?.to_string()));
-            let name = self.own.vars.vault_tls_server_name.clone().or(host).map_or(Name::Any, Name::Required);
-            Tls { name, ..self.own.tls.clone() }.has_name() == Some(false)
+            let name = self
+                .own
+                .vars
+                .vault_tls_server_name
+                .clone()
+                .or(host)
+                .map_or(CertificateName::Any, CertificateName::Required);
+            ServerTls { name, ..self.own.tls.clone() }.has_name() == Some(false)
         };
         self.own.told.api_addr.iter().filter(|it| is_literal(it)).cloned().chain(outside).min_by_key(lacks_name)
     }

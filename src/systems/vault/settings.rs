@@ -13,7 +13,7 @@ use crate::host::{HostAnswer, HttpAnswer, InspectedHost, NoAnswer, ReadOnlyScrip
 use crate::raft::read;
 use crate::settings::SettingSources;
 use crate::text::distinct;
-use crate::trouble::Reply;
+use crate::trouble::FailedReply;
 use refloat_base::address::HostPort;
 use refloat_facts::LogState;
 use refloat_facts::volume::Volume;
@@ -86,7 +86,7 @@ async fn read_api(host: &InspectedHost<'_>, it: &mut Server) {
         it.own.tls.own = examine::certificate(&hasty, it.own.certificate.as_deref()).await.unwrap_or_default();
     }
     let is_limited = |it: &&HostAnswer<HttpAnswer>| matches!(it, Ok(HttpAnswer { status: 429, .. }));
-    let reply = Reply::of(Some(&leader).filter(is_limited).unwrap_or(&status));
+    let reply = FailedReply::of(Some(&leader).filter(is_limited).unwrap_or(&status));
     // 400: the listener takes requests only from a proxy
     let body = |answer: HostAnswer<HttpAnswer>, usual: &[u16]| -> HostAnswer<Json> {
         answer.and_then(|it| if usual.contains(&it.status) { it.body() } else { it.json() })

@@ -4,27 +4,27 @@ use super::Vault;
 use super::model::Way;
 use super::server::{Details, Server, Standing};
 use crate::cause::Cause;
-use crate::examine::{self, Api, Ending, Observed, Subject};
+use crate::examine::{self, ApiState, ExaminedServer, ExitMeaning, ProductObservations};
 use crate::host::{HostAnswer, HttpAnswer, InspectedHost, ask_if};
 use crate::raft::sequence::RaftProduct;
-use crate::raft::{Status, read};
+use crate::raft::{ApiStatus, read};
 use crate::text::{distinct, mentions};
-use crate::tls::{self, Name, Tls};
+use crate::tls::{self, CertificateName, ServerTls};
 use crate::trouble;
 use refloat_facts::LogState;
 use refloat_facts::settings::FoundSettings;
 use refloat_quorum::{LogReading, RaftMember, ServerReading, ServerRole, ServingState, TriedPorts};
 
 /// The meaning of an error with which Vault ends. Its databases have no checksums.
-pub fn ending(error: &str, seal: &str) -> Ending {
+pub fn ending(error: &str, seal: &str) -> ExitMeaning {
     let damage = ["decryption failed", "corrupt", "Page expected", "invalid page", "freepages", "last log"];
     match error.split_once("initializing storage") {
-        _ if mentions(error, &damage) && !error.contains("API request") => Ending::Damage,
+        _ if mentions(error, &damage) && !error.contains("API request") => ExitMeaning::Damage,
         _ if error.contains("invalid database") || seal == "transit" && mentions(error, &["seal", "Seal"]) => {
-            Ending::ReadAnew
+            ExitMeaning::ReadAnew
         }
-        Some((_, rest)) if mentions(rest, &["bolt", "wal", "fsm"]) => Ending::Storage,
-        _ => Ending::Other,
+        Some((_, rest)) if mentions(rest, &["bolt", "wal", "fsm"]) => ExitMeaning::Storage,
+        _ => ExitMeaning::Other,
     }
 }
 
@@ -67,8 +67,9 @@ async fn ask(host: &InspectedHost<'_>, it: &mut Server, all: &[Server]) {
     let own = std::mem::take(&mut it.own.tls.own);
     it.own.expiries = [file, tls::expiry(&own).map(|expiry| format!("it serves a certificate that {expiry}"))];
     let advertised = it.own.told.api_addr.as_ref().and_then(|url| Some(url::Url::parse(url).ok()?.host()?.to_string()));
-    let name = it.own.vars.vault_tls_server_name.clone().or(advertised).map_or(Name::Any, Name::Likely);
-    it.own.tls = Tls { own, trusted: ca.unwrap_or_default().chain, name };
+    let name =
+        it.own.vars.vault_tls_server_name.clone().or(advertised).map_or(CertificateName::Any, CertificateName::Likely);
+    it.own.tls = ServerTls { own, trusted: ca.unwrap_or_default().chain, name };
     // a standby that cannot pass a request on redirects the client, also to a server that is gone
     let mut hidden = all.iter().filter(|it| !it.is_up).flat_map(|it| &it.own.api_places);
     let is_down = |at: &String| ports.silent.contains(at) || ports.refused.contains(at);
@@ -177,15 +178,18 @@ impl RaftProduct for Vault {
     type Depth = Option<Way>;
 
     /// Its API was asked with its settings.
-    fn status(_: &InspectedHost<'_>, it: &mut Server) -> impl Future<Output = Status> + Send {
+    fn status(_: &InspectedHost<'_>, it: &mut Server) -> impl Future<Output = ApiStatus> + Send {
         // Vault opens its listeners before it takes part in Raft
         let is_starting = it.running && !it.own.listens && it.age_seconds.is_some_and(|age| age <= 120);
-        let sealed = if it.own.raw_status.is_some() || is_starting { Api::Idle } else { Api::Silent };
-        std::future::ready(Status { api: if it.own.unsealed { Api::Answers } else { sealed }, ..Status::default() })
+        let sealed = if it.own.raw_status.is_some() || is_starting { ApiState::Idle } else { ApiState::Silent };
+        std::future::ready(ApiStatus {
+            api: if it.own.unsealed { ApiState::Answers } else { sealed },
+            ..ApiStatus::default()
+        })
     }
 
-    fn subject(it: &Server) -> Subject {
-        Subject { installed: it.own.manager.is_some() || it.own.unread.is_some(), ..it.subject() }
+    fn subject(it: &Server) -> ExaminedServer {
+        ExaminedServer { installed: it.own.manager.is_some() || it.own.unread.is_some(), ..it.subject() }
     }
 
     fn settings(it: &Server) -> &FoundSettings {
@@ -198,7 +202,7 @@ impl RaftProduct for Vault {
     }
 
     /// Vault keeps its state beside the log, and reads a peers.json only when it is unsealed. So it judges its copy itself.
-    fn observe(it: &Server, all: &[Server], usual: Observed) -> Observed {
+    fn observe(it: &Server, all: &[Server], usual: ProductObservations) -> ProductObservations {
         let corrupt = it.own.unseal_failed.clone().filter(|_| it.disk.state == LogState::Read && !it.own.unsealed);
         let copies = all.iter().filter(|it| it.disk.state == LogState::Read).count();
         let setup = [
@@ -208,7 +212,7 @@ impl RaftProduct for Vault {
             (Cause::WAITS_FOR, it.own.waits.then_some("Consul shows it no leader")),
             (Cause::NO_DATA, it.finds_no_data().then_some("no data in its storage")),
         ];
-        Observed {
+        ProductObservations {
             copy: if corrupt.is_some() { LogState::Damaged } else { it.disk.state },
             copy_why: corrupt.or(it.own.copy_error.clone()).or(it.disk.damage.clone()),
             ending: ending(it.signs.failure().unwrap_or_default(), &it.own.seal),

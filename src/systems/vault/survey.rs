@@ -7,27 +7,27 @@ use super::state::{blocked_api, is_alive};
 use crate::cause::Cause;
 use crate::findings::Findings;
 use crate::proposal;
-use crate::proposal::Proposal;
-use crate::raft::causes::Causes;
-use crate::raft::earlier::Earlier;
+use crate::proposal::SurveyProposal;
+use crate::raft::causes::RaftFindings;
+use crate::raft::earlier::EarlierInspection;
 use crate::raft::evidence::WayOn;
 use crate::raft::force::is_outsider;
-use crate::raft::given_up::{self, Fences};
+use crate::raft::given_up::{self, FencesOutput};
 use crate::raft::summaries;
 use crate::raft::{causes, force, kept, restart, those};
 use crate::system::{Inspection, InspectionContext};
 use crate::text::distinct;
 use crate::vault::causes::Found;
 use crate::vault::outputs::{self, Cluster, Survey};
-use crate::words::Checked;
+use crate::words::CheckedParts;
 use refloat_quorum::{self as quorum, Advice, QuorumHealth, ServingState};
 
 fn each(servers: &[Server], of: impl Fn(&Server) -> Option<String>) -> Vec<String> {
     distinct(servers.iter().filter_map(of))
 }
 
-fn of_storage(causes: &mut Causes<'_, Details>) {
-    let Causes { servers, advice, .. } = *causes;
+fn of_storage(causes: &mut RaftFindings<'_, Details>) {
+    let RaftFindings { servers, advice, .. } = *causes;
     causes.stores_elsewhere = servers.iter().any(Server::stores_elsewhere);
     let unfit = those(servers, |it| it.unsupported().is_some()).only_if(advice.state != QuorumHealth::Healthy);
     causes.add(unfit, Found::Unsupported { setups: each(servers, Server::unsupported) });
@@ -57,7 +57,7 @@ fn of_storage(causes: &mut Causes<'_, Details>) {
     causes.add(those(servers, |it| it.own.restoring), Found::Restoring);
 }
 
-fn of_split(causes: &mut Causes<'_, Details>) {
+fn of_split(causes: &mut RaftFindings<'_, Details>) {
     let advice @ Advice { are, .. } = causes.advice;
     let is_split = are.leaders.overlaps(&are.stale);
     let leaders = advice.cause(Cause::TWO_LEADERS).union(&are.leaders.only_if(is_split));
@@ -76,8 +76,8 @@ fn of_split(causes: &mut Causes<'_, Details>) {
     }
 }
 
-fn of_service(causes: &mut Causes<'_, Details>) {
-    let Causes { servers, advice, .. } = *causes;
+fn of_service(causes: &mut RaftFindings<'_, Details>) {
+    let RaftFindings { servers, advice, .. } = *causes;
     causes.add(
         those(servers, |it| it.own.seal_trouble.is_some()),
         Found::Seal { errors: each(servers, |it| it.own.seal_trouble.clone()) },
@@ -150,15 +150,15 @@ pub fn judge(servers: &Servers, context: &InspectionContext, cluster: &mut Clust
         .only_if(outside.is_empty());
     let may_move = may_act && !moved.is_empty() && are.working.len() >= advice.majority;
 
-    let mut causes = Causes::new(&PRODUCT, servers, advice, found);
-    let fences = Fences::of(servers);
+    let mut causes = RaftFindings::new(&PRODUCT, servers, advice, found);
+    let fences = FencesOutput::of(servers);
     causes.keep_away(&fences);
     of_storage(&mut causes);
     of_split(&mut causes);
     of_service(&mut causes);
     causes.add(moved.only_if(!may_move), Found::ActiveMoved);
     let mut found = causes.finish();
-    let checked = Checked::of([
+    let checked = CheckedParts::of([
         ("reads", true),
         ("writes to its storage", false),
         ("elections", servers.has_logs()),
@@ -193,8 +193,14 @@ pub fn judge(servers: &Servers, context: &InspectionContext, cluster: &mut Clust
     cluster.ways =
         proposal::judge(&proposals(servers, advice, &survey), advice.state, &servers.reachable(), &mut found, |it| {
             let servers = servers.limited_to(it.servers.as_ref());
-            let Inspection { mut refusals, cluster, .. } =
-                plan::plan(&servers, &plan::Answers::default(), Some(it.way), &it.params, context, &Earlier::default());
+            let Inspection { mut refusals, cluster, .. } = plan::plan(
+                &servers,
+                &plan::Answers::default(),
+                Some(it.way),
+                &it.params,
+                context,
+                &EarlierInspection::default(),
+            );
             if refusals.is_empty() {
                 refusals = cluster.needless;
             }
@@ -205,47 +211,57 @@ pub fn judge(servers: &Servers, context: &InspectionContext, cluster: &mut Clust
     found
 }
 
-fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposal<Way, Params>> {
+fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<SurveyProposal<Way, Params>> {
     let Survey { to_unseal, to_rejoin, .. } = survey;
     // an unseal reads the keys from Consul
     let lacks_token = advice.leader.is_none() && servers.iter().any(Server::lacks_token);
     let can_force = !advice.force.hosts.is_empty();
     let ids = advice.gone.iter().map(|it| it.id.clone()).collect();
-    let force = force::Params::advised(servers, advice);
-    let restore = force::Params { lost: advice.are.silent.clone(), ..force::Params::discarding(can_force) };
-    let returned = force::Params { lost: survey.fences.due.clone(), ..force::Params::default() };
+    let force = force::ForceParams::advised(servers, advice);
+    let restore = force::ForceParams { lost: advice.are.silent.clone(), ..force::ForceParams::discarding(can_force) };
+    let returned = force::ForceParams { lost: survey.fences.due.clone(), ..force::ForceParams::default() };
     // sealed servers do no harm, and their rejoin moves the old data aside; but it cannot pass a block
     let is_blocked =
         advice.cause(Cause::PARTITION).overlaps(&returned.lost) && survey.fences.can_begin(servers, advice);
     let needs_fence = is_blocked || survey.fences.has_two_sides(advice);
     vec![
-        Proposal::new("fence", "vault/fence-returned", Way::Returned, Params { force: returned, ..Params::default() })
-            .when(needs_fence),
-        Proposal::new("start", PRODUCT.start.0, Way::Start, Params { only: to_unseal.clone(), ..Params::default() })
-            .when(!to_unseal.is_empty() && !lacks_token),
-        Proposal::new(
+        SurveyProposal::new(
+            "fence",
+            "vault/fence-returned",
+            Way::Returned,
+            Params { force: returned, ..Params::default() },
+        )
+        .when(needs_fence),
+        SurveyProposal::new(
+            "start",
+            PRODUCT.start.0,
+            Way::Start,
+            Params { only: to_unseal.clone(), ..Params::default() },
+        )
+        .when(!to_unseal.is_empty() && !lacks_token),
+        SurveyProposal::new(
             "restart",
             "vault/rolling-restart",
             Way::Restart,
             Params { only: survey.to_restart.clone(), ..Params::default() },
         )
         .when(!survey.to_restart.is_empty()),
-        Proposal::new("readdress", "vault/new-address", Way::Readdress, Params::default())
+        SurveyProposal::new("readdress", "vault/new-address", Way::Readdress, Params::default())
             .when(!advice.readdress.hosts.is_empty()),
-        Proposal::new(
+        SurveyProposal::new(
             "rejoin",
             PRODUCT.rejoin,
             Way::Rejoin,
             Params { joining: to_rejoin.clone(), ..Params::default() },
         )
         .when(!to_rejoin.is_empty()),
-        Proposal::new("remove", "vault/remove-peer", Way::Remove, Params { ids, ..Params::default() })
+        SurveyProposal::new("remove", "vault/remove-peer", Way::Remove, Params { ids, ..Params::default() })
             .when(survey.leads && !advice.gone.is_empty()),
-        Proposal::new("force", PRODUCT.force, Way::Force, Params { force, ..Params::default() })
+        SurveyProposal::new("force", PRODUCT.force, Way::Force, Params { force, ..Params::default() })
             .among(survey.voting.clone())
             .when(can_force)
             .last_resort(),
-        Proposal::new("restore", PRODUCT.restore, Way::Restore, Params { force: restore, ..Params::default() })
+        SurveyProposal::new("restore", PRODUCT.restore, Way::Restore, Params { force: restore, ..Params::default() })
             .when(!advice.restore.hosts.is_empty())
             .last_resort(),
     ]

@@ -5,7 +5,7 @@ use super::server::{Server, Servers, cluster};
 use super::state::{is_alive, is_open};
 use crate::address::place;
 use crate::cause::Cause;
-use crate::raft::earlier::Earlier;
+use crate::raft::earlier::EarlierInspection;
 use crate::raft::force::LastEntry;
 use crate::raft::{compare, fence, force, restart, seed, those};
 use crate::refusal::{RefusalReason, Refusals};
@@ -202,7 +202,7 @@ impl Plan<'_> {
         self.refusals.when(self.targets.waking.is_empty(), CannotRemove::NoLeader);
     }
 
-    pub fn force(&mut self, read: &force::Read, run: &str) {
+    pub fn force(&mut self, read: &force::ForceAnswers, run: &str) {
         self.give_up();
         self.explain(
             &self.targets.waking.clone(),
@@ -210,8 +210,14 @@ impl Plan<'_> {
             |trouble| NoCopy::Unread { trouble },
         );
         let params = &self.params.force;
-        let asked =
-            force::Force { product: &PRODUCT, servers: self.servers, advice: self.advice, params, cluster: None, run };
+        let asked = force::ForcedQuorum {
+            product: &PRODUCT,
+            servers: self.servers,
+            advice: self.advice,
+            params,
+            cluster: None,
+            run,
+        };
         (self.found.forced, self.targets.force) = asked.judge(read, &mut self.refusals);
         // a leader behind a silent host is only a guess; the refusal says what to repair
         self.found.forced.needed |= self.servers.iter().any(|it| is_alive(it, self.servers));
@@ -227,7 +233,7 @@ impl Plan<'_> {
                 let unsealed = those(self.servers, |it| it.own.unsealed);
                 self.restart(&unsealed);
                 self.targets.force.newest = Some(leader.clone());
-                self.targets.restore = seed::Targets::through(leader, unsealed);
+                self.targets.restore = seed::RestoreTargets::through(leader, unsealed);
             }
             _ => self.empty(!active.is_empty()),
         }
@@ -235,7 +241,7 @@ impl Plan<'_> {
 
     fn empty(&mut self, is_led: bool) {
         let are = &self.advice.are;
-        let force::Params { lost, discard_data, .. } = &self.params.force;
+        let force::ForceParams { lost, discard_data, .. } = &self.params.force;
         let ruined = those(self.servers, |it| it.is_in(&are.damaged) && it.reading.log.floor.is_none());
         let usable = self.targets.up.without(&are.empty.union(&ruined));
         self.refusals.when(!discard_data && is_led, CannotRestore::IsActive);
@@ -255,7 +261,8 @@ impl Plan<'_> {
         self.refusals.when(seed.is_none(), CannotRestore::NoServer);
         let seed = seed.map(|it| it.reading.name.clone());
         let Targets { force, waking, up, restore, .. } = &mut self.targets;
-        *restore = seed::Targets { restored: waking.clone(), ..seed::Targets::emptying(up.clone(), is_led) };
+        *restore =
+            seed::RestoreTargets { restored: waking.clone(), ..seed::RestoreTargets::emptying(up.clone(), is_led) };
         // no copy is kept, so a server that returns may have any later write
         self.found.forced.entries.extend(seed.clone().map(|name| (name, LastEntry { term: Some(0), index: 0 })));
         let port =
@@ -267,7 +274,7 @@ impl Plan<'_> {
         self.targets.waking = HostSet::of(&seed);
     }
 
-    pub fn fence(&mut self, read: &fence::Read, context: &InspectionContext, earlier: &Earlier) {
+    pub fn fence(&mut self, read: &fence::FenceAnswers, context: &InspectionContext, earlier: &EarlierInspection) {
         let mut now = cluster(self.servers);
         let back = context.subject.as_slice();
         let old: Vec<RaftMember> = earlier.members.iter().cloned().chain(self.params.restored.members()).collect();

@@ -1,7 +1,7 @@
 //! The tables and summaries of Vault.
 
 use super::server::{Server, Servers};
-use crate::trouble::Reply;
+use crate::trouble::FailedReply;
 use crate::words::{or, table};
 use refloat_quorum::{Advice, ProcessState, QuorumHealth};
 
@@ -24,7 +24,7 @@ pub fn summary(servers: &Servers, advice: &Advice) -> String {
             "Vault waits for its lock in Consul.".to_owned()
         }
         QuorumHealth::Outage
-            if servers.iter().all(|it| it.profile.trouble.reply == Some(Reply::Error) && !it.own.unsealed) =>
+            if servers.iter().all(|it| it.profile.trouble.reply == Some(FailedReply::Error) && !it.own.unsealed) =>
         {
             "Vault answers with errors on every server.".to_owned()
         }

@@ -4,7 +4,7 @@ use futures_util::future::join_all;
 
 use super::ask::{CONTROL, Lines, ask};
 use super::wal;
-use crate::copies::{self, Copy, End, Form, Listing, SetAside, Standing};
+use crate::copies::{self, CopyForm, CopyListing, CopyStanding, DataCopy, LogEnd, SetAside};
 use crate::host::InspectedHost;
 use crate::postgres::model::{Role, Server, Vars};
 use crate::system::InspectionContext;
@@ -26,7 +26,7 @@ pub async fn read(hosts: &[(InspectedHost<'_>, Vars)], servers: &mut [Server], c
         let found = empty_start(&servers[n], all.iter().flatten().flatten());
         if let Some(Ok(own)) = &mut all[n] {
             own.empty_start = found.map(Ok);
-            own.end = servers[n].lsn.clone().filter(|_| context.copies).map(End::Lsn);
+            own.end = servers[n].lsn.clone().filter(|_| context.copies).map(LogEnd::Lsn);
         }
     }
     for (it, copies) in servers.iter_mut().zip(all) {
@@ -35,12 +35,13 @@ pub async fn read(hosts: &[(InspectedHost<'_>, Vars)], servers: &mut [Server], c
 }
 
 /// The latest data that was set aside before `initdb` made the primary. Its system identifier begins with that time.
-fn empty_start<'a>(primary: &Server, all: impl Iterator<Item = &'a Listing>) -> Option<SetAside> {
+fn empty_start<'a>(primary: &Server, all: impl Iterator<Item = &'a CopyListing>) -> Option<SetAside> {
     let made = i64::try_from(primary.system.parse::<u64>().ok()? >> 32).ok()?;
     // pg_upgrade also begins with `initdb`
-    let is_older =
-        |it: &&Copy| it.made <= made && matches!(it.form, Form::Postgres { version } if version == primary.version);
-    let older: Vec<&Copy> = all.flat_map(|it| &it.copies).filter(is_older).collect();
+    let is_older = |it: &&DataCopy| {
+        it.made <= made && matches!(it.form, CopyForm::Postgres { version } if version == primary.version)
+    };
+    let older: Vec<&DataCopy> = all.flat_map(|it| &it.copies).filter(is_older).collect();
     let copy = *older.iter().max_by_key(|it| &it.run)?;
     let hosts = older.iter().filter(|it| it.run == copy.run).map(|it| &it.host).collect();
     Some(SetAside { copy: Box::new(copy.clone()), hosts })
@@ -50,10 +51,10 @@ fn empty_start<'a>(primary: &Server, all: impl Iterator<Item = &'a Listing>) -> 
 async fn compare(
     host: &InspectedHost<'_>,
     owner: &Server,
-    copy: &mut Copy,
+    copy: &mut DataCopy,
     primary: Option<(&InspectedHost<'_>, &Server)>,
 ) {
-    if !matches!(copy.form, Form::Postgres { .. }) {
+    if !matches!(copy.form, CopyForm::Postgres { .. }) {
         return;
     }
     let (user, bin) = (owner.user.clone(), owner.bin.clone());
@@ -63,7 +64,7 @@ async fn compare(
     if !matches!(wal::read(&host, &mut it, &control, &Lines::default()).await, Ok(None)) {
         return;
     }
-    copy.end = it.lsn.clone().map(End::Lsn);
+    copy.end = it.lsn.clone().map(LogEnd::Lsn);
     if let Some((host, primary)) = primary {
         let theirs = if it.commit_mark.is_empty() { None } else { wal::mark(host, primary, it.last_commit).await.ok() };
         copy.standing = standing(&it, primary, theirs.as_deref());
@@ -71,9 +72,9 @@ async fn compare(
 }
 
 /// `theirs` is the primary's mark in the place of the copy's last commit.
-fn standing(copy: &Server, primary: &Server, theirs: Option<&str>) -> Standing {
+fn standing(copy: &Server, primary: &Server, theirs: Option<&str>) -> CopyStanding {
     if copy.system.is_empty() || primary.system.is_empty() {
-        return Standing::Unknown;
+        return CopyStanding::Unknown;
     }
     // the timeline of that commit, which may be an earlier one of the copy
     let line =
@@ -81,10 +82,10 @@ fn standing(copy: &Server, primary: &Server, theirs: Option<&str>) -> Standing {
     let is_on_line =
         copy.system == primary.system && line(copy) == line(primary) && copy.last_commit <= primary.last_record;
     match theirs.filter(|mark| !mark.starts_with("unread")) {
-        Some(mark) if copy.system == primary.system && mark == copy.commit_mark => Standing::Contained,
+        Some(mark) if copy.system == primary.system && mark == copy.commit_mark => CopyStanding::Contained,
         // two standbys that are promoted apart take the same number
-        None if is_on_line && copy.forks.iter().all(|fork| primary.forks.contains(fork)) => Standing::Contained,
-        None if copy.commit_mark.is_empty() && copy.system == primary.system => Standing::Unknown,
-        _ => Standing::Differs,
+        None if is_on_line && copy.forks.iter().all(|fork| primary.forks.contains(fork)) => CopyStanding::Contained,
+        None if copy.commit_mark.is_empty() && copy.system == primary.system => CopyStanding::Unknown,
+        _ => CopyStanding::Differs,
     }
 }

@@ -17,10 +17,10 @@ use super::advice::view::{View, sample};
 use super::model::{Params, Route, Server, Source, Vars, Way};
 use super::{pause, ways};
 use crate::address::ip;
-use crate::examine::Subject;
+use crate::examine::ExaminedServer;
 use crate::host::{HostAnswer, InspectedHost, NoAnswer, ask_if};
 use crate::members::machine;
-use crate::peer_comparison::Traits;
+use crate::peer_comparison::ServerTraits;
 use crate::text::distinct;
 use ask::{KNOCK, LOGIN, NAMES, ask};
 
@@ -96,8 +96,9 @@ async fn read_traits(host: &InspectedHost<'_>, it: &mut Server) {
     let folder = locate::folder(Some(&conf)).unwrap_or_default();
     // in the order in which they count
     let settings = vec![conf, format!("{folder}/conf.d"), format!("{}/postgresql.auto.conf", it.data)];
-    let subject = Subject { service: it.unit.clone(), data_dir: it.data.clone(), settings, ..Subject::default() };
-    it.traits = Traits::read(host, &subject, None, &[]).await;
+    let subject =
+        ExaminedServer { service: it.unit.clone(), data_dir: it.data.clone(), settings, ..ExaminedServer::default() };
+    it.traits = ServerTraits::read(host, &subject, None, &[]).await;
 }
 
 struct Peers<'a> {

@@ -8,7 +8,7 @@ use serde_json::{Map, Value as Json, json};
 use super::ask::{BLOCKED, CRASHES, FILES, HOST, LIVE, LOGIN, Lines, REPMGR, UNBOUND, ask};
 use super::{hints, locate, log, wal};
 use crate::cause::Cause;
-use crate::examine::{self, Api, Observed, Signs, Subject};
+use crate::examine::{self, ApiState, ExaminedServer, ProductObservations, ServerSigns};
 use crate::host::{HostAnswer, InspectedHost, ask_if, typed};
 use crate::postgres::model::{Manager, Params, Role, Server};
 use crate::settings::SettingSources;
@@ -109,8 +109,13 @@ pub async fn read(host: &InspectedHost<'_>, it: &mut Server, params: &Params, on
     }
     hints::collect(it, &machine, &files, &live, &login);
     if let Some(volume) = volume {
-        condition(host, it, &files, Subject { volume, installed: true, needs_bytes: 16 << 20, ..Subject::default() })
-            .await;
+        condition(
+            host,
+            it,
+            &files,
+            ExaminedServer { volume, installed: true, needs_bytes: 16 << 20, ..ExaminedServer::default() },
+        )
+        .await;
     }
     Ok(())
 }
@@ -240,17 +245,17 @@ fn settings(it: &mut Server, files: &Lines, live: &Lines, login: &Lines) {
 }
 
 /// The shared signs, and the log of a server that does not serve.
-async fn signs(host: &InspectedHost<'_>, it: &Server, subject: &Subject) -> (Signs, Option<LastExit>) {
+async fn signs(host: &InspectedHost<'_>, it: &Server, subject: &ExaminedServer) -> (ServerSigns, Option<LastExit>) {
     let serves = it.answers && (it.role != Role::Standby || it.streaming);
     // the log of a server at work quotes the statements of its clients
     let host = if serves { &host.secretly() } else { host };
-    let signs = examine::signs(host, subject, if it.answers { Api::Answers } else { Api::Silent }).await;
+    let signs = examine::signs(host, subject, if it.answers { ApiState::Answers } else { ApiState::Silent }).await;
     let log = signs.exit.clone().filter(|_| !serves || signs.failure().is_some());
     (signs, log)
 }
 
 /// Hands the readings to the shared examination, and takes its result.
-async fn condition(host: &InspectedHost<'_>, it: &mut Server, files: &Lines, mut subject: Subject) {
+async fn condition(host: &InspectedHost<'_>, it: &mut Server, files: &Lines, mut subject: ExaminedServer) {
     let path = |name| std::path::Path::new(&it.data).join(files.text(name)).display().to_string();
     let certificate = files.has("ssl", "on").then(|| path("ssl_cert_file"));
     let debian = it.start_conf.as_ref().map(|_| format!("/var/log/postgresql/{}.log", it.unit.replacen('@', "-", 1)));
@@ -297,8 +302,11 @@ async fn condition(host: &InspectedHost<'_>, it: &mut Server, files: &Lines, mut
     let expired = examine::expired(host, &[certificate.as_deref()]).await;
     it.expired.extend(expired.as_ref().and(certificate.clone()));
     (it.certificate, it.malformed, it.volume) = (certificate, files.get("unsound"), volume.clone());
-    let result =
-        examine::examine(&subject, &found, &Observed { copy, copy_why: doubt.clone(), expired, ..Observed::default() });
+    let result = examine::examine(
+        &subject,
+        &found,
+        &ProductObservations { copy, copy_why: doubt.clone(), expired, ..ProductObservations::default() },
+    );
     match result.copy {
         LogState::Unknown if !it.running => it.role = Role::Unknown,
         LogState::Damaged if !it.running => it.role = Role::Damaged,
