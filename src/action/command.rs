@@ -3,7 +3,7 @@
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Span;
 use refloat_base::words::last_segment;
-use refloat_template::{Plain, Problem, Shell, Text, check_stdin};
+use refloat_template::{Plain, Shell, TemplateProblem, Text, check_stdin};
 use refloat_text::{self as text, Sp, Tree};
 
 use super::script_file::{ScriptSource, Shebang};
@@ -30,7 +30,7 @@ pub enum InvokedProgram<'a> {
 impl InvokedCommand<'_> {
     /// The values in its `argv` and `stdin` that an interpreter would parse, unless their types make them harmless.
     /// Decoding knows no types, and reports only the others.
-    pub fn typed_values_in_code(&self) -> Vec<(Span, Problem)> {
+    pub fn typed_values_in_code(&self) -> Vec<(Span, TemplateProblem)> {
         let (argv, words) = match self.program {
             InvokedProgram::Inline(text) => (&[][..], plain_words(text)),
             InvokedProgram::Argv(argv) => (argv, argv.iter().map(|word| word.source().value.clone()).collect()),

@@ -8,7 +8,7 @@ use serde::Deserialize;
 use crate::words::{invalid, known};
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::span::Span;
-use refloat_template::{AnyText, Compiled, Context, Data, EvalError, Rendered};
+use refloat_template::{AnyText, CompiledText, DataTemplate, EvalError, RenderedText, TextContext};
 use refloat_text::{Sp, Tree};
 
 use super::probe::ParseFormat;
@@ -17,11 +17,11 @@ use super::{ActionContext, PlaceholderPolicy};
 #[derive(Debug)]
 pub enum FileContent {
     /// Inline text, escaped according to the destination's extension.
-    Inline(Sp<String>, Arc<Compiled>),
+    Inline(Sp<String>, Arc<CompiledText>),
     /// A template file, by name.
     Template(Sp<String>),
-    Json(Data),
-    Yaml(Data),
+    Json(DataTemplate),
+    Yaml(DataTemplate),
     /// A file beside the runbook, byte for byte.
     Upload(Sp<String>),
     /// No file.
@@ -60,14 +60,14 @@ pub enum ContentFormat {
 
 impl ContentFields {
     /// Returns the one form that is set, and compiles inline content in `context`.
-    pub fn only(self, context: Context, span: Span, diags: &Diagnostics) -> Option<FileContent> {
+    pub fn only(self, context: TextContext, span: Span, diags: &Diagnostics) -> Option<FileContent> {
         let inline = |text: Sp<String>| {
-            let compiled = Arc::new(Compiled::new(&text.value, context));
+            let compiled = Arc::new(CompiledText::new(&text.value, context));
             FileContent::Inline(text, compiled)
         };
         let forms = [
-            self.json.map(|tree| FileContent::Json(Data::from_tree(&tree))),
-            self.yaml.map(|tree| FileContent::Yaml(Data::from_tree(&tree))),
+            self.json.map(|tree| FileContent::Json(DataTemplate::from_tree(&tree))),
+            self.yaml.map(|tree| FileContent::Yaml(DataTemplate::from_tree(&tree))),
             self.content.map(inline),
             self.template.map(FileContent::Template),
             self.upload.map(FileContent::Upload),
@@ -116,16 +116,17 @@ impl FileContent {
     /// Returns the bytes and whether they contain a secret; `None` for an absent file.
     pub fn render(
         &self,
-        context: impl Fn(&str) -> Context,
+        context: impl Fn(&str) -> TextContext,
         cx: &ActionContext<'_>,
     ) -> Result<Option<(Vec<u8>, bool)>, EvalError> {
-        let whole = |rendered: Rendered| {
+        let whole = |rendered: RenderedText| {
             let rendered = cx.held(rendered);
             let secret = rendered.secret;
             Ok::<_, EvalError>((known(rendered)?, secret))
         };
-        let data =
-            |data: &Data| if cx.holes == PlaceholderPolicy::No { data.known(cx.scope) } else { data.value(cx.scope) };
+        let data = |data: &DataTemplate| {
+            if cx.holes == PlaceholderPolicy::No { data.known(cx.scope) } else { data.value(cx.scope) }
+        };
         let (text, secret) = match self {
             Self::Absent => return Ok(None),
             Self::Inline(_, compiled) => whole(compiled.render(cx.scope)?)?,
@@ -133,7 +134,7 @@ impl FileContent {
                 let Some(source) = (cx.template)(&name.value) else {
                     return Err(invalid(format!("there is no template `{}`", name.value)));
                 };
-                whole(Compiled::of_file(&source, context(&name.value)).render(cx.scope)?)?
+                whole(CompiledText::of_file(&source, context(&name.value)).render(cx.scope)?)?
             }
             Self::Json(tree) => data(tree).and_then(|value| Ok((value.json_text()?, value.holds_secret())))?,
             Self::Yaml(tree) => data(tree).and_then(|value| Ok((value.yaml_text()?, value.holds_secret())))?,
@@ -152,10 +153,10 @@ impl ContentFormat {
     }
 
     /// The escaping context for this format.
-    pub fn context(self) -> Context {
+    pub fn context(self) -> TextContext {
         match self {
-            Self::Json => Context::Json,
-            Self::Yaml => Context::Yaml,
+            Self::Json => TextContext::Json,
+            Self::Yaml => TextContext::Yaml,
         }
     }
 

@@ -8,7 +8,7 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use refloat_template::{AnyText, Data, EvalError, Scope, Value};
+use refloat_template::{AnyText, DataTemplate, EvalError, Scope, Value};
 
 use super::ActionDescription;
 
@@ -22,7 +22,7 @@ pub trait ControllerAction: Debug + Send + Sync {
         Vec::new()
     }
     /// An output as it is written.
-    fn data(&self, _name: &str) -> Option<&Data> {
+    fn data(&self, _name: &str) -> Option<&DataTemplate> {
         None
     }
     /// The ways that it follows, each with the ID of its `quorum` step.

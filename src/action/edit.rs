@@ -10,7 +10,7 @@ use crate::words::{absolute, clip, invalid};
 use refloat_base::diag::Diagnostics;
 use refloat_base::digest::Digest;
 use refloat_base::sync::Mutex;
-use refloat_template::{AnyText, Data, EvalError, Plain, Regex, Shell, Text, Value};
+use refloat_template::{AnyText, DataTemplate, EvalError, Plain, Regex, Shell, Text, Value};
 use refloat_text::{self as text, Node, OneOrMany, Sp, Tree, schema};
 
 use super::check::HostEffects;
@@ -133,7 +133,7 @@ enum What {
     Key {
         key: Vec<Text<Plain>>,
         listed: bool,
-        value: Option<Data>,
+        value: Option<DataTemplate>,
         number: Option<String>,
         format: Option<Format>,
     },
@@ -190,7 +190,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
             listed: matches!(key.value, Node::List(_)),
             key: text::decode::<OneOrMany<Text<Plain>>>(&key, diags)?.0,
             number: number.map(str::to_owned),
-            value: value.map(Data::from_tree),
+            value: value.map(DataTemplate::from_tree),
             format,
         }
     } else {
@@ -249,8 +249,8 @@ fn dialect(format: Option<Format>, path: &str) -> FileDialect {
 }
 
 /// The text of a value without what is inserted into it; `None` if nothing is.
-fn own_text(value: &Data) -> Option<String> {
-    let Data::Text(text) = value else { return None };
+fn own_text(value: &DataTemplate) -> Option<String> {
+    let DataTemplate::Text(text) = value else { return None };
     let mut own = text.source().value.clone();
     for range in text.insertions().into_iter().rev() {
         own.replace_range(range, "");
@@ -313,7 +313,7 @@ impl EditAction {
             What::Key { key, listed, value, number, format } => {
                 let parts = key.iter().map(|part| cx.render(part)).collect::<Result<Vec<_>, _>>()?;
                 let key = name("key", parts.join("."), &[])?;
-                let evaluate = |data: &Data| {
+                let evaluate = |data: &DataTemplate| {
                     if cx.holes == PlaceholderPolicy::No { data.known(cx.scope) } else { data.value(cx.scope) }
                 };
                 let own = value.as_ref().and_then(own_text);
@@ -415,7 +415,7 @@ impl Action for EditAction {
                 match (value, number) {
                     (None, _) => format!("deletes the key `{key}`"),
                     (_, Some(number)) => format!("sets `{key}` to `{number}`"),
-                    (Some(Data::Text(text)), _) => format!("sets `{key}` to {}", written(text)),
+                    (Some(DataTemplate::Text(text)), _) => format!("sets `{key}` to {}", written(text)),
                     (Some(_), _) => format!("sets `{key}`"),
                 }
             }

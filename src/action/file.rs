@@ -16,7 +16,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::diff::diff;
 use refloat_base::digest::Digest;
 use refloat_base::ids::UnitKey;
-use refloat_template::{AnyText, Compiled, Context, EvalError, Plain, Text, Value};
+use refloat_template::{AnyText, CompiledText, EvalError, Plain, Text, TextContext, Value};
 use refloat_text::{self as text, FileMode, Sp, Tree, schema};
 use refloat_transport::{Answer, Command, Done, HostReader, HostWriter, LinkError, MAX_STDIN, Work};
 
@@ -145,8 +145,8 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
 }
 
 /// The escaping context for values: from `validate`, or else from the file name.
-fn context(validate: Option<ContentFormat>, name: &str) -> Context {
-    validate.map_or_else(|| Context::of_file(name), ContentFormat::context)
+fn context(validate: Option<ContentFormat>, name: &str) -> TextContext {
+    validate.map_or_else(|| TextContext::of_file(name), ContentFormat::context)
 }
 
 impl FileAction {
@@ -193,14 +193,14 @@ impl Action for FileAction {
         self.owner.iter().chain(&self.group).for_each(|text| visit(text));
     }
 
-    fn inline(&self) -> Option<(&Sp<String>, &Compiled)> {
+    fn inline(&self) -> Option<(&Sp<String>, &CompiledText)> {
         match &self.content {
             FileContent::Inline(source, compiled) => Some((source, compiled)),
             _ => None,
         }
     }
 
-    fn templates(&self) -> Vec<(&Sp<String>, Context)> {
+    fn templates(&self) -> Vec<(&Sp<String>, TextContext)> {
         match &self.content {
             FileContent::Template(name) => vec![(name, context(self.validate, &name.value))],
             _ => Vec::new(),

@@ -20,7 +20,7 @@ use refloat_base::digest::Digest;
 use refloat_base::ids;
 use refloat_base::reason::ReasonCode;
 use refloat_http::HttpExchange;
-use refloat_template::{AnyText, Data, EvalError, Plain, Text, Url, Value};
+use refloat_template::{AnyText, DataTemplate, EvalError, Plain, Text, Url, Value};
 use refloat_text::{self as text, OneOrMany, Sp, Tree};
 use refloat_transport::{Answer, Command, HostReader, HostWriter, LinkError, Work};
 
@@ -50,7 +50,7 @@ pub struct HttpAction {
 enum Body {
     None,
     Text(Text<Plain>),
-    Json(Data),
+    Json(DataTemplate),
 }
 
 /// A request from the host.
@@ -145,7 +145,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     }
     let body = match (body, json) {
         (Some(text), _) => Body::Text(text),
-        (None, Some(tree)) => Body::Json(Data::from_tree(&tree)),
+        (None, Some(tree)) => Body::Json(DataTemplate::from_tree(&tree)),
         (None, None) => Body::None,
     };
     let asked = RequestTemplate::decode(

@@ -12,7 +12,7 @@ use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostics;
 use refloat_base::digest::Digest;
 use refloat_base::ids::UnitKey;
-use refloat_template::{AnyText, Compiled, Context, EvalError, InContext, Plain, Rendered, Scope, Text};
+use refloat_template::{AnyText, CompiledText, EvalError, InContext, Plain, RenderedText, Scope, Text, TextContext};
 use refloat_text::{Sp, Tree};
 use refloat_transport::{Command, HostReader, HostWriter, LogSource, Started};
 
@@ -109,7 +109,7 @@ impl ActionContext<'_> {
     }
 
     /// Applies `holes` to a text that is visible on the host.
-    pub(super) fn visible(&self, rendered: Rendered) -> Result<String, EvalError> {
+    pub(super) fn visible(&self, rendered: RenderedText) -> Result<String, EvalError> {
         words::visible(if self.holes == PlaceholderPolicy::Anywhere { rendered.sketched() } else { rendered })
     }
 
@@ -119,7 +119,7 @@ impl ActionContext<'_> {
     }
 
     /// Applies `holes` to file content or stdin.
-    pub(super) fn held(&self, rendered: Rendered) -> Rendered {
+    pub(super) fn held(&self, rendered: RenderedText) -> RenderedText {
         if self.holes >= PlaceholderPolicy::Contents { rendered.shown() } else { rendered }
     }
 
@@ -188,11 +188,11 @@ pub trait Action: Debug + Send + Sync {
         &["changed"]
     }
     /// An inline template with its own escaping context.
-    fn inline(&self) -> Option<(&Sp<String>, &Compiled)> {
+    fn inline(&self) -> Option<(&Sp<String>, &CompiledText)> {
         None
     }
     /// The names and escaping contexts of the template files that it renders.
-    fn templates(&self) -> Vec<(&Sp<String>, Context)> {
+    fn templates(&self) -> Vec<(&Sp<String>, TextContext)> {
         Vec::new()
     }
     /// The names of the files beside the runbook that it sends verbatim.

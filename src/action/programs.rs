@@ -5,7 +5,7 @@ use std::sync::{Arc, LazyLock};
 
 use refloat_base::memo::Memo;
 use refloat_base::words::last_segment;
-use refloat_template::{Call, Need, Plain, Shell, ShellScript, Text};
+use refloat_template::{Plain, ProgramNeed, Shell, ShellCall, ShellScript, Text};
 
 use super::check::MayCreate;
 use super::command::{InvokedCommand, InvokedProgram};
@@ -39,7 +39,7 @@ impl StartedPrograms {
 
     fn read(text: &str) -> Self {
         let script = ShellScript::new(text);
-        let tests = |call: &&Call| call.words.iter().any(|word| among("-v -x hash type which", word));
+        let tests = |call: &&ShellCall| call.words.iter().any(|word| among("-v -x hash type which", word));
         let is_tested =
             |name: &String| script.all_calls().iter().filter(tests).any(|call| call.words[1..].contains(name));
         let (mut all, mut placed, mut has_moved) = (Self::default(), Placed::default(), false);
@@ -53,17 +53,19 @@ impl StartedPrograms {
                 break;
             }
             let gzip = is_gzipped(call).then(|| "gzip".to_owned());
-            all.usual.extend(gzip.filter(|name| call.need > Need::None && !is_tested(name) && !placed.may_have(name)));
+            all.usual.extend(
+                gzip.filter(|name| call.need > ProgramNeed::None && !is_tested(name) && !placed.may_have(name)),
+            );
             for name in &call.programs {
                 match call.need {
                     // after `cd`, a relative path starts from another folder
                     _ if has_moved && name.find('/').is_some_and(|at| at > 0) => all.has_more = true,
                     _ if placed.may_have(name) => all.has_more = true,
-                    Need::Certain if !all.certain.contains(name) => all.certain.push(name.clone()),
-                    Need::Certain | Need::None => {}
+                    ProgramNeed::Certain if !all.certain.contains(name) => all.certain.push(name.clone()),
+                    ProgramNeed::Certain | ProgramNeed::None => {}
                     _ if is_tested(name) => {}
-                    Need::Possible if !among(STANDARD, name) => all.possible.push(name.clone()),
-                    Need::Possible | Need::Usual => all.usual.push(name.clone()),
+                    ProgramNeed::Possible if !among(STANDARD, name) => all.possible.push(name.clone()),
+                    ProgramNeed::Possible | ProgramNeed::Usual => all.usual.push(name.clone()),
                 }
                 has_moved |= name == "cd";
             }
@@ -90,7 +92,7 @@ struct Placed<'a> {
 }
 
 impl<'a> Placed<'a> {
-    fn add(&mut self, call: &'a Call) {
+    fn add(&mut self, call: &'a ShellCall) {
         self.anything |= call.programs.iter().any(|name| among(INSTALLING, name));
         if call.programs.iter().any(|name| among(WRITING, name)) {
             let paths = call.words.iter().filter(|word| word.contains('/')).map(|word| word.trim_end_matches('/'));
@@ -105,7 +107,7 @@ impl<'a> Placed<'a> {
 }
 
 /// Whether a call of tar starts gzip.
-fn is_gzipped(Call { programs, words, .. }: &Call) -> bool {
+fn is_gzipped(ShellCall { programs, words, .. }: &ShellCall) -> bool {
     let has_z =
         |word: &String| word.contains('z') && word.trim_start_matches('-').chars().all(|c| "cfptvxz".contains(c));
     programs.iter().any(|name| name == "tar") && words.iter().any(has_z)
@@ -221,7 +223,7 @@ const TAME: &str = "awk bao cd consul curl etcd etcdctl etcdutl find hostname jo
 /// The resources that a script may create when it runs in `cwd`.
 pub(super) fn brings(text: &str, cwd: &str) -> MayCreate {
     let (mut paths, mut all_named) = (Vec::new(), true);
-    for Call { programs, is_obscure, words, .. } in ShellScript::new(text).all_calls() {
+    for ShellCall { programs, is_obscure, words, .. } in ShellScript::new(text).all_calls() {
         let has = |word: &str| words.iter().any(|other| other.contains(word));
         let is_known = |name: &String| among(FILES, name) || among(TAME, name) || name == "command" && has("-v");
         // an archive may contain anything, and `find` may start anything

@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 use crate::words::{clip, invalid};
 use refloat_base::diag::Diagnostics;
-use refloat_template::{AnyText, Data, EvalError, Scope, Value};
+use refloat_template::{AnyText, DataTemplate, EvalError, Scope, Value};
 use refloat_text::{self as text, Tree};
 
 use super::ActionDescription;
@@ -37,7 +37,7 @@ struct Fields {
 }
 
 #[derive(Debug)]
-pub struct QuorumAction(Data);
+pub struct QuorumAction(DataTemplate);
 
 pub(super) const ENTRY: ActionEntry = ActionEntry {
     key: "quorum",
@@ -80,7 +80,7 @@ const OUTPUTS: [&str; 25] = [
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn ControllerAction>> {
     text::decode::<Fields>(tree, diags)?;
-    Some(Box::new(QuorumAction(Data::from_tree(tree))))
+    Some(Box::new(QuorumAction(DataTemplate::from_tree(tree))))
 }
 
 impl ControllerAction for QuorumAction {

@@ -5,7 +5,7 @@ use schemars::json_schema;
 
 use crate::words::clip;
 use refloat_base::diag::Diagnostics;
-use refloat_template::{AnyText, Data, EvalError, Scope, UnknownReason};
+use refloat_template::{AnyText, DataTemplate, EvalError, Scope, UnknownReason};
 use refloat_text::{self as text, Sp, Tree};
 
 use super::ActionDescription;
@@ -13,7 +13,7 @@ use super::controller_action::{ControllerAction, ControllerOutcome};
 use super::leaf::{ActionEntry, Decode};
 
 #[derive(Debug)]
-pub struct SetAction(IndexMap<String, Data>);
+pub struct SetAction(IndexMap<String, DataTemplate>);
 
 pub(super) const ENTRY: ActionEntry = ActionEntry {
     key: "set",
@@ -38,7 +38,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn ControllerAction>>
     for name in entries.keys().filter(|name| !text::is_snake(&name.value)) {
         diags.push(text::not_snake(name));
     }
-    let values = entries.into_iter().map(|(name, tree)| (name.value, Data::untyped(&tree)));
+    let values = entries.into_iter().map(|(name, tree)| (name.value, DataTemplate::untyped(&tree)));
     Some(Box::new(SetAction(values.collect())))
 }
 
@@ -55,7 +55,7 @@ impl ControllerAction for SetAction {
         self.0.keys().map(String::as_str).collect()
     }
 
-    fn data(&self, name: &str) -> Option<&Data> {
+    fn data(&self, name: &str) -> Option<&DataTemplate> {
         self.0.get(name)
     }
 

@@ -4,7 +4,7 @@
 //! earlier step shows a sign of removing it.
 
 use refloat_base::words::last_segment;
-use refloat_template::{Call, ShellScript};
+use refloat_template::{ShellCall, ShellScript};
 
 use super::check::{
     EffectReach, HostEffects, MissingResource, may_affect_start, may_be_program, may_be_service, normal, overlap,
@@ -134,7 +134,7 @@ fn program(words: &[String]) -> Option<(&str, Vec<&str>)> {
     })
 }
 
-fn of_call(Call { words, redirects, .. }: &Call, cwd: &str) -> Vec<LikelySupply> {
+fn of_call(ShellCall { words, redirects, .. }: &ShellCall, cwd: &str) -> Vec<LikelySupply> {
     let is_stream = |file: &String| {
         among("/dev/null /dev/stdout /dev/stderr", file) || !file.contains(|c: char| c.is_alphabetic() || c == '$')
     };

@@ -4,12 +4,12 @@ use std::fmt::Display;
 
 use refloat_base::diag::Diagnostics;
 pub use refloat_base::words::{clip, seconds};
-use refloat_template::{EvalError, EvalErrorKind, Plain, Rendered, Text};
+use refloat_template::{EvalError, EvalErrorKind, Plain, RenderedText, Text};
 use refloat_text::Sp;
 use refloat_transport::Answer;
 
 /// The rendered text. Fails if it contains an unknown value.
-pub fn known(rendered: Rendered) -> Result<String, EvalError> {
+pub fn known(rendered: RenderedText) -> Result<String, EvalError> {
     match rendered.unknown.first() {
         None => Ok(rendered.text),
         Some(hole) => Err(EvalError::unknown(hole.range.clone(), &hole.gap)),
@@ -17,7 +17,7 @@ pub fn known(rendered: Rendered) -> Result<String, EvalError> {
 }
 
 /// Like [`known`], but also rejects secrets. For text that is visible on a host: command lines, paths and names.
-pub fn visible(rendered: Rendered) -> Result<String, EvalError> {
+pub fn visible(rendered: RenderedText) -> Result<String, EvalError> {
     if rendered.secret {
         return Err(invalid(
             "a secret on a command line is visible to everybody on the host; pass it by `env` or `stdin`".to_owned(),

@@ -10,7 +10,7 @@ use refloat_exec::{CancelSignal, first_looks};
 use refloat_inventory::Inventory;
 use refloat_project::{self as project, FilledPlan, PlanInputs, UnfilledReason};
 use refloat_runbook::{AlertLabels, JudgeKind, LabelError, LabelFault, Runbook, Step, StepBody};
-use refloat_template::Sketch;
+use refloat_template::SketchScope;
 use refloat_transport::Transport;
 use refloat_view::{AlertFindings, AlertVerdict};
 
@@ -139,7 +139,7 @@ fn said(book: &Runbook, step: &Step, forecast: &Forecast) -> Option<String> {
 /// A gate or change in a few words.
 fn gist(step: &Step) -> String {
     let words = match (&step.title, &step.body) {
-        (None, StepBody::Gate(gate)) => Sketch::default().of(gate.message.source()),
+        (None, StepBody::Gate(gate)) => SketchScope::default().of(gate.message.source()),
         (None, StepBody::Action(action)) => refloat_plan::sketch(&**action, step, None),
         _ => step.heading().to_owned(),
     };

@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 use refloat_base::diag::Diagnostics;
 use refloat_base::nearest::suggest;
 use refloat_base::span::Sources;
-use refloat_template::{AnyText, Base, Read, ReadError, RefBase, Reference, Scope, Value};
+use refloat_template::{AnyText, ReadError, RefBase, Reference, Scope, ScopeBase, ScopeValue, Value};
 use refloat_text as text;
 
 /// The name of the environment's variables.
@@ -18,10 +18,10 @@ pub(super) const ENV: &str = "env";
 pub(super) struct Names(pub IndexMap<String, Value>);
 
 impl Scope for Names {
-    fn read(&self, _: Base<'_>, path: &[&str]) -> Result<Read, ReadError> {
+    fn read(&self, _: ScopeBase<'_>, path: &[&str]) -> Result<ScopeValue, ReadError> {
         let root = path.first().copied().unwrap_or_default();
         let missing = || ReadError::Missing { path: root.to_owned(), known: self.0.keys().cloned().collect() };
-        self.0.get(root).map(|value| Read::new(value.clone(), 1)).ok_or_else(missing)
+        self.0.get(root).map(|value| ScopeValue::new(value.clone(), 1)).ok_or_else(missing)
     }
 }
 
@@ -37,7 +37,7 @@ impl Names {
         let locate = |range| locate(text, range, sources);
         text.problems().iter().for_each(|problem| diags.push(problem.locate(locate)));
         let found = text.references().iter().filter(|read| self.has(text, read, sources, diags)).count();
-        if found < text.references().len() || text.problems().iter().any(refloat_template::Problem::is_error) {
+        if found < text.references().len() || text.problems().iter().any(refloat_template::TemplateProblem::is_error) {
             return None;
         }
         match text.try_out(self) {

@@ -16,7 +16,7 @@ use refloat_action::{Action, InvokedProgram, PlaceholderPolicy, PreparedAction, 
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_inventory::Selector;
 use refloat_runbook::{OnFailure, Pick, Step, StepBody, UseStep};
-use refloat_template::{Context, EvalErrorKind, Expr, Value};
+use refloat_template::{EvalErrorKind, Expr, TextContext, Value};
 use refloat_transport::{LogSource, MAX_SCRIPT};
 
 use super::condition::{Condition, condition};
@@ -514,7 +514,7 @@ fn oversized_probe(step: &Step) -> Option<String> {
     let mut longest = 0;
     for probe in step.probes() {
         probe.texts(&mut |text| {
-            if text.context() == Some(Context::Shell) && text.references().is_empty() {
+            if text.context() == Some(TextContext::Shell) && text.references().is_empty() {
                 longest = longest.max(text.source().value.len());
             }
         });

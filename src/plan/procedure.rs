@@ -10,7 +10,7 @@ use refloat_action::guard::Guard;
 use refloat_action::inspect::InspectStep;
 use refloat_action::{ControllerAction, RunEnding};
 use refloat_runbook::{GateInput, Runbook, Step, StepBody, Sudo};
-use refloat_template::Sketch;
+use refloat_template::SketchScope;
 use refloat_view::{Change, HostState, StageView, StepView, host_list};
 
 /// The most columns of a list of hosts.
@@ -57,7 +57,7 @@ fn changes(step: &Step, view: &StepView, around: &[&Step], is_conditional: bool)
         alike.entry(sketch(&**action, step, None)).or_default();
     }
     let written = match &step.surroundings.sudo {
-        Some(Sudo::User(user)) => Some(Sketch::default().of(user.source())),
+        Some(Sudo::User(user)) => Some(SketchScope::default().of(user.source())),
         _ => None,
     };
     let user = written.or_else(|| view.hosts.iter().find_map(|row| row.user.clone()));
@@ -101,13 +101,15 @@ fn guards(step: &Step) -> Vec<String> {
         return vec![sentence(title)];
     }
     let finding = |guard: &Guard| {
-        let message = Sketch::default().of(guard.message.as_ref()?.source());
+        let message = SketchScope::default().of(guard.message.as_ref()?.source());
         // the rest of a message is advice
         let first = [": ", "; ", ". "].iter().fold(message.trim(), |text, end| text.split(end).next().unwrap_or(text));
         first.contains(char::is_lowercase).then(|| format!("{verb} {first}"))
     };
     let subject = |guard: &Guard| {
-        guard.probe().map_or_else(|| format!("\"{}\"", step.id.value), |probe| Sketch::default().of(&probe.asked()))
+        guard
+            .probe()
+            .map_or_else(|| format!("\"{}\"", step.id.value), |probe| SketchScope::default().of(&probe.asked()))
     };
     let words = |guard| finding(guard).unwrap_or_else(|| format!("Checks {}", subject(guard)));
     guards.iter().map(|guard| sentence(&words(guard))).collect()
@@ -122,7 +124,7 @@ fn end(step: &Step, action: &dyn ControllerAction, ending: RunEnding) -> String 
         (RunEnding::HandedOver, false) => "May hand over",
     };
     let mut about = step.title.clone();
-    action.texts(&mut |text| about = about.take().or_else(|| Some(Sketch::default().of(text.source()))));
+    action.texts(&mut |text| about = about.take().or_else(|| Some(SketchScope::default().of(text.source()))));
     let first = about.as_deref().and_then(|about| about.trim().split(". ").next());
     sentence(&first.map_or_else(|| verb.to_owned(), |first| format!("{verb}: {first}")))
 }

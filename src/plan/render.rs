@@ -12,7 +12,7 @@ use refloat_base::patience::stretch;
 use refloat_base::words::count;
 use refloat_inventory::{HostName, Selector};
 use refloat_runbook::{GateInput, LogName, Step, StepBody, Sudo, Watch, WatchEntry, WatchPattern};
-use refloat_template::{EvalError, Expr, Rendered, Scope, Sketch, Text, UnknownReason};
+use refloat_template::{EvalError, Expr, RenderedText, Scope, SketchScope, Text, UnknownReason};
 use refloat_transport::LogSource;
 use refloat_watch::matcher;
 
@@ -211,7 +211,7 @@ pub(super) fn in_full(action: &dyn Action, step: &Step, host: Option<&str>, scop
 /// An action in a few words, with placeholders for the values that `scope` does not know.
 pub fn sketch(action: &dyn Action, step: &Step, scope: Option<&dyn Scope>) -> String {
     let item = step.flow.for_each.as_ref().and_then(Expr::placeholder);
-    Sketch { scope, item: item.as_deref() }.of(&action.brief()) + &context(action, step, scope)
+    SketchScope { scope, item: item.as_deref() }.of(&action.brief()) + &context(action, step, scope)
 }
 
 /// Like [`sketch`], but a command is exactly as the host gets it.
@@ -229,7 +229,7 @@ pub(super) fn for_review(action: &dyn Action, step: &Step, host: Option<&str>, s
 /// The folder and the input of a command.
 fn context(action: &dyn Action, step: &Step, scope: Option<&dyn Scope>) -> String {
     let Some(invoked) = action.invoked() else { return String::new() };
-    let sketch = Sketch { scope: scope.filter(|_| !step.sensitive), item: None };
+    let sketch = SketchScope { scope: scope.filter(|_| !step.sensitive), item: None };
     let all = [("in", step.surroundings.cwd.as_ref()), ("input:", invoked.stdin)];
     all.map(|(label, text)| {
         text.map(|text| format!(" ({label} {})", sketch.of(text.source()).trim_end())).unwrap_or_default()
@@ -243,8 +243,8 @@ pub(super) fn sent_along(action: &dyn Action, step: &Step, host: Option<&str>, s
     let line = |(label, text): (String, &Text)| {
         let shown = match text.render_unless_null(&view) {
             Ok(None) => return None,
-            Ok(Some(open @ Rendered { secret: false, .. })) if !step.sensitive => open.sketched().text,
-            _ => Sketch::default().of(text.source()),
+            Ok(Some(open @ RenderedText { secret: false, .. })) if !step.sensitive => open.sketched().text,
+            _ => SketchScope::default().of(text.source()),
         };
         Some(label + shown.trim_end())
     };
@@ -288,7 +288,10 @@ pub(super) fn what(step: &Step, host: Option<&str>, scope: &RunScope) -> Result<
             },
             GateInput::Deed => {
                 let rendered = gate.message.render(&view).map(|rendered| rendered.sketched().text);
-                format!("by hand: {}", clip(&rendered.unwrap_or_else(|_| Sketch::default().of(gate.message.source()))))
+                format!(
+                    "by hand: {}",
+                    clip(&rendered.unwrap_or_else(|_| SketchScope::default().of(gate.message.source())))
+                )
             }
         }),
         StepBody::Use(uses) => uses.runbook.value.clone(),

@@ -13,7 +13,9 @@ use refloat_base::clock::Timestamp;
 use refloat_base::span::Span;
 use refloat_inventory::Selector;
 use refloat_runbook::{Pick, Runbook, Step, StepBody};
-use refloat_template::{AnyText, Base, Compiled, EvalError, Expr, Read, ReadError, RefBase, Reference, Scope, Value};
+use refloat_template::{
+    AnyText, CompiledText, EvalError, Expr, ReadError, RefBase, Reference, Scope, ScopeBase, ScopeValue, Value,
+};
 use refloat_text::Sp;
 
 use super::drift::content;
@@ -36,9 +38,9 @@ const KNOWN_OF_HOSTS: [&str; 4] = ["name", "address", "groups", "vars"];
 enum Field<'a> {
     Text(&'a dyn AnyText),
     /// An inline template.
-    Inline(&'a Sp<String>, &'a Compiled),
+    Inline(&'a Sp<String>, &'a CompiledText),
     /// The name and contents of a template file.
-    Template(&'a Sp<String>, Compiled),
+    Template(&'a Sp<String>, CompiledText),
     /// The name of a file that is sent verbatim.
     File(&'a Sp<String>),
     Hosts(&'a Selector),
@@ -68,7 +70,7 @@ impl Field<'_> {
     fn render(&self, scope: &RunScope, host: Option<&str>, each: Option<&Expr>) -> String {
         let view = HostValues::new(scope, host, None);
         let reads = || read(self.references(), each, &view);
-        let template = |compiled: &Compiled| {
+        let template = |compiled: &CompiledText| {
             let rendered = |scope: &dyn Scope| compiled.render(scope).map(|rendered| rendered.text.into());
             value_or_source(compiled.source(), reads(), &rendered, &view)
         };
@@ -158,7 +160,7 @@ struct Timed<'a> {
 }
 
 impl Scope for Timed<'_> {
-    fn read(&self, base: Base<'_>, path: &[&str]) -> Result<Read, ReadError> {
+    fn read(&self, base: ScopeBase<'_>, path: &[&str]) -> Result<ScopeValue, ReadError> {
         self.view.read(base, path)
     }
 
@@ -327,7 +329,7 @@ impl<'a> Finder<'a, '_> {
                 let files = action.files().into_iter().map(Field::File);
                 let templates = action.templates().into_iter().map(|(name, context)| {
                     let text = self.scope.template(&name.value).unwrap_or_default();
-                    Field::Template(name, Compiled::of_file(&text, context))
+                    Field::Template(name, CompiledText::of_file(&text, context))
                 });
                 let inline = action.inline().map(|(source, text)| Field::Inline(source, text));
                 self.all.extend(files.chain(templates).chain(inline).map(|field| (field, Rc::clone(own))));

@@ -7,7 +7,7 @@ use secrecy::SecretString;
 
 use refloat_base::secret::Redactor;
 use refloat_runbook::ValueType;
-use refloat_template::{Base, Scope as _, Value};
+use refloat_template::{Scope as _, ScopeBase, Value};
 
 use super::{HostValues, Plan, RunScope};
 
@@ -55,7 +55,7 @@ impl Plan {
                 for host in self.inventory.hosts() {
                     let view = HostValues::new(&scope, Some(host.name.as_str()), None);
                     // a host without this var has nothing to mask
-                    if let Ok(read) = view.read(Base::Root, &["vars", name]) {
+                    if let Ok(read) = view.read(ScopeBase::Root, &["vars", name]) {
                         learn(&read.value);
                     }
                 }

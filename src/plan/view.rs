@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use refloat_runbook::{StepBody, VarValue};
-use refloat_template::{Base, Data, Read, ReadError, Rendered, Scope, Value};
+use refloat_template::{DataTemplate, ReadError, RenderedText, Scope, ScopeBase, ScopeValue, Value};
 use refloat_text::Sp;
 
 use super::RunScope;
@@ -35,24 +35,24 @@ impl<'a> HostValues<'a> {
         self.host.ok_or_else(|| ReadError::NeedsHost { path: path.to_owned() })
     }
 
-    fn of_host(&self, host: &str, path: &[&str]) -> Result<Read, ReadError> {
+    fn of_host(&self, host: &str, path: &[&str]) -> Result<ScopeValue, ReadError> {
         let inventory = &self.scope.plan().inventory;
         let field = path.first().copied().unwrap_or("name");
         match field {
-            "name" => Ok(Read::new(Value::str(host), 1)),
+            "name" => Ok(ScopeValue::new(Value::str(host), 1)),
             "address" => {
                 let address = inventory.host(host).map_or("127.0.0.1", |h| h.address.as_str());
-                Ok(Read::new(Value::str(address), 1))
+                Ok(ScopeValue::new(Value::str(address), 1))
             }
             "groups" => {
                 let groups = inventory.host(host).map(|h| h.groups.clone()).unwrap_or_default();
-                Ok(Read::new(Value::from(groups.into_iter().map(Value::str).collect::<Vec<_>>()), 1))
+                Ok(ScopeValue::new(Value::from(groups.into_iter().map(Value::str).collect::<Vec<_>>()), 1))
             }
             "vars" => self.var(host, path.get(1).copied()),
             "outputs" => Ok(self.output(Some(host), &path[1..])),
             "outcomes" => {
                 let step = path.get(1).copied().unwrap_or_default();
-                Ok(Read::new(self.scope.read_outcome(step, Some(host)), 2))
+                Ok(ScopeValue::new(self.scope.read_outcome(step, Some(host)), 2))
             }
             other => Err(ReadError::Missing {
                 path: other.to_owned(),
@@ -61,14 +61,14 @@ impl<'a> HostValues<'a> {
         }
     }
 
-    fn output(&self, host: Option<&str>, path: &[&str]) -> Read {
+    fn output(&self, host: Option<&str>, path: &[&str]) -> ScopeValue {
         let step = path.first().copied().unwrap_or_default();
         let name = path.get(1).copied();
         // path segments used: `outputs`, the step, and the name if present
-        Read::new(self.scope.read_output(step, host, name), 2 + usize::from(name.is_some()))
+        ScopeValue::new(self.scope.read_output(step, host, name), 2 + usize::from(name.is_some()))
     }
 
-    fn var(&self, host: &str, name: Option<&str>) -> Result<Read, ReadError> {
+    fn var(&self, host: &str, name: Option<&str>) -> Result<ScopeValue, ReadError> {
         let name = name.unwrap_or_default();
         let missing = |known: Vec<String>| ReadError::Missing { path: format!("vars.{name}"), known };
         let runbook = self.scope.book();
@@ -93,24 +93,24 @@ impl<'a> HostValues<'a> {
                 let view = HostValues { reader: Some(&reader), ..HostValues::new(self.scope, Some(host), None) };
                 let value = data.value(&view).map_err(|error| wrong(&error))?;
                 if value.gap().is_some() {
-                    return Ok(Read::new(value, 2));
+                    return Ok(ScopeValue::new(value, 2));
                 }
                 value
             }
-            None if var.limits.optional => return Ok(Read::new(Value::Null, 2)),
+            None if var.limits.optional => return Ok(ScopeValue::new(Value::Null, 2)),
             None => {
                 return Err(ReadError::Missing { path: format!("vars.{name} of host {host}"), known: Vec::new() });
             }
         };
-        Ok(Read::new(var.limits.typed(&value).map_err(|why| wrong(&why))?, 2))
+        Ok(ScopeValue::new(var.limits.typed(&value).map_err(|why| wrong(&why))?, 2))
     }
 
-    fn target(&self, path: &[&str]) -> Result<Read, ReadError> {
+    fn target(&self, path: &[&str]) -> Result<ScopeValue, ReadError> {
         let name = path.first().copied().unwrap_or_default();
         let hosts = match self.scope.target(name) {
             Some(Ok(hosts)) => hosts,
             Some(Err(open)) if self.scope.is_open(name) => {
-                return Ok(Read::new(Value::unknown(open.step), 1 + path.len()));
+                return Ok(ScopeValue::new(Value::unknown(open.step), 1 + path.len()));
             }
             Some(Err(_)) => Vec::new(),
             None => {
@@ -120,13 +120,13 @@ impl<'a> HostValues<'a> {
         };
         if path.get(1) != Some(&"one") {
             let list: Vec<Value> = hosts.iter().map(|host| Value::host(host.as_str())).collect();
-            return Ok(Read::new(Value::from(list), 2));
+            return Ok(ScopeValue::new(Value::from(list), 2));
         }
         match hosts.as_slice() {
-            [one] => Ok(Read::new(Value::host(one.as_str()), 3)),
+            [one] => Ok(ScopeValue::new(Value::host(one.as_str()), 3)),
             // an optional param without a host is null, and so is each of its fields
             [] if self.scope.book().params.get(name).is_some_and(|param| param.limits.optional) => {
-                Ok(Read::new(Value::Null, 1 + path.len()))
+                Ok(ScopeValue::new(Value::Null, 1 + path.len()))
             }
             other => Err(ReadError::NotOne { target: format!("targets.{name}"), hosts: other.len() }),
         }
@@ -157,14 +157,14 @@ impl Scope for HostValues<'_> {
         default == Some("")
     }
 
-    fn composed(&self, path: &[String]) -> Option<Rendered> {
+    fn composed(&self, path: &[String]) -> Option<RenderedText> {
         let (key, scope) = (path.join("."), self.scope);
         let reader = Reader { host: "", name: &key, around: self.reader };
         if std::iter::successors(self.reader, |reader| reader.around).any(|other| other.name == key) {
             return None;
         }
-        let render = |data: &Data, scope: &RunScope| match data {
-            Data::Text(text) if !text.is_literal() && text.source().contains('/') => {
+        let render = |data: &DataTemplate, scope: &RunScope| match data {
+            DataTemplate::Text(text) if !text.is_literal() && text.source().contains('/') => {
                 text.render_paths(&HostValues { reader: Some(&reader), ..HostValues::new(scope, self.host, None) }).ok()
             }
             _ => None,
@@ -191,8 +191,8 @@ impl Scope for HostValues<'_> {
         }
     }
 
-    fn read(&self, base: Base<'_>, path: &[&str]) -> Result<Read, ReadError> {
-        if let Base::Host(host) = base {
+    fn read(&self, base: ScopeBase<'_>, path: &[&str]) -> Result<ScopeValue, ReadError> {
+        if let ScopeBase::Host(host) = base {
             return self.of_host(host, path);
         }
         let root = path.first().copied().unwrap_or_default();
@@ -200,7 +200,7 @@ impl Scope for HostValues<'_> {
         match root {
             "params" => {
                 let params = self.scope.params();
-                params.get(name).map(|value| Read::new(value.clone(), 2)).ok_or_else(|| ReadError::Missing {
+                params.get(name).map(|value| ScopeValue::new(value.clone(), 2)).ok_or_else(|| ReadError::Missing {
                     path: format!("params.{name}"),
                     known: params.keys().cloned().collect(),
                 })
@@ -208,13 +208,13 @@ impl Scope for HostValues<'_> {
             "vars" => self.var(self.host_or("vars")?, path.get(1).copied()),
             "host" => {
                 let host = self.host_or("host")?;
-                let Read { value, used } = self.of_host(host, &path[1..])?;
-                Ok(Read::new(value, used + 1))
+                let ScopeValue { value, used } = self.of_host(host, &path[1..])?;
+                Ok(ScopeValue::new(value, used + 1))
             }
             "run" => {
                 let run = self.scope.run();
                 if name == "started_at" && self.scope.is_offline() {
-                    return Ok(Read::new(Value::unknown("the run begins"), 2));
+                    return Ok(ScopeValue::new(Value::unknown("the run begins"), 2));
                 }
                 let value = match name {
                     "id" => &run.id,
@@ -226,12 +226,12 @@ impl Scope for HostValues<'_> {
                         return Err(ReadError::Missing { path: format!("run.{other}"), known });
                     }
                 };
-                Ok(Read::new(Value::str(value), 2))
+                Ok(ScopeValue::new(Value::str(value), 2))
             }
             "outputs" => Ok(self.output(self.host, &path[1..])),
-            "outcomes" => Ok(Read::new(self.scope.read_outcome(name, self.host), 2)),
+            "outcomes" => Ok(ScopeValue::new(self.scope.read_outcome(name, self.host), 2)),
             "targets" => self.target(&path[1..]),
-            _ if let Some(value) = self.scope.plan().of_drill.get(root) => Ok(Read::new(value.clone(), 1)),
+            _ if let Some(value) = self.scope.plan().of_drill.get(root) => Ok(ScopeValue::new(value.clone(), 1)),
             "result" | "item" | "index" => {
                 let value = match root {
                     "result" => self.result.clone(),
@@ -239,7 +239,7 @@ impl Scope for HostValues<'_> {
                     _ => self.scope.index().map(Value::from),
                 };
                 let missing = || ReadError::Missing { path: root.to_owned(), known: Vec::new() };
-                value.map(|value| Read::new(value, 1)).ok_or_else(missing)
+                value.map(|value| ScopeValue::new(value, 1)).ok_or_else(missing)
             }
             other => Err(ReadError::Missing {
                 path: other.to_owned(),

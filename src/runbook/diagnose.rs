@@ -6,7 +6,7 @@ use serde::Deserialize;
 
 use super::model::{RiskLevel, Runbook};
 use super::params::{Param, ValueType, as_typed};
-use refloat_template::{Base, Data, EvalError, Expr, Plain, Read, ReadError, Scope, Text, Value};
+use refloat_template::{DataTemplate, EvalError, Expr, Plain, ReadError, Scope, ScopeBase, ScopeValue, Text, Value};
 use refloat_text::{OneOrMany, Sp, Tree};
 
 /// The name under which a proposal reads the outputs of its survey.
@@ -97,7 +97,7 @@ impl Proposal {
         let mut params: IndexMap<String, String> =
             given.iter().filter(|(name, _)| declared.contains_key(name)).cloned().collect();
         for (name, tree) in &self.params {
-            let value = Data::as_written(tree).known(&scope)?;
+            let value = DataTemplate::as_written(tree).known(&scope)?;
             if value.is_null() {
                 continue;
             }
@@ -169,9 +169,9 @@ impl Found<'_> {
 }
 
 impl Scope for Found<'_> {
-    fn read(&self, base: Base<'_>, path: &[&str]) -> Result<Read, ReadError> {
+    fn read(&self, base: ScopeBase<'_>, path: &[&str]) -> Result<ScopeValue, ReadError> {
         match (base, path) {
-            (Base::Root, [FOUND, ..]) => Ok(Read::new(self.0.clone(), 1)),
+            (ScopeBase::Root, [FOUND, ..]) => Ok(ScopeValue::new(self.0.clone(), 1)),
             _ => Err(ReadError::Missing { path: path.join("."), known: vec![FOUND.to_owned()] }),
         }
     }

@@ -8,7 +8,7 @@ use serde::Deserialize;
 
 use refloat_action::invalid;
 use refloat_base::diag::{Diagnostic, Diagnostics};
-use refloat_template::{AnyText, Data, EvalError, Expr, Plain, Scope, Text, Value};
+use refloat_template::{AnyText, DataTemplate, EvalError, Expr, Plain, Scope, Text, Value};
 use refloat_text::{self as text, Dur, Node, Sp, Tree};
 
 use super::approvers::Approvers;
@@ -49,8 +49,8 @@ pub enum GateInput {
 /// The `values` and the `default` of an `ask`, where they have expressions.
 #[derive(Clone, Debug, Default)]
 pub struct AskExpressions {
-    values: Option<Data>,
-    default: Option<Data>,
+    values: Option<DataTemplate>,
+    default: Option<DataTemplate>,
 }
 
 impl AskExpressions {
@@ -77,7 +77,7 @@ impl AskExpressions {
 }
 
 /// The value of a key of `ask`, which people are to see.
-fn shown(key: &str, data: &Data, scope: &dyn Scope) -> Result<Value, EvalError> {
+fn shown(key: &str, data: &DataTemplate, scope: &dyn Scope) -> Result<Value, EvalError> {
     match data.known(scope) {
         Ok(value) if value.holds_secret() => Err(invalid(format!("`{key}` holds a secret, and a question is shown"))),
         Err(error) if error.waits_for().is_none() => Err(invalid(format!("`{key}`: {error}"))),
@@ -127,12 +127,12 @@ fn choices(list: &Value, limits: &ValueLimits) -> Result<Vec<Value>, EvalError> 
 }
 
 /// Data as its author wrote it.
-fn written(data: &Data) -> String {
+fn written(data: &DataTemplate) -> String {
     match data {
-        Data::Literal(value) => as_typed(value),
-        Data::Text(text) => text.source().value.clone(),
-        Data::List(items) => items.iter().map(written).collect::<Vec<_>>().join(", "),
-        Data::Map(_) => "a map".to_owned(),
+        DataTemplate::Literal(value) => as_typed(value),
+        DataTemplate::Text(text) => text.source().value.clone(),
+        DataTemplate::List(items) => items.iter().map(written).collect::<Vec<_>>().join(", "),
+        DataTemplate::Map(_) => "a map".to_owned(),
     }
 }
 
@@ -283,7 +283,7 @@ impl Gate {
     /// The text that is to give the list of `values`.
     pub(super) fn list(&self) -> Option<&Text<Plain>> {
         let GateInput::Answer { found, .. } = &self.wants else { return None };
-        if let Some(Data::Text(text)) = &found.values { Some(text) } else { None }
+        if let Some(DataTemplate::Text(text)) = &found.values { Some(text) } else { None }
     }
 }
 
@@ -308,7 +308,7 @@ fn answer(
         diags.error("ask-type", kind.span, message).help(help);
     }
     let mut limits = ValueLimits { kind, values: None, min: None, max: None, pattern: None, optional: false };
-    let later = |tree: Option<&Tree>| tree.filter(|tree| has_braces(tree)).map(Data::as_written);
+    let later = |tree: Option<&Tree>| tree.filter(|tree| has_braces(tree)).map(DataTemplate::as_written);
     let found = Box::new(AskExpressions { values: later(values), default: later(default) });
     let values = values.filter(|_| found.values.is_none()).and_then(|tree| listed(tree, diags));
     if let Some(values) = values {

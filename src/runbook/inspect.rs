@@ -9,7 +9,7 @@ use serde_json::{Map, Value as Json, json};
 use super::model::{ReachPolicy, Step, StepBody};
 use refloat_action::inspect::{InspectStep, InspectionShare};
 use refloat_base::span::Span;
-use refloat_template::Data;
+use refloat_template::DataTemplate;
 use refloat_text::{self as text, Node, Sp, Tree};
 
 impl Step {
@@ -41,7 +41,8 @@ pub(super) fn followers(
     let mut next = Vec::new();
     if let Some(Sp { value: name, span }) = &inspect.each {
         let own = json!(format!("{{{{outputs.{id}.each[host.name]}}}}"));
-        let share = InspectionShare { of: Arc::clone(inspect), own: Data::from_tree(&text::from_json(&own, *span)) };
+        let share =
+            InspectionShare { of: Arc::clone(inspect), own: DataTemplate::from_tree(&text::from_json(&own, *span)) };
         let new =
             like(json!({ "id": name, "title": "Keep what is known of each server", "set": { "own": own } }), *span);
         next.extend(new.map(|new| Step {

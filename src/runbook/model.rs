@@ -12,7 +12,7 @@ use refloat_action::probe::{ParseFormat, Probe};
 use refloat_action::{Action, ControllerAction, RerunEffect};
 use refloat_base::span::{SourceId, Span};
 use refloat_inventory::Selector;
-use refloat_template::{Data, Expr, Plain, Text};
+use refloat_template::{DataTemplate, Expr, Plain, Text};
 use refloat_text::{Amount, Sp, Tree};
 
 use super::alert::AlertRule;
@@ -323,7 +323,7 @@ pub struct PartArgument {
     /// Span of the param's name.
     pub name: Span,
     /// The value, in the caller's namespace.
-    pub data: Data,
+    pub data: DataTemplate,
     /// The value as written.
     pub tree: Tree,
     /// For a param of type host or hosts: these.

@@ -12,7 +12,7 @@ use super::secret::SecretFrom;
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::span::{SourceId, Span};
 use refloat_inventory::{Selector, looks_secret};
-use refloat_template::{AnyText, Data, Value};
+use refloat_template::{AnyText, DataTemplate, Value};
 use refloat_text::{self as text, Dur, Node, ScalarError, Size, Sp, Tree};
 
 /// The words before the `values` of a list.
@@ -167,14 +167,14 @@ pub struct Var {
 #[derive(Clone, Debug)]
 pub enum VarValue {
     /// With expressions in it: worked out for each host when it is read.
-    Data(Data),
+    Data(DataTemplate),
     /// A value.
     Value(Value),
 }
 
 impl VarValue {
     pub fn new(tree: &Tree) -> Self {
-        if has_braces(tree) { Self::Data(Data::as_written(tree)) } else { Self::Value(Value::as_written(tree)) }
+        if has_braces(tree) { Self::Data(DataTemplate::as_written(tree)) } else { Self::Value(Value::as_written(tree)) }
     }
 
     /// Its texts, for the reference check.

@@ -10,7 +10,7 @@ use serde_json::{Value as Json, json};
 use super::slips::DATA;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Span;
-use refloat_template::{AnyText, Base, Plain, Read, ReadError, RefBase, Scope, Text, Value};
+use refloat_template::{AnyText, Plain, ReadError, RefBase, Scope, ScopeBase, ScopeValue, Text, Value};
 use refloat_text::{self as text, Amount, Node, Sp, Tree};
 
 /// The values of params that are known.
@@ -90,9 +90,11 @@ impl OnlyParams<'_> {
 }
 
 impl Scope for OnlyParams<'_> {
-    fn read(&self, base: Base<'_>, path: &[&str]) -> Result<Read, ReadError> {
+    fn read(&self, base: ScopeBase<'_>, path: &[&str]) -> Result<ScopeValue, ReadError> {
         match (base, path) {
-            (Base::Root, ["params", name, ..]) if self.0.contains_key(*name) => Ok(Read::new(self.0[*name].clone(), 2)),
+            (ScopeBase::Root, ["params", name, ..]) if self.0.contains_key(*name) => {
+                Ok(ScopeValue::new(self.0[*name].clone(), 2))
+            }
             _ => Err(ReadError::Missing { path: path.join("."), known: Vec::new() }),
         }
     }

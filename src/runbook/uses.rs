@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use refloat_base::diag::Diagnostics;
-use refloat_template::Data;
+use refloat_template::DataTemplate;
 use refloat_text::{self as text, Sp, Tree};
 
 use super::model::{PartArgument, UseStep};
@@ -28,7 +28,7 @@ impl UseStep {
     pub(super) fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Self> {
         let fields: Fields = text::decode(tree, diags)?;
         let argument = |(name, tree): (Sp<String>, Tree)| {
-            (name.value, PartArgument { name: name.span, data: Data::as_written(&tree), tree, hosts: None })
+            (name.value, PartArgument { name: name.span, data: DataTemplate::as_written(&tree), tree, hosts: None })
         };
         let params = fields.params.into_iter().map(argument).collect();
         Some(Self { runbook: fields.runbook, params, hosts: None, book: None })

@@ -4,15 +4,15 @@ use std::ops::Range;
 
 use super::context::Plain;
 use super::context::interpreter;
-use super::context::word::{HOLE, Word, before};
-use super::problem::Problem;
+use super::context::word::{HOLE, ShellWord, before};
+use super::problem::TemplateProblem;
 use super::text::Text;
 
 /// Finds values in a list of words that another interpreter would parse. Each problem has the index of its word, and a byte
 /// range within that word.
-pub fn check_words(words: &[&Text<Plain>]) -> Vec<(usize, Problem)> {
+pub fn check_words(words: &[&Text<Plain>]) -> Vec<(usize, TemplateProblem)> {
     let mut owners: Vec<(usize, Range<usize>)> = Vec::new();
-    let command: Vec<Word> = words
+    let command: Vec<ShellWord> = words
         .iter()
         .enumerate()
         .map(|(i, word)| {
@@ -27,7 +27,7 @@ pub fn check_words(words: &[&Text<Plain>]) -> Vec<(usize, Problem)> {
                 owners.push((i, range));
             }
             text.push_str(word.source().get(end..).unwrap_or_default());
-            Word { text, holes, quoted: true, at: 0 }
+            ShellWord { text, holes, quoted: true, at: 0 }
         })
         .collect();
     interpreter::lint(&command, &[])
@@ -40,8 +40,9 @@ pub fn check_words(words: &[&Text<Plain>]) -> Vec<(usize, Problem)> {
 }
 
 /// Finds values in stdin, if the command is an interpreter that reads its program from there.
-pub fn check_stdin(words: &[String], stdin: &Text<Plain>) -> Vec<Problem> {
-    let words: Vec<Word> = words.iter().map(|text| Word { text: text.clone(), ..Word::default() }).collect();
+pub fn check_stdin(words: &[String], stdin: &Text<Plain>) -> Vec<TemplateProblem> {
+    let words: Vec<ShellWord> =
+        words.iter().map(|text| ShellWord { text: text.clone(), ..ShellWord::default() }).collect();
     let Some(finding) = interpreter::reads_program(&words) else { return Vec::new() };
     // a statement is what `sql` quotes for
     let problem = |range: Range<usize>| {

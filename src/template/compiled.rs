@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use super::ast::{Ex, ExKind, Node};
-use super::context::{Context, inner_outputs, settle};
+use super::context::{TextContext, inner_outputs, settle};
 use super::error::{EvalError, EvalErrorKind};
 use super::eval::Evaluator;
 use super::grammar;
@@ -11,36 +11,36 @@ use super::in_code::{self, ValueSource};
 use super::insertion::Insertion;
 use super::lower::{Lowered, lower};
 use super::parse::Parser;
-use super::problem::Problem;
+use super::problem::TemplateProblem;
 use super::reference::Reference;
-use super::rendered::Rendered;
+use super::rendered::RenderedText;
 use super::scope::Scope;
 use super::value::Value;
 
 /// A text, ready to be rendered. Also for contexts that are known only at run time, such as a file's.
 #[derive(Debug)]
-pub struct Compiled {
+pub struct CompiledText {
     source: String,
-    context: Context,
+    context: TextContext,
     nodes: Vec<Node>,
-    problems: Vec<Problem>,
+    problems: Vec<TemplateProblem>,
     references: Vec<Reference>,
 }
 
-impl Compiled {
-    /// Compiles a text; what is wrong with it is in [`Compiled::problems`].
-    pub fn new(source: &str, context: Context) -> Self {
+impl CompiledText {
+    /// Compiles a text; what is wrong with it is in [`CompiledText::problems`].
+    pub fn new(source: &str, context: TextContext) -> Self {
         Self::of(source, context, lower(source, false))
     }
 
     /// Compiles a template file, which is Handlebars: its expressions have the prefix form.
-    pub fn of_file(source: &str, context: Context) -> Self {
+    pub fn of_file(source: &str, context: TextContext) -> Self {
         Self::of(source, context, lower(source, true))
     }
 
-    fn of(source: &str, context: Context, Lowered { mut nodes, mut problems, references }: Lowered) -> Self {
+    fn of(source: &str, context: TextContext, Lowered { mut nodes, mut problems, references }: Lowered) -> Self {
         // Half a tree would only give consequences.
-        if !problems.iter().any(Problem::is_error) {
+        if !problems.iter().any(TemplateProblem::is_error) {
             settle(context, source, &mut nodes, &mut problems);
         }
         problems.sort_by_key(|p| (p.range.start, p.range.end));
@@ -52,11 +52,11 @@ impl Compiled {
     }
 
     /// The escaping context.
-    pub fn context(&self) -> Context {
+    pub fn context(&self) -> TextContext {
         self.context
     }
 
-    pub fn problems(&self) -> &[Problem] {
+    pub fn problems(&self) -> &[TemplateProblem] {
         &self.problems
     }
 
@@ -119,7 +119,7 @@ impl Compiled {
     }
 
     /// Renders it, once: inserted values are data and never looked at again.
-    pub fn render(&self, scope: &dyn Scope) -> Result<Rendered, EvalError> {
+    pub fn render(&self, scope: &dyn Scope) -> Result<RenderedText, EvalError> {
         refuse_invalid(&self.problems)?;
         Evaluator::new(scope, &self.source).render(&self.nodes)
     }
@@ -144,7 +144,7 @@ impl Compiled {
 pub(super) struct CompiledExpr {
     /// `None` if it was not understood.
     pub ex: Option<Ex>,
-    pub problems: Vec<Problem>,
+    pub problems: Vec<TemplateProblem>,
     pub references: Vec<Reference>,
 }
 
@@ -154,7 +154,7 @@ impl CompiledExpr {
         let mut ex = None;
         if let Some(bare) = unbraced(source) {
             parser.problems.push(
-                Problem::error("braces-in-expression", 0..source.len(), "an expression has no braces here")
+                TemplateProblem::error("braces-in-expression", 0..source.len(), "an expression has no braces here")
                     .help(format!("write `{bare}`")),
             );
         } else {
@@ -217,7 +217,7 @@ fn concat(source: &str) -> Option<String> {
 }
 
 /// Refuses a text with errors. Those that depend on the type of a value are for `validate` to judge.
-pub(super) fn refuse_invalid(problems: &[Problem]) -> Result<(), EvalError> {
+pub(super) fn refuse_invalid(problems: &[TemplateProblem]) -> Result<(), EvalError> {
     match problems.iter().find(|p| p.is_error() && p.unless.is_none()) {
         None => Ok(()),
         Some(p) => Err(EvalError::new(p.range.clone(), EvalErrorKind::Invalid { message: p.message.clone() })),

@@ -12,7 +12,7 @@ use refloat_text::{Node, Scalar, Sp, Tree, yaml};
 
 /// A value of the file, with its texts not yet rendered.
 #[derive(Clone, Debug)]
-pub enum Data {
+pub enum DataTemplate {
     /// A literal that is no text.
     Literal(Value),
     /// A text. One that is an insertion and nothing else becomes what is inserted, a list for example.
@@ -23,7 +23,7 @@ pub enum Data {
     Map(Vec<(Text<Plain>, Self)>),
 }
 
-impl Data {
+impl DataTemplate {
     /// A document: its numbers are numbers.
     pub fn from_tree(tree: &Tree) -> Self {
         Self::read(tree, Value::from_tree)

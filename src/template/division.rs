@@ -1,11 +1,11 @@
 //! Warns about a division of whole numbers whose fraction the expression needs, as in `lost / all < 0.1`.
 
 use super::ast::{Ex, ExKind};
-use super::problem::Problem;
+use super::problem::TemplateProblem;
 use super::value::Value;
 
 /// The warning about a call of `helper` with these arguments.
-pub(super) fn warning(helper: &str, args: &[Ex]) -> Option<Problem> {
+pub(super) fn warning(helper: &str, args: &[Ex]) -> Option<TemplateProblem> {
     let is_fraction = |ex: &Ex| matches!(ex.literal(), Some(Value::Float(_)));
     let division = match (helper, args) {
         ("float" | "round", [of, ..]) => whole_division(of),
@@ -19,8 +19,11 @@ pub(super) fn warning(helper: &str, args: &[Ex]) -> Option<Problem> {
         }),
         _ => None,
     }?;
-    let warning =
-        Problem::warning("whole-division", division.range.clone(), "`/` of two whole numbers drops the fraction");
+    let warning = TemplateProblem::warning(
+        "whole-division",
+        division.range.clone(),
+        "`/` of two whole numbers drops the fraction",
+    );
     Some(warning.label("2 / 5 is 0").help("write `float(a) / b`"))
 }
 

@@ -1,8 +1,8 @@
 //! A duration that may be a template: `pause: 30s`, `pause: "{{params.n}}m"`.
 
-use super::context::{Context, Plain};
+use super::context::{Plain, TextContext};
 use super::error::{EvalError, EvalErrorKind};
-use super::problem::Problem;
+use super::problem::TemplateProblem;
 use super::reference::Reference;
 use super::scope::Scope;
 use super::text::{AnyText, Text};
@@ -14,7 +14,7 @@ use refloat_text::{Dur, Sp};
 pub struct DurText {
     text: Text<Plain>,
     literal: Option<Dur>,
-    problems: Vec<Problem>,
+    problems: Vec<TemplateProblem>,
 }
 
 impl DurText {
@@ -24,7 +24,7 @@ impl DurText {
         let (literal, problems) = match duration(value) {
             _ if !text.is_literal() => (None, text.problems().to_vec()),
             Ok(literal) => (Some(literal), Vec::new()),
-            Err(reason) => (None, vec![Problem::error("wrong-type", 0..text.source().len(), reason)]),
+            Err(reason) => (None, vec![TemplateProblem::error("wrong-type", 0..text.source().len(), reason)]),
         };
         Self { text, literal, problems }
     }
@@ -62,7 +62,7 @@ impl AnyText for DurText {
         self.text.source()
     }
 
-    fn problems(&self) -> &[Problem] {
+    fn problems(&self) -> &[TemplateProblem] {
         &self.problems
     }
 
@@ -70,8 +70,8 @@ impl AnyText for DurText {
         self.text.references()
     }
 
-    fn context(&self) -> Option<Context> {
-        Some(Context::Plain)
+    fn context(&self) -> Option<TextContext> {
+        Some(TextContext::Plain)
     }
 
     fn try_out(&self, scope: &dyn Scope) -> Result<Value, EvalError> {
@@ -82,18 +82,18 @@ impl AnyText for DurText {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scope::{Base, Read, ReadError};
+    use crate::scope::{ReadError, ScopeBase, ScopeValue};
     use refloat_base::span::Span;
 
     struct Params;
 
     impl Scope for Params {
-        fn read(&self, _: Base<'_>, path: &[&str]) -> Result<Read, ReadError> {
+        fn read(&self, _: ScopeBase<'_>, path: &[&str]) -> Result<ScopeValue, ReadError> {
             Ok(match path {
-                ["params", "n"] => Read::new(3, 2),
-                ["params", "text"] => Read::new("4s", 2),
-                ["params", "flag"] => Read::new(true, 2),
-                _ => Read::new(Value::unknown("start"), path.len()),
+                ["params", "n"] => ScopeValue::new(3, 2),
+                ["params", "text"] => ScopeValue::new("4s", 2),
+                ["params", "flag"] => ScopeValue::new(true, 2),
+                _ => ScopeValue::new(Value::unknown("start"), path.len()),
             })
         }
     }

@@ -8,10 +8,10 @@ use super::ast::{Block, BlockKind, Call, Ex, ExKind, Local, Node, Origin, PathBa
 use super::context::{Escape, apply};
 use super::error::{EvalError, EvalErrorKind as Kind};
 use super::helpers::fields::or_null;
-use super::helpers::{Cx, Evaluation, Fault, Lazy, SLICE, Unknown, is_empty};
+use super::helpers::{Cx, Evaluation, Fault, LazyHelper, SLICE, Unknown, is_empty};
 use super::limits::{MAX_RENDERED, MAX_WORK};
-use super::rendered::{Hole, Rendered};
-use super::scope::{Base, Read, ReadError, Scope};
+use super::rendered::{RenderedText, UnknownSpan};
+use super::scope::{ReadError, Scope, ScopeBase, ScopeValue};
 use super::term::{key, sign_of};
 use super::unknown_reason::UnknownReason;
 use super::value::{Value, hole};
@@ -20,7 +20,7 @@ pub(super) struct Evaluator<'a> {
     scope: &'a dyn Scope,
     source: &'a str,
     frames: Vec<Element>,
-    out: Rendered,
+    out: RenderedText,
     /// Number of open `x => …` lambdas.
     loops: usize,
     /// The steps that they have taken.
@@ -42,10 +42,10 @@ type Evaluated = Result<Value, EvalError>;
 impl<'a> Evaluator<'a> {
     pub(super) fn new(scope: &'a dyn Scope, source: &'a str) -> Self {
         let root = Element { value: Value::Null, index: 0, last: true, key: None };
-        Self { scope, source, frames: vec![root], out: Rendered::default(), loops: 0, work: 0, secrets_used: 0 }
+        Self { scope, source, frames: vec![root], out: RenderedText::default(), loops: 0, work: 0, secrets_used: 0 }
     }
 
-    pub(super) fn render(mut self, nodes: &[Node]) -> Result<Rendered, EvalError> {
+    pub(super) fn render(mut self, nodes: &[Node]) -> Result<RenderedText, EvalError> {
         self.nodes(nodes)?;
         Ok(self.out)
     }
@@ -81,7 +81,7 @@ impl<'a> Evaluator<'a> {
             let start = self.out.text.len();
             self.out.text.push_str(&hole(gap));
             let name = gap.step().map(|_| ex.placeholder());
-            self.out.unknown.push(Hole { gap: gap.clone(), range: start..self.out.text.len(), name });
+            self.out.unknown.push(UnknownSpan { gap: gap.clone(), range: start..self.out.text.len(), name });
             return Ok(());
         }
         let text =
@@ -96,7 +96,7 @@ impl<'a> Evaluator<'a> {
         if let (ExKind::Call(call), Some(path)) = (&ex.kind, value.as_str().filter(|text| text.contains('/')))
             && call.helper.name == "concat"
         {
-            let mut inner = Rendered::default();
+            let mut inner = RenderedText::default();
             for arg in &call.args {
                 let (part, end) = (self.eval(arg, false)?.to_text().unwrap_or_default(), inner.text.len());
                 inner
@@ -118,7 +118,7 @@ impl<'a> Evaluator<'a> {
             ExKind::Path(_) => false,
             ExKind::Literal(value) => value.as_str() == Some(""),
             ExKind::Call(call) => {
-                matches!(call.helper.run, Evaluation::Lazy(Lazy::Cond | Lazy::Default))
+                matches!(call.helper.run, Evaluation::Lazy(LazyHelper::Cond | LazyHelper::Default))
                     && call.args[1..].iter().any(|arg| self.may_be_empty(arg))
             }
         }
@@ -195,7 +195,7 @@ impl<'a> Evaluator<'a> {
         }
         self.out.values.truncate(values);
         self.out.values.push(start..self.out.text.len());
-        self.out.unknown.push(Hole { gap: gap.clone(), range: start..self.out.text.len(), name: None });
+        self.out.unknown.push(UnknownSpan { gap: gap.clone(), range: start..self.out.text.len(), name: None });
         Ok(())
     }
 
@@ -216,7 +216,7 @@ impl<'a> Evaluator<'a> {
             PathBase::Frame(0) => {
                 let segments: Vec<&str> = path.segments.iter().map(String::as_str).collect();
                 let read =
-                    self.scope.read(Base::Root, &segments).map_err(|e| EvalError::new(range.clone(), e.into()))?;
+                    self.scope.read(ScopeBase::Root, &segments).map_err(|e| EvalError::new(range.clone(), e.into()))?;
                 walk.rest(read, &segments, "")
             }
             PathBase::Frame(frame) | PathBase::Param { frame, second: false } => {
@@ -349,29 +349,31 @@ impl<'a> Evaluator<'a> {
         list.iter().map(|item| walk.on(item.clone(), &path, "item".to_owned())).collect()
     }
 
-    fn lazy(&mut self, lazy: Lazy, call: &Call, range: &Range<usize>, lenient: bool) -> Evaluated {
+    fn lazy(&mut self, lazy: LazyHelper, call: &Call, range: &Range<usize>, lenient: bool) -> Evaluated {
         match lazy {
-            Lazy::Each(kind) => self.each(kind, call),
-            Lazy::Index | Lazy::Maybe => self.index(call, range, lazy == Lazy::Maybe, lenient),
-            Lazy::List => {
+            LazyHelper::Each(kind) => self.each(kind, call),
+            LazyHelper::Index | LazyHelper::Maybe => self.index(call, range, lazy == LazyHelper::Maybe, lenient),
+            LazyHelper::List => {
                 // nested loops could otherwise build a list that takes for ever to weigh
                 let list: Value = call.args.iter().map(|item| self.eval(item, false)).collect::<Result<_, _>>()?;
                 self.spend(if self.loops > 0 { list.weight() } else { 0 }, range).map(|()| list)
             }
-            Lazy::And | Lazy::Or => lazy.fold((0..call.args.len()).map(|position| self.boolean(call, position))),
-            Lazy::Not => match self.boolean(call, 0)? {
+            LazyHelper::And | LazyHelper::Or => {
+                lazy.fold((0..call.args.len()).map(|position| self.boolean(call, position)))
+            }
+            LazyHelper::Not => match self.boolean(call, 0)? {
                 Value::Bool(b) => Ok(Value::Bool(!b)),
                 unknown => Ok(unknown),
             },
-            Lazy::Cond => match self.boolean(call, 0)? {
+            LazyHelper::Cond => match self.boolean(call, 0)? {
                 Value::Bool(b) => self.eval(&call.args[if b { 1 } else { 2 }], false),
                 unknown => Ok(unknown),
             },
-            Lazy::Default => match self.eval(&call.args[0], true)? {
+            LazyHelper::Default => match self.eval(&call.args[0], true)? {
                 Value::Null => self.eval(&call.args[1], false),
                 value => Ok(value),
             },
-            Lazy::Empty => {
+            LazyHelper::Empty => {
                 let value = self.eval(&call.args[0], true)?;
                 if matches!(value, Value::Unknown(_)) {
                     return Ok(value);
@@ -458,7 +460,7 @@ impl Walk<'_> {
     }
 
     /// Goes on behind what a scope has found.
-    fn rest(&self, read: Read, segments: &[&str], before: &str) -> Evaluated {
+    fn rest(&self, read: ScopeValue, segments: &[&str], before: &str) -> Evaluated {
         let used = read.used.clamp(1, segments.len());
         let walked = segments[..used].join(".");
         let walked = if before.is_empty() { walked } else { format!("{before}.{walked}") };
@@ -471,7 +473,8 @@ impl Walk<'_> {
                 Value::Unknown(_) => return Ok(value),
                 Value::Null if self.lenient => return Ok(Value::Null),
                 Value::Host(name) => {
-                    let read = self.scope.read(Base::Host(name), &segments[i..]).map_err(|e| self.error(e.into()))?;
+                    let read =
+                        self.scope.read(ScopeBase::Host(name), &segments[i..]).map_err(|e| self.error(e.into()))?;
                     return self.rest(read, &segments[i..], &walked);
                 }
                 Value::Map(map) => {

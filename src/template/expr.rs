@@ -4,12 +4,12 @@ use std::sync::{Arc, LazyLock};
 
 use super::ast::{Ex, ExKind};
 use super::compiled::{CompiledExpr, refuse_invalid};
-use super::context::Context;
-use super::data::Data;
+use super::context::TextContext;
+use super::data::DataTemplate;
 use super::error::{EvalError, EvalErrorKind};
 use super::eval::Evaluator;
-use super::finding::{Finding, Inspection};
-use super::problem::Problem;
+use super::finding::{ComparisonFinding, Inspection};
+use super::problem::TemplateProblem;
 use super::reference::Reference;
 use super::scope::Scope;
 use super::text::AnyText;
@@ -25,7 +25,7 @@ pub struct Expr {
     source: Sp<String>,
     compiled: Arc<CompiledExpr>,
     /// It is a list of YAML, and `source` is only its likeness.
-    items: Option<Arc<Data>>,
+    items: Option<Arc<DataTemplate>>,
 }
 
 impl Expr {
@@ -37,7 +37,7 @@ impl Expr {
 
     /// A list that is written in YAML: its strings are texts, which may insert values.
     pub fn of_list(list: &Tree) -> Self {
-        let (items, mut references) = (Data::untyped(list), Vec::new());
+        let (items, mut references) = (DataTemplate::untyped(list), Vec::new());
         items.texts(&mut |text| references.extend_from_slice(text.references()));
         Self {
             source: Sp::new(Value::as_written(list).to_json().to_string(), list.span),
@@ -47,7 +47,7 @@ impl Expr {
     }
 
     /// The items of a list that is written in YAML. Each has its own place and problems.
-    pub fn items(&self) -> Option<&Data> {
+    pub fn items(&self) -> Option<&DataTemplate> {
         self.items.as_deref()
     }
 
@@ -78,7 +78,7 @@ impl Expr {
     }
 
     /// Explains a false result: the expected and the actual value.
-    pub fn against(&self, scope: &dyn Scope) -> Finding {
+    pub fn against(&self, scope: &dyn Scope) -> ComparisonFinding {
         self.look(scope).map(|look| look.against()).unwrap_or_default()
     }
 
@@ -97,7 +97,7 @@ impl Expr {
         self.compiled.ex.as_ref().map(Ex::placeholder)
     }
 
-    pub fn problems(&self) -> &[Problem] {
+    pub fn problems(&self) -> &[TemplateProblem] {
         &self.compiled.problems
     }
 
@@ -145,7 +145,7 @@ impl AnyText for Expr {
         &self.source
     }
 
-    fn problems(&self) -> &[Problem] {
+    fn problems(&self) -> &[TemplateProblem] {
         self.problems()
     }
 
@@ -153,7 +153,7 @@ impl AnyText for Expr {
         self.references()
     }
 
-    fn context(&self) -> Option<Context> {
+    fn context(&self) -> Option<TextContext> {
         None
     }
 

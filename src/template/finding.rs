@@ -26,7 +26,7 @@ const LABELS: [&str; 7] = ["name", "node", "host", "hostname", "id", "address", 
 
 /// "expected a leader, found none", in its parts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Finding {
+pub struct ComparisonFinding {
     /// The expected value: `a leader`.
     pub expected: String,
     /// The actual value: `none`.
@@ -35,7 +35,7 @@ pub struct Finding {
     name: String,
 }
 
-impl Finding {
+impl ComparisonFinding {
     /// The actual value, if it means something without its name.
     pub fn value(&self) -> Option<&str> {
         let is_bare = ["none", "true", "false"].contains(&self.found.as_str());
@@ -178,13 +178,14 @@ impl<'a> Inspection<'a> {
     }
 
     /// Why it is false.
-    pub(super) fn against(&self) -> Finding {
+    pub(super) fn against(&self) -> ComparisonFinding {
         joined(&self.at(self.ex, true), " and ")
     }
 
     /// The values that make it true: `status: 200`.
     pub(super) fn values(&self) -> String {
-        let one = |Finding { name, found, .. }| if name.is_empty() { found } else { format!("{name}: {found}") };
+        let one =
+            |ComparisonFinding { name, found, .. }| if name.is_empty() { found } else { format!("{name}: {found}") };
         self.at(self.ex, true).into_iter().map(one).collect::<Vec<_>>().join("; ")
     }
 
@@ -214,7 +215,7 @@ impl<'a> Inspection<'a> {
     }
 
     /// Finds the subexpressions that decide whether `ex` equals `wanted`.
-    fn at(&self, ex: &Ex, wanted: bool) -> Vec<Finding> {
+    fn at(&self, ex: &Ex, wanted: bool) -> Vec<ComparisonFinding> {
         let ExKind::Call(call) = &ex.kind else { return vec![self.truth(ex, wanted)] };
         match (call.helper.name, call.args.as_slice()) {
             ("not", [of]) => self.at(of, !wanted),
@@ -232,7 +233,7 @@ impl<'a> Inspection<'a> {
     }
 
     /// Of several expressions, `every` one or at least one of which has to be `wanted`.
-    fn several(&self, all: &[Ex], wanted: bool, every: bool) -> Vec<Finding> {
+    fn several(&self, all: &[Ex], wanted: bool, every: bool) -> Vec<ComparisonFinding> {
         // what has no value was not looked at: it stands behind what decided
         let known = all.iter().filter_map(|ex| Some((ex, self.value(ex)?.as_bool() == Some(wanted))));
         let (right, wrong): (Vec<_>, Vec<_>) = known.partition(|(_, right)| *right);
@@ -246,7 +247,7 @@ impl<'a> Inspection<'a> {
     }
 
     /// Of the items of a list, for `every` one or at least one of which `body` has to be `wanted`.
-    fn items(&self, list: &Ex, body: &Ex, wanted: bool, every: bool) -> Finding {
+    fn items(&self, list: &Ex, body: &Ex, wanted: bool, every: bool) -> ComparisonFinding {
         let (all, name) = (self.value(list), self.name(list));
         let all = all.as_ref().and_then(Value::as_list).unwrap_or_default();
         let known = all.iter().enumerate().filter_map(|(index, item)| {
@@ -275,7 +276,11 @@ impl<'a> Inspection<'a> {
             more => (joined(&findings, " and ").expected, format!("{found} and {} more", more - NAMED)),
         };
         let which = if every { "each" } else { "one" };
-        Finding { expected: format!("{expected} for {which} of the {}", name.or_else("items")), found, name: name.word }
+        ComparisonFinding {
+            expected: format!("{expected} for {which} of the {}", name.or_else("items")),
+            found,
+            name: name.word,
+        }
     }
 
     fn written(&self, ex: &Ex) -> String {
@@ -296,19 +301,19 @@ impl<'a> Inspection<'a> {
         format!("`{}`", self.written(body))
     }
 
-    fn truth(&self, ex: &Ex, wanted: bool) -> Finding {
+    fn truth(&self, ex: &Ex, wanted: bool) -> ComparisonFinding {
         let Name { word, .. } = self.name(ex);
         let expected = if word.is_empty() { wanted.to_string() } else { format!("{word} to be {wanted}") };
-        Finding { expected, found: self.shown(ex), name: word }
+        ComparisonFinding { expected, found: self.shown(ex), name: word }
     }
 
-    fn presence(&self, ex: &Ex, wanted: bool) -> Finding {
+    fn presence(&self, ex: &Ex, wanted: bool) -> ComparisonFinding {
         let name = self.name(ex);
         let expected = if wanted { name.one() } else { format!("no {}", name.or_else("answer")) };
-        Finding { expected, found: self.shown(ex), name: name.word }
+        ComparisonFinding { expected, found: self.shown(ex), name: name.word }
     }
 
-    fn compared(&self, call: &Call, wanted: bool) -> Option<Finding> {
+    fn compared(&self, call: &Call, wanted: bool) -> Option<ComparisonFinding> {
         let [left, right] = call.args.as_slice() else { return None };
         if let Some(comparison) = Comparison::of(call.helper.name) {
             return self.bounded(comparison, left, right, wanted);
@@ -324,10 +329,16 @@ impl<'a> Inspection<'a> {
             Some(to) if wanted => self.shown_beside(of, &to),
             _ => self.shown(of),
         };
-        Some(Finding { expected, found, name: name.word })
+        Some(ComparisonFinding { expected, found, name: name.word })
     }
 
-    fn bounded(&self, comparison: &'static Comparison, left: &Ex, right: &Ex, wanted: bool) -> Option<Finding> {
+    fn bounded(
+        &self,
+        comparison: &'static Comparison,
+        left: &Ex,
+        right: &Ex,
+        wanted: bool,
+    ) -> Option<ComparisonFinding> {
         let (mut comparison, mut of, mut bound) = (comparison, left, right);
         if is_literal(left) && !is_literal(right) {
             (comparison, of, bound) = (Comparison::of(comparison.mirrored)?, right, left);
@@ -345,7 +356,7 @@ impl<'a> Inspection<'a> {
         } else {
             format!("{} {}{value}", name.word, comparison.sign)
         };
-        Some(Finding { expected, found, name: name.word })
+        Some(ComparisonFinding { expected, found, name: name.word })
     }
 
     fn name(&self, ex: &Ex) -> Name {
@@ -392,12 +403,12 @@ fn is_literal(ex: &Ex) -> bool {
 }
 
 /// Several findings as one, each part said once.
-fn joined(all: &[Finding], word: &str) -> Finding {
-    let part = |part: fn(&Finding) -> &str, word: &str| {
+fn joined(all: &[ComparisonFinding], word: &str) -> ComparisonFinding {
+    let part = |part: fn(&ComparisonFinding) -> &str, word: &str| {
         let parts: IndexSet<&str> = all.iter().map(part).collect();
         parts.into_iter().collect::<Vec<_>>().join(word)
     };
-    Finding {
+    ComparisonFinding {
         expected: part(|finding| &finding.expected, word),
         found: part(|finding| &finding.found, " and "),
         name: String::new(),
@@ -407,16 +418,16 @@ fn joined(all: &[Finding], word: &str) -> Finding {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Base, Expr, Read, ReadError};
+    use crate::{Expr, ReadError, ScopeBase, ScopeValue};
 
     /// The fields of a map.
     struct Fields(Value);
 
     impl Scope for Fields {
-        fn read(&self, _: Base<'_>, path: &[&str]) -> Result<Read, ReadError> {
+        fn read(&self, _: ScopeBase<'_>, path: &[&str]) -> Result<ScopeValue, ReadError> {
             let Value::Map(map) = &self.0 else { unreachable!("the tests give maps") };
             let missing = || ReadError::Missing { path: path[0].to_owned(), known: Vec::new() };
-            map.get(path[0]).map(|value| Read::new(value.clone(), 1)).ok_or_else(missing)
+            map.get(path[0]).map(|value| ScopeValue::new(value.clone(), 1)).ok_or_else(missing)
         }
     }
 
@@ -467,7 +478,7 @@ mod tests {
             ("cond result.exists (eq result.value \"t\") (empty result.body)", "expected t, found f"),
             ("false", "expected true, found false"),
         ] {
-            let Finding { expected, found, .. } = Expr::from(expression).against(&fields());
+            let ComparisonFinding { expected, found, .. } = Expr::from(expression).against(&fields());
             assert_eq!(format!("expected {expected}, found {found}"), told, "{expression}");
         }
     }

@@ -7,14 +7,14 @@ use std::ops::Range;
 
 use super::helpers::{self, INDEX, LIST, MAYBE, SLICE};
 use super::limits::MAX_DEPTH;
-use super::problem::Problem;
+use super::problem::TemplateProblem;
 use super::term::{Applied, Level, OPERATORS, Style, Term, TermKind};
 use super::token::{Token, TokenKind, tokenize_infix};
 use super::value::Value;
 
 /// Why a text is no expression.
 pub(super) struct Refusal {
-    pub problem: Problem,
+    pub problem: TemplateProblem,
     /// The intended term, if it can be inferred.
     pub meant: Option<Term>,
 }
@@ -42,7 +42,7 @@ const FOREIGN: [(&str, &str); 6] =
 /// Functions that other languages write between their arguments.
 const VERBS: [&str; 4] = ["contains", "matches", "starts_with", "ends_with"];
 
-type Reading = Result<Term, Problem>;
+type Reading = Result<Term, TemplateProblem>;
 
 struct Reader<'a> {
     source: &'a str,
@@ -50,14 +50,14 @@ struct Reader<'a> {
     at: usize,
     depth: usize,
     /// The first thing that was understood, and is written otherwise here.
-    slip: Option<Problem>,
+    slip: Option<TemplateProblem>,
 }
 
-fn syntax(range: Range<usize>, message: impl Into<String>) -> Problem {
-    Problem::error("template-syntax", range, message)
+fn syntax(range: Range<usize>, message: impl Into<String>) -> TemplateProblem {
+    TemplateProblem::error("template-syntax", range, message)
 }
 
-fn too_deep(range: Range<usize>) -> Problem {
+fn too_deep(range: Range<usize>) -> TemplateProblem {
     syntax(range, "nested too deeply")
         .help(format!("an expression has at most {MAX_DEPTH} levels; compute a part of it in a `set` step"))
 }
@@ -105,18 +105,18 @@ impl<'a> Reader<'a> {
 
     // ---- mistakes
 
-    fn slip(&mut self, problem: Problem) {
+    fn slip(&mut self, problem: TemplateProblem) {
         self.slip.get_or_insert(problem);
     }
 
     /// Takes an operator of another language.
     fn foreign(&mut self, instead: &str) -> Range<usize> {
         let message = format!("there is no operator `{}`", self.ahead(0));
-        self.slip(Problem::error("infix-expression", self.here(), message).help(format!("write `{instead}`")));
+        self.slip(TemplateProblem::error("infix-expression", self.here(), message).help(format!("write `{instead}`")));
         self.take()
     }
 
-    fn unexpected(&self) -> Problem {
+    fn unexpected(&self) -> TemplateProblem {
         let problem = syntax(self.here(), format!("unexpected `{}`", self.ahead(0)));
         match self.ahead(0) {
             "" if self.at == 0 => syntax(self.here(), "missing expression"),
@@ -130,7 +130,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn close(&mut self, open: Range<usize>, closing: &str) -> Result<(), Problem> {
+    fn close(&mut self, open: Range<usize>, closing: &str) -> Result<(), TemplateProblem> {
         match self.eat(closing) {
             Some(_) => Ok(()),
             None if self.at < self.tokens.len() => Err(self.unexpected()),
@@ -235,9 +235,8 @@ impl<'a> Reader<'a> {
                 let sign = if (self.ahead(0) == "defined") == negated.is_none() { "!=" } else { "==" };
                 let test = at.start..self.here().end;
                 let message = format!("there is no test `{}`", &self.source[test.clone()]);
-                return Err(
-                    Problem::error("infix-expression", test, message).help(format!("write `{tested} {sign} null`"))
-                );
+                return Err(TemplateProblem::error("infix-expression", test, message)
+                    .help(format!("write `{tested} {sign} null`")));
             }
             match self.eat("empty") {
                 Some(at) => self.call(start, "empty", at, Style::Function, vec![left])?,
@@ -261,7 +260,7 @@ impl<'a> Reader<'a> {
     }
 
     /// `separator=","` behind another argument.
-    fn no_named_argument(&self) -> Result<(), Problem> {
+    fn no_named_argument(&self) -> Result<(), TemplateProblem> {
         let is_further =
             |token: &Token| matches!(token.kind, TokenKind::Name(_)) || &self.source[token.range.clone()] == ",";
         match &self.tokens[..self.at] {
@@ -456,7 +455,7 @@ impl<'a> Reader<'a> {
     fn prefix(&mut self, name: &str, at: Range<usize>) -> Reading {
         let name = self.known(name, &at);
         let message = format!("the prefix form of `{name}` does not work here");
-        self.slip(Problem::error("infix-expression", at.clone(), message).help("write calls as `f(a, b)`"));
+        self.slip(TemplateProblem::error("infix-expression", at.clone(), message).help("write calls as `f(a, b)`"));
         let most = helpers::find(name).map_or(usize::MAX, |helper| helper.max);
         let mut args = Vec::new();
         while args.len() < most && self.is_at_operand() {
@@ -468,7 +467,7 @@ impl<'a> Reader<'a> {
     /// Our name for a function of another language.
     fn known<'n>(&mut self, name: &'n str, at: &Range<usize>) -> &'n str {
         let Some(ours) = helpers::alias(name) else { return name };
-        let problem = Problem::error("unknown-helper", at.clone(), format!("there is no function `{name}`"));
+        let problem = TemplateProblem::error("unknown-helper", at.clone(), format!("there is no function `{name}`"));
         self.slip(if ours == LIST {
             problem.help("write `[a, b]`")
         } else {
@@ -478,7 +477,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Parses comma-separated items between the next bracket and `closing`.
-    fn items(&mut self, closing: &str) -> Result<Vec<Term>, Problem> {
+    fn items(&mut self, closing: &str) -> Result<Vec<Term>, TemplateProblem> {
         let open = self.take();
         let mut items = Vec::new();
         while self.ahead(0) != closing && self.at < self.tokens.len() {

@@ -30,7 +30,7 @@ const TAKE_PATHS: [&str; 16] = [
 
 /// All that a value can be.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Possible {
+pub enum PossibleValues {
     Number { may_be_negative: bool },
     Texts(Vec<String>),
 }
@@ -38,7 +38,7 @@ pub enum Possible {
 /// One way for an expression to get its value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum ValueSource {
-    Known(Possible),
+    Known(PossibleValues),
     /// A name that the runbook declares.
     Path(Vec<String>),
 }
@@ -46,7 +46,7 @@ pub(crate) enum ValueSource {
 /// All ways for an expression to get its value; `None` if one of them may give any text.
 pub(crate) fn sources(ex: &Ex) -> Option<Vec<ValueSource>> {
     let source = match &ex.kind {
-        ExKind::Literal(value) => ValueSource::Known(Possible::Texts(vec![value.to_text()?])),
+        ExKind::Literal(value) => ValueSource::Known(PossibleValues::Texts(vec![value.to_text()?])),
         ExKind::Path(PathEx { base: PathBase::Frame(0), segments })
             if ["index", "outputs", "params", "vars"].contains(&segments.first()?.as_str()) =>
         {
@@ -59,7 +59,7 @@ pub(crate) fn sources(ex: &Ex) -> Option<Vec<ValueSource>> {
         }
         ExKind::Call(call) => {
             let (_, may_be_negative) = *NUMBERS.iter().find(|(name, _)| *name == call.helper.name)?;
-            ValueSource::Known(Possible::Number { may_be_negative })
+            ValueSource::Known(PossibleValues::Number { may_be_negative })
         }
     };
     Some(vec![source])
@@ -79,13 +79,13 @@ pub struct InCode {
 
 /// Why a value is not harmless.
 #[derive(Debug)]
-pub enum Danger {
+pub enum ValueDanger {
     AnyText,
     DoubleMinus,
     Listed(String),
 }
 
-impl Danger {
+impl ValueDanger {
     /// The advice for it, if that is not the usual one for the interpreter.
     pub fn help(&self) -> Option<String> {
         match self {
@@ -116,18 +116,20 @@ impl InCode {
     }
 
     /// `None` if the value is harmless. `declared` gives all that a path can lead to.
-    pub fn danger(&self, declared: &dyn Fn(&[&str]) -> Option<Possible>) -> Option<Danger> {
+    pub fn danger(&self, declared: &dyn Fn(&[&str]) -> Option<PossibleValues>) -> Option<ValueDanger> {
         self.sources.iter().find_map(|source| {
             let possible = match source {
                 ValueSource::Known(possible) => Some(possible.clone()),
                 ValueSource::Path(path) => declared(&path.iter().map(String::as_str).collect::<Vec<_>>()),
             };
             match possible {
-                None => Some(Danger::AnyText),
-                Some(Possible::Number { may_be_negative }) => {
-                    (may_be_negative && self.follows_minus).then_some(Danger::DoubleMinus)
+                None => Some(ValueDanger::AnyText),
+                Some(PossibleValues::Number { may_be_negative }) => {
+                    (may_be_negative && self.follows_minus).then_some(ValueDanger::DoubleMinus)
                 }
-                Some(Possible::Texts(all)) => all.into_iter().find(|text| !self.is_plain(text)).map(Danger::Listed),
+                Some(PossibleValues::Texts(all)) => {
+                    all.into_iter().find(|text| !self.is_plain(text)).map(ValueDanger::Listed)
+                }
             }
         })
     }

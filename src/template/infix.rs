@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::ast::{Ex, ExKind};
 use super::helpers::{self, Helper, INDEX, MAYBE};
 use super::parse::{Called, Parser};
-use super::problem::Problem;
+use super::problem::TemplateProblem;
 use super::reference::{RefBase, Reference};
 use super::term::{Applied, Style, Term, TermKind, usage};
 use super::value::Value;
@@ -20,7 +20,7 @@ impl Parser<'_> {
             TermKind::Call(call) if matches!(call.name.as_str(), INDEX | MAYBE) => self.access(call, range, lenient),
             TermKind::Call(call) => self.applied(call, range),
             TermKind::Lambda(..) => self.fail(
-                Problem::error("helper-arguments", range, "`=>` does not work here")
+                TemplateProblem::error("helper-arguments", range, "`=>` does not work here")
                     .help("write `list.all(x => …)`; so do `any`, `map`, `filter` and `find`"),
             ),
         }
@@ -91,8 +91,8 @@ impl Parser<'_> {
         }
     }
 
-    pub(super) fn no_function(&self, name: &str, at: Range<usize>) -> Problem {
-        let unknown = |at| Problem::error("unknown-helper", at, format!("there is no function `{name}`"));
+    pub(super) fn no_function(&self, name: &str, at: Range<usize>) -> TemplateProblem {
+        let unknown = |at| TemplateProblem::error("unknown-helper", at, format!("there is no function `{name}`"));
         match (helpers::find_loop(name), helpers::near(name)) {
             (Some(_), _) if self.is_handlebars => unknown(at).help("compute the value in a `set` step"),
             (Some(helper), _) => needs_lambda(helper, at),
@@ -105,8 +105,8 @@ impl Parser<'_> {
     }
 }
 
-fn needs_lambda(helper: &Helper, at: Range<usize>) -> Problem {
-    Problem::error("helper-arguments", at, format!("`{}` needs a list and `x => …`", helper.name))
+fn needs_lambda(helper: &Helper, at: Range<usize>) -> TemplateProblem {
+    TemplateProblem::error("helper-arguments", at, format!("`{}` needs a list and `x => …`", helper.name))
         .help(format!("write `{}`", usage(helper)))
 }
 

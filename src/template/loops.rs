@@ -3,14 +3,14 @@
 use super::ast::Call;
 use super::error::EvalError;
 use super::eval::Evaluator;
-use super::helpers::{Lazy, Loop};
+use super::helpers::{LazyHelper, LoopHelper};
 use super::value::Value;
 
 /// The steps that it takes to begin with an item.
 const ITEM: usize = 2;
 
 impl Evaluator<'_> {
-    pub(super) fn each(&mut self, kind: Loop, call: &Call) -> Result<Value, EvalError> {
+    pub(super) fn each(&mut self, kind: LoopHelper, call: &Call) -> Result<Value, EvalError> {
         let list = match self.eval(&call.args[0], false)? {
             Value::List(list) => list,
             unknown @ Value::Unknown(_) => return Ok(unknown),
@@ -20,17 +20,17 @@ impl Evaluator<'_> {
         let secrets = self.secrets_used;
         let mut answers = list.iter().map(|item| {
             self.enter(item.clone());
-            let answer = if kind == Loop::Map { self.eval(&call.args[1], false) } else { self.boolean(call, 1) };
+            let answer = if kind == LoopHelper::Map { self.eval(&call.args[1], false) } else { self.boolean(call, 1) };
             self.leave();
             let answer = answer?;
             self.spend(ITEM + answer.weight(), &call.args[1].range).map(|()| answer)
         });
         let chosen = match kind {
-            Loop::All => return Lazy::And.fold(answers),
-            Loop::Any => return Lazy::Or.fold(answers),
-            Loop::Map => return answers.collect(),
-            Loop::Filter => filter(&list, &answers.collect::<Result<Vec<_>, _>>()?),
-            Loop::Find => find(&list, &mut answers)?,
+            LoopHelper::All => return LazyHelper::And.fold(answers),
+            LoopHelper::Any => return LazyHelper::Or.fold(answers),
+            LoopHelper::Map => return answers.collect(),
+            LoopHelper::Filter => filter(&list, &answers.collect::<Result<Vec<_>, _>>()?),
+            LoopHelper::Find => find(&list, &mut answers)?,
         };
         // which items are left tells of the secret that chose them
         Ok(if self.secrets_used > secrets { self.conceal(chosen) } else { chosen })

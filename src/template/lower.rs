@@ -10,7 +10,7 @@ use super::ast::{Block, BlockKind, Node};
 use super::context::Escape;
 use super::parse::Parser;
 use super::paths::{Frame, Meaning};
-use super::problem::Problem;
+use super::problem::TemplateProblem;
 use super::reference::Reference;
 use super::scan::{Tag, TagKind, scan, word};
 use super::token::{Token, TokenKind, tokenize};
@@ -18,7 +18,7 @@ use super::token::{Token, TokenKind, tokenize};
 /// A text as a tree, with what it reads and what is wrong with it.
 pub(super) struct Lowered {
     pub nodes: Vec<Node>,
-    pub problems: Vec<Problem>,
+    pub problems: Vec<TemplateProblem>,
     pub references: Vec<Reference>,
 }
 
@@ -136,9 +136,9 @@ fn check_alone(parser: &mut Parser<'_>, tag: &Tag) {
 }
 
 /// Handlebars refused the text for a reason that we have no words for.
-fn unreadable(tags: &[Tag], at: usize) -> Problem {
+fn unreadable(tags: &[Tag], at: usize) -> TemplateProblem {
     let range = tags.iter().find(|t| t.range.contains(&at) || t.range.start >= at).or(tags.last());
-    Problem::error("template-syntax", range.map_or(at..at, |t| t.range.clone()), "invalid template")
+    TemplateProblem::error("template-syntax", range.map_or(at..at, |t| t.range.clone()), "invalid template")
         .help("write `{{value}}`; write `\\{{` for two literal braces")
 }
 
@@ -248,7 +248,7 @@ impl Lowering<'_, '_> {
         let [TemplateElement::HelperBlock(helper)] = inverse.elements.as_slice() else { return None };
         let Some((_, kind)) = BlockKind::ALL.into_iter().find(|(n, _)| *n == name) else {
             self.parser.problems.push(
-                Problem::error("unknown-block", tag.range, format!("there is no block `#{name}`"))
+                TemplateProblem::error("unknown-block", tag.range, format!("there is no block `#{name}`"))
                     .help("write `{{else if …}}` or `{{else}}`"),
             );
             return None;
@@ -269,8 +269,12 @@ impl Lowering<'_, '_> {
         let Some(names) = tail.strip_prefix('|').and_then(|t| t.strip_suffix('|')) else { return (words, Vec::new()) };
         if !kind.opens_frame() {
             self.parser.problems.push(
-                Problem::error("template-syntax", at + 1..words.end, format!("`#{}` takes no `as |…|`", kind.name()))
-                    .help("only `#each` and `#with` can have it"),
+                TemplateProblem::error(
+                    "template-syntax",
+                    at + 1..words.end,
+                    format!("`#{}` takes no `as |…|`", kind.name()),
+                )
+                .help("only `#each` and `#with` can have it"),
             );
         }
         (words.start..at, names.split_whitespace().map(str::to_owned).collect())

@@ -6,7 +6,7 @@ use super::ast::{Call, Ex, ExKind, PathBase, PathEx};
 use super::grammar::{self, KEYWORDS, Refusal};
 use super::helpers::{self, Helper, LIST};
 use super::paths::{Frame, Meaning};
-use super::problem::Problem;
+use super::problem::TemplateProblem;
 use super::reference::{RefBase, Reference};
 use super::term::{Term, usage};
 use super::token::{Token, TokenKind, tokenize};
@@ -19,7 +19,7 @@ pub(super) struct Parser<'a> {
     /// The text is a template file, which has only the prefix form.
     pub is_handlebars: bool,
     pub frames: Vec<Frame>,
-    pub problems: Vec<Problem>,
+    pub problems: Vec<TemplateProblem>,
     pub references: Vec<Reference>,
 }
 
@@ -36,13 +36,13 @@ pub(super) struct Called {
 /// One way to read an expression, and what it gives.
 struct Attempt {
     ex: Option<Ex>,
-    problems: Vec<Problem>,
+    problems: Vec<TemplateProblem>,
     references: Vec<Reference>,
 }
 
 impl Attempt {
     fn is_valid(&self) -> bool {
-        !self.problems.iter().any(Problem::is_error)
+        !self.problems.iter().any(TemplateProblem::is_error)
     }
 }
 
@@ -52,7 +52,7 @@ impl<'a> Parser<'a> {
         Self { source, is_handlebars: false, frames: vec![root], problems: Vec::new(), references: Vec::new() }
     }
 
-    pub(super) fn fail(&mut self, problem: Problem) -> Option<Ex> {
+    pub(super) fn fail(&mut self, problem: TemplateProblem) -> Option<Ex> {
         self.problems.push(problem);
         None
     }
@@ -134,7 +134,7 @@ impl<'a> Parser<'a> {
             None => "compute the value in a `set` step, and insert its output here".to_owned(),
         };
         let message = "a template file is Handlebars, where the function comes first";
-        let problems = vec![Problem::error("infix-expression", meant.range, message).help(help)];
+        let problems = vec![TemplateProblem::error("infix-expression", meant.range, message).help(help)];
         Attempt { ex: None, problems, references: Vec::new() }
     }
 
@@ -165,7 +165,9 @@ impl<'a> Parser<'a> {
             (min, max) => format!("{min} or {max} arguments"),
         };
         let message = format!("`{}` needs {needs}, found {}", helper.name, args.len());
-        self.fail(Problem::error("helper-arguments", at, message).help(format!("write `{}`", self.usage(helper))));
+        self.fail(
+            TemplateProblem::error("helper-arguments", at, message).help(format!("write `{}`", self.usage(helper))),
+        );
         None
     }
 
@@ -197,7 +199,7 @@ impl<'a> Parser<'a> {
         }
         let ExKind::Literal(Value::Str(path)) = &args[1].kind else {
             self.fail(
-                Problem::error("path-not-literal", args[1].range.clone(), "expected a quoted path")
+                TemplateProblem::error("path-not-literal", args[1].range.clone(), "expected a quoted path")
                     .help(format!("write `{}`", self.usage(helper))),
             );
             return;
@@ -223,7 +225,7 @@ impl<'a> Parser<'a> {
             return None;
         }
         helpers::pattern(pattern)
-            .map_err(|why| self.fail(Problem::error("bad-regex", args[1].range.clone(), why.to_string())))
+            .map_err(|why| self.fail(TemplateProblem::error("bad-regex", args[1].range.clone(), why.to_string())))
             .ok()
     }
 
@@ -238,7 +240,7 @@ impl<'a> Parser<'a> {
             };
             let message = format!("missing arguments for the function `{written}`");
             let help = format!("write `{}`{this}", self.usage(helper));
-            return self.fail(Problem::error("helper-arguments", range, message).help(help));
+            return self.fail(TemplateProblem::error("helper-arguments", range, message).help(help));
         }
         let resolved = self.resolve(written).filter(|(base, _)| more.is_empty() || base.has_fields());
         let Some((base, mut segments)) = resolved else {
@@ -248,13 +250,14 @@ impl<'a> Parser<'a> {
                 "join names with dots: `outputs.see.node_id`"
             };
             let message = format!("invalid path `{written}`");
-            return self.fail(Problem::error("template-syntax", range, message).help(help));
+            return self.fail(TemplateProblem::error("template-syntax", range, message).help(help));
         };
         if base == PathBase::Frame(0)
             && let Some(help) = self.instead_of_name(written, &segments[0])
         {
-            return self
-                .fail(Problem::error("unknown-name", range, format!("there is no name `{written}`")).help(help));
+            return self.fail(
+                TemplateProblem::error("unknown-name", range, format!("there is no name `{written}`")).help(help),
+            );
         }
         segments.extend_from_slice(more);
         self.note(base, &segments, &range, lenient);

@@ -6,7 +6,7 @@ use super::ast::{Ex, ExKind};
 use super::helpers;
 use super::limits::MAX_DEPTH;
 use super::parse::{Called, Parser};
-use super::problem::Problem;
+use super::problem::TemplateProblem;
 use super::token::{Token, TokenKind};
 use super::value::Value;
 
@@ -14,7 +14,7 @@ impl Parser<'_> {
     /// A whole expression: `gt a 0`, `a.b`, `(not x)`, `"text"`. `whole` is where it stands.
     pub(super) fn prefix(&mut self, tokens: &[Token], whole: Range<usize>, lenient: bool) -> Option<Ex> {
         if tokens.is_empty() {
-            return self.fail(Problem::error("template-syntax", whole, "missing expression"));
+            return self.fail(TemplateProblem::error("template-syntax", whole, "missing expression"));
         }
         if !self.well_formed(tokens, &whole) {
             return None;
@@ -28,7 +28,8 @@ impl Parser<'_> {
         if let Some(extra) = cursor.peek() {
             let range = extra.range.start..tokens[tokens.len() - 1].range.end;
             return self.fail(
-                Problem::error("template-syntax", range, "unexpected second expression").help(self.how_to_call()),
+                TemplateProblem::error("template-syntax", range, "unexpected second expression")
+                    .help(self.how_to_call()),
             );
         }
         Some(ex)
@@ -40,26 +41,30 @@ impl Parser<'_> {
         for token in tokens {
             match &token.kind {
                 TokenKind::Operator(op) => {
-                    self.fail(Problem::error("infix-expression", token.range.clone(), format!("unexpected `{op}`")));
+                    self.fail(TemplateProblem::error(
+                        "infix-expression",
+                        token.range.clone(),
+                        format!("unexpected `{op}`"),
+                    ));
                     return false;
                 }
                 TokenKind::Open => depth += 1,
                 TokenKind::Close if depth == 0 => {
-                    self.fail(Problem::error("template-syntax", token.range.clone(), "unmatched `)`"));
+                    self.fail(TemplateProblem::error("template-syntax", token.range.clone(), "unmatched `)`"));
                     return false;
                 }
                 TokenKind::Close => depth -= 1,
                 _ => {}
             }
             if depth > MAX_DEPTH {
-                self.fail(Problem::error("template-syntax", token.range.clone(), "nested too deeply"));
+                self.fail(TemplateProblem::error("template-syntax", token.range.clone(), "nested too deeply"));
                 return false;
             }
         }
         if depth > 0 {
             let open =
                 tokens.iter().rev().find(|t| t.kind == TokenKind::Open).map_or(whole.clone(), |t| t.range.clone());
-            self.fail(Problem::error("template-syntax", open, "`(` is not closed"));
+            self.fail(TemplateProblem::error("template-syntax", open, "`(` is not closed"));
             return false;
         }
         true
@@ -69,7 +74,7 @@ impl Parser<'_> {
         let name_token = cursor.next()?;
         let TokenKind::Name(name) = &name_token.kind else {
             return self.fail(
-                Problem::error("template-syntax", name_token.range.clone(), "expected a function")
+                TemplateProblem::error("template-syntax", name_token.range.clone(), "expected a function")
                     .help(self.how_to_call()),
             );
         };
@@ -97,8 +102,12 @@ impl Parser<'_> {
             written.split_once('[').is_some_and(|(name, _)| !name.is_empty() && !name.ends_with(['.', '/']));
         if has_index {
             self.problems.push(
-                Problem::warning("index-in-name", range.clone(), "in the prefix form, `[…]` may be a part of the name")
-                    .help("write `list.0` or `map.[key]`"),
+                TemplateProblem::warning(
+                    "index-in-name",
+                    range.clone(),
+                    "in the prefix form, `[…]` may be a part of the name",
+                )
+                .help("write `list.0` or `map.[key]`"),
             );
         }
         self.path(written, &[], range, lenient)
@@ -128,12 +137,12 @@ impl Parser<'_> {
                 inner
             }
             TokenKind::Pipe => self.fail(
-                Problem::error("template-syntax", range, "unexpected `|`")
+                TemplateProblem::error("template-syntax", range, "unexpected `|`")
                     .help("only `#each` and `#with` have `as |x|`"),
             ),
             // `well_formed` has seen to these.
             TokenKind::Close | TokenKind::Operator(_) | TokenKind::Field(_) => {
-                self.fail(Problem::error("template-syntax", range, "missing expression"))
+                self.fail(TemplateProblem::error("template-syntax", range, "missing expression"))
             }
         }
     }
@@ -143,14 +152,14 @@ impl Parser<'_> {
         let close = cursor.tokens[end].range.end;
         let range = start..close;
         match end - cursor.at {
-            0 => self.fail(Problem::error("template-syntax", range, "empty parentheses")),
+            0 => self.fail(TemplateProblem::error("template-syntax", range, "empty parentheses")),
             1 => self.atom(cursor, lenient),
             _ if cursor.peek().is_some_and(|t| t.kind == TokenKind::Open) => {
                 let inner = self.atom(cursor, lenient);
                 if cursor.at < end {
                     let extra = cursor.tokens[cursor.at].range.start..close - 1;
                     return self.fail(
-                        Problem::error("template-syntax", extra, "unexpected second expression")
+                        TemplateProblem::error("template-syntax", extra, "unexpected second expression")
                             .help(self.how_to_call()),
                     );
                 }

@@ -8,7 +8,7 @@ use refloat_base::diag::{Diagnostic, Severity};
 use refloat_base::span::Span;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Problem {
+pub struct TemplateProblem {
     /// Kebab-case, stable.
     pub code: &'static str,
     /// Error, or a warning (`raw`).
@@ -25,7 +25,7 @@ pub struct Problem {
     pub unless: Option<Box<InCode>>,
 }
 
-impl Problem {
+impl TemplateProblem {
     pub fn error(code: &'static str, range: Range<usize>, message: impl Into<String>) -> Self {
         Self {
             code,

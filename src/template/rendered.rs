@@ -8,7 +8,7 @@ use refloat_base::secret::MASK;
 
 /// A place in a rendered text whose value is not known.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Hole {
+pub struct UnknownSpan {
     pub gap: UnknownReason,
     /// Bytes in the rendered text.
     pub range: Range<usize>,
@@ -17,10 +17,10 @@ pub struct Hole {
 }
 
 #[derive(Clone, Default, PartialEq, Eq)]
-pub struct Rendered {
+pub struct RenderedText {
     /// The text. With holes in it, it is for showing, never for use.
     pub text: String,
-    pub unknown: Vec<Hole>,
+    pub unknown: Vec<UnknownSpan>,
     /// Whether a secret is in the text: then it may go to env, stdin or a file, never to a command line.
     pub secret: bool,
     /// The places of values that are empty by surprise, each with its expression as written.
@@ -29,7 +29,7 @@ pub struct Rendered {
     pub values: Vec<Range<usize>>,
 }
 
-impl Rendered {
+impl RenderedText {
     /// The text in pieces: the author's words and a value, in turn.
     pub fn parts(&self) -> Vec<String> {
         let cuts = self.values.iter().flat_map(|value| [value.start, value.end]).chain([self.text.len()]);
@@ -162,22 +162,22 @@ fn shortens(before: &str, after: &str) -> bool {
     }
 }
 
-impl std::fmt::Debug for Rendered {
+impl std::fmt::Debug for RenderedText {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let text = if self.secret { MASK } else { &self.text };
-        f.debug_struct("Rendered").field("text", &text).field("unknown", &self.unknown).finish_non_exhaustive()
+        f.debug_struct("RenderedText").field("text", &text).field("unknown", &self.unknown).finish_non_exhaustive()
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Rendered;
+    use super::RenderedText;
 
     /// Whether a text is refused in which each `@` is the same empty value, as is the variable `EMPTY`.
     fn is_short(text: &str) -> bool {
         let empty =
             text.match_indices('@').enumerate().map(|(n, (at, _))| (at - n..at - n, "old".to_owned())).collect();
-        let rendered = Rendered { text: text.replace('@', ""), empty, ..Rendered::default() };
+        let rendered = RenderedText { text: text.replace('@', ""), empty, ..RenderedText::default() };
         rendered.with_empty_variables(&[("EMPTY".to_owned(), "old".to_owned())]).with_whole_paths().is_err()
     }
 

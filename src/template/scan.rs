@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use super::ast::BlockKind;
 use super::limits::MAX_DEPTH;
-use super::problem::Problem;
+use super::problem::TemplateProblem;
 use refloat_base::nearest::nearest;
 
 /// One `{{ }}`.
@@ -29,7 +29,7 @@ pub(super) enum TagKind {
 }
 
 /// The tags of a text, in order.
-pub(super) fn scan(source: &str, problems: &mut Vec<Problem>) -> Vec<Tag> {
+pub(super) fn scan(source: &str, problems: &mut Vec<TemplateProblem>) -> Vec<Tag> {
     let mut tags = Vec::new();
     let mut at = 0;
     while let Some(found) = source[at..].find("{{") {
@@ -43,7 +43,7 @@ pub(super) fn scan(source: &str, problems: &mut Vec<Problem>) -> Vec<Tag> {
         let Some(tag_end) = end_of(source, start) else {
             let line_end = source[start..].find('\n').map_or(source.len(), |n| start + n);
             problems.push(
-                Problem::error("template-syntax", start..line_end, "`{{` is not closed")
+                TemplateProblem::error("template-syntax", start..line_end, "`{{` is not closed")
                     .help("close it with `}}`; write `\\{{` for two literal braces"),
             );
             break;
@@ -89,7 +89,7 @@ fn end_of(source: &str, start: usize) -> Option<usize> {
     close(2, "}}")
 }
 
-fn classify(source: &str, range: Range<usize>, problems: &mut Vec<Problem>) -> Option<Tag> {
+fn classify(source: &str, range: Range<usize>, problems: &mut Vec<TemplateProblem>) -> Option<Tag> {
     let mut inner = range.start + 2..range.end.saturating_sub(2).max(range.start + 2);
     let body = |inner: &Range<usize>| &source[inner.clone()];
     if body(&inner).starts_with('~') {
@@ -101,7 +101,7 @@ fn classify(source: &str, range: Range<usize>, problems: &mut Vec<Problem>) -> O
     let tag = |kind, inner| Some(Tag { kind, range: range.clone(), inner });
     let trimmed = body(&inner).trim();
     let mut fail = |message: &str, help: String| {
-        problems.push(Problem::error("template-syntax", range.clone(), message).help(help));
+        problems.push(TemplateProblem::error("template-syntax", range.clone(), message).help(help));
         None
     };
     let written = &source[range.clone()];
@@ -130,7 +130,8 @@ fn classify(source: &str, range: Range<usize>, problems: &mut Vec<Problem>) -> O
                 });
                 // Its closing tag is no second mistake: keep the balance with a kind that fits anything.
                 problems.push(
-                    Problem::error("unknown-block", range.clone(), format!("there is no block `#{name}`")).help(help),
+                    TemplateProblem::error("unknown-block", range.clone(), format!("there is no block `#{name}`"))
+                        .help(help),
                 );
                 return None;
             };
@@ -160,7 +161,7 @@ pub(super) fn word(source: &str, range: Range<usize>) -> (&str, Range<usize>) {
     (&text[start..start + length], range.start + start + length..range.end)
 }
 
-fn balance(source: &str, tags: &[Tag], problems: &mut Vec<Problem>) {
+fn balance(source: &str, tags: &[Tag], problems: &mut Vec<TemplateProblem>) {
     // When a block's name is unknown its closing tag was dropped with it; nothing here can be said for sure.
     if problems.iter().any(|p| p.code == "unknown-block") {
         return;
@@ -171,20 +172,28 @@ fn balance(source: &str, tags: &[Tag], problems: &mut Vec<Problem>) {
             TagKind::Open(_) => {
                 open.push(tag);
                 if open.len() == MAX_DEPTH + 1 {
-                    problems.push(Problem::error("template-syntax", tag.range.clone(), "blocks are nested too deeply"));
+                    problems.push(TemplateProblem::error(
+                        "template-syntax",
+                        tag.range.clone(),
+                        "blocks are nested too deeply",
+                    ));
                 }
             }
             TagKind::Else if open.is_empty() => problems.push(
-                Problem::error("template-syntax", tag.range.clone(), "`{{else}}` without a block")
+                TemplateProblem::error("template-syntax", tag.range.clone(), "`{{else}}` without a block")
                     .help("open one before it: `{{#if …}}`"),
             ),
             TagKind::Close(kind) => match open.pop() {
                 None => problems.push(
-                    Problem::error("template-syntax", tag.range.clone(), format!("no `#{}` is open here", kind.name()))
-                        .help("remove it, or open the block first"),
+                    TemplateProblem::error(
+                        "template-syntax",
+                        tag.range.clone(),
+                        format!("no `#{}` is open here", kind.name()),
+                    )
+                    .help("remove it, or open the block first"),
                 ),
                 Some(opened) if opened.kind != TagKind::Open(kind) => problems.push(
-                    Problem::error("template-syntax", tag.range.clone(), "the wrong block is closed here")
+                    TemplateProblem::error("template-syntax", tag.range.clone(), "the wrong block is closed here")
                         .and(opened.range.clone(), "opened here")
                         .help(format!("close it first: `{}`", closing(opened))),
                 ),
@@ -196,7 +205,7 @@ fn balance(source: &str, tags: &[Tag], problems: &mut Vec<Problem>) {
     for tag in open {
         let shown = &source[tag.range.clone()];
         problems.push(
-            Problem::error("template-syntax", tag.range.clone(), format!("`{shown}` is not closed"))
+            TemplateProblem::error("template-syntax", tag.range.clone(), format!("`{shown}` is not closed"))
                 .help(format!("close it with `{}`", closing(tag))),
         );
     }

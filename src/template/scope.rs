@@ -8,7 +8,7 @@ use refloat_base::nearest::nearest;
 
 /// The base of a path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Base<'a> {
+pub enum ScopeBase<'a> {
     /// The names of the language: `params`, `vars`, `outputs`, `targets`, `host`, ….
     Root,
     /// The fields of one host: `name address groups vars outputs outcomes`.
@@ -17,13 +17,13 @@ pub enum Base<'a> {
 
 /// The result of reading from a [`Scope`].
 #[derive(Clone, Debug)]
-pub struct Read {
+pub struct ScopeValue {
     pub value: Value,
     /// Number of path segments consumed. The evaluator walks the rest itself, through maps, lists and hosts.
     pub used: usize,
 }
 
-impl Read {
+impl ScopeValue {
     /// A value that `used` segments of the path lead to.
     pub fn new(value: impl Into<Value>, used: usize) -> Self {
         Self { value: value.into(), used }
@@ -33,7 +33,7 @@ impl Read {
 /// The names that an expression can read.
 pub trait Scope: Sync {
     /// Finds what (a beginning of) a path leads to. `path` is never empty.
-    fn read(&self, base: Base<'_>, path: &[&str]) -> Result<Read, ReadError>;
+    fn read(&self, base: ScopeBase<'_>, path: &[&str]) -> Result<ScopeValue, ReadError>;
 
     /// The content of a file beside the runbook.
     fn file(&self, _name: &str) -> Option<Arc<[u8]>> {
@@ -46,7 +46,7 @@ pub trait Scope: Sync {
     }
 
     /// Renders again the template behind a name, if the runbook builds a path with it.
-    fn composed(&self, _path: &[String]) -> Option<super::Rendered> {
+    fn composed(&self, _path: &[String]) -> Option<super::RenderedText> {
         None
     }
 

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use super::ast::{BlockKind, Ex, ExKind, Node};
 use super::eval::Evaluator;
 use super::lower::{Lowered, lower};
-use super::problem::Problem;
+use super::problem::TemplateProblem;
 use super::scope::Scope;
 use super::value::Value;
 use refloat_base::memo::Memo;
@@ -14,18 +14,18 @@ static LOWERED: LazyLock<Memo<String, Lowered>> = LazyLock::new(|| Memo::new(102
 
 /// The values for a sketch.
 #[derive(Clone, Copy, Default)]
-pub struct Sketch<'a> {
+pub struct SketchScope<'a> {
     pub scope: Option<&'a dyn Scope>,
     /// The placeholder for the item of a loop.
     pub item: Option<&'a str>,
 }
 
-impl Sketch<'_> {
+impl SketchScope<'_> {
     /// The text with each known value, and a placeholder for each other one and for secrets. Nothing is quoted, so it
     /// must never be executed. A text that is no template stays as it is.
     pub fn of(self, source: &str) -> String {
         let lowered = source.contains("{{").then(|| LOWERED.get(source, || lower(source, false)));
-        match lowered.filter(|lowered| !lowered.problems.iter().any(Problem::is_error)) {
+        match lowered.filter(|lowered| !lowered.problems.iter().any(TemplateProblem::is_error)) {
             Some(lowered) => self.nodes(&lowered.nodes, source),
             None => source.to_owned(),
         }

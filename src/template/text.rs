@@ -5,23 +5,23 @@ use std::marker::PhantomData;
 use std::ops::Range;
 use std::sync::{Arc, LazyLock};
 
-use super::compiled::Compiled;
-use super::context::{Context, InContext, Plain};
+use super::compiled::CompiledText;
+use super::context::{InContext, Plain, TextContext};
 use super::error::EvalError;
 use super::in_code::ValueSource;
-use super::problem::Problem;
+use super::problem::TemplateProblem;
 use super::reference::Reference;
-use super::rendered::Rendered;
+use super::rendered::RenderedText;
 use super::scope::Scope;
 use super::value::Value;
 use refloat_base::memo::Memo;
 use refloat_text::Sp;
 
-static COMPILED: LazyLock<Memo<(String, Context), Compiled>> = LazyLock::new(|| Memo::new(8192));
+static COMPILED: LazyLock<Memo<(String, TextContext), CompiledText>> = LazyLock::new(|| Memo::new(8192));
 
-impl Compiled {
+impl CompiledText {
     /// Compiles a text once for the whole process.
-    pub fn shared(source: &str, context: Context) -> Arc<Self> {
+    pub fn shared(source: &str, context: TextContext) -> Arc<Self> {
         COMPILED.get(&(source.to_owned(), context), || Self::new(source, context))
     }
 }
@@ -30,12 +30,12 @@ impl Compiled {
 pub trait AnyText {
     /// As it is written.
     fn source(&self) -> &Sp<String>;
-    fn problems(&self) -> &[Problem];
+    fn problems(&self) -> &[TemplateProblem];
     fn references(&self) -> &[Reference];
     /// The escaping context; `None` for an expression.
-    fn context(&self) -> Option<Context>;
+    fn context(&self) -> Option<TextContext>;
     /// Its compiled form; `None` for a literal or an expression.
-    fn template(&self) -> Option<&Compiled> {
+    fn template(&self) -> Option<&CompiledText> {
         None
     }
     /// Evaluates against `scope`.
@@ -46,14 +46,14 @@ pub trait AnyText {
 pub struct Text<C = Plain> {
     source: Sp<String>,
     /// `None` for a literal, which is never compiled.
-    compiled: Option<Arc<Compiled>>,
+    compiled: Option<Arc<CompiledText>>,
     context: PhantomData<fn() -> C>,
 }
 
 impl<C: InContext> Text<C> {
     /// Compiles a text; what is wrong with it is in [`Text::problems`].
     pub fn new(source: Sp<String>) -> Self {
-        let compiled = source.value.contains("{{").then(|| Compiled::shared(&source.value, C::CONTEXT));
+        let compiled = source.value.contains("{{").then(|| CompiledText::shared(&source.value, C::CONTEXT));
         Self { source, compiled, context: PhantomData }
     }
 
@@ -62,7 +62,7 @@ impl<C: InContext> Text<C> {
         &self.source
     }
 
-    pub fn problems(&self) -> &[Problem] {
+    pub fn problems(&self) -> &[TemplateProblem] {
         self.compiled.as_ref().map_or(&[], |c| c.problems())
     }
 
@@ -99,15 +99,15 @@ impl<C: InContext> Text<C> {
     }
 
     /// Renders the text, once: inserted values are data and never looked at again.
-    pub fn render(&self, scope: &dyn Scope) -> Result<Rendered, EvalError> {
+    pub fn render(&self, scope: &dyn Scope) -> Result<RenderedText, EvalError> {
         match &self.compiled {
-            None => Ok(Rendered { text: self.source.value.clone(), ..Rendered::default() }),
+            None => Ok(RenderedText { text: self.source.value.clone(), ..RenderedText::default() }),
             Some(compiled) => compiled.render(scope),
         }
     }
 
     /// As [`Text::render`], and also finds the empty values inside of the paths that it inserts.
-    pub fn render_paths(&self, scope: &dyn Scope) -> Result<Rendered, EvalError> {
+    pub fn render_paths(&self, scope: &dyn Scope) -> Result<RenderedText, EvalError> {
         let mut rendered = self.render(scope)?;
         let reads = self.references().iter().filter(|read| read.base == super::RefBase::Root);
         reads.filter_map(|read| scope.composed(&read.path)).for_each(|inner| rendered.inherit(&inner));
@@ -116,7 +116,7 @@ impl<C: InContext> Text<C> {
 
     /// As [`Text::render`]; `None` when the text is one expression and nothing else, and that is null. For places that
     /// can do without a text: a variable of the environment, a header.
-    pub fn render_unless_null(&self, scope: &dyn Scope) -> Result<Option<Rendered>, EvalError> {
+    pub fn render_unless_null(&self, scope: &dyn Scope) -> Result<Option<RenderedText>, EvalError> {
         match self.value(scope) {
             Ok(Value::Null) => Ok(None),
             Ok(_) | Err(_) => self.render(scope).map(Some),
@@ -129,7 +129,7 @@ impl<C: InContext> AnyText for Text<C> {
         &self.source
     }
 
-    fn problems(&self) -> &[Problem] {
+    fn problems(&self) -> &[TemplateProblem] {
         self.problems()
     }
 
@@ -137,17 +137,21 @@ impl<C: InContext> AnyText for Text<C> {
         self.references()
     }
 
-    fn context(&self) -> Option<Context> {
+    fn context(&self) -> Option<TextContext> {
         Some(C::CONTEXT)
     }
 
-    fn template(&self) -> Option<&Compiled> {
+    fn template(&self) -> Option<&CompiledText> {
         self.compiled.as_deref()
     }
 
     fn try_out(&self, scope: &dyn Scope) -> Result<Value, EvalError> {
         // a plain text that is one expression may be wanted as what it is
-        if C::CONTEXT == Context::Plain { self.value(scope) } else { self.render(scope).map(|text| text.text.into()) }
+        if C::CONTEXT == TextContext::Plain {
+            self.value(scope)
+        } else {
+            self.render(scope).map(|text| text.text.into())
+        }
     }
 }
 

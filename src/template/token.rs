@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::problem::Problem;
+use super::problem::TemplateProblem;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Token {
@@ -34,7 +34,7 @@ fn is_symbol(c: char) -> bool {
 }
 
 /// Splits `source[range]` into tokens of the prefix form. Invalid input is reported and skipped.
-pub(super) fn tokenize(source: &str, range: Range<usize>, problems: &mut Vec<Problem>) -> Vec<Token> {
+pub(super) fn tokenize(source: &str, range: Range<usize>, problems: &mut Vec<TemplateProblem>) -> Vec<Token> {
     let mut lexer = Lexer { source, at: range.start, end: range.end, problems };
     let mut tokens = Vec::new();
     while let Some(c) = lexer.peek() {
@@ -60,7 +60,7 @@ pub(super) fn tokenize(source: &str, range: Range<usize>, problems: &mut Vec<Pro
 }
 
 /// The same for the form with operators. `-` and `/` are letters inside a name, and `:` is one outside of brackets.
-pub(super) fn tokenize_infix(source: &str, range: Range<usize>, problems: &mut Vec<Problem>) -> Vec<Token> {
+pub(super) fn tokenize_infix(source: &str, range: Range<usize>, problems: &mut Vec<TemplateProblem>) -> Vec<Token> {
     let mut lexer = Lexer { source, at: range.start, end: range.end, problems };
     let mut tokens: Vec<Token> = Vec::new();
     let mut brackets = 0_usize;
@@ -108,7 +108,7 @@ struct Lexer<'a> {
     source: &'a str,
     at: usize,
     end: usize,
-    problems: &'a mut Vec<Problem>,
+    problems: &'a mut Vec<TemplateProblem>,
 }
 
 impl Lexer<'_> {
@@ -212,7 +212,7 @@ impl Lexer<'_> {
             match self.bump() {
                 None => {
                     self.problems.push(
-                        Problem::error("template-syntax", start..self.end, "missing closing quote")
+                        TemplateProblem::error("template-syntax", start..self.end, "missing closing quote")
                             .help(format!("end it with {quote}")),
                     );
                     return None;
@@ -224,7 +224,7 @@ impl Lexer<'_> {
                     } else {
                         let end = self.at.max(at + 1);
                         self.problems.push(
-                            Problem::error("template-syntax", at..end, "unknown escape")
+                            TemplateProblem::error("template-syntax", at..end, "unknown escape")
                                 .help("write `\\\\` for a backslash"),
                         );
                     }

@@ -27,7 +27,7 @@ pub enum Value {
     List(Arc<Vec<Value>>),
     /// A map in its own order.
     Map(Arc<IndexMap<String, Value>>),
-    /// A host: its name in text; its fields are read lazily, by [`Base::Host`](super::Base::Host).
+    /// A host: its name in text; its fields are read lazily, by [`Base::Host`](super::ScopeBase::Host).
     Host(Arc<str>),
     /// The result of `version`, with version ordering.
     Version(Arc<Version>),

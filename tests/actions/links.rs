@@ -12,7 +12,7 @@ use refloat::base::digest::Digest;
 use refloat::base::ids::{RunId, UnitKey};
 use refloat::base::permit::Permit;
 use refloat::base::span::Sources;
-use refloat::template::{Base, Read, ReadError, Scope};
+use refloat::template::{ReadError, Scope, ScopeBase, ScopeValue};
 use refloat::text;
 use refloat::transport::route::Routes;
 use refloat::transport::ssh::Options;
@@ -140,7 +140,7 @@ fn a_command_that_prints_no_more_is_ended_and_says_so() {
 struct Nothing;
 
 impl Scope for Nothing {
-    fn read(&self, _: Base<'_>, path: &[&str]) -> Result<Read, ReadError> {
+    fn read(&self, _: ScopeBase<'_>, path: &[&str]) -> Result<ScopeValue, ReadError> {
         Err(ReadError::NeedsHost { path: path.join(".") })
     }
 }

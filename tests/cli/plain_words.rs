@@ -1,7 +1,7 @@
 //! Plans, questions and refusals speak of the procedure, and not of its templates and expressions.
 
 use refloat::base::words::clip;
-use refloat::template::Sketch;
+use refloat::template::SketchScope;
 
 use crate::support::terminal::Terminal;
 use crate::support::{Capture as _, TestEnv};
@@ -53,7 +53,7 @@ fn unknown_values_get_names() {
         ("start{{#if params.force}} --force{{/if}}", "start[ --force]"),
         ("docker ps --format '{{.Names}'", "docker ps --format '{{.Names}'"),
     ] {
-        assert_eq!(Sketch::default().of(template), sketch);
+        assert_eq!(SketchScope::default().of(template), sketch);
     }
 }
 

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use refloat::project::{self, Survey};
 use refloat::report::{TerminalStyle, diagnosis_text};
-use refloat::template::{Base, Read, ReadError, Scope, Value};
+use refloat::template::{ReadError, Scope, ScopeBase, ScopeValue, Value};
 use refloat::view::{CommandLine, DiagnosisView, Recommendation};
 use serde_json::{Map, Value as Json, json};
 
@@ -30,8 +30,8 @@ fn path(page: &str) -> PathBuf {
 struct Names(Json);
 
 impl Scope for Names {
-    fn read(&self, _: Base<'_>, path: &[&str]) -> Result<Read, ReadError> {
-        Ok(Read::new(Value::from_json(&self.0[path[0]]), 1))
+    fn read(&self, _: ScopeBase<'_>, path: &[&str]) -> Result<ScopeValue, ReadError> {
+        Ok(ScopeValue::new(Value::from_json(&self.0[path[0]]), 1))
     }
 }
 

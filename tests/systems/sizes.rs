@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use refloat::base::diag::Diagnostics;
 use refloat::base::span::Sources;
-use refloat::template::{Compiled, Context, Expr, Problem};
+use refloat::template::{CompiledText, Expr, TemplateProblem, TextContext};
 use refloat::text::{self, Node, Tree};
 
 fn root() -> &'static Path {
@@ -54,10 +54,10 @@ fn texts() -> Vec<(String, String)> {
 
 /// The length of the longest expression in a text, which may be one itself.
 fn longest_expression(text: &str) -> usize {
-    if !Expr::from(text).problems().iter().any(Problem::is_error) {
+    if !Expr::from(text).problems().iter().any(TemplateProblem::is_error) {
         return text.trim().chars().count();
     }
-    let places = Compiled::new(text, Context::Plain).expressions();
+    let places = CompiledText::new(text, TextContext::Plain).expressions();
     places.into_iter().map(|place| text[place].chars().count()).max().unwrap_or(0)
 }
 

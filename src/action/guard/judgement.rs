@@ -9,7 +9,7 @@ use crate::check::ObservedChanges;
 use refloat_base::diag::Diagnostic;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::unmet::unmet;
-use refloat_template::Finding;
+use refloat_template::ComparisonFinding;
 
 /// Whether a guard holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -46,7 +46,7 @@ impl ObservationText {
     }
 
     /// `is_probed`: its names are those of a host's answer, which people know.
-    pub(super) fn against(finding: Finding, because: &str, is_probed: bool) -> Self {
+    pub(super) fn against(finding: ComparisonFinding, because: &str, is_probed: bool) -> Self {
         let short = match finding.value() {
             _ if finding.is_involved() => Some(String::new()),
             None if is_probed && finding.has_several() => None,

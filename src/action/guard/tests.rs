@@ -8,7 +8,7 @@ use crate::fleet::{Fleet, NoLink};
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::span::Sources;
 use refloat_inventory::Selector;
-use refloat_template::{Base, EvalError, Read, ReadError, Scope, Value};
+use refloat_template::{EvalError, ReadError, Scope, ScopeBase, ScopeValue, Value};
 use refloat_text as text;
 use refloat_transport::Link;
 use refloat_transport::silences::{Patience, Silences};
@@ -19,12 +19,12 @@ struct Hosts;
 struct Eyes<'a>(Option<&'a str>);
 
 impl Scope for Eyes<'_> {
-    fn read(&self, _: Base<'_>, path: &[&str]) -> Result<Read, ReadError> {
+    fn read(&self, _: ScopeBase<'_>, path: &[&str]) -> Result<ScopeValue, ReadError> {
         match (path, self.0) {
-            (["vars", "n", ..], Some("late")) => Ok(Read::new(Value::unknown("start"), 2)),
+            (["vars", "n", ..], Some("late")) => Ok(ScopeValue::new(Value::unknown("start"), 2)),
             (["vars", "n", ..], Some(host)) => {
                 let digits: String = host.chars().filter(char::is_ascii_digit).collect();
-                Ok(Read::new(Value::Int(digits.parse().expect("a number")), 2))
+                Ok(ScopeValue::new(Value::Int(digits.parse().expect("a number")), 2))
             }
             _ => Err(ReadError::NeedsHost { path: path.join(".") }),
         }

@@ -17,7 +17,7 @@ use refloat_base::digest::Digest;
 use refloat_base::patience::stretch;
 use refloat_base::span::Span;
 use refloat_inspect::host::{Asker, HostAnswer, HostQuestion, HttpQuestion, NoAnswer, RequestOptions};
-use refloat_template::{Base, Read, ReadError, Scope, Value};
+use refloat_template::{ReadError, Scope, ScopeBase, ScopeValue, Value};
 use refloat_text as text;
 use refloat_transport::memory::{Memory, Reader};
 use refloat_transport::{Command, Link, LinkError};
@@ -73,8 +73,8 @@ impl Texts {
 }
 
 impl Scope for Texts {
-    fn read(&self, _base: Base<'_>, _path: &[&str]) -> Result<Read, ReadError> {
-        Ok(Read::new(self.0.clone(), 1))
+    fn read(&self, _base: ScopeBase<'_>, _path: &[&str]) -> Result<ScopeValue, ReadError> {
+        Ok(ScopeValue::new(self.0.clone(), 1))
     }
 }
 

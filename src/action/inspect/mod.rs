@@ -21,7 +21,7 @@ use refloat_inspect::refusal::{Hazard, ListedReason};
 use refloat_inspect::shape::RecordShape;
 use refloat_inspect::system::{AnySystem, SystemNames};
 use refloat_inventory::Selector;
-use refloat_template::{AnyText, Data, EvalError, Scope, UnknownReason, Value};
+use refloat_template::{AnyText, DataTemplate, EvalError, Scope, UnknownReason, Value};
 use refloat_text::{self as text, OneOrMany, Sp, Tree};
 
 /// Read the servers of a built-in system, and get its advice.
@@ -62,7 +62,7 @@ pub struct InspectStep {
     pub way: Option<String>,
     pub risks: bool,
     pub copies: bool,
-    pub params: IndexMap<String, Data>,
+    pub params: IndexMap<String, DataTemplate>,
     pub pick: Vec<Sp<String>>,
     pub each: Option<Sp<String>>,
 }
@@ -115,7 +115,7 @@ impl InspectStep {
         fields.pick.0.retain(|name| is_known("target", name, &names.targets.keys().collect::<Vec<_>>(), diags));
         fields.params.retain(|name, _| is_known("param", name, &names.params, diags));
         let mut params = before.map(|before| before.params.clone()).unwrap_or_default();
-        params.extend(fields.params.into_iter().map(|(name, value)| (name.value, Data::from_tree(&value))));
+        params.extend(fields.params.into_iter().map(|(name, value)| (name.value, DataTemplate::from_tree(&value))));
         let servers = match (fields.servers, before) {
             (None, Some(before)) => before.servers.clone(),
             (hosts, _) => {
@@ -180,7 +180,7 @@ impl ControllerAction for InspectStep {
 pub struct InspectionShare {
     pub of: Arc<InspectStep>,
     /// The map of its outputs.
-    pub own: Data,
+    pub own: DataTemplate,
 }
 
 impl ControllerAction for InspectionShare {

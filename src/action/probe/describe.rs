@@ -2,7 +2,7 @@
 
 use crate::{clip, written};
 use refloat_base::secret::MASK;
-use refloat_template::{AnyText, EvalError, Rendered, Scope};
+use refloat_template::{AnyText, EvalError, RenderedText, Scope};
 
 use super::model::{CommandProbe, Probe, ProbeKind};
 
@@ -34,7 +34,7 @@ impl Probe {
 
     /// The request, rendered in a host's scope with secrets masked; `None` if it cannot be rendered.
     pub fn request(&self, scope: &dyn Scope) -> Option<String> {
-        let said = |what: &str, rendered: Result<Rendered, EvalError>| {
+        let said = |what: &str, rendered: Result<RenderedText, EvalError>| {
             let rendered = rendered.ok()?;
             let text = if rendered.secret { MASK.to_owned() } else { clip(&rendered.text) };
             Some(format!("{what} {text}"))

@@ -9,7 +9,7 @@ use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::nearest::nearest;
 use refloat_base::span::Span;
 use refloat_http::is_url;
-use refloat_template::{AnyText, EvalError, Plain, Rendered, Scope, Text, Url, percent};
+use refloat_template::{AnyText, EvalError, Plain, RenderedText, Scope, Text, Url, percent};
 use refloat_text::{self as text, Node, OneOrMany, Sp, Tree};
 
 use super::api::{ApiProduct, PRODUCTS};
@@ -167,13 +167,13 @@ impl RequestTemplate {
     }
 
     /// Renders the target for display, with a query that people can read.
-    pub(crate) fn shown(&self, scope: &dyn Scope) -> Result<Rendered, EvalError> {
+    pub(crate) fn shown(&self, scope: &dyn Scope) -> Result<RenderedText, EvalError> {
         let (rendered, query) = (self.place.render(scope)?, self.query(scope)?);
         let secret = rendered.secret || query.iter().any(|(_, value)| value.secret);
         let pairs: Vec<String> = query.iter().map(|(name, value)| format!("{name}={}", value.text)).collect();
         let place = with_query(&rendered.text, &pairs);
         let text = self.product.map_or_else(|| place.clone(), |product| product.words(&place));
-        Ok(Rendered { text, secret, ..rendered })
+        Ok(RenderedText { text, secret, ..rendered })
     }
 
     pub(crate) fn to(&self, scope: &dyn Scope) -> Result<RequestDestination, EvalError> {
@@ -184,9 +184,9 @@ impl RequestTemplate {
     pub(crate) fn target(
         &self,
         scope: &dyn Scope,
-        text: &dyn Fn(Rendered) -> Result<String, EvalError>,
+        text: &dyn Fn(RenderedText) -> Result<String, EvalError>,
     ) -> Result<RequestDestination, EvalError> {
-        let text = |rendered: Rendered| {
+        let text = |rendered: RenderedText| {
             if rendered.secret {
                 return Err(invalid("a URL is shown and logged, so it cannot have a secret; send it in `headers`"));
             }
@@ -203,7 +203,7 @@ impl RequestTemplate {
     }
 
     /// Renders the query, and omits values that are null.
-    fn query(&self, scope: &dyn Scope) -> Result<Vec<(&str, Rendered)>, EvalError> {
+    fn query(&self, scope: &dyn Scope) -> Result<Vec<(&str, RenderedText)>, EvalError> {
         let mut query = Vec::new();
         for (name, text) in &self.query {
             query.extend(text.render_unless_null(scope)?.map(|value| (name.as_str(), value)));

@@ -19,7 +19,7 @@ use refloat_event::{EventKind, GateAnswer, NoteCode, QuestionKind};
 use refloat_journal::RunLog;
 use refloat_plan::HostValues;
 use refloat_runbook::{ANSWER, Approvers, Gate, GateInput, Step, as_typed};
-use refloat_template::{EvalError, Rendered, Value};
+use refloat_template::{EvalError, RenderedText, Value};
 use refloat_view::{BlastRadius, QuestionParts};
 
 use super::cancel::CancelSignal;
@@ -400,8 +400,9 @@ impl Gates<'_> {
     ) -> Result<OperatorQuestion, EvalError> {
         let view = HostValues::new(&at.scope, None, None);
         let render = |text: &refloat_template::Text| text.render(&view);
-        let known =
-            |text: Rendered| refloat_action::known(if holes == PlaceholderPolicy::No { text } else { text.sketched() });
+        let known = |text: RenderedText| {
+            refloat_action::known(if holes == PlaceholderPolicy::No { text } else { text.sketched() })
+        };
         let own = render(&gate.message)?.told();
         let pieces = if holes == PlaceholderPolicy::No { own.parts() } else { Vec::new() };
         let mut message = known(own)?;

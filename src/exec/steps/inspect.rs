@@ -18,7 +18,7 @@ use refloat_inspect::system::{InspectionContext, InspectionInput, InspectionOutp
 use refloat_inventory::Group;
 use refloat_plan::HostValues;
 use refloat_runbook::Step;
-use refloat_template::{Base, EvalError, Scope as _, Value};
+use refloat_template::{EvalError, Scope as _, ScopeBase, Value};
 use refloat_transport::LinkError;
 
 /// The largest group whose other hosts may be servers that were left out.
@@ -50,7 +50,7 @@ impl InspectionArguments {
     /// Takes the runbook's params and vars whose names the product knows. `subject` is the host of the step.
     pub(crate) fn of(at: &WalkPosition, inspect: &InspectStep, subject: Option<&str>) -> Result<Self, EvalError> {
         let read = |host: Option<&str>, path: [&str; 2]| {
-            HostValues::new(&at.scope, host, None).read(Base::Root, &path).map(|read| read.value).map_err(invalid)
+            HostValues::new(&at.scope, host, None).read(ScopeBase::Root, &path).map(|read| read.value).map_err(invalid)
         };
         let (book, mut params) = (at.scope.book(), Map::new());
         for name in &inspect.names.params {

@@ -9,7 +9,7 @@ use refloat_base::secret::Redactor;
 use refloat_exec::StepHook;
 use refloat_plan::{HostValues, RunScope};
 use refloat_runbook::{Runbook, Step, StepBody};
-use refloat_template::{Base, Scope as _, Value};
+use refloat_template::{Scope as _, ScopeBase, Value};
 
 /// The outputs as far as they are known before the setup has run.
 pub(super) fn foreseen(setup: &Runbook) -> Value {
@@ -55,7 +55,7 @@ impl StepHook for Taker {
 
 fn of_step(step: &Step, scope: &RunScope) -> Value {
     let read = |host: Option<&str>| {
-        let read = HostValues::new(scope, host, None).read(Base::Root, &["outputs", &step.id]);
+        let read = HostValues::new(scope, host, None).read(ScopeBase::Root, &["outputs", &step.id]);
         read.map_or(Value::Null, |read| read.value)
     };
     let hosts = step.hosts.as_ref().and_then(|hosts| scope.resolve(hosts).ok()).unwrap_or_default();

@@ -10,7 +10,7 @@ use crate::spec::{Isolation, LabSpec};
 use refloat_base::diag::Diagnostics;
 use refloat_base::nearest::suggest;
 use refloat_base::span::Sources;
-use refloat_template::{AnyText, Data, Expr, Value};
+use refloat_template::{AnyText, DataTemplate, Expr, Value};
 use refloat_text::{self as text, Sp};
 
 /// Paths that a host takes from this machine, or recreates at each boot.
@@ -29,7 +29,7 @@ pub(super) fn check(kit: &Kit, sources: &Sources, diags: &Diagnostics) {
     // in the order of a start, so that nothing reads a value before it is made
     let (fields, names) = (&kit.fields, checker.texts.names(None));
     for tree in fields.vars.values() {
-        Data::as_written(tree).texts(&mut |text| drop(names.check(text, sources, diags)));
+        DataTemplate::as_written(tree).texts(&mut |text| drop(names.check(text, sources, diags)));
     }
     kit.commands().filter(|command| !command.on_hosts).for_each(|command| checker.command(command));
     fields.files.iter().for_each(|(path, file)| checker.file(path, file));

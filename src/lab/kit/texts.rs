@@ -7,7 +7,7 @@ use crate::error::LabError;
 use crate::names::Names;
 use crate::spec::{HostSpec, Isolation, LabSpec};
 use crate::stored::{Stored, exposed};
-use refloat_template::{Data, EvalError, Expr, InContext, Text, Value};
+use refloat_template::{DataTemplate, EvalError, Expr, InContext, Text, Value};
 use refloat_text::Sp;
 
 /// The texts of a kit in one lab.
@@ -110,7 +110,7 @@ impl LabSpec {
         let texts = KitTexts::new(self, mode);
         let names = texts.names(None);
         let var = |(name, tree): (&String, _)| {
-            let value = Data::as_written(tree).known(&names).map_err(|error| texts.wrong(&error, None))?;
+            let value = DataTemplate::as_written(tree).known(&names).map_err(|error| texts.wrong(&error, None))?;
             Ok((name.clone(), value.to_json()))
         };
         self.kit.fields.vars.iter().filter(|_| mode != Isolation::Loopback).map(var).collect()

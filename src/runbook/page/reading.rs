@@ -6,7 +6,7 @@ use regex::Regex;
 
 use super::outline::has_word;
 use refloat_base::diag::Severity;
-use refloat_template::{Call, Compiled, Context, ShellScript};
+use refloat_template::{CompiledText, ShellCall, ShellScript, TextContext};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Effect {
@@ -88,7 +88,7 @@ pub(super) fn effect(template: &str) -> Effect {
     let script = ShellScript::of_template(template);
     let effects: Vec<Effect> = script.all_calls().iter().map(|call| of_call(call, &code)).collect();
     let is_valid = || {
-        let compiled = Compiled::shared(template, Context::Shell);
+        let compiled = CompiledText::shared(template, TextContext::Shell);
         compiled.problems().iter().all(|problem| problem.severity != Severity::Error)
             && script.bash_syntax(&|_| true).is_empty()
             && script.leftovers().is_empty()
@@ -108,7 +108,7 @@ fn prints_nothing(line: &str) -> bool {
     line.is_empty() || line.split_once("=$(").is_some_and(|(name, rest)| !name.contains(' ') && rest.ends_with(')'))
 }
 
-fn of_call(call: &Call, code: &str) -> Effect {
+fn of_call(call: &ShellCall, code: &str) -> Effect {
     let is_no_file = |target: &String| {
         target == "/dev/null"
             || is_among("1 2", target)

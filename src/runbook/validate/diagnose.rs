@@ -6,7 +6,7 @@ use crate::params::ValueType;
 use refloat_base::diag::Diagnostics;
 use refloat_base::nearest::suggest;
 use refloat_base::span::{Sources, Span};
-use refloat_template::{AnyText, Data, RefBase};
+use refloat_template::{AnyText, DataTemplate, RefBase};
 use refloat_text::Node;
 
 use super::texts::Texts;
@@ -100,7 +100,7 @@ fn each_text(proposal: &Proposal, visit: &mut dyn FnMut(&dyn AnyText)) {
         written(expression);
     }
     for tree in proposal.params.values() {
-        Data::as_written(tree).texts(&mut |text| written(text));
+        DataTemplate::as_written(tree).texts(&mut |text| written(text));
     }
     for text in std::iter::once(&proposal.does).chain(&proposal.loses).chain(&proposal.left_out) {
         written(text);

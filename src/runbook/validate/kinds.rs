@@ -10,7 +10,9 @@ use crate::gate::{ANSWER, GateInput};
 use crate::model::{Step, StepBody};
 use crate::params::ValueType;
 use refloat_action::probe::{ParseFormat, Probe, ProbeKind as Probed};
-use refloat_template::{AnyText, Base, EvalError, EvalErrorKind, Read, ReadError, Scope, TypeMismatch, Value};
+use refloat_template::{
+    AnyText, EvalError, EvalErrorKind, ReadError, Scope, ScopeBase, ScopeValue, TypeMismatch, Value,
+};
 
 use super::names::{Known, NameScope};
 
@@ -195,10 +197,10 @@ struct Samples<'a> {
 }
 
 impl Samples<'_> {
-    fn read_at(&self, path: &[&str], shift: usize) -> Read {
-        let unknown = || Read::new(Value::unknown("it is known"), shift + path.len());
+    fn read_at(&self, path: &[&str], shift: usize) -> ScopeValue {
+        let unknown = || ScopeValue::new(Value::unknown("it is known"), shift + path.len());
         let sample = |sort: Option<Sort>, used: usize| match sort {
-            Some(sort) => Read::new(sort.sample(self.which), shift + used),
+            Some(sort) => ScopeValue::new(sort.sample(self.which), shift + used),
             None => unknown(),
         };
         match path {
@@ -214,11 +216,11 @@ impl Samples<'_> {
                 let outputs = &self.known.kinds.0;
                 sample(outputs.get(&((*step).to_owned(), (*name).to_owned())).copied(), 3)
             }
-            ["targets", _, "one", ..] => Read::new(Value::host(SOME_HOST), shift + 3),
+            ["targets", _, "one", ..] => ScopeValue::new(Value::host(SOME_HOST), shift + 3),
             ["targets", _, ..] if self.which == Which::Some => {
-                Read::new(Value::from(vec![Value::host(SOME_HOST)]), shift + 2)
+                ScopeValue::new(Value::from(vec![Value::host(SOME_HOST)]), shift + 2)
             }
-            ["targets", _, ..] => Read::new(Value::from(Vec::new()), shift + 2),
+            ["targets", _, ..] => ScopeValue::new(Value::from(Vec::new()), shift + 2),
             ["result", name, ..] => sample(self.place.sorts.get(name).copied(), 2),
             ["index", ..] => sample(Some(Sort::Int), 1),
             _ => unknown(),
@@ -227,11 +229,11 @@ impl Samples<'_> {
 }
 
 impl Scope for Samples<'_> {
-    fn read(&self, base: Base<'_>, path: &[&str]) -> Result<Read, ReadError> {
+    fn read(&self, base: ScopeBase<'_>, path: &[&str]) -> Result<ScopeValue, ReadError> {
         let of_root = matches!(path.first(), Some(&("name" | "address" | "groups")));
         Ok(match base {
-            Base::Root if of_root => Read::new(Value::unknown("it is known"), path.len()),
-            Base::Root | Base::Host(_) => self.read_at(path, 0),
+            ScopeBase::Root if of_root => ScopeValue::new(Value::unknown("it is known"), path.len()),
+            ScopeBase::Root | ScopeBase::Host(_) => self.read_at(path, 0),
         })
     }
 }

@@ -9,7 +9,9 @@ use regex::{Captures, Regex};
 use crate::{Runbook, Step, StepBody, UseStep, ValueType};
 use refloat_base::diag::Diagnostic;
 use refloat_base::span::Span;
-use refloat_template::{AnyText, Compiled, Context, Data, Insertion, InsertionKind, RefBase, Reference};
+use refloat_template::{
+    AnyText, CompiledText, DataTemplate, Insertion, InsertionKind, RefBase, Reference, TextContext,
+};
 
 /// The values of a runbook that hold the text of a label. What a host answers is none of them.
 #[derive(Clone, Debug, Default)]
@@ -95,7 +97,7 @@ impl Foreign {
         }
     }
 
-    fn is_in_data(&self, data: &Data) -> bool {
+    fn is_in_data(&self, data: &DataTemplate) -> bool {
         let mut is_foreign = false;
         data.texts(&mut |text| is_foreign |= self.is_in(text));
         is_foreign
@@ -121,7 +123,7 @@ impl Foreign {
     }
 
     /// The errors of a template.
-    pub(super) fn misuses(&self, template: &Compiled, locate: impl Fn(Range<usize>) -> Span) -> Vec<Diagnostic> {
+    pub(super) fn misuses(&self, template: &CompiledText, locate: impl Fn(Range<usize>) -> Span) -> Vec<Diagnostic> {
         let (source, context, references) = (template.source(), template.context(), template.references());
         if !references.iter().any(|reference| self.is_read_by(reference)) {
             return Vec::new();
@@ -162,7 +164,7 @@ impl Foreign {
             let before = &source[..at.start];
             let kind =
                 if before.matches('"').count() % 2 == 0 { InsertionKind::ShellWord } else { InsertionKind::Other };
-            let (what, help) = sink(kind, before, Context::Shell)?;
+            let (what, help) = sink(kind, before, TextContext::Shell)?;
             let message = format!("`${name}` has the text of an alert's label, and cannot {what}");
             Some(Diagnostic::error("foreign-label", locate(at), message).help(help))
         };
@@ -196,10 +198,10 @@ pub(super) fn sink_of_variable(name: &str) -> Option<Sink> {
 }
 
 /// `before` is the source of the text up to the insertion.
-fn sink(kind: InsertionKind, before: &str, context: Context) -> Option<Sink> {
+fn sink(kind: InsertionKind, before: &str, context: TextContext) -> Option<Sink> {
     static IN_HOST: LazyLock<Regex> = LazyLock::new(|| pattern(r#"://(\{\{[^}]*\}\}|[^\s/?#'"{])*$"#));
     // the value may be all of a word in quotes
-    let opened = before.strip_suffix(['"', '\'']).filter(|_| context == Context::Shell);
+    let opened = before.strip_suffix(['"', '\'']).filter(|_| context == TextContext::Shell);
     match (kind, opened.or((kind == InsertionKind::ShellWord).then_some(before))) {
         (InsertionKind::Raw, _) => Some(RAW),
         (InsertionKind::UrlHost, _) => Some(HOST),

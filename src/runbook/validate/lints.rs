@@ -11,7 +11,7 @@ use refloat_action::probe::{Probe, ProbeKind};
 use refloat_action::{Action, RerunEffect};
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Sources;
-use refloat_template::{AnyText, Compiled, Context, Expr, ShellScript};
+use refloat_template::{AnyText, CompiledText, Expr, ShellScript, TextContext};
 use refloat_text as text;
 
 /// Checks all steps. `part`: whether another runbook uses this one, and asks for a confirmation itself.
@@ -81,14 +81,14 @@ impl Lints<'_> {
     }
 
     fn shell(&self, text: &dyn AnyText, allows_pipes: bool) {
-        if text.context() != Some(Context::Shell) || text.source().span.is_nowhere() {
+        if text.context() != Some(TextContext::Shell) || text.source().span.is_nowhere() {
             return;
         }
         let source = text.source();
         let whole = &self.sources.get(source.span.source).text;
         // of a text with values it was said before
         if !source.value.contains("{{") {
-            let compiled = Compiled::shared(&source.value, Context::Shell);
+            let compiled = CompiledText::shared(&source.value, TextContext::Shell);
             for open in compiled.problems().iter().filter(|problem| problem.code == "shell-syntax") {
                 self.diags.push(open.locate(|range| text::place(whole, source.span, &source.value, range)));
             }

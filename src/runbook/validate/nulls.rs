@@ -8,7 +8,7 @@ use refloat_action::guard::Guard;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Sources;
 use refloat_inventory::Selector;
-use refloat_template::{AnyText, Context, RefBase, Reference};
+use refloat_template::{AnyText, RefBase, Reference, TextContext};
 use refloat_text as text;
 
 /// Looks at all texts of all steps.
@@ -152,7 +152,7 @@ impl Nulls<'_> {
         // a value by itself may be left out, or is kept as it is, where no shell reads it
         let trimmed = source.value.trim();
         let alone = trimmed.starts_with("{{") && trimmed.ends_with("}}") && trimmed.matches("{{").count() == 1;
-        if alone && context == Context::Plain {
+        if alone && context == TextContext::Plain {
             return;
         }
         for reference in text.references().iter().filter(|reference| !reference.allows_null) {

@@ -10,7 +10,7 @@ use refloat_action::{InvokedCommand, InvokedProgram, ScriptFile, ScriptSource, S
 use refloat_base::diag::Diagnostic;
 use refloat_base::words::last_segment;
 use refloat_inventory::Inventory;
-use refloat_template::{Problem, ShellScript, Text, leftovers_of_argument};
+use refloat_template::{ShellScript, TemplateProblem, Text, leftovers_of_argument};
 use refloat_text::{self as text, Sp};
 use refloat_transport::MAX_SCRIPT;
 
@@ -77,14 +77,14 @@ impl Check<'_> {
         }
     }
 
-    fn report(&self, source: &Sp<String>, problems: impl IntoIterator<Item = Problem>) {
+    fn report(&self, source: &Sp<String>, problems: impl IntoIterator<Item = TemplateProblem>) {
         for problem in problems {
             self.diags.push(problem.locate(|range| self.texts.locate(source, range)));
         }
     }
 
     /// Finds bash syntax that the script's shell does not support.
-    fn bash_syntax(&self, script: &ShellScript, shell: Option<&str>) -> Vec<Problem> {
+    fn bash_syntax(&self, script: &ShellScript, shell: Option<&str>) -> Vec<TemplateProblem> {
         if !shell.map_or(self.hosts_have_sh, is_sh) {
             return Vec::new();
         }
@@ -148,7 +148,7 @@ impl Check<'_> {
         for first in self.bash_syntax(&script, shell).into_iter().take(1).chain(leftovers) {
             let line = file.text.bytes().take(first.range.start).filter(|byte| *byte == b'\n').count() + 1;
             let message = format!("{}, line {line}: {}", source.words(), first.message);
-            self.diags.push(Problem { message, ..first }.locate(|_| written.span));
+            self.diags.push(TemplateProblem { message, ..first }.locate(|_| written.span));
         }
     }
 
@@ -164,7 +164,9 @@ impl Check<'_> {
         let message = "a value cannot be inserted into a script";
         self.report(
             text,
-            VALUE.find_iter(text).map(|found| Problem::error("nested-interpreter", found.range(), message).help(help)),
+            VALUE
+                .find_iter(text)
+                .map(|found| TemplateProblem::error("nested-interpreter", found.range(), message).help(help)),
         );
     }
 
@@ -187,11 +189,12 @@ impl Check<'_> {
 }
 
 /// Why the `#!` line of a text cannot be obeyed. `shell` is the key of that name.
-fn shebang(text: &str, shell: Option<&str>) -> Option<Problem> {
+fn shebang(text: &str, shell: Option<&str>) -> Option<TemplateProblem> {
     let shebang = Shebang::of(text)?;
     let start = text.len() - text.trim_start().len();
     let line: Range<usize> = start..start + text[start..].lines().next()?.len();
-    let error = |message: String, help: String| Some(Problem::error("script", line.clone(), message).help(help));
+    let error =
+        |message: String, help: String| Some(TemplateProblem::error("script", line.clone(), message).help(help));
     match (shebang.shell(), shell) {
         (None, _) => error(
             format!("`#!{}` is not supported", shebang.0),

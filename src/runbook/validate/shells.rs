@@ -8,7 +8,7 @@ use refloat_action::{InvokedCommand, InvokedProgram, ScriptSource};
 use refloat_base::span::Span;
 use refloat_base::words::last_segment;
 use refloat_inventory::{HostName, Selector};
-use refloat_template::{Mention, ShellScript, ShellState, StallKind, Text};
+use refloat_template::{NameMention, ShellScript, ShellState, StallKind, Text};
 use refloat_text::Sp;
 
 use super::{Check, TemplateFiles};
@@ -83,8 +83,8 @@ impl Command<'_> {
 /// Something that an earlier shell had, and a command relies on.
 struct Loss<'a> {
     message: String,
-    here: &'a Mention,
-    earlier: (&'a Command<'a>, &'a Mention),
+    here: &'a NameMention,
+    earlier: (&'a Command<'a>, &'a NameMention),
     help: String,
 }
 
@@ -239,7 +239,7 @@ fn quoted(word: &Text) -> String {
 
 /// The variables that a command reads, and that only an earlier one has set or loaded.
 fn variables<'a>(command: &'a Command<'a>, earlier: &'a [Command<'a>]) -> Vec<Loss<'a>> {
-    let lost = |here: &'a Mention| {
+    let lost = |here: &'a NameMention| {
         let name = &here.name;
         let has = |other: &'a Command<'a>| {
             let set = other.state.sets.iter().rfind(|set| set.name == *name);
@@ -275,7 +275,7 @@ fn settings<'a>(command: &'a Command<'a>, earlier: &'a [Command<'a>]) -> Option<
             return None;
         }
         let exported = |other: &'a Command<'a>| {
-            let is_lost = |set: &&Mention| {
+            let is_lost = |set: &&NameMention| {
                 is_read(&set.name) && other.state.passes_on.contains(&set.name) && !command.has(&set.name)
             };
             Some((other, other.state.sets.iter().find(is_lost)?))

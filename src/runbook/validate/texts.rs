@@ -8,7 +8,7 @@ use regex::Regex;
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::span::{SourceId, Sources, Span};
 use refloat_template::{
-    AnyText, Compiled, Context, EvalErrorKind, Expr, Problem, RefBase, Reference, Value, respelled,
+    AnyText, CompiledText, EvalErrorKind, Expr, RefBase, Reference, TemplateProblem, TextContext, Value, respelled,
 };
 use refloat_text::{self as text, MAX_FINDINGS, Sp};
 
@@ -37,7 +37,7 @@ impl<'a> Texts<'a> {
         }
     }
 
-    fn labels(&self, template: &Compiled, locate: impl Fn(Range<usize>) -> Span) {
+    fn labels(&self, template: &CompiledText, locate: impl Fn(Range<usize>) -> Span) {
         for error in self.foreign.misuses(template, locate) {
             self.diags.push(error);
         }
@@ -56,7 +56,7 @@ impl<'a> Texts<'a> {
         if let Some(template) = text.template() {
             self.labels(template, |range| self.locate(source, range));
         }
-        if text.context() == Some(Context::Shell) {
+        if text.context() == Some(TextContext::Shell) {
             for error in self.foreign.misuses_of_variables(text, |range| self.locate(source, range)) {
                 self.diags.push(error);
             }
@@ -65,14 +65,14 @@ impl<'a> Texts<'a> {
         if !self.diags.has_errors_within(source.span) {
             self.try_out(text, known, place);
         }
-        if text.context() == Some(Context::Regex) && text.problems().is_empty() {
+        if text.context() == Some(TextContext::Regex) && text.problems().is_empty() {
             self.regex(source);
         }
-        if text.context() == Some(Context::Url) {
+        if text.context() == Some(TextContext::Url) {
             self.segments(text, known);
         }
         let is_path = source.starts_with('/') && !source.contains('\n');
-        if is_path || matches!(text.context(), Some(Context::Shell | Context::Url | Context::Regex)) {
+        if is_path || matches!(text.context(), Some(TextContext::Shell | TextContext::Url | TextContext::Regex)) {
             self.one_word(text, known);
         }
     }
@@ -194,7 +194,7 @@ impl<'a> Texts<'a> {
     pub(super) fn check_word(&self, text: &dyn AnyText, known: &Known<'_>) {
         self.one_word(text, known);
         for reference in text.references() {
-            if let Err(wrong) = no_secret(reference, Some(Context::Shell), known) {
+            if let Err(wrong) = no_secret(reference, Some(TextContext::Shell), known) {
                 self.diags.push(wrong.at(self.locate(text.source(), reference.range.clone())));
             }
         }
@@ -219,7 +219,7 @@ impl<'a> Texts<'a> {
     pub(super) fn check_compiled(
         &self,
         source: &Sp<String>,
-        compiled: &Compiled,
+        compiled: &CompiledText,
         known: &Known<'_>,
         place: &NameScope,
     ) {
@@ -250,9 +250,9 @@ impl<'a> Texts<'a> {
         }
     }
 
-    pub(super) fn check_file(&self, source: SourceId, context: Context, known: &Known<'_>, place: &NameScope) {
+    pub(super) fn check_file(&self, source: SourceId, context: TextContext, known: &Known<'_>, place: &NameScope) {
         text::allowances(source, &self.sources.get(source).text, self.diags);
-        let compiled = Compiled::of_file(&self.sources.get(source).text, context);
+        let compiled = CompiledText::of_file(&self.sources.get(source).text, context);
         let locate = |range| Span::new(source, range);
         self.all(compiled.problems(), compiled.references(), Some(context), known, place, locate);
         self.jinja(compiled.source(), locate);
@@ -265,9 +265,9 @@ impl<'a> Texts<'a> {
 
     fn all(
         &self,
-        problems: &[Problem],
+        problems: &[TemplateProblem],
         references: &[Reference],
-        context: Option<Context>,
+        context: Option<TextContext>,
         known: &Known<'_>,
         place: &NameScope,
         locate: impl Fn(Range<usize>) -> Span,
@@ -347,9 +347,9 @@ fn same_kind(reference: &Reference, known: &Known<'_>) -> Result<(), Wrong> {
 }
 
 /// A command line is visible to everybody on a host.
-fn no_secret(reference: &Reference, context: Option<Context>, known: &Known<'_>) -> Result<(), Wrong> {
+fn no_secret(reference: &Reference, context: Option<TextContext>, known: &Known<'_>) -> Result<(), Wrong> {
     let [root, name, ..] = reference.path.as_slice() else { return Ok(()) };
-    if context == Some(Context::Shell) && known.kind(root, name) == Some(ValueType::Secret) {
+    if context == Some(TextContext::Shell) && known.kind(root, name) == Some(ValueType::Secret) {
         let message = format!("`{root}.{name}` is a secret, and other users of the host can read command lines");
         return Err(Wrong::new("secret-in-command", message)
             .help(format!("set `env: {{ NAME: \"{{{{{root}.{name}}}}}\" }}`, and write `\"$NAME\"` in the command")));

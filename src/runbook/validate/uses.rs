@@ -2,7 +2,7 @@
 
 use crate::{HOSTS, Runbook, UseStep};
 use refloat_base::nearest::nearest;
-use refloat_template::Data;
+use refloat_template::DataTemplate;
 
 use super::Check;
 use super::names::NameScope;
@@ -87,7 +87,7 @@ impl Check<'_> {
 }
 
 /// Whether the value is known now.
-fn is_literal(data: &Data) -> bool {
+fn is_literal(data: &DataTemplate) -> bool {
     let mut literal = true;
     data.texts(&mut |text| literal &= !text.source().value.contains("{{"));
     literal

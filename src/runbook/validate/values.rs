@@ -3,7 +3,7 @@
 use crate::{ANSWER, Gate, GateInput, Step, StepBody, ValueLimits, ValueType};
 use refloat_action::probe::{ParseFormat, Probe, ProbeKind};
 use refloat_base::nearest::nearest;
-use refloat_template::{EvalError, EvalErrorKind, Expr, Possible, Problem, RefBase, Reference, Value};
+use refloat_template::{EvalError, EvalErrorKind, Expr, PossibleValues, RefBase, Reference, TemplateProblem, Value};
 
 use super::names::{Known, NameScope, Wrong};
 
@@ -84,29 +84,29 @@ fn choices(path: &[&str], literal: &str, known: &Known<'_>, place: &NameScope) -
 }
 
 /// A problem of a text, unless it is about a value in code whose type or `values` make it harmless there.
-pub(super) fn judged(problem: &Problem, known: &Known<'_>) -> Option<Problem> {
+pub(super) fn judged(problem: &TemplateProblem, known: &Known<'_>) -> Option<TemplateProblem> {
     let Some(value) = &problem.unless else { return Some(problem.clone()) };
     let danger = value.danger(&|path| possible(path, known))?;
-    Some(Problem { help: danger.help().or_else(|| problem.help.clone()), ..problem.clone() })
+    Some(TemplateProblem { help: danger.help().or_else(|| problem.help.clone()), ..problem.clone() })
 }
 
 /// All that a path can lead to, if its declaration limits that.
-fn possible(path: &[&str], known: &Known<'_>) -> Option<Possible> {
+fn possible(path: &[&str], known: &Known<'_>) -> Option<PossibleValues> {
     let runbook = known.runbook();
     let of_limits = |limits: &ValueLimits| match (&limits.values, limits.kind.value) {
-        (Some(values), _) => values.iter().map(Value::to_text).collect::<Option<_>>().map(Possible::Texts),
+        (Some(values), _) => values.iter().map(Value::to_text).collect::<Option<_>>().map(PossibleValues::Texts),
         (None, ValueType::Int | ValueType::Float | ValueType::Size) => {
-            Some(Possible::Number { may_be_negative: limits.min.is_none_or(|min| min < 0.0) })
+            Some(PossibleValues::Number { may_be_negative: limits.min.is_none_or(|min| min < 0.0) })
         }
-        (None, ValueType::Bool) => Some(Possible::Texts(vec![true.to_string(), false.to_string()])),
+        (None, ValueType::Bool) => Some(PossibleValues::Texts(vec![true.to_string(), false.to_string()])),
         _ => None,
     };
     let parsed = |parse: Option<&ParseFormat>| {
         matches!(parse, Some(ParseFormat::Int | ParseFormat::Float))
-            .then_some(Possible::Number { may_be_negative: true })
+            .then_some(PossibleValues::Number { may_be_negative: true })
     };
     match path {
-        ["index"] => Some(Possible::Number { may_be_negative: false }),
+        ["index"] => Some(PossibleValues::Number { may_be_negative: false }),
         ["params", name] => of_limits(&runbook.params.get(*name)?.limits),
         ["vars", name] => of_limits(&runbook.vars.get(*name)?.limits),
         ["outputs", step, name] => {

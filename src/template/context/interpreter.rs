@@ -5,23 +5,28 @@
 
 use std::ops::Range;
 
-use super::word::{HOLE, Word};
+use super::word::{HOLE, ShellWord};
 use crate::in_code::{InCode, ValueSource};
-use crate::problem::Problem;
+use crate::problem::TemplateProblem;
 
 /// A value that another interpreter would parse.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Finding {
+pub(crate) struct InterpreterFinding {
     program: String,
     help: &'static str,
 }
 
-impl Finding {
+impl InterpreterFinding {
     /// `before`: the code that leads up to the value. `sources`: all that the value can be, if that is known.
-    pub(crate) fn problem(&self, range: Range<usize>, before: &str, sources: Option<Vec<ValueSource>>) -> Problem {
+    pub(crate) fn problem(
+        &self,
+        range: Range<usize>,
+        before: &str,
+        sources: Option<Vec<ValueSource>>,
+    ) -> TemplateProblem {
         let message = format!("`{}` would run this value as code", self.program);
         let unless = sources.map(|sources| Box::new(InCode::new(&self.program, before, sources)));
-        Problem { unless, ..Problem::error("nested-interpreter", range, message).help(self.help) }
+        TemplateProblem { unless, ..TemplateProblem::error("nested-interpreter", range, message).help(self.help) }
     }
 }
 
@@ -166,14 +171,14 @@ const WRAPPERS: [&str; 20] = [
 ];
 
 /// A command without the variables before it, and whether it only runs another one.
-fn command(words: &[Word]) -> (&[Word], bool) {
+fn command(words: &[ShellWord]) -> (&[ShellWord], bool) {
     let first = words.iter().position(|w| !w.is_assignment()).unwrap_or(words.len());
     let words = &words[first..];
     (words, words.first().is_some_and(|w| WRAPPERS.contains(&w.program())))
 }
 
 /// The values of a command that a known interpreter would run as code. `piped`: the values in what it reads.
-pub(crate) fn lint(words: &[Word], piped: &[usize]) -> Vec<(usize, Finding)> {
+pub(crate) fn lint(words: &[ShellWord], piped: &[usize]) -> Vec<(usize, InterpreterFinding)> {
     let (words, wrapped) = command(words);
     let Some(command) = words.first() else { return Vec::new() };
     let mut found = Vec::new();
@@ -183,14 +188,15 @@ pub(crate) fn lint(words: &[Word], piped: &[usize]) -> Vec<(usize, Finding)> {
             // An option such as `-c` gives it away anywhere; a name alone may be an argument.
             let sure = matches!(interpreter.takes, Takes::Option { .. });
             if sure || i == 0 || wrapped || behind {
-                let finding = Finding { program: shown(interpreter, word.program()), help: interpreter.help };
+                let finding =
+                    InterpreterFinding { program: shown(interpreter, word.program()), help: interpreter.help };
                 found.extend(program_holes(&interpreter.takes, &words[i + 1..]).map(|hole| (hole, finding.clone())));
             }
         }
     }
     // Treat an unknown program as a shell.
     if command.program().contains(HOLE) || command.program().starts_with('$') {
-        let finding = Finding { program: "an unknown program".to_owned(), help: SHELL_HELP };
+        let finding = InterpreterFinding { program: "an unknown program".to_owned(), help: SHELL_HELP };
         found.extend(program_holes(&INTERPRETERS[0].takes, &words[1..]).map(|hole| (hole, finding.clone())));
     }
     bash_conditions(words, &mut found);
@@ -203,7 +209,7 @@ pub(crate) fn lint(words: &[Word], piped: &[usize]) -> Vec<(usize, Finding)> {
 }
 
 /// Whether a command takes what it reads for its program: `… | sh`, `… | sudo -u postgres psql`.
-pub(crate) fn reads_program(words: &[Word]) -> Option<Finding> {
+pub(crate) fn reads_program(words: &[ShellWord]) -> Option<InterpreterFinding> {
     // of these every other word that is no option names what it works on; of all others, the file with the program
     const CLIENTS: [&str; 8] =
         ["psql", "mysql", "mariadb", "sqlite3", "mongosh", "mongo", "clickhouse-client", "cqlsh"];
@@ -220,7 +226,7 @@ pub(crate) fn reads_program(words: &[Word]) -> Option<Finding> {
             Takes::Option { code, long, .. } => (*code, *long),
             _ => ("", &[][..]),
         };
-        let gives = |w: &Word| {
+        let gives = |w: &ShellWord| {
             let short = w.text.strip_prefix('-').filter(|rest| !rest.starts_with('-'));
             short.is_some_and(|rest| rest.contains(|c| code.contains(c) || client && c == 'f'))
                 || long.iter().any(|l| w.text.starts_with(l))
@@ -230,18 +236,20 @@ pub(crate) fn reads_program(words: &[Word]) -> Option<Finding> {
         if shell && args.iter().any(|w| w.text == "-s")
             || !args.iter().any(gives) && (client || args.iter().all(|w| w.text.starts_with('-')))
         {
-            return Some(Finding { program: word.program().to_owned(), help: interpreter.help });
+            return Some(InterpreterFinding { program: word.program().to_owned(), help: interpreter.help });
         }
     }
     None
 }
 
 /// `[[ x -eq y ]]` evaluates both sides as arithmetic, and so commands in subscripts.
-fn bash_conditions(words: &[Word], found: &mut Vec<(usize, Finding)>) {
+fn bash_conditions(words: &[ShellWord], found: &mut Vec<(usize, InterpreterFinding)>) {
     const ARITHMETIC: [&str; 6] = ["-eq", "-ne", "-lt", "-le", "-gt", "-ge"];
     if words.first().is_some_and(|w| w.text == "[[") && words.iter().any(|w| ARITHMETIC.contains(&w.text.as_str())) {
-        let finding =
-            Finding { program: "[[ -eq ]]".to_owned(), help: "write `[ … -eq … ]`, or compare in `when`" };
+        let finding = InterpreterFinding {
+            program: "[[ -eq ]]".to_owned(),
+            help: "write `[ … -eq … ]`, or compare in `when`",
+        };
         found.extend(words.iter().flat_map(|w| &w.holes).map(|hole| (*hole, finding.clone())));
     }
 }
@@ -263,8 +271,8 @@ fn shown(interpreter: &Interpreter, program: &str) -> String {
 }
 
 /// The values in the program of an interpreter, given the words behind its name.
-fn program_holes<'w>(takes: &Takes, args: &'w [Word]) -> impl Iterator<Item = usize> + use<'w> {
-    let mut code: Vec<&'w Word> = Vec::new();
+fn program_holes<'w>(takes: &Takes, args: &'w [ShellWord]) -> impl Iterator<Item = usize> + use<'w> {
+    let mut code: Vec<&'w ShellWord> = Vec::new();
     let mut at = 0;
     let (letters, long, with_argument, file, parsed) = match takes {
         Takes::Option { code, long, with_argument } => (*code, *long, *with_argument, "", ""),

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::Escape;
 use super::machine::{Machine, Refusal, refused};
-use crate::problem::Problem;
+use crate::problem::TemplateProblem;
 
 /// Lexer state of a JSON text.
 #[derive(Clone, Debug, Default)]
@@ -25,7 +25,7 @@ enum JsonState {
 }
 
 impl Machine for Json {
-    fn text(&mut self, text: &str, _at: usize, problems: &mut Vec<Problem>) {
+    fn text(&mut self, text: &str, _at: usize, problems: &mut Vec<TemplateProblem>) {
         for c in text.chars() {
             if let Some(range) = self.inserted.take()
                 && !(c.is_whitespace() || ",]}:".contains(c))

@@ -4,19 +4,19 @@ use std::ops::Range;
 
 use crate::ast::{BlockKind, Ex, ExKind, Local, Node, PathBase, PathEx};
 use crate::context::Escape;
-use crate::problem::Problem;
+use crate::problem::TemplateProblem;
 
 /// Why no value can stand at a place, and what to write instead.
 pub(super) type Refusal = (&'static str, &'static str);
 
-pub(super) fn refused(range: Range<usize>, (message, help): Refusal) -> Problem {
-    Problem::error("unsafe-place", range, message).help(help)
+pub(super) fn refused(range: Range<usize>, (message, help): Refusal) -> TemplateProblem {
+    TemplateProblem::error("unsafe-place", range, message).help(help)
 }
 
 /// The lexical state of a context.
 pub(super) trait Machine: Clone {
     /// Goes on over text that the author wrote.
-    fn text(&mut self, text: &str, at: usize, problems: &mut Vec<Problem>);
+    fn text(&mut self, text: &str, at: usize, problems: &mut Vec<TemplateProblem>);
 
     /// Chooses the escape for a value at this place.
     fn insert(&mut self, range: &Range<usize>, helper: Option<&'static str>) -> Result<Escape, Refusal>;
@@ -50,7 +50,7 @@ fn asks_for_last(ex: &Ex) -> bool {
     matches!(&ex.kind, ExKind::Path(PathEx { base: PathBase::Local { name: Local::Last, .. }, .. }))
 }
 
-pub(super) fn walk<M: Machine>(machine: &mut M, nodes: &mut [Node], problems: &mut Vec<Problem>) {
+pub(super) fn walk<M: Machine>(machine: &mut M, nodes: &mut [Node], problems: &mut Vec<TemplateProblem>) {
     for node in nodes {
         match node {
             Node::Text { text, at } => machine.text(text, *at, problems),
@@ -79,7 +79,7 @@ pub(super) fn walk<M: Machine>(machine: &mut M, nodes: &mut [Node], problems: &m
                 let again = each && !machine.clone().join(&start);
                 if again || !machine.join(&other) {
                     let elsewhere = if again { start.place() } else { other.place() };
-                    let mut problem = Problem::error(
+                    let mut problem = TemplateProblem::error(
                         "branches-differ",
                         block.range.clone(),
                         format!("the branches of `#{}` end in different places", block.kind.name()),

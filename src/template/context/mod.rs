@@ -26,20 +26,20 @@ pub(super) mod word;
 mod yaml;
 
 use super::ast::{Block, Ex, ExKind, Node};
-use super::problem::Problem;
+use super::problem::TemplateProblem;
 
 pub use escape::percent;
 pub(super) use escape::{Escape, apply};
-pub use shell_calls::{Call, Need};
+pub use shell_calls::{ProgramNeed, ShellCall};
 pub use shell_pasted::leftovers_of_argument;
 pub use shell_script::ShellScript;
 pub use shell_session::{SessionLine, has_known_program, is_command, is_for_another_program, session};
-pub use shell_state::{Mention, ShellState};
-pub use stalls::{Stall, StallKind};
+pub use shell_state::{NameMention, ShellState};
+pub use stalls::{StallKind, StallingCommand};
 
 /// The language of a template, which decides its escaping.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Context {
+pub enum TextContext {
     /// Data or words for people: values are inserted as they are.
     Plain,
     /// POSIX shell.
@@ -54,7 +54,7 @@ pub enum Context {
     Regex,
 }
 
-impl Context {
+impl TextContext {
     /// The context of a file by the ending of its destination (or of its template, less `.hbs`).
     pub fn of_file(path: &str) -> Self {
         let path = path.to_ascii_lowercase();
@@ -70,7 +70,7 @@ impl Context {
 
 /// A context as a type: `Text<Shell>`.
 pub trait InContext: 'static {
-    const CONTEXT: Context;
+    const CONTEXT: TextContext;
 }
 
 macro_rules! markers {
@@ -79,7 +79,7 @@ macro_rules! markers {
         pub struct $name;
 
         impl InContext for $name {
-            const CONTEXT: Context = Context::$name;
+            const CONTEXT: TextContext = TextContext::$name;
         }
     )*};
 }
@@ -87,15 +87,15 @@ macro_rules! markers {
 markers!(Plain, Shell, Json, Yaml, Url, Regex);
 
 /// Chooses an escape for every insertion.
-pub(super) fn settle(context: Context, source: &str, nodes: &mut [Node], problems: &mut Vec<Problem>) {
+pub(super) fn settle(context: TextContext, source: &str, nodes: &mut [Node], problems: &mut Vec<TemplateProblem>) {
     outputs_in_place(context, nodes, problems);
     match context {
-        Context::Plain => no_names_in_a_word(nodes),
-        Context::Shell => shell::settle(nodes, problems),
-        Context::Json => machine::walk(&mut json::Json::default(), nodes, problems),
-        Context::Yaml => machine::walk(&mut yaml::Yaml::default(), nodes, problems),
-        Context::Regex => machine::walk(&mut regex::Regex::default(), nodes, problems),
-        Context::Url => {
+        TextContext::Plain => no_names_in_a_word(nodes),
+        TextContext::Shell => shell::settle(nodes, problems),
+        TextContext::Json => machine::walk(&mut json::Json::default(), nodes, problems),
+        TextContext::Yaml => machine::walk(&mut yaml::Yaml::default(), nodes, problems),
+        TextContext::Regex => machine::walk(&mut regex::Regex::default(), nodes, problems),
+        TextContext::Url => {
             let alone = matches!(nodes, [Node::Insert { .. }]);
             machine::walk(&mut url::Url::new(alone), nodes, problems);
         }
@@ -117,7 +117,7 @@ fn no_names_in_a_word(nodes: &mut [Node]) {
 }
 
 /// `raw` and `words` are about a place, so they must be outermost; `raw` gives its place up.
-fn outputs_in_place(context: Context, nodes: &mut [Node], problems: &mut Vec<Problem>) {
+fn outputs_in_place(context: TextContext, nodes: &mut [Node], problems: &mut Vec<TemplateProblem>) {
     for node in nodes {
         match node {
             Node::Text { .. } => {}
@@ -125,15 +125,15 @@ fn outputs_in_place(context: Context, nodes: &mut [Node], problems: &mut Vec<Pro
                 inner_outputs(ex, true, problems);
                 match ex.helper() {
                     Some("raw") => {
-                        *escape = if context == Context::Shell { Escape::RawShell } else { Escape::Raw };
+                        *escape = if context == TextContext::Shell { Escape::RawShell } else { Escape::Raw };
                         problems.push(
-                            Problem::warning("raw-value", range.clone(), "the value is not escaped")
+                            TemplateProblem::warning("raw-value", range.clone(), "the value is not escaped")
                                 .label("it can change the meaning of the text")
                                 .help("remove `raw`, unless the value is code"),
                         );
                     }
-                    Some("words") if context != Context::Shell => problems.push(
-                        Problem::error(
+                    Some("words") if context != TextContext::Shell => problems.push(
+                        TemplateProblem::error(
                             "words-outside-shell",
                             range.clone(),
                             "`words` can only be used in a shell command",
@@ -156,12 +156,12 @@ fn outputs_in_place(context: Context, nodes: &mut [Node], problems: &mut Vec<Pro
 }
 
 /// Finds `raw` and `words` inside of other helpers.
-pub(super) fn inner_outputs(ex: &Ex, outermost_is_fine: bool, problems: &mut Vec<Problem>) {
+pub(super) fn inner_outputs(ex: &Ex, outermost_is_fine: bool, problems: &mut Vec<TemplateProblem>) {
     let ExKind::Call(call) = &ex.kind else { return };
     if !outermost_is_fine && matches!(call.helper.name, "raw" | "words") {
         let name = call.helper.name;
         problems.push(
-            Problem::error(
+            TemplateProblem::error(
                 "output-helper-inside",
                 ex.range.clone(),
                 format!("`{name}` must be the outermost function"),

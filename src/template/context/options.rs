@@ -1,7 +1,7 @@
 //! Reads the options of a command, as far as a lint needs them, and looks through wrappers such as `sudo`.
 
 use super::shell_script::is_among;
-use super::word::Word;
+use super::word::ShellWord;
 
 /// Programs that run the command behind their options: its name, the options that take a value, and its own operands.
 const WRAPPERS: [(&str, &str, usize); 11] = [
@@ -21,13 +21,13 @@ const WRAPPERS: [(&str, &str, usize); 11] = [
 /// The words behind the name of a program.
 #[derive(Clone, Copy)]
 pub(super) struct Options<'a> {
-    pub words: &'a [Word],
+    pub words: &'a [ShellWord],
     /// The options that take a value, with blanks between them.
     with_value: &'static str,
 }
 
 impl<'a> Options<'a> {
-    pub fn of(words: &'a [Word], with_value: &'static str) -> Self {
+    pub fn of(words: &'a [ShellWord], with_value: &'static str) -> Self {
         Self { words, with_value }
     }
 
@@ -46,7 +46,7 @@ impl<'a> Options<'a> {
     }
 
     /// The words from the first operand on.
-    pub fn rest(self) -> &'a [Word] {
+    pub fn rest(self) -> &'a [ShellWord] {
         let mut at = 0;
         while let Some(option) = self.words.get(at).map(|word| word.text.as_str()).filter(|word| word.starts_with('-'))
         {
@@ -75,7 +75,7 @@ impl<'a> Options<'a> {
 }
 
 /// A command from its real program on, and the words before that.
-pub(super) fn unwrapped(words: &[Word]) -> (&[Word], &[Word]) {
+pub(super) fn unwrapped(words: &[ShellWord]) -> (&[ShellWord], &[ShellWord]) {
     let mut rest = words;
     loop {
         rest = &rest[rest.iter().take_while(|word| word.is_assignment()).count()..];
@@ -91,9 +91,10 @@ pub(super) fn unwrapped(words: &[Word]) -> (&[Word], &[Word]) {
 }
 
 /// The script that a command gives to another shell on this host, as in `sh -c TEXT`.
-pub(super) fn inner_script(command: &[Word]) -> Option<&str> {
+pub(super) fn inner_script(command: &[ShellWord]) -> Option<&str> {
     let (program, words) = command.split_first()?;
-    let is_c = |word: &Word| word.text.starts_with('-') && word.text.ends_with('c') && !word.text.starts_with("--");
+    let is_c =
+        |word: &ShellWord| word.text.starts_with('-') && word.text.ends_with('c') && !word.text.starts_with("--");
     let text = words.get(words.iter().position(is_c)? + 1)?;
     is_among("ash bash dash ksh sh su zsh", program.program()).then_some(&text.text)
 }

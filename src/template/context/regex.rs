@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::Escape;
 use super::machine::{Machine, Refusal};
-use crate::problem::Problem;
+use crate::problem::TemplateProblem;
 
 /// Lexer state of a regular expression.
 #[derive(Clone, Debug, Default)]
@@ -13,7 +13,7 @@ pub(super) struct Regex {
 }
 
 impl Machine for Regex {
-    fn text(&mut self, text: &str, _at: usize, _problems: &mut Vec<Problem>) {
+    fn text(&mut self, text: &str, _at: usize, _problems: &mut Vec<TemplateProblem>) {
         for c in text.chars() {
             self.backslash = c == '\\' && !self.backslash;
         }

@@ -8,12 +8,12 @@ use super::shell_calls::Read;
 use super::shell_script::Simple;
 use super::shell_state::Expansion;
 use super::shell_words::{Command, Delimiter, Heredoc, Piece};
-use super::word::{HOLE, Word, before};
+use super::word::{HOLE, ShellWord, before};
 use crate::ast::Node;
 use crate::context::Escape;
 use crate::in_code::{ValueSource, sources};
 use crate::limits::MAX_DEPTH;
-use crate::problem::Problem;
+use crate::problem::TemplateProblem;
 
 /// A character of the text, or a value.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -31,7 +31,7 @@ struct Hole {
 }
 
 /// Chooses the escape of every insertion of a shell text.
-pub(super) fn settle(nodes: &mut [Node], problems: &mut Vec<Problem>) {
+pub(super) fn settle(nodes: &mut [Node], problems: &mut Vec<TemplateProblem>) {
     let mut items = Vec::new();
     let mut places = Vec::new();
     let mut holes = Vec::new();
@@ -50,8 +50,12 @@ pub(super) fn settle(nodes: &mut [Node], problems: &mut Vec<Problem>) {
             Node::Block(block) => {
                 blocks = true;
                 problems.push(
-                    Problem::error("block-in-shell", block.range.clone(), "blocks are not supported in shell commands")
-                        .help("write `{{b if a else c}}`, a step with `when`, or `script` with a file"),
+                    TemplateProblem::error(
+                        "block-in-shell",
+                        block.range.clone(),
+                        "blocks are not supported in shell commands",
+                    )
+                    .help("write `{{b if a else c}}`, a step with `when`, or `script` with a file"),
                 );
             }
         }
@@ -88,13 +92,13 @@ pub(super) struct Lexer {
     pub(super) at: usize,
     pub(super) depth: usize,
     holes: Vec<Hole>,
-    problems: Vec<Problem>,
+    problems: Vec<TemplateProblem>,
     /// Here-documents whose text begins with the next line.
     heredocs: Vec<Heredoc>,
     /// Something that shells read in different ways: behind it, no place is sure.
     doubt: Option<(Range<usize>, &'static str)>,
     /// Warnings about valid but discouraged constructs.
-    pub(super) habits: Vec<Problem>,
+    pub(super) habits: Vec<TemplateProblem>,
     /// The commands so far, each when it has ended.
     pub(super) simple: Vec<Simple>,
     /// The same with all their words and operators.
@@ -128,7 +132,7 @@ impl Lexer {
 
     fn unclosed(&mut self, from: usize, what: &str) {
         let range = from..from + 1;
-        self.problems.push(Problem::error("shell-syntax", range, format!("{what} is not closed")));
+        self.problems.push(TemplateProblem::error("shell-syntax", range, format!("{what} is not closed")));
     }
 
     /// A value stands here: it gets its escape, or is refused.
@@ -139,7 +143,7 @@ impl Lexer {
         let range = self.holes[hole].range.clone();
         if let Some((place, instead)) = self.doubt.clone() {
             self.problems.push(
-                Problem::error("unsafe-place", range, "shells disagree on how to quote this value")
+                TemplateProblem::error("unsafe-place", range, "shells disagree on how to quote this value")
                     .and(place, "because of this")
                     .help(instead),
             );
@@ -147,7 +151,7 @@ impl Lexer {
         }
         if self.holes[hole].helper == Some("words") && !matches!(escape, Escape::ShellWords) {
             self.problems.push(
-                Problem::error("words-glued", range, "`words` cannot be joined to other text")
+                TemplateProblem::error("words-glued", range, "`words` cannot be joined to other text")
                     .help("put spaces around it, or use `join`"),
             );
             return;
@@ -157,7 +161,8 @@ impl Lexer {
 
     fn refuse(&mut self, hole: usize, message: &str, help: &str) {
         if self.holes[hole].helper != Some("raw") {
-            self.problems.push(Problem::error("unsafe-place", self.holes[hole].range.clone(), message).help(help));
+            self.problems
+                .push(TemplateProblem::error("unsafe-place", self.holes[hole].range.clone(), message).help(help));
         }
     }
 
@@ -335,7 +340,7 @@ impl Lexer {
 
     /// Values inside of what another interpreter will parse.
     fn interpreters(&mut self, command: &Command) {
-        let words: Vec<Word> = command.words();
+        let words: Vec<ShellWord> = command.words();
         self.sudo(&words);
         let piped: Vec<usize> = command.piped().iter().flat_map(|word| word.holes.iter().copied()).collect();
         let seen = [&words, command.piped()].concat();

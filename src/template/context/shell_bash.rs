@@ -9,8 +9,8 @@ use regex::Regex;
 use super::shell::{Item, Lexer};
 use super::shell_script::{End, ShellScript, Simple, is_among};
 use super::shell_words::Command;
-use super::word::Word;
-use crate::problem::Problem;
+use super::word::ShellWord;
+use crate::problem::TemplateProblem;
 
 /// Commands that sh does not have.
 const BUILTINS: &str =
@@ -108,19 +108,20 @@ fn is_arithmetic(text: &str) -> bool {
 }
 
 /// The word of a command that only bash understands, and what to call it.
-fn in_words(command: &Simple) -> Option<(&Word, String)> {
+fn in_words(command: &Simple) -> Option<(&ShellWord, String)> {
     static APPEND: LazyLock<Regex> = LazyLock::new(|| pattern(r"^[A-Za-z_]\w*(\+=|\[[^\]]*\]\+?=)"));
     let (first, arguments) = command.call().split_first()?;
     let name = first.text.as_str();
-    let is_flag = |word: &Word, letters: &str| {
+    let is_flag = |word: &ShellWord, letters: &str| {
         word.text.strip_prefix('-').is_some_and(|flags| flags.contains(|c| letters.contains(c)))
     };
-    let named = |word: &Word| format!("{name} {}", word.text);
+    let named = |word: &ShellWord| format!("{name} {}", word.text);
     let found = match name {
         _ if is_among(BUILTINS, name) => return Some((first, name.to_owned())),
         _ if let Some(append) = APPEND.find(name) => return Some((first, append.as_str().to_owned())),
         "[" | "test" => {
-            let is_operator = |pair: &&[Word]| is_among("== =~", &pair[1].text) && !is_among("= !=", &pair[0].text);
+            let is_operator =
+                |pair: &&[ShellWord]| is_among("== =~", &pair[1].text) && !is_among("= !=", &pair[0].text);
             if let Some(pair) = arguments.windows(2).find(is_operator) {
                 return Some((&pair[1], pair[1].text.clone()));
             }
@@ -143,7 +144,7 @@ fn in_words(command: &Simple) -> Option<(&Word, String)> {
 
 impl ShellScript {
     /// Finds syntax that sh does not support. `is_set` tests for a variable in the step's `env`.
-    pub fn bash_syntax(&self, is_set: &dyn Fn(&str) -> bool) -> Vec<Problem> {
+    pub fn bash_syntax(&self, is_set: &dyn Fn(&str) -> bool) -> Vec<TemplateProblem> {
         // it asks by itself which shell it has
         if self.source.contains("BASH_VERSION") {
             return Vec::new();
@@ -151,7 +152,7 @@ impl ShellScript {
         let problem = |range: Range<usize>, what: &str| {
             let instead = INSTEAD.iter().find(|(written, _)| *written == what);
             let instead = instead.map(|(_, instead)| format!(", or write {instead}")).unwrap_or_default();
-            Problem::error("bash-syntax", range, format!("`{what}` needs bash, but this runs in sh"))
+            TemplateProblem::error("bash-syntax", range, format!("`{what}` needs bash, but this runs in sh"))
                 .help(format!("begin the script with `#!/bin/bash` or set `shell: bash`{instead}"))
         };
         let is_assigned = |name: &str| {
@@ -161,7 +162,7 @@ impl ShellScript {
         let operators = self.bash.iter().filter(|(_, what)| {
             !what.strip_prefix('$').is_some_and(|name| is_among(VARIABLES, name) && is_assigned(name))
         });
-        let mut found: Vec<Problem> = operators.map(|(range, what)| problem(range.clone(), what)).collect();
+        let mut found: Vec<TemplateProblem> = operators.map(|(range, what)| problem(range.clone(), what)).collect();
         let functions: Vec<&str> = self.commands.iter().filter(|c| c.end == End::Open).map(Simple::name).collect();
         // `(set -o pipefail) 2>/dev/null && …` tries it first
         let tries = self.source.contains("(set -o pipefail");
@@ -177,7 +178,9 @@ impl ShellScript {
             {
                 let inner = Self::new(&text.text).bash_syntax(is_set).into_iter().take(1);
                 let range = shell.at..shell.at + shell.text.len();
-                found.extend(inner.map(|inner| Problem { range: range.clone(), ..inner }.help("write `bash -c`")));
+                found.extend(
+                    inner.map(|inner| TemplateProblem { range: range.clone(), ..inner }.help("write `bash -c`")),
+                );
             }
         }
         found.sort_by_key(|problem| problem.range.start);

@@ -2,13 +2,13 @@
 
 use super::shell_script::{ShellScript, is_among};
 use super::shell_words::RESERVED;
-use super::word::Word;
+use super::word::ShellWord;
 
 /// A command as the lexer has read it. Those inside of `$( )` come before the command around them.
 #[derive(Debug)]
 pub(super) struct Read {
     /// With `if`, `then` and their kin.
-    pub words: Vec<Word>,
+    pub words: Vec<ShellWord>,
     /// The files that it redirects to or from.
     pub targets: Vec<String>,
     /// The two characters behind it.
@@ -18,7 +18,7 @@ pub(super) struct Read {
 
 /// One simple command.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Call {
+pub struct ShellCall {
     /// Its program, and those that a wrapper such as `timeout` starts. Empty for a function, or an assignment.
     pub programs: Vec<String>,
     /// Whether a program comes from a variable, or the command changes where the shell finds later ones.
@@ -27,12 +27,12 @@ pub struct Call {
     pub words: Vec<String>,
     /// Those files alone.
     pub redirects: Vec<String>,
-    pub need: Need,
+    pub need: ProgramNeed,
 }
 
 /// How much a script depends on the program of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Need {
+pub enum ProgramNeed {
     /// It has a fallback behind `||`.
     None,
     /// It is in a branch or a function, or behind an `exit 0`.
@@ -52,7 +52,7 @@ const SYNTAX: &str = ": [ [[ ]] } case done esac fi for function select";
 const TESTS: &str = "[ [[ cmp command diff getent grep hash id pgrep pidof test type which";
 
 /// The programs of a command, and whether another one comes from a variable.
-fn programs(words: &[Word]) -> (Vec<String>, bool) {
+fn programs(words: &[ShellWord]) -> (Vec<String>, bool) {
     let (mut names, mut own) = (Vec::new(), 0);
     for word in words.iter().filter(|word| !word.is_assignment() && word.text != "exec").map(|word| word.text.as_str())
     {
@@ -77,7 +77,7 @@ fn programs(words: &[Word]) -> (Vec<String>, bool) {
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each follows another part of the syntax")]
 struct Walk {
-    calls: Vec<Call>,
+    calls: Vec<ShellCall>,
     functions: Vec<String>,
     /// The open branches, loops, braces and parentheses, each with whether the script may skip it.
     open: Vec<bool>,
@@ -97,12 +97,12 @@ struct Walk {
 }
 
 impl Walk {
-    fn lower(&mut self, from: usize, need: Need) {
+    fn lower(&mut self, from: usize, need: ProgramNeed) {
         self.calls[from..].iter_mut().for_each(|call| call.need = call.need.min(need));
     }
 
     fn read(&mut self, read: &Read) {
-        let is_reserved = |word: &&Word| !word.quoted && RESERVED.contains(&word.text.as_str());
+        let is_reserved = |word: &&ShellWord| !word.quoted && RESERVED.contains(&word.text.as_str());
         let (reserved, words) = read.words.split_at(read.words.iter().take_while(is_reserved).count());
         let name = words.iter().find(|word| !word.is_assignment()).map_or("", |word| &word.text);
         if self.is_data && name != "esac" {
@@ -148,28 +148,28 @@ impl Walk {
         self.open.push(is_branch || self.is_defining || self.is_decided);
     }
 
-    fn call(&mut self, read: &Read, words: &[Word], name: &str) {
+    fn call(&mut self, read: &Read, words: &[ShellWord], name: &str) {
         let (programs, is_hidden) = programs(words);
         let sets_path = words.iter().any(|word| word.text.starts_with("PATH="));
         let is_obscure = is_hidden || sets_path || is_among(". alias eval source", name);
         let is_quiet = read.is_nested && read.targets.iter().any(|target| target == "/dev/null");
         let need = match self.open[..] {
-            _ if self.open.contains(&true) || self.is_decided || self.may_be_over || is_quiet => Need::Possible,
-            [] if !self.is_chained => Need::Certain,
-            _ => Need::Usual,
+            _ if self.open.contains(&true) || self.is_decided || self.may_be_over || is_quiet => ProgramNeed::Possible,
+            [] if !self.is_chained => ProgramNeed::Certain,
+            _ => ProgramNeed::Usual,
         };
         if !read.is_nested {
             // the shell ignores a failure inside of an argument
-            self.lower(self.command, if name.is_empty() { need } else { Need::Usual });
+            self.lower(self.command, if name.is_empty() { need } else { ProgramNeed::Usual });
         }
         let words = words.iter().map(|word| word.text.clone()).chain(read.targets.iter().cloned()).collect();
-        self.calls.push(Call { programs, is_obscure, words, redirects: read.targets.clone(), need });
+        self.calls.push(ShellCall { programs, is_obscure, words, redirects: read.targets.clone(), need });
     }
 
     /// Follows the operator behind a command. The lexer reports `&&` and `||` twice, the second time without words.
     fn end(&mut self, read: &Read, is_empty: bool) {
         if read.next == "||" {
-            self.lower(if read.is_nested { self.command } else { self.pipeline }, Need::None);
+            self.lower(if read.is_nested { self.command } else { self.pipeline }, ProgramNeed::None);
         }
         let is_chain = read.next == "||" || read.next == "&&";
         if read.is_nested {
@@ -186,7 +186,7 @@ impl Walk {
 
 impl ShellScript {
     /// Its simple commands, in order.
-    pub fn all_calls(&self) -> &[Call] {
+    pub fn all_calls(&self) -> &[ShellCall] {
         self.all_calls.get_or_init(|| {
             let mut walk = Walk::default();
             self.read.iter().for_each(|read| walk.read(read));

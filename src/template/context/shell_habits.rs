@@ -4,15 +4,15 @@
 use super::shell::Lexer;
 use super::shell_script::ShellScript;
 use super::shell_words::Command;
-use super::word::Word;
-use crate::problem::Problem;
+use super::word::ShellWord;
+use crate::problem::TemplateProblem;
 
 /// Programs that write what they are given: when one of them fails there is nothing to write to either.
 const PLAIN: &[&str] = &["echo", "printf", "yes", "seq", "true", ":"];
 
 impl ShellScript {
     /// Warnings about valid but discouraged constructs.
-    pub fn habits(&self) -> Vec<Problem> {
+    pub fn habits(&self) -> Vec<TemplateProblem> {
         // the patterns of `case` have the same sign
         let pipes = !self.source.contains("pipefail") && !self.source.split_whitespace().any(|word| word == "case");
         self.habits.iter().filter(|habit| pipes || habit.code != "hidden-exit-code").cloned().collect()
@@ -21,13 +21,13 @@ impl ShellScript {
 
 impl Lexer {
     /// `sudo` as a command's name.
-    pub(super) fn sudo(&mut self, words: &[Word]) {
+    pub(super) fn sudo(&mut self, words: &[ShellWord]) {
         let Some(word) = words.iter().find(|word| !word.is_assignment()) else { return };
         if word.quoted || word.program() != "sudo" {
             return;
         }
         self.habits.push(
-            Problem::warning("sudo-in-run", word.at..word.at + word.text.len(), "`sudo` in a command")
+            TemplateProblem::warning("sudo-in-run", word.at..word.at + word.text.len(), "`sudo` in a command")
                 .label("may wait for a password")
                 .help("set `sudo: true` or `sudo: USER` on the step, and remove `sudo` here"),
         );
@@ -43,9 +43,13 @@ impl Lexer {
         }
         let at = self.place();
         self.habits.push(
-            Problem::warning("hidden-exit-code", at..at + 1, format!("the exit code of `{}` is ignored", program.text))
-                .label("a pipe has the exit code of its last command")
-                .help("write its output to a file first, or use `shell: bash` and start with `set -o pipefail`"),
+            TemplateProblem::warning(
+                "hidden-exit-code",
+                at..at + 1,
+                format!("the exit code of `{}` is ignored", program.text),
+            )
+            .label("a pipe has the exit code of its last command")
+            .help("write its output to a file first, or use `shell: bash` and start with `set -o pipefail`"),
         );
     }
 }

@@ -7,7 +7,7 @@ use std::ops::Range;
 use super::shell_script::{ShellScript, is_among};
 use super::shell_session::{SessionLine, is_output, session};
 use crate::placeholder::{Placeholder, Placeholders};
-use crate::problem::Problem;
+use crate::problem::TemplateProblem;
 use refloat_base::words::shorten;
 use refloat_text::pasted::{fence, invisible};
 
@@ -50,11 +50,11 @@ impl Leftover {
 
 impl ShellScript {
     /// The leftovers of copying it from a page.
-    pub fn leftovers(&self) -> Vec<Problem> {
+    pub fn leftovers(&self) -> Vec<TemplateProblem> {
         self.leftovers.get_or_init(|| self.find_leftovers()).clone()
     }
 
-    fn find_leftovers(&self) -> Vec<Problem> {
+    fn find_leftovers(&self) -> Vec<TemplateProblem> {
         let mut all = self.foreign_lines();
         // report nothing else on a line that must be removed
         let gone: Vec<_> = all.iter().map(|found| found.range.clone()).collect();
@@ -78,7 +78,7 @@ impl ShellScript {
     fn program(&self, at: usize) -> &str {
         let begun = self.commands.iter().filter(|command| command.words[0].at <= at);
         let words = begun.max_by_key(|command| command.words[0].at).map_or(&[][..], |command| command.call());
-        words.iter().map(super::word::Word::program).find(|name| !is_among("$ sudo", name)).unwrap_or_default()
+        words.iter().map(super::word::ShellWord::program).find(|name| !is_among("$ sudo", name)).unwrap_or_default()
     }
 
     fn takes_text(&self, at: usize) -> bool {
@@ -189,12 +189,12 @@ impl ShellScript {
 }
 
 /// The same in one argument of a program. No shell reads it, so it may be any text.
-pub fn leftovers_of_argument(word: &str, program: &str) -> Vec<Problem> {
+pub fn leftovers_of_argument(word: &str, program: &str) -> Vec<TemplateProblem> {
     if is_among(TAKE_TEXT, program) || word.contains([' ', '\n']) {
         return Vec::new();
     }
     if word == "$" && program == word {
-        return vec![Problem::warning("pasted-prompt", 0..1, "`$` is a prompt").help("remove it")];
+        return vec![TemplateProblem::warning("pasted-prompt", 0..1, "`$` is a prompt").help("remove it")];
     }
     let odd = word.char_indices().filter_map(|(at, c)| {
         let found = character(&word[..at], c, &word[at + c.len_utf8()..], program)?;
@@ -236,7 +236,7 @@ fn character(before: &str, c: char, after: &str, program: &str) -> Option<Leftov
 }
 
 /// One warning for each kind of leftover in a line, and one for lines of output that follow each other.
-fn problems(source: &str, mut all: Vec<Leftover>) -> Vec<Problem> {
+fn problems(source: &str, mut all: Vec<Leftover>) -> Vec<TemplateProblem> {
     all.sort_by_key(|found| found.range.start);
     all.dedup_by(|later, earlier| later.range.start < earlier.range.end);
     let line_of = |found: &Leftover| source[..found.range.start].rfind('\n').map_or(0, |at| at + 1);
@@ -262,7 +262,7 @@ fn problems(source: &str, mut all: Vec<Leftover>) -> Vec<Problem> {
                 "" => "remove the line".to_owned(),
                 line => format!("{}write `{}`", found.advice, shorten(line, 400)),
             };
-            problems.push(Problem::warning(found.code, found.range.clone(), &found.message).help(help));
+            problems.push(TemplateProblem::warning(found.code, found.range.clone(), &found.message).help(help));
         }
     }
     problems

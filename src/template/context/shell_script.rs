@@ -4,13 +4,13 @@ use std::ops::Range;
 use std::sync::{Arc, LazyLock, OnceLock};
 
 use super::shell::{Item, Lexer, Until};
-use super::shell_calls::{Call, Read};
+use super::shell_calls::{Read, ShellCall};
 use super::shell_state::Expansion;
 use super::shell_words::Command;
-use super::word::Word;
+use super::word::ShellWord;
 use crate::ast::Node;
 use crate::lower::lower;
-use crate::problem::Problem;
+use crate::problem::TemplateProblem;
 use refloat_base::memo::Memo;
 
 static SCRIPTS: LazyLock<Memo<String, ShellScript>> = LazyLock::new(|| Memo::new(256));
@@ -49,7 +49,7 @@ pub(super) enum End {
 #[derive(Debug)]
 pub(super) struct Simple {
     /// Without `if`, `then` and their kin.
-    pub words: Vec<Word>,
+    pub words: Vec<ShellWord>,
     pub end: End,
     /// It follows `if`, `while` or `!`, or is inside `$( )`.
     pub is_asked: bool,
@@ -62,7 +62,7 @@ pub(super) struct Simple {
 
 impl Simple {
     /// Its name and arguments.
-    pub(super) fn call(&self) -> &[Word] {
+    pub(super) fn call(&self) -> &[ShellWord] {
         &self.words[self.words.iter().take_while(|word| word.is_assignment()).count()..]
     }
 
@@ -114,15 +114,15 @@ pub struct ShellScript {
     pub(super) source: String,
     pub(super) commands: Vec<Simple>,
     pub(super) read: Vec<Read>,
-    pub(super) habits: Vec<Problem>,
+    pub(super) habits: Vec<TemplateProblem>,
     pub(super) bash: Vec<(Range<usize>, String)>,
     pub(super) expansions: Vec<Expansion>,
     pub(super) comments: Vec<Range<usize>>,
     pub(super) bare: Vec<usize>,
     pub(super) quotes: Vec<Range<usize>>,
     /// Found on first use.
-    pub(super) leftovers: OnceLock<Vec<Problem>>,
-    pub(super) all_calls: OnceLock<Vec<Call>>,
+    pub(super) leftovers: OnceLock<Vec<TemplateProblem>>,
+    pub(super) all_calls: OnceLock<Vec<ShellCall>>,
 }
 
 impl ShellScript {
@@ -164,7 +164,7 @@ impl ShellScript {
     }
 
     /// The place of a word, up to its first blank.
-    pub(super) fn place(&self, word: &Word) -> Range<usize> {
+    pub(super) fn place(&self, word: &ShellWord) -> Range<usize> {
         let rest = self.source.get(word.at..).unwrap_or_default();
         word.at..word.at + rest.find([' ', '\t', '\n', ';', ')', '|', '&']).unwrap_or(rest.len())
     }
@@ -192,7 +192,7 @@ impl ShellScript {
     }
 
     /// The commands that have become arguments or comments. `folds`: where lines begin that YAML has joined to the last.
-    pub fn joined(&self, folds: &[usize]) -> Vec<Problem> {
+    pub fn joined(&self, folds: &[usize]) -> Vec<TemplateProblem> {
         const HELP: &str = "to keep the lines apart, begin the value with `|`";
         let is_fold = |at: usize| folds.binary_search(&at).is_ok();
         let mut found = Vec::new();
@@ -201,12 +201,14 @@ impl ShellScript {
             let is_code = |at: &usize| self.source.get(*at..).is_some_and(|line| !line.starts_with('#'));
             if let Some(at) = later.by_ref().take_while(|at| comment.contains(at)).find(is_code) {
                 let message = "YAML joins this line to the comment before it";
-                found.push(Problem::error("joined-lines", at..comment.end, message).label("never runs").help(HELP));
+                found.push(
+                    TemplateProblem::error("joined-lines", at..comment.end, message).label("never runs").help(HELP),
+                );
             }
         }
         for command in &self.commands {
             let (name, words) = (command.name(), command.call());
-            let is_command = |word: &&Word| !word.quoted && (word.text == name || is_among(COMMON, &word.text));
+            let is_command = |word: &&ShellWord| !word.quoted && (word.text == name || is_among(COMMON, &word.text));
             let arguments = words.windows(2).take_while(|pair| !is_among(WRAPPERS, pair[0].program()));
             let mut lines = arguments.map(|pair| &pair[1]).filter(|word| is_fold(word.at));
             let Some(word) = lines.find(is_command).filter(|_| name != "for") else { continue };
@@ -214,9 +216,9 @@ impl ShellScript {
             let message =
                 format!("YAML joins this line to the one before it: `{}` is an argument of `{name}`", word.text);
             let problem = if is_among(COMMON, name) || word.text == name {
-                Problem::error("joined-lines", range, message)
+                TemplateProblem::error("joined-lines", range, message)
             } else {
-                Problem::warning("maybe-joined", range, message)
+                TemplateProblem::warning("maybe-joined", range, message)
             };
             found.push(problem.help(HELP));
         }

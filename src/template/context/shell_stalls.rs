@@ -2,8 +2,8 @@
 
 use super::options::{Options, inner_script, unwrapped};
 use super::shell_script::{End, ShellScript, Simple, is_among};
-use super::stalls::{self, OF_CONTAINERS, OF_SSH, Stall, StallKind};
-use super::word::Word;
+use super::stalls::{self, OF_CONTAINERS, OF_SSH, StallKind, StallingCommand};
+use super::word::ShellWord;
 
 /// The deepest chain of commands that start others, as in `ssh web sh -c …`.
 const DEPTH: usize = 4;
@@ -24,9 +24,9 @@ fn stops_reading(command: &Simple) -> bool {
 }
 
 /// The script that a command runs elsewhere: in another shell, in a container, or on another host.
-fn passed_on(command: &[Word]) -> Option<String> {
+fn passed_on(command: &[ShellWord]) -> Option<String> {
     let (program, words) = command.split_first()?;
-    let quoted = |words: &[Word]| {
+    let quoted = |words: &[ShellWord]| {
         words.iter().map(|word| format!("'{}'", word.text.replace('\'', ""))).collect::<Vec<_>>().join(" ")
     };
     match program.program() {
@@ -47,11 +47,11 @@ fn passed_on(command: &[Word]) -> Option<String> {
 
 impl ShellScript {
     /// The commands that cannot do their work unattended.
-    pub fn stalls(&self) -> Vec<Stall> {
+    pub fn stalls(&self) -> Vec<StallingCommand> {
         self.stalls_within(DEPTH)
     }
 
-    fn stalls_within(&self, depth: usize) -> Vec<Stall> {
+    fn stalls_within(&self, depth: usize) -> Vec<StallingCommand> {
         let functions: Vec<&str> =
             self.commands.iter().filter(|command| command.end == End::Open).map(Simple::name).collect();
         let sets_editor = self.source.contains("EDITOR=") || self.source.contains("VISUAL=");
@@ -79,7 +79,7 @@ impl ShellScript {
                         || self.has_group_in_background()
                 }
             };
-            all.extend((!is_excused).then(|| Stall { range: self.place(program), ..stall }));
+            all.extend((!is_excused).then(|| StallingCommand { range: self.place(program), ..stall }));
         }
         all
     }

@@ -5,14 +5,14 @@ use std::ops::Range;
 use super::options::{Options, inner_script, unwrapped};
 use super::shell::{Item, Lexer};
 use super::shell_script::{End, ShellScript, Simple, is_among};
-use super::word::Word;
+use super::word::ShellWord;
 
 /// Lookahead limit for a name or a sum, in characters.
 const REACH: usize = 120;
 
 /// A name at a place in a script.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Mention {
+pub struct NameMention {
     pub name: String,
     pub range: Range<usize>,
 }
@@ -20,7 +20,7 @@ pub struct Mention {
 /// A variable that a script reads.
 #[derive(Debug)]
 pub(super) struct Expansion {
-    variable: Mention,
+    variable: NameMention,
     /// Whether the script allows for it to be unset, as in `${X:-}`.
     has_default: bool,
 }
@@ -28,19 +28,19 @@ pub(super) struct Expansion {
 #[derive(Clone, Debug, Default)]
 pub struct ShellState {
     /// The variables that it sets.
-    pub sets: Vec<Mention>,
+    pub sets: Vec<NameMention>,
     /// The names that it exports, or sets for one command.
     pub passes_on: Vec<String>,
     /// The variables that it reads, and has not set.
-    pub needs: Vec<Mention>,
+    pub needs: Vec<NameMention>,
     /// Its first `.`, `source` or `eval`, which may set any variable.
-    pub loads: Option<Mention>,
+    pub loads: Option<NameMention>,
     /// Its first `cd`.
-    pub enters: Option<Mention>,
+    pub enters: Option<NameMention>,
     /// Its last command, if that only changes the shell: `cd`, `umask`, `source`, or an `export` that no program gets.
-    pub ends_with: Option<Mention>,
+    pub ends_with: Option<NameMention>,
     /// The programs that it calls, as they are written.
-    pub programs: Vec<Mention>,
+    pub programs: Vec<NameMention>,
 }
 
 fn is_letter(c: char) -> bool {
@@ -62,7 +62,7 @@ impl Lexer {
         let next = self.ahead(REACH);
         let (start, places) = (self.place(), &self.places[self.at..]);
         let mut keep = |name: &str, length: usize, has_default: bool| {
-            let variable = Mention { name: name.to_owned(), range: start..places[length - 1] + 1 };
+            let variable = NameMention { name: name.to_owned(), range: start..places[length - 1] + 1 };
             self.expansions.push(Expansion { variable, has_default });
         };
         if let Some((sum, _)) = next.strip_prefix("$((").and_then(|rest| rest.split_once("))")) {
@@ -79,7 +79,7 @@ impl Lexer {
 }
 
 /// The words by which a command sets variables for the rest of its script.
-fn assignments(command: &Simple) -> Vec<&Word> {
+fn assignments(command: &Simple) -> Vec<&ShellWord> {
     let Some((name, words)) = command.call().split_first() else { return command.words.iter().collect() };
     let named = |with_value| Options::of(words, with_value).rest().iter().collect();
     match name.text.as_str() {
@@ -100,7 +100,7 @@ impl ShellScript {
         // each variable with the place from which it has its value
         let (mut known, mut reads) = (Vec::<(&str, usize)>::new(), Vec::new());
         for command in &self.commands {
-            let mention = |word: &Word, name: &str| Mention { name: name.to_owned(), range: self.place(word) };
+            let mention = |word: &ShellWord, name: &str| NameMention { name: name.to_owned(), range: self.place(word) };
             for word in assignments(command) {
                 let Some(name) = name_in(&word.text) else { continue };
                 let is_export = command.name() == "export";
@@ -145,7 +145,7 @@ impl ShellScript {
         };
         state.ends_with = last.filter(changes_shell).map(|last| {
             let program = &last.call()[0];
-            Mention { name: program.text.clone(), range: self.place(program) }
+            NameMention { name: program.text.clone(), range: self.place(program) }
         });
 
         // in a loop or a function, a later line may run first

@@ -2,7 +2,7 @@
 //! lint.
 
 use super::escape::is_harmless;
-use super::word::{HOLE, Word};
+use super::word::{HOLE, ShellWord};
 
 pub(super) enum Piece {
     Char(char),
@@ -74,7 +74,7 @@ enum Expect {
 /// One command while it is read.
 #[derive(Default)]
 pub(super) struct Command {
-    pub(super) words: Vec<Word>,
+    pub(super) words: Vec<ShellWord>,
     /// The files that it redirects to or from.
     pub(super) targets: Vec<String>,
     current: Option<Current>,
@@ -82,7 +82,7 @@ pub(super) struct Command {
     /// Whether a pipe, `<` or a here-document gives it input.
     pub(super) has_input: bool,
     /// The words with values that the commands before it in a pipe print.
-    piped: Vec<Word>,
+    piped: Vec<ShellWord>,
 }
 
 impl Command {
@@ -153,7 +153,7 @@ impl Command {
                 None
             }
             Expect::Word => {
-                self.words.push(Word { text: word.text, holes: word.holes, quoted: word.quoted, at: word.at });
+                self.words.push(ShellWord { text: word.text, holes: word.holes, quoted: word.quoted, at: word.at });
                 None
             }
         };
@@ -169,8 +169,10 @@ impl Command {
         if pipe && prints {
             // the format of `printf` may put anything before a value
             let is_echo = self.words.iter().any(|word| word.program() == "echo");
-            let printed =
-                |word: &Word| Word { text: if is_echo { word.text.clone() } else { String::new() }, ..word.clone() };
+            let printed = |word: &ShellWord| ShellWord {
+                text: if is_echo { word.text.clone() } else { String::new() },
+                ..word.clone()
+            };
             piped.extend(self.words.iter().filter(|word| !word.holes.is_empty()).map(printed));
         } else if !pipe {
             piped.clear();
@@ -180,7 +182,7 @@ impl Command {
         *self = Self { has_input, piped, ..Self::default() };
     }
 
-    pub(super) fn piped(&self) -> &[Word] {
+    pub(super) fn piped(&self) -> &[ShellWord] {
         &self.piped
     }
 
@@ -191,7 +193,7 @@ impl Command {
         reserved.any(|w| conditions.contains(&w.text.as_str()))
     }
 
-    pub(super) fn words(&self) -> Vec<Word> {
+    pub(super) fn words(&self) -> Vec<ShellWord> {
         // Words that only introduce a command.
         self.words.iter().skip_while(|w| !w.quoted && RESERVED.contains(&w.text.as_str())).cloned().collect()
     }

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::options::Options;
 use super::shell_script::is_among;
-use super::word::Word;
+use super::word::ShellWord;
 
 /// The options of kubectl, docker and their kin that take a value.
 pub(super) const OF_CONTAINERS: &str = "-H -c -e -l -n -o -p -s -u -v --cluster --container --context --env --file \
@@ -16,7 +16,7 @@ const OF_REDIS: &str = "-a -h -n -p -s -u --cacert --cert --key --pass --user";
 
 /// A command that cannot do its work unattended.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Stall {
+pub struct StallingCommand {
     pub kind: StallKind,
     /// Its program, and the words that matter: `kubectl edit`.
     pub command: String,
@@ -42,17 +42,17 @@ pub enum StallKind {
 type Found = (StallKind, &'static str, &'static str);
 
 /// Judges a command without its wrappers. The range of the result is empty.
-pub(super) fn judge(command: &[Word]) -> Option<Stall> {
+pub(super) fn judge(command: &[ShellWord]) -> Option<StallingCommand> {
     let (program, words) = command.split_first()?;
     // the script's own arguments may be any options
     let is_open = words.iter().any(|word| is_among("$@ $* --help --version", &word.text));
     let name = program.program();
     let found = || of_containers(name, words).or_else(|| interactive(name, words)).or_else(|| endless(name, words));
     let (kind, cause, instead) = (!is_open).then(found)??;
-    Some(Stall { kind, command: format!("{name} {cause}").trim_end().to_owned(), instead, range: 0..0 })
+    Some(StallingCommand { kind, command: format!("{name} {cause}").trim_end().to_owned(), instead, range: 0..0 })
 }
 
-fn of_containers(program: &str, words: &[Word]) -> Option<Found> {
+fn of_containers(program: &str, words: &[ShellWord]) -> Option<Found> {
     let is_kubectl = is_among("kubectl oc", program);
     if !is_kubectl && !is_among("crictl docker docker-compose nerdctl podman", program) {
         return None;
@@ -89,7 +89,7 @@ fn of_containers(program: &str, words: &[Word]) -> Option<Found> {
     }
 }
 
-fn interactive(program: &str, words: &[Word]) -> Option<Found> {
+fn interactive(program: &str, words: &[ShellWord]) -> Option<Found> {
     const EDIT: &str = "use the step `edit` or `file`";
     let options = |with_value| Options::of(words, with_value);
     let (plain, operands) = (options(""), options("").operands());
@@ -118,7 +118,7 @@ fn interactive(program: &str, words: &[Word]) -> Option<Found> {
             prompt("", "pass the statement with `--eval`")
         }
         "redis-cli" | "valkey-cli" if options(OF_REDIS).operands().is_empty() => {
-            let acts = |word: &Word| word.text.starts_with("--") && !is_among(OF_REDIS, &word.text);
+            let acts = |word: &ShellWord| word.text.starts_with("--") && !is_among(OF_REDIS, &word.text);
             prompt("", "name a command").filter(|_| !words.iter().any(|word| acts(word) && word.text != "--tls"))
         }
         "sqlite3" if words.len() == 1 && !first.is_empty() => prompt("", "pass the statement with `stdin:`"),
@@ -149,7 +149,7 @@ fn interactive(program: &str, words: &[Word]) -> Option<Found> {
     }
 }
 
-fn endless(program: &str, words: &[Word]) -> Option<Found> {
+fn endless(program: &str, words: &[ShellWord]) -> Option<Found> {
     let options = |with_value| Options::of(words, with_value);
     let (plain, operands) = (options(""), options("").operands());
     let numbers = operands.iter().rev().take_while(|word| word.parse::<u32>().is_ok()).count();

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use super::Escape;
 use super::machine::{Machine, Refusal, refused};
-use crate::problem::Problem;
+use crate::problem::TemplateProblem;
 
 /// Lexer state of a URL.
 #[derive(Clone, Debug)]
@@ -65,7 +65,7 @@ impl Url {
 }
 
 impl Machine for Url {
-    fn text(&mut self, text: &str, at: usize, problems: &mut Vec<Problem>) {
+    fn text(&mut self, text: &str, at: usize, problems: &mut Vec<TemplateProblem>) {
         for (i, c) in text.char_indices() {
             self.open = if c == '%' { 2 } else { self.open.saturating_sub(1) };
             if let Err(reason) = self.step(c) {

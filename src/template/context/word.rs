@@ -4,7 +4,7 @@
 pub(crate) const HOLE: char = '\u{f8ff}';
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Word {
+pub(crate) struct ShellWord {
     /// Its text, values as [`HOLE`].
     pub text: String,
     pub holes: Vec<usize>,
@@ -13,7 +13,7 @@ pub(crate) struct Word {
     pub at: usize,
 }
 
-impl Word {
+impl ShellWord {
     /// Whether it sets a variable for the command: `X=1`.
     pub(crate) fn is_assignment(&self) -> bool {
         self.text.split_once('=').is_some_and(|(name, _)| {
@@ -28,8 +28,8 @@ impl Word {
 }
 
 /// The text of a word up to one of its values. A value from another command, or inside `$( )`, may follow anything.
-pub(crate) fn before(words: &[Word], hole: usize) -> &str {
-    let own = |word: &'_ Word| word.holes.iter().position(|own| *own == hole);
+pub(crate) fn before(words: &[ShellWord], hole: usize) -> &str {
+    let own = |word: &'_ ShellWord| word.holes.iter().position(|own| *own == hole);
     let found = words.iter().filter(|word| word.text.matches(HOLE).count() == word.holes.len()).find_map(|word| {
         let (at, _) = word.text.match_indices(HOLE).nth(own(word)?)?;
         Some(&word.text[..at])

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use super::Escape;
 use super::machine::{Machine, Refusal, refused};
-use crate::problem::Problem;
+use crate::problem::TemplateProblem;
 
 /// Lexer state of a YAML text.
 #[derive(Clone, Debug)]
@@ -162,7 +162,7 @@ impl Yaml {
 }
 
 impl Machine for Yaml {
-    fn text(&mut self, text: &str, _at: usize, problems: &mut Vec<Problem>) {
+    fn text(&mut self, text: &str, _at: usize, problems: &mut Vec<TemplateProblem>) {
         for c in text.chars() {
             if let Some(range) = self.inserted.take() {
                 let as_key = c == ':';

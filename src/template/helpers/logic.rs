@@ -4,7 +4,7 @@ use crate::error::EvalError;
 use crate::value::Value;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Lazy {
+pub(crate) enum LazyHelper {
     And,
     Or,
     Not,
@@ -14,12 +14,12 @@ pub(crate) enum Lazy {
     List,
     Index,
     Maybe,
-    Each(Loop),
+    Each(LoopHelper),
 }
 
 /// The way a loop combines the results for its items.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Loop {
+pub(crate) enum LoopHelper {
     All,
     Any,
     Map,
@@ -27,7 +27,7 @@ pub(crate) enum Loop {
     Find,
 }
 
-impl Lazy {
+impl LazyHelper {
     /// `and` stops at the first false, `or` at the first true. Behind something unknown an error is unknown too: what is
     /// unknown may well turn out so that the rest is never asked.
     pub(crate) fn fold(self, truths: impl Iterator<Item = Result<Value, EvalError>>) -> Result<Value, EvalError> {

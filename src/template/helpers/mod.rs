@@ -17,7 +17,7 @@ use super::scope::Scope;
 use super::value::Value;
 use refloat_base::nearest::nearest;
 
-pub(super) use logic::{Lazy, Loop, is_empty};
+pub(super) use logic::{LazyHelper, LoopHelper, is_empty};
 pub use text::{pattern, plain_regex_error};
 
 pub(super) struct Helper {
@@ -32,7 +32,7 @@ pub(super) struct Helper {
 
 impl Helper {
     pub(super) fn is_loop(&self) -> bool {
-        matches!(self.run, Evaluation::Lazy(Lazy::Each(_)))
+        matches!(self.run, Evaluation::Lazy(LazyHelper::Each(_)))
     }
 
     /// Whether the second argument is a path, which must be a literal.
@@ -68,7 +68,7 @@ pub(super) enum Evaluation {
     /// Its arguments first.
     Values(Values),
     /// It decides which of its arguments are evaluated.
-    Lazy(Lazy),
+    Lazy(LazyHelper),
 }
 
 /// A helper's treatment of unknown values.
@@ -151,7 +151,7 @@ const fn kleene(name: &'static str, usage: &'static str, run: Values) -> Helper 
     Helper { name, usage, min: 2, max: 2, run: Evaluation::Values(run), unknown: Unknown::Own }
 }
 
-const fn lazy(name: &'static str, usage: &'static str, min: usize, max: usize, run: Lazy) -> Helper {
+const fn lazy(name: &'static str, usage: &'static str, min: usize, max: usize, run: LazyHelper) -> Helper {
     Helper { name, usage, min, max, run: Evaluation::Lazy(run), unknown: Unknown::Own }
 }
 
@@ -165,12 +165,12 @@ static HELPERS: &[Helper] = &[
     kleene("lt", "a b", |cx, args| compare::ordered(cx, args, Ordering::is_lt)),
     kleene("lte", "a b", |cx, args| compare::ordered(cx, args, Ordering::is_le)),
     helper("version", "text", 1, 1, compare::version),
-    lazy("and", "a b …", 1, ANY, Lazy::And),
-    lazy("or", "a b …", 1, ANY, Lazy::Or),
-    lazy("not", "a", 1, 1, Lazy::Not),
-    lazy("cond", "test a b", 3, 3, Lazy::Cond),
-    lazy("default", "value fallback", 2, 2, Lazy::Default),
-    lazy("empty", "value", 1, 1, Lazy::Empty),
+    lazy("and", "a b …", 1, ANY, LazyHelper::And),
+    lazy("or", "a b …", 1, ANY, LazyHelper::Or),
+    lazy("not", "a", 1, 1, LazyHelper::Not),
+    lazy("cond", "test a b", 3, 3, LazyHelper::Cond),
+    lazy("default", "value fallback", 2, 2, LazyHelper::Default),
+    lazy("empty", "value", 1, 1, LazyHelper::Empty),
     Helper { unknown: Unknown::Replaced, ..helper("known", "value", 1, 1, |_, args| Ok(args[0].known())) },
     helper("concat", "a b …", 1, ANY, text::concat),
     helper("lower", "text", 1, 1, text::lower),
@@ -235,17 +235,17 @@ pub(super) fn find(name: &str) -> Option<&'static Helper> {
     HELPERS.iter().find(|h| h.name == name)
 }
 
-const fn each(name: &'static str, kind: Loop) -> Helper {
-    lazy(name, "list body", 2, 2, Lazy::Each(kind))
+const fn each(name: &'static str, kind: LoopHelper) -> Helper {
+    lazy(name, "list body", 2, 2, LazyHelper::Each(kind))
 }
 
 /// Those that take `x => …`.
 static LOOPS: &[Helper] = &[
-    each("all", Loop::All),
-    each("any", Loop::Any),
-    each("map", Loop::Map),
-    each("filter", Loop::Filter),
-    each("find", Loop::Find),
+    each("all", LoopHelper::All),
+    each("any", LoopHelper::Any),
+    each("map", LoopHelper::Map),
+    each("filter", LoopHelper::Filter),
+    each("find", LoopHelper::Find),
 ];
 
 pub(super) fn find_loop(name: &str) -> Option<&'static Helper> {
@@ -263,9 +263,9 @@ pub(super) const SLICE: &str = "[:]";
 
 /// Those that have only a sign.
 static BRACKETS: &[Helper] = &[
-    lazy(LIST, "a …", 0, ANY, Lazy::List),
-    lazy(INDEX, "value key …", 2, ANY, Lazy::Index),
-    lazy(MAYBE, "value key …", 2, ANY, Lazy::Maybe),
+    lazy(LIST, "a …", 0, ANY, LazyHelper::List),
+    lazy(INDEX, "value key …", 2, ANY, LazyHelper::Index),
+    lazy(MAYBE, "value key …", 2, ANY, LazyHelper::Maybe),
     looks_at_lists(SLICE, "list from to", 3, 3, lists::slice),
 ];
 

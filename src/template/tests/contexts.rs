@@ -1,20 +1,22 @@
 //! Escaping and refusals in each context.
 
-use refloat_template::{Compiled, Context, InContext, Json, Plain, Regex, Shell, Text, Url, Value, Yaml, check_words};
+use refloat_template::{
+    CompiledText, InContext, Json, Plain, Regex, Shell, Text, TextContext, Url, Value, Yaml, check_words,
+};
 
-use super::World;
+use super::TestScope;
 
 const HOSTILE: &str = "x\"; touch /tmp/pwn; $(id)";
 
-fn problems(context: Context, source: &str) -> Vec<String> {
-    let compiled = Compiled::new(source, context);
+fn problems(context: TextContext, source: &str) -> Vec<String> {
+    let compiled = CompiledText::new(source, context);
     for problem in compiled.problems() {
         assert!(source.get(problem.range.clone()).is_some(), "{source}: {problem:?}");
     }
     compiled.problems().iter().map(|p| format!("{} | {}", p.message, p.help.as_deref().unwrap_or_default())).collect()
 }
 
-fn refused(context: Context, cases: &[(&str, &str)]) {
+fn refused(context: TextContext, cases: &[(&str, &str)]) {
     for (source, part) in cases {
         let found = problems(context, source);
         assert!(found.iter().any(|p| p.contains(part)), "{source}: {found:?}");
@@ -24,7 +26,7 @@ fn refused(context: Context, cases: &[(&str, &str)]) {
 fn render<C: InContext>(source: &str, value: impl Into<Value>) -> Result<String, String> {
     let text = Text::<C>::from(source);
     assert!(text.problems().iter().all(|p| !p.is_error()), "{source}: {:?}", text.problems());
-    text.render(&World::new().with("x", value)).map(|r| r.text).map_err(|e| e.to_string())
+    text.render(&TestScope::new().with("x", value)).map(|r| r.text).map_err(|e| e.to_string())
 }
 
 fn ok<C: InContext>(source: &str, value: impl Into<Value>) -> String {
@@ -48,7 +50,7 @@ fn programs_of_other_interpreters_are_seen_wherever_they_stand() {
         ("echo {{x}} | python3 -", "`python3`"),
         ("clickhouse-client --query \"select {{x}}\"", "`clickhouse-client -q`"),
     ];
-    refused(Context::Shell, seen);
+    refused(TextContext::Shell, seen);
     for fine in [
         "pg_dump -d {{x}} | psql -d {{x}}",
         "echo {{x}} | psql -c 'copy a from stdin'",
@@ -57,14 +59,14 @@ fn programs_of_other_interpreters_are_seen_wherever_they_stand() {
         "flock /run/l echo {{x}}",
         "X={{x}} awk -v n=1 '{ print ENVIRON[\"X\"] }' {{x}}",
     ] {
-        assert_eq!(problems(Context::Shell, fine), Vec::<String>::new(), "{fine}");
+        assert_eq!(problems(TextContext::Shell, fine), Vec::<String>::new(), "{fine}");
     }
 }
 
 #[test]
 fn shell_refuses_what_cannot_be_made_safe() {
     refused(
-        Context::Shell,
+        TextContext::Shell,
         &[
             ("cat <<EOF\n{{x}}\nEOF", "here-document"),
             ("cat <<'EOF'\n{{x}}\nEOF", "a line of the value could end it"),
@@ -96,7 +98,7 @@ fn shell_refuses_what_cannot_be_made_safe() {
 #[test]
 fn shell_refuses_values_that_another_interpreter_parses() {
     refused(
-        Context::Shell,
+        TextContext::Shell,
         &[
             ("sh -c \"echo {{x}}\"", "`sh -c` would run this value as code"),
             ("bash -ec 'echo {{x}}'", "bash -c"),
@@ -137,7 +139,7 @@ fn shell_refuses_values_that_another_interpreter_parses() {
         "sudo -u {{x}} true",
         "echo -c {{x}}",
     ] {
-        assert_eq!(problems(Context::Shell, fine), Vec::<String>::new(), "{fine}");
+        assert_eq!(problems(TextContext::Shell, fine), Vec::<String>::new(), "{fine}");
     }
 }
 
@@ -165,7 +167,7 @@ fn shell_values_are_checked_when_they_are_inserted() {
     // Harmless values stay readable, but never where they could be more than a word.
     assert_eq!(ok::<Shell>("echo {{x}} a/{{x}}; {{x}} {{x}}>f", "if"), "echo if a/if; 'if' 'if'>f");
     assert_eq!(ok::<Shell>("echo {a,{{x}}} $a{{x}} [{{x}}", "b,c"), "echo {a,'b,c'} $a'b,c' ['b,c'");
-    let unknown = Text::<Shell>::from("echo {{outputs.later.x}}").render(&World::new()).expect("renders");
+    let unknown = Text::<Shell>::from("echo {{outputs.later.x}}").render(&TestScope::new()).expect("renders");
     assert_eq!(unknown.text, "echo ⟨unknown until start⟩");
     assert_eq!(unknown.unknown[0].gap, refloat_template::UnknownReason::Until("start".into()));
     assert_eq!(&unknown.text[unknown.unknown[0].range.clone()], "⟨unknown until start⟩");
@@ -184,7 +186,7 @@ fn a_comma_between_elements_is_one_wherever_the_lines_break() {
         assert_eq!(read, serde_json::json!(["a\"b", 2]), "{source}");
     }
     refused(
-        Context::Json,
+        TextContext::Json,
         &[
             ("[{{#each x}}{{this}}{{/each}}]", "joined to text outside a string"),
             ("[{{#each x}}{{this}}{{#unless @first}},{{/unless}}{{/each}}]", "joined to text outside a string"),
@@ -203,7 +205,7 @@ fn json_reads_back_equal() {
     let map = Value::map([("k\"", Value::from(vec![Value::Null, true.into()]))]);
     assert_eq!(ok::<Json>("{{x}}", map), r#"{"k\"": [null, true]}"#);
     refused(
-        Context::Json,
+        TextContext::Json,
         &[
             ("{\"a\": 1{{x}}}", "joined to text outside a string"),
             ("{\"a\": {{x}}1}", "joined to text outside a string"),
@@ -221,7 +223,7 @@ fn yaml_reads_back_equal() {
     let source = "a: {{x}}\nb: \"<{{x}}>\"\nc: [ {{x}}, '{{x}}' ]\n? {{x}}\n: d\nf:\n  - {{x}}\n  - k: {{x}} # note\n";
     let source = source.replace("? {{x}}\n: d\n", "{{#each l}}\n\"{{this}}\": 1\n{{/each}}\n");
     for value in [HOSTILE, "- a: b #c", "no", "*x", "'", "1", "~", "|", "a: b", "é\u{1f600}"] {
-        let world = World::new().with("x", value).with("l", vec![Value::from(value)]);
+        let world = TestScope::new().with("x", value).with("l", vec![Value::from(value)]);
         let text = Text::<Yaml>::from(source.as_str());
         assert_eq!(text.problems(), [], "{source}");
         let text = text.render(&world).expect("renders").text;
@@ -243,7 +245,7 @@ fn yaml_reads_back_equal() {
     assert_eq!(ok::<Yaml>("- k: |\n    {{x}}\n  o: {{x}}\n", "v"), "- k: |\n    v\n  o: \"v\"\n");
     assert!(render::<Yaml>("a: |\n  {{x}}\n", " v").expect_err("a blank").contains("indentation"));
     refused(
-        Context::Yaml,
+        TextContext::Yaml,
         &[
             ("a: web-{{x}}", "joined to unquoted text"),
             ("a: {{x}}-web", "joined to unquoted text"),
@@ -287,7 +289,7 @@ fn urls_keep_their_parts() {
         assert!(error.contains("cannot be inserted here"), "{source} {value}: {error}");
     }
     refused(
-        Context::Url,
+        TextContext::Url,
         &[
             ("{{x}}://h/", "write for example `http://"),
             ("{{x}}evil", "continue an inserted URL with `/`"),
@@ -310,7 +312,7 @@ fn regexes_match_values_literally() {
         }
     }
     assert!(!regex::Regex::new(&ok::<Regex>("^{{x}}$", "a.b")).expect("a regex").is_match("axb"));
-    refused(Context::Regex, &[("\\\\{{x}}", "backslash")]);
+    refused(TextContext::Regex, &[("\\\\{{x}}", "backslash")]);
 }
 
 #[test]
@@ -352,14 +354,14 @@ fn plain_text_and_blocks() {
         assert!(error.contains(part), "{source}: {error}");
     }
     let both = Text::<Plain>::from("{{#if outputs.later.x}}a{{else}}b{{/if}} {{#each outputs.later.l}}x{{/each}}");
-    let both = both.render(&World::new()).expect("renders");
+    let both = both.render(&TestScope::new()).expect("renders");
     assert_eq!(both.text, "⟨unknown until start: a | b⟩ ⟨unknown until start⟩");
     assert_eq!(both.unknown.len(), 2);
 }
 
 #[test]
 fn a_text_with_a_secret_says_so_and_does_not_show_it() {
-    let rendered = Text::<Plain>::from("token={{secret}}").render(&World::new()).expect("renders");
+    let rendered = Text::<Plain>::from("token={{secret}}").render(&TestScope::new()).expect("renders");
     assert!(rendered.secret);
     assert_eq!(rendered.text, "token=s3cret-word");
     assert!(!format!("{rendered:?}").contains("s3cret-word"));
@@ -370,5 +372,5 @@ fn all_mistakes_come_at_once() {
     let source = "{{eqq 1}} {{params.}} {{#if}}a{{/if}} {{lenn x}}";
     let text = Text::<Plain>::from(source);
     assert_eq!(text.problems().len(), 4, "{:#?}", text.problems());
-    assert!(text.render(&World::new()).expect_err("is invalid").to_string().contains("invalid template"));
+    assert!(text.render(&TestScope::new()).expect_err("is invalid").to_string().contains("invalid template"));
 }

@@ -3,7 +3,7 @@
 use refloat_template::{Expr, Value};
 use serde_json::json;
 
-use super::World;
+use super::TestScope;
 
 fn eval(source: &str) -> Result<Value, String> {
     let expr = Expr::from(source);
@@ -14,7 +14,7 @@ fn eval(source: &str) -> Result<Value, String> {
             problem.help.as_deref().map(|h| format!(" | {h}")).unwrap_or_default()
         ));
     }
-    expr.eval(&World::new()).map_err(|e| e.to_string())
+    expr.eval(&TestScope::new()).map_err(|e| e.to_string())
 }
 
 fn holds(cases: &[(&str, serde_json::Value)]) {

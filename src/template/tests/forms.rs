@@ -2,10 +2,10 @@
 
 use proptest::prelude::*;
 use proptest::sample::select;
-use refloat_template::{Compiled, Context, Expr, Value, respelled};
+use refloat_template::{CompiledText, Expr, TextContext, Value, respelled};
 use serde_json::json;
 
-use super::World;
+use super::TestScope;
 
 /// How tightly the operators bind, as the reference says.
 const CHOICE: u8 = 0;
@@ -168,10 +168,12 @@ fn expression() -> impl Strategy<Value = Both> {
     prop_oneof![4 => truth, 3 => number, 2 => text, 1 => texts, 1 => rows]
 }
 
-fn world() -> World {
+fn world() -> TestScope {
     let rows = json!([{ "id": "b", "zone": "x" }, { "id": "a", "zone": "y" }, { "id": "a" }]);
     let result = json!({ "line": "a\n", "none": null, "rows": rows });
-    World::new().with("result", Value::from_json(&result)).with("open", vec!["a".into(), Value::unasked("no answer")])
+    TestScope::new()
+        .with("result", Value::from_json(&result))
+        .with("open", vec!["a".into(), Value::unasked("no answer")])
 }
 
 proptest! {
@@ -188,7 +190,7 @@ proptest! {
         let expected = value(&prefix);
         prop_assert_eq!(&value(&infix), &expected, "{} and {}", infix, prefix);
         prop_assert_eq!(&value(&respelled(&prefix)), &expected, "the correction of {}", prefix);
-        let inserted = Compiled::new(&format!("{{{{ {infix} }}}}"), Context::Plain);
+        let inserted = CompiledText::new(&format!("{{{{ {infix} }}}}"), TextContext::Plain);
         prop_assert!(inserted.problems().iter().all(|problem| problem.code == "whole-division"), "{}", infix);
         prop_assert_eq!(inserted.value(&world).ok(), expected, "{} in braces", infix);
     }

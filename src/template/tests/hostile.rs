@@ -4,13 +4,13 @@ use hyper::Uri;
 use refloat_template::{InContext, Json, Text, Url, Yaml};
 use serde_json::Value;
 
-use super::World;
-use super::shells::Random;
+use super::TestScope;
+use super::shells::SeededRandom;
 
 const COUNT: usize = 10_000;
 
 fn values() -> Vec<String> {
-    let mut random = Random(0x2545_f491_4f6c_dd1d);
+    let mut random = SeededRandom(0x2545_f491_4f6c_dd1d);
     let known =
         ["", " ", "a", "null", "true", "1e3", "0x1f", "~", "- a", "a: b", "#", "&a", "*a", "!!str a", "%", "..", "."];
     let more =
@@ -20,7 +20,7 @@ fn values() -> Vec<String> {
 
 /// The text with a value in it; `None`: it was refused.
 fn rendered<C: InContext>(text: &Text<C>, value: &str) -> Option<String> {
-    text.render(&World::new().with("x", value)).ok().map(|rendered| rendered.text)
+    text.render(&TestScope::new().with("x", value)).ok().map(|rendered| rendered.text)
 }
 
 fn compiled<C: InContext>(source: &str) -> Text<C> {

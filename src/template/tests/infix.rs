@@ -1,11 +1,11 @@
 //! Operators, brackets and `x => …`: their values, their references and their syntax errors.
 
-use refloat_template::{Compiled, Context, Expr, Finding, MAX_DEPTH, RefBase, Value};
+use refloat_template::{ComparisonFinding, CompiledText, Expr, MAX_DEPTH, RefBase, TextContext, Value};
 use serde_json::json;
 
-use super::World;
+use super::TestScope;
 
-fn world() -> World {
+fn world() -> TestScope {
     let result = json!({
         "status": 429, "out": "ok\n", "none": null, "numbers": [3, 1, 4, 1, 5, 9, 2, 6],
         "mounts": { "secret/": { "type": "kv" }, "a.b": 1 },
@@ -16,7 +16,7 @@ fn world() -> World {
         ],
     });
     let open = vec![Value::from(1), Value::unasked("no answer"), Value::from(3)];
-    World::new().with("result", Value::from_json(&result)).with("open", open)
+    TestScope::new().with("result", Value::from_json(&result)).with("open", open)
 }
 
 fn eval(source: &str) -> Result<Value, String> {
@@ -40,7 +40,7 @@ fn refuses(rows: &[(&str, &str)]) {
 }
 
 fn render(source: &str) -> String {
-    let text = Compiled::new(source, Context::Plain);
+    let text = CompiledText::new(source, TextContext::Plain);
     assert_eq!(text.problems(), [], "{source}");
     text.render(&world()).unwrap_or_else(|error| panic!("{source}: {error}")).text
 }
@@ -281,7 +281,7 @@ fn fields_in_blocks_keep_their_names() {
 
 #[test]
 fn template_files_stay_handlebars() {
-    let help = |source: &str| Compiled::of_file(source, Context::Plain).problems().first()?.help.clone();
+    let help = |source: &str| CompiledText::of_file(source, TextContext::Plain).problems().first()?.help.clone();
     assert_eq!(help("{{#if (gt (len a) 1)}}{{default b 2}}{{/if}}"), None);
     assert_eq!(help("{{#if len(a) > 1}}{{/if}}").as_deref(), Some("write `gt (len a) 1`"));
     assert!(help("{{a.map(x => x.b)}}").is_some_and(|help| help.contains("`set` step")));
@@ -324,7 +324,7 @@ fn findings_name_the_items() {
         ("not empty(result.servers.find(s => s.lag > 9))", "an entry with `s.lag > 9`, found none"),
     ];
     let told = rows.map(|(source, _)| {
-        let Finding { expected, found, .. } = Expr::from(source).against(&world());
+        let ComparisonFinding { expected, found, .. } = Expr::from(source).against(&world());
         format!("{expected}, found {found}")
     });
     assert_eq!(told, rows.map(|(_, sentence)| sentence));
@@ -342,7 +342,7 @@ fn maybe_excuses_no_name_that_is_declared() {
 #[test]
 fn hosts_are_joined_only_in_a_sentence() {
     assert!(render("on {{targets.servers}}").starts_with("on consul-1, consul-2"));
-    assert!(Compiled::new("/srv/{{targets.servers}}", Context::Plain).render(&world()).is_err());
+    assert!(CompiledText::new("/srv/{{targets.servers}}", TextContext::Plain).render(&world()).is_err());
 }
 
 #[test]

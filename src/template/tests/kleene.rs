@@ -4,7 +4,7 @@
 use proptest::prelude::*;
 use refloat_template::{Expr, Value};
 
-use super::World;
+use super::TestScope;
 
 /// A formula over four variables.
 #[derive(Clone, Debug)]
@@ -83,7 +83,7 @@ fn formula() -> impl Strategy<Value = Formula> {
 
 /// What the engine says; `None` is unknown.
 fn engine(expression: &Expr, world: [Option<bool>; 4]) -> Option<bool> {
-    let scope = NAMES.iter().zip(world).fold(World::new(), |scope, (name, value)| {
+    let scope = NAMES.iter().zip(world).fold(TestScope::new(), |scope, (name, value)| {
         scope.with(name, value.map_or_else(|| Value::unknown("later"), Value::Bool))
     });
     match expression.eval(&scope).unwrap_or_else(|error| panic!("{}: {error}", expression.source().value)) {

@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use refloat_template::{AnyText, Compiled, Context, Expr, Shell, Text, Value};
+use refloat_template::{AnyText, CompiledText, Expr, Shell, Text, TextContext, Value};
 
-use super::World;
+use super::TestScope;
 
 fn fixture(name: &str) -> String {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/fixtures/language").join(name);
@@ -14,9 +14,9 @@ fn fixture(name: &str) -> String {
 #[test]
 fn peers_json_is_exactly_this() {
     let template =
-        Compiled::new(&fixture("templates/consul/peers.json.hbs"), Context::of_file("consul/peers.json.hbs"));
+        CompiledText::new(&fixture("templates/consul/peers.json.hbs"), TextContext::of_file("consul/peers.json.hbs"));
     assert_eq!(template.problems(), []);
-    let rendered = template.render(&World::new()).expect("renders");
+    let rendered = template.render(&TestScope::new()).expect("renders");
     let want = r#"[
   { "id": "id-1", "address": "10.0.0.1:8300", "non_voter": false },
   { "id": "id-2", "address": "10.0.0.2:8300", "non_voter": false }
@@ -25,7 +25,7 @@ fn peers_json_is_exactly_this() {
     assert_eq!(rendered.text, want);
     assert_eq!(rendered.unknown, []);
 
-    let old = World::new().with("params", Value::map([("raft_protocol", Value::from(2))]));
+    let old = TestScope::new().with("params", Value::map([("raft_protocol", Value::from(2))]));
     let rendered = template.render(&old).expect("renders");
     assert_eq!(rendered.text, "[\n  \"10.0.0.1:8300\",\n  \"10.0.0.2:8300\"\n]\n");
     let bases: Vec<_> = template.references().iter().map(|r| format!("{:?} {}", r.base, r.dotted())).collect();
@@ -88,13 +88,13 @@ fn every_text_of_the_language_compiles() {
 fn commands_of_the_language_stay_readable() {
     let text = Text::<Shell>::from("consul snapshot save -stale /var/tmp/consul-{{run.id}}.snap");
     assert_eq!(
-        text.render(&World::new()).expect("renders").text,
+        text.render(&TestScope::new()).expect("renders").text,
         "consul snapshot save -stale /var/tmp/consul-01TEST.snap"
     );
     let text =
         Text::<Shell>::from("echo \"set server web/{{host.name}} state drain\" | socat stdio /run/haproxy/admin.sock");
     assert_eq!(
-        text.render(&World::new()).expect("renders").text,
+        text.render(&TestScope::new()).expect("renders").text,
         "echo \"set server web/consul-1 state drain\" | socat stdio /run/haproxy/admin.sock"
     );
 }

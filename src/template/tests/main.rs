@@ -13,4 +13,4 @@ mod structure;
 mod urls;
 mod world;
 
-use world::World;
+use world::TestScope;

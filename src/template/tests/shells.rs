@@ -6,7 +6,7 @@ use std::process::Command;
 
 use refloat_template::{Shell, Text, Value};
 
-use super::World;
+use super::TestScope;
 
 /// A place, and what `p` must print there for a value.
 struct Place {
@@ -80,9 +80,9 @@ pub const HOSTILE: [&str; 24] = [
 ];
 
 /// A fixed sequence, so that a failure can be repeated.
-pub struct Random(pub u64);
+pub struct SeededRandom(pub u64);
 
-impl Random {
+impl SeededRandom {
     pub fn below(&mut self, n: usize) -> usize {
         self.0 ^= self.0 << 13;
         self.0 ^= self.0 >> 7;
@@ -114,7 +114,7 @@ fn check(shell: &[&str], batch: &[(usize, &str)], compiled: &[Text<Shell>]) {
     let mut script = "p() { printf '%s\\0' \"$1\"; }\np2() { printf '%s.' \"$3\"; }\n".to_owned();
     let mut want = Vec::new();
     for (place, value) in batch {
-        let world = World::new().with("x", *value).with("l", vec![Value::from(*value), "a b".into()]);
+        let world = TestScope::new().with("x", *value).with("l", vec![Value::from(*value), "a b".into()]);
         let text = compiled[*place].render(&world).unwrap_or_else(|e| panic!("{}: {e}", PLACES[*place].source)).text;
         writeln!(script, "{text}").expect("a string takes it");
         want.extend((PLACES[*place].prints)(value).into_iter().map(|printed| (*place, *value, printed)));
@@ -154,7 +154,7 @@ fn a_value_arrives_as_it_is_in_every_place_and_shell() {
     for text in &compiled {
         assert_eq!(text.problems(), [], "{}", text.source().value);
     }
-    let mut random = Random(0x9e37_79b9_7f4a_7c15);
+    let mut random = SeededRandom(0x9e37_79b9_7f4a_7c15);
     let texts: Vec<String> = (0..10_000).map(|_| random.text()).collect();
     assert!(texts.iter().all(|text| !text.contains('\0')));
     let mut cases: Vec<(usize, &str)> =
@@ -170,7 +170,7 @@ fn a_value_arrives_as_it_is_in_every_place_and_shell() {
 /// A value as the name of a file that is written, appended to and read: the file has that very name.
 #[test]
 fn a_value_behind_a_redirection_is_the_name_of_the_file() {
-    let mut random = Random(0x5851_f42d_4c95_7f2d);
+    let mut random = SeededRandom(0x5851_f42d_4c95_7f2d);
     let values: Vec<String> = (0..500).map(|_| random.text().replace('/', "")).collect();
     for shell in [&["dash"][..], &["bash"], &["busybox", "sh"]] {
         let folder = tempfile::tempdir().expect("a folder");
@@ -185,7 +185,7 @@ fn a_value_behind_a_redirection_is_the_name_of_the_file() {
             let text =
                 Text::<Shell>::from(format!("printf a >{name}; printf b >>{name}; cat <{name} 2>/dev/null").as_str());
             assert_eq!(text.problems(), [], "{name}");
-            let rendered = text.render(&World::new().with("x", value.as_str())).expect("renders").text;
+            let rendered = text.render(&TestScope::new().with("x", value.as_str())).expect("renders").text;
             writeln!(script, "{rendered}").expect("a string takes it");
             want.push(format!("{n}-{value}").into_bytes());
         }
@@ -273,7 +273,7 @@ const INSIDE: [&str; 14] =
     ["a", "x", "x", "DD", "'", "$(C)", "`C`", "${a:-D}", "${a:-'D'}", "$a", "\\\"", "\\\\", "#", "$((1))"];
 const TEXTS: [&str; 8] = ["a", "x", "x", "TT", " ", "#", "(", "b"];
 
-fn generate(random: &mut Random, form: &str, depth: usize, out: &mut String) {
+fn generate(random: &mut SeededRandom, form: &str, depth: usize, out: &mut String) {
     for c in form.chars() {
         let forms: &[&str] = match c {
             'C' => &COMMANDS,
@@ -305,7 +305,7 @@ const ATTACKS: [&str; 6] =
 fn no_text_that_compiles_lets_a_value_run() {
     let rounds = std::env::var("REFLOAT_FUZZ").ok().and_then(|n| n.parse().ok()).unwrap_or(400);
     let seed = std::env::var("REFLOAT_FUZZ_SEED").ok().and_then(|n| n.parse().ok()).unwrap_or(0x2545_f491_4f6c_dd1d);
-    let mut random = Random(seed);
+    let mut random = SeededRandom(seed);
     let mut ran = 0;
     while ran < rounds {
         let mut source = String::new();
@@ -316,7 +316,7 @@ fn no_text_that_compiles_lets_a_value_run() {
         }
         ran += 1;
         let attack = ATTACKS[random.below(ATTACKS.len())];
-        let script = text.render(&World::new().with("x", attack)).expect("renders").text;
+        let script = text.render(&TestScope::new().with("x", attack)).expect("renders").text;
         let shell = [&["dash"][..], &["bash"], &["busybox", "sh"]][random.below(3)];
         let folder = tempfile::tempdir().expect("a folder");
         let output = Command::new(shell[0])

@@ -3,7 +3,7 @@
 use refloat_template::{Expr, Value};
 use serde_json::json;
 
-use super::World;
+use super::TestScope;
 
 fn eval(source: &str) -> Result<Value, String> {
     let result = json!({
@@ -14,7 +14,7 @@ fn eval(source: &str) -> Result<Value, String> {
         "config": { "data_dir": "/a", "leader": true, "grpc_port": 1 },
     });
     let params = json!({ "role": "primary", "line": "primary\n", "blank": "", "roles": ["primary"] });
-    let world = World::new().with("result", Value::from_json(&result)).with("params", Value::from_json(&params));
+    let world = TestScope::new().with("result", Value::from_json(&result)).with("params", Value::from_json(&params));
     let open: Value = vec![Value::map([("id", Value::from(1))]), Value::unasked("no answer")].into();
     let mixed: Value = (0..60).map(|n| if n % 3 == 0 { Value::from("a") } else { Value::from(n * 37 % 11) }).collect();
     Expr::from(source).eval(&world.with("open", open).with("mixed", mixed)).map_err(|error| error.to_string())

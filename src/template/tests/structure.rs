@@ -1,11 +1,11 @@
 //! A value never changes the structure around it: a random template that compiles must parse the same with a hostile and a
 //! harmless value, except for the value itself.
 
-use refloat_template::{Compiled, Context, Value};
+use refloat_template::{CompiledText, TextContext, Value};
 use serde_json::Value as Json;
 
-use super::World;
-use super::shells::Random;
+use super::TestScope;
+use super::shells::SeededRandom;
 
 /// No other text has it, so that a value can be told from what the author wrote.
 const HARMLESS: &str = "zq";
@@ -76,7 +76,7 @@ const JSON: [&str; 10] = [
 ];
 const QUOTED: [&str; 8] = ["x", "x", "a", "ax", "x b", " ", "QQ", "\\\\"];
 
-fn generate(random: &mut Random, form: &str, depth: usize, out: &mut String) {
+fn generate(random: &mut SeededRandom, form: &str, depth: usize, out: &mut String) {
     let mut rest = form;
     while let Some(c) = rest.chars().next() {
         let forms: &[&str] = match c {
@@ -116,15 +116,15 @@ fn tamed(json: Json, value: &str) -> Json {
     }
 }
 
-fn run(context: Context, read: fn(&str) -> Option<Json>, begin: fn(&mut Random) -> String) {
+fn run(context: TextContext, read: fn(&str) -> Option<Json>, begin: fn(&mut SeededRandom) -> String) {
     let rounds = std::env::var("REFLOAT_FUZZ").ok().and_then(|n| n.parse().ok()).unwrap_or(2_000);
-    let mut random = Random(0x1234_5678_9abc_def1);
+    let mut random = SeededRandom(0x1234_5678_9abc_def1);
     let mut compared = 0;
     while compared < rounds {
         let mut source = String::new();
         let form = begin(&mut random);
         generate(&mut random, &form, 3, &mut source);
-        let compiled = Compiled::new(&source, context);
+        let compiled = CompiledText::new(&source, context);
         if !compiled.problems().is_empty() {
             continue;
         }
@@ -132,7 +132,7 @@ fn run(context: Context, read: fn(&str) -> Option<Json>, begin: fn(&mut Random) 
         let flag = random.below(2) == 0;
         let render = |value: &str| {
             let list: Value = vec![Value::from(1), 2.into()].into();
-            let world = World::new().with("x", value).with("t", flag).with("l", list);
+            let world = TestScope::new().with("x", value).with("t", flag).with("l", list);
             compiled.render(&world)
         };
         let Some(want) = read(&render(HARMLESS).expect("renders").text) else { continue };
@@ -146,13 +146,14 @@ fn run(context: Context, read: fn(&str) -> Option<Json>, begin: fn(&mut Random) 
 
 #[test]
 fn yaml_keeps_its_structure() {
-    let begin = |random: &mut Random| (0..=random.below(5)).map(|_| YAML[random.below(YAML.len())]).collect::<String>();
-    run(Context::Yaml, |text| serde_yaml::from_str(text).ok(), begin);
+    let begin =
+        |random: &mut SeededRandom| (0..=random.below(5)).map(|_| YAML[random.below(YAML.len())]).collect::<String>();
+    run(TextContext::Yaml, |text| serde_yaml::from_str(text).ok(), begin);
 }
 
 #[test]
 fn json_keeps_its_structure() {
-    run(Context::Json, |text| serde_json::from_str(text).ok(), |_| "J".to_owned());
+    run(TextContext::Json, |text| serde_json::from_str(text).ok(), |_| "J".to_owned());
 }
 
 #[test]
@@ -199,11 +200,18 @@ fn no_text_makes_the_compiler_panic() {
         "{{x}}",
         "1",
     ];
-    let mut random = Random(0x0fed_cba9_8765_4321);
+    let mut random = SeededRandom(0x0fed_cba9_8765_4321);
     for _ in 0..20_000 {
         let source: String = (0..random.below(9)).map(|_| PIECES[random.below(PIECES.len())]).collect();
-        for context in [Context::Plain, Context::Shell, Context::Json, Context::Yaml, Context::Url, Context::Regex] {
-            let compiled = Compiled::new(&source, context);
+        for context in [
+            TextContext::Plain,
+            TextContext::Shell,
+            TextContext::Json,
+            TextContext::Yaml,
+            TextContext::Url,
+            TextContext::Regex,
+        ] {
+            let compiled = CompiledText::new(&source, context);
             for problem in compiled.problems() {
                 assert!(source.get(problem.range.clone()).is_some(), "{source:?} {problem:?}");
             }
@@ -216,7 +224,7 @@ fn no_text_makes_the_compiler_panic() {
     // Deep nesting is refused, not overflowed.
     for (open, close) in [("(not ", ")"), ("{{#if a}}", "{{/if}}"), ("{{x (not ", ")}}")] {
         let deep = format!("{}a{}", open.repeat(5_000), close.repeat(5_000));
-        assert!(!Compiled::new(&format!("{{{{{deep}}}}}"), Context::Plain).problems().is_empty());
+        assert!(!CompiledText::new(&format!("{{{{{deep}}}}}"), TextContext::Plain).problems().is_empty());
         assert!(!refloat_template::Expr::from(deep.as_str()).problems().is_empty());
     }
 }

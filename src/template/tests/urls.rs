@@ -7,8 +7,8 @@ use std::sync::LazyLock;
 use refloat_template::{Text, Url, Value};
 use regex::Regex;
 
-use super::World;
-use super::shells::{HOSTILE, Random};
+use super::TestScope;
+use super::shells::{HOSTILE, SeededRandom};
 
 #[derive(Debug, PartialEq)]
 struct Parts {
@@ -81,7 +81,7 @@ fn well_formed(url: &str) -> bool {
 fn render(source: &str, value: &str) -> Option<String> {
     let text = Text::<Url>::from(source);
     assert!(text.problems().is_empty(), "{source}: {:?}", text.problems());
-    text.render(&World::new().with("x", Value::from(value))).ok().map(|rendered| rendered.text)
+    text.render(&TestScope::new().with("x", Value::from(value))).ok().map(|rendered| rendered.text)
 }
 
 fn http(path: &[&str]) -> Parts {
@@ -118,7 +118,7 @@ const PLACES: &[Place] = &[
 
 #[test]
 fn a_value_in_a_path_query_or_fragment_is_the_value_to_a_parser() {
-    let mut random = Random(0x0123_4567_89ab_cdef);
+    let mut random = SeededRandom(0x0123_4567_89ab_cdef);
     let mut values: Vec<String> = (0..2_000).map(|_| random.text()).collect();
     values.extend(HOSTILE.map(str::to_owned));
     values.extend(
@@ -143,7 +143,7 @@ fn a_value_in_a_path_query_or_fragment_is_the_value_to_a_parser() {
 /// Where a value is a host, a part of one, a port, what logs in, or a whole URL, it is that or refused.
 #[test]
 fn a_value_in_the_authority_is_what_it_is_or_is_refused() {
-    let mut random = Random(0xfedc_ba98_7654_3210);
+    let mut random = SeededRandom(0xfedc_ba98_7654_3210);
     let mut values: Vec<String> = (0..2_000).map(|_| random.text()).collect();
     values.extend(HOSTILE.map(str::to_owned));
     let more = [

@@ -1,16 +1,16 @@
 //! A small scope for tests of templates and actions.
 
 use refloat_base::clock::Timestamp;
-use refloat_template::{Base, Read, ReadError, Scope, Value};
+use refloat_template::{ReadError, Scope, ScopeBase, ScopeValue, Value};
 use serde_json::json;
 
 /// Three hosts, some outputs, and whatever a test adds at the root.
-pub struct World {
+pub struct TestScope {
     root: serde_json::Value,
     extra: Vec<(String, Value)>,
 }
 
-impl World {
+impl TestScope {
     pub fn new() -> Self {
         let root = json!({
             "params": { "raft_protocol": 3, "n": 5, "name": "it's", "ratio": 1.5, "flag": true, "list": ["a b", "c'd"],
@@ -32,37 +32,37 @@ impl World {
     }
 }
 
-impl Scope for World {
-    fn read(&self, base: Base<'_>, path: &[&str]) -> Result<Read, ReadError> {
+impl Scope for TestScope {
+    fn read(&self, base: ScopeBase<'_>, path: &[&str]) -> Result<ScopeValue, ReadError> {
         let missing = |known: Vec<String>| Err(ReadError::Missing { path: path[0].to_owned(), known });
         match base {
-            Base::Host(name) => {
+            ScopeBase::Host(name) => {
                 let n = name.rsplit('-').next().unwrap_or_default();
                 match path {
-                    ["name", ..] => Ok(Read::new(name, 1)),
-                    ["vars", "rpc_address", ..] => Ok(Read::new(format!("10.0.0.{n}:8300"), 2)),
-                    ["outputs", "see", "node_id", ..] => Ok(Read::new(format!("id-{n}"), 3)),
-                    ["outputs", "later", ..] => Ok(Read::new(Value::unknown("start"), 2)),
+                    ["name", ..] => Ok(ScopeValue::new(name, 1)),
+                    ["vars", "rpc_address", ..] => Ok(ScopeValue::new(format!("10.0.0.{n}:8300"), 2)),
+                    ["outputs", "see", "node_id", ..] => Ok(ScopeValue::new(format!("id-{n}"), 3)),
+                    ["outputs", "later", ..] => Ok(ScopeValue::new(Value::unknown("start"), 2)),
                     _ => missing(vec!["name".into(), "vars".into(), "outputs".into()]),
                 }
             }
-            Base::Root => match path {
+            ScopeBase::Root => match path {
                 ["targets", "servers", ..] => {
-                    Ok(Read::new((1..=3).map(|n| Value::host(format!("consul-{n}"))).collect::<Value>(), 2))
+                    Ok(ScopeValue::new((1..=3).map(|n| Value::host(format!("consul-{n}"))).collect::<Value>(), 2))
                 }
                 ["targets", "survivors", "one", ..] => {
                     Err(ReadError::NotOne { target: "targets.survivors".into(), hosts: 2 })
                 }
                 ["targets", "survivors", ..] => {
-                    Ok(Read::new((1..=2).map(|n| Value::host(format!("consul-{n}"))).collect::<Value>(), 2))
+                    Ok(ScopeValue::new((1..=2).map(|n| Value::host(format!("consul-{n}"))).collect::<Value>(), 2))
                 }
-                ["targets", "newest", "one", ..] => Ok(Read::new(Value::host("consul-2"), 3)),
-                ["outputs", "later", ..] => Ok(Read::new(Value::unknown("start"), 2)),
-                ["secret", ..] => Ok(Read::new(Value::secret("s3cret-word"), 1)),
+                ["targets", "newest", "one", ..] => Ok(ScopeValue::new(Value::host("consul-2"), 3)),
+                ["outputs", "later", ..] => Ok(ScopeValue::new(Value::unknown("start"), 2)),
+                ["secret", ..] => Ok(ScopeValue::new(Value::secret("s3cret-word"), 1)),
                 [name, ..] => match self.extra.iter().find(|(n, _)| n == name) {
-                    Some((_, value)) => Ok(Read::new(value.clone(), 1)),
+                    Some((_, value)) => Ok(ScopeValue::new(value.clone(), 1)),
                     None => match self.root.get(name) {
-                        Some(found) => Ok(Read::new(Value::from_json(found), 1)),
+                        Some(found) => Ok(ScopeValue::new(Value::from_json(found), 1)),
                         None => missing(vec!["params".into(), "outputs".into(), "vars".into()]),
                     },
                 },

@@ -32,7 +32,7 @@ use refloat::transport::{
 use secrecy::SecretString;
 use tokio::sync::oneshot;
 
-use crate::support::world::World;
+use crate::support::world::TestScope;
 use crate::transport::{host, permit, until};
 
 /// A link that counts what goes over it, and notes which of refloat's own texts did.
@@ -310,7 +310,7 @@ async fn checking_changes_nothing_and_holds_when_it_is_done() {
     let options = Options::new(RunId::generate(), PathBuf::from("/nonexistent"));
     let link = LocalTransport::new(options).connect(&host(Via::Local)).await.expect("a link");
     let link = Counting::new(link);
-    let world = World::new();
+    let world = TestScope::new();
     let login = StepLogin {
         env: BTreeMap::from([("SVDIR".to_owned(), SecretString::from(services.display().to_string()))]),
         service_manager: Some("runit".to_owned()),

@@ -30,7 +30,7 @@ use secrecy::SecretString;
 
 use super::checks::{Counting, Service, decode, server};
 use crate::support::closed;
-use crate::support::world::World;
+use crate::support::world::TestScope;
 use crate::transport::{host, permit};
 
 /// What is tried on both hosts, in this order. `OUT` is a folder, `PORT` a server.
@@ -268,7 +268,7 @@ async fn undo(ready: &dyn PreparedAction, link: &Counting, unit: &str) -> String
 
 async fn ask(question: &str, link: &Counting, login: &StepLogin) -> String {
     let probe = Probe::decode(&tree(question), &Diagnostics::new()).expect("a probe");
-    match probe.ask(link, login, &World::new(), probe.gathered()).await {
+    match probe.ask(link, login, &TestScope::new(), probe.gathered()).await {
         Ok(found) => format!("{} {}", found.success, same_for_all(found.result.to_json())),
         Err(error) => format!("not asked: {error}"),
     }
@@ -276,7 +276,7 @@ async fn ask(question: &str, link: &Counting, login: &StepLogin) -> String {
 
 /// Everything that a host says and comes to.
 async fn transcript(link: &Counting, login: &StepLogin, services: bool, words: &dyn Fn(&str) -> String) -> Vec<String> {
-    let world = World::new();
+    let world = TestScope::new();
     let cx = ActionContext {
         is_final: false,
         start_follows: false,

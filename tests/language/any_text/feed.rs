@@ -9,7 +9,8 @@ use refloat::inventory::{Inventory, InventoryReader, Selector};
 use refloat::report::diagnostics;
 use refloat::runbook::{self, TemplateFiles};
 use refloat::template::{
-    Base, Compiled, Context, Expr, Problem, Read, ReadError, Scope, ShellScript, Value, respelled,
+    CompiledText, Expr, ReadError, Scope, ScopeBase, ScopeValue, ShellScript, TemplateProblem, TextContext, Value,
+    respelled,
 };
 use refloat::text::{self, Sp};
 
@@ -25,7 +26,7 @@ fn drawn(text: &str, read: impl FnOnce(SourceId, &mut Sources, &Diagnostics)) {
     assert!(diagnostics::json(&sources, &found).is_object());
 }
 
-fn problems(text: &str, problems: &[Problem]) {
+fn problems(text: &str, problems: &[TemplateProblem]) {
     drawn(text, |source, _, diags| {
         for problem in problems {
             diags.push(problem.locate(|range| Span::new(source, range)));
@@ -69,28 +70,28 @@ fn jinja(text: &str) {
 struct Anything;
 
 impl Scope for Anything {
-    fn read(&self, _: Base<'_>, path: &[&str]) -> Result<Read, ReadError> {
+    fn read(&self, _: ScopeBase<'_>, path: &[&str]) -> Result<ScopeValue, ReadError> {
         let item = Value::map([("a", Value::from(1)), ("b", Value::Null)]);
         let values = ["é\n".into(), i128::MIN.into(), true.into(), Value::Null, vec![item.clone()].into(), item];
-        Ok(Read::new(values[path[0].len() % values.len()].clone(), 1))
+        Ok(ScopeValue::new(values[path[0].len() % values.len()].clone(), 1))
     }
 }
 
-fn in_context(text: &str, context: Context) {
-    let compiled = Compiled::new(text, context);
+fn in_context(text: &str, context: TextContext) {
+    let compiled = CompiledText::new(text, context);
     problems(text, compiled.problems());
     drop(compiled.render(&Anything));
 }
 
 fn template(text: &str) {
-    for context in [Context::Plain, Context::Json, Context::Yaml, Context::Url, Context::Regex] {
+    for context in [TextContext::Plain, TextContext::Json, TextContext::Yaml, TextContext::Url, TextContext::Regex] {
         in_context(text, context);
     }
-    problems(text, Compiled::of_file(text, Context::Plain).problems());
+    problems(text, CompiledText::of_file(text, TextContext::Plain).problems());
 }
 
 fn shell(text: &str) {
-    in_context(text, Context::Shell);
+    in_context(text, TextContext::Shell);
     let folds: Vec<usize> = text.match_indices(' ').map(|(at, _)| at + 1).collect();
     for script in [ShellScript::new(text), ShellScript::of_template(text)] {
         problems(text, &[script.habits(), script.bash_syntax(&|_| false), script.joined(&folds)].concat());
