@@ -6,7 +6,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 
-use refloat_text::{OneOrMany, Shape, Shaped, shaped};
+use refloat_text::{NodeShape, OneOrMany, Shaped, shaped};
 
 /// A list of one is not the same as its value: a list runs out.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,8 +35,12 @@ impl<T> Succession<T> {
 }
 
 impl<T: DeserializeOwned> Shaped for Succession<T> {
-    fn from_shape<'de, D: Deserializer<'de>>(shape: Shape, form: D) -> Result<Self, D::Error> {
-        if shape == Shape::List { Vec::deserialize(form).map(Self::Each) } else { T::deserialize(form).map(Self::Any) }
+    fn from_shape<'de, D: Deserializer<'de>>(shape: NodeShape, form: D) -> Result<Self, D::Error> {
+        if shape == NodeShape::List {
+            Vec::deserialize(form).map(Self::Each)
+        } else {
+            T::deserialize(form).map(Self::Any)
+        }
     }
 }
 

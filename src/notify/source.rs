@@ -12,7 +12,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::secret::Redactor;
 use refloat_base::span::{SourceId, Sources};
 use refloat_http::ProxyVariables;
-use refloat_text::{self as text, Shape, Shaped, Sp, Tree, schema};
+use refloat_text::{self as text, NodeShape, Shaped, Sp, Tree, schema};
 
 /// The details of this process that channels need.
 #[derive(Clone, Debug)]
@@ -99,8 +99,8 @@ fn env_or_file(schema: &mut Schema) {
 }
 
 impl Shaped for ChannelValue {
-    fn from_shape<'de, D: Deserializer<'de>>(shape: Shape, form: D) -> Result<Self, D::Error> {
-        if shape == Shape::Map {
+    fn from_shape<'de, D: Deserializer<'de>>(shape: NodeShape, form: D) -> Result<Self, D::Error> {
+        if shape == NodeShape::Map {
             return ChannelSecret::deserialize(form).map(Self::Secret);
         }
         // as a tree, so that no error of the decoder quotes it

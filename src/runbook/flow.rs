@@ -7,7 +7,7 @@ use serde::Deserialize;
 use refloat_base::diag::Diagnostics;
 use refloat_inventory::Selector;
 use refloat_template::Expr;
-use refloat_text::{self as text, Amount, Node, Sp, Tree};
+use refloat_text::{self as text, HostAmount, Node, Sp, Tree};
 
 use super::model::StepFlow;
 use super::repeat::{self, Repeat};
@@ -50,7 +50,7 @@ pub(super) struct Fields {
     #[serde(default)]
     parallel_steps: bool,
     /// How many hosts may fail before the run stops.
-    tolerate: Option<Amount>,
+    tolerate: Option<HostAmount>,
     /// How to retry the step when it fails.
     retry: Option<retry::Fields>,
     /// Give the command of `run` your terminal, on one host at a time. Without one, a person runs it by hand.

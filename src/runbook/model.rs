@@ -13,7 +13,7 @@ use refloat_action::{Action, ControllerAction, RerunEffect};
 use refloat_base::span::{SourceId, Span};
 use refloat_inventory::Selector;
 use refloat_template::{DataTemplate, Expr, Plain, Text};
-use refloat_text::{Amount, Sp, Tree};
+use refloat_text::{HostAmount, Sp, Tree};
 
 use super::alert::AlertRule;
 use super::applies_to::AppliesTo;
@@ -213,7 +213,7 @@ pub struct StepFlow {
     /// Of a group: whether its steps run at the same time.
     pub parallel_steps: bool,
     /// So many of its hosts may fail.
-    pub tolerate: Option<Amount>,
+    pub tolerate: Option<HostAmount>,
     pub retry: Option<Retry>,
     /// Whether its command gets the person's terminal.
     pub terminal: bool,

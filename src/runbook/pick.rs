@@ -8,7 +8,7 @@ use refloat_action::guard::CountBound;
 use refloat_base::diag::Diagnostics;
 use refloat_inventory::Selector;
 use refloat_template::{AnyText, Expr};
-use refloat_text::{self as text, Amount as Quantity, Node, OneOrMany, Sp, Tree};
+use refloat_text::{self as text, HostAmount, Node, OneOrMany, Sp, Tree};
 
 /// One entry of a `pick`.
 #[derive(Clone, Debug)]
@@ -58,11 +58,11 @@ pub(super) struct Fields {
     /// The host with the lowest value; in a list, later values break ties.
     lowest: Option<OneOrMany<Expr>>,
     /// The exact number of hosts.
-    exactly: Option<Sp<Quantity>>,
+    exactly: Option<Sp<HostAmount>>,
     /// The fewest hosts, as a number or a percentage.
-    at_least: Option<Sp<Quantity>>,
+    at_least: Option<Sp<HostAmount>>,
     /// The most hosts, as a number or a percentage.
-    at_most: Option<Sp<Quantity>>,
+    at_most: Option<Sp<HostAmount>>,
 }
 
 impl Pick {
@@ -100,15 +100,15 @@ impl Pick {
         };
         let written = CountBound::decode(fields.exactly, fields.at_least, fields.at_most, diags);
         let usual = if ranking.is_some() {
-            CountBound::Exactly(Quantity::Number(1))
+            CountBound::Exactly(HostAmount::Number(1))
         } else {
-            CountBound::AtLeast(Quantity::Number(1))
+            CountBound::AtLeast(HostAmount::Number(1))
         };
         let amount = written.unwrap_or(usual);
         let one = matches!(
             amount,
-            CountBound::Exactly(Quantity::Number(1))
-                | CountBound::AtLeast(Quantity::Number(0 | 1))
+            CountBound::Exactly(HostAmount::Number(1))
+                | CountBound::AtLeast(HostAmount::Number(0 | 1))
                 | CountBound::AtMost(_)
         );
         if ranking.is_some() && !one {

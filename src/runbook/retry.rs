@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use refloat_base::diag::Diagnostics;
-use refloat_text::{self as text, Amount, Dur, Sp};
+use refloat_text::{self as text, Dur, HostAmount, Sp};
 
 /// The first pause between two attempts when `delay` is not written.
 const DEFAULT_DELAY: Duration = Duration::from_secs(1);
@@ -53,7 +53,7 @@ pub(super) struct Fields {
     /// The longest pause.
     max_delay: Option<Dur>,
     /// A random extra part of each pause, such as `20%`.
-    jitter: Option<Sp<Amount>>,
+    jitter: Option<Sp<HostAmount>>,
     /// Retry only after these exit codes.
     #[serde(default)]
     #[schemars(with = "text::OneOrMany<i32>")]
@@ -83,7 +83,7 @@ impl Retry {
         }
         let jitter = match jitter {
             None => 0,
-            Some(Sp { value: Amount::Percent(share), .. }) => share,
+            Some(Sp { value: HostAmount::Percent(share), .. }) => share,
             Some(other) => {
                 wrong(other.span, "expected a percentage of the pause", "write for example `jitter: \"20%\"`");
                 0

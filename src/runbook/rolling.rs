@@ -6,12 +6,12 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use refloat_base::diag::Diagnostics;
-use refloat_text::{self as text, Amount, Dur, Node, Sp, Tree};
+use refloat_text::{self as text, Dur, HostAmount, Node, Sp, Tree};
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Rolling {
     /// The sizes of the batches; the last one repeats.
-    pub batches: Vec<Amount>,
+    pub batches: Vec<HostAmount>,
     /// The pause between two of them.
     pub pause: Duration,
     /// After this many batches, the user is asked whether to continue.
@@ -23,7 +23,7 @@ pub struct Rolling {
 #[schemars(rename = "rolling", deny_unknown_fields)]
 pub(super) struct RollingFields {
     /// The sizes of the batches; the last one repeats.
-    #[schemars(with = "refloat_text::OneOrMany<Amount>")]
+    #[schemars(with = "refloat_text::OneOrMany<HostAmount>")]
     batches: Tree,
     /// The pause between two batches.
     pause: Option<Dur>,
@@ -62,15 +62,15 @@ impl Rolling {
 }
 
 /// One size, or a list of them.
-fn sizes(tree: &Tree, diags: &Diagnostics) -> Option<Vec<Amount>> {
-    let sizes: text::OneOrMany<Sp<Amount>> = text::decode(tree, diags)?;
+fn sizes(tree: &Tree, diags: &Diagnostics) -> Option<Vec<HostAmount>> {
+    let sizes: text::OneOrMany<Sp<HostAmount>> = text::decode(tree, diags)?;
     if sizes.0.is_empty() {
         diags
             .error("wrong-value", tree.span, "expected a batch size, found an empty list")
             .help("write for example `rolling: [1, 5, \"25%\"]`; the last size repeats");
         return None;
     }
-    for size in sizes.0.iter().filter(|size| matches!(size.value, Amount::Number(0) | Amount::Percent(0))) {
+    for size in sizes.0.iter().filter(|size| matches!(size.value, HostAmount::Number(0) | HostAmount::Percent(0))) {
         diags.error("wrong-value", size.span, "expected at least 1 host in a batch, found 0").help("write 1 or more");
     }
     Some(sizes.0.into_iter().map(|size| size.value).collect())
@@ -91,21 +91,23 @@ mod tests {
 
     use super::*;
 
-    fn rolling(batches: &[Amount]) -> Rolling {
+    fn rolling(batches: &[HostAmount]) -> Rolling {
         Rolling { batches: batches.to_vec(), pause: Duration::ZERO, confirm_after: None }
     }
 
-    fn amount() -> impl Strategy<Value = Amount> {
-        prop_oneof![(1..12u32).prop_map(Amount::Number), (1..=100u8).prop_map(Amount::Percent)]
+    fn amount() -> impl Strategy<Value = HostAmount> {
+        prop_oneof![(1..12u32).prop_map(HostAmount::Number), (1..=100u8).prop_map(HostAmount::Percent)]
     }
 
     /// One host after the other, as a person with a list would: the batch is full, the next size counts.
-    fn by_hand(written: &[Amount], all: usize) -> Vec<usize> {
+    fn by_hand(written: &[HostAmount], all: usize) -> Vec<usize> {
         let mut sizes: Vec<usize> = Vec::new();
         let room = |batch: usize| match written.get(batch).or(written.last()) {
             None => all,
-            Some(Amount::Number(n)) => *n as usize,
-            Some(Amount::Percent(share)) => (1..=all).filter(|n| n * 100 <= all * usize::from(*share)).count().max(1),
+            Some(HostAmount::Number(n)) => *n as usize,
+            Some(HostAmount::Percent(share)) => {
+                (1..=all).filter(|n| n * 100 <= all * usize::from(*share)).count().max(1)
+            }
         };
         for _ in 0..all {
             match sizes.last().copied() {
@@ -127,10 +129,10 @@ mod tests {
 
     #[test]
     fn batches_as_the_language_says() {
-        let sizes = |written: &[Amount], all| rolling(written).sizes(all);
-        let written = [Amount::Number(1), Amount::Number(5), Amount::Percent(25)];
+        let sizes = |written: &[HostAmount], all| rolling(written).sizes(all);
+        let written = [HostAmount::Number(1), HostAmount::Number(5), HostAmount::Percent(25)];
         assert_eq!(sizes(&written, 12), [1, 5, 3, 3]);
         assert_eq!(sizes(&written, 40), [1, 5, 10, 10, 10, 4]);
-        assert_eq!(sizes(&[Amount::Percent(10)], 5), [1, 1, 1, 1, 1]);
+        assert_eq!(sizes(&[HostAmount::Percent(10)], 5), [1, 1, 1, 1, 1]);
     }
 }

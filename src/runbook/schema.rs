@@ -193,7 +193,7 @@ forms! {
     };
     /// The sizes of batches, or a map with more settings.
     RollingForm, "rolling-form" => |g| json_schema!({ "anyOf": [
-        g.subschema_for::<refloat_text::OneOrMany<refloat_text::Amount>>(),
+        g.subschema_for::<refloat_text::OneOrMany<refloat_text::HostAmount>>(),
         g.subschema_for::<rolling::RollingFields>(),
     ] });
     /// A list, or an expression in braces that gives one.

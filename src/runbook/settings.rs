@@ -11,7 +11,7 @@ use super::slips::DATA;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Span;
 use refloat_template::{AnyText, Plain, ReadError, RefBase, Scope, ScopeBase, ScopeValue, Text, Value};
-use refloat_text::{self as text, Amount, Node, Sp, Tree};
+use refloat_text::{self as text, HostAmount, Node, Sp, Tree};
 
 /// The values of params that are known.
 pub type ParamValues = IndexMap<String, Value>;
@@ -176,7 +176,7 @@ fn node(value: &Value, at: Span) -> Tree {
 
 /// Lets the schema of a runbook take a template for each setting.
 pub(super) fn allow_in(mut schema: Json) -> Json {
-    let amount = Amount::json_schema(&mut SchemaGenerator::default());
+    let amount = HostAmount::json_schema(&mut SchemaGenerator::default());
     let definitions = schema.get_mut("definitions").and_then(Json::as_object_mut).into_iter().flatten();
     for (name, definition) in definitions.filter(|(name, _)| !matches!(name.as_str(), "approvers" | "applies-to")) {
         let properties = definition.get_mut("properties").and_then(Json::as_object_mut).into_iter().flatten();

@@ -12,7 +12,7 @@ use refloat_base::patience::stretch;
 use refloat_base::span::Span;
 use refloat_inventory::Selector;
 use refloat_template::{AnyText, Plain, Regex, Text};
-use refloat_text::{self as text, Amount as Quantity, Dur, Sp, Tree};
+use refloat_text::{self as text, Dur, HostAmount, Sp, Tree};
 
 use super::log::LogName;
 use super::wait::{self, Wait};
@@ -107,11 +107,11 @@ pub(super) struct EntryFields {
     /// The line matches this regular expression; named groups become outputs.
     matches: Option<Text<Regex>>,
     /// The exact number of hosts that must have the line.
-    exactly: Option<Sp<Quantity>>,
+    exactly: Option<Sp<HostAmount>>,
     /// The fewest hosts that must have the line, as a number or a percentage.
-    at_least: Option<Sp<Quantity>>,
+    at_least: Option<Sp<HostAmount>>,
     /// The most hosts that may have the line, as a number or a percentage.
-    at_most: Option<Sp<Quantity>>,
+    at_most: Option<Sp<HostAmount>>,
     /// A later line with this string cancels the match.
     revoked_by: Option<Text<Plain>>,
     /// Once any host has the line, nothing is undone any more.

@@ -32,6 +32,6 @@ pub use limits::{MAX_ALIASES, MAX_BYTES, MAX_DEPTH, MAX_FINDINGS, MAX_NODES};
 pub use literal::{Literal, Scalar, whole};
 pub use parse::{parse, parse_shared};
 pub use place::{folds, place};
-pub use scalar::{Age, Amount, Dur, FileMode, ScalarError, Size, is_kebab, is_snake, not_snake, slug};
-pub use shape::{OneOrMany, Shape, Shaped, shaped};
+pub use scalar::{Age, Dur, FileMode, HostAmount, ScalarError, Size, is_kebab, is_snake, not_snake, slug};
+pub use shape::{NodeShape, OneOrMany, Shaped, shaped};
 pub use tree::{Node, Sp, Tree, from_json, head, is_slip, key_span, split};

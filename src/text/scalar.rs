@@ -177,14 +177,14 @@ impl fmt::Display for FileMode {
 
 /// So many hosts, or a share of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Amount {
+pub enum HostAmount {
     /// A number of hosts.
     Number(u32),
     /// A share, 0 to 100.
     Percent(u8),
 }
 
-impl Amount {
+impl HostAmount {
     /// The count out of `all`, with a percentage rounded down.
     pub fn of(self, all: usize) -> usize {
         match self {
@@ -202,7 +202,7 @@ impl Amount {
     }
 }
 
-impl FromStr for Amount {
+impl FromStr for HostAmount {
     type Err = ScalarError;
 
     fn from_str(text: &str) -> Result<Self, ScalarError> {
@@ -216,7 +216,7 @@ impl FromStr for Amount {
     }
 }
 
-impl fmt::Display for Amount {
+impl fmt::Display for HostAmount {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Number(n) => write!(f, "{n}"),
@@ -253,7 +253,7 @@ macro_rules! word {
 word!(Dur, "a duration such as `30s`");
 word!(Age, "a time such as `30d`");
 word!(Size, "a size such as `10MiB`");
-word!(Amount, "a number or a percentage such as \"25%\"");
+word!(HostAmount, "a number or a percentage such as \"25%\"");
 word!(FileMode, "a file mode such as \"0640\"");
 
 /// Whether a word is a `kebab-case` id: lower-case letters, digits and single dashes, a letter first.
@@ -364,12 +364,12 @@ mod tests {
         assert_eq!(FileMode(0o640).to_string(), "0640");
         assert!("0888".parse::<FileMode>().is_err());
         assert!("64".parse::<FileMode>().is_err());
-        assert_eq!("25%".parse(), Ok(Amount::Percent(25)));
-        assert_eq!("3".parse(), Ok(Amount::Number(3)));
-        assert!("101%".parse::<Amount>().is_err());
-        assert!("+3".parse::<Amount>().is_err());
-        assert_eq!(Amount::Percent(25).of(7), 1);
-        assert_eq!(Amount::Percent(25).of_rounded_up(7), 2);
+        assert_eq!("25%".parse(), Ok(HostAmount::Percent(25)));
+        assert_eq!("3".parse(), Ok(HostAmount::Number(3)));
+        assert!("101%".parse::<HostAmount>().is_err());
+        assert!("+3".parse::<HostAmount>().is_err());
+        assert_eq!(HostAmount::Percent(25).of(7), 1);
+        assert_eq!(HostAmount::Percent(25).of_rounded_up(7), 2);
     }
 
     #[test]

@@ -6,7 +6,7 @@ use schemars::generate::SchemaSettings;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::Value;
 
-use super::scalar::{Age, Amount, Dur, FileMode};
+use super::scalar::{Age, Dur, FileMode, HostAmount};
 use super::shape::OneOrMany;
 use super::tree::{Sp, Tree};
 
@@ -138,7 +138,7 @@ inline_schemas! {
     Age, "age" => { "type": "string", "pattern": "^(0|[0-9]+(w|mo|y)|([0-9]+(d|h|ms|m|s))+)$", "examples": ["30d", "18mo", "5y"] };
     Dur, "duration" => { "type": "string", "pattern": "^(0|([0-9]+(d|h|ms|m|s))+)$", "examples": ["30s", "5m", "1h30m"] };
     FileMode, "mode" => { "type": "string", "pattern": "^[0-7]{3,5}$", "examples": ["0640"] };
-    Amount, "amount" => { "anyOf": [
+    HostAmount, "amount" => { "anyOf": [
         { "type": "integer", "minimum": 0 },
         { "type": "string", "pattern": "^[0-9]+%?$", "examples": ["25%"] },
     ] };

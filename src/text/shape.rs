@@ -12,7 +12,7 @@ pub(super) const SHAPE_NAME: &str = "$refloat::text::Shape";
 
 /// The kind of a node before it is decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-pub enum Shape {
+pub enum NodeShape {
     Scalar,
     List,
     Map,
@@ -21,7 +21,7 @@ pub enum Shape {
 /// A type with several forms. Implement this, and `Deserialize` by a call of [`shaped`].
 pub trait Shaped: Sized {
     /// Decodes the form that the shape tells. Types that a form does not fit say so themselves.
-    fn from_shape<'de, D: Deserializer<'de>>(shape: Shape, form: D) -> Result<Self, D::Error>;
+    fn from_shape<'de, D: Deserializer<'de>>(shape: NodeShape, form: D) -> Result<Self, D::Error>;
 }
 
 /// The body of `Deserialize::deserialize` of a [`Shaped`] type.
@@ -45,7 +45,7 @@ impl<'de, T: Shaped> Visitor<'de> for ShapedVisitor<T> {
     }
 }
 
-struct FormSeed<T>(Shape, PhantomData<T>);
+struct FormSeed<T>(NodeShape, PhantomData<T>);
 
 impl<'de, T: Shaped> DeserializeSeed<'de> for FormSeed<T> {
     type Value = T;
@@ -91,8 +91,8 @@ impl<'a, T> IntoIterator for &'a OneOrMany<T> {
 }
 
 impl<T: de::DeserializeOwned> Shaped for OneOrMany<T> {
-    fn from_shape<'de, D: Deserializer<'de>>(shape: Shape, form: D) -> Result<Self, D::Error> {
-        if shape == Shape::List {
+    fn from_shape<'de, D: Deserializer<'de>>(shape: NodeShape, form: D) -> Result<Self, D::Error> {
+        if shape == NodeShape::List {
             Vec::deserialize(form).map(Self)
         } else {
             T::deserialize(form).map(|one| Self(vec![one]))

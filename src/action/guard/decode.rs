@@ -7,7 +7,7 @@ use refloat_base::patience::stretch;
 use refloat_base::span::Span;
 use refloat_inventory::Selector;
 use refloat_template::Expr;
-use refloat_text::{self as text, Amount as Quantity, Node, OneOrMany, Sp, Tree};
+use refloat_text::{self as text, HostAmount, Node, OneOrMany, Sp, Tree};
 
 use crate::probe::{self, PROBE_KEYS, Probe};
 
@@ -19,9 +19,9 @@ pub(crate) const KINDS: &[&str] = &["every", "count", "agree", "differ", "down",
 impl CountBound {
     /// Decodes `exactly`, `at_least` or `at_most`, and reports more than one.
     pub fn decode(
-        exactly: Option<Sp<Quantity>>,
-        at_least: Option<Sp<Quantity>>,
-        at_most: Option<Sp<Quantity>>,
+        exactly: Option<Sp<HostAmount>>,
+        at_least: Option<Sp<HostAmount>>,
+        at_most: Option<Sp<HostAmount>>,
         diags: &Diagnostics,
     ) -> Option<Self> {
         let exactly = exactly.map(|q| (q.span, Self::Exactly(q.value)));
@@ -101,7 +101,7 @@ fn no_amount(tree: &Tree, diags: &Diagnostics) -> CountBound {
             .error("no-amount", tree.span, "`count` without an amount")
             .help("add one of `exactly: n`, `at_least: n`, `at_most: n`");
     }
-    CountBound::AtLeast(Quantity::Number(1))
+    CountBound::AtLeast(HostAmount::Number(1))
 }
 
 fn every(tree: &Tree, diags: &Diagnostics) -> Option<GuardKind> {

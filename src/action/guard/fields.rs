@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use refloat_template::{Expr, Plain, Text};
-use refloat_text::{Amount as Quantity, Dur, OneOrMany, Sp, Tree};
+use refloat_text::{Dur, HostAmount, OneOrMany, Sp, Tree};
 
 /// A condition that must hold.
 #[derive(Deserialize, JsonSchema)]
@@ -65,11 +65,11 @@ pub(crate) struct CountFields {
     /// Expressions that must be true; `result` is the result of the probe.
     pub(super) that: Option<OneOrMany<Expr>>,
     /// On exactly this many hosts.
-    pub(super) exactly: Option<Sp<Quantity>>,
+    pub(super) exactly: Option<Sp<HostAmount>>,
     /// On at least this many hosts, or this share.
-    pub(super) at_least: Option<Sp<Quantity>>,
+    pub(super) at_least: Option<Sp<HostAmount>>,
     /// On at most this many hosts, or this share.
-    pub(super) at_most: Option<Sp<Quantity>>,
+    pub(super) at_most: Option<Sp<HostAmount>>,
 }
 
 /// A value of each host.

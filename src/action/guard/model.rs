@@ -5,7 +5,7 @@ use std::time::Duration;
 use refloat_base::span::Span;
 use refloat_inventory::Selector;
 use refloat_template::{Expr, Plain, RefBase, Text};
-use refloat_text::Amount as Quantity;
+use refloat_text::HostAmount;
 
 use crate::check::ObservedChanges;
 use crate::probe::Probe;
@@ -69,9 +69,9 @@ pub struct PortCondition {
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum CountBound {
-    Exactly(Quantity),
-    AtLeast(Quantity),
-    AtMost(Quantity),
+    Exactly(HostAmount),
+    AtLeast(HostAmount),
+    AtMost(HostAmount),
 }
 
 impl CountBound {
@@ -117,7 +117,7 @@ impl GuardKind {
     /// The hosts that it judges as a set, unless it says that none will do.
     pub fn judged(&self) -> Option<&Selector> {
         match self {
-            Self::That(_) | Self::Here(..) | Self::Count(_, CountBound::AtLeast(Quantity::Number(0))) => None,
+            Self::That(_) | Self::Here(..) | Self::Count(_, CountBound::AtLeast(HostAmount::Number(0))) => None,
             Self::Every(of, _) | Self::Count(of, _) | Self::Agree(of, _) | Self::Differ(of, _) => Some(&of.hosts),
             Self::Down(ports) | Self::Up(ports) => Some(&ports.hosts),
             Self::Quorum(_, of) | Self::NoQuorum(_, of) => Some(of),

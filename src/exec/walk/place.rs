@@ -13,7 +13,7 @@ use refloat_event::{Unit, UnitPhase};
 use refloat_plan::{self as plan, CurrentItems, RunScope};
 use refloat_runbook::Step;
 use refloat_template::EvalError;
-use refloat_text::Amount;
+use refloat_text::HostAmount;
 
 use super::branch::{ForkBranch, ParallelFork};
 use super::end::ReachedEnd;
@@ -339,7 +339,7 @@ pub(crate) struct FailureTally {
 
 impl FailureTally {
     /// Starts a count of failures among `all` hosts.
-    pub(crate) fn new(tolerate: Option<Amount>, all: usize) -> Self {
+    pub(crate) fn new(tolerate: Option<HostAmount>, all: usize) -> Self {
         Self { allowed: tolerate.map_or(0, |amount| amount.of(all)), failed: IndexMap::new() }
     }
 
@@ -376,8 +376,8 @@ mod tests {
 
     use super::*;
 
-    fn amount() -> impl Strategy<Value = Amount> {
-        prop_oneof![(1..12u32).prop_map(Amount::Number), (1..=100u8).prop_map(Amount::Percent)]
+    fn amount() -> impl Strategy<Value = HostAmount> {
+        prop_oneof![(1..12u32).prop_map(HostAmount::Number), (1..=100u8).prop_map(HostAmount::Percent)]
     }
 
     proptest! {
@@ -386,8 +386,8 @@ mod tests {
         fn so_many_may_fail(amount in amount(), all in 0..20usize, failures in prop::collection::vec(prop::collection::vec(0..20u8, 0..4), 0..8)) {
             let mut tally = FailureTally::new(Some(amount), all);
             let allowed = match amount {
-                Amount::Number(n) => n as usize,
-                Amount::Percent(share) => (1..=all).filter(|n| n * 100 <= all * usize::from(share)).count(),
+                HostAmount::Number(n) => n as usize,
+                HostAmount::Percent(share) => (1..=all).filter(|n| n * 100 <= all * usize::from(share)).count(),
             };
             let mut seen = std::collections::BTreeSet::new();
             for failure in failures {

@@ -17,7 +17,7 @@ use refloat_base::nearest::nearest;
 use refloat_base::span::Span;
 use refloat_inventory::Selector;
 use refloat_template::{AnyText, RefBase};
-use refloat_text::Amount as Quantity;
+use refloat_text::HostAmount;
 
 use super::kinds::{self, Sort};
 
@@ -283,7 +283,7 @@ impl<'a> Known<'a> {
     }
 
     pub(super) fn add_pick(&mut self, pick: &Pick) {
-        let one = pick.ranking.is_some() || matches!(pick.amount, CountBound::Exactly(Quantity::Number(1)));
+        let one = pick.ranking.is_some() || matches!(pick.amount, CountBound::Exactly(HostAmount::Number(1)));
         self.targets.insert(pick.name.value.clone(), if one { Count::One } else { Count::Many });
     }
 

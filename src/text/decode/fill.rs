@@ -8,7 +8,7 @@ use serde::de::{Deserializer, Visitor};
 
 use super::error::Error;
 use super::prefixed::{with_shape, with_span};
-use crate::shape::{SHAPE_NAME, Shape};
+use crate::shape::{NodeShape, SHAPE_NAME};
 use crate::spanned::SP_NAME;
 use refloat_base::span::Span;
 
@@ -46,7 +46,7 @@ impl<'de> Deserializer<'de> for Fill {
         match name {
             SP_NAME => visitor.visit_seq(with_span(Span::NOWHERE, self)),
             // an empty list is the emptiest of all shapes
-            SHAPE_NAME => visitor.visit_seq(with_shape(Shape::List, self)),
+            SHAPE_NAME => visitor.visit_seq(with_shape(NodeShape::List, self)),
             _ => visitor.visit_newtype_struct(self),
         }
     }

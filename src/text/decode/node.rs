@@ -7,7 +7,7 @@ use super::error::Error;
 use super::prefixed::{prefixed, with_shape, with_span};
 use super::state::{State, listed};
 use crate::literal::Scalar;
-use crate::shape::{SHAPE_NAME, Shape};
+use crate::shape::{NodeShape, SHAPE_NAME};
 use crate::spanned::{NODE_NAME, SP_NAME};
 use crate::tree::{Node, Sp, Tree};
 
@@ -46,11 +46,11 @@ impl<'a> NodeDe<'a> {
         }
     }
 
-    fn shape(self) -> Shape {
+    fn shape(self) -> NodeShape {
         match self.tree.value {
-            Node::List(_) => Shape::List,
-            Node::Map(_) => Shape::Map,
-            Node::Null | Node::Literal(_) | Node::Str(_) => Shape::Scalar,
+            Node::List(_) => NodeShape::List,
+            Node::Map(_) => NodeShape::Map,
+            Node::Null | Node::Literal(_) | Node::Str(_) => NodeShape::Scalar,
         }
     }
 

@@ -5,7 +5,7 @@ use std::array;
 use serde::de::{DeserializeSeed, Deserializer, IntoDeserializer, SeqAccess};
 
 use super::error::Error;
-use crate::shape::Shape;
+use crate::shape::NodeShape;
 use refloat_base::span::Span;
 
 pub(super) struct Prefixed<P, const N: usize, D> {
@@ -23,7 +23,7 @@ pub(super) fn with_span<D>(span: Span, value: D) -> Prefixed<u32, 3, D> {
 }
 
 /// Answers [`Shaped`](crate::Shaped) with the index of the variant.
-pub(super) fn with_shape<D>(shape: Shape, value: D) -> Prefixed<u32, 1, D> {
+pub(super) fn with_shape<D>(shape: NodeShape, value: D) -> Prefixed<u32, 1, D> {
     prefixed([shape as u32], value)
 }
 

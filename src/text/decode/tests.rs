@@ -5,7 +5,7 @@ use proptest::prelude::*;
 use serde::{Deserialize, Deserializer};
 
 use super::*;
-use crate::{Dur, FileMode, Node, OneOrMany, Shape, Shaped, Sp, parse, shaped};
+use crate::{Dur, FileMode, Node, NodeShape, OneOrMany, Shaped, Sp, parse, shaped};
 use refloat_base::span::SourceId;
 
 #[derive(Debug, Default, Deserialize, PartialEq)]
@@ -68,10 +68,10 @@ struct Full {
 }
 
 impl Shaped for CommandLine {
-    fn from_shape<'de, D: Deserializer<'de>>(shape: Shape, form: D) -> Result<Self, D::Error> {
-        if shape == Shape::Map {
+    fn from_shape<'de, D: Deserializer<'de>>(shape: NodeShape, form: D) -> Result<Self, D::Error> {
+        if shape == NodeShape::Map {
             Full::deserialize(form).map(Self::Full)
-        } else if shape == Shape::List {
+        } else if shape == NodeShape::List {
             Vec::deserialize(form).map(Self::Words)
         } else {
             Sp::deserialize(form).map(Self::Line)
