@@ -10,7 +10,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::ids::UnitKey;
 use refloat_template::{AnyText, EvalError, Plain, Text, Value};
 use refloat_text::{self as text, FileMode, Tree};
-use refloat_transport::{Answer, HostReader, HostWriter, Work};
+use refloat_transport::{CommandAnswer, HostReader, HostWriter, UnitWork};
 
 use super::check::{HostEffects, Prediction};
 use super::describe::owned;
@@ -162,7 +162,7 @@ struct Folder {
     owner: String,
     group: String,
     mode: String,
-    work: Work,
+    work: UnitWork,
 }
 
 /// `look` prints the planned change; `go` makes it. In a parent that others can write, another user could swap the
@@ -293,7 +293,8 @@ impl PreparedAction for Folder {
         logs: LogsToMark,
     ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
-            let work = Work { cursors: logs.sources, kept: vec![*writer.key()], ..self.script("go").work(&self.work) };
+            let work =
+                UnitWork { cursors: logs.sources, kept: vec![*writer.key()], ..self.script("go").work(&self.work) };
             let done = super::succeed(writer.run(&work, logs.noted).await?, &work)?;
             let changed = !done.stdout.starts_with(b"same");
             let result = Value::map([("path", Value::str(&*self.path))]);
@@ -326,7 +327,7 @@ impl PreparedAction for Folder {
 }
 
 /// A simulated host's answer to [`SCRIPT`].
-fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let path = call.arg(1);
     let now = host.files.get(path);
     match now.as_ref().map(|item| &item.kind) {
@@ -360,7 +361,7 @@ fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
 }
 
 /// A simulated host's answer to [`UNDO`].
-fn simulated_undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+fn simulated_undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let path = call.arg(1);
     match call.record(host) {
         Some(SimulatedBackup::Item(was)) if host.files.get(path) != was => {

@@ -9,7 +9,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::digest::Digest;
 use refloat_template::{AnyText, EvalError, Plain, Text, Value};
 use refloat_text::{self as text, Tree};
-use refloat_transport::{Answer, HostReader, HostWriter, LinkError, Work};
+use refloat_transport::{CommandAnswer, HostReader, HostWriter, LinkError, UnitWork};
 
 use super::check::{HostEffects, MissingResource, Prediction};
 use super::leaf::{ActionEntry, Decode};
@@ -92,7 +92,7 @@ impl Action for DownloadAction {
 struct Fetch {
     path: String,
     name: String,
-    work: Work,
+    work: UnitWork,
 }
 
 impl PreparedAction for Fetch {
@@ -165,7 +165,7 @@ impl Fetch {
     }
 
     /// Returns the host's output and exit status.
-    async fn transfer(&self, writer: &HostWriter<'_>) -> Result<(Vec<u8>, Answer), ActionError> {
+    async fn transfer(&self, writer: &HostWriter<'_>) -> Result<(Vec<u8>, CommandAnswer), ActionError> {
         // the trailing digest detects a truncated transfer
         let script = BuiltInScript::new("download", "cat -- \"$1\"; printf '\\n'; sha256sum <\"$1\"", &[&self.path]);
         let mut bulk = writer.bulk(&script.ask(&self.work)).await?;
@@ -192,16 +192,16 @@ fn apart(bytes: &[u8]) -> Option<(Vec<u8>, String)> {
     (Digest::of(&content).to_string() == said).then_some((content, said))
 }
 
-fn simulated_check(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+fn simulated_check(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let (answer, exists) = (cat(call, host), host.files.get(call.arg(0)).is_some());
     match answer.exit {
         0 => good(""),
-        _ if exists => Answer { exit: 3, ..answer },
+        _ if exists => CommandAnswer { exit: 3, ..answer },
         _ => answer,
     }
 }
 
-fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let mut answer = cat(call, host);
     if answer.exit == 0 {
         let digest = Digest::of(&answer.stdout);

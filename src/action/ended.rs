@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_template::Value;
-use refloat_transport::{Answer, Done, LinkError, Work};
+use refloat_transport::{CommandAnswer, LinkError, UnitWork, WorkResult};
 
 use super::check::{MissingResource, Prediction};
 use super::permissions;
@@ -44,9 +44,9 @@ pub struct ActionOutput {
     pub note: Option<String>,
 }
 
-impl From<Done> for ActionOutput {
-    fn from(done: Done) -> Self {
-        let Done { stdout, stderr, omitted, background, .. } = done;
+impl From<WorkResult> for ActionOutput {
+    fn from(done: WorkResult) -> Self {
+        let WorkResult { stdout, stderr, omitted, background, .. } = done;
         Self { stdout, stderr, omitted, background, ..Self::default() }
     }
 }
@@ -102,7 +102,7 @@ impl ActionError {
 }
 
 /// Turns a cancel, timeout or non-zero exit of a built-in script into an error.
-pub(super) fn succeed(done: Done, work: &Work) -> Result<Done, ActionError> {
+pub(super) fn succeed(done: WorkResult, work: &UnitWork) -> Result<WorkResult, ActionError> {
     let done = stopped(done, work)?;
     if done.exit == 0 {
         return Ok(done);
@@ -121,7 +121,7 @@ pub(super) fn succeed(done: Done, work: &Work) -> Result<Done, ActionError> {
 }
 
 /// Turns a cancel or timeout into an error.
-pub(super) fn stopped(done: Done, work: &Work) -> Result<Done, ActionError> {
+pub(super) fn stopped(done: WorkResult, work: &UnitWork) -> Result<WorkResult, ActionError> {
     if done.cancelled {
         let reason = "stopped on the host before it finished".to_owned();
         return Err(ActionError::Cancelled { reason, printed: Box::new(done.into()) });
@@ -144,7 +144,7 @@ pub(super) fn stopped(done: Done, work: &Work) -> Result<Done, ActionError> {
 }
 
 /// The prediction for a check script that failed. A timeout is an error, not an obstacle.
-pub(super) fn blocked(answer: &Answer) -> Result<Prediction, ActionError> {
+pub(super) fn blocked(answer: &CommandAnswer) -> Result<Prediction, ActionError> {
     let why = clip(&String::from_utf8_lossy(&answer.stderr));
     if answer.timed_out {
         return Err(ActionError::failed(format!("the host did not answer in time: {why}")));

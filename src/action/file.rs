@@ -18,7 +18,9 @@ use refloat_base::digest::Digest;
 use refloat_base::ids::UnitKey;
 use refloat_template::{AnyText, CompiledText, EvalError, Plain, Text, TextContext, Value};
 use refloat_text::{self as text, FileMode, Sp, Tree, schema};
-use refloat_transport::{Answer, Command, Done, HostReader, HostWriter, LinkError, MAX_STDIN, Work};
+use refloat_transport::{
+    CommandAnswer, HostCommand, HostReader, HostWriter, LinkError, MAX_STDIN, UnitWork, WorkResult,
+};
 
 use super::check::{HostEffects, Prediction};
 use super::copy::{self, CopyFile};
@@ -290,7 +292,7 @@ pub(super) struct Target {
     edit_of: Option<(Digest, String)>,
     /// Whether the last staging found the file already correct.
     in_place: Arc<AtomicBool>,
-    work: Work,
+    work: UnitWork,
 }
 
 /// Writes the copy, for [`SETTLE`] to finish. Until then only its owner can read it; `chmod` is needed because a
@@ -467,12 +469,16 @@ pub(super) trait Staged: Sync {
 }
 
 /// Puts the staged copy in place, or deletes the file.
-pub(super) async fn commit(file: &impl Staged, writer: &HostWriter<'_>, logs: LogsToMark) -> Result<Done, ActionError> {
+pub(super) async fn commit(
+    file: &impl Staged,
+    writer: &HostWriter<'_>,
+    logs: LogsToMark,
+) -> Result<WorkResult, ActionError> {
     // a log watcher needs the claim to get its start position
     if logs.noted.is_none() && file.target().in_place.load(Ordering::SeqCst) {
-        return Ok(Done::default());
+        return Ok(WorkResult::default());
     }
-    let work = |part| Work { part, cursors: logs.sources.clone(), ..file.target().commit(writer) };
+    let work = |part| UnitWork { part, cursors: logs.sources.clone(), ..file.target().commit(writer) };
     let mut sent = work("");
     let mut done = writer.run(&sent, logs.noted).await?;
     for (stage, commit) in AGAIN {
@@ -499,8 +505,8 @@ impl Staged for Target {
         };
         let mut script = self.script(("file-stage", &text), &staged);
         script.args.extend(self.checker.clone());
-        let command = Command { stdin: self.content.clone().unwrap_or_default(), ..script.ask(&self.work) };
-        let work = Work { command, part, scratch: vec![staged], ..Work::default() };
+        let command = HostCommand { stdin: self.content.clone().unwrap_or_default(), ..script.ask(&self.work) };
+        let work = UnitWork { command, part, scratch: vec![staged], ..UnitWork::default() };
         let done = super::succeed(writer.run(&work, None).await?, &work)?;
         // an edit always commits, since the commit holds its record
         self.in_place.store(done.stdout == b"same\n" && self.edit_of.is_none(), Ordering::SeqCst);
@@ -534,25 +540,29 @@ impl Target {
             edit_of: Some((Digest::of(""), String::new())),
             in_place: Arc::default(),
             // the rest of the file may hold passwords that the redactor does not know
-            work: Command { secret: true, ..cx.login.command(cx.timeout) }.into(),
+            work: HostCommand { secret: true, ..cx.login.command(cx.timeout) }.into(),
         }
     }
 
     /// Reads the current content. The answer fails if the file cannot be edited.
-    pub(super) async fn read(&self, look: &dyn HostReader) -> Result<Answer, LinkError> {
+    pub(super) async fn read(&self, look: &dyn HostReader) -> Result<CommandAnswer, LinkError> {
         let mut script = self.script(("file-read", READ), "");
         script.args.push(MAX_STDIN.to_string());
         look.ask(&script.ask(&self.work)).await
     }
 
     /// Reads the files that match these patterns. See [`READ_OTHERS`].
-    pub(super) async fn read_others(&self, look: &dyn HostReader, patterns: &[String]) -> Result<Answer, LinkError> {
+    pub(super) async fn read_others(
+        &self,
+        look: &dyn HostReader,
+        patterns: &[String],
+    ) -> Result<CommandAnswer, LinkError> {
         let patterns: Vec<&str> = patterns.iter().map(String::as_str).collect();
         look.ask(&BuiltInScript::new("file-read-others", READ_OTHERS, &patterns).ask(&self.work)).await
     }
 
     /// Compares the file with the host's. The answer fails if it cannot be written. See [`COMPARE`].
-    pub(super) async fn compare(&self, look: &dyn HostReader) -> Result<Answer, LinkError> {
+    pub(super) async fn compare(&self, look: &dyn HostReader) -> Result<CommandAnswer, LinkError> {
         let mut script = self.script(("file-compare", COMPARE), "");
         script.args.push(self.content.as_ref().map_or(0, |content| content.len() / 1024 + 4).to_string());
         look.ask(&script.ask(&self.work)).await
@@ -569,14 +579,14 @@ impl Target {
         super::body(&self.work, &[&self.script(("", COMMIT), "").args, more].concat())
     }
 
-    fn commit(&self, writer: &HostWriter<'_>) -> Work {
+    fn commit(&self, writer: &HostWriter<'_>) -> UnitWork {
         let (call, script) = if self.content.is_some() { ("file-commit", COMMIT) } else { ("file-remove", REMOVE) };
         let keep = if self.keeps { KEEP } else { KEEP_NOTHING };
         let mut script =
             self.script((call, &format!("{BACKUP}{keep}{script}")), &super::staged_path(&self.path, writer));
         script.args.extend(self.edit_of.iter().map(|(read, _)| read.to_string()));
         let stdin = self.edit_of.as_ref().map(|(_, diff)| diff.as_bytes().to_vec()).unwrap_or_default();
-        Work { kept: vec![*writer.key()], ..Command { stdin, ..script.ask(&self.work) }.into() }
+        UnitWork { kept: vec![*writer.key()], ..HostCommand { stdin, ..script.ask(&self.work) }.into() }
     }
 
     fn script(&self, (call, script): (&'static str, &str), staged: &str) -> BuiltInScript {
@@ -690,7 +700,7 @@ impl PreparedAction for Target {
         Box::pin(async move {
             let BuiltInScript { args, .. } = self.script(("", ""), &super::staged_path(&self.path, writer));
             let script = BuiltInScript { call: "file-unstage", text: format!("{PLACE}rm -f -- \"$staged\""), args };
-            let work = Work { part: "unstage", ..script.work(&self.work) };
+            let work = UnitWork { part: "unstage", ..script.work(&self.work) };
             super::succeed(writer.run(&work, None).await?, &work)?;
             Ok(())
         })
@@ -725,7 +735,7 @@ impl PreparedAction for Target {
     ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
             let staged = super::staged_path(&self.path, writer);
-            let work = Work { scratch: vec![staged.clone()], ..self.work.clone() };
+            let work = UnitWork { scratch: vec![staged.clone()], ..self.work.clone() };
             super::put_back(writer, applied, self.script(("file-undo", UNDO), &staged), &work).await
         })
     }

@@ -7,11 +7,11 @@ use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostic;
 use refloat_inventory::Selector;
 use refloat_template::{EvalError, Scope, Value};
-use refloat_transport::destination::Destination;
+use refloat_transport::destination::SshDestination;
 use refloat_transport::{Link, LinkError};
 
 use super::StepLogin;
-use refloat_transport::silences::{Patience, Silences};
+use refloat_transport::silences::{PortPatience, SilentPorts};
 
 /// The host that an action or probe is about, and the host on which it runs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -69,14 +69,14 @@ pub trait Fleet: Send + Sync {
     /// The address and SSH port of a host.
     fn address(&self, host: &str) -> (String, u16);
     /// The way to a host by the SSH settings, which may be alone in knowing its name.
-    fn destination<'a>(&'a self, _host: &'a str) -> BoxFuture<'a, Destination> {
-        Box::pin(std::future::ready(Destination::default()))
+    fn destination<'a>(&'a self, _host: &'a str) -> BoxFuture<'a, SshDestination> {
+        Box::pin(std::future::ready(SshDestination::default()))
     }
 
     /// All hosts, in inventory order.
     fn inventory(&self) -> Vec<String>;
     /// The ports that the run has found silent.
-    fn silences(&self) -> &Silences;
+    fn silences(&self) -> &SilentPorts;
     /// The time that `down` waits for silent ports in this step.
-    fn patience(&self) -> Patience;
+    fn patience(&self) -> PortPatience;
 }

@@ -22,7 +22,7 @@ use refloat_base::reason::ReasonCode;
 use refloat_http::HttpExchange;
 use refloat_template::{AnyText, DataTemplate, EvalError, Plain, Text, Url, Value};
 use refloat_text::{self as text, OneOrMany, Sp, Tree};
-use refloat_transport::{Answer, Command, HostReader, HostWriter, LinkError, Work};
+use refloat_transport::{CommandAnswer, HostCommand, HostReader, HostWriter, LinkError, UnitWork};
 
 use super::OutputText;
 use super::check::{HostEffects, Prediction};
@@ -100,7 +100,10 @@ pub(super) const ENTRY: ActionEntry = ActionEntry {
     example: "id: leave\nhosts: web\nhttp: { url: \"http://127.0.0.1:8080/leave\", method: PUT }\nundo: none\nwhy: the next start joins again\n",
     schema: |g| g.subschema_for::<Fields>(),
     decode: Decode::Action(decode),
-    simulated: &[("request", |call, _| Answer { stdout: call.arg(0).into(), ..bad(SENT, "a request was sent") })],
+    simulated: &[("request", |call, _| CommandAnswer {
+        stdout: call.arg(0).into(),
+        ..bad(SENT, "a request was sent")
+    })],
 };
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
@@ -245,7 +248,7 @@ impl Action for HttpAction {
             ok_status: self.ok_status.clone(),
             login: cx.login.clone(),
             // the claim runs as the login user
-            work: Command { timeout: cx.timeout, ..Command::default() }.into(),
+            work: HostCommand { timeout: cx.timeout, ..HostCommand::default() }.into(),
         }))
     }
 }
@@ -259,7 +262,7 @@ struct Request {
     once: bool,
     ok_status: Vec<u16>,
     login: StepLogin,
-    work: Work,
+    work: UnitWork,
 }
 
 /// The exit code of a request that the host only records: the controller sends it.
@@ -279,7 +282,7 @@ impl Request {
         logs: LogsToMark,
     ) -> Result<Result<HttpExchange, UnansweredRequest>, ActionError> {
         let look = writer.look();
-        let work = Work { cursors: logs.sources, ..self.work.clone() };
+        let work = UnitWork { cursors: logs.sources, ..self.work.clone() };
         let there = opened.as_ref().ok().and_then(|opened| opened.as_work(&work));
         let mark = ids::nonce();
         let claim = BuiltInScript::new("request", CLAIM, &[&mark]).work(&work);

@@ -14,7 +14,7 @@ use refloat_base::digest::Digest;
 use refloat_base::ids::UnitKey;
 use refloat_template::{AnyText, CompiledText, EvalError, InContext, Plain, RenderedText, Scope, Text, TextContext};
 use refloat_text::{Sp, Tree};
-use refloat_transport::{Command, HostReader, HostWriter, LogSource, Started};
+use refloat_transport::{HostCommand, HostReader, HostWriter, LogSource, WorkStart};
 
 use super::command::InvokedCommand;
 use super::controller_action::ControllerAction;
@@ -246,7 +246,7 @@ pub trait PreparedAction: Debug + Send + Sync {
         self.check(look)
     }
     /// The author's command, for a step that runs it at a terminal.
-    fn command(&self) -> Option<Command> {
+    fn command(&self) -> Option<HostCommand> {
         None
     }
 
@@ -291,7 +291,7 @@ pub trait PreparedAction: Debug + Send + Sync {
         None
     }
     /// Reverts `apply` from the records that these units kept on the host
-    /// ([`Work::kept`](refloat_transport::Work::kept)). The oldest record wins; without a record, nothing was changed.
+    /// ([`Work::kept`](refloat_transport::UnitWork::kept)). The oldest record wins; without a record, nothing was changed.
     /// It is idempotent, and fails rather than overwrite a later change from outside.
     fn undo<'a>(
         &'a self,
@@ -318,5 +318,5 @@ pub trait PreparedAction: Debug + Send + Sync {
 pub struct LogsToMark {
     pub sources: Vec<LogSource>,
     /// Notified once, when the host has claimed the step and noted the positions.
-    pub noted: Option<tokio::sync::oneshot::Sender<Started>>,
+    pub noted: Option<tokio::sync::oneshot::Sender<WorkStart>>,
 }

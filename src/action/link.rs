@@ -10,7 +10,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::ids::UnitKey;
 use refloat_template::{AnyText, EvalError, Plain, Text, Value};
 use refloat_text::{self as text, Tree};
-use refloat_transport::{Answer, HostReader, HostWriter, Work};
+use refloat_transport::{CommandAnswer, HostReader, HostWriter, UnitWork};
 
 use super::check::{HostEffects, Prediction};
 use super::leaf::{ActionEntry, Decode};
@@ -106,7 +106,7 @@ struct Symlink {
     path: String,
     to: String,
     follow: bool,
-    work: Work,
+    work: UnitWork,
 }
 
 /// `look` prints the planned change; `go` makes it. Prints the verb on one line, then the old target and an `x` that
@@ -220,7 +220,7 @@ impl PreparedAction for Symlink {
         Box::pin(async move {
             let staged = super::staged_path(&self.path, writer);
             let script = self.script("go", &staged);
-            let work = Work {
+            let work = UnitWork {
                 cursors: logs.sources,
                 kept: vec![*writer.key()],
                 scratch: vec![staged],
@@ -246,7 +246,7 @@ impl PreparedAction for Symlink {
             let staged = super::staged_path(&self.path, writer);
             let script =
                 BuiltInScript { call: "link-undo", text: format!("{ATTRIBUTES}{UNDO}"), ..self.script("go", &staged) };
-            let work = Work { scratch: vec![staged], ..self.work.clone() };
+            let work = UnitWork { scratch: vec![staged], ..self.work.clone() };
             super::put_back(writer, applied, script, &work).await
         })
     }
@@ -265,7 +265,7 @@ impl PreparedAction for Symlink {
 }
 
 /// A simulated host's answer to [`SCRIPT`].
-fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let (path, to) = (call.arg(1), call.arg(2));
     let now = host.files.get(path);
     let before = now.as_ref().and_then(SimulatedFile::target).map(str::to_owned);
@@ -283,7 +283,7 @@ fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
 }
 
 /// A simulated host's answer to [`UNDO`].
-fn simulated_undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+fn simulated_undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let (path, to) = (call.arg(1), call.arg(2));
     let now = host.files.get(path);
     match call.record(host) {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use secrecy::SecretString;
 
 use refloat_base::digest::Digest;
-use refloat_transport::{Answer, Command, HostReader, LinkError, Work};
+use refloat_transport::{CommandAnswer, HostCommand, HostReader, LinkError, UnitWork};
 
 /// The rendered user and environment of one step on one host.
 #[derive(Clone, Debug, Default)]
@@ -31,19 +31,19 @@ pub struct StepLogin {
 
 impl StepLogin {
     /// A command with this user and environment, and no script yet.
-    pub fn command(&self, timeout: Duration) -> Command {
-        Command {
+    pub fn command(&self, timeout: Duration) -> HostCommand {
+        HostCommand {
             user: self.user.clone(),
             env: self.env.iter().map(|(k, v)| (k.clone(), v.clone())).collect(),
             cwd: self.cwd.clone(),
             shell: self.shell.clone(),
             timeout,
-            ..Command::default()
+            ..HostCommand::default()
         }
     }
 
     /// Work with this user and environment, and no script yet.
-    pub fn work(&self, timeout: Duration) -> Work {
+    pub fn work(&self, timeout: Duration) -> UnitWork {
         self.command(timeout).into()
     }
 
@@ -54,7 +54,7 @@ impl StepLogin {
         timeout: Duration,
         (call, script): (&'static str, &str),
         args: &[&str],
-    ) -> Result<Answer, LinkError> {
+    ) -> Result<CommandAnswer, LinkError> {
         look.ask(&BuiltInScript::new(call, script, args).ask(&self.command(timeout))).await
     }
 }
@@ -74,18 +74,18 @@ impl BuiltInScript {
     }
 
     /// Makes a command with the other settings of `like`.
-    pub fn ask(self, like: &Command) -> Command {
-        Command { call: self.call, script: self.text, argv: Some(self.args), ..like.clone() }
+    pub fn ask(self, like: &HostCommand) -> HostCommand {
+        HostCommand { call: self.call, script: self.text, argv: Some(self.args), ..like.clone() }
     }
 
     /// Makes work with the other settings of `like`.
-    pub fn work(self, like: &Work) -> Work {
-        Work { command: self.ask(like), ..like.clone() }
+    pub fn work(self, like: &UnitWork) -> UnitWork {
+        UnitWork { command: self.ask(like), ..like.clone() }
     }
 }
 
 /// The canonical text of a command, for its digest. Secrets appear only as digests.
-pub(super) fn body(command: &Command, more: &[String]) -> String {
+pub(super) fn body(command: &HostCommand, more: &[String]) -> String {
     use secrecy::ExposeSecret as _;
     let env: Vec<_> = command.env.iter().map(|(name, value)| (name, Digest::of(value.expose_secret()))).collect();
     serde_json::json!({

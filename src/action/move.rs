@@ -10,7 +10,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::ids::UnitKey;
 use refloat_template::{AnyText, EvalError, Plain, Text, Value};
 use refloat_text::{self as text, Tree};
-use refloat_transport::{Answer, HostReader, HostWriter, Work};
+use refloat_transport::{CommandAnswer, HostReader, HostWriter, UnitWork};
 
 use super::check::{HostEffects, Prediction};
 use super::leaf::{ActionEntry, Decode};
@@ -107,7 +107,7 @@ struct Rename {
     from: String,
     to: String,
     follow: bool,
-    work: Work,
+    work: UnitWork,
 }
 
 /// `relocate FROM TO FOLDER-OF-TO` leaves FROM in place if TO has appeared. Old busybox lacks `mv -T`, so callers first
@@ -232,7 +232,8 @@ impl PreparedAction for Rename {
         logs: LogsToMark,
     ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
-            let work = Work { cursors: logs.sources, kept: vec![*writer.key()], ..self.script("go").work(&self.work) };
+            let work =
+                UnitWork { cursors: logs.sources, kept: vec![*writer.key()], ..self.script("go").work(&self.work) };
             let done = super::succeed(writer.run(&work, logs.noted).await?, &work)?;
             let changed = done.stdout.starts_with(b"moved");
             Ok(ActionResult::new(changed, Value::map([("path", Value::str(&*self.to))])))
@@ -261,7 +262,7 @@ impl PreparedAction for Rename {
 }
 
 /// A simulated host's answer to [`SCRIPT`].
-fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let (from, to) = (call.arg(1), call.arg(2));
     match (host.files.get(from), host.files.get(to).is_some()) {
         (Some(_), true) => bad(3, format_args!("{to} already exists")),
@@ -283,7 +284,7 @@ fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
 }
 
 /// A simulated host's answer to [`UNDO`].
-fn simulated_undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+fn simulated_undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let (from, to) = (call.arg(1), call.arg(2));
     let there = |path| host.files.get(path).is_some();
     match (call.record(host), there(from), there(to)) {

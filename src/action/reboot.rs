@@ -17,7 +17,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::patience::stretch;
 use refloat_template::{AnyText, EvalError, Value};
 use refloat_text::{self as text, Dur, Tree};
-use refloat_transport::{Answer, Command, HostReader, HostWriter, LinkError, Work};
+use refloat_transport::{CommandAnswer, HostCommand, HostReader, HostWriter, LinkError, UnitWork};
 
 use super::check::Prediction;
 use super::leaf::{ActionEntry, Decode};
@@ -88,7 +88,7 @@ impl Action for RebootAction {
 #[derive(Debug)]
 struct Restart {
     within: Duration,
-    work: Work,
+    work: UnitWork,
 }
 
 /// Prints the current boot, and the file that gets the error if the reboot command fails. The pause leaves time to
@@ -115,14 +115,15 @@ echo "$error"
 
 /// The boot ID that the runner read when it started. A reconnected link has a new runner.
 async fn boot(look: &dyn HostReader) -> Result<String, LinkError> {
-    let ask = Command { call: "boot", timeout: Duration::from_secs(10), ..Command::script("printf %s \"$_boot\"") };
+    let ask =
+        HostCommand { call: "boot", timeout: Duration::from_secs(10), ..HostCommand::script("printf %s \"$_boot\"") };
     let answer = look.ask(&ask).await?;
     Ok(String::from_utf8_lossy(&answer.stdout).into_owned())
 }
 
 /// The error of the reboot command, if it has failed.
 async fn failure(look: &dyn HostReader, file: Option<&str>) -> Option<String> {
-    let like = Command { timeout: Duration::from_secs(10), ..Command::default() };
+    let like = HostCommand { timeout: Duration::from_secs(10), ..HostCommand::default() };
     let answer = look.ask(&BuiltInScript::new("boot", r#"cat "$1""#, &[file?]).ask(&like)).await.ok()?;
     let said = String::from_utf8_lossy(&answer.stdout);
     (!said.trim().is_empty()).then(|| clip(said.trim()))
@@ -185,7 +186,7 @@ impl PreparedAction for Restart {
         Box::pin(async move {
             let now = boot(writer.look()).await.map_err(|error| LinkError::NotStarted { reason: error.to_string() })?;
             let work = BuiltInScript::new("reboot", SCRIPT, &[&now]).work(&self.work);
-            let work = Work { cursors: logs.sources, ends_connection: true, ..work };
+            let work = UnitWork { cursors: logs.sources, ends_connection: true, ..work };
             // a second run under the same key returns the boot of the first
             match writer.run(&work, logs.noted).await {
                 Ok(done) => {
@@ -206,7 +207,7 @@ impl PreparedAction for Restart {
 }
 
 /// A simulated host restarts at once.
-fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     if call.user != "root" {
         return bad(3, "only root can restart a host; add `sudo: true`");
     }

@@ -2,7 +2,7 @@
 
 use refloat_base::diag::Diagnostics;
 use refloat_text::Tree;
-use refloat_transport::Answer;
+use refloat_transport::CommandAnswer;
 
 use super::leaf::Decode;
 use super::simulated::{ScriptCall, SimulatedMachine, bad};
@@ -33,7 +33,7 @@ pub fn decode(key: &str, tree: &Tree, diags: &Diagnostics) -> Option<Leaf> {
 }
 
 /// Simulates a script of an action, probe or guard.
-pub fn simulate(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+pub fn simulate(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let actions = ACTIONS.iter().map(|entry| entry.simulated);
     let mut all = actions.chain([probe::SIMULATED, guard::SIMULATED, reach::SIMULATED]).flatten();
     match all.find(|(name, _)| *name == call.name) {

@@ -14,7 +14,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::reason::ReasonCode;
 use refloat_template::{AnyText, EvalError, Plain, Shell, Text, UnknownReason, Value, without_newline};
 use refloat_text::{self as text, Node, OneOrMany, Sp, Tree, schema};
-use refloat_transport::{Done, HostReader, HostWriter, LinkError, Started, Work};
+use refloat_transport::{HostReader, HostWriter, LinkError, UnitWork, WorkResult, WorkStart};
 
 use super::check::{HostEffects, MayCreate, Prediction};
 use super::command::inline_script;
@@ -241,7 +241,7 @@ impl Action for RunCommand {
         if let Some(stdin) = &self.stdin {
             command.stdin = cx.render_hidden(stdin)?.into_bytes();
         }
-        let work = Work { command, idle: cx.idle_timeout, ..Work::default() };
+        let work = UnitWork { command, idle: cx.idle_timeout, ..UnitWork::default() };
         let (ok_codes, ends_connection) = (self.ok_codes.clone(), self.ends_connection);
         let shebang = self.shebang().map(str::to_owned);
         let folder = cx.login.folder.clone();
@@ -253,7 +253,7 @@ impl Action for RunCommand {
 /// A rendered command.
 #[derive(Debug)]
 struct Invocation {
-    work: Work,
+    work: UnitWork,
     /// The name of the script, if it is one.
     name: Option<String>,
     /// The text of an inline script.
@@ -269,7 +269,7 @@ struct Invocation {
 
 impl Invocation {
     /// The command with the shell and the folder that it runs in.
-    fn resolved(&self) -> refloat_transport::Command {
+    fn resolved(&self) -> refloat_transport::HostCommand {
         let mut command = self.work.command.clone();
         command.shell = self.shebang.clone().or(command.shell);
         command.cwd = command.cwd.or(self.folder.clone());
@@ -299,7 +299,7 @@ impl PreparedAction for Invocation {
         super::body(&self.work, &[])
     }
 
-    fn command(&self) -> Option<refloat_transport::Command> {
+    fn command(&self) -> Option<refloat_transport::HostCommand> {
         Some(self.resolved())
     }
 
@@ -344,7 +344,8 @@ impl PreparedAction for Invocation {
         logs: LogsToMark,
     ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
-            let mut work = Work { cursors: logs.sources, ends_connection: self.ends_connection, ..self.work.clone() };
+            let mut work =
+                UnitWork { cursors: logs.sources, ends_connection: self.ends_connection, ..self.work.clone() };
             work.command = self.resolved();
             work.command.prelude = errexit::prelude(&work.script);
             let mut done = if self.ends_connection {
@@ -381,7 +382,7 @@ fn gone() -> ActionResult {
     ActionResult::new(true, Value::map(nothing))
 }
 
-fn applied(done: Done) -> ActionResult {
+fn applied(done: WorkResult) -> ActionResult {
     let text = |bytes: &[u8], omitted: u64| match OutputText::new(bytes) {
         output if omitted == 0 => output.value(),
         output => Value::Unknown(UnknownReason::Cut {
@@ -404,9 +405,9 @@ fn applied(done: Done) -> ActionResult {
 /// its later record.
 async fn until_gone(
     writer: &HostWriter<'_>,
-    work: &Work,
-    noted: Option<oneshot::Sender<Started>>,
-) -> (Result<Done, LinkError>, bool) {
+    work: &UnitWork,
+    noted: Option<oneshot::Sender<WorkStart>>,
+) -> (Result<WorkResult, LinkError>, bool) {
     let (tell, started) = oneshot::channel();
     let begins = async {
         let at = started.await.ok();

@@ -8,7 +8,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::words::last_segment;
 use refloat_template::EvalError;
 use refloat_text::{self as text, Sp};
-use refloat_transport::Command;
+use refloat_transport::HostCommand;
 
 /// The size limit of a script, which must fit, quoted, in one environment string on the host.
 pub const MAX_SCRIPT_FILE: usize = 100_000;
@@ -104,7 +104,7 @@ pub struct UnfitScript {
 
 impl ScriptFile {
     /// Makes `command` run this script. With `signed`, the first line has the file name, for simulated hosts.
-    pub fn put_into(self, command: &mut Command, source: &ScriptSource, signed: bool) -> Result<(), EvalError> {
+    pub fn put_into(self, command: &mut HostCommand, source: &ScriptSource, signed: bool) -> Result<(), EvalError> {
         let name = source.name().filter(|_| signed || self.interpreter.is_some());
         let first = name.map(|name| format!("{NAMED}{}\n", name.value)).unwrap_or_default();
         let Some(words) = self.interpreter else {

@@ -15,7 +15,7 @@ use refloat_base::ids::UnitKey;
 use refloat_base::patience;
 use refloat_template::{AnyText, EvalError, Plain, Text, Value};
 use refloat_text::{self as text, Dur, Sp, Tree};
-use refloat_transport::{Done, HostReader, HostWriter, Work};
+use refloat_transport::{HostReader, HostWriter, UnitWork, WorkResult};
 
 use super::check::{HostEffects, MissingResource, Prediction};
 use super::leaf::{ActionEntry, Decode};
@@ -288,7 +288,7 @@ pub(super) struct Change {
     repeats: bool,
     manager: String,
     login: StepLogin,
-    work: Work,
+    work: UnitWork,
 }
 
 /// Prints the state before and after.
@@ -380,7 +380,7 @@ impl Change {
     }
 
     /// Parses the states before and after the change.
-    fn states(&self, done: Done) -> Result<(Done, ManagerReport, ManagerReport), ActionError> {
+    fn states(&self, done: WorkResult) -> Result<(WorkResult, ManagerReport, ManagerReport), ActionError> {
         let text = String::from_utf8_lossy(&done.stdout).into_owned();
         let mut states = text.lines().filter_map(manager::parse);
         match (states.next(), states.next()) {
@@ -476,7 +476,7 @@ impl PreparedAction for Change {
         logs: LogsToMark,
     ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
-            let work = Work { cursors: logs.sources, kept: vec![*writer.key()], ..self.script().work(&self.work) };
+            let work = UnitWork { cursors: logs.sources, kept: vec![*writer.key()], ..self.script().work(&self.work) };
             let (done, before, after) = match pod::of(writer.look(), &self.name) {
                 Some(pod) => self.apply_to_pod((writer, pod), (&work, logs.noted)).await?,
                 None => self.states(super::succeed(writer.run(&work, logs.noted).await?, &work)?)?,
@@ -508,7 +508,7 @@ impl PreparedAction for Change {
         Box::pin(async move {
             let first = format!("again={}{UNDO}", self.again().unwrap_or_default());
             let script = BuiltInScript { call: "service-undo", text: self.text(&first), ..self.script() };
-            let work = Work { kept: applied.to_vec(), ..script.work(&self.work) };
+            let work = UnitWork { kept: applied.to_vec(), ..script.work(&self.work) };
             let (done, before, after) = match pod::of(writer.look(), &self.name) {
                 Some(pod) => self.undo_in_pod((writer, pod), &work).await?,
                 None => self.states(super::succeed(writer.run(&work, None).await?, &work)?)?,

@@ -11,7 +11,7 @@ use refloat_base::ids::UnitKey;
 use refloat_base::words::count;
 use refloat_template::{AnyText, EvalError, Plain, Text, Value};
 use refloat_text::{self as text, FileMode, Tree};
-use refloat_transport::{Answer, HostReader, HostWriter, Work};
+use refloat_transport::{CommandAnswer, HostReader, HostWriter, UnitWork};
 
 use super::check::{HostEffects, Prediction};
 use super::describe::{also, owned};
@@ -128,7 +128,7 @@ struct Wanted {
     group: String,
     file_mode: String,
     directory_mode: String,
-    work: Work,
+    work: UnitWork,
 }
 
 const CHANGE: &str = include_str!("set_permissions/change.sh");
@@ -187,7 +187,8 @@ impl PreparedAction for Wanted {
         logs: LogsToMark,
     ) -> BoxFuture<'a, Result<ActionResult, ActionError>> {
         Box::pin(async move {
-            let work = Work { cursors: logs.sources, kept: vec![*writer.key()], ..self.script("go").work(&self.work) };
+            let work =
+                UnitWork { cursors: logs.sources, kept: vec![*writer.key()], ..self.script("go").work(&self.work) };
             let done = super::succeed(writer.run(&work, logs.noted).await?, &work)?;
             Ok(ActionResult::new(!done.stdout.starts_with(b"same"), Value::map([("path", Value::str(&*self.path))])))
         })
@@ -223,7 +224,7 @@ fn given(call: &ScriptCall<'_>, mut item: SimulatedFile) -> SimulatedFile {
 }
 
 /// A simulated host's answer to [`CHANGE`].
-fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let path = call.arg(1);
     let mut entries = match host.files.get(path) {
         None => {
@@ -251,7 +252,7 @@ fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
 }
 
 /// A simulated host's answer to the undo.
-fn simulated_undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+fn simulated_undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let Some(SimulatedBackup::Items(entries)) = call.record(host) else { return good("same\n") };
     let access = |item: &SimulatedFile| [item.owner.clone(), item.group.clone(), item.mode.clone()];
     let mut changed = Vec::new();

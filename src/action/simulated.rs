@@ -10,12 +10,12 @@ use std::path::Path;
 use indexmap::{IndexMap, IndexSet};
 
 use refloat_base::ids::UnitKey;
-use refloat_transport::Answer;
+use refloat_transport::CommandAnswer;
 
 pub use files::{ItemForm, SimulatedContent, SimulatedFile, SimulatedFiles, sha256};
 
 /// Script names, each with the function that simulates it.
-pub type ScriptSimulations = &'static [(&'static str, fn(&ScriptCall<'_>, &mut SimulatedMachine) -> Answer)];
+pub type ScriptSimulations = &'static [(&'static str, fn(&ScriptCall<'_>, &mut SimulatedMachine) -> CommandAnswer)];
 
 /// The state of a simulated host.
 #[derive(Debug, Default)]
@@ -74,17 +74,17 @@ pub struct ScriptCall<'a> {
     pub now: i64,
 }
 
-pub fn good(stdout: impl Into<Vec<u8>>) -> Answer {
-    Answer { stdout: stdout.into(), ..Answer::default() }
+pub fn good(stdout: impl Into<Vec<u8>>) -> CommandAnswer {
+    CommandAnswer { stdout: stdout.into(), ..CommandAnswer::default() }
 }
 
 /// A failed answer with a message on stderr.
-pub fn bad(exit: i32, stderr: impl std::fmt::Display) -> Answer {
-    Answer { exit, stderr: format!("{stderr}\n").into_bytes(), ..Answer::default() }
+pub fn bad(exit: i32, stderr: impl std::fmt::Display) -> CommandAnswer {
+    CommandAnswer { exit, stderr: format!("{stderr}\n").into_bytes(), ..CommandAnswer::default() }
 }
 
 /// `cat` of the first argument.
-pub fn cat(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+pub fn cat(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let path = call.arg(0);
     match host.files.read(path) {
         Some(content) => good(content),

@@ -2,7 +2,7 @@
 
 use refloat_base::ids::UnitKey;
 use refloat_template::Value;
-use refloat_transport::{HostWriter, Work};
+use refloat_transport::{HostWriter, UnitWork};
 
 use super::{ActionError, ActionOutput, ActionResult, BuiltInScript, succeed};
 
@@ -14,10 +14,10 @@ pub(super) async fn put_back(
     writer: &HostWriter<'_>,
     applied: &[UnitKey],
     script: BuiltInScript,
-    work: &Work,
+    work: &UnitWork,
 ) -> Result<ActionResult, ActionError> {
     let script = BuiltInScript { text: format!("{BEGUN}{}", script.text), ..script };
-    let work = Work { kept: applied.to_vec(), ..script.work(work) };
+    let work = UnitWork { kept: applied.to_vec(), ..script.work(work) };
     let done = succeed(writer.run(&work, None).await?, &work)?;
     let changed = !done.stdout.starts_with(b"same");
     let printed = ActionOutput { stdout: Vec::new(), ..done.into() };

@@ -6,7 +6,7 @@ use refloat_base::diag::Diagnostics;
 pub use refloat_base::words::{clip, seconds};
 use refloat_template::{EvalError, EvalErrorKind, Plain, RenderedText, Text};
 use refloat_text::Sp;
-use refloat_transport::Answer;
+use refloat_transport::CommandAnswer;
 
 /// The rendered text. Fails if it contains an unknown value.
 pub fn known(rendered: RenderedText) -> Result<String, EvalError> {
@@ -89,7 +89,7 @@ pub fn exit_words(code: i32) -> String {
 }
 
 /// The message for a failed script about a path, from its stderr if there is any.
-pub fn refusal(answer: &Answer, path: &str) -> String {
+pub fn refusal(answer: &CommandAnswer, path: &str) -> String {
     if answer.timed_out {
         return format!("{path}: no answer in time");
     }

@@ -8,7 +8,7 @@ use super::clusters::FoundMember;
 use refloat_controller as controller;
 use refloat_inventory::{self as inventory, SshConfig};
 use refloat_transport::destination::lookup_on;
-use refloat_transport::{HostAddr, HostReader, Via};
+use refloat_transport::{HostAddr, HostReader, TransportKind};
 
 /// The most names that a host is asked to look up.
 const LOOKUPS: usize = 32;
@@ -26,7 +26,7 @@ impl Aliases {
     pub(super) async fn near(host: &HostAddr, reader: Option<&dyn HostReader>) -> Self {
         let home = controller::home();
         let file = host.connect.ssh_config.clone().or(home.as_ref().map(|home| home.join(".ssh/config")));
-        let Some(file) = file.filter(|file| host.connect.via == Via::Ssh && file.exists()) else {
+        let Some(file) = file.filter(|file| host.connect.via == TransportKind::Ssh && file.exists()) else {
             return Self::default();
         };
         let Ok(config) = SshConfig::read(&file, home.as_deref()) else {

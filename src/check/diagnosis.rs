@@ -18,7 +18,7 @@ use refloat_report as report;
 use refloat_runbook::{FittingProposal, Param, RecoveryRank, ValueType};
 use refloat_template::Value;
 use refloat_transport::Transport;
-use refloat_transport::hasty::Hasty;
+use refloat_transport::hasty::HastyTransport;
 use refloat_view::{Cause, CommandLine, DiagnosisView, DutyView, Findings, Recommendation};
 
 /// The hosts and params of a diagnosis. The inventory is read once for all plans.
@@ -132,13 +132,13 @@ pub(super) async fn read_early(
     transport: &Arc<dyn Transport>,
     cancel: &CancelSignal,
 ) -> Vec<SurveyResult> {
-    let hasty = Arc::new(Hasty::new(Arc::clone(transport)));
+    let hasty = Arc::new(HastyTransport::new(Arc::clone(transport)));
     let early = read(plans, &(Arc::clone(&hasty) as Arc<dyn Transport>), cancel).await;
     if stands(&hasty, &early, cancel).await { early } else { read(plans, transport, cancel).await }
 }
 
 /// Waits for the hosts that an early reading has skipped. Returns whether it was right to do so.
-async fn stands(hasty: &Hasty, early: &[SurveyResult], cancel: &CancelSignal) -> bool {
+async fn stands(hasty: &HastyTransport, early: &[SurveyResult], cancel: &CancelSignal) -> bool {
     // a failure should name the real error of a host
     let has_failed = hasty.has_skipped() && early.iter().any(|one| one.failure.is_some());
     tokio::select! {
@@ -176,7 +176,7 @@ impl Diagnoser<'_> {
         let params: Vec<_> = surveys.iter().map(|survey| survey.params(self.scope.params)).collect();
         let plans: Vec<_> =
             surveys.iter().zip(&params).map(|(one, params)| self.plan(&one.listed.file, params)).collect();
-        let hasty = Arc::new(Hasty::new(Arc::clone(&transport)));
+        let hasty = Arc::new(HastyTransport::new(Arc::clone(&transport)));
         let early = read(&plans, &(Arc::clone(&hasty) as Arc<dyn Transport>), cancel).await;
         let diagnosis = self.conclude(surveys, &params, &early);
         if let Some(fit) = diagnosis.fits.first().filter(|_| transport.silences().is_some()) {

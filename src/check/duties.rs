@@ -13,7 +13,7 @@ use refloat_exec as exec;
 use refloat_inventory::Inventory;
 use refloat_journal::RunSummary;
 use refloat_template::Value;
-use refloat_transport::destination::Destination;
+use refloat_transport::destination::SshDestination;
 use refloat_view::{Cause, CommandLine, DutyView, Findings};
 
 /// The most hosts that are looked up in the SSH settings, each with a process of its own.
@@ -27,7 +27,7 @@ pub async fn duties(runs: &[RunSummary], inventory: &Inventory, paths: &[PathBuf
         runs.iter().flat_map(|run| run.state.owed_duties()).any(|duty| inventory.host(&duty.host).is_none());
     let known = inventory.hosts().filter(|_| has_others).enumerate().map(|(n, host)| async move {
         let address = exec::address(&host.name, Some(host));
-        let by_ssh = if n < BY_SSH { Destination::of(&address).await.host } else { None };
+        let by_ssh = if n < BY_SSH { SshDestination::of(&address).await.host } else { None };
         (host, [host.names(), Vec::from_iter(by_ssh)].concat())
     });
     let known = join_all(known).await;

@@ -15,8 +15,8 @@ use refloat_inventory::{self as inventory, Host, HostName};
 use refloat_plan as plan;
 use refloat_project::Survey;
 use refloat_transport::Transport;
-use refloat_transport::destination::Destination;
-use refloat_transport::hasty::Hasty;
+use refloat_transport::destination::SshDestination;
+use refloat_transport::hasty::HastyTransport;
 
 /// The most hosts that are searched.
 const MOST: usize = 200;
@@ -140,7 +140,7 @@ impl Absent {
         let leads_to = async |name: &String| {
             let mut host = exec::address(&HostName::new(name.as_str()), like);
             host.address.clone_from(name);
-            if inventory::is_name(name) { Destination::of(&host).await.names().await } else { Vec::new() }
+            if inventory::is_name(name) { SshDestination::of(&host).await.names().await } else { Vec::new() }
         };
         let mut ssh_name = member.name.as_ref().filter(|name| inventory::is_name(name)).unwrap_or(&member.address);
         let mut destination = leads_to(ssh_name).await;
@@ -194,7 +194,7 @@ impl Diagnoser<'_> {
         let read = if waits {
             read_early(&plans, &transport, cancel).await
         } else {
-            read(&plans, &(Arc::new(Hasty::new(Arc::clone(&transport))) as Arc<dyn Transport>), cancel).await
+            read(&plans, &(Arc::new(HastyTransport::new(Arc::clone(&transport))) as Arc<dyn Transport>), cancel).await
         };
         let (mut found, mut chosen, mut absent) = (SearchResult::default(), Vec::new(), Vec::new());
         let added = if let SearchStart::List { added } = start { added } else { &[] };
@@ -278,7 +278,7 @@ impl Diagnoser<'_> {
         let own: Vec<&Absent> = absent.iter().filter(|absent| absent.survey == system.survey).collect();
         let others = among.iter().filter(|_| !own.is_empty()).filter_map(|name| self.inventory.host(name));
         let others = join_all(others.map(|host| async {
-            let found = Destination::of(&exec::address(&host.name, Some(host))).await.names().await;
+            let found = SshDestination::of(&exec::address(&host.name, Some(host))).await.names().await;
             (host.name.to_string(), [host.names(), found].concat())
         }))
         .await;

@@ -8,7 +8,7 @@ use indexmap::{IndexMap, IndexSet};
 
 use refloat_base::ids::RunId;
 use refloat_exec::UnfinishedRun;
-use refloat_transport::{Link, Locks, RunRecord};
+use refloat_transport::{Link, LockListing, RunRecord};
 use refloat_view::{OpenRun, PauseView};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -23,7 +23,7 @@ pub async fn open_runs(links: &[Arc<dyn Link>]) -> (Vec<OpenRun>, Option<String>
 }
 
 /// The runs that lock a host come first, and then the newest.
-fn merge<'a>(hosts: impl Iterator<Item = (&'a str, Locks)>) -> Vec<OpenRun> {
+fn merge<'a>(hosts: impl Iterator<Item = (&'a str, LockListing)>) -> Vec<OpenRun> {
     let mut all: IndexMap<String, OpenRun> = IndexMap::new();
     for (host, locks) in hosts {
         for holder in &locks.holders {
@@ -60,7 +60,7 @@ fn add<T: PartialEq>(list: &mut Vec<T>, item: T) {
 }
 
 /// The run that answers for a record now: the last unfinished one among those that have taken it over, or else its own.
-fn heir<'a>(mut kept: &'a RunRecord, locks: &'a Locks) -> &'a str {
+fn heir<'a>(mut kept: &'a RunRecord, locks: &'a LockListing) -> &'a str {
     for _ in &locks.records {
         let is_next = |record: &&RunRecord| {
             kept.successor.as_ref() == Some(&record.run) && UnfinishedRun::parse(record).closed.is_none()

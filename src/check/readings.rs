@@ -13,7 +13,7 @@ use refloat_exec::{CancelLevel, CancelSignal};
 use refloat_journal::{Journal, JournalError, RunSummary, SurveyReading};
 use refloat_project::{self as project, CatalogEntry};
 use refloat_report as report;
-use refloat_transport::shared::Shared;
+use refloat_transport::shared::SharedLinks;
 use refloat_view::{Findings, Recommendation};
 
 impl Diagnoser<'_> {
@@ -22,7 +22,7 @@ impl Diagnoser<'_> {
         &mut self,
         (name, files): (&str, &[PathBuf]),
         journal: &Journal,
-        links: &Arc<Shared>,
+        links: &Arc<SharedLinks>,
         cancel: &CancelSignal,
     ) -> Result<(), JournalError> {
         let (at, catalog) = (SystemClock::default().now(), project::catalog_for(|survey| survey.name.value == name));
@@ -52,7 +52,7 @@ impl Diagnoser<'_> {
         &self,
         (diagnosis, at): (&Diagnosis, Timestamp),
         journal: &Journal,
-        links: &Shared,
+        links: &SharedLinks,
         cancel: &CancelSignal,
     ) -> Result<(), JournalError> {
         if cancel.level() > CancelLevel::Go || !self.scope.params.is_empty() {

@@ -17,7 +17,7 @@ use refloat_base::span::Sources;
 use refloat_exec::CancelSignal;
 use refloat_journal::Journal;
 use refloat_project::{self as project, CatalogEntry, Survey};
-use refloat_transport::shared::Shared;
+use refloat_transport::shared::SharedLinks;
 
 /// Gives each runbook with `diagnose` the findings of its survey, and a proposed one the plan with the found params. Moves
 /// those that cannot apply to the table, and stores the readings. Returns warnings.
@@ -28,7 +28,7 @@ pub async fn apply_surveys(
     (named, occasion): (&[PathBuf], CheckOccasion),
     (scope, found): (PlanningScope<'_>, &StandInServers),
     journal: Option<&Journal>,
-    transport: &Arc<Shared>,
+    transport: &Arc<SharedLinks>,
     cancel: &CancelSignal,
 ) -> Vec<String> {
     if scope.limit.is_some() {

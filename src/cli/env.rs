@@ -11,7 +11,7 @@ use refloat_journal::{JournalLocation, StorePatience};
 use refloat_lab::{Lab, LabEnvironment};
 use refloat_report::Verbosity;
 use refloat_transport::HostAddr;
-use refloat_transport::ssh::Options;
+use refloat_transport::ssh::TransportOptions;
 
 /// There is no default state folder.
 #[derive(Debug, thiserror::Error)]
@@ -42,8 +42,8 @@ pub fn location(common: &CommonArgs) -> Result<JournalLocation, NoHome> {
 }
 
 /// The connection options of a run, with a check for lab hosts.
-pub fn ssh_options(run: RunId) -> Options {
-    Options { barred, ..controller::ssh_options(run) }
+pub fn ssh_options(run: RunId) -> TransportOptions {
+    TransportOptions { barred, ..controller::ssh_options(run) }
 }
 
 /// Refuses a host in a lab whose network this process has not joined.

@@ -9,8 +9,8 @@ use refloat_base::ids::RunId;
 use refloat_inventory::ReaderEnvironment;
 use refloat_text::Dur;
 use refloat_transport::local::LocalTransport;
-use refloat_transport::ssh::Options;
-use refloat_transport::{Connect, HostAddr, Link, LinkError, Transport as _, Via};
+use refloat_transport::ssh::TransportOptions;
+use refloat_transport::{ConnectOptions, HostAddr, Link, LinkError, Transport as _, TransportKind};
 
 /// A variable that is set and not empty.
 pub fn var(name: &str) -> Option<String> {
@@ -102,11 +102,13 @@ pub fn connect_timeout() -> Result<Option<Duration>, BadTimeout> {
 }
 
 /// The settings for the connections of a run.
-pub fn ssh_options(run: RunId) -> Options {
-    let usual =
-        Options { no_shell: var("SHELL").is_some_and(|shell| is_no_shell(&shell)), ..Options::new(run, control()) };
+pub fn ssh_options(run: RunId) -> TransportOptions {
+    let usual = TransportOptions {
+        no_shell: var("SHELL").is_some_and(|shell| is_no_shell(&shell)),
+        ..TransportOptions::new(run, control())
+    };
     match connect_timeout() {
-        Ok(Some(connect_timeout)) => Options { connect_timeout, overrules_ssh_timeout: true, ..usual },
+        Ok(Some(connect_timeout)) => TransportOptions { connect_timeout, overrules_ssh_timeout: true, ..usual },
         // the program refuses a bad value at its start
         Ok(None) | Err(BadTimeout) => usual,
     }
@@ -119,7 +121,7 @@ pub async fn local_link() -> Result<Arc<dyn Link>, LinkError> {
         address: "127.0.0.1".to_owned(),
         user: None,
         port: None,
-        connect: Connect { via: Via::Local, ..Connect::default() },
+        connect: ConnectOptions { via: TransportKind::Local, ..ConnectOptions::default() },
     };
     let transport = LocalTransport::new(ssh_options(RunId::generate()));
     transport.connect(&here).await

@@ -13,7 +13,7 @@ use refloat_controller::{self as controller, program};
 use refloat_inventory::MAX_NAMES;
 use refloat_report::escape;
 use refloat_text::yaml;
-use refloat_transport::{PodStatus, Run, is_node_down};
+use refloat_transport::{ContainerState, PodStatus, is_node_down};
 
 /// Which pods, and how to enter them.
 #[derive(Deserialize, Serialize)]
@@ -235,7 +235,7 @@ fn has_live_node(pod: &Json, nodes: &[Json]) -> bool {
 /// Whether the kubelet has reported the container, and it does not run.
 fn is_stopped(pod: &Json, container: Option<&str>) -> bool {
     let status = PodStatus::of(pod.clone(), container);
-    status.is_ok_and(|status| !status.state().is_null() && status.run() != Run::Running)
+    status.is_ok_and(|status| !status.state().is_null() && status.run() != ContainerState::Running)
 }
 
 /// The arguments of kubectl that bring back the pods of a stateful set whose claims have outlived a scaling down.

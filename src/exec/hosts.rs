@@ -19,10 +19,12 @@ use refloat_inventory::{Host, HostName, Via};
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::Plan;
 use refloat_runbook::StepBody;
-use refloat_transport::destination::Destination;
+use refloat_transport::destination::SshDestination;
 use refloat_transport::recording_link::recording;
-use refloat_transport::silences::Silences;
-use refloat_transport::{self as transport, Connect, HostAddr, Link, LinkError, Notice, Ticket, Transport, hasty};
+use refloat_transport::silences::SilentPorts;
+use refloat_transport::{
+    self as transport, ConnectOptions, HostAddr, Link, LinkError, LinkNotice, LockTicket, Transport, hasty,
+};
 
 use super::cancel::{CancelLevel, CancelSignal};
 
@@ -43,7 +45,7 @@ pub(super) struct Hosts {
     pub(super) links: Links,
     pub(super) transport: Arc<dyn Transport>,
     /// The ticket that locks the hosts.
-    pub(super) ticket: Ticket,
+    pub(super) ticket: LockTicket,
     /// Set once the hosts are locked.
     pub(super) locked: OnceCell<()>,
     /// Whether locking has started, so that some hosts may be locked.
@@ -55,22 +57,22 @@ pub(super) struct Hosts {
     /// A permit for each of the [`READERS`].
     pub(super) readers: Semaphore,
     /// Ports that did not answer.
-    pub(super) silences: Arc<Silences>,
+    pub(super) silences: Arc<SilentPorts>,
     /// The inspection of a head start, until its step takes it.
     pub(super) inspected: Mutex<Option<Inspected>>,
     /// The answers of `ssh -G` so far.
-    pub(super) destinations: Mutex<BTreeMap<HostName, Destination>>,
+    pub(super) destinations: Mutex<BTreeMap<HostName, SshDestination>>,
 }
 
 impl Hosts {
     /// The way to a host by the SSH settings. A simulated run must not depend on those.
-    pub(super) async fn destination(&self, host: Option<&Host>) -> Destination {
+    pub(super) async fn destination(&self, host: Option<&Host>) -> SshDestination {
         let is_real = self.links.values().flatten().any(|link| !link.is_simulated());
-        let Some(host) = host.filter(|_| is_real) else { return Destination::default() };
+        let Some(host) = host.filter(|_| is_real) else { return SshDestination::default() };
         if let Some(known) = self.destinations.lock().get(&host.name) {
             return known.clone();
         }
-        let found = Destination::of(&address(&host.name, Some(host))).await;
+        let found = SshDestination::of(&address(&host.name, Some(host))).await;
         self.destinations.lock().insert(host.name.clone(), found.clone());
         found
     }
@@ -115,9 +117,9 @@ pub(super) fn may_lock(plan: &Plan) -> bool {
 }
 
 /// Builds the ticket with which this process locks hosts.
-pub(super) fn ticket(state: &RunState, over: Option<&RunId>) -> Ticket {
+pub(super) fn ticket(state: &RunState, over: Option<&RunId>) -> LockTicket {
     let header = state.header();
-    Ticket {
+    LockTicket {
         token: format!("{}.{}", header.run, state.sessions().len() + 1),
         owner: format!("{} on {}", header.operator, header.controller),
         over: over.map(ToString::to_string),
@@ -213,23 +215,23 @@ fn event(host: &HostAddr, link: &Result<Arc<dyn Link>, LinkError>, log: &RunLog)
 }
 
 /// Forwards a link's notice to the journal and the live display.
-fn report(host: &str, notice: &Notice, log: &RunLog) {
+fn report(host: &str, notice: &LinkNotice, log: &RunLog) {
     // the call already queues the event; an error after the end of the run does not matter
     drop(log.record(vec![noted(host, notice, log)]));
     log.activity().send_if_modified(|activity| match notice {
-        Notice::Lost { .. } => activity.reconnecting.insert(host.to_owned()),
-        Notice::Back => activity.reconnecting.remove(host),
-        Notice::Still { .. } | Notice::Forbidden { .. } => false,
+        LinkNotice::Lost { .. } => activity.reconnecting.insert(host.to_owned()),
+        LinkNotice::Back => activity.reconnecting.remove(host),
+        LinkNotice::Still { .. } | LinkNotice::Forbidden { .. } => false,
     });
 }
 
 /// Builds the note for a link's notice.
-fn noted(host: &str, notice: &Notice, log: &RunLog) -> EventKind {
+fn noted(host: &str, notice: &LinkNotice, log: &RunLog) -> EventKind {
     let text = match notice {
-        Notice::Lost { why } => format!("{host}: connection lost ({why}); reconnecting"),
-        Notice::Still { how } => format!("{host}: {how}"),
-        Notice::Back => format!("{host}: connection restored"),
-        Notice::Forbidden { why } => format!("{host}: {why}; ports and http are checked on the host itself"),
+        LinkNotice::Lost { why } => format!("{host}: connection lost ({why}); reconnecting"),
+        LinkNotice::Still { how } => format!("{host}: {how}"),
+        LinkNotice::Back => format!("{host}: connection restored"),
+        LinkNotice::Forbidden { why } => format!("{host}: {why}; ports and http are checked on the host itself"),
     };
     NoteCode::Plain.in_step(None, log.redactor().redact(text))
 }
@@ -242,21 +244,21 @@ pub fn address(name: &HostName, host: Option<&Host>) -> HostAddr {
             address: "127.0.0.1".to_owned(),
             user: None,
             port: None,
-            connect: Connect { via: transport::Via::Local, ..Connect::default() },
+            connect: ConnectOptions { via: transport::TransportKind::Local, ..ConnectOptions::default() },
         };
     };
     let settings = &host.connect;
     let via = match settings.via {
-        Via::Ssh => transport::Via::Ssh,
-        Via::Local => transport::Via::Local,
-        Via::Exec => transport::Via::Exec { command: settings.command.clone() },
+        Via::Ssh => transport::TransportKind::Ssh,
+        Via::Local => transport::TransportKind::Local,
+        Via::Exec => transport::TransportKind::Exec { command: settings.command.clone() },
     };
     HostAddr {
         name: host.name.to_string(),
         address: host.address.clone(),
         user: host.user.clone().or_else(|| settings.user.clone()),
         port: host.port.or(settings.port),
-        connect: Connect {
+        connect: ConnectOptions {
             via,
             ssh_config: settings.ssh_config.clone(),
             identity: settings.identity.clone(),

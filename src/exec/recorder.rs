@@ -6,21 +6,23 @@ use serde_json::{Map, Value, json};
 
 use refloat_action::reach::url_variables;
 use refloat_journal::RunLog;
-use refloat_transport::Port;
-use refloat_transport::recording_link::{Recorder, Request};
+use refloat_transport::PortStatus;
+use refloat_transport::recording_link::{LinkRecorder, LinkRequest};
 
 /// Maximum bytes kept of each output stream of a program.
 const MOST: usize = 64 << 10;
 
 /// Returns a recorder that writes to the run's transcript.
-pub(super) fn hear(log: &RunLog) -> Recorder {
+pub(super) fn hear(log: &RunLog) -> LinkRecorder {
     let log = log.clone();
-    Arc::new(move |host: &str, request: Request<'_>| {
+    Arc::new(move |host: &str, request: LinkRequest<'_>| {
         let told = match request {
             // its content is a stream, and stays out of the transcript
-            Request::Ask(ask) if ask.call == "download" && !ask.secret => json!({ "call": ask.call, "argv": ask.argv }),
-            Request::Ask(_) | Request::Dial(_) => return,
-            Request::Answer(ask, answer) if ask.call == "variables" => {
+            LinkRequest::Ask(ask) if ask.call == "download" && !ask.secret => {
+                json!({ "call": ask.call, "argv": ask.argv })
+            }
+            LinkRequest::Ask(_) | LinkRequest::Dial(_) => return,
+            LinkRequest::Answer(ask, answer) if ask.call == "variables" => {
                 let printed = String::from_utf8_lossy(&answer.stdout);
                 let of_host =
                     url_variables(&printed).into_iter().filter(|(name, _)| ask.env.iter().all(|(own, _)| own != name));
@@ -30,15 +32,15 @@ pub(super) fn hear(log: &RunLog) -> Recorder {
                 }
                 json!({ "call": ask.call, "env": env })
             }
-            Request::Answer(ask, _) if ask.secret => return,
-            Request::Answer(ask, answer) => {
+            LinkRequest::Answer(ask, _) if ask.secret => return,
+            LinkRequest::Answer(ask, answer) => {
                 // the rest of that answer is the old file, whose secrets the redactor does not know
                 let mut lines = answer.stdout.split_inclusive(|byte| *byte == b'\n');
                 let stdout = lines.next().filter(|_| ask.call == "file-compare").unwrap_or(&answer.stdout);
                 let said = (answer.exit, stdout, &*answer.stderr);
                 program((ask.call, &ask.script, ask.argv.as_deref()), said)
             }
-            Request::Done(unit, work, done) => {
+            LinkRequest::Done(unit, work, done) => {
                 let said = (done.exit, &*done.stdout, &*done.stderr);
                 let mut told = program((work.call, &work.script, work.argv.as_deref()), said);
                 told["unit"] = unit.to_string().into();
@@ -48,17 +50,17 @@ pub(super) fn hear(log: &RunLog) -> Recorder {
                 }
                 told
             }
-            Request::Port(address, port) => {
+            LinkRequest::Port(address, port) => {
                 let state = match port {
-                    Port::Open => "open",
-                    Port::Refused => "refused",
-                    Port::Silent => "silent",
-                    Port::Unasked(_) => "forbidden",
+                    PortStatus::Open => "open",
+                    PortStatus::Refused => "refused",
+                    PortStatus::Silent => "silent",
+                    PortStatus::Unasked(_) => "forbidden",
                 };
                 json!({ "port": address, "state": state })
             }
-            Request::Page(url, status, body) => json!({ "url": url, "status": status, "body": body }),
-            Request::Fact(name, result) => json!({ "fact": name, "result": result }),
+            LinkRequest::Page(url, status, body) => json!({ "url": url, "status": status, "body": body }),
+            LinkRequest::Fact(name, result) => json!({ "fact": name, "result": result }),
         };
         log.transcribe(|after, secret| {
             let told = if secret { without_words(told) } else { told };

@@ -11,8 +11,8 @@ use tokio::time::timeout;
 use super::LinkError;
 use super::channel::{Channel, NoGreeting};
 use super::frame::{Kept, Reader};
-use super::host_reader::{Answer, Command};
-use super::link::Bulk;
+use super::host_reader::{CommandAnswer, HostCommand};
+use super::link::BulkStream;
 use super::quote::word;
 use refloat_base::task;
 use refloat_base::{BoxFuture, crash, ids};
@@ -46,7 +46,7 @@ impl Streaming {
         permit: Arc<OwnedSemaphorePermit>,
         script: &str,
         path: Option<&str>,
-        Command { stdin, fed, .. }: &Command,
+        HostCommand { stdin, fed, .. }: &HostCommand,
         patience: Duration,
     ) -> Result<Self, NoGreeting> {
         let Channel { mut input, output, errors, guard } = channel;
@@ -161,7 +161,7 @@ impl Streaming {
         self.errors_open = more && !ended;
     }
 
-    async fn finish(mut self) -> Result<Answer, LinkError> {
+    async fn finish(mut self) -> Result<CommandAnswer, LinkError> {
         while !self.more().await?.is_empty() {}
         while self.errors_open {
             let more = self.errors.fill().await.unwrap_or(false);
@@ -172,11 +172,11 @@ impl Streaming {
         let exit = std::str::from_utf8(&code).ok().and_then(|code| code.parse().ok());
         let exit = exit.ok_or_else(|| LinkError::lost("the connection ended"))?;
         let cut_stderr = self.kept.truncated;
-        Ok(Answer { exit, stderr: self.kept.bytes(), cut_stderr, ..Answer::default() })
+        Ok(CommandAnswer { exit, stderr: self.kept.bytes(), cut_stderr, ..CommandAnswer::default() })
     }
 }
 
-impl Bulk for Streaming {
+impl BulkStream for Streaming {
     fn next(&mut self) -> BoxFuture<'_, Result<Vec<u8>, LinkError>> {
         Box::pin(self.more())
     }
@@ -189,7 +189,7 @@ impl Bulk for Streaming {
         Box::pin(self.write(bytes))
     }
 
-    fn end(self: Box<Self>) -> BoxFuture<'static, Result<Answer, LinkError>> {
+    fn end(self: Box<Self>) -> BoxFuture<'static, Result<CommandAnswer, LinkError>> {
         Box::pin((*self).finish())
     }
 }

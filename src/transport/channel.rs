@@ -5,7 +5,7 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::LinkError;
-use super::host_reader::Dialed;
+use super::host_reader::DialResult;
 use super::terminal::Door;
 use refloat_base::BoxFuture;
 use refloat_base::privilege::BecomeMethod;
@@ -45,7 +45,7 @@ pub(super) trait Opener: Send + Sync {
     }
 
     /// Opens a TCP connection from the host.
-    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>>;
+    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<DialResult, LinkError>>;
 
     /// Closes the connection and waits for its process to exit.
     fn close(&self) -> BoxFuture<'_, ()>;

@@ -11,10 +11,10 @@ use tokio::time::{Instant, timeout};
 
 use super::channel::{Channel, Opener};
 use super::control::ControlDir;
-use super::host_reader::Dialed;
+use super::host_reader::DialResult;
 use super::knocks::AFTER_FAILED_LOGIN;
 use super::master::{self, Master};
-use super::ssh::Options;
+use super::ssh::TransportOptions;
 use super::ssh_errors::{Retry, interpret, is_failed_login};
 use super::terminal::Door;
 use super::{HostAddr, LinkError, retry};
@@ -23,7 +23,7 @@ use refloat_base::BoxFuture;
 pub(super) struct Connections {
     first: Master,
     host: HostAddr,
-    options: Options,
+    options: TransportOptions,
     control: Arc<ControlDir>,
     /// The last extra login that sshd counted as failed. Held during a login, so that only one can fail.
     failed: Mutex<Option<(Instant, LinkError)>>,
@@ -31,7 +31,7 @@ pub(super) struct Connections {
 
 impl Connections {
     /// `first` must already be logged in.
-    pub(super) fn new(first: Master, host: HostAddr, options: Options, control: Arc<ControlDir>) -> Self {
+    pub(super) fn new(first: Master, host: HostAddr, options: TransportOptions, control: Arc<ControlDir>) -> Self {
         Self { first, host, options, control, failed: Mutex::default() }
     }
 
@@ -93,7 +93,7 @@ impl Opener for Connections {
         Some(&self.first)
     }
 
-    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {
+    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<DialResult, LinkError>> {
         self.first.dial(address, timeout)
     }
 

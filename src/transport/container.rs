@@ -6,7 +6,7 @@
 
 use super::LinkError;
 use super::entry::{Entry, LogCommandError};
-use super::host_reader::{Command, HostReader};
+use super::host_reader::{HostCommand, HostReader};
 
 /// A container engine's log command.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
@@ -39,7 +39,7 @@ impl LogCommand {
     pub(super) async fn last(&self, controller: &dyn HostReader) -> Result<String, LinkError> {
         let script = "n=$1; shift; exec \"$@\" --timestamps --tail=1 \"$n\" 2>&1".to_owned();
         let argv = Some([std::slice::from_ref(&self.name), &self.words[..]].concat());
-        let answer = controller.ask(&Command { script, argv, ..Command::default() }).await?;
+        let answer = controller.ask(&HostCommand { script, argv, ..HostCommand::default() }).await?;
         let text = String::from_utf8_lossy(&answer.stdout);
         let last = text.lines().last().unwrap_or_default();
         // the kubelet keeps no log of a container that has not started since its node or its pod did

@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio::net::lookup_host;
 use tokio::time::timeout;
 
-use super::{Command, HostAddr, HostReader, Via};
+use super::{HostAddr, HostCommand, HostReader, TransportKind};
 use refloat_base::address::last_jump;
 use refloat_base::process;
 
@@ -16,7 +16,7 @@ const DNS_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The way to a host by the SSH settings.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Destination {
+pub struct SshDestination {
     /// `None` if ssh cannot tell, or goes to a port of this machine.
     pub host: Option<String>,
     pub port: Option<u16>,
@@ -30,15 +30,16 @@ pub struct Destination {
 /// The IP addresses that a name has for a host. Empty if it cannot tell.
 pub async fn lookup_on(host: &dyn HostReader, name: &str) -> Vec<String> {
     let argv = Some(["getent", "ahosts", "--", name].map(Into::into).into());
-    let answer = host.ask(&Command { argv, timeout: 2 * DNS_TIMEOUT, ..Command::default() }).await.unwrap_or_default();
+    let answer =
+        host.ask(&HostCommand { argv, timeout: 2 * DNS_TIMEOUT, ..HostCommand::default() }).await.unwrap_or_default();
     let text = String::from_utf8_lossy(&answer.stdout);
     let found = text.split_whitespace().filter_map(|word| word.parse::<IpAddr>().ok()).filter(|ip| !ip.is_loopback());
     found.map(|ip| ip.to_string()).collect::<indexmap::IndexSet<_>>().into_iter().collect()
 }
 
-impl Destination {
+impl SshDestination {
     pub async fn of(host: &HostAddr) -> Self {
-        if host.connect.via != Via::Ssh {
+        if host.connect.via != TransportKind::Ssh {
             return Self::default();
         }
         let mut ssh = process::piped("ssh");
@@ -80,14 +81,14 @@ impl Destination {
 
 #[cfg(test)]
 mod tests {
-    use super::Destination;
+    use super::SshDestination;
 
     #[test]
     fn a_jump_host_relays() {
-        let found = Destination::parse("host db\nhostname 10.0.0.1\nport 2222\nproxyjump outer,ops@bastion:22\n");
+        let found = SshDestination::parse("host db\nhostname 10.0.0.1\nport 2222\nproxyjump outer,ops@bastion:22\n");
         assert_eq!(
             found,
-            Destination {
+            SshDestination {
                 host: Some("10.0.0.1".into()),
                 port: Some(2222),
                 is_relayed: true,
@@ -99,6 +100,6 @@ mod tests {
 
     #[test]
     fn a_forwarded_port_is_no_address() {
-        assert_eq!(Destination::parse("hostname 127.0.0.1\nproxyusefdpass no\n"), Destination::default());
+        assert_eq!(SshDestination::parse("hostname 127.0.0.1\nproxyusefdpass no\n"), SshDestination::default());
     }
 }

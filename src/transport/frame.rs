@@ -31,7 +31,7 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 
 use super::LinkError;
-use super::lock::{Holder, Locked};
+use super::lock::{LockHolder, LockResult};
 
 /// One line from the runner, after the nonce.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,7 +44,7 @@ pub(super) enum Frame {
     Cancelled { left: bool },
     Done,
     Begin,
-    Lock { locked: Locked, len: usize },
+    Lock { locked: LockResult, len: usize },
 }
 
 /// The exit frame of claimed work.
@@ -93,11 +93,11 @@ fn read(line: &[u8], nonce: &str, number: u64) -> Option<Frame> {
             let restarted = words.next()? != "0";
             let len = words.next()?.parse().ok()?;
             let locked = match what {
-                "taken" => Locked::Taken,
-                "over" => Locked::Over { run, running: number },
+                "taken" => LockResult::Taken,
+                "over" => LockResult::Over { run, running: number },
                 "held" => {
                     let since = (!restarted).then(|| Duration::from_millis(number.saturating_mul(10)));
-                    Locked::Held(Holder { run, owner: String::new(), since })
+                    LockResult::Held(LockHolder { run, owner: String::new(), since })
                 }
                 _ => return None,
             };

@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
-use super::memory::Memory;
+use super::memory::AnswerMemory;
 use super::{HostAddr, Link, LinkError, Transport};
 use refloat_base::sync::Mutex;
 use refloat_base::{BoxFuture, task};
@@ -18,11 +18,11 @@ const GRACE: Duration = Duration::from_millis(800);
 /// The time from which other hosts are late, if this one has just answered as the first. The controller answers at once, and
 /// says nothing about the network.
 pub fn deadline(first: &HostAddr, began: Instant) -> Option<Instant> {
-    (first.connect.via != super::Via::Local).then(|| Instant::now() + began.elapsed().max(GRACE))
+    (first.connect.via != super::TransportKind::Local).then(|| Instant::now() + began.elapsed().max(GRACE))
 }
 
 /// Takes a host for unreachable if it needs much longer than the first. Its attempt goes on, so `inner` must cache.
-pub struct Hasty {
+pub struct HastyTransport {
     inner: Arc<dyn Transport>,
     began: Instant,
     /// Set by the first link.
@@ -31,7 +31,7 @@ pub struct Hasty {
     reached: Mutex<Vec<Arc<dyn Link>>>,
 }
 
-impl Hasty {
+impl HastyTransport {
     pub fn new(inner: Arc<dyn Transport>) -> Self {
         Self {
             inner,
@@ -63,7 +63,7 @@ impl Hasty {
     }
 }
 
-impl Transport for Hasty {
+impl Transport for HastyTransport {
     fn connect<'a>(&'a self, host: &'a HostAddr) -> BoxFuture<'a, Result<Arc<dyn Link>, LinkError>> {
         Box::pin(async move {
             let (inner, own) = (Arc::clone(&self.inner), host.clone());
@@ -84,7 +84,7 @@ impl Transport for Hasty {
         })
     }
 
-    fn memory(&self) -> Option<Arc<Memory>> {
+    fn memory(&self) -> Option<Arc<AnswerMemory>> {
         self.inner.memory()
     }
 }

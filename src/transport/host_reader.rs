@@ -8,9 +8,9 @@ use super::LinkError;
 use refloat_base::{BoxFuture, ByteStream};
 
 /// A script or program to run on a host. With [`HostReader::ask`] it must be read-only: it leaves no file on the host and is
-/// retried after a lost link. Changes use [`Work`](super::Work).
+/// retried after a lost link. Changes use [`Work`](super::UnitWork).
 #[derive(Clone, Debug)]
-pub struct Command {
+pub struct HostCommand {
     /// The name of a built-in script, or empty for an author's command. Simulated hosts dispatch on it.
     pub call: &'static str,
     /// Shell text, run with `-e`.
@@ -21,7 +21,7 @@ pub struct Command {
     pub argv: Option<Vec<String>>,
     /// Empty means `/dev/null`.
     pub stdin: Vec<u8>,
-    /// Whether stdin comes from [`Bulk::feed`](super::Bulk::feed) instead.
+    /// Whether stdin comes from [`Bulk::feed`](super::BulkStream::feed) instead.
     pub fed: bool,
     /// The user to become by sudo, doas or su; `None` means the login user.
     pub user: Option<String>,
@@ -39,7 +39,7 @@ pub struct Command {
     pub eager: bool,
 }
 
-impl Default for Command {
+impl Default for HostCommand {
     fn default() -> Self {
         Self {
             call: "",
@@ -59,7 +59,7 @@ impl Default for Command {
     }
 }
 
-impl Command {
+impl HostCommand {
     /// The command's name in the log.
     pub(super) fn label(&self) -> &'static str {
         if self.call.is_empty() { "command" } else { self.call }
@@ -70,9 +70,9 @@ impl Command {
     }
 }
 
-/// The result of a [`Command`].
+/// The result of a [`HostCommand`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Answer {
+pub struct CommandAnswer {
     /// The exit code, 128 + signal when it was killed.
     pub exit: i32,
     pub stdout: Vec<u8>,
@@ -85,7 +85,7 @@ pub struct Answer {
 }
 
 /// The result of a TCP connection attempt from a host.
-pub enum Dialed {
+pub enum DialResult {
     Open(Box<dyn ByteStream>),
     /// A live machine refused it.
     Refused,
@@ -97,7 +97,7 @@ pub enum Dialed {
     Failed(String),
 }
 
-impl Dialed {
+impl DialResult {
     /// Classifies a connect error by its message, as worded by glibc, musl or OpenSSH.
     pub(super) fn of(reason: &str) -> Self {
         let has = |words: &[&str]| words.iter().any(|word| reason.contains(word));
@@ -116,7 +116,7 @@ impl Dialed {
 
 /// The state of a port, seen from a host.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Port {
+pub enum PortStatus {
     /// It accepts connections.
     Open,
     /// A live machine refuses them.
@@ -131,10 +131,10 @@ pub enum Port {
 /// Read-only access to a host.
 pub trait HostReader: Send + Sync {
     /// Runs a command in a subshell of the runner, without a claim or any file on the host.
-    fn ask<'a>(&'a self, ask: &'a Command) -> BoxFuture<'a, Result<Answer, LinkError>>;
+    fn ask<'a>(&'a self, ask: &'a HostCommand) -> BoxFuture<'a, Result<CommandAnswer, LinkError>>;
 
     /// Opens a TCP connection from the host to `host:port`. Needs no program on the host.
-    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>>;
+    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<DialResult, LinkError>>;
 
     /// Connects in a slower way, where `dial` is forbidden. `None` if the host can send the request itself, or has no such way.
     fn tunnel<'a>(
@@ -142,7 +142,7 @@ pub trait HostReader: Send + Sync {
         _address: &'a str,
         _tls: bool,
         _timeout: Duration,
-    ) -> BoxFuture<'a, Result<Option<Dialed>, LinkError>> {
+    ) -> BoxFuture<'a, Result<Option<DialResult>, LinkError>> {
         Box::pin(std::future::ready(Ok(None)))
     }
 
@@ -153,7 +153,7 @@ pub trait HostReader: Send + Sync {
     fn fact(&self, _name: &str, _result: &serde_json::Value) {}
 
     /// The pod that this host is.
-    fn pod(&self) -> Option<&super::Pod> {
+    fn pod(&self) -> Option<&super::PodContainer> {
         None
     }
 

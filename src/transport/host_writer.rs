@@ -5,10 +5,10 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
-use super::host_reader::{Command, HostReader};
-use super::link::{Bulk, Link};
-use super::work::{Done, Started, Work};
-use super::{Entrance, LinkError, Pod, PodError};
+use super::host_reader::{HostCommand, HostReader};
+use super::link::{BulkStream, Link};
+use super::work::{UnitWork, WorkResult, WorkStart};
+use super::{LinkError, PodContainer, PodError, ShellEntrance};
 use refloat_base::ids::UnitKey;
 use refloat_base::permit::Permit;
 
@@ -24,7 +24,7 @@ impl<'a> SourceHost<'a> {
     }
 
     /// Streams a command's output over a bulk channel.
-    pub async fn bulk(&self, ask: &Command) -> Result<Box<dyn Bulk>, LinkError> {
+    pub async fn bulk(&self, ask: &HostCommand) -> Result<Box<dyn BulkStream>, LinkError> {
         self.0.bulk(ask).await
     }
 }
@@ -108,29 +108,33 @@ impl<'a> HostWriter<'a> {
         self.permit.key()
     }
 
-    /// Runs the work at most once; see [`Work`].
-    pub async fn run(&self, work: &Work, started: Option<oneshot::Sender<Started>>) -> Result<Done, LinkError> {
+    /// Runs the work at most once; see [`UnitWork`].
+    pub async fn run(
+        &self,
+        work: &UnitWork,
+        started: Option<oneshot::Sender<WorkStart>>,
+    ) -> Result<WorkResult, LinkError> {
         let boot = self.boot.clone().or_else(|| work.boot.clone());
         let reconnect_within = self.reconnect_within.filter(|_| !work.ends_connection);
-        self.link.claim(&self.permit, &Work { boot, reconnect_within, ..work.clone() }, started).await
+        self.link.claim(&self.permit, &UnitWork { boot, reconnect_within, ..work.clone() }, started).await
     }
 
-    pub(super) fn entrance(&self, user: Option<&str>) -> Option<Entrance> {
+    pub(super) fn entrance(&self, user: Option<&str>) -> Option<ShellEntrance> {
         self.link.entrance(user)
     }
 
     /// Stops the container of the pod that this host is.
-    pub async fn stop_pod(&self, pod: &Pod, kill_after: Option<Duration>) -> Result<(), PodError> {
+    pub async fn stop_pod(&self, pod: &PodContainer, kill_after: Option<Duration>) -> Result<(), PodError> {
         pod.stop(self.link, kill_after).await
     }
 
     /// Starts that container, unless it runs.
-    pub async fn start_pod(&self, pod: &Pod) -> Result<(), PodError> {
+    pub async fn start_pod(&self, pod: &PodContainer) -> Result<(), PodError> {
         pod.start(self.link, |why| self.tell(why)).await
     }
 
     /// Opens a bulk channel, for data that is too large for the control channel.
-    pub async fn bulk(&self, ask: &Command) -> Result<Box<dyn Bulk>, LinkError> {
+    pub async fn bulk(&self, ask: &HostCommand) -> Result<Box<dyn BulkStream>, LinkError> {
         self.link.bulk(ask).await
     }
 }

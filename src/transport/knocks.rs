@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep_until};
 
-use super::{HostAddr, Via};
+use super::{HostAddr, TransportKind};
 use refloat_base::sync::Mutex;
 
 /// The number of answered knocks allowed in a burst. After that, one is allowed per [`EVERY`].
@@ -36,7 +36,7 @@ pub(super) struct Knocks {
 
 impl Knocks {
     pub(super) fn new(host: &HostAddr, debts: &Debts) -> Self {
-        let source = if host.connect.via == Via::Local { "127.0.0.1" } else { &host.address };
+        let source = if host.connect.via == TransportKind::Local { "127.0.0.1" } else { &host.address };
         let ssh_ports = host.connect.ssh_ports.iter().copied().chain([SSH_PORT]).collect();
         Self { source: source.to_owned(), ssh_ports, debts: Arc::clone(debts) }
     }
@@ -77,11 +77,11 @@ impl Knocks {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Connect;
+    use crate::ConnectOptions;
 
     #[tokio::test(start_paused = true)]
     async fn only_answered_knocks_at_an_sshd_wait() {
-        let connect = Connect { ssh_ports: vec![2222], ..Connect::default() };
+        let connect = ConnectOptions { ssh_ports: vec![2222], ..ConnectOptions::default() };
         let host = HostAddr { name: "a".to_owned(), address: "a".to_owned(), user: None, port: None, connect };
         for (address, answered, seconds) in
             [("b:22", true, 18), ("[::1]:2222", true, 18), ("b:22", false, 0), ("b:8300", true, 0)]

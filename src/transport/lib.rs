@@ -64,17 +64,17 @@ pub mod work;
 pub use container::LogCommand;
 pub use entry::LogCommandError;
 pub use error::LinkError;
-pub use host_reader::{Answer, Command, Dialed, HostReader, Port};
+pub use host_reader::{CommandAnswer, DialResult, HostCommand, HostReader, PortStatus};
 pub use host_writer::HostWriter;
-pub use link::{Bulk, Claims, Facts, Link, Notice, Record, Tail};
-pub use lock::{Holder, Locked, Locks, RunRecord, Ticket};
-pub use log::{Cursor, LogSource};
-pub use pod::{Pod, PodError, PodStatus, Run, is_down as is_node_down};
+pub use link::{BulkStream, ClaimCleanup, FencedUnit, Link, LinkFacts, LinkNotice, OutputTail};
+pub use lock::{LockHolder, LockListing, LockResult, LockTicket, RunRecord};
+pub use log::{LogCursor, LogSource};
+pub use pod::{ContainerState, PodContainer, PodError, PodStatus, is_down as is_node_down};
 pub use quote::{MAX_SCRIPT, MAX_STDIN};
 pub use session::ASK_CAP;
 pub use ssh_errors::help;
-pub use terminal::Entrance;
-pub use work::{Done, Started, Work};
+pub use terminal::ShellEntrance;
+pub use work::{UnitWork, WorkResult, WorkStart};
 
 /// The address and connection settings of a host.
 #[derive(Clone, Debug)]
@@ -87,7 +87,7 @@ pub struct HostAddr {
     pub user: Option<String>,
     /// `None` leaves it to ssh.
     pub port: Option<u16>,
-    pub connect: Connect,
+    pub connect: ConnectOptions,
 }
 
 impl HostAddr {
@@ -107,8 +107,8 @@ impl HostAddr {
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Connect {
-    pub via: Via,
+pub struct ConnectOptions {
+    pub via: TransportKind,
     /// An ssh configuration to use instead of the user's (`ssh -F`).
     pub ssh_config: Option<PathBuf>,
     /// The key to log in with (`ssh -i`).
@@ -128,7 +128,7 @@ pub struct Connect {
 
 /// A way to reach a host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum Via {
+pub enum TransportKind {
     #[default]
     Ssh,
     Local,
@@ -144,12 +144,12 @@ pub trait Transport: Send + Sync {
     fn connect<'a>(&'a self, host: &'a HostAddr) -> BoxFuture<'a, Result<Arc<dyn Link>, LinkError>>;
 
     /// The silent ports that go to a run together with the links, if any run may get them.
-    fn silences(&self) -> Option<Arc<silences::Silences>> {
+    fn silences(&self) -> Option<Arc<silences::SilentPorts>> {
         None
     }
 
     /// The answers that all its runs share, if these only read and may go by a reading of a minute ago.
-    fn memory(&self) -> Option<Arc<memory::Memory>> {
+    fn memory(&self) -> Option<Arc<memory::AnswerMemory>> {
         None
     }
 }

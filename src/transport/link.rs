@@ -4,17 +4,17 @@ use std::time::Duration;
 
 use tokio::sync::oneshot;
 
-use super::host_reader::{Answer, Command, HostReader};
-use super::lock::{Locked, Locks, RunRecord, Ticket};
-use super::work::{Done, Started, Work};
-use super::{Entrance, LinkError};
+use super::host_reader::{CommandAnswer, HostCommand, HostReader};
+use super::lock::{LockListing, LockResult, LockTicket, RunRecord};
+use super::work::{UnitWork, WorkResult, WorkStart};
+use super::{LinkError, ShellEntrance};
 use refloat_base::BoxFuture;
 use refloat_base::ids::UnitKey;
 use refloat_base::permit::Permit;
 
 /// Facts that the host reports when the link is made.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Facts {
+pub struct LinkFacts {
     /// Changes when the host restarts.
     pub boot_id: String,
     /// Identifies the installation, to detect one machine under two names. Empty if the host has none.
@@ -29,7 +29,7 @@ pub struct Facts {
 
 /// The cleanup of a run's claims and lock on a host when the run finishes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Claims {
+pub enum ClaimCleanup {
     /// Keeps the claims and the lock, so that `resume` can query the outcomes.
     Keep,
     /// Keeps the claims for their backups, and frees the lock, since no more work can start.
@@ -46,7 +46,7 @@ pub enum Claims {
 
 /// The state of a key on a host after it was fenced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Record {
+pub enum FencedUnit {
     /// It never ran, and never will.
     Never,
     /// It is still running.
@@ -58,7 +58,7 @@ pub enum Record {
 }
 
 /// Streaming output over a dedicated channel.
-pub trait Bulk: Send {
+pub trait BulkStream: Send {
     /// The next bytes of stdout, or empty at its end.
     fn next(&mut self) -> BoxFuture<'_, Result<Vec<u8>, LinkError>>;
 
@@ -71,19 +71,19 @@ pub trait Bulk: Send {
         })
     }
 
-    /// Sends input to a [fed](Command::fed) command and discards its output. Returns `false` if the command accepts no more;
+    /// Sends input to a [fed](HostCommand::fed) command and discards its output. Returns `false` if the command accepts no more;
     /// `end` then gives the reason.
     fn feed<'a>(&'a mut self, _bytes: &'a [u8]) -> BoxFuture<'a, bool> {
         Box::pin(async { false })
     }
 
     /// Discards the remaining output, and waits for the exit code and stderr.
-    fn end(self: Box<Self>) -> BoxFuture<'static, Result<Answer, LinkError>>;
+    fn end(self: Box<Self>) -> BoxFuture<'static, Result<CommandAnswer, LinkError>>;
 }
 
 /// A change in a link's state, to be shown to the operator.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Notice {
+pub enum LinkNotice {
     /// The link was lost and is reconnecting.
     Lost { why: String },
     /// The link is still down, and work is waiting for it.
@@ -98,11 +98,11 @@ pub enum Notice {
 }
 
 /// Receives a host's name and a notice about its link.
-pub type Tell = Box<dyn Fn(&str, Notice) + Send + Sync>;
+pub type NoticeHandler = Box<dyn Fn(&str, LinkNotice) + Send + Sync>;
 
 /// The latest output of a running command.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Tail {
+pub struct OutputTail {
     pub stdout: Vec<u8>,
     pub stderr: Vec<u8>,
     /// Whether it wrote to stderr last.
@@ -114,7 +114,7 @@ pub trait Link: HostReader {
     /// The host's name in the inventory.
     fn host(&self) -> &str;
 
-    fn facts(&self) -> &Facts;
+    fn facts(&self) -> &LinkFacts;
 
     /// A read-only view of this link.
     fn look(&self) -> &dyn HostReader;
@@ -123,17 +123,17 @@ pub trait Link: HostReader {
     fn claim<'a>(
         &'a self,
         permit: &'a Permit,
-        work: &'a Work,
-        started: Option<oneshot::Sender<Started>>,
-    ) -> BoxFuture<'a, Result<Done, LinkError>>;
+        work: &'a UnitWork,
+        started: Option<oneshot::Sender<WorkStart>>,
+    ) -> BoxFuture<'a, Result<WorkResult, LinkError>>;
 
     /// The last bytes printed by the author's command that runs under this key; empty if none is running.
-    fn tail<'a>(&'a self, _key: &'a UnitKey, _bytes: usize) -> BoxFuture<'a, Result<Tail, LinkError>> {
-        Box::pin(async { Ok(Tail::default()) })
+    fn tail<'a>(&'a self, _key: &'a UnitKey, _bytes: usize) -> BoxFuture<'a, Result<OutputTail, LinkError>> {
+        Box::pin(async { Ok(OutputTail::default()) })
     }
 
     /// The way from this machine's terminal to a shell of this user; `None` if the host has none now.
-    fn entrance(&self, _user: Option<&str>) -> Option<Entrance> {
+    fn entrance(&self, _user: Option<&str>) -> Option<ShellEntrance> {
         None
     }
 
@@ -147,11 +147,15 @@ pub trait Link: HostReader {
 
     /// Takes the host's lock, which all later claims need and [`Link::finish`] frees. Idempotent. If the request fails, a
     /// reconnecting link retries it before its next claim.
-    fn lock<'a>(&'a self, ticket: &'a Ticket) -> BoxFuture<'a, Result<Locked, LinkError>>;
+    fn lock<'a>(&'a self, ticket: &'a LockTicket) -> BoxFuture<'a, Result<LockResult, LinkError>>;
 
     /// Tries the lock and sends `ask` in one round trip. The next [`Link::lock`] and [`HostReader::ask`] return the results,
     /// or query the host if a result is missing. Never takes over a lock.
-    fn lock_ahead<'a>(&'a self, _ticket: &'a Ticket, _ask: &'a Command) -> BoxFuture<'a, Result<(), LinkError>> {
+    fn lock_ahead<'a>(
+        &'a self,
+        _ticket: &'a LockTicket,
+        _ask: &'a HostCommand,
+    ) -> BoxFuture<'a, Result<(), LinkError>> {
         Box::pin(async { Ok(()) })
     }
 
@@ -167,8 +171,8 @@ pub trait Link: HostReader {
     }
 
     /// Reads the login's lock, and the shared one and the records if this link has become root.
-    fn locks(&self) -> BoxFuture<'_, Result<Locks, LinkError>> {
-        Box::pin(async { Ok(Locks::default()) })
+    fn locks(&self) -> BoxFuture<'_, Result<LockListing, LinkError>> {
+        Box::pin(async { Ok(LockListing::default()) })
     }
 
     /// Connects anew, since another container of the pod is now the one to enter.
@@ -177,7 +181,7 @@ pub trait Link: HostReader {
     }
 
     /// Sets the listener for notices. Only a reconnecting link sends any.
-    fn told(&self, _tell: Tell) {}
+    fn told(&self, _tell: NoticeHandler) {}
 
     /// Kills the process groups of all parts of a key's work, over another channel: SIGTERM, then SIGKILL after `grace`.
     /// Covers the login user and every user this link has worked as (see [`Link::worked_as`]). `Ok` means that none is left.
@@ -185,12 +189,12 @@ pub trait Link: HostReader {
 
     /// Ensures that work that has not begun under a key never will, and returns the key's state. `user` is the work's user;
     /// `None` means the login user.
-    fn fence<'a>(&'a self, key: &'a UnitKey, user: Option<&'a str>) -> BoxFuture<'a, Result<Record, LinkError>>;
+    fn fence<'a>(&'a self, key: &'a UnitKey, user: Option<&'a str>) -> BoxFuture<'a, Result<FencedUnit, LinkError>>;
 
     /// Like `ask`, but streams the output over a dedicated channel. Dropping the stream ends the command.
-    fn bulk<'a>(&'a self, ask: &'a Command) -> BoxFuture<'a, Result<Box<dyn Bulk>, LinkError>>;
+    fn bulk<'a>(&'a self, ask: &'a HostCommand) -> BoxFuture<'a, Result<Box<dyn BulkStream>, LinkError>>;
 
     /// Ends the run on this host: removes scratch files, handles the claims as requested, and closes the runners and the
     /// connection. Returns `false` if the host could not be reached.
-    fn finish(&self, claims: Claims) -> BoxFuture<'_, bool>;
+    fn finish(&self, claims: ClaimCleanup) -> BoxFuture<'_, bool>;
 }

@@ -7,38 +7,38 @@ use std::time::Duration;
 
 use super::channel::{self, Channel, Opener};
 use super::entry::Entry;
-use super::host_reader::Dialed;
+use super::host_reader::DialResult;
 use super::limits::{Files, OF_CHILD};
 use super::runner::RunnerLink;
 use super::session::{RunnerOptions, Session};
 use super::shells::Access;
-use super::ssh::Options;
+use super::ssh::TransportOptions;
 use super::terminal::Door;
-use super::{HostAddr, Link, LinkError, Pod, Transport};
+use super::{HostAddr, Link, LinkError, PodContainer, Transport};
 use refloat_base::{BoxFuture, process};
 
 /// The timeout for a command that enters a host. It may have to log in first, as kubectl does.
 const ENTERING: Duration = Duration::from_secs(15);
 
 pub struct LocalTransport {
-    options: Options,
+    options: TransportOptions,
     shell: String,
     /// The command that enters the host; empty for this machine.
     enter: Vec<String>,
 }
 
 impl LocalTransport {
-    pub fn new(options: Options) -> Self {
+    pub fn new(options: TransportOptions) -> Self {
         Self { options, shell: "/bin/sh".to_owned(), enter: Vec::new() }
     }
 
     /// Like `new`, with another shell (a program and its first arguments) instead of `/bin/sh`.
-    pub fn with_shell(options: Options, shell: &str) -> Self {
+    pub fn with_shell(options: TransportOptions, shell: &str) -> Self {
         Self { options, shell: shell.to_owned(), enter: Vec::new() }
     }
 
     /// Enters the host by a command, which must pass on its standard streams and exit when stdin closes.
-    pub fn through(options: Options, enter: &[String]) -> Self {
+    pub fn through(options: TransportOptions, enter: &[String]) -> Self {
         Self { enter: enter.to_vec(), ..Self::new(options) }
     }
 
@@ -51,7 +51,11 @@ impl LocalTransport {
         let link =
             RunnerLink::new(Access::new(host, &self.options.passwords), opener, first, terms, self.shell.clone());
         // a container without sudo has only the user that the command enters as
-        let link = if self.enter.is_empty() { link } else { link.of_a_container(Pod::entered_by(&self.enter)).await? };
+        let link = if self.enter.is_empty() {
+            link
+        } else {
+            link.of_a_container(PodContainer::entered_by(&self.enter)).await?
+        };
         Ok(Arc::new(link))
     }
 }
@@ -89,18 +93,20 @@ impl Opener for Children {
         Some(Door { words: words.into_iter().map(Into::into).collect(), ..Door::default() })
     }
 
-    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {
+    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<DialResult, LinkError>> {
         Box::pin(async move {
             use std::io::ErrorKind;
             if let Some(program) = self.enter.first() {
-                return Ok(Dialed::Forbidden(format!("`{program}` makes no connections")));
+                return Ok(DialResult::Forbidden(format!("`{program}` makes no connections")));
             }
             Ok(match tokio::time::timeout(timeout, tokio::net::TcpStream::connect(address)).await {
-                Err(_) => Dialed::Silent,
-                Ok(Ok(stream)) => Dialed::Open(Box::new(stream)),
-                Ok(Err(e)) if e.kind() == ErrorKind::ConnectionRefused => Dialed::Refused,
-                Ok(Err(e)) if matches!(e.kind(), ErrorKind::TimedOut | ErrorKind::HostUnreachable) => Dialed::Silent,
-                Ok(Err(e)) => Dialed::Failed(e.to_string()),
+                Err(_) => DialResult::Silent,
+                Ok(Ok(stream)) => DialResult::Open(Box::new(stream)),
+                Ok(Err(e)) if e.kind() == ErrorKind::ConnectionRefused => DialResult::Refused,
+                Ok(Err(e)) if matches!(e.kind(), ErrorKind::TimedOut | ErrorKind::HostUnreachable) => {
+                    DialResult::Silent
+                }
+                Ok(Err(e)) => DialResult::Failed(e.to_string()),
             })
         })
     }

@@ -13,7 +13,7 @@ use super::quote::word;
 
 /// A request for a lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Ticket {
+pub struct LockTicket {
     /// `RUN.SESSION`, carried by all later requests. A later session of a run takes over the lock of an earlier one.
     pub token: String,
     /// The requesting user and machine, shown to any run that is refused.
@@ -24,7 +24,7 @@ pub struct Ticket {
 
 /// The result of a lock request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Locked {
+pub enum LockResult {
     Taken,
     /// Taken over from another run, which can start nothing more on this host.
     Over {
@@ -33,11 +33,11 @@ pub enum Locked {
         running: u64,
     },
     /// Held by another run.
-    Held(Holder),
+    Held(LockHolder),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Holder {
+pub struct LockHolder {
     pub run: String,
     /// The holder's user and machine.
     pub owner: String,
@@ -47,8 +47,8 @@ pub struct Holder {
 
 /// The locks and records on a host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Locks {
-    pub holders: Vec<Holder>,
+pub struct LockListing {
+    pub holders: Vec<LockHolder>,
     pub records: Vec<RunRecord>,
     /// The run that has taken the host over from ours.
     pub successor: Option<String>,
@@ -80,7 +80,7 @@ pub(super) fn check(root: &str, token: &str) -> String {
     format!("IFS=' ' read -r t rest <{} && [ \"$t\" = {} ]", word(&file(root)), word(token))
 }
 
-impl fmt::Display for Holder {
+impl fmt::Display for LockHolder {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "locked by run {} of {}", self.run, self.owner)?;
         match self.since {

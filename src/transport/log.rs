@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::LinkError;
 use super::container::LogCommand;
-use super::host_reader::{Command, HostReader};
+use super::host_reader::{HostCommand, HostReader};
 
 /// A log on a host.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -20,7 +20,7 @@ pub enum LogSource {
 
 /// A position in a log. Earlier lines never count.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Cursor {
+pub struct LogCursor {
     pub source: LogSource,
     pub at: LogPosition,
 }
@@ -43,23 +43,23 @@ pub enum LogPosition {
     Container(String),
 }
 
-/// The current positions of logs, read as `user`. When a step starts, [`super::Work::cursors`] takes them in the same request
+/// The current positions of logs, read as `user`. When a step starts, [`super::UnitWork::cursors`] takes them in the same request
 /// instead, except that a container's is read on the controller beforehand.
 pub async fn cursors(
     look: &dyn HostReader,
     user: Option<&str>,
     sources: &[LogSource],
-) -> Result<Vec<Cursor>, LinkError> {
+) -> Result<Vec<LogCursor>, LinkError> {
     if let [source @ LogSource::Container(command)] = sources {
         let at = LogPosition::Container(command.last(look).await?);
-        return Ok(vec![Cursor { source: source.clone(), at }]);
+        return Ok(vec![LogCursor { source: source.clone(), at }]);
     }
     // an `ask` runs in a subshell of the runner, so it can call the runner's functions
     let script = "_C=$1 _cur=; rf_cursors; printf '%s' \"$_cur\"".to_owned();
     let lines = sources.iter().map(line).collect::<Result<Vec<_>, _>>()?;
     let argv = Some(vec![lines.join("\n")]);
     let answer = look
-        .ask(&Command { call: "cursors", script, argv, user: user.map(str::to_owned), ..Command::default() })
+        .ask(&HostCommand { call: "cursors", script, argv, user: user.map(str::to_owned), ..HostCommand::default() })
         .await?;
     let cursors = parse(sources, &String::from_utf8_lossy(&answer.stdout));
     cursors.ok_or_else(|| LinkError::lost("unexpected reply from the host: no log position"))
@@ -85,12 +85,16 @@ pub(super) fn line(source: &LogSource) -> Result<String, LinkError> {
 }
 
 /// Parses the runner's cursors, one line per source.
-pub(super) fn parse(sources: &[LogSource], text: &str) -> Option<Vec<Cursor>> {
+pub(super) fn parse(sources: &[LogSource], text: &str) -> Option<Vec<LogCursor>> {
     let lines: Vec<&str> = text.lines().collect();
     if lines.len() != sources.len() {
         return None;
     }
-    sources.iter().zip(lines).map(|(source, line)| Some(Cursor { source: source.clone(), at: place(line)? })).collect()
+    sources
+        .iter()
+        .zip(lines)
+        .map(|(source, line)| Some(LogCursor { source: source.clone(), at: place(line)? }))
+        .collect()
 }
 
 fn place(line: &str) -> Option<LogPosition> {

@@ -15,10 +15,10 @@ use tokio::time::timeout;
 
 use super::channel::{Channel, Opener};
 use super::control::ControlDir;
-use super::host_reader::Dialed;
+use super::host_reader::DialResult;
 use super::limits::{Files, OF_SSH};
 use super::mux::{self, Forwarded};
-use super::ssh::Options;
+use super::ssh::TransportOptions;
 use super::ssh_errors::typed;
 use super::ssh_log::{self, SshLog};
 use super::{HostAddr, LinkError};
@@ -44,7 +44,7 @@ impl Master {
     /// Starts ssh with `command` as its own session.
     pub(super) fn start(
         host: &HostAddr,
-        options: &Options,
+        options: &TransportOptions,
         control: Arc<ControlDir>,
         command: String,
     ) -> Result<(Self, Channel), LinkError> {
@@ -103,10 +103,10 @@ impl Master {
         self.log.last_words()
     }
 
-    async fn dial_one(&self, address: &str, patience: Duration) -> Result<Dialed, LinkError> {
+    async fn dial_one(&self, address: &str, patience: Duration) -> Result<DialResult, LinkError> {
         let split = address.rsplit_once(':').and_then(|(host, port)| Some((host, port.parse().ok()?)));
         let Some((host, port)) = split else {
-            return Ok(Dialed::Failed(format!("{address:?} is not host:port")));
+            return Ok(DialResult::Failed(format!("{address:?} is not host:port")));
         };
         let host = host.trim_start_matches('[').trim_end_matches(']');
         if let Some(dialed) = self.dial_once(host, port, patience).await? {
@@ -118,23 +118,23 @@ impl Master {
                 return Ok(dialed);
             }
         }
-        Ok(Dialed::Failed("the host could not open the stream, and ssh gave more than one reason".to_owned()))
+        Ok(DialResult::Failed("the host could not open the stream, and ssh gave more than one reason".to_owned()))
     }
 
     /// Returns `None` if the failure reason is ambiguous. Streams open concurrently and an abandoned one may fail late, so a
     /// logged reason applies only if all reasons logged meanwhile agree.
-    async fn dial_once(&self, host: &str, port: u16, patience: Duration) -> Result<Option<Dialed>, LinkError> {
+    async fn dial_once(&self, host: &str, port: u16, patience: Duration) -> Result<Option<DialResult>, LinkError> {
         let before = self.log.reasons();
         crash::point("before a stream");
         let forwarded = timeout(patience, mux::forward(&self.socket, host, port)).await;
         crash::point("after a stream");
         let forwarded = match forwarded {
-            Err(_) => return Ok(Some(Dialed::Silent)),
+            Err(_) => return Ok(Some(DialResult::Silent)),
             Ok(forwarded) => forwarded.map_err(|e| LinkError::lost(format!("asking ssh for a stream: {e}")))?,
         };
         Ok(match forwarded {
-            Forwarded::Open(stream) => Some(Dialed::Open(Box::new(stream))),
-            Forwarded::Denied(reason) => Some(Dialed::Failed(reason)),
+            Forwarded::Open(stream) => Some(DialResult::Open(Box::new(stream))),
+            Forwarded::Denied(reason) => Some(DialResult::Failed(reason)),
             // ssh logs the reason before it answers
             Forwarded::Failed => self.log.reasons_since(before).and_then(|reasons| meaning(&reasons)),
         })
@@ -169,7 +169,7 @@ impl Opener for Master {
         Box::pin(self.open_channel(command))
     }
 
-    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {
+    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<DialResult, LinkError>> {
         Box::pin(self.dial_one(address, timeout))
     }
 
@@ -197,7 +197,7 @@ impl Drop for Master {
 }
 
 /// The options of ssh for every login, which overrule the user's.
-pub(super) fn settings(options: &Options) -> [String; 10] {
+pub(super) fn settings(options: &TransportOptions) -> [String; 10] {
     [
         "BatchMode=yes".to_owned(),
         "StrictHostKeyChecking=yes".to_owned(),
@@ -231,14 +231,14 @@ fn error_text(error: &openssh::Error) -> String {
 }
 
 /// Classifies the logged reasons, one of which is ours. Returns `None` if they differ.
-fn meaning(reasons: &[String]) -> Option<Dialed> {
+fn meaning(reasons: &[String]) -> Option<DialResult> {
     let Some((reason, others)) = reasons.split_first() else {
-        return Some(Dialed::Failed("the host could not open the stream".to_owned()));
+        return Some(DialResult::Failed("the host could not open the stream".to_owned()));
     };
     if others.iter().any(|other| other != reason) {
         return None;
     }
-    Some(Dialed::of(reason))
+    Some(DialResult::of(reason))
 }
 
 #[cfg(test)]
@@ -250,10 +250,10 @@ mod tests {
         let word = |reasons: &[&str]| {
             let reasons: Vec<_> = reasons.iter().map(|&reason| reason.to_owned()).collect();
             match meaning(&reasons)? {
-                Dialed::Open(_) => Some("open".to_owned()),
-                Dialed::Refused => Some("refused".to_owned()),
-                Dialed::Silent => Some("silent".to_owned()),
-                Dialed::Forbidden(why) | Dialed::Failed(why) => Some(why),
+                DialResult::Open(_) => Some("open".to_owned()),
+                DialResult::Refused => Some("refused".to_owned()),
+                DialResult::Silent => Some("silent".to_owned()),
+                DialResult::Forbidden(why) | DialResult::Failed(why) => Some(why),
             }
         };
         let (refused, timed_out) = ("connect failed: Connection refused", "connect failed: Connection timed out");

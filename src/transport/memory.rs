@@ -14,16 +14,16 @@ type Answer = Arc<OnceCell<Json>>;
 
 /// The answers by question, and by how often a reader had asked it before.
 #[derive(Default)]
-pub struct Memory(Mutex<HashMap<(Digest, usize), Answer>>);
+pub struct AnswerMemory(Mutex<HashMap<(Digest, usize), Answer>>);
 
 /// One reading of a host. It asks a question twice to see a change, so each time has its own answer.
-pub struct Reader {
-    memory: Arc<Memory>,
+pub struct RememberingReader {
+    memory: Arc<AnswerMemory>,
     asked: Mutex<HashMap<Digest, usize>>,
 }
 
-impl Reader {
-    pub fn new(memory: Arc<Memory>) -> Self {
+impl RememberingReader {
+    pub fn new(memory: Arc<AnswerMemory>) -> Self {
         Self { memory, asked: Mutex::default() }
     }
 
@@ -39,14 +39,14 @@ impl Reader {
 mod tests {
     use super::*;
 
-    async fn ask(reader: &Reader, question: &str, answer: Result<u8, ()>) -> Result<Json, ()> {
+    async fn ask(reader: &RememberingReader, question: &str, answer: Result<u8, ()>) -> Result<Json, ()> {
         reader.recall(Digest::of(question), async { answer.map(Json::from) }).await
     }
 
     #[tokio::test]
     async fn second_reader_gets_the_same_series() {
         let memory = Arc::default();
-        let [first, second] = [(); 2].map(|()| Reader::new(Arc::clone(&memory)));
+        let [first, second] = [(); 2].map(|()| RememberingReader::new(Arc::clone(&memory)));
         let series = [ask(&first, "a", Ok(1)).await, ask(&first, "a", Ok(2)).await];
         assert_eq!(series, [Ok(1.into()), Ok(2.into())]);
         assert_eq!([ask(&second, "a", Ok(3)).await, ask(&second, "a", Ok(4)).await], series);
@@ -56,7 +56,7 @@ mod tests {
     #[tokio::test]
     async fn failure_is_asked_again() {
         let memory = Arc::default();
-        assert_eq!(ask(&Reader::new(Arc::clone(&memory)), "a", Err(())).await, Err(()));
-        assert_eq!(ask(&Reader::new(memory), "a", Ok(1)).await, Ok(1.into()));
+        assert_eq!(ask(&RememberingReader::new(Arc::clone(&memory)), "a", Err(())).await, Err(()));
+        assert_eq!(ask(&RememberingReader::new(memory), "a", Ok(1)).await, Ok(1.into()));
     }
 }

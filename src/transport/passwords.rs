@@ -20,7 +20,7 @@ const MAX_FAILURES: usize = 2;
 
 /// The account whose password a host wants: the login user for sudo and doas, the target user for su.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Account {
+pub struct PasswordAccount {
     /// The host's name in the inventory.
     pub host: String,
     /// The owner of the password.
@@ -30,17 +30,17 @@ pub struct Account {
 
 /// A prompt for a password.
 #[derive(Debug)]
-pub struct Request<'a> {
-    pub account: &'a Account,
+pub struct PasswordPrompt<'a> {
+    pub account: &'a PasswordAccount,
     /// Whether the host has already rejected a password.
     pub after_rejection: bool,
-    /// Whether [`Typed::Previous`] is a valid answer.
+    /// Whether [`TypedPassword::Previous`] is a valid answer.
     pub has_previous: bool,
 }
 
-/// The answer to a [`Request`].
+/// The answer to a [`PasswordPrompt`].
 #[derive(Debug)]
-pub enum Typed {
+pub enum TypedPassword {
     Password(SecretString),
     /// Use the previous password, for this host and all others.
     Previous,
@@ -48,12 +48,12 @@ pub enum Typed {
 }
 
 /// A source of passwords.
-pub trait Provider: Send + Sync {
+pub trait PasswordProvider: Send + Sync {
     /// Reads the password that an inventory names.
     fn read<'a>(&'a self, source: &'a PasswordSource) -> BoxFuture<'a, Result<SecretString, SecretError>>;
 
     /// Prompts the operator.
-    fn ask<'a>(&'a self, request: &'a Request<'a>) -> BoxFuture<'a, Typed>;
+    fn ask<'a>(&'a self, request: &'a PasswordPrompt<'a>) -> BoxFuture<'a, TypedPassword>;
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -137,7 +137,7 @@ impl History {
 #[derive(Default)]
 struct Known {
     candidates: Vec<Arc<Candidate>>,
-    accounts: HashMap<Account, Arc<Mutex<History>>>,
+    accounts: HashMap<PasswordAccount, Arc<Mutex<History>>>,
     /// The last typed password, by its owner.
     previous: HashMap<String, Arc<Candidate>>,
     /// The password that the operator chose for all hosts, by its owner.
@@ -149,7 +149,7 @@ type Read = Result<Arc<Candidate>, Arc<SecretError>>;
 /// The passwords of this process. The default has none and never prompts.
 #[derive(Default)]
 pub struct Passwords {
-    provider: Option<Box<dyn Provider>>,
+    provider: Option<Box<dyn PasswordProvider>>,
     /// The password for all hosts, from the command line.
     given: Option<SecretString>,
     known: sync::Mutex<Known>,
@@ -167,12 +167,12 @@ impl fmt::Debug for Passwords {
 
 impl Passwords {
     /// `given` is the fallback for hosts without a working password in the inventory.
-    pub fn new(provider: Box<dyn Provider>, given: Option<SecretString>) -> Self {
+    pub fn new(provider: Box<dyn PasswordProvider>, given: Option<SecretString>) -> Self {
         Self { provider: Some(provider), given, ..Self::default() }
     }
 
     /// Locks an account's history. Hold the guard during an attempt.
-    pub(super) async fn history(&self, account: &Account) -> OwnedMutexGuard<History> {
+    pub(super) async fn history(&self, account: &PasswordAccount) -> OwnedMutexGuard<History> {
         let history = Arc::clone(self.known.lock().accounts.entry(account.clone()).or_default());
         history.lock_owned().await
     }
@@ -180,7 +180,7 @@ impl Passwords {
     /// Chooses the password to try for becoming `user`. Never prompts.
     pub(super) async fn choose(
         &self,
-        account: &Account,
+        account: &PasswordAccount,
         history: &History,
         user: &str,
         source: Option<&PasswordSource>,
@@ -215,7 +215,7 @@ impl Passwords {
     }
 
     /// Prompts the operator for an account's password. Returns whether there was an answer.
-    pub(super) async fn ask(&self, account: &Account) -> bool {
+    pub(super) async fn ask(&self, account: &PasswordAccount) -> bool {
         let mut history = self.history(account).await;
         let Some(provider) = self.provider.as_ref().filter(|_| history.rejected.len() < MAX_FAILURES) else {
             return false;
@@ -226,16 +226,18 @@ impl Passwords {
             _ => None,
         };
         let request =
-            Request { account, after_rejection: !history.rejected.is_empty(), has_previous: previous.is_some() };
+            PasswordPrompt { account, after_rejection: !history.rejected.is_empty(), has_previous: previous.is_some() };
         match (provider.ask(&request).await, previous) {
-            (Typed::Password(text), _) => {
+            (TypedPassword::Password(text), _) => {
                 let typed = self.candidate(text);
                 // a retyped password gets one more try, even if other hosts rejected it
                 typed.trials.lock().await.rejected_by.truncate(MAX_FAILURES - 1);
                 self.known.lock().previous.insert(account.user.clone(), Arc::clone(&typed));
                 history.typed = Some(typed);
             }
-            (Typed::Previous, Some(previous)) => drop(self.known.lock().shared.insert(account.user.clone(), previous)),
+            (TypedPassword::Previous, Some(previous)) => {
+                drop(self.known.lock().shared.insert(account.user.clone(), previous))
+            }
             _ => return false,
         }
         true

@@ -7,7 +7,7 @@ use futures_util::StreamExt as _;
 use futures_util::stream::{self, Stream};
 
 use super::LinkError;
-use super::host_reader::{Answer, Command, Dialed, HostReader, Port};
+use super::host_reader::{CommandAnswer, DialResult, HostCommand, HostReader, PortStatus};
 use refloat_base::BoxFuture;
 use refloat_base::address::with_port;
 use refloat_base::sync::Mutex;
@@ -20,23 +20,23 @@ const ASK: &str = include_str!("assets/ports.sh");
 
 impl dyn HostReader + '_ {
     /// A connection for a request: a forwarded one, or else a tunnel.
-    pub async fn connection(&self, address: &str, tls: bool, timeout: Duration) -> Result<Dialed, LinkError> {
+    pub async fn connection(&self, address: &str, tls: bool, timeout: Duration) -> Result<DialResult, LinkError> {
         match self.dial(address, timeout).await? {
-            forbidden @ Dialed::Forbidden(_) => Ok(self.tunnel(address, tls, timeout).await?.unwrap_or(forbidden)),
+            forbidden @ DialResult::Forbidden(_) => Ok(self.tunnel(address, tls, timeout).await?.unwrap_or(forbidden)),
             // a failed write must not hide the alert of a server that refuses us
-            Dialed::Open(stream) if tls => Ok(super::tunnel::held(stream, ())),
+            DialResult::Open(stream) if tls => Ok(super::tunnel::held(stream, ())),
             dialed => Ok(dialed),
         }
     }
 
     /// The state of a port as seen from the host.
-    pub async fn port(&self, address: &str, patience: Duration) -> Result<Port, LinkError> {
+    pub async fn port(&self, address: &str, patience: Duration) -> Result<PortStatus, LinkError> {
         let all = self.ports(&[address.to_owned()], patience).await?;
-        Ok(all.into_iter().next().unwrap_or(Port::Silent))
+        Ok(all.into_iter().next().unwrap_or(PortStatus::Silent))
     }
 
     /// The states of `address:port` pairs as seen from the host, in the same order.
-    pub async fn ports(&self, addresses: &[String], patience: Duration) -> Result<Vec<Port>, LinkError> {
+    pub async fn ports(&self, addresses: &[String], patience: Duration) -> Result<Vec<PortStatus>, LinkError> {
         let dials = addresses.iter().enumerate().map(|(n, address)| -> BoxFuture<'_, _> {
             Box::pin(async move { (n, self.dial(address, patience).await) })
         });
@@ -45,13 +45,13 @@ impl dyn HostReader + '_ {
         let (mut states, mut forbidden) = (Vec::new(), Vec::new());
         for (n, dialed) in dialed {
             states.push(match dialed? {
-                Dialed::Open(_) => Port::Open,
-                Dialed::Refused => Port::Refused,
-                Dialed::Silent => Port::Silent,
-                Dialed::Failed(why) => Port::Unasked(why),
-                Dialed::Forbidden(why) => {
+                DialResult::Open(_) => PortStatus::Open,
+                DialResult::Refused => PortStatus::Refused,
+                DialResult::Silent => PortStatus::Silent,
+                DialResult::Failed(why) => PortStatus::Unasked(why),
+                DialResult::Forbidden(why) => {
                     forbidden.push(n);
-                    Port::Unasked(why)
+                    PortStatus::Unasked(why)
                 }
             });
         }
@@ -60,7 +60,7 @@ impl dyn HostReader + '_ {
             let seen = self.ports_there(&places, patience).await?;
             for (&n, seen) in some.iter().zip(seen) {
                 match (&mut states[n], seen) {
-                    (Port::Unasked(why), None) => {
+                    (PortStatus::Unasked(why), None) => {
                         *why = format!(
                             "{why}, and the host has no bash, nc or curl to check with: install one, or permit forwarding"
                         );
@@ -74,48 +74,48 @@ impl dyn HostReader + '_ {
     }
 
     /// Checks ports with a script on the host. `None` means that the host has no program to check with.
-    async fn ports_there(&self, addresses: &[&str], patience: Duration) -> Result<Vec<Option<Port>>, LinkError> {
+    async fn ports_there(&self, addresses: &[&str], patience: Duration) -> Result<Vec<Option<PortStatus>>, LinkError> {
         let words = addresses.iter().flat_map(|address| {
             let (host, port) = address.rsplit_once(':').unwrap_or((address, ""));
             [host.trim_matches(['[', ']']).to_owned(), port.to_owned()]
         });
-        let ask = Command {
+        let ask = HostCommand {
             call: "ports",
             script: ASK.to_owned(),
             argv: Some(words.collect()),
             timeout: patience,
-            ..Command::default()
+            ..HostCommand::default()
         };
         Ok(read(addresses.len(), &self.ask(&ask).await?))
     }
 }
 
 /// The addresses that a command checks; empty unless it is the port script.
-pub(super) fn asked(ask: &Command) -> Vec<String> {
+pub(super) fn asked(ask: &HostCommand) -> Vec<String> {
     let words: &[String] = if ask.call == "ports" { ask.argv.as_deref().unwrap_or_default() } else { &[] };
     words.chunks(2).map(|pair| with_port(&pair[0], pair.get(1).map_or("", String::as_str))).collect()
 }
 
 /// The port states in the answer to the port script.
-pub(super) fn told(ask: &Command, answer: &Answer) -> Vec<(String, Port)> {
+pub(super) fn told(ask: &HostCommand, answer: &CommandAnswer) -> Vec<(String, PortStatus)> {
     let places = asked(ask);
     let states = if places.is_empty() { Vec::new() } else { read(places.len(), answer) };
-    let unasked = || Port::Unasked("the host has no program to check with".to_owned());
+    let unasked = || PortStatus::Unasked("the host has no program to check with".to_owned());
     places.into_iter().zip(states).map(|(place, state)| (place, state.unwrap_or_else(unasked))).collect()
 }
 
 /// Parses the script's output for `count` ports. A port without a line was silent until the timeout.
-fn read(count: usize, answer: &Answer) -> Vec<Option<Port>> {
-    let mut states = vec![Some(Port::Silent); count];
+fn read(count: usize, answer: &CommandAnswer) -> Vec<Option<PortStatus>> {
+    let mut states = vec![Some(PortStatus::Silent); count];
     for line in String::from_utf8_lossy(&answer.stdout).lines() {
         let (n, said) = line.split_once(' ').unwrap_or((line, ""));
         let Some(state) = n.parse().ok().and_then(|n: usize| states.get_mut(n)) else { continue };
-        *state = match (said.trim(), Dialed::of(said.trim())) {
+        *state = match (said.trim(), DialResult::of(said.trim())) {
             ("none", _) => None,
-            ("open", _) => Some(Port::Open),
-            (_, Dialed::Refused) => Some(Port::Refused),
-            (_, Dialed::Silent) => Some(Port::Silent),
-            (said, _) => Some(Port::Unasked(plain(said).to_owned())),
+            ("open", _) => Some(PortStatus::Open),
+            (_, DialResult::Refused) => Some(PortStatus::Refused),
+            (_, DialResult::Silent) => Some(PortStatus::Silent),
+            (said, _) => Some(PortStatus::Unasked(plain(said).to_owned())),
         };
     }
     states
@@ -145,8 +145,8 @@ impl Forbidden {
     }
 
     /// Caches the result of a dial if it was forbidden.
-    pub(super) fn learn(&self, address: &str, dialed: &Dialed) {
-        if let Dialed::Forbidden(why) = dialed {
+    pub(super) fn learn(&self, address: &str, dialed: &DialResult) {
+        if let DialResult::Forbidden(why) = dialed {
             self.0.lock().insert(address.to_owned(), why.clone());
         }
     }
@@ -181,26 +181,29 @@ mod tests {
     /// Messages from bash, OpenBSD's nc, busybox's nc and curl.
     #[test]
     fn what_the_host_says() {
-        let unasked = |why: &str| Some(Port::Unasked(why.to_owned()));
+        let unasked = |why: &str| Some(PortStatus::Unasked(why.to_owned()));
         for (said, state) in [
-            ("open", Some(Port::Open)),
+            ("open", Some(PortStatus::Open)),
             ("none", None),
             (
                 "refloat: connect: Connection refused refloat: line 1: /dev/tcp/127.0.0.1/1: Connection refused",
-                Some(Port::Refused),
+                Some(PortStatus::Refused),
             ),
             (
                 "refloat: line 1: nowhere: Name or service not known refloat: line 1: /dev/tcp/nowhere/5: Invalid argument",
                 unasked("nowhere: Name or service not known"),
             ),
-            ("* connect to 127.0.0.1 port 1 failed: Connection refused * Closing connection 0", Some(Port::Refused)),
-            ("nc: connect to 127.0.0.1 port 1 (tcp) failed: Connection refused", Some(Port::Refused)),
-            ("nc: can't connect to remote host (10.0.0.1): No route to host", Some(Port::Silent)),
-            ("nc: 10.0.0.1 (10.0.0.1:1): Host is unreachable", Some(Port::Silent)),
+            (
+                "* connect to 127.0.0.1 port 1 failed: Connection refused * Closing connection 0",
+                Some(PortStatus::Refused),
+            ),
+            ("nc: connect to 127.0.0.1 port 1 (tcp) failed: Connection refused", Some(PortStatus::Refused)),
+            ("nc: can't connect to remote host (10.0.0.1): No route to host", Some(PortStatus::Silent)),
+            ("nc: 10.0.0.1 (10.0.0.1:1): Host is unreachable", Some(PortStatus::Silent)),
             ("nc: bad address 'nowhere'", unasked("nc: bad address 'nowhere'")),
         ] {
-            let answer = Answer { stdout: format!("1 {said} \n").into_bytes(), ..Answer::default() };
-            assert_eq!(read(2, &answer), [Some(Port::Silent), state], "{said}");
+            let answer = CommandAnswer { stdout: format!("1 {said} \n").into_bytes(), ..CommandAnswer::default() };
+            assert_eq!(read(2, &answer), [Some(PortStatus::Silent), state], "{said}");
         }
     }
 }

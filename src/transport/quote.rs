@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use secrecy::ExposeSecret as _;
 
 use super::LinkError;
-use super::host_reader::Command;
+use super::host_reader::HostCommand;
 
 /// The maximum script size. A script travels in one environment string, which Linux limits to 128 KiB.
 pub const MAX_SCRIPT: usize = 120_000;
@@ -41,7 +41,7 @@ pub(super) fn percent_b(bytes: &[u8]) -> String {
 /// Makes `echo` in built-in scripts print names and paths verbatim; some shells' `echo` interprets backslashes.
 const ECHO: &str = "echo() { printf '%s\\n' \"$*\"; }\n";
 
-impl Command {
+impl HostCommand {
     /// The reason why the command cannot be sent to any host, such as its size.
     pub fn unsendable(&self) -> Option<String> {
         match self.text("").and_then(|_| stdin(&self.stdin)) {
@@ -129,11 +129,11 @@ mod tests {
 
     #[test]
     fn what_cannot_be_sent_is_refused_before_it_is_sent() {
-        assert_eq!(Command::script("true").text("").expect("plain"), "true");
+        assert_eq!(HostCommand::script("true").text("").expect("plain"), "true");
         for bad in [
-            Command { env: vec![("A B".to_owned(), "x".into())], ..Command::script("true") },
-            Command { cwd: Some("a\0b".to_owned()), ..Command::script("true") },
-            Command::script("x".repeat(MAX_SCRIPT + 1)),
+            HostCommand { env: vec![("A B".to_owned(), "x".into())], ..HostCommand::script("true") },
+            HostCommand { cwd: Some("a\0b".to_owned()), ..HostCommand::script("true") },
+            HostCommand::script("x".repeat(MAX_SCRIPT + 1)),
         ] {
             assert!(matches!(bad.text(""), Err(LinkError::NotStarted { .. })));
         }

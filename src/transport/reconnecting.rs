@@ -18,13 +18,13 @@ use std::time::Duration;
 use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
 
-use super::host_reader::{Answer, Command, Dialed, HostReader, Port};
+use super::host_reader::{CommandAnswer, DialResult, HostCommand, HostReader, PortStatus};
 use super::knocks::{Debts, Knocks};
-use super::link::{Bulk, Claims, Facts, Link, Notice, Record, Tail, Tell};
-use super::lock::{Locked, Locks, RunRecord, Ticket};
+use super::link::{BulkStream, ClaimCleanup, FencedUnit, Link, LinkFacts, LinkNotice, NoticeHandler, OutputTail};
+use super::lock::{LockListing, LockResult, LockTicket, RunRecord};
 use super::outage::{HostConnection, State};
-use super::work::{Done, Started, Work};
-use super::{HostAddr, LinkError, Pod, Transport, Via, ports};
+use super::work::{UnitWork, WorkResult, WorkStart};
+use super::{HostAddr, LinkError, PodContainer, Transport, TransportKind, ports};
 use refloat_base::BoxFuture;
 use refloat_base::ids::UnitKey;
 use refloat_base::permit::Permit;
@@ -39,15 +39,15 @@ const RETURN: Duration = Duration::from_mins(1);
 const LINKS: usize = 5;
 
 /// A transport whose links reconnect.
-pub struct Reconnecting(Arc<dyn Transport>, Debts);
+pub struct ReconnectingTransport(Arc<dyn Transport>, Debts);
 
-impl Reconnecting {
+impl ReconnectingTransport {
     pub fn new(transport: Arc<dyn Transport>) -> Self {
         Self(transport, Debts::default())
     }
 }
 
-impl Transport for Reconnecting {
+impl Transport for ReconnectingTransport {
     fn connect<'a>(&'a self, host: &'a HostAddr) -> BoxFuture<'a, Result<Arc<dyn Link>, LinkError>> {
         Box::pin(async move {
             let link = self.0.connect(host).await?;
@@ -57,9 +57,13 @@ impl Transport for Reconnecting {
             let told = Mutex::new(None);
             let (name, hurried, unlocked) = (host.name.clone(), watch::Sender::default(), Mutex::new(None));
             // hosts entered by a command never forward, so that needs no notice
-            let forbids = AtomicBool::new(host.connect.via != Via::Ssh);
+            let forbids = AtomicBool::new(host.connect.via != TransportKind::Ssh);
             let knocks = Knocks::new(host, &self.1);
-            let pod = if let Via::Exec { command } = &host.connect.via { Pod::entered_by(command) } else { None };
+            let pod = if let TransportKind::Exec { command } = &host.connect.via {
+                PodContainer::entered_by(command)
+            } else {
+                None
+            };
             let healed = ReconnectingLink {
                 name,
                 facts,
@@ -81,27 +85,27 @@ impl Transport for Reconnecting {
 
 struct ReconnectingLink {
     name: String,
-    facts: Facts,
+    facts: LinkFacts,
     line: Arc<HostConnection>,
     /// The keys of work being cancelled, which waits only briefly for the link.
     hurried: watch::Sender<BTreeSet<String>>,
-    /// Whether `Notice::Back` was sent, or no loss has happened.
+    /// Whether `LinkNotice::Back` was sent, or no loss has happened.
     back: AtomicBool,
-    /// Whether `Notice::Still` was sent for this outage.
+    /// Whether `LinkNotice::Still` was sent for this outage.
     awaited: AtomicBool,
     /// The listener of the latest run on this link.
-    told: Mutex<Option<Tell>>,
+    told: Mutex<Option<NoticeHandler>>,
     /// A lock that must still be taken before the next claim.
-    unlocked: Mutex<Option<Ticket>>,
+    unlocked: Mutex<Option<LockTicket>>,
     ended: AtomicBool,
-    /// Whether `Notice::Forbidden` was sent, or is not needed.
+    /// Whether `LinkNotice::Forbidden` was sent, or is not needed.
     forbids: AtomicBool,
     knocks: Knocks,
-    pod: Option<Pod>,
+    pod: Option<PodContainer>,
 }
 
 impl ReconnectingLink {
-    fn tell(&self, notice: Notice) {
+    fn tell(&self, notice: LinkNotice) {
         if let Some(tell) = &*self.told.lock() {
             tell(&self.name, notice);
         }
@@ -131,7 +135,7 @@ impl ReconnectingLink {
     /// Notifies the operator once that the link is back.
     fn up(&self, link: Arc<dyn Link>) -> Arc<dyn Link> {
         if !self.back.swap(true, Ordering::SeqCst) {
-            self.tell(Notice::Back);
+            self.tell(LinkNotice::Back);
         }
         link
     }
@@ -140,16 +144,16 @@ impl ReconnectingLink {
         if self.line.lost(link, why.clone()) {
             self.back.store(false, Ordering::SeqCst);
             self.awaited.store(false, Ordering::SeqCst);
-            self.tell(Notice::Lost { why });
+            self.tell(LinkNotice::Lost { why });
         }
     }
 
     async fn do_claim(
         &self,
         permit: &Permit,
-        work: &Work,
-        mut started: Option<oneshot::Sender<Started>>,
-    ) -> Result<Done, LinkError> {
+        work: &UnitWork,
+        mut started: Option<oneshot::Sender<WorkStart>>,
+    ) -> Result<WorkResult, LinkError> {
         let mut work = work.clone();
         let end = Instant::now() + work.timeout.saturating_add(work.grace).saturating_add(RETURN);
         let mut sent = false;
@@ -208,9 +212,9 @@ impl ReconnectingLink {
 async fn once(
     link: &dyn Link,
     permit: &Permit,
-    work: &Work,
-    started: &mut Option<oneshot::Sender<Started>>,
-) -> Result<Done, LinkError> {
+    work: &UnitWork,
+    started: &mut Option<oneshot::Sender<WorkStart>>,
+) -> Result<WorkResult, LinkError> {
     if started.is_none() {
         return link.claim(permit, work, None).await;
     }
@@ -226,29 +230,29 @@ async fn once(
 }
 
 impl HostReader for ReconnectingLink {
-    fn ask<'a>(&'a self, ask: &'a Command) -> BoxFuture<'a, Result<Answer, LinkError>> {
+    fn ask<'a>(&'a self, ask: &'a HostCommand) -> BoxFuture<'a, Result<CommandAnswer, LinkError>> {
         Box::pin(async move {
             for address in ports::asked(ask) {
                 self.knocks.turn(&address).await;
             }
             let answer = self.looks(move |link| Box::pin(async move { link.ask(ask).await })).await?;
-            let unanswered = ports::told(ask, &answer).into_iter().filter(|(_, port)| *port != Port::Open);
+            let unanswered = ports::told(ask, &answer).into_iter().filter(|(_, port)| *port != PortStatus::Open);
             unanswered.for_each(|(address, _)| self.knocks.unanswered(&address));
             Ok(answer)
         })
     }
 
-    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {
+    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<DialResult, LinkError>> {
         Box::pin(async move {
             self.knocks.turn(address).await;
             let dialed = self.looks(move |link| Box::pin(async move { link.dial(address, timeout).await })).await?;
-            if !matches!(dialed, Dialed::Open(_)) {
+            if !matches!(dialed, DialResult::Open(_)) {
                 self.knocks.unanswered(address);
             }
-            if let Dialed::Forbidden(why) = &dialed
+            if let DialResult::Forbidden(why) = &dialed
                 && !self.forbids.swap(true, Ordering::SeqCst)
             {
-                self.tell(Notice::Forbidden { why: why.clone() });
+                self.tell(LinkNotice::Forbidden { why: why.clone() });
             }
             Ok(dialed)
         })
@@ -259,11 +263,11 @@ impl HostReader for ReconnectingLink {
         address: &'a str,
         tls: bool,
         timeout: Duration,
-    ) -> BoxFuture<'a, Result<Option<Dialed>, LinkError>> {
+    ) -> BoxFuture<'a, Result<Option<DialResult>, LinkError>> {
         Box::pin(self.looks(move |link| Box::pin(async move { link.tunnel(address, tls, timeout).await })))
     }
 
-    fn pod(&self) -> Option<&Pod> {
+    fn pod(&self) -> Option<&PodContainer> {
         self.pod.as_ref()
     }
 }
@@ -273,7 +277,7 @@ impl Link for ReconnectingLink {
         &self.name
     }
 
-    fn facts(&self) -> &Facts {
+    fn facts(&self) -> &LinkFacts {
         &self.facts
     }
 
@@ -284,18 +288,18 @@ impl Link for ReconnectingLink {
     fn claim<'a>(
         &'a self,
         permit: &'a Permit,
-        work: &'a Work,
-        started: Option<oneshot::Sender<Started>>,
-    ) -> BoxFuture<'a, Result<Done, LinkError>> {
+        work: &'a UnitWork,
+        started: Option<oneshot::Sender<WorkStart>>,
+    ) -> BoxFuture<'a, Result<WorkResult, LinkError>> {
         Box::pin(self.do_claim(permit, work, started))
     }
 
-    fn tail<'a>(&'a self, key: &'a UnitKey, bytes: usize) -> BoxFuture<'a, Result<Tail, LinkError>> {
+    fn tail<'a>(&'a self, key: &'a UnitKey, bytes: usize) -> BoxFuture<'a, Result<OutputTail, LinkError>> {
         Box::pin(async move {
             // leave it to the work itself to notice a loss and reconnect
-            let State::Up(link) = self.line.state() else { return Ok(Tail::default()) };
+            let State::Up(link) = self.line.state() else { return Ok(OutputTail::default()) };
             match link.tail(key, bytes).await {
-                Err(LinkError::Lost { .. }) => Ok(Tail::default()),
+                Err(LinkError::Lost { .. }) => Ok(OutputTail::default()),
                 tail => tail,
             }
         })
@@ -310,7 +314,7 @@ impl Link for ReconnectingLink {
         })
     }
 
-    fn entrance(&self, user: Option<&str>) -> Option<super::Entrance> {
+    fn entrance(&self, user: Option<&str>) -> Option<super::ShellEntrance> {
         if let State::Up(link) = self.line.state() { link.entrance(user) } else { None }
     }
 
@@ -318,11 +322,11 @@ impl Link for ReconnectingLink {
         self.line.worked_as(user);
     }
 
-    fn lock<'a>(&'a self, ticket: &'a Ticket) -> BoxFuture<'a, Result<Locked, LinkError>> {
+    fn lock<'a>(&'a self, ticket: &'a LockTicket) -> BoxFuture<'a, Result<LockResult, LinkError>> {
         Box::pin(self.do_lock(ticket))
     }
 
-    fn lock_ahead<'a>(&'a self, ticket: &'a Ticket, ask: &'a Command) -> BoxFuture<'a, Result<(), LinkError>> {
+    fn lock_ahead<'a>(&'a self, ticket: &'a LockTicket, ask: &'a HostCommand) -> BoxFuture<'a, Result<(), LinkError>> {
         Box::pin(async move {
             let State::Up(link) = self.line.state() else { return Ok(()) };
             let tried = link.lock_ahead(ticket, ask).await;
@@ -350,7 +354,7 @@ impl Link for ReconnectingLink {
         })
     }
 
-    fn locks(&self) -> BoxFuture<'_, Result<Locks, LinkError>> {
+    fn locks(&self) -> BoxFuture<'_, Result<LockListing, LinkError>> {
         Box::pin(async move {
             match self.line.state() {
                 State::Up(link) => link.locks().await,
@@ -368,7 +372,7 @@ impl Link for ReconnectingLink {
         })
     }
 
-    fn told(&self, tell: Tell) {
+    fn told(&self, tell: NoticeHandler) {
         *self.told.lock() = Some(tell);
     }
 
@@ -376,15 +380,15 @@ impl Link for ReconnectingLink {
         Box::pin(self.do_cancel(key, grace))
     }
 
-    fn fence<'a>(&'a self, key: &'a UnitKey, user: Option<&'a str>) -> BoxFuture<'a, Result<Record, LinkError>> {
+    fn fence<'a>(&'a self, key: &'a UnitKey, user: Option<&'a str>) -> BoxFuture<'a, Result<FencedUnit, LinkError>> {
         Box::pin(self.looks(move |link| Box::pin(async move { link.fence(key, user).await })))
     }
 
-    fn bulk<'a>(&'a self, ask: &'a Command) -> BoxFuture<'a, Result<Box<dyn Bulk>, LinkError>> {
+    fn bulk<'a>(&'a self, ask: &'a HostCommand) -> BoxFuture<'a, Result<Box<dyn BulkStream>, LinkError>> {
         Box::pin(self.looks(move |link| Box::pin(async move { link.bulk(ask).await })))
     }
 
-    fn finish(&self, claims: Claims) -> BoxFuture<'_, bool> {
+    fn finish(&self, claims: ClaimCleanup) -> BoxFuture<'_, bool> {
         Box::pin(self.do_finish(claims))
     }
 }

@@ -6,89 +6,89 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 
 use super::LinkError;
-use super::host_reader::{Answer, Command, Dialed, HostReader, Port};
-use super::link::{Bulk, Claims, Facts, Link, Record, Tail, Tell};
-use super::lock::{Locked, Locks, RunRecord, Ticket};
+use super::host_reader::{CommandAnswer, DialResult, HostCommand, HostReader, PortStatus};
+use super::link::{BulkStream, ClaimCleanup, FencedUnit, Link, LinkFacts, NoticeHandler, OutputTail};
+use super::lock::{LockListing, LockResult, LockTicket, RunRecord};
 use super::ports;
-use super::work::{Done, Started, Work};
+use super::work::{UnitWork, WorkResult, WorkStart};
 use refloat_base::BoxFuture;
 use refloat_base::ids::UnitKey;
 use refloat_base::permit::Permit;
 
 /// A request to a host, or its result.
 #[derive(Clone, Copy, Debug)]
-pub enum Request<'a> {
+pub enum LinkRequest<'a> {
     /// A command is about to be sent.
-    Ask(&'a Command),
+    Ask(&'a HostCommand),
     /// A connection from the host to this address is about to be opened.
     Dial(&'a str),
-    Answer(&'a Command, &'a Answer),
+    Answer(&'a HostCommand, &'a CommandAnswer),
     /// The state of the port at an address, as seen from the host.
-    Port(&'a str, &'a Port),
+    Port(&'a str, &'a PortStatus),
     /// An HTTP response over a dialed connection: URL, status and body.
     Page(&'a str, u16, &'a str),
     /// A fact: its probe and subject, and its result without secrets.
     Fact(&'a str, &'a serde_json::Value),
     /// The result of a unit's work.
-    Done(&'a UnitKey, &'a Work, &'a Done),
+    Done(&'a UnitKey, &'a UnitWork, &'a WorkResult),
 }
 
 /// Records a request to a host.
-pub type Recorder = Arc<dyn Fn(&str, Request<'_>) + Send + Sync>;
+pub type LinkRecorder = Arc<dyn Fn(&str, LinkRequest<'_>) + Send + Sync>;
 
 /// Wraps a link so that `recorder` sees its requests and answers.
-pub fn recording(link: Arc<dyn Link>, recorder: &Recorder) -> Arc<dyn Link> {
+pub fn recording(link: Arc<dyn Link>, recorder: &LinkRecorder) -> Arc<dyn Link> {
     Arc::new(RecordingLink { link, recorder: Arc::clone(recorder) })
 }
 
 struct RecordingLink {
     link: Arc<dyn Link>,
-    recorder: Recorder,
+    recorder: LinkRecorder,
 }
 
 impl RecordingLink {
-    fn record(&self, request: Request<'_>) {
+    fn record(&self, request: LinkRequest<'_>) {
         (self.recorder)(self.link.host(), request);
     }
 }
 
 impl HostReader for RecordingLink {
-    fn ask<'a>(&'a self, ask: &'a Command) -> BoxFuture<'a, Result<Answer, LinkError>> {
+    fn ask<'a>(&'a self, ask: &'a HostCommand) -> BoxFuture<'a, Result<CommandAnswer, LinkError>> {
         Box::pin(async move {
-            self.record(Request::Ask(ask));
+            self.record(LinkRequest::Ask(ask));
             let answer = self.link.ask(ask).await?;
-            self.record(Request::Answer(ask, &answer));
+            self.record(LinkRequest::Answer(ask, &answer));
             for (address, port) in ports::told(ask, &answer) {
-                self.record(Request::Port(&address, &port));
+                self.record(LinkRequest::Port(&address, &port));
             }
             Ok(answer)
         })
     }
 
-    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {
+    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<DialResult, LinkError>> {
         Box::pin(async move {
-            self.record(Request::Dial(address));
+            self.record(LinkRequest::Dial(address));
             let dialed = self.link.dial(address, timeout).await?;
             let port = match &dialed {
-                Dialed::Open(_) => Some(Port::Open),
-                Dialed::Refused => Some(Port::Refused),
-                Dialed::Silent => Some(Port::Silent),
+                DialResult::Open(_) => Some(PortStatus::Open),
+                DialResult::Refused => Some(PortStatus::Refused),
+                DialResult::Silent => Some(PortStatus::Silent),
                 // the fallback check on the host records the state
-                Dialed::Forbidden(_) | Dialed::Failed(_) => None,
+                DialResult::Forbidden(_) | DialResult::Failed(_) => None,
             };
             if let Some(port) = &port {
-                self.record(Request::Port(address, port));
+                self.record(LinkRequest::Port(address, port));
             }
             Ok(dialed)
         })
     }
 
     fn page(&self, url: &str, status: u16, body: &str) {
-        self.record(Request::Page(url, status, body));
+        self.record(LinkRequest::Page(url, status, body));
     }
 
     fn fact(&self, name: &str, result: &serde_json::Value) {
-        self.record(Request::Fact(name, result));
+        self.record(LinkRequest::Fact(name, result));
     }
 
     fn tunnel<'a>(
@@ -96,11 +96,11 @@ impl HostReader for RecordingLink {
         address: &'a str,
         tls: bool,
         timeout: Duration,
-    ) -> BoxFuture<'a, Result<Option<Dialed>, LinkError>> {
+    ) -> BoxFuture<'a, Result<Option<DialResult>, LinkError>> {
         self.link.tunnel(address, tls, timeout)
     }
 
-    fn pod(&self) -> Option<&super::Pod> {
+    fn pod(&self) -> Option<&super::PodContainer> {
         self.link.pod()
     }
 
@@ -114,11 +114,11 @@ impl Link for RecordingLink {
         self.link.host()
     }
 
-    fn facts(&self) -> &Facts {
+    fn facts(&self) -> &LinkFacts {
         self.link.facts()
     }
 
-    fn entrance(&self, user: Option<&str>) -> Option<super::Entrance> {
+    fn entrance(&self, user: Option<&str>) -> Option<super::ShellEntrance> {
         self.link.entrance(user)
     }
 
@@ -133,17 +133,17 @@ impl Link for RecordingLink {
     fn claim<'a>(
         &'a self,
         permit: &'a Permit,
-        work: &'a Work,
-        started: Option<oneshot::Sender<Started>>,
-    ) -> BoxFuture<'a, Result<Done, LinkError>> {
+        work: &'a UnitWork,
+        started: Option<oneshot::Sender<WorkStart>>,
+    ) -> BoxFuture<'a, Result<WorkResult, LinkError>> {
         Box::pin(async move {
             let done = self.link.claim(permit, work, started).await?;
-            self.record(Request::Done(permit.key(), work, &done));
+            self.record(LinkRequest::Done(permit.key(), work, &done));
             Ok(done)
         })
     }
 
-    fn tail<'a>(&'a self, key: &'a UnitKey, bytes: usize) -> BoxFuture<'a, Result<Tail, LinkError>> {
+    fn tail<'a>(&'a self, key: &'a UnitKey, bytes: usize) -> BoxFuture<'a, Result<OutputTail, LinkError>> {
         self.link.tail(key, bytes)
     }
 
@@ -155,11 +155,11 @@ impl Link for RecordingLink {
         self.link.worked_as(user);
     }
 
-    fn lock<'a>(&'a self, ticket: &'a Ticket) -> BoxFuture<'a, Result<Locked, LinkError>> {
+    fn lock<'a>(&'a self, ticket: &'a LockTicket) -> BoxFuture<'a, Result<LockResult, LinkError>> {
         self.link.lock(ticket)
     }
 
-    fn lock_ahead<'a>(&'a self, ticket: &'a Ticket, ask: &'a Command) -> BoxFuture<'a, Result<(), LinkError>> {
+    fn lock_ahead<'a>(&'a self, ticket: &'a LockTicket, ask: &'a HostCommand) -> BoxFuture<'a, Result<(), LinkError>> {
         self.link.lock_ahead(ticket, ask)
     }
 
@@ -175,11 +175,11 @@ impl Link for RecordingLink {
         self.link.leave_record(of, text)
     }
 
-    fn locks(&self) -> BoxFuture<'_, Result<Locks, LinkError>> {
+    fn locks(&self) -> BoxFuture<'_, Result<LockListing, LinkError>> {
         self.link.locks()
     }
 
-    fn told(&self, tell: Tell) {
+    fn told(&self, tell: NoticeHandler) {
         self.link.told(tell);
     }
 
@@ -187,16 +187,16 @@ impl Link for RecordingLink {
         self.link.cancel(key, grace)
     }
 
-    fn fence<'a>(&'a self, key: &'a UnitKey, user: Option<&'a str>) -> BoxFuture<'a, Result<Record, LinkError>> {
+    fn fence<'a>(&'a self, key: &'a UnitKey, user: Option<&'a str>) -> BoxFuture<'a, Result<FencedUnit, LinkError>> {
         self.link.fence(key, user)
     }
 
-    fn bulk<'a>(&'a self, ask: &'a Command) -> BoxFuture<'a, Result<Box<dyn Bulk>, LinkError>> {
-        self.record(Request::Ask(ask));
+    fn bulk<'a>(&'a self, ask: &'a HostCommand) -> BoxFuture<'a, Result<Box<dyn BulkStream>, LinkError>> {
+        self.record(LinkRequest::Ask(ask));
         self.link.bulk(ask)
     }
 
-    fn finish(&self, claims: Claims) -> BoxFuture<'_, bool> {
+    fn finish(&self, claims: ClaimCleanup) -> BoxFuture<'_, bool> {
         self.link.finish(claims)
     }
 }

@@ -3,29 +3,29 @@
 use std::sync::{Arc, OnceLock};
 
 use super::local::LocalTransport;
-use super::reconnecting::Reconnecting;
-use super::ssh::{Options, SshTransport};
-use super::{HostAddr, Link, LinkError, Pod, Transport, Via, trace};
+use super::reconnecting::ReconnectingTransport;
+use super::ssh::{SshTransport, TransportOptions};
+use super::{HostAddr, Link, LinkError, PodContainer, Transport, TransportKind, trace};
 use refloat_base::BoxFuture;
 
 /// All transports of a run.
-pub struct Routes(Reconnecting);
+pub struct RoutingTransport(ReconnectingTransport);
 
-/// Chooses a transport by [`Via`]. Barred hosts are not tried, and ssh is set up on first use.
+/// Chooses a transport by [`TransportKind`]. Barred hosts are not tried, and ssh is set up on first use.
 struct Transports {
-    options: Options,
+    options: TransportOptions,
     local: LocalTransport,
     ssh: OnceLock<Result<SshTransport, LinkError>>,
 }
 
-impl Routes {
-    pub fn new(options: Options) -> Self {
+impl RoutingTransport {
+    pub fn new(options: TransportOptions) -> Self {
         let ways = Transports { local: LocalTransport::new(options.clone()), options, ssh: OnceLock::new() };
-        Self(Reconnecting::new(Arc::new(ways)))
+        Self(ReconnectingTransport::new(Arc::new(ways)))
     }
 }
 
-impl Transport for Routes {
+impl Transport for RoutingTransport {
     fn connect<'a>(&'a self, host: &'a HostAddr) -> BoxFuture<'a, Result<Arc<dyn Link>, LinkError>> {
         self.0.connect(host)
     }
@@ -37,17 +37,17 @@ impl Transport for Transports {
             return Box::pin(std::future::ready(Err(LinkError::Unreachable { reason })));
         }
         let connecting = match &host.connect.via {
-            Via::Local => self.local.connect(host),
-            Via::Ssh => match self.ssh.get_or_init(|| SshTransport::new(self.options.clone())) {
+            TransportKind::Local => self.local.connect(host),
+            TransportKind::Ssh => match self.ssh.get_or_init(|| SshTransport::new(self.options.clone())) {
                 Ok(ssh) => ssh.connect(host),
                 Err(error) => Box::pin(std::future::ready(Err(error.clone()))),
             },
-            Via::Exec { command } => Box::pin(async move {
+            TransportKind::Exec { command } => Box::pin(async move {
                 let open = |command: Vec<String>| {
                     let through = LocalTransport::through(self.options.clone(), &command);
                     async move { through.connect(host).await }
                 };
-                match Pod::entered_by(command) {
+                match PodContainer::entered_by(command) {
                     Some(pod) => pod.enter(command, open).await,
                     None => open(command.clone()).await,
                 }

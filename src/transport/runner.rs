@@ -14,19 +14,19 @@ use super::LinkError;
 use super::bulk::Streaming;
 use super::channel::Opener;
 use super::frame::{Frame, WorkExit};
-use super::host_reader::{Answer, Command, Dialed, HostReader};
-use super::link::{Bulk, Claims, Facts, Link, Record, Tail};
-use super::lock::{self, Locked, Locks, RunRecord, Ticket};
+use super::host_reader::{CommandAnswer, DialResult, HostCommand, HostReader};
+use super::link::{BulkStream, ClaimCleanup, FencedUnit, Link, LinkFacts, OutputTail};
+use super::lock::{self, LockListing, LockResult, LockTicket, RunRecord};
 use super::log;
 use super::pool::Pool;
 use super::ports::Forbidden;
 use super::quote;
 use super::session::{self, Order, RunnerOptions, Session};
 use super::shells::{Access, Shells};
-use super::terminal::Entrance;
+use super::terminal::ShellEntrance;
 use super::trace;
 use super::tunnel::Tunnels;
-use super::work::{Done, Started, Work};
+use super::work::{UnitWork, WorkResult, WorkStart};
 use refloat_base::BoxFuture;
 use refloat_base::ids::UnitKey;
 use refloat_base::permit::Permit;
@@ -45,7 +45,7 @@ const PATIENCE: Duration = Duration::from_secs(20);
 
 pub(super) struct RunnerLink {
     name: String,
-    facts: Facts,
+    facts: LinkFacts,
     since: Instant,
     opener: Arc<dyn Opener>,
     pool: Pool,
@@ -113,9 +113,9 @@ impl RunnerLink {
     }
 
     /// Adapts the link to a container, which often has no sudo.
-    pub(super) async fn of_a_container(mut self, pod: Option<super::Pod>) -> Result<Self, LinkError> {
+    pub(super) async fn of_a_container(mut self, pod: Option<super::PodContainer>) -> Result<Self, LinkError> {
         self.tunnels.pod = pod;
-        let ask = Command { call: "sudo", ..Command::script("command -v sudo >/dev/null") };
+        let ask = HostCommand { call: "sudo", ..HostCommand::script("command -v sudo >/dev/null") };
         self.no_sudo = self.pool.shells.method() == BecomeMethod::Sudo && self.do_ask(&ask).await?.exit != 0;
         Ok(self)
     }
@@ -129,7 +129,7 @@ impl RunnerLink {
         if self.finished.load(Ordering::SeqCst) { Err(LinkError::lost("the connection is closed")) } else { Ok(()) }
     }
 
-    async fn do_ask(&self, ask: &Command) -> Result<Answer, LinkError> {
+    async fn do_ask(&self, ask: &HostCommand) -> Result<CommandAnswer, LinkError> {
         self.open_for_requests()?;
         let text = ask.text("")?;
         let stdin = quote::stdin(&ask.stdin)?;
@@ -148,9 +148,9 @@ impl RunnerLink {
     async fn do_claim(
         &self,
         key: String,
-        work: &Work,
-        started: Option<oneshot::Sender<Started>>,
-    ) -> Result<Done, LinkError> {
+        work: &UnitWork,
+        started: Option<oneshot::Sender<WorkStart>>,
+    ) -> Result<WorkResult, LinkError> {
         self.open_for_requests()?;
         let user = self.user(work.user.as_deref());
         let token = self.fence(user.as_deref()).await?;
@@ -204,26 +204,26 @@ impl RunnerLink {
             omitted[0] = 1;
         }
         let truncated = omitted != [0, 0];
-        Ok(Done { exit, stdout, stderr, timed_out, idle, cancelled, truncated, omitted, background, millis })
+        Ok(WorkResult { exit, stdout, stderr, timed_out, idle, cancelled, truncated, omitted, background, millis })
     }
 
     /// The last bytes of both streams of a running command.
-    async fn do_tail(&self, key: &UnitKey, bytes: usize) -> Result<Tail, LinkError> {
+    async fn do_tail(&self, key: &UnitKey, bytes: usize) -> Result<OutputTail, LinkError> {
         let running = self.running.lock().get(&key.to_string()).cloned();
-        let Some((user, record)) = running else { return Ok(Tail::default()) };
+        let Some((user, record)) = running else { return Ok(OutputTail::default()) };
         let script = format!(
             r#"f={}
             {{ tail -c {bytes} <"$f.o"; tail -c {bytes} <"$f.e" >&3; }} 3>&2 2>/dev/null
             [ -s "$f.e" ] && {{ [ ! -s "$f.o" ] || [ "$f.e" -nt "$f.o" ]; }}"#,
             quote::word(&record)
         );
-        let (text, stdin) = (Command { script, ..Command::default() }.text("")?, quote::stdin(&[])?);
+        let (text, stdin) = (HostCommand { script, ..HostCommand::default() }.text("")?, quote::stdin(&[])?);
         let _turn = self.tailing.lock().await;
         self.open_for_requests()?;
         let mut lease = self.pool.spare(&*self.opener, &user).await?;
         let answer = lease.session.ask(&text, &stdin, Duration::from_secs(10)).await?;
         self.pool.put(&user, lease);
-        Ok(Tail { stdout: answer.stdout, stderr: answer.stderr, stderr_is_newer: answer.exit == 0 })
+        Ok(OutputTail { stdout: answer.stdout, stderr: answer.stderr, stderr_is_newer: answer.exit == 0 })
     }
 
     /// The token that this user's runner must find in the host's lock, if this run holds it.
@@ -233,47 +233,47 @@ impl RunnerLink {
             return Ok(Some(token));
         }
         // other users cannot read the lock's folder, so check as the login user
-        let ask = Command { script: lock::check(&self.root, token), ..Command::default() };
+        let ask = HostCommand { script: lock::check(&self.root, token), ..HostCommand::default() };
         if self.do_ask(&ask).await?.exit != 0 {
             return Err(LinkError::NotStarted { reason: session::explain("taken") });
         }
         Ok(None)
     }
 
-    async fn do_lock_ahead(&self, ticket: &Ticket, ask: &Command) -> Result<(), LinkError> {
+    async fn do_lock_ahead(&self, ticket: &LockTicket, ask: &HostCommand) -> Result<(), LinkError> {
         self.open_for_requests()?;
         let text = ask.text("")?;
         let mut lease = self.pool.lease(&*self.opener, &None).await?;
         let locked = lease.session.lock_ahead(ticket, &text, ask.timeout).await;
         self.pool.put(&None, lease);
-        if locked? == Locked::Taken {
+        if locked? == LockResult::Taken {
             self.holds(&ticket.token);
             self.locked_ahead.store(true, Ordering::SeqCst);
         }
         Ok(())
     }
 
-    async fn do_lock(&self, ticket: &Ticket) -> Result<Locked, LinkError> {
+    async fn do_lock(&self, ticket: &LockTicket) -> Result<LockResult, LinkError> {
         self.open_for_requests()?;
         if self.locked_ahead.swap(false, Ordering::SeqCst) {
-            return Ok(Locked::Taken);
+            return Ok(LockResult::Taken);
         }
         let own = self.lock_as(None, ticket).await?;
-        if matches!(own, Locked::Held(_)) {
+        if matches!(own, LockResult::Held(_)) {
             return Ok(own);
         }
         self.holds(&ticket.token);
         self.lock_shared(ticket, own).await
     }
 
-    async fn lock_as(&self, user: Option<String>, ticket: &Ticket) -> Result<Locked, LinkError> {
+    async fn lock_as(&self, user: Option<String>, ticket: &LockTicket) -> Result<LockResult, LinkError> {
         let mut lease = self.pool.lease(&*self.opener, &user).await?;
         let locked = lease.session.lock(ticket).await;
         self.pool.put(&user, lease);
         locked
     }
 
-    async fn do_fence(&self, key: &UnitKey, user: Option<&str>) -> Result<Record, LinkError> {
+    async fn do_fence(&self, key: &UnitKey, user: Option<&str>) -> Result<FencedUnit, LinkError> {
         self.open_for_requests()?;
         let user = self.user(user);
         let mut lease = self.pool.extra(&*self.opener, &user).await?;
@@ -303,7 +303,7 @@ impl RunnerLink {
                 else head -c {head} <\"$f\"; head -c {size} <\"$f\" | tail -c {tail}; fi",
                 quote::word(file)
             );
-            let ask = Command { script, user: user.cloned(), ..Command::default() };
+            let ask = HostCommand { script, user: user.cloned(), ..HostCommand::default() };
             let (end, bytes) = match self.whole(&ask).await {
                 // The server allows no further channel, so fall back to a runner.
                 Err(LinkError::Channel { .. }) => self.do_ask(&ask).await.map(|mut end| {
@@ -327,7 +327,7 @@ impl RunnerLink {
     }
 
     /// Reads a bulk channel to its end.
-    async fn whole(&self, ask: &Command) -> Result<(Answer, Vec<u8>), LinkError> {
+    async fn whole(&self, ask: &HostCommand) -> Result<(CommandAnswer, Vec<u8>), LinkError> {
         let mut bulk = self.do_bulk(ask).await?;
         let mut bytes = Vec::new();
         loop {
@@ -339,7 +339,7 @@ impl RunnerLink {
         }
     }
 
-    async fn do_bulk(&self, ask: &Command) -> Result<Box<dyn Bulk>, LinkError> {
+    async fn do_bulk(&self, ask: &HostCommand) -> Result<Box<dyn BulkStream>, LinkError> {
         self.open_for_requests()?;
         let text = ask.text("")?;
         let user = self.user(ask.user.as_deref());
@@ -382,23 +382,23 @@ impl RunnerLink {
         done.is_ok()
     }
 
-    async fn do_finish(&self, claims: Claims) -> bool {
+    async fn do_finish(&self, claims: ClaimCleanup) -> bool {
         self.finished.store(true, Ordering::SeqCst);
         // the users whose folders have the lock
         let mut owners = Vec::from_iter(self.token.get().map(|_| None));
-        if !owners.is_empty() && claims != Claims::Keep && !matches!(self.shared_folder().await, Ok(None)) {
+        if !owners.is_empty() && claims != ClaimCleanup::Keep && !matches!(self.shared_folder().await, Ok(None)) {
             owners.extend(self.root_user().map(Some));
         }
         let mut workers = self.workers.lock().clone();
         workers.extend(owners.iter().cloned());
         let mut sessions = self.pool.drain();
         let (op, users) = match claims {
-            Claims::Keep => ("forget", Vec::new()),
-            Claims::Free => ("forget", owners.clone()),
-            Claims::Leave => ("leave", workers.into_iter().collect()),
-            Claims::Hold => ("hold", workers.into_iter().collect()),
-            Claims::Halt => ("halt", workers.into_iter().collect()),
-            Claims::Remove => ("reap", workers.into_iter().collect()),
+            ClaimCleanup::Keep => ("forget", Vec::new()),
+            ClaimCleanup::Free => ("forget", owners.clone()),
+            ClaimCleanup::Leave => ("leave", workers.into_iter().collect()),
+            ClaimCleanup::Hold => ("hold", workers.into_iter().collect()),
+            ClaimCleanup::Halt => ("halt", workers.into_iter().collect()),
+            ClaimCleanup::Remove => ("reap", workers.into_iter().collect()),
         };
         let mut heard = true;
         for user in users {
@@ -421,7 +421,7 @@ impl RunnerLink {
 }
 
 impl HostReader for RunnerLink {
-    fn ask<'a>(&'a self, ask: &'a Command) -> BoxFuture<'a, Result<Answer, LinkError>> {
+    fn ask<'a>(&'a self, ask: &'a HostCommand) -> BoxFuture<'a, Result<CommandAnswer, LinkError>> {
         trace::request(&self.name, ("ask", ask.label()), Box::pin(self.do_ask(ask)), |end| format!("exit {}", end.exit))
     }
 
@@ -430,21 +430,22 @@ impl HostReader for RunnerLink {
         address: &'a str,
         tls: bool,
         timeout: Duration,
-    ) -> BoxFuture<'a, Result<Option<Dialed>, LinkError>> {
+    ) -> BoxFuture<'a, Result<Option<DialResult>, LinkError>> {
         Box::pin(self.tunnels.open((self, &*self.opener), address, tls, timeout))
     }
 
-    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {
+    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<DialResult, LinkError>> {
         let dialed = Box::pin(async move {
             self.open_for_requests()?;
             if let Some(why) = self.forbidden.why(address) {
-                return Ok(Dialed::Forbidden(why));
+                return Ok(DialResult::Forbidden(why));
             }
             let dialed = self.opener.dial(address, timeout).await?;
             self.forbidden.learn(address, &dialed);
             Ok(dialed)
         });
-        let summary = |dialed: &Dialed| if matches!(dialed, Dialed::Open(_)) { "open" } else { "not open" }.to_owned();
+        let summary =
+            |dialed: &DialResult| if matches!(dialed, DialResult::Open(_)) { "open" } else { "not open" }.to_owned();
         trace::request(&self.name, ("dial", address), dialed, summary)
     }
 }
@@ -454,7 +455,7 @@ impl Link for RunnerLink {
         &self.name
     }
 
-    fn facts(&self) -> &Facts {
+    fn facts(&self) -> &LinkFacts {
         &self.facts
     }
 
@@ -465,16 +466,16 @@ impl Link for RunnerLink {
     fn claim<'a>(
         &'a self,
         permit: &'a Permit,
-        work: &'a Work,
-        started: Option<oneshot::Sender<Started>>,
-    ) -> BoxFuture<'a, Result<Done, LinkError>> {
+        work: &'a UnitWork,
+        started: Option<oneshot::Sender<WorkStart>>,
+    ) -> BoxFuture<'a, Result<WorkResult, LinkError>> {
         let key = permit.key();
         let key = if work.part.is_empty() { key.to_string() } else { format!("{key}-{}", work.part) };
         let done = Box::pin(self.do_claim(key, work, started));
         trace::request(&self.name, ("run", work.command.label()), done, |end| format!("exit {}", end.exit))
     }
 
-    fn tail<'a>(&'a self, key: &'a UnitKey, bytes: usize) -> BoxFuture<'a, Result<Tail, LinkError>> {
+    fn tail<'a>(&'a self, key: &'a UnitKey, bytes: usize) -> BoxFuture<'a, Result<OutputTail, LinkError>> {
         Box::pin(self.do_tail(key, bytes))
     }
 
@@ -488,20 +489,20 @@ impl Link for RunnerLink {
         trace::request(&self.name, ("become", user), opened, |()| "done".to_owned())
     }
 
-    fn entrance(&self, user: Option<&str>) -> Option<Entrance> {
+    fn entrance(&self, user: Option<&str>) -> Option<ShellEntrance> {
         let user = self.user(user).map(|user| (self.pool.shells.method(), user));
-        Some(Entrance { door: self.opener.door()?, user, path: self.path.clone() })
+        Some(ShellEntrance { door: self.opener.door()?, user, path: self.path.clone() })
     }
 
     fn worked_as(&self, user: Option<&str>) {
         self.workers.lock().insert(self.user(user));
     }
 
-    fn lock<'a>(&'a self, ticket: &'a Ticket) -> BoxFuture<'a, Result<Locked, LinkError>> {
+    fn lock<'a>(&'a self, ticket: &'a LockTicket) -> BoxFuture<'a, Result<LockResult, LinkError>> {
         trace::request(&self.name, ("lock", "host"), Box::pin(self.do_lock(ticket)), |_| "answered".to_owned())
     }
 
-    fn lock_ahead<'a>(&'a self, ticket: &'a Ticket, ask: &'a Command) -> BoxFuture<'a, Result<(), LinkError>> {
+    fn lock_ahead<'a>(&'a self, ticket: &'a LockTicket, ask: &'a HostCommand) -> BoxFuture<'a, Result<(), LinkError>> {
         let tried = Box::pin(self.do_lock_ahead(ticket, ask));
         trace::request(&self.name, ("lock", "host"), tried, |()| "answered".to_owned())
     }
@@ -518,7 +519,7 @@ impl Link for RunnerLink {
         trace::request(&self.name, ("lock", "record"), Box::pin(self.do_leave_record(of, text)), |()| "done".to_owned())
     }
 
-    fn locks(&self) -> BoxFuture<'_, Result<Locks, LinkError>> {
+    fn locks(&self) -> BoxFuture<'_, Result<LockListing, LinkError>> {
         trace::request(&self.name, ("lock", "read"), Box::pin(self.do_locks()), |_| "answered".to_owned())
     }
 
@@ -526,15 +527,15 @@ impl Link for RunnerLink {
         Box::pin(self.do_cancel(key, grace))
     }
 
-    fn fence<'a>(&'a self, key: &'a UnitKey, user: Option<&'a str>) -> BoxFuture<'a, Result<Record, LinkError>> {
+    fn fence<'a>(&'a self, key: &'a UnitKey, user: Option<&'a str>) -> BoxFuture<'a, Result<FencedUnit, LinkError>> {
         Box::pin(self.do_fence(key, user))
     }
 
-    fn bulk<'a>(&'a self, ask: &'a Command) -> BoxFuture<'a, Result<Box<dyn Bulk>, LinkError>> {
+    fn bulk<'a>(&'a self, ask: &'a HostCommand) -> BoxFuture<'a, Result<Box<dyn BulkStream>, LinkError>> {
         trace::request(&self.name, ("stream", ask.label()), Box::pin(self.do_bulk(ask)), |_| "open".to_owned())
     }
 
-    fn finish(&self, claims: Claims) -> BoxFuture<'_, bool> {
+    fn finish(&self, claims: ClaimCleanup) -> BoxFuture<'_, bool> {
         Box::pin(self.do_finish(claims))
     }
 }
@@ -549,7 +550,7 @@ fn kept(spool: &str, units: &[UnitKey]) -> String {
 }
 
 /// The request lines for scratch paths and log sources.
-fn lines(work: &Work) -> Result<(String, String), LinkError> {
+fn lines(work: &UnitWork) -> Result<(String, String), LinkError> {
     let scratch = work.scratch.iter().map(|path| {
         if path.starts_with('/') && !path.contains(['\n', '\0']) {
             Ok(format!("W {path}\n"))

@@ -12,11 +12,11 @@ use tokio::time::timeout;
 
 use super::channel::{Channel, MIXED, NoGreeting, not_linux};
 use super::frame::{self, Frame, Kept, Reader, WorkExit};
-use super::host_reader::Answer;
-use super::lock::{self, Locked, Ticket};
+use super::host_reader::CommandAnswer;
+use super::lock::{self, LockResult, LockTicket};
 use super::quote::{value, word};
-use super::work::Started;
-use super::{Connect, Facts, LinkError, Record, log};
+use super::work::WorkStart;
+use super::{ConnectOptions, FencedUnit, LinkError, LinkFacts, log};
 use refloat_base::{crash, ids};
 
 /// The runner script, stripped of indentation and comments, since it is sent with every connection.
@@ -40,7 +40,7 @@ const APART: Duration = Duration::from_secs(5);
 /// A runner's greeting.
 #[derive(Clone, Debug)]
 pub(super) struct Hello {
-    pub facts: Facts,
+    pub facts: LinkFacts,
     /// The folder for claims, which may not exist yet.
     pub spool: String,
 }
@@ -55,7 +55,7 @@ pub(super) struct RunnerOptions {
 
 impl RunnerOptions {
     /// Steps use the runner's own shell unless the host sets another.
-    pub(super) fn new(run: &ids::RunId, connect: &Connect, shell: &str) -> Self {
+    pub(super) fn new(run: &ids::RunId, connect: &ConnectOptions, shell: &str) -> Self {
         let shell = connect.shell.clone().or_else(|| Some(shell.to_owned()));
         Self { run: run.to_string(), shell, path: connect.path.clone(), only_reads: connect.only_reads }
     }
@@ -187,7 +187,7 @@ impl Session {
     }
 
     /// Runs a read-only script.
-    pub(super) async fn ask(&mut self, text: &str, stdin: &str, limit: Duration) -> Result<Answer, LinkError> {
+    pub(super) async fn ask(&mut self, text: &str, stdin: &str, limit: Duration) -> Result<CommandAnswer, LinkError> {
         if let Some(asked) = self.ahead.take_if(|asked| asked.text == text && stdin.is_empty()) {
             return self.answer(asked).await;
         }
@@ -213,7 +213,7 @@ impl Session {
         Ok(self.number)
     }
 
-    async fn answer(&mut self, Asked { token, limit, .. }: Asked) -> Result<Answer, LinkError> {
+    async fn answer(&mut self, Asked { token, limit, .. }: Asked) -> Result<CommandAnswer, LinkError> {
         self.in_step = false;
         let begin = format!("{} B {}\n", self.nonce, self.number);
         let end = format!("\n{} {token} E {}", self.nonce, self.number);
@@ -244,14 +244,14 @@ impl Session {
         let timed_out = words.next() == Some("timeout");
         let (cut_stdout, cut_stderr) = (out.truncated, err.truncated);
         (self.in_step, self.timed_out) = (true, timed_out);
-        Ok(Answer { exit, stdout: out.bytes(), stderr: err.bytes(), timed_out, cut_stdout, cut_stderr })
+        Ok(CommandAnswer { exit, stdout: out.bytes(), stderr: err.bytes(), timed_out, cut_stdout, cut_stderr })
     }
 
     /// Starts claimed work or attaches to it. Also returns stdout and stderr if they came inline with the exit frame.
     pub(super) async fn run(
         &mut self,
         order: Order<'_>,
-        started: Option<oneshot::Sender<Started>>,
+        started: Option<oneshot::Sender<WorkStart>>,
     ) -> Result<(WorkExit, Option<(Vec<u8>, Vec<u8>)>), LinkError> {
         self.next().await?;
         self.has_worked = true;
@@ -284,7 +284,7 @@ impl Session {
                     let cursors = log::parse(order.sources, &String::from_utf8_lossy(&text))
                         .ok_or_else(|| LinkError::lost("unexpected reply from the host: no log position"))?;
                     if let Some(started) = started.take() {
-                        let _ = started.send(Started { cursors });
+                        let _ = started.send(WorkStart { cursors });
                     }
                 }
                 Frame::Ended(ended) if ended.inline => {
@@ -317,7 +317,7 @@ impl Session {
     }
 
     /// Takes the host's lock, or reports its holder.
-    pub(super) async fn lock(&mut self, ticket: &Ticket) -> Result<Locked, LinkError> {
+    pub(super) async fn lock(&mut self, ticket: &LockTicket) -> Result<LockResult, LinkError> {
         let request = self.locking(ticket, ticket.over.as_deref().unwrap_or("-")).await?;
         self.write(&request).await?;
         let frame = timeout(SLACK, self.frame()).await.map_err(|_| silent())??;
@@ -327,10 +327,10 @@ impl Session {
     /// Takes the lock if the host's disk has room, and pipelines the script of the next [`Session::ask`] in the same write.
     pub(super) async fn lock_ahead(
         &mut self,
-        ticket: &Ticket,
+        ticket: &LockTicket,
         text: &str,
         limit: Duration,
-    ) -> Result<Locked, LinkError> {
+    ) -> Result<LockResult, LinkError> {
         let (lock, number) = (self.locking(ticket, "+").await?, self.number);
         let (ask, asked) = self.asking(text, "", limit).await?;
         self.write(&(lock + &ask)).await?;
@@ -341,17 +341,17 @@ impl Session {
     }
 
     /// Builds the next request as a `lock`.
-    async fn locking(&mut self, ticket: &Ticket, over: &str) -> Result<String, LinkError> {
+    async fn locking(&mut self, ticket: &LockTicket, over: &str) -> Result<String, LinkError> {
         let (number, owner) = (self.next().await?, ticket.owner.replace(|c: char| c.is_control(), " "));
         Ok(format!("lock {number} {} {over} {}\n{owner}\n. {number}\n", ticket.token, owner.len() + 1))
     }
 
-    async fn locked(&mut self, ticket: &Ticket, frame: Frame) -> Result<Locked, LinkError> {
+    async fn locked(&mut self, ticket: &LockTicket, frame: Frame) -> Result<LockResult, LinkError> {
         match frame {
             Frame::Lock { mut locked, len } => {
                 let owner = self.output.exact(len).await?;
                 match &mut locked {
-                    Locked::Held(holder) => holder.owner = String::from_utf8_lossy(&owner).into_owned(),
+                    LockResult::Held(holder) => holder.owner = String::from_utf8_lossy(&owner).into_owned(),
                     _ => self.fence = Some(lock::line(&self.hello.spool, &ticket.token)),
                 }
                 self.in_step = true;
@@ -366,12 +366,12 @@ impl Session {
     }
 
     /// Ensures that a key that has not begun never will, and returns the key's state.
-    pub(super) async fn fence(&mut self, key: &str) -> Result<Record, LinkError> {
+    pub(super) async fn fence(&mut self, key: &str) -> Result<FencedUnit, LinkError> {
         match self.plain("fence", key, Duration::ZERO).await? {
             Frame::State { state } if state == "X" => {}
-            Frame::State { state } if state == "N" => return Ok(Record::Never),
-            Frame::State { state } if state == "R" => return Ok(Record::Running),
-            Frame::State { .. } => return Ok(Record::Lost),
+            Frame::State { state } if state == "N" => return Ok(FencedUnit::Never),
+            Frame::State { state } if state == "R" => return Ok(FencedUnit::Running),
+            Frame::State { .. } => return Ok(FencedUnit::Lost),
             Frame::Refused { reason } => return Err(refusal(&reason, false)),
             _ => return Err(LinkError::lost("unexpected reply from the host")),
         }
@@ -381,7 +381,7 @@ impl Session {
         if ended.inline {
             self.output.exact(usize::try_from(ended.out + ended.err).unwrap_or(usize::MAX)).await?;
         }
-        Ok(Record::Ended { exit: ended.exit })
+        Ok(FencedUnit::Ended { exit: ended.exit })
     }
 
     /// Sends a request without a body, and reads one frame.
@@ -440,7 +440,7 @@ fn greeting(line: &[u8], nonce: &str) -> Option<Hello> {
     // a login name may contain spaces, but no slash
     let at = names.find(" /")?;
     let (login, spool) = (&names[..at], &names[at + 1..]);
-    let facts = Facts {
+    let facts = LinkFacts {
         boot_id: (*boot).to_owned(),
         machine_id: if *machine == "-" { String::new() } else { (*machine).to_owned() },
         login: login.to_owned(),

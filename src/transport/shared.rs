@@ -1,5 +1,5 @@
 //! A transport that connects to each host once and shares the link among consecutive runs.
-//! The runs must be read-only, since a link tracks the claims of only one run. A last one may change hosts: see [`Handover`].
+//! The runs must be read-only, since a link tracks the claims of only one run. A last one may change hosts: see [`LinkHandover`].
 
 use std::collections::HashMap;
 use std::convert::Infallible;
@@ -10,12 +10,12 @@ use futures_util::future::{join, join_all};
 use tokio::sync::OnceCell;
 use tokio::time::{Instant, sleep_until};
 
-use super::memory::Memory;
-use super::recording_link::{Recorder, recording};
-use super::route::Routes;
-use super::silences::Silences;
-use super::ssh::Options;
-use super::{Claims, HostAddr, Link, LinkError, Transport};
+use super::memory::AnswerMemory;
+use super::recording_link::{LinkRecorder, recording};
+use super::route::RoutingTransport;
+use super::silences::SilentPorts;
+use super::ssh::TransportOptions;
+use super::{ClaimCleanup, HostAddr, Link, LinkError, Transport};
 use refloat_base::BoxFuture;
 use refloat_base::sync::Mutex;
 
@@ -34,25 +34,25 @@ struct Attempt {
 type Tried = Arc<OnceCell<Attempt>>;
 
 /// Caches links, and connection errors too, by the host's settings.
-pub struct Shared {
-    routes: Routes,
+pub struct SharedLinks {
+    routes: RoutingTransport,
     links: Mutex<HashMap<String, Tried>>,
-    recorder: Option<Recorder>,
-    silences: Option<Arc<Silences>>,
-    memory: Option<Arc<Memory>>,
+    recorder: Option<LinkRecorder>,
+    silences: Option<Arc<SilentPorts>>,
+    memory: Option<Arc<AnswerMemory>>,
 }
 
 fn key(host: &HostAddr) -> String {
     format!("{host:?}")
 }
 
-impl Shared {
+impl SharedLinks {
     /// `recorder` receives every request.
-    pub fn new(options: Options, recorder: Option<Recorder>) -> Self {
-        Self { routes: Routes::new(options), links: Mutex::default(), recorder, silences: None, memory: None }
+    pub fn new(options: TransportOptions, recorder: Option<LinkRecorder>) -> Self {
+        Self { routes: RoutingTransport::new(options), links: Mutex::default(), recorder, silences: None, memory: None }
     }
 
-    /// Says whether a [`Handover`] may follow, so that it is worth finding silent ports for its run.
+    /// Says whether a [`LinkHandover`] may follow, so that it is worth finding silent ports for its run.
     pub fn expecting_run(self, is_expected: bool) -> Self {
         Self { silences: is_expected.then(Arc::default), ..self }
     }
@@ -95,7 +95,7 @@ impl Shared {
         all
     }
 
-    /// Tries the unreachable hosts and the silent ports again and again, so that a [`Handover`] need not wait for them.
+    /// Tries the unreachable hosts and the silent ports again and again, so that a [`LinkHandover`] need not wait for them.
     pub async fn keep_trying(&self) -> Infallible {
         let silent = self.failures().into_iter().filter(|(_, error)| matches!(error, LinkError::Unreachable { .. }));
         let tries = silent.map(|(host, _)| async move {
@@ -119,11 +119,11 @@ impl Shared {
     pub async fn close(&self) {
         let all: Vec<Tried> = self.links.lock().drain().map(|(_, tried)| tried).collect();
         let open = all.iter().filter_map(|tried| tried.get()?.link.as_ref().ok());
-        join_all(open.map(|link| link.finish(Claims::Keep))).await;
+        join_all(open.map(|link| link.finish(ClaimCleanup::Keep))).await;
     }
 }
 
-impl Transport for Shared {
+impl Transport for SharedLinks {
     fn connect<'a>(&'a self, host: &'a HostAddr) -> BoxFuture<'a, Result<Arc<dyn Link>, LinkError>> {
         Box::pin(async move {
             let tried = Arc::clone(self.links.lock().entry(key(host)).or_default());
@@ -131,19 +131,19 @@ impl Transport for Shared {
         })
     }
 
-    fn silences(&self) -> Option<Arc<Silences>> {
+    fn silences(&self) -> Option<Arc<SilentPorts>> {
         self.silences.clone()
     }
 
-    fn memory(&self) -> Option<Arc<Memory>> {
+    fn memory(&self) -> Option<Arc<AnswerMemory>> {
         self.memory.clone()
     }
 }
 
 /// Gives shared links to the run whose ID they were opened with. A host that was unreachable a moment ago is not tried again.
-pub struct Handover(pub Arc<Shared>);
+pub struct LinkHandover(pub Arc<SharedLinks>);
 
-impl Transport for Handover {
+impl Transport for LinkHandover {
     fn connect<'a>(&'a self, host: &'a HostAddr) -> BoxFuture<'a, Result<Arc<dyn Link>, LinkError>> {
         Box::pin(async move {
             let earlier = self.0.links.lock().remove(&key(host)).and_then(|tried| tried.get().cloned());
@@ -159,7 +159,7 @@ impl Transport for Handover {
         })
     }
 
-    fn silences(&self) -> Option<Arc<Silences>> {
+    fn silences(&self) -> Option<Arc<SilentPorts>> {
         self.0.silences()
     }
 }

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::channel::{self, Channel, NoGreeting, Opener};
 use super::password_prompt::{Dialog, Reaction, is_forbidden};
-use super::passwords::{Account, Candidate, History, Passwords};
+use super::passwords::{Candidate, History, PasswordAccount, Passwords};
 use super::quote::word;
 use super::{HostAddr, LinkError};
 use refloat_base::privilege::{BecomeMethod, Privilege, is_user};
@@ -150,10 +150,10 @@ impl Shells {
         self.access.passwords.history(&self.account(user)).await.prompts.contains(user)
     }
 
-    fn account(&self, user: &str) -> Account {
+    fn account(&self, user: &str) -> PasswordAccount {
         let method = self.method();
         let owner = if method == BecomeMethod::Su { user } else { &self.login };
-        Account { host: self.access.host.clone(), user: owner.to_owned(), method }
+        PasswordAccount { host: self.access.host.clone(), user: owner.to_owned(), method }
     }
 
     async fn password(&self, user: &str, history: &History) -> Result<Arc<Candidate>, LinkError> {

@@ -11,7 +11,7 @@ use futures_util::future::join_all;
 use tokio::time::{Instant, sleep_until};
 
 use super::error::LinkError;
-use super::host_reader::{Dialed, HostReader, Port};
+use super::host_reader::{DialResult, HostReader, PortStatus};
 use refloat_base::sync::Mutex;
 
 /// The timeout after which a port counts as silent.
@@ -28,7 +28,7 @@ const WATCH_FOR: Duration = Duration::from_mins(5);
 
 /// The timeout policy of a port check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Patience {
+pub enum PortPatience {
     /// The full timeout for every port.
     Full,
     /// A short timeout for recently silent ports.
@@ -37,7 +37,7 @@ pub enum Patience {
 
 /// The ports that full checks have found silent.
 #[derive(Debug, Default)]
-pub struct Silences(Mutex<Known>);
+pub struct SilentPorts(Mutex<Known>);
 
 #[derive(Debug, Default)]
 struct Known {
@@ -56,14 +56,14 @@ struct Silence {
 }
 
 /// The result of checking ports from a vantage.
-pub struct Look {
+pub struct PortSurvey {
     /// By address.
-    pub ports: HashMap<String, Port>,
+    pub ports: HashMap<String, PortStatus>,
     /// Another host that answered the vantage afterwards.
     pub witness: Option<String>,
 }
 
-impl Silences {
+impl SilentPorts {
     /// Makes the next check of every port a full one. Called when the operator has answered a question.
     pub fn forget(&self) {
         *self.0.lock() = Known { silent: HashMap::new(), forgotten: Some(Instant::now()) };
@@ -103,7 +103,7 @@ impl Silences {
     async fn renew(&self, reader: Option<&dyn HostReader>, place: (String, String)) {
         let began = Instant::now();
         if let Some(reader) = reader
-            && matches!(reader.dial(&place.1, PATIENCE).await, Ok(Dialed::Silent))
+            && matches!(reader.dial(&place.1, PATIENCE).await, Ok(DialResult::Silent))
         {
             self.0.lock().silent.entry(place).and_modify(|silence| silence.began = began);
         } else {
@@ -117,15 +117,15 @@ impl Silences {
         vantage: &str,
         reader: &dyn HostReader,
         addresses: &[String],
-        mut patience: Patience,
+        mut patience: PortPatience,
         find_witness: impl Fn() -> F,
-    ) -> Result<Look, LinkError> {
+    ) -> Result<PortSurvey, LinkError> {
         loop {
             let began = Instant::now();
             let (mut short, mut full, mut was_blind) = (Vec::new(), Vec::new(), false);
             for address in addresses {
                 match self.recent(vantage, address) {
-                    Some(silence) if patience == Patience::Shared => {
+                    Some(silence) if patience == PortPatience::Shared => {
                         was_blind |= !silence.witnessed;
                         short.push(address.clone());
                     }
@@ -135,13 +135,13 @@ impl Silences {
             tracing::debug!(%vantage, "looking at ports: {} full, {} short", full.len(), short.len());
             let (of_short, of_full) = futures_util::join!(reader.ports(&short, SHORT), reader.ports(&full, PATIENCE));
             let ports = short.iter().chain(&full).cloned().zip([of_short?, of_full?].concat()).collect();
-            let look = Look { ports, witness: find_witness().await };
+            let look = PortSurvey { ports, witness: find_witness().await };
             if !was_blind || look.witness.is_none() {
                 self.note(vantage, began, &full, &look);
                 return Ok(look);
             }
             // the vantage has a witness now, but the earlier silence may have been its own network's fault
-            patience = Patience::Full;
+            patience = PortPatience::Full;
         }
     }
 
@@ -150,12 +150,12 @@ impl Silences {
         silence.filter(|silence| silence.began.elapsed() <= VALID_FOR)
     }
 
-    fn note(&self, vantage: &str, began: Instant, full: &[String], look: &Look) {
+    fn note(&self, vantage: &str, began: Instant, full: &[String], look: &PortSurvey) {
         let mut known = self.0.lock();
         let is_current = known.forgotten.is_none_or(|forgotten| forgotten <= began);
         for (address, port) in &look.ports {
             let key = (vantage.to_owned(), address.clone());
-            if *port != Port::Silent {
+            if *port != PortStatus::Silent {
                 known.silent.remove(&key);
             } else if is_current && full.contains(address) {
                 known.silent.insert(key, Silence { began, witnessed: look.witness.is_some() });
@@ -169,7 +169,7 @@ mod tests {
     use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
     use super::*;
-    use crate::{Answer, Command};
+    use crate::{CommandAnswer, HostCommand};
     use refloat_base::BoxFuture;
 
     /// A host whose ports are silent until it is back, and then refuse.
@@ -179,29 +179,29 @@ mod tests {
         /// Whether no other host answers the vantage either.
         is_alone: AtomicBool,
         timeouts: Mutex<Vec<Duration>>,
-        silences: Silences,
+        silences: SilentPorts,
     }
 
     impl HostReader for Dead {
-        fn ask<'a>(&'a self, _: &'a Command) -> BoxFuture<'a, Result<Answer, LinkError>> {
+        fn ask<'a>(&'a self, _: &'a HostCommand) -> BoxFuture<'a, Result<CommandAnswer, LinkError>> {
             unreachable!("ports are dialed")
         }
 
-        fn dial<'a>(&'a self, _: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {
+        fn dial<'a>(&'a self, _: &'a str, timeout: Duration) -> BoxFuture<'a, Result<DialResult, LinkError>> {
             self.timeouts.lock().push(timeout);
             Box::pin(async move {
                 if self.is_back.load(Relaxed) {
-                    return Ok(Dialed::Refused);
+                    return Ok(DialResult::Refused);
                 }
                 tokio::time::sleep(timeout).await;
-                Ok(Dialed::Silent)
+                Ok(DialResult::Silent)
             })
         }
     }
 
     impl Dead {
         /// The result of one check, and the timeout that it used.
-        async fn look(&self, vantage: &str, address: &str, patience: Patience) -> (Port, Duration) {
+        async fn look(&self, vantage: &str, address: &str, patience: PortPatience) -> (PortStatus, Duration) {
             let witness = || std::future::ready((!self.is_alone.load(Relaxed)).then(|| "other".to_owned()));
             let addresses = [address.to_owned()];
             let look = self.silences.look(vantage, self, &addresses, patience, witness).await.expect("a link");
@@ -209,19 +209,19 @@ mod tests {
             (look.ports[address].clone(), timeout)
         }
 
-        async fn shared(&self) -> (Port, Duration) {
-            self.look("a", "dead:1", Patience::Shared).await
+        async fn shared(&self) -> (PortStatus, Duration) {
+            self.look("a", "dead:1", PortPatience::Shared).await
         }
     }
 
     #[tokio::test(start_paused = true)]
     async fn only_the_same_look_is_short() {
         let dead = Dead::default();
-        assert_eq!(dead.shared().await, (Port::Silent, PATIENCE));
-        assert_eq!(dead.shared().await, (Port::Silent, SHORT));
-        assert_eq!(dead.look("b", "dead:1", Patience::Shared).await.1, PATIENCE);
-        assert_eq!(dead.look("a", "dead:2", Patience::Shared).await.1, PATIENCE);
-        assert_eq!(dead.look("a", "dead:1", Patience::Full).await.1, PATIENCE);
+        assert_eq!(dead.shared().await, (PortStatus::Silent, PATIENCE));
+        assert_eq!(dead.shared().await, (PortStatus::Silent, SHORT));
+        assert_eq!(dead.look("b", "dead:1", PortPatience::Shared).await.1, PATIENCE);
+        assert_eq!(dead.look("a", "dead:2", PortPatience::Shared).await.1, PATIENCE);
+        assert_eq!(dead.look("a", "dead:1", PortPatience::Full).await.1, PATIENCE);
     }
 
     #[tokio::test(start_paused = true)]
@@ -238,8 +238,8 @@ mod tests {
         let dead = Dead::default();
         dead.shared().await;
         dead.is_back.store(true, Relaxed);
-        assert_eq!(dead.shared().await, (Port::Refused, SHORT));
-        assert_eq!(dead.shared().await, (Port::Refused, PATIENCE));
+        assert_eq!(dead.shared().await, (PortStatus::Refused, SHORT));
+        assert_eq!(dead.shared().await, (PortStatus::Refused, PATIENCE));
     }
 
     #[tokio::test(start_paused = true)]

@@ -14,7 +14,7 @@ use tokio::time::Instant;
 use super::channel::{self, NoGreeting};
 use super::connections::Connections;
 use super::control::ControlDir;
-use super::destination::Destination;
+use super::destination::SshDestination;
 use super::master::Master;
 use super::passwords::Passwords;
 use super::runner::RunnerLink;
@@ -37,7 +37,7 @@ const EARLY: Duration = Duration::from_millis(100);
 
 /// A run's settings for its transports.
 #[derive(Clone, Debug)]
-pub struct Options {
+pub struct TransportOptions {
     /// Groups the run's claims on each host.
     pub run: RunId,
     /// The parent of the control socket folder. Must be private and short (`XDG_RUNTIME_DIR`, or `/tmp`).
@@ -61,7 +61,7 @@ pub struct Options {
     pub passwords: Arc<Passwords>,
 }
 
-impl Options {
+impl TransportOptions {
     pub fn new(run: RunId, control_dir: PathBuf) -> Self {
         Self {
             run,
@@ -80,7 +80,7 @@ impl Options {
 }
 
 pub struct SshTransport {
-    options: Options,
+    options: TransportOptions,
     control: Arc<ControlDir>,
     /// One permit for each concurrent connection attempt.
     places: Semaphore,
@@ -92,7 +92,7 @@ pub struct SshTransport {
 
 impl SshTransport {
     /// Also removes control folders left by dead processes.
-    pub fn new(options: Options) -> Result<Self, LinkError> {
+    pub fn new(options: TransportOptions) -> Result<Self, LinkError> {
         let control = ControlDir::create(&options.control_dir, &options.ssh)
             .map_err(|e| LinkError::local(format!("make a folder in {}", options.control_dir.display()), e))?;
         let places = Semaphore::new(options.parallel.max(1));
@@ -126,7 +126,7 @@ impl SshTransport {
         if self.options.overrules_ssh_timeout || self.timeouts.lock().contains_key(&host.name) {
             return false;
         }
-        let longer = Destination::of(host).await.connect_timeout.filter(|own| *own > self.options.connect_timeout);
+        let longer = SshDestination::of(host).await.connect_timeout.filter(|own| *own > self.options.connect_timeout);
         self.timeouts.lock().insert(host.name.clone(), longer);
         longer.is_some()
     }
@@ -135,7 +135,8 @@ impl SshTransport {
         let no = |error| (error, Retry::No);
         let command = channel::command(SHELL);
         let own = self.timeouts.lock().get(&host.name).copied().flatten();
-        let options = Options { connect_timeout: own.unwrap_or(self.options.connect_timeout), ..self.options.clone() };
+        let options =
+            TransportOptions { connect_timeout: own.unwrap_or(self.options.connect_timeout), ..self.options.clone() };
         let (master, channel) = Master::start(host, &options, Arc::clone(&self.control), command).map_err(no)?;
         let terms = RunnerOptions::new(&self.options.run, &host.connect, SHELL);
         let patience = options.connect_timeout + Duration::from_secs(2);

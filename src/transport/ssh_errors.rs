@@ -1,7 +1,7 @@
 //! Classifies ssh's error messages and suggests fixes. ssh exits with 255 for every failure, so only the text tells them apart.
 //! No other module parses these messages.
 
-use super::{HostAddr, LinkError, Via};
+use super::{HostAddr, LinkError, TransportKind};
 
 /// Whether a failed connection is worth retrying.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -84,7 +84,7 @@ pub fn help(error: &LinkError, host: &HostAddr) -> Option<String> {
                 typed("-oStrictHostKeyChecking=ask", host)
             ));
         }
-        LinkError::Unreachable { reason } if host.connect.via == Via::Ssh => reason,
+        LinkError::Unreachable { reason } if host.connect.via == TransportKind::Ssh => reason,
         _ => return None,
     };
     let mends: [(&[&str], &str); 8] = [
@@ -219,7 +219,7 @@ mod tests {
             ),
         ];
         let (name, address) = ("db".to_owned(), "127.0.0.1".to_owned());
-        let host = HostAddr { name, address, user: None, port: None, connect: crate::Connect::default() };
+        let host = HostAddr { name, address, user: None, port: None, connect: crate::ConnectOptions::default() };
         for (kind, text, again) in cases {
             let (error, found) = interpret(text, &host);
             assert!(error.to_string().starts_with(kind), "{text}: {error}");

@@ -11,9 +11,9 @@ use std::time::Duration;
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::Child;
 
-use super::host_reader::{Answer, Command};
+use super::host_reader::{CommandAnswer, HostCommand};
 use super::quote::word;
-use super::work::Work;
+use super::work::UnitWork;
 use super::{HostWriter, LinkError};
 use refloat_base::privilege::BecomeMethod;
 use refloat_base::process;
@@ -32,7 +32,7 @@ const OUTLIVE: &str = "trap : INT QUIT\n";
 
 /// The way from this machine's terminal to a shell of one user on a host.
 #[derive(Clone, Debug, Default)]
-pub struct Entrance {
+pub struct ShellEntrance {
     pub(super) door: Door,
     /// The user to become there, and how.
     pub(super) user: Option<(BecomeMethod, String)>,
@@ -51,7 +51,7 @@ pub(super) struct Door {
     pub(super) no_shell: bool,
 }
 
-impl Entrance {
+impl ShellEntrance {
     /// The words that run the script at this path.
     fn words(&self, script: &str) -> Vec<OsString> {
         let inside = match &self.user {
@@ -71,7 +71,7 @@ impl Entrance {
 
     /// The script of the shell at the terminal. It is one block, so that a part of it runs nothing.
     /// It leaves the pipe if it has no terminal: ssh goes on when a server refuses one.
-    fn script(&self, command: &Command) -> Result<String, LinkError> {
+    fn script(&self, command: &HostCommand) -> Result<String, LinkError> {
         let text = command.text(if command.script.is_empty() { "" } else { OUTLIVE })?;
         let usual = r#""${PATH:-/usr/local/bin:/usr/bin:/bin}":/usr/local/sbin:/usr/sbin:/sbin"#;
         Ok(format!(
@@ -143,11 +143,11 @@ impl Drop for Session {
 
 impl HostWriter<'_> {
     /// Runs a command at the terminal of this process, and returns its exit code. Call it once for a unit.
-    pub async fn at_terminal(&self, command: &Command, limit: Option<Duration>) -> Result<i32, LinkError> {
+    pub async fn at_terminal(&self, command: &HostCommand, limit: Option<Duration>) -> Result<i32, LinkError> {
         let not_started = |reason: String| LinkError::NotStarted { reason };
-        let own = |script| Command { call: "terminal", user: command.user.clone(), ..Command::script(script) };
+        let own = |script| HostCommand { call: "terminal", user: command.user.clone(), ..HostCommand::script(script) };
         // the claim checks that this run still has the host's lock
-        let make = Work { part: "terminal", kept: vec![*self.key()], ..own(MAKE_PIPE).into() };
+        let make = UnitWork { part: "terminal", kept: vec![*self.key()], ..own(MAKE_PIPE).into() };
         let made = self
             .run(&make, None)
             .await
@@ -159,8 +159,8 @@ impl HostWriter<'_> {
         let entrance =
             self.entrance(command.user.as_deref()).ok_or_else(|| not_started("no way to its terminal".to_owned()))?;
         let (argv, stdin) = (Some(vec![pipe.clone()]), entrance.script(command)?.into_bytes());
-        let feed = Command { argv: argv.clone(), stdin, timeout: ENTERING, secret: true, ..own(FEED) };
-        let collect = Command { argv, ..own(COLLECT) };
+        let feed = HostCommand { argv: argv.clone(), stdin, timeout: ENTERING, secret: true, ..own(FEED) };
+        let collect = HostCommand { argv, ..own(COLLECT) };
         let mut session = entrance.start(&pipe)?;
         let ended = async {
             let how = session.end(self, limit).await;
@@ -173,7 +173,7 @@ impl HostWriter<'_> {
 }
 
 /// Decides by the host's note. Without one, only a session that has ended well tells the exit code.
-fn outcome(session: Result<(), String>, noted: Option<&Answer>) -> Result<i32, LinkError> {
+fn outcome(session: Result<(), String>, noted: Option<&CommandAnswer>) -> Result<i32, LinkError> {
     let noted = noted.map(|answer| String::from_utf8_lossy(&answer.stdout)).unwrap_or_default();
     match (noted.trim(), session) {
         ("never", how) => {

@@ -7,8 +7,8 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::OnceCell;
 
 use super::channel::{Channel, Opener};
-use super::host_reader::{Command, Dialed, HostReader, Port};
-use super::{LinkError, Pod, quote};
+use super::host_reader::{DialResult, HostCommand, HostReader, PortStatus};
+use super::{LinkError, PodContainer, quote};
 
 const TOOLS: &str = r#"for name in curl nc bash; do ! command -v $name >/dev/null || echo "$name"; done"#;
 /// Each takes a host, a port and seconds, and ends with its input.
@@ -20,7 +20,7 @@ const LISTENS: &str =
 
 #[derive(Default)]
 pub(super) struct Tunnels {
-    pub pod: Option<Pod>,
+    pub pod: Option<PodContainer>,
     tools: OnceCell<String>,
 }
 
@@ -32,9 +32,9 @@ impl Tunnels {
         address: &str,
         tls: bool,
         timeout: Duration,
-    ) -> Result<Option<Dialed>, LinkError> {
+    ) -> Result<Option<DialResult>, LinkError> {
         let tools = self.tools.get_or_try_init(|| async {
-            match host.ask(&Command { call: "clients", ..Command::script(TOOLS) }).await {
+            match host.ask(&HostCommand { call: "clients", ..HostCommand::script(TOOLS) }).await {
                 Ok(answer) if answer.exit == 0 && !answer.timed_out => {
                     Ok(String::from_utf8_lossy(&answer.stdout).into_owned())
                 }
@@ -57,32 +57,32 @@ impl Tunnels {
             _ => return Ok(None),
         };
         Ok(Some(match host.port(address, timeout).await? {
-            Port::Open => {
+            PortStatus::Open => {
                 let seconds = (timeout.as_secs() + 1).to_string();
                 let words = [script, "refloat", name, port, &seconds].map(quote::word).join(" ");
                 let Channel { input, output, errors, guard } = opener.open(format!("exec /bin/sh -c {words}")).await?;
                 held(tokio::io::join(output, input), (errors, guard))
             }
-            Port::Refused => Dialed::Refused,
-            Port::Silent => Dialed::Silent,
-            Port::Unasked(why) => Dialed::Failed(why),
+            PortStatus::Refused => DialResult::Refused,
+            PortStatus::Silent => DialResult::Silent,
+            PortStatus::Unasked(why) => DialResult::Failed(why),
         }))
     }
 }
 
-async fn forward(host: &dyn HostReader, pod: &Pod, port: &str) -> Result<Dialed, LinkError> {
-    let listens = Command { call: "listens", argv: Some(vec![port.to_owned()]), ..Command::script(LISTENS) };
+async fn forward(host: &dyn HostReader, pod: &PodContainer, port: &str) -> Result<DialResult, LinkError> {
+    let listens = HostCommand { call: "listens", argv: Some(vec![port.to_owned()]), ..HostCommand::script(LISTENS) };
     if host.ask(&listens).await?.exit == 1 {
-        return Ok(Dialed::Refused);
+        return Ok(DialResult::Refused);
     }
     Ok(match pod.forward(port).await {
         Ok((stream, kubectl)) => held(stream, kubectl),
-        Err(why) => Dialed::Forbidden(format!("its port cannot be forwarded ({why})")),
+        Err(why) => DialResult::Forbidden(format!("its port cannot be forwarded ({why})")),
     })
 }
 
 /// A connection on which no write fails. It keeps its process until either end is done.
-pub(super) fn held(far: impl AsyncRead + AsyncWrite + Send + 'static, process: impl Send + 'static) -> Dialed {
+pub(super) fn held(far: impl AsyncRead + AsyncWrite + Send + 'static, process: impl Send + 'static) -> DialResult {
     let (ours, near) = tokio::io::duplex(1 << 16);
     tokio::spawn(async move {
         let ((mut answers, mut to_far), (mut requests, mut to_near)) = (tokio::io::split(far), tokio::io::split(near));
@@ -97,21 +97,21 @@ pub(super) fn held(far: impl AsyncRead + AsyncWrite + Send + 'static, process: i
         }
         drop(process);
     });
-    Dialed::Open(Box::new(ours))
+    DialResult::Open(Box::new(ours))
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::host_reader::Answer;
+    use super::super::host_reader::CommandAnswer;
     use super::*;
     use refloat_base::BoxFuture;
 
-    impl Opener for Answer {
+    impl Opener for CommandAnswer {
         fn open(&self, _: String) -> BoxFuture<'_, Result<Channel, LinkError>> {
             Box::pin(std::future::pending())
         }
 
-        fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {
+        fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<DialResult, LinkError>> {
             HostReader::dial(self, address, timeout)
         }
 
@@ -120,21 +120,21 @@ mod tests {
         }
     }
 
-    impl HostReader for Answer {
-        fn ask<'a>(&'a self, _: &'a Command) -> BoxFuture<'a, Result<Self, LinkError>> {
+    impl HostReader for CommandAnswer {
+        fn ask<'a>(&'a self, _: &'a HostCommand) -> BoxFuture<'a, Result<Self, LinkError>> {
             Box::pin(async { Ok(self.clone()) })
         }
 
-        fn dial<'a>(&'a self, _: &'a str, _: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {
-            Box::pin(async { Ok(Dialed::Refused) })
+        fn dial<'a>(&'a self, _: &'a str, _: Duration) -> BoxFuture<'a, Result<DialResult, LinkError>> {
+            Box::pin(async { Ok(DialResult::Refused) })
         }
     }
 
     #[tokio::test]
     async fn failed_search_is_repeated() {
-        let late = Answer { timed_out: true, ..Answer::default() };
+        let late = CommandAnswer { timed_out: true, ..CommandAnswer::default() };
         let tunnels = Tunnels::default();
-        for host in [late, Answer { stdout: b"curl".to_vec(), ..Answer::default() }] {
+        for host in [late, CommandAnswer { stdout: b"curl".to_vec(), ..CommandAnswer::default() }] {
             assert!(tunnels.open((&host, &host), "127.0.0.1:1", true, Duration::ZERO).await.unwrap().is_none());
         }
         assert_eq!(tunnels.tools.get().unwrap(), "curl");

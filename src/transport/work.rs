@@ -3,14 +3,14 @@
 use std::ops::Deref;
 use std::time::Duration;
 
-use super::host_reader::Command;
-use super::log::{Cursor, LogSource};
+use super::host_reader::HostCommand;
+use super::log::{LogCursor, LogSource};
 use refloat_base::ids::UnitKey;
 
 /// A command for one unit on one host. Resending it with the same key and part never runs it twice, but returns the first result.
 #[derive(Clone, Debug)]
-pub struct Work {
-    pub command: Command,
+pub struct UnitWork {
+    pub command: HostCommand,
     /// Kills the command after this long without output.
     pub idle: Option<Duration>,
     /// `""`, or the name of a part of the unit such as `stage`: the claim is `KEY` or `KEY-part`.
@@ -35,10 +35,10 @@ pub struct Work {
     pub cap: u64,
 }
 
-impl Default for Work {
+impl Default for UnitWork {
     fn default() -> Self {
         Self {
-            command: Command { timeout: Duration::from_mins(5), ..Command::default() },
+            command: HostCommand { timeout: Duration::from_mins(5), ..HostCommand::default() },
             idle: None,
             part: "",
             scratch: Vec::new(),
@@ -53,44 +53,44 @@ impl Default for Work {
     }
 }
 
-impl From<Command> for Work {
-    fn from(command: Command) -> Self {
+impl From<HostCommand> for UnitWork {
+    fn from(command: HostCommand) -> Self {
         Self { command, ..Self::default() }
     }
 }
 
-impl Deref for Work {
-    type Target = Command;
+impl Deref for UnitWork {
+    type Target = HostCommand;
 
-    fn deref(&self) -> &Command {
+    fn deref(&self) -> &HostCommand {
         &self.command
     }
 }
 
-impl Work {
+impl UnitWork {
     pub fn script(text: impl Into<String>) -> Self {
         let Self { command, .. } = Self::default();
-        Command { script: text.into(), ..command }.into()
+        HostCommand { script: text.into(), ..command }.into()
     }
 }
 
 /// The claim is taken and the work is about to run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Started {
-    /// One for each source of [`Work::cursors`], in that order.
-    pub cursors: Vec<Cursor>,
+pub struct WorkStart {
+    /// One for each source of [`UnitWork::cursors`], in that order.
+    pub cursors: Vec<LogCursor>,
 }
 
 /// The result of work.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "each says something of its own about the end")]
-pub struct Done {
+pub struct WorkResult {
     /// The exit code, 128 + signal when it was killed.
     pub exit: i32,
     pub stdout: Vec<u8>,
     pub stderr: Vec<u8>,
     pub timed_out: bool,
-    /// Whether the timeout was that of [`Work::idle`].
+    /// Whether the timeout was that of [`UnitWork::idle`].
     pub idle: bool,
     /// Whether this process or an earlier one cancelled it.
     pub cancelled: bool,

@@ -34,13 +34,13 @@ pub(super) fn gone(oldest: &str, from: Option<Timestamp>) -> Option<String> {
 mod tests {
     use super::super::lines::Lines;
     use crate::Followed;
-    use refloat_transport::{Cursor, LogCommand, LogSource, log::LogPosition};
+    use refloat_transport::{LogCommand, LogCursor, LogSource, log::LogPosition};
 
     #[test]
     fn lines_count_from_their_timestamp_on() {
         let command = LogCommand::beside(&["podman", "exec", "-i", "web"].map(str::to_owned)).expect("a command");
         let at = |second: u32| LogPosition::Container(format!("2026-01-01T00:00:0{second}.5Z"));
-        let mut lines = Lines::new("MARK", Cursor { source: LogSource::Container(command), at: at(2) });
+        let mut lines = Lines::new("MARK", LogCursor { source: LogSource::Container(command), at: at(2) });
         lines.feed(b"\nMARK oldest 2026-01-01T00:00:02.5Z\n2026-01-01T00:00:02.1Z old\n2026-01-01T00:00:02.5Z same\n");
         lines.feed(b"2026-01-01T01:00:03.5+01:00 new\n2026-01-01T00:00:01.5Z by a clock that was set back\n");
         lines.feed(b"Error: no such container\n\nMARK ok 0 0:0 7\n\nMARK end\n");

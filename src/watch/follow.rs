@@ -15,7 +15,7 @@
 use std::time::Duration;
 
 use refloat_base::ids;
-use refloat_transport::{Bulk, Command, Cursor, Link, LinkError, LogSource, log::LogPosition};
+use refloat_transport::{BulkStream, HostCommand, Link, LinkError, LogCursor, LogSource, log::LogPosition};
 
 use super::lines::{Followed, Lines};
 
@@ -28,13 +28,13 @@ const LAST_WORDS: Duration = Duration::from_secs(5);
 
 /// A log that is being followed. Dropped, it ends on the host.
 pub struct Follower {
-    bulk: Box<dyn Bulk>,
+    bulk: Box<dyn BulkStream>,
     lines: Lines,
 }
 
 impl Follower {
     /// Follows a log from a cursor on, as a user that may read it.
-    pub async fn start(link: &dyn Link, user: Option<&str>, cursor: &Cursor) -> Result<Self, LinkError> {
+    pub async fn start(link: &dyn Link, user: Option<&str>, cursor: &LogCursor) -> Result<Self, LinkError> {
         let mark = ids::nonce();
         let words = |words: &[&str]| Some(words.iter().map(|word| (*word).to_owned()).collect::<Vec<_>>());
         let (call, script, argv) = match (&cursor.source, &cursor.at) {
@@ -53,7 +53,7 @@ impl Follower {
             }
         };
         let script = script.to_owned();
-        let ask = Command { call, script, argv, user: user.map(str::to_owned), ..Command::default() };
+        let ask = HostCommand { call, script, argv, user: user.map(str::to_owned), ..HostCommand::default() };
         Ok(Self { bulk: link.bulk(&ask).await?, lines: Lines::new(&mark, cursor.clone()) })
     }
 
@@ -91,7 +91,7 @@ impl Follower {
 
     /// The place behind the last line that was confirmed. All lines before it must have been taken by
     /// [`Follower::next`].
-    pub fn cursor(&self) -> Cursor {
+    pub fn cursor(&self) -> LogCursor {
         self.lines.cursor.clone()
     }
 }

@@ -1,5 +1,5 @@
 //! Log watches: [`follow`] streams lines from a cursor, and the pure [`matcher`] judges them. The cursor is taken in the same
-//! request as the step's start ([`refloat_transport::Work::cursors`]), so no line is missed and no old line counts.
+//! request as the step's start ([`refloat_transport::UnitWork::cursors`]), so no line is missed and no old line counts.
 
 mod container;
 pub mod follow;
@@ -9,4 +9,4 @@ pub mod matcher;
 pub use follow::Follower;
 pub use lines::{Followed, LONGEST_LINE};
 pub use matcher::{Amount, Entry, Match, Matcher, Pattern, Progress, Spec};
-pub use refloat_transport::log::{Cursor, LogPosition, LogSource};
+pub use refloat_transport::log::{LogCursor, LogPosition, LogSource};

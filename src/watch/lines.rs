@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::io::BufRead as _;
 use std::time::Duration;
 
-use refloat_transport::{Cursor, LogSource, log::LogPosition};
+use refloat_transport::{LogCursor, LogSource, log::LogPosition};
 
 use super::container;
 
@@ -41,7 +41,7 @@ pub(super) struct Lines {
     /// With the blank behind it.
     mark: Vec<u8>,
     /// The position at which `partial` begins.
-    pub(super) cursor: Cursor,
+    pub(super) cursor: LogCursor,
     /// The line of the stream that has not ended yet.
     raw: Vec<u8>,
     /// Whole lines of the stream that the host has not confirmed.
@@ -58,7 +58,7 @@ pub(super) struct Lines {
 }
 
 impl Lines {
-    pub(super) fn new(mark: &str, cursor: Cursor) -> Self {
+    pub(super) fn new(mark: &str, cursor: LogCursor) -> Self {
         let mark = format!("{mark} ").into_bytes();
         let (raw, data, partial) = Default::default();
         let from = match &cursor.at {
@@ -109,12 +109,12 @@ impl Lines {
         let line = std::mem::take(&mut self.partial);
         let length = line.len() as u64 + std::mem::take(&mut self.cut) + end;
         let (text, offset) = match &mut self.cursor {
-            Cursor { at: LogPosition::File { size, .. }, .. } => {
+            LogCursor { at: LogPosition::File { size, .. }, .. } => {
                 let offset = *size;
                 *size += length;
                 (String::from_utf8_lossy(line.strip_suffix(b"\r").unwrap_or(&line)).into_owned(), Some(offset))
             }
-            Cursor { source: LogSource::Journal(_), at } if !line.is_empty() => match entry(&line) {
+            LogCursor { source: LogSource::Journal(_), at } if !line.is_empty() => match entry(&line) {
                 Some((place, text)) => {
                     *at = LogPosition::Journal(place);
                     (text, None)
@@ -123,7 +123,7 @@ impl Lines {
                     return self.ready.push_back(Followed::Gap { why: "unexpected output of journalctl".to_owned() });
                 }
             },
-            Cursor { source: LogSource::Container(_), at } if !line.is_empty() => {
+            LogCursor { source: LogSource::Container(_), at } if !line.is_empty() => {
                 match container::line(&line, &mut self.from) {
                     container::Line::New { timestamp, text } => {
                         *at = LogPosition::Container(timestamp);
@@ -214,7 +214,7 @@ mod tests {
 
     fn lines() -> Lines {
         let source = LogSource::File("/log".to_owned());
-        Lines::new("MARK", Cursor { source, at: LogPosition::Absent })
+        Lines::new("MARK", LogCursor { source, at: LogPosition::Absent })
     }
 
     fn line(text: &str, offset: u64) -> Followed {
@@ -277,7 +277,7 @@ mod tests {
     #[test]
     fn entries_of_the_journal_leave_their_cursor() {
         let cursor =
-            Cursor { source: LogSource::Journal("a.service".to_owned()), at: LogPosition::Journal(String::new()) };
+            LogCursor { source: LogSource::Journal("a.service".to_owned()), at: LogPosition::Journal(String::new()) };
         let mut lines = Lines::new("MARK", cursor);
         lines.feed(b"{\"__CURSOR\":\"s=1\",\"MESSAGE\":\"one\"}\n{\"__CURSOR\":\"s=2\",\n");
         lines.feed(b"MARK ok 0 0:0 7\n\"MESSAGE\":[116,119,255]}\n\nMARK ok 0 0:0 8\n");

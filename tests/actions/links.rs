@@ -14,9 +14,9 @@ use refloat::base::permit::Permit;
 use refloat::base::span::Sources;
 use refloat::template::{ReadError, Scope, ScopeBase, ScopeValue};
 use refloat::text;
-use refloat::transport::route::Routes;
-use refloat::transport::ssh::Options;
-use refloat::transport::{Claims, HostWriter, Transport as _};
+use refloat::transport::route::RoutingTransport;
+use refloat::transport::ssh::TransportOptions;
+use refloat::transport::{ClaimCleanup, HostWriter, Transport as _};
 
 use super::over_ssh::inventory;
 use super::{Bench, Ran};
@@ -155,7 +155,7 @@ async fn a_restart_that_another_process_asked_for_is_found_and_not_asked_for_aga
     let mut host = sshd.host();
     host.connect.path = Some(stand_ins(&bench));
     let run = RunId::generate();
-    let routes = || Routes::new(Options::new(run.clone(), bench.beside("control")));
+    let routes = || RoutingTransport::new(TransportOptions::new(run.clone(), bench.beside("control")));
     let permit = || Permit::grant(UnitKey(Digest::of("restart")));
     let (first, asked) = (routes(), bench.out("asked"));
     let link = first.connect(&host).await.expect("a link");
@@ -175,7 +175,7 @@ async fn a_restart_that_another_process_asked_for_is_found_and_not_asked_for_aga
         ready.apply(&HostWriter::new(&*link, permit()), LogsToMark::default()).await.expect("it has restarted");
     assert!(applied.changed);
     assert_eq!(fs::read_to_string(asked).expect("asked"), "reboot\n");
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
 }
 
 #[tokio::test]
@@ -187,7 +187,7 @@ async fn a_copy_that_went_with_its_connection_is_made_again() {
     let place = bench.out("it");
     let ready = prepared("file", &format!("{{ path: {}, content: new, mode: \"0600\" }}", place.display()));
     fs::write(&place, "old").expect("a file");
-    let link = Routes::new(Options::new(RunId::generate(), bench.beside("control")));
+    let link = RoutingTransport::new(TransportOptions::new(RunId::generate(), bench.beside("control")));
     let link = link.connect(&sshd.host()).await.expect("a link");
     let writer = HostWriter::new(&*link, Permit::grant(UnitKey(Digest::of("written"))));
     ready.stage(&writer).await.expect("a copy");
@@ -200,7 +200,7 @@ async fn a_copy_that_went_with_its_connection_is_made_again() {
     assert_eq!((fs::read_to_string(&place).expect("a file").as_str(), copies()), ("new", 0));
     // asked once more, as by a process that goes on, it says the same
     assert!(ready.apply(&writer, LogsToMark::default()).await.expect("it is there").changed);
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
 }
 
 #[tokio::test]
@@ -213,7 +213,7 @@ async fn a_download_whose_link_is_lost_in_the_middle_is_begun_again() {
     let much = (0..=255).collect::<Vec<u8>>().repeat((48 << 20) / 256);
     fs::write(&place, &much).expect("a file");
     let ready = prepared("download", &format!("{{ path: {}, as: much }}", place.display()));
-    let link = Routes::new(Options::new(RunId::generate(), bench.beside("control")));
+    let link = RoutingTransport::new(TransportOptions::new(RunId::generate(), bench.beside("control")));
     let link = link.connect(&sshd.host()).await.expect("a link");
     let writer = HostWriter::new(&*link, Permit::grant(UnitKey(Digest::of("fetched"))));
     let sends = || {
@@ -228,5 +228,5 @@ async fn a_download_whose_link_is_lost_in_the_middle_is_begun_again() {
     let (applied, ()) = tokio::join!(ready.apply(&writer, LogsToMark::default()), lose);
     let (name, content) = applied.expect("it is fetched").artifact.expect("what was fetched");
     assert!(name == "much" && content == much);
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
 }

@@ -8,7 +8,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use refloat::base::ids::RunId;
-use refloat::transport::{Connect, HostAddr, Via};
+use refloat::transport::{ConnectOptions, HostAddr, TransportKind};
 
 /// A running sshd and the files of a client that may log in.
 pub struct Sshd {
@@ -190,7 +190,11 @@ impl Sshd {
 
     /// This sshd as a host.
     pub fn host(&self) -> HostAddr {
-        let connect = Connect { via: Via::Ssh, ssh_config: Some(self.path("ssh_config")), ..Connect::default() };
+        let connect = ConnectOptions {
+            via: TransportKind::Ssh,
+            ssh_config: Some(self.path("ssh_config")),
+            ..ConnectOptions::default()
+        };
         let (name, address) = ("web1".to_owned(), "127.0.0.1".to_owned());
         HostAddr { name, address, user: None, port: Some(self.port), connect }
     }

@@ -6,9 +6,11 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use refloat::base::ids::RunId;
-use refloat::transport::reconnecting::Reconnecting;
-use refloat::transport::ssh::{Options, SshTransport};
-use refloat::transport::{Claims, Command as Ask, Done, HostAddr, Link, LinkError, Notice, Transport as _, Work};
+use refloat::transport::reconnecting::ReconnectingTransport;
+use refloat::transport::ssh::{SshTransport, TransportOptions};
+use refloat::transport::{
+    ClaimCleanup, HostAddr, HostCommand, Link, LinkError, LinkNotice, Transport as _, UnitWork, WorkResult,
+};
 
 use super::ssh::kill_master;
 use super::{permit, until};
@@ -17,14 +19,16 @@ use crate::support::sshd::{Sshd, available};
 use crate::support::tier;
 
 /// What the operator hears of a link.
-type Heard = Arc<Mutex<Vec<Notice>>>;
+type Heard = Arc<Mutex<Vec<LinkNotice>>>;
 
 /// A healed link to a host, the run it is for, and what is heard of it.
 async fn link(sshd: &Sshd, host: &HostAddr) -> (Arc<dyn Link>, RunId, Heard) {
     let run = RunId::generate();
-    let options =
-        Options { keepalive: Duration::from_secs(1), ..Options::new(run.clone(), sshd.dir.path().to_owned()) };
-    let transport = Reconnecting::new(Arc::new(SshTransport::new(options).expect("a control folder")));
+    let options = TransportOptions {
+        keepalive: Duration::from_secs(1),
+        ..TransportOptions::new(run.clone(), sshd.dir.path().to_owned())
+    };
+    let transport = ReconnectingTransport::new(Arc::new(SshTransport::new(options).expect("a control folder")));
     let link = transport.connect(host).await.expect("a link");
     let heard = Heard::default();
     let hears = Arc::clone(&heard);
@@ -36,7 +40,7 @@ async fn link(sshd: &Sshd, host: &HostAddr) -> (Arc<dyn Link>, RunId, Heard) {
 }
 
 fn is_lost(heard: &Heard) -> bool {
-    matches!(heard.lock().expect("not poisoned").last(), Some(Notice::Lost { .. }))
+    matches!(heard.lock().expect("not poisoned").last(), Some(LinkNotice::Lost { .. }))
 }
 
 /// Work that prints many lines, says that it runs, waits for a file, and prints as many again.
@@ -44,7 +48,7 @@ struct Printing {
     runs: PathBuf,
     go: PathBuf,
     effects: PathBuf,
-    work: Work,
+    work: UnitWork,
 }
 
 const LINES: usize = 2000;
@@ -62,7 +66,7 @@ impl Printing {
             go.display(),
             print(LINES)
         );
-        let work = Work::from(Ask { timeout: Duration::from_mins(4), ..Ask::script(script) });
+        let work = UnitWork::from(HostCommand { timeout: Duration::from_mins(4), ..HostCommand::script(script) });
         Self { runs, go, effects, work }
     }
 
@@ -75,7 +79,7 @@ impl Printing {
     }
 
     /// Every byte, once, and one effect.
-    fn exact(&self, done: Result<Done, LinkError>) {
+    fn exact(&self, done: Result<WorkResult, LinkError>) {
         let done = done.expect("an end");
         let lines = (0..2 * LINES).fold(String::new(), |all, n| all + "line " + &n.to_string() + "\n");
         assert!(done.stdout == lines.as_bytes(), "{} of {} bytes", done.stdout.len(), lines.len());
@@ -96,8 +100,8 @@ async fn a_killed_ssh_is_replaced_in_the_middle_of_a_step() {
         step.runs().await;
         kill_master(&sshd);
         // what only looks is asked again
-        assert_eq!(link.ask(&Ask::script("echo on")).await.expect("an answer").stdout, b"on\n");
-        let mut bulk = link.bulk(&Ask::script("echo bulk")).await.expect("a channel");
+        assert_eq!(link.ask(&HostCommand::script("echo on")).await.expect("an answer").stdout, b"on\n");
+        let mut bulk = link.bulk(&HostCommand::script("echo bulk")).await.expect("a channel");
         assert_eq!(bulk.next().await.expect("bytes"), b"bulk\n");
         kill_master(&sshd);
         until("the loss is told", || heard.lock().expect("not poisoned").len() >= 3).await;
@@ -105,8 +109,11 @@ async fn a_killed_ssh_is_replaced_in_the_middle_of_a_step() {
     });
     step.exact(done);
     let told = heard.lock().expect("not poisoned").clone();
-    assert!(matches!(&told[..], [Notice::Lost { .. }, Notice::Back, Notice::Lost { .. }, Notice::Back]), "{told:?}");
-    link.finish(Claims::Remove).await;
+    assert!(
+        matches!(&told[..], [LinkNotice::Lost { .. }, LinkNotice::Back, LinkNotice::Lost { .. }, LinkNotice::Back]),
+        "{told:?}"
+    );
+    link.finish(ClaimCleanup::Remove).await;
     assert!(!sshd.spool(&run).exists(), "the claims are removed");
 }
 
@@ -132,11 +139,11 @@ async fn a_shell_that_ends_before_its_first_word_is_neither_a_refusal_nor_a_fail
         let (done, ()) = tokio::join!(link.claim(&first, &step.work, None), async {
             step.runs().await;
             std::fs::write(&once, end).expect("a file");
-            let more = Work::script(format!("echo more >>{}", step.effects.display()));
+            let more = UnitWork::script(format!("echo more >>{}", step.effects.display()));
             assert_eq!(link.claim(&second, &more, None).await.expect("an end").exit, 0, "{case}");
             assert!(!once.exists(), "{case}: it needed no shell");
             std::fs::write(&once, end).expect("a file");
-            let mut bulk = link.bulk(&Ask::script("echo bulk")).await.expect("a channel");
+            let mut bulk = link.bulk(&HostCommand::script("echo bulk")).await.expect("a channel");
             assert_eq!(bulk.next().await.expect("bytes"), b"bulk\n", "{case}");
             assert!(!once.exists(), "{case}: it needed no shell");
             step.go_on();
@@ -144,8 +151,8 @@ async fn a_shell_that_ends_before_its_first_word_is_neither_a_refusal_nor_a_fail
         assert_eq!(done.expect("an end").exit, 5, "{case}");
         assert_eq!(std::fs::read_to_string(&step.effects).expect("effects"), "effect\nmore\n", "{case}");
         let told = heard.lock().expect("not poisoned").clone();
-        assert_eq!(told.iter().filter(|notice| matches!(notice, Notice::Lost { .. })).count(), losses, "{told:?}");
-        link.finish(Claims::Remove).await;
+        assert_eq!(told.iter().filter(|notice| matches!(notice, LinkNotice::Lost { .. })).count(), losses, "{told:?}");
+        link.finish(ClaimCleanup::Remove).await;
         assert!(!sshd.spool(&run).exists(), "the claims are removed");
     }
 }
@@ -161,14 +168,14 @@ async fn a_look_outlives_the_pause_after_a_closed_login() {
     let script = format!("#!/bin/sh\nif rm {} 2>/dev/null; then {closes}; fi\nexec ssh \"$@\"\n", closing.display());
     std::fs::write(&ssh, script).expect("a file");
     std::fs::set_permissions(&ssh, std::os::unix::fs::PermissionsExt::from_mode(0o755)).expect("a mode");
-    let options = Options { ssh, ..Options::new(RunId::generate(), sshd.dir.path().to_owned()) };
-    let transport = Reconnecting::new(Arc::new(SshTransport::new(options).expect("a control folder")));
+    let options = TransportOptions { ssh, ..TransportOptions::new(RunId::generate(), sshd.dir.path().to_owned()) };
+    let transport = ReconnectingTransport::new(Arc::new(SshTransport::new(options).expect("a control folder")));
     let link = transport.connect(&sshd.host()).await.expect("a link");
     std::fs::write(&closing, "").expect("a file");
     kill_master(&sshd);
-    assert_eq!(link.ask(&Ask::script("echo seen")).await.expect("an answer").stdout, b"seen\n");
+    assert_eq!(link.ask(&HostCommand::script("echo seen")).await.expect("an answer").stdout, b"seen\n");
     assert!(!closing.exists());
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
 }
 
 #[tokio::test]
@@ -182,7 +189,7 @@ async fn a_look_outlives_several_links() {
     let times = || std::fs::read_to_string(&begun).unwrap_or_default().lines().count();
     let file = begun.display();
     let script = format!("echo now >>{file}; [ \"$(wc -l <{file})\" -lt 4 ] || {{ echo seen; exit 0; }}; sleep 1000");
-    let ask = Ask { timeout: Duration::from_mins(4), ..Ask::script(script) };
+    let ask = HostCommand { timeout: Duration::from_mins(4), ..HostCommand::script(script) };
     let (answer, ()) = tokio::join!(link.ask(&ask), async {
         for n in 1..=3 {
             until("it is asked", || times() == n).await;
@@ -190,7 +197,7 @@ async fn a_look_outlives_several_links() {
         }
     });
     assert_eq!((answer.expect("an answer").stdout.as_slice(), times()), (&b"seen\n"[..], 4));
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
 }
 
 #[tokio::test]
@@ -212,7 +219,7 @@ async fn a_killed_server_that_comes_back_makes_no_difference() {
         sshd.again();
     });
     step.exact(done);
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
     assert!(!sshd.spool(&run).exists(), "the claims are removed");
 }
 
@@ -238,14 +245,14 @@ async fn a_wire_that_carries_nothing_for_a_while_makes_no_difference() {
     });
     step.exact(done);
     // and one that never comes back: what is cancelled then ends soon, and is not known
-    let slow = Work::from(Ask { timeout: Duration::from_mins(9), ..Ask::script("sleep 600") });
+    let slow = UnitWork::from(HostCommand { timeout: Duration::from_mins(9), ..HostCommand::script("sleep 600") });
     let lost = super::permit("lost for good");
     let (told, started) = tokio::sync::oneshot::channel();
     let (ended, ()) = tokio::join!(link.claim(&lost, &slow, Some(told)), async {
         started.await.expect("it runs");
         wire.cut();
         until("the silence is noticed", || is_lost(&heard)).await;
-        let waits = |notice: &Notice| matches!(notice, Notice::Still { how } if how.ends_with("s more"));
+        let waits = |notice: &LinkNotice| matches!(notice, LinkNotice::Still { how } if how.ends_with("s more"));
         until("it is told how long it is waited for", || heard.lock().expect("not poisoned").iter().any(waits)).await;
         let begun = Instant::now();
         let cancelled = link.cancel(lost.key(), Duration::from_secs(1)).await;
@@ -259,10 +266,10 @@ async fn a_wire_that_carries_nothing_for_a_while_makes_no_difference() {
     assert!(matches!(&never, Err(LinkError::Unreachable { .. })), "{never:?}");
     // back again, it is ended
     wire.mend();
-    let back = async { while link.ask(&Ask::script("true")).await.is_err() {} };
+    let back = async { while link.ask(&HostCommand::script("true")).await.is_err() {} };
     assert!(tokio::time::timeout(Duration::from_mins(1), back).await.is_ok(), "the link is not back");
     link.cancel(lost.key(), Duration::from_secs(1)).await.expect("nothing is left");
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
     assert!(!sshd.spool(&run).exists(), "the claims are removed");
 }
 
@@ -275,7 +282,7 @@ async fn a_killed_supervisor_is_an_outcome_that_nobody_knows() {
     let (link, run, _) = link(&sshd, &sshd.host()).await;
     for (name, all, still) in [("alone", false, true), ("with its step", true, false)] {
         let runs = sshd.path(name);
-        let work = Work::script(format!("echo $$ >'{0}.new'; mv '{0}.new' '{0}'; sleep 600", runs.display()));
+        let work = UnitWork::script(format!("echo $$ >'{0}.new'; mv '{0}.new' '{0}'; sleep 600", runs.display()));
         let permit = permit(name);
         let (done, ()) = tokio::join!(link.claim(&permit, &work, None), async {
             until("the step runs", || runs.exists()).await;
@@ -292,7 +299,7 @@ async fn a_killed_supervisor_is_an_outcome_that_nobody_knows() {
         assert_eq!(reason.contains("still run"), still, "{reason}");
         link.cancel(permit.key(), Duration::from_secs(1)).await.expect("nothing is left");
     }
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
 }
 
 #[tokio::test]
@@ -330,13 +337,14 @@ async fn after_a_restart_of_the_host_only_a_recorded_end_is_one() {
     assert_eq!(std::fs::read_to_string(&cut.effects).expect("effects"), "effect\n");
     // what may have been started before is not started on the next boot, though there is no record of it
     let effect = sshd.path("never");
-    let again = Work { boot: Some("another".to_owned()), ..Work::script(format!("touch {}", effect.display())) };
+    let again =
+        UnitWork { boot: Some("another".to_owned()), ..UnitWork::script(format!("touch {}", effect.display())) };
     let never = link.claim(&permit("no record"), &again, None).await;
     assert!(matches!(&never, Err(LinkError::Unknown { begun: false, .. })) && !effect.exists(), "{never:?}");
     // and new work is
-    let done = link.claim(&permit("after the restart"), &Work::script("exit 7"), None).await.expect("an end");
+    let done = link.claim(&permit("after the restart"), &UnitWork::script("exit 7"), None).await.expect("an end");
     assert_eq!(done.exit, 7);
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
 }
 
 fn folder(sshd: &Sshd, name: &str) -> PathBuf {
@@ -354,11 +362,11 @@ async fn a_full_disk_starts_nothing_and_hides_nothing() {
     // the claims of the user of the tests on a disk of their own, which only this server sees
     sshd.inside("mkdir -p ~/.refloat && mount -t tmpfs -o size=256k,mode=700 none ~/.refloat");
     let (link, _, _) = link(&sshd, &sshd.host()).await;
-    let on_host = async |script: &str| link.ask(&Ask::script(script)).await.expect("an answer").exit;
+    let on_host = async |script: &str| link.ask(&HostCommand::script(script)).await.expect("an answer").exit;
     let fill = "cat /dev/zero >~/.refloat/full 2>/dev/null || :";
     assert_eq!(on_host(fill).await, 0);
     let effect = sshd.path("effect");
-    let work = Work::script(format!("touch {}", effect.display()));
+    let work = UnitWork::script(format!("touch {}", effect.display()));
     let refused = link.claim(&permit("full"), &work, None).await;
     assert!(
         matches!(&refused, Err(LinkError::NotStarted { reason }) if reason.contains("cannot write")),
@@ -367,21 +375,24 @@ async fn a_full_disk_starts_nothing_and_hides_nothing() {
     assert!(!effect.exists());
     assert_eq!(on_host("rm ~/.refloat/full").await, 0);
     // the shell's own words are all the same: printing failed, and the code says so
-    let flood = Work::script("head -c 400000 /dev/zero 2>/dev/null || exit 9");
+    let flood = UnitWork::script("head -c 400000 /dev/zero 2>/dev/null || exit 9");
     let done = link.claim(&permit("flood"), &flood, None).await.expect("an end");
     assert_eq!((done.exit, done.truncated), (9, true), "{} bytes", done.stdout.len());
     // one that does not look at its own printing
     assert_eq!(on_host("rm -f ~/.refloat/*/*.o").await, 0);
-    let blind = Work::script("head -c 400000 /dev/zero 2>/dev/null || exit 0");
+    let blind = UnitWork::script("head -c 400000 /dev/zero 2>/dev/null || exit 0");
     let done = link.claim(&permit("blind"), &blind, None).await.expect("an end");
     assert_eq!((done.exit, done.truncated), (0, true), "{} bytes", done.stdout.len());
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
 }
 
 #[tokio::test]
 async fn a_healed_link_promises_what_every_link_does() {
-    let transport = refloat::transport::route::Routes::new(Options::new(RunId::generate(), "/nonexistent".into()));
-    let link = transport.connect(&super::host(refloat::transport::Via::Local)).await.expect("a link");
+    let transport = refloat::transport::route::RoutingTransport::new(TransportOptions::new(
+        RunId::generate(),
+        "/nonexistent".into(),
+    ));
+    let link = transport.connect(&super::host(refloat::transport::TransportKind::Local)).await.expect("a link");
     super::conformance::all(&*link).await;
 }
 
@@ -397,9 +408,9 @@ async fn what_another_user_runs_is_cancelled_over_the_next_link_too() {
     let dir = tempfile::tempdir_in("/var/tmp").expect("a folder");
     std::fs::set_permissions(dir.path(), std::os::unix::fs::PermissionsExt::from_mode(0o777)).expect("a mode");
     let (runs, permit) = (dir.path().join("runs"), permit("another user's"));
-    let work = Work::from(Ask {
+    let work = UnitWork::from(HostCommand {
         user: Some("nobody".to_owned()),
-        ..Ask::script(format!("touch {}; sleep 1000", runs.display()))
+        ..HostCommand::script(format!("touch {}; sleep 1000", runs.display()))
     });
     let (done, ()) = tokio::join!(link.claim(&permit, &work, None), async {
         until("the step runs", || runs.exists()).await;
@@ -408,7 +419,7 @@ async fn what_another_user_runs_is_cancelled_over_the_next_link_too() {
         link.cancel(permit.key(), Duration::from_secs(5)).await.expect("nothing is left");
     });
     assert_eq!(done.expect("an end").exit, 143);
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
 }
 
 #[tokio::test]
@@ -433,8 +444,8 @@ async fn a_host_that_comes_back_with_another_key_is_left_alone() {
     // a person has looked at it, and the run goes on where it was
     sshd.client("", "client", "known");
     step.go_on();
-    let back = async { while link.ask(&Ask::script("true")).await.is_err() {} };
+    let back = async { while link.ask(&HostCommand::script("true")).await.is_err() {} };
     assert!(tokio::time::timeout(Duration::from_mins(1), back).await.is_ok(), "the link is not back");
     step.exact(link.claim(&permit, &step.work, None).await);
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
 }

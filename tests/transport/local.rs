@@ -7,8 +7,10 @@ use std::time::Duration;
 
 use refloat::base::ids::RunId;
 use refloat::transport::local::LocalTransport;
-use refloat::transport::ssh::Options;
-use refloat::transport::{Claims, Command as Ask, LinkError, Locked, Ticket, Transport as _, Via, Work};
+use refloat::transport::ssh::TransportOptions;
+use refloat::transport::{
+    ClaimCleanup, HostCommand, LinkError, LockResult, LockTicket, Transport as _, TransportKind, UnitWork,
+};
 
 use super::{conformance, host, permit, spool, until};
 use crate::support::tier;
@@ -19,9 +21,9 @@ async fn suite(tier_name: &str, shell: &str) {
     if !tier(tier_name, found) {
         return;
     }
-    let options = Options::new(RunId::generate(), PathBuf::from("/nonexistent"));
+    let options = TransportOptions::new(RunId::generate(), PathBuf::from("/nonexistent"));
     let run = options.run.clone();
-    let link = LocalTransport::with_shell(options, shell).connect(&host(Via::Local)).await.expect("a link");
+    let link = LocalTransport::with_shell(options, shell).connect(&host(TransportKind::Local)).await.expect("a link");
     conformance::all(&*link).await;
     assert!(!spool(&run).exists(), "the claims are removed");
     locks(shell).await;
@@ -33,8 +35,8 @@ async fn copies(shell: &str) {
     let home = tempfile::tempdir().expect("a folder");
     let shell = format!("/usr/bin/env HOME={} {shell}", home.path().display());
     let open = async |run: &str| {
-        let options = Options::new(RunId::parse(run).expect("an id"), PathBuf::from("/nonexistent"));
-        LocalTransport::with_shell(options, &shell).connect(&host(Via::Local)).await.expect("a link")
+        let options = TransportOptions::new(RunId::parse(run).expect("an id"), PathBuf::from("/nonexistent"));
+        LocalTransport::with_shell(options, &shell).connect(&host(TransportKind::Local)).await.expect("a link")
     };
     let left = || {
         let runs = std::fs::read_dir(home.path().join(".refloat")).into_iter().flatten();
@@ -51,19 +53,19 @@ async fn copies(shell: &str) {
     };
     let acts = async |run: &str, script: &str| {
         let (link, permit) = (open(run).await, permit(run));
-        let ticket = Ticket { token: format!("{run}.1"), owner: "ops".to_owned(), over: None };
-        assert_eq!(link.lock(&ticket).await.expect("an answer"), Locked::Taken);
-        let work = Work { kept: vec![*permit.key()], ..Work::script(script) };
+        let ticket = LockTicket { token: format!("{run}.1"), owner: "ops".to_owned(), over: None };
+        assert_eq!(link.lock(&ticket).await.expect("an answer"), LockResult::Taken);
+        let work = UnitWork { kept: vec![*permit.key()], ..UnitWork::script(script) };
         assert_eq!(link.claim(&permit, &work, None).await.expect("an end").exit, 0);
-        assert!(link.finish(Claims::Leave).await);
+        assert!(link.finish(ClaimCleanup::Leave).await);
     };
     acts("copiesone", "mkdir \"$refloat_kept\"; echo old >\"$refloat_kept/was\"").await;
     assert_eq!(left(), ["kept", "over"], "and no lock");
     // who has not acted there is nobody
-    let ticket = Ticket { token: "looks.1".to_owned(), owner: "ops".to_owned(), over: None };
+    let ticket = LockTicket { token: "looks.1".to_owned(), owner: "ops".to_owned(), over: None };
     let looks = open("looks").await;
-    assert_eq!(looks.lock(&ticket).await.expect("an answer"), Locked::Taken);
-    assert!(looks.finish(Claims::Leave).await);
+    assert_eq!(looks.lock(&ticket).await.expect("an answer"), LockResult::Taken);
+    assert!(looks.finish(ClaimCleanup::Leave).await);
     assert_eq!(left(), ["kept", "over"]);
     acts("copiestwo", "echo was >\"$refloat_kept\"").await;
     assert_eq!(left(), ["kept", "over"]);
@@ -79,44 +81,46 @@ async fn locks(shell: &str) {
     // a runner with a home of its own
     let shell = format!("/usr/bin/env HOME={} {shell}", home.path().display());
     let open = async |run: &str| {
-        let options = Options::new(RunId::parse(run).expect("an id"), PathBuf::from("/nonexistent"));
-        LocalTransport::with_shell(options, &shell).connect(&host(Via::Local)).await.expect("a link")
+        let options = TransportOptions::new(RunId::parse(run).expect("an id"), PathBuf::from("/nonexistent"));
+        LocalTransport::with_shell(options, &shell).connect(&host(TransportKind::Local)).await.expect("a link")
     };
-    let ticket = |token: &str, over: Option<&str>| Ticket {
+    let ticket = |token: &str, over: Option<&str>| LockTicket {
         token: token.to_owned(),
         owner: "it's  \"ops\"\nof $HOME".to_owned(),
         over: over.map(str::to_owned),
     };
     let (one, two) = (open("one").await, open("two").await);
     for _ in 0..2 {
-        assert_eq!(one.lock(&ticket("one.1", None)).await.expect("an answer"), Locked::Taken);
-        let Ok(Locked::Held(holder)) = two.lock(&ticket("two.1", Some("on"))).await else { panic!("two has it too") };
+        assert_eq!(one.lock(&ticket("one.1", None)).await.expect("an answer"), LockResult::Taken);
+        let Ok(LockResult::Held(holder)) = two.lock(&ticket("two.1", Some("on"))).await else {
+            panic!("two has it too")
+        };
         assert_eq!((holder.run.as_str(), holder.owner.as_str()), ("one", "it's  \"ops\" of $HOME"));
         assert!(holder.since.is_some_and(|since| since < Duration::from_mins(1)), "{holder:?}");
     }
-    assert_eq!(one.claim(&permit("lock one"), &Work::script("exit 3"), None).await.expect("an end").exit, 3);
+    assert_eq!(one.claim(&permit("lock one"), &UnitWork::script("exit 3"), None).await.expect("an end").exit, 3);
     // whoever takes it over is told what still runs, which ends as what it is
     let (ready, go) = (home.path().join("ready"), home.path().join("go"));
     let waits = format!("touch {}; until [ -e {} ]; do sleep 0.05; done; exit 4", ready.display(), go.display());
-    let (permit, work) = (permit("lock runs"), Work::script(waits));
+    let (permit, work) = (permit("lock runs"), UnitWork::script(waits));
     let (done, ()) = tokio::join!(one.claim(&permit, &work, None), async {
         until("the step runs", || ready.exists()).await;
         let over = two.lock(&ticket("two.1", Some("one"))).await.expect("an answer");
-        assert_eq!(over, Locked::Over { run: "one".to_owned(), running: 1 });
+        assert_eq!(over, LockResult::Over { run: "one".to_owned(), running: 1 });
         std::fs::write(&go, "").expect("a file");
     });
     assert_eq!(done.expect("an end").exit, 4);
     let again = one.claim(&permit, &work, None).await.expect("what was begun is told");
     assert_eq!(again.exit, 4);
-    let refused = one.claim(&super::permit("lock late"), &Work::script("exit 0"), None).await;
+    let refused = one.claim(&super::permit("lock late"), &UnitWork::script("exit 0"), None).await;
     assert!(matches!(&refused, Err(LinkError::NotStarted { reason }) if reason.contains("taken")), "{refused:?}");
     // the end of the one does not free the lock of the other
-    assert!(one.finish(Claims::Remove).await && lock.exists());
+    assert!(one.finish(ClaimCleanup::Remove).await && lock.exists());
     // a later session of the run has it at once, an earlier one not
-    assert_eq!(two.lock(&ticket("two.3", None)).await.expect("an answer"), Locked::Taken);
-    assert!(matches!(two.lock(&ticket("two.2", None)).await, Ok(Locked::Held(_))));
+    assert_eq!(two.lock(&ticket("two.3", None)).await.expect("an answer"), LockResult::Taken);
+    assert!(matches!(two.lock(&ticket("two.2", None)).await, Ok(LockResult::Held(_))));
     // nor does the end of an earlier one remove what the later one needs
-    for claims in [Claims::Remove, Claims::Leave] {
+    for claims in [ClaimCleanup::Remove, ClaimCleanup::Leave] {
         let (earlier, records) =
             (open("two").await, ["step", "step.kept"].map(|name| home.path().join(".refloat/two").join(name)));
         for record in &records {
@@ -131,12 +135,12 @@ async fn locks(shell: &str) {
     words[1] = "another-boot.7";
     std::fs::write(&lock, words.join(" ")).expect("a lock");
     let three = open("three").await;
-    let Ok(Locked::Held(holder)) = three.lock(&ticket("three.1", None)).await else { panic!("three has it too") };
+    let Ok(LockResult::Held(holder)) = three.lock(&ticket("three.1", None)).await else { panic!("three has it too") };
     assert_eq!((holder.run.as_str(), holder.since), ("two", None));
     // a line that nobody finished is nobody's
     std::fs::write(&lock, "two.3 boot 12").expect("a lock");
-    assert_eq!(three.lock(&ticket("three.1", None)).await.expect("an answer"), Locked::Taken);
-    assert!(two.finish(Claims::Keep).await && three.finish(Claims::Free).await);
+    assert_eq!(three.lock(&ticket("three.1", None)).await.expect("an answer"), LockResult::Taken);
+    assert!(two.finish(ClaimCleanup::Keep).await && three.finish(ClaimCleanup::Free).await);
     assert!(!lock.exists() && home.path().join(".refloat/two").exists());
     // none can be taken on what cannot be written
     std::fs::remove_dir_all(home.path().join(".refloat")).expect("removed");
@@ -147,9 +151,12 @@ async fn locks(shell: &str) {
 
 #[tokio::test]
 async fn removal_of_a_record_is_synced() {
-    for (claims, has_backup) in
-        [(Claims::Remove, false), (Claims::Leave, false), (Claims::Leave, true), (Claims::Hold, true)]
-    {
+    for (claims, has_backup) in [
+        (ClaimCleanup::Remove, false),
+        (ClaimCleanup::Leave, false),
+        (ClaimCleanup::Leave, true),
+        (ClaimCleanup::Hold, true),
+    ] {
         let home = tempfile::tempdir().expect("a folder");
         let path = |name: &str| home.path().join(name);
         // it notes its folder only if the record is gone by then
@@ -157,11 +164,12 @@ async fn removal_of_a_record_is_synced() {
         std::fs::write(path("sync"), sync).expect("a file");
         std::fs::set_permissions(path("sync"), Permissions::from_mode(0o755)).expect("a program");
         let shell = format!("/usr/bin/env HOME={0} PATH={0}:/usr/bin:/bin /bin/sh", home.path().display());
-        let options = Options::new(RunId::parse("one").expect("an id"), PathBuf::from("/nonexistent"));
-        let link = LocalTransport::with_shell(options, &shell).connect(&host(Via::Local)).await.expect("a link");
-        let ticket = Ticket { token: "one.1".to_owned(), owner: "ops".to_owned(), over: None };
-        assert_eq!(link.lock(&ticket).await.expect("an answer"), Locked::Taken);
-        assert_eq!(link.claim(&permit("synced"), &Work::script("true"), None).await.expect("an end").exit, 0);
+        let options = TransportOptions::new(RunId::parse("one").expect("an id"), PathBuf::from("/nonexistent"));
+        let link =
+            LocalTransport::with_shell(options, &shell).connect(&host(TransportKind::Local)).await.expect("a link");
+        let ticket = LockTicket { token: "one.1".to_owned(), owner: "ops".to_owned(), over: None };
+        assert_eq!(link.lock(&ticket).await.expect("an answer"), LockResult::Taken);
+        assert_eq!(link.claim(&permit("synced"), &UnitWork::script("true"), None).await.expect("an end").exit, 0);
         for name in ["record.json"].into_iter().chain(has_backup.then_some("step.kept")) {
             std::fs::write(path(".refloat/one").join(name), "").expect("a file");
         }
@@ -196,12 +204,12 @@ async fn mksh() {
 async fn scratch_goes_and_the_record_stays_when_the_controller_is_gone() {
     let dir = tempfile::tempdir().expect("a folder");
     let path = |name: &str| dir.path().join(name).display().to_string();
-    let options = Options::new(RunId::generate(), PathBuf::from("/nonexistent"));
+    let options = TransportOptions::new(RunId::generate(), PathBuf::from("/nonexistent"));
     let spool = spool(&options.run);
-    let link = LocalTransport::new(options).connect(&host(Via::Local)).await.expect("a link");
+    let link = LocalTransport::new(options).connect(&host(TransportKind::Local)).await.expect("a link");
     let (staged, go) = (path("sta ged"), path("go"));
     let script = format!("echo x >'{staged}'; until [ -e {go} ]; do sleep 0.05; done; exit 6");
-    let work = Work { scratch: vec![staged.clone()], ..Work::script(script) };
+    let work = UnitWork { scratch: vec![staged.clone()], ..UnitWork::script(script) };
     let permit = permit("abandoned");
     {
         let claim = link.claim(&permit, &work, None);
@@ -233,15 +241,15 @@ async fn a_claimed_step_costs_few_processes() {
                 "/usr/bin/strace -f --seccomp-bpf -o {} -e trace=clone,fork,vfork,clone3 {shell}",
                 file.display()
             );
-            let mut host = host(Via::Local);
+            let mut host = host(TransportKind::Local);
             host.connect.shell = Some(shell.to_owned());
-            let options = Options::new(RunId::generate(), PathBuf::from("/nonexistent"));
+            let options = TransportOptions::new(RunId::generate(), PathBuf::from("/nonexistent"));
             let link = LocalTransport::with_shell(options, &traced).connect(&host).await.expect("a link");
             for n in 0..steps {
-                let done = link.claim(&permit(&n.to_string()), &Work::script("echo out; true"), None).await;
+                let done = link.claim(&permit(&n.to_string()), &UnitWork::script("echo out; true"), None).await;
                 assert_eq!(done.expect("an end").stdout, b"out\n");
             }
-            link.finish(Claims::Remove).await;
+            link.finish(ClaimCleanup::Remove).await;
             drop(link);
             // strace has written everything when the runner's three processes are gone.
             let ended =
@@ -264,34 +272,36 @@ async fn work_as_another_user() {
     if !tier("sudo", works.then_some(()).ok_or("no sudo to nobody".to_owned())) {
         return;
     }
-    let options = Options::new(RunId::generate(), PathBuf::from("/nonexistent"));
+    let options = TransportOptions::new(RunId::generate(), PathBuf::from("/nonexistent"));
     let (run, transport) = (options.run.clone(), LocalTransport::new(options));
-    let link = transport.connect(&host(Via::Local)).await.expect("a link");
-    let as_user = |user: &str, script: &str| Work::from(Ask { user: Some(user.to_owned()), ..Ask::script(script) });
+    let link = transport.connect(&host(TransportKind::Local)).await.expect("a link");
+    let as_user = |user: &str, script: &str| {
+        UnitWork::from(HostCommand { user: Some(user.to_owned()), ..HostCommand::script(script) })
+    };
     for (user, expected) in [("nobody", "nobody\n"), ("root", "root\n")] {
-        let ask = Ask { user: Some(user.to_owned()), ..Ask::script("id -un") };
+        let ask = HostCommand { user: Some(user.to_owned()), ..HostCommand::script("id -un") };
         assert_eq!(link.ask(&ask).await.expect("an answer").stdout, expected.as_bytes());
         let done = link.claim(&permit(user), &as_user(user, "id -un"), None).await.expect("an end");
         assert_eq!(done.stdout, expected.as_bytes());
     }
     // whoever took the host over has taken it from all of them
-    let ticket = |token: &str, over: Option<&str>| Ticket {
+    let ticket = |token: &str, over: Option<&str>| LockTicket {
         token: token.to_owned(),
         owner: "ops".to_owned(),
         over: over.map(str::to_owned),
     };
-    let thief = transport.connect(&host(Via::Local)).await.expect("a link");
-    assert_eq!(link.lock(&ticket("mine.1", None)).await.expect("an answer"), Locked::Taken);
+    let thief = transport.connect(&host(TransportKind::Local)).await.expect("a link");
+    assert_eq!(link.lock(&ticket("mine.1", None)).await.expect("an answer"), LockResult::Taken);
     assert_eq!(link.claim(&permit("locked"), &as_user("nobody", "true"), None).await.expect("an end").exit, 0);
     let over = thief.lock(&ticket("other.1", Some("mine"))).await.expect("an answer");
-    assert!(matches!(over, Locked::Over { .. }), "{over:?}");
+    assert!(matches!(over, LockResult::Over { .. }), "{over:?}");
     for user in ["nobody", "root"] {
         let refused = link.claim(&permit(&format!("late {user}")), &as_user(user, "true"), None).await;
         assert!(matches!(&refused, Err(LinkError::NotStarted { .. })), "{user}: {refused:?}");
     }
     assert_eq!(
         link.lock(&ticket("mine.1", Some("other"))).await.expect("an answer"),
-        Locked::Over { run: "other".to_owned(), running: 0 }
+        LockResult::Over { run: "other".to_owned(), running: 0 }
     );
     let big = link.claim(&permit("big"), &as_user("nobody", "head -c 100000 /dev/zero"), None).await.expect("an end");
     assert_eq!(big.stdout.len(), 100_000);
@@ -300,7 +310,7 @@ async fn work_as_another_user() {
     std::fs::set_permissions(dir.path(), std::os::unix::fs::PermissionsExt::from_mode(0o777)).expect("a mode");
     let file = dir.path().join("runs");
     let (key, work) = (permit("cancelled"), as_user("nobody", &format!("touch {}; sleep 1000", file.display())));
-    let other = transport.connect(&host(Via::Local)).await.expect("a link");
+    let other = transport.connect(&host(TransportKind::Local)).await.expect("a link");
     let (done, ()) = tokio::join!(link.claim(&key, &work, None), async {
         until("the step runs", || file.exists()).await;
         other.worked_as(Some("nobody"));
@@ -312,8 +322,8 @@ async fn work_as_another_user() {
         matches!(&refused, Err(LinkError::SudoRefused { stderr, .. }) if stderr.contains("no-such-user")),
         "{refused:?}"
     );
-    other.finish(Claims::Keep).await;
-    link.finish(Claims::Remove).await;
+    other.finish(ClaimCleanup::Keep).await;
+    link.finish(ClaimCleanup::Remove).await;
     assert!(!spool(&run).exists());
     assert!(!std::path::Path::new("/var/tmp/.refloat-65534").join(run.as_str()).exists());
 }
@@ -335,16 +345,16 @@ async fn a_lock_that_is_ours_is_not_put_there_again() {
         std::fs::write(&program, format!("#!/bin/sh\n{text}\n")).expect("a file");
         std::fs::set_permissions(&program, PermissionsExt::from_mode(0o700)).expect("a program");
     }
-    let mut host = host(Via::Local);
+    let mut host = host(TransportKind::Local);
     host.connect.path = Some(format!("{}:/usr/bin:/bin", home.path().display()));
-    let options = Options::new(RunId::generate(), PathBuf::from("/nonexistent"));
+    let options = TransportOptions::new(RunId::generate(), PathBuf::from("/nonexistent"));
     let token = format!("{}.1", options.run);
     let shell = format!("/usr/bin/env HOME={} /bin/sh", home.path().display());
     let link = LocalTransport::with_shell(options, &shell).connect(&host).await.expect("a link");
-    let ticket = Ticket { token, owner: "ops".to_owned(), over: None };
-    assert_eq!(link.lock(&ticket).await.expect("an answer"), Locked::Taken);
+    let ticket = LockTicket { token, owner: "ops".to_owned(), over: None };
+    assert_eq!(link.lock(&ticket).await.expect("an answer"), LockResult::Taken);
     assert!(waited.exists() && !moved.exists());
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
 }
 
 #[tokio::test]
@@ -407,34 +417,37 @@ async fn long_requests_arrive_whole_with_any_dd() {
         .expect("a mode");
     let paths = [None, Some("/nowhere".to_owned()), Some(dir.path().display().to_string())];
     for (shell, path) in paths.map(|path| ("/bin/bash", path)).into_iter().chain([("/bin/sh", None)]) {
-        let mut host = host(Via::Local);
+        let mut host = host(TransportKind::Local);
         host.connect.path = path;
-        let options = Options::new(RunId::generate(), PathBuf::from("/nonexistent"));
+        let options = TransportOptions::new(RunId::generate(), PathBuf::from("/nonexistent"));
         let link = LocalTransport::with_shell(options, shell).connect(&host).await.expect("a link");
         let text = format!("{}\n\n.\n", "é. \\\n".repeat(3000));
-        let ask = Ask { stdin: text.repeat(4).into(), ..Ask::script(format!("printf %s '{text}'; /bin/cat\n\n")) };
+        let ask = HostCommand {
+            stdin: text.repeat(4).into(),
+            ..HostCommand::script(format!("printf %s '{text}'; /bin/cat\n\n"))
+        };
         assert_eq!(link.ask(&ask).await.expect("an answer").stdout, text.repeat(5).as_bytes());
-        link.finish(Claims::Remove).await;
+        link.finish(ClaimCleanup::Remove).await;
     }
 }
 
 #[tokio::test]
 async fn what_is_sent_behind_a_lock_is_answered_once_or_passed_over() {
     let dir = tempfile::tempdir().expect("a folder");
-    let options = Options::new(RunId::generate(), PathBuf::from("/nonexistent"));
-    let ticket = Ticket { token: format!("{}.1", options.run), owner: "ops".to_owned(), over: None };
+    let options = TransportOptions::new(RunId::generate(), PathBuf::from("/nonexistent"));
+    let ticket = LockTicket { token: format!("{}.1", options.run), owner: "ops".to_owned(), over: None };
     let shell = format!("env HOME={} /bin/sh", dir.path().display());
-    let link = LocalTransport::with_shell(options, &shell).connect(&host(Via::Local)).await.expect("a link");
-    let counted = Ask::script("echo >>~/asked; wc -l <~/asked; echo said >&2");
+    let link = LocalTransport::with_shell(options, &shell).connect(&host(TransportKind::Local)).await.expect("a link");
+    let counted = HostCommand::script("echo >>~/asked; wc -l <~/asked; echo said >&2");
     link.lock_ahead(&ticket, &counted).await.expect("an answer");
     assert!(dir.path().join(".refloat/lock").exists());
     let answer = link.ask(&counted).await.expect("an answer");
     assert_eq!((answer.stdout.as_slice(), answer.stderr.as_slice()), (&b"1\n"[..], &b"said\n"[..]));
     link.lock_ahead(&ticket, &counted).await.expect("an answer");
-    assert_eq!(link.ask(&Ask::script("echo other")).await.expect("an answer").stdout, b"other\n");
-    assert_eq!(link.lock(&ticket).await.expect("an answer"), Locked::Taken);
+    assert_eq!(link.ask(&HostCommand::script("echo other")).await.expect("an answer").stdout, b"other\n");
+    assert_eq!(link.lock(&ticket).await.expect("an answer"), LockResult::Taken);
     link.lock_ahead(&ticket, &counted).await.expect("an answer");
-    assert!(link.finish(Claims::Remove).await);
+    assert!(link.finish(ClaimCleanup::Remove).await);
     assert!(!dir.path().join(".refloat").exists());
 }
 
@@ -442,13 +455,14 @@ async fn what_is_sent_behind_a_lock_is_answered_once_or_passed_over() {
 async fn a_lost_supervisor_makes_the_outcome_unknown_and_secrets_are_nowhere() {
     let dir = tempfile::tempdir().expect("a folder");
     let ready = dir.path().join("ready");
-    let options = Options::new(RunId::generate(), PathBuf::from("/nonexistent"));
+    let options = TransportOptions::new(RunId::generate(), PathBuf::from("/nonexistent"));
     let (spool, transport) = (spool(&options.run), LocalTransport::new(options));
     let secret = format!("secret-{}", RunId::generate());
     let env = vec![("TOKEN".to_owned(), secrecy::SecretString::from(secret.as_str()))];
-    let work = Work::from(Ask { env, ..Ask::script(format!("touch {}; sleep 1000", ready.display())) });
+    let work =
+        UnitWork::from(HostCommand { env, ..HostCommand::script(format!("touch {}; sleep 1000", ready.display())) });
     let permit = permit("supervised");
-    let link = transport.connect(&host(Via::Local)).await.expect("a link");
+    let link = transport.connect(&host(TransportKind::Local)).await.expect("a link");
     let record = spool.join(permit.key().to_string());
     let (lost, ()) = tokio::join!(link.claim(&permit, &work, None), async {
         until("the step runs", || ready.exists()).await;
@@ -464,7 +478,7 @@ async fn a_lost_supervisor_makes_the_outcome_unknown_and_secrets_are_nowhere() {
         assert!(std::process::Command::new("kill").args(["-9", &supervisor]).status().expect("kill").success());
     });
     assert!(matches!(lost, Err(LinkError::Lost { .. })), "{lost:?}");
-    let other = transport.connect(&host(Via::Local)).await.expect("a link");
+    let other = transport.connect(&host(TransportKind::Local)).await.expect("a link");
     let unknown = other.claim(&permit, &work, None).await;
     let Err(LinkError::Unknown { reason, begun: true, .. }) = &unknown else { panic!("{unknown:?}") };
     assert!(reason.contains("was killed") && reason.contains("still run"), "{reason}");
@@ -474,7 +488,7 @@ async fn a_lost_supervisor_makes_the_outcome_unknown_and_secrets_are_nowhere() {
     let group = group.lines().find_map(|line| line.strip_prefix("R ")?.strip_suffix(" .").map(str::to_owned));
     let stat = std::fs::read_to_string(format!("/proc/{}/stat", group.expect("a group"))).unwrap_or_default();
     assert!(stat.is_empty() || stat.contains(") Z "), "{stat}");
-    other.finish(Claims::Remove).await;
+    other.finish(ClaimCleanup::Remove).await;
 }
 
 #[tokio::test]
@@ -482,10 +496,10 @@ async fn requests_without_a_shell_all_fail() {
     let folder = tempfile::tempdir().unwrap();
     let once = folder.path().join("once");
     std::fs::write(&once, r#"mkdir "$0.used" && exec /bin/sh "$@""#).unwrap();
-    let options = Options::new(RunId::generate(), PathBuf::from("/nonexistent"));
+    let options = TransportOptions::new(RunId::generate(), PathBuf::from("/nonexistent"));
     let transport = LocalTransport::with_shell(options, &format!("/bin/sh {}", once.display()));
-    let link = transport.connect(&host(Via::Local)).await.unwrap();
-    let ask = Ask { script: "sleep 1".into(), ..Ask::default() };
+    let link = transport.connect(&host(TransportKind::Local)).await.unwrap();
+    let ask = HostCommand { script: "sleep 1".into(), ..HostCommand::default() };
     // an abandoned request ends the only runner
     assert!(futures_util::FutureExt::now_or_never(link.look().ask(&ask)).is_none());
     let all = futures_util::future::join_all((0..5).map(|_| link.look().ask(&ask)));

@@ -6,8 +6,8 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use refloat::base::ids::RunId;
-use refloat::transport::ssh::{Options, SshTransport};
-use refloat::transport::{Claims, Command as Ask, LinkError, Transport as _};
+use refloat::transport::ssh::{SshTransport, TransportOptions};
+use refloat::transport::{ClaimCleanup, HostCommand, LinkError, Transport as _};
 
 use super::conformance;
 use crate::support::sshd::{Sshd, available};
@@ -40,7 +40,7 @@ fn login(sshd: &Sshd, shell: &str, rc: &str) {
 }
 
 fn transport(sshd: &Sshd) -> SshTransport {
-    SshTransport::new(Options::new(RunId::generate(), sshd.dir.path().to_owned())).expect("a control folder")
+    SshTransport::new(TransportOptions::new(RunId::generate(), sshd.dir.path().to_owned())).expect("a control folder")
 }
 
 async fn suite(shell: &str, rc: &str) {
@@ -52,7 +52,7 @@ async fn suite(shell: &str, rc: &str) {
     login(&sshd, shell, rc);
     let link = transport(&sshd).connect(&sshd.host()).await.expect(shell);
     conformance::exact(&*link).await;
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
     assert!(!sshd.path("home/.refloat").exists(), "the claims are removed");
 }
 
@@ -115,16 +115,16 @@ async fn a_login_that_ends_idle_shells_ends_no_link() {
     let link = transport(&sshd).connect(&sshd.host()).await.expect("a link");
     assert_eq!(link.facts().shell, "bash");
     let two = async || {
-        let ask = Ask::script("echo on");
+        let ask = HostCommand::script("echo on");
         let (one, other) = tokio::join!(link.ask(&ask), link.ask(&ask));
         assert_eq!((one.expect("an answer").exit, other.expect("an answer").exit), (0, 0));
     };
     two().await;
     // one is silent for longer than it may be, and nothing is asked of the other
-    let answer = link.ask(&Ask::script("sleep 2; echo whole")).await.expect("an answer");
+    let answer = link.ask(&HostCommand::script("sleep 2; echo whole")).await.expect("an answer");
     assert_eq!((answer.exit, answer.stdout), (0, b"whole\n".to_vec()));
     two().await;
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
 }
 
 #[tokio::test]

@@ -4,7 +4,7 @@ use std::fs;
 use std::io::Write as _;
 use std::time::Duration;
 
-use refloat::transport::{Cursor, Link, LogSource, Work};
+use refloat::transport::{Link, LogCursor, LogSource, UnitWork};
 use refloat::watch::{Followed, Follower};
 use tokio::sync::oneshot;
 
@@ -16,9 +16,9 @@ fn append(path: &str, text: &str) {
 }
 
 /// A cursor, taken in the same request as an action that writes `during` to the log.
-async fn cursor(link: &dyn Link, path: &str, during: &str) -> Cursor {
+async fn cursor(link: &dyn Link, path: &str, during: &str) -> LogCursor {
     let cursors = vec![LogSource::File(path.to_owned())];
-    let work = Work { cursors, ..Work::script(format!("printf '{during}' >>'{path}'")) };
+    let work = UnitWork { cursors, ..UnitWork::script(format!("printf '{during}' >>'{path}'")) };
     let (sender, receiver) = oneshot::channel();
     let done = link.claim(&permit(&format!("{path} {during}")), &work, Some(sender)).await.expect("an end");
     assert_eq!(done.exit, 0);

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use futures_util::future::join_all;
 use refloat::base::ids::RunId;
-use refloat::transport::ssh::{Options, SshTransport};
-use refloat::transport::{Claims, Transport as _, Work};
+use refloat::transport::ssh::{SshTransport, TransportOptions};
+use refloat::transport::{ClaimCleanup, Transport as _, UnitWork};
 
 use super::permit;
 use crate::support::sshd::{Sshd, available};
@@ -24,18 +24,18 @@ async fn sixty_four_keys_at_once_have_one_effect_each_through_one_runner_and_thr
     }
     for sessions in [1, 10] {
         let sshd = Sshd::start(&format!("MaxSessions {sessions}"));
-        let options = Options::new(RunId::generate(), sshd.dir.path().to_owned());
+        let options = TransportOptions::new(RunId::generate(), sshd.dir.path().to_owned());
         let transport = SshTransport::new(options).expect("a control folder");
         let link = transport.connect(&sshd.host()).await.expect("a link");
         let effects = sshd.path("effects");
         let script = |n: usize, size: usize| {
             let letter = char::from(b'a' + u8::try_from(n % 26).expect("a letter"));
-            Work::script(format!(
+            UnitWork::script(format!(
                 "echo {n} >>'{}'; head -c {size} /dev/zero | tr '\\0' {letter}; echo {n} >&2",
                 effects.display()
             ))
         };
-        let works: Vec<(usize, usize, Work)> =
+        let works: Vec<(usize, usize, UnitWork)> =
             (0..KEYS).map(|n| (n, SIZES[n % SIZES.len()])).map(|(n, size)| (n, size, script(n, size))).collect();
         let permits: Vec<_> = (0..KEYS).map(|n| permit(&format!("{sessions} {n}"))).collect();
         let ended =
@@ -55,12 +55,12 @@ async fn sixty_four_keys_at_once_have_one_effect_each_through_one_runner_and_thr
         assert_eq!((found.len(), found.into_iter().collect::<BTreeSet<_>>().len()), (KEYS, KEYS), "one effect each");
 
         // and the same key as often: one effect, of which all are told
-        let one = Work::script(format!("echo 1 >>'{}'; echo once", sshd.path("one").display()));
+        let one = UnitWork::script(format!("echo 1 >>'{}'; echo once", sshd.path("one").display()));
         let same: Vec<_> = (0..KEYS).map(|_| permit(&format!("{sessions} same"))).collect();
         for done in join_all(same.iter().map(|permit| link.claim(permit, &one, None))).await {
             assert_eq!(done.expect("an end").stdout, b"once\n");
         }
         assert_eq!(lines("one"), [1]);
-        assert!(link.finish(Claims::Remove).await);
+        assert!(link.finish(ClaimCleanup::Remove).await);
     }
 }

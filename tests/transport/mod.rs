@@ -16,15 +16,15 @@ use std::time::Duration;
 use refloat::base::digest::Digest;
 use refloat::base::ids::{RunId, UnitKey};
 use refloat::base::permit::Permit;
-use refloat::transport::{Connect, HostAddr, Via};
+use refloat::transport::{ConnectOptions, HostAddr, TransportKind};
 
 /// A permit for a unit of that name.
 pub fn permit(name: &str) -> Permit {
     Permit::grant(UnitKey(Digest::of(name)))
 }
 
-pub fn host(via: Via) -> HostAddr {
-    let connect = Connect { via, ..Connect::default() };
+pub fn host(via: TransportKind) -> HostAddr {
+    let connect = ConnectOptions { via, ..ConnectOptions::default() };
     HostAddr { name: "web1".to_owned(), address: "127.0.0.1".to_owned(), user: None, port: None, connect }
 }
 

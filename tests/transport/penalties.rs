@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use refloat::base::ids::RunId;
-use refloat::transport::reconnecting::Reconnecting;
-use refloat::transport::ssh::{Options, SshTransport};
-use refloat::transport::{Command as Ask, Link, Transport as _};
+use refloat::transport::reconnecting::ReconnectingTransport;
+use refloat::transport::ssh::{SshTransport, TransportOptions};
+use refloat::transport::{HostCommand, Link, Transport as _};
 
 use crate::actions::Bench;
 use crate::support::closed;
@@ -54,14 +54,14 @@ fn waits_earn_no_ban() {
 }
 
 async fn link(sshd: &Sshd) -> Arc<dyn Link> {
-    let options = Options::new(RunId::generate(), sshd.dir.path().to_owned());
-    let transport = Reconnecting::new(Arc::new(SshTransport::new(options).expect("a control folder")));
+    let options = TransportOptions::new(RunId::generate(), sshd.dir.path().to_owned());
+    let transport = ReconnectingTransport::new(Arc::new(SshTransport::new(options).expect("a control folder")));
     transport.connect(&sshd.host()).await.expect("a link")
 }
 
 /// Asks ten times a second, as a wait would, until four seconds after sshd has charged a login.
 async fn keep_asking(link: &dyn Link, charged: impl FnMut() -> bool) {
-    let (ask, mut ticks) = (Ask::script("true"), tokio::time::interval(Duration::from_millis(100)));
+    let (ask, mut ticks) = (HostCommand::script("true"), tokio::time::interval(Duration::from_millis(100)));
     let asking = async {
         loop {
             ticks.tick().await;

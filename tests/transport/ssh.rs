@@ -5,15 +5,15 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use refloat::base::ids::RunId;
-use refloat::transport::ssh::{Options, SshTransport};
-use refloat::transport::{Claims, Command as Ask, HostAddr, LinkError, Transport as _, Work};
+use refloat::transport::ssh::{SshTransport, TransportOptions};
+use refloat::transport::{ClaimCleanup, HostAddr, HostCommand, LinkError, Transport as _, UnitWork};
 
 use super::{conformance, permit, until};
 use crate::support::sshd::{Sshd, available};
 use crate::support::tier;
 
 fn transport(sshd: &Sshd) -> (SshTransport, RunId) {
-    let options = Options::new(RunId::generate(), sshd.dir.path().to_owned());
+    let options = TransportOptions::new(RunId::generate(), sshd.dir.path().to_owned());
     let run = options.run.clone();
     (SshTransport::new(options).expect("a control folder"), run)
 }
@@ -162,10 +162,10 @@ async fn ssh_config_says_how_a_host_is_reached() {
         let before = text(&jump.path("sshd.log")).matches("Accepted publickey").count();
         sshd.client(&format!("{hosts}Host *"), key, "both");
         let link = transport.connect(&host).await.unwrap_or_else(|error| panic!("{what}: {error}"));
-        assert_eq!(link.ask(&Ask::script("exit 4")).await.expect("an answer").exit, 4, "{what}");
+        assert_eq!(link.ask(&HostCommand::script("exit 4")).await.expect("an answer").exit, 4, "{what}");
         let after = text(&jump.path("sshd.log")).matches("Accepted publickey").count();
         assert_eq!(after - before, usize::from(jumps), "{what}");
-        link.finish(Claims::Remove).await;
+        link.finish(ClaimCleanup::Remove).await;
     }
     // the inventory's own key and options, as Ansible's inventories have them
     sshd.client(&format!("{through}{inside}Host *"), "no-key", "both");
@@ -175,9 +175,9 @@ async fn ssh_config_says_how_a_host_is_reached() {
     own.connect.ssh_options = ["-tt", "-o", "ProxyJump=jump", "-o", "ControlMaster=auto"].map(str::to_owned).into();
     let before = text(&jump.path("sshd.log")).matches("Accepted publickey").count();
     let link = transport.connect(&own).await.expect("a link");
-    assert_eq!(link.ask(&Ask::script("exit 4")).await.expect("an answer").exit, 4);
+    assert_eq!(link.ask(&HostCommand::script("exit 4")).await.expect("an answer").exit, 4);
     assert_eq!(text(&jump.path("sshd.log")).matches("Accepted publickey").count(), before + 1);
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
     // what the jump host says is told, and ends it at once
     sshd.client(&format!("{through}{inside}ProxyJump jump\nHost *"), "client", "both");
     let gone = transport.connect(&HostAddr { port: Some(1), ..host.clone() }).await.err().expect("refused").to_string();
@@ -215,7 +215,7 @@ async fn fifty_hosts_behind_one_jump_host_all_connect() {
     let failed: Vec<String> = links.iter().filter_map(|link| Some(link.as_ref().err()?.to_string())).collect();
     assert_eq!(failed, Vec::<String>::new());
     assert_eq!(text(&jump.path("sshd.log")).matches("Accepted publickey").count(), 50);
-    futures_util::future::join_all(links.iter().flatten().map(|link| link.finish(Claims::Keep))).await;
+    futures_util::future::join_all(links.iter().flatten().map(|link| link.finish(ClaimCleanup::Keep))).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -229,11 +229,11 @@ async fn a_busy_server_is_asked_again() {
     let links = futures_util::future::join_all((0..40).map(|_| transport.connect(&host))).await;
     for link in &links {
         let link = link.as_ref().expect("a link");
-        assert_eq!(link.ask(&Ask::script("exit 4")).await.expect("an answer").exit, 4);
+        assert_eq!(link.ask(&HostCommand::script("exit 4")).await.expect("an answer").exit, 4);
     }
     let log = std::fs::read_to_string(sshd.path("sshd.log")).expect("a log");
     assert!(log.contains("MaxStartups"), "the server was never too busy: {log}");
-    futures_util::future::join_all(links.iter().flatten().map(|link| link.finish(Claims::Keep))).await;
+    futures_util::future::join_all(links.iter().flatten().map(|link| link.finish(ClaimCleanup::Keep))).await;
     assert_eq!(sockets(sshd.dir.path()), Vec::<String>::new());
 }
 
@@ -247,20 +247,20 @@ async fn a_lost_link_is_never_an_exit_code() {
     let link = transport.connect(&sshd.host()).await.expect("a link");
     let file = sshd.path("started");
     let script = format!("touch {0}; while [ -e {0} ]; do sleep 0.05; done; exit 3", file.display());
-    let (work, permit) = (Work::script(script), permit("lost"));
+    let (work, permit) = (UnitWork::script(script), permit("lost"));
     let (lost, ()) = tokio::join!(link.claim(&permit, &work, None), async {
         until("the step runs", || file.exists()).await;
         kill_master(&sshd);
     });
     assert!(matches!(lost, Err(LinkError::Lost { .. })), "{lost:?}");
-    let asked = link.ask(&Ask::script("exit 0")).await;
+    let asked = link.ask(&HostCommand::script("exit 0")).await;
     assert!(matches!(asked, Err(LinkError::Lost { .. })), "{asked:?}");
     // Another link is told what the first one came to, without a second effect.
     std::fs::remove_file(&file).expect("the step's file");
     let again = transport.connect(&sshd.host()).await.expect("a link");
     let done = again.claim(&permit, &work, None).await.expect("an end");
     assert_eq!(done.exit, 3);
-    again.finish(Claims::Remove).await;
+    again.finish(ClaimCleanup::Remove).await;
 }
 
 #[tokio::test]
@@ -295,7 +295,10 @@ async fn a_warning_of_ssh_is_not_the_reason_for_a_silent_shell() {
     let sshd = Sshd::start("ForceCommand cat >/dev/null");
     // ssh warns of this option, as newer ones do of a key exchange that is not post-quantum
     sshd.client("RSAAuthentication yes", "client", "known");
-    let options = Options { connect_timeout: Duration::from_secs(3), ..Options::new(RunId::generate(), sshd.path("")) };
+    let options = TransportOptions {
+        connect_timeout: Duration::from_secs(3),
+        ..TransportOptions::new(RunId::generate(), sshd.path(""))
+    };
     let transport = SshTransport::new(options).expect("a control folder");
     let silent = transport.connect(&sshd.host()).await.err().expect("no link");
     assert_eq!(silent.to_string(), "no channel: the host's shell did not answer");
@@ -309,8 +312,8 @@ async fn slow_login_gets_its_connect_timeout() {
     let sshd = Sshd::start("");
     let connects = async |timeout: &str, overrules_ssh_timeout| {
         sshd.client(&format!("{timeout}\nProxyCommand sh -c 'sleep 2; exec nc %h %p'"), "client", "known");
-        let usual = Options::new(RunId::generate(), sshd.path(""));
-        let options = Options { connect_timeout: Duration::from_secs(1), overrules_ssh_timeout, ..usual };
+        let usual = TransportOptions::new(RunId::generate(), sshd.path(""));
+        let options = TransportOptions { connect_timeout: Duration::from_secs(1), overrules_ssh_timeout, ..usual };
         SshTransport::new(options).expect("a control folder").connect(&sshd.host()).await.is_ok()
     };
     assert!(connects("ConnectTimeout 60", false).await);
@@ -329,12 +332,12 @@ async fn noise_before_the_handshake_is_discarded() {
     );
     let (transport, _) = transport(&sshd);
     let link = transport.connect(&sshd.host()).await.expect("a link");
-    let answer = link.ask(&Ask::script("echo out; echo err >&2")).await.expect("an answer");
+    let answer = link.ask(&HostCommand::script("echo out; echo err >&2")).await.expect("an answer");
     assert_eq!((answer.stdout.as_slice(), answer.stderr.as_slice()), (&b"out\n"[..], &b"err\n"[..]));
-    let mut bulk = link.bulk(&Ask::script("echo out")).await.expect("a channel");
+    let mut bulk = link.bulk(&HostCommand::script("echo out")).await.expect("a channel");
     assert_eq!(bulk.next().await.expect("bytes"), b"out\n");
     drop(bulk);
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
 }
 
 #[tokio::test]
@@ -346,16 +349,17 @@ async fn a_server_that_allows_one_session_and_no_second_login_is_used_in_turn() 
     let (transport, _) = transport(&sshd);
     let link = transport.connect(&sshd.host()).await.expect("a link");
     std::fs::write(sshd.path("authorized"), "").expect("a file");
-    let (ask, slow, permit) = (Ask::script("echo on"), Work::script("sleep 0.5; echo slow"), permit("slow"));
+    let (ask, slow, permit) =
+        (HostCommand::script("echo on"), UnitWork::script("sleep 0.5; echo slow"), permit("slow"));
     let (done, answer) = tokio::join!(link.claim(&permit, &slow, None), link.ask(&ask));
     assert_eq!(
         (done.expect("an end").stdout, answer.expect("an answer").stdout),
         (b"slow\n".to_vec(), b"on\n".to_vec())
     );
-    let big = Work::script("head -c 100000 /dev/zero; exit 5");
+    let big = UnitWork::script("head -c 100000 /dev/zero; exit 5");
     let done = link.claim(&super::permit("big"), &big, None).await.expect("an end");
     assert_eq!((done.stdout.len(), done.exit), (100_000, 5));
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
 }
 
 #[tokio::test]
@@ -369,7 +373,7 @@ async fn running_output_is_read_only_without_another_login() {
         let link = transport.connect(&sshd.host()).await.expect("a link");
         let (busy, permit) = (sshd.path("busy"), permit("busy"));
         let work =
-            Work::script(format!("echo working; touch {0}; while [ -e {0} ]; do sleep 0.1; done", busy.display()));
+            UnitWork::script(format!("echo working; touch {0}; while [ -e {0} ]; do sleep 0.1; done", busy.display()));
         let (done, tail) = tokio::join!(link.claim(&permit, &work, None), async {
             until("it runs", || busy.exists()).await;
             let tail = link.tail(permit.key(), 100).await;
@@ -377,7 +381,7 @@ async fn running_output_is_read_only_without_another_login() {
             tail
         });
         assert_eq!((done.expect("an end").exit, tail.ok().map(|tail| tail.stdout)), (0, wanted));
-        link.finish(Claims::Remove).await;
+        link.finish(ClaimCleanup::Remove).await;
     }
 }
 
@@ -393,20 +397,23 @@ impl Drop for Killed {
 
 /// Holds a link, a running step and a stream until the process is killed.
 async fn act_as_controller(dir: &Path) {
-    let connect = refloat::transport::Connect { ssh_config: Some(dir.join("ssh_config")), ..Default::default() };
+    let connect = refloat::transport::ConnectOptions { ssh_config: Some(dir.join("ssh_config")), ..Default::default() };
     let port = std::fs::read_to_string(dir.join("port")).expect("a port").parse().ok();
     let host = HostAddr { name: "h".to_owned(), address: "127.0.0.1".to_owned(), user: None, port, connect };
     let run = std::fs::read_to_string(dir.join("run")).expect("a run");
-    let options = Options::new(RunId::parse(&run).expect("an id"), dir.to_owned());
+    let options = TransportOptions::new(RunId::parse(&run).expect("an id"), dir.to_owned());
     let transport = SshTransport::new(options).expect("a control folder");
     let link = transport.connect(&host).await.expect("a link");
     let staged = dir.join("staged").display().to_string();
-    let work = Work { scratch: vec![staged.clone()], ..Work::script(format!("echo x >{staged}")) };
+    let work = UnitWork { scratch: vec![staged.clone()], ..UnitWork::script(format!("echo x >{staged}")) };
     assert_eq!(link.claim(&permit("stage"), &work, None).await.expect("an end").exit, 0);
-    let mut bulk = link.bulk(&Ask::script("echo on; sleep 1000")).await.expect("a channel");
+    let mut bulk = link.bulk(&HostCommand::script("echo on; sleep 1000")).await.expect("a channel");
     assert_eq!(bulk.next().await.expect("bytes"), b"on\n");
-    let work =
-        Work::script(format!("touch {}; sleep 1; touch {}", dir.join("ready").display(), dir.join("ended").display()));
+    let work = UnitWork::script(format!(
+        "touch {}; sleep 1; touch {}",
+        dir.join("ready").display(),
+        dir.join("ended").display()
+    ));
     let _ = link.claim(&permit("running"), &work, None).await;
     std::future::pending::<()>().await;
 }

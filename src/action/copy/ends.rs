@@ -16,7 +16,7 @@ use crate::{ActionError, BuiltInScript, ended};
 use refloat_base::digest::Digest;
 use refloat_base::ids::UnitKey;
 use refloat_base::sync::Mutex;
-use refloat_transport::{Answer, Command, HostReader, LinkError};
+use refloat_transport::{CommandAnswer, HostCommand, HostReader, LinkError};
 
 use super::scripts::{CHECKSUM, GONE, RECEIVER, ROOM, SEND, SOURCE, SUM, TARGET};
 
@@ -121,7 +121,7 @@ pub(super) struct Sender {
     pub source: TransferSource,
     /// May be relative to the working directory of `command`.
     pub path: String,
-    pub command: Command,
+    pub command: HostCommand,
     pub sums: Arc<Sums>,
     pub has_holes: AtomicBool,
     pub patience: Patience,
@@ -141,7 +141,7 @@ pub(super) struct Receiver {
     pub follow: bool,
     /// Whether the old file is kept for an undo.
     pub keeps: bool,
-    pub command: Command,
+    pub command: HostCommand,
     pub patience: Patience,
 }
 
@@ -150,13 +150,13 @@ pub(super) fn whole(folder: Option<&str>, path: &str) -> String {
     folder.map_or_else(|| path.to_owned(), |folder| format!("{folder}/{}", path.trim_start_matches("./")))
 }
 
-fn text(answer: &Answer) -> String {
+fn text(answer: &CommandAnswer) -> String {
     let text = String::from_utf8_lossy(&answer.stdout);
     text.strip_suffix('\n').unwrap_or(&text).to_owned()
 }
 
 /// Turns a timed-out answer into an error.
-fn in_time(answer: Answer, host: &str) -> Result<Answer, Fault> {
+fn in_time(answer: CommandAnswer, host: &str) -> Result<CommandAnswer, Fault> {
     if answer.timed_out {
         Err(ActionError::failed(format!("{host} did not answer in time")).into())
     } else {
@@ -164,7 +164,7 @@ fn in_time(answer: Answer, host: &str) -> Result<Answer, Fault> {
     }
 }
 
-fn garbled(answer: &Answer) -> Fault {
+fn garbled(answer: &CommandAnswer) -> Fault {
     ActionError::failed(format!("unexpected reply from the host: {:?}", text(answer))).into()
 }
 
@@ -178,7 +178,7 @@ fn sum(kind: Kind, path: &str) -> BuiltInScript {
 }
 
 impl Original {
-    pub fn parse(answer: &Answer) -> Option<Self> {
+    pub fn parse(answer: &CommandAnswer) -> Option<Self> {
         let text = text(answer);
         let mut words = text.splitn(4, ' ');
         let (fastest, size) = (Kind::named(words.next()?), words.next()?.parse().ok()?);
@@ -197,12 +197,12 @@ impl Sender {
     }
 
     /// Turns a non-zero exit code into a fault.
-    pub fn heard(&self, answer: Answer) -> Result<Answer, Fault> {
+    pub fn heard(&self, answer: CommandAnswer) -> Result<CommandAnswer, Fault> {
         if answer.exit == 0 { Ok(answer) } else { Err(self.blocked(&refusal(&answer, &self.source.path))) }
     }
 
-    async fn ask(&self, look: &dyn HostReader, script: BuiltInScript, size: u64) -> Result<Answer, Fault> {
-        let command = Command { timeout: self.patience.for_bytes(size), ..script.ask(&self.command) };
+    async fn ask(&self, look: &dyn HostReader, script: BuiltInScript, size: u64) -> Result<CommandAnswer, Fault> {
+        let command = HostCommand { timeout: self.patience.for_bytes(size), ..script.ask(&self.command) };
         self.heard(in_time(look.ask(&command).await.map_err(Fault::Source)?, &self.source.host)?)
     }
 
@@ -227,7 +227,7 @@ impl Sender {
     }
 
     /// The command that prints the file.
-    pub fn send(&self) -> Command {
+    pub fn send(&self) -> HostCommand {
         BuiltInScript::new("copy-send", SEND, &[&self.path]).ask(&self.command)
     }
 }
@@ -255,12 +255,12 @@ impl Receiver {
     }
 
     /// The command for a script that processes `size` bytes.
-    pub fn command(&self, script: BuiltInScript, size: u64) -> Command {
-        Command { timeout: self.patience.for_bytes(size), ..script.ask(&self.command) }
+    pub fn command(&self, script: BuiltInScript, size: u64) -> HostCommand {
+        HostCommand { timeout: self.patience.for_bytes(size), ..script.ask(&self.command) }
     }
 
     /// Turns a non-zero exit code into a fault.
-    pub fn heard(&self, answer: Answer) -> Result<Answer, Fault> {
+    pub fn heard(&self, answer: CommandAnswer) -> Result<CommandAnswer, Fault> {
         match answer.exit {
             0 => Ok(answer),
             GONE => Err(Fault::Gone),
@@ -268,7 +268,7 @@ impl Receiver {
         }
     }
 
-    async fn ask(&self, look: &dyn HostReader, script: BuiltInScript, size: u64) -> Result<Answer, Fault> {
+    async fn ask(&self, look: &dyn HostReader, script: BuiltInScript, size: u64) -> Result<CommandAnswer, Fault> {
         self.heard(in_time(look.ask(&self.command(script, size)).await?, &self.host)?)
     }
 

@@ -21,7 +21,7 @@ use refloat_base::sync::Mutex;
 use refloat_base::words::bytes;
 use refloat_base::{BoxFuture, task};
 use refloat_template::Value;
-use refloat_transport::{Command, Done, HostReader, HostWriter, LinkError, Work};
+use refloat_transport::{HostCommand, HostReader, HostWriter, LinkError, UnitWork, WorkResult};
 
 use super::ends::{self, Fault, Found, Kind, Original, Receiver, Sender};
 use super::scripts::{
@@ -203,7 +203,8 @@ impl Job {
         let staged = receiver.staged(&found.path, Some((writer.key(), round)));
         let script = receiver.script(("copy-create", &format!("sweep{ROOM}{CREATE}")), &staged, &[&size.to_string()]);
         let (scratch, kept) = (vec![staged.clone()], vec![*writer.key()]);
-        claim(writer, Work { part: ROUNDS[round].create, scratch, kept, ..receiver.command(script, 0).into() }).await?;
+        claim(writer, UnitWork { part: ROUNDS[round].create, scratch, kept, ..receiver.command(script, 0).into() })
+            .await?;
 
         let fast = self.sha256.is_none() && !equal && [original.fastest, found.fastest] == [Kind::Crc; 2];
         let kind = if fast { Kind::Crc } else { Kind::Sha256 };
@@ -233,7 +234,8 @@ impl Job {
         writer.tell(Some("writing it to disk"));
         let new_mode = format!("{:04o}", original.mode & 0o755);
         let script = receiver.script(("copy-seal", &format!("{SEAL}{SETTLE}{STAMP}")), &staged, &[&new_mode]);
-        let sealed = claim(writer, Work { part: ROUNDS[round].seal, ..receiver.command(script, size).into() }).await?;
+        let sealed =
+            claim(writer, UnitWork { part: ROUNDS[round].seal, ..receiver.command(script, size).into() }).await?;
         let stamp = String::from_utf8_lossy(&sealed.stdout).trim().to_owned();
         Ok(Staged { round, stamp, size, old_size, kind: kind.word(), sum })
     }
@@ -253,7 +255,7 @@ impl Job {
             let from = source.bulk(&self.sender.send()).await.map_err(Fault::Source)?;
             let script =
                 receiver.script(("copy-receive", &format!("{FILLING}{RECEIVE}")), staged, &[&size.to_string()]);
-            let to = writer.bulk(&Command { fed: true, ..receiver.command(script, size) }).await?;
+            let to = writer.bulk(&HostCommand { fed: true, ..receiver.command(script, size) }).await?;
             task::spawn_owned(stream::relay(from, to, size, counter))
         };
         let ended = stream::watch(transfer, (&*moved, size), receiver.patience.idle, |line| writer.tell(Some(line)));
@@ -267,13 +269,18 @@ impl Job {
     }
 
     /// Renames the staged file, unless the host has already claimed this part.
-    async fn commit(&self, writer: &HostWriter<'_>, part: &'static str, logs: LogsToMark) -> Result<Done, ActionError> {
+    async fn commit(
+        &self,
+        writer: &HostWriter<'_>,
+        part: &'static str,
+        logs: LogsToMark,
+    ) -> Result<WorkResult, ActionError> {
         let Staged { round, stamp, size, old_size, kind, sum } = self.staged.lock().clone();
         let staged = self.receiver.staged(&self.receiver.path, Some((writer.key(), round)));
         let text = format!("{BACKUP}{COMMIT}");
         let script = self.receiver.script(("copy-commit", &text), &staged, &[&stamp, &size.to_string(), kind, &sum]);
         let (cursors, kept) = (logs.sources, vec![*writer.key()]);
-        let work = Work { part, cursors, kept, ..self.receiver.command(script, old_size).into() };
+        let work = UnitWork { part, cursors, kept, ..self.receiver.command(script, old_size).into() };
         succeed(writer.run(&work, logs.noted).await?, &work)
     }
 
@@ -303,7 +310,7 @@ fn may_be_equal(original: &Original, found: &Found) -> bool {
     found.readable && found.size == Some(original.size)
 }
 
-async fn claim(writer: &HostWriter<'_>, work: Work) -> Result<Done, ActionError> {
+async fn claim(writer: &HostWriter<'_>, work: UnitWork) -> Result<WorkResult, ActionError> {
     succeed(writer.run(&work, None).await?, &work)
 }
 
@@ -383,7 +390,7 @@ impl PreparedAction for Job {
             let script = receiver.script(("copy-unstage", UNSTAGE), &receiver.staged(&receiver.path, None), &[]);
             // skip the usual checks, so that this works whatever is at the destination
             let script = BuiltInScript { text: format!("{PLACE}{RECEIVER}{UNSTAGE}"), ..script };
-            claim(writer, Work { part: "unstage", ..receiver.command(script, 0).into() }).await.map(drop)
+            claim(writer, UnitWork { part: "unstage", ..receiver.command(script, 0).into() }).await.map(drop)
         })
     }
 
@@ -429,7 +436,7 @@ impl PreparedAction for Job {
             let size = there.ok().and_then(|answer| Original::parse(&answer)).map_or(0, |there| there.size);
             let staged = receiver.staged(&receiver.whole_path(), Some((writer.key(), 0)));
             let script: BuiltInScript = receiver.script(("copy-undo", UNDO), &staged, &[]);
-            let work = Work { scratch: vec![staged], ..receiver.command(script.clone(), size).into() };
+            let work = UnitWork { scratch: vec![staged], ..receiver.command(script.clone(), size).into() };
             let mut undone = put_back(writer, applied, script, &work).await?;
             undone.printed.note = undone.printed.stderr.ends_with(WRITTEN_TO).then(|| {
                 format!(

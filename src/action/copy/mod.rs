@@ -13,7 +13,7 @@ use refloat_inventory::{HostName, Selector};
 use refloat_template::{AnyText, EvalError, Plain, Text};
 use refloat_text::schema::forms;
 use refloat_text::{self as text, FileMode, Node, Scalar, Sp, Tree};
-use refloat_transport::Command;
+use refloat_transport::HostCommand;
 
 use super::describe::{also, owned};
 use super::leaf::{ActionEntry, Decode};
@@ -262,7 +262,7 @@ impl Action for CopyFile {
             source: TransferSource { host: route.source.clone(), path: whole(from_folder.as_deref(), &from) },
             path: from,
             // the step's `cwd` and `env` apply only to the receiver
-            command: Command { user: route.source_user.clone(), cwd: from_folder, ..Command::default() },
+            command: HostCommand { user: route.source_user.clone(), cwd: from_folder, ..HostCommand::default() },
             sums: self.sums(),
             has_holes: false.into(),
             patience,
@@ -276,7 +276,7 @@ impl Action for CopyFile {
             backup: if target.backup { format!("{path}.before-{}", cx.run) } else { String::new() },
             follow: target.follow,
             keeps: !route.no_undo,
-            command: Command { shell: None, cwd: folder, ..cx.login.command(cx.timeout) },
+            command: HostCommand { shell: None, cwd: folder, ..cx.login.command(cx.timeout) },
             patience,
             path,
         };

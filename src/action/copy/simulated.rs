@@ -4,7 +4,7 @@ use crate::simulated::{
     ScriptCall, ScriptSimulations, SimulatedBackup, SimulatedContent, SimulatedFile, SimulatedMachine, bad, good,
     sha256,
 };
-use refloat_transport::Answer;
+use refloat_transport::CommandAnswer;
 
 use super::scripts::GONE;
 
@@ -49,7 +49,7 @@ fn place(call: &ScriptCall<'_>, host: &SimulatedMachine) -> (String, Option<Simu
     (path, now)
 }
 
-fn source(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+fn source(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let path = call.arg(0);
     match host.files.get(&host.files.through(path)) {
         Some(SimulatedFile { kind: SimulatedContent::File(content), mode, .. }) => {
@@ -63,7 +63,7 @@ fn source(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     }
 }
 
-fn target(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+fn target(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let (path, now) = place(call, host);
     let Some(item) = now else { return good(format!("sha256 - wrong\n{path}\n")) };
     match &item.kind {
@@ -79,7 +79,7 @@ fn target(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
 }
 
 /// Fails only if the disk is completely full.
-fn room(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+fn room(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let (path, _) = place(call, host);
     let folder = path.rsplit_once('/').map_or("", |(folder, _)| folder);
     if host.free(&path) > 0 {
@@ -88,12 +88,12 @@ fn room(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     bad(crate::permissions::NO_ROOM, format_args!("no room in {folder}: 0 KiB are free"))
 }
 
-fn fill(call: &ScriptCall<'_>, host: &mut SimulatedMachine, content: Vec<u8>) -> Answer {
+fn fill(call: &ScriptCall<'_>, host: &mut SimulatedMachine, content: Vec<u8>) -> CommandAnswer {
     host.staged.insert(call.arg(1).to_owned(), call.own(SimulatedContent::File(content)));
     good("")
 }
 
-fn seal(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+fn seal(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let (_, now) = place(call, host);
     let Some(staged) = host.staged.get_mut(call.arg(1)) else { return bad(GONE, "the staged copy is missing") };
     match &now {
@@ -104,7 +104,7 @@ fn seal(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     good("sealed\n")
 }
 
-fn commit(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+fn commit(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let ((path, now), size) = (place(call, host), call.arg(OWN + 1));
     if call.arg(OWN) == "same" {
         return good(format!("same {size}\n"));
@@ -121,7 +121,7 @@ fn commit(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     good(format!("changed {size}\n"))
 }
 
-fn undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+fn undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let (path, now) = place(call, host);
     let (was, by) = match call.record(host) {
         Some(SimulatedBackup::Replaced { was, by }) if was != now => (was, by),

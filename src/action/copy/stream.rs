@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep};
 use crate::ActionError;
 use crate::words::seconds;
 use refloat_base::words::bytes;
-use refloat_transport::{Answer, Bulk, LinkError};
+use refloat_transport::{BulkStream, CommandAnswer, LinkError};
 
 /// The interval between progress checks.
 const TICK: Duration = Duration::from_millis(500);
@@ -20,15 +20,20 @@ pub(super) type Moved = Arc<AtomicU64>;
 #[derive(Debug)]
 pub(super) enum Relayed {
     /// The receiver got all bytes, or stopped reading.
-    Receiver(Result<Answer, LinkError>),
+    Receiver(Result<CommandAnswer, LinkError>),
     /// The sender failed, or its file shrank.
-    Sender(Result<Answer, LinkError>),
+    Sender(Result<CommandAnswer, LinkError>),
     /// The file grew.
     Longer,
 }
 
 /// Pipes the sender's output to the receiver, which expects `size` bytes. Buffers one block at a time, and inspects none.
-pub(super) async fn relay(mut sender: Box<dyn Bulk>, mut receiver: Box<dyn Bulk>, size: u64, moved: Moved) -> Relayed {
+pub(super) async fn relay(
+    mut sender: Box<dyn BulkStream>,
+    mut receiver: Box<dyn BulkStream>,
+    size: u64,
+    moved: Moved,
+) -> Relayed {
     let (mut block, mut sent) = (Vec::new(), 0);
     loop {
         if let Err(error) = sender.next_block(&mut block).await {
@@ -52,7 +57,7 @@ pub(super) async fn relay(mut sender: Box<dyn Bulk>, mut receiver: Box<dyn Bulk>
 }
 
 /// Follows a local copy command, which periodically prints its byte count.
-pub(super) async fn count(mut copier: Box<dyn Bulk>, moved: Moved) -> Result<Answer, LinkError> {
+pub(super) async fn count(mut copier: Box<dyn BulkStream>, moved: Moved) -> Result<CommandAnswer, LinkError> {
     loop {
         let lines = copier.next().await?;
         if lines.is_empty() {

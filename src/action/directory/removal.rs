@@ -11,14 +11,14 @@ use crate::{
 use refloat_base::BoxFuture;
 use refloat_base::ids::UnitKey;
 use refloat_template::Value;
-use refloat_transport::{Answer, HostReader, HostWriter, Work};
+use refloat_transport::{CommandAnswer, HostReader, HostWriter, UnitWork};
 
 /// A rendered removal.
 #[derive(Debug)]
 pub(super) struct Removal {
     pub(super) path: String,
     pub(super) permanent: bool,
-    pub(super) work: Work,
+    pub(super) work: UnitWork,
 }
 
 /// `look` prints the planned change; `go` makes it. The link to the private folder is created first, so that no tree is
@@ -114,7 +114,7 @@ impl PreparedAction for Removal {
         Box::pin(async move {
             let aside = format!("{}.removed", staged_path(&self.path, writer));
             let work = self.script("go", &aside).work(&self.work);
-            let work = Work { cursors: logs.sources, kept: vec![*writer.key()], ..work };
+            let work = UnitWork { cursors: logs.sources, kept: vec![*writer.key()], ..work };
             let changed = !succeed(writer.run(&work, logs.noted).await?, &work)?.stdout.starts_with(b"same");
             let is_aside = changed && !self.permanent;
             let places = [("path", &self.path)].into_iter().chain(is_aside.then_some(("aside", &aside)));
@@ -151,7 +151,7 @@ impl PreparedAction for Removal {
 }
 
 /// A simulated host's answer to [`SCRIPT`].
-pub(super) fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+pub(super) fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let path = call.arg(1);
     match host.files.get(path).map(|item| item.kind) {
         None => return good("same\n"),
@@ -169,7 +169,7 @@ pub(super) fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> A
 }
 
 /// A simulated host's answer to [`UNDO`].
-pub(super) fn simulated_undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+pub(super) fn simulated_undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let path = call.arg(1);
     match call.record(host) {
         Some(SimulatedBackup::Items(was)) if host.files.entries(path) != was => {

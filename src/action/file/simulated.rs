@@ -3,7 +3,7 @@
 use crate::simulated::{
     ScriptCall, ScriptSimulations, SimulatedBackup, SimulatedContent, SimulatedFile, SimulatedMachine, bad, good,
 };
-use refloat_transport::Answer;
+use refloat_transport::CommandAnswer;
 
 pub(super) const CALLS: ScriptSimulations = &[
     ("file-compare", |call, host| at_place(call, host, compare)),
@@ -35,15 +35,15 @@ struct PathState {
 fn at_place(
     call: &ScriptCall<'_>,
     host: &mut SimulatedMachine,
-    answer: fn(&ScriptCall<'_>, &mut SimulatedMachine, &PathState) -> Answer,
-) -> Answer {
+    answer: fn(&ScriptCall<'_>, &mut SimulatedMachine, &PathState) -> CommandAnswer,
+) -> CommandAnswer {
     match place(call, host) {
         Ok(place) => answer(call, host, &place),
         Err(why) => why,
     }
 }
 
-fn place(call: &ScriptCall<'_>, host: &SimulatedMachine) -> Result<PathState, Answer> {
+fn place(call: &ScriptCall<'_>, host: &SimulatedMachine) -> Result<PathState, CommandAnswer> {
     let digest = call.arg(2);
     let path = match call.arg(6) {
         "follow" if !digest.is_empty() => host.files.through(call.arg(0)),
@@ -65,9 +65,9 @@ fn place(call: &ScriptCall<'_>, host: &SimulatedMachine) -> Result<PathState, An
     Ok(PathState { path, now, same, absent })
 }
 
-fn read(_: &ScriptCall<'_>, host: &mut SimulatedMachine, PathState { path, now, .. }: &PathState) -> Answer {
+fn read(_: &ScriptCall<'_>, host: &mut SimulatedMachine, PathState { path, now, .. }: &PathState) -> CommandAnswer {
     if let Some((item, content)) = now.as_ref().and_then(|item| Some((item, item.content()?))) {
-        return Answer {
+        return CommandAnswer {
             stderr: format!("mode {}\n", item.mode.trim_start_matches('0')).into_bytes(),
             ..good(content)
         };
@@ -76,7 +76,7 @@ fn read(_: &ScriptCall<'_>, host: &mut SimulatedMachine, PathState { path, now, 
     bad(15, format_args!("{path} does not exist; create it with a file step"))
 }
 
-fn read_others(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+fn read_others(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let mut all = Vec::new();
     for pattern in &call.args {
         let Ok(glob) = globset::Glob::new(pattern).map(|glob| glob.compile_matcher()) else { continue };
@@ -89,7 +89,7 @@ fn read_others(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
     good(all)
 }
 
-fn compare(_: &ScriptCall<'_>, _: &mut SimulatedMachine, place: &PathState) -> Answer {
+fn compare(_: &ScriptCall<'_>, _: &mut SimulatedMachine, place: &PathState) -> CommandAnswer {
     match &place.now {
         _ if place.same => good("same\n"),
         None => good("create\n"),
@@ -103,7 +103,7 @@ fn compare(_: &ScriptCall<'_>, _: &mut SimulatedMachine, place: &PathState) -> A
     }
 }
 
-fn stage(call: &ScriptCall<'_>, host: &mut SimulatedMachine, place: &PathState) -> Answer {
+fn stage(call: &ScriptCall<'_>, host: &mut SimulatedMachine, place: &PathState) -> CommandAnswer {
     if place.same {
         return good("same\n");
     }
@@ -115,14 +115,19 @@ fn stage(call: &ScriptCall<'_>, host: &mut SimulatedMachine, place: &PathState) 
     good("")
 }
 
-fn commit(call: &ScriptCall<'_>, host: &mut SimulatedMachine, place: &PathState) -> Answer {
+fn commit(call: &ScriptCall<'_>, host: &mut SimulatedMachine, place: &PathState) -> CommandAnswer {
     match host.staged.remove(call.arg(1)) {
         None if !place.same => bad(super::GONE, "the staged copy is missing or was modified"),
         made => put(call, host, place, made),
     }
 }
 
-fn put(call: &ScriptCall<'_>, host: &mut SimulatedMachine, place: &PathState, made: Option<SimulatedFile>) -> Answer {
+fn put(
+    call: &ScriptCall<'_>,
+    host: &mut SimulatedMachine,
+    place: &PathState,
+    made: Option<SimulatedFile>,
+) -> CommandAnswer {
     if place.same {
         return good("same\n");
     }
@@ -142,7 +147,7 @@ fn put(call: &ScriptCall<'_>, host: &mut SimulatedMachine, place: &PathState, ma
     good([b"changed\n", call.stdin].concat())
 }
 
-fn undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine, PathState { path, now, .. }: &PathState) -> Answer {
+fn undo(call: &ScriptCall<'_>, host: &mut SimulatedMachine, PathState { path, now, .. }: &PathState) -> CommandAnswer {
     let (was, written) = match call.record(host) {
         Some(SimulatedBackup::Item(was)) if was != *now => (was, call.arg(2).to_owned()),
         Some(SimulatedBackup::Edited(was, written)) if Some(&was) != now.as_ref() => (Some(was), written),

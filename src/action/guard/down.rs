@@ -8,7 +8,7 @@ use futures_util::future::join_all;
 use crate::fleet::Fleet;
 use crate::simulated::{ScriptSimulations, bad, good};
 use refloat_base::diag::Diagnostic;
-use refloat_transport::{Command, Port};
+use refloat_transport::{HostCommand, PortStatus};
 
 use super::judgement::{GuardObservation, GuardTruth, no_hosts, unheard};
 use super::model::PortCondition;
@@ -40,8 +40,9 @@ pub(super) async fn down(
     }
     // an open or refused port needs no further check
     let mute = |host: &&String| {
-        let said =
-            |(place, port): &(HostPort, Port)| place.host == **host && matches!(port, Port::Open | Port::Refused);
+        let said = |(place, port): &(HostPort, PortStatus)| {
+            place.host == **host && matches!(port, PortStatus::Open | PortStatus::Refused)
+        };
         !vantages.iter().any(|vantage| vantage.views.iter().any(said))
     };
     let mute: Vec<&String> = hosts.iter().filter(mute).collect();
@@ -53,7 +54,7 @@ pub(super) async fn down(
 /// Asks a host for its listening ports. `None` if the run has no link to it, or it no longer answers.
 async fn own(fleet: &dyn Fleet, host: &str) -> Option<Own> {
     let link = fleet.link(host).ok()?;
-    let ask = Command { call: "listening", ..Command::script(LISTENING) };
+    let ask = HostCommand { call: "listening", ..HostCommand::script(LISTENING) };
     let answer = link.look().ask(&ask).await.ok()?;
     let said = String::from_utf8_lossy(&answer.stdout);
     let ports = said.lines().filter_map(|line| u16::from_str_radix(line, 16).ok());
@@ -107,16 +108,16 @@ fn judge_host(
     counting: &[&Vantage],
     own: Option<&Own>,
 ) -> Option<(Option<String>, GuardTruth)> {
-    let of = |vantage: &'_ Vantage| -> Vec<(String, HostPort, Port)> {
+    let of = |vantage: &'_ Vantage| -> Vec<(String, HostPort, PortStatus)> {
         let own = vantage.views.iter().filter(|(place, _)| place.host == host);
         own.map(|(place, port)| (vantage.name.clone(), place.clone(), port.clone())).collect()
     };
     // an open port fails the guard even if the vantage does not count
-    let answers = vantages.iter().flat_map(of).find(|(.., port)| *port == Port::Open);
+    let answers = vantages.iter().flat_map(of).find(|(.., port)| *port == PortStatus::Open);
     if let Some((vantage, place, _)) = answers {
         return Some((Some(format!("answers on {}, seen from {vantage}", place.words)), GuardTruth::Fails));
     }
-    let views: Vec<(String, HostPort, Port)> = counting.iter().flat_map(|vantage| of(vantage)).collect();
+    let views: Vec<(String, HostPort, PortStatus)> = counting.iter().flat_map(|vantage| of(vantage)).collect();
     let (_, first, _) = views.first()?;
     let places = || views.iter().filter(|(vantage, ..)| *vantage == views[0].0).map(|(_, place, _)| place);
     if let Some(own) = own {
@@ -133,13 +134,13 @@ fn judge_host(
     // at least one vantage must have checked each port
     for place in places() {
         let mut states = views.iter().filter(|(_, at, _)| at == place).map(|(vantage, _, port)| (vantage, port));
-        let seen = states.clone().any(|(_, port)| !matches!(port, Port::Unasked(_)));
-        if let (false, Some((vantage, Port::Unasked(why)))) = (seen, states.next()) {
+        let seen = states.clone().any(|(_, port)| !matches!(port, PortStatus::Unasked(_)));
+        if let (false, Some((vantage, PortStatus::Unasked(why)))) = (seen, states.next()) {
             let what = format!("{} cannot be asked from {vantage}: {why}", place.words);
             return Some((Some(what), GuardTruth::Unknown));
         }
     }
-    Some(match views.iter().find(|(.., port)| *port == Port::Refused) {
+    Some(match views.iter().find(|(.., port)| *port == PortStatus::Refused) {
         Some((vantage, place, _)) => {
             let what = format!("refuses on {}, seen from {vantage}: the host is up, the port is closed", place.words);
             (Some(what), GuardTruth::Holds)
@@ -153,7 +154,7 @@ mod tests {
     use super::super::ports::Blind;
     use super::*;
 
-    fn vantage(name: &str, port: Port, counts: bool) -> Vantage {
+    fn vantage(name: &str, port: PortStatus, counts: bool) -> Vantage {
         let (host, address) = ("lost".to_owned(), Ok("lost:8300".to_owned()));
         let place = HostPort { host, address, port: 8300, words: "port 8300".to_owned() };
         let counts = if counts { Ok("other".to_owned()) } else { Err(Blind::NoWitness) };
@@ -167,8 +168,8 @@ mod tests {
     #[test]
     fn the_table() {
         use GuardTruth::{Fails, Holds, Unknown};
-        use Port::{Open, Refused, Silent};
-        let unasked = || Port::Unasked("Name or service not known".to_owned());
+        use PortStatus::{Open, Refused, Silent};
+        let unasked = || PortStatus::Unasked("Name or service not known".to_owned());
         let (a, b) = (|port| vantage("a", port, true), |port| vantage("b", port, true));
         let dead = |port| vantage("dead", port, false);
         let (listens, closed) = (Some(Some(vec![22, 8300])), Some(Some(vec![22])));

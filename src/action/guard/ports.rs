@@ -17,8 +17,8 @@ use refloat_base::address::with_port;
 use refloat_base::diag::Diagnostic;
 use refloat_inventory::HostName;
 use refloat_template::{EvalError, Plain, Text};
-use refloat_transport::Port;
-use refloat_transport::silences::{Look, Patience};
+use refloat_transport::PortStatus;
+use refloat_transport::silences::{PortPatience, PortSurvey};
 
 use super::judgement::{GuardObservation, GuardTruth, Outcome, no_hosts, unheard};
 use super::model::PortCondition;
@@ -63,7 +63,7 @@ pub(super) enum Wanted {
 pub(super) struct Vantage {
     pub(super) name: String,
     /// In the order of the places; empty if the check could not run.
-    pub(super) views: Vec<(HostPort, Port)>,
+    pub(super) views: Vec<(HostPort, PortStatus)>,
     /// The witness: another host that answers this vantage.
     pub(super) counts: Result<String, Blind>,
 }
@@ -108,7 +108,7 @@ async fn observe(
     vantage: &str,
     hosts: &[String],
     places: &[HostPort],
-    (wanted, patience): (Wanted, Patience),
+    (wanted, patience): (Wanted, PortPatience),
 ) -> Vantage {
     let name = vantage.to_owned();
     let mut addresses: Vec<String> = places.iter().filter_map(|place| place.address.clone().ok()).collect();
@@ -124,17 +124,19 @@ async fn observe(
         }
         Err(why) => Err(why),
     };
-    let Look { ports, witness } = match look {
+    let PortSurvey { ports, witness } = match look {
         Ok(look) => look,
         Err(why) => return Vantage { name, views: Vec::new(), counts: Err(Blind::NoLink(why)) },
     };
-    let seen = |address: &String| ports.get(address).cloned().unwrap_or(Port::Silent);
+    let seen = |address: &String| ports.get(address).cloned().unwrap_or(PortStatus::Silent);
     let view = |place: &HostPort, spare: Option<String>| match (place.address.as_ref().map(seen), spare) {
-        (Ok(Port::Unasked(_)), Some(spare)) => seen(&spare),
+        (Ok(PortStatus::Unasked(_)), Some(spare)) => seen(&spare),
         // a lookup that hangs is silent too
-        (Ok(Port::Silent), Some(spare)) if wanted == Wanted::Down && seen(&spare) == Port::Open => Port::Open,
+        (Ok(PortStatus::Silent), Some(spare)) if wanted == Wanted::Down && seen(&spare) == PortStatus::Open => {
+            PortStatus::Open
+        }
         (Ok(port), _) => port,
-        (Err(why), _) => Port::Unasked(why.to_string()),
+        (Err(why), _) => PortStatus::Unasked(why.to_string()),
     };
     let views = places.iter().zip(spares).map(|(place, spare)| (place.clone(), view(place, spare))).collect();
     Vantage { name, views, counts: witness.ok_or(Blind::NoWitness) }
@@ -149,7 +151,7 @@ pub(super) struct Sightings {
 pub(super) async fn look_from_all(
     spec: &PortCondition,
     fleet: &dyn Fleet,
-    manner: (Wanted, Patience),
+    manner: (Wanted, PortPatience),
 ) -> Result<Result<Sightings, Vec<GuardObservation>>, Diagnostic> {
     let hosts = fleet.resolve(&spec.hosts)?;
     let (mut all, mut unknown) = (Vec::new(), Vec::new());
@@ -174,7 +176,7 @@ pub(super) async fn look_from_all(
 
 /// Judges `up`: every port of every host answers every vantage.
 pub(super) async fn up(spec: &PortCondition, fleet: &dyn Fleet) -> Outcome {
-    let Sightings { hosts, vantages } = match look_from_all(spec, fleet, (Wanted::Up, Patience::Full)).await? {
+    let Sightings { hosts, vantages } = match look_from_all(spec, fleet, (Wanted::Up, PortPatience::Full)).await? {
         Ok(look) => look,
         Err(unknown) => return Ok(unknown),
     };
@@ -188,12 +190,12 @@ pub(super) async fn up(spec: &PortCondition, fleet: &dyn Fleet) -> Outcome {
         if let (true, Err(why)) = (vantage.views.is_empty(), &vantage.counts) {
             return vec![unheard(Some(&vantage.name), format!("cannot look: {why}"))];
         }
-        let view = |(place, port): &(HostPort, Port)| {
+        let view = |(place, port): &(HostPort, PortStatus)| {
             let (word, verdict) = match port {
-                Port::Open => ("answers", GuardTruth::Holds),
-                Port::Refused => ("refuses", GuardTruth::Fails),
-                Port::Silent => ("does not answer", GuardTruth::Fails),
-                Port::Unasked(why) => {
+                PortStatus::Open => ("answers", GuardTruth::Holds),
+                PortStatus::Refused => ("refuses", GuardTruth::Fails),
+                PortStatus::Silent => ("does not answer", GuardTruth::Fails),
+                PortStatus::Unasked(why) => {
                     let what = format!("{} cannot be asked from {}: {why}", place.words, vantage.name);
                     return unheard(Some(&place.host), what);
                 }

@@ -11,7 +11,7 @@ use refloat_inventory::Selector;
 use refloat_template::{EvalError, ReadError, Scope, ScopeBase, ScopeValue, Value};
 use refloat_text as text;
 use refloat_transport::Link;
-use refloat_transport::silences::{Patience, Silences};
+use refloat_transport::silences::{PortPatience, SilentPorts};
 
 /// Hosts named after their number: `n1 n2 n2b n9 late`. None has a link.
 struct Hosts;
@@ -60,12 +60,12 @@ impl Fleet for Hosts {
         vec!["n1".to_owned(), "other".to_owned()]
     }
 
-    fn silences(&self) -> &Silences {
+    fn silences(&self) -> &SilentPorts {
         unreachable!("there is no link to look from")
     }
 
-    fn patience(&self) -> Patience {
-        Patience::Full
+    fn patience(&self) -> PortPatience {
+        PortPatience::Full
     }
 }
 

@@ -11,7 +11,7 @@ use crate::fleet::Fleet;
 use refloat_base::address::with_port;
 use refloat_template::{Plain, Text};
 use refloat_transport::silences::PATIENCE;
-use refloat_transport::{Dialed, HostReader, Port};
+use refloat_transport::{DialResult, HostReader, PortStatus};
 
 /// The delay before dialing the next host in parallel. The first usually answers. Dialing all at once would hit every
 /// sshd of a large inventory from every vantage, and sshd starts dropping connections at ten unauthenticated ones.
@@ -60,7 +60,7 @@ pub(super) async fn answered(
         return None;
     }
     let seen = look.ports(&[with_port("127.0.0.1", own.port?)], PATIENCE).await.ok()?;
-    matches!(seen[..], [Port::Open | Port::Refused]).then(|| "its jump host".to_owned())
+    matches!(seen[..], [PortStatus::Open | PortStatus::Refused]).then(|| "its jump host".to_owned())
 }
 
 /// The first of these hosts that answers at its address.
@@ -75,8 +75,8 @@ async fn first_open(look: &dyn HostReader, looks: Vec<(String, String)>) -> Opti
         }
         tokio::select! {
             answer = asked.next() => match answer {
-                Some((Ok(Dialed::Open(_)), other, _)) => return Some(other),
-                Some((Ok(Dialed::Forbidden(_)), other, address)) => forbidden.push((other, address)),
+                Some((Ok(DialResult::Open(_)), other, _)) => return Some(other),
+                Some((Ok(DialResult::Forbidden(_)), other, address)) => forbidden.push((other, address)),
                 Some(_) => {}
                 None => break,
             },
@@ -87,7 +87,7 @@ async fn first_open(look: &dyn HostReader, looks: Vec<(String, String)>) -> Opti
     for some in forbidden.chunks(BY_ITSELF) {
         let addresses: Vec<String> = some.iter().map(|(_, address)| address.clone()).collect();
         let seen = look.ports(&addresses, PATIENCE).await.ok()?;
-        if let Some(((other, _), _)) = some.iter().zip(seen).find(|(_, port)| *port == Port::Open) {
+        if let Some(((other, _), _)) = some.iter().zip(seen).find(|(_, port)| *port == PortStatus::Open) {
             return Some(other.clone());
         }
     }

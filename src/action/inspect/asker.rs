@@ -19,8 +19,8 @@ use refloat_base::span::Span;
 use refloat_inspect::host::{Asker, HostAnswer, HostQuestion, HttpQuestion, NoAnswer, RequestOptions};
 use refloat_template::{ReadError, Scope, ScopeBase, ScopeValue, Value};
 use refloat_text as text;
-use refloat_transport::memory::{Memory, Reader};
-use refloat_transport::{Command, Link, LinkError};
+use refloat_transport::memory::{AnswerMemory, RememberingReader};
+use refloat_transport::{HostCommand, Link, LinkError};
 
 pub struct LinkAsker {
     link: Arc<dyn Link>,
@@ -29,7 +29,7 @@ pub struct LinkAsker {
     heard: Mutex<Heard>,
     setup: Answers,
     /// Shares the answers with the other inspections of a check.
-    reader: Option<Reader>,
+    reader: Option<RememberingReader>,
 }
 
 #[derive(Default)]
@@ -79,8 +79,15 @@ impl Scope for Texts {
 }
 
 impl LinkAsker {
-    pub fn new(link: Arc<dyn Link>, login: StepLogin, span: Span, memory: Option<Arc<Memory>>) -> Self {
-        Self { link, login, span, heard: Mutex::default(), setup: Answers::default(), reader: memory.map(Reader::new) }
+    pub fn new(link: Arc<dyn Link>, login: StepLogin, span: Span, memory: Option<Arc<AnswerMemory>>) -> Self {
+        Self {
+            link,
+            login,
+            span,
+            heard: Mutex::default(),
+            setup: Answers::default(),
+            reader: memory.map(RememberingReader::new),
+        }
     }
 
     /// Identifies a question with all that decides its answer.
@@ -150,7 +157,7 @@ impl LinkAsker {
         };
         let argv = Some(words.iter().map(|word| (*word).to_owned()).collect());
         let command =
-            Command { script, argv, secret: manner.secret, shell: None, ..login.command(stretch(manner.timeout)) };
+            HostCommand { script, argv, secret: manner.secret, shell: None, ..login.command(stretch(manner.timeout)) };
         let answer = self.link.look().ask(&command).await?;
         let [stdout, stderr] = [&answer.stdout, &answer.stderr].map(|bytes| String::from_utf8_lossy(bytes));
         match answer.exit {

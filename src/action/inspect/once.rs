@@ -8,14 +8,14 @@ use std::time::Duration;
 use tokio::sync::OnceCell;
 
 use refloat_base::BoxFuture;
-use refloat_transport::{Answer, Command, Dialed, HostReader, LinkError, Pod};
+use refloat_transport::{CommandAnswer, DialResult, HostCommand, HostReader, LinkError, PodContainer};
 
 /// The script, arguments and input of a command.
 type Key = (String, Option<Vec<String>>, Vec<u8>);
 
 /// The answers of one host to one user.
 #[derive(Default)]
-pub(super) struct Answers(Mutex<HashMap<Key, Arc<OnceCell<Answer>>>>);
+pub(super) struct Answers(Mutex<HashMap<Key, Arc<OnceCell<CommandAnswer>>>>);
 
 pub(super) struct Once<'a> {
     pub host: &'a dyn HostReader,
@@ -23,13 +23,13 @@ pub(super) struct Once<'a> {
 }
 
 impl HostReader for Once<'_> {
-    fn ask<'a>(&'a self, command: &'a Command) -> BoxFuture<'a, Result<Answer, LinkError>> {
+    fn ask<'a>(&'a self, command: &'a HostCommand) -> BoxFuture<'a, Result<CommandAnswer, LinkError>> {
         let key = (command.script.clone(), command.argv.clone(), command.stdin.clone());
         let answer = self.answers.0.lock().unwrap_or_else(PoisonError::into_inner).entry(key).or_default().clone();
         Box::pin(async move { answer.get_or_try_init(|| self.host.ask(command)).await.cloned() })
     }
 
-    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {
+    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<DialResult, LinkError>> {
         self.host.dial(address, timeout)
     }
 
@@ -42,11 +42,11 @@ impl HostReader for Once<'_> {
         address: &'a str,
         tls: bool,
         timeout: Duration,
-    ) -> BoxFuture<'a, Result<Option<Dialed>, LinkError>> {
+    ) -> BoxFuture<'a, Result<Option<DialResult>, LinkError>> {
         self.host.tunnel(address, tls, timeout)
     }
 
-    fn pod(&self) -> Option<&Pod> {
+    fn pod(&self) -> Option<&PodContainer> {
         self.host.pod()
     }
 
@@ -65,22 +65,23 @@ mod tests {
     struct Counter(AtomicI32);
 
     impl HostReader for Counter {
-        fn ask<'a>(&'a self, _: &'a Command) -> BoxFuture<'a, Result<Answer, LinkError>> {
+        fn ask<'a>(&'a self, _: &'a HostCommand) -> BoxFuture<'a, Result<CommandAnswer, LinkError>> {
             Box::pin(async {
                 tokio::task::yield_now().await;
-                Ok(Answer { exit: self.0.fetch_add(1, Ordering::Relaxed), ..Answer::default() })
+                Ok(CommandAnswer { exit: self.0.fetch_add(1, Ordering::Relaxed), ..CommandAnswer::default() })
             })
         }
 
-        fn dial<'a>(&'a self, _: &'a str, _: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {
-            Box::pin(async { Ok(Dialed::Refused) })
+        fn dial<'a>(&'a self, _: &'a str, _: Duration) -> BoxFuture<'a, Result<DialResult, LinkError>> {
+            Box::pin(async { Ok(DialResult::Refused) })
         }
     }
 
     #[tokio::test]
     async fn equal_commands_run_once() {
         let once = Once { host: &Counter(0.into()), answers: &Answers::default() };
-        let [one, other] = ["a", "b"].map(|word| Command { argv: Some(vec![word.into()]), ..Command::default() });
+        let [one, other] =
+            ["a", "b"].map(|word| HostCommand { argv: Some(vec![word.into()]), ..HostCommand::default() });
         let (first, beside) = tokio::join!(once.ask(&one), once.ask(&one));
         let all = [first, beside, once.ask(&other).await, once.ask(&one).await];
         assert_eq!(all.map(|answer| answer.unwrap().exit), [0, 0, 1, 0]);

@@ -5,7 +5,7 @@ use crate::words::{clip, known, refusal, visible};
 use crate::{OutputText, StepLogin};
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_template::{EvalError, Plain, Scope, Text, UnknownReason, Value, without_newline};
-use refloat_transport::{Answer, HostReader, LinkError};
+use refloat_transport::{CommandAnswer, HostReader, LinkError};
 
 use super::model::Probe;
 use super::parse::{ParseError, ParseFormat};
@@ -198,7 +198,7 @@ pub(super) async fn about(
     fits: fn(String) -> Result<String, EvalError>,
     script: (&'static str, &str),
     Asking { probe, look, login, scope }: Asking<'_>,
-) -> Result<(String, Answer), ProbeError> {
+) -> Result<(String, CommandAnswer), ProbeError> {
     let word = text.render(scope).and_then(visible).and_then(fits)?;
     let answer = login.script(look, probe.timeout, script, &[&word]).await?;
     match answer.exit {

@@ -5,7 +5,7 @@ use crate::script_file::Shebang;
 use crate::words::{clip, known, seconds, shell_name, visible};
 use refloat_base::words::last_segment;
 use refloat_template::{Scope, ShellScript, Value};
-use refloat_transport::Answer;
+use refloat_transport::CommandAnswer;
 
 use super::answer::{self, Asking, FOR_AUTHOR, NoAnswerReason, ProbeError, ProbeResult};
 use super::heard::RawProbeAnswer;
@@ -59,7 +59,7 @@ pub(super) async fn ask(
     found
 }
 
-fn found(probe: &Probe, answer: &Answer, note: &str, scope: &dyn Scope) -> Result<ProbeResult, ProbeError> {
+fn found(probe: &Probe, answer: &CommandAnswer, note: &str, scope: &dyn Scope) -> Result<ProbeResult, ProbeError> {
     let stdout = OutputText::new(&answer.stdout);
     let success = probe.ok.exit_codes().contains(&answer.exit);
     // the output of a failed command need not match or parse
@@ -133,7 +133,7 @@ fn never_ran(exit: i32) -> bool {
     matches!(exit, 124..=127 | 129..=159 | 255)
 }
 
-fn result(answer: &Answer, value: Value) -> Value {
+fn result(answer: &CommandAnswer, value: Value) -> Value {
     Value::map([
         ("exit", Value::Int(answer.exit.into())),
         ("stdout", answer::whole(&OutputText::new(&answer.stdout), answer.cut_stdout)),
@@ -142,7 +142,7 @@ fn result(answer: &Answer, value: Value) -> Value {
     ])
 }
 
-fn seen(answer: &Answer) -> String {
+fn seen(answer: &CommandAnswer) -> String {
     let said = if answer.exit == 0 { &answer.stdout } else { &answer.stderr };
     let said = String::from_utf8_lossy(said);
     match said.trim() {

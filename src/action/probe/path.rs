@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::simulated::{ScriptCall, SimulatedContent, SimulatedMachine, good, sha256};
 use crate::words::clip;
 use refloat_template::{Plain, Text, Value};
-use refloat_transport::Answer;
+use refloat_transport::CommandAnswer;
 
 use super::answer::{self, Asking, NONE_AT, ProbeError, ProbeResult};
 use crate::OutputText;
@@ -76,7 +76,7 @@ fn understand(path: &str, text: &str) -> Option<ProbeResult> {
     })
 }
 
-pub(super) fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+pub(super) fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let Some(item) = host.files.get(call.arg(0)) else {
         host.unknown.insert(format!("path {}", call.arg(0)));
         return good("absent\n");

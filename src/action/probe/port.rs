@@ -6,7 +6,7 @@ use refloat_base::address::with_port;
 use refloat_base::span::Span;
 use refloat_template::{Expr, Plain, Text, Value};
 use refloat_text::Sp;
-use refloat_transport::Port;
+use refloat_transport::PortStatus;
 
 use super::answer::{Asking, NoAnswerReason, ProbeError, ProbeResult};
 
@@ -27,10 +27,10 @@ pub(super) async fn ask(
         }
     };
     let (open, error) = match look.port(&address, probe.timeout).await? {
-        Port::Open => (true, None),
-        Port::Refused => (false, Some("refused".to_owned())),
-        Port::Silent => (false, Some("no answer".to_owned())),
-        Port::Unasked(why) => (false, Some(why)),
+        PortStatus::Open => (true, None),
+        PortStatus::Refused => (false, Some("refused".to_owned())),
+        PortStatus::Silent => (false, Some("no answer".to_owned())),
+        PortStatus::Unasked(why) => (false, Some(why)),
     };
     // a refusal is an answer, since only a live host sends one
     let refused = error.as_deref() == Some("refused");

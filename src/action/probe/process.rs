@@ -3,7 +3,7 @@
 
 use crate::simulated::{ScriptCall, SimulatedMachine, good};
 use refloat_template::{Plain, Text, Value};
-use refloat_transport::Answer;
+use refloat_transport::CommandAnswer;
 
 use super::answer::{self, Asking, ProbeError, ProbeResult};
 
@@ -62,7 +62,7 @@ pub(super) async fn ask(name: &Text<Plain>, asking: Asking<'_>) -> Result<ProbeR
 }
 
 /// The processes that the test describes, or that of the service with this name.
-pub(super) fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+pub(super) fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     good(host.pids(call.arg(0)).into_iter().map(|pid| pid.to_string() + "\n").collect::<String>())
 }
 

@@ -3,7 +3,7 @@
 use crate::simulated::{ScriptCall, SimulatedMachine, bad, cat};
 use crate::words::clip;
 use refloat_template::{Plain, Text, Value};
-use refloat_transport::Answer;
+use refloat_transport::CommandAnswer;
 
 use super::answer::{self, Asking, NONE_AT, ProbeError, ProbeResult};
 use crate::OutputText;
@@ -25,7 +25,7 @@ pub(super) async fn ask(path: &Text<Plain>, asking: Asking<'_>) -> Result<ProbeR
     })
 }
 
-pub(super) fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+pub(super) fn simulated(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let (answer, path) = (cat(call, host), call.arg(0));
     if host.files.get(path).is_some() { answer } else { bad(answer::NONE, format_args!("{path}: no such file")) }
 }

@@ -11,7 +11,7 @@ use crate::StepLogin;
 use crate::words::refusal;
 use refloat_http::RequestTarget;
 use refloat_template::percent;
-use refloat_transport::{Command, HostReader};
+use refloat_transport::{HostCommand, HostReader};
 
 use super::error::NoResponseCause;
 use super::tls::TlsFiles;
@@ -161,7 +161,7 @@ impl ApiProduct {
     ) -> Result<Found, NoResponseCause> {
         let ask = |call, script: &str, args: Vec<String>| {
             let (script, argv) = (script.to_owned(), Some(args));
-            Command { call, script, argv, secret: true, shell: None, ..login.command(timeout) }
+            HostCommand { call, script, argv, secret: true, shell: None, ..login.command(timeout) }
         };
         let words = vec![self.prefix.to_owned(), self.token_file.unwrap_or_default().to_owned()];
         let answer = look.ask(&ask("variables", VARIABLES, words)).await?;

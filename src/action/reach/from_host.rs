@@ -10,7 +10,7 @@ use crate::words::clip;
 use refloat_http::RequestTarget;
 use refloat_http::exchange::WireRequest;
 use refloat_http::exchange::{MAX_ANSWER, TooLarge};
-use refloat_transport::{Answer, Command, Done, Work};
+use refloat_transport::{CommandAnswer, HostCommand, UnitWork, WorkResult};
 
 use super::error::NoResponseCause;
 use super::tls::TlsFiles;
@@ -35,9 +35,9 @@ pub(crate) struct HostReply {
     broken: Option<String>,
 }
 
-impl From<Answer> for HostReply {
-    fn from(answer: Answer) -> Self {
-        let Answer { exit, stdout, stderr, timed_out, cut_stdout, .. } = answer;
+impl From<CommandAnswer> for HostReply {
+    fn from(answer: CommandAnswer) -> Self {
+        let CommandAnswer { exit, stdout, stderr, timed_out, cut_stdout, .. } = answer;
         let broken = match (timed_out, cut_stdout) {
             (true, _) => Some("no answer in time".to_owned()),
             (_, true) => Some(TooLarge(MAX_ANSWER).to_string()),
@@ -47,9 +47,9 @@ impl From<Answer> for HostReply {
     }
 }
 
-impl From<Done> for HostReply {
-    fn from(done: Done) -> Self {
-        let Done { exit, stdout, stderr, timed_out, cancelled, truncated, .. } = done;
+impl From<WorkResult> for HostReply {
+    fn from(done: WorkResult) -> Self {
+        let WorkResult { exit, stdout, stderr, timed_out, cancelled, truncated, .. } = done;
         let broken = match (timed_out, cancelled, truncated) {
             (true, ..) => Some("no answer in time".to_owned()),
             (_, true, _) => Some("ended before the answer came".to_owned()),
@@ -97,8 +97,8 @@ impl FromHost {
         self.args.iter().cloned().chain([timeout.as_secs().max(1).to_string()]).collect()
     }
 
-    pub(super) fn ask(&self, timeout: Duration) -> Command {
-        Command {
+    pub(super) fn ask(&self, timeout: Duration) -> HostCommand {
+        HostCommand {
             call: "request-there",
             script: SEND.to_owned(),
             argv: Some(self.args(timeout)),
@@ -106,12 +106,12 @@ impl FromHost {
             user: self.user.clone(),
             timeout,
             secret: true,
-            ..Command::default()
+            ..HostCommand::default()
         }
     }
 
-    pub(super) fn work(&self, work: Work) -> Work {
-        Work { command: self.ask(work.timeout), cap: 8 << 20, ..work }
+    pub(super) fn work(&self, work: UnitWork) -> UnitWork {
+        UnitWork { command: self.ask(work.timeout), cap: 8 << 20, ..work }
     }
 }
 

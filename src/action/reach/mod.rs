@@ -28,7 +28,7 @@ use refloat_base::ByteStream;
 use refloat_http::exchange::{self, ReplayConnection};
 use refloat_http::tls::TlsTrust;
 use refloat_http::{HttpExchange, MAX_ANSWER, RequestTarget, tls_words};
-use refloat_transport::{Dialed, HostReader, Port, Work};
+use refloat_transport::{DialResult, HostReader, PortStatus, UnitWork};
 
 use super::StepLogin;
 use from_host::{FromHost, HostReply};
@@ -96,11 +96,11 @@ async fn find(
     }
     let address = target.address();
     let stream = match look.connection(&address, target.tls, timeout).await? {
-        Dialed::Open(stream) => stream,
-        Dialed::Refused => return Err(NoResponseCause::Refused(format!("{address}: connection refused"))),
-        Dialed::Silent => return Err(NoResponseCause::Unasked(format!("{address}: no answer"))),
-        Dialed::Failed(why) => return Err(NoResponseCause::Unasked(format!("{address}: {why}"))),
-        Dialed::Forbidden(why) => {
+        DialResult::Open(stream) => stream,
+        DialResult::Refused => return Err(NoResponseCause::Refused(format!("{address}: connection refused"))),
+        DialResult::Silent => return Err(NoResponseCause::Unasked(format!("{address}: no answer"))),
+        DialResult::Failed(why) => return Err(NoResponseCause::Unasked(format!("{address}: {why}"))),
+        DialResult::Forbidden(why) => {
             let there = there(why).await;
             return Ok(RoutedRequest { way: Way::There(there), url, target, request });
         }
@@ -116,7 +116,7 @@ async fn find(
 
 impl RoutedRequest {
     /// The request as work for the host to claim; `None` if it goes over a forwarded connection.
-    pub(crate) fn as_work(&self, work: &Work) -> Option<Work> {
+    pub(crate) fn as_work(&self, work: &UnitWork) -> Option<UnitWork> {
         match &self.way {
             Way::There(there) => Some(there.work(work.clone())),
             Way::Stream(..) => None,
@@ -192,7 +192,7 @@ impl RoutedRequest {
 /// Whether a live host refuses connections to the target.
 async fn is_refused(look: &dyn HostReader, target: &RequestTarget) -> bool {
     const PATIENCE: Duration = Duration::from_secs(2);
-    matches!(look.port(&target.address(), PATIENCE).await, Ok(Port::Refused))
+    matches!(look.port(&target.address(), PATIENCE).await, Ok(PortStatus::Refused))
 }
 
 /// Sends a request from the host, and waits for the whole response.

@@ -7,7 +7,7 @@ use crate::StepLogin;
 use crate::words::refusal;
 use refloat_base::tls::SYSTEM_CA_FILES;
 use refloat_http::tls::TlsTrust;
-use refloat_transport::{Command, HostReader};
+use refloat_transport::{HostCommand, HostReader};
 
 use super::error::NoResponseCause;
 
@@ -78,7 +78,7 @@ pub(super) async fn trust(
         Some(cert) => {
             let argv = std::iter::once(cert).chain(&files.key).cloned().collect();
             let (script, argv) = (IDENTITY.to_owned(), Some(argv));
-            let ask = Command { call: "identity", script, argv, secret: true, ..login.command(timeout) };
+            let ask = HostCommand { call: "identity", script, argv, secret: true, ..login.command(timeout) };
             let answer = look.ask(&ask).await?;
             if answer.exit != 0 {
                 return Err(NoResponseCause::Unasked(format!("`cert`, `key`: {}", refusal(&answer, cert))));

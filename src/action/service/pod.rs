@@ -7,7 +7,9 @@ use super::manager::{ManagerReport, ServiceRunStatus, WantedServiceState};
 use crate::check::{MissingResource, Prediction};
 use crate::words::{clip, seconds};
 use crate::{ActionError, BuiltInScript, succeed};
-use refloat_transport::{Done, HostReader, HostWriter, Pod, PodError, PodStatus, Run, Started, Work};
+use refloat_transport::{
+    ContainerState, HostReader, HostWriter, PodContainer, PodError, PodStatus, UnitWork, WorkResult, WorkStart,
+};
 
 /// The start of the name of such a service.
 pub(crate) const PREFIX: &str = "pod:";
@@ -31,17 +33,17 @@ const KEPT: &str = r#"[ ! -e "$refloat_kept" ] || cat "$refloat_kept""#;
 const BACK_OFF: Duration = Duration::from_mins(5);
 
 /// The pod of a host, if this service is its container.
-pub(crate) fn of<'a>(look: &'a dyn HostReader, service: &str) -> Option<&'a Pod> {
+pub(crate) fn of<'a>(look: &'a dyn HostReader, service: &str) -> Option<&'a PodContainer> {
     look.pod().filter(|_| service.starts_with(PREFIX))
 }
 
 /// The state of a container as that of a service. It starts with its node unless it is stopped.
 pub(crate) fn state(status: &PodStatus) -> ManagerReport {
     let (run, enabled, active) = match status.run() {
-        Run::Running => (ServiceRunStatus::Running, true, "running"),
-        Run::Stopping => (ServiceRunStatus::Changing, false, "running"),
-        Run::Stopped => (ServiceRunStatus::Stopped, false, "waiting"),
-        Run::Waiting => (ServiceRunStatus::Changing, true, "waiting"),
+        ContainerState::Running => (ServiceRunStatus::Running, true, "running"),
+        ContainerState::Stopping => (ServiceRunStatus::Changing, false, "running"),
+        ContainerState::Stopped => (ServiceRunStatus::Stopped, false, "waiting"),
+        ContainerState::Waiting => (ServiceRunStatus::Changing, true, "waiting"),
     };
     let sub = status.reason().map(str::to_owned);
     ManagerReport { run, enabled: Some(enabled), pid: None, active: Some(active.to_owned()), sub, mask: None }
@@ -63,7 +65,7 @@ impl Change {
         self.state.filter(is_plain).ok_or_else(|| self.failed(why))
     }
 
-    pub(super) async fn check_pod(&self, look: &dyn HostReader, pod: &Pod) -> Result<Prediction, ActionError> {
+    pub(super) async fn check_pod(&self, look: &dyn HostReader, pod: &PodContainer) -> Result<Prediction, ActionError> {
         self.for_pod()?;
         let ask = BuiltInScript::new("pod-records", RECORDS_STAY, &[]).ask(&self.work);
         let (status, rights, records) = tokio::join!(pod.status(), pod.missing_rights(), look.ask(&ask));
@@ -81,12 +83,16 @@ impl Change {
     /// Claims the unit in the pod, then gives the order. Returns the states before and after.
     pub(super) async fn apply_to_pod(
         &self,
-        (writer, pod): (&HostWriter<'_>, &Pod),
-        (like, noted): (&Work, Option<tokio::sync::oneshot::Sender<Started>>),
-    ) -> Result<(Done, ManagerReport, ManagerReport), ActionError> {
+        (writer, pod): (&HostWriter<'_>, &PodContainer),
+        (like, noted): (&UnitWork, Option<tokio::sync::oneshot::Sender<WorkStart>>),
+    ) -> Result<(WorkResult, ManagerReport, ManagerReport), ActionError> {
         let wanted = self.for_pod()?;
         let status = pod.status().await.map_err(|why| self.failed(why))?;
-        let word = if matches!(status.run(), Run::Stopping | Run::Stopped) { "stopped" } else { "running" };
+        let word = if matches!(status.run(), ContainerState::Stopping | ContainerState::Stopped) {
+            "stopped"
+        } else {
+            "running"
+        };
         let line = format!("{word} {}", status.instance());
         let work = BuiltInScript::new("pod-service", format!("{RECORDS_STAY}{KEEP}"), &[&line]).work(like);
         let done = succeed(writer.run(&work, noted).await?, &work)?;
@@ -94,25 +100,25 @@ impl Change {
         let is_same = String::from_utf8_lossy(&done.stdout).trim() == line.trim();
         let stops = wanted == WantedServiceState::Stopped || (wanted == WantedServiceState::Restarted && is_same);
         let after = self.order((writer, pod), stops, wanted != WantedServiceState::Stopped).await?;
-        Ok((Done { stdout: Vec::new(), ..done }, state(&status), after))
+        Ok((WorkResult { stdout: Vec::new(), ..done }, state(&status), after))
     }
 
     pub(super) async fn undo_in_pod(
         &self,
-        (writer, pod): (&HostWriter<'_>, &Pod),
-        like: &Work,
-    ) -> Result<(Done, ManagerReport, ManagerReport), ActionError> {
+        (writer, pod): (&HostWriter<'_>, &PodContainer),
+        like: &UnitWork,
+    ) -> Result<(WorkResult, ManagerReport, ManagerReport), ActionError> {
         let before = state(&pod.status().await.map_err(|why| self.failed(why))?);
         let work = BuiltInScript::new("pod-service-undo", KEPT, &[]).work(like);
         let done = succeed(writer.run(&work, None).await?, &work)?;
         let ran = done.stdout.starts_with(b"running");
         let after = self.order((writer, pod), done.stdout.starts_with(b"stopped") || ran && self.repeats, ran).await?;
-        Ok((Done { stdout: Vec::new(), ..done }, before, after))
+        Ok((WorkResult { stdout: Vec::new(), ..done }, before, after))
     }
 
     async fn order(
         &self,
-        (writer, pod): (&HostWriter<'_>, &Pod),
+        (writer, pod): (&HostWriter<'_>, &PodContainer),
         stops: bool,
         starts: bool,
     ) -> Result<ManagerReport, ActionError> {

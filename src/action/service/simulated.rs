@@ -1,7 +1,7 @@
 //! Simulates the service scripts.
 
 use crate::simulated::{ScriptCall, ScriptSimulations, SimulatedBackup, SimulatedMachine, SimulatedService, bad, good};
-use refloat_transport::Answer;
+use refloat_transport::CommandAnswer;
 
 use super::manager;
 
@@ -17,7 +17,7 @@ pub(super) const CALLS: ScriptSimulations = &[
     }),
 ];
 
-fn cannot_mask(call: &ScriptCall<'_>, mask: &str) -> Option<Answer> {
+fn cannot_mask(call: &ScriptCall<'_>, mask: &str) -> Option<CommandAnswer> {
     let manager = manager::name(call.arg(1));
     let why = "cannot mask a service; write state: stopped and enabled: false";
     (mask == "masked" && !manager::has_masks(manager)).then(|| bad(6, format_args!("{manager} {why}")))
@@ -38,7 +38,7 @@ fn state(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> String {
 }
 
 /// Sets the state, and prints it before and after.
-fn set(call: &ScriptCall<'_>, host: &mut SimulatedMachine, wanted: Option<SimulatedService>) -> Answer {
+fn set(call: &ScriptCall<'_>, host: &mut SimulatedMachine, wanted: Option<SimulatedService>) -> CommandAnswer {
     let before = state(call, host);
     if let Some(wanted) = wanted {
         host.serve(call.arg(0), wanted);
@@ -46,7 +46,7 @@ fn set(call: &ScriptCall<'_>, host: &mut SimulatedMachine, wanted: Option<Simula
     good(before + &state(call, host))
 }
 
-fn change(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> Answer {
+fn change(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let name = call.arg(0);
     let Some(was) = host.services.get(name).copied() else {
         host.unknown.insert(format!("service {name}"));

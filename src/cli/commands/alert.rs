@@ -23,8 +23,8 @@ use refloat_inventory::Inventory;
 use refloat_project::{self as project, CatalogEntry, FileKind};
 use refloat_report::{self as report, escape};
 use refloat_runbook::{ALERT_NAME, AlertLabels, AlertRule};
-use refloat_transport::shared::Shared;
-use refloat_transport::ssh::Options;
+use refloat_transport::shared::SharedLinks;
+use refloat_transport::ssh::TransportOptions;
 use refloat_view::{AlertFindings, AlertReport, AlertVerdict, CommandLine};
 
 #[derive(Args, Debug)]
@@ -102,8 +102,9 @@ async fn look<'a>(
     common: &CommonArgs,
 ) -> Result<Exit, Exit> {
     let handle = CancelHandle::quiet();
-    let options = Options { passwords: args.password.read(&handle).await?, ..env::ssh_options(RunId::generate()) };
-    let (links, mut all) = (Arc::new(Shared::new(options, None)), AlertReport::default());
+    let options =
+        TransportOptions { passwords: args.password.read(&handle).await?, ..env::ssh_options(RunId::generate()) };
+    let (links, mut all) = (Arc::new(SharedLinks::new(options, None)), AlertReport::default());
     for (plan, candidate) in plans {
         let is_text = common.output == OutputFormat::Text;
         let progress = is_text.then(|| ProgressLine::show(&format!("Looking with {}", escape(&candidate.name))));

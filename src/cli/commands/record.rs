@@ -18,8 +18,8 @@ use refloat_exec::{self as exec, CloseRequest};
 use refloat_journal::{Journal, JournalError, JournalLocation, RunStatus};
 use refloat_report::escape;
 use refloat_transport::Transport as _;
-use refloat_transport::shared::Shared;
-use refloat_transport::ssh::Options;
+use refloat_transport::shared::SharedLinks;
+use refloat_transport::ssh::TransportOptions;
 
 pub async fn close(args: &DutyArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     let (name, reason) = (args.run.as_deref().unwrap_or_default(), args.reason.as_deref().unwrap_or_default());
@@ -37,7 +37,8 @@ pub async fn close(args: &DutyArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     let (inventory, _) = load::fresh(&args.inventory, common)?;
     let (handle, own) = (CancelHandle::quiet(), RunId::generate());
     let passwords = args.password.read(&handle).await?;
-    let links = Shared::new(Options { passwords: Arc::clone(&passwords), ..env::ssh_options(own.clone()) }, None);
+    let links =
+        SharedLinks::new(TransportOptions { passwords: Arc::clone(&passwords), ..env::ssh_options(own.clone()) }, None);
     let by = format!("{} on {}", controller::operator(), controller::name());
     let reason = Redactor::of_process().redact(reason);
     let closing = CloseRequest { run: &run, own: &own, by: &by, reason: reason.as_str() };

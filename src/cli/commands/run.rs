@@ -21,7 +21,7 @@ use refloat_event::RunOrigin;
 use refloat_exec::{Engine, NewRun};
 use refloat_plan::{Plan, StartStepError};
 use refloat_transport::passwords::Passwords;
-use refloat_transport::shared::{Handover, Shared};
+use refloat_transport::shared::{LinkHandover, SharedLinks};
 
 #[derive(Args, Debug, Default)]
 #[command(override_usage = USAGE, after_help = help_text::RUN)]
@@ -78,7 +78,7 @@ const USAGE: &str = "refloat run [OPTIONS] <RUNBOOK>\n       refloat run [OPTION
 pub struct OpenConnections {
     /// The ID that the links were opened with.
     pub run: RunId,
-    pub links: Arc<Shared>,
+    pub links: Arc<SharedLinks>,
     pub passwords: Arc<Passwords>,
 }
 
@@ -165,7 +165,7 @@ async fn execute_run(
     let session = engine.start(plan, new).await?;
     let closed = match connected {
         Some(connected) => {
-            execute::attend_over(session, answers, Arc::new(Handover(connected.links)), handle, common).await
+            execute::attend_over(session, answers, Arc::new(LinkHandover(connected.links)), handle, common).await
         }
         None => execute::attend(session, answers, passwords, handle, common).await,
     };

@@ -22,8 +22,8 @@ use refloat_report::{self as report, Reporter};
 use refloat_runbook::RiskLevel;
 use refloat_transport::Transport;
 use refloat_transport::passwords::Passwords;
-use refloat_transport::route::Routes;
-use refloat_transport::ssh::Options;
+use refloat_transport::route::RoutingTransport;
+use refloat_transport::ssh::TransportOptions;
 
 /// Answers to questions that need no terminal.
 #[derive(Default)]
@@ -66,7 +66,8 @@ pub async fn attend<T: Send + 'static>(
     handle: CancelHandle,
     common: &CommonArgs,
 ) -> Result<T, Exit> {
-    let transport = Routes::new(Options { passwords, ..env::ssh_options(session.run.log.run().clone()) });
+    let transport =
+        RoutingTransport::new(TransportOptions { passwords, ..env::ssh_options(session.run.log.run().clone()) });
     Box::pin(attend_over(session, answers, Arc::new(transport), handle, common)).await
 }
 

@@ -9,7 +9,7 @@ use refloat_inventory::MAX_NAMES;
 use refloat_runbook::page;
 use refloat_template::{self as template, MAX_RENDERED};
 use refloat_text::{MAX_ALIASES, MAX_BYTES, MAX_DEPTH, MAX_FINDINGS, MAX_NODES, Size};
-use refloat_transport::{ASK_CAP, MAX_SCRIPT, MAX_STDIN, Work};
+use refloat_transport::{ASK_CAP, MAX_SCRIPT, MAX_STDIN, UnitWork};
 use refloat_watch::LONGEST_LINE;
 
 /// The table, in Markdown.
@@ -55,7 +55,7 @@ pub fn limits() -> String {
             "the run is refused, or the step fails if the file grows until then; use `copy`",
         ),
         ("an HTTP response", size(MAX_ANSWER), "the result is unknown, and the reason is shown"),
-        ("standard output or error of a step", Size(Work::default().cap).to_string(), "the middle is left out"),
+        ("standard output or error of a step", Size(UnitWork::default().cap).to_string(), "the middle is left out"),
         ("standard output or error of a probe", size(ASK_CAP), "the middle is left out"),
         ("the reason of an approver, in characters", Ballot::MAX_REASON.to_string(), "refused"),
         ("a line of a watched log", size(LONGEST_LINE), "the end is left out"),

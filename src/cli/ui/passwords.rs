@@ -17,7 +17,7 @@ use refloat_base::secret::SecretError;
 use refloat_controller::secrets;
 use refloat_report::escape;
 use refloat_runbook::SecretFrom;
-use refloat_transport::passwords::{Account, Passwords, Provider, Request, Typed};
+use refloat_transport::passwords::{PasswordAccount, PasswordPrompt, PasswordProvider, Passwords, TypedPassword};
 
 /// The longest password, in bytes. Some versions of sudo read no more, and would leave the rest to the shell.
 const MAX_BYTES: usize = 255;
@@ -68,7 +68,7 @@ struct Controller {
     declined: AtomicBool,
 }
 
-impl Provider for Controller {
+impl PasswordProvider for Controller {
     fn read<'a>(&'a self, source: &'a PasswordSource) -> BoxFuture<'a, Result<SecretString, SecretError>> {
         let source = source.clone();
         Box::pin(async move {
@@ -83,27 +83,27 @@ impl Provider for Controller {
         })
     }
 
-    fn ask<'a>(&'a self, request: &'a Request<'a>) -> BoxFuture<'a, Typed> {
+    fn ask<'a>(&'a self, request: &'a PasswordPrompt<'a>) -> BoxFuture<'a, TypedPassword> {
         Box::pin(async move {
             if self.declined.load(Ordering::SeqCst) || !hidden_input::is_possible() {
-                return Typed::Nothing;
+                return TypedPassword::Nothing;
             }
             let _screen = live_output::pause().await;
             while let Some(text) = typed(&prompt(request)).await {
                 match text.expose_secret() {
-                    "" if request.has_previous => return Typed::Previous,
+                    "" if request.has_previous => return TypedPassword::Previous,
                     "" => {}
-                    _ => return Typed::Password(text),
+                    _ => return TypedPassword::Password(text),
                 }
             }
             self.declined.store(true, Ordering::SeqCst);
-            Typed::Nothing
+            TypedPassword::Nothing
         })
     }
 }
 
-fn prompt(request: &Request<'_>) -> String {
-    let Account { host, user, method } = request.account;
+fn prompt(request: &PasswordPrompt<'_>) -> String {
+    let PasswordAccount { host, user, method } = request.account;
     let (host, user) = (escape(host), escape(user));
     let rejected = if request.after_rejection { format!("{host} rejected the password.\n") } else { String::new() };
     let offer = if request.has_previous { " (Enter: the previous one, for all hosts)" } else { "" };

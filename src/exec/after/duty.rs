@@ -28,7 +28,7 @@ use refloat_inventory::HostName;
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan as plan;
 use refloat_runbook::{Runbook, Step};
-use refloat_transport::Claims;
+use refloat_transport::ClaimCleanup;
 
 use super::proof::{ProofSteps, unproved};
 
@@ -104,7 +104,7 @@ pub async fn serve_duties(
     });
     let changed = run.has_changed_hosts();
     let claims = match &ended {
-        Err(_) => Claims::Keep,
+        Err(_) => ClaimCleanup::Keep,
         Ok((closed, _)) => log.with_state(|state| hosts::claims(state, closed.verdict, changed)),
     };
     // release before the last event: it notes the hosts that stay locked

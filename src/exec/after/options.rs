@@ -11,7 +11,7 @@ use refloat_base::clock::Timestamp;
 use refloat_event::{RunState, StepOutcome, StepStage, UnitPhase, UnitState, Verdict};
 use refloat_plan::Plan;
 use refloat_runbook::{Step, StepBody};
-use refloat_transport::Claims;
+use refloat_transport::ClaimCleanup;
 
 use super::next::has_to_retry;
 
@@ -102,7 +102,7 @@ impl RunOptions {
             return;
         }
         self.undo = !hosts.is_empty() || state.was_undone();
-        if cleanup(state) == Some(Claims::Leave) && hosts.values().all(|needs_backup| *needs_backup) {
+        if cleanup(state) == Some(ClaimCleanup::Leave) && hosts.values().all(|needs_backup| *needs_backup) {
             self.backups = last_changes(state).into_iter().filter(|(host, _)| hosts.contains_key(host)).collect();
         }
     }
@@ -115,7 +115,7 @@ impl RunOptions {
     /// Accounts for another run on the same inventory: a host keeps only the backups of the last run that changed it.
     pub fn consider(&mut self, other: &RunState) {
         if self.backups.is_empty()
-            || !(matches!(cleanup(other), Some(Claims::Leave | Claims::Hold)) || other.was_undone())
+            || !(matches!(cleanup(other), Some(ClaimCleanup::Leave | ClaimCleanup::Hold)) || other.was_undone())
         {
             return;
         }
@@ -129,7 +129,7 @@ impl RunOptions {
 }
 
 /// The run's cleanup on its hosts, if it has ended.
-fn cleanup(state: &RunState) -> Option<Claims> {
+fn cleanup(state: &RunState) -> Option<ClaimCleanup> {
     state.closed().map(|(_, closed)| claims(state, closed.verdict, true))
 }
 

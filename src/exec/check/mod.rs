@@ -35,7 +35,7 @@ use refloat_journal::JournalError;
 use refloat_plan::{HostValues, StepNeed};
 use refloat_runbook::{ReachPolicy, Step, StepBody};
 use refloat_template::{UnknownReason, Value};
-use refloat_transport::Claims;
+use refloat_transport::ClaimCleanup;
 
 use self::roles::RehearsalRole;
 use super::preflight::changes::{ExcusingChanges, PredictedChange, PredictedChanges};
@@ -321,7 +321,7 @@ impl StepDriver for DryRun {
     }
 
     /// A dry run holds no claims, and other dry runs may share its links.
-    fn claims(&self, _claims: Claims) -> Option<Claims> {
+    fn claims(&self, _claims: ClaimCleanup) -> Option<ClaimCleanup> {
         None
     }
 }

@@ -13,8 +13,8 @@ use refloat_plan::HostValues;
 use refloat_runbook::{Step, StepBody};
 use refloat_template::{EvalError, Scope, Value};
 use refloat_transport::Link;
-use refloat_transport::destination::Destination;
-use refloat_transport::silences::{Patience, Silences};
+use refloat_transport::destination::SshDestination;
+use refloat_transport::silences::{PortPatience, SilentPorts};
 
 const SSH_PORT: u16 = 22;
 
@@ -54,7 +54,7 @@ impl Fleet for StepFleet<'_> {
         }
     }
 
-    fn destination<'a>(&'a self, host: &'a str) -> BoxFuture<'a, Destination> {
+    fn destination<'a>(&'a self, host: &'a str) -> BoxFuture<'a, SshDestination> {
         Box::pin(self.hosts.destination(self.inventory.host(host)))
     }
 
@@ -63,12 +63,12 @@ impl Fleet for StepFleet<'_> {
         hosts.filter(|name| name != HostName::CONTROLLER).collect()
     }
 
-    fn silences(&self) -> &Silences {
+    fn silences(&self) -> &SilentPorts {
         &self.hosts.silences
     }
 
     /// `still` judges in the step that it names. Guards that wait for a change or verify one take the full timeout.
-    fn patience(&self) -> Patience {
-        if matches!(self.step.body, StepBody::Judge(..)) { Patience::Shared } else { Patience::Full }
+    fn patience(&self) -> PortPatience {
+        if matches!(self.step.body, StepBody::Judge(..)) { PortPatience::Shared } else { PortPatience::Full }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::record::UnfinishedRun;
 use refloat_base::ids::RunId;
-use refloat_transport::{Claims, Link, LinkError, Locked, Ticket};
+use refloat_transport::{ClaimCleanup, Link, LinkError, LockResult, LockTicket};
 
 /// A person's request to close the record of a run.
 pub struct CloseRequest<'a> {
@@ -19,7 +19,7 @@ impl CloseRequest<'_> {
     /// `None` if the host has neither.
     pub async fn on(&self, link: &dyn Link) -> Result<Option<u64>, LinkError> {
         let closed = self.close(link).await;
-        link.finish(Claims::Remove).await;
+        link.finish(ClaimCleanup::Remove).await;
         closed
     }
 
@@ -27,11 +27,11 @@ impl CloseRequest<'_> {
         let root = link.become_user("root").await.inspect(|()| link.share_lock());
         let (locks, run, mut found) = (link.locks().await?, self.run.as_str(), None);
         if locks.holders.iter().any(|holder| holder.run == run) {
-            let ticket = Ticket { token: format!("{}.1", self.own), owner: self.by.into(), over: Some(run.into()) };
+            let ticket = LockTicket { token: format!("{}.1", self.own), owner: self.by.into(), over: Some(run.into()) };
             found = Some(match link.lock(&ticket).await? {
-                Locked::Held(holder) => return Err(LinkError::NotStarted { reason: holder.to_string() }),
-                Locked::Over { running, .. } => running,
-                Locked::Taken => 0,
+                LockResult::Held(holder) => return Err(LinkError::NotStarted { reason: holder.to_string() }),
+                LockResult::Over { running, .. } => running,
+                LockResult::Taken => 0,
             });
         }
         for kept in locks.records.iter().filter(|record| record.run == run && UnfinishedRun::parse(record).is_open()) {

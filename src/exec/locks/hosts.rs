@@ -18,26 +18,26 @@ use refloat_event::{HostStatus, NoteCode, RunState, UnitPhase, UnitState, Verdic
 use refloat_inventory::HostName;
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::Plan;
-use refloat_transport::{Claims, Holder, Link, LinkError, Locked, Locks, Ticket};
+use refloat_transport::{ClaimCleanup, Link, LinkError, LockHolder, LockListing, LockResult, LockTicket};
 
 /// Decides the cleanup of a run's claims and backups on its hosts, given its verdict.
-pub(crate) fn claims(state: &RunState, verdict: Verdict, changed: bool) -> Claims {
+pub(crate) fn claims(state: &RunState, verdict: Verdict, changed: bool) -> ClaimCleanup {
     let stands = || {
         let mut applied = state.units().filter(|unit| unit.start.unit.phase == UnitPhase::Apply);
         applied.any(|unit| unit.is_change() && !state.is_undone(&unit.start.unit))
     };
     match verdict {
         // a resume asks the hosts for the missing outcomes
-        _ if state.units().any(UnitState::is_unresolved) => Claims::Keep,
+        _ if state.units().any(UnitState::is_unresolved) => ClaimCleanup::Keep,
         // the operator may restore the backups by hand
-        Verdict::NeedsAttention | Verdict::Detached => Claims::Free,
-        Verdict::Cancelled if changed && stands() => Claims::Free,
-        _ if !stands() => Claims::Remove,
-        Verdict::Failed | Verdict::HandedOver => Claims::Hold,
+        Verdict::NeedsAttention | Verdict::Detached => ClaimCleanup::Free,
+        Verdict::Cancelled if changed && stands() => ClaimCleanup::Free,
+        _ if !stands() => ClaimCleanup::Remove,
+        Verdict::Failed | Verdict::HandedOver => ClaimCleanup::Hold,
         // `refloat undo` needs the backups, as does a manual undo if guards refuse it
-        _ if state.no_return().values().any(Option::is_none) => Claims::Remove,
-        _ if state.open_duties().next().is_some() => Claims::Hold,
-        _ => Claims::Leave,
+        _ if state.no_return().values().any(Option::is_none) => ClaimCleanup::Remove,
+        _ if state.open_duties().next().is_some() => ClaimCleanup::Hold,
+        _ => ClaimCleanup::Leave,
     }
 }
 
@@ -90,7 +90,7 @@ impl HostLocks<'_> {
     }
 
     /// Asks each host for its lock. With a shared lock, one host decides first, so that one of two runs gets them all.
-    async fn ask<'l>(&'l self, ticket: &Ticket) -> Vec<(&'l dyn Link, Result<Locked, LinkError>)> {
+    async fn ask<'l>(&'l self, ticket: &LockTicket) -> Vec<(&'l dyn Link, Result<LockResult, LinkError>)> {
         let mut links = self.links();
         let mut answers = Vec::new();
         // two inventories may name and order the hosts differently
@@ -99,7 +99,7 @@ impl HostLocks<'_> {
         if let Some(first) = links.iter().copied().min_by_key(key).filter(|_| self.is_shared()) {
             links.retain(|link| link.host() != first.host());
             let answer = first.lock(ticket).await;
-            if matches!(answer, Ok(Locked::Held(_))) {
+            if matches!(answer, Ok(LockResult::Held(_))) {
                 links.clear();
             }
             answers.push((first, answer));
@@ -133,7 +133,7 @@ impl HostLocks<'_> {
     }
 
     /// Whether this run has taken over from another while these hosts were away, so that they still have its lock.
-    fn has_missed(&self, ticket: &Ticket, run: &RunId, hosts: &[&str]) -> bool {
+    fn has_missed(&self, ticket: &LockTicket, run: &RunId, hosts: &[&str]) -> bool {
         ticket.over.as_deref() != Some(run.as_str())
             && self.log.with_state(|state| {
                 state.has_taken_over(run) && hosts.iter().all(|host| state.ever_unreachable().any(|name| name == *host))
@@ -141,16 +141,16 @@ impl HostLocks<'_> {
     }
 
     /// Locks the hosts that this ticket can, and returns the others with their holders.
-    async fn lock_with(&self, ticket: &Ticket) -> Result<Vec<(&str, Holder)>, Halt> {
+    async fn lock_with(&self, ticket: &LockTicket) -> Result<Vec<(&str, LockHolder)>, Halt> {
         let hosts: Vec<&String> = self.hosts.links.keys().filter(|name| self.is_lockable(name)).collect();
         let (mut over, mut reached, mut held, mut silent) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
         for (link, answer) in self.ask(ticket).await {
             let host = link.host();
             match answer {
-                Ok(Locked::Taken) => {}
-                Ok(Locked::Over { running: 0, .. }) => over.push(host.to_owned()),
-                Ok(Locked::Over { running, .. }) => over.push(format!("{host} ({running} of its steps still run)")),
-                Ok(Locked::Held(holder)) => held.push((host, holder)),
+                Ok(LockResult::Taken) => {}
+                Ok(LockResult::Over { running: 0, .. }) => over.push(host.to_owned()),
+                Ok(LockResult::Over { running, .. }) => over.push(format!("{host} ({running} of its steps still run)")),
+                Ok(LockResult::Held(holder)) => held.push((host, holder)),
                 Err(LinkError::Lost { .. } | LinkError::Unreachable { .. }) => {
                     silent.push(host.to_owned());
                     continue;
@@ -188,7 +188,7 @@ impl HostLocks<'_> {
 
     /// Closes the connections and frees the locks, unless work of the run may still execute on a host.
     /// `is_over` says that this process has finished or undone the run, so that its record goes.
-    pub(crate) async fn release(&self, claims: Claims, is_over: bool) -> Result<(), JournalError> {
+    pub(crate) async fn release(&self, claims: ClaimCleanup, is_over: bool) -> Result<(), JournalError> {
         // once the run is lost, the locks and claims are those of its successor
         self.log.confirm().await?;
         let claims = self.settle_record(claims, is_over).await;
@@ -204,7 +204,7 @@ impl HostLocks<'_> {
             self.hosts.asked_to_lock.load(Ordering::SeqCst) && !told && self.is_lockable(link.host())
         });
         let missed: Vec<&str> = missed.map(|(link, _)| link.host()).collect();
-        if missed.is_empty() || claims == Claims::Keep {
+        if missed.is_empty() || claims == ClaimCleanup::Keep {
             return Ok(());
         }
         let run = self.log.run();
@@ -222,7 +222,7 @@ impl HostLocks<'_> {
 }
 
 /// Judges the locks of the hosts for a run that goes on. A silent host counts only if no other has answered.
-fn lost_right(answers: &[(&str, Result<Locks, LinkError>)], over: Option<&String>) -> Option<RunStop> {
+fn lost_right(answers: &[(&str, Result<LockListing, LinkError>)], over: Option<&String>) -> Option<RunStop> {
     let refuse = |why: String, host: &str| RunStop::new(StopKind::Refused, ReasonCode::Locked, why).on([host]);
     let mut successors =
         answers.iter().filter_map(|(host, answer)| Some((host, answer.as_ref().ok()?.successor.as_ref()?)));
@@ -240,7 +240,7 @@ fn lost_right(answers: &[(&str, Result<Locks, LinkError>)], over: Option<&String
     Some(stop.next("repeat the command when the host answers"))
 }
 
-fn refusal(host: &str, holder: &Holder) -> RunStop {
+fn refusal(host: &str, holder: &LockHolder) -> RunStop {
     let run = &holder.run;
     RunStop::new(StopKind::Refused, ReasonCode::Locked, format!("{host} is {holder}"))
         .next(format!("to watch or resume it, where it was started: refloat attach {run}, refloat resume {run}"))
@@ -258,7 +258,7 @@ mod tests {
     fn unread_locks_refuse_a_resume() {
         let silent = || ("a", Err(LinkError::Lost { reason: String::new() }));
         let unread = || ("a", Err(LinkError::Unknown { reason: String::new(), begun: false, restarted: false }));
-        let free = || ("b", Ok(Locks::default()));
+        let free = || ("b", Ok(LockListing::default()));
         let all = [vec![silent(), free()], vec![silent()], vec![unread(), free()]];
         assert_eq!(all.map(|answers| lost_right(&answers, None).is_some()), [false, true, true]);
     }

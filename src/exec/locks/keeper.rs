@@ -14,7 +14,7 @@ use super::record::{RecordedPause, UnfinishedRun, predecessors};
 use refloat_base::hooks::{HookMoment, is_hook};
 use refloat_event::{InheritedPause, NoteCode, RunState};
 use refloat_journal::JournalError;
-use refloat_transport::{Claims, Link, RunRecord};
+use refloat_transport::{ClaimCleanup, Link, RunRecord};
 
 /// The longest wait for a host to read or keep a record.
 const RECORD: Duration = Duration::from_secs(3);
@@ -114,7 +114,7 @@ impl HostLocks<'_> {
 
     /// Brings the run's records up to date at the end of a process, and returns the cleanup that keeps or removes them.
     /// `is_over` says that the process has finished the run, or has undone it.
-    pub(super) async fn settle_record(&self, claims: Claims, is_over: bool) -> Claims {
+    pub(super) async fn settle_record(&self, claims: ClaimCleanup, is_over: bool) -> ClaimCleanup {
         if !self.is_shared() {
             return claims;
         }
@@ -123,8 +123,8 @@ impl HostLocks<'_> {
         let is_unfinished = |state: &RunState| state.recovery().is_none() && (is_paused || state.leaves_changes());
         let is_open = !is_over && self.log.with_state(is_unfinished);
         let claims = match claims {
-            Claims::Keep | Claims::Free => claims,
-            _ if is_open => Claims::Halt,
+            ClaimCleanup::Keep | ClaimCleanup::Free => claims,
+            _ if is_open => ClaimCleanup::Halt,
             _ => return claims,
         };
         let all = self.read().await;
@@ -134,7 +134,7 @@ impl HostLocks<'_> {
             let record = if before.closed.is_some() {
                 before.paused.retain(|pause| now.paused.iter().any(|still| still.hook == pause.hook));
                 before
-            } else if is_open || claims == Claims::Keep {
+            } else if is_open || claims == ClaimCleanup::Keep {
                 UnfinishedRun { stage: before.stage, handed_over: before.handed_over, ..now }
             } else {
                 UnfinishedRun { closed: Some("it has ended".to_owned()), paused: Vec::new(), ..before }

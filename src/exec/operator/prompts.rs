@@ -25,7 +25,7 @@ use refloat_plan as plan;
 use refloat_runbook::{OnFailure, Step, StepBody, ValueLimits, ValueType};
 use refloat_template::Value;
 use refloat_text::Sp;
-use refloat_transport::silences::Silences;
+use refloat_transport::silences::SilentPorts;
 
 use super::{ExpectedAnswer, Operator, OperatorQuestion, OperatorReply, PromptPolicy};
 
@@ -50,7 +50,7 @@ pub(crate) struct Prompts<'a> {
     pub(crate) asking: PromptPolicy,
     pub(crate) cancel: &'a CancelSignal,
     pub(crate) memory: Option<&'a ResumeMemory>,
-    pub(crate) silences: &'a Silences,
+    pub(crate) silences: &'a SilentPorts,
     pub(crate) gaps: &'a WaitGaps,
 }
 

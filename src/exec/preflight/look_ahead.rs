@@ -18,7 +18,7 @@ use refloat_action::{ActionError, PreparedAction};
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_plan::{self as plan, PendingPick, PlacedStep, RunScope};
 use refloat_runbook::{OnFailure, Step};
-use refloat_transport::{LinkError, Ticket};
+use refloat_transport::{LinkError, LockTicket};
 
 use super::Preflight;
 use super::changes::ExcusingChanges;
@@ -31,7 +31,7 @@ const IF_IT_RUNS: &str = "; it matters only if the step runs there";
 impl Preflight<'_> {
     /// Refuses the run before its first change if a later step cannot work. A second call checks only the steps that have become
     /// known since. `lock` is the ticket of a run that is about to lock its hosts.
-    pub(crate) async fn look_ahead(&self, at: &WalkPosition, lock: Option<&Ticket>) -> Result<(), Halt> {
+    pub(crate) async fn look_ahead(&self, at: &WalkPosition, lock: Option<&LockTicket>) -> Result<(), Halt> {
         if self.log.with_state(|state| state.early_end().is_some() || changes(self.plan, state).next().is_some()) {
             return Ok(());
         }
@@ -92,7 +92,7 @@ impl Preflight<'_> {
         at: &WalkPosition,
         coming: &[PlacedStep<'_>],
         new: &[bool],
-        lock: Option<&Ticket>,
+        lock: Option<&LockTicket>,
     ) -> Result<(Vec<Reason<String>>, IndexSet<String>), Halt> {
         let asked = || coming.iter().zip(new).enumerate().filter(|(_, (_, new))| **new).map(|(n, (one, _))| (n, one));
         let RequirementsReport { lacks: mut unmet, notes, silent } =

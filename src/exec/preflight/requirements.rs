@@ -11,7 +11,7 @@ use refloat_action::check::MissingResource;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_inventory::HostName;
 use refloat_plan::{NeedKind, StepNeed};
-use refloat_transport::{Command, HostReader, Link, LinkError, LogSource, Ticket, log};
+use refloat_transport::{HostCommand, HostReader, Link, LinkError, LockTicket, LogSource, log};
 
 use super::Preflight;
 
@@ -59,7 +59,7 @@ impl Preflight<'_> {
     pub(crate) async fn check_requirements(
         &self,
         needs: Vec<StepNeed>,
-        lock: Option<&Ticket>,
+        lock: Option<&LockTicket>,
     ) -> Result<RequirementsReport, RunStop> {
         let mut wanted: IndexMap<(String, Option<String>), IndexMap<NeedKind, Vec<String>>> = IndexMap::new();
         for need in needs {
@@ -190,14 +190,14 @@ async fn unreadable(controller: &dyn HostReader, need: &NeedKind) -> Option<Stri
 
 /// Returns why a user cannot open an additional session. The other checks report all other errors.
 async fn no_session(link: &dyn Link, user: Option<String>) -> Option<String> {
-    let ask = Command { call: "session", user, ..Command::script("true") };
+    let ask = HostCommand { call: "session", user, ..HostCommand::script("true") };
     match link.bulk(&ask).await {
         Err(error @ LinkError::Channel { .. }) => Some(error.to_string()),
         _ => None,
     }
 }
 
-fn question(user: Option<String>, needs: &IndexMap<NeedKind, Vec<String>>) -> Command {
+fn question(user: Option<String>, needs: &IndexMap<NeedKind, Vec<String>>) -> HostCommand {
     let words = needs.keys().flat_map(|need| {
         let joined = match need {
             NeedKind::Address(address) => address.to_string(),
@@ -223,12 +223,12 @@ fn question(user: Option<String>, needs: &IndexMap<NeedKind, Vec<String>>) -> Co
         };
         [kind.to_owned(), value.to_owned()]
     });
-    Command {
+    HostCommand {
         call: "ready",
         argv: Some(words.collect()),
         user,
         timeout: Duration::from_secs(20),
-        ..Command::script(SCRIPT)
+        ..HostCommand::script(SCRIPT)
     }
 }
 

@@ -22,7 +22,7 @@ use refloat_base::reason::Reason;
 use refloat_event::{EventKind, NoteCode, QuestionKind, RunEnd, RunState};
 use refloat_runbook::{ReachPolicy, Step, StepBody};
 use refloat_template::UnknownReason;
-use refloat_transport::Claims;
+use refloat_transport::ClaimCleanup;
 
 /// Executes steps on the hosts.
 pub(crate) struct LiveDriver;
@@ -141,7 +141,7 @@ impl StepDriver for LiveDriver {
         run.done(at)
     }
 
-    fn claims(&self, claims: Claims) -> Option<Claims> {
+    fn claims(&self, claims: ClaimCleanup) -> Option<ClaimCleanup> {
         Some(claims)
     }
 }

@@ -20,7 +20,7 @@ use refloat_inventory::HostName;
 use refloat_plan::HostValues;
 use refloat_runbook::Step;
 use refloat_template::Value;
-use refloat_transport::Command;
+use refloat_transport::HostCommand;
 
 impl Run {
     /// Runs one attempt of the step, which has not started before.
@@ -67,7 +67,7 @@ impl Run {
     }
 
     /// Lends the operator's terminal to a command, until that ends.
-    async fn lend(&self, action: &dyn Action, step: &Step, part: &Part<'_>, command: &Command) -> Done {
+    async fn lend(&self, action: &dyn Action, step: &Step, part: &Part<'_>, command: &HostCommand) -> Done {
         let heading = format!("{}: {}", place(&part.placement.executor, command), part.ready.summary());
         let purpose = step.title.iter().chain(&step.why).map(String::as_str);
         let heading =
@@ -95,13 +95,13 @@ fn applied(exit: Option<i32>) -> ActionResult {
 }
 
 /// "on db-1, as postgres".
-fn place(host: &str, command: &Command) -> String {
+fn place(host: &str, command: &HostCommand) -> String {
     let host = if host == HostName::CONTROLLER { "the controller" } else { host };
     format!("on {host}{}", command.user.as_ref().map(|user| format!(", as {user}")).unwrap_or_default())
 }
 
 /// The question that has a person run the command.
-fn task(at: &WalkPosition, step: &Step, attempt: &Attempt, command: &Command, text: &str) -> OperatorQuestion {
+fn task(at: &WalkPosition, step: &Step, attempt: &Attempt, command: &HostCommand, text: &str) -> OperatorQuestion {
     let view = HostValues::new(&at.scope, Some(&attempt.placement.subject), None);
     let is_secret = |name: &str| {
         step.surroundings.env.get(name).is_none_or(|text| text.render(&view).is_ok_and(|rendered| rendered.secret))
@@ -118,7 +118,7 @@ fn task(at: &WalkPosition, step: &Step, attempt: &Attempt, command: &Command, te
 }
 
 /// The command with its user, folder and environment, for a POSIX shell. It asks for secrets, which no command line may have.
-fn to_copy(command: &Command, text: &str, is_secret: impl Fn(&str) -> bool) -> String {
+fn to_copy(command: &HostCommand, text: &str, is_secret: impl Fn(&str) -> bool) -> String {
     let quote = |word: &str| shlex::try_quote(word).unwrap_or_default().into_owned();
     let asks = |name: &str| format!("printf \"{name}: \"; stty -echo; read -r {name}; stty echo; echo; export {name}");
     let variables = command.env.iter().map(|(name, value)| {

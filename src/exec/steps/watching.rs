@@ -33,7 +33,7 @@ use refloat_journal::JournalError;
 use refloat_plan::{self as plan, HostValues};
 use refloat_runbook::{self as runbook, LogName, Step, Watch};
 use refloat_template::{EvalError, Value};
-use refloat_transport::{self as transport, Cursor, HostReader, Link, LogSource, Started, log};
+use refloat_transport::{self as transport, HostReader, Link, LogCursor, LogSource, WorkStart, log};
 use refloat_watch::matcher::{self, Matcher, Progress};
 use refloat_watch::{Followed, Follower};
 
@@ -133,7 +133,7 @@ impl Run {
                     None => self.stood(at, step, watch, host, &*link, &from).await?,
                 };
                 match cursor {
-                    Ok(cursor) => drop(noted.send(Started { cursors: vec![cursor] })),
+                    Ok(cursor) => drop(noted.send(WorkStart { cursors: vec![cursor] })),
                     Err(why) => {
                         let why = format!("its position at the start is unknown: {why}");
                         let _ = sender.send((host.clone(), Followed::Gap { why })).await;
@@ -161,7 +161,7 @@ impl Run {
     }
 
     /// Returns the log position recorded at the start of the action on a host, if any.
-    fn taken(&self, at: &WalkPosition, step: &Step, host: &str) -> Option<Result<Cursor, CursorError>> {
+    fn taken(&self, at: &WalkPosition, step: &Step, host: &str) -> Option<Result<LogCursor, CursorError>> {
         let unit = at.unit(self.log.run(), step, &Placement::at(host));
         let cursor =
             self.log.with_state(|state| state.last_attempt(&unit)?.cursors.first().map(|(_, at)| at.clone()))?;
@@ -188,7 +188,7 @@ impl Run {
         host: &str,
         link: &dyn Link,
         from: &Log,
-    ) -> Result<Result<Cursor, CursorError>, JournalError> {
+    ) -> Result<Result<LogCursor, CursorError>, JournalError> {
         let memory = self.memory.as_ref().filter(|_| self.changed_by(at, step, watch, host).is_none());
         let before = memory.and_then(|memory| memory.state.noted_log(&step.path, &at.pass, host));
         if let Some(before) = before {
@@ -197,7 +197,7 @@ impl Run {
         let cursor = match (memory.and_then(|_| self.began_before(at, step, host)), from.source.clone()) {
             // the log was unreadable when the step began, but a container engine can seek by time
             (Some(began), source @ LogSource::Container(_)) => {
-                Ok(Cursor { source, at: log::LogPosition::Container(began) })
+                Ok(LogCursor { source, at: log::LogPosition::Container(began) })
             }
             (_, source) => stands(link.look(), from.user.as_deref(), source).await,
         };
@@ -257,7 +257,7 @@ impl Run {
     /// of this process.
     pub(crate) fn noting<'a>(&'a self, part: &Part<'_>, logs: LogsToMark) -> (LogsToMark, BoxFuture<'a, ()>) {
         let LogsToMark { sources, noted: Some(reader) } = logs else { return (logs, Box::pin(std::future::ready(()))) };
-        let (noted, told) = oneshot::channel::<Started>();
+        let (noted, told) = oneshot::channel::<WorkStart>();
         let key = *part.writer.key();
         let noting = async move {
             let Ok(started) = told.await else { return };
@@ -572,7 +572,7 @@ pub(crate) fn groups_of<'a>(at: &WalkPosition, step: &Step, lines: impl IntoIter
 }
 
 /// Returns the current end of a log.
-async fn stands(look: &dyn HostReader, user: Option<&str>, source: LogSource) -> Result<Cursor, CursorError> {
+async fn stands(look: &dyn HostReader, user: Option<&str>, source: LogSource) -> Result<LogCursor, CursorError> {
     let cursors = transport::log::cursors(look, user, &[source]).await?;
     cursors.into_iter().next().ok_or(CursorError::Missing)
 }
@@ -583,7 +583,7 @@ async fn follow(
     host: String,
     link: Arc<dyn Link>,
     user: Option<String>,
-    told: oneshot::Receiver<Started>,
+    told: oneshot::Receiver<WorkStart>,
     lines: mpsc::Sender<(String, Followed)>,
 ) {
     // a dropped sender: the action was never started

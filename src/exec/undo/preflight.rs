@@ -15,7 +15,7 @@ use refloat_base::reason::ReasonCode;
 use refloat_event::{Outcome, RunState, UnitPhase, UnitState};
 use refloat_journal::JournalError;
 use refloat_runbook::{Step, StepBody, UndoEntry, UndoStrategy};
-use refloat_transport::{Command, LinkError, Record};
+use refloat_transport::{FencedUnit, HostCommand, LinkError};
 
 use super::order::UndoBatch;
 use super::{Left, Undoer, numbered};
@@ -158,7 +158,7 @@ impl Undoer<'_> {
         }
         let Some(link) = self.hosts.link(&placement.executor) else { return false };
         let words = std::iter::once(self.log.run().to_string()).chain(keys.iter().map(ToString::to_string));
-        let ask = Command { script: KEPT.to_owned(), argv: Some(words.collect()), user, ..Command::default() };
+        let ask = HostCommand { script: KEPT.to_owned(), argv: Some(words.collect()), user, ..HostCommand::default() };
         link.ask(&ask).await.is_ok_and(|answer| answer.exit == 0)
     }
 
@@ -209,19 +209,19 @@ impl Undoer<'_> {
         link.worked_as(user);
         let restarted = unit.boot.as_ref().is_some_and(|boot| *boot != link.facts().boot_id);
         Ok(match link.fence(key, user).await? {
-            Record::Running => {
+            FencedUnit::Running => {
                 link.cancel(key, GRACE).await?;
                 Outcome::Cancelled { reason: reason("stopped for the undo of the run") }
             }
-            Record::Ended { exit: 0 } => Outcome::Changed,
-            Record::Ended { exit } => {
+            FencedUnit::Ended { exit: 0 } => Outcome::Changed,
+            FencedUnit::Ended { exit } => {
                 Outcome::Failed { reason: failure(ReasonCode::ActionFailed, &format!("exit {exit}")) }
             }
             // after a reboot the record may be lost
-            Record::Never if !restarted => {
+            FencedUnit::Never if !restarted => {
                 Outcome::Unreachable { reason: failure(ReasonCode::NotStarted, "it never started there") }
             }
-            Record::Never | Record::Lost => Outcome::Unknown {
+            FencedUnit::Never | FencedUnit::Lost => Outcome::Unknown {
                 reason: failure(ReasonCode::OutcomeUnknown, "the host has no record of how it ended"),
             },
         })

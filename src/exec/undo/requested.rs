@@ -31,7 +31,7 @@ use refloat_inventory::HostName;
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::{self as plan, Plan, RunScope};
 use refloat_runbook::{Step, UndoStrategy};
-use refloat_transport::Claims;
+use refloat_transport::ClaimCleanup;
 
 use super::order::{UndoBatch, past, points, undone, unwind};
 use super::{Left, Undoer};
@@ -83,7 +83,7 @@ pub async fn undo_run(setup: RunSetup, before: Option<RunEnd>) -> Result<UndoRes
     let hosts = Vec::from_iter(hosts);
     run.connect(&at, &hosts).await.map_err(|error| JournalBreakdown { error, changed: false })?;
     let over = before.as_ref().map(|closed| hosts::claims(&state, closed.verdict, true));
-    if over == Some(Claims::Remove) {
+    if over == Some(ClaimCleanup::Remove) {
         run.progress.bare.lock().extend(state.units().map(|unit| unit.start.unit.host().to_owned()));
     }
     let cancel = run.cancel.clone();
@@ -104,11 +104,11 @@ pub async fn undo_run(setup: RunSetup, before: Option<RunEnd>) -> Result<UndoRes
         Ok(run.left_undoing(before))
     });
     let claims = match &ended {
-        Err(_) => Claims::Keep,
-        Ok((_, UndoResult::Whole)) => Claims::Remove,
+        Err(_) => ClaimCleanup::Keep,
+        Ok((_, UndoResult::Whole)) => ClaimCleanup::Remove,
         Ok((closed, _)) => run.log.with_state(|state| hosts::claims(state, closed.verdict, true)),
     };
-    let result = match run.locks().release(claims, claims == Claims::Remove).await.and(ended) {
+    let result = match run.locks().release(claims, claims == ClaimCleanup::Remove).await.and(ended) {
         Ok((closed, undone)) => run.record([EventKind::RunClosed(Box::new(closed))]).await.map(|()| undone),
         Err(error) => Err(error),
     };
@@ -131,7 +131,7 @@ pub async fn discard(setup: RunSetup, before: Option<RunEnd>) -> Result<UndoResu
         Err(Halt::Stop(_)) => missed.extend(hosts.iter().map(ToString::to_string)),
         Err(Halt::Journal(error)) => return Err(broken(error)),
     }
-    run.locks().release(Claims::Remove, true).await.map_err(broken)?;
+    run.locks().release(ClaimCleanup::Remove, true).await.map_err(broken)?;
     let hosts: Vec<String> = hosts.iter().map(ToString::to_string).filter(|host| !missed.contains(host)).collect();
     let text = log.redactor().redact(format!("deleted what was kept for an undo on {}", hosts.join(", ")));
     let note = (!hosts.is_empty()).then(|| NoteCode::Discarded { hosts }.in_step(None, text));

@@ -14,7 +14,7 @@ use refloat_action::{Action, PreparedAction, RerunEffect};
 use refloat_base::reason::ReasonCode;
 use refloat_event::{Outcome, RunState, StepStage, Unit, UnitPhase, UnitState};
 use refloat_runbook::{Step, StepBody};
-use refloat_transport::{Command, LinkError, Record};
+use refloat_transport::{FencedUnit, HostCommand, LinkError};
 
 use super::{Attempt, Units};
 
@@ -73,7 +73,7 @@ impl Preflight<'_> {
         // a host that missed the lock may never have had records
         hosts.retain(|host, _| !state.missed_lock(host) || has_acted(host));
         let run = self.log.run();
-        let ask = Command { call: "claimed", argv: Some(vec![run.to_string()]), ..Command::script(RECORDS) };
+        let ask = HostCommand { call: "claimed", argv: Some(vec![run.to_string()]), ..HostCommand::script(RECORDS) };
         let asked: Vec<_> = hosts.keys().filter_map(|host| self.hosts.link(host)).map(|link| link.ask(&ask)).collect();
         let mut answers = self.cancel.unless_stopped(join_all(asked)).await.ok()?.into_iter();
         hosts.retain(|_, _| answers.next().is_some_and(|answer| answer.is_ok_and(|answer| answer.exit == TIDIED)));
@@ -155,7 +155,7 @@ impl Units<'_> {
     }
 
     /// The host's record of an attempt, if the host can be asked.
-    pub(crate) async fn host_record(&self, at: &WalkPosition, step: &Step, attempt: &Attempt) -> Option<Record> {
+    pub(crate) async fn host_record(&self, at: &WalkPosition, step: &Step, attempt: &Attempt) -> Option<FencedUnit> {
         if step.flow.terminal {
             return None;
         }
@@ -163,7 +163,9 @@ impl Units<'_> {
         let link = self.hosts.link(&attempt.placement.executor)?;
         match link.fence(&attempt.unit.key(), login.user.as_deref()).await.ok()? {
             // after a reboot the record may be lost
-            Record::Never if self.boot(attempt).is_some_and(|boot| boot != link.facts().boot_id) => Some(Record::Lost),
+            FencedUnit::Never if self.boot(attempt).is_some_and(|boot| boot != link.facts().boot_id) => {
+                Some(FencedUnit::Lost)
+            }
             record => Some(record),
         }
     }
@@ -186,14 +188,14 @@ impl Units<'_> {
             let Ok(login) = at.login(step, placement) else { continue };
             let (path, run) = (&step.path, self.log.run());
             let (seen, next) = match link.fence(&key, login.user.as_deref()).await {
-                Ok(Record::Running) => {
+                Ok(FencedUnit::Running) => {
                     ("still runs", format!("when it has ended there: refloat resume {run} --retry-failed"))
                 }
-                Ok(Record::Ended { exit: 0 }) => {
+                Ok(FencedUnit::Ended { exit: 0 }) => {
                     ("succeeded", format!("to continue without it: refloat resume {run} --skip {path}"))
                 }
                 // the record is gone or the host cannot be asked, so trust the operator's mark
-                Ok(Record::Never | Record::Ended { .. } | Record::Lost) | Err(_) => continue,
+                Ok(FencedUnit::Never | FencedUnit::Ended { .. } | FencedUnit::Lost) | Err(_) => continue,
             };
             let attempt = former.attempt;
             let why =
@@ -212,12 +214,12 @@ impl Units<'_> {
             let executor = &attempt.placement.executor;
             let Ok(login) = at.login(step, &attempt.placement) else { return false };
             let Some(link) = self.hosts.link(executor) else { return false };
-            let ask = Command {
+            let ask = HostCommand {
                 call: "claimed",
                 script: CLAIMED.to_owned(),
                 argv: Some(vec![self.log.run().to_string(), attempt.unit.key().to_string()]),
                 user: login.user,
-                ..Command::default()
+                ..HostCommand::default()
             };
             link.ask(&ask).await.is_ok_and(|answer| answer.exit == 0)
         });

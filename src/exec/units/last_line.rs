@@ -8,7 +8,7 @@ use refloat_base::secret::{MASK, Redacted, Redactor};
 use refloat_event::RunState;
 use refloat_journal::RunLog;
 use refloat_runbook::Step;
-use refloat_transport::Tail;
+use refloat_transport::OutputTail;
 use refloat_view::LiveOutput;
 
 use super::Units;
@@ -22,12 +22,12 @@ impl Units<'_> {
     pub(crate) async fn read_last_lines(&self, step: &Step, host: &str, key: &UnitKey) -> Infallible {
         let activity = self.log.activity();
         if let Some(link) = self.hosts.link(host).filter(|_| !step.sensitive && !activity.is_closed()) {
-            let (_reader, mut known) = (self.hosts.readers.acquire().await, Tail::default());
+            let (_reader, mut known) = (self.hosts.readers.acquire().await, OutputTail::default());
             loop {
                 tokio::time::sleep(EVERY).await;
                 // a host that refuses a second shell is not asked again
                 let Ok(tail) = link.tail(key, BYTES).await else { break };
-                if tail == known || tail == Tail::default() {
+                if tail == known || tail == OutputTail::default() {
                     continue;
                 }
                 let streams = [&tail.stdout, &tail.stderr].map(|bytes| last_lines(bytes, self.log.redactor()));

@@ -12,7 +12,7 @@ use refloat_base::reason::ReasonCode;
 use refloat_event::{EventKind, Outcome, RunState, Unit};
 use refloat_journal::RunLog;
 use refloat_runbook::Step;
-use refloat_transport::{LinkError, Record};
+use refloat_transport::{FencedUnit, LinkError};
 
 use super::{Attempt, Units};
 
@@ -114,12 +114,12 @@ impl Run {
                     });
                 }
                 ResumeDecision::Doubt(attempt) => match self.units().host_record(at, step, &nth(attempt)).await {
-                    Some(Record::Running | Record::Ended { .. }) => turns.asked.push(nth(attempt)),
-                    Some(Record::Never) => turns.fresh.push(nth(attempt + 1)),
-                    Some(Record::Lost) | None if effect == RerunEffect::Idempotent => {
+                    Some(FencedUnit::Running | FencedUnit::Ended { .. }) => turns.asked.push(nth(attempt)),
+                    Some(FencedUnit::Never) => turns.fresh.push(nth(attempt + 1)),
+                    Some(FencedUnit::Lost) | None if effect == RerunEffect::Idempotent => {
                         turns.fresh.push(nth(attempt + 1))
                     }
-                    Some(Record::Lost) | None => {
+                    Some(FencedUnit::Lost) | None => {
                         if !self.is_seen_done(at, step, &nth(attempt)).await? {
                             return Err(self.doubt(step, &placement, attempt).into());
                         }

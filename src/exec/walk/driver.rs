@@ -10,7 +10,7 @@ use refloat_base::BoxFuture;
 use refloat_event::{RunEnd, StepOutcome};
 use refloat_runbook::Step;
 use refloat_template::UnknownReason;
-use refloat_transport::Claims;
+use refloat_transport::ClaimCleanup;
 
 use super::halt::{Halt, HaltedStep, RunStop};
 use super::place::WalkPosition;
@@ -165,7 +165,7 @@ pub(crate) trait StepDriver: Send + Sync {
     fn closed(&self, run: &Run, at: &WalkPosition) -> RunEnd;
 
     /// Returns the cleanup for the run's claims on its hosts; `None` if it holds none.
-    fn claims(&self, claims: Claims) -> Option<Claims>;
+    fn claims(&self, claims: ClaimCleanup) -> Option<ClaimCleanup>;
 }
 
 /// The progress of a rolling step.

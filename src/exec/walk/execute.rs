@@ -14,7 +14,7 @@ use refloat_journal::JournalError;
 use refloat_plan::{self as plan, HostValues};
 use refloat_runbook::{HOSTS, OnFailure, outputs_of_hosts};
 use refloat_template::Expr;
-use refloat_transport::Claims;
+use refloat_transport::ClaimCleanup;
 
 use super::conclusion::conclusion;
 use super::driver::StepDriver;
@@ -59,7 +59,7 @@ pub async fn execute(setup: RunSetup) -> Result<RunEnd, JournalBreakdown> {
     run.hook.ended(&at.scope);
     let changed = run.has_changed_hosts();
     let claims = match &ended {
-        Err(_) => Claims::Keep,
+        Err(_) => ClaimCleanup::Keep,
         Ok(closed) => run.log.with_state(|state| hosts::claims(state, closed.verdict, changed)),
     };
     let is_finished = ended.as_ref().is_ok_and(|closed| closed.verdict == Verdict::Recovered);

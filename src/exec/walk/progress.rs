@@ -10,7 +10,7 @@ use refloat_base::sync::Mutex;
 use refloat_event::{RunState, UnitPhase, UnitState};
 use refloat_plan::{CurrentItems, Plan, RunScope};
 use refloat_runbook::{Step, StepBody};
-use refloat_transport::{Cursor, LinkError};
+use refloat_transport::{LinkError, LogCursor};
 
 use super::halt::RunStop;
 use super::place::{WalkPosition, is_within};
@@ -47,7 +47,7 @@ pub(crate) type StartedServices = Mutex<IndexMap<(String, String), (ServiceChang
 pub(crate) type SymptomScopes = HashMap<(String, Vec<u32>), RunScope>;
 
 /// Log positions, by the path of the watch's step and by host.
-pub(crate) type MarkedLogs = HashMap<String, HashMap<String, Result<Cursor, CursorError>>>;
+pub(crate) type MarkedLogs = HashMap<String, HashMap<String, Result<LogCursor, CursorError>>>;
 
 /// Why the position of a log is unknown.
 #[derive(Debug, thiserror::Error)]

@@ -7,7 +7,7 @@ use tokio::time::{Instant, sleep_until};
 
 use super::SimulatedHosts;
 use refloat_base::BoxFuture;
-use refloat_transport::{Answer, Bulk, LinkError, LogSource};
+use refloat_transport::{BulkStream, CommandAnswer, LinkError, LogSource};
 
 /// The longest time between two reports that the log is readable.
 const TICK: Duration = Duration::from_millis(500);
@@ -61,7 +61,7 @@ impl Followed {
 /// A log, and when to look again.
 pub(super) struct Following(pub(super) Followed, pub(super) Instant);
 
-impl Bulk for Following {
+impl BulkStream for Following {
     fn next(&mut self) -> BoxFuture<'_, Result<Vec<u8>, LinkError>> {
         Box::pin(async move {
             sleep_until(self.1).await;
@@ -71,20 +71,20 @@ impl Bulk for Following {
         })
     }
 
-    fn end(self: Box<Self>) -> BoxFuture<'static, Result<Answer, LinkError>> {
-        Box::pin(std::future::ready(Ok(Answer::default())))
+    fn end(self: Box<Self>) -> BoxFuture<'static, Result<CommandAnswer, LinkError>> {
+        Box::pin(std::future::ready(Ok(CommandAnswer::default())))
     }
 }
 
 /// A response that is complete from the start.
-pub(super) struct Whole(pub(super) Option<Vec<u8>>, pub(super) Answer);
+pub(super) struct Whole(pub(super) Option<Vec<u8>>, pub(super) CommandAnswer);
 
-impl Bulk for Whole {
+impl BulkStream for Whole {
     fn next(&mut self) -> BoxFuture<'_, Result<Vec<u8>, LinkError>> {
         Box::pin(std::future::ready(Ok(self.0.take().unwrap_or_default())))
     }
 
-    fn end(self: Box<Self>) -> BoxFuture<'static, Result<Answer, LinkError>> {
+    fn end(self: Box<Self>) -> BoxFuture<'static, Result<CommandAnswer, LinkError>> {
         Box::pin(std::future::ready(Ok(self.1)))
     }
 }

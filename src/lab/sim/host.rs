@@ -16,7 +16,7 @@ use refloat_base::ids::UnitKey;
 use refloat_http::RequestTarget;
 use refloat_template::Value;
 use refloat_text::{OneOrMany, Sp, Tree};
-use refloat_transport::{Answer, Done, LogSource};
+use refloat_transport::{CommandAnswer, LogSource, WorkResult};
 
 /// The port of SSH.
 const SSH: u16 = 22;
@@ -45,7 +45,7 @@ pub(super) struct Host {
     pub(super) journal: IndexMap<String, Vec<String>>,
     due: Vec<(Instant, String, Vec<LogSource>)>,
     /// The results of claimed work.
-    pub(super) claims: HashMap<String, Done>,
+    pub(super) claims: HashMap<String, WorkResult>,
     /// The commands that the run has started.
     pub(super) ran: Vec<String>,
 }
@@ -213,7 +213,7 @@ impl Host {
     }
 
     /// Answers one of the scripts of actions and probes.
-    pub(super) fn call(&mut self, call: &ScriptCall<'_>) -> Answer {
+    pub(super) fn call(&mut self, call: &ScriptCall<'_>) -> CommandAnswer {
         self.machine.listening = self.listening();
         registry::simulate(call, &mut self.machine)
     }

@@ -21,8 +21,8 @@ use refloat_base::permit::Permit;
 use refloat_event::UnitPhase;
 use refloat_transport::log::LogPosition;
 use refloat_transport::{
-    Answer, Bulk, Claims, Command, Cursor, Dialed, Done, Facts, HostReader, Link, LinkError, Locked, LogSource, Record,
-    Started, Ticket, Work,
+    BulkStream, ClaimCleanup, CommandAnswer, DialResult, FencedUnit, HostCommand, HostReader, Link, LinkError,
+    LinkFacts, LockResult, LockTicket, LogCursor, LogSource, UnitWork, WorkResult, WorkStart,
 };
 
 /// The login user of simulated hosts.
@@ -34,12 +34,12 @@ const ASIDE: &[&str] = &["stage", "unstage"];
 pub(super) struct SimLink {
     hosts: Arc<SimulatedHosts>,
     name: String,
-    facts: Facts,
+    facts: LinkFacts,
 }
 
 impl SimLink {
     pub(super) fn new(hosts: Arc<SimulatedHosts>, name: &str) -> Self {
-        let facts = Facts {
+        let facts = LinkFacts {
             boot_id: "simulated-0".to_owned(),
             machine_id: name.to_owned(),
             login: LOGIN.to_owned(),
@@ -60,7 +60,7 @@ impl SimLink {
         }
     }
 
-    fn answer(&self, ask: &Command) -> Result<Answer, LinkError> {
+    fn answer(&self, ask: &HostCommand) -> Result<CommandAnswer, LinkError> {
         let mut host = self.hosts.get(&self.name)?;
         host.write_logs();
         Ok(match ask.call {
@@ -76,7 +76,7 @@ impl SimLink {
                     LogPosition::Journal(at) | LogPosition::Container(at) => format!("J {at}\n"),
                     LogPosition::Absent => "A\n".to_owned(),
                 };
-                Answer { stdout: lines.map(place).collect::<String>().into_bytes(), ..Answer::default() }
+                CommandAnswer { stdout: lines.map(place).collect::<String>().into_bytes(), ..CommandAnswer::default() }
             }
             // used if forwarding is forbidden; such a host has no program to check ports
             "ports" => {
@@ -98,7 +98,7 @@ impl SimLink {
     }
 
     /// Programs and folders are assumed to exist: a test is about decisions, and not about what is installed.
-    fn ready(&self, host: &Host, needs: &[String]) -> Answer {
+    fn ready(&self, host: &Host, needs: &[String]) -> CommandAnswer {
         let lines = needs.chunks(2).map(|need| match need {
             [kind, path] if kind == "log" && host.machine.files.get(path).is_none() => {
                 format!("?{path} does not exist yet\n")
@@ -108,7 +108,12 @@ impl SimLink {
         good(format!("{}\n{}", self.hosts.now().seconds(), lines.collect::<String>()))
     }
 
-    fn work(&self, key: &UnitKey, work: &Work, started: Option<oneshot::Sender<Started>>) -> Result<Done, LinkError> {
+    fn work(
+        &self,
+        key: &UnitKey,
+        work: &UnitWork,
+        started: Option<oneshot::Sender<WorkStart>>,
+    ) -> Result<WorkResult, LinkError> {
         let unit = self.hosts.unit(key);
         let mut host = self.hosts.get(&self.name)?;
         let claim = format!("{key}{}", work.part);
@@ -119,11 +124,15 @@ impl SimLink {
         if let Some(started) = started {
             let cursors = work.cursors.iter().map(|log| cursor(&host, log)).collect();
             // the receiver may be gone
-            let _ = started.send(Started { cursors });
+            let _ = started.send(WorkStart { cursors });
         }
         let step = unit.as_ref().filter(|unit| unit.phase == UnitPhase::Apply).map(|unit| unit.step.as_str());
         let answer = if step.is_some_and(|step| host.refuses(step)) {
-            Answer { exit: 1, stderr: b"the test lists this step under `refuses`\n".to_vec(), ..Answer::default() }
+            CommandAnswer {
+                exit: 1,
+                stderr: b"the test lists this step under `refuses`\n".to_vec(),
+                ..CommandAnswer::default()
+            }
         } else if work.call.is_empty() {
             host.ran.push(text(&work.script, work.argv.as_ref()));
             said(&mut host, &work.script, work.argv.as_ref())
@@ -140,33 +149,33 @@ impl SimLink {
             },
             _ => {}
         }
-        let Answer { exit, stdout, stderr, .. } = answer;
-        let done = Done { exit, stdout, stderr, ..Done::default() };
+        let CommandAnswer { exit, stdout, stderr, .. } = answer;
+        let done = WorkResult { exit, stdout, stderr, ..WorkResult::default() };
         host.claims.insert(claim, done.clone());
         Ok(done)
     }
 
-    fn dialed(&self, address: &str) -> Result<Dialed, LinkError> {
+    fn dialed(&self, address: &str) -> Result<DialResult, LinkError> {
         drop(self.hosts.get(&self.name)?);
         let (name, port) = address.rsplit_once(':').unwrap_or((address, ""));
         let port: u16 = port.parse().unwrap_or(0);
         let Some(at) = self.hosts.at(&self.name, name.trim_matches(['[', ']'])) else {
-            return Ok(Dialed::Failed(format!("the test has no host with the address {name}")));
+            return Ok(DialResult::Failed(format!("the test has no host with the address {name}")));
         };
         let state = self.hosts.look(&at).map_or(PortState::Silent, |mut host| host.port(port));
         Ok(match state {
-            PortState::Refused => Dialed::Refused,
-            PortState::Silent => Dialed::Silent,
-            PortState::Forbidden => Dialed::Forbidden("its sshd forbids forwarding".to_owned()),
+            PortState::Refused => DialResult::Refused,
+            PortState::Silent => DialResult::Silent,
+            PortState::Forbidden => DialResult::Forbidden("its sshd forbids forwarding".to_owned()),
             PortState::Open => {
                 let hosts = Arc::clone(&self.hosts);
                 let answers = move |path: &str| hosts.look(&at)?.answer(port, path);
-                Dialed::Open(Box::new(Served::new(Box::new(answers))))
+                DialResult::Open(Box::new(Served::new(Box::new(answers))))
             }
         })
     }
 
-    fn stream(&self, ask: &Command) -> Result<Box<dyn Bulk>, LinkError> {
+    fn stream(&self, ask: &HostCommand) -> Result<Box<dyn BulkStream>, LinkError> {
         if ask.fed {
             return Ok(Box::new(Fed(Self::new(Arc::clone(&self.hosts), &self.name), ask.clone())));
         }
@@ -187,9 +196,9 @@ impl SimLink {
 }
 
 /// A command that is answered when it has all its input.
-struct Fed(SimLink, Command);
+struct Fed(SimLink, HostCommand);
 
-impl Bulk for Fed {
+impl BulkStream for Fed {
     fn next(&mut self) -> BoxFuture<'_, Result<Vec<u8>, LinkError>> {
         now(Ok(Vec::new()))
     }
@@ -199,7 +208,7 @@ impl Bulk for Fed {
         now(true)
     }
 
-    fn end(self: Box<Self>) -> BoxFuture<'static, Result<Answer, LinkError>> {
+    fn end(self: Box<Self>) -> BoxFuture<'static, Result<CommandAnswer, LinkError>> {
         now(self.0.answer(&self.1))
     }
 }
@@ -209,13 +218,18 @@ fn text(script: &str, argv: Option<&Vec<String>>) -> String {
     typed(script, argv.into_iter().flatten().map(String::as_str))
 }
 
-fn said(host: &mut Host, script: &str, argv: Option<&Vec<String>>) -> Answer {
+fn said(host: &mut Host, script: &str, argv: Option<&Vec<String>>) -> CommandAnswer {
     let said = host.say(&text(script, argv));
-    Answer { exit: said.exit, stdout: said.stdout.into_bytes(), stderr: said.stderr.into_bytes(), ..Answer::default() }
+    CommandAnswer {
+        exit: said.exit,
+        stdout: said.stdout.into_bytes(),
+        stderr: said.stderr.into_bytes(),
+        ..CommandAnswer::default()
+    }
 }
 
 /// The current end of a log.
-fn cursor(host: &Host, source: &LogSource) -> Cursor {
+fn cursor(host: &Host, source: &LogSource) -> LogCursor {
     let at = match source {
         LogSource::File(path) => host.machine.files.read(path).map_or(LogPosition::Absent, |content| {
             LogPosition::File { inode: 1, size: content.len() as u64, fingerprint: "0:0".to_owned() }
@@ -223,7 +237,7 @@ fn cursor(host: &Host, source: &LogSource) -> Cursor {
         LogSource::Journal(unit) => LogPosition::Journal(format!("s={}", host.journal.get(unit).map_or(0, Vec::len))),
         LogSource::Container(_) => LogPosition::Absent,
     };
-    Cursor { source: source.clone(), at }
+    LogCursor { source: source.clone(), at }
 }
 
 /// An immediate response.
@@ -232,14 +246,14 @@ fn now<'a, T: Send + 'a>(value: T) -> BoxFuture<'a, T> {
 }
 
 impl HostReader for SimLink {
-    fn ask<'a>(&'a self, ask: &'a Command) -> BoxFuture<'a, Result<Answer, LinkError>> {
+    fn ask<'a>(&'a self, ask: &'a HostCommand) -> BoxFuture<'a, Result<CommandAnswer, LinkError>> {
         now(self.answer(ask))
     }
 
-    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {
+    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<DialResult, LinkError>> {
         Box::pin(async move {
             let dialed = self.dialed(address)?;
-            if matches!(dialed, Dialed::Silent) {
+            if matches!(dialed, DialResult::Silent) {
                 tokio::time::sleep(timeout).await;
             }
             Ok(dialed)
@@ -256,7 +270,7 @@ impl Link for SimLink {
         &self.name
     }
 
-    fn facts(&self) -> &Facts {
+    fn facts(&self) -> &LinkFacts {
         &self.facts
     }
 
@@ -267,16 +281,16 @@ impl Link for SimLink {
     fn claim<'a>(
         &'a self,
         permit: &'a Permit,
-        work: &'a Work,
-        started: Option<oneshot::Sender<Started>>,
-    ) -> BoxFuture<'a, Result<Done, LinkError>> {
+        work: &'a UnitWork,
+        started: Option<oneshot::Sender<WorkStart>>,
+    ) -> BoxFuture<'a, Result<WorkResult, LinkError>> {
         now(self.work(permit.key(), work, started))
     }
 
     fn worked_as(&self, _user: Option<&str>) {}
 
-    fn lock<'a>(&'a self, _ticket: &'a Ticket) -> BoxFuture<'a, Result<Locked, LinkError>> {
-        now(self.hosts.get(&self.name).map(|_| Locked::Taken))
+    fn lock<'a>(&'a self, _ticket: &'a LockTicket) -> BoxFuture<'a, Result<LockResult, LinkError>> {
+        now(self.hosts.get(&self.name).map(|_| LockResult::Taken))
     }
 
     fn holds(&self, _token: &str) {}
@@ -285,18 +299,18 @@ impl Link for SimLink {
         now(Ok(()))
     }
 
-    fn fence<'a>(&'a self, key: &'a UnitKey, _user: Option<&'a str>) -> BoxFuture<'a, Result<Record, LinkError>> {
+    fn fence<'a>(&'a self, key: &'a UnitKey, _user: Option<&'a str>) -> BoxFuture<'a, Result<FencedUnit, LinkError>> {
         let record = self.hosts.get(&self.name).map(|host| {
-            host.claims.get(&key.to_string()).map_or(Record::Never, |done| Record::Ended { exit: done.exit })
+            host.claims.get(&key.to_string()).map_or(FencedUnit::Never, |done| FencedUnit::Ended { exit: done.exit })
         });
         now(record)
     }
 
-    fn bulk<'a>(&'a self, ask: &'a Command) -> BoxFuture<'a, Result<Box<dyn Bulk>, LinkError>> {
+    fn bulk<'a>(&'a self, ask: &'a HostCommand) -> BoxFuture<'a, Result<Box<dyn BulkStream>, LinkError>> {
         now(self.stream(ask))
     }
 
-    fn finish(&self, _claims: Claims) -> BoxFuture<'_, bool> {
+    fn finish(&self, _claims: ClaimCleanup) -> BoxFuture<'_, bool> {
         now(true)
     }
 }

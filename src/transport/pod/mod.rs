@@ -19,7 +19,7 @@ use super::LinkError;
 use super::entry::Entry;
 use refloat_base::process;
 
-pub use status::{PodStatus, Run};
+pub use status::{ContainerState, PodStatus};
 
 /// The time limit of one call of kubectl.
 const CALL: Duration = Duration::from_secs(20);
@@ -29,14 +29,14 @@ const POLL: Duration = Duration::from_millis(500);
 
 /// The container of a pod that a host's command enters.
 #[derive(Clone, Debug)]
-pub struct Pod(Entry);
+pub struct PodContainer(Entry);
 
 /// The API gave no answer, or refused.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct PodError(String);
 
-impl Pod {
+impl PodContainer {
     /// The pod that a command such as `kubectl exec -i NAME --` enters.
     pub(super) fn entered_by(command: &[String]) -> Option<Self> {
         Entry::parse(command).ok().filter(Entry::is_pod).map(Self)
@@ -83,14 +83,14 @@ impl Pod {
             sleep(POLL).await;
             status = self.status().await.map_err(unreachable)?;
         }
-        if status.run() == Run::Running {
+        if status.run() == ContainerState::Running {
             let error = match open(own.to_vec()).await {
                 Ok(link) => return Ok(link),
                 Err(error) => error,
             };
             let was = status.instance().to_owned();
             status = self.status().await.map_err(unreachable)?;
-            if status.run() == Run::Running && status.instance() == was {
+            if status.run() == ContainerState::Running && status.instance() == was {
                 return Err(status.explain(error));
             }
         }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 use super::status::STOPPED;
-use super::{POLL, Pod, PodError, Run};
+use super::{ContainerState, POLL, PodContainer, PodError};
 use crate::Link;
 
 /// Kills the processes of the container in which it runs, and none of another container of the pod.
@@ -16,11 +16,11 @@ done"#;
 /// The time for which a started container must keep running. The kubelet reports an end about a second late.
 const STAYS: Duration = Duration::from_secs(2);
 
-impl Pod {
+impl PodContainer {
     /// Stops the container, and moves the link to its stand-in. A pod without a stand-in stays as it is.
     pub(crate) async fn stop(&self, link: &dyn Link, kill_after: Option<Duration>) -> Result<(), PodError> {
         let mut status = self.status().await?;
-        if status.run() == Run::Stopped {
+        if status.run() == ContainerState::Stopped {
             return Ok(());
         }
         self.stand_in(&status).await?;
@@ -34,7 +34,7 @@ impl Pod {
             if status.uid() != uid {
                 return Err(PodError("the pod was made anew while it stopped".to_owned()));
             }
-            looks = if status.run() == Run::Stopped { looks + 1 } else { 0 };
+            looks = if status.run() == ContainerState::Stopped { looks + 1 } else { 0 };
             if looks == 0 && due.take_if(|due| Instant::now() >= *due).is_some() {
                 // the call ends with the container, so only the status tells
                 let _ = self
@@ -49,15 +49,15 @@ impl Pod {
     /// Starts the container, waits until it stays up, and moves the link to it. `tell` gets the reason of a long wait.
     pub(crate) async fn start(&self, link: &dyn Link, tell: impl Fn(Option<&str>)) -> Result<(), PodError> {
         let mut status = self.status().await?;
-        if matches!(status.run(), Run::Stopping | Run::Stopped) {
+        if matches!(status.run(), ContainerState::Stopping | ContainerState::Stopped) {
             self.set_image(&status, status.image()).await?;
         }
-        let ending = (status.run() == Run::Stopping).then(|| status.instance().to_owned());
+        let ending = (status.run() == ContainerState::Stopping).then(|| status.instance().to_owned());
         let (end, mut seen) = (status.end()["containerID"].clone(), None::<(String, Instant)>);
         loop {
             status = self.status().await?;
             let last = &status.end()["containerID"];
-            if status.run() == Run::Running && ending.as_deref() != Some(status.instance()) {
+            if status.run() == ContainerState::Running && ending.as_deref() != Some(status.instance()) {
                 tell(None);
                 seen.take_if(|(instance, _)| instance != status.instance());
                 if seen.get_or_insert_with(|| (status.instance().to_owned(), Instant::now())).1.elapsed() >= STAYS {

@@ -17,7 +17,7 @@ const IDLE: &str = "trap exit TERM; while sleep 600 & wait $!; grep -qs 'refloa[
 
 /// The state of a container.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Run {
+pub enum ContainerState {
     Running,
     /// It was told to stop, and still runs.
     Stopping,
@@ -77,12 +77,12 @@ impl PodStatus {
         text(&self.spec()["name"])
     }
 
-    pub fn run(&self) -> Run {
+    pub fn run(&self) -> ContainerState {
         match (self.state()["state"]["running"].is_object(), text(&self.spec()["image"]).ends_with(STOPPED)) {
-            (true, false) => Run::Running,
-            (true, true) => Run::Stopping,
-            (false, true) => Run::Stopped,
-            (false, false) => Run::Waiting,
+            (true, false) => ContainerState::Running,
+            (true, true) => ContainerState::Stopping,
+            (false, true) => ContainerState::Stopped,
+            (false, false) => ContainerState::Waiting,
         }
     }
 
@@ -134,7 +134,7 @@ impl PodStatus {
     /// Whether its first start is under way.
     pub(super) fn is_starting(&self) -> bool {
         let is_usual = matches!(self.reason(), None | Some("ContainerCreating" | "PodInitializing"));
-        self.run() == Run::Waiting && self.end().is_null() && is_usual
+        self.run() == ContainerState::Waiting && self.end().is_null() && is_usual
     }
 
     fn ephemeral(&self, name: &str) -> &Value {
@@ -160,7 +160,7 @@ impl PodStatus {
 
     /// The name of a new stand-in, and the pod with it.
     pub(super) fn with_stand_in(&self) -> Result<(String, Value), PodError> {
-        if self.run() == Run::Waiting && self.end().is_null() {
+        if self.run() == ContainerState::Waiting && self.end().is_null() {
             return Err(PodError("the container has never started".to_owned()));
         }
         // an ephemeral container can mount only whole volumes
@@ -214,10 +214,10 @@ impl fmt::Display for PodStatus {
             return write!(f, "the pod has no node{}", why.unwrap_or_default());
         };
         let state = match self.run() {
-            Run::Running => "running",
-            Run::Stopping => "stopping",
-            Run::Stopped => "stopped",
-            Run::Waiting => self.reason().unwrap_or("starting"),
+            ContainerState::Running => "running",
+            ContainerState::Stopping => "stopping",
+            ContainerState::Stopped => "stopped",
+            ContainerState::Waiting => self.reason().unwrap_or("starting"),
         };
         write!(f, "{state} on node {node}")?;
         match self.state()["restartCount"].as_u64() {
@@ -275,10 +275,10 @@ mod tests {
     fn only_the_mark_means_stopped() {
         let (stopped, running) = (format!("db:1{STOPPED}"), json!({ "running": {} }));
         assert_eq!(status(looping()).to_string(), "CrashLoopBackOff on node n1 after 4 restarts");
-        assert_eq!(status(looping()).run(), Run::Waiting);
-        assert_eq!(status(pod("db:1", &running)).run(), Run::Running);
-        assert_eq!(status(pod(&stopped, &running)).run(), Run::Stopping);
-        assert_eq!(status(pod(&stopped, &json!({ "waiting": {} }))).run(), Run::Stopped);
+        assert_eq!(status(looping()).run(), ContainerState::Waiting);
+        assert_eq!(status(pod("db:1", &running)).run(), ContainerState::Running);
+        assert_eq!(status(pod(&stopped, &running)).run(), ContainerState::Stopping);
+        assert_eq!(status(pod(&stopped, &json!({ "waiting": {} }))).run(), ContainerState::Stopped);
     }
 
     #[test]

@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::time::{Instant, timeout};
 
 use super::super::outage::State;
-use super::super::{Claims, Link, LinkError, Locked, Ticket};
+use super::super::{ClaimCleanup, Link, LinkError, LockResult, LockTicket};
 use super::ReconnectingLink;
 use super::patience::{HURRY, Until};
 use refloat_base::ids::UnitKey;
@@ -16,10 +16,10 @@ use refloat_base::ids::UnitKey;
 const ENDING: Duration = Duration::from_secs(20);
 
 impl ReconnectingLink {
-    pub(super) async fn do_lock(&self, ticket: &Ticket) -> Result<Locked, LinkError> {
+    pub(super) async fn do_lock(&self, ticket: &LockTicket) -> Result<LockResult, LinkError> {
         *self.unlocked.lock() = Some(ticket.clone());
         let locked = self.looks(move |link| Box::pin(async move { link.lock(ticket).await })).await?;
-        if !matches!(locked, Locked::Held(_)) {
+        if !matches!(locked, LockResult::Held(_)) {
             self.locked(ticket);
         }
         Ok(locked)
@@ -29,15 +29,15 @@ impl ReconnectingLink {
     pub(super) async fn lock_first(&self, link: &Arc<dyn Link>) -> Result<(), LinkError> {
         let Some(ticket) = self.unlocked.lock().clone() else { return Ok(()) };
         match link.lock(&ticket).await? {
-            Locked::Held(holder) => Err(LinkError::NotStarted { reason: holder.to_string() }),
-            Locked::Taken | Locked::Over { .. } => {
+            LockResult::Held(holder) => Err(LinkError::NotStarted { reason: holder.to_string() }),
+            LockResult::Taken | LockResult::Over { .. } => {
                 self.locked(&ticket);
                 Ok(())
             }
         }
     }
 
-    fn locked(&self, ticket: &Ticket) {
+    fn locked(&self, ticket: &LockTicket) {
         self.line.holds(&ticket.token);
         *self.unlocked.lock() = None;
     }
@@ -55,7 +55,7 @@ impl ReconnectingLink {
     }
 
     /// Finishes the link. If it is down and there is anything to remove or free, waits briefly for a new one.
-    pub(super) async fn do_finish(&self, claims: Claims) -> bool {
+    pub(super) async fn do_finish(&self, claims: ClaimCleanup) -> bool {
         self.ended.store(true, Ordering::SeqCst);
         let mut told = false;
         if let State::Up(link) = self.line.state() {
@@ -64,7 +64,7 @@ impl ReconnectingLink {
                 self.line.lost(&link, "it did not answer at the end of the run".to_owned());
             }
         }
-        if !told && claims != Claims::Keep {
+        if !told && claims != ClaimCleanup::Keep {
             let (waiter, mut states) = (self.line.wait(), self.line.watch());
             let _ = timeout(HURRY, states.wait_for(|state| matches!(state, State::Up(_)))).await;
             drop(waiter);

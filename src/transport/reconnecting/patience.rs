@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use super::super::error::words;
-use super::super::link::Notice;
+use super::super::link::LinkNotice;
 use super::super::outage::{Outage, State};
 use super::ReconnectingLink;
 use refloat_base::ids::UnitKey;
@@ -57,7 +57,7 @@ impl ReconnectingLink {
                         let end = within.map_or(end, |within| end.min(outage.since + within));
                         let more = words(end.saturating_duration_since(Instant::now()));
                         let how = format!("{outage}; waiting up to {more} more");
-                        self.tell(Notice::Still { how });
+                        self.tell(LinkNotice::Still { how });
                     }
                     std::future::pending::<()>().await;
                 };

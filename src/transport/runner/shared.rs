@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use super::RunnerLink;
 use crate::LinkError;
-use crate::host_reader::{Answer, Command};
-use crate::lock::{self, Holder, Locked, Locks, RunRecord, Ticket};
+use crate::host_reader::{CommandAnswer, HostCommand};
+use crate::lock::{self, LockHolder, LockListing, LockResult, LockTicket, RunRecord};
 use crate::quote::word;
 use crate::session;
 
@@ -46,21 +46,21 @@ impl RunnerLink {
     }
 
     /// Takes the shared lock after the login's own, and returns the result of both.
-    pub(super) async fn lock_shared(&self, ticket: &Ticket, own: Locked) -> Result<Locked, LinkError> {
+    pub(super) async fn lock_shared(&self, ticket: &LockTicket, own: LockResult) -> Result<LockResult, LinkError> {
         let Some(folder) = self.shared_folder().await? else { return Ok(own) };
         let root = self.root_user();
-        let shared = if root.is_some() { self.lock_as(root, ticket).await? } else { Locked::Taken };
+        let shared = if root.is_some() { self.lock_as(root, ticket).await? } else { LockResult::Taken };
         let locked = match (own, shared) {
-            (own, Locked::Taken) => own,
-            (Locked::Over { running: own, .. }, Locked::Over { run, running }) => {
-                Locked::Over { run, running: own + running }
+            (own, LockResult::Taken) => own,
+            (LockResult::Over { running: own, .. }, LockResult::Over { run, running }) => {
+                LockResult::Over { run, running: own + running }
             }
             (_, shared) => shared,
         };
-        if let Some(run) = ticket.over.as_ref().filter(|_| !matches!(locked, Locked::Held(_))) {
+        if let Some(run) = ticket.over.as_ref().filter(|_| !matches!(locked, LockResult::Held(_))) {
             // a run that has stopped holds no lock, and may have left its record
             let (other, own) = (word(&format!("{folder}/{run}")), word(&format!("{folder}/{}", self.pool.run())));
-            let is_open = if matches!(locked, Locked::Over { .. }) { "true" } else { r#"[ -f "$d/record.json" ]"# };
+            let is_open = if matches!(locked, LockResult::Over { .. }) { "true" } else { r#"[ -f "$d/record.json" ]"# };
             let script = format!("rm -f {own}/taken.kept; d={other}; {is_open} || exit 0; f=$d/taken.kept; {WRITE}");
             // a full disk must not keep a run from taking over
             self.write_shared(script, self.pool.run()).await?;
@@ -75,7 +75,7 @@ impl RunnerLink {
         if user == Some(&root) {
             return Ok(lock::file(folder));
         }
-        let ask = Command { script: lock::check(folder, token), user: Some(root), ..Command::default() };
+        let ask = HostCommand { script: lock::check(folder, token), user: Some(root), ..HostCommand::default() };
         if self.do_ask(&ask).await?.exit != 0 {
             return Err(LinkError::NotStarted { reason: session::explain("taken") });
         }
@@ -100,32 +100,32 @@ impl RunnerLink {
     }
 
     /// Gives a line to a script of root.
-    async fn write_shared(&self, script: String, line: &str) -> Result<Answer, LinkError> {
+    async fn write_shared(&self, script: String, line: &str) -> Result<CommandAnswer, LinkError> {
         let stdin = format!("{line}\n").into_bytes();
-        self.do_ask(&Command { script, stdin, user: self.root_user(), ..Command::default() }).await
+        self.do_ask(&HostCommand { script, stdin, user: self.root_user(), ..HostCommand::default() }).await
     }
 
-    pub(super) async fn do_locks(&self) -> Result<Locks, LinkError> {
+    pub(super) async fn do_locks(&self) -> Result<LockListing, LinkError> {
         let root = self.root_user();
         let user = root.clone().filter(|_| self.shares_lock.load(Ordering::SeqCst) || self.pool.has_idle(&root));
         let script = format!("own={} run={}\n{READ}", word(&self.root), word(self.pool.run()));
-        let answer = self.do_ask(&Command { script, user, ..Command::default() }).await?;
+        let answer = self.do_ask(&HostCommand { script, user, ..HostCommand::default() }).await?;
         parse(&answer)
     }
 }
 
 /// Reads the lines of `locks.sh`.
-fn parse(answer: &Answer) -> Result<Locks, LinkError> {
+fn parse(answer: &CommandAnswer) -> Result<LockListing, LinkError> {
     if answer.exit != 0 || answer.timed_out || answer.cut_stdout {
         return Err(LinkError::Unknown { reason: "its locks cannot be read".into(), begun: false, restarted: false });
     }
-    let (mut locks, text) = (Locks::default(), String::from_utf8_lossy(&answer.stdout));
+    let (mut locks, text) = (LockListing::default(), String::from_utf8_lossy(&answer.stdout));
     let mut folder = "";
     for (kind, rest) in text.lines().filter_map(|line| line.split_once(' ')) {
         match (kind, &rest.splitn(3, ' ').collect::<Vec<_>>()[..]) {
             ("lock", [run, age, owner]) => {
                 let since = age.parse().ok().map(Duration::from_secs);
-                locks.holders.push(Holder { run: (*run).into(), owner: (*owner).into(), since });
+                locks.holders.push(LockHolder { run: (*run).into(), owner: (*owner).into(), since });
             }
             ("in", _) => folder = rest,
             ("record", [by, ..]) if locks.records.iter().all(|known| known.folder != folder) => {
@@ -149,8 +149,11 @@ mod tests {
 
     #[test]
     fn failed_reading_is_not_unlocked() {
-        let failed = [Answer { exit: 1, ..Answer::default() }, Answer { timed_out: true, ..Answer::default() }];
+        let failed = [
+            CommandAnswer { exit: 1, ..CommandAnswer::default() },
+            CommandAnswer { timed_out: true, ..CommandAnswer::default() },
+        ];
         assert!(failed.iter().all(|answer| parse(answer).is_err()));
-        assert!(parse(&Answer::default()).is_ok_and(|locks| locks.holders.is_empty()));
+        assert!(parse(&CommandAnswer::default()).is_ok_and(|locks| locks.holders.is_empty()));
     }
 }

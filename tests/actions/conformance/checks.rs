@@ -24,10 +24,10 @@ use refloat::base::span::SourceId;
 use refloat::template::Value;
 use refloat::text::parse;
 use refloat::transport::local::LocalTransport;
-use refloat::transport::ssh::Options;
+use refloat::transport::ssh::TransportOptions;
 use refloat::transport::{
-    Answer, Bulk, Claims, Command as Ask, Dialed, Done, Facts, HostReader, HostWriter, Link, LinkError, Locked, Record,
-    Started, Ticket, Transport as _, Via, Work,
+    BulkStream, ClaimCleanup, CommandAnswer, DialResult, FencedUnit, HostCommand, HostReader, HostWriter, Link,
+    LinkError, LinkFacts, LockResult, LockTicket, Transport as _, TransportKind, UnitWork, WorkResult, WorkStart,
 };
 use secrecy::SecretString;
 use tokio::sync::oneshot;
@@ -64,13 +64,13 @@ impl Counting {
 }
 
 impl HostReader for Counting {
-    fn ask<'a>(&'a self, ask: &'a Ask) -> BoxFuture<'a, Result<Answer, LinkError>> {
+    fn ask<'a>(&'a self, ask: &'a HostCommand) -> BoxFuture<'a, Result<CommandAnswer, LinkError>> {
         self.asks.fetch_add(1, Ordering::SeqCst);
         self.note(ask.call);
         self.link.ask(ask)
     }
 
-    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {
+    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<DialResult, LinkError>> {
         self.dials.fetch_add(1, Ordering::SeqCst);
         self.link.dial(address, timeout)
     }
@@ -81,7 +81,7 @@ impl Link for Counting {
         self.link.host()
     }
 
-    fn facts(&self) -> &Facts {
+    fn facts(&self) -> &LinkFacts {
         self.link.facts()
     }
 
@@ -92,15 +92,15 @@ impl Link for Counting {
     fn claim<'a>(
         &'a self,
         permit: &'a Permit,
-        work: &'a Work,
-        started: Option<oneshot::Sender<Started>>,
-    ) -> BoxFuture<'a, Result<Done, LinkError>> {
+        work: &'a UnitWork,
+        started: Option<oneshot::Sender<WorkStart>>,
+    ) -> BoxFuture<'a, Result<WorkResult, LinkError>> {
         self.claims.fetch_add(1, Ordering::SeqCst);
         self.note(work.call);
         self.link.claim(permit, work, started)
     }
 
-    fn lock<'a>(&'a self, ticket: &'a Ticket) -> BoxFuture<'a, Result<Locked, LinkError>> {
+    fn lock<'a>(&'a self, ticket: &'a LockTicket) -> BoxFuture<'a, Result<LockResult, LinkError>> {
         self.link.lock(ticket)
     }
 
@@ -116,16 +116,16 @@ impl Link for Counting {
         self.link.cancel(key, grace)
     }
 
-    fn fence<'a>(&'a self, key: &'a UnitKey, user: Option<&'a str>) -> BoxFuture<'a, Result<Record, LinkError>> {
+    fn fence<'a>(&'a self, key: &'a UnitKey, user: Option<&'a str>) -> BoxFuture<'a, Result<FencedUnit, LinkError>> {
         self.link.fence(key, user)
     }
 
-    fn bulk<'a>(&'a self, ask: &'a Ask) -> BoxFuture<'a, Result<Box<dyn Bulk>, LinkError>> {
+    fn bulk<'a>(&'a self, ask: &'a HostCommand) -> BoxFuture<'a, Result<Box<dyn BulkStream>, LinkError>> {
         self.note(ask.call);
         self.link.bulk(ask)
     }
 
-    fn finish(&self, claims: Claims) -> BoxFuture<'_, bool> {
+    fn finish(&self, claims: ClaimCleanup) -> BoxFuture<'_, bool> {
         self.link.finish(claims)
     }
 }
@@ -307,8 +307,8 @@ async fn checking_changes_nothing_and_holds_when_it_is_done() {
     let _service = if runit { Some(Service::start(&services.join("web")).await) } else { None };
     let (port, requests) = server();
 
-    let options = Options::new(RunId::generate(), PathBuf::from("/nonexistent"));
-    let link = LocalTransport::new(options).connect(&host(Via::Local)).await.expect("a link");
+    let options = TransportOptions::new(RunId::generate(), PathBuf::from("/nonexistent"));
+    let link = LocalTransport::new(options).connect(&host(TransportKind::Local)).await.expect("a link");
     let link = Counting::new(link);
     let world = TestScope::new();
     let login = StepLogin {
@@ -361,5 +361,5 @@ async fn checking_changes_nothing_and_holds_when_it_is_done() {
         requests.store(0, Ordering::SeqCst);
     }
     assert_eq!(fs::read_to_string(out.join("ran")).expect("a file"), "x\n", "carried out once, never by a check");
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
 }

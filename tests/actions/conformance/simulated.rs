@@ -23,8 +23,8 @@ use refloat::inventory::{Inventory, Selector};
 use refloat::lab::sim::{HostDescription, SimulatedHosts, SimulatedTransport};
 use refloat::text::{self, Tree};
 use refloat::transport::local::LocalTransport;
-use refloat::transport::ssh::Options;
-use refloat::transport::{Claims, HostWriter, Link as _, Transport as _, Via};
+use refloat::transport::ssh::TransportOptions;
+use refloat::transport::{ClaimCleanup, HostWriter, Link as _, Transport as _, TransportKind};
 use regex::Regex;
 use secrecy::SecretString;
 
@@ -408,11 +408,11 @@ async fn simulated_hosts_answer_as_real_ones() {
         ..StepLogin::default()
     };
 
-    let local = LocalTransport::new(Options::new(RunId::generate(), PathBuf::from("/nonexistent")));
-    let local = Counting::new(local.connect(&host(Via::Local)).await.expect("a link"));
+    let local = LocalTransport::new(TransportOptions::new(RunId::generate(), PathBuf::from("/nonexistent")));
+    let local = Counting::new(local.connect(&host(TransportKind::Local)).await.expect("a link"));
     let wanted = transcript(&local, &login, runit, &words).await;
-    local.finish(Claims::Remove).await;
-    let simulated = Counting::new(simulated(&words).connect(&host(Via::Local)).await.expect("a link"));
+    local.finish(ClaimCleanup::Remove).await;
+    let simulated = Counting::new(simulated(&words).connect(&host(TransportKind::Local)).await.expect("a link"));
     let said = transcript(&simulated, &login, runit, &words).await;
     let different: Vec<String> = wanted
         .iter()
@@ -439,10 +439,10 @@ async fn what_cannot_be_asked_is_simulated() {
         return;
     }
     let (port, _) = server();
-    let options = Options::new(RunId::generate(), PathBuf::from("/nonexistent"));
-    let real = LocalTransport::through(options, &enter).connect(&host(Via::Local)).await.expect("a link");
+    let options = TransportOptions::new(RunId::generate(), PathBuf::from("/nonexistent"));
+    let real = LocalTransport::through(options, &enter).connect(&host(TransportKind::Local)).await.expect("a link");
     let world = format!("ports: {{ {port}: forbidden }}");
-    let simulated = host_of(&world).connect(&host(Via::Local)).await.expect("a link");
+    let simulated = host_of(&world).connect(&host(TransportKind::Local)).await.expect("a link");
     let (real, simulated) = (Counting::new(real), Counting::new(simulated));
     for question in [format!("port: {port}"), format!("http: http://127.0.0.1:{port}/")] {
         let wanted = ask(&question, &real, &StepLogin::default()).await;
@@ -451,5 +451,5 @@ async fn what_cannot_be_asked_is_simulated() {
         assert!(wanted.contains("the host has"), "{wanted}");
     }
     assert_eq!(real.calls(), simulated.calls());
-    real.finish(Claims::Remove).await;
+    real.finish(ClaimCleanup::Remove).await;
 }

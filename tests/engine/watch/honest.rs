@@ -3,7 +3,7 @@
 use std::fs;
 use std::io::Write as _;
 
-use refloat::transport::Claims;
+use refloat::transport::ClaimCleanup;
 use refloat::watch::{Followed, Follower};
 
 use super::{link, stands, told};
@@ -72,7 +72,7 @@ async fn all(name: &str, shell: &str) {
             other => break assert_eq!(line(&other), "here"),
         }
     }
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
 }
 
 #[tokio::test]

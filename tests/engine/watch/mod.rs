@@ -15,8 +15,8 @@ use std::time::Duration;
 use refloat::base::ids::RunId;
 use refloat::transport::local::LocalTransport;
 use refloat::transport::log::cursors;
-use refloat::transport::ssh::Options;
-use refloat::transport::{Connect, Cursor, HostAddr, Link, LogSource, Transport as _, Via};
+use refloat::transport::ssh::TransportOptions;
+use refloat::transport::{ConnectOptions, HostAddr, Link, LogCursor, LogSource, Transport as _, TransportKind};
 use refloat::watch::{Followed, Follower};
 
 use crate::support::tier;
@@ -28,15 +28,15 @@ pub async fn link(tier_name: &str, shell: &str) -> Option<Arc<dyn Link>> {
     if !tier(tier_name, found) {
         return None;
     }
-    let connect = Connect { via: Via::Local, ..Connect::default() };
+    let connect = ConnectOptions { via: TransportKind::Local, ..ConnectOptions::default() };
     let (name, address) = ("web1".to_owned(), "127.0.0.1".to_owned());
     let host = HostAddr { name, address, user: None, port: None, connect };
-    let options = Options::new(RunId::generate(), PathBuf::from("/nonexistent"));
+    let options = TransportOptions::new(RunId::generate(), PathBuf::from("/nonexistent"));
     Some(LocalTransport::with_shell(options, shell).connect(&host).await.expect("a link"))
 }
 
 /// Where a file ends now.
-pub async fn stands(link: &dyn Link, path: &str) -> Cursor {
+pub async fn stands(link: &dyn Link, path: &str) -> LogCursor {
     cursors(link.look(), None, &[LogSource::File(path.to_owned())]).await.expect("a cursor").remove(0)
 }
 

@@ -7,7 +7,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use refloat::transport::{Claims, Link};
+use refloat::transport::{ClaimCleanup, Link};
 use refloat::watch::{Followed, Follower};
 
 use super::{link, stands, told};
@@ -94,7 +94,7 @@ async fn all(name: &str, shell: &str) {
     // known by more than a heading that is the same in all of them
     older(&*link, true, &format!("{}\n", "heading ".repeat(100).trim())).await;
     read(&*link).await;
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
 }
 
 #[tokio::test]

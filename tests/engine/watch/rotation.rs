@@ -3,7 +3,7 @@
 
 use std::process::{Command, Stdio};
 
-use refloat::transport::Claims;
+use refloat::transport::ClaimCleanup;
 use refloat::watch::{Followed, Follower};
 
 use super::{link, next, stands};
@@ -92,7 +92,7 @@ async fn follow(name: &str, shell: &str, kind: &str, breaks: u32) {
     if kind != "copied" || came.gaps.is_empty() {
         assert_eq!((came.lines, came.gaps), (LINES, Vec::new()));
     }
-    link.finish(Claims::Remove).await;
+    link.finish(ClaimCleanup::Remove).await;
 }
 
 #[tokio::test]

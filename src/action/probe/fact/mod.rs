@@ -25,7 +25,7 @@ use refloat_facts::launch::LaunchSubject;
 use refloat_facts::settings::{BlocksQuery, SettingsQuery};
 use refloat_facts::{ReadFailure, certificate, etcd, last_exit, launch, raft, settings, volume};
 use refloat_template::{EvalError, Plain, Scope, Text, Value};
-use refloat_transport::{Dialed, HostReader};
+use refloat_transport::{DialResult, HostReader};
 
 pub(super) async fn ask(
     fact: &FactProbe,
@@ -164,14 +164,14 @@ fn query(asked: &SettingsFields, default_files: Vec<String>) -> SettingsQuery {
 async fn served(host: &Reader<'_>, address: &str, name: Option<&str>) -> Result<certificate::Certificate, ProbeError> {
     let late = || ReadFailure(format!("{address}: no answer"));
     let der = match host.look.connection(address, true, host.left()).await? {
-        Dialed::Open(stream) => {
+        DialResult::Open(stream) => {
             let handshake = certificate::from_handshake(stream, address, name);
             tokio::time::timeout(host.left() / 2, handshake).await.unwrap_or_else(|_| Err(late()))
         }
-        Dialed::Forbidden(_) => certificate::from_openssl(host, address, name).await,
-        Dialed::Refused => Err(ReadFailure(format!("{address}: connection refused"))),
-        Dialed::Silent => Err(late()),
-        Dialed::Failed(why) => Err(ReadFailure(format!("{address}: {why}"))),
+        DialResult::Forbidden(_) => certificate::from_openssl(host, address, name).await,
+        DialResult::Refused => Err(ReadFailure(format!("{address}: connection refused"))),
+        DialResult::Silent => Err(late()),
+        DialResult::Failed(why) => Err(ReadFailure(format!("{address}: {why}"))),
     };
     Ok(certificate::judged(host, address, der).await)
 }

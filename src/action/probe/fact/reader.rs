@@ -10,7 +10,7 @@ use crate::words::{clip, seconds};
 use refloat_base::BoxFuture;
 use refloat_base::service::ServiceDescriptions;
 use refloat_facts::{FactHost, PodFacts, ReadFailure};
-use refloat_transport::{Command, HostReader, LinkError, Run};
+use refloat_transport::{ContainerState, HostCommand, HostReader, LinkError};
 
 pub(super) struct Reader<'a> {
     pub look: &'a dyn HostReader,
@@ -58,7 +58,7 @@ impl FactHost for Reader<'_> {
                 status: status.state().clone(),
                 end: status.end().clone(),
                 ordered: status.ordered().map(Into::into),
-                is_running: matches!(status.run(), Run::Running | Run::Stopping),
+                is_running: matches!(status.run(), ContainerState::Running | ContainerState::Stopping),
                 words: status.to_string(),
                 log,
             }))
@@ -73,7 +73,7 @@ impl FactHost for Reader<'_> {
                 return Err(late());
             }
             let timeout = self.left().max(Duration::from_secs(1));
-            let like = Command { secret: true, shell: None, cwd: None, ..self.login.command(timeout) };
+            let like = HostCommand { secret: true, shell: None, cwd: None, ..self.login.command(timeout) };
             let ask = BuiltInScript::new("fact", format!("export LC_ALL=C\n{script}"), args).ask(&like);
             let answer = self.look.ask(&ask).await.map_err(|error| ReadFailure(lost().insert(error).to_string()))?;
             match answer.exit {

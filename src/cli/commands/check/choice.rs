@@ -17,7 +17,7 @@ use refloat_check::{
 };
 use refloat_journal::Journal;
 use refloat_report::readiness;
-use refloat_transport::shared::Shared;
+use refloat_transport::shared::SharedLinks;
 
 pub(super) struct Choice<'a> {
     args: &'a CheckArgs,
@@ -59,7 +59,7 @@ impl<'a> Choice<'a> {
         mut self,
         (plans, table): (&mut RunbookPlans, &mut CheckTable),
         journal: Option<&Journal>,
-        transport: &Arc<Shared>,
+        transport: &Arc<SharedLinks>,
         handle: &CancelHandle,
     ) {
         let (args, occasion) = (self.args, self.common.caller.occasion());
@@ -105,7 +105,12 @@ impl<'a> Choice<'a> {
         coverage.inspect_err(|error| print::failure(error)).ok()
     }
 
-    async fn search(&mut self, earlier: &[String], transport: &Arc<Shared>, handle: &CancelHandle) -> StandInServers {
+    async fn search(
+        &mut self,
+        earlier: &[String],
+        transport: &Arc<SharedLinks>,
+        handle: &CancelHandle,
+    ) -> StandInServers {
         let is_shown = !self.ungrouped.is_empty() && self.common.output == OutputFormat::Text;
         let progress = is_shown.then(|| ProgressLine::show("Looking for servers"));
         let (found, warnings) =

@@ -6,13 +6,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use refloat_base::digest::Digest;
 use refloat_report::{escape, escape_lines};
-use refloat_transport::recording_link::{Recorder, Request};
+use refloat_transport::recording_link::{LinkRecorder, LinkRequest};
 
 /// Counts the commands that the author wrote, and shows all requests on standard output if `explain` is set.
-pub fn observe(commands: &Arc<AtomicU32>, explain: bool) -> Recorder {
+pub fn observe(commands: &Arc<AtomicU32>, explain: bool) -> LinkRecorder {
     let (commands, shown) = (Arc::clone(commands), Mutex::new(HashSet::new()));
-    Arc::new(move |host: &str, request: Request<'_>| {
-        if matches!(request, Request::Ask(ask) if ask.call.is_empty()) {
+    Arc::new(move |host: &str, request: LinkRequest<'_>| {
+        if matches!(request, LinkRequest::Ask(ask) if ask.call.is_empty()) {
             commands.fetch_add(1, Ordering::Relaxed);
         }
         if explain {
@@ -22,10 +22,10 @@ pub fn observe(commands: &Arc<AtomicU32>, explain: bool) -> Recorder {
 }
 
 /// Shows a request. It holds no secrets: these go by standard input and variables. A long script is shown once.
-fn show(host: &str, request: Request<'_>, shown: &Mutex<HashSet<Digest>>) {
+fn show(host: &str, request: LinkRequest<'_>, shown: &Mutex<HashSet<Digest>>) {
     let (user, text) = match request {
-        Request::Dial(address) => (None, format!("a connection to {address}")),
-        Request::Ask(ask) => {
+        LinkRequest::Dial(address) => (None, format!("a connection to {address}")),
+        LinkRequest::Ask(ask) => {
             let words = ask.argv.iter().flatten().map(String::as_str);
             let words = shlex::try_join(words).unwrap_or_default();
             let script = ask.script.trim();
@@ -35,7 +35,11 @@ fn show(host: &str, request: Request<'_>, shown: &Mutex<HashSet<Digest>>) {
             (ask.user.as_ref(), text.join("\n… with "))
         }
         // the report shows the results
-        Request::Answer(..) | Request::Port(..) | Request::Page(..) | Request::Fact(..) | Request::Done(..) => return,
+        LinkRequest::Answer(..)
+        | LinkRequest::Port(..)
+        | LinkRequest::Page(..)
+        | LinkRequest::Fact(..)
+        | LinkRequest::Done(..) => return,
     };
     let user = user.map(|user| format!(" as {}", escape(user))).unwrap_or_default();
     outln!("    asks {}{user}: {}", escape(host), escape_lines(&text).join("\n      "));

@@ -38,8 +38,8 @@ use refloat_exec::DryRunOptions;
 use refloat_journal::Journal;
 use refloat_notify::Notifier;
 use refloat_report::{self as report, CheckDetail, CheckReporter, CheckedBook, NotCheckedReason, Verbosity, escape};
-use refloat_transport::shared::Shared;
-use refloat_transport::ssh::Options;
+use refloat_transport::shared::SharedLinks;
+use refloat_transport::ssh::TransportOptions;
 use refloat_view::{Readiness, ReadinessView, diagnoses};
 
 /// `refloat check`
@@ -144,8 +144,8 @@ async fn check_all(
     let passwords = args.password.read(&handle).await?;
     let commands = Arc::default();
     let observer = explain::observe(&commands, args.shown.explain && common.output == OutputFormat::Text);
-    let options = Options { passwords, ..env::ssh_options(RunId::generate()) };
-    let transport = Arc::new(Shared::new(options, Some(observer)).with_memory());
+    let options = TransportOptions { passwords, ..env::ssh_options(RunId::generate()) };
+    let transport = Arc::new(SharedLinks::new(options, Some(observer)).with_memory());
     let journal = journal(common);
     let invalid = InvalidRunbooks::read(env::state(common).ok().filter(|_| args.compares()));
     let mut checker = None;
@@ -222,7 +222,7 @@ struct Terminal<'a> {
     common: &'a CommonArgs,
     shows_steps: bool,
     handle: &'a CancelHandle,
-    transport: Arc<Shared>,
+    transport: Arc<SharedLinks>,
     /// The commands of probes that ran since the last report.
     commands: Arc<AtomicU32>,
     /// None if the journal cannot be opened; the error was printed.

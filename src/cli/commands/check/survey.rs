@@ -14,8 +14,8 @@ use refloat_base::ids::RunId;
 use refloat_check::{Diagnoser, PlanningScope};
 use refloat_journal::Journal;
 use refloat_serve::jobs::Errand;
-use refloat_transport::shared::Shared;
-use refloat_transport::ssh::Options;
+use refloat_transport::shared::SharedLinks;
+use refloat_transport::ssh::TransportOptions;
 
 pub fn run(
     errand: &Errand,
@@ -34,9 +34,11 @@ pub fn run(
     };
     runtime::block_on_hosts(async {
         let handle = CancelHandle::quiet();
-        let options = Options { passwords: password.read(&handle).await?, ..env::ssh_options(RunId::generate()) };
+        let options =
+            TransportOptions { passwords: password.read(&handle).await?, ..env::ssh_options(RunId::generate()) };
         let journal = Journal::write_at(&runtime::location(common)?).or_exit(Exit::Unreachable)?;
-        let (links, mut diagnoser) = (Arc::new(Shared::new(options, None)), Diagnoser { inventory, sources, scope });
+        let (links, mut diagnoser) =
+            (Arc::new(SharedLinks::new(options, None)), Diagnoser { inventory, sources, scope });
         let stored = Box::pin(diagnoser.read_cluster((survey, files), &journal, &links, &handle.cancel)).await;
         links.close().await;
         stored.map(|()| Exit::Ok).or_exit(Exit::Unreachable)

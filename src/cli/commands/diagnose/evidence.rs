@@ -12,11 +12,11 @@ use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::exit::Exit;
 use refloat_check::Diagnosis;
 use refloat_report::escape;
-use refloat_transport::shared::Shared;
+use refloat_transport::shared::SharedLinks;
 use refloat_view::DiagnosisView;
 
 /// Writes a new file that only its owner can read.
-pub fn save(file: &Path, view: &DiagnosisView, diagnosis: &Diagnosis, links: &Shared) -> Result<(), Exit> {
+pub fn save(file: &Path, view: &DiagnosisView, diagnosis: &Diagnosis, links: &SharedLinks) -> Result<(), Exit> {
     let surveys = diagnosis.findings.iter().map(|found| found.survey.clone());
     let readings: Map<_, _> = surveys.zip(diagnosis.readings.iter().map(|all| json!(all))).collect();
     let failed = links.failures().into_iter().map(|(host, error)| (host.name, json!(error.to_string())));

@@ -25,8 +25,8 @@ use refloat_journal::ListedRun;
 use refloat_project::Survey;
 use refloat_report::{self as report, escape};
 use refloat_transport::passwords::Passwords;
-use refloat_transport::shared::Shared;
-use refloat_transport::ssh::Options;
+use refloat_transport::shared::SharedLinks;
+use refloat_transport::ssh::TransportOptions;
 use refloat_view::{CommandLine, DiagnosisView, DutyView};
 
 /// The longest time that silent hosts are tried while a question is open.
@@ -55,7 +55,7 @@ pub(super) struct Look {
     pub away: Vec<String>,
     /// The ID of a run that takes the connections over.
     pub run: RunId,
-    pub links: Arc<Shared>,
+    pub links: Arc<SharedLinks>,
     /// The duties of the journal that another run has carried out.
     done: Vec<DutyView>,
     at: Timestamp,
@@ -85,10 +85,10 @@ impl<'a> Looker<'a> {
         Self { args, common, handle, passwords, search, surveys: Vec::new(), saved: None, is_complete }
     }
 
-    pub fn connections(&self) -> (RunId, Arc<Shared>) {
+    pub fn connections(&self) -> (RunId, Arc<SharedLinks>) {
         let run = RunId::generate();
-        let options = Options { passwords: Arc::clone(&self.passwords), ..env::ssh_options(run.clone()) };
-        (run, Arc::new(Shared::new(options, None).expecting_run(is_attended(self.common))))
+        let options = TransportOptions { passwords: Arc::clone(&self.passwords), ..env::ssh_options(run.clone()) };
+        (run, Arc::new(SharedLinks::new(options, None).expecting_run(is_attended(self.common))))
     }
 
     /// Runs a runbook on the same hosts.
@@ -113,7 +113,7 @@ impl<'a> Looker<'a> {
     pub async fn look(
         &self,
         mut diagnoser: Diagnoser<'_>,
-        (run, links): (RunId, Arc<Shared>),
+        (run, links): (RunId, Arc<SharedLinks>),
         with_progress: bool,
     ) -> Result<Look, Exit> {
         let names: Vec<&str> = self.surveys.iter().map(|survey| survey.name.as_str()).collect();

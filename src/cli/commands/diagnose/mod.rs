@@ -26,7 +26,7 @@ use refloat_base::health::Health;
 use refloat_base::ids::RunId;
 use refloat_check::{self as check, ChosenSurveys, Diagnoser, NoSurvey};
 use refloat_report::escape;
-use refloat_transport::shared::Shared;
+use refloat_transport::shared::SharedLinks;
 
 pub fn run(args: &DiagnoseArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     args.patience.apply();
@@ -61,7 +61,7 @@ pub fn run(args: &DiagnoseArgs, common: &CommonArgs) -> Result<Exit, Exit> {
 fn with_servers<'a>(
     args: &'a DiagnoseArgs,
     common: &'a CommonArgs,
-    work: impl AsyncFnOnce(Looker<'a>, Diagnoser<'a>, (RunId, &Arc<Shared>)) -> Exit,
+    work: impl AsyncFnOnce(Looker<'a>, Diagnoser<'a>, (RunId, &Arc<SharedLinks>)) -> Exit,
 ) -> Result<Exit, Exit> {
     let (inventory, sources) = load::fresh(&args.inventory, common)?;
     let mut diagnoser = Diagnoser { inventory, sources, scope: scope(&args.inventory, &args.param, None) };
@@ -98,7 +98,7 @@ fn with_servers<'a>(
 async fn first_look(
     looker: &mut Looker<'_>,
     diagnoser: Diagnoser<'_>,
-    (run, links): (RunId, &Arc<Shared>),
+    (run, links): (RunId, &Arc<SharedLinks>),
 ) -> Result<Look, Exit> {
     let look = looker.look(diagnoser, (run, Arc::clone(links)), true).await?;
     looker.show(&look);

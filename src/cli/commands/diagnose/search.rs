@@ -22,7 +22,7 @@ use refloat_check::{Diagnoser, Diagnosis, FoundSystem, NoSurvey, SearchResult, S
 use refloat_discovery::host_list;
 use refloat_project::{self as project, CatalogEntry, Survey};
 use refloat_report::escape;
-use refloat_transport::shared::Shared;
+use refloat_transport::shared::SharedLinks;
 
 /// The state of the search. It stays empty for an inventory with groups.
 pub struct ClusterSearch<'a> {
@@ -67,7 +67,7 @@ impl<'a> ClusterSearch<'a> {
         diagnoser: &mut Diagnoser<'_>,
         mut surveys: Vec<Survey>,
         none: &NoSurvey,
-        links: &Arc<Shared>,
+        links: &Arc<SharedLinks>,
     ) -> Result<Vec<Survey>, Exit> {
         let mut failures = self.look(diagnoser, &mut surveys, links, true).await?;
         let silent = links.failures().into_iter().map(|(host, _)| host.name).collect::<Vec<_>>();
@@ -152,7 +152,7 @@ impl<'a> ClusterSearch<'a> {
         &mut self,
         diagnoser: &mut Diagnoser<'_>,
         surveys: &mut Vec<Survey>,
-        links: &Arc<Shared>,
+        links: &Arc<SharedLinks>,
         waits: bool,
     ) -> Result<Vec<String>, Exit> {
         let progress = ProgressLine::show("Looking for servers");
@@ -198,7 +198,7 @@ impl<'a> ClusterSearch<'a> {
         Ok(None)
     }
 
-    fn nothing_found(&self, failures: &[String], none: &NoSurvey, links: &Shared) -> Exit {
+    fn nothing_found(&self, failures: &[String], none: &NoSurvey, links: &SharedLinks) -> Exit {
         let no_login = no_login(links, |_| true);
         let unread: Vec<String> = no_login.iter().chain(failures).map(|why| format!("\n  {}", escape(why))).collect();
         if self.list.is_none() {
@@ -220,7 +220,7 @@ impl<'a> ClusterSearch<'a> {
     }
 
     /// Takes back the verdicts about clusters of which a member was not asked.
-    pub fn doubt(&self, diagnosis: &mut Diagnosis, links: &Shared) {
+    pub fn doubt(&self, diagnosis: &mut Diagnosis, links: &SharedLinks) {
         let failures = links.failures().into_iter().filter(|(_, error)| is_shut_out(error));
         let shut_out: Vec<String> = failures.map(|(host, _)| host.name).collect();
         for (survey, system) in self.systems.iter().enumerate() {

@@ -2,8 +2,8 @@
 
 use futures_util::future::join_all;
 
-use refloat_transport::destination::Destination;
-use refloat_transport::shared::Shared;
+use refloat_transport::destination::SshDestination;
+use refloat_transport::shared::SharedLinks;
 use refloat_transport::{self as transport, LinkError};
 
 /// Whether the host has answered, and refloat cannot log in.
@@ -12,7 +12,7 @@ pub(super) fn is_shut_out(error: &LinkError) -> bool {
 }
 
 /// A line for each host whose connection has failed with such an error, with the way on.
-pub(super) fn no_login(links: &Shared, such: impl Fn(&LinkError) -> bool) -> Vec<String> {
+pub(super) fn no_login(links: &SharedLinks, such: impl Fn(&LinkError) -> bool) -> Vec<String> {
     let failed = links.failures().into_iter().filter(|(_, error)| such(error));
     let line = |(host, error): (transport::HostAddr, LinkError)| {
         let help = transport::help(&error, &host).map(|help| format!(" {help}")).unwrap_or_default();
@@ -23,9 +23,9 @@ pub(super) fn no_login(links: &Shared, such: impl Fn(&LinkError) -> bool) -> Vec
 }
 
 /// Says so if the silent hosts are behind a jump host through which none has answered.
-pub(super) async fn dead_jump_host(links: &Shared) -> Option<String> {
+pub(super) async fn dead_jump_host(links: &SharedLinks) -> Option<String> {
     let jumps = |hosts: Vec<transport::HostAddr>| {
-        join_all(hosts.into_iter().take(32).map(|host| async { (Destination::of(&host).await.jump, host) }))
+        join_all(hosts.into_iter().take(32).map(|host| async { (SshDestination::of(&host).await.jump, host) }))
     };
     let silent = jumps(
         links.failures().into_iter().filter(|failure| !is_shut_out(&failure.1)).map(|failure| failure.0).collect(),

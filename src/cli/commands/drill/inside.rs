@@ -30,7 +30,7 @@ use refloat_lab::drill::{
 use refloat_plan::Plan;
 use refloat_report as report;
 use refloat_template::Value;
-use refloat_transport::route::Routes;
+use refloat_transport::route::RoutingTransport;
 
 /// The file in the lab's folder for the result.
 pub const RESULT: &str = "drill.json";
@@ -167,7 +167,7 @@ impl DrillObserver for Observer {
                 None => engine.start(plan, new).await?,
             };
             let ClaimedRun { plan, log, .. } = &session.run;
-            let transport = Arc::new(Routes::new(env::ssh_options(log.run().clone())));
+            let transport = Arc::new(RoutingTransport::new(env::ssh_options(log.run().clone())));
             let shown = (real && !self.quiet).then(|| {
                 let (questions, _) = watch::channel(0);
                 let reporter = report::for_stdout(false, env::supports_cursor(), self.verbosity, log.activity());

@@ -26,7 +26,7 @@ use refloat_project as project;
 use refloat_report::{escape, inert};
 use refloat_text::Sp;
 use refloat_transport::Transport as _;
-use refloat_transport::route::Routes;
+use refloat_transport::route::RoutingTransport;
 
 #[derive(Args, Debug)]
 #[command(after_help = help_text::HOSTS)]
@@ -108,7 +108,7 @@ fn chosen(args: &HostsArgs, inventory: &Inventory, sources: &mut Sources, diags:
 
 /// Connects to all of them at once.
 async fn ping(rows: &mut [Row<'_>]) {
-    let transport = Routes::new(env::ssh_options(RunId::generate()));
+    let transport = RoutingTransport::new(env::ssh_options(RunId::generate()));
     let asked = rows.iter().map(|row| {
         let address = exec::address(&row.host.name, Some(row.host));
         let transport = &transport;
