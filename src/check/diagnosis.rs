@@ -19,7 +19,7 @@ use refloat_runbook::{FittingProposal, Param, RecoveryRank, ValueType};
 use refloat_template::Value;
 use refloat_transport::Transport;
 use refloat_transport::hasty::HastyTransport;
-use refloat_view::{Cause, CommandLine, DiagnosisView, DutyView, Findings, Recommendation};
+use refloat_view::{CauseView, CommandLine, DiagnosisView, DutyView, Recommendation, SurveyFindings};
 
 /// The hosts and params of a diagnosis. The inventory is read once for all plans.
 pub struct Diagnoser<'a> {
@@ -32,7 +32,7 @@ pub struct Diagnoser<'a> {
 /// The result of surveys.
 pub struct Diagnosis {
     /// The findings of each survey.
-    pub findings: Vec<Findings>,
+    pub findings: Vec<SurveyFindings>,
     /// The recoveries that fit, by survey: each after those that it waits for, and of each the mildest first.
     pub fits: Vec<FittingRecovery>,
     /// Those that fit and lack a param, and a reset after them; each with the position of its survey.
@@ -316,7 +316,7 @@ impl Diagnosis {
         found
             .causes
             .retain(|cause| !["unlisted", "unasked", "missing", "no_data", "silent"].contains(&cause.code.as_str()));
-        found.causes.push(Cause { code: "unasked".to_owned(), message });
+        found.causes.push(CauseView { code: "unasked".to_owned(), message });
     }
 
     /// The view, with commands for these inventories. Unless all runbooks took part, it cannot say "healthy".

@@ -14,7 +14,7 @@ use refloat_inventory::Inventory;
 use refloat_journal::RunSummary;
 use refloat_template::Value;
 use refloat_transport::destination::SshDestination;
-use refloat_view::{Cause, CommandLine, DutyView, Findings};
+use refloat_view::{CauseView, CommandLine, DutyView, SurveyFindings};
 
 /// The most hosts that are looked up in the SSH settings, each with a process of its own.
 const BY_SSH: usize = 32;
@@ -104,7 +104,7 @@ impl Diagnosis {
 }
 
 /// Adds a cause for the voters that a recovery has given up and has not fenced yet. A fence is a duty of a step `fence`.
-pub fn name_open_fences(found: &mut Findings, duties: &[DutyView]) {
+pub fn name_open_fences(found: &mut SurveyFindings, duties: &[DutyView]) {
     let voters = found.hosts.iter().filter(|row| row.get("voter").is_some_and(|voter| voter == true));
     let names = voters.filter_map(|row| row.values().next()?.as_str());
     let open: Vec<&str> =
@@ -120,7 +120,7 @@ pub fn name_open_fences(found: &mut Findings, duties: &[DutyView]) {
          writes since the recovery are there. Then add `HOST --close --reason TEXT` to its command.",
         open.join(", ")
     );
-    found.causes.push(Cause { code: "open_fence".to_owned(), message });
+    found.causes.push(CauseView { code: "open_fence".to_owned(), message });
     found.state = Health::Degraded;
 }
 

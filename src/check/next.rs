@@ -4,7 +4,7 @@ use indexmap::IndexSet;
 
 use refloat_base::health::Health;
 use refloat_base::hooks::is_pause;
-use refloat_view::{DiagnosisView, Findings};
+use refloat_view::{DiagnosisView, SurveyFindings};
 
 /// A change that a person can start.
 #[derive(Debug, PartialEq, Eq)]
@@ -25,7 +25,7 @@ pub fn offers(view: &DiagnosisView, away: &[String]) -> Vec<OfferedChange> {
     });
     let all = &view.surveys;
     // of services that wait for each other, any may begin
-    let is_held = |findings: &Findings| {
+    let is_held = |findings: &SurveyFindings| {
         findings.awaited(all).any(|other| other.state == Health::Outage && other.turn(all) < findings.turn(all))
     };
     let mut recoveries: Vec<_> = view
@@ -55,11 +55,11 @@ pub fn order(view: &DiagnosisView, firsts: &[usize], away: &str) -> Vec<String> 
     let loss = |loses: bool| if loses { "may lose data, and asks before it does" } else { "loses nothing" };
     let mut steps: Vec<String> =
         firsts.iter().map(|one| format!("{}: {}", one.runbook, loss(one.loses.is_some()))).collect();
-    let is_left = |findings: &&Findings| {
+    let is_left = |findings: &&SurveyFindings| {
         findings.state != Health::Healthy && firsts.iter().all(|one| one.survey != findings.survey)
     };
     for found in view.surveys.iter().filter(is_left) {
-        let others: Vec<&str> = found.awaited(&view.surveys).map(Findings::service).collect();
+        let others: Vec<&str> = found.awaited(&view.surveys).map(SurveyFindings::service).collect();
         steps.push(match &others[..] {
             [] => format!("{}: look again", found.service()),
             others => format!("{}: look again once {} works", found.service(), others.join(", ")),
@@ -73,7 +73,7 @@ pub fn order(view: &DiagnosisView, firsts: &[usize], away: &str) -> Vec<String> 
 
 /// The part of a diagnosis whose change ends a wait. It has no sentence, index or time.
 pub fn gist(view: &DiagnosisView, away: &[String]) -> serde_json::Value {
-    let codes = |found: &Findings| found.causes.iter().map(|cause| cause.code.clone()).collect::<Vec<_>>();
+    let codes = |found: &SurveyFindings| found.causes.iter().map(|cause| cause.code.clone()).collect::<Vec<_>>();
     let surveys: Vec<_> = view.surveys.iter().map(|found| (found.state, codes(found))).collect();
     let recoveries: Vec<_> = view.recoveries().map(|one| (&one.runbook, &one.params)).collect();
     let runs: Vec<_> = view.open_runs.iter().map(|run| &run.run).collect();

@@ -13,7 +13,7 @@ use refloat_base::secret::Redactor;
 use refloat_discovery as discovery;
 use refloat_event::{RunState, RunTakeover, Verdict};
 use refloat_journal::{Journal, JournalError, JournalLocation, ListedRun, PastDiagnosis, RunSummary, places};
-use refloat_view::Findings;
+use refloat_view::SurveyFindings;
 
 /// The timeout of the journal, whose database may be part of the outage.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -87,7 +87,7 @@ impl DiagnosisHistory {
     /// Notes the findings that are news. Each of `inventories` has the sources of the same hosts.
     pub async fn note(
         &self,
-        all: &[Findings],
+        all: &[SurveyFindings],
         inventories: &[&[PathBuf]],
         at: Timestamp,
     ) -> Result<(), Box<dyn Error>> {

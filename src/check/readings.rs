@@ -14,7 +14,7 @@ use refloat_journal::{Journal, JournalError, RunSummary, SurveyReading};
 use refloat_project::{self as project, CatalogEntry};
 use refloat_report as report;
 use refloat_transport::shared::SharedLinks;
-use refloat_view::{Findings, Recommendation};
+use refloat_view::{Recommendation, SurveyFindings};
 
 impl Diagnoser<'_> {
     /// Runs one survey alone, and stores its reading. `files` are recoveries that the catalog may lack.
@@ -92,7 +92,7 @@ impl Diagnoser<'_> {
 
 /// The findings in the form that is stored.
 pub(super) fn diagnosed(
-    found: &Findings,
+    found: &SurveyFindings,
     fits: &[&FittingRecovery],
     proposed: bool,
     inventory: &[String],

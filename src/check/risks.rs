@@ -12,7 +12,7 @@ use refloat_inventory::{Host, HostName, Inventory};
 use refloat_project::Survey;
 use refloat_template::Value;
 use refloat_text::Node;
-use refloat_view::Findings;
+use refloat_view::SurveyFindings;
 
 const KEYS: [&str; 9] = ["when", "hosts", "message", "remedy", "date", "figure", "unit", "spoils", "unchecked"];
 
@@ -28,7 +28,7 @@ enum Malformed {
 }
 
 /// The risks in the outputs of a survey. One that has failed has no outputs, and its state says so.
-pub(super) fn read(survey: &Survey, found: &Findings, outputs: &Value, inventory: &Inventory) -> Risks {
+pub(super) fn read(survey: &Survey, found: &SurveyFindings, outputs: &Value, inventory: &Inventory) -> Risks {
     let (mut risks, mut codes) = (Risks::default(), Vec::new());
     let Value::Map(outputs) = outputs else { return risks };
     match outputs.get("risks").unwrap_or(&Value::Null) {
@@ -111,7 +111,7 @@ fn add(code: &str, entry: &Value, risks: &mut Risks) -> Result<(), Malformed> {
 }
 
 /// The hosts that a survey is about: those of its table and its risks, or else those of its group, or else all.
-fn servers<'a>(survey: &Survey, found: &Findings, risks: &Risks, inventory: &'a Inventory) -> Vec<&'a Host> {
+fn servers<'a>(survey: &Survey, found: &SurveyFindings, risks: &Risks, inventory: &'a Inventory) -> Vec<&'a Host> {
     let rows = found.hosts.iter().filter_map(|row| row.values().next()?.as_str());
     let at_risk =
         risks.found.iter().flat_map(|risk| &risk.hosts).chain(risks.unchecked.iter().flat_map(|risk| &risk.hosts));

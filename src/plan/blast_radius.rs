@@ -11,9 +11,9 @@ use refloat_runbook::{OnFailure, Step, StepBody, WatchPattern};
 
 use super::RunScope;
 use super::target_resolver::{RunTargets, TargetResolver};
-use refloat_view::{Affected, BlastRadius};
+use refloat_view::{AffectedHosts, BlastRadius};
 
-fn add(affected: &mut Affected, step: &Step, selector: &Selector, targets: &dyn TargetResolver<'_>) {
+fn add(affected: &mut AffectedHosts, step: &Step, selector: &Selector, targets: &dyn TargetResolver<'_>) {
     match targets.hosts(selector) {
         Some(hosts) => {
             affected.hosts.extend(hosts.into_iter().filter(|host| step.flow.run_on.is_some() || targets.admits(host)));
@@ -54,7 +54,7 @@ struct Walk<'r> {
     /// The groups with `reach: later` so far: how the paths of their steps begin, and their hosts.
     late: Vec<(String, Selector)>,
     /// The changed hosts by stage.
-    changed: IndexMap<Option<&'r str>, Affected>,
+    changed: IndexMap<Option<&'r str>, AffectedHosts>,
     /// Steps before this path are ignored.
     from: Option<String>,
     /// Steps outside of this one are ignored.

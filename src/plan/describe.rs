@@ -7,7 +7,7 @@ use refloat_base::span::Span;
 use refloat_inventory::Selector;
 use refloat_runbook::{Gate, GateInput, OnFailure, Param, RiskLevel, Runbook, Step, StepBody, ValueType, as_typed};
 use refloat_template::Value;
-use refloat_view::{Named, RunbookView};
+use refloat_view::{NamedText, RunbookView};
 
 use super::blast_radius::{asks_for_undo, blast_radius};
 use super::part::default_hosts;
@@ -21,11 +21,11 @@ pub fn describe<'a>(book: &'a Runbook, targets: &mut dyn TargetResolver<'a>) -> 
     let hosts = book.targets.iter().map(|(name, target)| {
         let words = target.selector.words();
         let known = targets.hosts(&Selector::named(name, Span::NOWHERE));
-        Named::new(name, known.map_or_else(|| words.clone(), |hosts| format!("{words}: {}", names(&hosts))))
+        NamedText::new(name, known.map_or_else(|| words.clone(), |hosts| format!("{words}: {}", names(&hosts))))
     });
     let hosts = hosts.collect();
     let people = book.all_steps().into_iter().filter_map(|step| match &step.body {
-        StepBody::Gate(gate) => Some(Named::new(&step.path, expected(gate))),
+        StepBody::Gate(gate) => Some(NamedText::new(&step.path, expected(gate))),
         _ => None,
     });
     let mut steps = Vec::new();
@@ -47,7 +47,7 @@ pub fn describe<'a>(book: &'a Runbook, targets: &mut dyn TargetResolver<'a>) -> 
         hosts,
         reach_words: reach.words(),
         reach,
-        values: book.params.values().map(|param| Named::new(&param.name.value, value(param, targets))).collect(),
+        values: book.params.values().map(|param| NamedText::new(&param.name.value, value(param, targets))).collect(),
         required: book
             .params
             .values()
@@ -57,7 +57,7 @@ pub fn describe<'a>(book: &'a Runbook, targets: &mut dyn TargetResolver<'a>) -> 
         people: people.collect(),
         undo: undo(book),
         steps,
-        outputs: book.outputs.iter().map(|(name, output)| Named::new(name, output.words())).collect(),
+        outputs: book.outputs.iter().map(|(name, output)| NamedText::new(name, output.words())).collect(),
         past: Vec::new(),
     }
 }

@@ -11,7 +11,7 @@ use refloat_action::inspect::InspectStep;
 use refloat_action::{ControllerAction, RunEnding};
 use refloat_runbook::{GateInput, Runbook, Step, StepBody, Sudo};
 use refloat_template::SketchScope;
-use refloat_view::{Change, HostState, StageView, StepView, host_list};
+use refloat_view::{ChangeView, HostState, StageView, StepView, host_list};
 
 /// The most columns of a list of hosts.
 const HOSTS: usize = 60;
@@ -47,7 +47,7 @@ fn is_skipped(view: &StepView) -> bool {
 }
 
 /// One change for the hosts that do the same. `around` ends with the step itself.
-fn changes(step: &Step, view: &StepView, around: &[&Step], is_conditional: bool) -> Vec<Change> {
+fn changes(step: &Step, view: &StepView, around: &[&Step], is_conditional: bool) -> Vec<ChangeView> {
     let (StepBody::Action(action), true) = (&step.body, step.changes_hosts()) else { return Vec::new() };
     let mut alike: IndexMap<String, IndexSet<&String>> = IndexMap::new();
     for row in view.hosts.iter().filter(|row| row.state != HostState::Skipped) {
@@ -67,7 +67,7 @@ fn changes(step: &Step, view: &StepView, around: &[&Step], is_conditional: bool)
         step.flow.repeat.as_ref().map(|repeat| format!("up to {} times", repeat.at_most)),
         step.flow.terminal.then(|| "at your terminal".to_owned()),
     ];
-    let change = |(what, hosts)| Change {
+    let change = |(what, hosts)| ChangeView {
         hosts: view.on.clone().unwrap_or_else(|| host_list(hosts, HOSTS)),
         is_duty: around.iter().any(|outer| outer.is_late()),
         is_conditional,

@@ -18,7 +18,7 @@ use refloat_inventory::Inventory;
 use refloat_runbook::{self as runbook, Param, Proposal, Runbook, ValueType};
 use refloat_template::{UnknownReason, Value};
 use refloat_text as text;
-use refloat_view::{Cause, Findings};
+use refloat_view::{CauseView, SurveyFindings};
 
 /// A runbook with `diagnose`. It is parsed, but not yet validated.
 pub struct RecoveryRunbook {
@@ -89,7 +89,7 @@ impl Survey {
     }
 
     /// The findings in its outputs. With a `failure`, or without a valid state, the state is unknown.
-    pub fn findings(&self, outputs: &Value, failure: Option<&str>) -> Findings {
+    pub fn findings(&self, outputs: &Value, failure: Option<&str>) -> SurveyFindings {
         let output = |name: &str| entries(outputs).find(|(key, _)| *key == name).map(|(_, value)| value);
         let is_on = |name: &str| matches!(output(name), Some(Value::Bool(true)));
         let unknown = |why: &str| (Health::Unknown, format!("The survey {} failed: {why}", self.name));
@@ -105,8 +105,8 @@ impl Survey {
         let row = |row: &Value| entries(row).map(|(key, value)| (key.clone(), cell(value))).collect::<Map<_, _>>();
         let hosts = output("hosts").and_then(Value::as_list).unwrap_or_default().iter().map(row);
         let causes = output("causes").into_iter().flat_map(entries);
-        let causes = causes.filter_map(|(code, text)| Some(Cause { code: code.clone(), message: sentence(text)? }));
-        Findings {
+        let causes = causes.filter_map(|(code, text)| Some(CauseView { code: code.clone(), message: sentence(text)? }));
+        SurveyFindings {
             survey: self.name.clone(),
             state,
             summary,

@@ -4,7 +4,7 @@ use super::escape::{escape, escape_lines};
 use super::shown::shown_lines;
 use super::style::{BOLD, DIM, TerminalStyle, wrap};
 use refloat_base::words::count;
-use refloat_view::{AlertCoverage, AlertFindings, CommandLine, Mark};
+use refloat_view::{AlertCoverage, AlertFindings, CommandLine, StatusMark};
 
 /// What a runbook has found. `run` starts it with the same params.
 pub fn alert_text(found: &AlertFindings, run: &CommandLine, look: TerminalStyle) -> String {
@@ -17,7 +17,7 @@ pub fn alert_text(found: &AlertFindings, run: &CommandLine, look: TerminalStyle)
     };
     lines.extend(found.reason.iter().flat_map(|reason| indented(reason)));
     for one in &found.shown {
-        lines.push(look.marked(if one.failed { Mark::Doubt } else { Mark::Fact }, &escape(&one.heading())));
+        lines.push(look.marked(if one.failed { StatusMark::Doubt } else { StatusMark::Fact }, &escape(&one.heading())));
         lines.extend(shown_lines(&one.text).into_iter().map(|line| format!("    {line}").trim_end().to_owned()));
     }
     lines.extend(found.said.iter().flat_map(|said| indented(said)));
@@ -38,7 +38,7 @@ pub fn coverage_text(coverage: &AlertCoverage, look: TerminalStyle) -> String {
         lines.extend(without_runbook.iter().map(|alert| format!("  {}", escape(alert))));
     }
     for misfit in misfits {
-        lines.push(look.marked(Mark::Bad, &escape(&format!("{}: {}", misfit.runbook, misfit.reason))));
+        lines.push(look.marked(StatusMark::Bad, &escape(&format!("{}: {}", misfit.runbook, misfit.reason))));
     }
     let (covered, all) = (alerts - without_runbook.len(), count(*alerts, "alert"));
     let verdict =

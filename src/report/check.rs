@@ -15,7 +15,7 @@ use super::shown::{shown, shown_in, shown_lines};
 use super::style::{BOLD, DIM, TerminalStyle, between, cut};
 use refloat_event::{Event, EventKind, NoteCode, RunState, UncheckedStep, UnitPhase};
 use refloat_journal::ChainHead;
-use refloat_view::{Answer, HostView, Mark, TextKind};
+use refloat_view::{CheckAnswer, HostView, StatusMark, TextKind};
 
 /// The most lines shown of a command.
 const LINES: usize = 8;
@@ -127,7 +127,7 @@ impl<W: Write + Send> CheckReporter<W> {
         let short = |line: &str| cut(line, self.look.width.saturating_sub(8));
         match view.text {
             _ if self.detail.explain => view.what.clone(),
-            _ if view.mark == Mark::Fact => String::new(),
+            _ if view.mark == StatusMark::Fact => String::new(),
             TextKind::Diff if !self.detail.diff => view.what.lines().next().unwrap_or_default().to_owned(),
             TextKind::Command => {
                 let mut shown: Vec<String> = view.what.lines().take(LINES).map(short).collect();
@@ -140,14 +140,14 @@ impl<W: Write + Send> CheckReporter<W> {
 
     fn coloured(&self, text: TextKind, line: &str) -> String {
         match (text, line.chars().next()) {
-            (TextKind::Diff, Some('+')) => self.look.mark(Mark::Good, line),
-            (TextKind::Diff, Some('-')) => self.look.mark(Mark::Bad, line),
+            (TextKind::Diff, Some('+')) => self.look.mark(StatusMark::Good, line),
+            (TextKind::Diff, Some('-')) => self.look.mark(StatusMark::Bad, line),
             _ => line.to_owned(),
         }
     }
 
     fn answers(&mut self, state: &RunState) {
-        for Answer { name, mark, words, why } in run_view(state, status(state), &Evidence::default()).answers {
+        for CheckAnswer { name, mark, words, why } in run_view(state, status(state), &Evidence::default()).answers {
             self.line(&format!("  {name}: {}", self.look.mark(mark, &escape(&words))));
             for why in why {
                 let lines = escape_lines(&why);
@@ -164,11 +164,11 @@ impl<W: Write + Send> Reporter for CheckReporter<W> {
             EventKind::HostUnreachable { host, reason, help } => {
                 let help = help.as_ref().map(|help| format!("\n{help}")).unwrap_or_default();
                 let text = escape_lines(&format!("{host}: {reason}{help}")).join("\n      ");
-                self.line(&format!("  {}", self.look.marked(Mark::Bad, &text)));
+                self.line(&format!("  {}", self.look.marked(StatusMark::Bad, &text)));
             }
             EventKind::Noted { note: Some(NoteCode::Unchecked { .. }), .. } => {}
             EventKind::Noted { step: None, by: None, text, .. } => {
-                self.line(&format!("  {}", self.look.marked(Mark::Doubt, &escape(text.as_str()))));
+                self.line(&format!("  {}", self.look.marked(StatusMark::Doubt, &escape(text.as_str()))));
             }
             kind if kind.shown().is_some() => self.output.push(event.clone()),
             EventKind::StepClosed { .. } => self.foreseen(state),

@@ -9,7 +9,9 @@ use super::style::{BOLD, DIM, TerminalStyle, columns, cut, pad, wrap};
 use refloat_base::health::{DiagnosedState, Health};
 use refloat_base::hooks::is_pause;
 use refloat_base::words::clip;
-use refloat_view::{CommandLine, DiagnosisView, DutyView, FailedRun, Findings, Mark, OpenRun, Recommendation};
+use refloat_view::{
+    CommandLine, DiagnosisView, DutyView, FailedRun, OpenRun, Recommendation, StatusMark, SurveyFindings,
+};
 
 /// The summary of a diagnosis whose surveys are healthy, but which may lack one.
 pub const INCOMPLETE: &str = "A survey may be missing, because a runbook is invalid; see the warnings.";
@@ -70,10 +72,10 @@ pub fn diagnosed_text(found: &DiagnosedState, look: TerminalStyle) -> String {
 
 fn screen(view: &DiagnosisView, layout: Layout, look: TerminalStyle) -> Vec<String> {
     let mut sections = Vec::new();
-    for found @ Findings { survey, state, summary, hosts, causes, .. } in &view.surveys {
+    for found @ SurveyFindings { survey, state, summary, hosts, causes, .. } in &view.surveys {
         sections.push(headline((view.surveys.len() > 1).then_some(survey), *state, summary, look));
         sections.push(table(hosts, layout, look));
-        let lead = format!("{} ", look.symbol(Mark::Doubt));
+        let lead = format!("{} ", look.symbol(StatusMark::Doubt));
         sections.push(causes.iter().flat_map(|cause| paragraph(&lead, 2, &cause.message, look)).collect());
         sections.push(match view.state {
             Health::Healthy => risks::in_full(found.service(), &found.risks, look),
@@ -111,7 +113,7 @@ fn recommendation(one: &Recommendation, is_first: bool, view: &DiagnosisView, lo
         None => vec!["  Loses nothing.".to_owned()],
     });
     if let Some(FailedRun { run, age_seconds, why }) = &one.failed {
-        let (lead, minutes) = (format!("  {} ", look.symbol(Mark::Bad)), age_seconds.div_ceil(60).max(1));
+        let (lead, minutes) = (format!("  {} ", look.symbol(StatusMark::Bad)), age_seconds.div_ceil(60).max(1));
         lines.extend(paragraph(&lead, 4, &format!("This failed {minutes} min ago: {why}"), look));
         lines.push(format!("    Mend that first. Details: refloat report {}", escape(run)));
     }
@@ -122,8 +124,9 @@ fn recommendation(one: &Recommendation, is_first: bool, view: &DiagnosisView, lo
 /// The lines about services that have a fault and no recovery.
 fn without_recovery(view: &DiagnosisView, look: TerminalStyle) -> Vec<String> {
     let has_fault = |state: Health| matches!(state, Health::Degraded | Health::Outage);
-    let lacks = |found: &&Findings| has_fault(found.state) && view.recoveries().all(|one| one.survey != found.survey);
-    let sentence = |found: &Findings| match awaited(found, view) {
+    let lacks =
+        |found: &&SurveyFindings| has_fault(found.state) && view.recoveries().all(|one| one.survey != found.survey);
+    let sentence = |found: &SurveyFindings| match awaited(found, view) {
         Some(others) => Some(format!("{} waits for {others}; diagnose again afterwards.", found.service())),
         None if found.is_electing() => {
             Some(format!("{} should elect a leader by itself; diagnose again.", found.service()))
@@ -132,14 +135,15 @@ fn without_recovery(view: &DiagnosisView, look: TerminalStyle) -> Vec<String> {
             view.recoveries().next().is_some().then(|| format!("No runbook fits the findings for {}.", found.service()))
         }
     };
-    let is_stuck = view.duties.is_empty() && has_fault(view.state) && !view.surveys.iter().any(Findings::is_electing);
+    let is_stuck =
+        view.duties.is_empty() && has_fault(view.state) && !view.surveys.iter().any(SurveyFindings::is_electing);
     let none = (view.recoveries().next().is_none() && is_stuck).then(|| "No runbook fits these findings.".to_owned());
     let all = none.into_iter().chain(view.surveys.iter().filter(lacks).filter_map(sentence));
     all.flat_map(|text| paragraph("", 2, &text, look)).collect()
 }
 
 /// The services that one waits for, unless they are all healthy.
-fn awaited(found: &Findings, view: &DiagnosisView) -> Option<String> {
+fn awaited(found: &SurveyFindings, view: &DiagnosisView) -> Option<String> {
     let others = found.awaited(&view.surveys).filter(|other| other.state != Health::Healthy);
     let others: Vec<String> = others.map(|other| escape(other.service())).collect();
     (!others.is_empty()).then(|| others.join(", "))
@@ -147,7 +151,7 @@ fn awaited(found: &Findings, view: &DiagnosisView) -> Option<String> {
 
 fn headline(survey: Option<&String>, state: Health, summary: &str, look: TerminalStyle) -> Vec<String> {
     let survey = survey.map(|name| format!("{}: ", escape(name))).unwrap_or_default();
-    let label = format!("{} {survey}{}:", Mark::from(state).symbol(), state.word());
+    let label = format!("{} {survey}{}:", StatusMark::from(state).symbol(), state.word());
     labelled(&label, &look.mark(state.into(), &label), summary, look)
 }
 

@@ -9,13 +9,13 @@ use refloat_base::secret::Redacted;
 use refloat_event::{
     Event, EventKind, Forecast, GateAnswer, GuardVerdict, NoteCode, OutputStream, RunState, Unit, UnitPhase, Verdict,
 };
-use refloat_view::{EventView, Mark};
+use refloat_view::{EventView, StatusMark};
 
 /// The view of an event, without its time.
 struct Words(EventView);
 
 impl Words {
-    fn new(mark: Mark, step: &str, host: &str, what: impl Into<String>) -> Self {
+    fn new(mark: StatusMark, step: &str, host: &str, what: impl Into<String>) -> Self {
         let (step, host) = (step.to_owned(), host.to_owned());
         Self(EventView {
             at: Timestamp::default(),
@@ -74,7 +74,8 @@ pub(super) fn event_views(event: &Event, state: &RunState) -> impl Iterator<Item
         EventKind::UnitsStarted { units } => {
             let starts = units.iter().map(|start| {
                 let what = format!("starts: {}", start.summary);
-                Words::new(Mark::Start, &unit_step(&start.unit), start.unit.host(), what).with(start.command.as_ref())
+                Words::new(StatusMark::Start, &unit_step(&start.unit), start.unit.host(), what)
+                    .with(start.command.as_ref())
             });
             starts.collect()
         }
@@ -90,20 +91,20 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
         EventKind::RunOpened(opened) => {
             let who = format!("{}@{}", opened.operator, opened.controller);
             let text = format!("run {} of {} by {who}", opened.run, opened.runbook);
-            Words::new(Mark::Start, "", "", text).with(opened.reason.as_ref())
+            Words::new(StatusMark::Start, "", "", text).with(opened.reason.as_ref())
         }
         EventKind::RunResumed(resumed) => {
             let who = format!("{}@{}", resumed.operator, resumed.controller);
             let text = format!("{} by {who}", resumed.verb);
-            Words::new(Mark::Start, "", "", text).with(resumed.reason.as_ref())
+            Words::new(StatusMark::Start, "", "", text).with(resumed.reason.as_ref())
         }
         EventKind::HostReached { host, facts } => {
             let text = facts.get("login").map_or_else(|| "reached".to_owned(), |login| format!("reached as {login}"));
-            Words::new(Mark::Fact, "", host, text)
+            Words::new(StatusMark::Fact, "", host, text)
         }
         EventKind::HostUnreachable { host, reason, help } => {
             let why = reason.as_str().trim_start_matches("unreachable: ");
-            Words::new(Mark::Bad, "", host, "unreachable").with_text(why).with(help)
+            Words::new(StatusMark::Bad, "", host, "unreachable").with_text(why).with(help)
         }
         EventKind::StepOpened { step, phase, title, why, hosts, .. } => {
             let on = if hosts.is_empty() { String::new() } else { format!(" ({})", list(hosts)) };
@@ -112,30 +113,34 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
             let title = if title.as_str() == own { "" } else { title.as_str() };
             let text = format!("{title}{on}").trim_matches(' ').to_owned();
             let step = format!("{step}{}", phase_words(*phase));
-            Words::new(Mark::Start, &step, "", text).with(why.as_ref())
+            Words::new(StatusMark::Start, &step, "", text).with(why.as_ref())
         }
-        EventKind::UnitsStarted { units } => Words::new(Mark::Start, "", "", format!("{} steps start", units.len())),
-        EventKind::CursorTaken { key, log, .. } => of_unit(Mark::Fact, key, state, format!("watches {log}")),
-        EventKind::LogNoted { step, host, .. } => Words::new(Mark::Fact, step, host, "saves its position in the log"),
+        EventKind::UnitsStarted { units } => {
+            Words::new(StatusMark::Start, "", "", format!("{} steps start", units.len()))
+        }
+        EventKind::CursorTaken { key, log, .. } => of_unit(StatusMark::Fact, key, state, format!("watches {log}")),
+        EventKind::LogNoted { step, host, .. } => {
+            Words::new(StatusMark::Fact, step, host, "saves its position in the log")
+        }
         EventKind::UnitOutput { key, stream, blob, omitted, .. } => {
             let stream = match stream {
                 OutputStream::Stdout => "stdout",
                 OutputStream::Stderr => "stderr",
             };
             let cut = if *omitted == 0 { String::new() } else { format!(", {omitted} bytes left out") };
-            of_unit(Mark::Fact, key, state, format!("{stream}: {} bytes{cut}", blob.len))
+            of_unit(StatusMark::Fact, key, state, format!("{stream}: {} bytes{cut}", blob.len))
         }
         EventKind::UnitEnded { key, outcome, millis, .. } => {
             let text = format!("{} ({})", outcome_words(outcome), took(*millis));
-            of_unit(Mark::from(outcome), key, state, text).with(outcome.reason())
+            of_unit(StatusMark::from(outcome), key, state, text).with(outcome.reason())
         }
         EventKind::UnitMarked { key, outcome, by } => {
             let text = format!("{}, set by {by}", outcome_words(outcome));
-            of_unit(Mark::from(outcome), key, state, text).with(outcome.reason())
+            of_unit(StatusMark::from(outcome), key, state, text).with(outcome.reason())
         }
         EventKind::UnitForeseen { unit, forecast, perhaps, sends: _ } => {
             let (text, more) = forecast_words(forecast, perhaps.as_deref());
-            Words::new(Mark::from(forecast), &unit_step(unit), unit.about.as_deref().unwrap_or(""), text)
+            Words::new(StatusMark::from(forecast), &unit_step(unit), unit.about.as_deref().unwrap_or(""), text)
                 .with_text(&more)
         }
         EventKind::GuardJudged { step, host, verdict, seen, values, message, .. } => {
@@ -151,15 +156,15 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
                 (GuardVerdict::Unknown, Some(first)) => format!("cannot tell: {first}"),
                 (GuardVerdict::Holds | GuardVerdict::Fails, Some(first)) => first,
             };
-            let words = Words::new(Mark::from(*verdict), step, host.as_deref().unwrap_or(""), text);
+            let words = Words::new(StatusMark::from(*verdict), step, host.as_deref().unwrap_or(""), text);
             Words(EventView { more: said.collect(), ..words.0 })
         }
         EventKind::TargetPicked { name, hosts, why, reads: _ } => {
-            Words::new(Mark::Fact, "", "", format!("{name} = {}", list(hosts))).with(why)
+            Words::new(StatusMark::Fact, "", "", format!("{name} = {}", list(hosts))).with(why)
         }
         EventKind::Asked { step, message, expects, markdown, .. } => {
             let mut lines = lines(message.as_str());
-            let mut words = Words::new(Mark::Ask, step, "", lines.next().unwrap_or_default());
+            let mut words = Words::new(StatusMark::Ask, step, "", lines.next().unwrap_or_default());
             words.0.more.extend(lines);
             words.with_text(&format!("expected answer: {expects}")).with_markdown(markdown)
         }
@@ -167,17 +172,17 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
             let (mark, said) = match answer {
                 // only later steps know whether a value is the right one
                 GateAnswer::Accepted if state.header().planned(step).is_some_and(|step| step.action == "ask") => {
-                    (Mark::Good, "answered")
+                    (StatusMark::Good, "answered")
                 }
                 GateAnswer::Accepted
                     if text.as_str() == "skip"
                         && state.header().planned(step).is_some_and(|step| step.action == "manual") =>
                 {
-                    (Mark::Skip, "answered")
+                    (StatusMark::Skip, "answered")
                 }
-                GateAnswer::Accepted => (Mark::Good, "accepted"),
-                GateAnswer::Refused => (Mark::Bad, "refused"),
-                GateAnswer::Expired => (Mark::Bad, "no answer in time"),
+                GateAnswer::Accepted => (StatusMark::Good, "accepted"),
+                GateAnswer::Refused => (StatusMark::Bad, "refused"),
+                GateAnswer::Expired => (StatusMark::Bad, "no answer in time"),
             };
             Words::new(mark, step, "", format!("{said} by {by}")).with(text)
         }
@@ -187,42 +192,42 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
             } else {
                 format!("ask them to log in to {controller} and run: refloat approve {}", state.header().run)
             };
-            Words::new(Mark::Ask, step, "", awaited(*missing, from, except)).with_text(&send)
+            Words::new(StatusMark::Ask, step, "", awaited(*missing, from, except)).with_text(&send)
         }
         EventKind::Voted(vote) => {
-            let mark = if vote.approved { Mark::Good } else { Mark::Bad };
+            let mark = if vote.approved { StatusMark::Good } else { StatusMark::Bad };
             Words::new(mark, &vote.step, "", vote.words()).with(&vote.reason)
         }
         EventKind::LogMatched { step, host, log, entry, line, no_return, .. } => {
-            let mark = if *no_return { Mark::Doubt } else { Mark::Good };
+            let mark = if *no_return { StatusMark::Doubt } else { StatusMark::Good };
             let past = if *no_return { "; point of no return" } else { "" };
             let text = format!("{log} shows \"{entry}\"{past}");
             Words::new(mark, step, host, text).with(line)
         }
         EventKind::NoReturn { step, host, seen } => {
-            Words::new(Mark::Doubt, step, host, "past the point of no return: nothing is undone").with(seen)
+            Words::new(StatusMark::Doubt, step, host, "past the point of no return: nothing is undone").with(seen)
         }
         EventKind::Noted { step, text, note: Some(NoteCode::Shown(shown)), .. } => {
             Words(block(&shown_view(step.as_deref().unwrap_or(""), shown, text), Timestamp::default()))
         }
         EventKind::Noted { step, by, text, markdown, .. } => {
             let by = by.as_ref().map_or_else(String::new, |by| format!(" by {by}"));
-            Words::new(Mark::Fact, step.as_deref().unwrap_or(""), "", format!("note{by}"))
+            Words::new(StatusMark::Fact, step.as_deref().unwrap_or(""), "", format!("note{by}"))
                 .with(text)
                 .with_markdown(markdown)
         }
         EventKind::StepClosed { step, phase, outcome, reads: _ } => {
             let step = format!("{step}{}", phase_words(*phase));
-            Words::new(Mark::from(outcome), &step, "", outcome.name()).with(outcome.reason())
+            Words::new(StatusMark::from(outcome), &step, "", outcome.name()).with(outcome.reason())
         }
         EventKind::HostLeft { step, host, reason, .. } => {
-            Words::new(Mark::Bad, step, host, "failed; left out of the next steps").with(&reason.text)
+            Words::new(StatusMark::Bad, step, host, "failed; left out of the next steps").with(&reason.text)
         }
         EventKind::DutyOpened { step, host, reason } => {
-            Words::new(Mark::Doubt, step, host, "left as a duty").with(reason)
+            Words::new(StatusMark::Doubt, step, host, "left as a duty").with(reason)
         }
         EventKind::DutyClosed { step, host, by, reason, done, replaced_by: _ } => {
-            let (mark, word) = if *done { (Mark::Good, "done") } else { (Mark::Skip, "closed") };
+            let (mark, word) = if *done { (StatusMark::Good, "done") } else { (StatusMark::Skip, "closed") };
             Words::new(mark, step, host, format!("duty {word} by {by}")).with(reason)
         }
         EventKind::RunClosed(closed) => {
@@ -254,19 +259,19 @@ pub(super) fn end_exit(state: &RunState, verdict: Verdict) -> u8 {
     if verdict == Verdict::Cancelled && state.was_undone() { Exit::Ok.code() } else { verdict.exit().code() }
 }
 
-pub(super) fn end_mark(state: &RunState, verdict: Verdict) -> Mark {
+pub(super) fn end_mark(state: &RunState, verdict: Verdict) -> StatusMark {
     match end_exit(state, verdict) {
-        _ if verdict == Verdict::Recovered && state.lingering().is_some() => Mark::Doubt,
-        exit if exit == Exit::Ok.code() => Mark::Good,
+        _ if verdict == Verdict::Recovered && state.lingering().is_some() => StatusMark::Doubt,
+        exit if exit == Exit::Ok.code() => StatusMark::Good,
         _ => verdict_mark(verdict),
     }
 }
 
-pub fn verdict_mark(verdict: Verdict) -> Mark {
+pub fn verdict_mark(verdict: Verdict) -> StatusMark {
     match verdict {
-        Verdict::Recovered | Verdict::Ready => Mark::Good,
-        Verdict::Failed | Verdict::Refused | Verdict::Unreachable | Verdict::NotReady | Verdict::Bug => Mark::Bad,
-        Verdict::NeedsAttention | Verdict::HandedOver | Verdict::Detached | Verdict::Cancelled => Mark::Doubt,
+        Verdict::Recovered | Verdict::Ready => StatusMark::Good,
+        Verdict::Failed | Verdict::Refused | Verdict::Unreachable | Verdict::NotReady | Verdict::Bug => StatusMark::Bad,
+        Verdict::NeedsAttention | Verdict::HandedOver | Verdict::Detached | Verdict::Cancelled => StatusMark::Doubt,
     }
 }
 
@@ -289,7 +294,7 @@ pub(super) fn forecast_words(forecast: &Forecast, perhaps: Option<&str>) -> (Str
     (word, more)
 }
 
-fn of_unit(mark: Mark, key: &UnitKey, state: &RunState, text: impl Into<String>) -> Words {
+fn of_unit(mark: StatusMark, key: &UnitKey, state: &RunState, text: impl Into<String>) -> Words {
     // The state was folded up to this event, so it knows the unit; a caller with another state still gets a line.
     state.unit(key).map_or_else(
         || Words::new(mark, &key.0.short(), "", ""),

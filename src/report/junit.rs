@@ -7,7 +7,7 @@ use super::check_files::CheckedBook;
 use super::escape::inert;
 use super::run::RunReport;
 use super::run_view::status;
-use refloat_view::{HostState, Mark, ResultView, RunKind, RunView};
+use refloat_view::{HostState, ResultView, RunKind, RunView, StatusMark};
 
 /// The checks of several runbooks.
 pub fn junit(books: &[CheckedBook<'_>]) -> String {
@@ -48,12 +48,12 @@ fn cases(view: &RunView) -> Vec<(String, Case)> {
         }
     }
     let end = if check {
-        let finished = view.answers.first().is_some_and(|ready| ready.mark != Mark::Doubt);
+        let finished = view.answers.first().is_some_and(|ready| ready.mark != StatusMark::Doubt);
         (!finished).then(|| Case::Error("the check did not finish".to_owned()))
     } else {
         Some(match view.mark {
-            Mark::Good => Case::Passed,
-            Mark::Bad => Case::Failure(format!("{}\n{}", view.ending(), view.why)),
+            StatusMark::Good => Case::Passed,
+            StatusMark::Bad => Case::Failure(format!("{}\n{}", view.ending(), view.why)),
             _ => Case::Error(format!("{}\n{}", view.ending(), view.why)),
         })
     };
@@ -64,13 +64,13 @@ fn cases(view: &RunView) -> Vec<(String, Case)> {
 
 fn case(result: &ResultView) -> Case {
     match (result.state, result.mark) {
-        (_, Mark::Bad) => {
+        (_, StatusMark::Bad) => {
             let texts = [&*result.what].into_iter().chain(result.outputs.iter().map(|output| &*output.text));
             Case::Failure(texts.collect::<Vec<_>>().join("\n"))
         }
-        (_, Mark::Good) => Case::Passed,
+        (_, StatusMark::Good) => Case::Passed,
         (HostState::MayHaveRun, _) => Case::Error(format!("{}: {}", result.outcome, result.what)),
-        (HostState::NotStarted | HostState::Skipped | HostState::Duty, _) | (_, Mark::Skip) => Case::Skipped,
+        (HostState::NotStarted | HostState::Skipped | HostState::Duty, _) | (_, StatusMark::Skip) => Case::Skipped,
         _ => Case::Passed,
     }
 }

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use super::events::{event_views, lines};
 use refloat_event::{Duty, Event, EventKind, RunEnd, RunState, UnitPhase, Verdict};
-use refloat_view::{EventView, Mark};
+use refloat_view::{EventView, StatusMark};
 
 /// The views of the wanted events, each with the leftovers at its time. `state` is the fold over all events.
 pub(super) fn past_views(events: &[Event], state: &RunState, wanted: impl Fn(&Event) -> bool) -> Vec<EventView> {
@@ -29,13 +29,16 @@ pub(super) fn with_leftovers(view: EventView, event: &Event, state: &RunState) -
     if let EventKind::RunClosed(closed) = &event.kind
         && closed.verdict.is_good()
     {
-        let mark =
-            if state.open_duties().next().is_some() || !state.left().is_empty() { Mark::Doubt } else { view.mark };
+        let mark = if state.open_duties().next().is_some() || !state.left().is_empty() {
+            StatusMark::Doubt
+        } else {
+            view.mark
+        };
         return EventView { mark, more: lines(&end_reason(closed, state)).collect(), ..view };
     }
     let EventKind::StepClosed { step, phase: UnitPhase::Apply, .. } = &event.kind else { return view };
     let opening = state.step(step, UnitPhase::Apply).and_then(|step| step.openings.get(step.current));
-    let Some(opening) = opening.filter(|_| view.mark == Mark::Good) else { return view };
+    let Some(opening) = opening.filter(|_| view.mark == StatusMark::Good) else { return view };
     let inside = format!("{step}/");
     let left = state.left().iter().filter(|left| left.step == *step || left.step.starts_with(&inside));
     let left: HashSet<&String> =
@@ -44,8 +47,10 @@ pub(super) fn with_leftovers(view: EventView, event: &Event, state: &RunState) -
     let hosts = failed.join(", ");
     match failed.len() {
         0 => view,
-        all if all == opening.hosts.len() => EventView { mark: Mark::Bad, what: format!("failed on {hosts}"), ..view },
-        _ => EventView { mark: Mark::Doubt, what: format!("{}, but failed on {hosts}", view.what), ..view },
+        all if all == opening.hosts.len() => {
+            EventView { mark: StatusMark::Bad, what: format!("failed on {hosts}"), ..view }
+        }
+        _ => EventView { mark: StatusMark::Doubt, what: format!("{}, but failed on {hosts}", view.what), ..view },
     }
 }
 

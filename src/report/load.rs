@@ -14,7 +14,7 @@ use refloat_base::ids::RunId;
 use refloat_base::secret::Redactor;
 use refloat_event::{Event, OutputStream, RunState, UnitOutput};
 use refloat_journal::{ChainHead, HistoryDamage, Journal, JournalError, RunHistory, RunStatus};
-use refloat_view::{InventoryHost, Named, OutputView, RunView};
+use refloat_view::{InventoryHost, NamedText, OutputView, RunView};
 
 /// The most bytes that are shown of one output.
 const ONE_OUTPUT: usize = 32 << 10;
@@ -82,7 +82,7 @@ impl RecordedRun {
             None => view.warnings.push("the stored plan cannot be read; params and inventory are missing".to_owned()),
         }
         for (name, (hosts, _)) in self.state.targets() {
-            view.params.push(Named::new(name, format!("{} (picked)", listed(hosts))));
+            view.params.push(NamedText::new(name, format!("{} (picked)", listed(hosts))));
         }
         Ok(view)
     }
@@ -151,9 +151,9 @@ struct Host {
 
 impl Inputs {
     fn add_to(self, view: &mut RunView) {
-        view.facts.push(Named::new("inventory", self.inventory));
+        view.facts.push(NamedText::new("inventory", self.inventory));
         view.params = values(&self.params);
-        view.params.extend(self.targets.iter().map(|(name, hosts)| Named::new(name, listed(hosts))));
+        view.params.extend(self.targets.iter().map(|(name, hosts)| NamedText::new(name, listed(hosts))));
         // a shared value is written out for the first host that has it
         let mut first: Vec<Option<String>> = vec![None; self.shared.len()];
         for (name, host) in self.hosts.into_iter().filter(|(_, host)| !host.only_named) {
@@ -162,7 +162,7 @@ impl Inputs {
             let address = format!("{user}{}{port}", host.address);
             let mut vars = values(&host.vars);
             for (var, at) in host.shared.iter().filter(|(_, at)| **at < self.shared.len()) {
-                vars.push(Named::new(var, first[*at].clone().unwrap_or_else(|| shown(&self.shared[*at]))));
+                vars.push(NamedText::new(var, first[*at].clone().unwrap_or_else(|| shown(&self.shared[*at]))));
                 first[*at].get_or_insert_with(|| format!("(as {var} of {name})"));
             }
             view.inventory.push(InventoryHost { name, address, groups: host.groups, vars });
@@ -175,10 +175,10 @@ fn listed(hosts: &[String]) -> String {
 }
 
 /// A plan has only the name of a secret.
-fn values(values: &IndexMap<String, Value>) -> Vec<Named> {
+fn values(values: &IndexMap<String, Value>) -> Vec<NamedText> {
     let words =
         |name, value: &Value| if *value == json!({ "secret": name }) { "[secret]".to_owned() } else { shown(value) };
     // a stored plan has the passwords of URLs, since it must run again
     let masked = |text: String| Redactor::default().redact(text).to_string();
-    values.iter().map(|(name, value)| Named::new(name, masked(words(name, value)))).collect()
+    values.iter().map(|(name, value)| NamedText::new(name, masked(words(name, value)))).collect()
 }

@@ -5,14 +5,14 @@ use super::fold::LIST;
 use super::run::{event_words, when};
 use super::shown::shown_lines;
 use super::style::took;
-use refloat_view::{HostState, Mark, Named, ResultView, RunView, ShownView, StageRun, StepRun, host_list};
+use refloat_view::{HostState, NamedText, ResultView, RunView, ShownView, StageRun, StatusMark, StepRun, host_list};
 
 /// The most entries of a list, and the most lines of an output.
 const MOST: usize = 20;
 
 /// The draft of a postmortem. Text from outside can neither become markup nor leave its cell.
 pub fn markdown(view: &RunView) -> String {
-    let named = |all: &[Named]| list(all.iter().map(|Named { name, words }| format!("{name}: {words}")));
+    let named = |all: &[NamedText]| list(all.iter().map(|NamedText { name, words }| format!("{name}: {words}")));
     let exit = view.exit.map(|exit| format!(" (exit {exit})")).unwrap_or_default();
     let why = view.why.lines().map(str::to_owned).chain(view.warnings.iter().map(|text| format!("warning: {text}")));
     let left = view
@@ -66,7 +66,8 @@ fn rows(stage: &StageRun<'_>) -> String {
     let ((mark, outcome), time) = (stage.outcome(), stage.millis().map(took).unwrap_or_default());
     let head =
         format!("\n| **{}** | | {} {} | {time} |", in_markdown(stage.title), mark.symbol(), in_markdown(&outcome));
-    let matters = |step: &&StepRun| matches!(step.mark, Mark::Bad | Mark::Doubt) || step.outcome.contains("changed");
+    let matters =
+        |step: &&StepRun| matches!(step.mark, StatusMark::Bad | StatusMark::Doubt) || step.outcome.contains("changed");
     std::iter::once(head).chain(stage.steps.iter().filter(matters).map(row)).collect()
 }
 
@@ -74,7 +75,11 @@ fn row(step: &StepRun) -> String {
     let cells = [
         if step.title.is_empty() { step.step.clone() } else { format!("{}: {}", step.step, step.title) },
         host_list(step.results.iter().flat_map(|result| &result.hosts), LIST),
-        if step.mark == Mark::Fact { step.outcome.clone() } else { format!("{} {}", step.mark.symbol(), step.outcome) },
+        if step.mark == StatusMark::Fact {
+            step.outcome.clone()
+        } else {
+            format!("{} {}", step.mark.symbol(), step.outcome)
+        },
         step.millis().map(took).unwrap_or_default(),
     ];
     format!("\n| {} |", cells.map(|cell| in_markdown(&cell)).join(" | "))

@@ -8,7 +8,7 @@ use super::fold::LIST;
 use super::leftovers::past_views;
 use refloat_base::hooks::is_pause;
 use refloat_event::{Event, EventKind, GuardVerdict, RunMode, RunState, StepOutcome};
-use refloat_view::{EventView, Mark, host_list};
+use refloat_view::{EventView, StatusMark, host_list};
 
 #[derive(PartialEq)]
 enum Weight {
@@ -69,7 +69,7 @@ pub(super) fn milestones(events: &[Event], state: &RunState) -> Vec<EventView> {
     lines.reverse();
     // a failure closes its step, the groups around it and the run, all with the same reason
     lines.dedup_by(|one, next| {
-        one.mark == Mark::Bad
+        one.mark == StatusMark::Bad
             && one.host.is_empty()
             && !one.more.is_empty()
             && (one.mark, &one.more) == (next.mark, &next.more)

@@ -3,7 +3,7 @@
 use super::escape::{escape, escape_lines};
 use super::runbook::{WIDTH, paragraphs, runbook_text};
 use super::style::{columns, cut, pad, wrap};
-use refloat_view::{Change, RunbookView, StageView};
+use refloat_view::{ChangeView, RunbookView, StageView};
 
 /// Two screens, without the command line, the line that names the file, and the next prompt.
 const ROWS: usize = 45;
@@ -61,7 +61,7 @@ pub fn stages_text(stages: &[StageView], in_full: bool) -> String {
 }
 
 /// Changes on the same hosts, which are named once.
-fn on_hosts(changes: &[Change], usual_user: Option<&str>, in_full: bool) -> Vec<String> {
+fn on_hosts(changes: &[ChangeView], usual_user: Option<&str>, in_full: bool) -> Vec<String> {
     let late = if changes[0].is_duty { ", now or when they are back" } else { "" };
     let (mut hosts, mut lines) = (escape(&changes[0].hosts) + late, Vec::new());
     if columns(&hosts) > HOSTS {

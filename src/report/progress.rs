@@ -11,10 +11,10 @@ use refloat_base::secret::Redacted;
 use refloat_event::{
     HostStatus, PlannedStep, RunActivity, RunState, StepOutcome, StepStage, StepState, UnitPhase, UnitState,
 };
-use refloat_view::{HostGroup, HostLine, Mark, Progress, RunningStep, is_group};
+use refloat_view::{HostGroup, HostLine, RunProgress, RunningStep, StatusMark, is_group};
 
 /// The progress of a run at `now`.
-pub fn progress(state: &RunState, activity: &RunActivity, now: Timestamp) -> Progress {
+pub fn progress(state: &RunState, activity: &RunActivity, now: Timestamp) -> RunProgress {
     let planned: Vec<&PlannedStep> = state.header().outline.iter().filter(|step| !is_group(&step.action)).collect();
     let started = |step: &PlannedStep| state.step(&step.step, UnitPhase::Apply);
     let open: Vec<&StepState> = state.steps().filter(|step| step.stage.is_open() && !is_group(&step.action)).collect();
@@ -40,7 +40,7 @@ pub fn progress(state: &RunState, activity: &RunActivity, now: Timestamp) -> Pro
             (done.map(|step| step.title.to_string()).collect(), planned.get(step).map(|next| next_words(current, next)))
         }
     };
-    Progress {
+    RunProgress {
         step,
         steps: planned.len(),
         stage: stage.map(str::to_owned),
@@ -79,17 +79,20 @@ fn millis(from: Timestamp, to: Timestamp) -> u64 {
 }
 
 /// A host's mark, state and line of detail.
-type Doing<'a> = (Mark, String, Option<&'a str>);
+type Doing<'a> = (StatusMark, String, Option<&'a str>);
 
 fn connections(state: &RunState, activity: &RunActivity) -> Vec<HostGroup> {
     if activity.connecting.is_empty() {
         return Vec::new();
     }
     let answered = state.hosts().iter().map(|(host, status)| match status {
-        HostStatus::Reached(_) => (host.as_str(), (Mark::Good, "connected".to_owned(), None)),
-        HostStatus::Unreachable(why) => (host.as_str(), (Mark::Bad, "unreachable".to_owned(), Some(why.as_str()))),
+        HostStatus::Reached(_) => (host.as_str(), (StatusMark::Good, "connected".to_owned(), None)),
+        HostStatus::Unreachable(why) => {
+            (host.as_str(), (StatusMark::Bad, "unreachable".to_owned(), Some(why.as_str())))
+        }
     });
-    let awaited = activity.connecting.iter().map(|host| (host.as_str(), (Mark::Start, "connecting".to_owned(), None)));
+    let awaited =
+        activity.connecting.iter().map(|host| (host.as_str(), (StatusMark::Start, "connecting".to_owned(), None)));
     grouped(answered.chain(awaited).collect())
 }
 
@@ -103,7 +106,7 @@ fn running(step: &StepState, state: &RunState, activity: &RunActivity, now: Time
         _ if units.iter().any(|unit| unit.end.is_none()) => "running",
         _ => "checking",
     };
-    let (mark, idle) = if units.is_empty() { (Mark::Start, word) } else { (Mark::Fact, "not started") };
+    let (mark, idle) = if units.is_empty() { (StatusMark::Start, word) } else { (StatusMark::Fact, "not started") };
     let hosts = opening.iter().flat_map(|opening| &opening.hosts);
     let mut hosts: IndexMap<&str, Doing> = hosts.map(|host| (host.as_str(), (mark, idle.to_owned(), None))).collect();
     // of several units about a host, a running one counts, or else the last one
@@ -116,8 +119,8 @@ fn running(step: &StepState, state: &RunState, activity: &RunActivity, now: Time
         busy.extend(unit.end.is_none().then_some(host));
     }
     for host in &activity.reconnecting {
-        if let Some(doing @ (Mark::Start | Mark::Fact, ..)) = hosts.get_mut(host.as_str()) {
-            *doing = (Mark::Doubt, "reconnecting".to_owned(), None);
+        if let Some(doing @ (StatusMark::Start | StatusMark::Fact, ..)) = hosts.get_mut(host.as_str()) {
+            *doing = (StatusMark::Doubt, "reconnecting".to_owned(), None);
         }
     }
     let (title, millis) = (step.title.to_string(), millis(step.opened, now));
@@ -127,10 +130,10 @@ fn running(step: &StepState, state: &RunState, activity: &RunActivity, now: Time
 fn doing<'a>(unit: &'a UnitState, activity: &'a RunActivity) -> Doing<'a> {
     let Some(end) = &unit.end else {
         let line = activity.progress.get(&unit.start.key).or_else(|| activity.last_lines.get(&unit.start.key));
-        return (Mark::Start, "running".to_owned(), line.map(Redacted::as_str));
+        return (StatusMark::Start, "running".to_owned(), line.map(Redacted::as_str));
     };
     let why = end.outcome.reason().filter(|_| !end.outcome.is_good());
-    (Mark::from(&end.outcome), outcome_words(&end.outcome), why.map(Redacted::as_str))
+    (StatusMark::from(&end.outcome), outcome_words(&end.outcome), why.map(Redacted::as_str))
 }
 
 fn grouped(hosts: IndexMap<&str, Doing>) -> Vec<HostGroup> {
@@ -141,7 +144,8 @@ fn grouped(hosts: IndexMap<&str, Doing>) -> Vec<HostGroup> {
         let line = line.and_then(|text| without_colours(text.lines().next()?).lines().last().map(str::to_owned));
         group.lines.extend(line.map(|line| HostLine { host: host.to_owned(), line }));
     }
-    let order = [Mark::Bad, Mark::Doubt, Mark::Start, Mark::Good, Mark::Skip, Mark::Fact];
+    let order =
+        [StatusMark::Bad, StatusMark::Doubt, StatusMark::Start, StatusMark::Good, StatusMark::Skip, StatusMark::Fact];
     let mut groups: Vec<HostGroup> = groups.into_values().collect();
     groups.sort_by_key(|group| order.iter().position(|mark| *mark == group.mark));
     groups

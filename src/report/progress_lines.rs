@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::events::unit_step;
 use refloat_base::clock::Timestamp;
 use refloat_event::{RunActivity, RunState};
-use refloat_view::{EventView, Mark};
+use refloat_view::{EventView, StatusMark};
 
 /// The pause before the next lines is a quarter of the time that the work has taken, within these limits.
 const LEAST_PAUSE: Duration = Duration::from_secs(2);
@@ -32,7 +32,15 @@ impl ProgressLines {
         let lines = state.units().filter_map(|unit| {
             let what = activity.progress.get(&unit.start.key)?.to_string();
             let (step, host) = (unit_step(&unit.start.unit), unit.start.unit.host().to_owned());
-            Some(EventView { at: now, mark: Mark::Start, step, host, what, more: Vec::new(), markdown: Vec::new() })
+            Some(EventView {
+                at: now,
+                mark: StatusMark::Start,
+                step,
+                host,
+                what,
+                more: Vec::new(),
+                markdown: Vec::new(),
+            })
         });
         Some(lines.collect())
     }

@@ -2,13 +2,13 @@
 
 use crate::escape::escape_lines;
 use crate::style::{BOLD, TerminalStyle, wrap};
-use refloat_view::{Mark, QUESTION_LABELS, QuestionParts};
+use refloat_view::{QUESTION_LABELS, QuestionParts, StatusMark};
 
 /// The act, the loss and what the person must do.
 pub fn question_lead(parts: &QuestionParts, look: TerminalStyle) -> Vec<String> {
     let mut rows = rows(&parts.lead(), look);
     if let Some(first) = rows.first_mut() {
-        *first = format!("  {} {}", look.symbol(Mark::Ask), look.paint(BOLD, first.trim_start()));
+        *first = format!("  {} {}", look.symbol(StatusMark::Ask), look.paint(BOLD, first.trim_start()));
     }
     rows
 }

@@ -9,7 +9,7 @@ use super::escape::escape;
 use super::fold::LIST;
 use super::style::{BOLD, DIM, TerminalStyle, cut, took};
 use refloat_base::health::area;
-use refloat_view::{LastDrill, Mark, Readiness, ReadinessRow, ReadinessView, diagnoses, host_list};
+use refloat_view::{LastDrill, Readiness, ReadinessRow, ReadinessView, StatusMark, diagnoses, host_list};
 
 /// The most rows that leave room for the rest on a screen of 24 lines.
 const ROWS: usize = 14;
@@ -23,14 +23,14 @@ pub fn readiness_text(view: &ReadinessView, look: TerminalStyle) -> String {
 fn inventory(all: &[ReadinessRow], now: Timestamp, look: TerminalStyle) -> Vec<String> {
     let (left_out, mut rows): (Vec<_>, Vec<_>) = all.iter().partition(|row| row.state == Readiness::LeftOut);
     // problems last, where a full screen still shows them
-    rows.sort_by_key(|row| (row.mark() == Mark::Bad, row.mark() != Mark::Good, row.reason.clone()));
+    rows.sort_by_key(|row| (row.mark() == StatusMark::Bad, row.mark() != StatusMark::Good, row.reason.clone()));
     let newest = all.iter().map(|row| row.checked).max().unwrap_or(now);
     let is_long = rows.len() > ROWS;
     let (folded, rows): (Vec<_>, Vec<_>) = rows.into_iter().partition(|row| is_long && is_only_ready(row, newest));
     let checked = ago(newest, now);
     let mut lines = vec![format!("{} · checked {checked}", look.paint(BOLD, &escape(&all[0].inventory.join(", "))))];
     lines.extend(diagnoses(all).into_iter().flat_map(|(_, found)| diagnosed_lines(found, look)));
-    lines.extend(ready_lines(&folded).iter().map(|line| look.marked(Mark::Good, &escape(line))));
+    lines.extend(ready_lines(&folded).iter().map(|line| look.marked(StatusMark::Good, &escape(line))));
     let (head, table) = table(&rows, now, look.width);
     lines.extend((!rows.is_empty()).then(|| look.paint(DIM, &head)));
     let rows: Vec<_> = rows.into_iter().zip(table).collect();
@@ -47,7 +47,7 @@ fn inventory(all: &[ReadinessRow], now: Timestamp, look: TerminalStyle) -> Vec<S
             }
             let own = ago(row.checked, now);
             if row.outdated {
-                lines.push(format!("    {}", look.mark(Mark::Doubt, &format!("outdated: checked {own}"))));
+                lines.push(format!("    {}", look.mark(StatusMark::Doubt, &format!("outdated: checked {own}"))));
             } else if is_older(row, newest) {
                 lines.push(look.paint(DIM, &format!("    checked {own}")));
             }
@@ -57,7 +57,7 @@ fn inventory(all: &[ReadinessRow], now: Timestamp, look: TerminalStyle) -> Vec<S
         let more = if same.iter().any(|(row, _)| row.more_reasons > 0) { " (and more)" } else { "" };
         lines.push(format!("    {these}{}{more}", cut(&escape(reason), look.width.saturating_mul(2))));
     }
-    lines.extend(left_out_lines(&left_out, all).iter().map(|line| look.marked(Mark::Skip, &escape(line))));
+    lines.extend(left_out_lines(&left_out, all).iter().map(|line| look.marked(StatusMark::Skip, &escape(line))));
     lines.push(summary(all));
     lines
 }
@@ -68,7 +68,7 @@ fn is_older(row: &ReadinessRow, newest: Timestamp) -> bool {
 
 /// Whether a row has nothing to show but that the runbook is ready.
 fn is_only_ready(row: &ReadinessRow, newest: Timestamp) -> bool {
-    row.mark() == Mark::Good && row.symptom.is_none() && row.drill.is_none() && !is_older(row, newest)
+    row.mark() == StatusMark::Good && row.symptom.is_none() && row.drill.is_none() && !is_older(row, newest)
 }
 
 /// A line for each area, with the names of its runbooks.

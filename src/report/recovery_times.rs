@@ -7,7 +7,7 @@ use super::escape::escape;
 use super::style::{BOLD, DIM, TerminalStyle, took};
 use refloat_event::{RunMode, Verdict};
 use refloat_journal::{Journal, JournalError, ListFilter, ListedRun};
-use refloat_view::{Durations, RecoveryMonth, RecoveryTimes};
+use refloat_view::{DurationSummary, RecoveryMonth, RecoveryTimes};
 
 /// The times of the runs and drills that pass both filters and succeeded, by runbook. Runs that had nothing to do, or left
 /// something out with `--limit` or `--from`, do not count.
@@ -31,8 +31,8 @@ pub async fn load(
     }
     let month = |(month, [runs, drills]): (String, [Vec<u64>; 2])| RecoveryMonth {
         month,
-        runs: Durations::of(runs),
-        drills: Durations::of(drills),
+        runs: DurationSummary::of(runs),
+        drills: DurationSummary::of(drills),
     };
     let times = all
         .into_iter()
@@ -48,7 +48,7 @@ pub fn chart(times: &RecoveryTimes, look: TerminalStyle) -> String {
     let room = look.width.saturating_sub(48).clamp(8, 32) as u64;
     for month in &times.months {
         for (kind, block, durations) in [("run", "█", month.runs), ("drill", "░", month.drills)] {
-            let Some(Durations { count, median_millis, slowest_millis }) = durations else { continue };
+            let Some(DurationSummary { count, median_millis, slowest_millis }) = durations else { continue };
             let length = usize::try_from(median_millis.saturating_mul(room).div_ceil(longest)).unwrap_or(0);
             let from = format!("{count} {kind}{}", if count == 1 { "" } else { "s" });
             rows.push([escape(&month.month), from, took(median_millis), took(slowest_millis), block.repeat(length)]);

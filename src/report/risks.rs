@@ -6,7 +6,7 @@ use super::diagnosis::{names, paragraph};
 use super::escape::escape;
 use super::style::{DIM, TerminalStyle, cut};
 use refloat_base::risk::{Risk, Risks, accepting_var};
-use refloat_view::Mark;
+use refloat_view::StatusMark;
 
 /// The most risks that a check spells out for one system.
 const SHOWN: usize = 3;
@@ -25,7 +25,7 @@ fn headline(risk: &Risk) -> String {
 
 /// Each open risk with its remedy, and those that are unchecked or accepted.
 pub(super) fn in_full(service: &str, risks: &Risks, look: TerminalStyle) -> Vec<String> {
-    let (lead, mut lines) = (format!("{} ", look.symbol(Mark::Doubt)), Vec::new());
+    let (lead, mut lines) = (format!("{} ", look.symbol(StatusMark::Doubt)), Vec::new());
     for risk in risks.open() {
         lines.extend(paragraph(&lead, 2, &format!("Risk {}", headline(risk)), look));
         lines.extend(risk.remedy.iter().flat_map(|remedy| paragraph("  ", 2, remedy, look)));
@@ -63,7 +63,7 @@ pub(super) fn for_check(risks: &Risks, look: TerminalStyle) -> Vec<String> {
     }
     first.truncate(SHOWN);
     let fit = |text: &str| cut(&escape(text), look.width.saturating_sub(4));
-    let line = |risk: &&Risk| format!("  {} {}", look.symbol(Mark::Doubt), fit(&headline(risk)));
+    let line = |risk: &&Risk| format!("  {} {}", look.symbol(StatusMark::Doubt), fit(&headline(risk)));
     let mut lines: Vec<String> = first.values().map(line).collect();
     let counts = [
         (risks.open().count() - lines.len(), "more"),

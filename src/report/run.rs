@@ -18,7 +18,7 @@ use super::style::{between, pad, time_of_day, took};
 use refloat_base::clock::Timestamp;
 use refloat_event::{Event, EventKind, HostStatus, NoteCode, RunMode, RunState, RunTakeover, UnitPhase, Verdict};
 use refloat_journal::{ChainHead, RunStatus};
-use refloat_view::{EventView, HostState, HostView, Named, RunKind, RunView, StageRun, host_list, is_group, only};
+use refloat_view::{EventView, HostState, HostView, NamedText, RunKind, RunView, StageRun, host_list, is_group, only};
 
 /// A run, read back.
 #[derive(Clone, Copy, Debug)]
@@ -68,7 +68,7 @@ impl<'a> RunReport<'a> {
         view.events = past_views(self.events, self.state, |event| event.kind.shown().is_none());
         view.shown = shown(self.events);
         view.recovery_millis = self.recovery_millis();
-        view.facts.extend(view.recovery_millis.map(|millis| Named::new("recovery", took(millis))));
+        view.facts.extend(view.recovery_millis.map(|millis| NamedText::new("recovery", took(millis))));
         view.journal = self.head.map(|head| format!("{} after {} events", head.digest, head.seq));
         for event in self.events {
             if let EventKind::Noted { note: Some(NoteCode::DrillFailed), text, .. } = &event.kind {
@@ -98,11 +98,11 @@ impl<'a> RunReport<'a> {
         self.own_end().filter(|_| recovered)?.since(self.state.opened()).as_millis().try_into().ok()
     }
 
-    fn figures(&self, view: &RunView) -> Vec<Named> {
+    fn figures(&self, view: &RunView) -> Vec<NamedText> {
         let time = match (view.recovery_millis, self.own_end()) {
-            (Some(millis), _) => Named::new("Recovery time", took(millis)),
-            (None, Some(end)) => Named::new("Duration", between(view.started, end)),
-            (None, None) => Named::new("Until the last event", between(view.started, self.state.last_at())),
+            (Some(millis), _) => NamedText::new("Recovery time", took(millis)),
+            (None, Some(end)) => NamedText::new("Duration", between(view.started, end)),
+            (None, None) => NamedText::new("Until the last event", between(view.started, self.state.last_at())),
         };
         let planned = || self.state.header().outline.iter().filter(|step| !is_group(&step.action));
         let started = planned().filter(|step| self.state.step(&step.step, UnitPhase::Apply).is_some()).count();
@@ -111,15 +111,18 @@ impl<'a> RunReport<'a> {
         let steps = if view.kind == RunKind::Check { "Steps checked" } else { "Steps reached" };
         // the steps of a skipped group are never reached
         let reach = if view.kind != RunKind::Check && self.is_good() && self.state.header().has_stages() {
-            Named::new("Stages done", view.stages().iter().filter(|stage| !stage.title.is_empty()).count().to_string())
+            NamedText::new(
+                "Stages done",
+                view.stages().iter().filter(|stage| !stage.title.is_empty()).count().to_string(),
+            )
         } else {
-            Named::new(steps, format!("{started} of {}", planned().count()))
+            NamedText::new(steps, format!("{started} of {}", planned().count()))
         };
         vec![
             time,
             reach,
-            Named::new("Hosts reached", format!("{reached} of {}", hosts.len())),
-            Named::new("Started by", &self.state.header().operator),
+            NamedText::new("Hosts reached", format!("{reached} of {}", hosts.len())),
+            NamedText::new("Started by", &self.state.header().operator),
         ]
     }
 
@@ -156,7 +159,7 @@ impl<'a> RunReport<'a> {
             let _ = writeln!(out, "{}", text.trim_end());
         };
         line(&format!("run {}  {}  {}", view.run, escape(&view.runbook), escape(&view.title)));
-        for Named { name, words } in &view.facts {
+        for NamedText { name, words } in &view.facts {
             line(&format!("  {name:<9} {}", escape(words)));
         }
         line("");

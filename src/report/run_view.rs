@@ -17,7 +17,7 @@ use refloat_event::{
     Duty, Forecast, ForeseenUnit, HostStatus, RunEnd, RunHeader, RunMode, RunState, Symptom, UncheckedStep, Verdict,
 };
 use refloat_journal::RunStatus;
-use refloat_view::{Answer, HostView, Mark, Named, RunKind, RunView, TextKind, host_list};
+use refloat_view::{CheckAnswer, HostView, NamedText, RunKind, RunView, StatusMark, TextKind, host_list};
 
 /// The view of a run, without its list of events.
 pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence) -> RunView {
@@ -30,7 +30,7 @@ pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence)
         title: header.title.to_string(),
         facts: facts(state),
         state: "running",
-        mark: Mark::Start,
+        mark: StatusMark::Start,
         millis: ended.map(|(at, _)| u64::try_from(at.since(state.opened()).as_millis()).unwrap_or(u64::MAX)),
         step: closed.and_then(|closed| closed.step.clone()),
         exit: closed.map(|closed| end_exit(state, closed.verdict)),
@@ -53,13 +53,13 @@ pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence)
     if let Some(closed) = closed {
         (view.state, view.mark) = (end_words(state, closed.verdict), end_mark(state, closed.verdict));
         let outputs = closed.outputs.as_value().as_object().into_iter().flatten();
-        view.outputs = outputs.map(|(name, value)| Named::new(name, shown(value))).collect();
+        view.outputs = outputs.map(|(name, value)| NamedText::new(name, shown(value))).collect();
         view.next.extend(closed.next.iter().map(ToString::to_string));
         let refuses = state.was_undone() || state.doubtful_undos().next().is_some();
         let goes_on = header.mode == RunMode::Run && !refuses && state.unproved().is_none();
         view.next.extend(way_on(&header.run, closed).filter(|_| goes_on));
     } else if status != RunStatus::Alive {
-        (view.state, view.mark) = ("interrupted: the process that ran it has died", Mark::Doubt);
+        (view.state, view.mark) = ("interrupted: the process that ran it has died", StatusMark::Doubt);
         view.next = after_a_cut(state);
     }
     if status != RunStatus::Alive && closed.is_none_or(|closed| !closed.verdict.is_good()) {
@@ -85,40 +85,40 @@ pub(super) fn status(state: &RunState) -> RunStatus {
 }
 
 /// Facts about the whole run.
-fn facts(state: &RunState) -> Vec<Named> {
+fn facts(state: &RunState) -> Vec<NamedText> {
     let header = state.header();
     let dry = if header.mode == RunMode::Check { ", dry run" } else { "" };
     let mut facts = vec![
-        Named::new("risk", format!("{}{dry}", header.risk)),
-        Named::new("plan", header.plan.to_string()),
-        Named::new("by", format!("{}@{}, refloat {}", header.operator, header.controller, header.version)),
+        NamedText::new("risk", format!("{}{dry}", header.risk)),
+        NamedText::new("plan", header.plan.to_string()),
+        NamedText::new("by", format!("{}@{}, refloat {}", header.operator, header.controller, header.version)),
     ];
-    facts.extend(header.reason.iter().map(|reason| Named::new("reason", reason.as_str())));
-    facts.extend(header.commit.iter().map(|commit| Named::new("commit", commit.words())));
-    facts.extend(header.origin.iter().flat_map(|origin| &origin.limit).map(|limit| Named::new("limit", limit)));
-    facts.extend(header.from.iter().map(|from| Named::new("from step", from)));
-    facts.push(Named::new("started", state.opened().rfc3339()));
+    facts.extend(header.reason.iter().map(|reason| NamedText::new("reason", reason.as_str())));
+    facts.extend(header.commit.iter().map(|commit| NamedText::new("commit", commit.words())));
+    facts.extend(header.origin.iter().flat_map(|origin| &origin.limit).map(|limit| NamedText::new("limit", limit)));
+    facts.extend(header.from.iter().map(|from| NamedText::new("from step", from)));
+    facts.push(NamedText::new("started", state.opened().rfc3339()));
     let time = between(state.opened(), state.last_at());
-    facts.push(Named::new("took", format!("{time}, {} events", state.last_seq())));
+    facts.push(NamedText::new("took", format!("{time}, {} events", state.last_seq())));
     facts.extend(state.sessions().iter().map(|(at, resumed)| {
         let who = format!("{} by {}@{}", resumed.verb, resumed.operator, resumed.controller);
-        Named::new("then", format!("{} {who}", time_of_day(*at)))
+        NamedText::new("then", format!("{} {who}", time_of_day(*at)))
     }));
     facts.extend(state.votes().iter().map(|(at, vote)| {
-        Named::new("vote", format!("{} {} {}: {}", time_of_day(*at), vote.step, vote.words(), vote.reason))
+        NamedText::new("vote", format!("{} {} {}: {}", time_of_day(*at), vote.step, vote.words(), vote.reason))
     }));
     facts
 }
 
 /// The answers of a dry run.
-fn answers(state: &RunState, closed: &RunEnd) -> Vec<Answer> {
+fn answers(state: &RunState, closed: &RunEnd) -> Vec<CheckAnswer> {
     let obstacles = state.obstacles();
     let (mark, words) = match closed.verdict {
-        Verdict::Ready => (Mark::Good, "yes"),
+        Verdict::Ready => (StatusMark::Good, "yes"),
         // with --now: only the outage is missing for a run
-        Verdict::Refused if obstacles.is_empty() => (Mark::Good, "yes"),
-        Verdict::NotReady | Verdict::Refused => (Mark::Bad, "no"),
-        _ => (Mark::Doubt, "unknown: the check did not finish"),
+        Verdict::Refused if obstacles.is_empty() => (StatusMark::Good, "yes"),
+        Verdict::NotReady | Verdict::Refused => (StatusMark::Bad, "no"),
+        _ => (StatusMark::Doubt, "unknown: the check did not finish"),
     };
     let mut why: Vec<String> = obstacles
         .iter()
@@ -130,15 +130,15 @@ fn answers(state: &RunState, closed: &RunEnd) -> Vec<Answer> {
     if state.ready().is_none() {
         why.push(closed.reason.to_string());
     }
-    let ready = Answer { name: "ready", mark, words: words.to_owned(), why };
+    let ready = CheckAnswer { name: "ready", mark, words: words.to_owned(), why };
     let symptom = state.symptom().map(|symptom| {
         let (mark, words) = match symptom {
-            Symptom::Present => (Mark::Doubt, "present"),
+            Symptom::Present => (StatusMark::Doubt, "present"),
             Symptom::Absent if state.diagnosis().is_some_and(|found| found.state != Health::Healthy) => {
-                (Mark::Good, "absent")
+                (StatusMark::Good, "absent")
             }
-            Symptom::Absent => (Mark::Good, "absent: nothing to recover"),
-            Symptom::Unknown => (Mark::Doubt, "unknown"),
+            Symptom::Absent => (StatusMark::Good, "absent: nothing to recover"),
+            Symptom::Unknown => (StatusMark::Doubt, "unknown"),
         };
         let sick = state.symptom_hosts();
         let words = if sick.is_empty() {
@@ -153,13 +153,13 @@ fn answers(state: &RunState, closed: &RunEnd) -> Vec<Answer> {
             }
             None => Vec::new(),
         };
-        Answer { name: "symptom", mark, words, why }
+        CheckAnswer { name: "symptom", mark, words, why }
     });
     std::iter::once(ready).chain(symptom).chain(unchecked(state)).collect()
 }
 
 /// The changing steps that a dry run could not look at, by their reasons.
-fn unchecked(state: &RunState) -> Option<Answer> {
+fn unchecked(state: &RunState) -> Option<CheckAnswer> {
     let (steps, changing) = state.unchecked();
     let mut reasons: IndexMap<&str, Vec<String>> = IndexMap::new();
     for one in steps {
@@ -171,9 +171,9 @@ fn unchecked(state: &RunState) -> Option<Answer> {
         reasons.entry(one.reason.as_str()).or_default().push(format!("{}{on}", one.step));
     }
     let why = reasons.into_iter().map(|(reason, steps)| format!("{reason}:\n{}", steps.join("\n"))).collect();
-    (!steps.is_empty()).then(|| Answer {
+    (!steps.is_empty()).then(|| CheckAnswer {
         name: "unchecked",
-        mark: Mark::Doubt,
+        mark: StatusMark::Doubt,
         words: UncheckedStep::words(steps, changing),
         why,
     })
@@ -187,7 +187,7 @@ pub(super) fn foreseen(foreseen: &ForeseenUnit) -> HostView {
         step: unit_step(unit),
         host: unit.about.clone(),
         on: unit.on.clone().filter(|on| unit.about.as_ref() != Some(on)),
-        mark: Mark::from(&foreseen.forecast),
+        mark: StatusMark::from(&foreseen.forecast),
         outcome,
         code: match &foreseen.forecast {
             Forecast::Blocked { reason } | Forecast::Absent { reason } => reason.code,

@@ -5,36 +5,36 @@ use std::fmt::Write as _;
 use serde_json::{Value, json};
 
 use super::{escape, escape_lines, in_markdown};
-use refloat_view::{Line, Named, RunbookView, StepView, only};
+use refloat_view::{NamedText, RunbookView, StepLine, StepView, only};
 
 /// Columns of a line.
 pub(super) const WIDTH: usize = 80;
 
-fn named(all: &[Named]) -> impl Iterator<Item = Line> {
-    all.iter().map(|one| Line::Point(format!("{}: {}", one.name, one.words)))
+fn named(all: &[NamedText]) -> impl Iterator<Item = StepLine> {
+    all.iter().map(|one| StepLine::Point(format!("{}: {}", one.name, one.words)))
 }
 
 /// The sections between the header and the steps: each with its title and its lines.
-pub fn sections(view: &RunbookView) -> impl Iterator<Item = (&'static str, Vec<Line>)> {
-    let say = |lines: &[String]| lines.iter().cloned().map(Line::Say).collect::<Vec<_>>();
+pub fn sections(view: &RunbookView) -> impl Iterator<Item = (&'static str, Vec<StepLine>)> {
+    let say = |lines: &[String]| lines.iter().cloned().map(StepLine::Say).collect::<Vec<_>>();
     let mut touched = say(&view.reach_words);
     if !view.reach.looks_at.is_empty() {
         let only = if view.reach.changes.is_empty() { "Reads from" } else { "Only reads from" };
-        touched.push(Line::Say(format!("{only} {}.", view.reach.looks_at.words())));
+        touched.push(StepLine::Say(format!("{only} {}.", view.reach.looks_at.words())));
     }
     if !view.hosts.is_empty() {
-        touched.push(Line::Say("Targets:".to_owned()));
+        touched.push(StepLine::Say("Targets:".to_owned()));
         touched.extend(named(&view.hosts));
     }
-    let lock = |lock: &String| Line::Say(format!("Takes the lock `{lock}`: only one run at a time can hold it."));
+    let lock = |lock: &String| StepLine::Say(format!("Takes the lock `{lock}`: only one run at a time can hold it."));
     touched.extend(view.locks.iter().map(lock));
-    let mut asked: Vec<Line> = named(&view.values).collect();
+    let mut asked: Vec<StepLine> = named(&view.values).collect();
     if !view.people.is_empty() {
-        asked.push(Line::Say("During the run:".to_owned()));
+        asked.push(StepLine::Say("During the run:".to_owned()));
         asked.extend(named(&view.people));
     }
     if asked.is_empty() {
-        asked.push(Line::Say("None.".to_owned()));
+        asked.push(StepLine::Say("None.".to_owned()));
     }
     let outputs = named(&view.outputs).collect();
     let (undo, past) = (say(&view.undo), say(&view.past));
@@ -94,12 +94,12 @@ fn heading(step: &StepView) -> String {
     format!("{}. [{id}] {title}", step.number).trim_end().to_owned()
 }
 
-fn text_line(out: &mut String, line: &Line, indent: &str) {
+fn text_line(out: &mut String, line: &StepLine, indent: &str) {
     match line {
-        Line::Say(words) => wrapped(out, words, indent, indent),
-        Line::Point(words) => wrapped(out, words, &format!("{indent}- "), &format!("{indent}  ")),
+        StepLine::Say(words) => wrapped(out, words, indent, indent),
+        StepLine::Point(words) => wrapped(out, words, &format!("{indent}- "), &format!("{indent}  ")),
         // not wrapped: that would change a command
-        Line::Text(text) => {
+        StepLine::Text(text) => {
             for line in escape_lines(text) {
                 let _ = writeln!(out, "{indent}    {line}");
             }
@@ -161,21 +161,21 @@ pub fn runbook_markdown(view: &RunbookView) -> String {
     out
 }
 
-fn markdown_lines(out: &mut String, lines: &[Line]) {
-    let mut before: Option<&Line> = None;
+fn markdown_lines(out: &mut String, lines: &[StepLine]) {
+    let mut before: Option<&StepLine> = None;
     for line in lines {
-        let listed = |line: &Line| matches!(line, Line::Point(_));
+        let listed = |line: &StepLine| matches!(line, StepLine::Point(_));
         if before.is_some_and(|before| !(listed(before) && listed(line))) {
             out.push('\n');
         }
         match line {
-            Line::Say(words) => {
+            StepLine::Say(words) => {
                 let _ = writeln!(out, "{}", spans(words));
             }
-            Line::Point(words) => {
+            StepLine::Point(words) => {
                 let _ = writeln!(out, "- {}", spans(words));
             }
-            Line::Text(text) => {
+            StepLine::Text(text) => {
                 // longer than any in the text
                 let fence = "`".repeat(text.split(|c| c != '`').map(str::len).max().unwrap_or(0).max(2) + 1);
                 let _ = writeln!(out, "{fence}\n{}\n{fence}", escape_lines(text).join("\n"));
@@ -218,7 +218,7 @@ mod tests {
         assert_eq!(spans("a `b*c` d*e"), "a `b*c` d\\*e");
         assert_eq!(spans("a ` b*c"), "a \\` b\\*c");
         let mut out = String::new();
-        markdown_lines(&mut out, &[Line::Text("```\n# no".to_owned())]);
+        markdown_lines(&mut out, &[StepLine::Text("```\n# no".to_owned())]);
         assert_eq!(out, "````\n```\n# no\n````\n");
     }
 }

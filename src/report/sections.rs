@@ -4,7 +4,7 @@ use anstyle::Style;
 
 use super::escape::escape;
 use super::style::{DIM, TerminalStyle, columns, style, wrap};
-use refloat_view::Mark;
+use refloat_view::StatusMark;
 
 /// The lowest screen that is planned for; the shell's prompt needs a line of it.
 const SCREEN: usize = 24;
@@ -64,7 +64,7 @@ impl Section {
     }
 
     /// Below an empty line.
-    pub(super) fn heading(mark: Mark, text: &str) -> Self {
+    pub(super) fn heading(mark: StatusMark, text: &str) -> Self {
         Self {
             style: style(mark),
             ..Self::indented(0, Keep::All, [String::new(), format!("{} {text}", mark.symbol())])

@@ -9,7 +9,7 @@ use super::events::lines;
 use refloat_base::clock::Timestamp;
 use refloat_base::secret::Redacted;
 use refloat_event::{Event, NoteCode, RunState, ShownOrigin, StepState, UnitPhase};
-use refloat_view::{EventView, Mark, ShownView, host_list};
+use refloat_view::{EventView, ShownView, StatusMark, host_list};
 
 /// The most columns of the hosts of a block.
 const HOSTS: usize = 400;
@@ -74,7 +74,7 @@ pub fn shown_view(step: &str, shown: &ShownOrigin, text: &Redacted) -> ShownView
 pub(super) fn block(one: &ShownView, at: Timestamp) -> EventView {
     EventView {
         at,
-        mark: if one.failed { Mark::Doubt } else { Mark::Fact },
+        mark: if one.failed { StatusMark::Doubt } else { StatusMark::Fact },
         step: one.step.clone(),
         host: host_list(&one.hosts, HOSTS),
         what: one.label(),

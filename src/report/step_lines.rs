@@ -10,7 +10,7 @@ use super::routine::{is_attempt, is_inner, is_routine, shown_as, stage};
 use super::style::between;
 use refloat_base::clock::Timestamp;
 use refloat_event::{Event, EventKind, Outcome, RunState, StepState, UnitPhase};
-use refloat_view::{EventView, Mark, host_list};
+use refloat_view::{EventView, StatusMark, host_list};
 
 /// A step is named again after half of its age in silence, within these limits.
 const LEAST_SILENCE: Duration = Duration::from_secs(5);
@@ -45,7 +45,7 @@ impl StepLines {
                 let (step, host, more) = (String::new(), String::new(), Vec::new());
                 new.map(|what| EventView {
                     at: event.at,
-                    mark: Mark::Start,
+                    mark: StatusMark::Start,
                     step,
                     host,
                     what,
@@ -86,7 +86,7 @@ impl StepLines {
         let due = running.filter(|step| silence >= (now.since(step.opened) / 2).min(MOST_SILENCE));
         let line = |step: &StepState| EventView {
             at: now,
-            mark: Mark::Start,
+            mark: StatusMark::Start,
             step: format!("{}{}", step.step, phase_words(step.phase)),
             host: String::new(),
             what: format!("still running ({})", between(step.opened, now)),
@@ -114,8 +114,8 @@ fn closed(
 ) -> Option<EventView> {
     let is_staged = stage(&step.step, step.phase, state).is_some();
     match view.mark {
-        Mark::Good | Mark::Skip if routine && is_staged && changed.is_empty() => return None,
-        Mark::Good if has_line(step, state) => {
+        StatusMark::Good | StatusMark::Skip if routine && is_staged && changed.is_empty() => return None,
+        StatusMark::Good if has_line(step, state) => {
             let what = if changed.is_empty() { view.what.as_str() } else { "changed" };
             view.what = format!("{what} ({})", between(step.opened, view.at));
             view.host = host_list(changed, LIST);
@@ -124,8 +124,8 @@ fn closed(
             view.more.extend(title(step));
             view.more.extend(picked.map(|(name, hosts)| format!("{name} = {}", host_list(hosts, LIST))));
         }
-        Mark::Good => return None,
-        Mark::Skip if routine && shown_as(&step.step, step.phase, state) != step.step => return None,
+        StatusMark::Good => return None,
+        StatusMark::Skip if routine && shown_as(&step.step, step.phase, state) != step.step => return None,
         _ if !changed.is_empty() => view.more.push(format!("changed {}", host_list(changed, LIST))),
         _ => {}
     }

@@ -10,7 +10,9 @@ use super::hosts::{CONTROLLER, of_unit, path, without_units, work};
 use super::routine::stage;
 use super::run_view::foreseen;
 use refloat_event::{Event, EventKind, RunMode, RunState, StepStage, StepState, UnitOutput, UnitPhase};
-use refloat_view::{Cell, HostColumn, HostState, HostView, Mark, Period, ResultView, StepRun, TextKind};
+use refloat_view::{
+    HostColumn, HostState, HostView, OutcomeCell, ResultView, RunPeriod, StatusMark, StepRun, TextKind,
+};
 
 /// Up to so many hosts each have a column of their own.
 const UNGROUPED: usize = 6;
@@ -90,16 +92,16 @@ fn attempts(state: &RunState, alive: bool) -> impl Iterator<Item = Row<'_>> {
         let (view, retried) = (of_unit(unit), retried.contains(of));
         let outcome = view.outcome.replace('_', " ");
         let (mark, outcome) = match view.state {
-            _ if retried => (Mark::Skip, format!("{outcome}, retried")),
-            HostState::MayHaveRun if alive && unit.end.is_none() => (Mark::Start, "running".to_owned()),
+            _ if retried => (StatusMark::Skip, format!("{outcome}, retried")),
+            HostState::MayHaveRun if alive && unit.end.is_none() => (StatusMark::Start, "running".to_owned()),
             HostState::MayHaveRun | HostState::Done if state.is_undone(of) => {
-                (Mark::Skip, format!("{outcome}, undone"))
+                (StatusMark::Skip, format!("{outcome}, undone"))
             }
             HostState::MayHaveRun => (view.mark, "may have run".to_owned()),
             HostState::Undone => (view.mark, "undone".to_owned()),
             _ => (view.mark, outcome),
         };
-        let what = if mark == Mark::Start { work(unit) } else { view.what };
+        let what = if mark == StatusMark::Start { work(unit) } else { view.what };
         let view = HostView { step: unit_step(of), mark, outcome, what, text: TextKind::Command, ..view };
         Row { view, retried, outputs: &unit.output }
     })
@@ -113,14 +115,14 @@ fn other_rows<'a>(state: &RunState, evidence: &Evidence) -> Vec<Row<'a>> {
         let held = blameless.contains(&(path(&row), row.host.as_deref().unwrap_or_default()));
         match row.state {
             HostState::Failed if held => {
-                (row.state, row.mark, row.outcome) = (HostState::Skipped, Mark::Fact, "guards held".to_owned());
+                (row.state, row.mark, row.outcome) = (HostState::Skipped, StatusMark::Fact, "guards held".to_owned());
                 row.what.clear();
             }
             HostState::Duty => {
                 row.mark = match row.outcome.as_str() {
-                    "open" => Mark::Doubt,
-                    "done" => Mark::Good,
-                    _ => Mark::Skip,
+                    "open" => StatusMark::Doubt,
+                    "done" => StatusMark::Good,
+                    _ => StatusMark::Skip,
                 };
                 row.outcome.insert_str(0, "duty ");
             }
@@ -140,13 +142,13 @@ fn other_rows<'a>(state: &RunState, evidence: &Evidence) -> Vec<Row<'a>> {
 }
 
 /// Lower is more urgent to read.
-pub(super) fn urgency(mark: Mark) -> u8 {
+pub(super) fn urgency(mark: StatusMark) -> u8 {
     match mark {
-        Mark::Bad => 0,
-        Mark::Doubt => 1,
-        Mark::Ask | Mark::Start => 2,
-        Mark::Good => 3,
-        Mark::Fact | Mark::Skip => 4,
+        StatusMark::Bad => 0,
+        StatusMark::Doubt => 1,
+        StatusMark::Ask | StatusMark::Start => 2,
+        StatusMark::Good => 3,
+        StatusMark::Fact | StatusMark::Skip => 4,
     }
 }
 
@@ -180,7 +182,7 @@ fn grouped(rows: Vec<Row<'_>>) -> Vec<(ResultView, &[UnitOutput])> {
 }
 
 /// The overall mark and outcome of a step, and its reason if no result has it.
-fn verdict(results: &[ResultView], opened: Option<&StepState>, alive: bool) -> (Mark, String, Option<String>) {
+fn verdict(results: &[ResultView], opened: Option<&StepState>, alive: bool) -> (StatusMark, String, Option<String>) {
     let mut counts: IndexMap<&str, usize> = IndexMap::new();
     for result in results {
         *counts.entry(if result.retried { "retried" } else { &result.outcome }).or_default() +=
@@ -189,22 +191,22 @@ fn verdict(results: &[ResultView], opened: Option<&StepState>, alive: bool) -> (
     let words =
         counts.iter().map(|(words, n)| if counts.len() == 1 { (*words).to_owned() } else { format!("{n} {words}") });
     let mark = results.first().map(|result| result.mark).unwrap_or_default();
-    let troubled = matches!(mark, Mark::Bad | Mark::Doubt);
+    let troubled = matches!(mark, StatusMark::Bad | StatusMark::Doubt);
     match opened.map(|step| &step.stage).filter(|_| !troubled) {
-        Some(StepStage::Open) if alive => (Mark::Start, "running".to_owned(), None),
-        Some(StepStage::Open | StepStage::Interrupted) => (Mark::Doubt, "interrupted".to_owned(), None),
+        Some(StepStage::Open) if alive => (StatusMark::Start, "running".to_owned(), None),
+        Some(StepStage::Open | StepStage::Interrupted) => (StatusMark::Doubt, "interrupted".to_owned(), None),
         // its commands succeeded, but a wait failed
         Some(StepStage::Closed { outcome, .. }) if !outcome.is_good() => {
-            (Mark::from(outcome), outcome.name().to_owned(), outcome.reason().map(ToString::to_string))
+            (StatusMark::from(outcome), outcome.name().to_owned(), outcome.reason().map(ToString::to_string))
         }
         _ => (mark, words.collect::<Vec<_>>().join(", "), None),
     }
 }
 
 /// When each step ran. The clock stands still while no process executes the run, and never goes back.
-fn periods(events: &[Event]) -> HashMap<(String, UnitPhase), Vec<Period>> {
-    let (mut periods, mut open) = (HashMap::<_, Vec<Period>>::new(), HashMap::new());
-    let mut end = |(key, from), to| periods.entry(key).or_default().push(Period { from, to });
+fn periods(events: &[Event]) -> HashMap<(String, UnitPhase), Vec<RunPeriod>> {
+    let (mut periods, mut open) = (HashMap::<_, Vec<RunPeriod>>::new(), HashMap::new());
+    let mut end = |(key, from), to| periods.entry(key).or_default().push(RunPeriod { from, to });
     let (mut now, mut last) = (0, events.first().map(|event| event.at).unwrap_or_default());
     for event in events.iter().filter(|event| !matches!(event.kind, EventKind::Noted { by: Some(_), .. })) {
         if matches!(event.kind, EventKind::RunResumed(_)) {
@@ -231,7 +233,7 @@ fn periods(events: &[Event]) -> HashMap<(String, UnitPhase), Vec<Period>> {
 
 /// The outcome of each step on each host.
 pub(super) fn matrix(steps: &[StepRun], state: &RunState) -> Vec<HostColumn> {
-    let mut hosts: IndexMap<&String, Vec<Option<Cell>>> = IndexMap::new();
+    let mut hosts: IndexMap<&String, Vec<Option<OutcomeCell>>> = IndexMap::new();
     for host in state.header().outline.iter().flat_map(|planned| &planned.hosts) {
         hosts.entry(host).or_default();
     }
@@ -240,7 +242,7 @@ pub(super) fn matrix(steps: &[StepRun], state: &RunState) -> Vec<HostColumn> {
             for host in &result.hosts {
                 let cells = hosts.entry(host).or_default();
                 cells.resize(steps.len(), None);
-                cells[n].get_or_insert_with(|| Cell { mark: result.mark, outcome: result.outcome.clone() });
+                cells[n].get_or_insert_with(|| OutcomeCell { mark: result.mark, outcome: result.outcome.clone() });
             }
         }
     }

@@ -5,7 +5,7 @@ use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 
 use refloat_base::clock::Timestamp;
 use refloat_event::Outcome;
-use refloat_view::Mark;
+use refloat_view::StatusMark;
 
 /// The size and colour support of a terminal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,17 +37,17 @@ impl TerminalStyle {
     }
 
     /// The text in the style of its mark.
-    pub(super) fn mark(self, mark: Mark, text: &str) -> String {
+    pub(super) fn mark(self, mark: StatusMark, text: &str) -> String {
         self.paint(style(mark), text)
     }
 
     /// The mark as a symbol, and the text behind it.
-    pub(super) fn marked(self, mark: Mark, text: &str) -> String {
+    pub(super) fn marked(self, mark: StatusMark, text: &str) -> String {
         self.mark(mark, &format!("{} {text}", mark.symbol()))
     }
 
     /// The mark as a symbol.
-    pub(super) fn symbol(self, mark: Mark) -> String {
+    pub(super) fn symbol(self, mark: StatusMark) -> String {
         self.mark(mark, &mark.symbol().to_string())
     }
 }
@@ -58,14 +58,14 @@ const LONGEST_WORD: usize = 100;
 pub(super) const BOLD: Style = Style::new().bold();
 pub(super) const DIM: Style = Style::new().dimmed();
 
-pub(super) fn style(mark: Mark) -> Style {
+pub(super) fn style(mark: StatusMark) -> Style {
     match mark {
-        Mark::Good => AnsiColor::Green.on_default(),
-        Mark::Bad => AnsiColor::Red.on_default().bold(),
-        Mark::Doubt => AnsiColor::Yellow.on_default().bold(),
-        Mark::Ask => AnsiColor::Cyan.on_default().bold(),
-        Mark::Start => BOLD,
-        Mark::Skip | Mark::Fact => DIM,
+        StatusMark::Good => AnsiColor::Green.on_default(),
+        StatusMark::Bad => AnsiColor::Red.on_default().bold(),
+        StatusMark::Doubt => AnsiColor::Yellow.on_default().bold(),
+        StatusMark::Ask => AnsiColor::Cyan.on_default().bold(),
+        StatusMark::Start => BOLD,
+        StatusMark::Skip | StatusMark::Fact => DIM,
     }
 }
 

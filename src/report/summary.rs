@@ -14,7 +14,7 @@ use super::sections::{Keep, LABEL, Section, fit};
 use super::style::{BOLD, DIM, TerminalStyle, cut, style, took, wrap};
 use refloat_event::{Event, EventKind, NoteCode, OutputStream, RunEnd, RunState, UnitPhase, UnitState};
 use refloat_journal::ChainHead;
-use refloat_view::{HostState, HostView, Mark, RunView, host_list, is_group};
+use refloat_view::{HostState, HostView, RunView, StatusMark, host_list, is_group};
 
 /// The most lines of evidence; the report has them all.
 const EVIDENCE: usize = 8;
@@ -57,11 +57,11 @@ impl Summary {
         let fold = |texts: &[String]| if terminal.is_some() { similar(texts, state) } else { texts.to_vec() };
         let why = if terminal.is_some() { causes(&view.why, state) } else { vec![view.why.clone()] };
         let why: Vec<String> = why.iter().flat_map(|why| escape_lines(why)).collect();
-        let failed = view.step.as_deref().filter(|_| view.mark != Mark::Good);
+        let failed = view.step.as_deref().filter(|_| view.mark != StatusMark::Good);
         let (why, cause) = if failed.is_some() { (Vec::new(), why) } else { (why, Vec::new()) };
 
         // of a run that only reads, the outputs and the evidence are the result
-        let is_brief = view.mark == Mark::Good && state.header().risk != "read-only";
+        let is_brief = view.mark == StatusMark::Good && state.header().risk != "read-only";
         let of = |state| view.hosts.iter().filter(move |row| row.state == state);
         let name = |row: &HostView| format!("{} on {}", row.step, row.host.as_deref().unwrap_or_default());
         let unknown =
@@ -96,7 +96,7 @@ impl Summary {
         // each may hold a command for its host
         let next = if view.next.len() > FEW { fold(&view.next) } else { view.next.chunks(1).flat_map(fold).collect() };
 
-        let (plain, doubt) = (Style::new(), style(Mark::Doubt));
+        let (plain, doubt) = (Style::new(), style(StatusMark::Doubt));
         let mut sections = vec![
             headline(&view, state),
             Section::indented(
@@ -179,7 +179,7 @@ pub(super) fn output_lines(unit: &UnitState) -> Vec<String> {
 
 /// The verdict. It has a tick only if nothing is left to do.
 fn headline(view: &RunView, state: &RunState) -> Section {
-    let good = view.mark == Mark::Good;
+    let good = view.mark == StatusMark::Good;
     let time = view.millis.map(|millis| format!(" {} {}", if good { "in" } else { "after" }, took(millis)));
     let step = view.step.iter().find(|step| !step.is_empty()).map(|step| format!(", at {step}"));
     let text = format!("{}{}{}", view.state, time.unwrap_or_default(), step.unwrap_or_default());
@@ -197,7 +197,7 @@ fn headline(view: &RunView, state: &RunState) -> Section {
     } else if left.is_empty() {
         Section::heading(view.mark, &text)
     } else {
-        Section::heading(Mark::Doubt, &format!("{text}, but {}", left.join(" and ")))
+        Section::heading(StatusMark::Doubt, &format!("{text}, but {}", left.join(" and ")))
     }
 }
 

@@ -20,7 +20,7 @@ use super::escape::escape_lines;
 use super::events::awaited;
 use super::run_view::shown;
 use super::style::{time_of_day, took};
-use refloat_view::Because;
+use refloat_view::CauseChain;
 
 /// The depth to which values are traced: each level is another step of the run.
 const DEEPEST: usize = 4;
@@ -29,19 +29,19 @@ const DEEPEST: usize = 4;
 const DECIDE: [&str; 6] = ["symptom", "require", "confirm", "ask", "manual", "end"];
 
 /// A chain as a document.
-pub fn why_json(chain: &Because) -> Value {
+pub fn why_json(chain: &CauseChain) -> Value {
     let because: Vec<_> = chain.because.iter().map(why_json).collect();
     serde_json::json!({ "at": chain.at.map(Timestamp::rfc3339), "what": chain.what, "because": because })
 }
 
 /// A chain as text, with causes below each fact. Untrusted text is escaped.
-pub fn why_text(chain: &Because) -> String {
+pub fn why_text(chain: &CauseChain) -> String {
     let mut out = String::new();
     lines(chain, "", &mut out);
     out
 }
 
-fn lines(chain: &Because, indent: &str, out: &mut String) {
+fn lines(chain: &CauseChain, indent: &str, out: &mut String) {
     let at = chain.at.map(|at| format!("{}  ", time_of_day(at))).unwrap_or_default();
     let mut text = escape_lines(&chain.what).into_iter();
     // writing into a String cannot fail
@@ -89,7 +89,7 @@ fn reason(reason: Option<&Redacted>) -> String {
 }
 
 /// The chains for the named unit, or for the named step and all its units. An empty name is an error that lists the steps.
-pub fn why(wanted: &str, events: &[Event], state: &RunState) -> Result<Vec<Because>, NoUnit> {
+pub fn why(wanted: &str, events: &[Event], state: &RunState) -> Result<Vec<CauseChain>, NoUnit> {
     let steps: IndexSet<&str> = state.steps().map(|step| step.step.as_str()).collect();
     if wanted.is_empty() {
         let all = steps.into_iter().map(str::to_owned).collect();
@@ -101,16 +101,16 @@ pub fn why(wanted: &str, events: &[Event], state: &RunState) -> Result<Vec<Becau
     if !units.is_empty() {
         return Ok(units.into_iter().map(|unit| chain.unit(unit)).collect());
     }
-    let found: Vec<Because> = steps.iter().filter(|path| is_called(path)).map(|path| chain.step(path)).collect();
+    let found: Vec<CauseChain> = steps.iter().filter(|path| is_called(path)).map(|path| chain.step(path)).collect();
     if !found.is_empty() {
         return Ok(found);
     }
     if let Some(never) = state.header().outline.iter().find(|step| is_called(&step.step)) {
         let ended = state.closed().map(|(at, closed)| {
             let step = closed.step.as_ref().map(|step| format!(" at {step}")).unwrap_or_default();
-            Because::new(at, format!("the run ended{step}: {}", closed.reason))
+            CauseChain::new(at, format!("the run ended{step}: {}", closed.reason))
         });
-        return Ok(vec![Because::new(None, format!("{} was never started", never.step)).on(ended)]);
+        return Ok(vec![CauseChain::new(None, format!("{} was never started", never.step)).on(ended)]);
     }
     let units = state.units().map(|unit| name(&unit.start.unit));
     let all: IndexSet<String> = steps.into_iter().map(str::to_owned).chain(units).collect();
@@ -126,7 +126,7 @@ struct Chain<'a> {
 
 impl Chain<'_> {
     /// The chain behind a unit.
-    fn unit(&self, unit: &UnitState) -> Because {
+    fn unit(&self, unit: &UnitState) -> CauseChain {
         let (start, of) = (&unit.start, &unit.start.unit);
         let (step, host) = (of.step.as_str(), of.about.as_deref());
         let outcome = unit.end.as_ref().map_or_else(
@@ -140,7 +140,7 @@ impl Chain<'_> {
         let attempt = if of.attempt > 1 { format!(", attempt {}", of.attempt) } else { String::new() };
         let undo = if of.phase == UnitPhase::Undo { " (undo)" } else { "" };
         let because = [
-            vec![Because::new(None, format!("what was done: {}", start.summary))],
+            vec![CauseChain::new(None, format!("what was done: {}", start.summary))],
             self.titled(step),
             self.chosen(step, host, unit.started),
             self.before(step, unit.started),
@@ -148,11 +148,11 @@ impl Chain<'_> {
             self.values(start.reads.as_value(), host, 0),
             found(unit),
         ];
-        Because::new(unit.started, format!("{}{undo}{attempt}: {outcome}", name(of))).on(because.concat())
+        CauseChain::new(unit.started, format!("{}{undo}{attempt}: {outcome}", name(of))).on(because.concat())
     }
 
     /// The chain behind a step as a whole.
-    fn step(&self, path: &str) -> Because {
+    fn step(&self, path: &str) -> CauseChain {
         let steps: Vec<&StepState> =
             [UnitPhase::Apply, UnitPhase::Undo].iter().filter_map(|phase| self.state.step(path, *phase)).collect();
         let ended = steps.iter().map(|step| match &step.stage {
@@ -166,7 +166,7 @@ impl Chain<'_> {
             let end = unit.end.as_ref().map_or("unknown", |end| end.outcome.name());
             let values = self.values(unit.start.reads.as_value(), unit.start.unit.about.as_deref(), 0);
             let what = format!("{}: {end}", name(&unit.start.unit));
-            Because::new(unit.started, what).on(values.into_iter().chain(found(unit)))
+            CauseChain::new(unit.started, what).on(values.into_iter().chain(found(unit)))
         });
         let because = [
             self.titled(path),
@@ -179,24 +179,24 @@ impl Chain<'_> {
             self.picked_in(path),
             units.collect(),
         ];
-        Because::new(at, format!("{path}: {}", ended.collect::<Vec<_>>().join("; undo: "))).on(because.concat())
+        CauseChain::new(at, format!("{path}: {}", ended.collect::<Vec<_>>().join("; undo: "))).on(because.concat())
     }
 
-    fn titled(&self, path: &str) -> Vec<Because> {
+    fn titled(&self, path: &str) -> Vec<CauseChain> {
         let Some(step) = self.state.step(path, UnitPhase::Apply) else { return Vec::new() };
         let title = Some(step.title.to_string()).filter(|title| title != last_segment(path));
         let words: Vec<String> = title.into_iter().chain(step.why.as_ref().map(|why| format!("why: {why}"))).collect();
-        if words.is_empty() { Vec::new() } else { vec![Because::new(None, words.join("\n"))] }
+        if words.is_empty() { Vec::new() } else { vec![CauseChain::new(None, words.join("\n"))] }
     }
 
     /// The decisions that had to be passed before: guards and people.
-    fn before(&self, path: &str, began: Timestamp) -> Vec<Because> {
+    fn before(&self, path: &str, began: Timestamp) -> Vec<CauseChain> {
         let decided = |step: &&StepState| DECIDE.contains(&step.action.as_str()) && step.step != path;
         let passed = self.state.steps().filter(decided).filter_map(|step| match &step.stage {
             StepStage::Closed { outcome, at } if *at <= began => {
                 let who = self.answers(&step.step).pop().map(|said| format!(", {}", said.what)).unwrap_or_default();
                 let what = format!("before it, {} was {}{who}", step.step, outcome.name());
-                Some(Because::new(*at, what).on(self.approvals(&step.step)))
+                Some(CauseChain::new(*at, what).on(self.approvals(&step.step)))
             }
             _ => None,
         });
@@ -204,11 +204,11 @@ impl Chain<'_> {
     }
 
     /// A link for each event for which `say` returns a text.
-    fn each(&self, say: impl Fn(&EventKind) -> Option<String>) -> Vec<Because> {
-        self.events.iter().filter_map(|event| Some(Because::new(event.at, say(&event.kind)?))).collect()
+    fn each(&self, say: impl Fn(&EventKind) -> Option<String>) -> Vec<CauseChain> {
+        self.events.iter().filter_map(|event| Some(CauseChain::new(event.at, say(&event.kind)?))).collect()
     }
 
-    fn questions(&self, path: &str) -> Vec<Because> {
+    fn questions(&self, path: &str) -> Vec<CauseChain> {
         self.each(|event| match event {
             EventKind::Asked { step, message, expects, .. } if step == path => {
                 Some(format!("asked: {message}\nexpected answer: {expects}"))
@@ -217,7 +217,7 @@ impl Chain<'_> {
         })
     }
 
-    fn answers(&self, path: &str) -> Vec<Because> {
+    fn answers(&self, path: &str) -> Vec<CauseChain> {
         self.each(|event| match event {
             EventKind::Answered { step, by, answer, text } if step == path => {
                 let word = match answer {
@@ -231,7 +231,7 @@ impl Chain<'_> {
         })
     }
 
-    fn approvals(&self, path: &str) -> Vec<Because> {
+    fn approvals(&self, path: &str) -> Vec<CauseChain> {
         self.each(|event| match event {
             EventKind::ApprovalAsked { step, missing, from, except, .. } if step == path => {
                 Some(awaited(*missing, from, except))
@@ -242,7 +242,7 @@ impl Chain<'_> {
     }
 
     /// The guard results, log matches and notes of a step, for one host or for all.
-    fn said_of(&self, path: &str, host: Option<&str>) -> Vec<Because> {
+    fn said_of(&self, path: &str, host: Option<&str>) -> Vec<CauseChain> {
         let wanted = |of: &str| host.is_none_or(|host| host == of);
         let said = self.events.iter().filter_map(|event| {
             let what = match &event.kind {
@@ -267,12 +267,12 @@ impl Chain<'_> {
                 }
                 _ => return None,
             };
-            Some(Because::new(event.at, what))
+            Some(CauseChain::new(event.at, what))
         });
         said.collect()
     }
 
-    fn judged(&self, event: &Event) -> Option<Because> {
+    fn judged(&self, event: &Event) -> Option<CauseChain> {
         let EventKind::GuardJudged { guard, host, verdict, seen, message, reads, asked, .. } = &event.kind else {
             return None;
         };
@@ -284,14 +284,14 @@ impl Chain<'_> {
         let (of, place) = host.as_ref().map(|of| (format!(" ({of})"), format!(" on {of}"))).unwrap_or_default();
         let message = message.as_ref().map(|message| format!("\n{message}")).unwrap_or_default();
         let request = asked.as_ref().map(|asked| format!(", by {asked}")).unwrap_or_default();
-        let seen = Because::new(None, format!("seen{place}{request}: {seen}"));
+        let seen = CauseChain::new(None, format!("seen{place}{request}: {seen}"));
         let values = self.values(reads.as_value(), host.as_deref(), 0);
         let what = format!("{word}{of}: {guard}{message}");
-        Some(Because::new(event.at, what).on(std::iter::once(seen).chain(values)))
+        Some(CauseChain::new(event.at, what).on(std::iter::once(seen).chain(values)))
     }
 
     /// Why it was this host, where the hosts of the step were not known before the run.
-    fn chosen(&self, path: &str, host: Option<&str>, began: Timestamp) -> Vec<Because> {
+    fn chosen(&self, path: &str, host: Option<&str>, began: Timestamp) -> Vec<CauseChain> {
         let planned = self.state.header().outline.iter().find(|step| step.step == path);
         let (Some(host), true) = (host, planned.is_some_and(|step| step.hosts.is_empty())) else { return Vec::new() };
         let before = self.events.iter().filter(|event| event.at <= began);
@@ -299,22 +299,23 @@ impl Chain<'_> {
     }
 
     /// The targets that were picked in a step.
-    fn picked_in(&self, path: &str) -> Vec<Because> {
+    fn picked_in(&self, path: &str) -> Vec<CauseChain> {
         let openings = self.state.step(path, UnitPhase::Apply).into_iter().flat_map(|step| &step.openings);
         let names: Vec<&String> = openings.flat_map(|opening| opening.picked.iter().map(|(name, _)| name)).collect();
         self.events.iter().filter_map(|event| self.picked(event, 0, |name, _| names.contains(&name))).collect()
     }
 
     /// A pick, if it is one that is wanted.
-    fn picked(&self, event: &Event, depth: usize, wanted: impl Fn(&String, &[String]) -> bool) -> Option<Because> {
+    fn picked(&self, event: &Event, depth: usize, wanted: impl Fn(&String, &[String]) -> bool) -> Option<CauseChain> {
         let EventKind::TargetPicked { name, hosts, why, reads } = &event.kind else { return None };
         let values = || if depth < DEEPEST { self.values_by_host(reads, depth + 1) } else { Vec::new() };
         let whom = if hosts.is_empty() { "no host".to_owned() } else { hosts.join(", ") };
-        wanted(name, hosts).then(|| Because::new(event.at, format!("{name} was picked: {whom} ({why})")).on(values()))
+        wanted(name, hosts)
+            .then(|| CauseChain::new(event.at, format!("{name} was picked: {whom} ({why})")).on(values()))
     }
 
     /// The values by which the `when` of a step was false, each time.
-    fn unwanted(&self, path: &str) -> Vec<Because> {
+    fn unwanted(&self, path: &str) -> Vec<CauseChain> {
         let closed = self.events.iter().filter_map(|event| match &event.kind {
             EventKind::StepClosed { step, reads, .. } if step == path => Some(reads),
             _ => None,
@@ -322,7 +323,7 @@ impl Chain<'_> {
         closed.flat_map(|reads| self.values_by_host(reads, 0)).collect()
     }
 
-    fn values_by_host(&self, reads: &RedactedJson, depth: usize) -> Vec<Because> {
+    fn values_by_host(&self, reads: &RedactedJson, depth: usize) -> Vec<CauseChain> {
         let by_host = reads.as_value().as_object().into_iter().flatten();
         let values = by_host
             .flat_map(|(host, values)| self.values(values, Some(host.as_str()).filter(|host| !host.is_empty()), depth));
@@ -330,16 +331,16 @@ impl Chain<'_> {
     }
 
     /// Values that were read, each with where it came from.
-    fn values(&self, reads: &Value, host: Option<&str>, depth: usize) -> Vec<Because> {
+    fn values(&self, reads: &Value, host: Option<&str>, depth: usize) -> Vec<CauseChain> {
         let of = host.map(|host| format!(" of {host}")).unwrap_or_default();
         let all = reads.as_object().into_iter().flatten().map(|(path, value)| {
-            Because::new(None, format!("{path}{of} was {}", shown(value))).on(self.origin(path, host, depth))
+            CauseChain::new(None, format!("{path}{of} was {}", shown(value))).on(self.origin(path, host, depth))
         });
         all.collect()
     }
 
     /// The origin of the value at a path.
-    fn origin(&self, path: &str, host: Option<&str>, depth: usize) -> Vec<Because> {
+    fn origin(&self, path: &str, host: Option<&str>, depth: usize) -> Vec<CauseChain> {
         // earlier versions wrote `pluck targets.web "vars.x"` for `targets.web.map(h => h.vars.x)`
         let path = path.strip_prefix("pluck ").and_then(|rest| rest.split(' ').next()).unwrap_or(path);
         let what = match path.split('.').collect::<Vec<_>>().as_slice() {
@@ -358,11 +359,11 @@ impl Chain<'_> {
             }
             _ => return Vec::new(),
         };
-        vec![Because::new(None, what)]
+        vec![CauseChain::new(None, what)]
     }
 
     /// The unit or person that gave an output.
-    fn made(&self, id: &str, output: Option<&str>, host: Option<&str>, depth: usize) -> Vec<Because> {
+    fn made(&self, id: &str, output: Option<&str>, host: Option<&str>, depth: usize) -> Vec<CauseChain> {
         let of_step = || self.state.units().filter(|unit| last_segment(&unit.start.unit.step) == id);
         let here = |unit: &&UnitState| host.is_some() && unit.start.unit.about.as_deref() == host;
         let Some(unit) = of_step().filter(here).last().or_else(|| of_step().last()) else {
@@ -375,16 +376,16 @@ impl Chain<'_> {
         let values = || self.values(start.reads.as_value(), start.unit.about.as_deref(), depth + 1);
         let values = if depth < DEEPEST { values() } else { Vec::new() };
         let ended = unit.end.as_ref().map(|end| end.at);
-        vec![Because::new(ended, format!("found by {}{by}", name(&start.unit))).on(values)]
+        vec![CauseChain::new(ended, format!("found by {}{by}", name(&start.unit))).on(values)]
     }
 }
 
 /// A unit's outputs, each with its query.
-fn found(unit: &UnitState) -> Vec<Because> {
+fn found(unit: &UnitState) -> Vec<CauseChain> {
     let Some(end) = &unit.end else { return Vec::new() };
     let given = end.outputs.as_value().as_object().into_iter().flatten().map(|(name, value)| {
         let by = unit.start.asks.get(name).map(|asked| format!(", by {asked}")).unwrap_or_default();
-        Because::new(end.at, format!("output {name} = {}{by}", shown(value)))
+        CauseChain::new(end.at, format!("output {name} = {}{by}", shown(value)))
     });
     given.collect()
 }

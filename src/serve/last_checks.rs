@@ -13,7 +13,7 @@ use refloat_controller as controller;
 use refloat_journal::Journal;
 use refloat_project as project;
 use refloat_report::readiness::{self, Revision};
-use refloat_view::{Mark, Readiness, ReadinessRow, diagnoses};
+use refloat_view::{Readiness, ReadinessRow, StatusMark, diagnoses};
 
 /// A runbook on an inventory.
 pub struct LastCheck {
@@ -83,7 +83,7 @@ fn as_it_is_now(
 pub fn show_trouble(checks: &[&LastCheck]) -> bool {
     let rows = || checks.iter().filter_map(|check| check.row.as_ref());
     let is_wrong = |row: &ReadinessRow| {
-        row.symptom == Some("present") || (row.mark() == Mark::Bad && row.state != Readiness::Invalid)
+        row.symptom == Some("present") || (row.mark() == StatusMark::Bad && row.state != Readiness::Invalid)
     };
     rows().any(is_wrong) || diagnoses(rows()).iter().any(|(_, found)| found.state != Health::Healthy)
 }

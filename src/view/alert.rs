@@ -4,7 +4,7 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Mark, ShownView};
+use super::{ShownView, StatusMark};
 
 /// The findings of all runbooks that an alert fits.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -74,13 +74,13 @@ impl AlertVerdict {
         }
     }
 
-    pub fn mark(self) -> Mark {
+    pub fn mark(self) -> StatusMark {
         match self {
-            Self::Present | Self::Invalid => Mark::Bad,
-            Self::Absent => Mark::Good,
-            Self::Unknown | Self::Refused | Self::NoSuchHost => Mark::Doubt,
-            Self::Looked => Mark::Fact,
-            Self::LeftOut => Mark::Skip,
+            Self::Present | Self::Invalid => StatusMark::Bad,
+            Self::Absent => StatusMark::Good,
+            Self::Unknown | Self::Refused | Self::NoSuchHost => StatusMark::Doubt,
+            Self::Looked => StatusMark::Fact,
+            Self::LeftOut => StatusMark::Skip,
         }
     }
 

@@ -6,13 +6,13 @@ use refloat_base::clock::Timestamp;
 
 /// A fact and its causes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Because {
+pub struct CauseChain {
     pub at: Option<Timestamp>,
     pub what: String,
     pub because: Vec<Self>,
 }
 
-impl Because {
+impl CauseChain {
     /// A fact without causes yet.
     pub fn new(at: impl Into<Option<Timestamp>>, what: impl Into<String>) -> Self {
         Self { at: at.into(), what: what.into(), because: Vec::new() }

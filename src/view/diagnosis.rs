@@ -4,7 +4,7 @@ use indexmap::IndexMap;
 use serde::Serialize;
 use serde_json::{Map, Value};
 
-use super::mark::Mark;
+use super::mark::StatusMark;
 use refloat_base::health::{Health, service};
 use refloat_base::risk::Risks;
 
@@ -16,7 +16,7 @@ pub struct DiagnosisView {
     /// The summaries of the surveys with that state.
     pub summary: String,
     pub hosts: Vec<Map<String, Value>>,
-    pub causes: Vec<Cause>,
+    pub causes: Vec<CauseView>,
     /// The risks of all surveys.
     #[serde(flatten)]
     pub risks: Risks,
@@ -30,11 +30,11 @@ pub struct DiagnosisView {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub needs_input: Vec<Recommendation>,
     /// Each after those that it waits for.
-    pub surveys: Vec<Findings>,
+    pub surveys: Vec<SurveyFindings>,
 }
 
 impl DiagnosisView {
-    pub fn new(surveys: Vec<Findings>, duties: Vec<DutyView>, recommended: Vec<Recommendation>) -> Self {
+    pub fn new(surveys: Vec<SurveyFindings>, duties: Vec<DutyView>, recommended: Vec<Recommendation>) -> Self {
         let state = surveys.iter().map(|one| one.state).max().unwrap_or(Health::Unknown);
         let worst = surveys.iter().filter(|one| one.state == state).map(|one| one.summary.as_str());
         Self {
@@ -98,14 +98,14 @@ pub struct PauseView {
 
 /// The findings of one survey.
 #[derive(Clone, Debug, Serialize)]
-pub struct Findings {
+pub struct SurveyFindings {
     /// Its name.
     pub survey: String,
     pub state: Health,
     pub summary: String,
     /// One row for each host; the keys are the columns.
     pub hosts: Vec<Map<String, Value>>,
-    pub causes: Vec<Cause>,
+    pub causes: Vec<CauseView>,
     #[serde(flatten)]
     pub risks: Risks,
     /// Whether clients are shown to be served. That can hold in an unknown state too.
@@ -115,7 +115,7 @@ pub struct Findings {
     pub waits_for: Vec<String>,
 }
 
-impl Findings {
+impl SurveyFindings {
     /// The name of its service: `consul` for `consul/survey`.
     pub fn service(&self) -> &str {
         service(&self.survey)
@@ -154,7 +154,7 @@ impl Findings {
 
 /// Something that a person must do or find out.
 #[derive(Clone, Debug, Serialize)]
-pub struct Cause {
+pub struct CauseView {
     pub code: String,
     pub message: String,
 }
@@ -235,7 +235,7 @@ fn quote(word: &str) -> String {
     }
 }
 
-impl From<Health> for Mark {
+impl From<Health> for StatusMark {
     fn from(state: Health) -> Self {
         match state {
             Health::Healthy => Self::Good,

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::mark::Mark;
+use super::mark::StatusMark;
 
 #[derive(Debug, Serialize)]
 pub struct IncidentView {
@@ -42,7 +42,7 @@ pub struct IncidentEvent {
     pub kind: &'static str,
     pub state: String,
     #[serde(skip)]
-    pub mark: Mark,
+    pub mark: StatusMark,
     pub run: Option<String>,
     /// Its service or runbook.
     #[serde(skip)]

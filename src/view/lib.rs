@@ -31,24 +31,24 @@ use refloat_base::span::Span;
 pub use address::{EMPTY_FIELD, PARAM_FIELD, cluster_path, runbook_path, start_path};
 pub use alert::{AlertCoverage, AlertFindings, AlertMisfit, AlertReport, AlertVerdict};
 pub use approval::{ApprovalView, PendingApproval};
-pub use chain::Because;
+pub use chain::CauseChain;
 pub use copies::{KeptCopies, KeptCopy, LiveData};
 pub use diagnosis::{
-    Cause, CommandLine, DiagnosisView, DutyView, FailedRun, Findings, OpenRun, PauseView, Recommendation,
+    CauseView, CommandLine, DiagnosisView, DutyView, FailedRun, OpenRun, PauseView, Recommendation, SurveyFindings,
 };
 pub use hosts::host_list;
 pub use incident::{IncidentCopy, IncidentEvent, IncidentView, OutageView};
-pub use mark::Mark;
+pub use mark::StatusMark;
 pub use output::{DownloadView, LiveOutput};
 pub use plan::{PlanHost, PlanStep, PlanView};
-pub use procedure::{Change, StageView};
-pub use progress::{HostGroup, HostLine, Progress, RunningStep};
+pub use procedure::{ChangeView, StageView};
+pub use progress::{HostGroup, HostLine, RunProgress, RunningStep};
 pub use question::{QUESTION_LABELS, QuestionParts};
 pub use readiness::{LastDrill, Readiness, ReadinessRow, ReadinessView, diagnoses};
-pub use recovery_times::{Durations, RecoveryMonth, RecoveryTimes};
+pub use recovery_times::{DurationSummary, RecoveryMonth, RecoveryTimes};
 pub use run::{
-    Answer, Cell, EventView, HostColumn, InventoryHost, OutputView, Period, ResultView, RunKind, RunView, ShownView,
-    StageRun, StepEvidence, StepRun,
+    CheckAnswer, EventView, HostColumn, InventoryHost, OutcomeCell, OutputView, ResultView, RunKind, RunPeriod,
+    RunView, ShownView, StageRun, StepEvidence, StepRun,
 };
 
 /// The parts of a view that a document has, in this order.
@@ -80,38 +80,39 @@ pub struct RunbookView {
     /// At most one run holds each of these.
     pub locks: Vec<String>,
     /// The names that it has for hosts.
-    pub hosts: Vec<Named>,
+    pub hosts: Vec<NamedText>,
     /// The hosts that it affects, and its irreversible steps.
     pub reach: BlastRadius,
     /// The same in sentences.
     pub reach_words: Vec<String>,
     /// The values that it is given.
-    pub values: Vec<Named>,
+    pub values: Vec<NamedText>,
     /// The names of those without which it does not start.
     #[serde(skip)]
     pub required: Vec<String>,
     /// The questions to people, by step.
-    pub people: Vec<Named>,
+    pub people: Vec<NamedText>,
     /// Which steps can be undone, in sentences.
     pub undo: Vec<String>,
     /// Its steps, in order.
     pub steps: Vec<StepView>,
     /// Its outputs.
-    pub outputs: Vec<Named>,
+    pub outputs: Vec<NamedText>,
     /// Its most recent results, in sentences.
     pub past: Vec<String>,
 }
 
 /// A name with a text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
-pub struct Named {
+#[schemars(rename = "Named")]
+pub struct NamedText {
     /// The name.
     pub name: String,
     /// Its description or value.
     pub words: String,
 }
 
-impl Named {
+impl NamedText {
     pub fn new(name: &str, words: impl Into<String>) -> Self {
         Self { name: name.to_owned(), words: words.into() }
     }
@@ -131,7 +132,7 @@ pub struct StepView {
     /// The reason for the step.
     pub why: Option<String>,
     /// Its description, line by line.
-    pub lines: Vec<Line>,
+    pub lines: Vec<StepLine>,
     /// A description of its hosts, if they are not known yet.
     pub on: Option<String>,
     /// The way it works through its hosts.
@@ -165,7 +166,8 @@ impl StepView {
 /// A line of a step.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-pub enum Line {
+#[schemars(rename = "Line")]
+pub enum StepLine {
     /// A sentence.
     Say(String),
     /// One of several things that the sentence before speaks of.
@@ -188,7 +190,7 @@ pub struct HostView {
     /// Its state.
     pub state: HostState,
     /// The status of that state.
-    pub mark: Mark,
+    pub mark: StatusMark,
     /// The outcome in a word; empty when there is none.
     pub outcome: String,
     /// The code of why it failed, is unknown or is blocked.
@@ -242,14 +244,14 @@ pub enum HostState {
 }
 
 impl HostState {
-    pub fn mark(self) -> Mark {
+    pub fn mark(self) -> StatusMark {
         match self {
-            Self::Planned => Mark::Start,
-            Self::Done | Self::Undone => Mark::Good,
-            Self::Failed | Self::Impossible => Mark::Bad,
-            Self::MayHaveRun | Self::Duty => Mark::Doubt,
-            Self::Skipped => Mark::Skip,
-            Self::NotStarted => Mark::Fact,
+            Self::Planned => StatusMark::Start,
+            Self::Done | Self::Undone => StatusMark::Good,
+            Self::Failed | Self::Impossible => StatusMark::Bad,
+            Self::MayHaveRun | Self::Duty => StatusMark::Doubt,
+            Self::Skipped => StatusMark::Skip,
+            Self::NotStarted => StatusMark::Fact,
         }
     }
 }
@@ -258,9 +260,9 @@ impl HostState {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct BlastRadius {
     /// The hosts that it may change.
-    pub changes: Affected,
+    pub changes: AffectedHosts,
     /// The hosts that it only looks at.
-    pub looks_at: Affected,
+    pub looks_at: AffectedHosts,
     /// The steps that change a host and cannot be undone.
     pub for_good: Vec<String>,
     /// Lines of logs from which on nothing is undone, with the step that watches for each.
@@ -275,19 +277,20 @@ pub struct BlastRadius {
     pub no_return_words: Vec<String>,
     /// `changes` by stage. Empty unless every change has one.
     #[serde(skip)]
-    pub stages: Vec<(String, Affected)>,
+    pub stages: Vec<(String, AffectedHosts)>,
 }
 
 /// Hosts, as far as they are known.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
-pub struct Affected {
+#[schemars(rename = "Affected")]
+pub struct AffectedHosts {
     /// By name.
     pub hosts: IndexSet<String>,
     /// In words, those that are given or chosen later.
     pub later: IndexSet<String>,
 }
 
-impl Affected {
+impl AffectedHosts {
     /// Whether there are none.
     pub fn is_empty(&self) -> bool {
         self.hosts.is_empty() && self.later.is_empty()
@@ -316,7 +319,7 @@ impl BlastRadius {
 
     /// The changes and their hosts, in one sentence.
     pub fn changed(&self) -> String {
-        let stage = |(stage, hosts): &(String, Affected)| {
+        let stage = |(stage, hosts): &(String, AffectedHosts)| {
             let later = if hosts.hosts.is_empty() { "the hosts that need it" } else { "others if needed" };
             let later = (!hosts.later.is_empty()).then_some(later);
             let all: Vec<&str> = hosts.hosts.iter().map(String::as_str).chain(later).collect();

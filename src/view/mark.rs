@@ -7,7 +7,8 @@ use serde::Serialize;
 /// The status of a line.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-pub enum Mark {
+#[schemars(rename = "Mark")]
+pub enum StatusMark {
     /// Success.
     Good,
     /// Failure.
@@ -25,7 +26,7 @@ pub enum Mark {
     Fact,
 }
 
-impl Mark {
+impl StatusMark {
     /// As one character.
     pub fn symbol(self) -> char {
         match self {
@@ -40,7 +41,7 @@ impl Mark {
     }
 }
 
-impl From<&Outcome> for Mark {
+impl From<&Outcome> for StatusMark {
     fn from(outcome: &Outcome) -> Self {
         match outcome {
             Outcome::Ok | Outcome::Changed => Self::Good,
@@ -51,7 +52,7 @@ impl From<&Outcome> for Mark {
     }
 }
 
-impl From<&StepOutcome> for Mark {
+impl From<&StepOutcome> for StatusMark {
     fn from(outcome: &StepOutcome) -> Self {
         match outcome {
             StepOutcome::Ok | StepOutcome::Changed => Self::Good,
@@ -62,7 +63,7 @@ impl From<&StepOutcome> for Mark {
     }
 }
 
-impl From<GuardVerdict> for Mark {
+impl From<GuardVerdict> for StatusMark {
     fn from(verdict: GuardVerdict) -> Self {
         match verdict {
             GuardVerdict::Holds => Self::Good,
@@ -72,7 +73,7 @@ impl From<GuardVerdict> for Mark {
     }
 }
 
-impl From<&Forecast> for Mark {
+impl From<&Forecast> for StatusMark {
     fn from(forecast: &Forecast) -> Self {
         match forecast {
             Forecast::Holds | Forecast::Absent { .. } => Self::Good,

@@ -6,7 +6,7 @@ use indexmap::IndexSet;
 pub struct StageView {
     /// Empty for steps outside of a stage.
     pub title: String,
-    pub changes: Vec<Change>,
+    pub changes: Vec<ChangeView>,
     /// Its guards, waits and questions, a sentence each.
     pub guards: IndexSet<String>,
     /// The reasons for which its inspections refuse, except for those of earlier stages.
@@ -17,7 +17,7 @@ pub struct StageView {
 
 /// The work of a step on some hosts.
 #[derive(Clone, Debug)]
-pub struct Change {
+pub struct ChangeView {
     /// Their names, or words for them.
     pub hosts: String,
     /// Whether it waits for hosts that are away.

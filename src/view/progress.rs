@@ -3,11 +3,12 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::mark::Mark;
+use super::mark::StatusMark;
 
 /// The progress of a run. Groups do not count as steps.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
-pub struct Progress {
+#[schemars(rename = "Progress")]
+pub struct RunProgress {
     /// The number of the current step, from 1; 0 before the first one.
     pub step: usize,
     /// The number of steps.
@@ -33,7 +34,7 @@ pub struct Progress {
     pub next: Option<String>,
 }
 
-impl Progress {
+impl RunProgress {
     /// The run's stage, or else the number of its step.
     pub fn place(&self) -> String {
         match (&self.stage, self.step) {
@@ -65,7 +66,7 @@ pub struct HostGroup {
     /// The state, such as `running` or `failed`.
     pub state: String,
     /// The status of that state.
-    pub mark: Mark,
+    pub mark: StatusMark,
     /// Their names.
     pub hosts: Vec<String>,
     /// A line for each host that has one: its last output, or why it failed.

@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::mark::Mark;
+use super::mark::StatusMark;
 use refloat_base::health::DiagnosedState;
 use refloat_base::reason::ReasonCode;
 use refloat_base::risk::Risk;
@@ -92,13 +92,13 @@ impl ReadinessRow {
         if self.spoiled_by().is_some() { "at risk" } else { self.state.words() }
     }
 
-    pub fn mark(&self) -> Mark {
+    pub fn mark(&self) -> StatusMark {
         match self.state {
-            Readiness::Ready if self.spoiled_by().is_some() => Mark::Doubt,
-            Readiness::Ready if !self.outdated && self.symptom != Some("present") => Mark::Good,
-            Readiness::Ready | Readiness::NotChecked => Mark::Doubt,
-            Readiness::NotReady | Readiness::Invalid => Mark::Bad,
-            Readiness::LeftOut => Mark::Skip,
+            Readiness::Ready if self.spoiled_by().is_some() => StatusMark::Doubt,
+            Readiness::Ready if !self.outdated && self.symptom != Some("present") => StatusMark::Good,
+            Readiness::Ready | Readiness::NotChecked => StatusMark::Doubt,
+            Readiness::NotReady | Readiness::Invalid => StatusMark::Bad,
+            Readiness::LeftOut => StatusMark::Skip,
         }
     }
 }

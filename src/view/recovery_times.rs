@@ -18,14 +18,15 @@ pub struct RecoveryMonth {
     /// The month in UTC, such as `2026-11`.
     pub month: String,
     /// Those on real hosts.
-    pub runs: Option<Durations>,
+    pub runs: Option<DurationSummary>,
     /// Those in labs.
-    pub drills: Option<Durations>,
+    pub drills: Option<DurationSummary>,
 }
 
 /// Several durations in short.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct Durations {
+#[schemars(rename = "Durations")]
+pub struct DurationSummary {
     /// The number of durations.
     pub count: usize,
     /// The median in milliseconds; of two in the middle, the shorter.
@@ -34,7 +35,7 @@ pub struct Durations {
     pub slowest_millis: u64,
 }
 
-impl Durations {
+impl DurationSummary {
     /// None if there are none.
     pub fn of(mut millis: Vec<u64>) -> Option<Self> {
         millis.sort_unstable();

@@ -7,8 +7,8 @@ use refloat_base::clock::Timestamp;
 use refloat_base::reason::ReasonCode;
 
 use super::hosts::host_list;
-use super::mark::Mark;
-use super::{HostState, HostView, Named, TextKind};
+use super::mark::StatusMark;
+use super::{HostState, HostView, NamedText, TextKind};
 
 /// A run.
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]
@@ -20,11 +20,11 @@ pub struct RunView {
     /// The title of the runbook.
     pub title: String,
     /// Further facts about the whole run.
-    pub facts: Vec<Named>,
+    pub facts: Vec<NamedText>,
     /// Its verdict, or that it is still running.
     pub state: &'static str,
     /// The status of that state.
-    pub mark: Mark,
+    pub mark: StatusMark,
     /// Its duration in milliseconds; none: it has not ended.
     pub millis: Option<u64>,
     /// The step at which it ended.
@@ -36,11 +36,11 @@ pub struct RunView {
     /// The code of that reason.
     pub code: Option<ReasonCode>,
     /// The answers of a dry run.
-    pub answers: Vec<Answer>,
+    pub answers: Vec<CheckAnswer>,
     /// The changes that were not undone.
     pub kept: Vec<String>,
     /// The outputs of its runbook.
-    pub outputs: Vec<Named>,
+    pub outputs: Vec<NamedText>,
     /// Suggested next commands or actions.
     pub next: Vec<String>,
     /// Its steps on their hosts, ordered by state.
@@ -60,7 +60,7 @@ pub struct RunView {
     /// From its start to the recovery, in milliseconds, without later duties; none: it recovered nothing.
     pub recovery_millis: Option<u64>,
     /// Its key figures.
-    pub figures: Vec<Named>,
+    pub figures: Vec<NamedText>,
     /// Caveats to read before trusting the rest.
     pub warnings: Vec<String>,
     /// Its steps in the order of the plan, then their undos.
@@ -76,7 +76,7 @@ pub struct RunView {
     /// The actions of people.
     pub people: Vec<EventView>,
     /// Its params and targets.
-    pub params: Vec<Named>,
+    pub params: Vec<NamedText>,
     /// The hosts of its plan, as the inventory had them.
     pub inventory: Vec<InventoryHost>,
     /// The digest and length of its history.
@@ -120,13 +120,13 @@ pub struct StepRun {
     /// The reason for the step.
     pub why: Option<String>,
     /// The status of its outcome.
-    pub mark: Mark,
+    pub mark: StatusMark,
     /// Its outcome: `1 failed, 2 changed`.
     pub outcome: String,
     /// Why it failed, if none of its results says so.
     pub reason: Option<String>,
     /// When it ran: once for each batch, item or resume.
-    pub periods: Vec<Period>,
+    pub periods: Vec<RunPeriod>,
     /// Its results, failures first.
     pub results: Vec<ResultView>,
 }
@@ -157,20 +157,25 @@ impl StageRun<'_> {
     }
 
     /// Its status and outcome: that of its most urgent step, if one needs a look.
-    pub fn outcome(&self) -> (Mark, String) {
-        let urgent = [Mark::Bad, Mark::Start, Mark::Doubt].map(|mark| self.steps.iter().find(|step| step.mark == mark));
+    pub fn outcome(&self) -> (StatusMark, String) {
+        let urgent = [StatusMark::Bad, StatusMark::Start, StatusMark::Doubt]
+            .map(|mark| self.steps.iter().find(|step| step.mark == mark));
         let has_begun = |step: &StepRun| !step.periods.is_empty();
         let is_untouched = |step: &StepRun| !has_begun(step) && step.outcome == "not started";
         match (urgent.into_iter().flatten().next(), self.changed().as_str()) {
             (Some(step), _) => (step.mark, step.outcome.clone()),
-            _ if self.steps.iter().all(is_untouched) => (Mark::Fact, "not started".to_owned()),
-            _ if self.results().any(|result| result.outcome.ends_with("undone")) => (Mark::Skip, "undone".to_owned()),
-            _ if self.steps.iter().all(|step| step.mark == Mark::Skip) => (Mark::Skip, "skipped".to_owned()),
-            _ if self.steps.last().is_some_and(is_untouched) && self.is_cut_short() => {
-                (Mark::Fact, "not finished".to_owned())
+            _ if self.steps.iter().all(is_untouched) => (StatusMark::Fact, "not started".to_owned()),
+            _ if self.results().any(|result| result.outcome.ends_with("undone")) => {
+                (StatusMark::Skip, "undone".to_owned())
             }
-            (None, "") => (Mark::Good, "ok".to_owned()),
-            (None, hosts) => (Mark::Good, format!("changed {hosts}")),
+            _ if self.steps.iter().all(|step| step.mark == StatusMark::Skip) => {
+                (StatusMark::Skip, "skipped".to_owned())
+            }
+            _ if self.steps.last().is_some_and(is_untouched) && self.is_cut_short() => {
+                (StatusMark::Fact, "not finished".to_owned())
+            }
+            (None, "") => (StatusMark::Good, "ok".to_owned()),
+            (None, hosts) => (StatusMark::Good, format!("changed {hosts}")),
         }
     }
 
@@ -180,9 +185,9 @@ impl StageRun<'_> {
     }
 
     /// From the beginning of its first step to the end of its last.
-    pub fn period(&self) -> Option<Period> {
+    pub fn period(&self) -> Option<RunPeriod> {
         let all = self.steps.iter().flat_map(|step| &step.periods).copied();
-        all.reduce(|one, other| Period { from: one.from.min(other.from), to: one.to.max(other.to) })
+        all.reduce(|one, other| RunPeriod { from: one.from.min(other.from), to: one.to.max(other.to) })
     }
 
     /// The time that its steps took.
@@ -194,7 +199,8 @@ impl StageRun<'_> {
 
 /// In milliseconds since the start of the run, without the pauses before it was resumed.
 #[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
-pub struct Period {
+#[schemars(rename = "Period")]
+pub struct RunPeriod {
     /// Its beginning.
     pub from: u64,
     /// Its end, or the last event.
@@ -211,7 +217,7 @@ pub struct ResultView {
     /// Its state.
     pub state: HostState,
     /// The status of that state.
-    pub mark: Mark,
+    pub mark: StatusMark,
     /// The outcome in words.
     pub outcome: String,
     /// Whether a later attempt replaced it.
@@ -287,14 +293,15 @@ pub struct HostColumn {
     /// Their names.
     pub hosts: Vec<String>,
     /// One for each step; none: it is not about them.
-    pub cells: Vec<Option<Cell>>,
+    pub cells: Vec<Option<OutcomeCell>>,
 }
 
 /// The outcome of a step on a host; of several items, the worst.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, JsonSchema)]
-pub struct Cell {
+#[schemars(rename = "Cell")]
+pub struct OutcomeCell {
     /// The status of the outcome.
-    pub mark: Mark,
+    pub mark: StatusMark,
     /// In words.
     pub outcome: String,
 }
@@ -309,7 +316,7 @@ pub struct InventoryHost {
     /// Its groups.
     pub groups: Vec<String>,
     /// Its values of the vars that the runbook declares.
-    pub vars: Vec<Named>,
+    pub vars: Vec<NamedText>,
 }
 
 impl RunView {
@@ -338,7 +345,8 @@ impl RunView {
     pub fn aftermath(&self) -> Vec<(&'static str, Vec<String>)> {
         let of = |state| {
             let results = self.steps.iter().flat_map(|step| &step.results);
-            let open = results.filter(|result| result.state == state && result.mark == Mark::Doubt && !result.retried);
+            let open =
+                results.filter(|result| result.state == state && result.mark == StatusMark::Doubt && !result.retried);
             open.map(|result| format!("{} on {}: {}", result.step, host_list(&result.hosts, 400), result.what))
                 .collect()
         };
@@ -366,11 +374,12 @@ impl RunView {
 
 /// An answer of a dry run: `ready: no`.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-pub struct Answer {
+#[schemars(rename = "Answer")]
+pub struct CheckAnswer {
     /// The question.
     pub name: &'static str,
     /// The status of the answer.
-    pub mark: Mark,
+    pub mark: StatusMark,
     /// The answer.
     pub words: String,
     /// Why it is so.
@@ -384,7 +393,7 @@ pub struct EventView {
     #[schemars(with = "i64")]
     pub at: Timestamp,
     /// Its status.
-    pub mark: Mark,
+    pub mark: StatusMark,
     /// The step, or empty.
     pub step: String,
     /// The host, or empty.

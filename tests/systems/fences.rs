@@ -3,7 +3,7 @@
 use refloat::base::health::Health;
 use refloat::check::name_open_fences;
 use refloat::systems::host::typed;
-use refloat::view::{CommandLine, DutyView, Findings};
+use refloat::view::{CommandLine, DutyView, SurveyFindings};
 use serde_json::json;
 
 #[test]
@@ -11,7 +11,7 @@ fn voter_with_open_fence_is_not_healthy() {
     let state = |step: &str, voter: bool| {
         let hosts = vec![typed(json!({ "server": "a", "voter": voter })).unwrap()];
         let (survey, summary, causes, waits_for) = Default::default();
-        let mut found = Findings {
+        let mut found = SurveyFindings {
             survey,
             state: Health::Healthy,
             summary,

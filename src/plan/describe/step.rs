@@ -10,7 +10,7 @@ use refloat_runbook::{
     UndoStrategy, UseStep, Wait, Watch, WatchPattern, as_typed,
 };
 use refloat_template::{Expr, Value};
-use refloat_view::{Line, StepView};
+use refloat_view::{StepLine, StepView};
 
 use super::super::target_resolver::TargetResolver;
 
@@ -64,8 +64,8 @@ pub(crate) fn named(step: &Step, outer: &str, n: usize) -> StepView {
     }
 }
 
-fn say(words: impl Into<String>) -> Line {
-    Line::Say(words.into())
+fn say(words: impl Into<String>) -> StepLine {
+    StepLine::Say(words.into())
 }
 
 fn capital(words: &str) -> String {
@@ -77,7 +77,7 @@ fn quoted(expressions: &[Expr], by: &str) -> String {
     expressions.iter().map(|one| format!("`{}`", one.words())).collect::<Vec<_>>().join(by)
 }
 
-fn lines(step: &Step, group: Option<&Step>, targets: &dyn TargetResolver<'_>) -> Vec<Line> {
+fn lines(step: &Step, group: Option<&Step>, targets: &dyn TargetResolver<'_>) -> Vec<StepLine> {
     let mut lines = Vec::new();
     if let Some(hosts) = &step.hosts {
         let user = match &step.surroundings.sudo {
@@ -135,33 +135,33 @@ pub(crate) fn set_by_params(setting: &ParamSetting) -> String {
 }
 
 /// Adds a heading and a list of guards, unless there are none.
-fn guards(words: &str, guards: &[Guard], lines: &mut Vec<Line>) {
+fn guards(words: &str, guards: &[Guard], lines: &mut Vec<StepLine>) {
     if !guards.is_empty() {
         lines.push(say(words));
-        lines.extend(guards.iter().map(|guard| Line::Point(guard.sentence())));
+        lines.extend(guards.iter().map(|guard| StepLine::Point(guard.sentence())));
     }
 }
 
-fn body(step: &Step, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Line>) {
+fn body(step: &Step, targets: &dyn TargetResolver<'_>, lines: &mut Vec<StepLine>) {
     match &step.body {
         StepBody::Action(action) => told(action.describe(), lines),
         StepBody::Controller(action) => {
             told(action.describe(), lines);
             if let Some(reasons) = action.inspection().map(InspectStep::reasons).filter(|all| !all.is_empty()) {
                 lines.push(say("Refuses if:"));
-                lines.extend(reasons.into_iter().map(|reason| Line::Point(reason.summary.to_owned())));
+                lines.extend(reasons.into_iter().map(|reason| StepLine::Point(reason.summary.to_owned())));
             }
         }
         StepBody::Gather(probes) => {
             lines.push(say(if step.body.is_look() { "Shows:" } else { "Reads for later steps:" }));
             lines.extend(probes.iter().map(|(name, probe)| {
                 let value = probe.value.as_ref().map(|value| format!(", value `{}`", value.words()));
-                Line::Point(format!("{name}: {}{}", probe.asked(), value.unwrap_or_default()))
+                StepLine::Point(format!("{name}: {}{}", probe.asked(), value.unwrap_or_default()))
             }));
         }
         StepBody::Pick(picks) => {
             lines.push(say("Picks:"));
-            lines.extend(picks.iter().map(|pick| Line::Point(picked(pick, targets))));
+            lines.extend(picks.iter().map(|pick| StepLine::Point(picked(pick, targets))));
         }
         StepBody::Judge(JudgeKind::Symptom, list) => guards("Continues only if:", list, lines),
         StepBody::Judge(JudgeKind::Require, list) => guards("Requires:", list, lines),
@@ -181,16 +181,16 @@ fn body(step: &Step, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Line>) {
                 _ => "",
             };
             lines.push(say(format!("{}{itself}:", capital(&super::expected(gate)))));
-            lines.push(Line::Text(gate.message.source().value.trim_end().to_owned()));
+            lines.push(StepLine::Text(gate.message.source().value.trim_end().to_owned()));
         }
         StepBody::Use(uses) => part(uses, lines),
         StepBody::Watch | StepBody::Group(_) => {}
     }
 }
 
-fn told(ActionDescription { what, text }: ActionDescription, lines: &mut Vec<Line>) {
+fn told(ActionDescription { what, text }: ActionDescription, lines: &mut Vec<StepLine>) {
     lines.push(say(capital(&what) + if text.is_some() { ":" } else { "." }));
-    lines.extend(text.map(Line::Text));
+    lines.extend(text.map(StepLine::Text));
 }
 
 fn picked(pick: &Pick, targets: &dyn TargetResolver<'_>) -> String {
@@ -209,7 +209,7 @@ fn picked(pick: &Pick, targets: &dyn TargetResolver<'_>) -> String {
     }
 }
 
-fn part(uses: &UseStep, lines: &mut Vec<Line>) {
+fn part(uses: &UseStep, lines: &mut Vec<StepLine>) {
     let with = if uses.params.is_empty() { "." } else { " with:" };
     lines.push(say(format!("Runs the runbook {}{with}", uses.runbook.value)));
     for (name, argument) in &uses.params {
@@ -220,11 +220,11 @@ fn part(uses: &UseStep, lines: &mut Vec<Line>) {
             None if written.is_empty() => as_typed(&Value::as_written(&argument.tree)),
             None => written.join(", "),
         };
-        lines.push(Line::Point(format!("{name}: `{value}`")));
+        lines.push(StepLine::Point(format!("{name}: `{value}`")));
     }
 }
 
-fn watched(watch: &Watch, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Line>) {
+fn watched(watch: &Watch, targets: &dyn TargetResolver<'_>, lines: &mut Vec<StepLine>) {
     let said = |pattern: &WatchPattern| match pattern {
         WatchPattern::Line(text) => written(text),
         WatchPattern::Matches(text) => format!("a match of {}", written(text)),
@@ -248,12 +248,12 @@ fn watched(watch: &Watch, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Line
         let amount = entry.amount.as_ref().map_or_else(|| "on every host".to_owned(), |n| format!("on {n} of them"));
         let revoked = entry.revoked_by.as_ref().map(|text| format!(", unless {} follows", written(text)));
         let past = if entry.no_return { "; point of no return" } else { "" };
-        lines.push(Line::Point(format!("{}, {amount}{}{past}", said(&entry.pattern), revoked.unwrap_or_default())));
+        lines.push(StepLine::Point(format!("{}, {amount}{}{past}", said(&entry.pattern), revoked.unwrap_or_default())));
     }
     if !watch.never.is_empty() {
         lines.push(say(format!("The {log} must not show{since}:")));
     }
-    lines.extend(watch.never.iter().map(|entry| Line::Point(said(&entry.pattern))));
+    lines.extend(watch.never.iter().map(|entry| StepLine::Point(said(&entry.pattern))));
 }
 
 /// Describes a step's flow: `run_on`, batches, concurrency, tolerated failures and retries. `hosts` is the number of
@@ -303,7 +303,7 @@ fn ends(step: &Step, group: Option<&Step>) -> impl Iterator<Item = &'static str>
     reach.into_iter().chain(failure).chain(hidden)
 }
 
-fn undo(step: &Step, lines: &mut Vec<Line>) {
+fn undo(step: &Step, lines: &mut Vec<StepLine>) {
     if !step.changes_hosts() {
         return;
     }

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 
 use crate::escape::escape_lines;
-use refloat_view::{Mark, Named};
+use refloat_view::{NamedText, StatusMark};
 
 /// Text from outside. It cannot become markup, and characters that hide or reorder text are spelled out.
 pub fn text(text: &str) -> Markup {
@@ -20,18 +20,18 @@ pub fn timed(words: &str) -> Markup {
 }
 
 /// The class that gives an element the colours of a mark.
-pub fn tone(mark: Mark) -> &'static str {
+pub fn tone(mark: StatusMark) -> &'static str {
     match mark {
-        Mark::Good => "good",
-        Mark::Bad => "bad",
-        Mark::Doubt => "doubt",
-        Mark::Ask | Mark::Start => "active",
-        Mark::Skip | Mark::Fact => "quiet",
+        StatusMark::Good => "good",
+        StatusMark::Bad => "bad",
+        StatusMark::Doubt => "doubt",
+        StatusMark::Ask | StatusMark::Start => "active",
+        StatusMark::Skip | StatusMark::Fact => "quiet",
     }
 }
 
 /// An outcome as colour, symbol and words.
-pub fn badge(mark: Mark, words: &str) -> Markup {
+pub fn badge(mark: StatusMark, words: &str) -> Markup {
     html! { span.badge.(tone(mark)) { i aria-hidden="true" { (mark.symbol()) } " " span { (text(words)) } } }
 }
 
@@ -41,7 +41,7 @@ pub fn section(id: &str, title: &str, body: &Markup) -> Markup {
 }
 
 /// Names and their values.
-pub fn pairs(all: &[Named]) -> Markup {
+pub fn pairs(all: &[NamedText]) -> Markup {
     html! {
         @if !all.is_empty() {
             dl.pairs { @for one in all { dt { (text(&one.name)) } dd { code { (text(&one.words)) } } } }

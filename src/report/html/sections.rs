@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use super::markdown;
 use super::parts::{badge, folded, pairs, section, text, timed, tone};
 use refloat_base::clock::Timestamp;
-use refloat_view::{EventView, Mark, Named, RunKind, RunView};
+use refloat_view::{EventView, NamedText, RunKind, RunView, StatusMark};
 
 /// The run's title, runbook and start time.
 pub fn heading(view: &RunView) -> Markup {
@@ -27,7 +27,7 @@ pub fn summary(view: &RunView) -> Markup {
     let aftermath = view.aftermath();
     let owes = view.owes;
     let (mark, ending) = match view.mark {
-        Mark::Good if owes => (Mark::Doubt, format!("{}, but duties are open", view.ending())),
+        StatusMark::Good if owes => (StatusMark::Doubt, format!("{}, but duties are open", view.ending())),
         mark => (mark, view.ending()),
     };
     html! {
@@ -112,11 +112,11 @@ pub fn notes(view: &RunView) -> Markup {
 
 /// The run's ID, facts and journal head.
 pub fn record(view: &RunView) -> Markup {
-    let mut facts = vec![Named::new("run", &view.run)];
+    let mut facts = vec![NamedText::new("run", &view.run)];
     facts.extend_from_slice(&view.facts);
-    facts.extend(view.exit.map(|exit| Named::new("exit code", exit.to_string())));
-    facts.extend(view.journal.iter().map(|journal| Named::new("journal", journal)));
-    let value = |Named { name, words }: &Named| match name.as_str() {
+    facts.extend(view.exit.map(|exit| NamedText::new("exit code", exit.to_string())));
+    facts.extend(view.journal.iter().map(|journal| NamedText::new("journal", journal)));
+    let value = |NamedText { name, words }: &NamedText| match name.as_str() {
         "started" => timed(words),
         // they start with a time of day
         "then" | "vote" => text(&words.replacen("Z ", " UTC ", 1)),
@@ -161,7 +161,7 @@ fn words(event: &EventView) -> Markup {
         @if event.markdown.is_empty() {
             (text(&event.what))
             @if !event.more.is_empty() { p.meta { code { (text(&more)) } } }
-        } @else if event.mark == Mark::Ask {
+        } @else if event.mark == StatusMark::Ask {
             // a question begins in the first line
             (markdown::message(&format!("{}\n{more}", event.what), &event.markdown))
         } @else {

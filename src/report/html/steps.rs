@@ -7,8 +7,8 @@ use super::parts::{badge, folded, section, text, tone};
 use crate::shown::shown_lines;
 use crate::style::took;
 use refloat_view::{
-    HostColumn, HostState, Mark, OutputView, Period, ResultView, RunView, ShownView, StageRun, StepRun, TextKind,
-    host_list,
+    HostColumn, HostState, OutputView, ResultView, RunPeriod, RunView, ShownView, StageRun, StatusMark, StepRun,
+    TextKind, host_list,
 };
 
 /// The width of the time axis, in its own units.
@@ -28,7 +28,7 @@ pub fn steps(view: &RunView) -> Markup {
 /// The same, with a `link` below each result that has output.
 pub fn linked_steps(view: &RunView, link: &dyn Fn(&ResultView) -> Markup) -> Markup {
     let whole = view.steps.iter().flat_map(|step| &step.periods).map(|period| period.to).max().unwrap_or(0).max(1);
-    let failed = view.steps.iter().enumerate().filter(|(_, step)| step.mark == Mark::Bad);
+    let failed = view.steps.iter().enumerate().filter(|(_, step)| step.mark == StatusMark::Bad);
     let unfolded: Vec<usize> = failed.map(|(n, _)| n).take(3).collect();
     let rows = |stage: &StageRun<'_>| {
         html! {
@@ -53,7 +53,7 @@ pub fn linked_steps(view: &RunView, link: &dyn Fn(&ResultView) -> Markup) -> Mar
         @for stage in &view.stages() {
             @if stage.title.is_empty() { (rows(stage)) } @else {
                 @let (mark, outcome) = stage.outcome();
-                details.step.stage open[mark == Mark::Bad] data-key=(stage.first) {
+                details.step.stage open[mark == StatusMark::Bad] data-key=(stage.first) {
                     summary {
                         span.name { b { (text(stage.title)) } } " "
                         (badge(mark, &outcome)) " "
@@ -68,7 +68,7 @@ pub fn linked_steps(view: &RunView, link: &dyn Fn(&ResultView) -> Markup) -> Mar
     section("steps", "Steps", &body)
 }
 
-fn bar(mark: Mark, periods: &[Period], whole: u64) -> Markup {
+fn bar(mark: StatusMark, periods: &[RunPeriod], whole: u64) -> Markup {
     let scaled = |millis: u64| millis.saturating_mul(AXIS - THINNEST) / whole;
     let mut bars: Vec<_> = periods.iter().map(|period| (scaled(period.from), scaled(period.to))).collect();
     bars.dedup();

@@ -15,7 +15,7 @@ use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
 use refloat_event::{Event, EventKind, NoteCode, RunMode, RunState, RunTakeover, Vote};
 use refloat_journal::{Journal, JournalError, ListFilter, ListedRun, PastDiagnosis, places};
-use refloat_view::{IncidentCopy, IncidentEvent, IncidentView, Mark, OutageView};
+use refloat_view::{IncidentCopy, IncidentEvent, IncidentView, OutageView, StatusMark};
 
 pub use group::{Incident, IncidentEntry, WriteOutage};
 pub use layout::{body, html, markdown, text, title};
@@ -166,7 +166,7 @@ fn ran(run: &ListedRun, events: &[Event]) -> Vec<IncidentEvent> {
         more: Vec::new(),
     };
     let (book, mut verb) = (&run.runbook, RunTakeover::RESUME);
-    let mut own = line(run.opened, "run", "started", Mark::Start, format!("{} started {book}", run.operator));
+    let mut own = line(run.opened, "run", "started", StatusMark::Start, format!("{} started {book}", run.operator));
     own.more = run.reason.iter().map(ToString::to_string).chain([format!("refloat report {}", run.run)]).collect();
     let later = events.iter().filter_map(|event| match &event.kind {
         EventKind::RunResumed(session) => {
@@ -174,7 +174,7 @@ fn ran(run: &ListedRun, events: &[Event]) -> Vec<IncidentEvent> {
             let what = format!("{} began to {verb} {book}", session.operator);
             [RunTakeover::RESUME, RunTakeover::UNDO]
                 .contains(&verb)
-                .then(|| line(event.at, "run", verb, Mark::Start, what))
+                .then(|| line(event.at, "run", verb, StatusMark::Start, what))
         }
         // other sessions end as the run did before
         EventKind::RunClosed(closed) if verb == RunTakeover::RESUME => {
@@ -182,7 +182,7 @@ fn ran(run: &ListedRun, events: &[Event]) -> Vec<IncidentEvent> {
             let then =
                 lingers.then(|| RunState::fold(events.iter().take_while(|earlier| earlier.seq <= event.seq)).ok());
             let (state, mark) = match then.flatten() {
-                Some(then) => (then.end_words(closed.verdict), Mark::Doubt),
+                Some(then) => (then.end_words(closed.verdict), StatusMark::Doubt),
                 None => (closed.verdict.words(), verdict_mark(closed.verdict)),
             };
             let why = closed.reason.as_str().lines().next().filter(|_| lingers || !closed.verdict.is_good());
@@ -190,22 +190,26 @@ fn ran(run: &ListedRun, events: &[Event]) -> Vec<IncidentEvent> {
             Some(IncidentEvent { more: why.map(str::to_owned).into_iter().collect(), ..end })
         }
         EventKind::Noted { note: Some(NoteCode::LossAccepted { .. }), text, .. } => {
-            Some(line(event.at, "loss", "accepted", Mark::Doubt, text.to_string()))
+            Some(line(event.at, "loss", "accepted", StatusMark::Doubt, text.to_string()))
         }
         EventKind::Noted { by: Some(by), text, .. } => {
-            Some(line(event.at, "note", "noted", Mark::Fact, format!("{by} noted: {text}")))
+            Some(line(event.at, "note", "noted", StatusMark::Fact, format!("{by} noted: {text}")))
         }
         EventKind::Voted(Vote { by, approved, reason, .. }) => {
-            let (state, mark) = if *approved { ("approved", Mark::Good) } else { ("refused", Mark::Bad) };
+            let (state, mark) = if *approved { ("approved", StatusMark::Good) } else { ("refused", StatusMark::Bad) };
             let reason = Some(reason.to_string()).filter(|text| !text.is_empty()).map(|text| format!(": {text}"));
             Some(line(event.at, "vote", state, mark, format!("{by} {state} {book}{}", reason.unwrap_or_default())))
         }
         EventKind::DutyClosed { step, host, by, done: true, .. } => {
-            Some(line(event.at, "duty", "done", Mark::Good, format!("{by} finished the duty {host}/{step}")))
+            Some(line(event.at, "duty", "done", StatusMark::Good, format!("{by} finished the duty {host}/{step}")))
         }
-        EventKind::DutyClosed { step, host, by, reason, .. } => {
-            Some(line(event.at, "duty", "closed", Mark::Skip, format!("{by} closed the duty {host}/{step}: {reason}")))
-        }
+        EventKind::DutyClosed { step, host, by, reason, .. } => Some(line(
+            event.at,
+            "duty",
+            "closed",
+            StatusMark::Skip,
+            format!("{by} closed the duty {host}/{step}: {reason}"),
+        )),
         _ => None,
     });
     std::iter::once(own).chain(later).collect()

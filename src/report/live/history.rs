@@ -15,7 +15,7 @@ use crate::summary::output_lines;
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::UnitKey;
 use refloat_event::{Event, EventKind, GuardVerdict, Outcome, RunState, Unit, UnitPhase, Vote};
-use refloat_view::{EventView, Mark, host_list};
+use refloat_view::{EventView, StatusMark, host_list};
 
 /// The lines that are not written yet.
 #[derive(Default)]
@@ -135,7 +135,7 @@ impl History {
         let few = state.hosts().len() <= FEW && !matches!(event.kind, EventKind::HostUnreachable { .. });
         let is_due = few || view.host.is_empty();
         let is_note = matches!(event.kind, EventKind::Noted { .. }) && event.kind.shown().is_none();
-        self.urgent |= view.mark == Mark::Doubt || is_note;
+        self.urgent |= view.mark == StatusMark::Doubt || is_note;
         self.held.entry(under).or_default().push(Entry { view, work: None });
         is_due
     }
@@ -159,7 +159,7 @@ impl History {
                     let (host, what, more) = (String::new(), "guards hold".to_owned(), Vec::new());
                     let view = EventView {
                         at: event.at,
-                        mark: Mark::Good,
+                        mark: StatusMark::Good,
                         step: step.clone(),
                         host,
                         what,
@@ -268,7 +268,7 @@ impl Heading {
         // a step without a title has its id as one
         let with_path = self.path != title && columns(&title) + columns(&self.path) + 6 <= look.width;
         let path = if with_path { format!("  ({})", self.path) } else { String::new() };
-        format!("{} {}{}", look.symbol(Mark::Start), look.paint(BOLD, &title), look.paint(DIM, &path))
+        format!("{} {}{}", look.symbol(StatusMark::Start), look.paint(BOLD, &title), look.paint(DIM, &path))
     }
 }
 
@@ -301,11 +301,13 @@ fn block_lines(view: &EventView, look: TerminalStyle) -> Vec<String> {
 
 /// Merges equal entries, problems last.
 fn folded(mut entries: Vec<Entry>, look: TerminalStyle) -> Vec<String> {
-    entries.sort_by_key(|Entry { view, .. }| (view.host.is_empty(), matches!(view.mark, Mark::Bad | Mark::Doubt)));
+    entries.sort_by_key(|Entry { view, .. }| {
+        (view.host.is_empty(), matches!(view.mark, StatusMark::Bad | StatusMark::Doubt))
+    });
     let mut kinds: IndexMap<_, IndexMap<String, Vec<&Entry>>> = IndexMap::new();
     for entry in &entries {
         let EventView { mark, host, what, more, .. } = &entry.view;
-        let more = if *mark == Mark::Good { String::new() } else { more.join("\n") };
+        let more = if *mark == StatusMark::Good { String::new() } else { more.join("\n") };
         let kind = kinds.entry((mark.symbol(), host.is_empty(), entry.work.is_some())).or_default();
         kind.entry(without_host(&format!("{what}\n{more}"), host)).or_default().push(entry);
     }
@@ -324,7 +326,7 @@ fn folded(mut entries: Vec<Entry>, look: TerminalStyle) -> Vec<String> {
 /// The lines of entries that say the same.
 fn entry_lines(same: &[&Entry], look: TerminalStyle) -> Vec<String> {
     let Entry { view, work } = same[0];
-    if let Some(parts) = refloat_view::QuestionParts::asked(&view.markdown).filter(|_| view.mark == Mark::Ask) {
+    if let Some(parts) = refloat_view::QuestionParts::asked(&view.markdown).filter(|_| view.mark == StatusMark::Ask) {
         return crate::question_lead(&parts, look);
     }
     // a text is shown only if it holds for all of them
@@ -353,13 +355,15 @@ fn entry_lines(same: &[&Entry], look: TerminalStyle) -> Vec<String> {
             look.paint(DIM, after.trim_end())
         ));
         // the time helps to find it in other logs
-        more.extend(matches!(view.mark, Mark::Bad | Mark::Doubt).then(|| format!("at {}", time_of_day(view.at))));
+        more.extend(
+            matches!(view.mark, StatusMark::Bad | StatusMark::Doubt).then(|| format!("at {}", time_of_day(view.at))),
+        );
     } else {
         let mut rows = wrap_prose(format!("{hosts}{gap}{what}"), room).into_iter();
         lines.push(format!("  {symbol} {}", rows.next().unwrap_or_default()));
         more.splice(..0, rows);
     }
-    let quiet = matches!(view.mark, Mark::Good | Mark::Fact | Mark::Skip);
+    let quiet = matches!(view.mark, StatusMark::Good | StatusMark::Fact | StatusMark::Skip);
     let more = more.into_iter().filter(|line| !line.is_empty()).flat_map(|line| wrap_prose(line, room));
     lines.extend(more.map(|line| format!("      {}", if quiet { look.paint(DIM, &line) } else { line })));
     lines

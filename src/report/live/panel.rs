@@ -2,7 +2,7 @@
 
 use crate::escape::escape;
 use crate::style::{BOLD, DIM, TerminalStyle, columns, cut, took};
-use refloat_view::{HostGroup, Progress, host_list};
+use refloat_view::{HostGroup, RunProgress, host_list};
 
 /// The most lines for the panel: half of the screen is for the history.
 pub(super) fn room(look: TerminalStyle) -> usize {
@@ -10,13 +10,13 @@ pub(super) fn room(look: TerminalStyle) -> usize {
 }
 
 /// The most detailed panel that fits.
-pub(super) fn lines(progress: &Progress, look: TerminalStyle) -> Vec<String> {
+pub(super) fn lines(progress: &RunProgress, look: TerminalStyle) -> Vec<String> {
     let mut layouts = [5, 3, 1, 0].into_iter().map(|lines| layout(progress, look, Some(lines)));
     layouts.find(|lines| lines.len() <= room(look)).unwrap_or_else(|| layout(progress, look, None))
 }
 
 /// `detail`: the number of lines below each group of hosts; none: no hosts are shown.
-fn layout(progress: &Progress, look: TerminalStyle, detail: Option<usize>) -> Vec<String> {
+fn layout(progress: &RunProgress, look: TerminalStyle, detail: Option<usize>) -> Vec<String> {
     let width = look.width.saturating_sub(1);
     let row = |label: &str, title: &str, after: &str| {
         let title = cut(&escape(title), width.saturating_sub(12 + columns(after)));
@@ -39,7 +39,7 @@ fn layout(progress: &Progress, look: TerminalStyle, detail: Option<usize>) -> Ve
     lines
 }
 
-fn headline(progress: &Progress) -> String {
+fn headline(progress: &RunProgress) -> String {
     let place = if progress.connections.is_empty() { escape(&progress.place()) } else { "Connecting".to_owned() };
     let mut parts = vec![place, took(progress.millis)];
     parts.extend(progress.cancelling.then(|| "cancelling".to_owned()));

@@ -13,7 +13,7 @@ use refloat_base::digest::Digest;
 use refloat_base::secret::Redactor;
 use refloat_base::words::shorten;
 use refloat_runbook::{ALERT_NAME, AlertLabels, AlertRule};
-use refloat_view::{AlertVerdict, Mark};
+use refloat_view::{AlertVerdict, StatusMark};
 
 /// A repeated alert is looked at again once its findings are this old.
 const LOOK_AGAIN_AFTER: SignedDuration = SignedDuration::from_mins(5);
@@ -103,14 +103,14 @@ impl RunbookAlert {
     }
 
     /// Its verdict, or why it has none.
-    pub fn outcome(&self) -> (Mark, &'static str) {
+    pub fn outcome(&self) -> (StatusMark, &'static str) {
         match self.verdict {
             // green would contradict the alert
-            Some(AlertVerdict::Absent) if self.is_firing() => (Mark::Fact, AlertVerdict::Absent.words()),
-            Some(AlertVerdict::Present) if !self.is_firing() => (Mark::Fact, "symptom was present"),
+            Some(AlertVerdict::Absent) if self.is_firing() => (StatusMark::Fact, AlertVerdict::Absent.words()),
+            Some(AlertVerdict::Present) if !self.is_firing() => (StatusMark::Fact, "symptom was present"),
             Some(verdict) => (verdict.mark(), verdict.words()),
-            None if self.is_firing() => (Mark::Start, "waits for a look"),
-            None => (Mark::Skip, "ended before a look"),
+            None if self.is_firing() => (StatusMark::Start, "waits for a look"),
+            None => (StatusMark::Skip, "ended before a look"),
         }
     }
 

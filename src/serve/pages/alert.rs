@@ -20,7 +20,7 @@ use refloat_base::words::{count, shorten};
 use refloat_journal::ListedRun;
 use refloat_report::html::{badge, pairs, section, shown, text, tone};
 use refloat_runbook::ALERT_NAME;
-use refloat_view::{AlertFindings, Named, PARAM_FIELD};
+use refloat_view::{AlertFindings, NamedText, PARAM_FIELD};
 
 /// The most alerts on the board.
 const ON_BOARD: usize = 8;
@@ -107,7 +107,7 @@ async fn content(Visit { app, caller, .. }: &Visit, details: &AlertDetails) -> R
     let (AlertDetails { alert, findings, .. }, now) = (details, now());
     let mut runs = app.recent_runs(caller).await?;
     runs.retain(|run| alert.is_named_in(run.reason.as_deref()));
-    let labels: Vec<Named> = alert.labels.iter().map(|(name, value)| Named::new(name, value)).collect();
+    let labels: Vec<NamedText> = alert.labels.iter().map(|(name, value)| NamedText::new(name, value)).collect();
     let body = html! {
         header.heading {
             div {

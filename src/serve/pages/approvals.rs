@@ -20,7 +20,7 @@ use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::health::AdvisedRecovery;
 use refloat_base::words::count;
 use refloat_report::html::{badge, markdown, text, timed};
-use refloat_view::{ApprovalView, Mark, PendingApproval, cluster_path};
+use refloat_view::{ApprovalView, PendingApproval, StatusMark, cluster_path};
 
 /// The facts that say where a run is, whose, and why.
 const PLACE: [&str; 3] = ["inventory", "run by", "reason"];
@@ -201,7 +201,7 @@ fn decision(pending: &PendingApproval, caller: &Caller, reason: &str) -> Markup 
     let gate = &pending.gate;
     let card = html! {
         section.card {
-            div.banner.doubt { h2 { (badge(Mark::Ask, &format!("Needs {}", count(gate.missing, "approval")))) } }
+            div.banner.doubt { h2 { (badge(StatusMark::Ask, &format!("Needs {}", count(gate.missing, "approval")))) } }
             (question(gate, true))
         }
         @if let Some(why) = &gate.cannot_approve { p.hint { "You cannot approve: " (text(why)) "." } }

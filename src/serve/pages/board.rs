@@ -19,7 +19,7 @@ use crate::problem::HttpProblem;
 use crate::team::{Board, BoardRow, NewDiagnosis};
 use refloat_journal::{ListFilter, ListedRun};
 use refloat_report::html::{section, text};
-use refloat_view::{AlertVerdict, Mark, Readiness, ReadinessRow, cluster_path};
+use refloat_view::{AlertVerdict, Readiness, ReadinessRow, StatusMark, cluster_path};
 
 pub(super) async fn show(visit: Visit) -> Result<Page, Page> {
     let board = visit.app.board(&visit.caller).await?;
@@ -158,7 +158,7 @@ fn figures(all: &[&BoardRow], board: &Board) -> Markup {
     let present = alerted.iter().filter(is_present).count();
     let count = |is: fn(&ReadinessRow) -> bool| rows.iter().filter(|row| row.last.as_ref().is_some_and(is)).count();
     let ready = count(|last| last.state == Readiness::Ready && !last.outdated);
-    let blocked = count(|last| last.mark() == Mark::Bad);
+    let blocked = count(|last| last.mark() == StatusMark::Bad);
     let all = [
         ("Ready", "good", ready),
         ("Not ready", "bad", blocked),

@@ -17,7 +17,7 @@ use refloat_base::health::{AdvisedRecovery, DiagnosedState, Health, area, servic
 use refloat_base::words::count;
 use refloat_journal::ListedRun;
 use refloat_report::html::{badge, section, text, tone};
-use refloat_view::{Mark, Readiness, ReadinessRow, cluster_path, start_path};
+use refloat_view::{Readiness, ReadinessRow, StatusMark, cluster_path, start_path};
 
 /// The most runs that a list shows before it folds.
 const SHOWN: usize = 5;
@@ -50,7 +50,7 @@ impl Lead<'_> {
             @if is_quiet && self.board.runbook_alerts.is_empty() && clusters.iter().all(|one| one.is_fine() && super::risks::are_clear(one)) && self.is_all_checked() {
                 section.card #all-clear {
                     div.banner.good {
-                        h2 { (badge(Mark::Good, "All clear")) }
+                        h2 { (badge(StatusMark::Good, "All clear")) }
                         p { "The last checks found nothing wrong, and no run or duty waits for anybody." }
                     }
                 }
@@ -69,7 +69,7 @@ impl Lead<'_> {
             @if !self.app.is_listed() { p.meta { "Looking for clusters in the inventories…" } }
             (grid(self.board))
             @if let Some(first) = unchecked.first() {
-                p #unchecked { (badge(Mark::Doubt, &format!("No recent check has read {}.", count(unchecked.len(), "cluster")))) " " (prose(&first.text)) }
+                p #unchecked { (badge(StatusMark::Doubt, &format!("No recent check has read {}.", count(unchecked.len(), "cluster")))) " " (prose(&first.text)) }
             }
             @if !troubles.is_empty() {
                 div #findings {
@@ -90,7 +90,7 @@ impl Lead<'_> {
         let checked: IndexSet<&String> =
             rows.clone().filter(|row| row.last.is_some()).map(|row| &row.inventory).collect();
         let is_good = |row: &BoardRow| {
-            checked.contains(&row.inventory) && row.last.as_ref().is_none_or(|last| last.mark() == Mark::Good)
+            checked.contains(&row.inventory) && row.last.as_ref().is_none_or(|last| last.mark() == StatusMark::Good)
         };
         self.app.is_listed() && !checked.is_empty() && rows.clone().all(is_good)
     }
@@ -118,7 +118,7 @@ impl Lead<'_> {
     }
 
     fn finding(&self, BoardFinding { inventory, checked, run, found }: &BoardFinding) -> Markup {
-        let (mark, survey) = (Mark::from(found.state), &found.survey);
+        let (mark, survey) = (StatusMark::from(found.state), &found.survey);
         html! {
             section.card {
                 div.banner.(tone(mark)) {
@@ -152,7 +152,7 @@ impl Lead<'_> {
                     (self.duties_button(due.run, "primary"))
                 }
             }
-            @if !found.causes.is_empty() { div { @for cause in &found.causes { p { (badge(Mark::Doubt, cause)) } } } }
+            @if !found.causes.is_empty() { div { @for cause in &found.causes { p { (badge(StatusMark::Doubt, cause)) } } } }
             @for (rank, one) in found.recoveries.iter().filter(|one| !is_replaced(one)).enumerate() {
                 div.advice { (self.recovery(one, inventory, rank == 0, due.is_some())) }
             }
@@ -174,7 +174,7 @@ impl Lead<'_> {
             section.card.alert {
                 div.banner.doubt.advice {
                     div {
-                        h2 { (badge(Mark::Doubt, &format!("An alert fires{}", place(inventory)))) }
+                        h2 { (badge(StatusMark::Doubt, &format!("An alert fires{}", place(inventory)))) }
                         @if !is_explained { p { "The checks have found no cause so far." } }
                         p.meta { @if let Some(cause) = cause { (text(cause)) " · " } (self.when(*received)) }
                     }
@@ -219,7 +219,7 @@ impl Lead<'_> {
         html! {
             section.card {
                 div.banner.bad {
-                    h2 { (badge(Mark::Bad, &title(Health::Outage, &row.inventory))) }
+                    h2 { (badge(StatusMark::Bad, &title(Health::Outage, &row.inventory))) }
                     p { "The symptom of " (text(&row.runbook)) " is present." }
                     @if let Some(last) = &row.last { p.meta { (run_link(last.run.as_deref(), &self.when(last.checked))) } }
                 }
@@ -264,7 +264,7 @@ impl Lead<'_> {
             div {
                 (self.about(one))
                 @for (step, hosts) in hosts { p { code { (text(step)) } " on " (text(&some(&hosts))) } }
-                @if let Some(advice) = &one.run.keep_away { p { (badge(Mark::Doubt, advice)) } }
+                @if let Some(advice) = &one.run.keep_away { p { (badge(StatusMark::Doubt, advice)) } }
             }
             @if has_button { (self.duties_button(one, "")) }
         }
@@ -283,8 +283,8 @@ impl Lead<'_> {
                 (self.about(one))
                 p {
                     @match one.waits_for {
-                        Some(AwaitedInput::Answer) => (badge(Mark::Ask, "waits for an answer")),
-                        Some(AwaitedInput::Approval) => (badge(Mark::Ask, "waits for approval")),
+                        Some(AwaitedInput::Answer) => (badge(StatusMark::Ask, "waits for an answer")),
+                        Some(AwaitedInput::Approval) => (badge(StatusMark::Ask, "waits for approval")),
                         None => { (parts::state(run)) @if let Some(why) = &run.failure { " " (text(why)) } },
                     }
                 }
@@ -343,7 +343,7 @@ fn hosts(columns: &[String], rows: &[Vec<String>]) -> Markup {
                     @for row in rows {
                         tr.dead[columns.iter().zip(row).any(is_dead)] {
                             @for (column, cell) in columns.iter().zip(row) {
-                                td { @if is_dead((column, cell)) { (badge(Mark::Bad, cell)) } @else { (text(cell)) } }
+                                td { @if is_dead((column, cell)) { (badge(StatusMark::Bad, cell)) } @else { (text(cell)) } }
                             }
                         }
                     }

@@ -14,7 +14,7 @@ use refloat_base::words::clip;
 use refloat_project as project;
 use refloat_report::ago;
 use refloat_report::html::{badge, text, tone};
-use refloat_view::{Mark, Readiness, cluster_path};
+use refloat_view::{Readiness, StatusMark, cluster_path};
 
 /// A table, with the worst inventory first. On a phone the stylesheet makes it a list, with the worst cluster first.
 pub(super) fn grid(board: &Board) -> Markup {
@@ -63,8 +63,8 @@ fn cell(one: &ServedCluster, board: &Board) -> Markup {
 }
 
 /// An old reading is never green.
-pub(super) fn mark(one: &ServedCluster) -> Mark {
-    one.state().filter(|_| one.is_in_trouble() || !one.outdated).map_or(Mark::Doubt, Mark::from)
+pub(super) fn mark(one: &ServedCluster) -> StatusMark {
+    one.state().filter(|_| one.is_in_trouble() || !one.outdated).map_or(StatusMark::Doubt, StatusMark::from)
 }
 
 /// The time for which trouble has lasted.

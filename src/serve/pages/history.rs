@@ -17,7 +17,7 @@ use refloat_event::RunMode;
 use refloat_journal::{ListFilter, ListedRun};
 use refloat_report::html::{badge, names, text};
 use refloat_report::took;
-use refloat_view::{Mark, RecoveryTimes};
+use refloat_view::{RecoveryTimes, StatusMark};
 
 /// The rows of one page.
 const ROWS: usize = 50;
@@ -188,7 +188,7 @@ fn act_list(all: &[AuditEntry], fields: &Fields) -> Markup {
                 td { b { (text(&act.by)) } }
                 td { (text(&act.what)) }
                 td { (run_link(act.run.as_deref(), &names(&act.runbooks, 3))) }
-                td.whole { @if let Some(error) = &act.error { (badge(Mark::Bad, error)) } }
+                td.whole { @if let Some(error) = &act.error { (badge(StatusMark::Bad, error)) } }
             }
         }
     };

@@ -16,7 +16,7 @@ use refloat_base::reason::ReasonCode;
 use refloat_base::words::count;
 use refloat_journal::ListedRun;
 use refloat_report::html::{badge, section, text, tone};
-use refloat_view::Mark;
+use refloat_view::StatusMark;
 
 pub(super) async fn show(Path(id): Path<String>, visit: Visit) -> Result<Response, Page> {
     let (job, runs) = load(&visit, &id).await?;
@@ -89,15 +89,15 @@ pub(super) fn title(job: &Job) -> String {
 async fn content(Visit { app, caller, .. }: &Visit, job: &Job, runs: &[ListedRun]) -> Result<Section, HttpProblem> {
     let may_cancel = app.may_cancel_job(caller, job).await?;
     let (mark, words) = match (job.state, job.exit) {
-        (JobState::Queued, _) => (Mark::Start, "Queued".to_owned()),
-        (JobState::Running, _) => (Mark::Start, "Running".to_owned()),
-        (JobState::Ended, Some(0)) => (Mark::Good, "Done".to_owned()),
-        (JobState::Ended, _) if job.code == Some(ReasonCode::Cancelled) => (Mark::Skip, "Cancelled".to_owned()),
+        (JobState::Queued, _) => (StatusMark::Start, "Queued".to_owned()),
+        (JobState::Running, _) => (StatusMark::Start, "Running".to_owned()),
+        (JobState::Ended, Some(0)) => (StatusMark::Good, "Done".to_owned()),
+        (JobState::Ended, _) if job.code == Some(ReasonCode::Cancelled) => (StatusMark::Skip, "Cancelled".to_owned()),
         (JobState::Ended, Some(1)) if matches!(job.work, JobWork::Check { .. } | JobWork::Diagnose { .. }) => {
-            (Mark::Bad, "Ended: not all are ready".to_owned())
+            (StatusMark::Bad, "Ended: not all are ready".to_owned())
         }
-        (JobState::Ended, Some(exit)) => (Mark::Bad, format!("Ended with exit code {exit}")),
-        (JobState::Ended, None) => (Mark::Bad, "Did not finish".to_owned()),
+        (JobState::Ended, Some(exit)) => (StatusMark::Bad, format!("Ended with exit code {exit}")),
+        (JobState::Ended, None) => (StatusMark::Bad, "Did not finish".to_owned()),
     };
     let body = html! {
         section.card {

@@ -7,7 +7,7 @@ use crate::folder::ServedFolder;
 use refloat_journal::ListedRun;
 use refloat_report::html::{badge, text};
 use refloat_report::{ago, took, verdict_mark};
-use refloat_view::Mark;
+use refloat_view::StatusMark;
 pub(super) use refloat_view::runbook_path;
 
 /// The day and the minute in UTC. `live.js` shows it in the reader's zone.
@@ -59,10 +59,10 @@ pub(super) fn table(class: &str, columns: &[&str], rows: &Markup) -> Markup {
 
 pub(super) fn state(run: &ListedRun) -> Markup {
     let mark = match run.state.as_str() {
-        ListedRun::RUNNING => Mark::Start,
-        "nothing to do" | "undone" => Mark::Good,
-        refloat_event::SYMPTOM_REMAINS => Mark::Doubt,
-        _ => run.verdict.map_or(Mark::Doubt, verdict_mark),
+        ListedRun::RUNNING => StatusMark::Start,
+        "nothing to do" | "undone" => StatusMark::Good,
+        refloat_event::SYMPTOM_REMAINS => StatusMark::Doubt,
+        _ => run.verdict.map_or(StatusMark::Doubt, verdict_mark),
     };
     badge(mark, &run.state)
 }

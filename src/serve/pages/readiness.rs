@@ -10,7 +10,7 @@ use crate::team::{Board, BoardRow, ServedCluster};
 use refloat_base::words::count;
 use refloat_report::html::{badge, text};
 use refloat_report::{ago, took};
-use refloat_view::{AlertVerdict, LastDrill, Mark, Readiness, ReadinessRow};
+use refloat_view::{AlertVerdict, LastDrill, Readiness, ReadinessRow, StatusMark};
 
 /// Rows of the board as a table.
 pub(super) fn rows(all: &[&BoardRow], board: &Board) -> Markup {
@@ -28,17 +28,17 @@ pub(super) fn rows(all: &[&BoardRow], board: &Board) -> Markup {
                 td.whole {
                     @if !alerts.is_empty() { (firing(&alerts)) }
                     // beside an alert, "ready" would pass for "all is well"
-                    @if let Some(last) = last.filter(|last| alerts.is_empty() || last.mark() == Mark::Bad) {
+                    @if let Some(last) = last.filter(|last| alerts.is_empty() || last.mark() == StatusMark::Bad) {
                         (readiness(last, row, board))
                     } @else if alerts.is_empty() {
-                        (badge(Mark::Doubt, "never checked"))
+                        (badge(StatusMark::Doubt, "never checked"))
                     }
                 }
                 td data-label="Symptom" {
                     @match if alerts.is_empty() { last.and_then(|last| last.symptom) } else { symptom(&alerts) } {
                         Some("absent") => "absent",
                         Some(symptom) if alerts.is_empty() && has_healed_since(row, board) => span.meta { "was " (symptom) },
-                        Some(symptom) => (badge(Mark::Doubt, symptom)),
+                        Some(symptom) => (badge(StatusMark::Doubt, symptom)),
                         None => span.meta { "–" },
                     }
                 }
@@ -60,7 +60,7 @@ pub(super) fn rows(all: &[&BoardRow], board: &Board) -> Markup {
 
 fn firing(alerts: &[&RunbookAlert]) -> Markup {
     let path = if let [only] = alerts { alert_path(&only.id) } else { "/alerts".to_owned() };
-    html! { p { a href=(path) { (badge(Mark::Doubt, &count(alerts.len(), "firing alert"))) } } }
+    html! { p { a href=(path) { (badge(StatusMark::Doubt, &count(alerts.len(), "firing alert"))) } } }
 }
 
 /// The symptom by the looks at these alerts. While one fires, an earlier look does not show that it is absent.
@@ -79,13 +79,13 @@ fn readiness(last: &ReadinessRow, row: &BoardRow, board: &Board) -> Markup {
     let is_overtaken =
         last.state == Readiness::NotReady && board.cluster_of(row).is_some_and(|one| one.has_run_since(last.checked));
     let (mark, words) = match last.state {
-        _ if is_overtaken => (Mark::Fact, "overtaken by a run"),
+        _ if is_overtaken => (StatusMark::Fact, "overtaken by a run"),
         // green would pass for its answer
         Readiness::Ready if row.read_only && board.cluster_of(row).is_some_and(ServedCluster::is_in_trouble) => {
-            (Mark::Fact, "can start")
+            (StatusMark::Fact, "can start")
         }
         // the symptom has a column of its own
-        Readiness::Ready if !last.outdated && last.spoiled_by().is_none() => (Mark::Good, last.words()),
+        Readiness::Ready if !last.outdated && last.spoiled_by().is_none() => (StatusMark::Good, last.words()),
         _ => (last.mark(), last.words()),
     };
     html! {
@@ -103,9 +103,9 @@ fn readiness(last: &ReadinessRow, row: &BoardRow, board: &Board) -> Markup {
 
 fn drill(last: &LastDrill, now: Timestamp) -> Markup {
     let result = match last.recovery_millis.last() {
-        _ if !last.passed => badge(Mark::Bad, "failed"),
-        Some(millis) => badge(Mark::Good, &took(*millis)),
-        None => badge(Mark::Good, "passed"),
+        _ if !last.passed => badge(StatusMark::Bad, "failed"),
+        Some(millis) => badge(StatusMark::Good, &took(*millis)),
+        None => badge(StatusMark::Good, "passed"),
     };
     html! {
         div.drill {

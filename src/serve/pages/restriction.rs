@@ -4,13 +4,13 @@ use maud::{Markup, html};
 
 use crate::offer::restriction::Restriction;
 use refloat_report::html::{badge, text};
-use refloat_view::Mark;
+use refloat_view::StatusMark;
 
 pub(super) fn notice(Restriction { approvals, has_approvals, runbooks }: &Restriction, inventory: &str) -> Markup {
     html! {
         div.card #restricted {
             div.banner.doubt {
-                p { b { (badge(Mark::Doubt, &format!("This server does not start it on {inventory}."))) } }
+                p { b { (badge(StatusMark::Doubt, &format!("This server does not start it on {inventory}."))) } }
                 p { "It is destructive and built in, and serve.yaml neither names it nor asks for approval." }
             }
             div {

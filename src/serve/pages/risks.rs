@@ -7,7 +7,7 @@ use refloat_base::health::service;
 use refloat_base::risk::accepting_var;
 use refloat_base::words::count;
 use refloat_report::html::{badge, section, text};
-use refloat_view::Mark;
+use refloat_view::StatusMark;
 
 pub(super) fn are_clear(one: &ServedCluster) -> bool {
     one.found.iter().all(|found| found.risks.is_clear() && found.risks.errors.is_empty())
@@ -36,7 +36,7 @@ pub(super) fn list(one: &ServedCluster) -> Markup {
         @for error in &risks.errors { p.error { (text(error)) } }
         @for risk in found {
             div.advice { div {
-                p { (badge(if risk.accepted.is_some() { Mark::Skip } else { Mark::Doubt }, &risk.message)) }
+                p { (badge(if risk.accepted.is_some() { StatusMark::Skip } else { StatusMark::Doubt }, &risk.message)) }
                 @if let Some(reason) = &risk.accepted {
                     p { "Accepted: " (text(reason)) }
                 } @else if let Some(remedy) = &risk.remedy {

@@ -17,7 +17,7 @@ use refloat_exec::ExpectedAnswer;
 use refloat_journal::ListedRun;
 use refloat_report::RunReport;
 use refloat_report::html::{badge, markdown, text};
-use refloat_view::{Mark, QuestionParts};
+use refloat_view::{QuestionParts, StatusMark};
 
 /// The state of a run that its controls depend on.
 pub(super) struct Status {
@@ -88,7 +88,7 @@ impl Status {
                 @let key = if asked.sensitive { asked.step.clone() } else { asked.question.to_string() };
                 section.card #question data-key=(key) {
                     div.banner.doubt {
-                        h2 { (badge(Mark::Ask, if self.question.is_some() { "Waiting for an answer" } else { "Trying an answer" })) }
+                        h2 { (badge(StatusMark::Ask, if self.question.is_some() { "Waiting for an answer" } else { "Trying an answer" })) }
                     }
                     div {
                         (self.words)
@@ -98,7 +98,7 @@ impl Status {
             } @else if let Some(missing) = &self.approval {
                 section.card #approval {
                     div.banner.doubt.heading {
-                        div { h2 { (badge(Mark::Ask, "Waiting for approval")) } p { (text(missing)) } }
+                        div { h2 { (badge(StatusMark::Ask, "Waiting for approval")) } p { (text(missing)) } }
                         a.button href={ "/approvals/" (self.listed.run.as_str()) } { "Open the approval" }
                     }
                 }

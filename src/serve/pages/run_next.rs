@@ -20,7 +20,7 @@ use refloat_exec::{FailedStep, MarkedOutcome, ResumeMode, RunOptions};
 use refloat_journal::{ListedRun, OpenDuty};
 use refloat_report::RunReport;
 use refloat_report::html::{badge, text};
-use refloat_view::{Mark, start_path};
+use refloat_view::{StatusMark, start_path};
 
 /// The interval at which an open page checks for later runs.
 const LOOK_EVERY: Duration = Duration::from_secs(10);
@@ -69,7 +69,7 @@ impl Next {
         let body = html! {
             @if !self.setbacks.is_empty() {
                 section.card #setbacks {
-                    div.banner.doubt { h2 { (badge(Mark::Doubt, "The last attempt did not succeed")) } }
+                    div.banner.doubt { h2 { (badge(StatusMark::Doubt, "The last attempt did not succeed")) } }
                     div { @for line in &self.setbacks { p.lines { (text(line)) } } }
                 }
             }
@@ -221,7 +221,7 @@ impl Forms<'_> {
         html! {
             @if self.options.duties {
                 section.card #duties {
-                    div.banner.doubt { h2 { (badge(Mark::Doubt, &title)) } }
+                    div.banner.doubt { h2 { (badge(StatusMark::Doubt, &title)) } }
                     @if let Some(advice) = &self.run.keep_away { p { b { (text(advice)) } } }
                     @if may {
                         (self.post("duties", &html! { div.way { button.primary { (label) } p.meta { (effect) } } }))

@@ -10,7 +10,7 @@ use refloat_event::{Event, EventKind, RunActivity};
 use refloat_journal::RunStatus;
 use refloat_report::html::{self as report, badge, names, text};
 use refloat_report::{RunReport, progress as progress_of};
-use refloat_view::{DownloadView, Mark, Progress, RunView};
+use refloat_view::{DownloadView, RunProgress, RunView, StatusMark};
 
 /// The sections that change only with a run's events.
 pub(super) struct Sections {
@@ -81,7 +81,7 @@ pub(super) fn takeover() -> Section {
     let body = html! {
         section.card #takeover {
             div.banner.active {
-                h2 { (badge(Mark::Start, "A controller takes over")) }
+                h2 { (badge(StatusMark::Start, "A controller takes over")) }
                 p {
                     "The process of this run has stopped, and a server resumes the run by itself, usually within a minute. "
                     "Running steps continue on their hosts, and no finished step runs again."
@@ -119,11 +119,11 @@ pub(super) fn progress(run: &RunReport<'_>) -> Section {
     )
 }
 
-fn panel(now: &Progress) -> Markup {
+fn panel(now: &RunProgress) -> Markup {
     html! {
         section.card #progress {
             div.banner.active.meter {
-                h2 { (badge(Mark::Start, &now.place())) }
+                h2 { (badge(StatusMark::Start, &now.place())) }
                 progress aria-label="Steps done" max=(now.steps) value=(now.step.saturating_sub(1)) {}
                 span.took { (stopwatch(now.millis)) }
             }

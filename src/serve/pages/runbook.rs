@@ -18,7 +18,7 @@ use crate::problem::HttpProblem;
 use crate::team::{NewCheck, RunSubject, StartRequest};
 use refloat_journal::ListFilter;
 use refloat_report::html::{pairs, section, text};
-use refloat_view::Named;
+use refloat_view::NamedText;
 
 pub(super) async fn show(Path(name): Path<String>, visit: Visit) -> Result<Page, Page> {
     Ok(page(&visit, &name).await?)
@@ -52,8 +52,8 @@ pub(super) async fn review(visit: Visit) -> Result<Page, Page> {
         subject.params.iter().map(|(name, value)| (name.as_str(), if value.is_empty() { "(empty)" } else { value }));
     let given = |name| Some((name, fields.get(name)?));
     let given = given("inventory").into_iter().chain(params).chain(given("reason"));
-    let mut facts: Vec<Named> = given.map(|(name, value)| Named::new(name, value)).collect();
-    facts.push(Named::new("plan", format!("{:.12}", view.plan)));
+    let mut facts: Vec<NamedText> = given.map(|(name, value)| NamedText::new(name, value)).collect();
+    facts.push(NamedText::new("plan", format!("{:.12}", view.plan)));
     let body = html! {
         p.meta { (runbook_link(&view.runbook)) " " (risk(&view.risk)) }
         h1 { "Review the plan" }

@@ -6,7 +6,7 @@ use super::parts::prose;
 use refloat_base::words::count;
 use refloat_report::html::{markdown, section, text};
 use refloat_report::runbook_sections;
-use refloat_view::{Line, RunbookView, StepView, is_group};
+use refloat_view::{RunbookView, StepLine, StepView, is_group};
 
 /// Its purpose, its length and its irreversible steps.
 pub(super) fn summary(view: &RunbookView) -> Markup {
@@ -65,13 +65,13 @@ fn work(step: &StepView) -> Markup {
     html! { div.meta { @if let Some(why) = &step.why { p { "Why: " (markdown::inline(why)) } } (lines(&step.lines)) } }
 }
 
-fn lines(all: &[Line]) -> Markup {
+fn lines(all: &[StepLine]) -> Markup {
     html! {
         @for line in all {
             @match line {
-                Line::Say(words) => p { (prose(words)) },
-                Line::Point(words) => p.point { (prose(words)) },
-                Line::Text(words) => pre { (text(words)) },
+                StepLine::Say(words) => p { (prose(words)) },
+                StepLine::Point(words) => p.point { (prose(words)) },
+                StepLine::Text(words) => pre { (text(words)) },
             }
         }
     }

@@ -21,7 +21,7 @@ use refloat_check::{self as check, OfferedChange};
 use refloat_controller as controller;
 use refloat_report::escape;
 use refloat_runbook::ValueType;
-use refloat_view::{CommandLine, Findings, host_list};
+use refloat_view::{CommandLine, SurveyFindings, host_list};
 
 /// The first pause between two looks during a wait, and the longest.
 const PAUSES: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(15)];
@@ -151,7 +151,7 @@ impl Sitting<'_> {
         }
         // no wait mends a mistake in the command, or brings the members that refloat may not ask
         let is_mistake =
-            self.last.is_none() && look.away.is_empty() && look.view.surveys.iter().all(Findings::has_failed);
+            self.last.is_none() && look.away.is_empty() && look.view.surveys.iter().all(SurveyFindings::has_failed);
         if look.view.state == Health::Healthy || is_mistake || !self.looker.search.has_all_members() {
             return Ok(Choice::Leave);
         }
