@@ -317,7 +317,7 @@ pub fn log_of(watch: &Watch, host: &str, scope: &RunScope) -> Result<(String, Lo
 }
 
 /// Renders the patterns and amounts of a watch for these hosts.
-pub fn watch_spec(watch: &Watch, hosts: &[String], scope: &RunScope) -> Result<matcher::Spec, EvalError> {
+pub fn watch_spec(watch: &Watch, hosts: &[String], scope: &RunScope) -> Result<matcher::WatchSpec, EvalError> {
     // patterns are the same for all hosts, so render them for the first
     let view = HostValues::new(scope, hosts.first().map(String::as_str), None);
     let some = |pattern: String| {
@@ -326,22 +326,22 @@ pub fn watch_spec(watch: &Watch, hosts: &[String], scope: &RunScope) -> Result<m
     let text = |text: &Text| some(known(text.render(&view)?)?);
     let entry = |entry: &WatchEntry| {
         let pattern = match &entry.pattern {
-            WatchPattern::Line(line) => matcher::Pattern::Line(text(line)?),
-            WatchPattern::Matches(regex) => matcher::Pattern::Matches(
+            WatchPattern::Line(line) => matcher::LinePattern::Line(text(line)?),
+            WatchPattern::Matches(regex) => matcher::LinePattern::Matches(
                 refloat_template::pattern(&some(known(regex.render(&view)?)?)?)
                     .map_err(|why| invalid(why.to_string()))?,
             ),
         };
-        let revoked_by = entry.revoked_by.as_ref().map(text).transpose()?.map(matcher::Pattern::Line);
+        let revoked_by = entry.revoked_by.as_ref().map(text).transpose()?.map(matcher::LinePattern::Line);
         let amount = match entry.amount {
-            None => matcher::Amount::Every,
-            Some(CountBound::Exactly(n)) => matcher::Amount::Exactly(n.of(hosts.len())),
-            Some(CountBound::AtLeast(n)) => matcher::Amount::AtLeast(n.of_rounded_up(hosts.len())),
-            Some(CountBound::AtMost(n)) => matcher::Amount::AtMost(n.of(hosts.len())),
+            None => matcher::MatchCount::Every,
+            Some(CountBound::Exactly(n)) => matcher::MatchCount::Exactly(n.of(hosts.len())),
+            Some(CountBound::AtLeast(n)) => matcher::MatchCount::AtLeast(n.of_rounded_up(hosts.len())),
+            Some(CountBound::AtMost(n)) => matcher::MatchCount::AtMost(n.of(hosts.len())),
         };
-        Ok(matcher::Entry { pattern, amount, revoked_by })
+        Ok(matcher::LineExpectation { pattern, amount, revoked_by })
     };
-    Ok(matcher::Spec {
+    Ok(matcher::WatchSpec {
         expect: watch.expect.iter().map(entry).collect::<Result<_, EvalError>>()?,
         never: watch.never.iter().map(entry).collect::<Result<_, EvalError>>()?,
         settle: watch.settle,

@@ -33,7 +33,7 @@ pub(super) fn gone(oldest: &str, from: Option<Timestamp>) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::super::lines::Lines;
-    use crate::Followed;
+    use crate::FollowedItem;
     use refloat_transport::{LogCommand, LogCursor, LogSource, log::LogPosition};
 
     #[test]
@@ -44,15 +44,15 @@ mod tests {
         lines.feed(b"\nMARK oldest 2026-01-01T00:00:02.5Z\n2026-01-01T00:00:02.1Z old\n2026-01-01T00:00:02.5Z same\n");
         lines.feed(b"2026-01-01T01:00:03.5+01:00 new\n2026-01-01T00:00:01.5Z by a clock that was set back\n");
         lines.feed(b"Error: no such container\n\nMARK ok 0 0:0 7\n\nMARK end\n");
-        let text = |text: &str| Followed::Line { text: text.to_owned(), offset: None };
-        let blind = Followed::Blind { why: "Error: no such container".to_owned() };
-        let seen = Followed::Seen { uptime: std::time::Duration::from_millis(7) };
-        let all: Vec<Followed> = lines.ready.drain(..).collect();
+        let text = |text: &str| FollowedItem::Line { text: text.to_owned(), offset: None };
+        let blind = FollowedItem::Blind { why: "Error: no such container".to_owned() };
+        let seen = FollowedItem::Seen { uptime: std::time::Duration::from_millis(7) };
+        let all: Vec<FollowedItem> = lines.ready.drain(..).collect();
         assert_eq!(all, [text("new"), text("by a clock that was set back"), blind, seen]);
         assert_eq!(lines.cursor.at, at(1));
         assert!(lines.ended);
         let mut lines = Lines::new("MARK", lines.cursor);
         lines.feed(b"\nMARK oldest 2026-01-01T00:00:04.5Z\n");
-        assert!(matches!(lines.ready.make_contiguous(), [Followed::Gap { .. }]));
+        assert!(matches!(lines.ready.make_contiguous(), [FollowedItem::Gap { .. }]));
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! Follows a file through renames, copy-and-truncate, compressed rotation, and late creation. Data counts only after the host has
 //! confirmed that the file was still the same, so lines come in order and once. Lines that may have been lost are always reported
-//! as a [`super::Followed::Gap`].
+//! as a [`super::FollowedItem::Gap`].
 //!
 //! Limits: these go unnoticed: a file that was empty at the cursor, then copied and truncated before the follower began; a file
 //! rewritten with the same first and last bytes up to the read position; a rotated file with the number and the first 256 bytes
@@ -17,7 +17,7 @@ use std::time::Duration;
 use refloat_base::ids;
 use refloat_transport::{BulkStream, HostCommand, Link, LinkError, LogCursor, LogSource, log::LogPosition};
 
-use super::lines::{Followed, Lines};
+use super::lines::{FollowedItem, Lines};
 
 const FOLLOW: &str = include_str!("assets/follow.sh");
 const JOURNAL: &str = include_str!("assets/journal.sh");
@@ -27,12 +27,12 @@ const CONTAINER: &str = include_str!("assets/container.sh");
 const LAST_WORDS: Duration = Duration::from_secs(5);
 
 /// A log that is being followed. Dropped, it ends on the host.
-pub struct Follower {
+pub struct LogFollower {
     bulk: Box<dyn BulkStream>,
     lines: Lines,
 }
 
-impl Follower {
+impl LogFollower {
     /// Follows a log from a cursor on, as a user that may read it.
     pub async fn start(link: &dyn Link, user: Option<&str>, cursor: &LogCursor) -> Result<Self, LinkError> {
         let mark = ids::nonce();
@@ -57,9 +57,9 @@ impl Follower {
         Ok(Self { bulk: link.bulk(&ask).await?, lines: Lines::new(&mark, cursor.clone()) })
     }
 
-    /// The next line or gap. Cancel-safe. An error means that nothing more is coming; [`Follower::cursor`] is where to
+    /// The next line or gap. Cancel-safe. An error means that nothing more is coming; [`LogFollower::cursor`] is where to
     /// go on over another link.
-    pub async fn next(&mut self) -> Result<Followed, LinkError> {
+    pub async fn next(&mut self) -> Result<FollowedItem, LinkError> {
         loop {
             if let Some(next) = self.lines.ready.pop_front() {
                 return Ok(next);
@@ -72,7 +72,7 @@ impl Follower {
         }
     }
 
-    /// Why the stream ended, after [`Follower::next`] has failed with `error`. Includes the last line of stderr, if any.
+    /// Why the stream ended, after [`LogFollower::next`] has failed with `error`. Includes the last line of stderr, if any.
     pub async fn why(self, error: LinkError) -> String {
         match tokio::time::timeout(LAST_WORDS, self.bulk.end()).await {
             Ok(Ok(answer)) => {
@@ -90,7 +90,7 @@ impl Follower {
     }
 
     /// The place behind the last line that was confirmed. All lines before it must have been taken by
-    /// [`Follower::next`].
+    /// [`LogFollower::next`].
     pub fn cursor(&self) -> LogCursor {
         self.lines.cursor.clone()
     }

@@ -6,7 +6,7 @@ pub mod follow;
 mod lines;
 pub mod matcher;
 
-pub use follow::Follower;
-pub use lines::{Followed, LONGEST_LINE};
-pub use matcher::{Amount, Entry, Match, Matcher, Pattern, Progress, Spec};
+pub use follow::LogFollower;
+pub use lines::{FollowedItem, LONGEST_LINE};
+pub use matcher::{LineExpectation, LineMatch, LinePattern, LogMatcher, MatchCount, MatchProgress, WatchSpec};
 pub use refloat_transport::log::{LogCursor, LogPosition, LogSource};

@@ -17,7 +17,7 @@ const UNCONFIRMED: usize = 4 << 20;
 
 /// An item of a followed log.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Followed {
+pub enum FollowedItem {
     /// A line, without its newline. Empty lines are left out.
     Line {
         /// Invalid UTF-8 is replaced.
@@ -50,7 +50,7 @@ pub(super) struct Lines {
     partial: Vec<u8>,
     /// Bytes of it that were beyond [`LONGEST_LINE`].
     cut: u64,
-    pub(super) ready: VecDeque<Followed>,
+    pub(super) ready: VecDeque<FollowedItem>,
     /// The follower has announced its end.
     pub(super) ended: bool,
     /// The timestamp from which lines count; cleared by the first such line.
@@ -120,7 +120,9 @@ impl Lines {
                     (text, None)
                 }
                 None => {
-                    return self.ready.push_back(Followed::Gap { why: "unexpected output of journalctl".to_owned() });
+                    return self
+                        .ready
+                        .push_back(FollowedItem::Gap { why: "unexpected output of journalctl".to_owned() });
                 }
             },
             LogCursor { source: LogSource::Container(_), at } if !line.is_empty() => {
@@ -130,13 +132,13 @@ impl Lines {
                         (text, None)
                     }
                     container::Line::Old => return,
-                    container::Line::Engine(why) => return self.ready.push_back(Followed::Blind { why }),
+                    container::Line::Engine(why) => return self.ready.push_back(FollowedItem::Blind { why }),
                 }
             }
             _ => return,
         };
         for text in text.lines().filter(|text| !text.is_empty()) {
-            self.ready.push_back(Followed::Line { text: text.to_owned(), offset });
+            self.ready.push_back(FollowedItem::Line { text: text.to_owned(), offset });
         }
     }
 
@@ -158,7 +160,7 @@ impl Lines {
                     (*fingerprint).clone_into(known);
                 }
                 let uptime = Duration::from_millis(uptime.parse().unwrap_or(0));
-                self.ready.push_back(Followed::Seen { uptime });
+                self.ready.push_back(FollowedItem::Seen { uptime });
             }
             ("void", _) => self.data.clear(),
             ("at", [inode, offset]) => {
@@ -177,18 +179,18 @@ impl Lines {
             }
             ("gap", _) => {
                 self.flush();
-                self.ready.push_back(Followed::Gap { why: rest.to_owned() });
+                self.ready.push_back(FollowedItem::Gap { why: rest.to_owned() });
             }
             ("oldest", [timestamp]) => {
                 if let Some(why) = container::gone(timestamp, self.from) {
-                    self.ready.push_back(Followed::Gap { why });
+                    self.ready.push_back(FollowedItem::Gap { why });
                 }
             }
             ("end", _) => self.ended = true,
-            ("blind", _) => self.ready.push_back(Followed::Blind { why: rest.to_owned() }),
+            ("blind", _) => self.ready.push_back(FollowedItem::Blind { why: rest.to_owned() }),
             _ => {
                 let why = format!("unexpected output of the log follower: {text:?}");
-                self.ready.push_back(Followed::Gap { why });
+                self.ready.push_back(FollowedItem::Gap { why });
             }
         }
     }
@@ -217,15 +219,15 @@ mod tests {
         Lines::new("MARK", LogCursor { source, at: LogPosition::Absent })
     }
 
-    fn line(text: &str, offset: u64) -> Followed {
-        Followed::Line { text: text.to_owned(), offset: Some(offset) }
+    fn line(text: &str, offset: u64) -> FollowedItem {
+        FollowedItem::Line { text: text.to_owned(), offset: Some(offset) }
     }
 
-    fn seen(ms: u64) -> Followed {
-        Followed::Seen { uptime: Duration::from_millis(ms) }
+    fn seen(ms: u64) -> FollowedItem {
+        FollowedItem::Seen { uptime: Duration::from_millis(ms) }
     }
 
-    fn all(lines: &mut Lines) -> Vec<Followed> {
+    fn all(lines: &mut Lines) -> Vec<FollowedItem> {
         lines.ready.drain(..).collect()
     }
 
@@ -237,7 +239,7 @@ mod tests {
         for size in 1..stream.len() {
             let mut lines = lines();
             stream.chunks(size).for_each(|bytes| lines.feed(bytes));
-            let gap = Followed::Gap { why: "lost".to_owned() };
+            let gap = FollowedItem::Gap { why: "lost".to_owned() };
             let expected = [
                 line("one", 10),
                 line("tw\u{fffd}o", 14),
@@ -271,7 +273,7 @@ mod tests {
         lines.feed(&[&vec![b'x'; LONGEST_LINE + 5][..], b"\nnext\n\nMARK ok 0 1:1 1\n"].concat());
         let got = all(&mut lines);
         assert_eq!(got[1], line("next", LONGEST_LINE as u64 + 6));
-        assert!(matches!(&got[0], Followed::Line { text, .. } if text.len() == LONGEST_LINE));
+        assert!(matches!(&got[0], FollowedItem::Line { text, .. } if text.len() == LONGEST_LINE));
     }
 
     #[test]
@@ -281,7 +283,7 @@ mod tests {
         let mut lines = Lines::new("MARK", cursor);
         lines.feed(b"{\"__CURSOR\":\"s=1\",\"MESSAGE\":\"one\"}\n{\"__CURSOR\":\"s=2\",\n");
         lines.feed(b"MARK ok 0 0:0 7\n\"MESSAGE\":[116,119,255]}\n\nMARK ok 0 0:0 8\n");
-        let text = |text: &str| Followed::Line { text: text.to_owned(), offset: None };
+        let text = |text: &str| FollowedItem::Line { text: text.to_owned(), offset: None };
         assert_eq!(all(&mut lines), [text("one"), seen(7), text("tw\u{fffd}"), seen(8)]);
         assert_eq!(lines.cursor.at, LogPosition::Journal("s=2".to_owned()));
     }

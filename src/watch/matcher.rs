@@ -5,7 +5,7 @@ use std::time::Duration;
 use refloat_base::clock::Timestamp;
 
 #[derive(Clone, Debug)]
-pub enum Pattern {
+pub enum LinePattern {
     /// It contains this text.
     Line(String),
     /// It matches; named groups become outputs.
@@ -14,7 +14,7 @@ pub enum Pattern {
 
 /// On how many hosts a line must be.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Amount {
+pub enum MatchCount {
     /// On every host.
     #[default]
     Every,
@@ -28,27 +28,27 @@ pub enum Amount {
 
 /// One expectation, or one line that must not come.
 #[derive(Clone, Debug)]
-pub struct Entry {
-    pub pattern: Pattern,
+pub struct LineExpectation {
+    pub pattern: LinePattern,
     /// On how many hosts. Ignored under `never`.
-    pub amount: Amount,
+    pub amount: MatchCount,
     /// A later such line on the same host takes it back.
-    pub revoked_by: Option<Pattern>,
+    pub revoked_by: Option<LinePattern>,
 }
 
 /// The conditions of a watch.
 #[derive(Clone, Debug, Default)]
-pub struct Spec {
+pub struct WatchSpec {
     /// All of these must hold.
-    pub expect: Vec<Entry>,
+    pub expect: Vec<LineExpectation>,
     /// None of these may come, on any host.
-    pub never: Vec<Entry>,
+    pub never: Vec<LineExpectation>,
     /// The time for which they must hold.
     pub settle: Duration,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Match {
+pub struct LineMatch {
     pub host: String,
     /// The line, without its newline.
     pub line: String,
@@ -60,7 +60,7 @@ pub struct Match {
     pub revoked: bool,
 }
 
-impl Match {
+impl LineMatch {
     /// Why a step fails where this must never come. Tests of runbooks expect `must never say`.
     pub fn forbidden(&self) -> String {
         format!("its log says {:?}, which it must never say", self.line.trim())
@@ -69,7 +69,7 @@ impl Match {
 
 /// The verdict on the lines so far.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Progress {
+pub enum MatchProgress {
     /// Not yet. If no line comes, it is worth asking again at that time, if any.
     Pending {
         /// When `settle` will have passed.
@@ -86,15 +86,15 @@ pub enum Progress {
 /// The state of one entry on all hosts.
 #[derive(Debug)]
 struct State {
-    entry: Entry,
+    entry: LineExpectation,
     /// For each host, whether it has matched and was not taken back since.
     holds: Vec<bool>,
-    matches: Vec<Match>,
+    matches: Vec<LineMatch>,
 }
 
-/// Judges the lines of some hosts against a [`Spec`].
+/// Judges the lines of some hosts against a [`WatchSpec`].
 #[derive(Debug)]
-pub struct Matcher {
+pub struct LogMatcher {
     hosts: Vec<String>,
     gaps: Vec<bool>,
     /// Why nothing can be read of a host's log now.
@@ -110,11 +110,11 @@ pub struct Matcher {
     held: Option<Timestamp>,
 }
 
-impl Matcher {
+impl LogMatcher {
     /// Conditions that need no line (`at_most`, only `never`) hold since `now`.
-    pub fn new(spec: Spec, hosts: impl IntoIterator<Item = impl Into<String>>, now: Timestamp) -> Self {
+    pub fn new(spec: WatchSpec, hosts: impl IntoIterator<Item = impl Into<String>>, now: Timestamp) -> Self {
         let hosts: Vec<String> = hosts.into_iter().map(Into::into).collect();
-        let states = |entries: Vec<Entry>| {
+        let states = |entries: Vec<LineExpectation>| {
             entries
                 .into_iter()
                 .map(|entry| State { entry, holds: vec![false; hosts.len()], matches: Vec::new() })
@@ -143,7 +143,7 @@ impl Matcher {
             if let Some(groups) = state.entry.pattern.groups(line) {
                 state.holds[h] = true;
                 let (host, line) = (host.to_owned(), line.to_owned());
-                state.matches.push(Match { host, line, offset, at, groups, revoked: false });
+                state.matches.push(LineMatch { host, line, offset, at, groups, revoked: false });
                 matched = true;
             }
         }
@@ -177,33 +177,33 @@ impl Matcher {
     }
 
     /// The verdict at `now`, which must not precede any line's time.
-    pub fn verdict(&self, now: Timestamp) -> Progress {
+    pub fn verdict(&self, now: Timestamp) -> MatchProgress {
         if let Some(found) = self.never.iter().find_map(|state| state.matches.first()) {
-            return Progress::Failed { why: format!("{}: {}", found.host, found.forbidden()) };
+            return MatchProgress::Failed { why: format!("{}: {}", found.host, found.forbidden()) };
         }
         for state in &self.expect {
             if state.entry.revoked_by.is_none() && state.exceeded() {
-                return Progress::Failed { why: self.unmet(state) };
+                return MatchProgress::Failed { why: self.unmet(state) };
             }
         }
         match self.held {
-            None => Progress::Pending { until: None },
+            None => MatchProgress::Pending { until: None },
             Some(held) if now.since(held) < self.settle => {
                 let settle = i64::try_from(self.settle.as_millis()).unwrap_or(i64::MAX);
-                Progress::Pending { until: Some(Timestamp(held.0.saturating_add(settle))) }
+                MatchProgress::Pending { until: Some(Timestamp(held.0.saturating_add(settle))) }
             }
             Some(_) => match self.silence() {
-                Some(what) if self.gaps.contains(&true) => Progress::Unknown { why: self.missing(what) },
-                Some(_) if self.unseen().next().is_some() => Progress::Pending { until: None },
-                None | Some(_) => Progress::Passed,
+                Some(what) if self.gaps.contains(&true) => MatchProgress::Unknown { why: self.missing(what) },
+                Some(_) if self.unseen().next().is_some() => MatchProgress::Pending { until: None },
+                None | Some(_) => MatchProgress::Passed,
             },
         }
     }
 
     /// The verdict at the deadline: never pending. A missing line may have been in a gap.
-    pub fn at_deadline(&self, now: Timestamp) -> Progress {
+    pub fn at_deadline(&self, now: Timestamp) -> MatchProgress {
         match self.verdict(now) {
-            Progress::Pending { .. } => {
+            MatchProgress::Pending { .. } => {
                 let unmet = self.expect.iter().find(|state| !state.met());
                 let (why, missing) = match unmet {
                     Some(state) => {
@@ -221,8 +221,8 @@ impl Matcher {
                     None => (format!("it has not held for {} yet", seconds(self.settle)), None),
                 };
                 match missing {
-                    Some(missing) => Progress::Unknown { why: format!("{why}; {missing}") },
-                    None => Progress::Failed { why },
+                    Some(missing) => MatchProgress::Unknown { why: format!("{why}; {missing}") },
+                    None => MatchProgress::Failed { why },
                 }
             }
             verdict => verdict,
@@ -241,7 +241,7 @@ impl Matcher {
         let line = |state: &State| {
             let missing = self.not_read(|h| !state.holds[h]).map(|why| format!(" ({why})")).unwrap_or_default();
             let what = match state.entry.amount {
-                Amount::Every => format!("{} on {}", state.entry.pattern, self.holding(state, false)),
+                MatchCount::Every => format!("{} on {}", state.entry.pattern, self.holding(state, false)),
                 _ if state.count() == 0 => state.entry.pattern.to_string(),
                 _ => self.unmet(state),
             };
@@ -255,12 +255,12 @@ impl Matcher {
     }
 
     /// Everything that matched an expectation: the entry's number, and where.
-    pub fn matches(&self) -> impl Iterator<Item = (usize, &Match)> {
+    pub fn matches(&self) -> impl Iterator<Item = (usize, &LineMatch)> {
         self.expect.iter().enumerate().flat_map(|(n, state)| state.matches.iter().map(move |found| (n, found)))
     }
 
     /// The matches of `never` entries.
-    pub fn never(&self) -> impl Iterator<Item = (usize, &Match)> {
+    pub fn never(&self) -> impl Iterator<Item = (usize, &LineMatch)> {
         self.never.iter().enumerate().flat_map(|(n, state)| state.matches.iter().map(move |found| (n, found)))
     }
 
@@ -276,7 +276,7 @@ impl Matcher {
 
     /// Describes the line whose absence the spec relies on, if any. A missed line then invalidates a pass.
     fn silence(&self) -> Option<&'static str> {
-        let upper = |state: &State| matches!(state.entry.amount, Amount::Exactly(_) | Amount::AtMost(_));
+        let upper = |state: &State| matches!(state.entry.amount, MatchCount::Exactly(_) | MatchCount::AtMost(_));
         if !self.never.is_empty() {
             Some("one that a log must never say")
         } else if self.expect.iter().any(upper) {
@@ -323,10 +323,10 @@ impl Matcher {
         let on = |holding: bool| self.holding(state, holding);
         let count = state.count();
         let wanted = match state.entry.amount {
-            Amount::Every => return format!("{} not seen on {}", state.entry.pattern, on(false)),
-            Amount::Exactly(n) => format!("exactly {n}"),
-            Amount::AtLeast(n) => format!("at least {n}"),
-            Amount::AtMost(n) => format!("at most {n}"),
+            MatchCount::Every => return format!("{} not seen on {}", state.entry.pattern, on(false)),
+            MatchCount::Exactly(n) => format!("exactly {n}"),
+            MatchCount::AtLeast(n) => format!("at least {n}"),
+            MatchCount::AtMost(n) => format!("at most {n}"),
         };
         let hosts = if count == 0 { String::new() } else { format!(" ({})", on(true)) };
         format!("{} seen on {count}{hosts}, expected {wanted}", state.entry.pattern)
@@ -340,15 +340,15 @@ impl State {
 
     fn met(&self) -> bool {
         match self.entry.amount {
-            Amount::Every => self.count() == self.holds.len(),
-            Amount::Exactly(n) => self.count() == n,
-            Amount::AtLeast(n) => self.count() >= n,
-            Amount::AtMost(n) => self.count() <= n,
+            MatchCount::Every => self.count() == self.holds.len(),
+            MatchCount::Exactly(n) => self.count() == n,
+            MatchCount::AtLeast(n) => self.count() >= n,
+            MatchCount::AtMost(n) => self.count() <= n,
         }
     }
 
     fn exceeded(&self) -> bool {
-        matches!(self.entry.amount, Amount::Exactly(n) | Amount::AtMost(n) if self.count() > n)
+        matches!(self.entry.amount, MatchCount::Exactly(n) | MatchCount::AtMost(n) if self.count() > n)
     }
 }
 
@@ -356,7 +356,7 @@ fn seconds(time: Duration) -> String {
     format!("{} s", time.as_secs_f64())
 }
 
-impl Pattern {
+impl LinePattern {
     /// The named groups if the line matches.
     fn groups(&self, line: &str) -> Option<Vec<(String, String)>> {
         match self {
@@ -371,7 +371,7 @@ impl Pattern {
     }
 }
 
-impl std::fmt::Display for Pattern {
+impl std::fmt::Display for LinePattern {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Line(text) => write!(f, "{text:?}"),
@@ -386,16 +386,16 @@ mod tests {
 
     const HOSTS: [&str; 3] = ["a", "b", "c"];
 
-    fn entry(line: &str, amount: Amount) -> Entry {
-        Entry { pattern: Pattern::Line(line.to_owned()), amount, revoked_by: None }
+    fn entry(line: &str, amount: MatchCount) -> LineExpectation {
+        LineExpectation { pattern: LinePattern::Line(line.to_owned()), amount, revoked_by: None }
     }
 
-    fn spec(expect: Vec<Entry>, never: Vec<Entry>, settle: u64) -> Spec {
-        Spec { expect, never, settle: Duration::from_millis(settle) }
+    fn spec(expect: Vec<LineExpectation>, never: Vec<LineExpectation>, settle: u64) -> WatchSpec {
+        WatchSpec { expect, never, settle: Duration::from_millis(settle) }
     }
 
-    fn matcher(spec: Spec) -> Matcher {
-        Matcher::new(spec, HOSTS, Timestamp(0))
+    fn matcher(spec: WatchSpec) -> LogMatcher {
+        LogMatcher::new(spec, HOSTS, Timestamp(0))
     }
 
     fn at(ms: i64) -> Timestamp {
@@ -403,7 +403,7 @@ mod tests {
     }
 
     /// Every log has been seen at these moments.
-    fn see(m: &mut Matcher, times: [u64; 2]) {
+    fn see(m: &mut LogMatcher, times: [u64; 2]) {
         for time in times {
             for host in HOSTS {
                 m.seen(host, Duration::from_millis(time));
@@ -411,23 +411,23 @@ mod tests {
         }
     }
 
-    fn failed(verdict: &Progress) -> bool {
-        matches!(verdict, Progress::Failed { .. })
+    fn failed(verdict: &MatchProgress) -> bool {
+        matches!(verdict, MatchProgress::Failed { .. })
     }
 
-    fn unknown(verdict: &Progress) -> bool {
-        matches!(verdict, Progress::Unknown { .. })
+    fn unknown(verdict: &MatchProgress) -> bool {
+        matches!(verdict, MatchProgress::Unknown { .. })
     }
 
     #[test]
     fn every_host_must_say_it() {
-        let mut m = matcher(spec(vec![entry("up", Amount::Every)], vec![], 0));
+        let mut m = matcher(spec(vec![entry("up", MatchCount::Every)], vec![], 0));
         assert!(m.feed("a", "I am up", Some(1), at(1)) && m.feed("b", "up", None, at(2)));
         assert!(!m.feed("c", "down", None, at(3)) && !m.feed("stranger", "up", None, at(3)));
-        assert_eq!(m.verdict(at(9)), Progress::Pending { until: None });
-        assert_eq!(m.at_deadline(at(9)), Progress::Failed { why: "\"up\" not seen on c".to_owned() });
+        assert_eq!(m.verdict(at(9)), MatchProgress::Pending { until: None });
+        assert_eq!(m.at_deadline(at(9)), MatchProgress::Failed { why: "\"up\" not seen on c".to_owned() });
         m.feed("c", "up", None, at(10));
-        assert_eq!(m.verdict(at(10)), Progress::Passed);
+        assert_eq!(m.verdict(at(10)), MatchProgress::Passed);
         assert_eq!(
             m.matches().map(|(n, found)| (n, found.host.as_str(), found.offset)).next(),
             Some((0, "a", Some(1)))
@@ -436,48 +436,51 @@ mod tests {
 
     #[test]
     fn exactly_one_leader_that_stays_it() {
-        let leader = Entry { revoked_by: Some(Pattern::Line("lost".to_owned())), ..entry("won", Amount::Exactly(1)) };
+        let leader = LineExpectation {
+            revoked_by: Some(LinePattern::Line("lost".to_owned())),
+            ..entry("won", MatchCount::Exactly(1))
+        };
         let mut m = matcher(spec(vec![leader], vec![], 100));
         m.feed("a", "won", None, at(10));
-        assert_eq!(m.verdict(at(50)), Progress::Pending { until: Some(at(110)) });
+        assert_eq!(m.verdict(at(50)), MatchProgress::Pending { until: Some(at(110)) });
         m.feed("b", "won", None, at(60));
-        assert_eq!(m.verdict(at(200)), Progress::Pending { until: None }, "two, but one may be revoked");
+        assert_eq!(m.verdict(at(200)), MatchProgress::Pending { until: None }, "two, but one may be revoked");
         m.feed("a", "lost", None, at(210));
-        assert_eq!(m.verdict(at(300)), Progress::Pending { until: Some(at(310)) });
+        assert_eq!(m.verdict(at(300)), MatchProgress::Pending { until: Some(at(310)) });
         see(&mut m, [1000, 1099]);
-        assert_eq!(m.verdict(at(310)), Progress::Pending { until: None }, "seen for 99 ms only");
+        assert_eq!(m.verdict(at(310)), MatchProgress::Pending { until: None }, "seen for 99 ms only");
         m.seen("a", Duration::from_millis(1100));
         m.seen("b", Duration::from_millis(1100));
-        assert_eq!(m.verdict(at(310)), Progress::Pending { until: None });
+        assert_eq!(m.verdict(at(310)), MatchProgress::Pending { until: None });
         m.seen("c", Duration::from_millis(1100));
-        assert_eq!(m.verdict(at(310)), Progress::Passed);
+        assert_eq!(m.verdict(at(310)), MatchProgress::Passed);
         assert_eq!(m.matches().map(|(_, found)| found.revoked).collect::<Vec<_>>(), [true, false]);
     }
 
     #[test]
     fn too_many_cannot_become_fewer() {
-        for amount in [Amount::Exactly(1), Amount::AtMost(1)] {
+        for amount in [MatchCount::Exactly(1), MatchCount::AtMost(1)] {
             let mut m = matcher(spec(vec![entry("won", amount)], vec![], 0));
             m.feed("a", "won", None, at(1));
             m.feed("a", "won again", None, at(2));
             see(&mut m, [1, 1]);
-            assert_eq!(m.verdict(at(2)), Progress::Passed);
+            assert_eq!(m.verdict(at(2)), MatchProgress::Passed);
             m.feed("b", "won", None, at(3));
             assert!(failed(&m.verdict(at(3))), "{:?}", m.verdict(at(3)));
         }
-        let mut m = matcher(spec(vec![entry("won", Amount::AtLeast(2))], vec![], 0));
+        let mut m = matcher(spec(vec![entry("won", MatchCount::AtLeast(2))], vec![], 0));
         for host in HOSTS {
             m.feed(host, "won", None, at(1));
         }
-        assert_eq!(m.verdict(at(1)), Progress::Passed);
+        assert_eq!(m.verdict(at(1)), MatchProgress::Passed);
     }
 
     #[test]
     fn what_must_never_come_fails_at_once_and_for_ever() {
-        let mut m = matcher(spec(vec![], vec![entry("panic", Amount::Every)], 100));
-        assert_eq!(m.verdict(at(99)), Progress::Pending { until: Some(at(100)) });
+        let mut m = matcher(spec(vec![], vec![entry("panic", MatchCount::Every)], 100));
+        assert_eq!(m.verdict(at(99)), MatchProgress::Pending { until: Some(at(100)) });
         see(&mut m, [7, 107]);
-        assert_eq!(m.verdict(at(100)), Progress::Passed);
+        assert_eq!(m.verdict(at(100)), MatchProgress::Passed);
         m.feed("b", "panic!", None, at(50));
         assert!(failed(&m.verdict(at(500))));
         m.gap("a");
@@ -487,7 +490,9 @@ mod tests {
     #[test]
     fn a_gap_makes_never_and_exactly_unknown_and_nothing_else() {
         let expect = |amount| matcher(spec(vec![entry("won", amount)], vec![], 0));
-        for (amount, hidden) in [(Amount::Exactly(3), true), (Amount::AtMost(3), true), (Amount::Every, false)] {
+        for (amount, hidden) in
+            [(MatchCount::Exactly(3), true), (MatchCount::AtMost(3), true), (MatchCount::Every, false)]
+        {
             let mut m = expect(amount);
             m.gap("b");
             for host in HOSTS {
@@ -495,11 +500,11 @@ mod tests {
             }
             assert_eq!(unknown(&m.verdict(at(1))), hidden, "{amount:?}");
         }
-        let mut never = matcher(spec(vec![], vec![entry("panic", Amount::Every)], 0));
+        let mut never = matcher(spec(vec![], vec![entry("panic", MatchCount::Every)], 0));
         never.gap("b");
         assert!(unknown(&never.verdict(at(1))));
         // A line missing at the deadline may be in the gap, but only on the host with the gap.
-        let mut m = expect(Amount::Every);
+        let mut m = expect(MatchCount::Every);
         m.feed("a", "won", None, at(1));
         m.feed("b", "won", None, at(1));
         m.gap("a");
@@ -511,7 +516,10 @@ mod tests {
     /// Consul says both in the same millisecond, again every second, when it leads and cannot commit.
     #[test]
     fn leadership_that_is_lost_in_the_same_millisecond_is_none() {
-        let leader = Entry { revoked_by: Some(Pattern::Line("lost".to_owned())), ..entry("won", Amount::AtLeast(1)) };
+        let leader = LineExpectation {
+            revoked_by: Some(LinePattern::Line("lost".to_owned())),
+            ..entry("won", MatchCount::AtLeast(1))
+        };
         let mut m = matcher(spec(vec![leader], vec![], 100));
         for round in 0..5 {
             m.feed("b", "2026-11-22T14:05:01.920Z won", None, at(round * 1000));
@@ -520,7 +528,7 @@ mod tests {
                 &mut m,
                 [u64::try_from(round).expect("small") * 1000 + 1, u64::try_from(round).expect("small") * 1000 + 900],
             );
-            assert_eq!(m.verdict(at(round * 1000 + 999)), Progress::Pending { until: None });
+            assert_eq!(m.verdict(at(round * 1000 + 999)), MatchProgress::Pending { until: None });
         }
         assert!(failed(&m.at_deadline(at(5000))));
         assert!(m.matches().all(|(_, found)| found.revoked));
@@ -528,33 +536,33 @@ mod tests {
 
     #[test]
     fn silence_of_a_log_that_is_not_read_proves_nothing() {
-        let never = || matcher(spec(vec![], vec![entry("panic", Amount::Every)], 100));
+        let never = || matcher(spec(vec![], vec![entry("panic", MatchCount::Every)], 100));
         let mut m = never();
         for host in ["a", "b"] {
             m.seen(host, Duration::from_millis(1));
             m.seen(host, Duration::from_millis(900));
         }
-        assert_eq!(m.verdict(at(900)), Progress::Pending { until: None });
+        assert_eq!(m.verdict(at(900)), MatchProgress::Pending { until: None });
         assert!(unknown(&m.at_deadline(at(900))), "nothing was heard from c");
         m.blind("c", "no such file");
-        let Progress::Unknown { why } = m.at_deadline(at(900)) else { panic!("{:?}", m.at_deadline(at(900))) };
+        let MatchProgress::Unknown { why } = m.at_deadline(at(900)) else { panic!("{:?}", m.at_deadline(at(900))) };
         assert!(why.contains("the log of c cannot be read: no such file"), "{why}");
         m.seen("c", Duration::from_millis(50));
         m.seen("c", Duration::from_millis(150));
-        assert_eq!(m.verdict(at(900)), Progress::Passed);
+        assert_eq!(m.verdict(at(900)), MatchProgress::Passed);
         m.blind("a", "the link was lost");
-        assert_eq!(m.verdict(at(900)), Progress::Pending { until: None });
+        assert_eq!(m.verdict(at(900)), MatchProgress::Pending { until: None });
         // if only matches count, an unreadable log does not matter
-        let mut m = matcher(spec(vec![entry("up", Amount::AtLeast(1))], vec![], 0));
+        let mut m = matcher(spec(vec![entry("up", MatchCount::AtLeast(1))], vec![], 0));
         m.blind("a", "no such file");
         m.feed("b", "up", None, at(1));
-        assert_eq!(m.verdict(at(1)), Progress::Passed);
+        assert_eq!(m.verdict(at(1)), MatchProgress::Passed);
     }
 
     #[test]
     fn matches_keep_their_groups() {
         let regex = regex::Regex::new(r"term=(?<term>\d+)(?: by (?<by>\w+))?").expect("a regex");
-        let elected = Entry { pattern: Pattern::Matches(regex), ..entry("", Amount::AtLeast(1)) };
+        let elected = LineExpectation { pattern: LinePattern::Matches(regex), ..entry("", MatchCount::AtLeast(1)) };
         let mut m = matcher(spec(vec![elected], vec![], 0));
         assert_eq!(m.matches().count(), 0);
         m.feed("c", "elected term=7", Some(42), at(1));

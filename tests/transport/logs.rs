@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::time::Duration;
 
 use refloat::transport::{Link, LogCursor, LogSource, UnitWork};
-use refloat::watch::{Followed, Follower};
+use refloat::watch::{FollowedItem, LogFollower};
 use tokio::sync::oneshot;
 
 use super::permit;
@@ -26,14 +26,14 @@ async fn cursor(link: &dyn Link, path: &str, during: &str) -> LogCursor {
 }
 
 /// What comes next: lines as they are, gaps as `GAP`.
-async fn next(follower: &mut Follower, count: usize) -> Vec<String> {
+async fn next(follower: &mut LogFollower, count: usize) -> Vec<String> {
     let mut all = Vec::new();
     while all.len() < count {
         let next = tokio::time::timeout(Duration::from_secs(20), follower.next()).await;
         match next.unwrap_or_else(|_| panic!("only {all:?} came")).expect("a living follower") {
-            Followed::Line { text, .. } => all.push(text),
-            Followed::Gap { .. } => all.push("GAP".to_owned()),
-            Followed::Seen { .. } | Followed::Blind { .. } => {}
+            FollowedItem::Line { text, .. } => all.push(text),
+            FollowedItem::Gap { .. } => all.push("GAP".to_owned()),
+            FollowedItem::Seen { .. } | FollowedItem::Blind { .. } => {}
         }
     }
     all
@@ -54,7 +54,7 @@ async fn renamed(link: &dyn Link, path: &str) {
     fs::rename(path, format!("{path}.1")).expect("renamed");
     append(path, "new\n");
     held.write_all(b"late\n").expect("written");
-    let mut follower = Follower::start(link, None, &from).await.expect("a follower");
+    let mut follower = LogFollower::start(link, None, &from).await.expect("a follower");
     assert_eq!(next(&mut follower, 3).await, ["during", "late", "new"]);
     let mut held = fs::OpenOptions::new().append(true).open(path).expect("a log");
     fs::rename(path, format!("{path}.2")).expect("renamed");
@@ -66,7 +66,7 @@ async fn renamed(link: &dyn Link, path: &str) {
 async fn emptied(link: &dyn Link, path: &str) {
     append(path, "old\n");
     let from = cursor(link, path, "during\\n").await;
-    let mut follower = Follower::start(link, None, &from).await.expect("a follower");
+    let mut follower = LogFollower::start(link, None, &from).await.expect("a follower");
     assert_eq!(next(&mut follower, 1).await, ["during"]);
     // Emptied with a copy, as logrotate's copytruncate does: what was not read yet is in the copy.
     append(path, "unread\n");
@@ -84,14 +84,14 @@ async fn emptied(link: &dyn Link, path: &str) {
     // The file of a cursor may be gone altogether.
     fs::remove_file(path).expect("removed");
     append(path, "other\n");
-    let mut follower = Follower::start(link, None, &from).await.expect("a follower");
+    let mut follower = LogFollower::start(link, None, &from).await.expect("a follower");
     assert_eq!(next(&mut follower, 2).await, ["GAP", "other"]);
 }
 
 async fn absent(link: &dyn Link, path: &str) {
     let from = cursor(link, path, "").await;
     fs::remove_file(path).expect("removed");
-    let mut follower = Follower::start(link, None, &from).await.expect("a follower");
+    let mut follower = LogFollower::start(link, None, &from).await.expect("a follower");
     append(path, "first\n");
     assert_eq!(next(&mut follower, 1).await, ["first"]);
 }
@@ -100,14 +100,14 @@ async fn resumed(link: &dyn Link, path: &str) {
     append(path, "old\n");
     let from = cursor(link, path, "one\\ntwo\\nthr").await;
     assert_eq!(cursor(link, path, "one\\ntwo\\nthr").await, from, "the same claim has the same cursors");
-    let mut follower = Follower::start(link, None, &from).await.expect("a follower");
+    let mut follower = LogFollower::start(link, None, &from).await.expect("a follower");
     assert_eq!(next(&mut follower, 2).await, ["one", "two"]);
     let from = follower.cursor();
     drop(follower);
     append(path, "ee\n");
     append(path, &"x".repeat(1000));
     append(path, "\nend\n");
-    let mut follower = Follower::start(link, None, &from).await.expect("a follower");
+    let mut follower = LogFollower::start(link, None, &from).await.expect("a follower");
     assert_eq!(next(&mut follower, 1).await, ["three"]);
     assert_eq!(next(&mut follower, 2).await[1], "end");
 }

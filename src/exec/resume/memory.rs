@@ -18,7 +18,7 @@ use refloat_event::{
 use refloat_plan::CurrentItems;
 use refloat_runbook::Step;
 use refloat_template::Value;
-use refloat_watch::Match;
+use refloat_watch::LineMatch;
 
 use super::outputs::{self, HIDDEN};
 
@@ -244,7 +244,7 @@ impl ResumeMemory {
     }
 
     /// Whether the journal already has this log match.
-    pub(crate) fn has_matched(&self, step: &Step, entry: &Redacted, line: &Redacted, found: &Match) -> bool {
+    pub(crate) fn has_matched(&self, step: &Step, entry: &Redacted, line: &Redacted, found: &LineMatch) -> bool {
         let same = |before: &MatchedLine| {
             before.step == step.path
                 && before.host == found.host

@@ -34,8 +34,8 @@ use refloat_plan::{self as plan, HostValues};
 use refloat_runbook::{self as runbook, LogName, Step, Watch};
 use refloat_template::{EvalError, Value};
 use refloat_transport::{self as transport, HostReader, Link, LogCursor, LogSource, WorkStart, log};
-use refloat_watch::matcher::{self, Matcher, Progress};
-use refloat_watch::{Followed, Follower};
+use refloat_watch::matcher::{self, LogMatcher, MatchProgress};
+use refloat_watch::{FollowedItem, LogFollower};
 
 mod until;
 
@@ -57,14 +57,14 @@ pub(crate) struct RunningWatch(Option<Active>);
 
 struct Active {
     hosts: Vec<String>,
-    matcher: Matcher,
+    matcher: LogMatcher,
     /// The name of each expectation in reports, and whether it is a point of no return.
     entries: Vec<(String, bool)>,
     log: HashMap<String, String>,
     logs: HashMap<String, LogsToMark>,
-    lines: mpsc::Receiver<(String, Followed)>,
+    lines: mpsc::Receiver<(String, FollowedItem)>,
     /// Keeps `lines` open.
-    _sender: mpsc::Sender<(String, Followed)>,
+    _sender: mpsc::Sender<(String, FollowedItem)>,
     /// The followers, aborted on drop.
     _tasks: JoinSet<()>,
     /// The number of recorded matches of each expectation.
@@ -101,7 +101,7 @@ impl Run {
         let entries = watch.expect.iter().map(|entry| (name(entry), entry.no_return)).collect::<Vec<_>>();
         let (sender, lines) = mpsc::channel(QUEUE);
         let (mut logs, mut log, mut tasks) = (HashMap::new(), HashMap::new(), JoinSet::new());
-        let matcher = Matcher::new(spec, hosts.iter().cloned(), self.moment());
+        let matcher = LogMatcher::new(spec, hosts.iter().cloned(), self.moment());
         let mut marked = self.progress.marked_logs.lock().remove(&step.path).unwrap_or_default();
         for host in &hosts {
             let from = log_of(at, step, watch, host).map_err(|error| failed(format!("{host}: {error}")))?;
@@ -111,7 +111,7 @@ impl Run {
                 other => {
                     let why = other.and_then(|link| link.as_ref().err()).map(ToString::to_string);
                     let why = why.unwrap_or_else(|| "not connected".to_owned());
-                    let _ = sender.send((host.clone(), Followed::Blind { why })).await;
+                    let _ = sender.send((host.clone(), FollowedItem::Blind { why })).await;
                     continue;
                 }
             };
@@ -123,7 +123,7 @@ impl Run {
                 let before = match self.changed_by(at, step, watch, host) {
                     Some(run) => {
                         let why = format!("run {run} has changed {host} since, so earlier lines may come from that");
-                        let _ = sender.send((host.clone(), Followed::Gap { why })).await;
+                        let _ = sender.send((host.clone(), FollowedItem::Gap { why })).await;
                         None
                     }
                     None => self.taken(at, step, host).or_else(|| marked.remove(host)),
@@ -136,7 +136,7 @@ impl Run {
                     Ok(cursor) => drop(noted.send(WorkStart { cursors: vec![cursor] })),
                     Err(why) => {
                         let why = format!("its position at the start is unknown: {why}");
-                        let _ = sender.send((host.clone(), Followed::Gap { why })).await;
+                        let _ = sender.send((host.clone(), FollowedItem::Gap { why })).await;
                         continue;
                     }
                 }
@@ -391,7 +391,7 @@ impl Active {
     }
 
     async fn match_lines(&mut self, run: &Run, step: &Step, watch: &Watch, within: &WaitLimit<'_>) -> Result<(), Halt> {
-        if matches!(self.matcher.verdict(run.moment()), Progress::Pending { .. }) {
+        if matches!(self.matcher.verdict(run.moment()), MatchProgress::Pending { .. }) {
             let what = self.matcher.open().unwrap_or_else(|| {
                 format!("the log is as expected, and must stay so for {}", refloat_action::seconds(watch.settle))
             });
@@ -400,10 +400,10 @@ impl Active {
         let verdict = loop {
             let (now, deadline) = (run.moment(), within.deadline());
             let wake = match self.matcher.verdict(now) {
-                Progress::Pending { until: Some(until) } => {
+                MatchProgress::Pending { until: Some(until) } => {
                     deadline.min(tokio::time::Instant::now() + until.since(now))
                 }
-                Progress::Pending { until: None } => deadline,
+                MatchProgress::Pending { until: None } => deadline,
                 decided => break decided,
             };
             tokio::select! {
@@ -421,12 +421,14 @@ impl Active {
         let unmet =
             if self.matcher.never().next().is_some() { ReasonCode::LogForbidden } else { ReasonCode::LogUnmatched };
         let (kind, code, why) = match verdict {
-            Progress::Passed => return Ok(()),
-            Progress::Failed { why } => (StopKind::Failed, unmet, format!("not in the log within {within}: {why}")),
-            Progress::Unknown { why } => {
+            MatchProgress::Passed => return Ok(()),
+            MatchProgress::Failed { why } => {
+                (StopKind::Failed, unmet, format!("not in the log within {within}: {why}"))
+            }
+            MatchProgress::Unknown { why } => {
                 (StopKind::Unknown, ReasonCode::LogUnreadable, format!("cannot tell what the log said: {why}"))
             }
-            Progress::Pending { .. } => (StopKind::Failed, unmet, format!("undecided after {within}")),
+            MatchProgress::Pending { .. } => (StopKind::Failed, unmet, format!("undecided after {within}")),
         };
         let is_stalled = within.follows_progress()
             && code != ReasonCode::LogForbidden
@@ -459,9 +461,9 @@ impl Active {
         Ok(())
     }
 
-    async fn take(&mut self, run: &Run, step: &Step, host: &str, message: Followed) -> Result<(), JournalError> {
+    async fn take(&mut self, run: &Run, step: &Step, host: &str, message: FollowedItem) -> Result<(), JournalError> {
         match message {
-            Followed::Line { text, offset } => {
+            FollowedItem::Line { text, offset } => {
                 let last = self.last.entry(host.to_owned()).or_default();
                 last.push_back(text.clone());
                 if last.len() > LAST_LINES {
@@ -471,17 +473,17 @@ impl Active {
                     self.write(run, step).await?;
                 }
             }
-            Followed::Gap { why } => {
+            FollowedItem::Gap { why } => {
                 self.matcher.gap(host);
                 run.note(Some(step), format!("{host}: log lines may be missing: {why}")).await?;
             }
-            Followed::Seen { uptime } => {
+            FollowedItem::Seen { uptime } => {
                 self.matcher.seen(host, uptime);
                 if self.blind.remove(host).is_some() {
                     run.note(Some(step), format!("{host}: the log can be read again")).await?;
                 }
             }
-            Followed::Blind { why } => {
+            FollowedItem::Blind { why } => {
                 self.matcher.blind(host, &why);
                 if self.blind.insert(host.to_owned(), why.clone()).as_ref() != Some(&why) {
                     run.note(Some(step), format!("{host}: cannot read the log: {why}")).await?;
@@ -495,7 +497,7 @@ impl Active {
     async fn write(&mut self, run: &Run, step: &Step) -> Result<(), JournalError> {
         let mut events = Vec::new();
         for (n, (name, no_return)) in self.entries.iter().enumerate() {
-            let found: Vec<&matcher::Match> =
+            let found: Vec<&matcher::LineMatch> =
                 self.matcher.matches().filter(|(entry, _)| *entry == n).map(|(_, found)| found).collect();
             for found in found.iter().skip(self.written[n]) {
                 if *no_return && !self.no_return.contains(&found.host) {
@@ -584,13 +586,13 @@ async fn follow(
     link: Arc<dyn Link>,
     user: Option<String>,
     told: oneshot::Receiver<WorkStart>,
-    lines: mpsc::Sender<(String, Followed)>,
+    lines: mpsc::Sender<(String, FollowedItem)>,
 ) {
     // a dropped sender: the action was never started
     let Ok(started) = told.await else { return };
     let Some(mut cursor) = started.cursors.into_iter().next() else { return };
     loop {
-        let why = match Follower::start(&*link, user.as_deref(), &cursor).await {
+        let why = match LogFollower::start(&*link, user.as_deref(), &cursor).await {
             Ok(mut follower) => loop {
                 match follower.next().await {
                     Ok(followed) => {
@@ -607,7 +609,7 @@ async fn follow(
             Err(error) => Some(error.to_string()),
         };
         let Some(why) = why else { continue };
-        if lines.send((host.clone(), Followed::Blind { why })).await.is_err() {
+        if lines.send((host.clone(), FollowedItem::Blind { why })).await.is_err() {
             return;
         }
         tokio::time::sleep(AGAIN).await;

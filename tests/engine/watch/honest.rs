@@ -4,20 +4,20 @@ use std::fs;
 use std::io::Write as _;
 
 use refloat::transport::ClaimCleanup;
-use refloat::watch::{Followed, Follower};
+use refloat::watch::{FollowedItem, LogFollower};
 
 use super::{link, stands, told};
 
-fn line(followed: &Followed) -> &str {
-    if let Followed::Line { text, .. } = followed { text } else { panic!("{followed:?}") }
+fn line(followed: &FollowedItem) -> &str {
+    if let FollowedItem::Line { text, .. } = followed { text } else { panic!("{followed:?}") }
 }
 
-fn gap(followed: &Followed) -> &str {
-    if let Followed::Gap { why } = followed { why } else { panic!("{followed:?}") }
+fn gap(followed: &FollowedItem) -> &str {
+    if let FollowedItem::Gap { why } = followed { why } else { panic!("{followed:?}") }
 }
 
-fn blind(followed: &Followed) -> &str {
-    if let Followed::Blind { why } = followed { why } else { panic!("{followed:?}") }
+fn blind(followed: &FollowedItem) -> &str {
+    if let FollowedItem::Blind { why } = followed { why } else { panic!("{followed:?}") }
 }
 
 async fn all(name: &str, shell: &str) {
@@ -29,7 +29,7 @@ async fn all(name: &str, shell: &str) {
     let log = path("same-size");
     fs::write(&log, "one\ntwo\n").expect("a log");
     let cursor = stands(&*link, &log).await;
-    let mut follower = Follower::start(&*link, None, &cursor).await.expect("a follower");
+    let mut follower = LogFollower::start(&*link, None, &cursor).await.expect("a follower");
     fs::write(&log, "ONE\nTWO\n").expect("a log");
     assert!(gap(&told(&mut follower).await).contains("truncated"));
     assert_eq!(line(&told(&mut follower).await), "ONE");
@@ -40,7 +40,7 @@ async fn all(name: &str, shell: &str) {
     let heading = format!("{}\n", "heading ".repeat(100));
     fs::write(&log, &heading).expect("a log");
     let cursor = stands(&*link, &log).await;
-    let mut follower = Follower::start(&*link, None, &cursor).await.expect("a follower");
+    let mut follower = LogFollower::start(&*link, None, &cursor).await.expect("a follower");
     let mut writer = fs::OpenOptions::new().append(true).open(&log).expect("a log");
     writer.write_all(b"first life\n").expect("written");
     assert_eq!(line(&told(&mut follower).await), "first life");
@@ -61,14 +61,14 @@ async fn all(name: &str, shell: &str) {
     // neither a file nor a folder: blind until there is one, and then nothing is missing
     let log = path("no/folder");
     let cursor = stands(&*link, &log).await;
-    let mut follower = Follower::start(&*link, None, &cursor).await.expect("a follower");
+    let mut follower = LogFollower::start(&*link, None, &cursor).await.expect("a follower");
     assert!(blind(&told(&mut follower).await).contains("folder"));
     fs::create_dir(path("no")).expect("a folder");
     while !blind(&told(&mut follower).await).contains("no such file") {}
     fs::write(&log, "here\n").expect("a log");
     loop {
         match told(&mut follower).await {
-            Followed::Blind { .. } => {}
+            FollowedItem::Blind { .. } => {}
             other => break assert_eq!(line(&other), "here"),
         }
     }

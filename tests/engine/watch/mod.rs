@@ -17,7 +17,7 @@ use refloat::transport::local::LocalTransport;
 use refloat::transport::log::cursors;
 use refloat::transport::ssh::TransportOptions;
 use refloat::transport::{ConnectOptions, HostAddr, Link, LogCursor, LogSource, Transport as _, TransportKind};
-use refloat::watch::{Followed, Follower};
+use refloat::watch::{FollowedItem, LogFollower};
 
 use crate::support::tier;
 
@@ -41,16 +41,16 @@ pub async fn stands(link: &dyn Link, path: &str) -> LogCursor {
 }
 
 /// What comes next.
-pub async fn next(follower: &mut Follower) -> Followed {
+pub async fn next(follower: &mut LogFollower) -> FollowedItem {
     let next = tokio::time::timeout(Duration::from_mins(1), follower.next()).await;
     next.expect("a word from the follower").expect("a living follower")
 }
 
 /// What comes next that is not `Seen`.
-pub async fn told(follower: &mut Follower) -> Followed {
+pub async fn told(follower: &mut LogFollower) -> FollowedItem {
     loop {
         let next = next(follower).await;
-        if !matches!(next, Followed::Seen { .. }) {
+        if !matches!(next, FollowedItem::Seen { .. }) {
             return next;
         }
     }

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use refloat::transport::{ClaimCleanup, Link};
-use refloat::watch::{Followed, Follower};
+use refloat::watch::{FollowedItem, LogFollower};
 
 use super::{link, stands, told};
 
@@ -19,9 +19,9 @@ fn packed(text: &str) -> Vec<u8> {
     gzip.wait_with_output().expect("packed").stdout
 }
 
-async fn line(follower: &mut Follower) -> String {
+async fn line(follower: &mut LogFollower) -> String {
     match told(follower).await {
-        Followed::Line { text, .. } => text,
+        FollowedItem::Line { text, .. } => text,
         other => panic!("{other:?}"),
     }
 }
@@ -43,7 +43,7 @@ async fn older(link: &dyn Link, gzip: bool, first: &str) {
     let number = fs::metadata(at(sibling)).expect("a sibling").ino();
     fs::write(at("app.log"), first).expect("a log");
     let cursor = stands(link, &at("app.log").display().to_string()).await;
-    let mut follower = Follower::start(link, None, &cursor).await.expect("a follower");
+    let mut follower = LogFollower::start(link, None, &cursor).await.expect("a follower");
     append(&at("app.log"), "one\n");
     assert_eq!(line(&mut follower).await, "one");
 
@@ -69,7 +69,7 @@ async fn read(link: &dyn Link) {
     let at = |name: &str| dir.path().join(name);
     fs::write(at("app.log"), "zero\n").expect("a log");
     let cursor = stands(link, &at("app.log").display().to_string()).await;
-    let mut follower = Follower::start(link, None, &cursor).await.expect("a follower");
+    let mut follower = LogFollower::start(link, None, &cursor).await.expect("a follower");
     append(&at("app.log"), "one\n");
     assert_eq!(line(&mut follower).await, "one");
     fs::rename(at("app.log"), at("app.log.1")).expect("renamed");

@@ -4,7 +4,7 @@
 use std::process::{Command, Stdio};
 
 use refloat::transport::ClaimCleanup;
-use refloat::watch::{Followed, Follower};
+use refloat::watch::{FollowedItem, LogFollower};
 
 use super::{link, next, stands};
 
@@ -53,11 +53,11 @@ async fn follow(name: &str, shell: &str, kind: &str, breaks: u32) {
     let mut writer = Command::new("perl");
     writer.args(["-e", WRITER, &path, kind, &lines, &turns]).stdin(Stdio::null()).stdout(Stdio::piped());
     let writer = writer.spawn().expect("perl");
-    let mut follower = Follower::start(&*link, None, &cursor).await.expect("a follower");
+    let mut follower = LogFollower::start(&*link, None, &cursor).await.expect("a follower");
     let (mut came, mut expected) = (Came { lines: 0, gaps: Vec::new(), reconnected: 0 }, 0);
     while expected < LINES {
         match next(&mut follower).await {
-            Followed::Line { text, .. } => {
+            FollowedItem::Line { text, .. } => {
                 let number = text.get(33..42).and_then(|number| number.parse::<u64>().ok());
                 let number = number.unwrap_or_else(|| panic!("{text:?} was never written"));
                 assert!(
@@ -67,16 +67,16 @@ async fn follow(name: &str, shell: &str, kind: &str, breaks: u32) {
                 expected = number + 1;
                 came.lines += 1;
             }
-            Followed::Gap { why } => came.gaps.push(why),
-            Followed::Blind { .. } => {}
-            Followed::Seen { .. } => {
+            FollowedItem::Gap { why } => came.gaps.push(why),
+            FollowedItem::Blind { .. } => {}
+            FollowedItem::Seen { .. } => {
                 // between two confirmations nothing is in the air
                 if came.reconnected < breaks
                     && came.lines > u64::from(came.reconnected + 1) * LINES / u64::from(breaks + 1)
                 {
                     cursor = follower.cursor();
                     drop(follower);
-                    follower = Follower::start(&*link, None, &cursor).await.expect("a follower");
+                    follower = LogFollower::start(&*link, None, &cursor).await.expect("a follower");
                     came.reconnected += 1;
                 }
             }

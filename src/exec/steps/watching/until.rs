@@ -9,7 +9,7 @@ use tokio::time::Instant;
 use refloat_base::reason::ReasonCode;
 use refloat_journal::JournalError;
 use refloat_runbook::{Step, Wait};
-use refloat_watch::Followed;
+use refloat_watch::FollowedItem;
 
 use super::{Active, Halt, Run, RunStop, StopKind, WalkPosition};
 
@@ -74,11 +74,11 @@ impl Active {
             let next = tokio::time::timeout_at(deadline, self.lines.recv()).await;
             let Ok(Some((host, message))) = next else { break };
             match &message {
-                Followed::Seen { .. } => {
+                FollowedItem::Seen { .. } => {
                     behind.get_mut(&host).into_iter().for_each(|left| *left = left.saturating_sub(1));
                 }
-                Followed::Blind { .. } => behind.retain(|name, _| *name != host),
-                Followed::Line { .. } | Followed::Gap { .. } => {}
+                FollowedItem::Blind { .. } => behind.retain(|name, _| *name != host),
+                FollowedItem::Line { .. } | FollowedItem::Gap { .. } => {}
             }
             behind.retain(|_, left| *left > 0);
             self.take(run, step, &host, message).await?;
