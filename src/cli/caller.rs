@@ -1,4 +1,4 @@
-//! Identifies the caller of this process: a person or a server. `main` reads it once and stores it in `Common`.
+//! Identifies the caller of this process: a person or a server. `main` reads it once and stores it in `CommonArgs`.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -407,7 +407,8 @@ impl Step {
 
     /// Whether it restarts or reloads a service.
     pub fn restarts_service(&self) -> bool {
-        matches!(&self.body, StepBody::Action(action) if action.key() == "service" && action.effect() == RerunEffect::Once)
+        let StepBody::Action(action) = &self.body else { return false };
+        action.key() == "service" && action.effect() == RerunEffect::Once
     }
 
     /// The same, also for a command that reads like a restart or a reload.

@@ -10,7 +10,7 @@ macro_rules! listed {
     };
 }
 
-/// Declares an enum of reasons, each with its evidence, its `Hazard` and its sentence. A method of `Reason` after the name is true for all.
+/// Declares an enum of reasons, each with its evidence, its `Hazard` and its sentence. A method of `RefusalReason` after the name is true for all.
 macro_rules! reasons {
     (
         $(#[$about:meta])*

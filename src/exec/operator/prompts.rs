@@ -218,7 +218,9 @@ impl Prompts<'_> {
         let began = Instant::now();
         let reply = tokio::select! {
             reply = self.operator.ask(&question) => reply,
-            () = self.cancel.reached(CancelLevel::NoNewWork) => OperatorReply::Nobody("cancelled at the question".to_owned()),
+            () = self.cancel.reached(CancelLevel::NoNewWork) => {
+                OperatorReply::Nobody("cancelled at the question".to_owned())
+            }
         };
         self.silences.forget();
         self.gaps.waited(WaitReason::Task, began, self.log);

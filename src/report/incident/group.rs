@@ -161,7 +161,10 @@ impl Incident {
     /// Whether this is the return of an outage that has just ended by itself.
     fn flaps_with(&self, entry: &IncidentEntry) -> bool {
         let IncidentEntry::Diagnosis(new) = entry else { return false };
-        let was_down = |entry: &IncidentEntry| matches!(entry, IncidentEntry::Diagnosis(old) if old.state == Health::Outage && old.is_same_cluster(new));
+        let was_down = |entry: &IncidentEntry| match entry {
+            IncidentEntry::Diagnosis(old) => old.state == Health::Outage && old.is_same_cluster(new),
+            IncidentEntry::Run(_) => false,
+        };
         new.state == Health::Outage
             && new.at.since(self.last) <= FLAPPING
             && self.entries.iter().any(was_down)

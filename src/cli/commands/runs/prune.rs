@@ -83,7 +83,10 @@ fn setting(common: &CommonArgs) -> Result<Retention, Exit> {
 }
 
 fn document(pruning: &PrunePlan, acts: usize, dry: bool) -> Value {
-    let kept = |(old, why): &(OldRun, KeepReason)| json!({ "run": old.run, "runbook": old.runbook, "kind": old.kind, "why": why });
+    let kept = |(old, why): &(OldRun, KeepReason)| {
+        let OldRun { run, runbook, kind, .. } = old;
+        json!({ "run": run, "runbook": runbook, "kind": kind, "why": why })
+    };
     let kept: Vec<Value> = pruning.keep.iter().map(kept).collect();
     json!({ "dry_run": dry, "deleted": pruning.delete, "kept": kept, "acts": acts })
 }
