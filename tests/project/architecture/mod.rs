@@ -3,6 +3,7 @@
 
 mod crates;
 mod string_errors;
+mod type_names;
 
 use std::fs;
 use std::path::{Path, PathBuf};
