@@ -6,11 +6,11 @@ use crate::words::some_of;
 use refloat_base::words::shorten;
 
 /// The causes that this file declares.
-pub const DECLARED: &[&[Cause]] = &[Found::DECLARED, Client::DECLARED];
+pub const DECLARED: &[&[Cause]] = &[ConsulEvidence::DECLARED, ConsulClientEvidence::DECLARED];
 
 evidence! {
     /// A finding or a remark.
-    pub enum Found(hosts) {
+    pub enum ConsulEvidence(hosts) {
         /// Consul: a follower does not pass requests on to the leader.
         #[cause(NO_FORWARDING = "no_forwarding", Serving)]
         NoForwarding { leader: Option<String> } =>
@@ -45,7 +45,7 @@ evidence! {
 
 evidence! {
     /// A fault that clients see.
-    pub enum Client(hosts) {
+    pub enum ConsulClientEvidence(hosts) {
         KnowsNoServer as Cause::CLIENTS =>
             "The client agent on {hosts} knows no server, so its DNS and its API fail. Give it a `retry_join`, and \
              join it.";

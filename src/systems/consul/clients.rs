@@ -7,17 +7,17 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value as Json};
 
-use super::model::{Member, Server, Servers};
+use super::model::{ConsulServer, ConsulServers, SerfMember};
+use crate::address::split_place;
 use crate::cause::Cause;
 use crate::cause::common::CommonEvidence;
-use crate::consul::causes::Client;
+use crate::consul::causes::ConsulClientEvidence;
 use crate::findings::Findings;
 use crate::host::{HostAnswer, HttpAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ask_if};
 use crate::raft::those;
 use crate::text::{distinct, mentions};
 use crate::trouble;
 use crate::words::CheckedParts;
-use refloat_base::address::HostPort;
 use refloat_quorum::{HostSet, ServingState};
 
 const DNS: ReadOnlyScript = ReadOnlyScript { name: "dns.sh", text: include_str!("dns.sh") };
@@ -31,7 +31,7 @@ const FAILED: u8 = 4;
 
 /// The answers of an agent. `None` was not asked, or is unknown.
 #[derive(Clone, Default)]
-pub struct Agent {
+pub struct AgentChecks {
     /// The error of a read through a client agent.
     read: Option<Result<(), String>>,
     knows_no_server: bool,
@@ -91,7 +91,7 @@ async fn get<T: DeserializeOwned>(host: &InspectedHost<'_>, path: &str) -> HostA
     host.secretly().within(10).get("consul", path).await?.json()
 }
 
-async fn compare(host: &InspectedHost<'_>, it: &Server) -> HostAnswer<Gap> {
+async fn compare(host: &InspectedHost<'_>, it: &ConsulServer) -> HostAnswer<Gap> {
     let (services, checks) = tokio::join!(
         get::<Map<String, Json>>(host, "/v1/agent/services"),
         get::<HashMap<String, Check>>(host, "/v1/agent/checks")
@@ -118,7 +118,7 @@ async fn compare(host: &InspectedHost<'_>, it: &Server) -> HostAnswer<Gap> {
 }
 
 /// The part of a gap that lasts.
-async fn read_catalog(host: &InspectedHost<'_>, it: &Server) -> HostAnswer<Gap> {
+async fn read_catalog(host: &InspectedHost<'_>, it: &ConsulServer) -> HostAnswer<Gap> {
     let first = compare(host, it).await?;
     if first.is_empty() {
         return Ok(first);
@@ -131,11 +131,11 @@ async fn read_catalog(host: &InspectedHost<'_>, it: &Server) -> HostAnswer<Gap> 
 }
 
 /// Any answer but a server failure counts: with ACLs, DNS may hide the name.
-async fn read_dns(host: &InspectedHost<'_>, it: &Server) -> Option<Result<(), DnsFault>> {
+async fn read_dns(host: &InspectedHost<'_>, it: &ConsulServer) -> Option<Result<(), DnsFault>> {
     // a container may publish other ports
     let is_native = !it.own.in_pod && it.own.settings.launch.container.is_none();
     let place = it.own.config.dns().filter(|_| it.settings_error.is_none() && is_native)?;
-    let HostPort { host: address, port } = HostPort::split(&place);
+    let (address, port) = split_place(&place);
     let domain = it.own.config.domain.as_deref().unwrap_or("consul");
     match &*host.within(15).script(DNS, &[address, port, domain]).await.and_then(ScriptOutput::text).ok()? {
         "refused" => Some(Err(DnsFault::Closed)),
@@ -146,16 +146,16 @@ async fn read_dns(host: &InspectedHost<'_>, it: &Server) -> Option<Result<(), Dn
 }
 
 /// Lists the members only if the totals say that no more of them are alive than there are servers.
-async fn count_lost_clients(host: &InspectedHost<'_>, it: &Server) -> usize {
+async fn count_lost_clients(host: &InspectedHost<'_>, it: &ConsulServer) -> usize {
     let suspects = it.status.stats.as_ref().is_some_and(|it| it.failed > 1 && it.alive <= it.servers.len());
-    let members = ask_if(suspects, get::<Vec<Member>>(host, "/v1/agent/members")).await.and_then(Result::ok);
+    let members = ask_if(suspects, get::<Vec<SerfMember>>(host, "/v1/agent/members")).await.and_then(Result::ok);
     let clients = members.into_iter().flatten().filter(|it| it.tags.get("role").is_some_and(|role| role == "node"));
     let states: Vec<u8> = clients.map(|it| it.status).collect();
     if states.contains(&ALIVE) { 0 } else { states.into_iter().filter(|it| *it == FAILED).count() }
 }
 
-async fn ask(host: &InspectedHost<'_>, it: &Server) -> Agent {
-    let mut agent = Agent::default();
+async fn ask(host: &InspectedHost<'_>, it: &ConsulServer) -> AgentChecks {
+    let mut agent = AgentChecks::default();
     if it.own.is_client {
         let anonymous = host.with_env(&[("CONSUL_HTTP_TOKEN", Some(""))]).within(9);
         let answer = anonymous.get("consul", "/v1/catalog/node/refloat?consistent").await;
@@ -171,11 +171,11 @@ async fn ask(host: &InspectedHost<'_>, it: &Server) -> Agent {
     let leads = it.leader.is_some() && it.leader == it.address;
     let (dns, catalog, lost) =
         tokio::join!(read_dns(host, it), read_catalog(host, it), ask_if(leads, count_lost_clients(host, it)));
-    Agent { dns, catalog: catalog.ok(), lost_clients: lost.unwrap_or(0), ..agent }
+    AgentChecks { dns, catalog: catalog.ok(), lost_clients: lost.unwrap_or(0), ..agent }
 }
 
 /// Asks the servers that serve, and then the client agents that run. Without a leader, each would only say so.
-pub(super) async fn read(hosts: &[InspectedHost<'_>], servers: &mut [Server]) {
+pub(super) async fn read(hosts: &[InspectedHost<'_>], servers: &mut [ConsulServer]) {
     let serving = those(servers, |it| it.serves == Some(ServingState::Ok));
     let clients = those(servers, |it| !serving.is_empty() && it.own.is_client && it.running && it.is_up);
     let sample = serving.union(&clients.iter().take(SAMPLE).collect::<HostSet>());
@@ -184,17 +184,17 @@ pub(super) async fn read(hosts: &[InspectedHost<'_>], servers: &mut [Server]) {
 }
 
 /// The client agents that a join mends.
-pub(super) fn apart(servers: &[Server]) -> HostSet {
+pub(super) fn apart(servers: &[ConsulServer]) -> HostSet {
     those(servers, |it| it.own.agent.knows_no_server)
 }
 
 /// The agents whose name the catalog keeps for an earlier node.
-pub(super) fn shadowed(servers: &[Server]) -> HostSet {
+pub(super) fn shadowed(servers: &[ConsulServer]) -> HostSet {
     those(servers, |it| it.own.agent.catalog.as_ref().is_some_and(|gap| !gap.is_empty() && gap.other_id.is_some()))
 }
 
 /// Asks these servers for the services that their own agents have registered.
-pub(super) async fn read_work(hosts: &[InspectedHost<'_>], servers: &mut [Server], stopped: &[String]) {
+pub(super) async fn read_work(hosts: &[InspectedHost<'_>], servers: &mut [ConsulServer], stopped: &[String]) {
     let each = hosts.iter().zip(servers).filter(|(_, it)| it.is_in(stopped) && it.running && !it.own.mute);
     let each = each.map(|(host, it)| async move {
         let services = get::<Map<String, Json>>(host, "/v1/agent/services").await.unwrap_or_default();
@@ -204,30 +204,30 @@ pub(super) async fn read_work(hosts: &[InspectedHost<'_>], servers: &mut [Server
 }
 
 /// The latest complaint of an agent about its registrations.
-fn sync_error(it: &Server) -> Option<&String> {
+fn sync_error(it: &ConsulServer) -> Option<&String> {
     let errors = &it.signs.exit.as_ref()?.errors;
     errors.iter().find(|line| mentions(&line.to_lowercase(), &["sync", "registration", "acl not found"]))
 }
 
-pub(super) fn findings(servers: &[Server], found: &mut Findings) {
-    found.add(apart(servers), Client::KnowsNoServer);
+pub(super) fn findings(servers: &[ConsulServer], found: &mut Findings) {
+    found.add(apart(servers), ConsulClientEvidence::KnowsNoServer);
     for fault in [DnsFault::Closed, DnsFault::Silent, DnsFault::ServerFailure] {
-        found.add(those(servers, |it| it.own.agent.dns == Some(Err(fault))), Client::DnsFails { fault });
+        found.add(those(servers, |it| it.own.agent.dns == Some(Err(fault))), ConsulClientEvidence::DnsFails { fault });
     }
     for it in servers {
         let (host, agent) = ([it.name.clone()], &it.own.agent);
         if let Some(Err(error)) = agent.read.clone().filter(|_| !agent.knows_no_server) {
-            found.add(&host, Client::ReadFails { error });
+            found.add(&host, ConsulClientEvidence::ReadFails { error });
         }
         if agent.lost_clients > 1 {
-            found.add(&host, Client::AllLost { count: agent.lost_clients });
+            found.add(&host, ConsulClientEvidence::AllLost { count: agent.lost_clients });
         }
         let Some(Gap { services, checks, other_id }) = agent.catalog.clone().filter(|gap| !gap.is_empty()) else {
             continue;
         };
-        found.add(&host, Client::NotInCatalog { names: distinct(services.iter().chain(&checks)) });
+        found.add(&host, ConsulClientEvidence::NotInCatalog { names: distinct(services.iter().chain(&checks)) });
         match (other_id, sync_error(it)) {
-            (Some(id), _) => found.remark(Client::NameIsTaken { node: it.own.node_name.clone(), id }),
+            (Some(id), _) => found.remark(ConsulClientEvidence::NameIsTaken { node: it.own.node_name.clone(), id }),
             (None, Some(line)) => {
                 found.remark(CommonEvidence::LogSays {
                     cause: Cause::CATALOG,
@@ -235,23 +235,23 @@ pub(super) fn findings(servers: &[Server], found: &mut Findings) {
                     line: line.clone(),
                 });
             }
-            (None, None) => found.remark(Client::CheckAgentToken),
+            (None, None) => found.remark(ConsulClientEvidence::CheckAgentToken),
         }
     }
 }
 
 /// Names the client agents that were asked for, and do not run. They leave the state as it is.
-pub(super) fn name_stopped(servers: &[Server], found: &mut Findings) {
+pub(super) fn name_stopped(servers: &[ConsulServer], found: &mut Findings) {
     let stopped: Vec<_> = servers.iter().filter(|it| it.own.is_client && it.is_up && !it.running).collect();
-    found.add(stopped.iter().map(|it| &it.name).collect::<HostSet>(), Client::Stopped);
+    found.add(stopped.iter().map(|it| &it.name).collect::<HostSet>(), ConsulClientEvidence::Stopped);
     for (host, line) in stopped.iter().filter_map(|it| Some((it.name.clone(), it.signs.failure()?.to_owned()))).take(1)
     {
         found.remark(CommonEvidence::LogSays { cause: Cause::CLIENTS, host, line });
     }
 }
 
-pub(super) fn checked(servers: &Servers) -> CheckedParts {
-    let any = |holds: fn(&Agent) -> bool| servers.iter().any(|it| holds(&it.own.agent));
+pub(super) fn checked(servers: &ConsulServers) -> CheckedParts {
+    let any = |holds: fn(&AgentChecks) -> bool| servers.iter().any(|it| holds(&it.own.agent));
     CheckedParts::of([
         ("reads", true),
         ("DNS", any(|it| it.dns.is_some())),

@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use super::model::TokenKind;
+use super::model::ConsulTokenKind;
 use crate::address::{ip, place};
 use crate::raft::compare::{ServerProfile, digest};
 use crate::settings::{SettingKind, SettingSources};
@@ -10,7 +10,7 @@ use crate::tls::CertificateName;
 use refloat_facts::launch::Launch;
 
 crate::settings! {
-    pub struct Config {
+    pub struct ConsulConfig {
         datacenter: Option<String> = keys ["-datacenter", "datacenter"],
         primary_datacenter: Option<String> = keys ["primary_datacenter", "acl_datacenter"],
         acl_datacenter: Option<String> = keys "acl_datacenter",
@@ -97,7 +97,7 @@ fn nearest(addresses: &str) -> Option<IpAddr> {
     addresses.split(' ').filter_map(ip).map(local).min_by_key(|ip| !ip.is_loopback())
 }
 
-impl Config {
+impl ConsulConfig {
     /// Whether its API has only HTTPS.
     pub fn is_https(&self) -> bool {
         is_off(self.http_port.as_ref()) == Some(true) && is_off(self.https_port.as_ref()) == Some(false)
@@ -157,12 +157,12 @@ impl Config {
     }
 
     /// Names what a token, or else the default one, is to this configuration.
-    pub fn token_kind(&self, given: Option<&str>) -> TokenKind {
+    pub fn token_kind(&self, given: Option<&str>) -> ConsulTokenKind {
         match given.or(self.usual.as_deref()) {
-            None | Some("") => TokenKind::None,
-            used if used == self.initial.as_deref() => TokenKind::Initial,
-            used if used == self.recovery.as_deref() => TokenKind::Recovery,
-            _ => given.map_or(TokenKind::Default, |_| TokenKind::Other),
+            None | Some("") => ConsulTokenKind::None,
+            used if used == self.initial.as_deref() => ConsulTokenKind::Initial,
+            used if used == self.recovery.as_deref() => ConsulTokenKind::Recovery,
+            _ => given.map_or(ConsulTokenKind::Default, |_| ConsulTokenKind::Other),
         }
     }
 

@@ -1,6 +1,6 @@
 //! Compares the keys of the servers.
 
-use super::model::{Params, Server};
+use super::model::{ConsulParams, ConsulServer};
 use super::state::INFO;
 use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput};
 use crate::raft::digests::DigestQuestions;
@@ -23,7 +23,7 @@ fn without_token<'a>(_: &'a InspectedHost<'a>, _: u64) -> BoxFuture<'a, HostAnsw
     Box::pin(async { Err(NoAnswer::Unknown("that needs a token".to_owned())) })
 }
 
-pub(super) async fn compare(hosts: &[InspectedHost<'_>], servers: &mut [Server], params: &Params) {
+pub(super) async fn compare(hosts: &[InspectedHost<'_>], servers: &mut [ConsulServer], params: &ConsulParams) {
     let lacks_token = params.token.is_none() && servers.iter().any(|it| it.own.acls == Some(true));
     let up_to = if lacks_token { without_token } else { up_to };
     let hosts: Vec<_> =

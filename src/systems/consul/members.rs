@@ -1,6 +1,6 @@
 //! The hints of Consul about its servers.
 
-use super::model::{self, Params, Vars, Way};
+use super::model::{self, ConsulParams, ConsulVars, ConsulWay};
 use super::{Consul, config, settings};
 use crate::host::{HttpAnswer, InspectedHost, ask_if};
 use crate::members::KnownMember;
@@ -12,19 +12,19 @@ use crate::settings::{SettingKind, SettingSources};
 impl HintSources for Consul {
     const JOIN_LIST: &'static str = "retry_join";
 
-    fn sources(vars: &Vars) -> SettingSources {
+    fn sources(vars: &ConsulVars) -> SettingSources {
         config::sources(vars.consul_service.as_deref())
             .with(SettingKind::Keys, "size", &["-bootstrap-expect", "bootstrap_expect"])
             .with(SettingKind::Lists, "joins", &["-retry-join", "retry_join", "-join", "start_join"])
     }
 
-    fn given(vars: &Vars) -> Option<usize> {
+    fn given(vars: &ConsulVars) -> Option<usize> {
         vars.consul_expected_servers
     }
 
     async fn gossip(client: &InspectedHost<'_>) -> Vec<(KnownMember, GossipStanding)> {
         let all = client.within(2).get("consul", "/v1/agent/members").await.and_then(HttpAnswer::json::<Vec<_>>);
-        let peer = |model::Member { name, addr, status, mut tags }| {
+        let peer = |model::SerfMember { name, addr, status, mut tags }| {
             let standing = match (tags.get("role")?.as_str(), status) {
                 ("consul", 2 | 3) => GossipStanding::Left,
                 ("consul", _) => GossipStanding::Present,
@@ -37,8 +37,8 @@ impl HintSources for Consul {
 }
 
 impl MemberFinder for Consul {
-    async fn tell(own: &(InspectedHost<'_>, Vars), params: &Params) -> Option<ServerAccount> {
-        let mut all = settings::read(std::slice::from_ref(own), params, Some(Way::Settings), None).await;
+    async fn tell(own: &(InspectedHost<'_>, ConsulVars), params: &ConsulParams) -> Option<ServerAccount> {
+        let mut all = settings::read(std::slice::from_ref(own), params, Some(ConsulWay::Settings), None).await;
         let it = all.pop().filter(|it| it.own.outsider.is_none())?;
         let client = it.client(&own.0, params);
         let log = own.0.fact(it.log_at());
@@ -58,8 +58,8 @@ impl MemberFinder for Consul {
         })
     }
 
-    async fn servers_of(own: &(InspectedHost<'_>, Vars), params: &Params) -> Vec<KnownMember> {
-        let all = settings::read(std::slice::from_ref(own), params, Some(Way::Settings), None).await;
+    async fn servers_of(own: &(InspectedHost<'_>, ConsulVars), params: &ConsulParams) -> Vec<KnownMember> {
+        let all = settings::read(std::slice::from_ref(own), params, Some(ConsulWay::Settings), None).await;
         let Some(it) = all.first().filter(|it| it.running && !it.own.mute) else { return Vec::new() };
         let gossip = Self::gossip(&it.client(&own.0, params)).await.into_iter();
         gossip.filter(|(_, standing)| *standing == GossipStanding::Present).map(|(member, _)| member).collect()

@@ -21,8 +21,8 @@ mod ways;
 pub mod words;
 
 pub use clients::DnsFault;
-pub use config::Config;
-pub use model::{Params, Server, Targets, Vars, Way};
+pub use config::ConsulConfig;
+pub use model::{ConsulParams, ConsulServer, ConsulTargets, ConsulVars, ConsulWay};
 pub use state::ending;
 
 use super::cause::Cause;
@@ -30,52 +30,52 @@ use super::host::{InspectedHost, ask_if};
 use super::raft::earlier::EarlierInspection;
 use super::raft::{fence, force, given_up, kept, safety_copy, seed, sequence};
 use super::system::{Inspection, InspectionRequest, System};
-use crate::consul::refusals::NotRead;
+use crate::consul::refusals::NoEarlierReading;
 use crate::refusal::ListedReason;
-use model::{Details, Servers};
-use outputs::{Cluster, Each};
+use model::{ConsulDetails, ConsulServers};
+use outputs::{ConsulOutputs, ConsulServerOutputs};
 
 pub struct Consul;
 
 impl System for Consul {
     const NAME: &'static str = "consul";
-    const WAYS: &'static [(&'static str, Way)] = &[
-        ("settings", Way::Settings),
-        ("change", Way::Change),
-        ("add", Way::Add),
-        ("join", Way::Join),
-        ("restart", Way::Restart),
-        ("remove", Way::Remove),
-        ("restore", Way::Restore),
-        ("ask", Way::Ask),
-        ("answer", Way::Answer),
-        ("start", Way::Start),
-        ("rejoin", Way::Rejoin),
-        ("force", Way::Force),
-        ("fence", Way::Fence),
-        ("returned", Way::Returned),
+    const WAYS: &'static [(&'static str, ConsulWay)] = &[
+        ("settings", ConsulWay::Settings),
+        ("change", ConsulWay::Change),
+        ("add", ConsulWay::Add),
+        ("join", ConsulWay::Join),
+        ("restart", ConsulWay::Restart),
+        ("remove", ConsulWay::Remove),
+        ("restore", ConsulWay::Restore),
+        ("ask", ConsulWay::Ask),
+        ("answer", ConsulWay::Answer),
+        ("start", ConsulWay::Start),
+        ("rejoin", ConsulWay::Rejoin),
+        ("force", ConsulWay::Force),
+        ("fence", ConsulWay::Fence),
+        ("returned", ConsulWay::Returned),
     ];
 
-    type Way = Way;
-    type Params = Params;
-    type Vars = Vars;
-    type Earlier = EarlierInspection<Details>;
-    type Read = (Servers, plan::Answers);
-    type Server = Each;
-    type Cluster = Cluster;
-    type Targets = Targets;
+    type Way = ConsulWay;
+    type Params = ConsulParams;
+    type Vars = ConsulVars;
+    type Earlier = EarlierInspection<ConsulDetails>;
+    type Read = (ConsulServers, plan::Answers);
+    type Server = ConsulServerOutputs;
+    type Cluster = ConsulOutputs;
+    type Targets = ConsulTargets;
 
     async fn read(
         request @ InspectionRequest { hosts, way, params, context, earlier, .. }: &InspectionRequest<'_, Self>,
     ) -> Self::Read {
         let mut answers = plan::Answers::default();
-        let mut servers = Servers::default();
+        let mut servers = ConsulServers::default();
         let none = EarlierInspection::default();
         let earlier = earlier.as_ref().unwrap_or(&none);
-        if matches!(way, Some(Way::Answer | Way::Start)) {
+        if matches!(way, Some(ConsulWay::Answer | ConsulWay::Start)) {
             for (host, _) in hosts {
                 let server = earlier.each.get(host.name).cloned();
-                answers.refusals.of_host(host.name, server.is_none().then_some(NotRead::Earlier));
+                answers.refusals.of_host(host.name, server.is_none().then_some(NoEarlierReading::Earlier));
                 servers.all.push(server.unwrap_or_default());
             }
         } else {
@@ -85,38 +85,40 @@ impl System for Consul {
         let hosts: Vec<InspectedHost<'_>> =
             hosts.iter().zip(servers.iter()).map(|((host, _), it)| it.client(host, params)).collect();
         match way {
-            Some(Way::Change) => state::read_last_entries(&hosts, &mut servers).await,
-            Some(Way::Settings | Way::Join | Way::Restore) => {}
-            Some(Way::Add | Way::Remove | Way::Start) => state::read_gossip(&hosts, &mut servers).await,
-            Some(Way::Answer) => state::read_answer(&hosts, &mut servers, context).await,
+            Some(ConsulWay::Change) => state::read_last_entries(&hosts, &mut servers).await,
+            Some(ConsulWay::Settings | ConsulWay::Join | ConsulWay::Restore) => {}
+            Some(ConsulWay::Add | ConsulWay::Remove | ConsulWay::Start) => {
+                state::read_gossip(&hosts, &mut servers).await
+            }
+            Some(ConsulWay::Answer) => state::read_answer(&hosts, &mut servers, context).await,
             _ => sequence::read(request, &hosts, &mut servers, *way).await,
         }
-        if matches!(way, None | Some(Way::Returned | Way::Force | Way::Restore)) {
+        if matches!(way, None | Some(ConsulWay::Returned | ConsulWay::Force | ConsulWay::Restore)) {
             given_up::read(&hosts, &mut servers).await;
         }
         if way.is_none() || context.risks || context.copies {
             kept::read(&hosts, &mut servers, context).await;
         }
         let sizes = ask_if(
-            matches!(way, Some(Way::Change | Way::Start | Way::Rejoin | Way::Force)),
-            safety_copy::read(&hosts, &servers, &params.force.copy, *way == Some(Way::Force)),
+            matches!(way, Some(ConsulWay::Change | ConsulWay::Start | ConsulWay::Rejoin | ConsulWay::Force)),
+            safety_copy::read(&hosts, &servers, &params.force.copy, *way == Some(ConsulWay::Force)),
         );
         let (sizes, next_start) = tokio::join!(sizes, risks::can_stop(request, &servers));
         (answers.sizes, answers.next_start) = (sizes.unwrap_or_default(), next_start);
         match way {
             None => clients::read(&hosts, &mut servers).await,
-            Some(Way::Force) => {
+            Some(ConsulWay::Force) => {
                 let advice = ways::advise_force(&servers, params);
                 let shared = force::read(&hosts, &servers, &advice, &params.force);
                 (answers.force, answers.refusals) = tokio::join!(shared, guards::can_restart(&hosts, &servers, params));
                 clients::read_work(&hosts, &mut servers, &params.force.lost).await;
             }
-            Some(Way::Fence) => {
+            Some(ConsulWay::Fence) => {
                 answers.fence = fence::read(&hosts, &servers, context.subject.as_ref(), earlier.newest()).await;
                 clients::read_work(&hosts, &mut servers, context.subject.as_slice()).await;
                 answers.unhealthy = guards::unhealthy(&hosts, &servers, params, earlier).await;
             }
-            Some(Way::Restore) => {
+            Some(ConsulWay::Restore) => {
                 let addresses = servers.iter().map(|it| &it.rpc_address);
                 answers.joins = seed::joins::<Self>(request.hosts.iter().zip(addresses).collect()).await;
                 answers.is_barred = restore::is_barred(&hosts, &servers, params).await;
@@ -142,18 +144,18 @@ impl System for Consul {
         if way.is_none() {
             picture.may_pass = survey::judge(&servers, params, context, &mut picture.cluster).has(Cause::ELECTION);
         }
-        Inspection { servers: servers.all.into_iter().map(Each).collect(), ..picture }
+        Inspection { servers: servers.all.into_iter().map(ConsulServerOutputs).collect(), ..picture }
     }
 
     async fn risks(request: &InspectionRequest<'_, Self>, (servers, _): &Self::Read) -> super::system::RiskOutlook {
         crate::risks::outputs::output(&risks::read(request, servers).await)
     }
 
-    fn reasons(way: Way) -> Vec<ListedReason> {
+    fn reasons(way: ConsulWay) -> Vec<ListedReason> {
         plan::reasons(way).concat()
     }
 
-    fn examples() -> (Vec<Each>, Vec<Cluster>) {
+    fn examples() -> (Vec<ConsulServerOutputs>, Vec<ConsulOutputs>) {
         outputs::examples()
     }
 }

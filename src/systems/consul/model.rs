@@ -2,13 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::config::Config;
+use super::config::ConsulConfig;
 use crate::host::InspectedHost;
-use crate::raft::{PodVars, ProductNames, RaftServer, RaftServers, force, restart, seed, those};
+use crate::raft::{Pod, Product, RaftServer, RaftServers, force, restart, seed, those};
 use refloat_facts::settings::FoundSettings;
 use refloat_quorum::{self as quorum, HostSet, MovedVotes, ServerReading};
 
-pub static PRODUCT: ProductNames = ProductNames {
+pub static PRODUCT: Product = Product {
     name: "Consul",
     start: ("consul/rejoin-after-leave", "left"),
     rejoin: "consul/failed-server-rejoin",
@@ -20,9 +20,9 @@ pub static PRODUCT: ProductNames = ProductNames {
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Way {
+pub enum ConsulWay {
     /// Reads only the settings.
-    Settings,
+    FoundSettings,
     /// The same, before any change of the servers `changed`.
     Change,
     /// Adds the servers `new`.
@@ -54,7 +54,7 @@ pub enum Way {
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are params of runbooks")]
-pub struct Params {
+pub struct ConsulParams {
     pub datacenter: Option<String>,
     /// Whether hosts of other datacenters may be among the servers.
     pub mixed: bool,
@@ -80,21 +80,21 @@ pub struct Params {
     pub force: force::ForceParams,
 }
 
-impl Params {
+impl ConsulParams {
     /// Whether the servers must know the token afterwards. A restore replaces all tokens.
-    pub(super) fn will_write(&self, way: Option<Way>) -> bool {
+    pub(super) fn will_write(&self, way: Option<ConsulWay>) -> bool {
         self.will_write
             || matches!(
                 way,
                 Some(
-                    Way::Change
-                        | Way::Add
-                        | Way::Restart
-                        | Way::Remove
-                        | Way::Ask
-                        | Way::Rejoin
-                        | Way::Force
-                        | Way::Returned
+                    ConsulWay::Change
+                        | ConsulWay::Add
+                        | ConsulWay::Restart
+                        | ConsulWay::Remove
+                        | ConsulWay::Ask
+                        | ConsulWay::Rejoin
+                        | ConsulWay::Force
+                        | ConsulWay::Returned
                 )
             )
     }
@@ -103,7 +103,7 @@ impl Params {
 /// These count more than what a host says, except for the datacenter.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Vars {
+pub struct ConsulVars {
     pub consul_service: Option<String>,
     pub consul_expected_servers: Option<usize>,
     pub consul_user: Option<String>,
@@ -122,13 +122,13 @@ pub struct Vars {
     pub rpc_address: Option<String>,
     pub serf_address: Option<String>,
     #[serde(flatten)]
-    pub pod: PodVars,
+    pub pod: Pod,
 }
 
 /// A member of gossip.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
-pub struct Member {
+pub struct SerfMember {
     pub name: Option<String>,
     pub addr: Option<String>,
     /// 1 is alive.
@@ -138,13 +138,13 @@ pub struct Member {
 
 /// The members of gossip and of Raft, as one server lists them. `None` is unknown.
 #[derive(Clone)]
-pub struct Roster {
-    pub members: Option<Vec<Member>>,
+pub struct ConsulRoster {
+    pub members: Option<Vec<SerfMember>>,
     pub peers: Option<HostSet>,
 }
 
-impl Roster {
-    pub fn is_alive(&self, it: &Server) -> bool {
+impl ConsulRoster {
+    pub fn is_alive(&self, it: &ConsulServer) -> bool {
         self.members
             .iter()
             .flatten()
@@ -153,13 +153,13 @@ impl Roster {
 
     /// Whether two living members have this ID.
     pub fn has_twice(&self, id: &str) -> bool {
-        let has_it = |member: &&Member| member.status == 1 && member.tags.get("id").is_some_and(|own| own == id);
+        let has_it = |member: &&SerfMember| member.status == 1 && member.tags.get("id").is_some_and(|own| own == id);
         self.members.iter().flatten().filter(has_it).count() > 1
     }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Store {
+pub enum ConsulLogStore {
     #[serde(rename = "raft.db")]
     Bolt,
     #[serde(rename = "wal")]
@@ -169,7 +169,7 @@ pub enum Store {
 /// The role of the run's token in a server's settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum TokenKind {
+pub enum ConsulTokenKind {
     None,
     Initial,
     Recovery,
@@ -180,20 +180,20 @@ pub enum TokenKind {
 /// Whether the data of a server has a key or a token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Holds {
+pub enum KeyPresence {
     Yes,
     Maybe,
     No,
 }
 
-pub type Server = RaftServer<Details>;
-pub type Servers = RaftServers<Details>;
+pub type ConsulServer = RaftServer<ConsulDetails>;
+pub type ConsulServers = RaftServers<ConsulDetails>;
 
 /// The answers that only this product has. Those that are not skipped are outputs.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent answers")]
-pub struct Details {
+pub struct ConsulDetails {
     pub unit_type: Option<String>,
     /// Whether its API takes requests, and does not answer.
     pub mute: bool,
@@ -217,7 +217,7 @@ pub struct Details {
     pub rejoin_seconds: u64,
     /// Its ID in Raft, if it fails on an empty `node-id`.
     pub lost_id: Option<String>,
-    pub store: Option<Store>,
+    pub store: Option<ConsulLogStore>,
     pub log_level: Option<String>,
     pub node_name: String,
     pub datacenter: Option<String>,
@@ -240,9 +240,9 @@ pub struct Details {
     pub acls_deny: bool,
     pub secondary: Option<bool>,
     /// The kind of the token, where ACLs are on.
-    pub token: Option<TokenKind>,
+    pub token: Option<ConsulTokenKind>,
     /// Whether it has the canary key.
-    pub canary: Option<Holds>,
+    pub canary: Option<KeyPresence>,
     pub bootstraps: bool,
     pub stop_leaves: bool,
 
@@ -250,11 +250,11 @@ pub struct Details {
     #[serde(skip)]
     pub is_client: bool,
     #[serde(skip)]
-    pub agent: super::clients::Agent,
+    pub agent: super::clients::AgentChecks,
     #[serde(skip)]
     pub settings: FoundSettings,
     #[serde(skip)]
-    pub config: Config,
+    pub config: ConsulConfig,
     /// The version that its API tells; `version` is that of its program.
     #[serde(skip)]
     pub running_version: Option<String>,
@@ -293,10 +293,10 @@ pub struct Details {
     pub is_overdue: bool,
     /// `None` unless it knows a leader, and was asked.
     #[serde(skip)]
-    pub roster: Option<Roster>,
+    pub roster: Option<ConsulRoster>,
 }
 
-impl Server {
+impl ConsulServer {
     /// The variables with which `consul` reaches this server, without tokens.
     pub fn env(&self) -> [(&'static str, Option<&str>); 6] {
         [
@@ -309,7 +309,7 @@ impl Server {
         ]
     }
 
-    pub(super) fn client<'a>(&self, host: &InspectedHost<'a>, params: &Params) -> InspectedHost<'a> {
+    pub(super) fn client<'a>(&self, host: &InspectedHost<'a>, params: &ConsulParams) -> InspectedHost<'a> {
         host.with_env(&self.env()).with_env(&[
             ("PATH", self.own.path.as_deref()),
             ("CONSUL_HTTP_TOKEN", params.token.as_deref()),
@@ -318,13 +318,13 @@ impl Server {
     }
 }
 
-pub(super) fn cluster(servers: &Servers) -> quorum::ClusterReading {
+pub(super) fn cluster(servers: &ConsulServers) -> quorum::ClusterReading {
     let addresses_change = servers.iter().any(|it| it.pod.pod_state.is_some());
     quorum::ClusterReading { moved_votes: MovedVotes::Always, addresses_change, ..servers.cluster(&PRODUCT) }
 }
 
 #[derive(Default, Serialize)]
-pub struct Targets {
+pub struct ConsulTargets {
     /// The reachable servers.
     pub up: HostSet,
     /// The servers that know a leader, without those that the run is about.
@@ -367,9 +367,9 @@ pub struct Targets {
     pub restart: restart::RestartTargets,
 }
 
-impl Targets {
-    pub(super) fn of(servers: &[Server], params: &Params) -> Self {
-        let is_other = |it: &Server| it.own.outsider.is_none() && !it.is_in(&params.new.union(&params.failed));
+impl ConsulTargets {
+    pub(super) fn of(servers: &[ConsulServer], params: &ConsulParams) -> Self {
+        let is_other = |it: &ConsulServer| it.own.outsider.is_none() && !it.is_in(&params.new.union(&params.failed));
         let following =
             those(servers, |it| is_other(it) && it.own.told_leader.as_ref().is_some_and(|at| !at.is_empty()));
         Self { up: those(servers, |it| it.is_up), guide: following.iter().min().cloned(), following, ..Self::default() }

@@ -4,7 +4,7 @@ use serde::{Serialize, Serializer};
 use serde_json::json;
 
 use crate::cause::Cause;
-use crate::consul::model::{Holds, Params, Server};
+use crate::consul::model::{ConsulParams, ConsulServer, KeyPresence};
 use crate::findings::Findings;
 use crate::outputs::{CauseMessages, LateFenceCommands, merged};
 use crate::proposal::JudgedProposals;
@@ -25,9 +25,9 @@ pub fn messages(found: &Findings) -> CauseMessages {
 
 /// The outputs of a server.
 #[derive(Default)]
-pub struct Each(pub Server);
+pub struct ConsulServerOutputs(pub ConsulServer);
 
-impl Serialize for Each {
+impl Serialize for ConsulServerOutputs {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         let Self(it) = self;
         merged(it, json!({ "raft_files": it.log_at().files(), "unread": it.settings_error })).serialize(to)
@@ -36,12 +36,12 @@ impl Serialize for Each {
 
 /// The outputs of the cluster.
 #[derive(Default, Serialize)]
-pub struct Cluster {
+pub struct ConsulOutputs {
     #[serde(flatten)]
     pub advice: Advice,
     pub messages: CauseMessages,
     /// The other outputs of `consul/survey`.
-    pub survey: Option<Survey>,
+    pub survey: Option<ConsulSurvey>,
     pub ways: JudgedProposals,
     pub datacenter: Option<String>,
     pub seed: RestoreSeed,
@@ -64,11 +64,13 @@ pub struct Cluster {
     pub still_alive: HostSet,
 }
 
-impl Cluster {
-    pub fn of(servers: &[Server], params: &Params) -> Self {
+impl ConsulOutputs {
+    pub fn of(servers: &[ConsulServer], params: &ConsulParams) -> Self {
         Self {
             datacenter: servers.iter().filter(|it| it.own.outsider.is_none()).find_map(|it| it.own.datacenter.clone()),
-            has_canary: servers.iter().any(|it| !it.is_in(&params.force.lost) && it.own.canary == Some(Holds::Yes)),
+            has_canary: servers
+                .iter()
+                .any(|it| !it.is_in(&params.force.lost) && it.own.canary == Some(KeyPresence::Yes)),
             expected_voters: servers.iter().filter(|it| !it.own.observer && !it.own.shares_zone).count(),
             overview: crate::consul::words::overview(servers),
             ..Self::default()
@@ -79,7 +81,7 @@ impl Cluster {
 /// The params and losses of the proposed runbooks.
 #[derive(Default, Serialize)]
 #[expect(clippy::struct_excessive_bools, reason = "they are outputs")]
-pub struct Survey {
+pub struct ConsulSurvey {
     pub servers: Option<HostSet>,
     pub best: HostSet,
     pub raft_protocol: Option<String>,
@@ -112,7 +114,7 @@ pub struct Survey {
     pub repair: BrokenFileRepair,
 }
 
-pub fn commands(survivor: &Server, late: &fence::LateFenceOutput) -> LateFenceCommands {
+pub fn commands(survivor: &ConsulServer, late: &fence::LateFenceOutput) -> LateFenceCommands {
     let env = survivor.env().into_iter().chain(survivor.own.path.as_deref().map(|path| ("PATH", Some(path))));
     LateFenceCommands {
         client: env.map(|(name, value)| format!("{name}={}", value.unwrap_or(""))).chain(["consul".into()]).collect(),
@@ -121,9 +123,13 @@ pub fn commands(survivor: &Server, late: &fence::LateFenceOutput) -> LateFenceCo
     }
 }
 
-pub fn examples() -> (Vec<Each>, Vec<Cluster>) {
+pub fn examples() -> (Vec<ConsulServerOutputs>, Vec<ConsulOutputs>) {
     (
-        vec![Each(crate::outputs::full_server())],
-        vec![Cluster { advice: crate::outputs::full_advice(), survey: Some(Survey::default()), ..Cluster::default() }],
+        vec![ConsulServerOutputs(crate::outputs::full_server())],
+        vec![ConsulOutputs {
+            advice: crate::outputs::full_advice(),
+            survey: Some(ConsulSurvey::default()),
+            ..ConsulOutputs::default()
+        }],
     )
 }

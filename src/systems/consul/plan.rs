@@ -1,11 +1,12 @@
 //! The verdict and the targets of a way. A run and a survey both call [`plan`].
 
-use super::model::{Details, PRODUCT, Params, Servers, Targets, Way, cluster};
+use super::model::{ConsulDetails, ConsulParams, ConsulServers, ConsulTargets, ConsulWay, PRODUCT, cluster};
 use super::{Consul, guards, restore, ways};
-use crate::consul::outputs::{self, Cluster};
+use crate::consul::outputs::{self, ConsulOutputs};
 use crate::consul::refusals::{
-    CannotAdd, CannotChange, CannotJoin, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotStart, Mute,
-    NoDatacenter, NoLogin, NoMembers, NotRead, WouldLead, WrongCluster,
+    CannotAddConsul, CannotChangeConsul, CannotForceConsul, CannotJoinAgents, CannotRejoinConsul, CannotRemoveConsul,
+    CannotRestoreConsul, CannotStartConsul, ConsulWouldLead, GossipUnread, MuteConsul, NoDatacenter, NoEarlierReading,
+    UnfitConsulToken, WrongDatacenter,
 };
 use crate::raft::earlier::EarlierInspection;
 use crate::raft::force::ForcedQuorum;
@@ -35,89 +36,93 @@ pub struct Answers {
     pub refusals: Refusals,
 }
 
-pub(super) fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
+pub(super) fn reasons(way: ConsulWay) -> Vec<&'static [ListedReason]> {
     let own = match way {
-        Way::Answer => return vec![NotRead::ALL],
-        Way::Start => return vec![CannotStart::ALL, NoDatacenter::ALL, NoRoom::ALL, NotRead::ALL],
-        Way::Fence => return vec![NeedsItsVote::ALL, CannotFence::ALL],
-        Way::Settings | Way::Ask => vec![CannotChange::ALL],
-        Way::Change => vec![CannotChange::ALL, NoRoom::ALL, WouldNotStart::ALL],
-        Way::Add => vec![CannotAdd::ALL, WouldLead::ALL, CannotChange::ALL, NoDatacenter::ALL],
-        Way::Join => vec![CannotJoin::ALL],
-        Way::Returned => vec![NotGivenUp::ALL],
-        Way::Restart => restart::REASONS.into(),
-        Way::Remove => vec![CannotRemove::ALL, NoMembers::ALL, NoDatacenter::ALL],
-        Way::Restore => {
+        ConsulWay::Answer => return vec![NoEarlierReading::ALL],
+        ConsulWay::Start => return vec![CannotStartConsul::ALL, NoDatacenter::ALL, NoRoom::ALL, NoEarlierReading::ALL],
+        ConsulWay::Fence => return vec![NeedsItsVote::ALL, CannotFence::ALL],
+        ConsulWay::Settings | ConsulWay::Ask => vec![CannotChangeConsul::ALL],
+        ConsulWay::Change => vec![CannotChangeConsul::ALL, NoRoom::ALL, WouldNotStart::ALL],
+        ConsulWay::Add => vec![CannotAddConsul::ALL, ConsulWouldLead::ALL, CannotChangeConsul::ALL, NoDatacenter::ALL],
+        ConsulWay::Join => vec![CannotJoinAgents::ALL],
+        ConsulWay::Returned => vec![NotGivenUp::ALL],
+        ConsulWay::Restart => restart::REASONS.into(),
+        ConsulWay::Remove => vec![CannotRemoveConsul::ALL, GossipUnread::ALL, NoDatacenter::ALL],
+        ConsulWay::Restore => {
             vec![
-                CannotRestore::ALL,
+                CannotRestoreConsul::ALL,
                 StrangerMayJoin::ALL,
-                WouldLead::ALL,
-                Mute::ALL,
-                CannotChange::ALL,
+                ConsulWouldLead::ALL,
+                MuteConsul::ALL,
+                CannotChangeConsul::ALL,
                 NoDatacenter::ALL,
                 WouldNotStart::ALL,
             ]
         }
-        Way::Rejoin => vec![
-            CannotRejoin::ALL,
-            WouldLead::ALL,
+        ConsulWay::Rejoin => vec![
+            CannotRejoinConsul::ALL,
+            ConsulWouldLead::ALL,
             CannotEnter::ALL,
-            CannotChange::ALL,
+            CannotChangeConsul::ALL,
             NoRoom::ALL,
-            NoMembers::ALL,
+            GossipUnread::ALL,
             NoDatacenter::ALL,
         ],
-        Way::Force => [&force::REASONS[..], &[CannotRestart::ALL, Mute::ALL, NoDatacenter::ALL]].concat(),
+        ConsulWay::Force => {
+            [&force::REASONS[..], &[CannotForceConsul::ALL, MuteConsul::ALL, NoDatacenter::ALL]].concat()
+        }
     };
-    [own, vec![WrongCluster::ALL, NoLogin::ALL]].concat()
+    [own, vec![WrongDatacenter::ALL, UnfitConsulToken::ALL]].concat()
 }
 
 /// The picture, without the outputs of each server.
 pub(super) fn plan(
-    servers: &Servers,
+    servers: &ConsulServers,
     answers: &Answers,
-    way: Option<Way>,
-    params: &Params,
+    way: Option<ConsulWay>,
+    params: &ConsulParams,
     context: &InspectionContext,
-    earlier: &EarlierInspection<Details>,
+    earlier: &EarlierInspection<ConsulDetails>,
 ) -> Inspection<Consul> {
-    let mut found = Cluster::of(servers, params);
-    let mut targets = Targets::of(servers, params);
+    let mut found = ConsulOutputs::of(servers, params);
+    let mut targets = ConsulTargets::of(servers, params);
     let mut refusals = Refusals::default();
     let mut needs = params.changed.union(&params.new).union(&params.left);
     let mut restarted = HostSet::new();
     guards::settings(servers, params, way, &mut refusals);
     match way {
-        None | Some(Way::Settings) => {}
-        Some(Way::Change) => {
+        None | Some(ConsulWay::Settings) => {}
+        Some(ConsulWay::Change) => {
             restarted = servers.names();
             targets.force.to_back_up = servers.names();
         }
-        Some(Way::Add) => guards::add(servers, params, &targets, &mut refusals),
-        Some(Way::Join) => {
+        Some(ConsulWay::Add) => guards::add(servers, params, &targets, &mut refusals),
+        Some(ConsulWay::Join) => {
             needs.clone_from(&params.agents);
             guards::join(servers, params, &targets, &mut refusals);
         }
-        Some(Way::Restart) => {
+        Some(ConsulWay::Restart) => {
             found.advice = quorum::advise(&cluster(servers));
             let only = restart::chosen(&params.only, context);
             targets.restart = restart::plan(&PRODUCT, servers, &found.advice, &only, &mut refusals);
             needs.clone_from(&params.only);
         }
-        Some(Way::Remove) => guards::remove(servers, params, &targets, &mut found, &mut refusals),
-        Some(Way::Restore) => {
+        Some(ConsulWay::Remove) => guards::remove(servers, params, &targets, &mut found, &mut refusals),
+        Some(ConsulWay::Restore) => {
             found.seed = restore::plan(servers, answers, params, context, &mut targets, &mut refusals);
             needs.clone_from(&targets.restore.restored);
             found.forced.note = given_up::after_restore(servers, &needs);
         }
-        Some(Way::Ask) => ways::ask(servers, params, &mut found, &mut targets),
-        Some(Way::Answer) => found.answer = servers.named(context.subject.as_ref()).map(|it| it.reading.clone()),
-        Some(Way::Start) => ways::start(servers, params, &earlier.targets, &mut found, &mut targets, &mut refusals),
-        Some(Way::Rejoin) => {
+        Some(ConsulWay::Ask) => ways::ask(servers, params, &mut found, &mut targets),
+        Some(ConsulWay::Answer) => found.answer = servers.named(context.subject.as_ref()).map(|it| it.reading.clone()),
+        Some(ConsulWay::Start) => {
+            ways::start(servers, params, &earlier.targets, &mut found, &mut targets, &mut refusals)
+        }
+        Some(ConsulWay::Rejoin) => {
             needs.clone_from(&params.failed);
             ways::rejoin(servers, params, &mut found, &mut targets, &mut refusals);
         }
-        Some(Way::Force) => {
+        Some(ConsulWay::Force) => {
             needs = servers.names().without(&params.force.lost);
             restarted.clone_from(&needs);
             found.advice = ways::advise_force(servers, params);
@@ -135,12 +140,12 @@ pub(super) fn plan(
                 found.forced.peers = found.forced.addresses.iter().cloned().map(force::PeersEntry::Address).collect();
             }
         }
-        Some(Way::Returned) => {
+        Some(ConsulWay::Returned) => {
             needs.clone_from(&params.force.lost);
             found.advice = quorum::Advice { lost: needs.clone(), ..quorum::advise(&cluster(servers)) };
             (found.forced, targets.force) = given_up::recall(servers, &needs);
         }
-        Some(Way::Fence) => {
+        Some(ConsulWay::Fence) => {
             (found.advice, found.late) =
                 fence::judge(&PRODUCT, cluster(servers), &answers.fence, context, earlier, &mut refusals);
             if let Some((survivor, back)) = servers.named(earlier.newest()).zip(servers.named(context.subject.as_ref()))

@@ -6,7 +6,7 @@ use refloat_quorum::HostSet;
 
 reasons! {
     /// The servers are not those that a person means.
-    pub enum WrongCluster {
+    pub enum WrongDatacenter {
         /// The servers are of several datacenters.
         Mixed { sites: Vec<String> } as WrongTarget =>
             "these are servers of datacenter {}; name those of one of them: `-p servers=GROUP`",
@@ -28,7 +28,7 @@ reasons! {
 
 reasons! {
     /// The token would not do.
-    pub enum NoLogin: lacks_login {
+    pub enum UnfitConsulToken: lacks_login {
         /// ACLs are on, and there is no token.
         Missing as Failure => "ACLs are on: export a management token as CONSUL_HTTP_TOKEN";
         /// The token is the agent's recovery token.
@@ -59,7 +59,7 @@ reasons! {
 
 reasons! {
     /// Gossip cannot be read.
-    pub enum NoMembers: lacks_login {
+    pub enum GossipUnread: lacks_login {
         /// Consul lists no members.
         NotListed as NoEvidence => "Consul lists no members, not even itself: `token` may not read nodes";
         /// Consul lists no members.
@@ -71,7 +71,7 @@ reasons! {
 
 reasons! {
     /// The step lacks its input.
-    pub enum NotRead {
+    pub enum NoEarlierReading {
         /// No earlier inspection has read a server.
         Earlier as WrongUse => "no earlier inspection has read it";
     }
@@ -79,7 +79,7 @@ reasons! {
 
 reasons! {
     /// A server may still serve.
-    pub enum Mute {
+    pub enum MuteConsul {
         /// Consul runs, and does not say whether it has a leader.
         NoAnswer as NoEvidence =>
             "Consul runs but does not say whether it has a leader: check `http_addr`, or stop it there";
@@ -88,7 +88,7 @@ reasons! {
 
 reasons! {
     /// A host must stay as it is.
-    pub enum CannotChange {
+    pub enum CannotChangeConsul {
         /// A host is a client, or of another datacenter.
         Outsider { what: String } as WrongTarget => "it is {what}, and no server here: leave it out";
         /// A data volume is not mounted.
@@ -99,7 +99,7 @@ reasons! {
 
 reasons! {
     /// A server must not start empty.
-    pub enum WouldLead {
+    pub enum ConsulWouldLead {
         /// An empty server would elect itself.
         Bootstraps as SplitBrain =>
             "without data it would elect itself and start a second cluster: remove `bootstrap` or `bootstrap_expect \
@@ -109,7 +109,7 @@ reasons! {
 
 reasons! {
     /// New servers cannot join.
-    pub enum CannotAdd {
+    pub enum CannotAddConsul {
         /// The other servers have no leader.
         NoLeader as SplitBrain => "new servers could form a cluster of their own, since {NO_LEADER}";
         /// A new server has no Consul, or an older one.
@@ -120,7 +120,7 @@ reasons! {
 
 reasons! {
     /// A server cannot be taken out of Raft.
-    pub enum CannotRemove {
+    pub enum CannotRemoveConsul {
         /// The other servers have no leader.
         NoLeader as Failure => "only a leader can remove a server, and {NO_LEADER}";
         /// Raft may have the server at another address.
@@ -132,7 +132,7 @@ reasons! {
 
 reasons! {
     /// A restore would fail, or lose more than it must.
-    pub enum CannotRestore {
+    pub enum CannotRestoreConsul {
         /// A server may have newer data (overrule: data_is_useless).
         HasData as DataLoss =>
             "a server still has data, or its folder is not known; that data may be newer than the snapshot: start \
@@ -165,7 +165,7 @@ reasons! {
 
 reasons! {
     /// A server would not stop, or not start with peers.json.
-    pub enum CannotRestart {
+    pub enum CannotForceConsul {
         /// A Consul runs outside its service.
         Unmanaged as SplitBrain => "a Consul runs outside the service manager, so `stop` would not stop it";
         /// A survivor lacks peers.info, and would ignore peers.json.
@@ -194,7 +194,7 @@ reasons! {
 
 reasons! {
     /// A start would give no leader, or the wrong one.
-    pub enum CannotStart {
+    pub enum CannotStartConsul {
         /// The logs differ in an entry.
         EntriesDiffer { difference: EntryDifference } as DataLoss => "{difference}";
         /// A server has no data.
@@ -220,7 +220,7 @@ reasons! {
 
 reasons! {
     /// A server cannot come back.
-    pub enum CannotRejoin {
+    pub enum CannotRejoinConsul {
         /// The other servers have no leader.
         NoLeader as DataLoss => "{NO_LEADER}";
         /// The others know the server at another address.
@@ -238,7 +238,7 @@ const NO_LEADER: &str = "the other servers have no leader: start those that are 
 
 reasons! {
     /// An agent cannot be joined.
-    pub enum CannotJoin {
+    pub enum CannotJoinAgents {
         /// No server knows a leader.
         NoLeader as Failure => "no server knows a leader. Recover the servers first: see `refloat diagnose`";
         /// An agent does not run.

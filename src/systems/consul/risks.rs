@@ -1,7 +1,7 @@
 //! The risks of Consul.
 
 use super::Consul;
-use super::model::{Details, PRODUCT, Server, Servers, Way};
+use super::model::{ConsulDetails, ConsulServer, ConsulServers, ConsulWay, PRODUCT};
 use crate::host::InspectedHost;
 use crate::raft::compare::digest;
 use crate::raft::restart;
@@ -13,7 +13,7 @@ use crate::risks::{self, RiskFindings, next_start};
 use crate::system::InspectionRequest;
 use crate::validator::{SettingsValidator, StartFlag, ValidatorCommand};
 
-fn validator(Details { settings, config, .. }: &Details) -> Option<SettingsValidator> {
+fn validator(ConsulDetails { settings, config, .. }: &ConsulDetails) -> Option<SettingsValidator> {
     let address = config.address.as_deref().filter(|it| !["0.0.0.0", "::", "[::]"].contains(it));
     let flags = [
         StartFlag {
@@ -40,7 +40,7 @@ fn validator(Details { settings, config, .. }: &Details) -> Option<SettingsValid
     SettingsValidator::of(settings, &command, &flags)
 }
 
-fn describe<'a>(host: &InspectedHost<'a>, it: &Server) -> risks::RiskSubject<'a> {
+fn describe<'a>(host: &InspectedHost<'a>, it: &ConsulServer) -> risks::Server<'a> {
     let (own, config) = (&it.own, &it.own.config);
     let switch = |on: Option<bool>| (on == Some(true)).to_string();
     let text = |value: &Option<String>, default: &str| value.as_deref().unwrap_or(default).to_lowercase();
@@ -58,7 +58,7 @@ fn describe<'a>(host: &InspectedHost<'a>, it: &Server) -> risks::RiskSubject<'a>
             .filter(|count| *count > 1)
             .map(|count| SharedSetting::next("bootstrap_expect", count.to_string())),
     ];
-    risks::RiskSubject {
+    risks::Server {
         data: Some((it.data_dir.clone(), it.volume.clone())),
         copies: it.profile.copies.clone(),
         tls: vec![
@@ -69,24 +69,27 @@ fn describe<'a>(host: &InspectedHost<'a>, it: &Server) -> risks::RiskSubject<'a>
         other_files: Vec::from_iter(config.ca_path.clone()),
         validator: validator(own),
         compared: compared.into_iter().flatten().filter(|_| it.is_up).collect(),
-        ..risks::RiskSubject::new(host, &own.settings)
+        ..risks::Server::new(host, &own.settings)
     }
 }
 
 /// Refuses to stop the servers of a way that would not start again.
-pub(super) async fn can_stop(request: &InspectionRequest<'_, Consul>, all: &Servers) -> Refusals {
+pub(super) async fn can_stop(request: &InspectionRequest<'_, Consul>, all: &ConsulServers) -> Refusals {
     let InspectionRequest { hosts, way, params, context, .. } = request;
-    if params.skip_settings_check || !matches!(way, Some(Way::Change | Way::Restart | Way::Force | Way::Restore)) {
+    if params.skip_settings_check
+        || !matches!(way, Some(ConsulWay::Change | ConsulWay::Restart | ConsulWay::Force | ConsulWay::Restore))
+    {
         return Refusals::default();
     }
-    let only = (*way == Some(Way::Restart)).then_some(&params.only);
-    let is_meant =
-        |it: &Server| it.own.outsider.is_none() && restart::may_restart(&it.name, only, &params.force.lost, context);
+    let only = (*way == Some(ConsulWay::Restart)).then_some(&params.only);
+    let is_meant = |it: &ConsulServer| {
+        it.own.outsider.is_none() && restart::may_restart(&it.name, only, &params.force.lost, context)
+    };
     let meant = hosts.iter().zip(all.iter()).filter(|(_, it)| is_meant(it));
     next_start::refusals(meant.map(|((host, _), it)| describe(host, it)).collect()).await
 }
 
-pub(super) async fn read(request: &InspectionRequest<'_, Consul>, all: &Servers) -> RiskFindings {
+pub(super) async fn read(request: &InspectionRequest<'_, Consul>, all: &ConsulServers) -> RiskFindings {
     let own: Vec<_> = request.hosts.iter().zip(all.iter()).filter(|(_, it)| it.own.outsider.is_none()).collect();
     let servers: Vec<_> = own.iter().map(|((host, _), it)| describe(host, it)).collect();
     let mut risks = risks::read(&servers, &BackupPlaces::of(request, Some(PRODUCT.restore))).await;

@@ -3,17 +3,19 @@
 use futures_util::future::join_all;
 use serde::Deserialize;
 
-use super::config::{Config, sources};
-use super::model::{Details, Holds, Member, Params, Server, Store, TokenKind, Vars, Way};
+use super::config::{ConsulConfig, sources};
+use super::model::{
+    ConsulDetails, ConsulLogStore, ConsulParams, ConsulServer, ConsulTokenKind, ConsulVars, ConsulWay, KeyPresence,
+    SerfMember,
+};
 use super::token;
-use crate::address::place;
+use crate::address::{place, split_place};
 use crate::examine;
 use crate::host::{
     HttpAnswer, HttpQuestion, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ServiceActivity, ask_if, typed,
 };
 use crate::settings::{DeclaredSettings, SettingKind};
 use crate::text::distinct;
-use refloat_base::address::HostPort;
 use refloat_facts::settings::FoundSettings;
 
 const HOLDS: ReadOnlyScript = ReadOnlyScript { name: "holds.sh", text: include_str!("holds.sh") };
@@ -28,9 +30,9 @@ const GOSSIP: ReadOnlyScript = ReadOnlyScript {
 /// The configuration of one host.
 struct Own<'a> {
     host: &'a InspectedHost<'a>,
-    vars: &'a Vars,
+    vars: &'a ConsulVars,
     settings: FoundSettings,
-    config: Config,
+    config: ConsulConfig,
 }
 
 /// The answer of `/v1/agent/self`.
@@ -38,7 +40,7 @@ struct Own<'a> {
 #[serde(default, rename_all = "PascalCase")]
 struct Agent {
     config: Running,
-    member: Option<Member>,
+    member: Option<SerfMember>,
 }
 
 #[derive(Default, Deserialize)]
@@ -55,7 +57,7 @@ struct Zone {
 
 impl DeclaredSettings for Zone {}
 
-async fn holds(host: &InspectedHost<'_>, args: &[&str]) -> Option<Holds> {
+async fn holds(host: &InspectedHost<'_>, args: &[&str]) -> Option<KeyPresence> {
     typed(host.within(120).script(HOLDS, args).await.and_then(ScriptOutput::text).ok()?.into()).ok()
 }
 
@@ -72,7 +74,7 @@ fn peers(text: &str) -> Vec<Peer> {
     let peer = |line: &str| {
         let mut words = line.trim_start_matches("alive: ").split_whitespace();
         let name = words.next()?;
-        let HostPort { host: ip, port } = HostPort::split(words.next()?);
+        let (ip, port) = split_place(words.next()?);
         let rpc_port = line.split(',').find_map(|tag| tag.strip_prefix("port=")).map(|port| port.trim().to_owned());
         Some((name.to_owned(), Peer { name: name.into(), ip: ip.into(), serf_port: port.into(), rpc_port }))
     };
@@ -112,7 +114,7 @@ impl Own<'_> {
     }
 
     /// The outputs that follow from the configuration and the inventory.
-    fn server(&self, all: &[Self], params: &Params) -> Server {
+    fn server(&self, all: &[Self], params: &ConsulParams) -> ConsulServer {
         let Self { host, vars, settings: settings @ FoundSettings { launch, .. }, config } = self;
         let datacenter =
             config.datacenter.clone().or(config.server.and(self.or(None, "dc1"))).map(|it| it.to_lowercase());
@@ -129,7 +131,7 @@ impl Own<'_> {
         let in_pod = all.iter().any(|it| it.settings.launch.supervisor.as_deref() == Some("kubernetes"));
         let mut pod = vars.pod.clone();
         pod.pod_state = pod.pod_state.or(in_pod.then(|| "listed".to_owned()));
-        let own = Details {
+        let own = ConsulDetails {
             config_dir: first([&vars.config_dir, &settings.folders.first().cloned()]).unwrap_or("/etc/consul.d".into()),
             http_addr: first([&vars.http_addr, &config.api(host.address)]).unwrap_or("http://127.0.0.1:8500".into()),
             ca: tls(&vars.ca, &config.ca, true),
@@ -162,9 +164,9 @@ impl Own<'_> {
             in_pod,
             settings: settings.clone(),
             config: config.clone(),
-            ..Details::default()
+            ..ConsulDetails::default()
         };
-        Server {
+        ConsulServer {
             service: first([&vars.consul_service, &launch.service])
                 .unwrap_or_else(|| usual(all, |it| it.settings.launch.service.clone(), "consul")),
             user: first([&vars.consul_user, &launch.user])
@@ -177,11 +179,11 @@ impl Own<'_> {
             settings_error: settings.error.clone().filter(|_| host.is_up()),
             data_dir,
             own,
-            ..Server::on(host, pod)
+            ..ConsulServer::on(host, pod)
         }
     }
 
-    async fn read_program(&self, server: &mut Server) {
+    async fn read_program(&self, server: &mut ConsulServer) {
         let host = self.host;
         let launch = &self.settings.launch;
         let program = launch.program.as_deref().unwrap_or("consul");
@@ -213,7 +215,7 @@ impl Own<'_> {
         }
     }
 
-    async fn read_data(&self, server: &mut Server) {
+    async fn read_data(&self, server: &mut ConsulServer) {
         let host = self.host;
         let folder = &server.data_dir;
         let path = async |name: &str| host.path(&format!("{folder}{name}")).await.ok();
@@ -227,7 +229,7 @@ impl Own<'_> {
             path("/raft/wal/wal-meta.db")
         );
         let has_raft = raft.map(|raft| raft.exists);
-        let stores = [(Store::Bolt, bolt), (Store::Wal, wal)];
+        let stores = [(ConsulLogStore::Bolt, bolt), (ConsulLogStore::Wal, wal)];
         server.own.store = stores.into_iter().find_map(|(name, file)| (file?.size_bytes > 0).then_some(name));
         server.own.wants_bolt = self.config.log_store.as_deref() == Some("boltdb");
         server.own.segment_bytes =
@@ -249,7 +251,12 @@ impl Own<'_> {
         server.volume = volume;
     }
 
-    async fn read(&self, all: &[Self], params: &Params, way: Option<Way>) -> (Server, Member, Vec<Peer>) {
+    async fn read(
+        &self,
+        all: &[Self],
+        params: &ConsulParams,
+        way: Option<ConsulWay>,
+    ) -> (ConsulServer, SerfMember, Vec<Peer>) {
         let mut server = self.server(all, params);
         let config = &self.config;
 
@@ -288,7 +295,7 @@ impl Own<'_> {
             None => {
                 self.is_server() == Some(false)
                     && config.data_dir.is_some()
-                    && (server.has_data == Some(false) || way == Some(Way::Fence))
+                    && (server.has_data == Some(false) || way == Some(ConsulWay::Fence))
             }
         };
         server.own.outsider = is_client.then(|| "a client agent".to_owned());
@@ -300,15 +307,20 @@ impl Own<'_> {
         server.own.protocol =
             server.own.raft_protocol.as_ref().and_then(|it| it.parse().ok()).or(params.raft_protocol).unwrap_or(3);
 
-        if let Some(key) = params.canary_key.as_ref().filter(|_| !matches!(way, Some(Way::Fence | Way::Restore))) {
+        if let Some(key) =
+            params.canary_key.as_ref().filter(|_| !matches!(way, Some(ConsulWay::Fence | ConsulWay::Restore)))
+        {
             server.own.canary = holds(&client, &[&server.raft_dir, "key", key]).await;
         }
-        if params.will_write(way) && server.own.token == Some(TokenKind::Other) && server.own.secondary != Some(true) {
-            server.own.lacks_token = holds(&client, &[&server.raft_dir, "token"]).await == Some(Holds::No);
+        if params.will_write(way)
+            && server.own.token == Some(ConsulTokenKind::Other)
+            && server.own.secondary != Some(true)
+        {
+            server.own.lacks_token = holds(&client, &[&server.raft_dir, "token"]).await == Some(KeyPresence::No);
         }
         // without a leader, a server may go by policies of long ago
         if params.will_write(way)
-            && server.own.token == Some(TokenKind::Other)
+            && server.own.token == Some(ConsulTokenKind::Other)
             && server.own.told_leader.as_ref().is_some_and(|it| !it.is_empty())
         {
             server.own.denied = token::denied(&client).await;
@@ -320,7 +332,7 @@ impl Own<'_> {
     }
 
     /// Gives a server its name and addresses. The cluster tells those of a host that does not.
-    fn place(&self, all: &[Self], server: &mut Server, member: &Member, gossip: &[Peer]) {
+    fn place(&self, all: &[Self], server: &mut ConsulServer, member: &SerfMember, gossip: &[Peer]) {
         let Self { host, vars, config, settings } = self;
         let hostname = settings.hostname.clone().filter(|_| config.data_dir.is_some() && self.is_whole());
         // Serf's snapshot has no Raft port, and does not tell servers from clients
@@ -345,29 +357,29 @@ impl Own<'_> {
         server.own.rpc_places.push(server.rpc_address.clone());
         let port = self.rpc_port().or(member.tags.get("port").cloned());
         server.own_rpc_address =
-            own.map(|ip| place(&ip, port.as_deref().unwrap_or(HostPort::split(&server.rpc_address).port)));
+            own.map(|ip| place(&ip, port.as_deref().unwrap_or(split_place(&server.rpc_address).1)));
     }
 }
 
-async fn own<'a>((host, vars): &'a (InspectedHost<'a>, Vars)) -> Own<'a> {
+async fn own<'a>((host, vars): &'a (InspectedHost<'a>, ConsulVars)) -> Own<'a> {
     let (settings, config) = host.settings(&sources(vars.consul_service.as_deref())).await;
     Own { host, vars, settings, config }
 }
 
 /// Servers of another datacenter than `datacenter`, or else than that of most, are outsiders.
 pub(super) async fn read(
-    hosts: &[(InspectedHost<'_>, Vars)],
-    params: &Params,
-    way: Option<Way>,
+    hosts: &[(InspectedHost<'_>, ConsulVars)],
+    params: &ConsulParams,
+    way: Option<ConsulWay>,
     datacenter: Option<&str>,
-) -> Vec<Server> {
+) -> Vec<ConsulServer> {
     let all = join_all(hosts.iter().map(own).collect::<Vec<_>>()).await;
     let found = join_all(all.iter().map(|own| own.read(&all, params, way)).collect::<Vec<_>>()).await;
     let gossip = found.iter().map(|(.., peers)| &peers[..]).find(|peers| !peers.is_empty()).unwrap_or_default();
     let sites = found.iter().filter_map(|(it, ..)| it.own.datacenter.as_ref());
     let is_named = |site: &str| datacenter.is_some_and(|named| named.eq_ignore_ascii_case(site));
     let main = sites.clone().rev().max_by_key(|site| (is_named(site), sites.clone().filter(|it| it == site).count()));
-    let complete = |(own, (server, member, _)): (&Own<'_>, &(Server, Member, Vec<Peer>))| {
+    let complete = |(own, (server, member, _)): (&Own<'_>, &(ConsulServer, SerfMember, Vec<Peer>))| {
         let mut server = server.clone();
         own.place(&all, &mut server, member, gossip);
         let other = server.own.datacenter.as_ref().filter(|site| Some(*site) != main);

@@ -3,18 +3,17 @@
 use futures_util::future::join_all;
 
 use super::Consul;
-use super::model::{Details, Params, Roster, Server, Store, Way};
-use crate::address::place;
+use super::model::{ConsulDetails, ConsulLogStore, ConsulParams, ConsulRoster, ConsulServer, ConsulWay};
+use crate::address::{place, split_place};
 use crate::cause::Cause;
 use crate::examine::{ApiState, ExaminedServer, ExitMeaning, ProductObservations, SEGMENT_BYTES};
 use crate::host::{HttpAnswer, InspectedHost, ReadOnlyScript, ScriptOutput, ask_if};
-use crate::raft::ApiStatus;
+use crate::raft::Status;
 use crate::raft::read::{self, RaftStats};
 use crate::raft::sequence::RaftProduct;
 use crate::system::InspectionContext;
 use crate::text::mentions;
 use crate::trouble;
-use refloat_base::address::HostPort;
 use refloat_facts::LogState;
 use refloat_facts::raft::RaftLog;
 use refloat_facts::settings::FoundSettings;
@@ -50,7 +49,7 @@ pub fn ending(error: &str) -> ExitMeaning {
 }
 
 /// The files that its error is about, that are empty, and that Consul makes anew.
-async fn broken_files(host: &InspectedHost<'_>, it: &Server) -> Vec<String> {
+async fn broken_files(host: &InspectedHost<'_>, it: &ConsulServer) -> Vec<String> {
     let error = it.signs.failure().unwrap_or_default();
     let names: &[&str] = if error.contains("server metadata") {
         &["server_metadata.json"]
@@ -69,25 +68,25 @@ async fn broken_files(host: &InspectedHost<'_>, it: &Server) -> Vec<String> {
 }
 
 impl RaftProduct for Consul {
-    type Details = Details;
-    type Depth = Option<Way>;
+    type Details = ConsulDetails;
+    type Depth = Option<ConsulWay>;
 
-    async fn status(host: &InspectedHost<'_>, it: &mut Server) -> ApiStatus {
+    async fn status(host: &InspectedHost<'_>, it: &mut ConsulServer) -> Status {
         let stats = ask_if(!it.own.mute, RaftStats::ask(host, INFO)).await.and_then(Result::ok);
         let told = it.own.told_leader.clone().filter(|_| it.running);
-        ApiStatus {
+        Status {
             api: if stats.is_some() || told.is_some() { ApiState::Answers } else { ApiState::Silent },
             leader: stats.as_ref().map(|it| it.leader.clone()).filter(|at| !at.is_empty()).or(told),
             stats,
         }
     }
 
-    fn subject(it: &Server) -> ExaminedServer {
+    fn subject(it: &ConsulServer) -> ExaminedServer {
         ExaminedServer {
             installed: it.own.installed || it.own.may_be_installed,
             running: it.running || it.own.may_run,
             pid: it.pid.filter(|_| it.own.outsider.is_none()),
-            needs_bytes: if it.own.store == Some(Store::Wal) {
+            needs_bytes: if it.own.store == Some(ConsulLogStore::Wal) {
                 it.own.segment_bytes.unwrap_or(SEGMENT_BYTES)
             } else {
                 0
@@ -96,11 +95,11 @@ impl RaftProduct for Consul {
         }
     }
 
-    fn settings(it: &Server) -> &FoundSettings {
+    fn settings(it: &ConsulServer) -> &FoundSettings {
         &it.own.settings
     }
 
-    async fn ask_more(host: &InspectedHost<'_>, it: &mut Server, _: &[Server], _: Option<Way>) {
+    async fn ask_more(host: &InspectedHost<'_>, it: &mut ConsulServer, _: &[ConsulServer], _: Option<ConsulWay>) {
         if let Some(exit) = it.signs.exit.as_mut().filter(|_| it.status.api == ApiState::Silent)
             && let Some(error) = exit.errors.iter().find(|error| mentions(error, &DOOMED))
         {
@@ -115,7 +114,7 @@ impl RaftProduct for Consul {
         }
     }
 
-    fn observe(it: &Server, all: &[Server], usual: ProductObservations) -> ProductObservations {
+    fn observe(it: &ConsulServer, all: &[ConsulServer], usual: ProductObservations) -> ProductObservations {
         let error = it.signs.failure().unwrap_or_default();
         let mut observed = ProductObservations { ending: ending(error), ..usual };
         if it.own.is_overdue && (!it.running || error.contains("rejoin_age_max")) {
@@ -134,7 +133,7 @@ impl RaftProduct for Consul {
         observed
     }
 
-    fn complete(it: &mut Server, _: &[Server]) {
+    fn complete(it: &mut ConsulServer, _: &[ConsulServer]) {
         let entry = it.log.servers.iter().find(|entry| Some(&entry.id) == it.node_id.as_ref()).cloned();
         // a server has not moved while its host has the address from its log
         if let Some(at) = entry
@@ -142,7 +141,7 @@ impl RaftProduct for Consul {
             .map(|entry| &entry.address)
             .filter(|at| **at != it.rpc_address && it.own.rpc_places.contains(at))
         {
-            it.own.serf_address = place(HostPort::split(at).host, HostPort::split(&it.own.serf_address).port);
+            it.own.serf_address = place(split_place(at).0, split_place(&it.own.serf_address).1);
             it.rpc_address.clone_from(at);
             it.reading.address = Some(at.clone());
         }
@@ -162,27 +161,29 @@ impl RaftProduct for Consul {
         }
     }
 
-    async fn relate(hosts: &[InspectedHost<'_>], servers: &mut [Server], way: Option<Way>) {
-        if !matches!(way, Some(Way::Force | Way::Rejoin)) {
+    async fn relate(hosts: &[InspectedHost<'_>], servers: &mut [ConsulServer], way: Option<ConsulWay>) {
+        if !matches!(way, Some(ConsulWay::Force | ConsulWay::Rejoin)) {
             let all = servers.to_vec();
             let own = hosts.iter().zip(&mut *servers).filter(|(_, it)| it.own.outsider.is_none());
-            join_all(own.map(|(host, it)| read_links(host, it, &all, way != Some(Way::Fence))).collect::<Vec<_>>())
-                .await;
+            join_all(
+                own.map(|(host, it)| read_links(host, it, &all, way != Some(ConsulWay::Fence))).collect::<Vec<_>>(),
+            )
+            .await;
         }
-        if way == Some(Way::Rejoin)
+        if way == Some(ConsulWay::Rejoin)
             || way.is_none() && servers.iter().any(|it| !it.is_up || it.has_data == Some(false) && !it.running)
         {
             read_gossip(hosts, servers).await;
         }
     }
 
-    async fn compare_data(hosts: &[InspectedHost<'_>], all: &mut [Server], params: &Params) {
+    async fn compare_data(hosts: &[InspectedHost<'_>], all: &mut [ConsulServer], params: &ConsulParams) {
         super::data::compare(hosts, all, params).await;
     }
 }
 
 /// Tries the Raft ports of the others, and a consistent read. That needs a leader which confirms its quorum, and no token.
-async fn read_links(host: &InspectedHost<'_>, server: &mut Server, all: &[Server], as_client: bool) {
+async fn read_links(host: &InspectedHost<'_>, server: &mut ConsulServer, all: &[ConsulServer], as_client: bool) {
     let places =
         |is_up: bool| all.iter().filter(|it| it.is_up == is_up).map(|it| it.rpc_address.clone()).collect::<HostSet>();
     let ServerReading { log, leader, ports, serves, .. } = &mut server.reading;
@@ -213,19 +214,19 @@ async fn read_links(host: &InspectedHost<'_>, server: &mut Server, all: &[Server
 }
 
 /// Asks the servers that know a leader for the members of gossip and of Raft.
-pub(super) async fn read_gossip(hosts: &[InspectedHost<'_>], servers: &mut [Server]) {
+pub(super) async fn read_gossip(hosts: &[InspectedHost<'_>], servers: &mut [ConsulServer]) {
     let is_led =
-        |it: &Server| it.reading.leader.is_some() || it.own.told_leader.as_ref().is_some_and(|at| !at.is_empty());
+        |it: &ConsulServer| it.reading.leader.is_some() || it.own.told_leader.as_ref().is_some_and(|at| !at.is_empty());
     let all = hosts.iter().zip(servers).filter(|(_, it)| is_led(it)).map(|(host, server)| async move {
         let members = host.get("consul", "/v1/agent/members").await.and_then(HttpAnswer::json).ok();
         let peers = host.get("consul", "/v1/status/peers").await.and_then(HttpAnswer::json).ok();
-        server.own.roster = Some(Roster { members, peers });
+        server.own.roster = Some(ConsulRoster { members, peers });
     });
     join_all(all.collect::<Vec<_>>()).await;
 }
 
 /// Reads the last entry of each server, which a change must keep.
-pub(super) async fn read_last_entries(hosts: &[InspectedHost<'_>], servers: &mut [Server]) {
+pub(super) async fn read_last_entries(hosts: &[InspectedHost<'_>], servers: &mut [ConsulServer]) {
     let own = hosts.iter().zip(servers).filter(|(_, it)| it.is_up && it.own.outsider.is_none());
     let each = own.map(|(host, it)| async move {
         let log = host.within(120).fact(it.log_at().tail()).await.log;
@@ -235,7 +236,11 @@ pub(super) async fn read_last_entries(hosts: &[InspectedHost<'_>], servers: &mut
 }
 
 /// Asks the host of the step for its last entry. Without an answer, its copy stays unknown.
-pub(super) async fn read_answer(hosts: &[InspectedHost<'_>], servers: &mut [Server], context: &InspectionContext) {
+pub(super) async fn read_answer(
+    hosts: &[InspectedHost<'_>],
+    servers: &mut [ConsulServer],
+    context: &InspectionContext,
+) {
     for (host, server) in hosts.iter().zip(servers) {
         if context.subject.as_ref() == Some(&server.name)
             && let Ok(stats) = RaftStats::ask(host, INFO).await

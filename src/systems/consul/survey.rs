@@ -1,11 +1,11 @@
 //! The causes that only Consul has, and the params that its survey proposes for each runbook.
 
-use super::model::{PRODUCT, Params, Server, Servers, TokenKind, Way};
+use super::model::{ConsulParams, ConsulServer, ConsulServers, ConsulTokenKind, ConsulWay, PRODUCT};
 use super::ways::at_stake;
 use super::{clients, plan};
 use crate::cause::Cause;
-use crate::consul::causes::Found;
-use crate::consul::outputs::{self, Cluster, Survey};
+use crate::consul::causes::ConsulEvidence;
+use crate::consul::outputs::{self, ConsulOutputs, ConsulSurvey};
 use crate::findings::Findings;
 use crate::proposal;
 use crate::proposal::SurveyProposal;
@@ -22,18 +22,18 @@ use crate::text::distinct;
 use refloat_quorum::{self as quorum, Advice, HostSet, ProcessState};
 
 pub(super) fn judge(
-    servers: &Servers,
-    params: &Params,
+    servers: &ConsulServers,
+    params: &ConsulParams,
     context: &InspectionContext,
-    cluster: &mut Cluster,
+    cluster: &mut ConsulOutputs,
 ) -> Findings {
-    let is_down = |it: &Server| it.own.outsider.is_some() && it.leader.is_none() && it.has_data == Some(true);
+    let is_down = |it: &ConsulServer| it.own.outsider.is_some() && it.leader.is_none() && it.has_data == Some(true);
     let down = those(servers, is_down).only_if(params.datacenter.is_none());
     let mut input =
         quorum::ClusterReading { can_ask: true, other_is_down: !down.is_empty(), ..super::model::cluster(servers) };
     let mut found = servers.stability();
     clients::findings(servers, &mut found);
-    found.add(those(servers, |it| awaits_upgrade(it, servers)), Found::OldProtocol);
+    found.add(those(servers, |it| awaits_upgrade(it, servers)), ConsulEvidence::OldProtocol);
     let fences = FencesOutput::of(servers);
     fences.findings(&PRODUCT, servers, &mut found);
     kept::findings(&PRODUCT, servers, &mut found);
@@ -42,7 +42,7 @@ pub(super) fn judge(
     let mut found = findings(servers, &advice, &down, found);
     let to_restart = restart::due(&PRODUCT, servers, &advice, &found);
     let repair = BrokenFileRepair::of(servers, &those(servers, |it| it.own.lost_id.is_some()), input);
-    let survey = Survey { to_restart, fences, repair, ..sort(servers, &advice) };
+    let survey = ConsulSurvey { to_restart, fences, repair, ..sort(servers, &advice) };
     cluster.ways =
         proposal::judge(&proposals(servers, &advice, &survey), advice.state, &servers.reachable(), &mut found, |it| {
             let hosts = it.servers.as_ref().or(survey.servers.as_ref()).map(|hosts| hosts.union(&it.params.agents));
@@ -65,48 +65,48 @@ pub(super) fn judge(
     found
 }
 
-fn findings(servers: &Servers, advice: &Advice, down: &HostSet, so_far: Findings) -> Findings {
+fn findings(servers: &ConsulServers, advice: &Advice, down: &HostSet, so_far: Findings) -> Findings {
     let mut causes = RaftFindings::new(&PRODUCT, servers, advice, so_far);
     causes.keep_away(&FencesOutput::of(servers));
     let are = &advice.are;
     let best = servers.named(advice.newest.as_ref());
     causes.explain(Cause::REQUESTS_FAIL, &are.partitioned.without(advice.leader.as_slice()));
     let followers = causes.unexplained(Cause::REQUESTS_FAIL).without(advice.leader.as_slice());
-    causes.add(followers, Found::NoForwarding { leader: best.map(|it| it.own.serf_address.clone()) });
-    causes.add_for_rest(Found::NotMounted {
+    causes.add(followers, ConsulEvidence::NoForwarding { leader: best.map(|it| it.own.serf_address.clone()) });
+    causes.add_for_rest(ConsulEvidence::NotMounted {
         points: distinct(servers.iter().filter_map(|it| it.own.unmounted.as_ref())),
     });
     causes.add_for_rest(RaftEvidence::DataDiffers { snapshot: "consul snapshot" });
-    causes.add_for_rest(Found::IgnoresWal);
+    causes.add_for_rest(ConsulEvidence::IgnoresWal);
     for it in servers.iter() {
         if let Some(id) = it.own.lost_id.clone() {
-            causes.remark(Found::EmptyId { host: it.name.clone(), data_dir: it.data_dir.clone(), id });
+            causes.remark(ConsulEvidence::EmptyId { host: it.name.clone(), data_dir: it.data_dir.clone(), id });
         }
     }
     let unplaced = those(servers, |it| are.with_leader.is_empty() && it.is_in(&are.moved) && it.address_guessed);
-    causes.add(unplaced.intersection(advice.newest.as_slice()), Found::AddressUnread);
+    causes.add(unplaced.intersection(advice.newest.as_slice()), ConsulEvidence::AddressUnread);
 
     let blocked = those(servers, |it| it.cause == Some(Cause::REQUESTS_HANG));
     let stalled = those(servers, |it| it.log_stalls && it.obstacle.is_none());
     if !blocked.union(&stalled).is_empty() {
         causes.explain(Cause::REQUESTS_HANG, &servers.names());
     }
-    causes.add(blocked, Found::DiskHangs);
-    causes.add(stalled, Found::LogStalls);
+    causes.add(blocked, ConsulEvidence::DiskHangs);
+    causes.add(stalled, ConsulEvidence::LogStalls);
 
     let site = servers.iter().filter(|it| it.is_in(down)).find_map(|it| it.own.datacenter.clone()).unwrap_or_default();
-    causes.add(down, Found::OtherDatacenter { site });
+    causes.add(down, ConsulEvidence::OtherDatacenter { site });
     causes.finish()
 }
 
 /// Whether it is the only server, and Raft knows it by its address where Consul looks for an ID.
-fn awaits_upgrade(it: &Server, all: &[Server]) -> bool {
+fn awaits_upgrade(it: &ConsulServer, all: &[ConsulServer]) -> bool {
     let is_alone = those(all, |it| it.own.outsider.is_none()).len() == 1 && it.own.outsider.is_none();
     is_alone && it.own.protocol == 3 && matches!(&it.log.servers[..], [only] if only.id == it.rpc_address)
 }
 
 /// Whether Consul has never run on its host, and the leader's gossip and Raft do not know it.
-fn is_new(it: &Server, best: Option<&Server>, advice: &Advice) -> bool {
+fn is_new(it: &ConsulServer, best: Option<&ConsulServer>, advice: &Advice) -> bool {
     let members = best.and_then(|best| best.own.roster.as_ref()?.members.as_ref()).filter(|all| !all.is_empty());
     let is_unknown =
         members.is_some_and(|all| all.iter().all(|member| member.name.as_ref() != Some(&it.own.node_name)));
@@ -127,7 +127,7 @@ fn to_start(Advice { are, ask, start, readdress, .. }: &Advice) -> HostSet {
 }
 
 /// Sorts the servers by the runbook that they need.
-fn sort(servers: &Servers, advice: &Advice) -> Survey {
+fn sort(servers: &ConsulServers, advice: &Advice) -> ConsulSurvey {
     let Advice { are, ask, start, join, force, leads, .. } = advice;
     let best = servers.named(advice.newest.as_ref());
     let doubted = at_stake(servers, advice);
@@ -138,10 +138,11 @@ fn sort(servers: &Servers, advice: &Advice) -> Survey {
     let new = those(servers, |it| is_new(it, best, advice)).intersection(&one_by_one);
     let to_start = servers.reachable().intersection(&to_start(advice));
     // Consul forgets only a server that has failed in its gossip
-    let is_alive = |it: &Server| best.and_then(|best| best.own.roster.as_ref()).is_some_and(|all| all.is_alive(it));
+    let is_alive =
+        |it: &ConsulServer| best.and_then(|best| best.own.roster.as_ref()).is_some_and(|all| all.is_alive(it));
     let own = those(servers, |it| it.own.outsider.is_none());
     let voting = advice.survivors.union(&advice.lost);
-    Survey {
+    ConsulSurvey {
         best: HostSet::of(&advice.newest),
         raft_protocol: best.and_then(|it| it.own.raft_protocol.clone()),
         gone: causes::gone(advice),
@@ -165,9 +166,9 @@ fn sort(servers: &Servers, advice: &Advice) -> Survey {
         discard: !are.damaged.is_empty() && force.gives_up.without(&are.damaged).is_empty(),
         forced: (voting.len() < servers.len()).then_some(voting),
         unknown_copies: are.silent.union(&are.damaged).union(&causes::gone(advice)).without(&advice.survivors),
-        needs_token: servers
-            .iter()
-            .any(|it| it.own.acls_deny && matches!(it.own.token, Some(TokenKind::None | TokenKind::Recovery))),
+        needs_token: servers.iter().any(|it| {
+            it.own.acls_deny && matches!(it.own.token, Some(ConsulTokenKind::None | ConsulTokenKind::Recovery))
+        }),
         outsider: is_outsider(servers, advice),
         servers: (own.len() < servers.len()).then_some(own),
         doubted,
@@ -176,77 +177,108 @@ fn sort(servers: &Servers, advice: &Advice) -> Survey {
         to_start,
         apart: clients::apart(servers),
         shadowed: clients::shadowed(servers),
-        ..Survey::default()
+        ..ConsulSurvey::default()
     }
 }
 
-fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<SurveyProposal<Way, Params>> {
-    let Survey { to_start, returning, one_by_one, removable, joining, gone, misplaced, new, .. } = survey;
+fn proposals(
+    servers: &ConsulServers,
+    advice: &Advice,
+    survey: &ConsulSurvey,
+) -> Vec<SurveyProposal<ConsulWay, ConsulParams>> {
+    let ConsulSurvey { to_start, returning, one_by_one, removable, joining, gone, misplaced, new, .. } = survey;
     let useless = &advice.replace.hosts;
     // the copies that only a start can show decide on the rest
-    let first = if advice.ask.hosts.is_empty() { Way::Start } else { Way::Ask };
+    let first = if advice.ask.hosts.is_empty() { ConsulWay::Start } else { ConsulWay::Ask };
     let start = |name, left: &HostSet| {
-        SurveyProposal::new(name, PRODUCT.start.0, first, Params { left: left.clone(), ..Params::default() })
+        SurveyProposal::new(
+            name,
+            PRODUCT.start.0,
+            first,
+            ConsulParams { left: left.clone(), ..ConsulParams::default() },
+        )
     };
     let rejoin = |name, failed: &HostSet, discard| {
-        let params =
-            Params { failed: failed.clone(), force: force::ForceParams::discarding(discard), ..Params::default() };
-        SurveyProposal::new(name, PRODUCT.rejoin, Way::Rejoin, params).when(!failed.is_empty())
+        let params = ConsulParams {
+            failed: failed.clone(),
+            force: force::ForceParams::discarding(discard),
+            ..ConsulParams::default()
+        };
+        SurveyProposal::new(name, PRODUCT.rejoin, ConsulWay::Rejoin, params).when(!failed.is_empty())
     };
-    let remove = Params {
+    let remove = ConsulParams {
         failed: removable.clone(),
         force: force::ForceParams { unlisted: gone.clone(), ..force::ForceParams::default() },
-        ..Params::default()
+        ..ConsulParams::default()
     };
     let force = force::ForceParams { discard_data: survey.discard, ..force::ForceParams::advised(servers, advice) };
-    let restore =
-        Params { changed: servers.names(), data_is_useless: !advice.are.damaged.is_empty(), ..Params::default() };
-    let agents = Params { agents: survey.apart.clone(), ..Params::default() };
+    let restore = ConsulParams {
+        changed: servers.names(),
+        data_is_useless: !advice.are.damaged.is_empty(),
+        ..ConsulParams::default()
+    };
+    let agents = ConsulParams { agents: survey.apart.clone(), ..ConsulParams::default() };
     let only_votes_lack =
         !joining.is_empty() && !misplaced && returning.union(one_by_one).union(useless).union(new).is_empty();
-    let restart = Params { only: survey.to_restart.clone(), ..Params::default() };
-    let shadowed = Params { agents: survey.shadowed.clone(), ..Params::default() };
+    let restart = ConsulParams { only: survey.to_restart.clone(), ..ConsulParams::default() };
+    let shadowed = ConsulParams { agents: survey.shadowed.clone(), ..ConsulParams::default() };
     let is_old = servers.iter().any(|it| awaits_upgrade(it, servers));
     let needs_backup = !advice.restore.hosts.is_empty() && servers.unequal_expectations().is_empty();
     let own = those(servers, |it| it.own.outsider.is_none());
     let is_bare =
         own.len() == 1 && servers.iter().any(|it| it.is_in(&own) && it.has_data == Some(false) && !it.running);
-    let alone = || Params { changed: own.clone(), ..Params::default() };
+    let alone = || ConsulParams { changed: own.clone(), ..ConsulParams::default() };
     let returned = force::ForceParams { lost: survey.fences.due.clone(), ..force::ForceParams::default() };
     vec![
         SurveyProposal::new(
             "fence",
             "consul/fence-returned",
-            Way::Returned,
-            Params { force: returned, ..Params::default() },
+            ConsulWay::Returned,
+            ConsulParams { force: returned, ..ConsulParams::default() },
         )
         .when(survey.fences.can_begin(servers, advice)),
         start("start", to_start).when(!to_start.is_empty()),
         start("set_aside", &survey.repair.hosts).when(!survey.repair.hosts.is_empty()),
         start("bring_back", returning).when(!returning.is_empty() && !misplaced),
-        SurveyProposal::new("upgrade", "consul/single-server-raft-upgrade", Way::Change, alone()).when(is_old),
-        SurveyProposal::new("restart", "consul/rolling-restart", Way::Restart, restart)
+        SurveyProposal::new("upgrade", "consul/single-server-raft-upgrade", ConsulWay::Change, alone()).when(is_old),
+        SurveyProposal::new("restart", "consul/rolling-restart", ConsulWay::Restart, restart)
             .when(!survey.to_restart.is_empty()),
-        SurveyProposal::new("readdress", "consul/single-server-new-address", Way::Change, Params::default())
-            .when(*misplaced),
-        SurveyProposal::new("wait", "consul/proof", Way::Settings, Params::default())
+        SurveyProposal::new(
+            "readdress",
+            "consul/single-server-new-address",
+            ConsulWay::Change,
+            ConsulParams::default(),
+        )
+        .when(*misplaced),
+        SurveyProposal::new("wait", "consul/proof", ConsulWay::Settings, ConsulParams::default())
             .among(Some(advice.are.with_leader.clone()))
             .when(only_votes_lack && survey.fences.due.is_empty()),
-        SurveyProposal::new("add", "consul/add-servers", Way::Add, Params { new: new.clone(), ..Params::default() })
-            .when(!new.is_empty()),
+        SurveyProposal::new(
+            "add",
+            "consul/add-servers",
+            ConsulWay::Add,
+            ConsulParams { new: new.clone(), ..ConsulParams::default() },
+        )
+        .when(!new.is_empty()),
         rejoin("rejoin", one_by_one, false),
         rejoin("replace", useless, true),
-        SurveyProposal::new("remove", "consul/failed-server-remove", Way::Remove, remove)
+        SurveyProposal::new("remove", "consul/failed-server-remove", ConsulWay::Remove, remove)
             .when(advice.leads && !removable.union(gone).is_empty() && joining.is_empty()),
-        SurveyProposal::new("join_agents", "consul/join-agents", Way::Join, agents).when(!survey.apart.is_empty()),
-        SurveyProposal::new("deregister", "consul/deregister-old-nodes", Way::Settings, shadowed)
+        SurveyProposal::new("join_agents", "consul/join-agents", ConsulWay::Join, agents)
+            .when(!survey.apart.is_empty()),
+        SurveyProposal::new("deregister", "consul/deregister-old-nodes", ConsulWay::Settings, shadowed)
             .when(!survey.shadowed.is_empty()),
-        SurveyProposal::new("force", PRODUCT.force, Way::Force, Params { force, ..Params::default() })
-            .among(survey.forced.clone())
-            .when(!advice.force.hosts.is_empty() && !is_old)
-            .last_resort(),
-        SurveyProposal::new("restore", PRODUCT.restore, Way::Restore, restore).when(needs_backup).last_resort(),
-        SurveyProposal::new("reset", "consul/single-server-restart", Way::Change, alone())
+        SurveyProposal::new(
+            "force",
+            PRODUCT.force,
+            ConsulWay::Force,
+            ConsulParams { force, ..ConsulParams::default() },
+        )
+        .among(survey.forced.clone())
+        .when(!advice.force.hosts.is_empty() && !is_old)
+        .last_resort(),
+        SurveyProposal::new("restore", PRODUCT.restore, ConsulWay::Restore, restore).when(needs_backup).last_resort(),
+        SurveyProposal::new("reset", "consul/single-server-restart", ConsulWay::Change, alone())
             .when(needs_backup && is_bare),
     ]
 }

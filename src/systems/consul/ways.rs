@@ -1,20 +1,21 @@
 //! Gets the advice for the servers that a person has named, and makes its hosts the targets of Consul's runbooks.
 
-use super::model::{Params, Server, Servers, Targets, cluster};
+use super::model::{ConsulParams, ConsulServer, ConsulServers, ConsulTargets, cluster};
+use crate::address::split_place;
 use crate::cause::Cause;
-use crate::consul::outputs::Cluster;
-use crate::consul::refusals::{CannotRejoin, CannotStart, NoDatacenter, NoMembers, WouldLead};
+use crate::consul::outputs::ConsulOutputs;
+use crate::consul::refusals::{CannotRejoinConsul, CannotStartConsul, ConsulWouldLead, GossipUnread, NoDatacenter};
 use crate::raft::earlier::EarlierTargets;
 use crate::raft::{compare, entries, those};
 use crate::refusal::Refusals;
-use refloat_base::address::HostPort;
 use refloat_quorum::{self as quorum, Advice, CauseCode as _, HostSet, ProcessState};
 
 /// The copies that a start, a join or a replacement may overrule, unless the newest log is shown to have their entries. It
 /// shows that only as far back as its snapshot.
-pub(super) fn at_stake(servers: &Servers, Advice { start, join, replace, newest, .. }: &Advice) -> HostSet {
+pub(super) fn at_stake(servers: &ConsulServers, Advice { start, join, replace, newest, .. }: &Advice) -> HostSet {
     let newest = servers.iter().find(|it| it.is_in(newest.as_slice())).map(|it| &it.reading.log);
-    let is_unproven = |it: &Server| newest.is_some_and(|log| log.terms.is_empty() && log.term != it.reading.log.term);
+    let is_unproven =
+        |it: &ConsulServer| newest.is_some_and(|log| log.terms.is_empty() && log.term != it.reading.log.term);
     let backup = start.backup.union(&join.backup).union(&replace.backup);
     let loses = start.loses.union(&join.loses).union(&replace.loses);
     those(servers, |it| {
@@ -22,7 +23,7 @@ pub(super) fn at_stake(servers: &Servers, Advice { start, join, replace, newest,
     })
 }
 
-pub(super) fn advise_force(servers: &Servers, params: &Params) -> Advice {
+pub(super) fn advise_force(servers: &ConsulServers, params: &ConsulParams) -> Advice {
     // a survivor whose peers.json still waits cannot be compared, and need not be: of two, the newer one wins
     let are_two = servers.len() == params.force.lost.len() + 2;
     let lost = those(servers, |it| it.is_in(&params.force.lost) || are_two && it.has_peers_json == Some(true));
@@ -30,7 +31,7 @@ pub(super) fn advise_force(servers: &Servers, params: &Params) -> Advice {
 }
 
 /// The cluster for a start of these servers. Only the next start tells whether the reason of a crash is gone.
-fn starting(servers: &Servers, only: HostSet) -> quorum::ClusterReading {
+fn starting(servers: &ConsulServers, only: HostSet) -> quorum::ClusterReading {
     let mut cluster = quorum::ClusterReading { only: Some(only), ..cluster(servers) };
     for reading in &mut cluster.servers {
         reading.obstacle.take_if(|code| code == Cause::CRASH.code());
@@ -38,7 +39,12 @@ fn starting(servers: &Servers, only: HostSet) -> quorum::ClusterReading {
     cluster
 }
 
-pub(super) fn ask(servers: &Servers, params: &Params, found: &mut Cluster, targets: &mut Targets) {
+pub(super) fn ask(
+    servers: &ConsulServers,
+    params: &ConsulParams,
+    found: &mut ConsulOutputs,
+    targets: &mut ConsulTargets,
+) {
     found.advice = quorum::advise(&quorum::ClusterReading { can_ask: true, ..starting(servers, params.left.clone()) });
     let Advice { are, ask, .. } = &found.advice;
     targets.following = are.with_leader.clone();
@@ -49,16 +55,16 @@ pub(super) fn ask(servers: &Servers, params: &Params, found: &mut Cluster, targe
 }
 
 pub(super) fn start(
-    servers: &Servers,
-    params: &Params,
+    servers: &ConsulServers,
+    params: &ConsulParams,
     EarlierTargets { paused, to_ask: asked, .. }: &EarlierTargets,
-    found: &mut Cluster,
-    targets: &mut Targets,
+    found: &mut ConsulOutputs,
+    targets: &mut ConsulTargets,
     refusals: &mut Refusals,
 ) {
     let left = &params.left;
     let mut now = servers.clone();
-    for Server { reading, .. } in &mut now.all {
+    for ConsulServer { reading, .. } in &mut now.all {
         *reading = params.answers.iter().find(|it| it.name == reading.name).unwrap_or(reading).clone();
         reading.state = if paused.contains(&reading.name) { ProcessState::Stopped } else { reading.state };
     }
@@ -72,25 +78,28 @@ pub(super) fn start(
         !are.unknown.is_empty() && start.hosts.union(&in_state(ProcessState::Running)).len() >= advice.majority;
     let may_elect = !are.electors.is_empty() || !misplaced.is_empty() || may_do;
     if let Some(difference) = entries::difference(&now) {
-        return refusals.add(CannotStart::EntriesDiffer { difference });
+        return refusals.add(CannotStartConsul::EntriesDiffer { difference });
     }
     refusals.on(those(servers, |it| it.is_in(&are.with_leader) && it.own.datacenter.is_none()), NoDatacenter::NotTold);
-    refusals.on(those(servers, |it| it.is_in(left) && it.own.store.is_none() && !it.is_in(asked)), CannotStart::NoData);
-    let is_placed = |it: &Server| it.is_in(&are.with_leader) || it.is_in(&start.hosts) || it.is_in(&join.hosts);
+    refusals.on(
+        those(servers, |it| it.is_in(left) && it.own.store.is_none() && !it.is_in(asked)),
+        CannotStartConsul::NoData,
+    );
+    let is_placed = |it: &ConsulServer| it.is_in(&are.with_leader) || it.is_in(&start.hosts) || it.is_in(&join.hosts);
     refusals.on(
         those(servers, |it| is_led && it.is_in(left) && it.is_in(&are.read) && !is_placed(it)),
-        CannotStart::NeedsRepair,
+        CannotStartConsul::NeedsRepair,
     );
     let are_strays = !is_led && start.hosts.is_empty() && may_elect && left.intersection(&are.members).is_empty();
-    refusals.when(are_strays || !advice.cause(Cause::TWO_HISTORIES).is_empty(), CannotStart::NoMembers);
-    let is_idle = |it: &Server| {
+    refusals.when(are_strays || !advice.cause(Cause::TWO_HISTORIES).is_empty(), CannotStartConsul::NoMembers);
+    let is_idle = |it: &ConsulServer| {
         !is_led && !it.is_in(left) && it.reading.state == ProcessState::Stopped && it.is_in(&are.operable)
     };
     refusals.on(
         those(servers, |it| is_idle(it) && (it.is_in(&start.gives_up) || !may_elect && it.own.store.is_some())),
-        CannotStart::AnotherIsStopped,
+        CannotStartConsul::AnotherIsStopped,
     );
-    refusals.when(!is_led && !may_elect, CannotStart::TooFew);
+    refusals.when(!is_led && !may_elect, CannotStartConsul::TooFew);
     // the runbook first starts that copy again, and then refuses
     targets.to_keep_running = asked.union(paused).intersection(advice.newest.as_slice()).only_if(!may_elect);
 
@@ -112,9 +121,9 @@ pub(super) fn start(
 
 /// Whether a server waits in vain for a leader that knows it. After another server has had its ID, the leader goes on
 /// sending its entries there, and may give it a vote for the answers. A join helps only if gossip lacks it.
-fn is_passed_over(it: &Server, all: &[Server]) -> bool {
+fn is_passed_over(it: &ConsulServer, all: &[ConsulServer]) -> bool {
     let Some(id) = it.reading.id.as_deref() else { return false };
-    let knows_it = |other: &Server| {
+    let knows_it = |other: &ConsulServer| {
         let roster = other.own.roster.as_ref();
         let has_joined = roster.is_some_and(|roster| roster.is_alive(it));
         other.log.servers.iter().any(|member| member.id == id && (!member.voter || has_joined))
@@ -125,21 +134,23 @@ fn is_passed_over(it: &Server, all: &[Server]) -> bool {
 }
 
 pub(super) fn rejoin(
-    servers: &Servers,
-    params: &Params,
-    found: &mut Cluster,
-    targets: &mut Targets,
+    servers: &ConsulServers,
+    params: &ConsulParams,
+    found: &mut ConsulOutputs,
+    targets: &mut ConsulTargets,
     refusals: &mut Refusals,
 ) {
     let failed = &params.failed;
     let discard = params.force.discard_data;
     found.advice = quorum::advise(&quorum::ClusterReading { only: Some(failed.clone()), ..cluster(servers) });
     let advice @ Advice { are, start, join, replace, .. } = &found.advice;
-    let failed_that = |holds: &dyn Fn(&Server) -> bool| those(servers, |it| it.is_in(failed) && holds(it));
-    let is_unplaced =
-        |it: &Server| it.reading.state == ProcessState::Stopped && it.own.store.is_some() && !it.is_in(&start.hosts);
+    let failed_that = |holds: &dyn Fn(&ConsulServer) -> bool| those(servers, |it| it.is_in(failed) && holds(it));
+    let is_unplaced = |it: &ConsulServer| {
+        it.reading.state == ProcessState::Stopped && it.own.store.is_some() && !it.is_in(&start.hosts)
+    };
     // such a copy may lead a second cluster, or overrule this one
-    let is_unreadable = |it: &Server| it.disk.error.is_some() && it.is_in(&are.operable) && advice.newest.is_some();
+    let is_unreadable =
+        |it: &ConsulServer| it.disk.error.is_some() && it.is_in(&are.operable) && advice.newest.is_some();
     let unreadable = failed_that(&|it| !discard && is_unplaced(it) && is_unreadable(it));
     let mut given_up = failed.intersection(&join.loses.union(&replace.loses));
     if !discard {
@@ -154,28 +165,30 @@ pub(super) fn rejoin(
     if failed.len() == servers.len() {
         return;
     }
-    refusals.when(targets.guide.is_none(), CannotRejoin::NoLeader);
-    refusals.append(&compare::refusals(servers.iter().map(|server| &server.reading), failed));
+    refusals.when(targets.guide.is_none(), CannotRejoinConsul::NoLeader);
+    refusals.append(&compare::refusals(servers.iter().map(|it| &it.reading), failed));
     refusals
         .on(those(servers, |it| it.is_in(&targets.following) && it.own.datacenter.is_none()), NoDatacenter::NotTold);
     if let Some(guide) = servers.named(targets.guide.as_ref())
         && let Some(roster) = &guide.own.roster
     {
         // Consul follows a server that has really moved, a minute after it has failed
-        let is_in_doubt = |it: &Server| it.node_id.is_some() && it.own_rpc_address.as_ref() != Some(&it.rpc_address);
-        let is_elsewhere = |it: &Server| {
+        let is_in_doubt =
+            |it: &ConsulServer| it.node_id.is_some() && it.own_rpc_address.as_ref() != Some(&it.rpc_address);
+        let is_elsewhere = |it: &ConsulServer| {
             let known = roster.members.iter().flatten().find(|member| member.tags.get("id") == it.node_id.as_ref());
-            known.is_some_and(|member| member.addr.as_deref() != Some(HostPort::split(&it.rpc_address).host))
+            known.is_some_and(|member| member.addr.as_deref() != Some(split_place(&it.rpc_address).0))
         };
-        refusals.on(failed_that(&|it| is_in_doubt(it) && is_elsewhere(it)), CannotRejoin::OtherAddress);
+        refusals.on(failed_that(&|it| is_in_doubt(it) && is_elsewhere(it)), CannotRejoinConsul::OtherAddress);
         refusals.on(
             failed_that(&|it| is_in_doubt(it) && roster.members.is_none()),
-            NoMembers::NotCompared { guide: guide.name.clone() },
+            GossipUnread::NotCompared { guide: guide.name.clone() },
         );
     }
-    refusals.on(failed_that(&|it| !discard && it.is_in(advice.cause(Cause::NEWER_DATA))), CannotRejoin::NewerData);
+    refusals
+        .on(failed_that(&|it| !discard && it.is_in(advice.cause(Cause::NEWER_DATA))), CannotRejoinConsul::NewerData);
     refusals.on(
         failed_that(&|it| it.own.bootstraps && (it.has_data != Some(true) || it.is_in(&targets.to_stop))),
-        WouldLead::Bootstraps,
+        ConsulWouldLead::Bootstraps,
     );
 }

@@ -1,14 +1,14 @@
 //! The tables and summaries of Consul.
 
-use super::model::{Server, Store};
+use super::model::{ConsulLogStore, ConsulServer};
 use crate::words::{or, some_of, table};
 
 /// The settings of the servers, as a table.
-pub fn overview(servers: &[Server]) -> String {
-    let files = servers.iter().map(|it @ Server { own, .. }| {
+pub fn overview(servers: &[ConsulServer]) -> String {
+    let files = servers.iter().map(|it @ ConsulServer { own, .. }| {
         let store = match own.store {
-            Some(Store::Bolt) => "raft.db",
-            Some(Store::Wal) => "raft/wal",
+            Some(ConsulLogStore::Bolt) => "raft.db",
+            Some(ConsulLogStore::Wal) => "raft/wal",
             None => "none",
         };
         [
@@ -22,7 +22,7 @@ pub fn overview(servers: &[Server]) -> String {
             or(own.log_level.as_ref(), "info"),
         ]
     });
-    let ports = servers.iter().map(|it @ Server { own, .. }| {
+    let ports = servers.iter().map(|it @ ConsulServer { own, .. }| {
         let acls = if own.acls == Some(true) { "on" } else { "off" };
         let leaves = if own.stop_leaves { "yes" } else { "no" };
         [&it.name, &own.http_addr, acls, &it.rpc_address, &own.serf_address, &it.service, leaves].map(str::to_owned)
