@@ -1,9 +1,17 @@
-//! The evidence that only Consul has.
+//! The causes that only Consul has: their evidence and sentences, and the readings that show them.
 
+use super::clients::{self, DnsFault};
+use super::model::{ConsulServer, ConsulServers, PRODUCT};
 use crate::cause::Cause;
-use crate::consul::DnsFault;
+use crate::findings::Findings;
+use crate::raft::causes::RaftFindings;
+use crate::raft::evidence::RaftEvidence;
+use crate::raft::given_up::FencesOutput;
+use crate::raft::{kept, those};
+use crate::text::distinct;
 use crate::words::some_of;
 use refloat_base::words::shorten;
+use refloat_quorum::{Advice, HostSet};
 
 /// The causes that this file declares.
 pub const DECLARED: &[&[Cause]] = &[ConsulEvidence::DECLARED, ConsulClientEvidence::DECLARED];
@@ -76,4 +84,55 @@ evidence! {
         CheckAgentToken as Cause::CATALOG =>
             "After a recovery, that mends itself within minutes. Otherwise check the agent's token and its log.";
     }
+}
+
+/// The findings that make a cluster with a leader `degraded`. The advice takes them into account.
+pub(super) fn concerns(servers: &ConsulServers, fences: &FencesOutput) -> Findings {
+    let mut found = servers.stability();
+    clients::findings(servers, &mut found);
+    found.add(those(servers, |server| awaits_upgrade(server, servers)), ConsulEvidence::OldProtocol);
+    fences.findings(&PRODUCT, servers, &mut found);
+    kept::findings(&PRODUCT, servers, &mut found);
+    found
+}
+
+/// Adds the findings that explain the advice. They change no state. `down` are leaderless servers of other datacenters.
+pub(super) fn findings(servers: &ConsulServers, advice: &Advice, down: &HostSet, so_far: Findings) -> Findings {
+    let mut causes = RaftFindings::new(&PRODUCT, servers, advice, so_far);
+    causes.keep_away(&FencesOutput::of(servers));
+    let are = &advice.are;
+    let best = servers.named(advice.newest.as_ref());
+    causes.explain(Cause::REQUESTS_FAIL, &are.partitioned.without(advice.leader.as_slice()));
+    let followers = causes.unexplained(Cause::REQUESTS_FAIL).without(advice.leader.as_slice());
+    causes.add(followers, ConsulEvidence::NoForwarding { leader: best.map(|it| it.own.serf_address.clone()) });
+    causes.add_for_rest(ConsulEvidence::NotMounted {
+        points: distinct(servers.iter().filter_map(|it| it.own.unmounted.as_ref())),
+    });
+    causes.add_for_rest(RaftEvidence::DataDiffers { snapshot: "consul snapshot" });
+    causes.add_for_rest(ConsulEvidence::IgnoresWal);
+    for it in servers.iter() {
+        if let Some(id) = it.own.lost_id.clone() {
+            causes.remark(ConsulEvidence::EmptyId { host: it.name.clone(), data_dir: it.data_dir.clone(), id });
+        }
+    }
+    let unplaced = those(servers, |it| are.with_leader.is_empty() && it.is_in(&are.moved) && it.address_guessed);
+    causes.add(unplaced.intersection(advice.newest.as_slice()), ConsulEvidence::AddressUnread);
+
+    let blocked = those(servers, |it| it.cause == Some(Cause::REQUESTS_HANG));
+    let stalled = those(servers, |it| it.log_stalls && it.obstacle.is_none());
+    if !blocked.union(&stalled).is_empty() {
+        causes.explain(Cause::REQUESTS_HANG, &servers.names());
+    }
+    causes.add(blocked, ConsulEvidence::DiskHangs);
+    causes.add(stalled, ConsulEvidence::LogStalls);
+
+    let site = servers.iter().filter(|it| it.is_in(down)).find_map(|it| it.own.datacenter.clone()).unwrap_or_default();
+    causes.add(down, ConsulEvidence::OtherDatacenter { site });
+    causes.finish()
+}
+
+/// Whether it is the only server, and Raft knows it by its address where Consul looks for an ID.
+pub(super) fn awaits_upgrade(it: &ConsulServer, all: &[ConsulServer]) -> bool {
+    let is_alone = those(all, |it| it.own.outsider.is_none()).len() == 1 && it.own.outsider.is_none();
+    is_alone && it.own.protocol == 3 && matches!(&it.log.servers[..], [only] if only.id == it.rpc_address)
 }

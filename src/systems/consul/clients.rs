@@ -8,7 +8,6 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value as Json};
 
 use super::model::{ConsulServer, ConsulServers, SerfMember};
-use crate::address::split_place;
 use crate::cause::Cause;
 use crate::cause::common::CommonEvidence;
 use crate::consul::causes::ConsulClientEvidence;
@@ -18,6 +17,7 @@ use crate::raft::those;
 use crate::text::{distinct, mentions};
 use crate::trouble;
 use crate::words::CheckedParts;
+use refloat_base::address::HostPort;
 use refloat_quorum::{HostSet, ServingState};
 
 const DNS: ReadOnlyScript = ReadOnlyScript { name: "dns.sh", text: include_str!("dns.sh") };
@@ -135,7 +135,7 @@ async fn read_dns(host: &InspectedHost<'_>, it: &ConsulServer) -> Option<Result<
     // a container may publish other ports
     let is_native = !it.own.in_pod && it.own.settings.launch.container.is_none();
     let place = it.own.config.dns().filter(|_| it.settings_error.is_none() && is_native)?;
-    let (address, port) = split_place(&place);
+    let HostPort { host: address, port } = HostPort::split(&place);
     let domain = it.own.config.domain.as_deref().unwrap_or("consul");
     match &*host.within(15).script(DNS, &[address, port, domain]).await.and_then(ScriptOutput::text).ok()? {
         "refused" => Some(Err(DnsFault::Closed)),

@@ -1,6 +1,7 @@
 //! Compares the keys of the servers.
 
-use super::model::{ConsulParams, ConsulServer};
+use super::inputs::ConsulParams;
+use super::model::ConsulServer;
 use super::state::INFO;
 use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput};
 use crate::raft::digests::DigestQuestions;

@@ -1,6 +1,8 @@
 //! The hints of Consul about its servers.
 
-use super::model::{self, ConsulParams, ConsulVars, ConsulWay};
+use super::inputs::{ConsulParams, ConsulVars};
+use super::model::SerfMember;
+use super::settings::ConsulChecks;
 use super::{Consul, config, settings};
 use crate::host::{HttpAnswer, InspectedHost, ask_if};
 use crate::members::KnownMember;
@@ -24,7 +26,7 @@ impl HintSources for Consul {
 
     async fn gossip(client: &InspectedHost<'_>) -> Vec<(KnownMember, GossipStanding)> {
         let all = client.within(2).get("consul", "/v1/agent/members").await.and_then(HttpAnswer::json::<Vec<_>>);
-        let peer = |model::SerfMember { name, addr, status, mut tags }| {
+        let peer = |SerfMember { name, addr, status, mut tags }| {
             let standing = match (tags.get("role")?.as_str(), status) {
                 ("consul", 2 | 3) => GossipStanding::Left,
                 ("consul", _) => GossipStanding::Present,
@@ -38,7 +40,7 @@ impl HintSources for Consul {
 
 impl MemberFinder for Consul {
     async fn tell(own: &(InspectedHost<'_>, ConsulVars), params: &ConsulParams) -> Option<ServerAccount> {
-        let mut all = settings::read(std::slice::from_ref(own), params, Some(ConsulWay::Settings), None).await;
+        let mut all = settings::read(std::slice::from_ref(own), params, ConsulChecks::FOR_READS, None).await;
         let it = all.pop().filter(|it| it.own.outsider.is_none())?;
         let client = it.client(&own.0, params);
         let log = own.0.fact(it.log_at());
@@ -59,7 +61,7 @@ impl MemberFinder for Consul {
     }
 
     async fn servers_of(own: &(InspectedHost<'_>, ConsulVars), params: &ConsulParams) -> Vec<KnownMember> {
-        let all = settings::read(std::slice::from_ref(own), params, Some(ConsulWay::Settings), None).await;
+        let all = settings::read(std::slice::from_ref(own), params, ConsulChecks::FOR_READS, None).await;
         let Some(it) = all.first().filter(|it| it.running && !it.own.mute) else { return Vec::new() };
         let gossip = Self::gossip(&it.client(&own.0, params)).await.into_iter();
         gossip.filter(|(_, standing)| *standing == GossipStanding::Present).map(|(member, _)| member).collect()

@@ -1,14 +1,15 @@
-//! The names that Consul has in the language: its ways, params, vars and targets.
+//! A Consul server, as it was read.
 
 use serde::{Deserialize, Serialize};
 
 use super::config::ConsulConfig;
+use super::inputs::ConsulParams;
 use crate::host::InspectedHost;
-use crate::raft::{Pod, Product, RaftServer, RaftServers, force, restart, seed, those};
+use crate::raft::{ProductNames, RaftServer, RaftServers};
 use refloat_facts::settings::FoundSettings;
-use refloat_quorum::{self as quorum, HostSet, MovedVotes, ServerReading};
+use refloat_quorum::{self as quorum, HostSet, MovedVotes};
 
-pub static PRODUCT: Product = Product {
+pub static PRODUCT: ProductNames = ProductNames {
     name: "Consul",
     start: ("consul/rejoin-after-leave", "left"),
     rejoin: "consul/failed-server-rejoin",
@@ -18,112 +19,6 @@ pub static PRODUCT: Product = Product {
     restores_online: true,
     to_compare: " With ACLs, export CONSUL_RECOVERY_TOKEN so that running servers can be compared.",
 };
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ConsulWay {
-    /// Reads only the settings.
-    FoundSettings,
-    /// The same, before any change of the servers `changed`.
-    Change,
-    /// Adds the servers `new`.
-    Add,
-    /// Joins the client agents `agents` to the servers.
-    Join,
-    /// Restarts the servers `only`, or all. In a step on a server, it is about that one.
-    Restart,
-    /// Takes the servers `failed` out of Raft.
-    Remove,
-    /// Restores a snapshot or a kept copy.
-    Restore,
-    /// Chooses the servers among `left` whose logs only a start can show.
-    Ask,
-    /// With `again`: reads such a server while it runs alone.
-    Answer,
-    /// With `again`: orders the start of `left`, so that the newest copy wins.
-    Start,
-    /// Lets the servers `failed` come back, if need be without data.
-    Rejoin,
-    /// Forces a quorum without `lost`. The output `forced` has the `question` and the `peers`.
-    Force,
-    /// With `again`: judges a lost server that is back. The output `late` says whether a fence is `due`.
-    Fence,
-    /// Finds the servers `lost` in the note of the last forced quorum, for a fence by another run.
-    Returned,
-}
-
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-#[expect(clippy::struct_excessive_bools, reason = "they are params of runbooks")]
-pub struct ConsulParams {
-    pub datacenter: Option<String>,
-    /// Whether hosts of other datacenters may be among the servers.
-    pub mixed: bool,
-    pub canary_key: Option<String>,
-    pub will_write: bool,
-    pub token: Option<String>,
-    pub recovery_token: Option<String>,
-    pub raft_protocol: Option<u8>,
-    pub data_is_useless: bool,
-    /// Whether a restore may replace the data of a cluster that has a leader.
-    pub beside_leader: bool,
-    /// Whether to stop a server although it seems unable to start again.
-    pub skip_settings_check: bool,
-    pub changed: HostSet,
-    pub new: HostSet,
-    pub agents: HostSet,
-    pub only: HostSet,
-    pub left: HostSet,
-    pub failed: HostSet,
-    /// The outputs `answer` of the servers that were asked.
-    pub answers: Vec<ServerReading>,
-    #[serde(flatten)]
-    pub force: force::ForceParams,
-}
-
-impl ConsulParams {
-    /// Whether the servers must know the token afterwards. A restore replaces all tokens.
-    pub(super) fn will_write(&self, way: Option<ConsulWay>) -> bool {
-        self.will_write
-            || matches!(
-                way,
-                Some(
-                    ConsulWay::Change
-                        | ConsulWay::Add
-                        | ConsulWay::Restart
-                        | ConsulWay::Remove
-                        | ConsulWay::Ask
-                        | ConsulWay::Rejoin
-                        | ConsulWay::Force
-                        | ConsulWay::Returned
-                )
-            )
-    }
-}
-
-/// These count more than what a host says, except for the datacenter.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub struct ConsulVars {
-    pub consul_service: Option<String>,
-    pub consul_expected_servers: Option<usize>,
-    pub consul_user: Option<String>,
-    pub data_dir: Option<String>,
-    pub config_dir: Option<String>,
-    pub consul_log: Option<String>,
-    pub consul_datacenter: Option<String>,
-    pub node_name: Option<String>,
-    pub http_addr: Option<String>,
-    pub ca: Option<String>,
-    pub ca_path: Option<String>,
-    pub cert: Option<String>,
-    pub key: Option<String>,
-    pub tls_server_name: Option<String>,
-    pub consul_address: Option<String>,
-    pub rpc_address: Option<String>,
-    pub serf_address: Option<String>,
-    #[serde(flatten)]
-    pub pod: Pod,
-}
 
 /// A member of gossip.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -297,6 +192,16 @@ pub struct ConsulDetails {
 }
 
 impl ConsulServer {
+    /// The Raft address of the leader that its API names.
+    pub fn told_leader(&self) -> Option<&String> {
+        self.own.told_leader.as_ref().filter(|address| !address.is_empty())
+    }
+
+    /// Whether it runs, and does not say whether it has a leader.
+    pub fn is_mute(&self) -> bool {
+        self.running && self.own.told_leader.is_none()
+    }
+
     /// The variables with which `consul` reaches this server, without tokens.
     pub fn env(&self) -> [(&'static str, Option<&str>); 6] {
         [
@@ -323,55 +228,7 @@ pub(super) fn cluster(servers: &ConsulServers) -> quorum::ClusterReading {
     quorum::ClusterReading { moved_votes: MovedVotes::Always, addresses_change, ..servers.cluster(&PRODUCT) }
 }
 
-#[derive(Default, Serialize)]
-pub struct ConsulTargets {
-    /// The reachable servers.
-    pub up: HostSet,
-    /// The servers that know a leader, without those that the run is about.
-    pub following: HostSet,
-    /// One of them, to be joined.
-    pub guide: Option<String>,
-    /// The servers that were off for so long that Consul refuses to start.
-    pub too_old: HostSet,
-    /// The servers that stop while the unknown copies are asked.
-    pub paused: HostSet,
-    /// The servers that start alone, to tell their last entry.
-    pub to_ask: HostSet,
-    /// The newest copy, if it can only be read while it runs and no start can elect it.
-    pub to_keep_running: HostSet,
-    /// The servers that run without a leader, although the leader lists them. Its messages go elsewhere.
-    pub to_readmit: HostSet,
-    /// The servers to stop before a start or a rejoin.
-    pub to_stop: HostSet,
-    /// The servers that start together.
-    pub first: HostSet,
-    /// The servers that elect the leader.
-    pub electors: HostSet,
-    /// The servers that vote in the end.
-    pub returning: HostSet,
-    /// The copies whose writes may be lost, beyond those of the way `start`.
-    pub given_up: HostSet,
-    /// The copies that cannot be read, and are moved aside.
-    pub unreadable: HostSet,
-    /// The servers that start without data.
-    pub to_empty: HostSet,
-    /// The server that starts with the snapshot.
-    pub founder: Option<String>,
-    /// The server that starts before it, empty, to show that no cluster is in reach.
-    pub scout: Option<String>,
-    #[serde(flatten)]
-    pub restore: seed::RestoreTargets,
-    #[serde(flatten)]
-    pub force: force::ForceTargets,
-    #[serde(flatten)]
-    pub restart: restart::RestartTargets,
-}
-
-impl ConsulTargets {
-    pub(super) fn of(servers: &[ConsulServer], params: &ConsulParams) -> Self {
-        let is_other = |it: &ConsulServer| it.own.outsider.is_none() && !it.is_in(&params.new.union(&params.failed));
-        let following =
-            those(servers, |it| is_other(it) && it.own.told_leader.as_ref().is_some_and(|at| !at.is_empty()));
-        Self { up: those(servers, |it| it.is_up), guide: following.iter().min().cloned(), following, ..Self::default() }
-    }
+/// The datacenter of the servers, without the outsiders.
+pub(super) fn datacenter(servers: &[ConsulServer]) -> Option<&str> {
+    servers.iter().filter(|server| server.own.outsider.is_none()).find_map(|server| server.own.datacenter.as_deref())
 }

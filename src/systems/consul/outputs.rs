@@ -1,18 +1,30 @@
-//! The outputs of Consul.
+//! The promised outputs and targets of Consul. They are flat, so each plan writes its own part of them.
 
 use serde::{Serialize, Serializer};
 use serde_json::json;
 
+use super::model::{ConsulServer, KeyPresence, datacenter};
+use super::recovery::change::ConsulChangePlan;
+use super::recovery::fence::{ConsulFencePlan, ConsulReturnedPlan};
+use super::recovery::force_quorum::ConsulForcePlan;
+use super::recovery::join_agents::ConsulJoinPlan;
+use super::recovery::rejoin::ConsulRejoinPlan;
+use super::recovery::remove_servers::ConsulRemovePlan;
+use super::recovery::restore::ConsulRestorePlan;
+use super::recovery::rolling_restart::ConsulRestartPlan;
+use super::recovery::start::{ConsulAnswerPlan, ConsulAskPlan, ConsulStartPlan};
+use super::{Consul, recovery, words};
 use crate::cause::Cause;
-use crate::consul::model::{ConsulParams, ConsulServer, KeyPresence};
 use crate::findings::Findings;
-use crate::outputs::{CauseMessages, LateFenceCommands, merged};
+use crate::outputs::{CauseMessages, merged};
 use crate::proposal::JudgedProposals;
 use crate::raft::broken::BrokenFileRepair;
 use crate::raft::safety_copy::SafetyCopies;
 use crate::raft::seed::RestoreSeed;
-use crate::raft::{fence, force};
+use crate::raft::{fence, force, restart, seed, those};
+use crate::recovery::{Case, Promised};
 use crate::refusal::Refusals;
+use crate::system::Inspection;
 use refloat_quorum::{Advice, HostSet, ServerReading};
 
 /// The causes beside those of Raft, in the order in which they are shown.
@@ -64,20 +76,6 @@ pub struct ConsulOutputs {
     pub still_alive: HostSet,
 }
 
-impl ConsulOutputs {
-    pub fn of(servers: &[ConsulServer], params: &ConsulParams) -> Self {
-        Self {
-            datacenter: servers.iter().filter(|it| it.own.outsider.is_none()).find_map(|it| it.own.datacenter.clone()),
-            has_canary: servers
-                .iter()
-                .any(|it| !it.is_in(&params.force.lost) && it.own.canary == Some(KeyPresence::Yes)),
-            expected_voters: servers.iter().filter(|it| !it.own.observer && !it.own.shares_zone).count(),
-            overview: crate::consul::words::overview(servers),
-            ..Self::default()
-        }
-    }
-}
-
 /// The params and losses of the proposed runbooks.
 #[derive(Default, Serialize)]
 #[expect(clippy::struct_excessive_bools, reason = "they are outputs")]
@@ -114,12 +112,182 @@ pub struct ConsulSurvey {
     pub repair: BrokenFileRepair,
 }
 
-pub fn commands(survivor: &ConsulServer, late: &fence::LateFenceOutput) -> LateFenceCommands {
-    let env = survivor.env().into_iter().chain(survivor.own.path.as_deref().map(|path| ("PATH", Some(path))));
-    LateFenceCommands {
-        client: env.map(|(name, value)| format!("{name}={}", value.unwrap_or(""))).chain(["consul".into()]).collect(),
-        remove: ["operator", "raft", "remove-peer", "-id", &late.id].map(Into::into).into(),
-        forget: vec!["force-leave".into(), late.name.clone()],
+#[derive(Default, Serialize)]
+pub struct ConsulTargets {
+    /// The reachable servers.
+    pub up: HostSet,
+    /// The servers that know a leader, without those that the run is about.
+    pub following: HostSet,
+    /// One of them, to be joined.
+    pub guide: Option<String>,
+    /// The servers that were off for so long that Consul refuses to start.
+    pub too_old: HostSet,
+    /// The servers that stop while the unknown copies are asked.
+    pub paused: HostSet,
+    /// The servers that start alone, to tell their last entry.
+    pub to_ask: HostSet,
+    /// The newest copy, if it can only be read while it runs and no start can elect it.
+    pub to_keep_running: HostSet,
+    /// The servers that run without a leader, although the leader lists them. Its messages go elsewhere.
+    pub to_readmit: HostSet,
+    /// The servers to stop before a start or a rejoin.
+    pub to_stop: HostSet,
+    /// The servers that start together.
+    pub first: HostSet,
+    /// The servers that elect the leader.
+    pub electors: HostSet,
+    /// The servers that vote in the end.
+    pub returning: HostSet,
+    /// The copies whose writes may be lost, beyond those of the way `start`.
+    pub given_up: HostSet,
+    /// The copies that cannot be read, and are moved aside.
+    pub unreadable: HostSet,
+    /// The servers that start without data.
+    pub to_empty: HostSet,
+    /// The server that starts with the snapshot.
+    pub founder: Option<String>,
+    /// The server that starts before it, empty, to show that no cluster is in reach.
+    pub scout: Option<String>,
+    #[serde(flatten)]
+    pub restore: seed::RestoreTargets,
+    #[serde(flatten)]
+    pub force: force::ForceTargets,
+    #[serde(flatten)]
+    pub restart: restart::RestartTargets,
+}
+
+/// The outputs that a survey and every way have.
+pub(super) fn common(Case { servers, params, .. }: &Case<'_, Consul>) -> Inspection<Consul> {
+    let has_canary =
+        |server: &ConsulServer| !server.is_in(&params.force.lost) && server.own.canary == Some(KeyPresence::Yes);
+    let cluster = ConsulOutputs {
+        datacenter: datacenter(servers).map(str::to_owned),
+        has_canary: servers.iter().any(has_canary),
+        expected_voters: servers.iter().filter(|server| !server.own.observer && !server.own.shares_zone).count(),
+        overview: words::overview(servers),
+        ..ConsulOutputs::default()
+    };
+    let targets = ConsulTargets {
+        up: those(servers, |server| server.is_up),
+        following: recovery::following(servers, params),
+        guide: recovery::guide(servers, params).map(|server| server.name.clone()),
+        ..ConsulTargets::default()
+    };
+    Inspection { cluster, targets, needs: params.changed_hosts(), ..Inspection::default() }
+}
+
+impl Promised<Consul> for ConsulChangePlan {
+    fn write(self, outputs: &mut Inspection<Consul>) {
+        outputs.cluster.safety_copies = self.safety_copies;
+        outputs.targets.force.to_back_up = self.to_back_up;
+    }
+}
+
+impl Promised<Consul> for ConsulJoinPlan {
+    fn write(self, outputs: &mut Inspection<Consul>) {
+        outputs.needs = self.agents;
+    }
+}
+
+impl Promised<Consul> for ConsulRestartPlan {
+    fn write(self, outputs: &mut Inspection<Consul>) {
+        outputs.needs = self.named;
+        outputs.cluster.advice = self.advice;
+        outputs.targets.restart = self.targets;
+    }
+}
+
+impl Promised<Consul> for ConsulRemovePlan {
+    fn write(self, outputs: &mut Inspection<Consul>) {
+        outputs.cluster.remaining = self.remaining;
+        outputs.cluster.still_alive = self.still_alive;
+    }
+}
+
+impl Promised<Consul> for ConsulRestorePlan {
+    fn write(self, outputs: &mut Inspection<Consul>) {
+        outputs.needs.clone_from(&self.targets.restored);
+        outputs.cluster.forced.note = self.note;
+        outputs.targets.restore = self.targets;
+        if let Some(founding) = self.founding {
+            outputs.cluster.seed = founding.seed;
+            outputs.targets.founder = Some(founding.founder);
+            outputs.targets.scout = founding.scout;
+        }
+    }
+}
+
+impl Promised<Consul> for ConsulAskPlan {
+    fn write(self, outputs: &mut Inspection<Consul>) {
+        outputs.targets.following.clone_from(&self.advice.are.with_leader);
+        outputs.targets.paused.clone_from(&self.advice.ask.stop);
+        outputs.targets.to_ask.clone_from(&self.advice.ask.hosts);
+        outputs.targets.too_old = self.too_old;
+        outputs.cluster.advice = self.advice;
+    }
+}
+
+impl Promised<Consul> for ConsulAnswerPlan {
+    fn write(self, outputs: &mut Inspection<Consul>) {
+        outputs.cluster.answer = self.answer;
+    }
+}
+
+impl Promised<Consul> for ConsulStartPlan {
+    fn write(self, outputs: &mut Inspection<Consul>) {
+        outputs.deferred.append(&self.hopeless);
+        outputs.cluster.advice = self.advice;
+        outputs.cluster.hopeless = self.hopeless;
+        outputs.cluster.safety_copies = self.safety_copies;
+        outputs.targets.force.to_back_up = self.targets.to_back_up;
+        outputs.targets.to_keep_running = self.targets.to_keep_running;
+        outputs.targets.given_up = self.targets.given_up;
+        outputs.targets.to_stop = self.targets.to_stop;
+        outputs.targets.first = self.targets.first;
+        outputs.targets.electors = self.targets.electors;
+        outputs.targets.returning = self.targets.returning;
+        outputs.targets.to_readmit = self.targets.to_readmit;
+    }
+}
+
+impl Promised<Consul> for ConsulRejoinPlan {
+    fn write(self, outputs: &mut Inspection<Consul>) {
+        outputs.needs = self.failed;
+        outputs.cluster.advice = self.advice;
+        outputs.cluster.safety_copies = self.safety_copies;
+        outputs.targets.force.to_back_up = self.targets.to_back_up;
+        outputs.targets.given_up = self.targets.given_up;
+        outputs.targets.unreadable = self.targets.unreadable;
+        outputs.targets.to_stop = self.targets.to_stop;
+        outputs.targets.to_empty = self.targets.to_empty;
+    }
+}
+
+impl Promised<Consul> for ConsulForcePlan {
+    fn write(self, outputs: &mut Inspection<Consul>) {
+        outputs.needs = self.survivors;
+        outputs.deferred.append(&self.forced.needless);
+        outputs.cluster.advice = self.advice;
+        outputs.cluster.forced = self.forced;
+        outputs.cluster.safety_copies = self.safety_copies;
+        outputs.targets.force = self.targets;
+    }
+}
+
+impl Promised<Consul> for ConsulReturnedPlan {
+    fn write(self, outputs: &mut Inspection<Consul>) {
+        outputs.needs.clone_from(&self.advice.lost);
+        outputs.deferred.append(&self.forced.needless);
+        outputs.cluster.advice = self.advice;
+        outputs.cluster.forced = self.forced;
+        outputs.targets.force = self.targets;
+    }
+}
+
+impl Promised<Consul> for ConsulFencePlan {
+    fn write(self, outputs: &mut Inspection<Consul>) {
+        outputs.cluster.advice = self.advice;
+        outputs.cluster.late = self.late;
     }
 }
 

@@ -1,7 +1,7 @@
 //! The risks of Consul.
 
 use super::Consul;
-use super::model::{ConsulDetails, ConsulServer, ConsulServers, ConsulWay, PRODUCT};
+use super::model::{ConsulDetails, ConsulServer, ConsulServers, PRODUCT};
 use crate::host::InspectedHost;
 use crate::raft::compare::digest;
 use crate::raft::restart;
@@ -12,6 +12,7 @@ use crate::risks::cluster::{self, SharedSetting, VERSION};
 use crate::risks::{self, RiskFindings, next_start};
 use crate::system::InspectionRequest;
 use crate::validator::{SettingsValidator, StartFlag, ValidatorCommand};
+use refloat_quorum::HostSet;
 
 fn validator(ConsulDetails { settings, config, .. }: &ConsulDetails) -> Option<SettingsValidator> {
     let address = config.address.as_deref().filter(|it| !["0.0.0.0", "::", "[::]"].contains(it));
@@ -40,7 +41,7 @@ fn validator(ConsulDetails { settings, config, .. }: &ConsulDetails) -> Option<S
     SettingsValidator::of(settings, &command, &flags)
 }
 
-fn describe<'a>(host: &InspectedHost<'a>, it: &ConsulServer) -> risks::Server<'a> {
+fn describe<'a>(host: &InspectedHost<'a>, it: &ConsulServer) -> risks::RiskSubject<'a> {
     let (own, config) = (&it.own, &it.own.config);
     let switch = |on: Option<bool>| (on == Some(true)).to_string();
     let text = |value: &Option<String>, default: &str| value.as_deref().unwrap_or(default).to_lowercase();
@@ -58,7 +59,7 @@ fn describe<'a>(host: &InspectedHost<'a>, it: &ConsulServer) -> risks::Server<'a
             .filter(|count| *count > 1)
             .map(|count| SharedSetting::next("bootstrap_expect", count.to_string())),
     ];
-    risks::Server {
+    risks::RiskSubject {
         data: Some((it.data_dir.clone(), it.volume.clone())),
         copies: it.profile.copies.clone(),
         tls: vec![
@@ -69,19 +70,20 @@ fn describe<'a>(host: &InspectedHost<'a>, it: &ConsulServer) -> risks::Server<'a
         other_files: Vec::from_iter(config.ca_path.clone()),
         validator: validator(own),
         compared: compared.into_iter().flatten().filter(|_| it.is_up).collect(),
-        ..risks::Server::new(host, &own.settings)
+        ..risks::RiskSubject::new(host, &own.settings)
     }
 }
 
-/// Refuses to stop the servers of a way that would not start again.
-pub(super) async fn can_stop(request: &InspectionRequest<'_, Consul>, all: &ConsulServers) -> Refusals {
-    let InspectionRequest { hosts, way, params, context, .. } = request;
-    if params.skip_settings_check
-        || !matches!(way, Some(ConsulWay::Change | ConsulWay::Restart | ConsulWay::Force | ConsulWay::Restore))
-    {
+/// Refuses to stop servers that would not start again. A rolling restart gives those that it has named, as `only`.
+pub(super) async fn can_stop(
+    request: &InspectionRequest<'_, Consul>,
+    all: &ConsulServers,
+    only: Option<&HostSet>,
+) -> Refusals {
+    let InspectionRequest { hosts, params, context, .. } = request;
+    if params.skip_settings_check {
         return Refusals::default();
     }
-    let only = (*way == Some(ConsulWay::Restart)).then_some(&params.only);
     let is_meant = |it: &ConsulServer| {
         it.own.outsider.is_none() && restart::may_restart(&it.name, only, &params.force.lost, context)
     };

@@ -4,18 +4,17 @@ use futures_util::future::join_all;
 use serde::Deserialize;
 
 use super::config::{ConsulConfig, sources};
-use super::model::{
-    ConsulDetails, ConsulLogStore, ConsulParams, ConsulServer, ConsulTokenKind, ConsulVars, ConsulWay, KeyPresence,
-    SerfMember,
-};
+use super::inputs::{ConsulParams, ConsulVars};
+use super::model::{ConsulDetails, ConsulLogStore, ConsulServer, ConsulTokenKind, KeyPresence, SerfMember};
 use super::token;
-use crate::address::{place, split_place};
+use crate::address::place;
 use crate::examine;
 use crate::host::{
     HttpAnswer, HttpQuestion, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ServiceActivity, ask_if, typed,
 };
 use crate::settings::{DeclaredSettings, SettingKind};
 use crate::text::distinct;
+use refloat_base::address::HostPort;
 use refloat_facts::settings::FoundSettings;
 
 const HOLDS: ReadOnlyScript = ReadOnlyScript { name: "holds.sh", text: include_str!("holds.sh") };
@@ -26,6 +25,22 @@ const GOSSIP: ReadOnlyScript = ReadOnlyScript {
     name: "gossip.sh",
     text: r#"{ grep -s '^alive: ' "$1/serf/local.snapshot" || :; timeout 5 consul members -detailed | grep role=consul; } | grep ."#,
 };
+
+/// The checks that a survey or a recovery wants, beside the settings.
+#[derive(Clone, Copy)]
+pub(super) struct ConsulChecks {
+    /// Whether the servers must know the token, and let it write.
+    pub token: bool,
+    /// Whether their data must have `canary_key`, if that is given.
+    pub canary: bool,
+    /// Whether a host with a client's settings is one although it has Raft data.
+    pub client_with_data: bool,
+}
+
+impl ConsulChecks {
+    pub const FOR_READS: Self = Self { token: false, canary: true, client_with_data: false };
+    pub const FOR_WRITES: Self = Self { token: true, ..Self::FOR_READS };
+}
 
 /// The configuration of one host.
 struct Own<'a> {
@@ -74,7 +89,7 @@ fn peers(text: &str) -> Vec<Peer> {
     let peer = |line: &str| {
         let mut words = line.trim_start_matches("alive: ").split_whitespace();
         let name = words.next()?;
-        let (ip, port) = split_place(words.next()?);
+        let HostPort { host: ip, port } = HostPort::split(words.next()?);
         let rpc_port = line.split(',').find_map(|tag| tag.strip_prefix("port=")).map(|port| port.trim().to_owned());
         Some((name.to_owned(), Peer { name: name.into(), ip: ip.into(), serf_port: port.into(), rpc_port }))
     };
@@ -255,7 +270,7 @@ impl Own<'_> {
         &self,
         all: &[Self],
         params: &ConsulParams,
-        way: Option<ConsulWay>,
+        checks: ConsulChecks,
     ) -> (ConsulServer, SerfMember, Vec<Peer>) {
         let mut server = self.server(all, params);
         let config = &self.config;
@@ -295,7 +310,7 @@ impl Own<'_> {
             None => {
                 self.is_server() == Some(false)
                     && config.data_dir.is_some()
-                    && (server.has_data == Some(false) || way == Some(ConsulWay::Fence))
+                    && (server.has_data == Some(false) || checks.client_with_data)
             }
         };
         server.own.outsider = is_client.then(|| "a client agent".to_owned());
@@ -307,19 +322,15 @@ impl Own<'_> {
         server.own.protocol =
             server.own.raft_protocol.as_ref().and_then(|it| it.parse().ok()).or(params.raft_protocol).unwrap_or(3);
 
-        if let Some(key) =
-            params.canary_key.as_ref().filter(|_| !matches!(way, Some(ConsulWay::Fence | ConsulWay::Restore)))
-        {
+        if let Some(key) = params.canary_key.as_ref().filter(|_| checks.canary) {
             server.own.canary = holds(&client, &[&server.raft_dir, "key", key]).await;
         }
-        if params.will_write(way)
-            && server.own.token == Some(ConsulTokenKind::Other)
-            && server.own.secondary != Some(true)
-        {
+        let will_write = checks.token || params.will_write;
+        if will_write && server.own.token == Some(ConsulTokenKind::Other) && server.own.secondary != Some(true) {
             server.own.lacks_token = holds(&client, &[&server.raft_dir, "token"]).await == Some(KeyPresence::No);
         }
         // without a leader, a server may go by policies of long ago
-        if params.will_write(way)
+        if will_write
             && server.own.token == Some(ConsulTokenKind::Other)
             && server.own.told_leader.as_ref().is_some_and(|it| !it.is_empty())
         {
@@ -357,7 +368,7 @@ impl Own<'_> {
         server.own.rpc_places.push(server.rpc_address.clone());
         let port = self.rpc_port().or(member.tags.get("port").cloned());
         server.own_rpc_address =
-            own.map(|ip| place(&ip, port.as_deref().unwrap_or(split_place(&server.rpc_address).1)));
+            own.map(|ip| place(&ip, port.as_deref().unwrap_or(HostPort::split(&server.rpc_address).port)));
     }
 }
 
@@ -370,11 +381,11 @@ async fn own<'a>((host, vars): &'a (InspectedHost<'a>, ConsulVars)) -> Own<'a> {
 pub(super) async fn read(
     hosts: &[(InspectedHost<'_>, ConsulVars)],
     params: &ConsulParams,
-    way: Option<ConsulWay>,
+    checks: ConsulChecks,
     datacenter: Option<&str>,
 ) -> Vec<ConsulServer> {
     let all = join_all(hosts.iter().map(own).collect::<Vec<_>>()).await;
-    let found = join_all(all.iter().map(|own| own.read(&all, params, way)).collect::<Vec<_>>()).await;
+    let found = join_all(all.iter().map(|own| own.read(&all, params, checks)).collect::<Vec<_>>()).await;
     let gossip = found.iter().map(|(.., peers)| &peers[..]).find(|peers| !peers.is_empty()).unwrap_or_default();
     let sites = found.iter().filter_map(|(it, ..)| it.own.datacenter.as_ref());
     let is_named = |site: &str| datacenter.is_some_and(|named| named.eq_ignore_ascii_case(site));

@@ -3,17 +3,19 @@
 use futures_util::future::join_all;
 
 use super::Consul;
-use super::model::{ConsulDetails, ConsulLogStore, ConsulParams, ConsulRoster, ConsulServer, ConsulWay};
-use crate::address::{place, split_place};
+use super::inputs::ConsulParams;
+use super::model::{ConsulDetails, ConsulLogStore, ConsulRoster, ConsulServer};
+use crate::address::place;
 use crate::cause::Cause;
 use crate::examine::{ApiState, ExaminedServer, ExitMeaning, ProductObservations, SEGMENT_BYTES};
 use crate::host::{HttpAnswer, InspectedHost, ReadOnlyScript, ScriptOutput, ask_if};
-use crate::raft::Status;
+use crate::raft::ApiStatus;
 use crate::raft::read::{self, RaftStats};
 use crate::raft::sequence::RaftProduct;
 use crate::system::InspectionContext;
 use crate::text::mentions;
 use crate::trouble;
+use refloat_base::address::HostPort;
 use refloat_facts::LogState;
 use refloat_facts::raft::RaftLog;
 use refloat_facts::settings::FoundSettings;
@@ -67,14 +69,28 @@ async fn broken_files(host: &InspectedHost<'_>, it: &ConsulServer) -> Vec<String
     empty
 }
 
+/// The questions on how the servers stand to each other.
+#[derive(Clone, Copy)]
+pub enum Relations {
+    None,
+    /// The members of gossip and of Raft.
+    Gossip,
+    /// The Raft ports of the others.
+    Ports,
+    /// Those ports, and a consistent read.
+    Requests,
+    /// The ports and the read, and the members if a server is away or empty.
+    All,
+}
+
 impl RaftProduct for Consul {
     type Details = ConsulDetails;
-    type Depth = Option<ConsulWay>;
+    type Depth = Relations;
 
-    async fn status(host: &InspectedHost<'_>, it: &mut ConsulServer) -> Status {
+    async fn status(host: &InspectedHost<'_>, it: &mut ConsulServer) -> ApiStatus {
         let stats = ask_if(!it.own.mute, RaftStats::ask(host, INFO)).await.and_then(Result::ok);
         let told = it.own.told_leader.clone().filter(|_| it.running);
-        Status {
+        ApiStatus {
             api: if stats.is_some() || told.is_some() { ApiState::Answers } else { ApiState::Silent },
             leader: stats.as_ref().map(|it| it.leader.clone()).filter(|at| !at.is_empty()).or(told),
             stats,
@@ -99,7 +115,7 @@ impl RaftProduct for Consul {
         &it.own.settings
     }
 
-    async fn ask_more(host: &InspectedHost<'_>, it: &mut ConsulServer, _: &[ConsulServer], _: Option<ConsulWay>) {
+    async fn ask_more(host: &InspectedHost<'_>, it: &mut ConsulServer, _: &[ConsulServer], _: Relations) {
         if let Some(exit) = it.signs.exit.as_mut().filter(|_| it.status.api == ApiState::Silent)
             && let Some(error) = exit.errors.iter().find(|error| mentions(error, &DOOMED))
         {
@@ -141,7 +157,7 @@ impl RaftProduct for Consul {
             .map(|entry| &entry.address)
             .filter(|at| **at != it.rpc_address && it.own.rpc_places.contains(at))
         {
-            it.own.serf_address = place(split_place(at).0, split_place(&it.own.serf_address).1);
+            it.own.serf_address = place(HostPort::split(at).host, HostPort::split(&it.own.serf_address).port);
             it.rpc_address.clone_from(at);
             it.reading.address = Some(at.clone());
         }
@@ -161,25 +177,30 @@ impl RaftProduct for Consul {
         }
     }
 
-    async fn relate(hosts: &[InspectedHost<'_>], servers: &mut [ConsulServer], way: Option<ConsulWay>) {
-        if !matches!(way, Some(ConsulWay::Force | ConsulWay::Rejoin)) {
-            let all = servers.to_vec();
-            let own = hosts.iter().zip(&mut *servers).filter(|(_, it)| it.own.outsider.is_none());
-            join_all(
-                own.map(|(host, it)| read_links(host, it, &all, way != Some(ConsulWay::Fence))).collect::<Vec<_>>(),
-            )
-            .await;
-        }
-        if way == Some(ConsulWay::Rejoin)
-            || way.is_none() && servers.iter().any(|it| !it.is_up || it.has_data == Some(false) && !it.running)
-        {
-            read_gossip(hosts, servers).await;
+    async fn relate(hosts: &[InspectedHost<'_>], servers: &mut [ConsulServer], relations: Relations) {
+        match relations {
+            Relations::None => {}
+            Relations::Gossip => read_gossip(hosts, servers).await,
+            Relations::Ports => read_all_links(hosts, servers, false).await,
+            Relations::Requests => read_all_links(hosts, servers, true).await,
+            Relations::All => {
+                read_all_links(hosts, servers, true).await;
+                if servers.iter().any(|server| !server.is_up || server.has_data == Some(false) && !server.running) {
+                    read_gossip(hosts, servers).await;
+                }
+            }
         }
     }
 
     async fn compare_data(hosts: &[InspectedHost<'_>], all: &mut [ConsulServer], params: &ConsulParams) {
         super::data::compare(hosts, all, params).await;
     }
+}
+
+async fn read_all_links(hosts: &[InspectedHost<'_>], servers: &mut [ConsulServer], as_client: bool) {
+    let all = servers.to_vec();
+    let own = hosts.iter().zip(servers).filter(|(_, server)| server.own.outsider.is_none());
+    join_all(own.map(|(host, server)| read_links(host, server, &all, as_client)).collect::<Vec<_>>()).await;
 }
 
 /// Tries the Raft ports of the others, and a consistent read. That needs a leader which confirms its quorum, and no token.

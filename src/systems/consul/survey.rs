@@ -1,108 +1,67 @@
-//! The causes that only Consul has, and the params that its survey proposes for each runbook.
+//! The survey of Consul: it reads all servers, sorts them by what they need, and proposes each recovery with its params.
 
-use super::model::{ConsulParams, ConsulServer, ConsulServers, ConsulTokenKind, ConsulWay, PRODUCT};
-use super::ways::at_stake;
-use super::{clients, plan};
+use super::inputs::{self, ConsulParams, ConsulWay};
+use super::model::{ConsulServer, ConsulServers, ConsulTokenKind, PRODUCT, cluster};
+use super::outputs::{self, ConsulSurvey};
+use super::recovery::{at_stake, guards, read_settings};
+use super::settings::ConsulChecks;
+use super::state::Relations;
+use super::{Consul, causes, clients};
 use crate::cause::Cause;
-use crate::consul::causes::ConsulEvidence;
-use crate::consul::outputs::{self, ConsulOutputs, ConsulSurvey};
-use crate::findings::Findings;
-use crate::proposal;
-use crate::proposal::SurveyProposal;
+use crate::proposal::{self, SurveyProposal};
 use crate::raft::broken::BrokenFileRepair;
-use crate::raft::causes::RaftFindings;
+use crate::raft::causes::gone;
 use crate::raft::earlier::EarlierInspection;
-use crate::raft::evidence::RaftEvidence;
-use crate::raft::force::is_outsider;
-use crate::raft::given_up::FencesOutput;
-use crate::raft::summaries;
-use crate::raft::{causes, force, kept, restart, those};
-use crate::system::InspectionContext;
-use crate::text::distinct;
+use crate::raft::force::{self, is_outsider};
+use crate::raft::given_up::{self, FencesOutput};
+use crate::raft::{kept, restart, sequence, summaries, those};
+use crate::recovery::Case;
+use crate::system::{Inspection, InspectionRequest};
 use refloat_quorum::{self as quorum, Advice, HostSet, ProcessState};
 
-pub(super) fn judge(
-    servers: &ConsulServers,
-    params: &ConsulParams,
-    context: &InspectionContext,
-    cluster: &mut ConsulOutputs,
-) -> Findings {
-    let is_down = |it: &ConsulServer| it.own.outsider.is_some() && it.leader.is_none() && it.has_data == Some(true);
-    let down = those(servers, is_down).only_if(params.datacenter.is_none());
-    let mut input =
-        quorum::ClusterReading { can_ask: true, other_is_down: !down.is_empty(), ..super::model::cluster(servers) };
-    let mut found = servers.stability();
-    clients::findings(servers, &mut found);
-    found.add(those(servers, |it| awaits_upgrade(it, servers)), ConsulEvidence::OldProtocol);
+pub(super) async fn read(request: &InspectionRequest<'_, Consul>) -> ConsulServers {
+    let (hosts, mut servers) = read_settings(request, ConsulChecks::FOR_READS).await;
+    sequence::read(request, &hosts, &mut servers, Relations::All).await;
+    given_up::read(&hosts, &mut servers).await;
+    kept::read(&hosts, &mut servers, &request.context).await;
+    clients::read(&hosts, &mut servers).await;
+    servers
+}
+
+pub(super) fn judge(case: &Case<'_, Consul>, mut outputs: Inspection<Consul>) -> Inspection<Consul> {
+    let servers = case.servers;
+    guards::check_each_datacenter(&HostSet::new(), case, ConsulChecks::FOR_READS, &mut outputs.refusals);
+    let is_down = |server: &ConsulServer| {
+        server.own.outsider.is_some() && server.leader.is_none() && server.has_data == Some(true)
+    };
+    let down = those(servers, is_down).only_if(case.params.datacenter.is_none());
     let fences = FencesOutput::of(servers);
-    fences.findings(&PRODUCT, servers, &mut found);
-    kept::findings(&PRODUCT, servers, &mut found);
-    input.concerns.extend(found.concerns());
+    let concerns = causes::concerns(servers, &fences);
+    let mut input = quorum::ClusterReading { can_ask: true, other_is_down: !down.is_empty(), ..cluster(servers) };
+    input.concerns.extend(concerns.concerns());
     let mut advice = quorum::advise(&input);
-    let mut found = findings(servers, &advice, &down, found);
+    let mut found = causes::findings(servers, &advice, &down, concerns);
     let to_restart = restart::due(&PRODUCT, servers, &advice, &found);
-    let repair = BrokenFileRepair::of(servers, &those(servers, |it| it.own.lost_id.is_some()), input);
+    let repair = BrokenFileRepair::of(servers, &those(servers, |server| server.own.lost_id.is_some()), input);
     let survey = ConsulSurvey { to_restart, fences, repair, ..sort(servers, &advice) };
-    cluster.ways =
-        proposal::judge(&proposals(servers, &advice, &survey), advice.state, &servers.reachable(), &mut found, |it| {
-            let hosts = it.servers.as_ref().or(survey.servers.as_ref()).map(|hosts| hosts.union(&it.params.agents));
-            let servers = servers.limited_to(hosts.as_ref());
-            plan::plan(
-                &servers,
-                &plan::Answers::default(),
-                Some(it.way),
-                &it.params,
-                context,
-                &EarlierInspection::default(),
-            )
-            .refusals
-        });
+    let refusals = |SurveyProposal { way, params, servers: own, .. }: &SurveyProposal<ConsulWay, ConsulParams>| {
+        let hosts = own.as_ref().or(survey.servers.as_ref()).map(|hosts| hosts.union(&params.agents));
+        let run = Case {
+            servers: &servers.limited_to(hosts.as_ref()),
+            params,
+            earlier: &EarlierInspection::default(),
+            context: case.context,
+        };
+        inputs::recovery(*way, params).unasked().plan(&run, Inspection::default()).refusals
+    };
+    let proposals = proposals(servers, &advice, &survey);
+    outputs.cluster.ways = proposal::judge(&proposals, advice.state, &servers.reachable(), &mut found, refusals);
     summaries::conclude(&PRODUCT, &mut advice, &found, &clients::checked(servers));
     clients::name_stopped(servers, &mut found);
-    cluster.messages = outputs::messages(&found);
-    cluster.survey = Some(survey);
-    cluster.advice = advice;
-    found
-}
-
-fn findings(servers: &ConsulServers, advice: &Advice, down: &HostSet, so_far: Findings) -> Findings {
-    let mut causes = RaftFindings::new(&PRODUCT, servers, advice, so_far);
-    causes.keep_away(&FencesOutput::of(servers));
-    let are = &advice.are;
-    let best = servers.named(advice.newest.as_ref());
-    causes.explain(Cause::REQUESTS_FAIL, &are.partitioned.without(advice.leader.as_slice()));
-    let followers = causes.unexplained(Cause::REQUESTS_FAIL).without(advice.leader.as_slice());
-    causes.add(followers, ConsulEvidence::NoForwarding { leader: best.map(|it| it.own.serf_address.clone()) });
-    causes.add_for_rest(ConsulEvidence::NotMounted {
-        points: distinct(servers.iter().filter_map(|it| it.own.unmounted.as_ref())),
-    });
-    causes.add_for_rest(RaftEvidence::DataDiffers { snapshot: "consul snapshot" });
-    causes.add_for_rest(ConsulEvidence::IgnoresWal);
-    for it in servers.iter() {
-        if let Some(id) = it.own.lost_id.clone() {
-            causes.remark(ConsulEvidence::EmptyId { host: it.name.clone(), data_dir: it.data_dir.clone(), id });
-        }
-    }
-    let unplaced = those(servers, |it| are.with_leader.is_empty() && it.is_in(&are.moved) && it.address_guessed);
-    causes.add(unplaced.intersection(advice.newest.as_slice()), ConsulEvidence::AddressUnread);
-
-    let blocked = those(servers, |it| it.cause == Some(Cause::REQUESTS_HANG));
-    let stalled = those(servers, |it| it.log_stalls && it.obstacle.is_none());
-    if !blocked.union(&stalled).is_empty() {
-        causes.explain(Cause::REQUESTS_HANG, &servers.names());
-    }
-    causes.add(blocked, ConsulEvidence::DiskHangs);
-    causes.add(stalled, ConsulEvidence::LogStalls);
-
-    let site = servers.iter().filter(|it| it.is_in(down)).find_map(|it| it.own.datacenter.clone()).unwrap_or_default();
-    causes.add(down, ConsulEvidence::OtherDatacenter { site });
-    causes.finish()
-}
-
-/// Whether it is the only server, and Raft knows it by its address where Consul looks for an ID.
-fn awaits_upgrade(it: &ConsulServer, all: &[ConsulServer]) -> bool {
-    let is_alone = those(all, |it| it.own.outsider.is_none()).len() == 1 && it.own.outsider.is_none();
-    is_alone && it.own.protocol == 3 && matches!(&it.log.servers[..], [only] if only.id == it.rpc_address)
+    outputs.cluster.messages = outputs::messages(&found);
+    outputs.cluster.survey = Some(survey);
+    outputs.cluster.advice = advice;
+    Inspection { may_pass: found.has(Cause::ELECTION), ..outputs }
 }
 
 /// Whether Consul has never run on its host, and the leader's gossip and Raft do not know it.
@@ -145,7 +104,7 @@ fn sort(servers: &ConsulServers, advice: &Advice) -> ConsulSurvey {
     ConsulSurvey {
         best: HostSet::of(&advice.newest),
         raft_protocol: best.and_then(|it| it.own.raft_protocol.clone()),
-        gone: causes::gone(advice),
+        gone: gone(advice),
         start_loses: if ask.hosts.is_empty() {
             summaries::loss_with_doubts(start, &doubted)
         } else {
@@ -165,7 +124,7 @@ fn sort(servers: &ConsulServers, advice: &Advice) -> ConsulSurvey {
         in_pods: servers.iter().any(|it| it.own.in_pod),
         discard: !are.damaged.is_empty() && force.gives_up.without(&are.damaged).is_empty(),
         forced: (voting.len() < servers.len()).then_some(voting),
-        unknown_copies: are.silent.union(&are.damaged).union(&causes::gone(advice)).without(&advice.survivors),
+        unknown_copies: are.silent.union(&are.damaged).union(&gone(advice)).without(&advice.survivors),
         needs_token: servers.iter().any(|it| {
             it.own.acls_deny && matches!(it.own.token, Some(ConsulTokenKind::None | ConsulTokenKind::Recovery))
         }),
@@ -222,7 +181,7 @@ fn proposals(
         !joining.is_empty() && !misplaced && returning.union(one_by_one).union(useless).union(new).is_empty();
     let restart = ConsulParams { only: survey.to_restart.clone(), ..ConsulParams::default() };
     let shadowed = ConsulParams { agents: survey.shadowed.clone(), ..ConsulParams::default() };
-    let is_old = servers.iter().any(|it| awaits_upgrade(it, servers));
+    let is_old = servers.iter().any(|it| causes::awaits_upgrade(it, servers));
     let needs_backup = !advice.restore.hosts.is_empty() && servers.unequal_expectations().is_empty();
     let own = those(servers, |it| it.own.outsider.is_none());
     let is_bare =

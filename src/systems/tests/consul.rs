@@ -1,7 +1,7 @@
 //! Consul 1.8.7. In the recordings, consul-3 gets a mistake in its settings, which is mended after consul-2 has lost its
 //! power. Then consul-3 loses its power too.
 
-use refloat_systems::consul::{Config, ending};
+use refloat_systems::consul::{ConsulConfig, ending};
 use refloat_systems::examine::ExitMeaning;
 use refloat_systems::raft::read::RaftStats;
 use refloat_systems::system::InspectionContext;
@@ -246,10 +246,11 @@ fn force_names_the_work_that_it_stops() {
 
 #[test]
 fn settings_and_errors() {
-    let api = |given: &str| Config { http: Some(given.into()), ..Config::default() }.api("fd00::1").unwrap();
+    let api =
+        |given: &str| ConsulConfig { http: Some(given.into()), ..ConsulConfig::default() }.api("fd00::1").unwrap();
     assert_eq!(api("10.0.0.1 0.0.0.0"), "http://127.0.0.1:8500");
     assert_eq!(api("{{ GetPrivateIP }}"), "http://[fd00::1]:8500");
-    assert_eq!(Config { rejoin_age: Some("1h30m".into()), ..Config::default() }.rejoin_seconds(), 5400);
+    assert_eq!(ConsulConfig { rejoin_age: Some("1h30m".into()), ..ConsulConfig::default() }.rejoin_seconds(), 5400);
     assert_eq!(ending("panic: failed to decode request: EOF"), ExitMeaning::Damage);
 }
 
