@@ -99,6 +99,15 @@ impl Recording {
         self
     }
 
+    /// Drops the answers of a host to the questions that contain `words`, so that those stay unanswered.
+    pub fn forget(mut self, host: &str, words: &str) -> Self {
+        let is_meant = |line: &Json| {
+            ["asked", "like"].iter().any(|key| line[key].as_str().is_some_and(|text| text.contains(words)))
+        };
+        self.lines(host).retain(|line| !is_meant(line));
+        self
+    }
+
     /// Adds the answer to a question that the survey has not asked.
     pub fn add(mut self, host: &str, asked: &str, answer: &Json) -> Self {
         self.lines(host).insert(1, json!({ "asked": asked, "answer": answer }));
