@@ -104,35 +104,40 @@ pub(super) fn findings(servers: &ConsulServers, advice: &Advice, down: &HostSet,
     let best = servers.named(advice.newest.as_ref());
     causes.explain(Cause::REQUESTS_FAIL, &are.partitioned.without(advice.leader.as_slice()));
     let followers = causes.unexplained(Cause::REQUESTS_FAIL).without(advice.leader.as_slice());
-    causes.add(followers, ConsulEvidence::NoForwarding { leader: best.map(|it| it.own.serf_address.clone()) });
+    causes.add(followers, ConsulEvidence::NoForwarding { leader: best.map(|server| server.own.serf_address.clone()) });
     causes.add_for_rest(ConsulEvidence::NotMounted {
-        points: distinct(servers.iter().filter_map(|it| it.own.unmounted.as_ref())),
+        points: distinct(servers.iter().filter_map(|server| server.own.unmounted.as_ref())),
     });
     causes.add_for_rest(RaftEvidence::DataDiffers { snapshot: "consul snapshot" });
     causes.add_for_rest(ConsulEvidence::IgnoresWal);
-    for it in servers.iter() {
-        if let Some(id) = it.own.lost_id.clone() {
-            causes.remark(ConsulEvidence::EmptyId { host: it.name.clone(), data_dir: it.data_dir.clone(), id });
+    for server in servers.iter() {
+        if let Some(id) = server.own.lost_id.clone() {
+            causes.remark(ConsulEvidence::EmptyId { host: server.name.clone(), data_dir: server.data_dir.clone(), id });
         }
     }
-    let unplaced = those(servers, |it| are.with_leader.is_empty() && it.is_in(&are.moved) && it.address_guessed);
+    let unplaced =
+        those(servers, |server| are.with_leader.is_empty() && server.is_in(&are.moved) && server.address_guessed);
     causes.add(unplaced.intersection(advice.newest.as_slice()), ConsulEvidence::AddressUnread);
 
-    let blocked = those(servers, |it| it.cause == Some(Cause::REQUESTS_HANG));
-    let stalled = those(servers, |it| it.log_stalls && it.obstacle.is_none());
+    let blocked = those(servers, |server| server.cause == Some(Cause::REQUESTS_HANG));
+    let stalled = those(servers, |server| server.log_stalls && server.obstacle.is_none());
     if !blocked.union(&stalled).is_empty() {
         causes.explain(Cause::REQUESTS_HANG, &servers.names());
     }
     causes.add(blocked, ConsulEvidence::DiskHangs);
     causes.add(stalled, ConsulEvidence::LogStalls);
 
-    let site = servers.iter().filter(|it| it.is_in(down)).find_map(|it| it.own.datacenter.clone()).unwrap_or_default();
+    let site = servers
+        .iter()
+        .filter(|server| server.is_in(down))
+        .find_map(|server| server.own.datacenter.clone())
+        .unwrap_or_default();
     causes.add(down, ConsulEvidence::OtherDatacenter { site });
     causes.finish()
 }
 
 /// Whether it is the only server, and Raft knows it by its address where Consul looks for an ID.
-pub(super) fn awaits_upgrade(it: &ConsulServer, all: &[ConsulServer]) -> bool {
-    let is_alone = those(all, |it| it.own.outsider.is_none()).len() == 1 && it.own.outsider.is_none();
-    is_alone && it.own.protocol == 3 && matches!(&it.log.servers[..], [only] if only.id == it.rpc_address)
+pub(super) fn awaits_upgrade(server: &ConsulServer, all: &[ConsulServer]) -> bool {
+    let is_alone = those(all, |server| server.own.outsider.is_none()).len() == 1 && server.own.outsider.is_none();
+    is_alone && server.own.protocol == 3 && matches!(&server.log.servers[..], [only] if only.id == server.rpc_address)
 }

@@ -25,9 +25,12 @@ fn without_token<'a>(_: &'a InspectedHost<'a>, _: u64) -> BoxFuture<'a, HostAnsw
 }
 
 pub(super) async fn compare(hosts: &[InspectedHost<'_>], servers: &mut [ConsulServer], params: &ConsulParams) {
-    let lacks_token = params.token.is_none() && servers.iter().any(|it| it.own.acls == Some(true));
+    let lacks_token = params.token.is_none() && servers.iter().any(|server| server.own.acls == Some(true));
     let up_to = if lacks_token { without_token } else { up_to };
-    let hosts: Vec<_> =
-        hosts.iter().zip(&*servers).map(|(host, it)| host.with_env(&[("RAFT_DIR", Some(&it.raft_dir))])).collect();
+    let hosts: Vec<_> = hosts
+        .iter()
+        .zip(&*servers)
+        .map(|(host, server)| host.with_env(&[("RAFT_DIR", Some(&server.raft_dir))]))
+        .collect();
     DigestQuestions { stats: INFO, up_to }.compare_servers(&hosts, servers).await;
 }

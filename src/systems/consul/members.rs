@@ -41,17 +41,17 @@ impl HintSources for Consul {
 impl MemberFinder for Consul {
     async fn tell(own: &(InspectedHost<'_>, ConsulVars), params: &ConsulParams) -> Option<ServerAccount> {
         let mut all = settings::read(std::slice::from_ref(own), params, ConsulChecks::FOR_READS, None).await;
-        let it = all.pop().filter(|it| it.own.outsider.is_none())?;
-        let client = it.client(&own.0, params);
-        let log = own.0.fact(it.log_at());
-        let (log, gossip) = tokio::join!(log, ask_if(!it.own.mute, Self::gossip(&client)));
-        let snapshot = Some((format!("{}/serf/local.snapshot", it.data_dir), String::new()));
+        let server = all.pop().filter(|server| server.own.outsider.is_none())?;
+        let client = server.client(&own.0, params);
+        let log = own.0.fact(server.log_at());
+        let (log, gossip) = tokio::join!(log, ask_if(!server.own.mute, Self::gossip(&client)));
+        let snapshot = Some((format!("{}/serf/local.snapshot", server.data_dir), String::new()));
         let members = configuration(&log);
         let gossip = gossip.unwrap_or_default();
-        let data = Some(it.data_dir);
+        let data = Some(server.data_dir);
         Some(ServerAccount {
-            id: it.node_id,
-            address: it.rpc_address,
+            id: server.node_id,
+            address: server.rpc_address,
             members,
             gossip,
             snapshot,
@@ -62,8 +62,8 @@ impl MemberFinder for Consul {
 
     async fn servers_of(own: &(InspectedHost<'_>, ConsulVars), params: &ConsulParams) -> Vec<KnownMember> {
         let all = settings::read(std::slice::from_ref(own), params, ConsulChecks::FOR_READS, None).await;
-        let Some(it) = all.first().filter(|it| it.running && !it.own.mute) else { return Vec::new() };
-        let gossip = Self::gossip(&it.client(&own.0, params)).await.into_iter();
+        let Some(server) = all.first().filter(|server| server.running && !server.own.mute) else { return Vec::new() };
+        let gossip = Self::gossip(&server.client(&own.0, params)).await.into_iter();
         gossip.filter(|(_, standing)| *standing == GossipStanding::Present).map(|(member, _)| member).collect()
     }
 }

@@ -39,11 +39,11 @@ pub struct ConsulRoster {
 }
 
 impl ConsulRoster {
-    pub fn is_alive(&self, it: &ConsulServer) -> bool {
+    pub fn is_alive(&self, server: &ConsulServer) -> bool {
         self.members
             .iter()
             .flatten()
-            .any(|member| member.status == 1 && member.name.as_ref() == Some(&it.own.node_name))
+            .any(|member| member.status == 1 && member.name.as_ref() == Some(&server.own.node_name))
     }
 
     /// Whether two living members have this ID.
@@ -224,7 +224,7 @@ impl ConsulServer {
 }
 
 pub(super) fn cluster(servers: &ConsulServers) -> quorum::ClusterReading {
-    let addresses_change = servers.iter().any(|it| it.pod.pod_state.is_some());
+    let addresses_change = servers.iter().any(|server| server.pod.pod_state.is_some());
     quorum::ClusterReading { moved_votes: MovedVotes::Always, addresses_change, ..servers.cluster(&PRODUCT) }
 }
 

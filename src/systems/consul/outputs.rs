@@ -41,8 +41,8 @@ pub struct ConsulServerOutputs(pub ConsulServer);
 
 impl Serialize for ConsulServerOutputs {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        let Self(it) = self;
-        merged(it, json!({ "raft_files": it.log_at().files(), "unread": it.settings_error })).serialize(to)
+        let Self(server) = self;
+        merged(server, json!({ "raft_files": server.log_at().files(), "unread": server.settings_error })).serialize(to)
     }
 }
 

@@ -15,7 +15,7 @@ use crate::validator::{SettingsValidator, StartFlag, ValidatorCommand};
 use refloat_quorum::HostSet;
 
 fn validator(ConsulDetails { settings, config, .. }: &ConsulDetails) -> Option<SettingsValidator> {
-    let address = config.address.as_deref().filter(|it| !["0.0.0.0", "::", "[::]"].contains(it));
+    let address = config.address.as_deref().filter(|address| !["0.0.0.0", "::", "[::]"].contains(address));
     let flags = [
         StartFlag {
             key: "data_dir",
@@ -41,8 +41,8 @@ fn validator(ConsulDetails { settings, config, .. }: &ConsulDetails) -> Option<S
     SettingsValidator::of(settings, &command, &flags)
 }
 
-fn describe<'a>(host: &InspectedHost<'a>, it: &ConsulServer) -> risks::RiskSubject<'a> {
-    let (own, config) = (&it.own, &it.own.config);
+fn describe<'a>(host: &InspectedHost<'a>, server: &ConsulServer) -> risks::RiskSubject<'a> {
+    let (own, config) = (&server.own, &server.own.config);
     let switch = |on: Option<bool>| (on == Some(true)).to_string();
     let text = |value: &Option<String>, default: &str| value.as_deref().unwrap_or(default).to_lowercase();
     let site = text(&own.datacenter, "dc1");
@@ -60,8 +60,8 @@ fn describe<'a>(host: &InspectedHost<'a>, it: &ConsulServer) -> risks::RiskSubje
             .map(|count| SharedSetting::next("bootstrap_expect", count.to_string())),
     ];
     risks::RiskSubject {
-        data: Some((it.data_dir.clone(), it.volume.clone())),
-        copies: it.profile.copies.clone(),
+        data: Some((server.data_dir.clone(), server.volume.clone())),
+        copies: server.profile.copies.clone(),
         tls: vec![
             CertificateFiles::of([&config.rpc_cert, &config.rpc_key, &config.rpc_ca]),
             CertificateFiles::of([&config.cert, &config.key, &config.ca]),
@@ -69,7 +69,7 @@ fn describe<'a>(host: &InspectedHost<'a>, it: &ConsulServer) -> risks::RiskSubje
         ],
         other_files: Vec::from_iter(config.ca_path.clone()),
         validator: validator(own),
-        compared: compared.into_iter().flatten().filter(|_| it.is_up).collect(),
+        compared: compared.into_iter().flatten().filter(|_| server.is_up).collect(),
         ..risks::RiskSubject::new(host, &own.settings)
     }
 }
@@ -84,18 +84,19 @@ pub(super) async fn can_stop(
     if params.skip_settings_check {
         return Refusals::default();
     }
-    let is_meant = |it: &ConsulServer| {
-        it.own.outsider.is_none() && restart::may_restart(&it.name, only, &params.force.lost, context)
+    let is_meant = |server: &ConsulServer| {
+        server.own.outsider.is_none() && restart::may_restart(&server.name, only, &params.force.lost, context)
     };
-    let meant = hosts.iter().zip(all.iter()).filter(|(_, it)| is_meant(it));
-    next_start::refusals(meant.map(|((host, _), it)| describe(host, it)).collect()).await
+    let meant = hosts.iter().zip(all.iter()).filter(|(_, server)| is_meant(server));
+    next_start::refusals(meant.map(|((host, _), server)| describe(host, server)).collect()).await
 }
 
 pub(super) async fn read(request: &InspectionRequest<'_, Consul>, all: &ConsulServers) -> RiskFindings {
-    let own: Vec<_> = request.hosts.iter().zip(all.iter()).filter(|(_, it)| it.own.outsider.is_none()).collect();
-    let servers: Vec<_> = own.iter().map(|((host, _), it)| describe(host, it)).collect();
+    let own: Vec<_> =
+        request.hosts.iter().zip(all.iter()).filter(|(_, server)| server.own.outsider.is_none()).collect();
+    let servers: Vec<_> = own.iter().map(|((host, _), server)| describe(host, server)).collect();
     let mut risks = risks::read(&servers, &BackupPlaces::of(request, Some(PRODUCT.restore))).await;
-    cluster::bootstrap(&servers, &own.iter().map(|(_, it)| it.own.bootstraps).collect::<Vec<_>>(), &mut risks);
-    cluster::voters(&own.iter().map(|(_, it)| &it.reading).collect::<Vec<_>>(), &mut risks);
+    cluster::bootstrap(&servers, &own.iter().map(|(_, server)| server.own.bootstraps).collect::<Vec<_>>(), &mut risks);
+    cluster::voters(&own.iter().map(|(_, server)| &server.reading).collect::<Vec<_>>(), &mut risks);
     risks
 }

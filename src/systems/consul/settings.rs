@@ -132,9 +132,9 @@ impl Own<'_> {
     fn server(&self, all: &[Self], params: &ConsulParams) -> ConsulServer {
         let Self { host, vars, settings: settings @ FoundSettings { launch, .. }, config } = self;
         let datacenter =
-            config.datacenter.clone().or(config.server.and(self.or(None, "dc1"))).map(|it| it.to_lowercase());
+            config.datacenter.clone().or(config.server.and(self.or(None, "dc1"))).map(|name| name.to_lowercase());
         let data_dir = first([&vars.data_dir, &config.data_dir, &launch.data]);
-        let data_dir = data_dir.unwrap_or_else(|| usual(all, |it| it.config.data_dir.clone(), "/var/lib/consul"));
+        let data_dir = data_dir.unwrap_or_else(|| usual(all, |own| own.config.data_dir.clone(), "/var/lib/consul"));
         let tls = |var: &Option<String>, own: &Option<String>, needed: bool| {
             var.clone().or(own.clone().filter(|_| needed && config.is_https()))
         };
@@ -142,8 +142,9 @@ impl Own<'_> {
         let site = datacenter.as_deref().unwrap_or("dc1");
         let domain = config.domain.as_deref().unwrap_or("consul");
         let acls = config.acls == Some(true) || config.acl_datacenter.is_some();
-        let is_secondary = config.primary_datacenter.as_ref().is_some_and(|it| Some(it.to_lowercase()) != datacenter);
-        let in_pod = all.iter().any(|it| it.settings.launch.supervisor.as_deref() == Some("kubernetes"));
+        let is_secondary =
+            config.primary_datacenter.as_ref().is_some_and(|name| Some(name.to_lowercase()) != datacenter);
+        let in_pod = all.iter().any(|own| own.settings.launch.supervisor.as_deref() == Some("kubernetes"));
         let mut pod = vars.pod.clone();
         pod.pod_state = pod.pod_state.or(in_pod.then(|| "listed".to_owned()));
         let own = ConsulDetails {
@@ -183,9 +184,9 @@ impl Own<'_> {
         };
         ConsulServer {
             service: first([&vars.consul_service, &launch.service])
-                .unwrap_or_else(|| usual(all, |it| it.settings.launch.service.clone(), "consul")),
+                .unwrap_or_else(|| usual(all, |own| own.settings.launch.service.clone(), "consul")),
             user: first([&vars.consul_user, &launch.user])
-                .unwrap_or_else(|| usual(all, |it| it.settings.launch.user.clone(), "consul")),
+                .unwrap_or_else(|| usual(all, |own| own.settings.launch.user.clone(), "consul")),
             service_log: Some(first([&vars.consul_log, &launch.log]).unwrap_or("journal:consul.service".into())),
             pid: launch.pid,
             age_seconds: launch.age_seconds,
@@ -216,7 +217,7 @@ impl Own<'_> {
         server.has_service = service.state != ServiceActivity::Absent;
         server.own.service_pid = service.pid;
         server.own.version =
-            version.split_once("Consul v").and_then(|(_, it)| it.split_whitespace().next()).map(Into::into);
+            version.split_once("Consul v").and_then(|(_, rest)| rest.split_whitespace().next()).map(Into::into);
         server.own.path = path.and_then(|path| path.and_then(ScriptOutput::text).ok()).filter(|path| !path.is_empty());
         server.own.installed = first([&server.own.version, &launch.program, &launch.container]).is_some();
         server.expired = examine::expired(host, &[server.own.rpc_cert.as_deref(), server.own.rpc_ca.as_deref()]).await;
@@ -298,7 +299,7 @@ impl Own<'_> {
         };
         let agent = ask_if(!server.own.mute, client.within(10).http(about))
             .await
-            .and_then(|it| it.and_then(HttpAnswer::json).ok());
+            .and_then(|answer| answer.and_then(HttpAnswer::json).ok());
         let Agent { config: told, member } = agent.unwrap_or_default();
         server.own.running_version = told.version;
         let told = told.datacenter;
@@ -317,10 +318,10 @@ impl Own<'_> {
         server.own.is_client = is_client;
         let member = member.unwrap_or_default();
         server.own.raft_protocol = config.raft_protocol.clone().or(member.tags.get("raft_vsn").cloned());
-        server.own.bootstrap_expect = config.bootstrap_expect.as_ref().and_then(|it| it.parse().ok());
+        server.own.bootstrap_expect = config.bootstrap_expect.as_ref().and_then(|text| text.parse().ok());
         server.profile.expects = server.own.bootstrap_expect;
         server.own.protocol =
-            server.own.raft_protocol.as_ref().and_then(|it| it.parse().ok()).or(params.raft_protocol).unwrap_or(3);
+            server.own.raft_protocol.as_ref().and_then(|text| text.parse().ok()).or(params.raft_protocol).unwrap_or(3);
 
         if let Some(key) = params.canary_key.as_ref().filter(|_| checks.canary) {
             server.own.canary = holds(&client, &[&server.raft_dir, "key", key]).await;
@@ -332,14 +333,14 @@ impl Own<'_> {
         // without a leader, a server may go by policies of long ago
         if will_write
             && server.own.token == Some(ConsulTokenKind::Other)
-            && server.own.told_leader.as_ref().is_some_and(|it| !it.is_empty())
+            && server.own.told_leader.as_ref().is_some_and(|leader| !leader.is_empty())
         {
             server.own.denied = token::denied(&client).await;
         }
         let can_tell = self.settings.launch.running == Some(true) && !server.own.mute;
-        let is_wanted = all.iter().any(|it| it.config.ip().is_none());
+        let is_wanted = all.iter().any(|own| own.config.ip().is_none());
         let gossip = ask_if(can_tell && is_wanted, client.script(GOSSIP, &[&server.data_dir])).await;
-        (server, member, peers(&gossip.and_then(|it| it.and_then(ScriptOutput::text).ok()).unwrap_or_default()))
+        (server, member, peers(&gossip.and_then(|answer| answer.and_then(ScriptOutput::text).ok()).unwrap_or_default()))
     }
 
     /// Gives a server its name and addresses. The cluster tells those of a host that does not.
@@ -347,18 +348,19 @@ impl Own<'_> {
         let Self { host, vars, config, settings } = self;
         let hostname = settings.hostname.clone().filter(|_| config.data_dir.is_some() && self.is_whole());
         // Serf's snapshot has no Raft port, and does not tell servers from clients
-        let there: Vec<&Peer> = gossip.iter().filter(|it| host.is_called(&it.ip) && it.rpc_port.is_some()).collect();
+        let there: Vec<&Peer> =
+            gossip.iter().filter(|peer| host.is_called(&peer.ip) && peer.rpc_port.is_some()).collect();
         let guess = if let [only] = there[..] { &only.name } else { host.name };
         server.own.node_name =
             first([&vars.node_name, &config.node_name, &hostname, &member.name]).unwrap_or(guess.into());
-        let peer = gossip.iter().find(|it| it.name == server.own.node_name);
+        let peer = gossip.iter().find(|peer| peer.name == server.own.node_name);
         let own = first([&config.ip(), &member.addr]);
-        let addresses = settings.addresses.iter().map(|it| &it.ip);
+        let addresses = settings.addresses.iter().map(|address| &address.ip);
         let saved = addresses.clone().find(|ip| host.is_called(ip) && *ip != host.address).cloned();
-        let ip = first([&vars.consul_address, &own, &peer.map(|it| it.ip.clone()), &saved]);
+        let ip = first([&vars.consul_address, &own, &peer.map(|peer| peer.ip.clone()), &saved]);
         let ip = ip.unwrap_or(host.ssh_address().into());
-        let rpc = self.rpc_port().or(peer.and_then(|it| it.rpc_port.clone()));
-        let serf = self.serf_port().or(peer.map(|it| it.serf_port.clone()));
+        let rpc = self.rpc_port().or(peer.and_then(|peer| peer.rpc_port.clone()));
+        let serf = self.serf_port().or(peer.map(|peer| peer.serf_port.clone()));
         let rpc = rpc.or_else(|| all.iter().find_map(Self::rpc_port)).unwrap_or("8300".into());
         let serf = serf.or_else(|| all.iter().find_map(Self::serf_port)).unwrap_or("8301".into());
         server.rpc_address = vars.rpc_address.clone().unwrap_or_else(|| place(&ip, &rpc));
@@ -387,9 +389,10 @@ pub(super) async fn read(
     let all = join_all(hosts.iter().map(own).collect::<Vec<_>>()).await;
     let found = join_all(all.iter().map(|own| own.read(&all, params, checks)).collect::<Vec<_>>()).await;
     let gossip = found.iter().map(|(.., peers)| &peers[..]).find(|peers| !peers.is_empty()).unwrap_or_default();
-    let sites = found.iter().filter_map(|(it, ..)| it.own.datacenter.as_ref());
+    let sites = found.iter().filter_map(|(server, ..)| server.own.datacenter.as_ref());
     let is_named = |site: &str| datacenter.is_some_and(|named| named.eq_ignore_ascii_case(site));
-    let main = sites.clone().rev().max_by_key(|site| (is_named(site), sites.clone().filter(|it| it == site).count()));
+    let main =
+        sites.clone().rev().max_by_key(|site| (is_named(site), sites.clone().filter(|other| other == site).count()));
     let complete = |(own, (server, member, _)): (&Own<'_>, &(ConsulServer, SerfMember, Vec<Peer>))| {
         let mut server = server.clone();
         own.place(&all, &mut server, member, gossip);
@@ -397,7 +400,8 @@ pub(super) async fn read(
         server.own.is_client &= other.is_none();
         server.own.outsider = other.map(|site| format!("of datacenter {site}")).or(server.own.outsider);
         let zone = &server.own.zone;
-        server.own.shares_zone = zone.is_some() && found.iter().filter(|(it, ..)| it.own.zone == *zone).count() > 1;
+        server.own.shares_zone =
+            zone.is_some() && found.iter().filter(|(other, ..)| other.own.zone == *zone).count() > 1;
         server
     };
     all.iter().zip(&found).map(complete).collect()

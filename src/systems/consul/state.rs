@@ -51,17 +51,17 @@ pub fn ending(error: &str) -> ExitMeaning {
 }
 
 /// The files that its error is about, that are empty, and that Consul makes anew.
-async fn broken_files(host: &InspectedHost<'_>, it: &ConsulServer) -> Vec<String> {
-    let error = it.signs.failure().unwrap_or_default();
+async fn broken_files(host: &InspectedHost<'_>, server: &ConsulServer) -> Vec<String> {
+    let error = server.signs.failure().unwrap_or_default();
     let names: &[&str] = if error.contains("server metadata") {
         &["server_metadata.json"]
-    } else if error.contains("keyring") && it.own.config.encrypt.is_some() {
+    } else if error.contains("keyring") && server.own.config.encrypt.is_some() {
         &["serf/local.keyring", "serf/remote.keyring"]
     } else {
         &[]
     };
     let mut empty = Vec::new();
-    for file in names.iter().map(|name| format!("{}/{name}", it.data_dir)) {
+    for file in names.iter().map(|name| format!("{}/{name}", server.data_dir)) {
         if host.path(&file).await.is_ok_and(|found| found.exists && found.size_bytes == 0) {
             empty.push(file);
         }
@@ -87,93 +87,98 @@ impl RaftProduct for Consul {
     type Details = ConsulDetails;
     type Depth = Relations;
 
-    async fn status(host: &InspectedHost<'_>, it: &mut ConsulServer) -> ApiStatus {
-        let stats = ask_if(!it.own.mute, RaftStats::ask(host, INFO)).await.and_then(Result::ok);
-        let told = it.own.told_leader.clone().filter(|_| it.running);
+    async fn status(host: &InspectedHost<'_>, server: &mut ConsulServer) -> ApiStatus {
+        let stats = ask_if(!server.own.mute, RaftStats::ask(host, INFO)).await.and_then(Result::ok);
+        let told = server.own.told_leader.clone().filter(|_| server.running);
         ApiStatus {
             api: if stats.is_some() || told.is_some() { ApiState::Answers } else { ApiState::Silent },
-            leader: stats.as_ref().map(|it| it.leader.clone()).filter(|at| !at.is_empty()).or(told),
+            leader: stats.as_ref().map(|stats| stats.leader.clone()).filter(|at| !at.is_empty()).or(told),
             stats,
         }
     }
 
-    fn subject(it: &ConsulServer) -> ExaminedServer {
+    fn subject(server: &ConsulServer) -> ExaminedServer {
         ExaminedServer {
-            installed: it.own.installed || it.own.may_be_installed,
-            running: it.running || it.own.may_run,
-            pid: it.pid.filter(|_| it.own.outsider.is_none()),
-            needs_bytes: if it.own.store == Some(ConsulLogStore::Wal) {
-                it.own.segment_bytes.unwrap_or(SEGMENT_BYTES)
+            installed: server.own.installed || server.own.may_be_installed,
+            running: server.running || server.own.may_run,
+            pid: server.pid.filter(|_| server.own.outsider.is_none()),
+            needs_bytes: if server.own.store == Some(ConsulLogStore::Wal) {
+                server.own.segment_bytes.unwrap_or(SEGMENT_BYTES)
             } else {
                 0
             },
-            ..it.subject()
+            ..server.subject()
         }
     }
 
-    fn settings(it: &ConsulServer) -> &FoundSettings {
-        &it.own.settings
+    fn settings(server: &ConsulServer) -> &FoundSettings {
+        &server.own.settings
     }
 
-    async fn ask_more(host: &InspectedHost<'_>, it: &mut ConsulServer, _: &[ConsulServer], _: Relations) {
-        if let Some(exit) = it.signs.exit.as_mut().filter(|_| it.status.api == ApiState::Silent)
+    async fn ask_more(host: &InspectedHost<'_>, server: &mut ConsulServer, _: &[ConsulServer], _: Relations) {
+        if let Some(exit) = server.signs.exit.as_mut().filter(|_| server.status.api == ApiState::Silent)
             && let Some(error) = exit.errors.iter().find(|error| mentions(error, &DOOMED))
         {
             exit.failed = Some(true);
             exit.reason = Some(error.clone());
-            it.running = false;
+            server.running = false;
         }
-        it.broken_files = broken_files(host, it).await;
-        if it.status.stats.is_none() {
-            let off = host.script(OFF, &[&it.data_dir]).await.and_then(ScriptOutput::json::<u64>);
-            it.own.is_overdue = off.is_ok_and(|seconds| seconds >= it.own.rejoin_seconds);
+        server.broken_files = broken_files(host, server).await;
+        if server.status.stats.is_none() {
+            let off = host.script(OFF, &[&server.data_dir]).await.and_then(ScriptOutput::json::<u64>);
+            server.own.is_overdue = off.is_ok_and(|seconds| seconds >= server.own.rejoin_seconds);
         }
     }
 
-    fn observe(it: &ConsulServer, all: &[ConsulServer], usual: ProductObservations) -> ProductObservations {
-        let error = it.signs.failure().unwrap_or_default();
+    fn observe(server: &ConsulServer, all: &[ConsulServer], usual: ProductObservations) -> ProductObservations {
+        let error = server.signs.failure().unwrap_or_default();
         let mut observed = ProductObservations { ending: ending(error), ..usual };
-        if it.own.is_overdue && (!it.running || error.contains("rejoin_age_max")) {
+        if server.own.is_overdue && (!server.running || error.contains("rejoin_age_max")) {
             observed.too_old = Some("it has been off for longer than server_rejoin_age_max".to_owned());
         }
-        if it.own.wants_bolt && it.disk.store.as_deref() == Some("wal") && it.disk.state != LogState::Empty {
+        if server.own.wants_bolt && server.disk.store.as_deref() == Some("wal") && server.disk.state != LogState::Empty
+        {
             observed.setup = Some((Cause::LOG_STORE, "its log is in raft/wal, and its backend is boltdb".to_owned()));
         }
         // Consul does not sync a new node-id. With a leader, the simplest repair is a new copy.
         let is_torn = error.contains("setup node ID") && !error.contains("failed to write");
-        let others_lead = all.iter().flat_map(|it| &it.status.stats).any(|stats| !stats.leader.is_empty());
-        if is_torn && it.node_id.as_deref() == Some("") && others_lead {
+        let others_lead = all.iter().flat_map(|other| &other.status.stats).any(|stats| !stats.leader.is_empty());
+        if is_torn && server.node_id.as_deref() == Some("") && others_lead {
             observed.copy = LogState::Damaged;
             observed.copy_why = Some(error.to_owned());
         }
         observed
     }
 
-    fn complete(it: &mut ConsulServer, _: &[ConsulServer]) {
-        let entry = it.log.servers.iter().find(|entry| Some(&entry.id) == it.node_id.as_ref()).cloned();
+    fn complete(server: &mut ConsulServer, _: &[ConsulServer]) {
+        let entry = server.log.servers.iter().find(|entry| Some(&entry.id) == server.node_id.as_ref()).cloned();
         // a server has not moved while its host has the address from its log
         if let Some(at) = entry
             .as_ref()
             .map(|entry| &entry.address)
-            .filter(|at| **at != it.rpc_address && it.own.rpc_places.contains(at))
+            .filter(|at| **at != server.rpc_address && server.own.rpc_places.contains(at))
         {
-            it.own.serf_address = place(HostPort::split(at).host, HostPort::split(&it.own.serf_address).port);
-            it.rpc_address.clone_from(at);
-            it.reading.address = Some(at.clone());
+            server.own.serf_address = place(HostPort::split(at).host, HostPort::split(&server.own.serf_address).port);
+            server.rpc_address.clone_from(at);
+            server.reading.address = Some(at.clone());
         }
-        it.profile.gossip = Some(it.own.serf_address.clone());
-        if it.node_id.as_deref() == Some("") && it.has_obstacle(Cause::CRASH) {
-            let own = it.log.servers.iter().find(|entry| entry.address == it.rpc_address && entry.id != entry.address);
-            it.own.lost_id = own.map(|entry| entry.id.clone());
+        server.profile.gossip = Some(server.own.serf_address.clone());
+        if server.node_id.as_deref() == Some("") && server.has_obstacle(Cause::CRASH) {
+            let own = server
+                .log
+                .servers
+                .iter()
+                .find(|entry| entry.address == server.rpc_address && entry.id != entry.address);
+            server.own.lost_id = own.map(|entry| entry.id.clone());
         }
-        if it.own.protocol == 2 {
-            it.reading.id = Some(it.rpc_address.clone());
+        if server.own.protocol == 2 {
+            server.reading.id = Some(server.rpc_address.clone());
         }
-        if let Some(what) = it.own.outsider.clone() {
-            it.reading.role = ServerRole::Outsider;
-            it.reading.why = Some(what);
-        } else if it.own.observer || it.own.shares_zone && entry.is_some_and(|entry| !entry.voter) {
-            it.reading.role = ServerRole::Observer;
+        if let Some(what) = server.own.outsider.clone() {
+            server.reading.role = ServerRole::Outsider;
+            server.reading.why = Some(what);
+        } else if server.own.observer || server.own.shares_zone && entry.is_some_and(|entry| !entry.voter) {
+            server.reading.role = ServerRole::Observer;
         }
     }
 
@@ -205,8 +210,9 @@ async fn read_all_links(hosts: &[InspectedHost<'_>], servers: &mut [ConsulServer
 
 /// Tries the Raft ports of the others, and a consistent read. That needs a leader which confirms its quorum, and no token.
 async fn read_links(host: &InspectedHost<'_>, server: &mut ConsulServer, all: &[ConsulServer], as_client: bool) {
-    let places =
-        |is_up: bool| all.iter().filter(|it| it.is_up == is_up).map(|it| it.rpc_address.clone()).collect::<HostSet>();
+    let places = |is_up: bool| {
+        all.iter().filter(|other| other.is_up == is_up).map(|other| other.rpc_address.clone()).collect::<HostSet>()
+    };
     let ServerReading { log, leader, ports, serves, .. } = &mut server.reading;
     let members: Vec<String> = log.servers.iter().map(|member| member.address.clone()).collect();
     let near = places(true).union(&members).without(&places(false));
@@ -226,7 +232,7 @@ async fn read_links(host: &InspectedHost<'_>, server: &mut ConsulServer, all: &[
         Err(_) => Some(ServingState::Hung),
     });
     // a follower whose disk hangs still confirms the leader
-    let is_behind = all.iter().any(|it| it.reading.address == *leader && it.reading.log.index > log.index);
+    let is_behind = all.iter().any(|other| other.reading.address == *leader && other.reading.log.index > log.index);
     if let Some(index) = log.index.filter(|_| as_client && is_behind) {
         let stays = host.with_env(&[("INFO", Some(INFO))]).within(120).script(LAG, &[&index.to_string()]).await;
         *serves = serves.filter(|serves| stays.is_ok() || *serves != ServingState::Ok);
@@ -236,9 +242,10 @@ async fn read_links(host: &InspectedHost<'_>, server: &mut ConsulServer, all: &[
 
 /// Asks the servers that know a leader for the members of gossip and of Raft.
 pub(super) async fn read_gossip(hosts: &[InspectedHost<'_>], servers: &mut [ConsulServer]) {
-    let is_led =
-        |it: &ConsulServer| it.reading.leader.is_some() || it.own.told_leader.as_ref().is_some_and(|at| !at.is_empty());
-    let all = hosts.iter().zip(servers).filter(|(_, it)| is_led(it)).map(|(host, server)| async move {
+    let is_led = |server: &ConsulServer| {
+        server.reading.leader.is_some() || server.own.told_leader.as_ref().is_some_and(|at| !at.is_empty())
+    };
+    let all = hosts.iter().zip(servers).filter(|(_, server)| is_led(server)).map(|(host, server)| async move {
         let members = host.get("consul", "/v1/agent/members").await.and_then(HttpAnswer::json).ok();
         let peers = host.get("consul", "/v1/status/peers").await.and_then(HttpAnswer::json).ok();
         server.own.roster = Some(ConsulRoster { members, peers });
@@ -248,10 +255,10 @@ pub(super) async fn read_gossip(hosts: &[InspectedHost<'_>], servers: &mut [Cons
 
 /// Reads the last entry of each server, which a change must keep.
 pub(super) async fn read_last_entries(hosts: &[InspectedHost<'_>], servers: &mut [ConsulServer]) {
-    let own = hosts.iter().zip(servers).filter(|(_, it)| it.is_up && it.own.outsider.is_none());
-    let each = own.map(|(host, it)| async move {
-        let log = host.within(120).fact(it.log_at().tail()).await.log;
-        it.reading.log = read::log(log.state, None, &log);
+    let own = hosts.iter().zip(servers).filter(|(_, server)| server.is_up && server.own.outsider.is_none());
+    let each = own.map(|(host, server)| async move {
+        let log = host.within(120).fact(server.log_at().tail()).await.log;
+        server.reading.log = read::log(log.state, None, &log);
     });
     join_all(each.collect::<Vec<_>>()).await;
 }

@@ -65,11 +65,15 @@ pub(super) fn judge(case: &Case<'_, Consul>, mut outputs: Inspection<Consul>) ->
 }
 
 /// Whether Consul has never run on its host, and the leader's gossip and Raft do not know it.
-fn is_new(it: &ConsulServer, best: Option<&ConsulServer>, advice: &Advice) -> bool {
+fn is_new(server: &ConsulServer, best: Option<&ConsulServer>, advice: &Advice) -> bool {
     let members = best.and_then(|best| best.own.roster.as_ref()?.members.as_ref()).filter(|all| !all.is_empty());
     let is_unknown =
-        members.is_some_and(|all| all.iter().all(|member| member.name.as_ref() != Some(&it.own.node_name)));
-    is_unknown && it.node_id.is_none() && it.has_data == Some(false) && !it.running && !it.is_in(&advice.are.members)
+        members.is_some_and(|all| all.iter().all(|member| member.name.as_ref() != Some(&server.own.node_name)));
+    is_unknown
+        && server.node_id.is_none()
+        && server.has_data == Some(false)
+        && !server.running
+        && !server.is_in(&advice.are.members)
 }
 
 /// The servers to start without a leader. The run asks the unknown copies first, and then knows which of them it needs.
@@ -94,16 +98,16 @@ fn sort(servers: &ConsulServers, advice: &Advice) -> ConsulSurvey {
     let strays = join.hosts.without(&are.members).intersection(&are.read);
     let one_by_one =
         servers.names().intersection(&join.hosts).intersection(&are.empty.union(&strays.only_if(strays.len() > 1)));
-    let new = those(servers, |it| is_new(it, best, advice)).intersection(&one_by_one);
+    let new = those(servers, |server| is_new(server, best, advice)).intersection(&one_by_one);
     let to_start = servers.reachable().intersection(&to_start(advice));
     // Consul forgets only a server that has failed in its gossip
     let is_alive =
-        |it: &ConsulServer| best.and_then(|best| best.own.roster.as_ref()).is_some_and(|all| all.is_alive(it));
-    let own = those(servers, |it| it.own.outsider.is_none());
+        |server: &ConsulServer| best.and_then(|best| best.own.roster.as_ref()).is_some_and(|all| all.is_alive(server));
+    let own = those(servers, |server| server.own.outsider.is_none());
     let voting = advice.survivors.union(&advice.lost);
     ConsulSurvey {
         best: HostSet::of(&advice.newest),
-        raft_protocol: best.and_then(|it| it.own.raft_protocol.clone()),
+        raft_protocol: best.and_then(|server| server.own.raft_protocol.clone()),
         gone: gone(advice),
         start_loses: if ask.hosts.is_empty() {
             summaries::loss_with_doubts(start, &doubted)
@@ -117,16 +121,16 @@ fn sort(servers: &ConsulServers, advice: &Advice) -> ConsulSurvey {
             .operable
             .intersection(advice.cause(Cause::CATCHING_UP))
             .only_if(*leads && advice.cause(Cause::SETTINGS).is_empty()),
-        removable: those(servers, |it| it.is_in(&advice.remove.hosts) && !is_alive(it)),
+        removable: those(servers, |server| server.is_in(&advice.remove.hosts) && !is_alive(server)),
         // with three servers, Consul mends the address by itself once they have joined
         misplaced: *leads && !advice.readdress.hosts.is_empty() && advice.members.len() == 1 && own.len() < 3,
-        stopped: servers.iter().any(|it| it.is_in(&to_start) && it.state == ProcessState::Stopped),
-        in_pods: servers.iter().any(|it| it.own.in_pod),
+        stopped: servers.iter().any(|server| server.is_in(&to_start) && server.state == ProcessState::Stopped),
+        in_pods: servers.iter().any(|server| server.own.in_pod),
         discard: !are.damaged.is_empty() && force.gives_up.without(&are.damaged).is_empty(),
         forced: (voting.len() < servers.len()).then_some(voting),
         unknown_copies: are.silent.union(&are.damaged).union(&gone(advice)).without(&advice.survivors),
-        needs_token: servers.iter().any(|it| {
-            it.own.acls_deny && matches!(it.own.token, Some(ConsulTokenKind::None | ConsulTokenKind::Recovery))
+        needs_token: servers.iter().any(|server| {
+            server.own.acls_deny && matches!(server.own.token, Some(ConsulTokenKind::None | ConsulTokenKind::Recovery))
         }),
         outsider: is_outsider(servers, advice),
         servers: (own.len() < servers.len()).then_some(own),
@@ -181,11 +185,11 @@ fn proposals(
         !joining.is_empty() && !misplaced && returning.union(one_by_one).union(useless).union(new).is_empty();
     let restart = ConsulParams { only: survey.to_restart.clone(), ..ConsulParams::default() };
     let shadowed = ConsulParams { agents: survey.shadowed.clone(), ..ConsulParams::default() };
-    let is_old = servers.iter().any(|it| causes::awaits_upgrade(it, servers));
+    let is_old = servers.iter().any(|server| causes::awaits_upgrade(server, servers));
     let needs_backup = !advice.restore.hosts.is_empty() && servers.unequal_expectations().is_empty();
-    let own = those(servers, |it| it.own.outsider.is_none());
-    let is_bare =
-        own.len() == 1 && servers.iter().any(|it| it.is_in(&own) && it.has_data == Some(false) && !it.running);
+    let own = those(servers, |server| server.own.outsider.is_none());
+    let is_bare = own.len() == 1
+        && servers.iter().any(|server| server.is_in(&own) && server.has_data == Some(false) && !server.running);
     let alone = || ConsulParams { changed: own.clone(), ..ConsulParams::default() };
     let returned = force::ForceParams { lost: survey.fences.due.clone(), ..force::ForceParams::default() };
     vec![

@@ -27,7 +27,7 @@ async fn decide(client: &InspectedHost<'_>, rights: &[(&str, &str)]) -> Vec<Deci
 
 /// Whether the token is shown to have the right to save and restore snapshots.
 pub(super) async fn may_restore(client: &InspectedHost<'_>) -> bool {
-    decide(client, &[("acl", "")]).await.iter().any(|it| it.allow)
+    decide(client, &[("acl", "")]).await.iter().any(|decision| decision.allow)
 }
 
 /// The rights that the token is shown to lack.

@@ -5,35 +5,36 @@ use crate::words::{or, some_of, table};
 
 /// The settings of the servers, as a table.
 pub fn overview(servers: &[ConsulServer]) -> String {
-    let files = servers.iter().map(|it @ ConsulServer { own, .. }| {
+    let files = servers.iter().map(|server @ ConsulServer { own, .. }| {
         let store = match own.store {
             Some(ConsulLogStore::Bolt) => "raft.db",
             Some(ConsulLogStore::Wal) => "raft/wal",
             None => "none",
         };
         [
-            it.name.clone(),
+            server.name.clone(),
             or(own.version.as_ref(), "?"),
             or(own.datacenter.as_ref(), "?"),
-            it.user.clone(),
-            it.data_dir.clone(),
+            server.user.clone(),
+            server.data_dir.clone(),
             store.to_owned(),
-            or(it.service_log.as_ref(), ""),
+            or(server.service_log.as_ref(), ""),
             or(own.log_level.as_ref(), "info"),
         ]
     });
-    let ports = servers.iter().map(|it @ ConsulServer { own, .. }| {
+    let ports = servers.iter().map(|server @ ConsulServer { own, .. }| {
         let acls = if own.acls == Some(true) { "on" } else { "off" };
         let leaves = if own.stop_leaves { "yes" } else { "no" };
-        [&it.name, &own.http_addr, acls, &it.rpc_address, &own.serf_address, &it.service, leaves].map(str::to_owned)
+        [&server.name, &own.http_addr, acls, &server.rpc_address, &own.serf_address, &server.service, leaves]
+            .map(str::to_owned)
     });
     let mut parts = vec![
         table(["server", "Consul", "datacenter", "runs as", "data", "Raft log", "its log", "level"], files),
         table(["server", "API", "ACLs", "server RPC", "gossip", "service", "a stop is a leave"], ports),
     ];
-    for it in servers {
+    for server in servers {
         parts.extend(
-            it.settings_error.iter().map(|why| format!("Not all settings of {} could be read: {why}", it.name)),
+            server.settings_error.iter().map(|why| format!("Not all settings of {} could be read: {why}", server.name)),
         );
     }
     parts.join("\n")

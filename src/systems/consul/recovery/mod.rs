@@ -67,12 +67,14 @@ fn safety_copies(
 /// The copies that a start, a join or a replacement may overrule, unless the newest log is shown to have their entries. It
 /// shows that only as far back as its snapshot.
 pub(super) fn at_stake(servers: &ConsulServers, Advice { start, join, replace, newest, .. }: &Advice) -> HostSet {
-    let newest = servers.iter().find(|it| it.is_in(newest.as_slice())).map(|it| &it.reading.log);
+    let newest = servers.iter().find(|server| server.is_in(newest.as_slice())).map(|server| &server.reading.log);
     let is_unproven =
-        |it: &ConsulServer| newest.is_some_and(|log| log.terms.is_empty() && log.term != it.reading.log.term);
+        |server: &ConsulServer| newest.is_some_and(|log| log.terms.is_empty() && log.term != server.reading.log.term);
     let backup = start.backup.union(&join.backup).union(&replace.backup);
     let loses = start.loses.union(&join.loses).union(&replace.loses);
-    those(servers, |it| {
-        it.reading.state != ProcessState::Silent && it.is_in(&backup) && (it.is_in(&loses) || is_unproven(it))
+    those(servers, |server| {
+        server.reading.state != ProcessState::Silent
+            && server.is_in(&backup)
+            && (server.is_in(&loses) || is_unproven(server))
     })
 }
