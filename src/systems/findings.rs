@@ -5,7 +5,7 @@ use std::fmt::Debug;
 use super::cause::Cause;
 use refloat_quorum::HostSet;
 
-/// The evidence for a cause. The enums in `words/causes` implement it.
+/// The evidence for a cause. The enums that `evidence!` declares implement it.
 pub trait Evidence: Debug {
     fn cause(&self) -> Cause;
 

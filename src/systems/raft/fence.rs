@@ -8,7 +8,7 @@ use crate::cause::Cause;
 use crate::host::{InspectedHost, NoAnswer};
 use crate::outputs::LateFenceCommands;
 use crate::raft::questions;
-use crate::raft::refusals::{CannotFence, NeedsItsVote};
+use crate::raft::refusals::{CannotFence, NeedsItsVote, RecoveryOverrun};
 use crate::refusal::Refusals;
 use crate::system::InspectionContext;
 use refloat_facts::LogState;
@@ -162,7 +162,7 @@ pub fn judge<D>(
         _ if read.joins_only_empty && back.is_counted() && has_joined_anew => {
             return (advice, LateFenceOutput::default());
         }
-        _ if read.joins_only_empty && back.is_counted() => refusals.add(CannotFence::OldConfiguration),
+        _ if read.joins_only_empty && back.is_counted() => refusals.add(RecoveryOverrun::OldConfiguration),
         Some(reason) => refusals.add(reason),
         None => refusals.when(back.is_counted() && !has_joined_anew, CannotFence::StillCounted),
     }

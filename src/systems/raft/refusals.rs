@@ -257,16 +257,22 @@ reasons! {
         SurvivorUnread as DataLoss =>
             "the survivor has no Raft data that can be read, so this server may have the best copy; run `refloat \
              diagnose`";
-        /// The survivor still has the old Raft configuration.
-        OldConfiguration as DataLoss =>
-            "the survivor still has the old Raft configuration, which counts this server; run `refloat diagnose`, \
-             and close this duty if the old cluster is to stay. If that has taken over a survivor which had \
-             recovered, the survivor's data may mix both histories: let it rejoin with discard_data=true";
         /// The cluster counts the returned server as it did before the recovery.
         StillCounted as WrongTarget =>
             "the cluster counts this server, and the survivor's log does not show that it has joined anew. If that \
              log cannot be read, try again. Otherwise the recovery did not take place or was overrun: see `refloat \
              diagnose`, and close this duty";
+    }
+}
+
+reasons! {
+    /// A fence would be wrong for a product that adds only servers without data.
+    pub enum RecoveryOverrun {
+        /// The survivor still has the old Raft configuration.
+        OldConfiguration as DataLoss =>
+            "the survivor still has the old Raft configuration, which counts this server; run `refloat diagnose`, \
+             and close this duty if the old cluster is to stay. If that has taken over a survivor which had \
+             recovered, the survivor's data may mix both histories: let it rejoin with discard_data=true";
     }
 }
 

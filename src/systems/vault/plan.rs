@@ -30,7 +30,14 @@ pub struct Answers {
 
 pub(super) fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
     let own = match way {
-        Way::Fence => return vec![NeedsItsVote::ALL, CannotFence::ALL, OutOfReach::ALL],
+        Way::Fence => {
+            return vec![
+                NeedsItsVote::ALL,
+                CannotFence::ALL,
+                crate::raft::refusals::RecoveryOverrun::ALL,
+                OutOfReach::ALL,
+            ];
+        }
         Way::Settings => Vec::new(),
         Way::Returned => vec![NotGivenUp::ALL],
         Way::Start => vec![CannotStart::ALL, NoRoom::ALL],

@@ -152,6 +152,7 @@ fn sick_hosts() -> Vec<Scene> {
         let with_peers_file = with("peers.json", json!({ "exists": true }));
         let without_peers_info = like("peers.info", json!({ "exists": false }));
         let started_by_hand = like("agents.sh", printed("[7, 8]"));
+        let unlisted_processes = like("agents.sh", printed("denied"));
         let invalid = like(" validate ", json!({ "exit": 1, "stdout": "", "stderr": "Config validation failed" }));
         let unchecked = sound.clone().absent("consul-1", " validate ");
         let mute = sound.clone().forget("consul-1", "http ").forget("consul-1", "raft.sh");
@@ -174,6 +175,7 @@ fn sick_hosts() -> Vec<Scene> {
             with_peers_file,
             without_peers_info,
             started_by_hand,
+            unlisted_processes,
             invalid,
             unchecked,
             mute,
