@@ -219,8 +219,8 @@ def outputs() -> str:
     text = "".join(f"{title}\n\n" + table(["name", "meaning"], fields(file, name)) for title, file, name in TYPES)
     for system, product in SYSTEMS.items():
         text += f"## inspect: {product}\n\n"
-        for column, name in (("way", "Way"), ("target", "Targets")):
-            text += table([column, "meaning"], fields(f"systems/{system}/model.rs", name))
+        for column, file, name in (("way", "inputs", "Way"), ("target", "outputs", "Targets")):
+            text += table([column, "meaning"], fields(f"systems/{system}/{file}.rs", system.title() + name))
     return text
 
 
