@@ -3,18 +3,18 @@
 use std::fmt;
 
 use crate::cause::Cause;
-use crate::postgres::model::{Hint, LockQueue, Server};
-use crate::postgres::pause::Resume;
+use crate::postgres::model::{LockQueue, PostgresServer, ServerHint};
+use crate::postgres::pause::PatroniResume;
 use crate::postgres::refusals::CannotLead;
 use crate::postgres::words;
 use refloat_quorum::HostSet;
 
 /// The causes that this file declares.
-pub const DECLARED: &[&[Cause]] = &[Found::DECLARED];
+pub const DECLARED: &[&[Cause]] = &[PostgresEvidence::DECLARED];
 
 evidence! {
     /// A finding or a remark.
-    pub enum Found(hosts) {
+    pub enum PostgresEvidence(hosts) {
         WaitsForStore { store: Option<String> } as Cause::WAITS_FOR =>
             "Patroni on {hosts} gets no answer from {}, and lets no server lead without it. Recover that first.",
             store.as_deref().unwrap_or("its store");
@@ -22,7 +22,7 @@ evidence! {
             "Patroni then promotes a standby by itself. So first keep {} powered off or away from clients: with the old \
              members of that store, a second primary can run there.",
             silent;
-        IfYouCannot { cause: Cause, way: Without } as *cause => "If you cannot, {}.", way;
+        IfYouCannot { cause: Cause, way: WayWithoutServer } as *cause => "If you cannot, {}.", way;
         Salvage { reset: HostSet } as Cause::NO_DATA =>
             "Without one, copy the data folder of {} elsewhere. Then remove standby.signal there, start it, and save \
              what pg_resetwal has left with pg_dump.",
@@ -87,14 +87,14 @@ evidence! {
         Overwritten as Cause::TWO_HISTORIES =>
             "{hosts} has replayed commits that the primary lost, as after a disk went back in time, and has them \
              only while it runs. Save them with pg_dump, and run postgres/rejoin with discard_data=true.";
-        Reset { primary: Box<Server>, way: Without, head: HostSet } as Cause::TWO_HISTORIES =>
+        Reset { primary: Box<PostgresServer>, way: WayWithoutServer, head: HostSet } as Cause::TWO_HISTORIES =>
             "pg_resetwal has run on {head}, so it may lack commits of {hosts}, and its data may be inconsistent. It \
              has {}. To keep the data of {hosts}, {}. To keep that of {head}, {}run postgres/rejoin with \
              discard_data=true for each other server.",
             since_reset(primary),
             way,
             if primary.running { "" } else { "start it by hand, and " };
-        Forked { sides: Vec<Server>, head: HostSet } as Cause::TWO_HISTORIES =>
+        Forked { sides: Vec<PostgresServer>, head: HostSet } as Cause::TWO_HISTORIES =>
             "The history has forked, and each side has commits of its own: {}. Decide which side stays. Let only \
              its primary run (postgres/start starts {head}), and run postgres/rejoin with discard_data=true for the \
              other side: that sets its data aside.",
@@ -108,7 +108,7 @@ evidence! {
         /// The WAL that would [show a standby to be merely
         /// behind](postgres-failover.md#a-primary-that-went-back-in-time) is gone.
         #[cause(NOT_COMPARED = "not_compared", Postgres)]
-        NotCompared { way: Option<Without>, head: HostSet } =>
+        NotCompared { way: Option<WayWithoutServer>, head: HostSet } =>
             "{hosts} cannot be compared with {head}: the WAL of that time is gone. If {head} was neither reset nor \
              restored since, a new copy by postgres/rejoin is right. Otherwise, to keep the data of {hosts}, save \
              it with pg_dump{}.",
@@ -207,7 +207,7 @@ evidence! {
         StartFailedBesidePrimary as Cause::CRASH =>
             "The last start failed on {hosts}. Correct what its log names, or give its data up: a standby's by \
              postgres/rejoin with new_copy=true, the primary's by postgres/failover with discard_data=true.";
-        CrashLoop { way: Without } as Cause::CRASH =>
+        CrashLoop { way: WayWithoutServer } as Cause::CRASH =>
             "PostgreSQL keeps crashing on {hosts}, and ends all sessions each time. Correct what its log names. If \
              you cannot, {}.",
             way;
@@ -266,7 +266,7 @@ evidence! {
             "Nothing reads the slot {} on {hosts}. Such a slot keeps WAL until the disk is full: drop it if no \
              standby or subscriber needs it.",
             slots.join(", ");
-        Missing { hints: Vec<Hint>, needs_primary: bool } as Cause::MISSING =>
+        Missing { hints: Vec<ServerHint>, needs_primary: bool } as Cause::MISSING =>
             "{} is none of these servers{}. Add it, also if it is down. If it is gone for good, {}.",
             words::listed(&hints.iter().collect::<Vec<_>>()),
             if *needs_primary { ", and may have the newest commits" } else { ", and does not stream" },
@@ -281,7 +281,7 @@ evidence! {
         /// Patroni is paused, so it will not fail over. [A resume can lose
         /// commits](postgres-failover.md#while-patroni-is-paused).
         #[cause(MANAGER_PAUSED = "manager_paused", Postgres)]
-        ManagerPaused { resume: Resume } =>
+        ManagerPaused { resume: PatroniResume } =>
             "Patroni is paused, so it neither fails over nor starts PostgreSQL. {resume}";
         /// Only some servers have `synchronous_standby_names`, which a failover does not copy. The state can still be
         /// `healthy`.
@@ -295,7 +295,7 @@ evidence! {
     }
 }
 
-impl fmt::Display for Resume {
+impl fmt::Display for PatroniResume {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Promotes { newer } => write!(
@@ -331,7 +331,7 @@ impl fmt::Display for Resume {
 
 /// The way on without a server that cannot be repaired.
 #[derive(Debug)]
-pub enum Without {
+pub enum WayWithoutServer {
     LeaveOut(String),
     ByHand,
     NewDisk(String),
@@ -342,7 +342,7 @@ pub enum Without {
     CutPower(String),
 }
 
-impl fmt::Display for Without {
+impl fmt::Display for WayWithoutServer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::LeaveOut(name) => write!(f, "leave {name} out with -p servers"),
@@ -368,12 +368,12 @@ impl fmt::Display for Without {
     }
 }
 
-fn side(Server { name, timeline, committed, .. }: &Server) -> String {
+fn side(PostgresServer { name, timeline, committed, .. }: &PostgresServer) -> String {
     let last = if committed.is_empty() { String::new() } else { format!(", last at {committed} UTC") };
     format!("{name} on timeline {timeline}{last}")
 }
 
-fn since_reset(it: &Server) -> String {
+fn since_reset(it: &PostgresServer) -> String {
     match &*it.committed {
         "" if it.last_commit < it.reset_at => "taken no commit since".to_owned(),
         "" => "written more since".to_owned(),

@@ -4,43 +4,43 @@
 use futures_util::future::join_all;
 use serde::Deserialize;
 
-use super::model::{Role, Server, Vars};
+use super::model::{PostgresRole, PostgresServer, PostgresVars};
 use crate::host::InspectedHost;
 use crate::keep_away::{self as words, BlockUntil};
-use crate::postgres::refusals::NotGivenUp;
+use crate::postgres::refusals::NoGivenUpPrimary;
 use crate::raft::given_up::{FencesOutput, read_note};
 use crate::refusal::Refusals;
 use refloat_base::ids::RunId;
 use refloat_quorum::HostSet;
 
 #[derive(Clone, Debug, Deserialize)]
-pub struct Note {
+pub struct FailoverNote {
     run: String,
     timeline: u64,
     /// The names and addresses of the servers that it could not fence. Notes of earlier versions lack them.
     away: Option<Vec<String>>,
 }
 
-fn is_writer(it: &Server) -> bool {
-    it.running && it.role == Role::Primary
+fn is_writer(it: &PostgresServer) -> bool {
+    it.running && it.role == PostgresRole::Primary
 }
 
-pub(super) async fn read(hosts: &[(InspectedHost<'_>, Vars)], servers: &mut [Server]) {
+pub(super) async fn read(hosts: &[(InspectedHost<'_>, PostgresVars)], servers: &mut [PostgresServer]) {
     let promoted = hosts.iter().zip(servers).filter(|(_, it)| is_writer(it) && !it.forks.is_empty());
     let each = promoted.map(|((host, _), it)| async move {
-        let is_sound = |note: &Note| RunId::parse(&note.run).is_some();
+        let is_sound = |note: &FailoverNote| RunId::parse(&note.run).is_some();
         it.note = read_note(host, &it.data, is_sound).await.and_then(Result::ok);
     });
     join_all(each.collect::<Vec<_>>()).await;
 }
 
 /// A note counts if its server has the newest timeline, and has left the noted one last.
-pub(super) fn fences(servers: &[Server]) -> FencesOutput {
+pub(super) fn fences(servers: &[PostgresServer]) -> FencesOutput {
     let Some(new) = servers.iter().filter(|it| is_writer(it)).max_by_key(|it| it.timeline) else {
         return FencesOutput::default();
     };
-    let is_connected = |it: &Server| it.addresses.iter().any(|at| new.downstream.contains(at));
-    let silent: Vec<&Server> = servers.iter().filter(|it| !it.reachable && !is_connected(it)).collect();
+    let is_connected = |it: &PostgresServer| it.addresses.iter().any(|at| new.downstream.contains(at));
+    let silent: Vec<&PostgresServer> = servers.iter().filter(|it| !it.reachable && !is_connected(it)).collect();
     // Patroni fails over without a note
     if new.patroni.is_some() && new.timeline > 1 {
         return FencesOutput { keep_away: keep_away(&silent, new, BlockUntil::Saved), ..FencesOutput::default() };
@@ -49,34 +49,35 @@ pub(super) fn fences(servers: &[Server]) -> FencesOutput {
     let Some(note) = new.note.as_ref().filter(|note| Some(note.timeline) == left) else {
         return FencesOutput::default();
     };
-    let such = |holds: &dyn Fn(&Server) -> bool| -> HostSet {
+    let such = |holds: &dyn Fn(&PostgresServer) -> bool| -> HostSet {
         servers.iter().filter(|it| it.system == new.system && holds(it)).map(|it| it.name.clone()).collect()
     };
-    let was_away = |it: &Server| note.away.as_ref().is_none_or(|all| it.addresses.iter().any(|at| all.contains(at)));
-    let away: Vec<&Server> = silent.into_iter().filter(|it| was_away(it)).collect();
+    let was_away =
+        |it: &PostgresServer| note.away.as_ref().is_none_or(|all| it.addresses.iter().any(|at| all.contains(at)));
+    let away: Vec<&PostgresServer> = silent.into_iter().filter(|it| was_away(it)).collect();
     FencesOutput {
         // the note stays after the fence
         keep_away: keep_away(&away, new, BlockUntil::Fenced)
             .map(|sentence| sentence + " A server that has rejoined since the failover needs none of this."),
         away: away.iter().map(|it| &it.name).collect(),
-        fenced: such(&|it| it.role == Role::Fenced),
+        fenced: such(&|it| it.role == PostgresRole::Fenced),
         run: Some(note.run.clone()),
         due: such(&|it| is_writer(it) && it.timeline == note.timeline && it.manager.is_empty()),
-        done: such(&|it| matches!(it.role, Role::Standby | Role::Fenced)),
+        done: such(&|it| matches!(it.role, PostgresRole::Standby | PostgresRole::Fenced)),
         waiting: HostSet::new(),
     }
 }
 
 /// The sentence on how to keep the `lost` servers away from the new primary.
-pub(super) fn keep_away(lost: &[&Server], new: &Server, until: BlockUntil) -> Option<String> {
+pub(super) fn keep_away(lost: &[&PostgresServer], new: &PostgresServer, until: BlockUntil) -> Option<String> {
     let names: Vec<String> = lost.iter().map(|it| it.name.clone()).collect();
     let ports: Vec<String> = lost.iter().chain([&new]).map(|it| it.port.to_string()).collect();
     words::keep_away(&names, std::slice::from_ref(&new.name), ports.iter().map(String::as_str), until)
 }
 
 /// The reason why these servers need no fence; otherwise empty.
-pub(super) fn needless(servers: &[Server], named: &HostSet) -> Refusals {
+pub(super) fn needless(servers: &[PostgresServer], named: &HostSet) -> Refusals {
     let mut refusals = Refusals::default();
-    refusals.on(named.without(&fences(servers).due), NotGivenUp::Another);
+    refusals.on(named.without(&fences(servers).due), NoGivenUpPrimary::Another);
     refusals
 }

@@ -7,7 +7,7 @@ use refloat_facts::volume::Volume;
 use refloat_quorum::HostSet;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Way {
+pub enum PostgresWay {
     /// Reads the servers, and compares nothing. It refuses if a question to a host fails.
     Read,
     /// Finds the other servers.
@@ -43,7 +43,7 @@ pub enum Way {
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
 #[expect(clippy::struct_excessive_bools, reason = "the params of the runbooks")]
-pub struct Params {
+pub struct PostgresParams {
     pub cluster: Option<String>,
     pub primary: HostSet,
     pub server: HostSet,
@@ -60,7 +60,7 @@ pub struct Params {
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Vars {
+pub struct PostgresVars {
     pub pg_service: Option<String>,
     pub pg_address: Option<String>,
     pub pg_port: Option<u16>,
@@ -70,7 +70,7 @@ pub struct Vars {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Role {
+pub enum PostgresRole {
     Primary,
     Standby,
     Fenced, // a former primary
@@ -83,7 +83,7 @@ pub enum Role {
 
 /// Another program that is in charge of a server.
 #[derive(PartialEq, Eq)]
-pub enum Manager {
+pub enum PostgresManager {
     Patroni,
     /// Patroni, by a file in this data folder.
     PatroniFile(String),
@@ -98,7 +98,7 @@ pub enum Manager {
 /// The Patroni of a server, with the account of its API.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Patroni {
+pub struct PatroniReading {
     pub settings: String,
     /// The program `patronictl`.
     pub ctl: String,
@@ -119,7 +119,7 @@ pub struct Patroni {
 
 /// The way in which a server becomes a standby again.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub enum WayBack {
+pub enum RejoinMethod {
     #[default]
     Following,
     Rewind,
@@ -129,13 +129,13 @@ pub enum WayBack {
 /// The outputs of the inspection before a failover. Stored runs have them under these names.
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub struct Earlier {
+pub struct EarlierFailover {
     each: IndexMap<String, Stored>,
-    pub targets: Picked,
+    pub targets: EarlierChoice,
 }
 
 #[derive(Default, Deserialize)]
-pub struct Picked {
+pub struct EarlierChoice {
     pub candidate: Option<String>,
 }
 
@@ -143,12 +143,12 @@ pub struct Picked {
 #[derive(Deserialize)]
 #[serde(untagged)]
 enum Stored {
-    Whole(Box<Server>),
+    Whole(Box<PostgresServer>),
     Unknown(serde::de::IgnoredAny),
 }
 
-impl Earlier {
-    pub fn servers(&self) -> Vec<Server> {
+impl EarlierFailover {
+    pub fn servers(&self) -> Vec<PostgresServer> {
         self.each
             .values()
             .filter_map(|it| if let Stored::Whole(it) = it { Some((**it).clone()) } else { None })
@@ -159,7 +159,7 @@ impl Earlier {
 /// The subject of the error with which a start has failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Failure {
+pub enum PostgresStartFailure {
     Data,
     Setup,
     Unclear,
@@ -168,7 +168,7 @@ pub enum Failure {
 /// The place in which a server names another, from the surest to the weakest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Source {
+pub enum HintSource {
     Stream,
     Patroni,
     Synchronous,
@@ -182,15 +182,15 @@ pub enum Source {
 
 /// A sign of another server.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Hint {
-    pub source: Source,
+pub struct ServerHint {
+    pub source: HintSource,
     pub name: String,
     pub addresses: Vec<String>, // a host name comes first; empty if the name is that of no host
 }
 
 /// The end of an earlier timeline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Fork {
+pub struct TimelineFork {
     pub timeline: u64,
     pub at: u64,
 }
@@ -202,12 +202,12 @@ pub struct LockQueue {
     /// The longest wait.
     pub seconds: u64,
     /// The session that holds most of them up, unless that is no client.
-    pub blocker: Option<Blocker>,
+    pub blocker: Option<BlockingSession>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Blocker {
+pub struct BlockingSession {
     pub pid: u32,
     pub user: String,
     pub database: String,
@@ -223,15 +223,15 @@ pub struct Blocker {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 #[expect(clippy::struct_excessive_bools, reason = "the outputs of postgres/server")]
-pub struct Server {
+pub struct PostgresServer {
     pub name: String,
-    pub given: Vars,
+    pub given: PostgresVars,
     pub addresses: Vec<String>,
     pub own: Vec<String>, // those that the host itself names
     pub machine: Option<String>,
     pub reachable: bool,
     pub present: bool, // it has a cluster, a unit or a process of PostgreSQL
-    pub role: Role,
+    pub role: PostgresRole,
     pub was_primary: bool, // by its files, also if its copy is unknown or damaged
     pub problem: String,   // why it cannot be read
     pub unasked: bool,     // that problem is a question without an answer
@@ -243,8 +243,8 @@ pub struct Server {
     pub waits_for: Option<String>, // the store that does not answer Patroni; empty if it is of another kind
     pub manager_stopped: bool,
     pub manager_paused: bool,
-    pub patroni: Option<Patroni>,
-    pub hints: Vec<Hint>,
+    pub patroni: Option<PatroniReading>,
+    pub hints: Vec<ServerHint>,
 
     pub launch: String,
     pub unit: String,
@@ -273,9 +273,9 @@ pub struct Server {
     pub lock_queue: Option<LockQueue>,
     pub hung: bool,
     pub crashed: bool,
-    pub recovered: bool,          // the postmaster has started its processes anew within a minute
-    pub looping: bool,            // it answers between two crashes
-    pub failure: Option<Failure>, // of a crash that no other cause explains
+    pub recovered: bool, // the postmaster has started its processes anew within a minute
+    pub looping: bool,   // it answers between two crashes
+    pub failure: Option<PostgresStartFailure>, // of a crash that no other cause explains
     pub why: String,
     pub logged: Option<String>, // the most repeated recent error, if it does not serve
     pub expired: String,
@@ -287,7 +287,7 @@ pub struct Server {
     pub version: u32, // 0 if it is not known
     pub system: String,
     pub timeline: u64,
-    pub forks: Vec<Fork>,
+    pub forks: Vec<TimelineFork>,
     pub oldest: u64,
     pub reset_at: u64, // the record with which pg_resetwal has begun its WAL, while it has that; else 0
     pub last_record: u64,
@@ -304,7 +304,7 @@ pub struct Server {
     pub slot: String,
     pub upstream: Vec<String>, // the names and addresses that it streams from
     pub upstream_answers: bool,
-    pub route: Route,
+    pub route: RouteToPrimary,
     pub streaming: bool,
     pub replayed: u64,
     pub apply_delay: u64,
@@ -335,7 +335,7 @@ pub struct Server {
     pub archive_kept_up: bool, // any stop may leave one or two files
     pub kept_wal: Vec<String>,    // the folders in which rejoins have kept WAL that the archive lacks
     #[serde(skip)]
-    pub repmgr: Vec<super::repmgr::Record>, // its records of all servers
+    pub repmgr: Vec<super::repmgr::RepmgrRecord>, // its records of all servers
     pub tablespaces: Vec<String>,
     pub lets_replicate: bool, // its pg_hba.conf lets other hosts do so
     pub slots_in_use: bool,
@@ -344,7 +344,7 @@ pub struct Server {
     pub repl_user: String,
 
     #[serde(skip)]
-    pub note: Option<super::given_up::Note>, // of the failover that has promoted it
+    pub note: Option<super::given_up::FailoverNote>, // of the failover that has promoted it
 
     #[serde(skip)]
     pub copies: Option<crate::host::HostAnswer<crate::copies::CopyListing>>, // those that runs have kept on its host
@@ -361,7 +361,7 @@ pub struct Server {
     pub next_start: crate::refusal::Refusals, // the reasons against a restart, if its way may need one
 }
 
-impl Server {
+impl PostgresServer {
     pub fn streams_from(&self, other: &Self) -> bool {
         other.addresses.iter().any(|address| self.upstream.contains(address))
     }
@@ -373,7 +373,11 @@ impl Server {
 
     /// Whether its replay is over a minute behind, and nothing else says why.
     pub fn lags(&self) -> bool {
-        self.role == Role::Standby && self.lag_seconds > 60 && self.apply_delay == 0 && !self.paused && !self.blocked
+        self.role == PostgresRole::Standby
+            && self.lag_seconds > 60
+            && self.apply_delay == 0
+            && !self.paused
+            && !self.blocked
     }
 
     /// The transaction IDs that it keeps back.
@@ -390,7 +394,7 @@ impl Server {
 /// The way of a server to the primary that it is to follow.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Route {
+pub struct RouteToPrimary {
     pub to: String, // for login.sh: the port, the name to fall back on, and the names to try
     pub user: String,
     pub cut: bool,
@@ -399,7 +403,7 @@ pub struct Route {
 }
 
 #[derive(Default, Serialize)]
-pub struct Targets {
+pub struct PostgresTargets {
     /// The reachable hosts.
     pub up: HostSet,
     /// The unreachable hosts.

@@ -6,9 +6,9 @@ use serde_json::{Value as Json, json};
 use crate::cause::Cause;
 use crate::findings::Findings;
 use crate::outputs::CauseMessages;
-use crate::postgres::advice::Advice;
-use crate::postgres::advice::view::View;
-use crate::postgres::model::{Blocker, Server, WayBack};
+use crate::postgres::advice::PostgresAdvice;
+use crate::postgres::advice::view::PostgresView;
+use crate::postgres::model::{BlockingSession, PostgresServer, RejoinMethod};
 use crate::postgres::survey;
 use crate::postgres::words;
 use crate::proposal::JudgedProposals;
@@ -68,22 +68,22 @@ const CAUSES: &[Cause] = &[
 ];
 
 #[derive(Default, Serialize)]
-pub struct Cluster {
+pub struct PostgresOutputs {
     pub summary: String,
-    pub survey: Option<Survey>,
+    pub survey: Option<PostgresSurvey>,
     pub ways: JudgedProposals,
-    pub members: Option<Members>,
-    pub in_charge: bool,    // no other program is, and the servers can be read
-    pub needless: Refusals, // why the way does not fit the outage
-    pub question: String,   // empty if nobody has to agree
-    pub primary: Server,    // the server that leads afterwards
-    pub plan: Option<Plan>,
-    pub patroni: Patronized,
+    pub members: Option<PostgresMembersOutput>,
+    pub in_charge: bool,         // no other program is, and the servers can be read
+    pub needless: Refusals,      // why the way does not fit the outage
+    pub question: String,        // empty if nobody has to agree
+    pub primary: PostgresServer, // the server that leads afterwards
+    pub plan: Option<PostgresPlanOutput>,
+    pub patroni: PatroniOutput,
 }
 
 /// The params and losses of the runbooks that a survey proposes under Patroni.
 #[derive(Default, Serialize)]
-pub struct Patronized {
+pub struct PatroniOutput {
     pub to_start: HostSet,
     pub to_rebuild: Option<String>,
     pub own_writes: bool,
@@ -92,18 +92,18 @@ pub struct Patronized {
 
 #[derive(Serialize)]
 #[serde(untagged)]
-pub enum Plan {
-    Rejoin(Rejoin),
-    Failover(Failover),
-    Cancel(Blocker),
+pub enum PostgresPlanOutput {
+    Rejoin(RejoinOutput),
+    Failover(FailoverOutput),
+    Cancel(BlockingSession),
     Promoted { served: HostSet, release: bool },
     Fence { due: bool, has_written: bool, loses: bool },
 }
 
 /// The way back of a server, with its name and slot as a standby.
 #[derive(Default, Serialize)]
-pub struct Rejoin {
-    pub by: WayBack,
+pub struct RejoinOutput {
+    pub by: RejoinMethod,
     pub sets_aside: bool,
     pub stops: bool,
     pub name: String,
@@ -112,7 +112,7 @@ pub struct Rejoin {
 
 /// The servers that must be shown to be down, the slots to make, and the other standbys.
 #[derive(Default, Serialize)]
-pub struct Failover {
+pub struct FailoverOutput {
     pub cut_off: HostSet,
     /// Their names and addresses, and the sentence on how to keep them away.
     pub away: Vec<String>,
@@ -123,7 +123,7 @@ pub struct Failover {
 
 /// The outputs of `postgres/members`.
 #[derive(Default, Serialize)]
-pub struct Members {
+pub struct PostgresMembersOutput {
     pub servers: Vec<crate::members::MembersEntry>,
     pub without: HostSet,
     pub caveat: Option<String>,
@@ -132,7 +132,7 @@ pub struct Members {
 /// The outputs of `postgres/survey`.
 #[derive(Default, Serialize)]
 #[expect(clippy::struct_excessive_bools, reason = "they are outputs")]
-pub struct Survey {
+pub struct PostgresSurvey {
     pub state: QuorumHealth,
     pub serves: bool,
     pub summary: String,
@@ -159,14 +159,14 @@ pub struct Survey {
     pub fences: FencesOutput,
 }
 
-impl Serialize for WayBack {
+impl Serialize for RejoinMethod {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         to.collect_str(self)
     }
 }
 
 /// A line of the survey's table.
-fn row(view: &View<'_>, it: &Server) -> Json {
+fn row(view: &PostgresView<'_>, it: &PostgresServer) -> Json {
     let known = view.installed.has(it);
     let intact = view.copies.has(it) || view.foreign.has(it);
     json!({
@@ -182,8 +182,8 @@ fn row(view: &View<'_>, it: &Server) -> Json {
     })
 }
 
-impl Survey {
-    pub fn of(view: &View<'_>, advice: &Advice<'_>, found: &Findings, fences: FencesOutput) -> Self {
+impl PostgresSurvey {
+    pub fn of(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &Findings, fences: FencesOutput) -> Self {
         let mut causes = CauseMessages::of(found, &[CAUSES], super::causes::DECLARED);
         if view.managed.any(|it| it.patroni.is_some()) {
             causes.0.values_mut().for_each(|text| *text = words::through_patroni(text));
@@ -216,19 +216,19 @@ impl Survey {
     }
 }
 
-pub fn examples() -> Vec<Cluster> {
+pub fn examples() -> Vec<PostgresOutputs> {
     let all = [
-        Plan::Rejoin(Rejoin::default()),
-        Plan::Failover(Failover::default()),
-        Plan::Cancel(Blocker::default()),
-        Plan::Promoted { served: HostSet::new(), release: false },
-        Plan::Fence { due: false, has_written: false, loses: false },
+        PostgresPlanOutput::Rejoin(RejoinOutput::default()),
+        PostgresPlanOutput::Failover(FailoverOutput::default()),
+        PostgresPlanOutput::Cancel(BlockingSession::default()),
+        PostgresPlanOutput::Promoted { served: HostSet::new(), release: false },
+        PostgresPlanOutput::Fence { due: false, has_written: false, loses: false },
     ];
-    all.map(|plan| Cluster {
-        survey: Some(Survey::default()),
-        members: Some(Members::default()),
+    all.map(|plan| PostgresOutputs {
+        survey: Some(PostgresSurvey::default()),
+        members: Some(PostgresMembersOutput::default()),
         plan: Some(plan),
-        ..Cluster::default()
+        ..PostgresOutputs::default()
     })
     .into()
 }

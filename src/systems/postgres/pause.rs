@@ -3,31 +3,31 @@
 //! A resume is a failover. Patroni makes each server follow the one with its lock, rewinds those that cannot, and keeps
 //! no copy. If no server has the lock, it promotes a standby.
 
-use super::advice::set::Set;
-use super::advice::view::View;
-use super::model::{Role, Server};
+use super::advice::set::ServerSet;
+use super::advice::view::PostgresView;
+use super::model::{PostgresRole, PostgresServer};
 use refloat_quorum::HostSet;
 
 /// Gives each server the pause of its cluster. A stopped Patroni has only an old note of it, and a blank server has none.
-pub fn share(servers: &mut [Server]) {
-    let all = Set(servers.iter().collect()).that(|it| it.patroni.is_some());
-    let current = all.that(|it| !it.manager_stopped && it.role != Role::Blank);
+pub fn share(servers: &mut [PostgresServer]) {
+    let all = ServerSet(servers.iter().collect()).that(|it| it.patroni.is_some());
+    let current = all.that(|it| !it.manager_stopped && it.role != PostgresRole::Blank);
     let is_paused = if current.some() { current } else { all }.any(|it| it.manager_paused);
     servers.iter_mut().filter(|it| it.patroni.is_some()).for_each(|it| it.manager_paused = is_paused);
 }
 
 /// The member that has Patroni's lock, if any API names one.
-pub fn lock_holder<'a>(view: &View<'a>) -> Option<&'a str> {
+pub fn lock_holder<'a>(view: &PostgresView<'a>) -> Option<&'a str> {
     view.managed.0.iter().find_map(|it| it.patroni.as_ref()?.leader.as_deref())
 }
 
-pub fn has_lock(view: &View<'_>, it: &Server) -> bool {
+pub fn has_lock(view: &PostgresView<'_>, it: &PostgresServer) -> bool {
     it.patroni.as_ref().is_some_and(|own| Some(&*own.name) == lock_holder(view))
 }
 
 /// The worst that a resume may do now.
 #[derive(Debug)]
-pub enum Resume {
+pub enum PatroniResume {
     /// No primary runs. The standbys lack commits of `newer`.
     Promotes {
         newer: HostSet,
@@ -51,9 +51,9 @@ pub enum Resume {
     },
 }
 
-impl Resume {
-    pub fn of(view: &View<'_>) -> Self {
-        let View { writers, ahead, rivals, own_writes, silent, unread, unknown, damaged, unproven, .. } = view;
+impl PatroniResume {
+    pub fn of(view: &PostgresView<'_>) -> Self {
+        let PostgresView { writers, ahead, rivals, own_writes, silent, unread, unknown, damaged, unproven, .. } = view;
         let holder = writers.that(|it| has_lock(view, it) && !it.manager_stopped);
         let doubted = silent.and(&[unread, unknown, damaged, unproven, &view.uncompared]);
         let doubted: HostSet = doubted.names().iter().chain(view.missing.iter().map(|hint| &hint.name)).collect();

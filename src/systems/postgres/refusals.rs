@@ -1,13 +1,13 @@
 //! The reasons against PostgreSQL's ways.
 
-use crate::postgres::model::Hint;
+use crate::postgres::model::ServerHint;
 use crate::postgres::words;
 use crate::refusal::Refusals;
 use refloat_quorum::HostSet;
 
 reasons! {
     /// The runbooks are not made for this setup.
-    pub enum Unsupported: rules_out {
+    pub enum OtherManager: rules_out {
         /// Another program, such as Patroni, is in charge.
         Managed { manager: String, managed: HostSet } as Failure =>
             "{} is in charge of PostgreSQL on {managed}, and would work against this run. Recover with it instead; for Patroni, `refloat diagnose` says how",
@@ -17,7 +17,7 @@ reasons! {
 
 reasons! {
     /// A question has failed.
-    pub enum Unread {
+    pub enum UnreadPostgres {
         /// A server cannot be read.
         Server { why: String } as Failure => "{why}";
     }
@@ -25,11 +25,11 @@ reasons! {
 
 reasons! {
     /// No recovery can begin.
-    pub enum CannotChange {
+    pub enum CannotChangePostgres {
         /// Another program, such as Patroni, is in charge.
         PartlyManaged { manager: String, managed: HostSet } as Failure =>
             "{}",
-            Unsupported::Managed { manager: manager.clone(), managed: managed.clone() };
+            OtherManager::Managed { manager: manager.clone(), managed: managed.clone() };
         /// PostgreSQL refuses its own user.
         Denied { denied: HostSet } as Failure =>
             "PostgreSQL refuses its own user on {denied}. Let that user in by the local socket, in pg_hba.conf or \
@@ -45,7 +45,7 @@ reasons! {
 
 reasons! {
     /// A start would fail, or overrule newer data.
-    pub enum CannotStart {
+    pub enum CannotStartPostgres {
         /// No server needs only a start.
         AllRun as Failure => "nothing is stopped that a start would bring back";
         /// No primary with its data can be reached.
@@ -68,7 +68,7 @@ reasons! {
 
 reasons! {
     /// Commits must go on as they do.
-    pub enum CannotSwitch {
+    pub enum CannotSwitchCommits {
         /// Commits wait for no lost standby.
         NoneIsLost as Failure => "commits wait for no lost standby";
         /// The commits were not released.
@@ -101,7 +101,7 @@ reasons! {
         TwoClusters { foreign: HostSet, copies: HostSet } as Failure =>
             "{foreign} and {copies} are two clusters. Give each an inventory of its own";
         /// A synchronous standby is not named (overrule: discard_data).
-        MissingStandby { hints: Vec<Hint>, newest: HostSet } as Failure =>
+        MissingStandby { hints: Vec<ServerHint>, newest: HostSet } as Failure =>
             "{} may have confirmed commits that {newest} lacks. Add it to the servers, also if it is down, or go on \
              without it with discard_data=true",
             words::listed(&hints.iter().collect::<Vec<_>>());
@@ -180,7 +180,7 @@ reasons! {
 
 reasons! {
     /// A promotion has lost more than was agreed.
-    pub enum FellShort {
+    pub enum PromotionFellShort {
         /// The new primary has left the old timeline too early.
         Wal { name: String, position: String } as Failure =>
             "{name} was promoted before it had replayed its WAL up to {position}, as with a recovery target or a \
@@ -199,7 +199,7 @@ reasons! {
 
 reasons! {
     /// A fence could hit the wrong server.
-    pub enum CannotRetire {
+    pub enum CannotFencePrimary {
         /// The returned server cannot be read.
         Unread { why: String } as Failure => "it cannot be read now: {}", why;
         /// Another program is in charge of it.
@@ -222,7 +222,7 @@ reasons! {
 
 reasons! {
     /// A server cannot become a standby.
-    pub enum CannotRejoin {
+    pub enum CannotRejoinPostgres {
         /// The server is the only primary.
         OnlyPrimary { name: String } as Failure => "{name} is the only primary";
         /// It already follows the primary (overrule: new_copy).
@@ -263,7 +263,7 @@ reasons! {
 
 reasons! {
     /// The login for replication would not do.
-    pub enum NoLogin: lacks_login {
+    pub enum NoReplicationLogin: lacks_login {
         /// The primary does not let it replicate.
         Refused { error: String, name: String, head: HostSet } as Failure =>
             "{name} cannot replicate from {head}: {}. Repair the network or pg_hba.conf, set pg_address, or export \
@@ -280,7 +280,7 @@ fn in_one_line(all: &Refusals) -> String {
 
 reasons! {
     /// A restart would not help, or could make a second primary.
-    pub enum CannotRestart {
+    pub enum CannotRestartPostgres {
         /// Each server listens on all its addresses.
         AllListen as Failure => "PostgreSQL listens on all addresses of its settings";
         /// Another server may have taken over.
@@ -291,7 +291,7 @@ reasons! {
 
 reasons! {
     /// There is no such query to end.
-    pub enum CannotCancel {
+    pub enum CannotCancelQuery {
         /// No client holds others up on the primary.
         NoBlocker as Failure => "no client holds others up on the primary";
         /// Another process than `pid` holds them up.
@@ -301,7 +301,7 @@ reasons! {
 
 reasons! {
     /// A server needs no fence by the note of a failover.
-    pub enum NotGivenUp {
+    pub enum NoGivenUpPrimary {
         /// It is no running primary on the timeline that the last failover has ended, or that failover left no note.
         Another as Failure =>
             "it is no running primary that the last failover has given up. To give its data up anyway, run \
@@ -319,7 +319,7 @@ reasons! {
 
 reasons! {
     /// A recovery through Patroni would fail, or lose data.
-    pub enum CannotDrive {
+    pub enum CannotDrivePatroni {
         /// Some servers are not run by Patroni.
         NotManaged as Failure =>
             "Patroni is not found there, and is in charge of the others; leave it out of `servers`";

@@ -2,12 +2,12 @@
 
 use serde::Deserialize;
 
-use super::advice::view::View;
-use super::model::Server;
+use super::advice::view::PostgresView;
+use super::model::PostgresServer;
 
 /// A row of `repmgr.nodes`.
 #[derive(Clone, Debug, Default, Deserialize)]
-pub struct Record {
+pub struct RepmgrRecord {
     pub id: u32,
     pub name: String,
     pub kind: String,
@@ -20,8 +20,8 @@ pub struct Record {
     pub database: String,
 }
 
-impl Record {
-    fn is_of(&self, it: &Server) -> bool {
+impl RepmgrRecord {
+    fn is_of(&self, it: &PostgresServer) -> bool {
         self.host.iter().chain([&self.name]).any(|name| *name == it.name || it.addresses.contains(name))
     }
 
@@ -39,12 +39,12 @@ fn quoted(word: &str) -> String {
 }
 
 /// The commands that mend the records, in order, each with its host.
-pub fn repairs(view: &View<'_>) -> Vec<(String, String)> {
+pub fn repairs(view: &PostgresView<'_>) -> Vec<(String, String)> {
     of(view.head.one(), &view.following.0)
 }
 
-fn of(primary: &Server, standbys: &[&Server]) -> Vec<(String, String)> {
-    let record = |it: &Server| primary.repmgr.iter().find(|record| record.is_of(it));
+fn of(primary: &PostgresServer, standbys: &[&PostgresServer]) -> Vec<(String, String)> {
+    let record = |it: &PostgresServer| primary.repmgr.iter().find(|record| record.is_of(it));
     let Some(own) = record(primary) else { return Vec::new() };
     let mut repairs = Vec::new();
     if primary.repmgr.iter().any(|it| it.id != own.id && it.is_active("primary")) {
@@ -67,15 +67,16 @@ fn of(primary: &Server, standbys: &[&Server]) -> Vec<(String, String)> {
 mod tests {
     use super::*;
 
-    fn record(id: u32, kind: &str, upstream: Option<u32>) -> Record {
+    fn record(id: u32, kind: &str, upstream: Option<u32>) -> RepmgrRecord {
         let (name, config, database) = (format!("db-{id}"), "/etc/my repmgr.conf".into(), "repmgr".into());
-        Record { id, name, kind: kind.into(), active: true, upstream, host: None, config, database }
+        RepmgrRecord { id, name, kind: kind.into(), active: true, upstream, host: None, config, database }
     }
 
-    fn repairs_of(repmgr: Vec<Record>) -> Vec<String> {
+    fn repairs_of(repmgr: Vec<RepmgrRecord>) -> Vec<String> {
         let addresses = vec!["10.0.0.2".to_owned()];
-        let standby = Server { name: "db-3".into(), upstream: addresses.clone(), ..Server::default() };
-        let primary = Server { name: "db-2".into(), port: 5432, addresses, repmgr, ..Server::default() };
+        let standby = PostgresServer { name: "db-3".into(), upstream: addresses.clone(), ..PostgresServer::default() };
+        let primary =
+            PostgresServer { name: "db-2".into(), port: 5432, addresses, repmgr, ..PostgresServer::default() };
         of(&primary, &[&standby]).into_iter().map(|(host, command)| format!("{host}: {command}")).collect()
     }
 
@@ -92,7 +93,7 @@ mod tests {
 
     #[test]
     fn mended_records_need_nothing() {
-        let old = Record { active: false, ..record(1, "primary", None) };
+        let old = RepmgrRecord { active: false, ..record(1, "primary", None) };
         assert!(repairs_of(vec![old, record(2, "primary", None), record(3, "standby", Some(2))]).is_empty());
     }
 }

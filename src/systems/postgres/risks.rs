@@ -3,8 +3,8 @@
 use futures_util::future::join_all;
 
 use super::Postgres;
-use super::model::{Role, Server, Way};
-use super::read::ask::{Lines, RISKS, ask};
+use super::model::{PostgresRole, PostgresServer, PostgresWay};
+use super::read::ask::{RISKS, ScriptLines, ask};
 use super::read::server::LIMITS;
 use crate::host::InspectedHost;
 use crate::risks::backups::BackupPlaces;
@@ -19,9 +19,9 @@ use refloat_facts::settings::FoundSettings;
 /// A slot that holds less may only wait for a reader that restarts.
 const MUCH_WAL: u64 = 100 << 20;
 
-type Said = Result<Lines, UnjudgedReason>;
+type Said = Result<ScriptLines, UnjudgedReason>;
 
-async fn said(host: &InspectedHost<'_>, it: &Server) -> Said {
+async fn said(host: &InspectedHost<'_>, it: &PostgresServer) -> Said {
     match (it.reachable, it.running, it.answers) {
         (false, ..) => Err(UnjudgedReason::Silent),
         (.., true) => ask(&host.within(SECONDS), it, RISKS, &[]).await.map_err(|why| (&why).into()),
@@ -31,8 +31,8 @@ async fn said(host: &InspectedHost<'_>, it: &Server) -> Said {
     }
 }
 
-fn describe<'a>(host: &InspectedHost<'a>, it: &Server, said: &Said) -> risks::RiskSubject<'a> {
-    let none = Lines::default();
+fn describe<'a>(host: &InspectedHost<'a>, it: &PostgresServer, said: &Said) -> risks::RiskSubject<'a> {
+    let none = ScriptLines::default();
     let lines = said.as_ref().unwrap_or(&none);
     let file = |name| {
         let file = lines.get::<String>(name).filter(|_| lines.has("ssl", "on"))?;
@@ -63,7 +63,7 @@ fn describe<'a>(host: &InspectedHost<'a>, it: &Server, said: &Said) -> risks::Ri
     }
 }
 
-fn of_wal(it: &Server, said: &Said, has_peers: bool, risks: &mut RiskFindings) {
+fn of_wal(it: &PostgresServer, said: &Said, has_peers: bool, risks: &mut RiskFindings) {
     let name = [it.name.as_str()];
     let lines = match said {
         Ok(lines) => lines,
@@ -89,11 +89,11 @@ fn of_wal(it: &Server, said: &Said, has_peers: bool, risks: &mut RiskFindings) {
 /// Asks the servers that a way may restart whether they would start again.
 pub(super) async fn can_stop(
     InspectionRequest { hosts, way, params, .. }: &InspectionRequest<'_, Postgres>,
-    all: &mut [Server],
+    all: &mut [PostgresServer],
 ) {
-    let may_restart = |it: &Server| match way {
-        Some(Way::Restart) => !it.unbound.is_empty(),
-        Some(Way::Failover) => it.blocked || it.crowded,
+    let may_restart = |it: &PostgresServer| match way {
+        Some(PostgresWay::Restart) => !it.unbound.is_empty(),
+        Some(PostgresWay::Failover) => it.blocked || it.crowded,
         _ => false,
     };
     let meant = hosts.iter().zip(all).filter(|(_, it)| !params.skip_settings_check && may_restart(it));
@@ -104,9 +104,9 @@ pub(super) async fn can_stop(
     join_all(each.collect::<Vec<_>>()).await;
 }
 
-pub(super) async fn read(request: &InspectionRequest<'_, Postgres>, all: &[Server]) -> RiskFindings {
+pub(super) async fn read(request: &InspectionRequest<'_, Postgres>, all: &[PostgresServer]) -> RiskFindings {
     let own = request.hosts.iter().map(|(host, _)| host).zip(all);
-    let own: Vec<_> = own.filter(|(_, it)| it.role != Role::Absent || it.present).collect();
+    let own: Vec<_> = own.filter(|(_, it)| it.role != PostgresRole::Absent || it.present).collect();
     let said = join_all(own.iter().map(|(host, it)| said(host, it)).collect::<Vec<_>>()).await;
     let servers: Vec<_> = own.iter().zip(&said).map(|((host, it), said)| describe(host, it, said)).collect();
     let mut risks = risks::read(&servers, &BackupPlaces::of(request, None)).await;

@@ -1,16 +1,16 @@
 //! The findings of a survey, and the recoveries that it proposes.
 
-use super::advice::Advice;
-use super::advice::set::Set;
-use super::advice::view::{View, lacks, mark_error};
-use super::model::{Blocker, Failure, Params, Role, Server, Way};
-use super::pause::Resume;
+use super::advice::PostgresAdvice;
+use super::advice::set::ServerSet;
+use super::advice::view::{PostgresView, lacks, mark_error};
+use super::model::{BlockingSession, PostgresParams, PostgresRole, PostgresServer, PostgresStartFailure, PostgresWay};
+use super::pause::PatroniResume;
 use crate::cause::Cause;
 use crate::cause::common::CommonEvidence;
 use crate::copies::SetAside;
 use crate::findings::Findings;
 use crate::peer_comparison;
-use crate::postgres::causes::{Found, Without};
+use crate::postgres::causes::{PostgresEvidence, WayWithoutServer};
 use crate::proposal::SurveyProposal;
 use crate::raft::given_up::FencesOutput;
 use crate::text::distinct;
@@ -18,13 +18,13 @@ use crate::trouble::{self, ServerTrouble};
 use refloat_quorum::HostSet;
 
 /// The servers whose Patroni gets no answer from its store, and the kinds of those stores.
-pub fn waiting<'a>(view: &View<'a>) -> (Set<'a>, Vec<String>) {
+pub fn waiting<'a>(view: &PostgresView<'a>) -> (ServerSet<'a>, Vec<String>) {
     let waiting = view.managed.that(|it| it.waits_for.is_some() && !view.writers.some());
     let stores = distinct(waiting.0.iter().flat_map(|it| &it.waits_for).filter(|store| !store.is_empty()));
     (waiting, stores)
 }
 
-pub fn findings(view: &View<'_>, advice: &Advice<'_>, fences: &FencesOutput) -> Findings {
+pub fn findings(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, fences: &FencesOutput) -> Findings {
     let mut found = Findings::default();
     fences.warn(&mut found);
     found.add(
@@ -36,9 +36,9 @@ pub fn findings(view: &View<'_>, advice: &Advice<'_>, fences: &FencesOutput) -> 
         found.add(hosts, CommonEvidence::StartedEmpty { product: "PostgreSQL", copy: copy.clone(), raft: None });
     }
     let (waiting, stores) = waiting(view);
-    found.add(waiting.names(), Found::WaitsForStore { store: stores.first().cloned() });
+    found.add(waiting.names(), PostgresEvidence::WaitsForStore { store: stores.first().cloned() });
     if view.silent.some() && !view.primaries.some() {
-        found.remark(Found::MayPromote { silent: view.silent.names() });
+        found.remark(PostgresEvidence::MayPromote { silent: view.silent.names() });
     }
     of_copies(view, advice, &mut found);
     of_service(view, advice, &mut found);
@@ -54,58 +54,77 @@ pub fn findings(view: &View<'_>, advice: &Advice<'_>, fences: &FencesOutput) -> 
     found
 }
 
-pub fn proposals(view: &View<'_>, advice: &Advice<'_>) -> Vec<SurveyProposal<Way, Params>> {
-    let rejoin = |name, servers: &Set<'_>, new_copy| {
-        let params = Params { server: HostSet::of(servers.first_name()), new_copy, ..Params::default() };
-        SurveyProposal::new(name, "postgres/rejoin", Way::Rejoin, params).when(servers.some())
+pub fn proposals(
+    view: &PostgresView<'_>,
+    advice: &PostgresAdvice<'_>,
+) -> Vec<SurveyProposal<PostgresWay, PostgresParams>> {
+    let rejoin = |name, servers: &ServerSet<'_>, new_copy| {
+        let params =
+            PostgresParams { server: HostSet::of(servers.first_name()), new_copy, ..PostgresParams::default() };
+        SurveyProposal::new(name, "postgres/rejoin", PostgresWay::Rejoin, params).when(servers.some())
     };
     let synchronous = |name, required| {
-        SurveyProposal::new(name, "postgres/synchronous", Way::Synchronous, Params { required, ..Params::default() })
+        SurveyProposal::new(
+            name,
+            "postgres/synchronous",
+            PostgresWay::Synchronous,
+            PostgresParams { required, ..PostgresParams::default() },
+        )
     };
-    let failover = Params { primary: advice.failed.names(), discard_data: view.damaged.some(), ..Params::default() };
+    let failover = PostgresParams {
+        primary: advice.failed.names(),
+        discard_data: view.damaged.some(),
+        ..PostgresParams::default()
+    };
     vec![
-        SurveyProposal::new("start", "postgres/start", Way::Start, Params::default()).when(advice.to_start.some()),
-        SurveyProposal::new("restart", "postgres/restart", Way::Restart, Params::default()).when(unbound(view).some()),
-        SurveyProposal::new("cancel", "postgres/cancel-query", Way::Cancel, Params::default())
+        SurveyProposal::new("start", "postgres/start", PostgresWay::Start, PostgresParams::default())
+            .when(advice.to_start.some()),
+        SurveyProposal::new("restart", "postgres/restart", PostgresWay::Restart, PostgresParams::default())
+            .when(unbound(view).some()),
+        SurveyProposal::new("cancel", "postgres/cancel-query", PostgresWay::Cancel, PostgresParams::default())
             .when(blocker(view).is_some()),
         rejoin("rejoin", &advice.to_point, false),
         synchronous("require", true).when(advice.require_standbys),
         rejoin("replace", &advice.to_rebuild, advice.new_copy),
         synchronous("release", false).when(advice.release_commits),
-        SurveyProposal::new("failover", "postgres/failover", Way::Failover, failover)
+        SurveyProposal::new("failover", "postgres/failover", PostgresWay::Failover, failover)
             .when(advice.promote.some())
             .last_resort(),
     ]
 }
 
 /// The servers that a restart makes listen on all their addresses.
-pub fn unbound<'a>(view: &View<'a>) -> Set<'a> {
+pub fn unbound<'a>(view: &PostgresView<'a>) -> ServerSet<'a> {
     view.copies.that(|it| it.answers && !it.unbound.is_empty())
 }
 
 /// The session that holds others up on the primary.
-pub fn blocker<'a>(view: &View<'a>) -> Option<&'a Blocker> {
+pub fn blocker<'a>(view: &PostgresView<'a>) -> Option<&'a BlockingSession> {
     view.head.one().lock_queue.as_ref()?.blocker.as_ref()
 }
 
 /// The standbys that do not reach the primary, unless it does not listen for them.
-fn cut<'a>(view: &View<'a>, out: &Set<'a>) -> Set<'a> {
+fn cut<'a>(view: &PostgresView<'a>, out: &ServerSet<'a>) -> ServerSet<'a> {
     out.that(|it| it.route.cut && view.head.one().unbound.is_empty())
 }
 
 /// The silent hosts that the primary lists as its standbys. It drops a dead one after `wal_sender_timeout`.
-pub fn connected<'a>(view: &View<'a>) -> Set<'a> {
+pub fn connected<'a>(view: &PostgresView<'a>) -> ServerSet<'a> {
     view.silent.that(|it| it.addresses.iter().any(|at| view.head.one().downstream.contains(at)))
 }
 
 /// The way to give up the data of a primary for that of a standby.
-fn overrule(it: &Server) -> Without {
-    Without::Overrule { name: it.name.clone(), runs: it.running }
+fn overrule(it: &PostgresServer) -> WayWithoutServer {
+    WayWithoutServer::Overrule { name: it.name.clone(), runs: it.running }
 }
 
-fn of_copies(view: &View<'_>, Advice { out, locked_out, .. }: &Advice<'_>, found: &mut Findings) {
-    let View { installed, managed, head, writers, ahead, rivals, newest, silent, fed, .. } = view;
-    let View { unproven, overwritten, forgotten, split, skipped, uncompared, .. } = view;
+fn of_copies(
+    view: &PostgresView<'_>,
+    PostgresAdvice { out, locked_out, .. }: &PostgresAdvice<'_>,
+    found: &mut Findings,
+) {
+    let PostgresView { installed, managed, head, writers, ahead, rivals, newest, silent, fed, .. } = view;
+    let PostgresView { unproven, overwritten, forgotten, split, skipped, uncompared, .. } = view;
     let full = installed.that(|it| it.disk_full);
     let frozen = installed.that(|it| it.disk_read_only);
     let denied = view.copies.that(|it| it.denied);
@@ -116,80 +135,93 @@ fn of_copies(view: &View<'_>, Advice { out, locked_out, .. }: &Advice<'_>, found
     let closed = installed.that(|it| !it.closed.is_empty() && (it.crashed || view.unknown.has(it)));
     let doubted = installed.that(|it| !it.unread.is_empty()).but(&[&diskless, &closed]);
 
-    found.add(broken.names().only_if(view.copies.some()), Found::Damaged);
+    found.add(broken.names().only_if(view.copies.some()), PostgresEvidence::Damaged);
     let driven = managed.that(|it| it.patroni.is_some());
     let others = managed.but(&[&driven]);
-    found.add(driven.names(), Found::UnderPatroni);
-    found.add(others.names(), Found::Managed { manager: others.one().manager.clone() });
+    found.add(driven.names(), PostgresEvidence::UnderPatroni);
+    found.add(others.names(), PostgresEvidence::Managed { manager: others.one().manager.clone() });
     for it in &view.unread.0 {
-        found.add([it.name.clone()], Found::ServerUnread { why: it.problem.clone() });
+        found.add([it.name.clone()], PostgresEvidence::ServerUnread { why: it.problem.clone() });
     }
     for it in &doubted.0 {
-        found.add([it.name.clone()], Found::DataUnread { why: it.unread.clone() });
+        found.add([it.name.clone()], PostgresEvidence::DataUnread { why: it.unread.clone() });
     }
     if view.unread.some() || doubted.some() {
-        found.remark(Found::RepairIt);
+        found.remark(PostgresEvidence::RepairIt);
     }
-    found.add(unproven.names(), Found::WalUnread { why: mark_error(unproven.one()).into(), head: head.names() });
-    found.add(denied.names(), Found::Denied);
+    found.add(
+        unproven.names(),
+        PostgresEvidence::WalUnread { why: mark_error(unproven.one()).into(), head: head.names() },
+    );
+    found.add(denied.names(), PostgresEvidence::Denied);
     found.add(
         writers.names().only_if(writers.0.len() > 1),
-        Found::TwoPrimaries { newest: head.first_name().filter(|_| !rivals.some()) },
+        PostgresEvidence::TwoPrimaries { newest: head.first_name().filter(|_| !rivals.some()) },
     );
     found.add(
         ahead.names().only_if(ahead.but(&[overwritten, skipped]).some() && writers.0.len() == 1),
-        Found::Ahead { head: head.names() },
+        PostgresEvidence::Ahead { head: head.names() },
     );
-    found.add(overwritten.names(), Found::Overwritten);
+    found.add(overwritten.names(), PostgresEvidence::Overwritten);
     found.add(
         skipped.names(),
-        Found::Reset { primary: Box::new(head.one().clone()), way: overrule(head.one()), head: head.names() },
+        PostgresEvidence::Reset {
+            primary: Box::new(head.one().clone()),
+            way: overrule(head.one()),
+            head: head.names(),
+        },
     );
     found.add(
         rivals.names().only_if(rivals.but(&[skipped, overwritten]).any(|it| lacks(it, head.one()))),
-        Found::Forked { sides: head.and(&[rivals]).each(Server::clone), head: head.names() },
+        PostgresEvidence::Forked { sides: head.and(&[rivals]).each(PostgresServer::clone), head: head.names() },
     );
     let forgotten = forgotten.that(|it| !found.hosts(Cause::TWO_HISTORIES).contains(&it.name));
-    found.add(forgotten.names(), Found::Forgotten { head: head.names() });
+    found.add(forgotten.names(), PostgresEvidence::Forgotten { head: head.names() });
     let split = split.that(|it| {
         !(found.hosts(Cause::TWO_HISTORIES).contains(&it.name) || head.has(it) && found.has(Cause::TWO_HISTORIES))
     });
-    found.add(split.names(), Found::Split { newest: newest.names() });
+    found.add(split.names(), PostgresEvidence::Split { newest: newest.names() });
     found.add(
         uncompared.names(),
-        Found::NotCompared { way: uncompared.has(newest.one()).then(|| overrule(head.one())), head: head.names() },
+        PostgresEvidence::NotCompared {
+            way: uncompared.has(newest.one()).then(|| overrule(head.one())),
+            head: head.names(),
+        },
     );
     let unexplained = silent.names().without(&found.hosts(Cause::SILENT));
     if connected(view).some() {
-        found.add(unexplained, Found::SilentButConnected { connected: connected(view).names(), head: head.names() });
+        found.add(
+            unexplained,
+            PostgresEvidence::SilentButConnected { connected: connected(view).names(), head: head.names() },
+        );
     } else if driven.some() && head.one().timeline > 1 {
-        found.add(unexplained, Found::MayBeRewound);
+        found.add(unexplained, PostgresEvidence::MayBeRewound);
     } else {
-        found.add(unexplained, Found::Silent { has_primary: view.primaries.some() });
+        found.add(unexplained, PostgresEvidence::Silent { has_primary: view.primaries.some() });
     }
-    found.add(fed.names().only_if(!writers.some()), Found::FedByStranger);
-    found.add(cut.names().without(&found.hosts(Cause::PARTITION)), Found::Cut { head: head.names() });
+    found.add(fed.names().only_if(!writers.some()), PostgresEvidence::FedByStranger);
+    found.add(cut.names().without(&found.hosts(Cause::PARTITION)), PostgresEvidence::Cut { head: head.names() });
     found.add(
         locked_out.names(),
-        Found::LockedOut {
+        PostgresEvidence::LockedOut {
             are_in_line: !locked_out.but(&[&view.in_line]).some(),
             error: locked_out.one().route.refusal.clone().unwrap_or_default(),
         },
     );
-    found.add(full.names(), Found::DiskFull);
+    found.add(full.names(), PostgresEvidence::DiskFull);
     for it in &diskless.0 {
-        found.add([it.name.clone()], Found::NotMounted { path: it.unmounted.clone() });
+        found.add([it.name.clone()], PostgresEvidence::NotMounted { path: it.unmounted.clone() });
     }
-    found.remark(Found::MountIt);
+    found.remark(PostgresEvidence::MountIt);
     for it in &closed.0 {
-        found.add([it.name.clone()], Found::FileDenied { user: it.user.clone(), file: it.closed.clone() });
+        found.add([it.name.clone()], PostgresEvidence::FileDenied { user: it.user.clone(), file: it.closed.clone() });
     }
-    found.add(frozen.names(), Found::DiskReadOnly);
-    found.remark(Found::RepairAccess);
+    found.add(frozen.names(), PostgresEvidence::DiskReadOnly);
+    found.remark(PostgresEvidence::RepairAccess);
 }
 
-fn of_service(view: &View<'_>, advice: &Advice<'_>, found: &mut Findings) {
-    let View { installed, standbys, head, newest, foreign, copies, holding, .. } = view;
+fn of_service(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut Findings) {
+    let PostgresView { installed, standbys, head, newest, foreign, copies, holding, .. } = view;
     let primary = head.one();
     let mute = installed.that(|it| it.running && !it.answers);
     let hung = installed.that(|it| it.hung);
@@ -204,77 +236,83 @@ fn of_service(view: &View<'_>, advice: &Advice<'_>, found: &mut Findings) {
     let looping = installed.that(|it| it.looping);
     let crashed = view.stopped.and(&[&view.in_line, head, &newest.that(|_| advice.needs_primary)]);
     let crashed = crashed.that(|it| it.crashed && !it.disk_full && !it.disk_read_only && it.closed.is_empty());
-    found.add(hung.names(), Found::Hangs);
-    found.add(mute.that(|it| !it.crowded && !it.hung).names(), Found::Mute);
-    found.add(head.names().only_if(primary.stalled), Found::CommitsStall);
-    found.add(stalled.names(), Found::WalStalls);
-    found.add(shut.names(), Found::PortClosed);
+    found.add(hung.names(), PostgresEvidence::Hangs);
+    found.add(mute.that(|it| !it.crowded && !it.hung).names(), PostgresEvidence::Mute);
+    found.add(head.names().only_if(primary.stalled), PostgresEvidence::CommitsStall);
+    found.add(stalled.names(), PostgresEvidence::WalStalls);
+    found.add(shut.names(), PostgresEvidence::PortClosed);
     for it in &installed.0 {
         let host = [it.name.clone()];
         if !it.unbound.is_empty() {
-            found.add(&host, Found::Unbound { addresses: it.unbound.clone() });
+            found.add(&host, PostgresEvidence::Unbound { addresses: it.unbound.clone() });
         }
         if let Some(queue) = it.lock_queue.clone() {
-            found.add(&host, Found::LockQueue { queue });
+            found.add(&host, PostgresEvidence::LockQueue { queue });
         }
         if it.lags() {
-            found.add(&host, Found::Lags { seconds: it.lag_seconds });
+            found.add(&host, PostgresEvidence::Lags { seconds: it.lag_seconds });
         }
     }
-    found.add(crowded.names(), Found::ConnectionsFull);
-    found.add(expired.names(), Found::Expired { file: expired.one().expired.clone() });
+    found.add(crowded.names(), PostgresEvidence::ConnectionsFull);
+    found.add(expired.names(), PostgresEvidence::Expired { file: expired.one().expired.clone() });
     found.add(
         head.names().only_if(advice.wraps),
-        Found::Wraparound {
+        PostgresEvidence::Wraparound {
             left: primary.ids_left,
             reserved: primary.reserved_ids(),
             holders: primary.old_holders.clone(),
         },
     );
-    found.add(head.names().only_if(advice.unarchived), Found::ArchiveFails { file: primary.unarchived.clone() });
+    found.add(
+        head.names().only_if(advice.unarchived),
+        PostgresEvidence::ArchiveFails { file: primary.unarchived.clone() },
+    );
     for it in &installed.0 {
-        if it.role != Role::Standby && !it.unarchived.is_empty() && primary.answers && !head.has(it) {
-            found.add([it.name.clone()], Found::NotArchived { file: it.unarchived.clone() });
+        if it.role != PostgresRole::Standby && !it.unarchived.is_empty() && primary.answers && !head.has(it) {
+            found.add([it.name.clone()], PostgresEvidence::NotArchived { file: it.unarchived.clone() });
         }
         for folder in it.kept_wal.iter().cloned() {
-            found.add([it.name.clone()], Found::KeptWal { folder });
+            found.add([it.name.clone()], PostgresEvidence::KeptWal { folder });
         }
     }
-    let on_data = crashed.that(|it| head.some() && it.failure != Some(Failure::Setup));
-    found.add(crashed.but(&[&on_data]).names(), Found::StartFailed);
-    found.add(on_data.names(), Found::StartFailedBesidePrimary);
-    found.add(looping.but(&[&crashed]).names(), Found::CrashLoop { way: without(view, advice, looping.one()) });
+    let on_data = crashed.that(|it| head.some() && it.failure != Some(PostgresStartFailure::Setup));
+    found.add(crashed.but(&[&on_data]).names(), PostgresEvidence::StartFailed);
+    found.add(on_data.names(), PostgresEvidence::StartFailedBesidePrimary);
+    found.add(
+        looping.but(&[&crashed]).names(),
+        PostgresEvidence::CrashLoop { way: without(view, advice, looping.one()) },
+    );
     if let Some(obstacle) = view.obstacle(newest.one()).filter(|_| advice.needs_primary) {
-        found.add(newest.names(), Found::CannotLead { obstacle });
+        found.add(newest.names(), PostgresEvidence::CannotLead { obstacle });
     }
-    found.add(absent.names(), Found::NotInstalled);
-    found.add(foreign.names(), Found::OtherCluster { copies: copies.names() });
+    found.add(absent.names(), PostgresEvidence::NotInstalled);
+    found.add(foreign.names(), PostgresEvidence::OtherCluster { copies: copies.names() });
     found.add(
         head.names().only_if(!primary.other_units.is_empty()),
-        Found::MoreClusters { unit: primary.unit.clone(), others: primary.other_units.clone() },
+        PostgresEvidence::MoreClusters { unit: primary.unit.clone(), others: primary.other_units.clone() },
     );
     found.add(
         installed.names().only_if(!copies.some() && !view.unknown.some() && !view.unread.any(|it| it.unasked)),
-        Found::NoData,
+        PostgresEvidence::NoData,
     );
-    found.add(head.names().only_if(advice.jammed && !view.short), Found::CommitsWait);
+    found.add(head.names().only_if(advice.jammed && !view.short), PostgresEvidence::CommitsWait);
     found.add(
         head.names().only_if(primary.released && view.short),
-        Found::Released { needed: primary.needed, names: primary.sync_names.clone() },
+        PostgresEvidence::Released { needed: primary.needed, names: primary.sync_names.clone() },
     );
-    found.add(holding.names(), Found::Delayed);
-    found.add(head.names().only_if(primary.answers && primary.read_only), Found::ReadOnly);
-    found.add(low.names(), Found::PausedForSettings { settings: low.one().too_low.clone() });
-    found.add(paused.but(&[&low]).names(), Found::Paused);
-    found.add(blocked.names(), Found::ReplayBlocked);
+    found.add(holding.names(), PostgresEvidence::Delayed);
+    found.add(head.names().only_if(primary.answers && primary.read_only), PostgresEvidence::ReadOnly);
+    found.add(low.names(), PostgresEvidence::PausedForSettings { settings: low.one().too_low.clone() });
+    found.add(paused.but(&[&low]).names(), PostgresEvidence::Paused);
+    found.add(blocked.names(), PostgresEvidence::ReplayBlocked);
     found.add(
         head.names().only_if(!advice.idle_slots.is_empty()),
-        Found::IdleSlots { slots: advice.idle_slots.clone() },
+        PostgresEvidence::IdleSlots { slots: advice.idle_slots.clone() },
     );
 }
 
-fn of_members(view: &View<'_>, advice: &Advice<'_>, found: &mut Findings) {
-    let View { head, managed, standbys, missing, .. } = view;
+fn of_members(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut Findings) {
+    let PostgresView { head, managed, standbys, missing, .. } = view;
     let dead = managed.that(|it| it.manager_stopped);
     let paused = managed.that(|it| it.manager_paused);
     // a manager sets the names itself
@@ -283,45 +321,51 @@ fn of_members(view: &View<'_>, advice: &Advice<'_>, found: &mut Findings) {
     let lax = own.that(|it| it.needed == 0);
     found.add(
         view.copies.names().only_if(!missing.is_empty()),
-        Found::Missing { hints: missing.iter().copied().cloned().collect(), needs_primary: advice.needs_primary },
+        PostgresEvidence::Missing {
+            hints: missing.iter().copied().cloned().collect(),
+            needs_primary: advice.needs_primary,
+        },
     );
-    found.add(head.names().only_if(advice.alone && missing.is_empty()), Found::Alone);
+    found.add(head.names().only_if(advice.alone && missing.is_empty()), PostgresEvidence::Alone);
     let repairs = super::repmgr::repairs(view);
-    found.add(HostSet::of(repairs.iter().map(|(host, _)| host.clone())), Found::RepmgrOutdated { repairs });
-    found.add(dead.names(), Found::ManagerStopped);
-    found.add(paused.names(), Found::ManagerPaused { resume: Resume::of(view) });
-    found.add(strict.names().only_if(head.one().needed == 0), Found::PrimaryIsAsynchronous { head: head.names() });
-    found.add(lax.names().only_if(head.one().needed > 0), Found::StandbyIsAsynchronous);
+    found.add(HostSet::of(repairs.iter().map(|(host, _)| host.clone())), PostgresEvidence::RepmgrOutdated { repairs });
+    found.add(dead.names(), PostgresEvidence::ManagerStopped);
+    found.add(paused.names(), PostgresEvidence::ManagerPaused { resume: PatroniResume::of(view) });
+    found.add(
+        strict.names().only_if(head.one().needed == 0),
+        PostgresEvidence::PrimaryIsAsynchronous { head: head.names() },
+    );
+    found.add(lax.names().only_if(head.one().needed > 0), PostgresEvidence::StandbyIsAsynchronous);
 }
 
 /// The way on without a server that cannot be repaired.
-fn without(view: &View<'_>, advice: &Advice<'_>, it: &Server) -> Without {
+fn without(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, it: &PostgresServer) -> WayWithoutServer {
     let name = it.name.clone();
     let can_fail_over = view.standbys.any(|other| other.name != it.name);
     let is_spare = view.head.some() && !view.head.has(it);
     // it may work well, and only refloat cannot read it
     if view.unread.has(it) && is_spare {
-        Without::LeaveOut(name)
+        WayWithoutServer::LeaveOut(name)
     } else if view.unread.has(it) && (it.unasked || !can_fail_over || view.standbys.any(|it| it.upstream_answers)) {
-        Without::ByHand
+        WayWithoutServer::ByHand
     } else if is_spare && view.unknown.has(it) {
-        Without::NewDisk(name)
+        WayWithoutServer::NewDisk(name)
     } else if is_spare {
-        Without::Replace(name)
+        WayWithoutServer::Replace(name)
     } else if !can_fail_over {
-        Without::MoveData(name)
+        WayWithoutServer::MoveData(name)
     } else if view.head.has(it) {
-        Without::FailOver(name)
+        WayWithoutServer::FailOver(name)
     } else if view.unknown.has(it) {
         overrule(advice.failed.one())
     } else {
-        Without::CutPower(name)
+        WayWithoutServer::CutPower(name)
     }
 }
 
 /// Adds to each cause that asks for a repair what to do if that fails.
-fn ways_on(view: &View<'_>, advice: &Advice<'_>, found: &mut Findings) {
-    let View { installed, head, newest, .. } = view;
+fn ways_on(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut Findings) {
+    let PostgresView { installed, head, newest, .. } = view;
     let repairs = [
         (Cause::UNREAD, view.unread.and(&[&installed.that(|it| !it.unread.is_empty())])),
         (Cause::UNMOUNTED, installed.that(|it| !it.unmounted.is_empty())),
@@ -337,18 +381,18 @@ fn ways_on(view: &View<'_>, advice: &Advice<'_>, found: &mut Findings) {
         let is_meant =
             matches!(cause, Cause::NEWER_DATA | Cause::TWO_HISTORIES) || found.hosts(cause).overlaps(&head.names());
         if is_meant && head.any(|it| it.running && it.patroni.is_some() && !it.manager_paused && !it.manager_stopped) {
-            found.remark(Found::StopFailsOver { cause });
+            found.remark(PostgresEvidence::StopFailsOver { cause });
         }
     }
     if view.managed.some() {
         return;
     }
     for (cause, sick) in repairs.iter().filter(|it| it.1.some()) {
-        let first = sick.best(|it| it.role != Role::Standby).one();
-        found.remark(Found::IfYouCannot { cause: *cause, way: without(view, advice, first) });
+        let first = sick.best(|it| it.role != PostgresRole::Standby).one();
+        found.remark(PostgresEvidence::IfYouCannot { cause: *cause, way: without(view, advice, first) });
     }
     let reset = view.damaged.that(|it| it.reset_at > 0);
     if reset.some() {
-        found.remark(Found::Salvage { reset: reset.names() });
+        found.remark(PostgresEvidence::Salvage { reset: reset.names() });
     }
 }

@@ -1,115 +1,139 @@
 //! The refusals, the question and the targets of each recovery. Each function is pure, and returns its refusals.
 
-use super::advice::set::Set;
-use super::advice::view::{View, apart, left_at, mark_error, skips};
-use super::model::{Params, Role, Server, Targets, WayBack};
+use super::advice::set::ServerSet;
+use super::advice::view::{PostgresView, apart, left_at, mark_error, skips};
+use super::model::{PostgresParams, PostgresRole, PostgresServer, PostgresTargets, RejoinMethod};
 use super::survey;
 use crate::keep_away::BlockUntil;
-use crate::postgres::outputs::{Cluster, Failover, Plan, Rejoin};
+use crate::postgres::outputs::{FailoverOutput, PostgresOutputs, PostgresPlanOutput, RejoinOutput};
 use crate::postgres::refusals::{
-    CannotCancel, CannotChange, CannotFailOver, CannotPromote, CannotRejoin, CannotRestart, CannotRetire, CannotStart,
-    CannotSwitch, FellShort, NoLogin, Unread, Unsupported,
+    CannotCancelQuery, CannotChangePostgres, CannotFailOver, CannotFencePrimary, CannotPromote, CannotRejoinPostgres,
+    CannotRestartPostgres, CannotStartPostgres, CannotSwitchCommits, NoReplicationLogin, OtherManager,
+    PromotionFellShort, UnreadPostgres,
 };
 use crate::postgres::words;
 use crate::refusal::Refusals;
 
-fn problem(it: &Server) -> String {
+fn problem(it: &PostgresServer) -> String {
     if it.problem.is_empty() { &it.unread } else { &it.problem }.clone()
 }
 
 /// Refuses for the problem of each of these servers.
-pub fn problems(servers: &Set<'_>) -> Refusals {
+pub fn problems(servers: &ServerSet<'_>) -> Refusals {
     let mut refuse = Refusals::default();
     for it in &servers.0 {
-        refuse.of_host(&it.name, Some(Unread::Server { why: problem(it) }));
+        refuse.of_host(&it.name, Some(UnreadPostgres::Server { why: problem(it) }));
     }
     refuse
 }
 
-pub fn in_charge(View { managed, unread, copies, unknown, up, .. }: &View<'_>) -> Refusals {
+pub fn in_charge(PostgresView { managed, unread, copies, unknown, up, .. }: &PostgresView<'_>) -> Refusals {
     let denied = copies.that(|it| it.denied);
     let mut refuse = Refusals::default();
     let is_for_good = up.some() && !up.any(|it| it.present && !it.manages_for_good);
     refuse.when(
         managed.some() && is_for_good,
-        Unsupported::Managed { manager: managed.one().manager.clone(), managed: managed.names() },
+        OtherManager::Managed { manager: managed.one().manager.clone(), managed: managed.names() },
     );
     refuse.when(
         managed.some() && !is_for_good,
-        CannotChange::PartlyManaged { manager: managed.one().manager.clone(), managed: managed.names() },
+        CannotChangePostgres::PartlyManaged { manager: managed.one().manager.clone(), managed: managed.names() },
     );
     refuse.append(&problems(unread));
-    refuse.when(denied.some(), CannotChange::Denied { denied: denied.names() });
-    refuse.when(!copies.some() && unknown.some(), CannotChange::NoCopyRead { problems: problems(unknown) });
-    refuse.when(!copies.and(&[unknown, unread, managed]).some(), CannotChange::NoData);
+    refuse.when(denied.some(), CannotChangePostgres::Denied { denied: denied.names() });
+    refuse.when(!copies.some() && unknown.some(), CannotChangePostgres::NoCopyRead { problems: problems(unknown) });
+    refuse.when(!copies.and(&[unknown, unread, managed]).some(), CannotChangePostgres::NoData);
     refuse
 }
 
-pub fn start(view: &View<'_>, found: &mut Cluster) -> Refusals {
-    let View { head, ahead, fed, stopped, .. } = view;
+pub fn start(view: &PostgresView<'_>, found: &mut PostgresOutputs) -> Refusals {
+    let PostgresView { head, ahead, fed, stopped, .. } = view;
     let rests = stopped.has(head.one());
 
-    found.needless.when(head.one().running && !stopped.some(), CannotStart::AllRun);
+    found.needless.when(head.one().running && !stopped.some(), CannotStartPostgres::AllRun);
     found.question = if rests { words::start(view) } else { String::new() };
     let mut refuse = Refusals::default();
-    refuse.when(!head.some(), CannotStart::NoPrimary);
-    refuse.when(ahead.some(), CannotStart::NewerData { ahead: ahead.names(), head: head.names() });
-    refuse.when(head.one().disk_full, CannotStart::DiskFull { head: head.names() });
-    refuse.when(rests && head.one().disk_read_only, CannotStart::DiskReadOnly { head: head.names() });
-    refuse.when(rests && fed.some(), CannotStart::OtherPrimary { fed: fed.names() });
+    refuse.when(!head.some(), CannotStartPostgres::NoPrimary);
+    refuse.when(ahead.some(), CannotStartPostgres::NewerData { ahead: ahead.names(), head: head.names() });
+    refuse.when(head.one().disk_full, CannotStartPostgres::DiskFull { head: head.names() });
+    refuse.when(rests && head.one().disk_read_only, CannotStartPostgres::DiskReadOnly { head: head.names() });
+    refuse.when(rests && fed.some(), CannotStartPostgres::OtherPrimary { fed: fed.names() });
     refuse
 }
 
-pub fn restart(view: &View<'_>, found: &mut Cluster, targets: &mut Targets) -> Refusals {
+pub fn restart(view: &PostgresView<'_>, found: &mut PostgresOutputs, targets: &mut PostgresTargets) -> Refusals {
     let unbound = survey::unbound(view);
     targets.to_restart = unbound.names();
-    found.needless.when(!unbound.some(), CannotRestart::AllListen);
+    found.needless.when(!unbound.some(), CannotRestartPostgres::AllListen);
     // a primary that listens again gets clients again
     let has_rival = view.writers.0.len() > 1 || view.ahead.some() || view.fed.some();
     let mut refuse = Refusals::default();
-    refuse.when(unbound.some() && has_rival, CannotRestart::OtherPrimary { head: view.head.names() });
+    refuse.when(unbound.some() && has_rival, CannotRestartPostgres::OtherPrimary { head: view.head.names() });
     refuse
 }
 
-pub fn cancel(view: &View<'_>, params: &Params, found: &mut Cluster) -> Refusals {
+pub fn cancel(view: &PostgresView<'_>, params: &PostgresParams, found: &mut PostgresOutputs) -> Refusals {
     let blocker = survey::blocker(view);
-    found.needless.when(blocker.is_none(), CannotCancel::NoBlocker);
+    found.needless.when(blocker.is_none(), CannotCancelQuery::NoBlocker);
     found.question = blocker.map(words::session).unwrap_or_default();
-    found.plan = Some(Plan::Cancel(blocker.cloned().unwrap_or_default()));
+    found.plan = Some(PostgresPlanOutput::Cancel(blocker.cloned().unwrap_or_default()));
     let mut refuse = Refusals::default();
     let is_other = blocker.zip(params.pid).is_some_and(|(it, pid)| it.pid != pid);
-    refuse.when(is_other, CannotCancel::OtherBlocker { now: found.question.clone() });
+    refuse.when(is_other, CannotCancelQuery::OtherBlocker { now: found.question.clone() });
     refuse
 }
 
-pub fn synchronous(view: &View<'_>, &Params { required, force, .. }: &Params, found: &mut Cluster) -> Refusals {
-    let View { head, stopped, .. } = view;
+pub fn synchronous(
+    view: &PostgresView<'_>,
+    &PostgresParams { required, force, .. }: &PostgresParams,
+    found: &mut PostgresOutputs,
+) -> Refusals {
+    let PostgresView { head, stopped, .. } = view;
     let primary = view.head.one();
     let leads = primary.answers && view.writers.0.len() == 1 && !view.ahead.some();
-    found.needless.when(leads && !required && (!view.short || primary.released), CannotSwitch::NoneIsLost);
-    found.needless.when(leads && required && !primary.released, CannotSwitch::NotReleased { head: head.names() });
+    found.needless.when(leads && !required && (!view.short || primary.released), CannotSwitchCommits::NoneIsLost);
+    found
+        .needless
+        .when(leads && required && !primary.released, CannotSwitchCommits::NotReleased { head: head.names() });
     let mut refuse = Refusals::default();
-    refuse.when(!primary.answers, CannotSwitch::NoPrimary);
-    refuse.when(primary.answers && !leads, CannotSwitch::OtherPrimary { head: head.names() });
-    refuse.when(required && view.short, CannotSwitch::TooFew);
+    refuse.when(!primary.answers, CannotSwitchCommits::NoPrimary);
+    refuse.when(primary.answers && !leads, CannotSwitchCommits::OtherPrimary { head: head.names() });
+    refuse.when(required && view.short, CannotSwitchCommits::TooFew);
     refuse.when(
         !required && !force && view.short && stopped.any(|it| primary.confirming([&it.standby_name]) > 0),
-        CannotSwitch::OnlyStopped { stopped: stopped.names() },
+        CannotSwitchCommits::OnlyStopped { stopped: stopped.names() },
     );
     refuse
 }
 
 /// The standbys that follow after a failover, and those of them that must be told. A cascade stays as it is; a list
 /// of hosts or a floating address is none.
-pub fn followers<'a>(view: &View<'a>) -> (Set<'a>, Set<'a>) {
+pub fn followers<'a>(view: &PostgresView<'a>) -> (ServerSet<'a>, ServerSet<'a>) {
     let all = view.standbys.but(&[&view.newest, &view.split, &view.overwritten]);
     let is_standby = |name: &String| view.standbys.any(|it| it.addresses.contains(name) && !it.upstream.contains(name));
     (all.clone(), all.that(|it| it.has_host_list || !it.upstream.iter().any(is_standby)))
 }
 
-pub fn failover(view: &View<'_>, params: &Params, found: &mut Cluster, targets: &mut Targets) -> Refusals {
-    let View { newest, newer, split, overwritten, damaged, unknown, foreign, copies, standbys, silent, head, .. } =
-        view;
+pub fn failover(
+    view: &PostgresView<'_>,
+    params: &PostgresParams,
+    found: &mut PostgresOutputs,
+    targets: &mut PostgresTargets,
+) -> Refusals {
+    let PostgresView {
+        newest,
+        newer,
+        split,
+        overwritten,
+        damaged,
+        unknown,
+        foreign,
+        copies,
+        standbys,
+        silent,
+        head,
+        ..
+    } = view;
     let new = newest.one();
     let (followers, direct) = followers(view);
     let named = view.all.that(|it| params.primary.contains(&it.name));
@@ -128,7 +152,7 @@ pub fn failover(view: &View<'_>, params: &Params, found: &mut Cluster, targets: 
         silent.that(|it| if named.one().reachable { !head.some() || view.ahead.some() } else { named.has(it) });
     found.primary = new.clone();
     found.needless.when(view.fed.some(), CannotFailOver::PrimaryAnswers { fed: view.fed.names() });
-    found.plan = Some(Plan::Failover(Failover {
+    found.plan = Some(PostgresPlanOutput::Failover(FailoverOutput {
         cut_off: cut_off.names(),
         away: cut_off.0.iter().flat_map(|it| it.addresses.clone()).collect(),
         keep_away: super::given_up::keep_away(
@@ -147,7 +171,7 @@ pub fn failover(view: &View<'_>, params: &Params, found: &mut Cluster, targets: 
         CannotFailOver::NamedStandby { named: named.names() },
     );
     refuse.when(
-        foreign.any(|it| it.role == Role::Standby),
+        foreign.any(|it| it.role == PostgresRole::Standby),
         CannotFailOver::TwoClusters { foreign: foreign.names(), copies: copies.names() },
     );
     refuse.when(
@@ -174,20 +198,21 @@ pub fn failover(view: &View<'_>, params: &Params, found: &mut Cluster, targets: 
 }
 
 /// The reasons why the standbys other than the newest could not lead.
-pub fn unfit_standbys(view: &View<'_>) -> impl Iterator<Item = CannotFailOver> {
-    let unfit = |it: &Server| Some(CannotFailOver::Unfit { name: it.name.clone(), obstacle: view.obstacle(it)? });
+pub fn unfit_standbys(view: &PostgresView<'_>) -> impl Iterator<Item = CannotFailOver> {
+    let unfit =
+        |it: &PostgresServer| Some(CannotFailOver::Unfit { name: it.name.clone(), obstacle: view.obstacle(it)? });
     view.standbys.but(&[&view.newest]).0.into_iter().filter_map(unfit)
 }
 
 /// Compares the standbys again, just before the promotion.
-pub fn promote(now: &Set<'_>, before: &View<'_>) -> Refusals {
+pub fn promote(now: &ServerSet<'_>, before: &PostgresView<'_>) -> Refusals {
     let chosen = before.newest.one();
     let unread = now.that(|it| it.unasked || it.timeline == 0);
     let new = now.that(|it| it.name == chosen.name).one();
     let stray = before.stray.that(|it| apart(chosen, it)).names();
     let standbys = &before.standbys;
     let direct = standbys.that(|it| !standbys.any(|other| it.streams_from(other))).names();
-    let has_more = |it: &Server| it.timeline >= new.timeline && it.last_record > new.last_record;
+    let has_more = |it: &PostgresServer| it.timeline >= new.timeline && it.last_record > new.last_record;
     // in a check of a healthy cluster, they move on
     let now = now.that(|_| !before.writers.some() && !unread.some());
     let mut refuse = Refusals::default();
@@ -202,35 +227,43 @@ pub fn promote(now: &Set<'_>, before: &View<'_>) -> Refusals {
 }
 
 /// Checks that the new primary has replayed all the WAL for which it was chosen.
-pub fn promoted(now: &Set<'_>, chosen: &Server) -> Refusals {
+pub fn promoted(now: &ServerSet<'_>, chosen: &PostgresServer) -> Refusals {
     let mut refuse = problems(&now.that(|it| it.unasked || it.timeline == 0));
     // its own writes say nothing about that, so the end of the old timeline counts
-    let is_short = |it: &Server| left_at(it, chosen).unwrap_or(it.last_record + 1) <= chosen.last_record;
+    let is_short = |it: &PostgresServer| left_at(it, chosen).unwrap_or(it.last_record + 1) <= chosen.last_record;
     refuse.when(
         refuse.is_empty() && now.any(|it| it.name == chosen.name && is_short(it)),
-        FellShort::Wal { name: chosen.name.clone(), position: chosen.lsn.clone().unwrap_or_default() },
+        PromotionFellShort::Wal { name: chosen.name.clone(), position: chosen.lsn.clone().unwrap_or_default() },
     );
     refuse
 }
 
 /// Judges a server that was silent when `new` was promoted.
-pub fn fence(back: &Server, now: &Set<'_>, new: &Server, found: &mut Cluster) -> Refusals {
+pub fn fence(
+    back: &PostgresServer,
+    now: &ServerSet<'_>,
+    new: &PostgresServer,
+    found: &mut PostgresOutputs,
+) -> Refusals {
     let others = now.that(|it| it.name != back.name && it.system == new.system);
-    let writers = others.that(|it| it.running && it.role == Role::Primary);
+    let writers = others.that(|it| it.running && it.role == PostgresRole::Primary);
     let leads = back.was_primary;
     let has_written =
         leads && (skips(new, back) || back.last_commit >= left_at(new, back).unwrap_or(new.last_record + 1));
-    let due = !matches!(back.role, Role::Standby | Role::Fenced | Role::Absent);
+    let due = !matches!(back.role, PostgresRole::Standby | PostgresRole::Fenced | PostgresRole::Absent);
     // a primary that runs can take its first write at any moment
-    found.plan = Some(Plan::Fence { due, has_written, loses: has_written || leads && back.running });
+    found.plan = Some(PostgresPlanOutput::Fence { due, has_written, loses: has_written || leads && back.running });
     let all = [
-        (back.unasked || !back.reachable, CannotRetire::Unread { why: back.problem.clone() }),
-        (!back.manager.is_empty() || !back.problem.is_empty(), CannotRetire::NotManaged),
-        (!back.system.is_empty() && back.system != new.system, CannotRetire::OtherCluster),
-        (leads && back.timeline > new.timeline + 1, CannotRetire::PromotedLater),
-        (leads && !others.any(|it| it.timeline > new.timeline), CannotRetire::MayBeBest),
-        (leads && back.timeline > new.timeline && !writers.any(|it| it.name == new.name), CannotRetire::PromotedToo),
-        (has_written && back.running && !writers.some(), CannotRetire::OnlyPrimary),
+        (back.unasked || !back.reachable, CannotFencePrimary::Unread { why: back.problem.clone() }),
+        (!back.manager.is_empty() || !back.problem.is_empty(), CannotFencePrimary::NotManaged),
+        (!back.system.is_empty() && back.system != new.system, CannotFencePrimary::OtherCluster),
+        (leads && back.timeline > new.timeline + 1, CannotFencePrimary::PromotedLater),
+        (leads && !others.any(|it| it.timeline > new.timeline), CannotFencePrimary::MayBeBest),
+        (
+            leads && back.timeline > new.timeline && !writers.any(|it| it.name == new.name),
+            CannotFencePrimary::PromotedToo,
+        ),
+        (has_written && back.running && !writers.some(), CannotFencePrimary::OnlyPrimary),
     ];
     let mut refuse = Refusals::default();
     refuse.extend(all.into_iter().find_map(|(holds, reason)| holds.then_some(reason)));
@@ -238,30 +271,39 @@ pub fn fence(back: &Server, now: &Set<'_>, new: &Server, found: &mut Cluster) ->
 }
 
 /// The mildest way to make a server a standby, and whether that keeps a second copy of its data.
-fn way_back(view: &View<'_>, it: &Server, params: &Params) -> (WayBack, bool) {
+fn way_back(view: &PostgresView<'_>, it: &PostgresServer, params: &PostgresParams) -> (RejoinMethod, bool) {
     let fits = view.copies.but(&[&view.outrun, &view.unlike, &view.unproven, &view.overwritten]).has(it);
     let rewinds = it.rewindable && it.route.rewinder.is_some() && !it.lacks.contains(&"pg_rewind".into());
     // pg_rewind needs the WAL of both sides back to their fork
     let is_reset = skips(view.head.one(), it) || left_at(view.head.one(), it).is_some_and(|fork| fork <= it.reset_at);
     match fits && !is_reset && !params.new_copy {
-        true if !view.diverged.has(it) => (WayBack::Following, false),
+        true if !view.diverged.has(it) => (RejoinMethod::Following, false),
         true if rewinds && it.needs_wal == 0 && left_at(view.head.one(), it).is_some() => {
-            (WayBack::Rewind, view.own_writes.has(it))
+            (RejoinMethod::Rewind, view.own_writes.has(it))
         }
-        _ => (WayBack::NewCopy, it.role != Role::Blank),
+        _ => (RejoinMethod::NewCopy, it.role != PostgresRole::Blank),
     }
 }
 
-pub fn rejoin(view: &View<'_>, params: &Params, run: &str, found: &mut Cluster, targets: &mut Targets) -> Refusals {
-    let View { head, ahead, writers, .. } = view;
+pub fn rejoin(
+    view: &PostgresView<'_>,
+    params: &PostgresParams,
+    run: &str,
+    found: &mut PostgresOutputs,
+    targets: &mut PostgresTargets,
+) -> Refusals {
+    let PostgresView { head, ahead, writers, .. } = view;
     let primary = view.head.one();
     let keeps = !params.discard_data;
-    let it @ Server { name, unmounted, unread, .. } = view.all.that(|it| params.server.contains(&it.name)).one();
+    let it @ PostgresServer { name, unmounted, unread, .. } =
+        view.all.that(|it| params.server.contains(&it.name)).one();
     if writers.has(it) && writers.0.len() == 1 {
-        found.needless.add(CannotRejoin::OnlyPrimary { name: name.clone() });
+        found.needless.add(CannotRejoinPostgres::OnlyPrimary { name: name.clone() });
         return Refusals::default();
     }
-    found.needless.when(!params.new_copy && view.following.has(it), CannotRejoin::Follows { name: name.clone() });
+    found
+        .needless
+        .when(!params.new_copy && view.following.has(it), CannotRejoinPostgres::Follows { name: name.clone() });
     let lower = name.to_lowercase();
     let (by, sets_aside) = way_back(view, it, params);
     let snake = lower.split(|c: char| !c.is_alphanumeric()).filter(|it| !it.is_empty()).collect::<Vec<_>>().join("_");
@@ -271,7 +313,7 @@ pub fn rejoin(view: &View<'_>, params: &Params, run: &str, found: &mut Cluster, 
     let gets_slot =
         it.slot.is_empty() && it.standby_name.is_empty() && (primary.slots_in_use || !primary.slot.is_empty());
     targets.donor = view.donor(it).first_name();
-    let plan = Rejoin {
+    let plan = RejoinOutput {
         by,
         sets_aside,
         stops: params.new_copy || !view.in_line.has(it),
@@ -279,30 +321,36 @@ pub fn rejoin(view: &View<'_>, params: &Params, run: &str, found: &mut Cluster, 
         slot: if gets_slot { &snake } else { &it.slot }.clone(),
     };
     found.question = words::rejoin(view, it, &plan, params, run, targets.donor.is_some());
-    found.plan = Some(Plan::Rejoin(plan));
+    found.plan = Some(PostgresPlanOutput::Rejoin(plan));
     let mut refuse = Refusals::default();
-    refuse.when(!view.installed.has(it), CannotRejoin::NoCluster { name: name.clone() });
-    refuse.when(!unmounted.is_empty(), CannotRejoin::NotMounted { unmounted: unmounted.clone() });
-    refuse.when(keeps && view.unknown.has(it), CannotRejoin::Unread { name: name.clone(), unread: unread.clone() });
+    refuse.when(!view.installed.has(it), CannotRejoinPostgres::NoCluster { name: name.clone() });
+    refuse.when(!unmounted.is_empty(), CannotRejoinPostgres::NotMounted { unmounted: unmounted.clone() });
+    refuse.when(
+        keeps && view.unknown.has(it),
+        CannotRejoinPostgres::Unread { name: name.clone(), unread: unread.clone() },
+    );
     refuse.when(
         keeps && view.unproven.has(it),
-        CannotRejoin::NotCompared { why: mark_error(it).into(), name: name.clone(), head: head.names() },
+        CannotRejoinPostgres::NotCompared { why: mark_error(it).into(), name: name.clone(), head: head.names() },
     );
-    refuse.when(!primary.answers, CannotRejoin::NoPrimary);
+    refuse.when(!primary.answers, CannotRejoinPostgres::NoPrimary);
     refuse.when(
         keeps && writers.and(&[ahead, &view.foreign]).has(it),
-        CannotRejoin::HasOwnData { name: name.clone(), head: head.names() },
+        CannotRejoinPostgres::HasOwnData { name: name.clone(), head: head.names() },
     );
-    refuse.when(keeps && ahead.some(), CannotRejoin::NewerData { ahead: ahead.names(), head: head.names() });
-    refuse.when(it.disk_full || primary.disk_full, CannotRejoin::DiskFull { name: name.clone(), head: head.names() });
-    refuse.when(it.disk_read_only, CannotRejoin::DiskReadOnly { name: name.clone() });
+    refuse.when(keeps && ahead.some(), CannotRejoinPostgres::NewerData { ahead: ahead.names(), head: head.names() });
     refuse.when(
-        by != WayBack::Following && it.lacks.contains(&"pg_basebackup".into()),
-        CannotRejoin::NoProgram { name: name.clone() },
+        it.disk_full || primary.disk_full,
+        CannotRejoinPostgres::DiskFull { name: name.clone(), head: head.names() },
+    );
+    refuse.when(it.disk_read_only, CannotRejoinPostgres::DiskReadOnly { name: name.clone() });
+    refuse.when(
+        by != RejoinMethod::Following && it.lacks.contains(&"pg_basebackup".into()),
+        CannotRejoinPostgres::NoProgram { name: name.clone() },
     );
     refuse.when(
         it.route.refusal.is_some(),
-        NoLogin::Refused {
+        NoReplicationLogin::Refused {
             error: it.route.refusal.clone().unwrap_or_default(),
             name: name.clone(),
             head: head.names(),

@@ -2,11 +2,14 @@
 
 use std::fmt;
 
-use crate::postgres::advice::set::Set;
-use crate::postgres::advice::view::{View, apart, lacks, mark_error};
-use crate::postgres::advice::{Advice, roll};
-use crate::postgres::model::{Blocker, Hint, Manager, Params, Role, Server, Source, WayBack};
-use crate::postgres::outputs::Rejoin;
+use crate::postgres::advice::set::ServerSet;
+use crate::postgres::advice::view::{PostgresView, apart, lacks, mark_error};
+use crate::postgres::advice::{PostgresAdvice, roll};
+use crate::postgres::model::{
+    BlockingSession, HintSource, PostgresManager, PostgresParams, PostgresRole, PostgresServer, RejoinMethod,
+    ServerHint,
+};
+use crate::postgres::outputs::RejoinOutput;
 use crate::postgres::survey::connected;
 use crate::question_text::QuestionText;
 use crate::system::InspectionContext;
@@ -21,8 +24,8 @@ macro_rules! sentences {
 }
 pub(crate) use sentences;
 
-pub fn summary(view: &View<'_>, advice: &Advice<'_>) -> String {
-    let View { head, writers, installed, following, managed, .. } = view;
+pub fn summary(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>) -> String {
+    let PostgresView { head, writers, installed, following, managed, .. } = view;
     let summary = sentences! {
         !view.up.some() => "No server can be reached.";
         managed.but(&[installed]).some() => "refloat cannot read the PostgreSQL of {}.", managed.one().manager;
@@ -48,24 +51,24 @@ pub fn summary(view: &View<'_>, advice: &Advice<'_>) -> String {
     summary
 }
 
-pub fn session(Blocker { pid, user, database, idle, query, .. }: &Blocker) -> String {
+pub fn session(BlockingSession { pid, user, database, idle, query, .. }: &BlockingSession) -> String {
     let state = if *idle { "is idle in a transaction after" } else { "runs" };
     format!("process {pid} of {user} in {database}, which {state} “{query}”")
 }
 
 /// Lists hints with their places.
-pub fn listed(hints: &[&Hint]) -> String {
+pub fn listed(hints: &[&ServerHint]) -> String {
     let place = |source| match source {
-        Source::Stream | Source::Sender => "a connection for replication",
-        Source::Patroni => "Patroni's members",
-        Source::Synchronous => "synchronous_standby_names",
-        Source::Slot => "the slots",
-        Source::Conninfo => "primary_conninfo",
-        Source::Hba => "pg_hba.conf",
-        Source::Store => "the hosts of Patroni's store",
-        Source::Hosts => "/etc/hosts",
+        HintSource::Stream | HintSource::Sender => "a connection for replication",
+        HintSource::Patroni => "Patroni's members",
+        HintSource::Synchronous => "synchronous_standby_names",
+        HintSource::Slot => "the slots",
+        HintSource::Conninfo => "primary_conninfo",
+        HintSource::Hba => "pg_hba.conf",
+        HintSource::Store => "the hosts of Patroni's store",
+        HintSource::Hosts => "/etc/hosts",
     };
-    let group = |same: &[&Hint]| {
+    let group = |same: &[&ServerHint]| {
         let names: Vec<&str> = same.iter().map(|hint| &*hint.name).collect();
         format!("{} (in {})", names.join(", "), place(same[0].source))
     };
@@ -73,7 +76,7 @@ pub fn listed(hints: &[&Hint]) -> String {
 }
 
 /// Says why a search may have missed servers. With `would_tell`, the primary names each standby.
-pub fn caveat(open: &[&Hint], guessed: &[&Hint], would_tell: bool) -> Option<String> {
+pub fn caveat(open: &[&ServerHint], guessed: &[&ServerHint], would_tell: bool) -> Option<String> {
     let caveat = sentences! {
         !open.is_empty() => "{} may be of this cluster too.", listed(open);
         !guessed.is_empty() => "{} is taken for a server, and cannot be asked.", listed(guessed);
@@ -83,9 +86,9 @@ pub fn caveat(open: &[&Hint], guessed: &[&Hint], would_tell: bool) -> Option<Str
 }
 
 /// The question before the start of a primary; empty if nothing is in doubt.
-pub fn start(view: &View<'_>) -> String {
+pub fn start(view: &PostgresView<'_>) -> String {
     let head = &view.head;
-    let doubts = |it @ Server { name, unread, timeline, .. }: &Server| {
+    let doubts = |it @ PostgresServer { name, unread, timeline, .. }: &PostgresServer| {
         sentences! {
             !it.reachable => "{name} cannot be reached.";
             view.unknown.has(it) => "{name} cannot be read: {unread}.";
@@ -100,10 +103,10 @@ pub fn start(view: &View<'_>) -> String {
 }
 
 /// The warnings of a failover about synchronous commits.
-fn of_synchronous(View { all, copies, newest, .. }: &View<'_>) -> Vec<String> {
+fn of_synchronous(PostgresView { all, copies, newest, .. }: &PostgresView<'_>) -> Vec<String> {
     let strict = copies.that(|it| it.needed > 0);
     let mut others = roll::unmatched(all, copies);
-    others.retain(|hint| hint.source == Source::Synchronous);
+    others.retain(|hint| hint.source == HintSource::Synchronous);
     sentences! {
         !others.is_empty() => "If {} is a further server, commits that only it has are lost.", listed(&others);
         strict.some() && !strict.has(newest.one()) =>
@@ -124,11 +127,16 @@ pub fn with_left_out(question: &str, context: &InspectionContext) -> String {
 }
 
 /// The question before a failover. It fences the `old` primaries, and cannot compare those that were `reset`.
-pub fn failover(view: &View<'_>, old: &Set<'_>, reset: &Set<'_>, followers: &Set<'_>) -> QuestionText {
-    let View { newest, newer, split, overwritten, damaged, unknown, foreign, copies, head, .. } = view;
+pub fn failover(
+    view: &PostgresView<'_>,
+    old: &ServerSet<'_>,
+    reset: &ServerSet<'_>,
+    followers: &ServerSet<'_>,
+) -> QuestionText {
+    let PostgresView { newest, newer, split, overwritten, damaged, unknown, foreign, copies, head, .. } = view;
     let new = newest.one();
-    let is_whole = |it: &Server| head.has(it) && !view.ahead.some() && !view.rivals.some();
-    let act = |it @ Server { name, .. }: &Server| {
+    let is_whole = |it: &PostgresServer| head.has(it) && !view.ahead.some() && !view.rivals.some();
+    let act = |it @ PostgresServer { name, .. }: &PostgresServer| {
         sentences! {
             true => "Promote {name} ({}), at {}: no standby in reach has more WAL.", it.unit, it.lsn.as_deref().unwrap_or("?");
             !it.committed.is_empty() => "Its last commit is of {} UTC.", it.committed.split('.').next().unwrap_or_default();
@@ -137,7 +145,7 @@ pub fn failover(view: &View<'_>, old: &Set<'_>, reset: &Set<'_>, followers: &Set
             it.needed > 0 => "If too few synchronous standbys follow it, commits go on without them.";
         }
     };
-    let loss = |it @ Server { name, unread, timeline, .. }: &Server| {
+    let loss = |it @ PostgresServer { name, unread, timeline, .. }: &PostgresServer| {
         sentences! {
             !it.reachable =>
                 "{name} cannot be reached: commits that only it has are lost. If it can be brought back, do that instead.";
@@ -153,7 +161,7 @@ pub fn failover(view: &View<'_>, old: &Set<'_>, reset: &Set<'_>, followers: &Set
                 "{name} has not archived its WAL from {} on, so the archive will have a gap.", it.unarchived;
         }
     };
-    let to_do = |it @ Server { name, .. }: &Server| {
+    let to_do = |it @ PostgresServer { name, .. }: &PostgresServer| {
         sentences! {
             foreign.has(it) => "{name} has another cluster, and stays as it is. Keep clients away from it.";
             is_whole(it) && (it.disk_full || it.disk_read_only || it.crashed) =>
@@ -162,7 +170,7 @@ pub fn failover(view: &View<'_>, old: &Set<'_>, reset: &Set<'_>, followers: &Set
                 "{name} has its data: postgres/start can start it instead, and loses nothing.";
         }
     };
-    let details = |it @ Server { name, .. }: &Server| {
+    let details = |it @ PostgresServer { name, .. }: &PostgresServer| {
         sentences! {
             old.has(it) => "{name} is fenced: it does not start again until postgres/rejoin makes it a standby.";
             it.route.refusal.is_some() =>
@@ -183,22 +191,22 @@ pub fn failover(view: &View<'_>, old: &Set<'_>, reset: &Set<'_>, followers: &Set
 }
 
 /// The question before a failover by Patroni, which fences nothing.
-pub fn patroni_failover(view: &View<'_>) -> String {
-    let none = Set::default();
+pub fn patroni_failover(view: &PostgresView<'_>) -> String {
+    let none = ServerSet::default();
     let mut text = failover(view, &none, &none, &none);
     let rewinds = "When the old primary is back, Patroni may rewind it. To keep its commits, stop Patroni there first.";
     text.to_do.push(rewinds.to_owned());
     text.to_string().replace("postgres/", "postgres/patroni-")
 }
 
-pub fn patroni_rejoin(view: &View<'_>, it: &Server, params: &Params, run: &str) -> String {
+pub fn patroni_rejoin(view: &PostgresView<'_>, it: &PostgresServer, params: &PostgresParams, run: &str) -> String {
     let (name, head) = (&it.name, &view.head);
     let kept = params.copy_to.clone().unwrap_or_else(|| format!("{}.before-{run}", it.data));
     let deletes = params.safety_copy == Some(false);
     let act = vec![format!("Patroni on {name} is stopped, and then gives it a new copy of {head}.")];
     let loss = sentences! {
-        it.role != Role::Blank && !deletes => "Commits that only it has leave the cluster. Its old data is kept in {kept}.";
-        it.role != Role::Blank && deletes => "No copy of its old data is kept: commits that only it has are lost for good.";
+        it.role != PostgresRole::Blank && !deletes => "Commits that only it has leave the cluster. Its old data is kept in {kept}.";
+        it.role != PostgresRole::Blank && deletes => "No copy of its old data is kept: commits that only it has are lost for good.";
     };
     let to_do = sentences! {
         view.writers.has(it) => "{name} runs as a primary: its clients must move to {head}.";
@@ -207,22 +215,29 @@ pub fn patroni_rejoin(view: &View<'_>, it: &Server, params: &Params, run: &str) 
     QuestionText { act, loss, to_do, details: Vec::new() }.to_string()
 }
 
-pub fn rejoin(view: &View<'_>, it: &Server, plan: &Rejoin, params: &Params, run: &str, has_donor: bool) -> String {
-    let Rejoin { by, sets_aside, .. } = *plan;
+pub fn rejoin(
+    view: &PostgresView<'_>,
+    it: &PostgresServer,
+    plan: &RejoinOutput,
+    params: &PostgresParams,
+    run: &str,
+    has_donor: bool,
+) -> String {
+    let RejoinOutput { by, sets_aside, .. } = *plan;
     let name = &it.name;
     let head = &view.head;
     let kept = params.copy_to.clone().unwrap_or_else(|| format!("{}.before-{run}", it.data));
     let deletes = params.safety_copy == Some(false);
     let act = vec![format!("{name} ({}) becomes a standby of {head}, by {by}.", it.unit)];
     let fate = sentences! {
-        it.role == Role::Blank => "It has no data. If its disk is only not mounted, mount that instead.";
-        by == WayBack::Following => "It keeps its data.";
-        by == WayBack::Rewind && !sets_aside => "It has no commits of its own. If the rewind fails, it gets a new copy.";
+        it.role == PostgresRole::Blank => "It has no data. If its disk is only not mounted, mount that instead.";
+        by == RejoinMethod::Following => "It keeps its data.";
+        by == RejoinMethod::Rewind && !sets_aside => "It has no commits of its own. If the rewind fails, it gets a new copy.";
         sets_aside && !deletes => "Commits that only it has leave the cluster. Its old data is kept in {kept}.";
     };
     let loss = sentences! {
         true => "{}", fate.concat();
-        by != WayBack::Following && deletes => "No copy of its old data is kept: commits that only it has are lost for good.";
+        by != RejoinMethod::Following && deletes => "No copy of its old data is kept: commits that only it has are lost for good.";
         view.skipped.has(it) => "After pg_resetwal on {head}, it may have the better copy.";
         view.overwritten.has(it) =>
             "Its WAL was overwritten, so that folder may lack them: save them with pg_dump while it runs.";
@@ -234,14 +249,14 @@ pub fn rejoin(view: &View<'_>, it: &Server, plan: &Rejoin, params: &Params, run:
             or other options, add conninfo='sslmode=verify-full sslrootcert=FILE'.";
     };
     let details = sentences! {
-        it.role != Role::Standby && !it.unarchived.is_empty() && !deletes =>
+        it.role != PostgresRole::Standby && !it.unarchived.is_empty() && !deletes =>
             "The WAL that it has not archived is kept in {}.unarchived-{run}.", it.data;
     };
     QuestionText { act, loss, to_do, details }.to_string()
 }
 
 /// Runbooks compare these words, as the output `plan.by`.
-impl fmt::Display for WayBack {
+impl fmt::Display for RejoinMethod {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Following => "following",
@@ -251,7 +266,7 @@ impl fmt::Display for WayBack {
     }
 }
 
-impl fmt::Display for Manager {
+impl fmt::Display for PostgresManager {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Patroni => f.write_str("Patroni"),

@@ -7,10 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use refloat_quorum::QuorumHealth;
 use refloat_systems::postgres::advice::advise;
-use refloat_systems::postgres::advice::set::Set;
-use refloat_systems::postgres::advice::view::{View, sample};
-use refloat_systems::postgres::model::{Fork, Params, Role, Server, Targets};
-use refloat_systems::postgres::outputs::Cluster;
+use refloat_systems::postgres::advice::set::ServerSet;
+use refloat_systems::postgres::advice::view::{PostgresView, sample};
+use refloat_systems::postgres::model::{PostgresParams, PostgresRole, PostgresServer, PostgresTargets, TimelineFork};
+use refloat_systems::postgres::outputs::PostgresOutputs;
 use refloat_systems::postgres::ways;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -162,7 +162,7 @@ struct World<'a> {
     now: &'a [Now],
 }
 
-fn number(server: &Server) -> usize {
+fn number(server: &PostgresServer) -> usize {
     server.name.parse().unwrap()
 }
 
@@ -171,17 +171,18 @@ impl World<'_> {
         (0..self.now.len()).filter(|n| holds(&self.disks[*n], self.now[*n])).collect()
     }
 
-    fn reading(&self, n: usize) -> Server {
+    fn reading(&self, n: usize) -> PostgresServer {
         let (disk, now) = (&self.disks[n], self.now[n]);
-        let mut server = Server { name: n.to_string(), addresses: vec![n.to_string()], ..Server::default() };
+        let mut server =
+            PostgresServer { name: n.to_string(), addresses: vec![n.to_string()], ..PostgresServer::default() };
         (server.reachable, server.crashed, server.ids_left) =
             (now != Now::Silent, now == Now::Crashed, i32::MAX.into());
         server.role = match (now, disk.part) {
             (Now::Silent | Now::Unreadable, _) => return server,
-            (Now::Damaged, _) => return Server { role: Role::Damaged, ..server },
-            (_, Part::Leads) => Role::Primary,
-            (_, Part::Follows) => Role::Standby,
-            (_, Part::Fenced) => Role::Fenced,
+            (Now::Damaged, _) => return PostgresServer { role: PostgresRole::Damaged, ..server },
+            (_, Part::Leads) => PostgresRole::Primary,
+            (_, Part::Follows) => PostgresRole::Standby,
+            (_, Part::Fenced) => PostgresRole::Fenced,
         };
         (server.running, server.answers, server.senders) = (now == Now::Runs, now == Now::Runs, vec![String::new()]);
         (server.timeline, server.last_record) = (disk.last().timeline, disk.last().at);
@@ -192,7 +193,7 @@ impl World<'_> {
             (server.last_commit, server.commit_mark) = (server.oldest - 1, String::new());
         }
         let forks = disk.log.windows(2).filter(|two| two[0].timeline != two[1].timeline);
-        server.forks = forks.map(|two| Fork { timeline: two[0].timeline, at: two[1].at }).collect();
+        server.forks = forks.map(|two| TimelineFork { timeline: two[0].timeline, at: two[1].at }).collect();
         let sources = self.those(|other, _| other.part != Part::Follows && other.last().timeline == server.timeline);
         if let (Part::Follows, Some(&source)) = (disk.part, sources.first()) {
             (server.upstream, server.upstream_answers) = (vec![source.to_string()], self.now[source] == Now::Runs);
@@ -202,9 +203,10 @@ impl World<'_> {
     }
 
     /// The readings, with only those marks that the advice asks for.
-    fn readings(&self) -> Vec<Server> {
-        let mut servers: Vec<Server> = (0..self.now.len()).map(|n| self.reading(n)).collect();
-        let (view, mark) = (View::of(&servers, &[]), |of: &Set<'_>, at| self.disks[number(of.one())].mark(at));
+    fn readings(&self) -> Vec<PostgresServer> {
+        let mut servers: Vec<PostgresServer> = (0..self.now.len()).map(|n| self.reading(n)).collect();
+        let (view, mark) =
+            (PostgresView::of(&servers, &[]), |of: &ServerSet<'_>, at| self.disks[number(of.one())].mark(at));
         let marks = view.all.each(|server| {
             let head = view.ask_head.has(server).then(|| mark(&view.head, sample(view.head.one(), server).0));
             (head, view.ask_newest.has(server).then(|| mark(&view.newest, server.last_commit)))
@@ -218,8 +220,8 @@ impl World<'_> {
     /// Tells of each rule that applies whether it holds.
     fn check(&self, rule: &mut impl FnMut(&'static str, bool)) {
         let servers = self.readings();
-        let view = View::of(&servers, &[]);
-        let (advice, disk) = (advise(&view), |server: &Server| &self.disks[number(server)]);
+        let view = PostgresView::of(&servers, &[]);
+        let (advice, disk) = (advise(&view), |server: &PostgresServer| &self.disks[number(server)]);
         let writers = self.those(|disk, now| disk.part == Part::Leads && now == Now::Runs);
         // a failover has given up the writes of a fenced server
         let losers = |to: &Disk| self.those(|disk, _| disk.part != Part::Fenced && !to.has_writes_of(disk));
@@ -230,8 +232,8 @@ impl World<'_> {
             (advice.state == QuorumHealth::Outage) == (writers.len() != 1) || !view.up.some(),
         );
         if let [head] = view.head.0[..] {
-            let fits = |server: &Server| disk(head).can_feed(disk(server));
-            let follows = |server: &Server| server.name == head.name || server.streaming && fits(server);
+            let fits = |server: &PostgresServer| disk(head).can_feed(disk(server));
+            let follows = |server: &PostgresServer| server.name == head.name || server.streaming && fits(server);
             rule(
                 "healthy means that all follow",
                 (advice.state == QuorumHealth::Healthy) == (head.running && servers.iter().all(follows)),
@@ -244,13 +246,13 @@ impl World<'_> {
             }
             for server in advice
                 .to_rebuild
-                .that(|server| server.role == Role::Standby && disk(server).last().at < disk(head).oldest)
+                .that(|server| server.role == PostgresRole::Standby && disk(server).last().at < disk(head).oldest)
                 .0
             {
                 rule("no standby gives way to a reset", disk(head).reset_at() == 0);
                 rule("a copy that cannot be compared is not behind", view.uncompared.has(server));
             }
-            let mut found = Cluster::default();
+            let mut found = PostgresOutputs::default();
             if view.stopped.has(head) && ways::start(&view, &mut found).is_empty() {
                 rule("a start makes no second writer", writers.is_empty());
                 // a standby that cannot stream keeps its data, and the diagnosis names it
@@ -260,8 +262,11 @@ impl World<'_> {
                 }
             }
         }
-        let (params, mut found) = (Params { primary: advice.failed.names(), ..Params::default() }, Cluster::default());
-        let mut targets = Targets::default();
+        let (params, mut found) = (
+            PostgresParams { primary: advice.failed.names(), ..PostgresParams::default() },
+            PostgresOutputs::default(),
+        );
+        let mut targets = PostgresTargets::default();
         if writers.is_empty()
             && view.newest.some()
             && ways::failover(&view, &params, &mut found, &mut targets).is_empty()

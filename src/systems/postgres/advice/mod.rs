@@ -5,14 +5,14 @@ pub mod roll;
 pub mod set;
 pub mod view;
 
-use super::model::{Failure, Role, Server};
+use super::model::{PostgresRole, PostgresServer, PostgresStartFailure};
 use refloat_quorum::QuorumHealth;
-use set::Set;
-use view::{View, lacks};
+use set::ServerSet;
+use view::{PostgresView, lacks};
 
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "independent findings")]
-pub struct Advice<'a> {
+pub struct PostgresAdvice<'a> {
     pub state: QuorumHealth,
     pub serves: bool, // one primary takes writes, whatever else is unknown
     pub jammed: bool, // commits wait for a standby
@@ -20,24 +20,24 @@ pub struct Advice<'a> {
     pub unarchived: bool,
     pub needs_primary: bool,
     pub idle_slots: Vec<String>,
-    pub out: Set<'a>, // they do not follow a primary that answers, and need a `route`
-    pub locked_out: Set<'a>,
-    pub to_start: Set<'a>,
-    pub start_loses: Set<'a>,
-    pub to_point: Set<'a>,
-    pub to_rebuild: Set<'a>,
+    pub out: ServerSet<'a>, // they do not follow a primary that answers, and need a `route`
+    pub locked_out: ServerSet<'a>,
+    pub to_start: ServerSet<'a>,
+    pub start_loses: ServerSet<'a>,
+    pub to_point: ServerSet<'a>,
+    pub to_rebuild: ServerSet<'a>,
     pub own_writes: bool, // of the first to rebuild
     pub new_copy: bool,   // its data seems to fit, and it does not start
     pub alone: bool,      // the primary is the only server, and nothing streams from it
     pub release_commits: bool,
     pub require_standbys: bool,
-    pub promote: Set<'a>,
-    pub failed: Set<'a>, // the server that was the primary, as far as the others tell
-    pub failover_loses: Set<'a>,
+    pub promote: ServerSet<'a>,
+    pub failed: ServerSet<'a>, // the server that was the primary, as far as the others tell
+    pub failover_loses: ServerSet<'a>,
 }
 
-fn ails(it: &Server) -> bool {
-    let lags = it.role == Role::Standby && (it.blocked || it.stalled);
+fn ails(it: &PostgresServer) -> bool {
+    let lags = it.role == PostgresRole::Standby && (it.blocked || it.stalled);
     let is_unattended = it.manager_stopped || it.manager_paused;
     lags || is_unattended
         || it.lags()
@@ -52,10 +52,10 @@ fn ails(it: &Server) -> bool {
         || !it.unread.is_empty()
 }
 
-pub fn advise<'a>(view: &View<'a>) -> Advice<'a> {
-    let View { installed, standbys, writers, ahead, silent, unknown, damaged, fed, newest, rivals, .. } = view;
+pub fn advise<'a>(view: &PostgresView<'a>) -> PostgresAdvice<'a> {
+    let PostgresView { installed, standbys, writers, ahead, silent, unknown, damaged, fed, newest, rivals, .. } = view;
     let head = view.head.one();
-    let mut advice = Advice::default();
+    let mut advice = PostgresAdvice::default();
     let live = head.answers;
     let rests = view.stopped.has(head);
     let released = head.answers && head.released;
@@ -93,8 +93,8 @@ pub fn advise<'a>(view: &View<'a>) -> Advice<'a> {
     // a diagnosis does not try the login of a donor
     advice.locked_out = advice.out.that(|it| !it.route.cut && it.route.refusal.is_some() && !view.donor(it).some());
     let fit = advice.out.that(|it| !(it.route.cut || it.stalled || it.disk_read_only) && it.unmounted.is_empty());
-    let failing = view.in_line.that(|it| it.failure == Some(Failure::Data));
-    let failing = failing.and(&[&view.stopped.that(|it| it.failure == Some(Failure::Unclear))]);
+    let failing = view.in_line.that(|it| it.failure == Some(PostgresStartFailure::Data));
+    let failing = failing.and(&[&view.stopped.that(|it| it.failure == Some(PostgresStartFailure::Unclear))]);
     let starting = view.stopped.but(&[&failing]);
     let returning = fit.but(&[&advice.locked_out, &held_up, &starting, writers, unknown, &view.unproven]);
     let keeping = returning.but(&[&view.blank, damaged, &view.diverged, &view.outrun, &failing]);
@@ -106,7 +106,7 @@ pub fn advise<'a>(view: &View<'a>) -> Advice<'a> {
     // a server that cannot be read may have been promoted since the primary stopped
     let would_start = rests || view.managed.has(head) && !head.running;
     advice.start_loses = rivals.and(&[&view.unproven, silent, unknown, damaged]).that(|_| would_start);
-    let must_rest = rests && (head.disk_read_only || fed.some() || rivals.any(|it| it.role == Role::Primary));
+    let must_rest = rests && (head.disk_read_only || fed.some() || rivals.any(|it| it.role == PostgresRole::Primary));
     if may_act && view.head.some() && writers.0.len() < 2 && !(ahead.some() || head.disk_full || must_rest || stuck) {
         advice.to_start = view.stopped.clone();
         advice.to_rebuild = to_rebuild;
@@ -121,9 +121,9 @@ pub fn advise<'a>(view: &View<'a>) -> Advice<'a> {
     // a full disk comes first, unless a slot has filled it and leaves nothing to delete
     let is_due = may_act && advice.needs_primary && !(head.disk_full && unclaimed.is_empty());
     advice.promote = newest.that(|it| is_due && !view.lacks_witness() && view.obstacle(it).is_none());
-    let led = |it: &Server| view.head.has(it) && !ahead.some();
+    let led = |it: &PostgresServer| view.head.has(it) && !ahead.some();
     advice.failed = view.all.best(|it| (led(it), !standbys.has(it), newest.one().streams_from(it), !it.reachable));
-    let overruled = view.copies.that(|it| newest.some() && it.role != Role::Fenced && lacks(newest.one(), it));
+    let overruled = view.copies.that(|it| newest.some() && it.role != PostgresRole::Fenced && lacks(newest.one(), it));
     advice.failover_loses = advice.failed.and(&[silent, damaged, &view.blank, rivals, &overruled]);
     advice
 }

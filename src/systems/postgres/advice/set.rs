@@ -3,14 +3,14 @@
 use std::fmt;
 use std::sync::LazyLock;
 
-use crate::postgres::model::Server;
+use crate::postgres::model::PostgresServer;
 use refloat_quorum::HostSet;
 
 #[derive(Clone, Default)]
-pub struct Set<'a>(pub Vec<&'a Server>);
+pub struct ServerSet<'a>(pub Vec<&'a PostgresServer>);
 
-impl<'a> Set<'a> {
-    pub fn that(&self, holds: impl Fn(&Server) -> bool) -> Self {
+impl<'a> ServerSet<'a> {
+    pub fn that(&self, holds: impl Fn(&PostgresServer) -> bool) -> Self {
         Self(self.0.iter().copied().filter(|it| holds(it)).collect())
     }
 
@@ -23,15 +23,15 @@ impl<'a> Set<'a> {
     }
 
     /// The first of the highest.
-    pub fn best<K: Ord>(&self, rank: impl Fn(&Server) -> K) -> Self {
+    pub fn best<K: Ord>(&self, rank: impl Fn(&PostgresServer) -> K) -> Self {
         Self(self.0.iter().copied().rev().max_by_key(|it| rank(it)).into_iter().collect())
     }
 
-    pub fn any(&self, holds: impl Fn(&Server) -> bool) -> bool {
+    pub fn any(&self, holds: impl Fn(&PostgresServer) -> bool) -> bool {
         self.0.iter().any(|it| holds(it))
     }
 
-    pub fn has(&self, server: &Server) -> bool {
+    pub fn has(&self, server: &PostgresServer) -> bool {
         self.any(|it| std::ptr::eq(it, server))
     }
 
@@ -40,12 +40,12 @@ impl<'a> Set<'a> {
     }
 
     /// The first, or else a server of which nothing holds.
-    pub fn one(&self) -> &'a Server {
-        static NOBODY: LazyLock<Server> = LazyLock::new(Server::default);
+    pub fn one(&self) -> &'a PostgresServer {
+        static NOBODY: LazyLock<PostgresServer> = LazyLock::new(PostgresServer::default);
         self.0.first().copied().unwrap_or(&NOBODY)
     }
 
-    pub fn each<T>(&self, of: impl Fn(&Server) -> T) -> Vec<T> {
+    pub fn each<T>(&self, of: impl Fn(&PostgresServer) -> T) -> Vec<T> {
         self.0.iter().map(|it| of(it)).collect()
     }
 
@@ -58,7 +58,7 @@ impl<'a> Set<'a> {
     }
 }
 
-impl fmt::Display for Set<'_> {
+impl fmt::Display for ServerSet<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.names().join(", "))
     }

@@ -3,24 +3,25 @@
 use std::cmp::Reverse;
 
 use super::roll;
-use super::set::Set;
-use crate::postgres::model::Role::{Absent, Blank, Damaged, Fenced, Primary, Standby, Unknown};
-use crate::postgres::model::{Failure, Fork, Hint, Server, Source};
+use super::set::ServerSet;
+use crate::postgres::model::PostgresRole::{Absent, Blank, Damaged, Fenced, Primary, Standby, Unknown};
+use crate::postgres::model::{HintSource, PostgresServer, PostgresStartFailure, ServerHint, TimelineFork};
 use crate::postgres::refusals::CannotLead;
 
 /// The first fork of a server that the other lacks.
-fn own_fork(it: &Server, other: &Server) -> Option<Fork> {
+fn own_fork(it: &PostgresServer, other: &PostgresServer) -> Option<TimelineFork> {
     it.forks.iter().copied().find(|fork| !other.forks.contains(fork))
 }
 
 /// Whether they are on two timelines. Two promotions can give timelines of one number.
-pub fn apart(it: &Server, other: &Server) -> bool {
+pub fn apart(it: &PostgresServer, other: &PostgresServer) -> bool {
     it.timeline != other.timeline || own_fork(it, other).is_some() && own_fork(other, it).is_some()
 }
 
 /// Whether the other has commits past the point where the two timelines part.
-pub fn lacks(it: &Server, other: &Server) -> bool {
-    let end = |a: &Server, b| own_fork(a, b).unwrap_or(Fork { timeline: a.timeline, at: a.last_record + 1 });
+pub fn lacks(it: &PostgresServer, other: &PostgresServer) -> bool {
+    let end =
+        |a: &PostgresServer, b| own_fork(a, b).unwrap_or(TimelineFork { timeline: a.timeline, at: a.last_record + 1 });
     let mine = end(it, other);
     let theirs = end(other, it);
     let shared = other.forks.iter().rfind(|fork| it.forks.contains(fork)).map_or(0, |fork| fork.at);
@@ -29,24 +30,24 @@ pub fn lacks(it: &Server, other: &Server) -> bool {
 }
 
 /// Whether `pg_resetwal` has moved a server past the other. It may then lack any of the other's commits.
-pub fn skips(it: &Server, other: &Server) -> bool {
+pub fn skips(it: &PostgresServer, other: &PostgresServer) -> bool {
     other.last_record < it.reset_at
 }
 
 /// Whether the head has run ever since it sent a standby its last commit, so that no reset or restore came between.
-fn remembers(head: &Server, it: &Server) -> bool {
+fn remembers(head: &PostgresServer, it: &PostgresServer) -> bool {
     let is_its_own =
         !apart(head, it) && it.streams_from(head) && head.forks.iter().all(|fork| fork.at <= it.last_commit);
     is_its_own && !head.up_since.is_empty() && head.up_since < it.committed
 }
 
 /// The point at which a server has left the timeline of the other.
-pub fn left_at(it: &Server, other: &Server) -> Option<u64> {
+pub fn left_at(it: &PostgresServer, other: &PostgresServer) -> Option<u64> {
     it.forks.iter().find(|fork| fork.timeline == other.timeline).map(|fork| fork.at)
 }
 
 /// The position and the mark of the record that the head should have too: the last, or past a fork the last commit.
-pub fn sample<'a>(head: &Server, it: &'a Server) -> (u64, &'a str) {
+pub fn sample<'a>(head: &PostgresServer, it: &'a PostgresServer) -> (u64, &'a str) {
     let is_past = apart(head, it) && left_at(head, it).is_none_or(|at| it.last_record >= at);
     if is_past { (it.last_commit, &it.commit_mark) } else { (it.last_record, &it.mark) }
 }
@@ -58,58 +59,58 @@ fn differ(own: &str, other: Option<&str>) -> Option<bool> {
 }
 
 /// The reason why a copy cannot be compared with the primary's.
-pub fn mark_error(it: &Server) -> &str {
+pub fn mark_error(it: &PostgresServer) -> &str {
     it.mark_at_head.as_ref().filter(|mark| mark.starts_with("unread")).unwrap_or(&it.mark)
 }
 
 /// The servers, sorted by what they have. They say who they are, since an inventory is stale after a failover.
 #[derive(Default)]
-pub struct View<'a> {
-    pub all: Set<'a>,
-    pub up: Set<'a>,
-    pub silent: Set<'a>,
-    pub managed: Set<'a>,
-    pub unread: Set<'a>,
-    pub installed: Set<'a>,
-    pub blank: Set<'a>,
-    pub damaged: Set<'a>,
-    pub unknown: Set<'a>, // it may be the newest
-    pub foreign: Set<'a>, // of another cluster
-    pub copies: Set<'a>,
-    pub standbys: Set<'a>,
-    pub primaries: Set<'a>,
-    pub writers: Set<'a>,     // the primaries that run
-    pub overwritten: Set<'a>, // by a primary that went back in time. Only their memory may have the commits it lost
-    pub stray: Set<'a>,       // on a later timeline without a commit, while the earlier one went on without a fence
-    pub fed: Set<'a>,         // by a server that refloat cannot ask
-    pub newest: Set<'a>,      // the one to promote
-    pub ask_newest: Set<'a>,  // they need `mark_at_newest`
-    pub newer: Set<'a>,       // stopped primaries with commits that it lacks
-    pub split: Set<'a>,       // it has another record in the place of their last commit, or a reset lies between
-    pub head: Set<'a>,        // the primary
-    pub ask_head: Set<'a>,    // they need `mark_at_head`
-    pub rivals: Set<'a>,      // with commits that the head lacks, and that no failover has given up
-    pub unlike: Set<'a>,      // the head has another record in the place of their `sample`
-    pub forgotten: Set<'a>,   // the head went back in time, and has written past them
-    pub unproven: Set<'a>,    // they may be forgotten
-    pub skipped: Set<'a>,     // by a reset of the head
-    pub ahead: Set<'a>,       // they may have the true history
-    pub diverged: Set<'a>,
-    pub own_writes: Set<'a>,
-    pub outrun: Set<'a>,     // the head no longer has the WAL that they need
-    pub uncompared: Set<'a>, // no WAL shows that the head has their commits
-    pub in_line: Set<'a>,    // the standbys that can follow as they are
-    pub following: Set<'a>,
-    pub holding: Set<'a>,       // a delayed standby connects only when it has applied what it has
-    pub stopped: Set<'a>,       // the head and the standbys, if they need only a start
-    pub missing: Vec<&'a Hint>, // servers that there should be, besides these
+pub struct PostgresView<'a> {
+    pub all: ServerSet<'a>,
+    pub up: ServerSet<'a>,
+    pub silent: ServerSet<'a>,
+    pub managed: ServerSet<'a>,
+    pub unread: ServerSet<'a>,
+    pub installed: ServerSet<'a>,
+    pub blank: ServerSet<'a>,
+    pub damaged: ServerSet<'a>,
+    pub unknown: ServerSet<'a>, // it may be the newest
+    pub foreign: ServerSet<'a>, // of another cluster
+    pub copies: ServerSet<'a>,
+    pub standbys: ServerSet<'a>,
+    pub primaries: ServerSet<'a>,
+    pub writers: ServerSet<'a>,     // the primaries that run
+    pub overwritten: ServerSet<'a>, // by a primary that went back in time. Only their memory may have the commits it lost
+    pub stray: ServerSet<'a>, // on a later timeline without a commit, while the earlier one went on without a fence
+    pub fed: ServerSet<'a>,   // by a server that refloat cannot ask
+    pub newest: ServerSet<'a>, // the one to promote
+    pub ask_newest: ServerSet<'a>, // they need `mark_at_newest`
+    pub newer: ServerSet<'a>, // stopped primaries with commits that it lacks
+    pub split: ServerSet<'a>, // it has another record in the place of their last commit, or a reset lies between
+    pub head: ServerSet<'a>,  // the primary
+    pub ask_head: ServerSet<'a>, // they need `mark_at_head`
+    pub rivals: ServerSet<'a>, // with commits that the head lacks, and that no failover has given up
+    pub unlike: ServerSet<'a>, // the head has another record in the place of their `sample`
+    pub forgotten: ServerSet<'a>, // the head went back in time, and has written past them
+    pub unproven: ServerSet<'a>, // they may be forgotten
+    pub skipped: ServerSet<'a>, // by a reset of the head
+    pub ahead: ServerSet<'a>, // they may have the true history
+    pub diverged: ServerSet<'a>,
+    pub own_writes: ServerSet<'a>,
+    pub outrun: ServerSet<'a>,     // the head no longer has the WAL that they need
+    pub uncompared: ServerSet<'a>, // no WAL shows that the head has their commits
+    pub in_line: ServerSet<'a>,    // the standbys that can follow as they are
+    pub following: ServerSet<'a>,
+    pub holding: ServerSet<'a>, // a delayed standby connects only when it has applied what it has
+    pub stopped: ServerSet<'a>, // the head and the standbys, if they need only a start
+    pub missing: Vec<&'a ServerHint>, // servers that there should be, besides these
     pub short: bool,            // too few standbys confirm commits
 }
 
-impl<'a> View<'a> {
+impl<'a> PostgresView<'a> {
     /// Sorts the servers. Those in `giving_way` cannot be the head.
-    pub fn of(servers: &'a [Server], giving_way: &[String]) -> Self {
-        let mut view = Self { all: Set(servers.iter().collect()), ..Self::default() };
+    pub fn of(servers: &'a [PostgresServer], giving_way: &[String]) -> Self {
+        let mut view = Self { all: ServerSet(servers.iter().collect()), ..Self::default() };
         view.sort();
         view.missing = roll::missing(&view.all, &view.copies);
         view.rank(giving_way);
@@ -130,22 +131,24 @@ impl<'a> View<'a> {
         self.damaged = self.installed.that(|it| it.role == Damaged || it.needs_wal > 0 && !can_get_wal);
         let intact = self.installed.but(&[&self.blank, &self.damaged, &self.unknown]);
         // a machine that was installed anew has a primary of its own
-        let like = |it: &Server| intact.that(|other| other.system == it.system);
+        let like = |it: &PostgresServer| intact.that(|other| other.system == it.system);
         self.copies = like(intact.best(|it| (like(it).0.len(), it.role == Standby, it.timeline, it.last_record)).one());
         self.foreign = intact.but(&[&self.copies]);
         [self.standbys, self.primaries] = [Standby, Primary].map(|role| self.copies.that(|it| it.role == role));
         self.writers = self.primaries.that(|it| it.running);
-        let passed =
-            |it: &Server, by: &Server| by.replayed > it.last_record && it.overtaken_by.contains(&by.standby_name);
+        let passed = |it: &PostgresServer, by: &PostgresServer| {
+            by.replayed > it.last_record && it.overtaken_by.contains(&by.standby_name)
+        };
         self.overwritten = self.standbys.that(|it| it.overwritten || self.writers.any(|writer| passed(writer, it)));
         self.fed = self.standbys.that(|it| it.upstream_answers && !self.up.any(|other| it.streams_from(other)));
     }
 
     fn rank(&mut self, giving_way: &[String]) {
         self.stray = self.copies.that(|it| {
-            let went_on = |old: &Server| old.timeline < it.timeline && lacks(it, old) && !lacks(old, it);
+            let went_on = |old: &PostgresServer| old.timeline < it.timeline && lacks(it, old) && !lacks(old, it);
             // only the primary of a timeline has all of it
-            let is_like = |own: &Server| !apart(it, own) && !self.copies.any(|any| lacks(it, any) != lacks(own, any));
+            let is_like =
+                |own: &PostgresServer| !apart(it, own) && !self.copies.any(|any| lacks(it, any) != lacks(own, any));
             self.copies.any(|old| old.role != Fenced && went_on(old))
                 && (!self.silent.some() && !self.unknown.some() || self.primaries.any(is_like))
         });
@@ -163,7 +166,7 @@ impl<'a> View<'a> {
         let new = self.newest.one();
         let others = self.copies.that(|it| self.newest.some() && !self.newest.has(it));
         let is_newer =
-            |it: &Server| self.outranks(it, new, true) || !apart(new, it) && it.last_commit > new.last_record;
+            |it: &PostgresServer| self.outranks(it, new, true) || !apart(new, it) && it.last_commit > new.last_record;
         self.newer = others.that(|it| it.role == Primary && !it.running && is_newer(it) && !skips(it, new));
         let spanned = others.that(|it| !lacks(new, it) && it.last_commit <= new.last_record);
         let spanned = spanned.that(|it| it.role != Fenced || !apart(new, it));
@@ -174,20 +177,20 @@ impl<'a> View<'a> {
     }
 
     /// Whether the timeline of a server counts more than that of the other.
-    fn outranks(&self, it: &Server, other: &Server, commits_count: bool) -> bool {
+    fn outranks(&self, it: &PostgresServer, other: &PostgresServer, commits_count: bool) -> bool {
         it.timeline > other.timeline && !self.stray.has(it)
             || commits_count && lacks(other, it) && (it.timeline >= other.timeline || self.stray.has(other))
     }
 
-    fn compare(&mut self, head: &Server) {
+    fn compare(&mut self, head: &PostgresServer) {
         let others = self.copies.but(&[&self.head]);
-        let same = |it: &Server| !apart(head, it);
-        let fork = |it: &Server| left_at(head, it).unwrap_or(0);
+        let same = |it: &PostgresServer| !apart(head, it);
+        let fork = |it: &PostgresServer| left_at(head, it).unwrap_or(0);
         self.rivals = others.that(|it| lacks(head, it) && it.role != Fenced);
         let spanned = others.that(|it| (head.oldest..=head.last_record).contains(&sample(head, it).0));
         let earlier = spanned.that(|it| if same(it) { it.role == Standby } else { it.last_record < fork(it) });
         self.ask_head = earlier.and(&[&spanned.that(|it| !same(it) && !lacks(head, it) && !it.commit_mark.is_empty())]);
-        let differs = |it: &Server| differ(sample(head, it).1, it.mark_at_head.as_deref());
+        let differs = |it: &PostgresServer| differ(sample(head, it).1, it.mark_at_head.as_deref());
         self.unlike = self.ask_head.that(|it| differs(it).unwrap_or(it.role == Fenced));
         self.forgotten = self.unlike.that(|it| it.role != Fenced).but(&[&self.overwritten]);
         let unsure = earlier.that(|it| differs(it).is_none() && !it.streaming);
@@ -199,7 +202,7 @@ impl<'a> View<'a> {
             self.outranks(it, head, it.role != Fenced) || same(it) && (it.role == Primary || is_longer) || is_lost
         });
         let is_past =
-            |it: &Server| it.last_record >= fork(it) || it.needs_wal > fork(it) || own_fork(it, head).is_some();
+            |it: &PostgresServer| it.last_record >= fork(it) || it.needs_wal > fork(it) || own_fork(it, head).is_some();
         let forked = others.that(|it| if same(it) { it.role != Standby } else { is_past(it) });
         let reset = others.that(|it| skips(head, it));
         self.diverged = forked.and(&[&self.ahead, &self.unlike, &self.unproven, &reset]);
@@ -217,7 +220,7 @@ impl<'a> View<'a> {
             self.in_line.that(|it| it.streams_from(head) || self.standbys.any(|other| it.streams_from(other)));
         self.holding = pointed.that(|it| it.holds_back && it.upstream_answers).but(&[&self.following]);
         let able = pointed.that(|it| !(it.disabled || it.disk_full || it.disk_read_only));
-        let able = able.that(|it| it.failure != Some(Failure::Data));
+        let able = able.that(|it| it.failure != Some(PostgresStartFailure::Data));
         self.stopped = self.head.and(&[&able]).that(|it| !it.running).but(&[&self.managed]);
         let names = self.following.each(|it| it.standby_name.clone());
         self.short =
@@ -226,16 +229,16 @@ impl<'a> View<'a> {
 
     /// Whether a standby that refloat has not asked may have confirmed commits.
     pub fn lacks_witness(&self) -> bool {
-        self.missing.iter().any(|hint| hint.source == Source::Synchronous)
+        self.missing.iter().any(|hint| hint.source == HintSource::Synchronous)
     }
 
     /// The server whose `primary_conninfo` this one takes, if it has none.
-    pub fn donor(&self, server: &Server) -> Set<'a> {
+    pub fn donor(&self, server: &PostgresServer) -> ServerSet<'a> {
         self.copies.that(|it| server.standby_name.is_empty() && !it.standby_name.is_empty()).best(|it| it.streaming)
     }
 
     /// The first reason why a standby could not lead.
-    pub fn obstacle(&self, it: &Server) -> Option<CannotLead> {
+    pub fn obstacle(&self, it: &PostgresServer) -> Option<CannotLead> {
         let all = [
             (it.disk_full, CannotLead::DiskFull),
             (it.disk_read_only, CannotLead::DiskReadOnly),

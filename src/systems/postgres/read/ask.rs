@@ -1,7 +1,7 @@
 //! The scripts, and the lines of `KEY=VALUE` that they print.
 
 use crate::host::{HostAnswer, InspectedHost, ReadOnlyScript};
-use crate::postgres::model::Server;
+use crate::postgres::model::PostgresServer;
 
 macro_rules! script {
     ($name:literal) => {
@@ -31,9 +31,9 @@ pub const UNBOUND: ReadOnlyScript = script!("unbound.sh");
 pub const LOGIN: ReadOnlyScript = ReadOnlyScript { name: "login.sh", text: include_str!("login.sh") };
 
 #[derive(Default)]
-pub struct Lines(pub String);
+pub struct ScriptLines(pub String);
 
-impl Lines {
+impl ScriptLines {
     pub fn all(&self, key: &str) -> Vec<String> {
         self.0.lines().filter_map(|line| Some(line.strip_prefix(key)?.strip_prefix('=')?.to_owned())).collect()
     }
@@ -52,12 +52,17 @@ impl Lines {
 }
 
 /// Runs a script with the variables that the part `postgres/access` gives to those of the runbooks.
-pub async fn ask(host: &InspectedHost<'_>, it: &Server, script: ReadOnlyScript, args: &[&str]) -> HostAnswer<Lines> {
+pub async fn ask(
+    host: &InspectedHost<'_>,
+    it: &PostgresServer,
+    script: ReadOnlyScript,
+    args: &[&str],
+) -> HostAnswer<ScriptLines> {
     let port = (it.port > 0).then(|| it.port.to_string());
     let host = host
         .with_env(&[("PG_UNIT", Some(&it.unit)), ("PG_OWNER", Some(&it.user)), ("PG_DATA", Some(&it.data))])
         .with_env(&[("PG_BIN", it.bin.as_deref()), ("PG_HOME", it.home.as_deref()), ("PG_CONF", it.conf.as_deref())])
         .with_env(&[("PG_PORT", port.as_deref()), ("PG_SOCKET", it.socket.as_deref())])
         .with_env(&[("PG_START_CONF", it.start_conf.as_deref())]);
-    host.script(script, args).await?.text().map(Lines)
+    host.script(script, args).await?.text().map(ScriptLines)
 }

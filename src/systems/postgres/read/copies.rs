@@ -2,16 +2,20 @@
 
 use futures_util::future::join_all;
 
-use super::ask::{CONTROL, Lines, ask};
+use super::ask::{CONTROL, ScriptLines, ask};
 use super::wal;
 use crate::copies::{self, CopyForm, CopyListing, CopyStanding, DataCopy, LogEnd, SetAside};
 use crate::host::InspectedHost;
-use crate::postgres::model::{Role, Server, Vars};
+use crate::postgres::model::{PostgresRole, PostgresServer, PostgresVars};
 use crate::system::InspectionContext;
 
-pub async fn read(hosts: &[(InspectedHost<'_>, Vars)], servers: &mut [Server], context: &InspectionContext) {
+pub async fn read(
+    hosts: &[(InspectedHost<'_>, PostgresVars)],
+    servers: &mut [PostgresServer],
+    context: &InspectionContext,
+) {
     let writers: Vec<usize> =
-        (0..servers.len()).filter(|n| servers[*n].running && servers[*n].role == Role::Primary).collect();
+        (0..servers.len()).filter(|n| servers[*n].running && servers[*n].role == PostgresRole::Primary).collect();
     let leader = if let [only] = writers[..] { Some(only) } else { None };
     let primary = leader.map(|n| (&hosts[n].0, &servers[n]));
     let each = hosts.iter().zip(&*servers).map(|((host, _), it)| async move {
@@ -35,7 +39,7 @@ pub async fn read(hosts: &[(InspectedHost<'_>, Vars)], servers: &mut [Server], c
 }
 
 /// The latest data that was set aside before `initdb` made the primary. Its system identifier begins with that time.
-fn empty_start<'a>(primary: &Server, all: impl Iterator<Item = &'a CopyListing>) -> Option<SetAside> {
+fn empty_start<'a>(primary: &PostgresServer, all: impl Iterator<Item = &'a CopyListing>) -> Option<SetAside> {
     let made = i64::try_from(primary.system.parse::<u64>().ok()? >> 32).ok()?;
     // pg_upgrade also begins with `initdb`
     let is_older = |it: &&DataCopy| {
@@ -50,18 +54,19 @@ fn empty_start<'a>(primary: &Server, all: impl Iterator<Item = &'a CopyListing>)
 /// Reads the WAL of a copy as that of a stopped server.
 async fn compare(
     host: &InspectedHost<'_>,
-    owner: &Server,
+    owner: &PostgresServer,
     copy: &mut DataCopy,
-    primary: Option<(&InspectedHost<'_>, &Server)>,
+    primary: Option<(&InspectedHost<'_>, &PostgresServer)>,
 ) {
     if !matches!(copy.form, CopyForm::Postgres { .. }) {
         return;
     }
     let (user, bin) = (owner.user.clone(), owner.bin.clone());
-    let mut it = Server { user, bin, data: copy.path.clone(), role: Role::Fenced, ..Server::default() };
+    let mut it =
+        PostgresServer { user, bin, data: copy.path.clone(), role: PostgresRole::Fenced, ..PostgresServer::default() };
     let host = host.within(120);
     let Ok(control) = ask(&host, &it, CONTROL, &[]).await else { return };
-    if !matches!(wal::read(&host, &mut it, &control, &Lines::default()).await, Ok(None)) {
+    if !matches!(wal::read(&host, &mut it, &control, &ScriptLines::default()).await, Ok(None)) {
         return;
     }
     copy.end = it.lsn.clone().map(LogEnd::Lsn);
@@ -72,13 +77,14 @@ async fn compare(
 }
 
 /// `theirs` is the primary's mark in the place of the copy's last commit.
-fn standing(copy: &Server, primary: &Server, theirs: Option<&str>) -> CopyStanding {
+fn standing(copy: &PostgresServer, primary: &PostgresServer, theirs: Option<&str>) -> CopyStanding {
     if copy.system.is_empty() || primary.system.is_empty() {
         return CopyStanding::Unknown;
     }
     // the timeline of that commit, which may be an earlier one of the copy
-    let line =
-        |it: &Server| it.forks.iter().find(|fork| fork.at > copy.last_commit).map_or(it.timeline, |fork| fork.timeline);
+    let line = |it: &PostgresServer| {
+        it.forks.iter().find(|fork| fork.at > copy.last_commit).map_or(it.timeline, |fork| fork.timeline)
+    };
     let is_on_line =
         copy.system == primary.system && line(copy) == line(primary) && copy.last_commit <= primary.last_record;
     match theirs.filter(|mark| !mark.starts_with("unread")) {

@@ -1,10 +1,10 @@
 //! Collects the signs of other servers.
 
-use super::ask::{Lines, NAMES, ask};
+use super::ask::{NAMES, ScriptLines, ask};
 use crate::address::ip;
 use crate::host::InspectedHost;
 use crate::postgres::advice::roll;
-use crate::postgres::model::{Hint, Role, Server, Source};
+use crate::postgres::model::{HintSource, PostgresRole, PostgresServer, ServerHint};
 use crate::text::{distinct, mentions};
 
 /// More hosts with one stem in /etc/hosts are a fleet, and no cluster.
@@ -15,8 +15,8 @@ fn is_local(name: &str) -> bool {
     matches!(bare, "" | "localhost" | "samehost") || ip(bare).is_some_and(|ip| ip.is_loopback())
 }
 
-pub fn at(source: Source, address: &str) -> Hint {
-    Hint { source, name: address.to_owned(), addresses: vec![address.to_owned()] }
+pub fn at(source: HintSource, address: &str) -> ServerHint {
+    ServerHint { source, name: address.to_owned(), addresses: vec![address.to_owned()] }
 }
 
 /// The host of a line of `pg_hba.conf`, if it allows only one.
@@ -29,39 +29,50 @@ fn single(range: &str) -> Option<&str> {
     }
 }
 
-pub fn collect(it: &mut Server, machine: &Lines, files: &Lines, live: &Lines, login: &Lines) {
+pub fn collect(
+    it: &mut PostgresServer,
+    machine: &ScriptLines,
+    files: &ScriptLines,
+    live: &ScriptLines,
+    login: &ScriptLines,
+) {
     let mut all = Vec::new();
     let ranges = files.all("hba");
     let siblings = machine.all("sibling");
     it.lets_replicate = ranges.iter().any(|range| !is_local(range));
     // a name stands before its addresses
     let upstream = if it.has_host_list { Vec::new() } else { it.upstream.clone() };
-    all.extend(it.upstream.first().map(|name| Hint {
+    all.extend(it.upstream.first().map(|name| ServerHint {
         addresses: distinct([std::slice::from_ref(name), &upstream].concat()),
-        ..at(Source::Stream, name)
+        ..at(HintSource::Stream, name)
     }));
-    all.extend(it.downstream.iter().map(|address| at(Source::Stream, address)));
-    all.extend(live.all("sender").iter().map(|address| at(Source::Sender, address)));
-    all.extend(login.text("hosts").split(',').map(|name| at(Source::Conninfo, name)));
-    all.extend(ranges.iter().filter_map(|range| single(range)).map(|host| at(Source::Hba, host)));
+    all.extend(it.downstream.iter().map(|address| at(HintSource::Stream, address)));
+    all.extend(live.all("sender").iter().map(|address| at(HintSource::Sender, address)));
+    all.extend(login.text("hosts").split(',').map(|name| at(HintSource::Conninfo, name)));
+    all.extend(ranges.iter().filter_map(|range| single(range)).map(|host| at(HintSource::Hba, host)));
     for (name, address) in siblings.iter().filter_map(|line| line.split_once(' ')) {
-        let hint = Hint { addresses: vec![name.into(), address.into()], ..at(Source::Hosts, name) };
+        let hint = ServerHint { addresses: vec![name.into(), address.into()], ..at(HintSource::Hosts, name) };
         all.extend((siblings.len() <= MOST_SIBLINGS).then_some(hint));
     }
     let slots = if it.answers { it.idle_slots.clone() } else { files.all("slot") };
-    let slots = slots.iter().filter(|slot| it.role == Role::Primary && !it.idle_logical.contains(slot));
+    let slots = slots.iter().filter(|slot| it.role == PostgresRole::Primary && !it.idle_logical.contains(slot));
     let names = it.sync_names.iter().filter(|name| !name.eq_ignore_ascii_case(&files.text("cluster_name")));
-    for (source, name) in names.map(|it| (Source::Synchronous, it)).chain(slots.map(|it| (Source::Slot, it))) {
+    for (source, name) in names.map(|it| (HintSource::Synchronous, it)).chain(slots.map(|it| (HintSource::Slot, it))) {
         let is_standby = !mentions(name, &["*", "barman", "receivewal"]);
-        all.extend(is_standby.then(|| Hint { source, name: name.clone(), addresses: Vec::new() }));
+        all.extend(is_standby.then(|| ServerHint { source, name: name.clone(), addresses: Vec::new() }));
     }
     it.hints.append(&mut all);
     it.hints.retain(|hint| !is_local(&hint.name));
 }
 
 /// Looks up those hints of a server that mean no known one, down to the `weakest`. A slot has `_` for a host's `-`.
-pub async fn resolved(host: &InspectedHost<'_>, it: &Server, all: &[Server], weakest: Source) -> Vec<Hint> {
-    let forms = |hint: &Hint| {
+pub async fn resolved(
+    host: &InspectedHost<'_>,
+    it: &PostgresServer,
+    all: &[PostgresServer],
+    weakest: HintSource,
+) -> Vec<ServerHint> {
+    let forms = |hint: &ServerHint| {
         let is_name = hint.name.starts_with(char::is_alphabetic) && hint.addresses.iter().all(|at| ip(at).is_none());
         let is_open = is_name && hint.source <= weakest && !all.iter().any(|other| roll::means(hint, other));
         if is_open { distinct([hint.name.replace('_', "-"), hint.name.clone()]) } else { Vec::new() }

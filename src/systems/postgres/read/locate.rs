@@ -3,12 +3,12 @@
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-use super::ask::Lines;
+use super::ask::ScriptLines;
 use super::hints;
 use crate::address::place;
 use crate::fact::LastExitOf;
 use crate::host::{HttpQuestion, InspectedHost, ask_if};
-use crate::postgres::model::{Hint, Manager, Patroni, Server, Source};
+use crate::postgres::model::{HintSource, PatroniReading, PostgresManager, PostgresServer, ServerHint};
 use crate::postgres::words::sentences;
 use crate::settings::SettingSources;
 use crate::text::mentions;
@@ -61,7 +61,12 @@ pub fn folder(path: Option<&String>) -> Option<String> {
 }
 
 /// Takes a cluster of Debian, or else that of the unit. Returns the unit's arguments if they count.
-pub fn cluster(it: &mut Server, host: &Lines, (settings, mut unit): (FoundSettings, Unit), name: &str) -> Option<Unit> {
+pub fn cluster(
+    it: &mut PostgresServer,
+    host: &ScriptLines,
+    (settings, mut unit): (FoundSettings, Unit),
+    name: &str,
+) -> Option<Unit> {
     let launch = settings.launch;
     let named = it.given.pg_service.clone().unwrap_or_default();
     let (named, several) = (named.trim_end_matches(".service"), named.is_empty() && !launch.others.is_empty());
@@ -100,7 +105,7 @@ pub fn cluster(it: &mut Server, host: &Lines, (settings, mut unit): (FoundSettin
 }
 
 /// Chooses among Debian's clusters. One that lets other hosts replicate counts more than the package's `main`.
-fn debian(it: &mut Server, host: &Lines, named: &str, name: &str) -> Option<()> {
+fn debian(it: &mut PostgresServer, host: &ScriptLines, named: &str, name: &str) -> Option<()> {
     let unit = |id: &String| format!("postgresql@{}", id.replace('/', "-"));
     let port = it.port;
     let modes = |id: &str| host.all(&format!("{id} start"));
@@ -161,7 +166,7 @@ async fn patroni_members(host: &InspectedHost<'_>, keys: &PatroniKeys) -> Option
 }
 
 /// Takes the cluster that Patroni's settings name, if there is one.
-pub async fn patroni(host: &InspectedHost<'_>, it: &mut Server, machine: &Lines) -> Option<()> {
+pub async fn patroni(host: &InspectedHost<'_>, it: &mut PostgresServer, machine: &ScriptLines) -> Option<()> {
     let file: String = machine.get("patroni")?;
     let (found, keys) = host
         .settings::<PatroniKeys>(&SettingSources {
@@ -183,12 +188,12 @@ pub async fn patroni(host: &InspectedHost<'_>, it: &mut Server, machine: &Lines)
     it.manager_stopped = !runs && found.launch.running.is_some();
     let members = members.flatten().unwrap_or_default();
     let leader = members.iter().find(|it| it.role.as_deref() == Some("leader")).and_then(|it| it.name.clone());
-    let hint = |it: PatroniMember| Some(Hint { name: it.name?, ..hints::at(Source::Patroni, &it.host?) });
+    let hint = |it: PatroniMember| Some(ServerHint { name: it.name?, ..hints::at(HintSource::Patroni, &it.host?) });
     it.hints = members.into_iter().filter_map(hint).collect();
     // a store that runs on this server is likely to run on the others
     let store = keys.etcd.iter().flat_map(|list| list.split(',')).map(|place| HostPort::split(place.trim()).host);
     if store.clone().any(|address| it.own.iter().any(|own| own == address)) {
-        it.hints.extend(store.map(|address| hints::at(Source::Store, address)));
+        it.hints.extend(store.map(|address| hints::at(HintSource::Store, address)));
     }
     // each round that has reached the store tells who has the lock, or "no action"
     let mut since = lines.iter().rev().take_while(|line| !mentions(line, &["no action", "Lock owner"]));
@@ -199,7 +204,7 @@ pub async fn patroni(host: &InspectedHost<'_>, it: &mut Server, machine: &Lines)
     let reasons =
         ["exceeds maximum replication lag", "not allowed to promote", "is behind last known cluster timeline"];
     let passed_over = lines.iter().rev().take(20).find(|line| mentions(line, &reasons));
-    it.patroni = Some(Patroni {
+    it.patroni = Some(PatroniReading {
         settings: file,
         ctl: machine.get("patronictl").unwrap_or("patronictl".into()),
         scope: keys.scope,
@@ -227,7 +232,7 @@ pub async fn patroni(host: &InspectedHost<'_>, it: &mut Server, machine: &Lines)
 }
 
 /// The program that is in charge of PostgreSQL, if that is not its own unit.
-pub fn manager(it: &Server, host: &Lines, files: &Lines) -> Option<Manager> {
+pub fn manager(it: &PostgresServer, host: &ScriptLines, files: &ScriptLines) -> Option<PostgresManager> {
     let process = if it.conf.is_some() { files } else { host };
     let has = |file| files.has("has", file);
     let group = process.text("cgroup");
@@ -235,14 +240,14 @@ pub fn manager(it: &Server, host: &Lines, files: &Lines) -> Option<Manager> {
     let is_other_unit = unit.is_some_and(|unit| unit != it.unit && unit != "cron" && !unit.starts_with("ssh"));
     let in_container = mentions(&group, &["docker", "libpod", "kubepods"]) && process.has("namespace", "other");
     let all = [
-        (!host.all("patroni").is_empty(), Manager::Patroni),
-        (has("patroni.dynamic.json"), Manager::PatroniFile(files.text("data"))),
-        (host.has("program", "repmgrd"), Manager::Repmgr),
-        (host.has("program", "pg_autoctl") || has("postgresql-auto-failover.conf"), Manager::AutoFailover),
-        (has("recovery.signal") && !has("standby.signal"), Manager::Restore),
-        (unit == Some("pacemaker"), Manager::Pacemaker),
-        (is_other_unit, Manager::Unit(unit.unwrap_or_default().into())),
-        (unit.is_none() && in_container, Manager::Container),
+        (!host.all("patroni").is_empty(), PostgresManager::Patroni),
+        (has("patroni.dynamic.json"), PostgresManager::PatroniFile(files.text("data"))),
+        (host.has("program", "repmgrd"), PostgresManager::Repmgr),
+        (host.has("program", "pg_autoctl") || has("postgresql-auto-failover.conf"), PostgresManager::AutoFailover),
+        (has("recovery.signal") && !has("standby.signal"), PostgresManager::Restore),
+        (unit == Some("pacemaker"), PostgresManager::Pacemaker),
+        (is_other_unit, PostgresManager::Unit(unit.unwrap_or_default().into())),
+        (unit.is_none() && in_container, PostgresManager::Container),
     ];
     all.into_iter().find_map(|(holds, manager)| holds.then_some(manager))
 }

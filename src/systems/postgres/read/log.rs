@@ -1,6 +1,6 @@
 //! The meaning of a server's messages, in each language of `lc_messages`.
 
-use crate::postgres::model::Failure;
+use crate::postgres::model::PostgresStartFailure;
 use crate::text::mentions;
 
 /// The words that decide something, each with its translations in PostgreSQL 15.
@@ -59,14 +59,14 @@ pub fn last_error(lines: &[String]) -> Option<&str> {
 }
 
 /// Sorts a failed start by its reason and its last lines. A translated one is mostly unclear.
-pub fn failure(reason: &str, lines: &[String]) -> Failure {
+pub fn failure(reason: &str, lines: &[String]) -> PostgresStartFailure {
     let ended = lines.iter().rev().take(6).find(|line| line.contains("startup process (PID"));
     let said = [reason, last_error(lines).unwrap_or_default(), ended.map_or("", String::as_str)].concat();
     if has_any(&said, OF_SETUP) {
-        Failure::Setup
+        PostgresStartFailure::Setup
     } else if ended.is_some() || mentions(reason, &["database files are incompatible", "not a valid data directory"]) {
-        Failure::Data
+        PostgresStartFailure::Data
     } else {
-        Failure::Unclear
+        PostgresStartFailure::Unclear
     }
 }

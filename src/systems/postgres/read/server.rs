@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use serde_json::{Map, Value as Json, json};
 
-use super::ask::{BLOCKED, CRASHES, FILES, HOST, LIVE, LOGIN, Lines, REPMGR, UNBOUND, ask};
+use super::ask::{BLOCKED, CRASHES, FILES, HOST, LIVE, LOGIN, REPMGR, ScriptLines, UNBOUND, ask};
 use super::{hints, locate, log, wal};
 use crate::cause::Cause;
 use crate::examine::{self, ApiState, ExaminedServer, ProductObservations, ServerSigns};
 use crate::host::{HostAnswer, InspectedHost, ask_if, typed};
-use crate::postgres::model::{Manager, Params, Role, Server};
+use crate::postgres::model::{PostgresManager, PostgresParams, PostgresRole, PostgresServer};
 use crate::settings::SettingSources;
 use crate::text::{distinct, mentions};
 use crate::trouble::with_limits;
@@ -27,7 +27,12 @@ pub const LIMITS: &str =
     "max_connections max_worker_processes max_wal_senders max_prepared_transactions max_locks_per_transaction";
 
 /// With `only_names`, it reads neither the WAL nor the condition.
-pub async fn read(host: &InspectedHost<'_>, it: &mut Server, params: &Params, only_names: bool) -> HostAnswer<()> {
+pub async fn read(
+    host: &InspectedHost<'_>,
+    it: &mut PostgresServer,
+    params: &PostgresParams,
+    only_names: bool,
+) -> HostAnswer<()> {
     let unit = SettingSources {
         service: it.given.pg_service.clone(),
         program: &["postgres", "postmaster", "pg_ctl"],
@@ -48,15 +53,16 @@ pub async fn read(host: &InspectedHost<'_>, it: &mut Server, params: &Params, on
     let mut files = ask_if(is_found, ask(&host.with_env(&env), it, FILES, &[])).await.transpose()?.unwrap_or_default();
     if let Some(manager) = locate::manager(it, &machine, &files) {
         it.manager = manager.to_string();
-        it.manages_for_good = !matches!(manager, Manager::Restore | Manager::Unit(_) | Manager::PatroniFile(_));
-        it.hidden = !by_patroni && manager != Manager::Repmgr;
+        it.manages_for_good =
+            !matches!(manager, PostgresManager::Restore | PostgresManager::Unit(_) | PostgresManager::PatroniFile(_));
+        it.hidden = !by_patroni && manager != PostgresManager::Repmgr;
     }
     if let needs @ [.., last] = &files.all("needs")[..] {
         let hint = if last == "pg_waldump" { ". Red Hat has pg_waldump in postgresql-contrib" } else { "" };
         it.problem = format!("{} lacks {}: install that{hint}", files.text("bin"), needs.join(" "));
     }
     if !is_found || !it.problem.is_empty() {
-        it.role = Role::Absent;
+        it.role = PostgresRole::Absent;
         return Ok(());
     }
     let runs = files.get::<u32>("pid").is_some();
@@ -87,18 +93,18 @@ pub async fn read(host: &InspectedHost<'_>, it: &mut Server, params: &Params, on
         copy(host, it, &files, &live, runs).await?;
     }
     let login = match upstream {
-        _ if it.role == Role::Primary => ask(host, it, LOGIN, &["name"]).await?,
+        _ if it.role == PostgresRole::Primary => ask(host, it, LOGIN, &["name"]).await?,
         Some(login) => login?,
         None => ask(host, it, LOGIN, &["upstream"]).await?,
     };
     answers(it, &files, &live)?;
     it.stalled |= it.hung && blocked;
-    if !only_names && it.answers && it.role == Role::Primary && files.has("has", "repmgr") {
+    if !only_names && it.answers && it.role == PostgresRole::Primary && files.has("has", "repmgr") {
         let records = ask(host, it, REPMGR, &[]).await.unwrap_or_default().all("record");
         it.repmgr = records.iter().filter_map(|record| serde_json::from_str(record).ok()).collect();
     }
-    if !only_names && !it.answers && matches!(it.role, Role::Standby | Role::Fenced) {
-        let Lines(more) = ask(&host.with_env(&[("SETTINGS", Some(LIMITS))]), it, FILES, &[]).await?;
+    if !only_names && !it.answers && matches!(it.role, PostgresRole::Standby | PostgresRole::Fenced) {
+        let ScriptLines(more) = ask(&host.with_env(&[("SETTINGS", Some(LIMITS))]), it, FILES, &[]).await?;
         files.0.extend(more.lines().filter(|line| line.starts_with("max_")).flat_map(|line| ["\n", line]));
     }
     settings(it, &files, &live, &login);
@@ -121,7 +127,7 @@ pub async fn read(host: &InspectedHost<'_>, it: &mut Server, params: &Params, on
 }
 
 /// Asks a server that runs. While an answer is late, it also finds out whether this process waits for its disk.
-async fn live(host: &InspectedHost<'_>, it: &Server, pid: Option<String>) -> HostAnswer<(Lines, bool)> {
+async fn live(host: &InspectedHost<'_>, it: &PostgresServer, pid: Option<String>) -> HostAnswer<(ScriptLines, bool)> {
     let mut answer = pin!(ask(host, it, LIVE, &[]));
     tokio::select! {
         biased;
@@ -133,33 +139,41 @@ async fn live(host: &InspectedHost<'_>, it: &Server, pid: Option<String>) -> Hos
     Ok((lines?, blocked.is_ok_and(|said| said.0 == "true")))
 }
 
-fn control_flaw(files: &Lines) -> wal::Flaw {
+fn control_flaw(files: &ScriptLines) -> wal::CopyFlaw {
     let silent =
         files.all("Database system identifier").is_empty().then(|| "pg_controldata names no cluster".to_owned());
     let error = files.get("control_error").or(silent)?;
     let bin = files.text("bin");
     let corrupt = ["CRC", "byte order", "segment size", "\": read ", "pg_control\" for reading: No such file"];
     Some(match files.get::<String>("made_by").filter(|version| !files.has("version", version)) {
-        _ if !mentions(&error, &corrupt) => (Role::Unknown, error),
-        Some(other) => (Role::Unknown, format!("the data is of PostgreSQL {other}, and {bin} has another version")),
-        None => (Role::Damaged, error),
+        _ if !mentions(&error, &corrupt) => (PostgresRole::Unknown, error),
+        Some(other) => {
+            (PostgresRole::Unknown, format!("the data is of PostgreSQL {other}, and {bin} has another version"))
+        }
+        None => (PostgresRole::Damaged, error),
     })
 }
 
-fn role(it: &Server, files: &Lines, live: &Lines, runs: bool) -> Role {
+fn role(it: &PostgresServer, files: &ScriptLines, live: &ScriptLines, runs: bool) -> PostgresRole {
     let has = |file| files.has("has", file);
     let recovers = mentions(&files.text("Database cluster state"), &["archive recovery", "in recovery"]);
     match live.get::<char>("recovery") {
-        Some('t') => Role::Standby,
-        None if !has("base") && !has("global") => Role::Blank,
-        None if has("standby.signal") && (runs || has("backup_label") || recovers) => Role::Standby,
-        None if has("standby.signal") || it.disabled && !runs => Role::Fenced,
-        _ => Role::Primary,
+        Some('t') => PostgresRole::Standby,
+        None if !has("base") && !has("global") => PostgresRole::Blank,
+        None if has("standby.signal") && (runs || has("backup_label") || recovers) => PostgresRole::Standby,
+        None if has("standby.signal") || it.disabled && !runs => PostgresRole::Fenced,
+        _ => PostgresRole::Primary,
     }
 }
 
 /// Sets the role, and reads the WAL.
-async fn copy(host: &InspectedHost<'_>, it: &mut Server, files: &Lines, live: &Lines, runs: bool) -> HostAnswer<()> {
+async fn copy(
+    host: &InspectedHost<'_>,
+    it: &mut PostgresServer,
+    files: &ScriptLines,
+    live: &ScriptLines,
+    runs: bool,
+) -> HostAnswer<()> {
     let has = |file| files.has("has", file);
     let signal = has("standby.signal");
     let label = has("backup_label");
@@ -170,16 +184,16 @@ async fn copy(host: &InspectedHost<'_>, it: &mut Server, files: &Lines, live: &L
     if asked.is_none() && is_blank {
         // the settings may name another folder
         let may_be_elsewhere = has("settings") && locate::folder(it.conf.as_ref()).as_ref() == Some(&it.data);
-        flaw = unsound.clone().filter(|_| may_be_elsewhere).map(|why| (Role::Unknown, why));
+        flaw = unsound.clone().filter(|_| may_be_elsewhere).map(|why| (PostgresRole::Unknown, why));
     } else if asked.is_none() && (has(".rewinding") || label && !signal && !runs) {
-        flaw.get_or_insert((Role::Damaged, "a copy or a rewind was interrupted".to_owned()));
+        flaw.get_or_insert((PostgresRole::Damaged, "a copy or a rewind was interrupted".to_owned()));
     }
     let role = role(it, files, live, runs);
-    let reads = flaw.is_none() && role != Role::Blank;
+    let reads = flaw.is_none() && role != PostgresRole::Blank;
     it.role = role;
     match if reads { wal::read(host, it, files, live).await? } else { flaw } {
         Some((_, why)) if runs && (reads || asked.is_some()) => it.problem = why,
-        Some((Role::Damaged, why)) => (it.role, it.why) = (Role::Damaged, why),
+        Some((PostgresRole::Damaged, why)) => (it.role, it.why) = (PostgresRole::Damaged, why),
         Some((role, why)) => {
             it.role = role;
             it.problem = if runs { why.clone() } else { String::new() };
@@ -187,11 +201,11 @@ async fn copy(host: &InspectedHost<'_>, it: &mut Server, files: &Lines, live: &L
         }
         None => it.problem.extend(unsound.filter(|_| reads)),
     }
-    it.was_primary = it.role == Role::Primary;
+    it.was_primary = it.role == PostgresRole::Primary;
     Ok(())
 }
 
-fn answers(it: &mut Server, files: &Lines, live: &Lines) -> HostAnswer<()> {
+fn answers(it: &mut PostgresServer, files: &ScriptLines, live: &ScriptLines) -> HostAnswer<()> {
     it.read_only = files.has("default_transaction_read_only", "on");
     if !it.running {
         let ready = files.all("ready");
@@ -201,7 +215,7 @@ fn answers(it: &mut Server, files: &Lines, live: &Lines) -> HostAnswer<()> {
     } else if let Some(answer) = live.get::<String>("live") {
         let mut fields: Map<String, Json> = typed(json!(it))?;
         fields.append(&mut serde_json::from_str(&answer)?);
-        *it = Server { answers: true, ..typed(fields.into())? };
+        *it = PostgresServer { answers: true, ..typed(fields.into())? };
     } else {
         it.hung = live.has("exit", "124") || live.0.contains("timeout expired");
         it.crowded = log::is_crowded(&live.0);
@@ -216,7 +230,7 @@ fn is_local(address: &str) -> bool {
     matches!(address, "" | "localhost" | "::1") || address.starts_with("127.")
 }
 
-fn settings(it: &mut Server, files: &Lines, live: &Lines, login: &Lines) {
+fn settings(it: &mut PostgresServer, files: &ScriptLines, live: &ScriptLines, login: &ScriptLines) {
     let in_force = |name| live.all(name).pop().unwrap_or(files.text(name));
     it.local_only = in_force("listen_addresses").split([',', ' ']).all(is_local);
     it.slot = files.text("primary_slot_name");
@@ -224,8 +238,8 @@ fn settings(it: &mut Server, files: &Lines, live: &Lines, login: &Lines) {
     it.standby_name.extend(login.all("name").pop().map(|_| name.to_lowercase()));
     it.upstream = distinct(login.all("upstream"));
     it.upstream_answers = login.has("answers", "yes");
-    it.has_host_list = it.role != Role::Primary && login.text("hosts").contains(',');
-    if it.role != Role::Primary {
+    it.has_host_list = it.role != PostgresRole::Primary && login.text("hosts").contains(',');
+    if it.role != PostgresRole::Primary {
         it.apply_delay = files.get("recovery_min_apply_delay").unwrap_or(0);
         it.has_archive = files.has("restore_command", "set");
         let too_low = LIMITS.split(' ').filter(|_| it.paused || !it.answers).filter_map(|name| {
@@ -245,8 +259,12 @@ fn settings(it: &mut Server, files: &Lines, live: &Lines, login: &Lines) {
 }
 
 /// The shared signs, and the log of a server that does not serve.
-async fn signs(host: &InspectedHost<'_>, it: &Server, subject: &ExaminedServer) -> (ServerSigns, Option<LastExit>) {
-    let serves = it.answers && (it.role != Role::Standby || it.streaming);
+async fn signs(
+    host: &InspectedHost<'_>,
+    it: &PostgresServer,
+    subject: &ExaminedServer,
+) -> (ServerSigns, Option<LastExit>) {
+    let serves = it.answers && (it.role != PostgresRole::Standby || it.streaming);
     // the log of a server at work quotes the statements of its clients
     let host = if serves { &host.secretly() } else { host };
     let signs = examine::signs(host, subject, if it.answers { ApiState::Answers } else { ApiState::Silent }).await;
@@ -255,7 +273,12 @@ async fn signs(host: &InspectedHost<'_>, it: &Server, subject: &ExaminedServer) 
 }
 
 /// Hands the readings to the shared examination, and takes its result.
-async fn condition(host: &InspectedHost<'_>, it: &mut Server, files: &Lines, mut subject: ExaminedServer) {
+async fn condition(
+    host: &InspectedHost<'_>,
+    it: &mut PostgresServer,
+    files: &ScriptLines,
+    mut subject: ExaminedServer,
+) {
     let path = |name| std::path::Path::new(&it.data).join(files.text(name)).display().to_string();
     let certificate = files.has("ssl", "on").then(|| path("ssl_cert_file"));
     let debian = it.start_conf.as_ref().map(|_| format!("/var/log/postgresql/{}.log", it.unit.replacen('@', "-", 1)));
@@ -293,8 +316,8 @@ async fn condition(host: &InspectedHost<'_>, it: &mut Server, files: &Lines, mut
     let failed = found.failure().is_some();
     let copy = match it.role {
         _ if doubt.is_some() => LogState::Unknown,
-        Role::Blank => LogState::Empty,
-        Role::Damaged => LogState::Damaged,
+        PostgresRole::Blank => LogState::Empty,
+        PostgresRole::Damaged => LogState::Damaged,
         _ if failed && log.lines.concat().contains("could not locate a valid checkpoint") => LogState::Damaged,
         _ if failed && wal::lacks_checkpoint(host, it, files).await => LogState::Damaged,
         _ => LogState::Read,
@@ -308,8 +331,8 @@ async fn condition(host: &InspectedHost<'_>, it: &mut Server, files: &Lines, mut
         &ProductObservations { copy, copy_why: doubt.clone(), expired, ..ProductObservations::default() },
     );
     match result.copy {
-        LogState::Unknown if !it.running => it.role = Role::Unknown,
-        LogState::Damaged if !it.running => it.role = Role::Damaged,
+        LogState::Unknown if !it.running => it.role = PostgresRole::Unknown,
+        LogState::Damaged if !it.running => it.role = PostgresRole::Damaged,
         _ => {}
     }
     it.answers = result.state == ProcessState::Running;

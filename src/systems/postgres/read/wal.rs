@@ -1,12 +1,12 @@
 //! The end of a server's WAL. Only the files tell: a standby that was restarted reports less than it has.
 
-use super::ask::{LIVE, Lines, WAL, ask};
+use super::ask::{LIVE, ScriptLines, WAL, ask};
 use crate::host::{HostAnswer, InspectedHost};
-use crate::postgres::model::{Fork, Role, Server};
+use crate::postgres::model::{PostgresRole, PostgresServer, TimelineFork};
 use crate::text::mentions;
 
 /// The reason why a copy is damaged or unknown.
-pub type Flaw = Option<(Role, String)>;
+pub type CopyFlaw = Option<(PostgresRole, String)>;
 
 fn hex(digits: Option<&str>) -> Option<u64> {
     u32::from_str_radix(digits?, 16).ok().map(u64::from)
@@ -21,7 +21,7 @@ fn lsn(position: u64) -> String {
 }
 
 /// The position, the mark and the time of a record.
-fn record(dump: &Lines, key: &str) -> Option<(u64, String, String)> {
+fn record(dump: &ScriptLines, key: &str) -> Option<(u64, String, String)> {
     let line = dump.text(key);
     let at = position(line.split_once("lsn: ")?.1.split(',').next()?)?;
     let mark = crc::Crc::<u32>::new(&crc::CRC_32_CKSUM).checksum(line.trim().as_bytes());
@@ -29,7 +29,7 @@ fn record(dump: &Lines, key: &str) -> Option<(u64, String, String)> {
 }
 
 /// Takes the end of a dump that begins at `start`. If it has no commit, one is assumed just before it.
-fn take(it: &mut Server, dump: &Lines, start: u64) -> Option<()> {
+fn take(it: &mut PostgresServer, dump: &ScriptLines, start: u64) -> Option<()> {
     (it.last_record, it.mark, _) = record(dump, "record").filter(|last| last.0 >= it.last_record)?;
     let assumed = (start.saturating_sub(1), String::new(), String::new());
     (it.last_commit, it.commit_mark, it.committed) = record(dump, "commit").unwrap_or(assumed);
@@ -37,26 +37,31 @@ fn take(it: &mut Server, dump: &Lines, start: u64) -> Option<()> {
     Some(())
 }
 
-async fn dump(host: &InspectedHost<'_>, it: &Server, from: u64, to: Option<u64>) -> HostAnswer<Lines> {
+async fn dump(host: &InspectedHost<'_>, it: &PostgresServer, from: u64, to: Option<u64>) -> HostAnswer<ScriptLines> {
     let args = ["-t", &it.timeline.to_string(), "-s", &lsn(from), "-e", &lsn(to.unwrap_or(0))];
     ask(host, it, WAL, &args[..if to.is_some() { 6 } else { 4 }]).await
 }
 
-pub async fn read(host: &InspectedHost<'_>, it: &mut Server, control: &Lines, live: &Lines) -> HostAnswer<Flaw> {
+pub async fn read(
+    host: &InspectedHost<'_>,
+    it: &mut PostgresServer,
+    control: &ScriptLines,
+    live: &ScriptLines,
+) -> HostAnswer<CopyFlaw> {
     let all = ask(host, it, WAL, &[]).await?;
     let size = control.get("Bytes per WAL segment").unwrap_or(16 << 20);
     let start = |segment: &str| Some((hex(segment.get(8..16))? << 32) + hex(segment.get(16..24))? * size);
     // an empty folder behind a link may be the mount point of a missing disk
-    let without = if all.has("emptied", "yes") { Role::Damaged } else { Role::Unknown };
+    let without = if all.has("emptied", "yes") { PostgresRole::Damaged } else { PostgresRole::Unknown };
     let mut flaw = (without, all.get("error").unwrap_or(format!("{}/pg_wal has no WAL", it.data)));
-    for scan in all.0.split("scan=").skip(1).map(|scan| Lines(scan.to_owned())) {
+    for scan in all.0.split("scan=").skip(1).map(|scan| ScriptLines(scan.to_owned())) {
         // pg_waldump also fails where the WAL ends, or a segment is gone. After any other failure, more may follow.
         let ends = ["error in WAL record", "valid record", "segment size", ": read ", "No such file", "not find file"];
         if let Some(error) = scan.get::<String>("error").filter(|error| !mentions(error, &ends)) {
-            flaw = (Role::Unknown, error);
+            flaw = (PostgresRole::Unknown, error);
             break;
         }
-        flaw = (Role::Damaged, "its WAL has no valid record".to_owned());
+        flaw = (PostgresRole::Damaged, "its WAL has no valid record".to_owned());
         if take(it, &scan, start(&scan.0).unwrap_or(0)).is_some() {
             it.timeline = hex(scan.0.get(..8)).unwrap_or(0);
         }
@@ -64,7 +69,7 @@ pub async fn read(host: &InspectedHost<'_>, it: &mut Server, control: &Lines, li
     if it.timeline == 0 {
         return Ok(Some(flaw));
     }
-    let fork = |(parent, at): (&str, &str)| Some(Fork { timeline: parent.parse().ok()?, at: position(at)? });
+    let fork = |(parent, at): (&str, &str)| Some(TimelineFork { timeline: parent.parse().ok()?, at: position(at)? });
     it.forks = all.all("fork").iter().filter_map(|line| fork(line.split_once(char::is_whitespace)?)).collect();
     it.oldest = start(&all.text("oldest")).unwrap_or(0);
     it.system = control.text("Database system identifier");
@@ -73,7 +78,10 @@ pub async fn read(host: &InspectedHost<'_>, it: &mut Server, control: &Lines, li
         record(&all, "first").filter(|first| first.0 >= 2 * size && all.text("first").contains("prev 0/00000000,"));
     it.reset_at = first.map_or(0, |first| first.0);
     if it.reset_at == it.last_record && control.has("has", "standby.signal") {
-        return Ok(Some((Role::Damaged, "pg_resetwal has run on it, so it cannot start as a standby".to_owned())));
+        return Ok(Some((
+            PostgresRole::Damaged,
+            "pg_resetwal has run on it, so it cannot start as a standby".to_owned(),
+        )));
     }
     it.rewindable = control.has("wal_log_hints setting", "on") || control.get("Data page checksum version") > Some(0);
     // Damage in WAL that is no longer needed hides the records after it. These positions show that there are some.
@@ -84,7 +92,7 @@ pub async fn read(host: &InspectedHost<'_>, it: &mut Server, control: &Lines, li
         let since = dump(host, it, redo, None).await?;
         take(it, &since, redo);
     }
-    let end = if reached == 0 && it.role == Role::Standby { needed } else { reached };
+    let end = if reached == 0 && it.role == PostgresRole::Standby { needed } else { reached };
     let error = if end > it.last_record {
         dump(host, it, it.last_record, Some(end)).await?.text("error")
     } else {
@@ -101,7 +109,7 @@ pub async fn read(host: &InspectedHost<'_>, it: &mut Server, control: &Lines, li
     it.lsn = Some(lsn(it.last_record));
     // A primary that went back in time streams each segment from its start. Then no record begins where the standby
     // has got to, or a later commit stands before that.
-    if it.role == Role::Standby && reached > 0 {
+    if it.role == PostgresRole::Standby && reached > 0 {
         let (before, at) =
             tokio::join!(dump(host, it, (reached - 1) / size.max(1) * size, Some(reached)), mark(host, it, reached));
         let is_torn = at? == "none" && !reached.is_multiple_of(control.get("WAL block size").unwrap_or(8192));
@@ -116,21 +124,23 @@ pub async fn read(host: &InspectedHost<'_>, it: &mut Server, control: &Lines, li
 }
 
 /// Whether the checkpoint at which it would start is shown to be gone. Its log says so too, but in any language.
-pub async fn lacks_checkpoint(host: &InspectedHost<'_>, it: &Server, control: &Lines) -> bool {
+pub async fn lacks_checkpoint(host: &InspectedHost<'_>, it: &PostgresServer, control: &ScriptLines) -> bool {
     let at = position(&control.text("Latest checkpoint location"));
     // a base backup starts elsewhere, and a standby may fetch the record
-    let Some(at) = at.filter(|_| !control.has("has", "backup_label") && it.role == Role::Primary) else { return false };
+    let Some(at) = at.filter(|_| !control.has("has", "backup_label") && it.role == PostgresRole::Primary) else {
+        return false;
+    };
     let gone = ["valid record", "error in WAL record", "could not find file"];
     mark(host, it, at).await.is_ok_and(|mark| mark == "none" || mentions(&mark, &gone))
 }
 
 /// The mark of the record at a position. The segment in which a timeline ends may be left only under a later one.
-pub async fn mark(host: &InspectedHost<'_>, it: &Server, at: u64) -> HostAnswer<String> {
+pub async fn mark(host: &InspectedHost<'_>, it: &PostgresServer, at: u64) -> HostAnswer<String> {
     let known = [(it.last_record, &it.mark), (it.last_commit, &it.commit_mark)];
     if let Some((_, mark)) = known.into_iter().find(|known| known.0 == at && !known.1.is_empty()) {
         return Ok(mark.clone());
     }
-    let mut said = Lines::default();
+    let mut said = ScriptLines::default();
     for line in it.forks.iter().filter(|fork| fork.at > at).map(|fork| fork.timeline).chain([it.timeline]) {
         said = ask(host, it, WAL, &["-n", "1", "-s", &lsn(at), "-t", &line.to_string()]).await?;
         if !said.0.contains("could not find file") {
