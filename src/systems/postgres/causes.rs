@@ -80,7 +80,7 @@ evidence! {
         TwoPrimaries { newest: Option<String> } =>
             "{hosts} all run as primaries, and {}. Finish the open duty if a failover has left one, or run \
              postgres/rejoin with discard_data=true for each that must give way.",
-            newest.as_ref().map_or("no side has all commits".to_owned(), |it| it.clone() + " is the newest");
+            newest.as_ref().map_or("no side has all commits".to_owned(), |name| name.clone() + " is the newest");
         Ahead { head: HostSet } as Cause::NEWER_DATA =>
             "{hosts} may have newer data than the primary. To keep it, stop {head} and diagnose again. To give it \
              up, run postgres/rejoin with discard_data=true.";
@@ -196,7 +196,7 @@ evidence! {
              database. A failover does not help.",
             left,
             reserved / 1_000_000,
-            holders.iter().flat_map(|it| ["End or drop ", it, ", once its owner agrees to lose what it holds. "]).collect::<String>();
+            holders.iter().flat_map(|holder| ["End or drop ", holder, ", once its owner agrees to lose what it holds. "]).collect::<String>();
         /// `archive_command` has failed, or WAL has waited a minute for it.
         #[cause(ARCHIVE_FAILS = "archive_fails", Postgres)]
         ArchiveFails { file: String } =>
@@ -373,9 +373,9 @@ fn side(PostgresServer { name, timeline, committed, .. }: &PostgresServer) -> St
     format!("{name} on timeline {timeline}{last}")
 }
 
-fn since_reset(it: &PostgresServer) -> String {
-    match &*it.committed {
-        "" if it.last_commit < it.reset_at => "taken no commit since".to_owned(),
+fn since_reset(server: &PostgresServer) -> String {
+    match &*server.committed {
+        "" if server.last_commit < server.reset_at => "taken no commit since".to_owned(),
         "" => "written more since".to_owned(),
         time => format!("taken commits since, the last at {time} UTC"),
     }

@@ -21,26 +21,27 @@ pub struct FailoverNote {
     away: Option<Vec<String>>,
 }
 
-fn is_writer(it: &PostgresServer) -> bool {
-    it.running && it.role == PostgresRole::Primary
+fn is_writer(server: &PostgresServer) -> bool {
+    server.running && server.role == PostgresRole::Primary
 }
 
 pub(super) async fn read(hosts: &[(InspectedHost<'_>, PostgresVars)], servers: &mut [PostgresServer]) {
-    let promoted = hosts.iter().zip(servers).filter(|(_, it)| is_writer(it) && !it.forks.is_empty());
-    let each = promoted.map(|((host, _), it)| async move {
+    let promoted = hosts.iter().zip(servers).filter(|(_, server)| is_writer(server) && !server.forks.is_empty());
+    let each = promoted.map(|((host, _), server)| async move {
         let is_sound = |note: &FailoverNote| RunId::parse(&note.run).is_some();
-        it.note = read_note(host, &it.data, is_sound).await.and_then(Result::ok);
+        server.note = read_note(host, &server.data, is_sound).await.and_then(Result::ok);
     });
     join_all(each.collect::<Vec<_>>()).await;
 }
 
 /// A note counts if its server has the newest timeline, and has left the noted one last.
 pub(super) fn fences(servers: &[PostgresServer]) -> FencesOutput {
-    let Some(new) = servers.iter().filter(|it| is_writer(it)).max_by_key(|it| it.timeline) else {
+    let Some(new) = servers.iter().filter(|server| is_writer(server)).max_by_key(|server| server.timeline) else {
         return FencesOutput::default();
     };
-    let is_connected = |it: &PostgresServer| it.addresses.iter().any(|at| new.downstream.contains(at));
-    let silent: Vec<&PostgresServer> = servers.iter().filter(|it| !it.reachable && !is_connected(it)).collect();
+    let is_connected = |server: &PostgresServer| server.addresses.iter().any(|at| new.downstream.contains(at));
+    let silent: Vec<&PostgresServer> =
+        servers.iter().filter(|server| !server.reachable && !is_connected(server)).collect();
     // Patroni fails over without a note
     if new.patroni.is_some() && new.timeline > 1 {
         return FencesOutput { keep_away: keep_away(&silent, new, BlockUntil::Saved), ..FencesOutput::default() };
@@ -50,28 +51,33 @@ pub(super) fn fences(servers: &[PostgresServer]) -> FencesOutput {
         return FencesOutput::default();
     };
     let such = |holds: &dyn Fn(&PostgresServer) -> bool| -> HostSet {
-        servers.iter().filter(|it| it.system == new.system && holds(it)).map(|it| it.name.clone()).collect()
+        servers
+            .iter()
+            .filter(|server| server.system == new.system && holds(server))
+            .map(|server| server.name.clone())
+            .collect()
     };
-    let was_away =
-        |it: &PostgresServer| note.away.as_ref().is_none_or(|all| it.addresses.iter().any(|at| all.contains(at)));
-    let away: Vec<&PostgresServer> = silent.into_iter().filter(|it| was_away(it)).collect();
+    let was_away = |server: &PostgresServer| {
+        note.away.as_ref().is_none_or(|all| server.addresses.iter().any(|at| all.contains(at)))
+    };
+    let away: Vec<&PostgresServer> = silent.into_iter().filter(|server| was_away(server)).collect();
     FencesOutput {
         // the note stays after the fence
         keep_away: keep_away(&away, new, BlockUntil::Fenced)
             .map(|sentence| sentence + " A server that has rejoined since the failover needs none of this."),
-        away: away.iter().map(|it| &it.name).collect(),
-        fenced: such(&|it| it.role == PostgresRole::Fenced),
+        away: away.iter().map(|server| &server.name).collect(),
+        fenced: such(&|server| server.role == PostgresRole::Fenced),
         run: Some(note.run.clone()),
-        due: such(&|it| is_writer(it) && it.timeline == note.timeline && it.manager.is_empty()),
-        done: such(&|it| matches!(it.role, PostgresRole::Standby | PostgresRole::Fenced)),
+        due: such(&|server| is_writer(server) && server.timeline == note.timeline && server.manager.is_empty()),
+        done: such(&|server| matches!(server.role, PostgresRole::Standby | PostgresRole::Fenced)),
         waiting: HostSet::new(),
     }
 }
 
 /// The sentence on how to keep the `lost` servers away from the new primary.
 pub(super) fn keep_away(lost: &[&PostgresServer], new: &PostgresServer, until: BlockUntil) -> Option<String> {
-    let names: Vec<String> = lost.iter().map(|it| it.name.clone()).collect();
-    let ports: Vec<String> = lost.iter().chain([&new]).map(|it| it.port.to_string()).collect();
+    let names: Vec<String> = lost.iter().map(|server| server.name.clone()).collect();
+    let ports: Vec<String> = lost.iter().chain([&new]).map(|server| server.port.to_string()).collect();
     words::keep_away(&names, std::slice::from_ref(&new.name), ports.iter().map(String::as_str), until)
 }
 

@@ -17,26 +17,26 @@ fn member(hint: &ServerHint) -> Option<KnownMember> {
 /// The hints of these servers at hosts that have not been asked, and do not stream.
 fn open<'a>(all: &ServerSet<'_>, of: &ServerSet<'a>) -> Vec<&'a ServerHint> {
     let mut hints = unmatched(all, of);
-    hints.retain(|hint| hint.source > HintSource::Patroni && !all.any(|it| it.senders.contains(&hint.name)));
+    hints.retain(|hint| hint.source > HintSource::Patroni && !all.any(|server| server.senders.contains(&hint.name)));
     hints
 }
 
-fn entry(it: &PostgresServer, all: &ServerSet<'_>) -> MembersEntry {
-    let is_kin = |other: &PostgresServer| other.present && (other.system == it.system || other.system.is_empty());
+fn entry(server: &PostgresServer, all: &ServerSet<'_>) -> MembersEntry {
+    let is_kin = |other: &PostgresServer| other.present && (other.system == server.system || other.system.is_empty());
     // a host refutes a hint by having no server, and a weak one also by having another cluster
     let confirms = |hint: &ServerHint, other: &PostgresServer| {
         !other.reachable || other.unasked || is_kin(other) || other.present && hint.source <= HintSource::Slot
     };
     let is_member = |hint: &&ServerHint| {
         hint.source <= HintSource::Patroni
-            || all.any(|other| other.name != it.name && means(hint, other) && confirms(hint, other))
+            || all.any(|other| other.name != server.name && means(hint, other) && confirms(hint, other))
     };
     let named =
         |hint: &ServerHint| match all.that(|other| hint.source > HintSource::Patroni && means(hint, other)).0.first() {
             Some(other) => Some(KnownMember { address: other.name.clone(), ..KnownMember::default() }),
             None => member(hint),
         };
-    let mut members: Vec<&ServerHint> = it.hints.iter().filter(is_member).collect();
+    let mut members: Vec<&ServerHint> = server.hints.iter().filter(is_member).collect();
     members.sort_by_key(|hint| hint.source);
     let is_new = |(at, hint): &(usize, &&ServerHint)| {
         !all.any(|other| means(hint, other) && members[..*at].iter().any(|earlier| means(earlier, other)))
@@ -45,41 +45,43 @@ fn entry(it: &PostgresServer, all: &ServerSet<'_>) -> MembersEntry {
         members.iter().enumerate().filter(is_new).filter_map(|(_, hint)| named(hint)).collect();
     let open = open(all, &all.that(is_kin));
     // a standby knows no siblings
-    let tells = it.role == PostgresRole::Primary
-        && (it.answers || it.hints.iter().any(|hint| hint.source == HintSource::Sender));
-    let is_alone = it.lets_replicate && members.is_empty() && all.that(is_kin).0.len() == 1;
+    let tells = server.role == PostgresRole::Primary
+        && (server.answers || server.hints.iter().any(|hint| hint.source == HintSource::Sender));
+    let is_alone = server.lets_replicate && members.is_empty() && all.that(is_kin).0.len() == 1;
     MembersEntry {
-        host: it.name.clone(),
-        machine: it.machine.clone(),
-        addresses: it.addresses.clone(),
+        host: server.name.clone(),
+        machine: server.machine.clone(),
+        addresses: server.addresses.clone(),
         members,
         hints: open.iter().filter_map(|hint| member(hint)).collect(),
         partial: !tells || is_alone || !open.is_empty(),
-        service: (it.running && it.manager.is_empty()).then(|| RunningService {
-            name: it.unit.clone(),
-            program: it.bin.as_ref().map(|folder| format!("{folder}/postgres")),
-            data: Some(it.data.clone()),
+        service: (server.running && server.manager.is_empty()).then(|| RunningService {
+            name: server.unit.clone(),
+            program: server.bin.as_ref().map(|folder| format!("{folder}/postgres")),
+            data: Some(server.data.clone()),
         }),
         ..MembersEntry::default()
     }
 }
 
 pub fn outputs(all: &ServerSet<'_>) -> PostgresMembersOutput {
-    let servers = all.that(|it| it.present);
-    let hints: Vec<&ServerHint> = servers.0.iter().flat_map(|it| &it.hints).collect();
-    let surest =
-        |it: &PostgresServer| hints.iter().copied().filter(|hint| means(hint, it)).min_by_key(|hint| hint.source);
-    let silent = all.that(|it| !it.reachable).each(surest);
+    let servers = all.that(|server| server.present);
+    let hints: Vec<&ServerHint> = servers.0.iter().flat_map(|server| &server.hints).collect();
+    let surest = |server: &PostgresServer| {
+        hints.iter().copied().filter(|hint| means(hint, server)).min_by_key(|hint| hint.source)
+    };
+    let silent = all.that(|server| !server.reachable).each(surest);
     let guessed: Vec<&ServerHint> =
         silent.into_iter().flatten().filter(|hint| hint.source > HintSource::Sender).collect();
     let open = open(all, &servers);
-    let primaries = servers.that(|it| it.role == PostgresRole::Primary && it.answers);
-    let is_listed = |it: &PostgresServer| hints.iter().any(|hint| hint.source != HintSource::Stream && means(hint, it));
+    let primaries = servers.that(|server| server.role == PostgresRole::Primary && server.answers);
+    let is_listed =
+        |server: &PostgresServer| hints.iter().any(|hint| hint.source != HintSource::Stream && means(hint, server));
     let standbys = servers.but(&[&primaries]);
-    let would_tell = standbys.some() && !standbys.any(|it| it.slot.is_empty() && !is_listed(it));
+    let would_tell = standbys.some() && !standbys.any(|server| server.slot.is_empty() && !is_listed(server));
     PostgresMembersOutput {
-        servers: servers.each(|it| entry(it, all)),
-        without: all.that(|it| it.reachable && !it.present && !it.unasked).names(),
+        servers: servers.each(|server| entry(server, all)),
+        without: all.that(|server| server.reachable && !server.present && !server.unasked).names(),
         caveat: words::caveat(&open, &guessed, primaries.some() && would_tell),
     }
 }

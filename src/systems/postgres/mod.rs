@@ -90,10 +90,12 @@ impl System for Postgres {
             sorted.findings(&mut found);
             let mut proposals = survey::proposals(&view, &advice);
             proposals.extend(sorted.proposals(&view, &advice));
-            picture.cluster.ways = proposal::judge(&proposals, advice.state, &view.up.names(), &mut found, |it| {
-                let Inspection { refusals, cluster, .. } = plan(&servers, Some(it.way), &it.params, context, &none);
-                if refusals.is_empty() { cluster.needless } else { refusals }
-            });
+            picture.cluster.ways =
+                proposal::judge(&proposals, advice.state, &view.up.names(), &mut found, |proposed| {
+                    let Inspection { refusals, cluster, .. } =
+                        plan(&servers, Some(proposed.way), &proposed.params, context, &none);
+                    if refusals.is_empty() { cluster.needless } else { refusals }
+                });
             picture.cluster.patroni = sorted.outputs(&view);
             picture.cluster.summary = words::summary(&view, &advice);
             picture.cluster.survey = Some(PostgresSurvey::of(&view, &advice, &found, fences));
@@ -125,7 +127,7 @@ fn plan(
     let stored = earlier.servers();
     let view = PostgresView::of(servers, &params.server);
     let mut before = PostgresView::of(&stored, &[]);
-    before.newest = before.all.that(|it| earlier.targets.candidate.as_ref() == Some(&it.name));
+    before.newest = before.all.that(|server| earlier.targets.candidate.as_ref() == Some(&server.name));
     let new = before.newest.one();
     let by_patroni =
         matches!(way, Some(PostgresWay::PatroniStart | PostgresWay::PatroniFailover | PostgresWay::PatroniRejoin));
@@ -147,7 +149,7 @@ fn plan(
             cluster.members = Some(members::outputs(&view.all));
             Refusals::default()
         }
-        Some(PostgresWay::Read) => ways::problems(&view.all.that(|it| it.unasked)),
+        Some(PostgresWay::Read) => ways::problems(&view.all.that(|server| server.unasked)),
         Some(PostgresWay::Promote | PostgresWay::Promoted | PostgresWay::Fence) if !before.newest.some() => {
             let mut refuse = Refusals::default();
             refuse.add(NoFailover::Earlier);
@@ -155,15 +157,15 @@ fn plan(
         }
         Some(PostgresWay::Promote) => ways::promote(&view.all, &before),
         Some(PostgresWay::Promoted) => {
-            let now = view.all.that(|it| it.name == new.name).one();
-            let served = ways::followers(&before).0.that(|it| it.last_record >= now.oldest).names();
+            let now = view.all.that(|server| server.name == new.name).one();
+            let served = ways::followers(&before).0.that(|server| server.last_record >= now.oldest).names();
             let release = !new.released && new.needed > new.confirming(&now.senders);
             cluster.primary = now.clone();
             cluster.plan = Some(PostgresPlanOutput::Promoted { served, release });
             ways::promoted(&view.all, new)
         }
         Some(PostgresWay::Fence) => {
-            let back = view.all.that(|it| context.subject.as_ref() == Some(&it.name));
+            let back = view.all.that(|server| context.subject.as_ref() == Some(&server.name));
             ways::fence(back.one(), &view.all, new, &mut cluster)
         }
         Some(PostgresWay::Returned) => {

@@ -151,7 +151,7 @@ impl EarlierFailover {
     pub fn servers(&self) -> Vec<PostgresServer> {
         self.each
             .values()
-            .filter_map(|it| if let Stored::Whole(it) = it { Some((**it).clone()) } else { None })
+            .filter_map(|stored| if let Stored::Whole(server) = stored { Some((**server).clone()) } else { None })
             .collect()
     }
 }
@@ -387,7 +387,7 @@ impl PostgresServer {
 
     /// Counts those of these standbys that can confirm its commits.
     pub fn confirming<'a>(&self, names: impl IntoIterator<Item = &'a String>) -> usize {
-        names.into_iter().filter(|name| self.sync_names.iter().any(|it| it == *name || it == "*")).count()
+        names.into_iter().filter(|name| self.sync_names.iter().any(|listed| listed == *name || listed == "*")).count()
     }
 }
 

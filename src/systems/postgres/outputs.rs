@@ -166,26 +166,26 @@ impl Serialize for RejoinMethod {
 }
 
 /// A line of the survey's table.
-fn row(view: &PostgresView<'_>, it: &PostgresServer) -> Json {
-    let known = view.installed.has(it);
-    let intact = view.copies.has(it) || view.foreign.has(it);
+fn row(view: &PostgresView<'_>, server: &PostgresServer) -> Json {
+    let known = view.installed.has(server);
+    let intact = view.copies.has(server) || view.foreign.has(server);
     json!({
-        "server": it.name,
-        "reachable": it.reachable,
-        "running": known.then_some(it.running),
-        "role": known.then_some(it.role),
-        "follows": (view.standbys.has(it) && !view.fed.has(it)).then(|| view.following.has(it)),
-        "timeline": intact.then_some(it.timeline),
-        "position": intact.then_some(it.last_record),
-        "position_text": intact.then_some(&it.lsn),
-        "why": if view.following.has(it) { "" } else { &it.why },
+        "server": server.name,
+        "reachable": server.reachable,
+        "running": known.then_some(server.running),
+        "role": known.then_some(server.role),
+        "follows": (view.standbys.has(server) && !view.fed.has(server)).then(|| view.following.has(server)),
+        "timeline": intact.then_some(server.timeline),
+        "position": intact.then_some(server.last_record),
+        "position_text": intact.then_some(&server.lsn),
+        "why": if view.following.has(server) { "" } else { &server.why },
     })
 }
 
 impl PostgresSurvey {
     pub fn of(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &Findings, fences: FencesOutput) -> Self {
         let mut causes = CauseMessages::of(found, &[CAUSES], super::causes::DECLARED);
-        if view.managed.any(|it| it.patroni.is_some()) {
+        if view.managed.any(|server| server.patroni.is_some()) {
             causes.0.values_mut().for_each(|text| *text = words::through_patroni(text));
         }
         Self {
@@ -193,7 +193,7 @@ impl PostgresSurvey {
             state: advice.state,
             serves: advice.serves,
             summary: words::summary(view, advice),
-            hosts: view.up.and(&[&view.silent]).each(|it| row(view, it)),
+            hosts: view.up.and(&[&view.silent]).each(|server| row(view, server)),
             causes,
             primary: view.head.first_name(),
             waits_for: survey::waiting(view).1.iter().map(|store| format!("{store}/survey")).collect(),
@@ -211,7 +211,7 @@ impl PostgresSurvey {
             discard: view.damaged.some(),
             uncompared: view.uncompared.has(advice.to_rebuild.one()),
             to_restart: survey::unbound(view).names(),
-            blocker: survey::blocker(view).map(|it| it.pid),
+            blocker: survey::blocker(view).map(|session| session.pid),
         }
     }
 }

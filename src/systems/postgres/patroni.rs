@@ -16,18 +16,18 @@ use crate::proposal::SurveyProposal;
 use crate::refusal::Refusals;
 use refloat_quorum::HostSet;
 
-fn says(it: &PostgresServer, holds: impl Fn(&PatroniReading) -> bool) -> bool {
-    it.patroni.as_ref().is_some_and(holds)
+fn says(server: &PostgresServer, holds: impl Fn(&PatroniReading) -> bool) -> bool {
+    server.patroni.as_ref().is_some_and(holds)
 }
 
 /// Whether PostgreSQL or its Patroni is stopped, and stays so.
-fn rests(it: &PostgresServer) -> bool {
-    it.manager_stopped || it.manager_paused && !it.running
+fn rests(server: &PostgresServer) -> bool {
+    server.manager_stopped || server.manager_paused && !server.running
 }
 
 /// Whether it is a second primary that only a pause lets run, and that has no commit of its own so far.
-fn gives_way(view: &PostgresView<'_>, it: &PostgresServer) -> bool {
-    it.manager_paused && view.writers.but(&[&view.head, &view.rivals, &view.ahead]).has(it)
+fn gives_way(view: &PostgresView<'_>, server: &PostgresServer) -> bool {
+    server.manager_paused && view.writers.but(&[&view.head, &view.rivals, &view.ahead]).has(server)
 }
 
 /// The servers, sorted by what Patroni does about them.
@@ -45,40 +45,44 @@ pub struct PatroniAdvice<'a> {
 impl<'a> PatroniAdvice<'a> {
     pub fn of(view: &PostgresView<'a>) -> Self {
         let PostgresView { head, writers, ahead, installed, .. } = view;
-        let own = installed.that(|it| it.patroni.is_some());
-        let stopped = own.that(|it| it.manager_stopped);
+        let own = installed.that(|server| server.patroni.is_some());
+        let stopped = own.that(|server| server.manager_stopped);
         let is_newest = head.some() && !ahead.some() && !view.fed.some() && !head.one().disk_full;
         let has_head = is_newest && writers.0.len() < 2;
         // a paused Patroni takes no copy by itself, and would start a former primary as a second one
-        let unfit = view.diverged.and(&[&view.outrun, &view.damaged, &view.blank.that(|it| it.manager_paused)]);
+        let unfit = view.diverged.and(&[&view.outrun, &view.damaged, &view.blank.that(|server| server.manager_paused)]);
         let unfit = unfit.but(&[head]);
-        let former = view.primaries.that(|it| it.manager_paused).but(&[head]);
+        let former = view.primaries.that(|server| server.manager_paused).but(&[head]);
         let fit = view.copies.and(&[&view.blank]).but(&[&unfit, &former]);
         // a standby that starts without its primary is promoted, and only a pause keeps a stopped rival as it is
-        let leads = head.one().running || rests(head.one()) && !view.rivals.any(|it| it.running || !it.manager_paused);
-        let second = writers.that(|it| is_newest && !view.rivals.some() && gives_way(view, it));
-        let may_copy = |it: &PostgresServer| says(it, |own| own.is_copying || !own.answers && !it.manager_stopped);
-        let waiting =
-            view.standbys.that(|it| own.has(it) && !stopped.has(it) && !writers.some() && it.waits_for.is_none());
-        let is_held =
-            |it: &PostgresServer| it.manager_paused || says(it, |own| own.is_unlocked && own.passed_over.is_some());
-        let is_stuck = !waiting.any(|it| !is_held(it));
+        let leads = head.one().running
+            || rests(head.one()) && !view.rivals.any(|server| server.running || !server.manager_paused);
+        let second = writers.that(|server| is_newest && !view.rivals.some() && gives_way(view, server));
+        let may_copy =
+            |server: &PostgresServer| says(server, |own| own.is_copying || !own.answers && !server.manager_stopped);
+        let waiting = view
+            .standbys
+            .that(|server| own.has(server) && !stopped.has(server) && !writers.some() && server.waits_for.is_none());
+        let is_held = |server: &PostgresServer| {
+            server.manager_paused || says(server, |own| own.is_unlocked && own.passed_over.is_some())
+        };
+        let is_stuck = !waiting.any(|server| !is_held(server));
         Self {
-            to_start: own.that(|it| rests(it) && has_head && leads && fit.has(it)),
+            to_start: own.that(|server| rests(server) && has_head && leads && fit.has(server)),
             to_rebuild: second
                 .and(&[&unfit.that(|_| has_head)])
-                .that(|it| head.one().answers && own.has(it) && !may_copy(it))
+                .that(|server| head.one().answers && own.has(server) && !may_copy(server))
                 .but(&[&view.unproven]),
             electing: waiting.that(|_| !is_stuck),
-            passed_over: waiting.that(|it| is_stuck && !it.manager_paused),
+            passed_over: waiting.that(|server| is_stuck && !server.manager_paused),
         }
     }
 
     pub fn findings(&self, found: &mut Findings) {
-        let silent = self.electing.that(|it| says(it, |own| !own.answers));
+        let silent = self.electing.that(|server| says(server, |own| !own.answers));
         found.add(silent.names(), PostgresEvidence::PatroniIsSilent);
         found.add(self.electing.but(&[&silent]).names(), PostgresEvidence::PatroniElects);
-        let why = self.passed_over.one().patroni.as_ref().and_then(|it| it.passed_over.clone());
+        let why = self.passed_over.one().patroni.as_ref().and_then(|patroni| patroni.passed_over.clone());
         found.add(self.passed_over.names(), PostgresEvidence::PatroniPassesOver { why: why.unwrap_or_default() });
     }
 
@@ -105,7 +109,7 @@ impl<'a> PatroniAdvice<'a> {
             ..PostgresParams::default()
         };
         let is_stuck = advice.needs_primary && view.newest.one().patroni.is_some() && !self.electing.some();
-        let has_store = !view.managed.any(|it| it.waits_for.is_some());
+        let has_store = !view.managed.any(|server| server.waits_for.is_some());
         // between two histories, a person chooses
         let takes_sides = !view.head.one().running && view.rivals.some();
         vec![
@@ -133,17 +137,17 @@ impl<'a> PatroniAdvice<'a> {
 /// Refuses unless Patroni is in charge of each server, and refloat can read them.
 pub fn in_charge(view: &PostgresView<'_>) -> Refusals {
     let mut refuse = Refusals::default();
-    let present = view.up.that(|it| it.present);
-    let others = present.that(|it| it.patroni.is_none());
+    let present = view.up.that(|server| server.present);
+    let others = present.that(|server| server.patroni.is_none());
     if !present.but(&[&others]).some() {
         refuse.add(NoPatroni::NotFound);
         return refuse;
     }
-    let denied = view.copies.that(|it| it.denied);
+    let denied = view.copies.that(|server| server.denied);
     refuse.on(others.names(), CannotDrivePatroni::NotManaged);
     refuse.append(&ways::problems(&view.unread));
     refuse.when(denied.some(), CannotChangePostgres::Denied { denied: denied.names() });
-    refuse.on(present.that(|it| it.waits_for.is_some()).names(), CannotDrivePatroni::NoStore);
+    refuse.on(present.that(|server| server.waits_for.is_some()).names(), CannotDrivePatroni::NoStore);
     refuse
 }
 
@@ -160,7 +164,7 @@ pub fn start(view: &PostgresView<'_>, found: &mut PostgresOutputs, targets: &mut
     refuse.when(head.one().disk_full, CannotStartPostgres::DiskFull { head: head.names() });
     refuse.when(!head.one().running && fed.some(), CannotStartPostgres::OtherPrimary { fed: fed.names() });
     // a paused Patroni starts a primary whoever has the lock
-    let is_woken = head.any(|it| it.manager_paused && !it.running && !pause::has_lock(view, it));
+    let is_woken = head.any(|server| server.manager_paused && !server.running && !pause::has_lock(view, server));
     refuse.extend(
         pause::lock_holder(view).filter(|_| is_woken).map(|name| CannotDrivePatroni::Locked { name: name.into() }),
     );
@@ -180,7 +184,8 @@ pub fn failover(
     let electing = PatroniAdvice::of(view).electing;
     refuse.on(electing.names(), CannotDrivePatroni::Elects);
     // refloat cannot fence a primary that Patroni starts
-    let starting = view.primaries.that(|it| !it.running && !rests(it) && !it.crashed && !view.writers.some());
+    let starting =
+        view.primaries.that(|server| !server.running && !rests(server) && !server.crashed && !view.writers.some());
     refuse.on(starting.names(), CannotDrivePatroni::MayStart);
     found.needless.when(view.writers.some(), CannotFailOver::PrimaryAnswers { fed: view.writers.names() });
     refuse
@@ -188,36 +193,36 @@ pub fn failover(
 
 pub fn rejoin(view: &PostgresView<'_>, params: &PostgresParams, run: &str, found: &mut PostgresOutputs) -> Refusals {
     let PostgresView { head, ahead, writers, .. } = view;
-    let it @ PostgresServer { name, .. } = view.all.that(|it| params.server.contains(&it.name)).one();
+    let server @ PostgresServer { name, .. } = view.all.that(|server| params.server.contains(&server.name)).one();
     let keeps = !params.discard_data;
-    if writers.has(it) && writers.0.len() == 1 {
+    if writers.has(server) && writers.0.len() == 1 {
         found.needless.add(CannotRejoinPostgres::OnlyPrimary { name: name.clone() });
         return Refusals::default();
     }
     found
         .needless
-        .when(!params.new_copy && view.following.has(it), CannotRejoinPostgres::Follows { name: name.clone() });
-    found.question = words::patroni_rejoin(view, it, params, run);
+        .when(!params.new_copy && view.following.has(server), CannotRejoinPostgres::Follows { name: name.clone() });
+    found.question = words::patroni_rejoin(view, server, params, run);
     let mut refuse = Refusals::default();
-    refuse.when(!view.installed.has(it), CannotRejoinPostgres::NoCluster { name: name.clone() });
-    refuse.when(!it.unmounted.is_empty(), CannotRejoinPostgres::NotMounted { unmounted: it.unmounted.clone() });
+    refuse.when(!view.installed.has(server), CannotRejoinPostgres::NoCluster { name: name.clone() });
+    refuse.when(!server.unmounted.is_empty(), CannotRejoinPostgres::NotMounted { unmounted: server.unmounted.clone() });
     refuse.when(
-        keeps && it.role == PostgresRole::Unknown,
-        CannotRejoinPostgres::Unread { name: name.clone(), unread: it.unread.clone() },
+        keeps && server.role == PostgresRole::Unknown,
+        CannotRejoinPostgres::Unread { name: name.clone(), unread: server.unread.clone() },
     );
     refuse.when(!head.one().answers, CannotRejoinPostgres::NoPrimary);
     // it can still take a commit, so that needs the copy
-    let may_stop = gives_way(view, it) && params.safety_copy != Some(false);
+    let may_stop = gives_way(view, server) && params.safety_copy != Some(false);
     refuse.when(
-        keeps && !may_stop && writers.and(&[ahead, &view.foreign]).has(it),
+        keeps && !may_stop && writers.and(&[ahead, &view.foreign]).has(server),
         CannotRejoinPostgres::HasOwnData { name: name.clone(), head: head.names() },
     );
     refuse.when(keeps && ahead.some(), CannotRejoinPostgres::NewerData { ahead: ahead.names(), head: head.names() });
     refuse.when(
-        it.disk_full || head.one().disk_full,
+        server.disk_full || head.one().disk_full,
         CannotRejoinPostgres::DiskFull { name: name.clone(), head: head.names() },
     );
-    refuse.when(it.disk_read_only, CannotRejoinPostgres::DiskReadOnly { name: name.clone() });
-    refuse.on(head.that(|it| it.manager_stopped).names(), CannotDrivePatroni::NoLock);
+    refuse.when(server.disk_read_only, CannotRejoinPostgres::DiskReadOnly { name: name.clone() });
+    refuse.on(head.that(|server| server.manager_stopped).names(), CannotDrivePatroni::NoLock);
     refuse
 }

@@ -10,19 +10,19 @@ use refloat_quorum::HostSet;
 
 /// Gives each server the pause of its cluster. A stopped Patroni has only an old note of it, and a blank server has none.
 pub fn share(servers: &mut [PostgresServer]) {
-    let all = ServerSet(servers.iter().collect()).that(|it| it.patroni.is_some());
-    let current = all.that(|it| !it.manager_stopped && it.role != PostgresRole::Blank);
-    let is_paused = if current.some() { current } else { all }.any(|it| it.manager_paused);
-    servers.iter_mut().filter(|it| it.patroni.is_some()).for_each(|it| it.manager_paused = is_paused);
+    let all = ServerSet(servers.iter().collect()).that(|server| server.patroni.is_some());
+    let current = all.that(|server| !server.manager_stopped && server.role != PostgresRole::Blank);
+    let is_paused = if current.some() { current } else { all }.any(|server| server.manager_paused);
+    servers.iter_mut().filter(|server| server.patroni.is_some()).for_each(|server| server.manager_paused = is_paused);
 }
 
 /// The member that has Patroni's lock, if any API names one.
 pub fn lock_holder<'a>(view: &PostgresView<'a>) -> Option<&'a str> {
-    view.managed.0.iter().find_map(|it| it.patroni.as_ref()?.leader.as_deref())
+    view.managed.0.iter().find_map(|server| server.patroni.as_ref()?.leader.as_deref())
 }
 
-pub fn has_lock(view: &PostgresView<'_>, it: &PostgresServer) -> bool {
-    it.patroni.as_ref().is_some_and(|own| Some(&*own.name) == lock_holder(view))
+pub fn has_lock(view: &PostgresView<'_>, server: &PostgresServer) -> bool {
+    server.patroni.as_ref().is_some_and(|own| Some(&*own.name) == lock_holder(view))
 }
 
 /// The worst that a resume may do now.
@@ -54,7 +54,7 @@ pub enum PatroniResume {
 impl PatroniResume {
     pub fn of(view: &PostgresView<'_>) -> Self {
         let PostgresView { writers, ahead, rivals, own_writes, silent, unread, unknown, damaged, unproven, .. } = view;
-        let holder = writers.that(|it| has_lock(view, it) && !it.manager_stopped);
+        let holder = writers.that(|server| has_lock(view, server) && !server.manager_stopped);
         let doubted = silent.and(&[unread, unknown, damaged, unproven, &view.uncompared]);
         let doubted: HostSet = doubted.names().iter().chain(view.missing.iter().map(|hint| &hint.name)).collect();
         let newer = writers.and(&[ahead, rivals, own_writes]).but(&[&holder, unproven]);

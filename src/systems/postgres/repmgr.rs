@@ -21,8 +21,8 @@ pub struct RepmgrRecord {
 }
 
 impl RepmgrRecord {
-    fn is_of(&self, it: &PostgresServer) -> bool {
-        self.host.iter().chain([&self.name]).any(|name| *name == it.name || it.addresses.contains(name))
+    fn is_of(&self, server: &PostgresServer) -> bool {
+        self.host.iter().chain([&self.name]).any(|name| *name == server.name || server.addresses.contains(name))
     }
 
     fn is_active(&self, kind: &str) -> bool {
@@ -44,20 +44,21 @@ pub fn repairs(view: &PostgresView<'_>) -> Vec<(String, String)> {
 }
 
 fn of(primary: &PostgresServer, standbys: &[&PostgresServer]) -> Vec<(String, String)> {
-    let record = |it: &PostgresServer| primary.repmgr.iter().find(|record| record.is_of(it));
+    let record = |server: &PostgresServer| primary.repmgr.iter().find(|record| record.is_of(server));
     let Some(own) = record(primary) else { return Vec::new() };
     let mut repairs = Vec::new();
-    if primary.repmgr.iter().any(|it| it.id != own.id && it.is_active("primary")) {
+    if primary.repmgr.iter().any(|other| other.id != own.id && other.is_active("primary")) {
         // repmgr registers no primary beside another, and unregisters none that has standbys
         let sql = format!("update repmgr.nodes set active = false where type = 'primary' and node_id <> {}", own.id);
         let command = format!("psql -p {} -d {} -c \"{sql}\"", primary.port, quoted(&own.database));
         repairs.push((primary.name.clone(), command));
     }
     repairs.extend((!own.is_active("primary")).then(|| (primary.name.clone(), own.register("primary"))));
-    for (it, theirs) in standbys.iter().filter_map(|it| Some((it, record(it)?))) {
-        let is_misplaced = it.streams_from(primary) && theirs.upstream != Some(own.id);
+    for (server, theirs) in standbys.iter().filter_map(|server| Some((server, record(server)?))) {
+        let is_misplaced = server.streams_from(primary) && theirs.upstream != Some(own.id);
         if is_misplaced || !theirs.is_active("standby") {
-            repairs.push((it.name.clone(), format!("{} --upstream-node-id={}", theirs.register("standby"), own.id)));
+            repairs
+                .push((server.name.clone(), format!("{} --upstream-node-id={}", theirs.register("standby"), own.id)));
         }
     }
     repairs

@@ -21,40 +21,42 @@ const MUCH_WAL: u64 = 100 << 20;
 
 type Said = Result<ScriptLines, UnjudgedReason>;
 
-async fn said(host: &InspectedHost<'_>, it: &PostgresServer) -> Said {
-    match (it.reachable, it.running, it.answers) {
+async fn said(host: &InspectedHost<'_>, server: &PostgresServer) -> Said {
+    match (server.reachable, server.running, server.answers) {
         (false, ..) => Err(UnjudgedReason::Silent),
-        (.., true) => ask(&host.within(SECONDS), it, RISKS, &[]).await.map_err(|why| (&why).into()),
-        _ if !it.problem.is_empty() => Err(UnjudgedReason::Failed(it.problem.clone())),
+        (.., true) => ask(&host.within(SECONDS), server, RISKS, &[]).await.map_err(|why| (&why).into()),
+        _ if !server.problem.is_empty() => Err(UnjudgedReason::Failed(server.problem.clone())),
         (_, true, _) => Err(UnjudgedReason::Untold("its settings")),
         _ => Err(UnjudgedReason::Stopped),
     }
 }
 
-fn describe<'a>(host: &InspectedHost<'a>, it: &PostgresServer, said: &Said) -> risks::RiskSubject<'a> {
+fn describe<'a>(host: &InspectedHost<'a>, server: &PostgresServer, said: &Said) -> risks::RiskSubject<'a> {
     let none = ScriptLines::default();
     let lines = said.as_ref().unwrap_or(&none);
     let file = |name| {
         let file = lines.get::<String>(name).filter(|_| lines.has("ssl", "on"))?;
-        Some(std::path::Path::new(&it.data).join(file).display().to_string())
+        Some(std::path::Path::new(&server.data).join(file).display().to_string())
     };
     let value = |name| Some(SharedSetting::now(name, lines.get::<String>(name)?));
-    let version = lines.text("server_version").split_whitespace().next().map(|it| SharedSetting::now(VERSION, it));
+    let version =
+        lines.text("server_version").split_whitespace().next().map(|version| SharedSetting::now(VERSION, version));
     // `always` differs from `on` only while it is a standby
-    let archives =
-        lines.get::<String>("archive_mode").map(|it| SharedSetting::now("archive_mode", it.replace("always", "on")));
+    let archives = lines
+        .get::<String>("archive_mode")
+        .map(|mode| SharedSetting::now("archive_mode", mode.replace("always", "on")));
     let shared = LIMITS.split(' ').chain(["wal_level", "wal_log_hints"]).filter_map(value);
     // Debian's clusters start with their group
-    let units = [it.unit.clone()].into_iter().chain(it.start_conf.as_ref().map(|_| "postgresql".to_owned()));
+    let units = [server.unit.clone()].into_iter().chain(server.start_conf.as_ref().map(|_| "postgresql".to_owned()));
     risks::RiskSubject {
-        runs: it.running,
+        runs: server.running,
         unread: said.as_ref().err().map(ToString::to_string),
-        malformed: it.malformed.clone().or(lines.get("hba")),
-        services: units.filter(|unit| !unit.is_empty() && it.manager.is_empty()).collect(),
-        data: Some((it.data.clone(), it.volume.clone())),
-        copies: it.copies.clone(),
+        malformed: server.malformed.clone().or(lines.get("hba")),
+        services: units.filter(|unit| !unit.is_empty() && server.manager.is_empty()).collect(),
+        data: Some((server.data.clone(), server.volume.clone())),
+        copies: server.copies.clone(),
         tls: vec![CertificateFiles {
-            cert: it.certificate.clone(),
+            cert: server.certificate.clone(),
             key: file("ssl_key_file"),
             ca: file("ssl_ca_file"),
         }],
@@ -63,8 +65,8 @@ fn describe<'a>(host: &InspectedHost<'a>, it: &PostgresServer, said: &Said) -> r
     }
 }
 
-fn of_wal(it: &PostgresServer, said: &Said, has_peers: bool, risks: &mut RiskFindings) {
-    let name = [it.name.as_str()];
+fn of_wal(server: &PostgresServer, said: &Said, has_peers: bool, risks: &mut RiskFindings) {
+    let name = [server.name.as_str()];
     let lines = match said {
         Ok(lines) => lines,
         Err(why) => {
@@ -81,7 +83,7 @@ fn of_wal(it: &PostgresServer, said: &Said, has_peers: bool, risks: &mut RiskFin
     if lines.has("archive_discards", "t") {
         risks.add(name, RiskEvidence::ArchiveDiscards);
     }
-    if has_peers && !it.rewindable {
+    if has_peers && !server.rewindable {
         risks.add(name, RiskEvidence::NoRewind);
     }
 }
@@ -91,27 +93,27 @@ pub(super) async fn can_stop(
     InspectionRequest { hosts, way, params, .. }: &InspectionRequest<'_, Postgres>,
     all: &mut [PostgresServer],
 ) {
-    let may_restart = |it: &PostgresServer| match way {
-        Some(PostgresWay::Restart) => !it.unbound.is_empty(),
-        Some(PostgresWay::Failover) => it.blocked || it.crowded,
+    let may_restart = |server: &PostgresServer| match way {
+        Some(PostgresWay::Restart) => !server.unbound.is_empty(),
+        Some(PostgresWay::Failover) => server.blocked || server.crowded,
         _ => false,
     };
-    let meant = hosts.iter().zip(all).filter(|(_, it)| !params.skip_settings_check && may_restart(it));
-    let each = meant.map(|((host, _), it)| async move {
-        let described = describe(host, it, &said(host, it).await);
-        it.next_start = next_start::refusals(vec![described]).await;
+    let meant = hosts.iter().zip(all).filter(|(_, server)| !params.skip_settings_check && may_restart(server));
+    let each = meant.map(|((host, _), server)| async move {
+        let described = describe(host, server, &said(host, server).await);
+        server.next_start = next_start::refusals(vec![described]).await;
     });
     join_all(each.collect::<Vec<_>>()).await;
 }
 
 pub(super) async fn read(request: &InspectionRequest<'_, Postgres>, all: &[PostgresServer]) -> RiskFindings {
     let own = request.hosts.iter().map(|(host, _)| host).zip(all);
-    let own: Vec<_> = own.filter(|(_, it)| it.role != PostgresRole::Absent || it.present).collect();
-    let said = join_all(own.iter().map(|(host, it)| said(host, it)).collect::<Vec<_>>()).await;
-    let servers: Vec<_> = own.iter().zip(&said).map(|((host, it), said)| describe(host, it, said)).collect();
+    let own: Vec<_> = own.filter(|(_, server)| server.role != PostgresRole::Absent || server.present).collect();
+    let said = join_all(own.iter().map(|(host, server)| said(host, server)).collect::<Vec<_>>()).await;
+    let servers: Vec<_> = own.iter().zip(&said).map(|((host, server), said)| describe(host, server, said)).collect();
     let mut risks = risks::read(&servers, &BackupPlaces::of(request, None)).await;
-    for ((_, it), said) in own.iter().zip(&said) {
-        of_wal(it, said, own.len() > 1, &mut risks);
+    for ((_, server), said) in own.iter().zip(&said) {
+        of_wal(server, said, own.len() > 1, &mut risks);
     }
     risks
 }

@@ -19,8 +19,8 @@ use refloat_quorum::HostSet;
 
 /// The servers whose Patroni gets no answer from its store, and the kinds of those stores.
 pub fn waiting<'a>(view: &PostgresView<'a>) -> (ServerSet<'a>, Vec<String>) {
-    let waiting = view.managed.that(|it| it.waits_for.is_some() && !view.writers.some());
-    let stores = distinct(waiting.0.iter().flat_map(|it| &it.waits_for).filter(|store| !store.is_empty()));
+    let waiting = view.managed.that(|server| server.waits_for.is_some() && !view.writers.some());
+    let stores = distinct(waiting.0.iter().flat_map(|server| &server.waits_for).filter(|store| !store.is_empty()));
     (waiting, stores)
 }
 
@@ -32,7 +32,7 @@ pub fn findings(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, fences: &F
         CommonEvidence::StillBlocked { due: fences.due.clone() },
     );
     found.add(cut(view, &advice.out).names().intersection(&fences.fenced), CommonEvidence::Unblock);
-    if let Some(SetAside { copy, hosts }) = view.writers.0.iter().find_map(|it| it.empty_start()) {
+    if let Some(SetAside { copy, hosts }) = view.writers.0.iter().find_map(|server| server.empty_start()) {
         found.add(hosts, CommonEvidence::StartedEmpty { product: "PostgreSQL", copy: copy.clone(), raft: None });
     }
     let (waiting, stores) = waiting(view);
@@ -44,12 +44,12 @@ pub fn findings(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, fences: &F
     of_service(view, advice, &mut found);
     of_members(view, advice, &mut found);
     ways_on(view, advice, &mut found);
-    let mute = view.installed.that(|it| it.running && !it.answers);
-    let troubles = mute.each(|it| ServerTrouble { log: it.logged.clone(), ..ServerTrouble::default() });
-    trouble::quote(&mut found, &mute.0.iter().map(|it| &it.name).zip(&troubles).collect::<Vec<_>>(), false);
+    let mute = view.installed.that(|server| server.running && !server.answers);
+    let troubles = mute.each(|server| ServerTrouble { log: server.logged.clone(), ..ServerTrouble::default() });
+    trouble::quote(&mut found, &mute.0.iter().map(|server| &server.name).zip(&troubles).collect::<Vec<_>>(), false);
     peer_comparison::remark(
         &mut found,
-        &view.installed.0.iter().map(|it| (&it.name, &it.traits, it.answers)).collect::<Vec<_>>(),
+        &view.installed.0.iter().map(|server| (&server.name, &server.traits, server.answers)).collect::<Vec<_>>(),
     );
     found
 }
@@ -95,7 +95,7 @@ pub fn proposals(
 
 /// The servers that a restart makes listen on all their addresses.
 pub fn unbound<'a>(view: &PostgresView<'a>) -> ServerSet<'a> {
-    view.copies.that(|it| it.answers && !it.unbound.is_empty())
+    view.copies.that(|server| server.answers && !server.unbound.is_empty())
 }
 
 /// The session that holds others up on the primary.
@@ -105,17 +105,17 @@ pub fn blocker<'a>(view: &PostgresView<'a>) -> Option<&'a BlockingSession> {
 
 /// The standbys that do not reach the primary, unless it does not listen for them.
 fn cut<'a>(view: &PostgresView<'a>, out: &ServerSet<'a>) -> ServerSet<'a> {
-    out.that(|it| it.route.cut && view.head.one().unbound.is_empty())
+    out.that(|server| server.route.cut && view.head.one().unbound.is_empty())
 }
 
 /// The silent hosts that the primary lists as its standbys. It drops a dead one after `wal_sender_timeout`.
 pub fn connected<'a>(view: &PostgresView<'a>) -> ServerSet<'a> {
-    view.silent.that(|it| it.addresses.iter().any(|at| view.head.one().downstream.contains(at)))
+    view.silent.that(|server| server.addresses.iter().any(|at| view.head.one().downstream.contains(at)))
 }
 
 /// The way to give up the data of a primary for that of a standby.
-fn overrule(it: &PostgresServer) -> WayWithoutServer {
-    WayWithoutServer::Overrule { name: it.name.clone(), runs: it.running }
+fn overrule(server: &PostgresServer) -> WayWithoutServer {
+    WayWithoutServer::Overrule { name: server.name.clone(), runs: server.running }
 }
 
 fn of_copies(
@@ -125,26 +125,26 @@ fn of_copies(
 ) {
     let PostgresView { installed, managed, head, writers, ahead, rivals, newest, silent, fed, .. } = view;
     let PostgresView { unproven, overwritten, forgotten, split, skipped, uncompared, .. } = view;
-    let full = installed.that(|it| it.disk_full);
-    let frozen = installed.that(|it| it.disk_read_only);
-    let denied = view.copies.that(|it| it.denied);
+    let full = installed.that(|server| server.disk_full);
+    let frozen = installed.that(|server| server.disk_read_only);
+    let denied = view.copies.that(|server| server.denied);
     let cut = cut(view, out);
     let broken = view.damaged.that(|_| !head.some());
-    let diskless = installed.that(|it| !it.unmounted.is_empty());
+    let diskless = installed.that(|server| !server.unmounted.is_empty());
     // a server that works does not need that file
-    let closed = installed.that(|it| !it.closed.is_empty() && (it.crashed || view.unknown.has(it)));
-    let doubted = installed.that(|it| !it.unread.is_empty()).but(&[&diskless, &closed]);
+    let closed = installed.that(|server| !server.closed.is_empty() && (server.crashed || view.unknown.has(server)));
+    let doubted = installed.that(|server| !server.unread.is_empty()).but(&[&diskless, &closed]);
 
     found.add(broken.names().only_if(view.copies.some()), PostgresEvidence::Damaged);
-    let driven = managed.that(|it| it.patroni.is_some());
+    let driven = managed.that(|server| server.patroni.is_some());
     let others = managed.but(&[&driven]);
     found.add(driven.names(), PostgresEvidence::UnderPatroni);
     found.add(others.names(), PostgresEvidence::Managed { manager: others.one().manager.clone() });
-    for it in &view.unread.0 {
-        found.add([it.name.clone()], PostgresEvidence::ServerUnread { why: it.problem.clone() });
+    for server in &view.unread.0 {
+        found.add([server.name.clone()], PostgresEvidence::ServerUnread { why: server.problem.clone() });
     }
-    for it in &doubted.0 {
-        found.add([it.name.clone()], PostgresEvidence::DataUnread { why: it.unread.clone() });
+    for server in &doubted.0 {
+        found.add([server.name.clone()], PostgresEvidence::DataUnread { why: server.unread.clone() });
     }
     if view.unread.some() || doubted.some() {
         found.remark(PostgresEvidence::RepairIt);
@@ -172,13 +172,14 @@ fn of_copies(
         },
     );
     found.add(
-        rivals.names().only_if(rivals.but(&[skipped, overwritten]).any(|it| lacks(it, head.one()))),
+        rivals.names().only_if(rivals.but(&[skipped, overwritten]).any(|server| lacks(server, head.one()))),
         PostgresEvidence::Forked { sides: head.and(&[rivals]).each(PostgresServer::clone), head: head.names() },
     );
-    let forgotten = forgotten.that(|it| !found.hosts(Cause::TWO_HISTORIES).contains(&it.name));
+    let forgotten = forgotten.that(|server| !found.hosts(Cause::TWO_HISTORIES).contains(&server.name));
     found.add(forgotten.names(), PostgresEvidence::Forgotten { head: head.names() });
-    let split = split.that(|it| {
-        !(found.hosts(Cause::TWO_HISTORIES).contains(&it.name) || head.has(it) && found.has(Cause::TWO_HISTORIES))
+    let split = split.that(|server| {
+        !(found.hosts(Cause::TWO_HISTORIES).contains(&server.name)
+            || head.has(server) && found.has(Cause::TWO_HISTORIES))
     });
     found.add(split.names(), PostgresEvidence::Split { newest: newest.names() });
     found.add(
@@ -209,12 +210,15 @@ fn of_copies(
         },
     );
     found.add(full.names(), PostgresEvidence::DiskFull);
-    for it in &diskless.0 {
-        found.add([it.name.clone()], PostgresEvidence::NotMounted { path: it.unmounted.clone() });
+    for server in &diskless.0 {
+        found.add([server.name.clone()], PostgresEvidence::NotMounted { path: server.unmounted.clone() });
     }
     found.remark(PostgresEvidence::MountIt);
-    for it in &closed.0 {
-        found.add([it.name.clone()], PostgresEvidence::FileDenied { user: it.user.clone(), file: it.closed.clone() });
+    for server in &closed.0 {
+        found.add(
+            [server.name.clone()],
+            PostgresEvidence::FileDenied { user: server.user.clone(), file: server.closed.clone() },
+        );
     }
     found.add(frozen.names(), PostgresEvidence::DiskReadOnly);
     found.remark(PostgresEvidence::RepairAccess);
@@ -223,34 +227,35 @@ fn of_copies(
 fn of_service(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut Findings) {
     let PostgresView { installed, standbys, head, newest, foreign, copies, holding, .. } = view;
     let primary = head.one();
-    let mute = installed.that(|it| it.running && !it.answers);
-    let hung = installed.that(|it| it.hung);
-    let shut = installed.that(|it| it.shut && it.unbound.is_empty());
-    let crowded = installed.that(|it| it.crowded);
-    let stalled = standbys.that(|it| it.stalled);
-    let blocked = standbys.that(|it| it.blocked);
-    let paused = standbys.that(|it| it.paused);
-    let expired = installed.that(|it| !it.expired.is_empty());
-    let low = paused.that(|it| !it.too_low.is_empty());
+    let mute = installed.that(|server| server.running && !server.answers);
+    let hung = installed.that(|server| server.hung);
+    let shut = installed.that(|server| server.shut && server.unbound.is_empty());
+    let crowded = installed.that(|server| server.crowded);
+    let stalled = standbys.that(|server| server.stalled);
+    let blocked = standbys.that(|server| server.blocked);
+    let paused = standbys.that(|server| server.paused);
+    let expired = installed.that(|server| !server.expired.is_empty());
+    let low = paused.that(|server| !server.too_low.is_empty());
     let absent = view.up.but(&[&view.managed, &view.unread, installed]);
-    let looping = installed.that(|it| it.looping);
+    let looping = installed.that(|server| server.looping);
     let crashed = view.stopped.and(&[&view.in_line, head, &newest.that(|_| advice.needs_primary)]);
-    let crashed = crashed.that(|it| it.crashed && !it.disk_full && !it.disk_read_only && it.closed.is_empty());
+    let crashed = crashed
+        .that(|server| server.crashed && !server.disk_full && !server.disk_read_only && server.closed.is_empty());
     found.add(hung.names(), PostgresEvidence::Hangs);
-    found.add(mute.that(|it| !it.crowded && !it.hung).names(), PostgresEvidence::Mute);
+    found.add(mute.that(|server| !server.crowded && !server.hung).names(), PostgresEvidence::Mute);
     found.add(head.names().only_if(primary.stalled), PostgresEvidence::CommitsStall);
     found.add(stalled.names(), PostgresEvidence::WalStalls);
     found.add(shut.names(), PostgresEvidence::PortClosed);
-    for it in &installed.0 {
-        let host = [it.name.clone()];
-        if !it.unbound.is_empty() {
-            found.add(&host, PostgresEvidence::Unbound { addresses: it.unbound.clone() });
+    for server in &installed.0 {
+        let host = [server.name.clone()];
+        if !server.unbound.is_empty() {
+            found.add(&host, PostgresEvidence::Unbound { addresses: server.unbound.clone() });
         }
-        if let Some(queue) = it.lock_queue.clone() {
+        if let Some(queue) = server.lock_queue.clone() {
             found.add(&host, PostgresEvidence::LockQueue { queue });
         }
-        if it.lags() {
-            found.add(&host, PostgresEvidence::Lags { seconds: it.lag_seconds });
+        if server.lags() {
+            found.add(&host, PostgresEvidence::Lags { seconds: server.lag_seconds });
         }
     }
     found.add(crowded.names(), PostgresEvidence::ConnectionsFull);
@@ -267,15 +272,16 @@ fn of_service(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut 
         head.names().only_if(advice.unarchived),
         PostgresEvidence::ArchiveFails { file: primary.unarchived.clone() },
     );
-    for it in &installed.0 {
-        if it.role != PostgresRole::Standby && !it.unarchived.is_empty() && primary.answers && !head.has(it) {
-            found.add([it.name.clone()], PostgresEvidence::NotArchived { file: it.unarchived.clone() });
+    for server in &installed.0 {
+        if server.role != PostgresRole::Standby && !server.unarchived.is_empty() && primary.answers && !head.has(server)
+        {
+            found.add([server.name.clone()], PostgresEvidence::NotArchived { file: server.unarchived.clone() });
         }
-        for folder in it.kept_wal.iter().cloned() {
-            found.add([it.name.clone()], PostgresEvidence::KeptWal { folder });
+        for folder in server.kept_wal.iter().cloned() {
+            found.add([server.name.clone()], PostgresEvidence::KeptWal { folder });
         }
     }
-    let on_data = crashed.that(|it| head.some() && it.failure != Some(PostgresStartFailure::Setup));
+    let on_data = crashed.that(|server| head.some() && server.failure != Some(PostgresStartFailure::Setup));
     found.add(crashed.but(&[&on_data]).names(), PostgresEvidence::StartFailed);
     found.add(on_data.names(), PostgresEvidence::StartFailedBesidePrimary);
     found.add(
@@ -292,7 +298,7 @@ fn of_service(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut 
         PostgresEvidence::MoreClusters { unit: primary.unit.clone(), others: primary.other_units.clone() },
     );
     found.add(
-        installed.names().only_if(!copies.some() && !view.unknown.some() && !view.unread.any(|it| it.unasked)),
+        installed.names().only_if(!copies.some() && !view.unknown.some() && !view.unread.any(|server| server.unasked)),
         PostgresEvidence::NoData,
     );
     found.add(head.names().only_if(advice.jammed && !view.short), PostgresEvidence::CommitsWait);
@@ -313,12 +319,12 @@ fn of_service(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut 
 
 fn of_members(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut Findings) {
     let PostgresView { head, managed, standbys, missing, .. } = view;
-    let dead = managed.that(|it| it.manager_stopped);
-    let paused = managed.that(|it| it.manager_paused);
+    let dead = managed.that(|server| server.manager_stopped);
+    let paused = managed.that(|server| server.manager_paused);
     // a manager sets the names itself
     let own = standbys.that(|_| head.one().answers && !managed.some());
-    let strict = own.that(|it| it.needed > 0);
-    let lax = own.that(|it| it.needed == 0);
+    let strict = own.that(|server| server.needed > 0);
+    let lax = own.that(|server| server.needed == 0);
     found.add(
         view.copies.names().only_if(!missing.is_empty()),
         PostgresEvidence::Missing {
@@ -339,24 +345,26 @@ fn of_members(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut 
 }
 
 /// The way on without a server that cannot be repaired.
-fn without(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, it: &PostgresServer) -> WayWithoutServer {
-    let name = it.name.clone();
-    let can_fail_over = view.standbys.any(|other| other.name != it.name);
-    let is_spare = view.head.some() && !view.head.has(it);
+fn without(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, server: &PostgresServer) -> WayWithoutServer {
+    let name = server.name.clone();
+    let can_fail_over = view.standbys.any(|other| other.name != server.name);
+    let is_spare = view.head.some() && !view.head.has(server);
     // it may work well, and only refloat cannot read it
-    if view.unread.has(it) && is_spare {
+    if view.unread.has(server) && is_spare {
         WayWithoutServer::LeaveOut(name)
-    } else if view.unread.has(it) && (it.unasked || !can_fail_over || view.standbys.any(|it| it.upstream_answers)) {
+    } else if view.unread.has(server)
+        && (server.unasked || !can_fail_over || view.standbys.any(|standby| standby.upstream_answers))
+    {
         WayWithoutServer::ByHand
-    } else if is_spare && view.unknown.has(it) {
+    } else if is_spare && view.unknown.has(server) {
         WayWithoutServer::NewDisk(name)
     } else if is_spare {
         WayWithoutServer::Replace(name)
     } else if !can_fail_over {
         WayWithoutServer::MoveData(name)
-    } else if view.head.has(it) {
+    } else if view.head.has(server) {
         WayWithoutServer::FailOver(name)
-    } else if view.unknown.has(it) {
+    } else if view.unknown.has(server) {
         overrule(advice.failed.one())
     } else {
         WayWithoutServer::CutPower(name)
@@ -367,11 +375,14 @@ fn without(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, it: &PostgresSe
 fn ways_on(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut Findings) {
     let PostgresView { installed, head, newest, .. } = view;
     let repairs = [
-        (Cause::UNREAD, view.unread.and(&[&installed.that(|it| !it.unread.is_empty())])),
-        (Cause::UNMOUNTED, installed.that(|it| !it.unmounted.is_empty())),
-        (Cause::FILE_ACCESS, installed.that(|it| it.disk_read_only || !it.closed.is_empty() && !it.answers)),
-        (Cause::DISK_FULL, installed.that(|it| it.disk_full)),
-        (Cause::REQUESTS_FAIL, installed.that(|it| it.shut && it.unbound.is_empty())),
+        (Cause::UNREAD, view.unread.and(&[&installed.that(|server| !server.unread.is_empty())])),
+        (Cause::UNMOUNTED, installed.that(|server| !server.unmounted.is_empty())),
+        (
+            Cause::FILE_ACCESS,
+            installed.that(|server| server.disk_read_only || !server.closed.is_empty() && !server.answers),
+        ),
+        (Cause::DISK_FULL, installed.that(|server| server.disk_full)),
+        (Cause::REQUESTS_FAIL, installed.that(|server| server.shut && server.unbound.is_empty())),
         (Cause::PARTITION, cut(view, &advice.out)),
         (Cause::CANNOT_LEAD, newest.clone()),
         (Cause::CRASH, newest.that(|_| !head.some())),
@@ -380,18 +391,22 @@ fn ways_on(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut Fin
     for cause in [Cause::NEWER_DATA, Cause::TWO_HISTORIES, Cause::NO_ANSWER, Cause::REQUESTS_HANG] {
         let is_meant =
             matches!(cause, Cause::NEWER_DATA | Cause::TWO_HISTORIES) || found.hosts(cause).overlaps(&head.names());
-        if is_meant && head.any(|it| it.running && it.patroni.is_some() && !it.manager_paused && !it.manager_stopped) {
+        if is_meant
+            && head.any(|server| {
+                server.running && server.patroni.is_some() && !server.manager_paused && !server.manager_stopped
+            })
+        {
             found.remark(PostgresEvidence::StopFailsOver { cause });
         }
     }
     if view.managed.some() {
         return;
     }
-    for (cause, sick) in repairs.iter().filter(|it| it.1.some()) {
-        let first = sick.best(|it| it.role != PostgresRole::Standby).one();
+    for (cause, sick) in repairs.iter().filter(|repair| repair.1.some()) {
+        let first = sick.best(|server| server.role != PostgresRole::Standby).one();
         found.remark(PostgresEvidence::IfYouCannot { cause: *cause, way: without(view, advice, first) });
     }
-    let reset = view.damaged.that(|it| it.reset_at > 0);
+    let reset = view.damaged.that(|server| server.reset_at > 0);
     if reset.some() {
         found.remark(PostgresEvidence::Salvage { reset: reset.names() });
     }

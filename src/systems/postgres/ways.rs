@@ -14,23 +14,23 @@ use crate::postgres::refusals::{
 use crate::postgres::words;
 use crate::refusal::Refusals;
 
-fn problem(it: &PostgresServer) -> String {
-    if it.problem.is_empty() { &it.unread } else { &it.problem }.clone()
+fn problem(server: &PostgresServer) -> String {
+    if server.problem.is_empty() { &server.unread } else { &server.problem }.clone()
 }
 
 /// Refuses for the problem of each of these servers.
 pub fn problems(servers: &ServerSet<'_>) -> Refusals {
     let mut refuse = Refusals::default();
-    for it in &servers.0 {
-        refuse.of_host(&it.name, Some(UnreadPostgres::Server { why: problem(it) }));
+    for server in &servers.0 {
+        refuse.of_host(&server.name, Some(UnreadPostgres::Server { why: problem(server) }));
     }
     refuse
 }
 
 pub fn in_charge(PostgresView { managed, unread, copies, unknown, up, .. }: &PostgresView<'_>) -> Refusals {
-    let denied = copies.that(|it| it.denied);
+    let denied = copies.that(|server| server.denied);
     let mut refuse = Refusals::default();
-    let is_for_good = up.some() && !up.any(|it| it.present && !it.manages_for_good);
+    let is_for_good = up.some() && !up.any(|server| server.present && !server.manages_for_good);
     refuse.when(
         managed.some() && is_for_good,
         OtherManager::Managed { manager: managed.one().manager.clone(), managed: managed.names() },
@@ -78,7 +78,7 @@ pub fn cancel(view: &PostgresView<'_>, params: &PostgresParams, found: &mut Post
     found.question = blocker.map(words::session).unwrap_or_default();
     found.plan = Some(PostgresPlanOutput::Cancel(blocker.cloned().unwrap_or_default()));
     let mut refuse = Refusals::default();
-    let is_other = blocker.zip(params.pid).is_some_and(|(it, pid)| it.pid != pid);
+    let is_other = blocker.zip(params.pid).is_some_and(|(session, pid)| session.pid != pid);
     refuse.when(is_other, CannotCancelQuery::OtherBlocker { now: found.question.clone() });
     refuse
 }
@@ -100,7 +100,7 @@ pub fn synchronous(
     refuse.when(primary.answers && !leads, CannotSwitchCommits::OtherPrimary { head: head.names() });
     refuse.when(required && view.short, CannotSwitchCommits::TooFew);
     refuse.when(
-        !required && !force && view.short && stopped.any(|it| primary.confirming([&it.standby_name]) > 0),
+        !required && !force && view.short && stopped.any(|server| primary.confirming([&server.standby_name]) > 0),
         CannotSwitchCommits::OnlyStopped { stopped: stopped.names() },
     );
     refuse
@@ -110,8 +110,9 @@ pub fn synchronous(
 /// of hosts or a floating address is none.
 pub fn followers<'a>(view: &PostgresView<'a>) -> (ServerSet<'a>, ServerSet<'a>) {
     let all = view.standbys.but(&[&view.newest, &view.split, &view.overwritten]);
-    let is_standby = |name: &String| view.standbys.any(|it| it.addresses.contains(name) && !it.upstream.contains(name));
-    (all.clone(), all.that(|it| it.has_host_list || !it.upstream.iter().any(is_standby)))
+    let is_standby =
+        |name: &String| view.standbys.any(|server| server.addresses.contains(name) && !server.upstream.contains(name));
+    (all.clone(), all.that(|server| server.has_host_list || !server.upstream.iter().any(is_standby)))
 }
 
 pub fn failover(
@@ -136,31 +137,32 @@ pub fn failover(
     } = view;
     let new = newest.one();
     let (followers, direct) = followers(view);
-    let named = view.all.that(|it| params.primary.contains(&it.name));
+    let named = view.all.that(|server| params.primary.contains(&server.name));
     let keeps = !params.discard_data;
-    let old = named.that(|it| view.installed.has(it)).but(&[foreign, standbys, newest]).and(&[&view.primaries]);
-    let reset = split.that(|it| skips(it, new) || skips(new, it));
-    let able = followers.that(|it| !it.disabled && !it.disk_full && it.too_low.is_empty());
-    let replaying = able.that(|it| !(it.paused || it.blocked || it.stalled) && (it.answers || !it.crowded));
+    let old = named.that(|server| view.installed.has(server)).but(&[foreign, standbys, newest]).and(&[&view.primaries]);
+    let reset = split.that(|server| skips(server, new) || skips(new, server));
+    let able = followers.that(|server| !server.disabled && !server.disk_full && server.too_low.is_empty());
+    let replaying =
+        able.that(|server| !(server.paused || server.blocked || server.stalled) && (server.answers || !server.crowded));
     targets.candidate = newest.first_name();
     targets.to_fence = old.names();
     targets.followers = followers.names();
     targets.to_point = direct.names();
-    targets.to_start = able.that(|it| !it.running).names();
-    targets.to_await = replaying.that(|it| !apart(new, it)).names();
+    targets.to_start = able.that(|server| !server.running).names();
+    targets.to_await = replaying.that(|server| !apart(new, server)).names();
     let cut_off =
-        silent.that(|it| if named.one().reachable { !head.some() || view.ahead.some() } else { named.has(it) });
+        silent.that(|server| if named.one().reachable { !head.some() || view.ahead.some() } else { named.has(server) });
     found.primary = new.clone();
     found.needless.when(view.fed.some(), CannotFailOver::PrimaryAnswers { fed: view.fed.names() });
     found.plan = Some(PostgresPlanOutput::Failover(FailoverOutput {
         cut_off: cut_off.names(),
-        away: cut_off.0.iter().flat_map(|it| it.addresses.clone()).collect(),
+        away: cut_off.0.iter().flat_map(|server| server.addresses.clone()).collect(),
         keep_away: super::given_up::keep_away(
             &cut_off.0,
             new,
             if new.patroni.is_some() { BlockUntil::Saved } else { BlockUntil::Fenced },
         ),
-        slots: direct.each(|it| it.slot.clone()).join(" "),
+        slots: direct.each(|server| server.slot.clone()).join(" "),
         standbys: standbys.but(&[newest]).names(),
     }));
     found.question = words::failover(view, &old, &reset, &followers).to_string();
@@ -171,7 +173,7 @@ pub fn failover(
         CannotFailOver::NamedStandby { named: named.names() },
     );
     refuse.when(
-        foreign.any(|it| it.role == PostgresRole::Standby),
+        foreign.any(|server| server.role == PostgresRole::Standby),
         CannotFailOver::TwoClusters { foreign: foreign.names(), copies: copies.names() },
     );
     refuse.when(
@@ -191,7 +193,7 @@ pub fn failover(
     refuse.when(keeps && damaged.some(), CannotFailOver::Damaged { damaged: damaged.names() });
     refuse.when(
         keeps && unknown.some(),
-        CannotFailOver::Unread { errors: unknown.each(|it| it.unread.clone()), unknown: unknown.names() },
+        CannotFailOver::Unread { errors: unknown.each(|server| server.unread.clone()), unknown: unknown.names() },
     );
     refuse.extend(view.obstacle(new).map(|obstacle| CannotFailOver::Obstacle { newest: newest.names(), obstacle }));
     refuse
@@ -199,20 +201,21 @@ pub fn failover(
 
 /// The reasons why the standbys other than the newest could not lead.
 pub fn unfit_standbys(view: &PostgresView<'_>) -> impl Iterator<Item = CannotFailOver> {
-    let unfit =
-        |it: &PostgresServer| Some(CannotFailOver::Unfit { name: it.name.clone(), obstacle: view.obstacle(it)? });
+    let unfit = |server: &PostgresServer| {
+        Some(CannotFailOver::Unfit { name: server.name.clone(), obstacle: view.obstacle(server)? })
+    };
     view.standbys.but(&[&view.newest]).0.into_iter().filter_map(unfit)
 }
 
 /// Compares the standbys again, just before the promotion.
 pub fn promote(now: &ServerSet<'_>, before: &PostgresView<'_>) -> Refusals {
     let chosen = before.newest.one();
-    let unread = now.that(|it| it.unasked || it.timeline == 0);
-    let new = now.that(|it| it.name == chosen.name).one();
-    let stray = before.stray.that(|it| apart(chosen, it)).names();
+    let unread = now.that(|server| server.unasked || server.timeline == 0);
+    let new = now.that(|server| server.name == chosen.name).one();
+    let stray = before.stray.that(|server| apart(chosen, server)).names();
     let standbys = &before.standbys;
-    let direct = standbys.that(|it| !standbys.any(|other| it.streams_from(other))).names();
-    let has_more = |it: &PostgresServer| it.timeline >= new.timeline && it.last_record > new.last_record;
+    let direct = standbys.that(|server| !standbys.any(|other| server.streams_from(other))).names();
+    let has_more = |server: &PostgresServer| server.timeline >= new.timeline && server.last_record > new.last_record;
     // in a check of a healthy cluster, they move on
     let now = now.that(|_| !before.writers.some() && !unread.some());
     let mut refuse = Refusals::default();
@@ -221,18 +224,20 @@ pub fn promote(now: &ServerSet<'_>, before: &PostgresView<'_>) -> Refusals {
         now.has(new) && (new.timeline, new.last_record) < (chosen.timeline, chosen.last_record),
         CannotPromote::HasLess { name: new.name.clone() },
     );
-    refuse.when(now.any(|it| has_more(it) && !stray.contains(&it.name)), CannotPromote::AnotherIsNewer);
-    refuse.when(now.any(|it| it.upstream_answers && direct.contains(&it.name)), CannotPromote::PrimaryIsBack);
+    refuse.when(now.any(|server| has_more(server) && !stray.contains(&server.name)), CannotPromote::AnotherIsNewer);
+    refuse
+        .when(now.any(|server| server.upstream_answers && direct.contains(&server.name)), CannotPromote::PrimaryIsBack);
     refuse
 }
 
 /// Checks that the new primary has replayed all the WAL for which it was chosen.
 pub fn promoted(now: &ServerSet<'_>, chosen: &PostgresServer) -> Refusals {
-    let mut refuse = problems(&now.that(|it| it.unasked || it.timeline == 0));
+    let mut refuse = problems(&now.that(|server| server.unasked || server.timeline == 0));
     // its own writes say nothing about that, so the end of the old timeline counts
-    let is_short = |it: &PostgresServer| left_at(it, chosen).unwrap_or(it.last_record + 1) <= chosen.last_record;
+    let is_short =
+        |server: &PostgresServer| left_at(server, chosen).unwrap_or(server.last_record + 1) <= chosen.last_record;
     refuse.when(
-        refuse.is_empty() && now.any(|it| it.name == chosen.name && is_short(it)),
+        refuse.is_empty() && now.any(|server| server.name == chosen.name && is_short(server)),
         PromotionFellShort::Wal { name: chosen.name.clone(), position: chosen.lsn.clone().unwrap_or_default() },
     );
     refuse
@@ -245,8 +250,8 @@ pub fn fence(
     new: &PostgresServer,
     found: &mut PostgresOutputs,
 ) -> Refusals {
-    let others = now.that(|it| it.name != back.name && it.system == new.system);
-    let writers = others.that(|it| it.running && it.role == PostgresRole::Primary);
+    let others = now.that(|server| server.name != back.name && server.system == new.system);
+    let writers = others.that(|server| server.running && server.role == PostgresRole::Primary);
     let leads = back.was_primary;
     let has_written =
         leads && (skips(new, back) || back.last_commit >= left_at(new, back).unwrap_or(new.last_record + 1));
@@ -258,9 +263,9 @@ pub fn fence(
         (!back.manager.is_empty() || !back.problem.is_empty(), CannotFencePrimary::NotManaged),
         (!back.system.is_empty() && back.system != new.system, CannotFencePrimary::OtherCluster),
         (leads && back.timeline > new.timeline + 1, CannotFencePrimary::PromotedLater),
-        (leads && !others.any(|it| it.timeline > new.timeline), CannotFencePrimary::MayBeBest),
+        (leads && !others.any(|server| server.timeline > new.timeline), CannotFencePrimary::MayBeBest),
         (
-            leads && back.timeline > new.timeline && !writers.any(|it| it.name == new.name),
+            leads && back.timeline > new.timeline && !writers.any(|server| server.name == new.name),
             CannotFencePrimary::PromotedToo,
         ),
         (has_written && back.running && !writers.some(), CannotFencePrimary::OnlyPrimary),
@@ -271,17 +276,18 @@ pub fn fence(
 }
 
 /// The mildest way to make a server a standby, and whether that keeps a second copy of its data.
-fn way_back(view: &PostgresView<'_>, it: &PostgresServer, params: &PostgresParams) -> (RejoinMethod, bool) {
-    let fits = view.copies.but(&[&view.outrun, &view.unlike, &view.unproven, &view.overwritten]).has(it);
-    let rewinds = it.rewindable && it.route.rewinder.is_some() && !it.lacks.contains(&"pg_rewind".into());
+fn way_back(view: &PostgresView<'_>, server: &PostgresServer, params: &PostgresParams) -> (RejoinMethod, bool) {
+    let fits = view.copies.but(&[&view.outrun, &view.unlike, &view.unproven, &view.overwritten]).has(server);
+    let rewinds = server.rewindable && server.route.rewinder.is_some() && !server.lacks.contains(&"pg_rewind".into());
     // pg_rewind needs the WAL of both sides back to their fork
-    let is_reset = skips(view.head.one(), it) || left_at(view.head.one(), it).is_some_and(|fork| fork <= it.reset_at);
+    let is_reset =
+        skips(view.head.one(), server) || left_at(view.head.one(), server).is_some_and(|fork| fork <= server.reset_at);
     match fits && !is_reset && !params.new_copy {
-        true if !view.diverged.has(it) => (RejoinMethod::Following, false),
-        true if rewinds && it.needs_wal == 0 && left_at(view.head.one(), it).is_some() => {
-            (RejoinMethod::Rewind, view.own_writes.has(it))
+        true if !view.diverged.has(server) => (RejoinMethod::Following, false),
+        true if rewinds && server.needs_wal == 0 && left_at(view.head.one(), server).is_some() => {
+            (RejoinMethod::Rewind, view.own_writes.has(server))
         }
-        _ => (RejoinMethod::NewCopy, it.role != PostgresRole::Blank),
+        _ => (RejoinMethod::NewCopy, server.role != PostgresRole::Blank),
     }
 }
 
@@ -295,63 +301,64 @@ pub fn rejoin(
     let PostgresView { head, ahead, writers, .. } = view;
     let primary = view.head.one();
     let keeps = !params.discard_data;
-    let it @ PostgresServer { name, unmounted, unread, .. } =
-        view.all.that(|it| params.server.contains(&it.name)).one();
-    if writers.has(it) && writers.0.len() == 1 {
+    let server @ PostgresServer { name, unmounted, unread, .. } =
+        view.all.that(|server| params.server.contains(&server.name)).one();
+    if writers.has(server) && writers.0.len() == 1 {
         found.needless.add(CannotRejoinPostgres::OnlyPrimary { name: name.clone() });
         return Refusals::default();
     }
     found
         .needless
-        .when(!params.new_copy && view.following.has(it), CannotRejoinPostgres::Follows { name: name.clone() });
+        .when(!params.new_copy && view.following.has(server), CannotRejoinPostgres::Follows { name: name.clone() });
     let lower = name.to_lowercase();
-    let (by, sets_aside) = way_back(view, it, params);
-    let snake = lower.split(|c: char| !c.is_alphanumeric()).filter(|it| !it.is_empty()).collect::<Vec<_>>().join("_");
-    let taken = [view.copies.but(&[head]).each(|it| it.standby_name.clone()), primary.senders.clone()].concat();
+    let (by, sets_aside) = way_back(view, server, params);
+    let snake =
+        lower.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).collect::<Vec<_>>().join("_");
+    let taken = [view.copies.but(&[head]).each(|copy| copy.standby_name.clone()), primary.senders.clone()].concat();
     let free = primary.sync_names.iter().filter(|name| *name != "*" && !taken.contains(name));
     let free = free.min_by_key(|name| (![&lower, &snake].contains(name), **name == primary.standby_name));
     let gets_slot =
-        it.slot.is_empty() && it.standby_name.is_empty() && (primary.slots_in_use || !primary.slot.is_empty());
-    targets.donor = view.donor(it).first_name();
+        server.slot.is_empty() && server.standby_name.is_empty() && (primary.slots_in_use || !primary.slot.is_empty());
+    targets.donor = view.donor(server).first_name();
     let plan = RejoinOutput {
         by,
         sets_aside,
-        stops: params.new_copy || !view.in_line.has(it),
+        stops: params.new_copy || !view.in_line.has(server),
         name: free.unwrap_or(&snake).clone(),
-        slot: if gets_slot { &snake } else { &it.slot }.clone(),
+        slot: if gets_slot { &snake } else { &server.slot }.clone(),
     };
-    found.question = words::rejoin(view, it, &plan, params, run, targets.donor.is_some());
+    found.question = words::rejoin(view, server, &plan, params, run, targets.donor.is_some());
     found.plan = Some(PostgresPlanOutput::Rejoin(plan));
     let mut refuse = Refusals::default();
-    refuse.when(!view.installed.has(it), CannotRejoinPostgres::NoCluster { name: name.clone() });
+    refuse.when(!view.installed.has(server), CannotRejoinPostgres::NoCluster { name: name.clone() });
     refuse.when(!unmounted.is_empty(), CannotRejoinPostgres::NotMounted { unmounted: unmounted.clone() });
     refuse.when(
-        keeps && view.unknown.has(it),
+        keeps && view.unknown.has(server),
         CannotRejoinPostgres::Unread { name: name.clone(), unread: unread.clone() },
     );
     refuse.when(
-        keeps && view.unproven.has(it),
-        CannotRejoinPostgres::NotCompared { why: mark_error(it).into(), name: name.clone(), head: head.names() },
+        keeps && view.unproven.has(server),
+        CannotRejoinPostgres::NotCompared { why: mark_error(server).into(), name: name.clone(), head: head.names() },
     );
     refuse.when(!primary.answers, CannotRejoinPostgres::NoPrimary);
     refuse.when(
-        keeps && writers.and(&[ahead, &view.foreign]).has(it),
+        keeps && writers.and(&[ahead, &view.foreign]).has(server),
         CannotRejoinPostgres::HasOwnData { name: name.clone(), head: head.names() },
     );
     refuse.when(keeps && ahead.some(), CannotRejoinPostgres::NewerData { ahead: ahead.names(), head: head.names() });
     refuse.when(
-        it.disk_full || primary.disk_full,
+        server.disk_full || primary.disk_full,
         CannotRejoinPostgres::DiskFull { name: name.clone(), head: head.names() },
     );
-    refuse.when(it.disk_read_only, CannotRejoinPostgres::DiskReadOnly { name: name.clone() });
+    refuse.when(server.disk_read_only, CannotRejoinPostgres::DiskReadOnly { name: name.clone() });
     refuse.when(
-        by != RejoinMethod::Following && it.lacks.contains(&"pg_basebackup".into()),
+        by != RejoinMethod::Following && server.lacks.contains(&"pg_basebackup".into()),
         CannotRejoinPostgres::NoProgram { name: name.clone() },
     );
     refuse.when(
-        it.route.refusal.is_some(),
+        server.route.refusal.is_some(),
         NoReplicationLogin::Refused {
-            error: it.route.refusal.clone().unwrap_or_default(),
+            error: server.route.refusal.clone().unwrap_or_default(),
             name: name.clone(),
             head: head.names(),
         },

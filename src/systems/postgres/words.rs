@@ -88,15 +88,15 @@ pub fn caveat(open: &[&ServerHint], guessed: &[&ServerHint], would_tell: bool) -
 /// The question before the start of a primary; empty if nothing is in doubt.
 pub fn start(view: &PostgresView<'_>) -> String {
     let head = &view.head;
-    let doubts = |it @ PostgresServer { name, unread, timeline, .. }: &PostgresServer| {
+    let doubts = |server @ PostgresServer { name, unread, timeline, .. }: &PostgresServer| {
         sentences! {
-            !it.reachable => "{name} cannot be reached.";
-            view.unknown.has(it) => "{name} cannot be read: {unread}.";
-        view.damaged.has(it) => "{name} has corrupt data, which cannot be compared.";
-            view.rivals.has(it) =>
+            !server.reachable => "{name} cannot be reached.";
+            view.unknown.has(server) => "{name} cannot be read: {unread}.";
+        view.damaged.has(server) => "{name} has corrupt data, which cannot be compared.";
+            view.rivals.has(server) =>
                 "{name} has commits that {head} lacks, on timeline {timeline}: they stay only on its disk.";
-            view.unproven.has(it) => "{name} may have commits that {head} lacks, and loses them if it streams: their WAL \
-                cannot be compared ({}).", mark_error(it);
+            view.unproven.has(server) => "{name} may have commits that {head} lacks, and loses them if it streams: their WAL \
+                cannot be compared ({}).", mark_error(server);
         }
     };
     view.all.each(doubts).concat().join("\n")
@@ -104,7 +104,7 @@ pub fn start(view: &PostgresView<'_>) -> String {
 
 /// The warnings of a failover about synchronous commits.
 fn of_synchronous(PostgresView { all, copies, newest, .. }: &PostgresView<'_>) -> Vec<String> {
-    let strict = copies.that(|it| it.needed > 0);
+    let strict = copies.that(|server| server.needed > 0);
     let mut others = roll::unmatched(all, copies);
     others.retain(|hint| hint.source == HintSource::Synchronous);
     sentences! {
@@ -135,49 +135,49 @@ pub fn failover(
 ) -> QuestionText {
     let PostgresView { newest, newer, split, overwritten, damaged, unknown, foreign, copies, head, .. } = view;
     let new = newest.one();
-    let is_whole = |it: &PostgresServer| head.has(it) && !view.ahead.some() && !view.rivals.some();
-    let act = |it @ PostgresServer { name, .. }: &PostgresServer| {
+    let is_whole = |server: &PostgresServer| head.has(server) && !view.ahead.some() && !view.rivals.some();
+    let act = |server @ PostgresServer { name, .. }: &PostgresServer| {
         sentences! {
-            true => "Promote {name} ({}), at {}: no standby in reach has more WAL.", it.unit, it.lsn.as_deref().unwrap_or("?");
-            !it.committed.is_empty() => "Its last commit is of {} UTC.", it.committed.split('.').next().unwrap_or_default();
-            it.apply_delay > 0 || it.paused => "It holds changes back, and will apply them all.";
-            it.blocked || it.crowded => "Its clients are in the way, so it is restarted first.";
-            it.needed > 0 => "If too few synchronous standbys follow it, commits go on without them.";
+            true => "Promote {name} ({}), at {}: no standby in reach has more WAL.", server.unit, server.lsn.as_deref().unwrap_or("?");
+            !server.committed.is_empty() => "Its last commit is of {} UTC.", server.committed.split('.').next().unwrap_or_default();
+            server.apply_delay > 0 || server.paused => "It holds changes back, and will apply them all.";
+            server.blocked || server.crowded => "Its clients are in the way, so it is restarted first.";
+            server.needed > 0 => "If too few synchronous standbys follow it, commits go on without them.";
         }
     };
-    let loss = |it @ PostgresServer { name, unread, timeline, .. }: &PostgresServer| {
+    let loss = |server @ PostgresServer { name, unread, timeline, .. }: &PostgresServer| {
         sentences! {
-            !it.reachable =>
+            !server.reachable =>
                 "{name} cannot be reached: commits that only it has are lost. If it can be brought back, do that instead.";
-            newer.has(it) => "{name} has commits that no standby has: they are lost.";
-            reset.has(it) => "{name} cannot be compared after pg_resetwal: commits that only it has are lost.";
-            !newer.has(it) && copies.has(it) && lacks(new, it) =>
+            newer.has(server) => "{name} has commits that no standby has: they are lost.";
+            reset.has(server) => "{name} cannot be compared after pg_resetwal: commits that only it has are lost.";
+            !newer.has(server) && copies.has(server) && lacks(new, server) =>
                 "{name} has commits of its own, on timeline {timeline}: they stay only on its disk.";
-            !newer.has(it) && !reset.has(it) && (split.has(it) || overwritten.has(it)) =>
+            !newer.has(server) && !reset.has(server) && (split.has(server) || overwritten.has(server)) =>
                 "{name} has commits of another history: they are lost, and it needs postgres/rejoin afterwards.";
-            view.blank.has(it) || damaged.has(it) => "{name} has no usable data: commits that only it had are lost.";
-            unknown.has(it) => "{name} cannot be read: {unread}. Commits that only it has are lost.";
-            old.has(it) && !it.unarchived.is_empty() =>
-                "{name} has not archived its WAL from {} on, so the archive will have a gap.", it.unarchived;
+            view.blank.has(server) || damaged.has(server) => "{name} has no usable data: commits that only it had are lost.";
+            unknown.has(server) => "{name} cannot be read: {unread}. Commits that only it has are lost.";
+            old.has(server) && !server.unarchived.is_empty() =>
+                "{name} has not archived its WAL from {} on, so the archive will have a gap.", server.unarchived;
         }
     };
-    let to_do = |it @ PostgresServer { name, .. }: &PostgresServer| {
+    let to_do = |server @ PostgresServer { name, .. }: &PostgresServer| {
         sentences! {
-            foreign.has(it) => "{name} has another cluster, and stays as it is. Keep clients away from it.";
-            is_whole(it) && (it.disk_full || it.disk_read_only || it.crashed) =>
+            foreign.has(server) => "{name} has another cluster, and stays as it is. Keep clients away from it.";
+            is_whole(server) && (server.disk_full || server.disk_read_only || server.crashed) =>
                 "{name} has its data. If you can repair it, do that instead: postgres/start then loses nothing.";
-            is_whole(it) && !(it.disk_full || it.disk_read_only || it.crashed) =>
+            is_whole(server) && !(server.disk_full || server.disk_read_only || server.crashed) =>
                 "{name} has its data: postgres/start can start it instead, and loses nothing.";
         }
     };
-    let details = |it @ PostgresServer { name, .. }: &PostgresServer| {
+    let details = |server @ PostgresServer { name, .. }: &PostgresServer| {
         sentences! {
-            old.has(it) => "{name} is fenced: it does not start again until postgres/rejoin makes it a standby.";
-            it.route.refusal.is_some() =>
-                "{name} will not follow until this is repaired: {}", it.route.refusal.as_deref().unwrap_or_default();
-            followers.has(it) && (it.disabled || it.disk_full || apart(new, it) || it.last_record < new.oldest) =>
+            old.has(server) => "{name} is fenced: it does not start again until postgres/rejoin makes it a standby.";
+            server.route.refusal.is_some() =>
+                "{name} will not follow until this is repaired: {}", server.route.refusal.as_deref().unwrap_or_default();
+            followers.has(server) && (server.disabled || server.disk_full || apart(new, server) || server.last_record < new.oldest) =>
                 "{name} is disabled, has a full disk or is far behind: it may need postgres/rejoin afterwards.";
-            followers.has(it) && (it.paused || it.blocked || !it.too_low.is_empty()) =>
+            followers.has(server) && (server.paused || server.blocked || !server.too_low.is_empty()) =>
                 "{name} replays nothing until you have repaired it: see `refloat diagnose`.";
         }
     };
@@ -199,38 +199,38 @@ pub fn patroni_failover(view: &PostgresView<'_>) -> String {
     text.to_string().replace("postgres/", "postgres/patroni-")
 }
 
-pub fn patroni_rejoin(view: &PostgresView<'_>, it: &PostgresServer, params: &PostgresParams, run: &str) -> String {
-    let (name, head) = (&it.name, &view.head);
-    let kept = params.copy_to.clone().unwrap_or_else(|| format!("{}.before-{run}", it.data));
+pub fn patroni_rejoin(view: &PostgresView<'_>, server: &PostgresServer, params: &PostgresParams, run: &str) -> String {
+    let (name, head) = (&server.name, &view.head);
+    let kept = params.copy_to.clone().unwrap_or_else(|| format!("{}.before-{run}", server.data));
     let deletes = params.safety_copy == Some(false);
     let act = vec![format!("Patroni on {name} is stopped, and then gives it a new copy of {head}.")];
     let loss = sentences! {
-        it.role != PostgresRole::Blank && !deletes => "Commits that only it has leave the cluster. Its old data is kept in {kept}.";
-        it.role != PostgresRole::Blank && deletes => "No copy of its old data is kept: commits that only it has are lost for good.";
+        server.role != PostgresRole::Blank && !deletes => "Commits that only it has leave the cluster. Its old data is kept in {kept}.";
+        server.role != PostgresRole::Blank && deletes => "No copy of its old data is kept: commits that only it has are lost for good.";
     };
     let to_do = sentences! {
-        view.writers.has(it) => "{name} runs as a primary: its clients must move to {head}.";
-        view.uncompared.has(it) => "It cannot be compared with {head}. If that was reset or restored, stop here.";
+        view.writers.has(server) => "{name} runs as a primary: its clients must move to {head}.";
+        view.uncompared.has(server) => "It cannot be compared with {head}. If that was reset or restored, stop here.";
     };
     QuestionText { act, loss, to_do, details: Vec::new() }.to_string()
 }
 
 pub fn rejoin(
     view: &PostgresView<'_>,
-    it: &PostgresServer,
+    server: &PostgresServer,
     plan: &RejoinOutput,
     params: &PostgresParams,
     run: &str,
     has_donor: bool,
 ) -> String {
     let RejoinOutput { by, sets_aside, .. } = *plan;
-    let name = &it.name;
+    let name = &server.name;
     let head = &view.head;
-    let kept = params.copy_to.clone().unwrap_or_else(|| format!("{}.before-{run}", it.data));
+    let kept = params.copy_to.clone().unwrap_or_else(|| format!("{}.before-{run}", server.data));
     let deletes = params.safety_copy == Some(false);
-    let act = vec![format!("{name} ({}) becomes a standby of {head}, by {by}.", it.unit)];
+    let act = vec![format!("{name} ({}) becomes a standby of {head}, by {by}.", server.unit)];
     let fate = sentences! {
-        it.role == PostgresRole::Blank => "It has no data. If its disk is only not mounted, mount that instead.";
+        server.role == PostgresRole::Blank => "It has no data. If its disk is only not mounted, mount that instead.";
         by == RejoinMethod::Following => "It keeps its data.";
         by == RejoinMethod::Rewind && !sets_aside => "It has no commits of its own. If the rewind fails, it gets a new copy.";
         sets_aside && !deletes => "Commits that only it has leave the cluster. Its old data is kept in {kept}.";
@@ -238,19 +238,19 @@ pub fn rejoin(
     let loss = sentences! {
         true => "{}", fate.concat();
         by != RejoinMethod::Following && deletes => "No copy of its old data is kept: commits that only it has are lost for good.";
-        view.skipped.has(it) => "After pg_resetwal on {head}, it may have the better copy.";
-        view.overwritten.has(it) =>
+        view.skipped.has(server) => "After pg_resetwal on {head}, it may have the better copy.";
+        view.overwritten.has(server) =>
             "Its WAL was overwritten, so that folder may lack them: save them with pg_dump while it runs.";
     };
     let to_do = sentences! {
-        view.uncompared.has(it) => "It cannot be compared with {head}. If that was reset or restored, stop here.";
-        it.standby_name.is_empty() && !has_donor && params.conninfo.is_none() =>
+        view.uncompared.has(server) => "It cannot be compared with {head}. If that was reset or restored, stop here.";
+        server.standby_name.is_empty() && !has_donor && params.conninfo.is_none() =>
             "No server has a primary_conninfo to copy, so it will not verify the primary's certificate. To set that \
             or other options, add conninfo='sslmode=verify-full sslrootcert=FILE'.";
     };
     let details = sentences! {
-        it.role != PostgresRole::Standby && !it.unarchived.is_empty() && !deletes =>
-            "The WAL that it has not archived is kept in {}.unarchived-{run}.", it.data;
+        server.role != PostgresRole::Standby && !server.unarchived.is_empty() && !deletes =>
+            "The WAL that it has not archived is kept in {}.unarchived-{run}.", server.data;
     };
     QuestionText { act, loss, to_do, details }.to_string()
 }

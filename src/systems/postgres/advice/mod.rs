@@ -36,20 +36,20 @@ pub struct PostgresAdvice<'a> {
     pub failover_loses: ServerSet<'a>,
 }
 
-fn ails(it: &PostgresServer) -> bool {
-    let lags = it.role == PostgresRole::Standby && (it.blocked || it.stalled);
-    let is_unattended = it.manager_stopped || it.manager_paused;
+fn ails(server: &PostgresServer) -> bool {
+    let lags = server.role == PostgresRole::Standby && (server.blocked || server.stalled);
+    let is_unattended = server.manager_stopped || server.manager_paused;
     lags || is_unattended
-        || it.lags()
-        || it.empty_start().is_some()
-        || it.lock_queue.is_some()
-        || !it.unbound.is_empty()
-        || it.looping
-        || it.crowded
-        || it.shut
-        || it.disk_read_only
-        || !it.expired.is_empty()
-        || !it.unread.is_empty()
+        || server.lags()
+        || server.empty_start().is_some()
+        || server.lock_queue.is_some()
+        || !server.unbound.is_empty()
+        || server.looping
+        || server.crowded
+        || server.shut
+        || server.disk_read_only
+        || !server.expired.is_empty()
+        || !server.unread.is_empty()
 }
 
 pub fn advise<'a>(view: &PostgresView<'a>) -> PostgresAdvice<'a> {
@@ -63,11 +63,11 @@ pub fn advise<'a>(view: &PostgresView<'a>) -> PostgresAdvice<'a> {
     advice.jammed = live && (head.commits_wait || view.short && !head.released && !head.local_commits);
     advice.wraps = live && head.ids_left < 100_000_000;
     advice.unarchived = !head.unarchived.is_empty() && !head.archive_kept_up && (live || head.disk_full);
-    let held_up = installed.that(|it| it.disk_full || it.paused);
+    let held_up = installed.that(|server| server.disk_full || server.paused);
     let whole = view.following.0.len() + 1 == view.all.0.len() && !(held_up.some() || released || view.short);
     advice.alone = live && view.all.0.len() == 1 && head.senders.is_empty();
     let lacks_server = !view.missing.is_empty() || advice.alone && (head.lets_replicate || head.slots_in_use);
-    let blind = view.unread.some() || view.copies.any(|it| it.denied);
+    let blind = view.unread.some() || view.copies.any(|server| server.denied);
     advice.serves =
         writers.0.len() <= 1 && live && !(head.crowded || head.shut || head.read_only || stuck || advice.jammed);
     advice.state = match writers.0.len() {
@@ -80,7 +80,7 @@ pub fn advise<'a>(view: &PostgresView<'a>) -> PostgresAdvice<'a> {
         _ => QuorumHealth::Degraded,
     };
     let mut unclaimed = head.idle_slots.clone();
-    unclaimed.retain(|slot| !standbys.any(|it| it.slot == *slot));
+    unclaimed.retain(|slot| !standbys.any(|server| server.slot == *slot));
     // a physical slot may wait for a standby that is away
     advice.idle_slots.clone_from(if whole && !lacks_server || head.disk_full {
         &unclaimed
@@ -91,10 +91,13 @@ pub fn advise<'a>(view: &PostgresView<'a>) -> PostgresAdvice<'a> {
     let may_act = !blind && !view.managed.some();
     advice.out = installed.that(|_| live).but(&[&view.head, &view.following, &view.holding, &view.foreign]);
     // a diagnosis does not try the login of a donor
-    advice.locked_out = advice.out.that(|it| !it.route.cut && it.route.refusal.is_some() && !view.donor(it).some());
-    let fit = advice.out.that(|it| !(it.route.cut || it.stalled || it.disk_read_only) && it.unmounted.is_empty());
-    let failing = view.in_line.that(|it| it.failure == Some(PostgresStartFailure::Data));
-    let failing = failing.and(&[&view.stopped.that(|it| it.failure == Some(PostgresStartFailure::Unclear))]);
+    advice.locked_out =
+        advice.out.that(|server| !server.route.cut && server.route.refusal.is_some() && !view.donor(server).some());
+    let fit = advice
+        .out
+        .that(|server| !(server.route.cut || server.stalled || server.disk_read_only) && server.unmounted.is_empty());
+    let failing = view.in_line.that(|server| server.failure == Some(PostgresStartFailure::Data));
+    let failing = failing.and(&[&view.stopped.that(|server| server.failure == Some(PostgresStartFailure::Unclear))]);
     let starting = view.stopped.but(&[&failing]);
     let returning = fit.but(&[&advice.locked_out, &held_up, &starting, writers, unknown, &view.unproven]);
     let keeping = returning.but(&[&view.blank, damaged, &view.diverged, &view.outrun, &failing]);
@@ -106,24 +109,28 @@ pub fn advise<'a>(view: &PostgresView<'a>) -> PostgresAdvice<'a> {
     // a server that cannot be read may have been promoted since the primary stopped
     let would_start = rests || view.managed.has(head) && !head.running;
     advice.start_loses = rivals.and(&[&view.unproven, silent, unknown, damaged]).that(|_| would_start);
-    let must_rest = rests && (head.disk_read_only || fed.some() || rivals.any(|it| it.role == PostgresRole::Primary));
+    let must_rest =
+        rests && (head.disk_read_only || fed.some() || rivals.any(|server| server.role == PostgresRole::Primary));
     if may_act && view.head.some() && writers.0.len() < 2 && !(ahead.some() || head.disk_full || must_rest || stuck) {
         advice.to_start = view.stopped.clone();
         advice.to_rebuild = to_rebuild;
-        advice.to_point = keeping.that(|it| it.answers || !it.running);
+        advice.to_point = keeping.that(|server| server.answers || !server.running);
         advice.release_commits = advice.jammed && view.short;
         advice.require_standbys = released && !view.short;
     }
 
     let against = writers.and(&[fed, &view.newer, &view.split, &view.overwritten, unknown]);
     let is_gone = !view.head.some() || ahead.some() || head.crashed;
-    advice.needs_primary = is_gone && !against.some() && !view.foreign.any(|it| it.running);
+    advice.needs_primary = is_gone && !against.some() && !view.foreign.any(|server| server.running);
     // a full disk comes first, unless a slot has filled it and leaves nothing to delete
     let is_due = may_act && advice.needs_primary && !(head.disk_full && unclaimed.is_empty());
-    advice.promote = newest.that(|it| is_due && !view.lacks_witness() && view.obstacle(it).is_none());
-    let led = |it: &PostgresServer| view.head.has(it) && !ahead.some();
-    advice.failed = view.all.best(|it| (led(it), !standbys.has(it), newest.one().streams_from(it), !it.reachable));
-    let overruled = view.copies.that(|it| newest.some() && it.role != PostgresRole::Fenced && lacks(newest.one(), it));
+    advice.promote = newest.that(|server| is_due && !view.lacks_witness() && view.obstacle(server).is_none());
+    let led = |server: &PostgresServer| view.head.has(server) && !ahead.some();
+    advice.failed = view
+        .all
+        .best(|server| (led(server), !standbys.has(server), newest.one().streams_from(server), !server.reachable));
+    let overruled =
+        view.copies.that(|server| newest.some() && server.role != PostgresRole::Fenced && lacks(newest.one(), server));
     advice.failover_loses = advice.failed.and(&[silent, damaged, &view.blank, rivals, &overruled]);
     advice
 }

@@ -11,11 +11,11 @@ pub struct ServerSet<'a>(pub Vec<&'a PostgresServer>);
 
 impl<'a> ServerSet<'a> {
     pub fn that(&self, holds: impl Fn(&PostgresServer) -> bool) -> Self {
-        Self(self.0.iter().copied().filter(|it| holds(it)).collect())
+        Self(self.0.iter().copied().filter(|server| holds(server)).collect())
     }
 
     pub fn but(&self, others: &[&Self]) -> Self {
-        self.that(|it| !others.iter().any(|other| other.has(it)))
+        self.that(|server| !others.iter().any(|other| other.has(server)))
     }
 
     pub fn and(&self, others: &[&Self]) -> Self {
@@ -24,15 +24,15 @@ impl<'a> ServerSet<'a> {
 
     /// The first of the highest.
     pub fn best<K: Ord>(&self, rank: impl Fn(&PostgresServer) -> K) -> Self {
-        Self(self.0.iter().copied().rev().max_by_key(|it| rank(it)).into_iter().collect())
+        Self(self.0.iter().copied().rev().max_by_key(|server| rank(server)).into_iter().collect())
     }
 
     pub fn any(&self, holds: impl Fn(&PostgresServer) -> bool) -> bool {
-        self.0.iter().any(|it| holds(it))
+        self.0.iter().any(|server| holds(server))
     }
 
     pub fn has(&self, server: &PostgresServer) -> bool {
-        self.any(|it| std::ptr::eq(it, server))
+        self.any(|own| std::ptr::eq(own, server))
     }
 
     pub fn some(&self) -> bool {
@@ -46,15 +46,15 @@ impl<'a> ServerSet<'a> {
     }
 
     pub fn each<T>(&self, of: impl Fn(&PostgresServer) -> T) -> Vec<T> {
-        self.0.iter().map(|it| of(it)).collect()
+        self.0.iter().map(|server| of(server)).collect()
     }
 
     pub fn names(&self) -> HostSet {
-        self.0.iter().map(|it| &it.name).collect()
+        self.0.iter().map(|server| &server.name).collect()
     }
 
     pub fn first_name(&self) -> Option<String> {
-        self.0.first().map(|it| it.name.clone())
+        self.0.first().map(|server| server.name.clone())
     }
 }
 

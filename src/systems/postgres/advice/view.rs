@@ -9,47 +9,48 @@ use crate::postgres::model::{HintSource, PostgresServer, PostgresStartFailure, S
 use crate::postgres::refusals::CannotLead;
 
 /// The first fork of a server that the other lacks.
-fn own_fork(it: &PostgresServer, other: &PostgresServer) -> Option<TimelineFork> {
-    it.forks.iter().copied().find(|fork| !other.forks.contains(fork))
+fn own_fork(server: &PostgresServer, other: &PostgresServer) -> Option<TimelineFork> {
+    server.forks.iter().copied().find(|fork| !other.forks.contains(fork))
 }
 
 /// Whether they are on two timelines. Two promotions can give timelines of one number.
-pub fn apart(it: &PostgresServer, other: &PostgresServer) -> bool {
-    it.timeline != other.timeline || own_fork(it, other).is_some() && own_fork(other, it).is_some()
+pub fn apart(server: &PostgresServer, other: &PostgresServer) -> bool {
+    server.timeline != other.timeline || own_fork(server, other).is_some() && own_fork(other, server).is_some()
 }
 
 /// Whether the other has commits past the point where the two timelines part.
-pub fn lacks(it: &PostgresServer, other: &PostgresServer) -> bool {
+pub fn lacks(server: &PostgresServer, other: &PostgresServer) -> bool {
     let end =
         |a: &PostgresServer, b| own_fork(a, b).unwrap_or(TimelineFork { timeline: a.timeline, at: a.last_record + 1 });
-    let mine = end(it, other);
-    let theirs = end(other, it);
-    let shared = other.forks.iter().rfind(|fork| it.forks.contains(fork)).map_or(0, |fork| fork.at);
-    apart(it, other)
+    let mine = end(server, other);
+    let theirs = end(other, server);
+    let shared = other.forks.iter().rfind(|fork| server.forks.contains(fork)).map_or(0, |fork| fork.at);
+    apart(server, other)
         && other.last_commit >= if mine.timeline == theirs.timeline { mine.at.min(theirs.at) } else { shared }
 }
 
 /// Whether `pg_resetwal` has moved a server past the other. It may then lack any of the other's commits.
-pub fn skips(it: &PostgresServer, other: &PostgresServer) -> bool {
-    other.last_record < it.reset_at
+pub fn skips(server: &PostgresServer, other: &PostgresServer) -> bool {
+    other.last_record < server.reset_at
 }
 
 /// Whether the head has run ever since it sent a standby its last commit, so that no reset or restore came between.
-fn remembers(head: &PostgresServer, it: &PostgresServer) -> bool {
-    let is_its_own =
-        !apart(head, it) && it.streams_from(head) && head.forks.iter().all(|fork| fork.at <= it.last_commit);
-    is_its_own && !head.up_since.is_empty() && head.up_since < it.committed
+fn remembers(head: &PostgresServer, server: &PostgresServer) -> bool {
+    let is_its_own = !apart(head, server)
+        && server.streams_from(head)
+        && head.forks.iter().all(|fork| fork.at <= server.last_commit);
+    is_its_own && !head.up_since.is_empty() && head.up_since < server.committed
 }
 
 /// The point at which a server has left the timeline of the other.
-pub fn left_at(it: &PostgresServer, other: &PostgresServer) -> Option<u64> {
-    it.forks.iter().find(|fork| fork.timeline == other.timeline).map(|fork| fork.at)
+pub fn left_at(server: &PostgresServer, other: &PostgresServer) -> Option<u64> {
+    server.forks.iter().find(|fork| fork.timeline == other.timeline).map(|fork| fork.at)
 }
 
 /// The position and the mark of the record that the head should have too: the last, or past a fork the last commit.
-pub fn sample<'a>(head: &PostgresServer, it: &'a PostgresServer) -> (u64, &'a str) {
-    let is_past = apart(head, it) && left_at(head, it).is_none_or(|at| it.last_record >= at);
-    if is_past { (it.last_commit, &it.commit_mark) } else { (it.last_record, &it.mark) }
+pub fn sample<'a>(head: &PostgresServer, server: &'a PostgresServer) -> (u64, &'a str) {
+    let is_past = apart(head, server) && left_at(head, server).is_none_or(|at| server.last_record >= at);
+    if is_past { (server.last_commit, &server.commit_mark) } else { (server.last_record, &server.mark) }
 }
 
 /// Whether two marks differ; `None` if one was not read.
@@ -59,8 +60,8 @@ fn differ(own: &str, other: Option<&str>) -> Option<bool> {
 }
 
 /// The reason why a copy cannot be compared with the primary's.
-pub fn mark_error(it: &PostgresServer) -> &str {
-    it.mark_at_head.as_ref().filter(|mark| mark.starts_with("unread")).unwrap_or(&it.mark)
+pub fn mark_error(server: &PostgresServer) -> &str {
+    server.mark_at_head.as_ref().filter(|mark| mark.starts_with("unread")).unwrap_or(&server.mark)
 }
 
 /// The servers, sorted by what they have. They say who they are, since an inventory is stale after a failover.
@@ -121,108 +122,132 @@ impl<'a> PostgresView<'a> {
     }
 
     fn sort(&mut self) {
-        self.up = self.all.that(|it| it.reachable);
-        self.silent = self.all.that(|it| !it.reachable);
-        self.managed = self.up.that(|it| !it.manager.is_empty());
-        self.unread = self.up.that(|it| !it.problem.is_empty() && !it.hidden);
-        self.installed = self.up.that(|it| it.role != Absent && it.problem.is_empty() && !it.hidden);
-        [self.blank, self.unknown] = [Blank, Unknown].map(|role| self.installed.that(|it| it.role == role));
-        let can_get_wal = self.installed.any(|it| it.role == Primary);
-        self.damaged = self.installed.that(|it| it.role == Damaged || it.needs_wal > 0 && !can_get_wal);
+        self.up = self.all.that(|server| server.reachable);
+        self.silent = self.all.that(|server| !server.reachable);
+        self.managed = self.up.that(|server| !server.manager.is_empty());
+        self.unread = self.up.that(|server| !server.problem.is_empty() && !server.hidden);
+        self.installed = self.up.that(|server| server.role != Absent && server.problem.is_empty() && !server.hidden);
+        [self.blank, self.unknown] = [Blank, Unknown].map(|role| self.installed.that(|server| server.role == role));
+        let can_get_wal = self.installed.any(|server| server.role == Primary);
+        self.damaged = self.installed.that(|server| server.role == Damaged || server.needs_wal > 0 && !can_get_wal);
         let intact = self.installed.but(&[&self.blank, &self.damaged, &self.unknown]);
         // a machine that was installed anew has a primary of its own
-        let like = |it: &PostgresServer| intact.that(|other| other.system == it.system);
-        self.copies = like(intact.best(|it| (like(it).0.len(), it.role == Standby, it.timeline, it.last_record)).one());
+        let like = |server: &PostgresServer| intact.that(|other| other.system == server.system);
+        self.copies = like(
+            intact
+                .best(|server| (like(server).0.len(), server.role == Standby, server.timeline, server.last_record))
+                .one(),
+        );
         self.foreign = intact.but(&[&self.copies]);
-        [self.standbys, self.primaries] = [Standby, Primary].map(|role| self.copies.that(|it| it.role == role));
-        self.writers = self.primaries.that(|it| it.running);
-        let passed = |it: &PostgresServer, by: &PostgresServer| {
-            by.replayed > it.last_record && it.overtaken_by.contains(&by.standby_name)
+        [self.standbys, self.primaries] = [Standby, Primary].map(|role| self.copies.that(|server| server.role == role));
+        self.writers = self.primaries.that(|server| server.running);
+        let passed = |server: &PostgresServer, by: &PostgresServer| {
+            by.replayed > server.last_record && server.overtaken_by.contains(&by.standby_name)
         };
-        self.overwritten = self.standbys.that(|it| it.overwritten || self.writers.any(|writer| passed(writer, it)));
-        self.fed = self.standbys.that(|it| it.upstream_answers && !self.up.any(|other| it.streams_from(other)));
+        self.overwritten =
+            self.standbys.that(|server| server.overwritten || self.writers.any(|writer| passed(writer, server)));
+        self.fed =
+            self.standbys.that(|server| server.upstream_answers && !self.up.any(|other| server.streams_from(other)));
     }
 
     fn rank(&mut self, giving_way: &[String]) {
-        self.stray = self.copies.that(|it| {
-            let went_on = |old: &PostgresServer| old.timeline < it.timeline && lacks(it, old) && !lacks(old, it);
+        self.stray = self.copies.that(|server| {
+            let went_on =
+                |old: &PostgresServer| old.timeline < server.timeline && lacks(server, old) && !lacks(old, server);
             // only the primary of a timeline has all of it
-            let is_like =
-                |own: &PostgresServer| !apart(it, own) && !self.copies.any(|any| lacks(it, any) != lacks(own, any));
+            let is_like = |own: &PostgresServer| {
+                !apart(server, own) && !self.copies.any(|any| lacks(server, any) != lacks(own, any))
+            };
             self.copies.any(|old| old.role != Fenced && went_on(old))
                 && (!self.silent.some() && !self.unknown.some() || self.primaries.any(is_like))
         });
-        let sources = self.primaries.that(|it| !giving_way.contains(&it.name));
-        self.head = sources.best(|it| (it.running, !self.stray.has(it), it.timeline, it.last_record));
-        self.newest = self.copies.but(&[&self.primaries]).best(|it| {
-            let end = if it.role == Standby { it.last_record } else { it.last_commit };
+        let sources = self.primaries.that(|server| !giving_way.contains(&server.name));
+        self.head =
+            sources.best(|server| (server.running, !self.stray.has(server), server.timeline, server.last_record));
+        self.newest = self.copies.but(&[&self.primaries]).best(|server| {
+            let end = if server.role == Standby { server.last_record } else { server.last_commit };
             // a reset gives a high position, and no data
-            let is_reset = self.standbys.any(|other| skips(it, other) && other.timeline == it.timeline);
-            let data = (!self.stray.has(it) && !self.overwritten.has(it), it.timeline, !is_reset, end);
-            let fit = self.obstacle(it).is_none() && !it.crashed;
-            let busy = it.blocked || it.paused || it.crowded;
-            (data, fit, it.role == Standby, !busy, Reverse(it.apply_delay), it.answers, it.replayed)
+            let is_reset = self.standbys.any(|other| skips(server, other) && other.timeline == server.timeline);
+            let data = (!self.stray.has(server) && !self.overwritten.has(server), server.timeline, !is_reset, end);
+            let fit = self.obstacle(server).is_none() && !server.crashed;
+            let busy = server.blocked || server.paused || server.crowded;
+            (data, fit, server.role == Standby, !busy, Reverse(server.apply_delay), server.answers, server.replayed)
         });
         let new = self.newest.one();
-        let others = self.copies.that(|it| self.newest.some() && !self.newest.has(it));
-        let is_newer =
-            |it: &PostgresServer| self.outranks(it, new, true) || !apart(new, it) && it.last_commit > new.last_record;
-        self.newer = others.that(|it| it.role == Primary && !it.running && is_newer(it) && !skips(it, new));
-        let spanned = others.that(|it| !lacks(new, it) && it.last_commit <= new.last_record);
-        let spanned = spanned.that(|it| it.role != Fenced || !apart(new, it));
-        self.ask_newest = spanned.that(|it| !self.writers.some() && !it.commit_mark.is_empty());
-        self.split = self.ask_newest.that(|it| differ(&it.commit_mark, it.mark_at_newest.as_deref()) == Some(true));
-        let reset = others.that(|it| !self.writers.some() && it.role != Fenced && (skips(it, new) || skips(new, it)));
+        let others = self.copies.that(|server| self.newest.some() && !self.newest.has(server));
+        let is_newer = |server: &PostgresServer| {
+            self.outranks(server, new, true) || !apart(new, server) && server.last_commit > new.last_record
+        };
+        self.newer =
+            others.that(|server| server.role == Primary && !server.running && is_newer(server) && !skips(server, new));
+        let spanned = others.that(|server| !lacks(new, server) && server.last_commit <= new.last_record);
+        let spanned = spanned.that(|server| server.role != Fenced || !apart(new, server));
+        self.ask_newest = spanned.that(|server| !self.writers.some() && !server.commit_mark.is_empty());
+        self.split =
+            self.ask_newest.that(|server| differ(&server.commit_mark, server.mark_at_newest.as_deref()) == Some(true));
+        let reset = others
+            .that(|server| !self.writers.some() && server.role != Fenced && (skips(server, new) || skips(new, server)));
         self.split = self.split.and(&[&reset]);
     }
 
     /// Whether the timeline of a server counts more than that of the other.
-    fn outranks(&self, it: &PostgresServer, other: &PostgresServer, commits_count: bool) -> bool {
-        it.timeline > other.timeline && !self.stray.has(it)
-            || commits_count && lacks(other, it) && (it.timeline >= other.timeline || self.stray.has(other))
+    fn outranks(&self, server: &PostgresServer, other: &PostgresServer, commits_count: bool) -> bool {
+        server.timeline > other.timeline && !self.stray.has(server)
+            || commits_count && lacks(other, server) && (server.timeline >= other.timeline || self.stray.has(other))
     }
 
     fn compare(&mut self, head: &PostgresServer) {
         let others = self.copies.but(&[&self.head]);
-        let same = |it: &PostgresServer| !apart(head, it);
-        let fork = |it: &PostgresServer| left_at(head, it).unwrap_or(0);
-        self.rivals = others.that(|it| lacks(head, it) && it.role != Fenced);
-        let spanned = others.that(|it| (head.oldest..=head.last_record).contains(&sample(head, it).0));
-        let earlier = spanned.that(|it| if same(it) { it.role == Standby } else { it.last_record < fork(it) });
-        self.ask_head = earlier.and(&[&spanned.that(|it| !same(it) && !lacks(head, it) && !it.commit_mark.is_empty())]);
-        let differs = |it: &PostgresServer| differ(sample(head, it).1, it.mark_at_head.as_deref());
-        self.unlike = self.ask_head.that(|it| differs(it).unwrap_or(it.role == Fenced));
-        self.forgotten = self.unlike.that(|it| it.role != Fenced).but(&[&self.overwritten]);
-        let unsure = earlier.that(|it| differs(it).is_none() && !it.streaming);
+        let same = |server: &PostgresServer| !apart(head, server);
+        let fork = |server: &PostgresServer| left_at(head, server).unwrap_or(0);
+        self.rivals = others.that(|server| lacks(head, server) && server.role != Fenced);
+        let spanned = others.that(|server| (head.oldest..=head.last_record).contains(&sample(head, server).0));
+        let earlier = spanned
+            .that(|server| if same(server) { server.role == Standby } else { server.last_record < fork(server) });
+        self.ask_head = earlier
+            .and(&[&spanned.that(|server| !same(server) && !lacks(head, server) && !server.commit_mark.is_empty())]);
+        let differs = |server: &PostgresServer| differ(sample(head, server).1, server.mark_at_head.as_deref());
+        self.unlike = self.ask_head.that(|server| differs(server).unwrap_or(server.role == Fenced));
+        self.forgotten = self.unlike.that(|server| server.role != Fenced).but(&[&self.overwritten]);
+        let unsure = earlier.that(|server| differs(server).is_none() && !server.streaming);
         self.unproven = unsure.but(&[&self.unlike, &self.overwritten]);
-        self.skipped = others.that(|it| it.role != Fenced && skips(head, it));
-        self.ahead = others.that(|it| {
-            let is_longer = it.role == Standby && it.last_record > head.last_record && !(it.streaming && head.running);
-            let is_lost = self.forgotten.has(it) || self.overwritten.has(it) || self.skipped.has(it);
-            self.outranks(it, head, it.role != Fenced) || same(it) && (it.role == Primary || is_longer) || is_lost
+        self.skipped = others.that(|server| server.role != Fenced && skips(head, server));
+        self.ahead = others.that(|server| {
+            let is_longer =
+                server.role == Standby && server.last_record > head.last_record && !(server.streaming && head.running);
+            let is_lost = self.forgotten.has(server) || self.overwritten.has(server) || self.skipped.has(server);
+            self.outranks(server, head, server.role != Fenced)
+                || same(server) && (server.role == Primary || is_longer)
+                || is_lost
         });
-        let is_past =
-            |it: &PostgresServer| it.last_record >= fork(it) || it.needs_wal > fork(it) || own_fork(it, head).is_some();
-        let forked = others.that(|it| if same(it) { it.role != Standby } else { is_past(it) });
-        let reset = others.that(|it| skips(head, it));
+        let is_past = |server: &PostgresServer| {
+            server.last_record >= fork(server) || server.needs_wal > fork(server) || own_fork(server, head).is_some()
+        };
+        let forked = others.that(|server| if same(server) { server.role != Standby } else { is_past(server) });
+        let reset = others.that(|server| skips(head, server));
         self.diverged = forked.and(&[&self.ahead, &self.unlike, &self.unproven, &reset]);
-        let unchecked = forked.that(|it| !lacks(head, it)).but(&[&self.ask_head, &self.ahead]);
-        let doubted = self.ask_head.that(|it| differs(it) != Some(false)).and(&[&reset, &unchecked]);
-        self.own_writes = self.diverged.that(|it| same(it) || lacks(head, it) || doubted.has(it));
+        let unchecked = forked.that(|server| !lacks(head, server)).but(&[&self.ask_head, &self.ahead]);
+        let doubted = self.ask_head.that(|server| differs(server) != Some(false)).and(&[&reset, &unchecked]);
+        self.own_writes = self.diverged.that(|server| same(server) || lacks(head, server) || doubted.has(server));
         let behind = others.but(&[&self.diverged]);
-        self.outrun = behind.that(|it| it.last_record < head.oldest && !it.has_archive && !it.streaming);
-        self.uncompared = self.outrun.that(|it| !remembers(head, it)).and(&[&unchecked]).that(|it| it.role != Fenced);
+        self.outrun =
+            behind.that(|server| server.last_record < head.oldest && !server.has_archive && !server.streaming);
+        self.uncompared =
+            self.outrun.that(|server| !remembers(head, server)).and(&[&unchecked]).that(|server| server.role != Fenced);
         self.in_line = self.standbys.but(&[&self.diverged, &self.outrun]);
         // a standby says `streaming` for a minute after its link is cut
-        let linked = self.in_line.that(|it| head.running && it.upstream_answers && it.streaming && same(it));
-        self.following = linked.that(|it| !it.streams_from(head) || head.senders.contains(&it.standby_name));
-        let pointed =
-            self.in_line.that(|it| it.streams_from(head) || self.standbys.any(|other| it.streams_from(other)));
-        self.holding = pointed.that(|it| it.holds_back && it.upstream_answers).but(&[&self.following]);
-        let able = pointed.that(|it| !(it.disabled || it.disk_full || it.disk_read_only));
-        let able = able.that(|it| it.failure != Some(PostgresStartFailure::Data));
-        self.stopped = self.head.and(&[&able]).that(|it| !it.running).but(&[&self.managed]);
-        let names = self.following.each(|it| it.standby_name.clone());
+        let linked =
+            self.in_line.that(|server| head.running && server.upstream_answers && server.streaming && same(server));
+        self.following =
+            linked.that(|server| !server.streams_from(head) || head.senders.contains(&server.standby_name));
+        let pointed = self
+            .in_line
+            .that(|server| server.streams_from(head) || self.standbys.any(|other| server.streams_from(other)));
+        self.holding = pointed.that(|server| server.holds_back && server.upstream_answers).but(&[&self.following]);
+        let able = pointed.that(|server| !(server.disabled || server.disk_full || server.disk_read_only));
+        let able = able.that(|server| server.failure != Some(PostgresStartFailure::Data));
+        self.stopped = self.head.and(&[&able]).that(|server| !server.running).but(&[&self.managed]);
+        let names = self.following.each(|server| server.standby_name.clone());
         self.short =
             head.answers && head.needed > head.confirming(if head.commits_wait { &names } else { &head.senders });
     }
@@ -234,20 +259,22 @@ impl<'a> PostgresView<'a> {
 
     /// The server whose `primary_conninfo` this one takes, if it has none.
     pub fn donor(&self, server: &PostgresServer) -> ServerSet<'a> {
-        self.copies.that(|it| server.standby_name.is_empty() && !it.standby_name.is_empty()).best(|it| it.streaming)
+        self.copies
+            .that(|copy| server.standby_name.is_empty() && !copy.standby_name.is_empty())
+            .best(|copy| copy.streaming)
     }
 
     /// The first reason why a standby could not lead.
-    pub fn obstacle(&self, it: &PostgresServer) -> Option<CannotLead> {
+    pub fn obstacle(&self, server: &PostgresServer) -> Option<CannotLead> {
         let all = [
-            (it.disk_full, CannotLead::DiskFull),
-            (it.disk_read_only, CannotLead::DiskReadOnly),
-            (it.hung || it.stalled, CannotLead::Hangs),
-            (it.needs_wal > 0, CannotLead::WalDamaged),
-            (self.overwritten.has(it), CannotLead::WalOverwritten),
-            (!it.too_low.is_empty(), CannotLead::TooLow { settings: it.too_low.clone() }),
-            (it.read_only, CannotLead::ReadOnly),
-            (it.local_only && it.given.pg_address.is_none(), CannotLead::LocalOnly),
+            (server.disk_full, CannotLead::DiskFull),
+            (server.disk_read_only, CannotLead::DiskReadOnly),
+            (server.hung || server.stalled, CannotLead::Hangs),
+            (server.needs_wal > 0, CannotLead::WalDamaged),
+            (self.overwritten.has(server), CannotLead::WalOverwritten),
+            (!server.too_low.is_empty(), CannotLead::TooLow { settings: server.too_low.clone() }),
+            (server.read_only, CannotLead::ReadOnly),
+            (server.local_only && server.given.pg_address.is_none(), CannotLead::LocalOnly),
         ];
         all.into_iter().find_map(|(holds, reason)| holds.then_some(reason))
     }

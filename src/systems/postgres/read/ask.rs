@@ -47,22 +47,26 @@ impl ScriptLines {
     }
 
     pub fn has(&self, key: &str, value: &str) -> bool {
-        self.all(key).iter().any(|it| it == value)
+        self.all(key).iter().any(|line| line == value)
     }
 }
 
 /// Runs a script with the variables that the part `postgres/access` gives to those of the runbooks.
 pub async fn ask(
     host: &InspectedHost<'_>,
-    it: &PostgresServer,
+    server: &PostgresServer,
     script: ReadOnlyScript,
     args: &[&str],
 ) -> HostAnswer<ScriptLines> {
-    let port = (it.port > 0).then(|| it.port.to_string());
+    let port = (server.port > 0).then(|| server.port.to_string());
     let host = host
-        .with_env(&[("PG_UNIT", Some(&it.unit)), ("PG_OWNER", Some(&it.user)), ("PG_DATA", Some(&it.data))])
-        .with_env(&[("PG_BIN", it.bin.as_deref()), ("PG_HOME", it.home.as_deref()), ("PG_CONF", it.conf.as_deref())])
-        .with_env(&[("PG_PORT", port.as_deref()), ("PG_SOCKET", it.socket.as_deref())])
-        .with_env(&[("PG_START_CONF", it.start_conf.as_deref())]);
+        .with_env(&[("PG_UNIT", Some(&server.unit)), ("PG_OWNER", Some(&server.user)), ("PG_DATA", Some(&server.data))])
+        .with_env(&[
+            ("PG_BIN", server.bin.as_deref()),
+            ("PG_HOME", server.home.as_deref()),
+            ("PG_CONF", server.conf.as_deref()),
+        ])
+        .with_env(&[("PG_PORT", port.as_deref()), ("PG_SOCKET", server.socket.as_deref())])
+        .with_env(&[("PG_START_CONF", server.start_conf.as_deref())]);
     host.script(script, args).await?.text().map(ScriptLines)
 }

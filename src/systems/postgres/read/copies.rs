@@ -18,10 +18,10 @@ pub async fn read(
         (0..servers.len()).filter(|n| servers[*n].running && servers[*n].role == PostgresRole::Primary).collect();
     let leader = if let [only] = writers[..] { Some(only) } else { None };
     let primary = leader.map(|n| (&hosts[n].0, &servers[n]));
-    let each = hosts.iter().zip(&*servers).map(|((host, _), it)| async move {
-        let mut listed = copies::of_server(host, &it.data, context.copies).await?;
+    let each = hosts.iter().zip(&*servers).map(|((host, _), server)| async move {
+        let mut listed = copies::of_server(host, &server.data, context.copies).await?;
         for copy in listed.iter_mut().flat_map(|all| &mut all.copies).filter(|_| context.copies) {
-            compare(host, it, copy, primary).await;
+            compare(host, server, copy, primary).await;
         }
         Some(listed)
     });
@@ -33,8 +33,8 @@ pub async fn read(
             own.end = servers[n].lsn.clone().filter(|_| context.copies).map(LogEnd::Lsn);
         }
     }
-    for (it, copies) in servers.iter_mut().zip(all) {
-        it.copies = copies;
+    for (server, copies) in servers.iter_mut().zip(all) {
+        server.copies = copies;
     }
 }
 
@@ -42,12 +42,12 @@ pub async fn read(
 fn empty_start<'a>(primary: &PostgresServer, all: impl Iterator<Item = &'a CopyListing>) -> Option<SetAside> {
     let made = i64::try_from(primary.system.parse::<u64>().ok()? >> 32).ok()?;
     // pg_upgrade also begins with `initdb`
-    let is_older = |it: &&DataCopy| {
-        it.made <= made && matches!(it.form, CopyForm::Postgres { version } if version == primary.version)
+    let is_older = |copy: &&DataCopy| {
+        copy.made <= made && matches!(copy.form, CopyForm::Postgres { version } if version == primary.version)
     };
-    let older: Vec<&DataCopy> = all.flat_map(|it| &it.copies).filter(is_older).collect();
-    let copy = *older.iter().max_by_key(|it| &it.run)?;
-    let hosts = older.iter().filter(|it| it.run == copy.run).map(|it| &it.host).collect();
+    let older: Vec<&DataCopy> = all.flat_map(|listing| &listing.copies).filter(is_older).collect();
+    let copy = *older.iter().max_by_key(|copy| &copy.run)?;
+    let hosts = older.iter().filter(|other| other.run == copy.run).map(|other| &other.host).collect();
     Some(SetAside { copy: Box::new(copy.clone()), hosts })
 }
 
@@ -62,17 +62,18 @@ async fn compare(
         return;
     }
     let (user, bin) = (owner.user.clone(), owner.bin.clone());
-    let mut it =
+    let mut server =
         PostgresServer { user, bin, data: copy.path.clone(), role: PostgresRole::Fenced, ..PostgresServer::default() };
     let host = host.within(120);
-    let Ok(control) = ask(&host, &it, CONTROL, &[]).await else { return };
-    if !matches!(wal::read(&host, &mut it, &control, &ScriptLines::default()).await, Ok(None)) {
+    let Ok(control) = ask(&host, &server, CONTROL, &[]).await else { return };
+    if !matches!(wal::read(&host, &mut server, &control, &ScriptLines::default()).await, Ok(None)) {
         return;
     }
-    copy.end = it.lsn.clone().map(LogEnd::Lsn);
+    copy.end = server.lsn.clone().map(LogEnd::Lsn);
     if let Some((host, primary)) = primary {
-        let theirs = if it.commit_mark.is_empty() { None } else { wal::mark(host, primary, it.last_commit).await.ok() };
-        copy.standing = standing(&it, primary, theirs.as_deref());
+        let theirs =
+            if server.commit_mark.is_empty() { None } else { wal::mark(host, primary, server.last_commit).await.ok() };
+        copy.standing = standing(&server, primary, theirs.as_deref());
     }
 }
 
@@ -82,8 +83,8 @@ fn standing(copy: &PostgresServer, primary: &PostgresServer, theirs: Option<&str
         return CopyStanding::Unknown;
     }
     // the timeline of that commit, which may be an earlier one of the copy
-    let line = |it: &PostgresServer| {
-        it.forks.iter().find(|fork| fork.at > copy.last_commit).map_or(it.timeline, |fork| fork.timeline)
+    let line = |server: &PostgresServer| {
+        server.forks.iter().find(|fork| fork.at > copy.last_commit).map_or(server.timeline, |fork| fork.timeline)
     };
     let is_on_line =
         copy.system == primary.system && line(copy) == line(primary) && copy.last_commit <= primary.last_record;

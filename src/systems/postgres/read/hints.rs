@@ -30,7 +30,7 @@ fn single(range: &str) -> Option<&str> {
 }
 
 pub fn collect(
-    it: &mut PostgresServer,
+    server: &mut PostgresServer,
     machine: &ScriptLines,
     files: &ScriptLines,
     live: &ScriptLines,
@@ -39,14 +39,14 @@ pub fn collect(
     let mut all = Vec::new();
     let ranges = files.all("hba");
     let siblings = machine.all("sibling");
-    it.lets_replicate = ranges.iter().any(|range| !is_local(range));
+    server.lets_replicate = ranges.iter().any(|range| !is_local(range));
     // a name stands before its addresses
-    let upstream = if it.has_host_list { Vec::new() } else { it.upstream.clone() };
-    all.extend(it.upstream.first().map(|name| ServerHint {
+    let upstream = if server.has_host_list { Vec::new() } else { server.upstream.clone() };
+    all.extend(server.upstream.first().map(|name| ServerHint {
         addresses: distinct([std::slice::from_ref(name), &upstream].concat()),
         ..at(HintSource::Stream, name)
     }));
-    all.extend(it.downstream.iter().map(|address| at(HintSource::Stream, address)));
+    all.extend(server.downstream.iter().map(|address| at(HintSource::Stream, address)));
     all.extend(live.all("sender").iter().map(|address| at(HintSource::Sender, address)));
     all.extend(login.text("hosts").split(',').map(|name| at(HintSource::Conninfo, name)));
     all.extend(ranges.iter().filter_map(|range| single(range)).map(|host| at(HintSource::Hba, host)));
@@ -54,21 +54,23 @@ pub fn collect(
         let hint = ServerHint { addresses: vec![name.into(), address.into()], ..at(HintSource::Hosts, name) };
         all.extend((siblings.len() <= MOST_SIBLINGS).then_some(hint));
     }
-    let slots = if it.answers { it.idle_slots.clone() } else { files.all("slot") };
-    let slots = slots.iter().filter(|slot| it.role == PostgresRole::Primary && !it.idle_logical.contains(slot));
-    let names = it.sync_names.iter().filter(|name| !name.eq_ignore_ascii_case(&files.text("cluster_name")));
-    for (source, name) in names.map(|it| (HintSource::Synchronous, it)).chain(slots.map(|it| (HintSource::Slot, it))) {
+    let slots = if server.answers { server.idle_slots.clone() } else { files.all("slot") };
+    let slots = slots.iter().filter(|slot| server.role == PostgresRole::Primary && !server.idle_logical.contains(slot));
+    let names = server.sync_names.iter().filter(|name| !name.eq_ignore_ascii_case(&files.text("cluster_name")));
+    for (source, name) in
+        names.map(|name| (HintSource::Synchronous, name)).chain(slots.map(|slot| (HintSource::Slot, slot)))
+    {
         let is_standby = !mentions(name, &["*", "barman", "receivewal"]);
         all.extend(is_standby.then(|| ServerHint { source, name: name.clone(), addresses: Vec::new() }));
     }
-    it.hints.append(&mut all);
-    it.hints.retain(|hint| !is_local(&hint.name));
+    server.hints.append(&mut all);
+    server.hints.retain(|hint| !is_local(&hint.name));
 }
 
 /// Looks up those hints of a server that mean no known one, down to the `weakest`. A slot has `_` for a host's `-`.
 pub async fn resolved(
     host: &InspectedHost<'_>,
-    it: &PostgresServer,
+    server: &PostgresServer,
     all: &[PostgresServer],
     weakest: HintSource,
 ) -> Vec<ServerHint> {
@@ -77,13 +79,14 @@ pub async fn resolved(
         let is_open = is_name && hint.source <= weakest && !all.iter().any(|other| roll::means(hint, other));
         if is_open { distinct([hint.name.replace('_', "-"), hint.name.clone()]) } else { Vec::new() }
     };
-    let mut names = distinct(it.hints.iter().flat_map(forms).collect::<Vec<_>>());
-    let mut hints = it.hints.clone();
+    let mut names = distinct(server.hints.iter().flat_map(forms).collect::<Vec<_>>());
+    let mut hints = server.hints.clone();
     names.retain(|name| name.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c)));
     if names.is_empty() {
         return hints;
     }
-    let found = ask(host, it, NAMES, &names.iter().map(String::as_str).collect::<Vec<_>>()).await.unwrap_or_default();
+    let found =
+        ask(host, server, NAMES, &names.iter().map(String::as_str).collect::<Vec<_>>()).await.unwrap_or_default();
     for hint in &mut hints {
         if let Some(name) = forms(hint).into_iter().find(|name| !found.all(name).is_empty()) {
             hint.addresses = distinct([std::slice::from_ref(&name), &found.all(&name)].concat());

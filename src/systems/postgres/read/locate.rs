@@ -62,13 +62,13 @@ pub fn folder(path: Option<&String>) -> Option<String> {
 
 /// Takes a cluster of Debian, or else that of the unit. Returns the unit's arguments if they count.
 pub fn cluster(
-    it: &mut PostgresServer,
+    server: &mut PostgresServer,
     host: &ScriptLines,
     (settings, mut unit): (FoundSettings, Unit),
     name: &str,
 ) -> Option<Unit> {
     let launch = settings.launch;
-    let named = it.given.pg_service.clone().unwrap_or_default();
+    let named = server.given.pg_service.clone().unwrap_or_default();
     let (named, several) = (named.trim_end_matches(".service"), named.is_empty() && !launch.others.is_empty());
     let unclear = settings.error.or(several.then(|| "several units start PostgreSQL: set pg_service".into()));
     let passed = unit.options.split(' ').rfind(|word| mentions(word, &["config_file=/", "config-file=/"]));
@@ -76,20 +76,20 @@ pub fn cluster(
     unit.port = unit.port.filter(|port| port.parse::<u16>().is_ok());
     let fields = [&launch.service, &launch.program, &unit.folder, &unit.file, &launch.user, &unit.port, &unit.pgport];
     let fields = fields.map(|field| field.clone().filter(|_| unclear.is_none()).unwrap_or_default());
-    it.launch = fields.iter().chain(&unclear).cloned().collect::<Vec<_>>().join("|");
+    server.launch = fields.iter().chain(&unclear).cloned().collect::<Vec<_>>().join("|");
     let [service, program, home, file, user, ..] = fields;
     // `postgresql` is Red Hat's real unit, or the group of Debian's
     let may_be_debian = matches!(named, "" | "postgresql") || named.starts_with("postgresql@");
     let is_red_hat = named == "postgresql" && service == named && !home.is_empty();
-    if may_be_debian && !is_red_hat && debian(it, host, named, name).is_some() {
+    if may_be_debian && !is_red_hat && debian(server, host, named, name).is_some() {
         return None;
     }
     if !(program.is_empty() || home.is_empty() && file.is_empty()) && (named.is_empty() || named == service) {
-        it.unit = service;
-        it.user = user;
-        it.bin = folder(Some(&program));
-        it.home = unit.folder.take().or(folder(Some(&file)));
-        it.conf = unit.file.take().or(Some(format!("{home}/postgresql.conf")));
+        server.unit = service;
+        server.user = user;
+        server.bin = folder(Some(&program));
+        server.home = unit.folder.take().or(folder(Some(&file)));
+        server.conf = unit.file.take().or(Some(format!("{home}/postgresql.conf")));
         return Some(unit);
     }
     let needs_unit = !(may_be_debian && host.has("debian", "yes"));
@@ -99,15 +99,15 @@ pub fn cluster(
         !host.all("pid").is_empty() =>
             "PostgreSQL runs, but as no cluster in /etc/postgresql, and by no known unit: set pg_service";
     };
-    it.present = launch.found == Some(true) && !problems.is_empty();
-    it.problem.extend(problems.into_iter().next());
+    server.present = launch.found == Some(true) && !problems.is_empty();
+    server.problem.extend(problems.into_iter().next());
     None
 }
 
 /// Chooses among Debian's clusters. One that lets other hosts replicate counts more than the package's `main`.
-fn debian(it: &mut PostgresServer, host: &ScriptLines, named: &str, name: &str) -> Option<()> {
+fn debian(server: &mut PostgresServer, host: &ScriptLines, named: &str, name: &str) -> Option<()> {
     let unit = |id: &String| format!("postgresql@{}", id.replace('/', "-"));
-    let port = it.port;
+    let port = server.port;
     let modes = |id: &str| host.all(&format!("{id} start"));
     let is_called = |id: &str, name: &str| id.ends_with(&format!("/{name}"));
     let rank = |id: &String| {
@@ -127,13 +127,13 @@ fn debian(it: &mut PostgresServer, host: &ScriptLines, named: &str, name: &str) 
         others.last().map(rank) == Some(rank(&id)) =>
             "it has several clusters: name one with -p cluster, or set pg_service";
     };
-    it.problem.extend(problems.into_iter().next());
-    it.other_units = others.iter().filter(|id| host.has("replicated", id)).map(unit).collect();
-    it.disabled = modes(&id).iter().any(|mode| mode.trim().starts_with("disabled"));
-    it.unit = unit(&id);
-    it.bin = Some(format!("/usr/lib/postgresql/{}/bin", folder(Some(&id))?));
+    server.problem.extend(problems.into_iter().next());
+    server.other_units = others.iter().filter(|id| host.has("replicated", id)).map(unit).collect();
+    server.disabled = modes(&id).iter().any(|mode| mode.trim().starts_with("disabled"));
+    server.unit = unit(&id);
+    server.bin = Some(format!("/usr/lib/postgresql/{}/bin", folder(Some(&id))?));
     let path = |file| Some(format!("/etc/postgresql/{id}{file}"));
-    [it.home, it.conf, it.start_conf] = ["", "/postgresql.conf", "/start.conf"].map(path);
+    [server.home, server.conf, server.start_conf] = ["", "/postgresql.conf", "/start.conf"].map(path);
     Some(())
 }
 
@@ -166,7 +166,7 @@ async fn patroni_members(host: &InspectedHost<'_>, keys: &PatroniKeys) -> Option
 }
 
 /// Takes the cluster that Patroni's settings name, if there is one.
-pub async fn patroni(host: &InspectedHost<'_>, it: &mut PostgresServer, machine: &ScriptLines) -> Option<()> {
+pub async fn patroni(host: &InspectedHost<'_>, server: &mut PostgresServer, machine: &ScriptLines) -> Option<()> {
     let file: String = machine.get("patroni")?;
     let (found, keys) = host
         .settings::<PatroniKeys>(&SettingSources {
@@ -185,15 +185,18 @@ pub async fn patroni(host: &InspectedHost<'_>, it: &mut PostgresServer, machine:
     let status = status.flatten();
     let (answers, status) = (status.is_some(), status.unwrap_or_default());
     let lines = log.unwrap_or_default().lines;
-    it.manager_stopped = !runs && found.launch.running.is_some();
+    server.manager_stopped = !runs && found.launch.running.is_some();
     let members = members.flatten().unwrap_or_default();
-    let leader = members.iter().find(|it| it.role.as_deref() == Some("leader")).and_then(|it| it.name.clone());
-    let hint = |it: PatroniMember| Some(ServerHint { name: it.name?, ..hints::at(HintSource::Patroni, &it.host?) });
-    it.hints = members.into_iter().filter_map(hint).collect();
+    let leader =
+        members.iter().find(|member| member.role.as_deref() == Some("leader")).and_then(|member| member.name.clone());
+    let hint = |member: PatroniMember| {
+        Some(ServerHint { name: member.name?, ..hints::at(HintSource::Patroni, &member.host?) })
+    };
+    server.hints = members.into_iter().filter_map(hint).collect();
     // a store that runs on this server is likely to run on the others
     let store = keys.etcd.iter().flat_map(|list| list.split(',')).map(|place| HostPort::split(place.trim()).host);
-    if store.clone().any(|address| it.own.iter().any(|own| own == address)) {
-        it.hints.extend(store.map(|address| hints::at(HintSource::Store, address)));
+    if store.clone().any(|address| server.own.iter().any(|own| own == address)) {
+        server.hints.extend(store.map(|address| hints::at(HintSource::Store, address)));
     }
     // each round that has reached the store tells who has the lock, or "no action"
     let mut since = lines.iter().rev().take_while(|line| !mentions(line, &["no action", "Lock owner"]));
@@ -204,7 +207,7 @@ pub async fn patroni(host: &InspectedHost<'_>, it: &mut PostgresServer, machine:
     let reasons =
         ["exceeds maximum replication lag", "not allowed to promote", "is behind last known cluster timeline"];
     let passed_over = lines.iter().rev().take(20).find(|line| mentions(line, &reasons));
-    it.patroni = Some(PatroniReading {
+    server.patroni = Some(PatroniReading {
         settings: file,
         ctl: machine.get("patronictl").unwrap_or("patronictl".into()),
         scope: keys.scope,
@@ -215,29 +218,29 @@ pub async fn patroni(host: &InspectedHost<'_>, it: &mut PostgresServer, machine:
         is_copying: status.state == "creating replica",
         passed_over: passed_over.map(|line| line.rsplit("INFO: ").next().unwrap_or(line).to_owned()),
     });
-    it.waits_for =
+    server.waits_for =
         waits.then(|| if keys.etcd.is_empty() { keys.consul.map_or("", |_| "consul") } else { "etcd" }.into());
     let Some(data) = keys.data else {
-        it.patroni = None;
+        server.patroni = None;
         return None;
     };
     let program = keys.bin.as_ref().map(|bin| format!("{bin}/postgres")).unwrap_or_default();
     let conf = format!("{}/postgresql.conf", keys.settings.as_ref().unwrap_or(&data));
-    it.launch = format!("patroni:{unit}|{program}|{data}|{conf}");
-    it.unit = unit;
-    it.bin = keys.bin;
-    it.home = Some(data);
-    it.conf = Some(conf);
+    server.launch = format!("patroni:{unit}|{program}|{data}|{conf}");
+    server.unit = unit;
+    server.bin = keys.bin;
+    server.home = Some(data);
+    server.conf = Some(conf);
     Some(())
 }
 
 /// The program that is in charge of PostgreSQL, if that is not its own unit.
-pub fn manager(it: &PostgresServer, host: &ScriptLines, files: &ScriptLines) -> Option<PostgresManager> {
-    let process = if it.conf.is_some() { files } else { host };
+pub fn manager(server: &PostgresServer, host: &ScriptLines, files: &ScriptLines) -> Option<PostgresManager> {
+    let process = if server.conf.is_some() { files } else { host };
     let has = |file| files.has("has", file);
     let group = process.text("cgroup");
     let unit = group.rsplit('/').next().and_then(|last| last.strip_suffix(".service"));
-    let is_other_unit = unit.is_some_and(|unit| unit != it.unit && unit != "cron" && !unit.starts_with("ssh"));
+    let is_other_unit = unit.is_some_and(|unit| unit != server.unit && unit != "cron" && !unit.starts_with("ssh"));
     let in_container = mentions(&group, &["docker", "libpod", "kubepods"]) && process.has("namespace", "other");
     let all = [
         (!host.all("patroni").is_empty(), PostgresManager::Patroni),

@@ -25,7 +25,7 @@ fn has_any(text: &str, words: &str) -> bool {
 
 /// The message of a line that has this level.
 fn message<'a>(line: &'a str, level: &str) -> Option<&'a str> {
-    let words = LEVELS.iter().filter(|it| it.0 == level).flat_map(|it| it.1.split('|'));
+    let words = LEVELS.iter().filter(|row| row.0 == level).flat_map(|row| row.1.split('|'));
     words.chain([level]).find_map(|word| Some(line.rsplit_once(&format!("{word}: "))?.1.trim()))
 }
 
@@ -33,7 +33,7 @@ fn message<'a>(line: &'a str, level: &str) -> Option<&'a str> {
 pub fn is_translated(lines: &[String]) -> bool {
     LEVELS
         .iter()
-        .flat_map(|it| it.1.split('|'))
+        .flat_map(|row| row.1.split('|'))
         .any(|word| lines.iter().any(|line| line.contains(&format!("{word}: "))))
 }
 

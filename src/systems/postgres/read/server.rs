@@ -29,95 +29,97 @@ pub const LIMITS: &str =
 /// With `only_names`, it reads neither the WAL nor the condition.
 pub async fn read(
     host: &InspectedHost<'_>,
-    it: &mut PostgresServer,
+    server: &mut PostgresServer,
     params: &PostgresParams,
     only_names: bool,
 ) -> HostAnswer<()> {
     let unit = SettingSources {
-        service: it.given.pg_service.clone(),
+        service: server.given.pg_service.clone(),
         program: &["postgres", "postmaster", "pg_ctl"],
         next_start: true,
         ..SettingSources::default()
     };
-    let (machine, unit) = tokio::join!(ask(host, it, HOST, &[]), host.settings(&unit));
+    let (machine, unit) = tokio::join!(ask(host, server, HOST, &[]), host.settings(&unit));
     let machine = machine?;
     let name = params.cluster.as_deref().unwrap_or("main");
-    it.addresses = distinct([&it.addresses[..], &machine.all("address")].concat());
-    it.own = machine.all("address");
-    let by_patroni = locate::patroni(host, it, &machine).await.is_some();
-    let unit = if by_patroni { None } else { locate::cluster(it, &machine, unit, name) }.unwrap_or_default();
-    it.present |= it.conf.is_some() || ["pid", "patroni"].iter().any(|key| !machine.all(key).is_empty());
-    let is_found = it.conf.is_some() && it.problem.is_empty();
+    server.addresses = distinct([&server.addresses[..], &machine.all("address")].concat());
+    server.own = machine.all("address");
+    let by_patroni = locate::patroni(host, server, &machine).await.is_some();
+    let unit = if by_patroni { None } else { locate::cluster(server, &machine, unit, name) }.unwrap_or_default();
+    server.present |= server.conf.is_some() || ["pid", "patroni"].iter().any(|key| !machine.all(key).is_empty());
+    let is_found = server.conf.is_some() && server.problem.is_empty();
     let names = format!("{NAMING} {}", if only_names { "" } else { SETTINGS });
     let env = [("FORCED", unit.port.as_deref()), ("PGPORT", unit.pgport.as_deref()), ("SETTINGS", Some(&names))];
-    let mut files = ask_if(is_found, ask(&host.with_env(&env), it, FILES, &[])).await.transpose()?.unwrap_or_default();
-    if let Some(manager) = locate::manager(it, &machine, &files) {
-        it.manager = manager.to_string();
-        it.manages_for_good =
+    let mut files =
+        ask_if(is_found, ask(&host.with_env(&env), server, FILES, &[])).await.transpose()?.unwrap_or_default();
+    if let Some(manager) = locate::manager(server, &machine, &files) {
+        server.manager = manager.to_string();
+        server.manages_for_good =
             !matches!(manager, PostgresManager::Restore | PostgresManager::Unit(_) | PostgresManager::PatroniFile(_));
-        it.hidden = !by_patroni && manager != PostgresManager::Repmgr;
+        server.hidden = !by_patroni && manager != PostgresManager::Repmgr;
     }
     if let needs @ [.., last] = &files.all("needs")[..] {
         let hint = if last == "pg_waldump" { ". Red Hat has pg_waldump in postgresql-contrib" } else { "" };
-        it.problem = format!("{} lacks {}: install that{hint}", files.text("bin"), needs.join(" "));
+        server.problem = format!("{} lacks {}: install that{hint}", files.text("bin"), needs.join(" "));
     }
-    if !is_found || !it.problem.is_empty() {
-        it.role = PostgresRole::Absent;
+    if !is_found || !server.problem.is_empty() {
+        server.role = PostgresRole::Absent;
         return Ok(());
     }
     let runs = files.get::<u32>("pid").is_some();
     // a primary that stops waits a minute for a standby that is cut off
-    it.running = runs && !files.has("ActiveState", "deactivating");
-    it.user = files.text("user");
-    it.data = files.text("data");
-    it.bin = files.get("bin");
-    it.lacks = files.all("lacks");
-    it.kept_wal = files.all("kept_wal");
-    it.port = files.get("open_port").filter(|_| runs).or(files.get("port")).or(it.given.pg_port).unwrap_or(5432);
+    server.running = runs && !files.has("ActiveState", "deactivating");
+    server.user = files.text("user");
+    server.data = files.text("data");
+    server.bin = files.get("bin");
+    server.lacks = files.all("lacks");
+    server.kept_wal = files.all("kept_wal");
+    server.port =
+        files.get("open_port").filter(|_| runs).or(files.get("port")).or(server.given.pg_port).unwrap_or(5432);
     let sockets = files.get::<String>("open_socket").filter(|_| runs).or(files.get("unix_socket_directories"));
-    it.socket = sockets.as_deref().unwrap_or("localhost").split(',').next().map(Into::into);
-    it.version = files.get("version").unwrap_or(0);
-    it.manager_paused = by_patroni && files.has("patroni", "paused");
+    server.socket = sockets.as_deref().unwrap_or("localhost").split(',').next().map(Into::into);
+    server.version = files.get("version").unwrap_or(0);
+    server.manager_paused = by_patroni && files.has("patroni", "paused");
     // each of these may wait, so they do it together
     let host = &host.with_env(&[("ONLY_NAMES", only_names.then_some("yes"))]);
     let (live, upstream, volume) = tokio::join!(
-        ask_if(runs, live(host, it, files.get("pid").filter(|_| !only_names))),
-        ask_if(files.has("has", "standby.signal"), ask(host, it, LOGIN, &["upstream"])),
-        ask_if(!only_names, examine::volume(host, &it.data, Some(&it.user))),
+        ask_if(runs, live(host, server, files.get("pid").filter(|_| !only_names))),
+        ask_if(files.has("has", "standby.signal"), ask(host, server, LOGIN, &["upstream"])),
+        ask_if(!only_names, examine::volume(host, &server.data, Some(&server.user))),
     );
     let (live, blocked) = live.transpose()?.unwrap_or_default();
     if only_names {
-        it.role = role(it, &files, &live, runs);
-        it.system = files.text("Database system identifier");
+        server.role = role(server, &files, &live, runs);
+        server.system = files.text("Database system identifier");
     } else {
-        copy(host, it, &files, &live, runs).await?;
+        copy(host, server, &files, &live, runs).await?;
     }
     let login = match upstream {
-        _ if it.role == PostgresRole::Primary => ask(host, it, LOGIN, &["name"]).await?,
+        _ if server.role == PostgresRole::Primary => ask(host, server, LOGIN, &["name"]).await?,
         Some(login) => login?,
-        None => ask(host, it, LOGIN, &["upstream"]).await?,
+        None => ask(host, server, LOGIN, &["upstream"]).await?,
     };
-    answers(it, &files, &live)?;
-    it.stalled |= it.hung && blocked;
-    if !only_names && it.answers && it.role == PostgresRole::Primary && files.has("has", "repmgr") {
-        let records = ask(host, it, REPMGR, &[]).await.unwrap_or_default().all("record");
-        it.repmgr = records.iter().filter_map(|record| serde_json::from_str(record).ok()).collect();
+    answers(server, &files, &live)?;
+    server.stalled |= server.hung && blocked;
+    if !only_names && server.answers && server.role == PostgresRole::Primary && files.has("has", "repmgr") {
+        let records = ask(host, server, REPMGR, &[]).await.unwrap_or_default().all("record");
+        server.repmgr = records.iter().filter_map(|record| serde_json::from_str(record).ok()).collect();
     }
-    if !only_names && !it.answers && matches!(it.role, PostgresRole::Standby | PostgresRole::Fenced) {
-        let ScriptLines(more) = ask(&host.with_env(&[("SETTINGS", Some(LIMITS))]), it, FILES, &[]).await?;
+    if !only_names && !server.answers && matches!(server.role, PostgresRole::Standby | PostgresRole::Fenced) {
+        let ScriptLines(more) = ask(&host.with_env(&[("SETTINGS", Some(LIMITS))]), server, FILES, &[]).await?;
         files.0.extend(more.lines().filter(|line| line.starts_with("max_")).flat_map(|line| ["\n", line]));
     }
-    settings(it, &files, &live, &login);
+    settings(server, &files, &live, &login);
     let listens = live.text("listen_addresses");
     let names: Vec<&str> = listens.split(',').map(str::trim).filter(|at| !is_local(at)).collect();
     if !only_names && !names.is_empty() && !names.iter().any(|at| matches!(*at, "*" | "0.0.0.0" | "::")) {
-        it.unbound = ask(host, it, UNBOUND, &names).await.unwrap_or_default().all("unbound");
+        server.unbound = ask(host, server, UNBOUND, &names).await.unwrap_or_default().all("unbound");
     }
-    hints::collect(it, &machine, &files, &live, &login);
+    hints::collect(server, &machine, &files, &live, &login);
     if let Some(volume) = volume {
         condition(
             host,
-            it,
+            server,
             &files,
             ExaminedServer { volume, installed: true, needs_bytes: 16 << 20, ..ExaminedServer::default() },
         )
@@ -127,15 +129,19 @@ pub async fn read(
 }
 
 /// Asks a server that runs. While an answer is late, it also finds out whether this process waits for its disk.
-async fn live(host: &InspectedHost<'_>, it: &PostgresServer, pid: Option<String>) -> HostAnswer<(ScriptLines, bool)> {
-    let mut answer = pin!(ask(host, it, LIVE, &[]));
+async fn live(
+    host: &InspectedHost<'_>,
+    server: &PostgresServer,
+    pid: Option<String>,
+) -> HostAnswer<(ScriptLines, bool)> {
+    let mut answer = pin!(ask(host, server, LIVE, &[]));
     tokio::select! {
         biased;
         lines = &mut answer => return Ok((lines?, false)),
         () = async { tokio::time::sleep(Duration::from_millis(500)).await }, if pid.is_some() => {}
     }
-    let process = [pid.as_deref().unwrap_or_default(), &it.data];
-    let (lines, blocked) = tokio::join!(answer, ask(host, it, BLOCKED, &process));
+    let process = [pid.as_deref().unwrap_or_default(), &server.data];
+    let (lines, blocked) = tokio::join!(answer, ask(host, server, BLOCKED, &process));
     Ok((lines?, blocked.is_ok_and(|said| said.0 == "true")))
 }
 
@@ -154,14 +160,14 @@ fn control_flaw(files: &ScriptLines) -> wal::CopyFlaw {
     })
 }
 
-fn role(it: &PostgresServer, files: &ScriptLines, live: &ScriptLines, runs: bool) -> PostgresRole {
+fn role(server: &PostgresServer, files: &ScriptLines, live: &ScriptLines, runs: bool) -> PostgresRole {
     let has = |file| files.has("has", file);
     let recovers = mentions(&files.text("Database cluster state"), &["archive recovery", "in recovery"]);
     match live.get::<char>("recovery") {
         Some('t') => PostgresRole::Standby,
         None if !has("base") && !has("global") => PostgresRole::Blank,
         None if has("standby.signal") && (runs || has("backup_label") || recovers) => PostgresRole::Standby,
-        None if has("standby.signal") || it.disabled && !runs => PostgresRole::Fenced,
+        None if has("standby.signal") || server.disabled && !runs => PostgresRole::Fenced,
         _ => PostgresRole::Primary,
     }
 }
@@ -169,7 +175,7 @@ fn role(it: &PostgresServer, files: &ScriptLines, live: &ScriptLines, runs: bool
 /// Sets the role, and reads the WAL.
 async fn copy(
     host: &InspectedHost<'_>,
-    it: &mut PostgresServer,
+    server: &mut PostgresServer,
     files: &ScriptLines,
     live: &ScriptLines,
     runs: bool,
@@ -183,45 +189,45 @@ async fn copy(
     let mut flaw = control_flaw(files);
     if asked.is_none() && is_blank {
         // the settings may name another folder
-        let may_be_elsewhere = has("settings") && locate::folder(it.conf.as_ref()).as_ref() == Some(&it.data);
+        let may_be_elsewhere = has("settings") && locate::folder(server.conf.as_ref()).as_ref() == Some(&server.data);
         flaw = unsound.clone().filter(|_| may_be_elsewhere).map(|why| (PostgresRole::Unknown, why));
     } else if asked.is_none() && (has(".rewinding") || label && !signal && !runs) {
         flaw.get_or_insert((PostgresRole::Damaged, "a copy or a rewind was interrupted".to_owned()));
     }
-    let role = role(it, files, live, runs);
+    let role = role(server, files, live, runs);
     let reads = flaw.is_none() && role != PostgresRole::Blank;
-    it.role = role;
-    match if reads { wal::read(host, it, files, live).await? } else { flaw } {
-        Some((_, why)) if runs && (reads || asked.is_some()) => it.problem = why,
-        Some((PostgresRole::Damaged, why)) => (it.role, it.why) = (PostgresRole::Damaged, why),
+    server.role = role;
+    match if reads { wal::read(host, server, files, live).await? } else { flaw } {
+        Some((_, why)) if runs && (reads || asked.is_some()) => server.problem = why,
+        Some((PostgresRole::Damaged, why)) => (server.role, server.why) = (PostgresRole::Damaged, why),
         Some((role, why)) => {
-            it.role = role;
-            it.problem = if runs { why.clone() } else { String::new() };
-            it.unread = why;
+            server.role = role;
+            server.problem = if runs { why.clone() } else { String::new() };
+            server.unread = why;
         }
-        None => it.problem.extend(unsound.filter(|_| reads)),
+        None => server.problem.extend(unsound.filter(|_| reads)),
     }
-    it.was_primary = it.role == PostgresRole::Primary;
+    server.was_primary = server.role == PostgresRole::Primary;
     Ok(())
 }
 
-fn answers(it: &mut PostgresServer, files: &ScriptLines, live: &ScriptLines) -> HostAnswer<()> {
-    it.read_only = files.has("default_transaction_read_only", "on");
-    if !it.running {
+fn answers(server: &mut PostgresServer, files: &ScriptLines, live: &ScriptLines) -> HostAnswer<()> {
+    server.read_only = files.has("default_transaction_read_only", "on");
+    if !server.running {
         let ready = files.all("ready");
-        it.unarchived.extend(ready.first().map(|name| name.trim_end_matches(".ready")));
-        it.archive_kept_up = ready.len() <= 2;
-        it.idle_slots = files.all("slot");
+        server.unarchived.extend(ready.first().map(|name| name.trim_end_matches(".ready")));
+        server.archive_kept_up = ready.len() <= 2;
+        server.idle_slots = files.all("slot");
     } else if let Some(answer) = live.get::<String>("live") {
-        let mut fields: Map<String, Json> = typed(json!(it))?;
+        let mut fields: Map<String, Json> = typed(json!(server))?;
         fields.append(&mut serde_json::from_str(&answer)?);
-        *it = PostgresServer { answers: true, ..typed(fields.into())? };
+        *server = PostgresServer { answers: true, ..typed(fields.into())? };
     } else {
-        it.hung = live.has("exit", "124") || live.0.contains("timeout expired");
-        it.crowded = log::is_crowded(&live.0);
-        it.denied = !it.hung && !it.crowded && live.has("ready", "yes");
-        it.why =
-            live.0.lines().find_map(|line| line.rsplit_once("failed: ")).map_or(&*it.why, |said| said.1).to_owned();
+        server.hung = live.has("exit", "124") || live.0.contains("timeout expired");
+        server.crowded = log::is_crowded(&live.0);
+        server.denied = !server.hung && !server.crowded && live.has("ready", "yes");
+        server.why =
+            live.0.lines().find_map(|line| line.rsplit_once("failed: ")).map_or(&*server.why, |said| said.1).to_owned();
     }
     Ok(())
 }
@@ -230,44 +236,44 @@ fn is_local(address: &str) -> bool {
     matches!(address, "" | "localhost" | "::1") || address.starts_with("127.")
 }
 
-fn settings(it: &mut PostgresServer, files: &ScriptLines, live: &ScriptLines, login: &ScriptLines) {
+fn settings(server: &mut PostgresServer, files: &ScriptLines, live: &ScriptLines, login: &ScriptLines) {
     let in_force = |name| live.all(name).pop().unwrap_or(files.text(name));
-    it.local_only = in_force("listen_addresses").split([',', ' ']).all(is_local);
-    it.slot = files.text("primary_slot_name");
+    server.local_only = in_force("listen_addresses").split([',', ' ']).all(is_local);
+    server.slot = files.text("primary_slot_name");
     let name = login.get::<String>("name").or(files.get("cluster_name")).unwrap_or("walreceiver".into());
-    it.standby_name.extend(login.all("name").pop().map(|_| name.to_lowercase()));
-    it.upstream = distinct(login.all("upstream"));
-    it.upstream_answers = login.has("answers", "yes");
-    it.has_host_list = it.role != PostgresRole::Primary && login.text("hosts").contains(',');
-    if it.role != PostgresRole::Primary {
-        it.apply_delay = files.get("recovery_min_apply_delay").unwrap_or(0);
-        it.has_archive = files.has("restore_command", "set");
-        let too_low = LIMITS.split(' ').filter(|_| it.paused || !it.answers).filter_map(|name| {
+    server.standby_name.extend(login.all("name").pop().map(|_| name.to_lowercase()));
+    server.upstream = distinct(login.all("upstream"));
+    server.upstream_answers = login.has("answers", "yes");
+    server.has_host_list = server.role != PostgresRole::Primary && login.text("hosts").contains(',');
+    if server.role != PostgresRole::Primary {
+        server.apply_delay = files.get("recovery_min_apply_delay").unwrap_or(0);
+        server.has_archive = files.has("restore_command", "set");
+        let too_low = LIMITS.split(' ').filter(|_| server.paused || !server.answers).filter_map(|name| {
             let wanted: u64 = files.get(&format!("{} setting", name.replace("transaction", "xact")))?;
             (in_force(name).parse::<u64>().ok()? < wanted).then(|| format!("{name} = {wanted}"))
         });
-        it.too_low = too_low.collect();
+        server.too_low = too_low.collect();
     }
     let names = files.get::<String>("synchronous_standby_names");
     if let Some(all) = names.clone().or(files.get("refloat.synchronous_standby_names")) {
         let counted = all.trim().strip_suffix(')').and_then(|all| all.split_once('('));
         let (count, list) = counted.unwrap_or(("", &all));
-        it.released = names.is_none();
-        it.needed = count.trim_matches(|c: char| !c.is_numeric()).parse().unwrap_or(1);
-        it.sync_names = list.split(',').map(|name| name.trim().trim_matches('"').to_lowercase()).collect();
+        server.released = names.is_none();
+        server.needed = count.trim_matches(|c: char| !c.is_numeric()).parse().unwrap_or(1);
+        server.sync_names = list.split(',').map(|name| name.trim().trim_matches('"').to_lowercase()).collect();
     }
 }
 
 /// The shared signs, and the log of a server that does not serve.
 async fn signs(
     host: &InspectedHost<'_>,
-    it: &PostgresServer,
+    server: &PostgresServer,
     subject: &ExaminedServer,
 ) -> (ServerSigns, Option<LastExit>) {
-    let serves = it.answers && (it.role != PostgresRole::Standby || it.streaming);
+    let serves = server.answers && (server.role != PostgresRole::Standby || server.streaming);
     // the log of a server at work quotes the statements of its clients
     let host = if serves { &host.secretly() } else { host };
-    let signs = examine::signs(host, subject, if it.answers { ApiState::Answers } else { ApiState::Silent }).await;
+    let signs = examine::signs(host, subject, if server.answers { ApiState::Answers } else { ApiState::Silent }).await;
     let log = signs.exit.clone().filter(|_| !serves || signs.failure().is_some());
     (signs, log)
 }
@@ -275,79 +281,80 @@ async fn signs(
 /// Hands the readings to the shared examination, and takes its result.
 async fn condition(
     host: &InspectedHost<'_>,
-    it: &mut PostgresServer,
+    server: &mut PostgresServer,
     files: &ScriptLines,
     mut subject: ExaminedServer,
 ) {
-    let path = |name| std::path::Path::new(&it.data).join(files.text(name)).display().to_string();
+    let path = |name| std::path::Path::new(&server.data).join(files.text(name)).display().to_string();
     let certificate = files.has("ssl", "on").then(|| path("ssl_cert_file"));
-    let debian = it.start_conf.as_ref().map(|_| format!("/var/log/postgresql/{}.log", it.unit.replacen('@', "-", 1)));
+    let debian =
+        server.start_conf.as_ref().map(|_| format!("/var/log/postgresql/{}.log", server.unit.replacen('@', "-", 1)));
     [subject.service, subject.user, subject.data_dir, subject.store] =
-        [&it.unit, &it.user, &it.data, &it.data].map(Into::into);
-    subject.log = it.given.pg_log.clone().or(debian);
-    subject.settings = Vec::from_iter(locate::folder(it.conf.as_ref()));
-    subject.running = it.running;
+        [&server.unit, &server.user, &server.data, &server.data].map(Into::into);
+    subject.log = server.given.pg_log.clone().or(debian);
+    subject.settings = Vec::from_iter(locate::folder(server.conf.as_ref()));
+    subject.running = server.running;
     subject.age_seconds = files.get::<u64>("now").and_then(|now| now.checked_sub(files.get("started")?));
-    let (mut found, mut log) = signs(host, it, &subject).await;
+    let (mut found, mut log) = signs(host, server, &subject).await;
     let goes_on = |log: &LastExit| log::goes_on(&log.lines) || log.lines.is_empty() || log.error.is_some();
-    if files.has("logging_collector", "on") && log.as_ref().is_some_and(|log| it.running || goes_on(log)) {
+    if files.has("logging_collector", "on") && log.as_ref().is_some_and(|log| server.running || goes_on(log)) {
         subject.log = Some(path("log_directory"));
-        (found, log) = signs(host, it, &subject).await;
+        (found, log) = signs(host, server, &subject).await;
     }
-    if it.recovered {
+    if server.recovered {
         let collected = files.has("logging_collector", "on").then(|| path("log_directory"));
         let place = collected.or(subject.log.clone()).unwrap_or_default();
-        let said = ask(host, it, CRASHES, &[&place]).await.unwrap_or_default();
+        let said = ask(host, server, CRASHES, &[&place]).await.unwrap_or_default();
         if let Some(count @ 3..) = said.get::<u32>("crashes") {
             let why = format!("{count} crashes; the last: {}", said.text("last"));
-            it.looping = true;
-            it.why = with_limits(&why, found.exit.as_ref());
+            server.looping = true;
+            server.why = with_limits(&why, found.exit.as_ref());
         }
     }
     let log = log.unwrap_or_default();
     let volume = &subject.volume;
-    let is_read = !it.system.is_empty();
+    let is_read = !server.system.is_empty();
     let link =
         volume.broken_link.as_ref().filter(|to| !is_read || to.ends_with("/pg_wal") || to.contains("/pg_tblspc/"));
     let doubt = (volume.unmounted.as_ref().map(|path| format!("{path} is not mounted")))
         .or(link.map(|link| format!("{link} is a link to nothing")))
-        .or(Some(it.unread.clone()).filter(|why| !why.is_empty()))
-        .or(volume.error.clone().filter(|_| !is_read || it.running));
+        .or(Some(server.unread.clone()).filter(|why| !why.is_empty()))
+        .or(volume.error.clone().filter(|_| !is_read || server.running));
     let failed = found.failure().is_some();
-    let copy = match it.role {
+    let copy = match server.role {
         _ if doubt.is_some() => LogState::Unknown,
         PostgresRole::Blank => LogState::Empty,
         PostgresRole::Damaged => LogState::Damaged,
         _ if failed && log.lines.concat().contains("could not locate a valid checkpoint") => LogState::Damaged,
-        _ if failed && wal::lacks_checkpoint(host, it, files).await => LogState::Damaged,
+        _ if failed && wal::lacks_checkpoint(host, server, files).await => LogState::Damaged,
         _ => LogState::Read,
     };
     let expired = examine::expired(host, &[certificate.as_deref()]).await;
-    it.expired.extend(expired.as_ref().and(certificate.clone()));
-    (it.certificate, it.malformed, it.volume) = (certificate, files.get("unsound"), volume.clone());
+    server.expired.extend(expired.as_ref().and(certificate.clone()));
+    (server.certificate, server.malformed, server.volume) = (certificate, files.get("unsound"), volume.clone());
     let result = examine::examine(
         &subject,
         &found,
         &ProductObservations { copy, copy_why: doubt.clone(), expired, ..ProductObservations::default() },
     );
     match result.copy {
-        LogState::Unknown if !it.running => it.role = PostgresRole::Unknown,
-        LogState::Damaged if !it.running => it.role = PostgresRole::Damaged,
+        LogState::Unknown if !server.running => server.role = PostgresRole::Unknown,
+        LogState::Damaged if !server.running => server.role = PostgresRole::Damaged,
         _ => {}
     }
-    it.answers = result.state == ProcessState::Running;
-    it.crashed = failed && result.cause.is_some();
-    it.disk_full = result.full;
-    it.disk_read_only = volume.writable == Some(false);
-    it.unknowns = result.unknowns;
-    [it.unread, it.unmounted, it.closed] =
-        [&doubt, &volume.unmounted, &volume.denied].map(|it| it.clone().unwrap_or_default());
-    it.looping |= !failed && result.crash.is_some();
-    it.logged = log.errors.iter().find(|error| !log::is_routine(error)).cloned();
-    let crash = found.failure().filter(|_| result.cause == Some(Cause::CRASH) && it.too_low.is_empty());
-    it.failure = crash.map(|reason| log::failure(reason, &log.lines));
-    let quoted = log::last_error(&log.lines).filter(|_| it.running || failed && log::is_translated(&log.lines));
-    let quoted = quoted.filter(|_| failed || !it.looping);
-    let own = Some(&*it.why).filter(|why| !why.is_empty()).or(quoted).map(Into::into);
-    it.why = doubt.or(own).or(result.crash).or(log.reason).or(log.error).unwrap_or_default();
+    server.answers = result.state == ProcessState::Running;
+    server.crashed = failed && result.cause.is_some();
+    server.disk_full = result.full;
+    server.disk_read_only = volume.writable == Some(false);
+    server.unknowns = result.unknowns;
+    [server.unread, server.unmounted, server.closed] =
+        [&doubt, &volume.unmounted, &volume.denied].map(|text| text.clone().unwrap_or_default());
+    server.looping |= !failed && result.crash.is_some();
+    server.logged = log.errors.iter().find(|error| !log::is_routine(error)).cloned();
+    let crash = found.failure().filter(|_| result.cause == Some(Cause::CRASH) && server.too_low.is_empty());
+    server.failure = crash.map(|reason| log::failure(reason, &log.lines));
+    let quoted = log::last_error(&log.lines).filter(|_| server.running || failed && log::is_translated(&log.lines));
+    let quoted = quoted.filter(|_| failed || !server.looping);
+    let own = Some(&*server.why).filter(|why| !why.is_empty()).or(quoted).map(Into::into);
+    server.why = doubt.or(own).or(result.crash).or(log.reason).or(log.error).unwrap_or_default();
 }
