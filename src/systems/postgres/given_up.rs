@@ -4,12 +4,11 @@
 use futures_util::future::join_all;
 use serde::Deserialize;
 
-use super::model::{PostgresRole, PostgresServer, PostgresVars};
+use super::inputs::PostgresVars;
+use super::model::{PostgresRole, PostgresServer};
 use crate::host::InspectedHost;
 use crate::keep_away::{self as words, BlockUntil};
-use crate::postgres::refusals::NoGivenUpPrimary;
 use crate::raft::given_up::{FencesOutput, read_note};
-use crate::refusal::Refusals;
 use refloat_base::ids::RunId;
 use refloat_quorum::HostSet;
 
@@ -79,11 +78,4 @@ pub(super) fn keep_away(lost: &[&PostgresServer], new: &PostgresServer, until: B
     let names: Vec<String> = lost.iter().map(|server| server.name.clone()).collect();
     let ports: Vec<String> = lost.iter().chain([&new]).map(|server| server.port.to_string()).collect();
     words::keep_away(&names, std::slice::from_ref(&new.name), ports.iter().map(String::as_str), until)
-}
-
-/// The reason why these servers need no fence; otherwise empty.
-pub(super) fn needless(servers: &[PostgresServer], named: &HostSet) -> Refusals {
-    let mut refusals = Refusals::default();
-    refusals.on(named.without(&fences(servers).due), NoGivenUpPrimary::Another);
-    refusals
 }

@@ -1,72 +1,10 @@
-//! The params, vars, readings and targets of PostgreSQL's inspection.
+//! The readings of PostgreSQL's servers. Their fields are promised outputs, and stored runs have them.
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
+use super::inputs::PostgresVars;
 use refloat_facts::volume::Volume;
-use refloat_quorum::HostSet;
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum PostgresWay {
-    /// Reads the servers, and compares nothing. It refuses if a question to a host fails.
-    Read,
-    /// Finds the other servers.
-    Members,
-    /// Starts stopped servers.
-    Start,
-    /// Restarts the servers that do not listen on an address of their settings.
-    Restart,
-    /// Ends the query behind which others wait on the primary. With `pid`, it must be of that process.
-    Cancel,
-    /// Changes whether commits wait for a standby.
-    Synchronous,
-    /// Makes a server a standby again.
-    Rejoin,
-    /// Chooses the standby to promote. The runbook itself must ask whether a primary runs.
-    Failover,
-    /// With `again`: refuses if the standby has less by now, another has more, or the old primary answers.
-    Promote,
-    /// With `again`: refuses if the new primary cannot be read, or lacks WAL that it had when it was chosen.
-    Promoted,
-    /// With `again`, in a duty: refuses if the returned server may be the only primary, or have the best copy.
-    Fence,
-    /// Finds out whether a failover has given up the primaries `server`, for a fence by another run.
-    Returned,
-    /// Starts Patroni where it is stopped, and in a pause PostgreSQL, first on the primary.
-    PatroniStart,
-    /// Chooses the standby that Patroni is told to promote. The runbook itself must ask whether a primary runs.
-    PatroniFailover,
-    /// Sets the data of `server` aside, so that Patroni gives it a new copy.
-    PatroniRejoin,
-}
-
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-#[expect(clippy::struct_excessive_bools, reason = "the params of the runbooks")]
-pub struct PostgresParams {
-    pub cluster: Option<String>,
-    pub primary: HostSet,
-    pub server: HostSet,
-    pub password: Option<String>,
-    pub conninfo: Option<String>,
-    pub discard_data: bool,
-    pub new_copy: bool,
-    pub skip_settings_check: bool,
-    pub safety_copy: Option<bool>,
-    pub copy_to: Option<String>,
-    pub required: bool,
-    pub force: bool,
-    pub pid: Option<u32>,
-}
-
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct PostgresVars {
-    pub pg_service: Option<String>,
-    pub pg_address: Option<String>,
-    pub pg_port: Option<u16>,
-    pub pg_log: Option<String>,
-    pub repl_user: Option<String>,
-}
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -115,15 +53,6 @@ pub struct PatroniReading {
     pub is_copying: bool,
     /// The line of its log that says why it does not promote this server.
     pub passed_over: Option<String>,
-}
-
-/// The way in which a server becomes a standby again.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub enum RejoinMethod {
-    #[default]
-    Following,
-    Rewind,
-    NewCopy,
 }
 
 /// The outputs of the inspection before a failover. Stored runs have them under these names.
@@ -356,9 +285,6 @@ pub struct PostgresServer {
     pub malformed: Option<String>, // the place of a mistake in its settings
     #[serde(skip)]
     pub volume: Volume,
-
-    #[serde(skip)]
-    pub next_start: crate::refusal::Refusals, // the reasons against a restart, if its way may need one
 }
 
 impl PostgresServer {
@@ -400,34 +326,4 @@ pub struct RouteToPrimary {
     pub cut: bool,
     pub refusal: Option<String>,
     pub rewinder: Option<String>, // the login with which pg_rewind may read the primary's files
-}
-
-#[derive(Default, Serialize)]
-pub struct PostgresTargets {
-    /// The reachable hosts.
-    pub up: HostSet,
-    /// The unreachable hosts.
-    pub silent: HostSet,
-    /// The hosts that have the server installed.
-    pub installed: HostSet,
-    /// The servers with a copy of the data.
-    pub copies: HostSet,
-    /// The primary.
-    pub leader: Option<String>,
-    /// The standby to promote.
-    pub candidate: Option<String>,
-    /// The server that lends its `primary_conninfo` to a rejoin.
-    pub donor: Option<String>,
-    /// The other standbys in a failover.
-    pub followers: HostSet,
-    /// The servers to start.
-    pub to_start: HostSet,
-    /// The servers to restart.
-    pub to_restart: HostSet,
-    /// The standbys to point at the new primary.
-    pub to_point: HostSet,
-    /// The servers to fence.
-    pub to_fence: HostSet,
-    /// The standbys that must follow in the end.
-    pub to_await: HostSet,
 }

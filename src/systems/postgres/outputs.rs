@@ -1,19 +1,31 @@
-//! The outputs of PostgreSQL.
+//! The promised outputs and targets of PostgreSQL, and the place of each recovery's plan in them.
 
-use serde::{Serialize, Serializer};
+use serde::Serialize;
 use serde_json::{Value as Json, json};
 
+use super::advice::PostgresAdvice;
+use super::advice::view::PostgresView;
+use super::model::{BlockingSession, PostgresServer};
+use super::recovery::cancel_query::PostgresCancelPlan;
+use super::recovery::failover::{ChosenStandby, FailoverOutput, PostgresFailoverPlan};
+use super::recovery::fence::{PostgresFencePlan, PostgresReturnedPlan};
+use super::recovery::guards::{self, PlanIfInCharge};
+use super::recovery::patroni_rejoin::PatroniRejoinPlan;
+use super::recovery::patroni_start::PatroniStartPlan;
+use super::recovery::promotion::{PostgresPromotePlan, PostgresPromotedPlan, PromotedPrimary};
+use super::recovery::rejoin::{PostgresRejoinPlan, RejoinOutput};
+use super::recovery::restart::PostgresRestartPlan;
+use super::recovery::start::PostgresStartPlan;
+use super::recovery::synchronous::PostgresSynchronousPlan;
+use super::{Postgres, recovery, survey, words};
 use crate::cause::Cause;
 use crate::findings::Findings;
 use crate::outputs::CauseMessages;
-use crate::postgres::advice::PostgresAdvice;
-use crate::postgres::advice::view::PostgresView;
-use crate::postgres::model::{BlockingSession, PostgresServer, RejoinMethod};
-use crate::postgres::survey;
-use crate::postgres::words;
 use crate::proposal::JudgedProposals;
 use crate::raft::given_up::FencesOutput;
+use crate::recovery::{Case, Promised};
 use crate::refusal::Refusals;
+use crate::system::Inspection;
 use refloat_quorum::{HostSet, QuorumHealth};
 
 /// The causes in the order in which they are shown.
@@ -100,27 +112,6 @@ pub enum PostgresPlanOutput {
     Fence { due: bool, has_written: bool, loses: bool },
 }
 
-/// The way back of a server, with its name and slot as a standby.
-#[derive(Default, Serialize)]
-pub struct RejoinOutput {
-    pub by: RejoinMethod,
-    pub sets_aside: bool,
-    pub stops: bool,
-    pub name: String,
-    pub slot: String,
-}
-
-/// The servers that must be shown to be down, the slots to make, and the other standbys.
-#[derive(Default, Serialize)]
-pub struct FailoverOutput {
-    pub cut_off: HostSet,
-    /// Their names and addresses, and the sentence on how to keep them away.
-    pub away: Vec<String>,
-    pub keep_away: Option<String>,
-    pub slots: String,
-    pub standbys: HostSet,
-}
-
 /// The outputs of `postgres/members`.
 #[derive(Default, Serialize)]
 pub struct PostgresMembersOutput {
@@ -157,12 +148,6 @@ pub struct PostgresSurvey {
     /// The process that holds others up.
     pub blocker: Option<u32>,
     pub fences: FencesOutput,
-}
-
-impl Serialize for RejoinMethod {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        to.collect_str(self)
-    }
 }
 
 /// A line of the survey's table.
@@ -213,6 +198,178 @@ impl PostgresSurvey {
             to_restart: survey::unbound(view).names(),
             blocker: survey::blocker(view).map(|session| session.pid),
         }
+    }
+}
+
+#[derive(Default, Serialize)]
+pub struct PostgresTargets {
+    /// The reachable hosts.
+    pub up: HostSet,
+    /// The unreachable hosts.
+    pub silent: HostSet,
+    /// The hosts that have the server installed.
+    pub installed: HostSet,
+    /// The servers with a copy of the data.
+    pub copies: HostSet,
+    /// The primary.
+    pub leader: Option<String>,
+    /// The standby to promote.
+    pub candidate: Option<String>,
+    /// The server that lends its `primary_conninfo` to a rejoin.
+    pub donor: Option<String>,
+    /// The other standbys in a failover.
+    pub followers: HostSet,
+    /// The servers to start.
+    pub to_start: HostSet,
+    /// The servers to restart.
+    pub to_restart: HostSet,
+    /// The standbys to point at the new primary.
+    pub to_point: HostSet,
+    /// The servers to fence.
+    pub to_fence: HostSet,
+    /// The standbys that must follow in the end.
+    pub to_await: HostSet,
+}
+
+/// The outputs that a survey and every way have.
+pub(super) fn common(case: &Case<'_, Postgres>) -> Inspection<Postgres> {
+    let view = recovery::view(case);
+    let cluster = PostgresOutputs {
+        in_charge: guards::against_direct_change(&view).is_empty(),
+        primary: view.head.one().clone(),
+        ..PostgresOutputs::default()
+    };
+    let targets = PostgresTargets {
+        up: view.up.names(),
+        silent: view.silent.names(),
+        installed: view.installed.names(),
+        copies: view.copies.names(),
+        leader: view.head.first_name(),
+        to_start: view.stopped.names(),
+        ..PostgresTargets::default()
+    };
+    Inspection { cluster, targets, ..Inspection::default() }
+}
+
+impl<P: Promised<Postgres>> Promised<Postgres> for PlanIfInCharge<P> {
+    fn write(self, outputs: &mut Inspection<Postgres>) {
+        outputs.cluster.in_charge = matches!(self, Self::Planned(_));
+        match self {
+            Self::Planned(plan) => plan.write(outputs),
+            Self::Refused { needless } => outputs.cluster.needless = needless,
+        }
+    }
+}
+
+impl Promised<Postgres> for PostgresMembersOutput {
+    fn write(self, outputs: &mut Inspection<Postgres>) {
+        outputs.cluster.members = Some(self);
+    }
+}
+
+impl Promised<Postgres> for PostgresStartPlan {
+    fn write(self, outputs: &mut Inspection<Postgres>) {
+        outputs.cluster.needless = self.needless;
+        outputs.cluster.question = self.question;
+    }
+}
+
+impl Promised<Postgres> for PostgresRestartPlan {
+    fn write(self, outputs: &mut Inspection<Postgres>) {
+        outputs.cluster.needless = self.needless;
+        outputs.targets.to_restart = self.to_restart;
+    }
+}
+
+impl Promised<Postgres> for PostgresCancelPlan {
+    fn write(self, outputs: &mut Inspection<Postgres>) {
+        outputs.cluster.needless = self.needless;
+        outputs.cluster.question = self.question;
+        outputs.cluster.plan = Some(PostgresPlanOutput::Cancel(self.blocker));
+    }
+}
+
+impl Promised<Postgres> for PostgresSynchronousPlan {
+    fn write(self, outputs: &mut Inspection<Postgres>) {
+        outputs.cluster.needless = self.needless;
+    }
+}
+
+impl Promised<Postgres> for PostgresRejoinPlan {
+    fn write(self, outputs: &mut Inspection<Postgres>) {
+        outputs.cluster.needless = self.needless;
+        outputs.cluster.question = self.question;
+        outputs.cluster.plan = self.output.map(PostgresPlanOutput::Rejoin);
+        outputs.targets.donor = self.donor;
+    }
+}
+
+impl Promised<Postgres> for PostgresFailoverPlan {
+    fn write(self, outputs: &mut Inspection<Postgres>) {
+        outputs.needs = self.needs;
+        self.chosen.write(outputs);
+    }
+}
+
+impl Promised<Postgres> for ChosenStandby {
+    fn write(self, outputs: &mut Inspection<Postgres>) {
+        outputs.cluster.needless = self.needless;
+        outputs.cluster.question = self.question;
+        outputs.cluster.primary = self.new_primary;
+        outputs.cluster.plan = Some(PostgresPlanOutput::Failover(self.output));
+        outputs.targets.candidate = self.targets.candidate;
+        outputs.targets.followers = self.targets.followers;
+        outputs.targets.to_fence = self.targets.to_fence;
+        outputs.targets.to_point = self.targets.to_point;
+        outputs.targets.to_start = self.targets.to_start;
+        outputs.targets.to_await = self.targets.to_await;
+    }
+}
+
+impl Promised<Postgres> for PostgresPromotePlan {
+    fn write(self, outputs: &mut Inspection<Postgres>) {
+        outputs.needs = self.needs;
+    }
+}
+
+impl Promised<Postgres> for PostgresPromotedPlan {
+    fn write(self, outputs: &mut Inspection<Postgres>) {
+        outputs.needs = self.needs;
+        if let Some(PromotedPrimary { reading, served, release }) = self.primary {
+            outputs.cluster.primary = reading;
+            outputs.cluster.plan = Some(PostgresPlanOutput::Promoted { served, release });
+        }
+    }
+}
+
+impl Promised<Postgres> for Option<PostgresFencePlan> {
+    fn write(self, outputs: &mut Inspection<Postgres>) {
+        outputs.cluster.plan = self.map(|PostgresFencePlan { due, has_written, loses }| PostgresPlanOutput::Fence {
+            due,
+            has_written,
+            loses,
+        });
+    }
+}
+
+impl Promised<Postgres> for PostgresReturnedPlan {
+    fn write(self, outputs: &mut Inspection<Postgres>) {
+        outputs.cluster.needless = self.needless;
+    }
+}
+
+impl Promised<Postgres> for PatroniStartPlan {
+    fn write(self, outputs: &mut Inspection<Postgres>) {
+        outputs.cluster.needless = self.needless;
+        outputs.cluster.question = self.question;
+        outputs.targets.to_start = self.to_start;
+    }
+}
+
+impl Promised<Postgres> for PatroniRejoinPlan {
+    fn write(self, outputs: &mut Inspection<Postgres>) {
+        outputs.cluster.needless = self.needless;
+        outputs.cluster.question = self.question;
     }
 }
 

@@ -1,19 +1,14 @@
-//! The recoveries under Patroni. They compare the copies as the others do, and leave the roles to Patroni.
+//! What Patroni would do about each server, and the recoveries that a survey proposes under it.
 
 use super::advice::PostgresAdvice;
 use super::advice::set::ServerSet;
 use super::advice::view::PostgresView;
-use super::model::{PatroniReading, PostgresParams, PostgresRole, PostgresServer, PostgresTargets, PostgresWay};
-use super::{pause, ways};
+use super::causes::PostgresEvidence;
+use super::inputs::{PostgresParams, PostgresWay};
+use super::model::{PatroniReading, PostgresServer};
+use super::outputs::PatroniOutput;
 use crate::findings::Findings;
-use crate::postgres::causes::PostgresEvidence;
-use crate::postgres::outputs::{PatroniOutput, PostgresOutputs};
-use crate::postgres::refusals::{
-    CannotChangePostgres, CannotDrivePatroni, CannotFailOver, CannotRejoinPostgres, CannotStartPostgres, NoPatroni,
-};
-use crate::postgres::words;
 use crate::proposal::SurveyProposal;
-use crate::refusal::Refusals;
 use refloat_quorum::HostSet;
 
 fn says(server: &PostgresServer, holds: impl Fn(&PatroniReading) -> bool) -> bool {
@@ -21,23 +16,23 @@ fn says(server: &PostgresServer, holds: impl Fn(&PatroniReading) -> bool) -> boo
 }
 
 /// Whether PostgreSQL or its Patroni is stopped, and stays so.
-fn rests(server: &PostgresServer) -> bool {
+pub fn rests(server: &PostgresServer) -> bool {
     server.manager_stopped || server.manager_paused && !server.running
 }
 
 /// Whether it is a second primary that only a pause lets run, and that has no commit of its own so far.
-fn gives_way(view: &PostgresView<'_>, server: &PostgresServer) -> bool {
+pub fn gives_way(view: &PostgresView<'_>, server: &PostgresServer) -> bool {
     server.manager_paused && view.writers.but(&[&view.head, &view.rivals, &view.ahead]).has(server)
 }
 
 /// The servers, sorted by what Patroni does about them.
 pub struct PatroniAdvice<'a> {
     /// They rest, and their start loses nothing.
-    to_start: ServerSet<'a>,
+    pub to_start: ServerSet<'a>,
     /// They cannot follow the primary with their data.
     to_rebuild: ServerSet<'a>,
     /// Patroni runs there, and may be about to elect a primary among them.
-    electing: ServerSet<'a>,
+    pub electing: ServerSet<'a>,
     /// Patroni has refused to promote them.
     passed_over: ServerSet<'a>,
 }
@@ -132,97 +127,4 @@ impl<'a> PatroniAdvice<'a> {
             .last_resort(),
         ]
     }
-}
-
-/// Refuses unless Patroni is in charge of each server, and refloat can read them.
-pub fn in_charge(view: &PostgresView<'_>) -> Refusals {
-    let mut refuse = Refusals::default();
-    let present = view.up.that(|server| server.present);
-    let others = present.that(|server| server.patroni.is_none());
-    if !present.but(&[&others]).some() {
-        refuse.add(NoPatroni::NotFound);
-        return refuse;
-    }
-    let denied = view.copies.that(|server| server.denied);
-    refuse.on(others.names(), CannotDrivePatroni::NotManaged);
-    refuse.append(&ways::problems(&view.unread));
-    refuse.when(denied.some(), CannotChangePostgres::Denied { denied: denied.names() });
-    refuse.on(present.that(|server| server.waits_for.is_some()).names(), CannotDrivePatroni::NoStore);
-    refuse
-}
-
-pub fn start(view: &PostgresView<'_>, found: &mut PostgresOutputs, targets: &mut PostgresTargets) -> Refusals {
-    let PostgresView { head, ahead, fed, .. } = view;
-    let stopped = view.managed.that(rests);
-    let PatroniAdvice { to_start, .. } = PatroniAdvice::of(view);
-    targets.to_start = to_start.names();
-    found.needless.when(!stopped.some(), CannotDrivePatroni::AllRun);
-    found.question = if head.one().running { String::new() } else { words::start(view) };
-    let mut refuse = Refusals::default();
-    refuse.when(!head.some() && stopped.some(), CannotDrivePatroni::WouldPromote);
-    refuse.when(ahead.some(), CannotStartPostgres::NewerData { ahead: ahead.names(), head: head.names() });
-    refuse.when(head.one().disk_full, CannotStartPostgres::DiskFull { head: head.names() });
-    refuse.when(!head.one().running && fed.some(), CannotStartPostgres::OtherPrimary { fed: fed.names() });
-    // a paused Patroni starts a primary whoever has the lock
-    let is_woken = head.any(|server| server.manager_paused && !server.running && !pause::has_lock(view, server));
-    refuse.extend(
-        pause::lock_holder(view).filter(|_| is_woken).map(|name| CannotDrivePatroni::Locked { name: name.into() }),
-    );
-    refuse.on(stopped.names().only_if(refuse.is_empty() && !to_start.some()), CannotDrivePatroni::WouldLose);
-    refuse
-}
-
-pub fn failover(
-    view: &PostgresView<'_>,
-    params: &PostgresParams,
-    found: &mut PostgresOutputs,
-    targets: &mut PostgresTargets,
-) -> Refusals {
-    let mut refuse = ways::failover(view, params, found, targets);
-    found.question = words::patroni_failover(view);
-    targets.to_start = view.newest.that(rests).names();
-    let electing = PatroniAdvice::of(view).electing;
-    refuse.on(electing.names(), CannotDrivePatroni::Elects);
-    // refloat cannot fence a primary that Patroni starts
-    let starting =
-        view.primaries.that(|server| !server.running && !rests(server) && !server.crashed && !view.writers.some());
-    refuse.on(starting.names(), CannotDrivePatroni::MayStart);
-    found.needless.when(view.writers.some(), CannotFailOver::PrimaryAnswers { fed: view.writers.names() });
-    refuse
-}
-
-pub fn rejoin(view: &PostgresView<'_>, params: &PostgresParams, run: &str, found: &mut PostgresOutputs) -> Refusals {
-    let PostgresView { head, ahead, writers, .. } = view;
-    let server @ PostgresServer { name, .. } = view.all.that(|server| params.server.contains(&server.name)).one();
-    let keeps = !params.discard_data;
-    if writers.has(server) && writers.0.len() == 1 {
-        found.needless.add(CannotRejoinPostgres::OnlyPrimary { name: name.clone() });
-        return Refusals::default();
-    }
-    found
-        .needless
-        .when(!params.new_copy && view.following.has(server), CannotRejoinPostgres::Follows { name: name.clone() });
-    found.question = words::patroni_rejoin(view, server, params, run);
-    let mut refuse = Refusals::default();
-    refuse.when(!view.installed.has(server), CannotRejoinPostgres::NoCluster { name: name.clone() });
-    refuse.when(!server.unmounted.is_empty(), CannotRejoinPostgres::NotMounted { unmounted: server.unmounted.clone() });
-    refuse.when(
-        keeps && server.role == PostgresRole::Unknown,
-        CannotRejoinPostgres::Unread { name: name.clone(), unread: server.unread.clone() },
-    );
-    refuse.when(!head.one().answers, CannotRejoinPostgres::NoPrimary);
-    // it can still take a commit, so that needs the copy
-    let may_stop = gives_way(view, server) && params.safety_copy != Some(false);
-    refuse.when(
-        keeps && !may_stop && writers.and(&[ahead, &view.foreign]).has(server),
-        CannotRejoinPostgres::HasOwnData { name: name.clone(), head: head.names() },
-    );
-    refuse.when(keeps && ahead.some(), CannotRejoinPostgres::NewerData { ahead: ahead.names(), head: head.names() });
-    refuse.when(
-        server.disk_full || head.one().disk_full,
-        CannotRejoinPostgres::DiskFull { name: name.clone(), head: head.names() },
-    );
-    refuse.when(server.disk_read_only, CannotRejoinPostgres::DiskReadOnly { name: name.clone() });
-    refuse.on(head.that(|server| server.manager_stopped).names(), CannotDrivePatroni::NoLock);
-    refuse
 }

@@ -10,7 +10,7 @@ use refloat_quorum::HostSet;
 
 /// Gives each server the pause of its cluster. A stopped Patroni has only an old note of it, and a blank server has none.
 pub fn share(servers: &mut [PostgresServer]) {
-    let all = ServerSet(servers.iter().collect()).that(|server| server.patroni.is_some());
+    let all = ServerSet::of(servers).that(|server| server.patroni.is_some());
     let current = all.that(|server| !server.manager_stopped && server.role != PostgresRole::Blank);
     let is_paused = if current.some() { current } else { all }.any(|server| server.manager_paused);
     servers.iter_mut().filter(|server| server.patroni.is_some()).for_each(|server| server.manager_paused = is_paused);

@@ -3,10 +3,11 @@
 use futures_util::future::join_all;
 
 use super::Postgres;
-use super::model::{PostgresRole, PostgresServer, PostgresWay};
+use super::model::{PostgresRole, PostgresServer};
 use super::read::ask::{RISKS, ScriptLines, ask};
 use super::read::server::LIMITS;
 use crate::host::InspectedHost;
+use crate::refusal::Refusals;
 use crate::risks::backups::BackupPlaces;
 use crate::risks::certificates::CertificateFiles;
 use crate::risks::cluster::{SharedSetting, VERSION};
@@ -88,22 +89,15 @@ fn of_wal(server: &PostgresServer, said: &Said, has_peers: bool, risks: &mut Ris
     }
 }
 
-/// Asks the servers that a way may restart whether they would start again.
-pub(super) async fn can_stop(
-    InspectionRequest { hosts, way, params, .. }: &InspectionRequest<'_, Postgres>,
-    all: &mut [PostgresServer],
-) {
-    let may_restart = |server: &PostgresServer| match way {
-        Some(PostgresWay::Restart) => !server.unbound.is_empty(),
-        Some(PostgresWay::Failover) => server.blocked || server.crowded,
-        _ => false,
-    };
-    let meant = hosts.iter().zip(all).filter(|(_, server)| !params.skip_settings_check && may_restart(server));
-    let each = meant.map(|((host, _), server)| async move {
-        let described = describe(host, server, &said(host, server).await);
-        server.next_start = next_start::refusals(vec![described]).await;
-    });
-    join_all(each.collect::<Vec<_>>()).await;
+/// The reasons why those of the servers that a run `may_restart` would not start again.
+pub(super) async fn next_starts(
+    request: &InspectionRequest<'_, Postgres>,
+    all: &[PostgresServer],
+    may_restart: impl Fn(&PostgresServer) -> bool,
+) -> Refusals {
+    let meant = request.hosts.iter().zip(all).filter(|(_, server)| may_restart(server));
+    let each = meant.map(|((host, _), server)| async move { describe(host, server, &said(host, server).await) });
+    next_start::refusals(join_all(each.collect::<Vec<_>>()).await).await
 }
 
 pub(super) async fn read(request: &InspectionRequest<'_, Postgres>, all: &[PostgresServer]) -> RiskFindings {

@@ -1,21 +1,59 @@
 //! The findings of a survey, and the recoveries that it proposes.
 
-use super::advice::PostgresAdvice;
 use super::advice::set::ServerSet;
 use super::advice::view::{PostgresView, lacks, mark_error};
-use super::model::{BlockingSession, PostgresParams, PostgresRole, PostgresServer, PostgresStartFailure, PostgresWay};
+use super::advice::{PostgresAdvice, advise};
+use super::inputs::{self, PostgresParams, PostgresWay};
+use super::model::{BlockingSession, PostgresRole, PostgresServer, PostgresStartFailure};
+use super::outputs::{self, PostgresSurvey};
+use super::patroni::PatroniAdvice;
 use super::pause::PatroniResume;
+use super::read::{self, PostgresReader, ReadingPace};
+use super::{Postgres, given_up, recovery, words};
 use crate::cause::Cause;
 use crate::cause::common::CommonEvidence;
 use crate::copies::SetAside;
 use crate::findings::Findings;
 use crate::peer_comparison;
 use crate::postgres::causes::{PostgresEvidence, WayWithoutServer};
-use crate::proposal::SurveyProposal;
+use crate::proposal::{self, SurveyProposal};
 use crate::raft::given_up::FencesOutput;
+use crate::recovery::Case;
+use crate::system::{Inspection, InspectionRequest};
 use crate::text::distinct;
 use crate::trouble::{self, ServerTrouble};
 use refloat_quorum::HostSet;
+
+pub async fn read(request: &InspectionRequest<'_, Postgres>) -> Vec<PostgresServer> {
+    let reader = PostgresReader::new(request, ReadingPace::Survey);
+    let mut servers = reader.compared().await;
+    reader.add_links(&mut servers).await;
+    given_up::read(&request.hosts, &mut servers).await;
+    read::copies::read(&request.hosts, &mut servers, &request.context).await;
+    servers
+}
+
+/// Adds the findings and the proposals. The guards of its own run judge each proposal.
+pub fn judge(case: &Case<'_, Postgres>, mut outputs: Inspection<Postgres>) -> Inspection<Postgres> {
+    let view = recovery::view(case);
+    let advice = advise(&view);
+    let fences = given_up::fences(case.servers);
+    let mut found = findings(&view, &advice, &fences);
+    let patroni = PatroniAdvice::of(&view);
+    patroni.findings(&mut found);
+    let mut proposals = proposals(&view, &advice);
+    proposals.extend(patroni.proposals(&view, &advice));
+    outputs.cluster.ways = proposal::judge(&proposals, advice.state, &view.up.names(), &mut found, |proposed| {
+        let case = Case { params: &proposed.params, ..*case };
+        let recovery = inputs::recovery(proposed.way, case.params).unasked();
+        let Inspection { refusals, cluster, .. } = recovery.plan(&case, outputs::common(&case));
+        if refusals.is_empty() { cluster.needless } else { refusals }
+    });
+    outputs.cluster.patroni = patroni.outputs(&view);
+    outputs.cluster.summary = words::summary(&view, &advice);
+    outputs.cluster.survey = Some(PostgresSurvey::of(&view, &advice, &found, fences));
+    outputs
+}
 
 /// The servers whose Patroni gets no answer from its store, and the kinds of those stores.
 pub fn waiting<'a>(view: &PostgresView<'a>) -> (ServerSet<'a>, Vec<String>) {
@@ -24,7 +62,7 @@ pub fn waiting<'a>(view: &PostgresView<'a>) -> (ServerSet<'a>, Vec<String>) {
     (waiting, stores)
 }
 
-pub fn findings(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, fences: &FencesOutput) -> Findings {
+fn findings(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, fences: &FencesOutput) -> Findings {
     let mut found = Findings::default();
     fences.warn(&mut found);
     found.add(
@@ -54,10 +92,7 @@ pub fn findings(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, fences: &F
     found
 }
 
-pub fn proposals(
-    view: &PostgresView<'_>,
-    advice: &PostgresAdvice<'_>,
-) -> Vec<SurveyProposal<PostgresWay, PostgresParams>> {
+fn proposals(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>) -> Vec<SurveyProposal<PostgresWay, PostgresParams>> {
     let rejoin = |name, servers: &ServerSet<'_>, new_copy| {
         let params =
             PostgresParams { server: HostSet::of(servers.first_name()), new_copy, ..PostgresParams::default() };

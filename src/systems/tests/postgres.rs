@@ -6,15 +6,15 @@ use serde_json::{Value as Json, json};
 
 use super::recording::Recording;
 
-const FIRST: &str = "postgres-1";
-const SECOND: &str = "postgres-2";
-const THIRD: &str = "postgres-3";
+pub const FIRST: &str = "postgres-1";
+pub const SECOND: &str = "postgres-2";
+pub const THIRD: &str = "postgres-3";
 
 fn recorded(name: &str) -> Recording {
     Recording::of("postgres", name)
 }
 
-fn replace(old: &str, new: &str) -> impl Fn(&mut Json) {
+pub fn replace(old: &str, new: &str) -> impl Fn(&mut Json) {
     move |answer| answer["stdout"] = answer["stdout"].as_str().unwrap().replace(old, new).into()
 }
 
@@ -143,11 +143,11 @@ fn no_timeout_hides_an_outage_or_a_copy() {
     }
 }
 
-fn prepend(lines: &str) -> impl Fn(&mut Json) {
+pub fn prepend(lines: &str) -> impl Fn(&mut Json) {
     move |answer| answer["stdout"] = format!("{lines}\n{}", answer["stdout"].as_str().unwrap()).into()
 }
 
-fn printed(text: &str) -> Json {
+pub fn printed(text: &str) -> Json {
     json!({ "exit": 0, "stdout": text, "stderr": "" })
 }
 
@@ -156,7 +156,7 @@ fn says(text: &Json, words: &str) {
     assert!(text.as_str().is_some_and(|text| text.contains(words)), "{text} lacks `{words}`");
 }
 
-fn without_wal(said: &str) -> Recording {
+pub fn without_wal(said: &str) -> Recording {
     recorded("stopped").change(FIRST, "wal.sh", |answer| *answer = printed(said)).add(
         FIRST,
         "login.sh upstream",

@@ -9,9 +9,10 @@ use refloat_quorum::QuorumHealth;
 use refloat_systems::postgres::advice::advise;
 use refloat_systems::postgres::advice::set::ServerSet;
 use refloat_systems::postgres::advice::view::{PostgresView, sample};
-use refloat_systems::postgres::model::{PostgresParams, PostgresRole, PostgresServer, PostgresTargets, TimelineFork};
-use refloat_systems::postgres::outputs::PostgresOutputs;
-use refloat_systems::postgres::ways;
+use refloat_systems::postgres::model::{PostgresRole, PostgresServer, TimelineFork};
+use refloat_systems::postgres::recovery::failover::StandbyChoice;
+use refloat_systems::postgres::recovery::start::PostgresStart;
+use refloat_systems::refusal::Refusals;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Record {
@@ -252,30 +253,25 @@ impl World<'_> {
                 rule("no standby gives way to a reset", disk(head).reset_at() == 0);
                 rule("a copy that cannot be compared is not behind", view.uncompared.has(server));
             }
-            let mut found = PostgresOutputs::default();
-            if view.stopped.has(head) && ways::start(&view, &mut found).is_empty() {
+            let mut refusals = Refusals::default();
+            let plan = PostgresStart::decide(&view, &mut refusals);
+            if view.stopped.has(head) && refusals.is_empty() {
                 rule("a start makes no second writer", writers.is_empty());
                 // a standby that cannot stream keeps its data, and the diagnosis names it
                 for n in losers(disk(head)).into_iter().filter(|n| !view.uncompared.has(&servers[*n])) {
-                    rule("a start asks before a loss", names(&found.question, n));
+                    rule("a start asks before a loss", names(&plan.question, n));
                     rule("a start tells of a loss", advice.start_loses.has(&servers[n]));
                 }
             }
         }
-        let (params, mut found) = (
-            PostgresParams { primary: advice.failed.names(), ..PostgresParams::default() },
-            PostgresOutputs::default(),
-        );
-        let mut targets = PostgresTargets::default();
-        if writers.is_empty()
-            && view.newest.some()
-            && ways::failover(&view, &params, &mut found, &mut targets).is_empty()
-        {
+        let mut refusals = Refusals::default();
+        let plan = StandbyChoice { primary: advice.failed.names(), discard_data: false }.decide(&view, &mut refusals);
+        if writers.is_empty() && view.newest.some() && refusals.is_empty() {
             let old = self.those(|disk, now| disk.part == Part::Leads && now != Now::Silent);
-            rule("a failover fences each primary", old.iter().all(|n| targets.to_fence.contains(&n.to_string())));
+            rule("a failover fences each primary", old.iter().all(|n| plan.targets.to_fence.contains(&n.to_string())));
             for n in losers(disk(view.newest.one())) {
                 let tells = |line: &str| names(line, n) && line.contains("commits");
-                rule("a failover asks before a loss", found.question.lines().any(tells));
+                rule("a failover asks before a loss", plan.question.lines().any(tells));
             }
         }
         if let [new] = advice.promote.0[..] {

@@ -10,6 +10,10 @@ use refloat_quorum::HostSet;
 pub struct ServerSet<'a>(pub Vec<&'a PostgresServer>);
 
 impl<'a> ServerSet<'a> {
+    pub fn of(servers: &'a [PostgresServer]) -> Self {
+        Self(servers.iter().collect())
+    }
+
     pub fn that(&self, holds: impl Fn(&PostgresServer) -> bool) -> Self {
         Self(self.0.iter().copied().filter(|server| holds(server)).collect())
     }

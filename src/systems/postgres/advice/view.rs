@@ -111,7 +111,7 @@ pub struct PostgresView<'a> {
 impl<'a> PostgresView<'a> {
     /// Sorts the servers. Those in `giving_way` cannot be the head.
     pub fn of(servers: &'a [PostgresServer], giving_way: &[String]) -> Self {
-        let mut view = Self { all: ServerSet(servers.iter().collect()), ..Self::default() };
+        let mut view = Self { all: ServerSet::of(servers), ..Self::default() };
         view.sort();
         view.missing = roll::missing(&view.all, &view.copies);
         view.rank(giving_way);

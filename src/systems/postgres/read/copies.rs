@@ -6,7 +6,8 @@ use super::ask::{CONTROL, ScriptLines, ask};
 use super::wal;
 use crate::copies::{self, CopyForm, CopyListing, CopyStanding, DataCopy, LogEnd, SetAside};
 use crate::host::InspectedHost;
-use crate::postgres::model::{PostgresRole, PostgresServer, PostgresVars};
+use crate::postgres::inputs::PostgresVars;
+use crate::postgres::model::{PostgresRole, PostgresServer};
 use crate::system::InspectionContext;
 
 pub async fn read(

@@ -14,99 +14,147 @@ use futures_util::future::join_all;
 
 use super::advice::advise;
 use super::advice::view::{PostgresView, sample};
-use super::model::{HintSource, PostgresParams, PostgresServer, PostgresVars, PostgresWay, RouteToPrimary};
-use super::{pause, ways};
+use super::inputs::{PostgresParams, PostgresVars};
+use super::model::{HintSource, PostgresServer, RouteToPrimary};
+use super::{Postgres, pause};
 use crate::address::ip;
 use crate::examine::ExaminedServer;
 use crate::host::{HostAnswer, InspectedHost, NoAnswer, ask_if};
 use crate::members::machine;
 use crate::peer_comparison::ServerTraits;
+use crate::system::InspectionRequest;
 use crate::text::distinct;
 use ask::{KNOCK, LOGIN, NAMES, ask};
 
+/// The purpose of a reading, which limits the waits of its scripts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum ReadingPace {
+    /// A search for the servers reads only their names, and must leave time for the survey.
+    Search,
+    /// A survey also reads how the servers differ, if one does not answer.
+    Survey,
+    /// Only a recovery can afford all waits.
+    Recovery,
+}
+
+impl ReadingPace {
+    fn limit<'a>(self, host: &InspectedHost<'a>) -> InspectedHost<'a> {
+        let [connect, query, lookup] = match self {
+            Self::Search => ["2", "1", "1"],
+            Self::Survey => ["4", "6", "2"],
+            Self::Recovery => return host.clone(),
+        }
+        .map(Some);
+        host.with_env(&[("CONNECT_SECONDS", connect), ("QUERY_SECONDS", query), ("LOOKUP_SECONDS", lookup)])
+    }
+}
+
+/// The primary that a server is to follow, and the server that lends it a `primary_conninfo`.
+type Upstream<'a> = (&'a PostgresServer, Option<&'a PostgresServer>);
+
+pub struct PostgresReader<'a> {
+    hosts: Vec<(InspectedHost<'a>, PostgresVars)>,
+    params: &'a PostgresParams,
+    pace: ReadingPace,
+}
+
+impl<'a> PostgresReader<'a> {
+    pub fn new(request: &'a InspectionRequest<'_, Postgres>, pace: ReadingPace) -> Self {
+        let hosts = request.hosts.iter().map(|(host, vars)| (pace.limit(host), vars.clone())).collect();
+        Self { hosts, params: &request.params, pace }
+    }
+
+    /// Reads each server, and asks none about another.
+    pub async fn alone(&self) -> Vec<PostgresServer> {
+        let Self { hosts, params, .. } = self;
+        let only_names = self.pace == ReadingPace::Search;
+        let read = hosts.iter().map(|(host, vars)| async move {
+            let names = [vars.pg_address.as_deref().unwrap_or(host.address), host.address, host.name];
+            let mut server = PostgresServer {
+                name: host.name.into(),
+                given: vars.clone(),
+                addresses: distinct(names),
+                ..PostgresServer::default()
+            };
+            server.reachable = host.is_up();
+            server.port = vars.pg_port.unwrap_or(0);
+            server.ids_left = i32::MAX.into();
+            if !server.reachable {
+                server.addresses = distinct([&server.addresses[..], &host.destination, &host.known_as].concat());
+            }
+            let read = ask_if(server.reachable, Box::pin(server::read(host, &mut server, params, only_names))).await;
+            server.machine = ask_if(server.present && only_names, machine(host)).await.flatten();
+            if let Some(Err(why)) = read { unasked(&server, &why) } else { server }
+        });
+        let mut servers = join_all(read).await;
+        pause::share(&mut servers);
+        // a silent host may have left its old address to another
+        let taken: Vec<String> = servers.iter().flat_map(|server| server.own.clone()).collect();
+        for ((host, _), server) in hosts.iter().zip(&mut servers).filter(|(_, server)| !server.reachable) {
+            server.addresses.retain(|at| !(taken.contains(at) && host.known_as.contains(at)));
+        }
+        let port = servers.iter().find(|server| !server.data.is_empty()).map_or(5432, |server| server.port);
+        servers.iter_mut().filter(|server| server.port == 0).for_each(|server| server.port = port);
+        servers
+    }
+
+    /// Also looks up the names that they have for other servers, down to the `weakest` source.
+    pub async fn with_hints(&self, weakest: HintSource) -> Vec<PostgresServer> {
+        let mut servers = self.alone().await;
+        let each =
+            self.hosts.iter().zip(&servers).map(|((host, _), server)| hints::resolved(host, server, &servers, weakest));
+        for (hints, server) in join_all(each).await.into_iter().zip(&mut servers) {
+            server.hints = hints;
+        }
+        servers
+    }
+
+    /// Also reads the marks by which their copies are compared. Those decide who follows, and so who needs a route.
+    pub async fn compared(&self) -> Vec<PostgresServer> {
+        let mut servers = self.with_hints(HintSource::Slot).await;
+        if self.pace == ReadingPace::Survey && servers.iter().any(|server| !server.data.is_empty() && !server.answers) {
+            let installed =
+                self.hosts.iter().zip(&mut servers).filter(|(_, server)| server.reachable && !server.data.is_empty());
+            join_all(installed.map(|((host, _), server)| read_traits(host, server))).await;
+        }
+        let peers = self.peers(&servers);
+        let answers = join_all(servers.iter().map(|server| peers.marks(server))).await;
+        update(&mut servers, answers);
+        servers
+    }
+
+    /// Finds out whether clients reach the servers, and whether those that do not follow could.
+    pub async fn add_links(&self, servers: &mut [PostgresServer]) {
+        let peers = self.peers(servers);
+        let answers = join_all(servers.iter().map(|server| peers.links(server))).await;
+        update(servers, answers);
+    }
+
+    /// Tries the route of each server that a recovery gives an `upstream`.
+    pub async fn add_routes(
+        &self,
+        servers: &mut [PostgresServer],
+        upstream: impl for<'v> Fn(&PostgresView<'v>, &PostgresServer) -> Option<Upstream<'v>>,
+    ) {
+        let peers = self.peers(servers);
+        let each = servers.iter().map(|server| peers.routed(server, upstream(&peers.view, server)));
+        let answers = join_all(each.collect::<Vec<_>>()).await;
+        update(servers, answers);
+    }
+
+    fn peers<'p>(&'p self, servers: &'p [PostgresServer]) -> Peers<'p> {
+        Peers { hosts: &self.hosts, params: self.params, view: PostgresView::of(servers, &self.params.server) }
+    }
+}
+
+fn update(servers: &mut [PostgresServer], answers: Vec<HostAnswer<PostgresServer>>) {
+    for (server, answer) in servers.iter_mut().zip(answers) {
+        *server = answer.unwrap_or_else(|why| unasked(server, &why));
+    }
+}
+
 fn unasked(server: &PostgresServer, why: &NoAnswer) -> PostgresServer {
     PostgresServer { problem: why.to_string(), unasked: true, ..server.clone() }
-}
-
-/// Shortens the waits of the scripts: a search must leave time for the survey, and only a recovery can afford all.
-fn hurried<'a>(host: &InspectedHost<'a>, way: Option<PostgresWay>) -> InspectedHost<'a> {
-    let [connect, query, lookup] = match way {
-        None => ["4", "6", "2"],
-        Some(PostgresWay::Members) => ["2", "1", "1"],
-        Some(_) => return host.clone(),
-    }
-    .map(Some);
-    host.with_env(&[("CONNECT_SECONDS", connect), ("QUERY_SECONDS", query), ("LOOKUP_SECONDS", lookup)])
-}
-
-pub async fn all(
-    hosts: &[(InspectedHost<'_>, PostgresVars)],
-    params: &PostgresParams,
-    way: Option<PostgresWay>,
-) -> Vec<PostgresServer> {
-    let hosts: &Vec<_> = &hosts.iter().map(|(host, vars)| (hurried(host, way), vars.clone())).collect();
-    let read = hosts.iter().map(|(host, vars)| async move {
-        let names = [vars.pg_address.as_deref().unwrap_or(host.address), host.address, host.name];
-        let mut server = PostgresServer {
-            name: host.name.into(),
-            given: vars.clone(),
-            addresses: distinct(names),
-            ..PostgresServer::default()
-        };
-        server.reachable = host.is_up();
-        server.port = vars.pg_port.unwrap_or(0);
-        server.ids_left = i32::MAX.into();
-        if !server.reachable {
-            server.addresses = distinct([&server.addresses[..], &host.destination, &host.known_as].concat());
-        }
-        let read = ask_if(
-            server.reachable,
-            Box::pin(server::read(host, &mut server, params, way == Some(PostgresWay::Members))),
-        )
-        .await;
-        server.machine = ask_if(server.present && way == Some(PostgresWay::Members), machine(host)).await.flatten();
-        if let Some(Err(why)) = read { unasked(&server, &why) } else { server }
-    });
-    let mut servers = join_all(read).await;
-    pause::share(&mut servers);
-    // a silent host may have left its old address to another
-    let taken: Vec<String> = servers.iter().flat_map(|server| server.own.clone()).collect();
-    for ((host, _), server) in hosts.iter().zip(&mut servers).filter(|(_, server)| !server.reachable) {
-        server.addresses.retain(|at| !(taken.contains(at) && host.known_as.contains(at)));
-    }
-    let port = servers.iter().find(|server| !server.data.is_empty()).map_or(5432, |server| server.port);
-    servers.iter_mut().filter(|server| server.port == 0).for_each(|server| server.port = port);
-    if matches!(way, Some(PostgresWay::Read | PostgresWay::Promote | PostgresWay::Promoted | PostgresWay::Fence)) {
-        return servers;
-    }
-    let weakest = if way == Some(PostgresWay::Members) { HintSource::Hosts } else { HintSource::Slot };
-    let hints = join_all(
-        hosts.iter().zip(&servers).map(|((host, _), server)| hints::resolved(host, server, &servers, weakest)),
-    );
-    for (hints, server) in hints.await.into_iter().zip(&mut servers) {
-        server.hints = hints;
-    }
-    if way == Some(PostgresWay::Members) {
-        return servers;
-    }
-    if way.is_none() && servers.iter().any(|server| !server.data.is_empty() && !server.answers) {
-        let installed =
-            hosts.iter().zip(&mut servers).filter(|(_, server)| server.reachable && !server.data.is_empty());
-        join_all(installed.map(|((host, _), server)| read_traits(host, server))).await;
-    }
-    // the marks decide who follows, and so who needs a route
-    for marks in [true, false] {
-        let peers = &Peers { hosts, params, view: PostgresView::of(&servers, &params.server) };
-        let ask =
-            |server| async move { if marks { peers.marks(server).await } else { peers.links(server, way).await } };
-        let answers = join_all(servers.iter().map(ask)).await;
-        servers = answers
-            .into_iter()
-            .zip(&servers)
-            .map(|(new, server)| new.unwrap_or_else(|why| unasked(server, &why)))
-            .collect();
-    }
-    servers
 }
 
 async fn read_traits(host: &InspectedHost<'_>, server: &mut PostgresServer) {
@@ -142,35 +190,29 @@ impl Peers<'_> {
         Ok(PostgresServer { mark_at_head: head.transpose()?, mark_at_newest: newest.transpose()?, ..server.clone() })
     }
 
-    async fn links(&self, server: &PostgresServer, way: Option<PostgresWay>) -> HostAnswer<PostgresServer> {
+    async fn links(&self, server: &PostgresServer) -> HostAnswer<PostgresServer> {
         let view = &self.view;
-        let head = self.view.head.one();
+        let head = view.head.one();
         let mut new = server.clone();
         // a standby that follows has asked the primary already
         let serves = view.following.has(server) || view.head.has(server) && !view.following.some();
-        match way {
-            None if serves && head.answers && server.answers && !server.local_only => {
-                new.shut = !matches!(self.knock(head, server, &server.addresses).await?, Some(0..=1));
+        let takes_clients = server.answers && !server.local_only;
+        if serves && takes_clients && head.answers {
+            new.shut = !matches!(self.knock(head, server, &server.addresses).await?, Some(0..=1));
+        } else if advise(view).out.has(server) {
+            // a login would wait for one name after the other
+            let names = distinct([&head.addresses[..], &server.upstream].concat());
+            new.route.cut = !server.upstream_answers && self.knock(server, head, &names).await == Ok(Some(2));
+            if !new.route.cut {
+                new.route = self.route(server, head, None).await?;
             }
-            None if advise(view).out.has(server) => {
-                // a login would wait for one name after the other
-                let names = distinct([&head.addresses[..], &server.upstream].concat());
-                new.route.cut = !server.upstream_answers && self.knock(server, head, &names).await == Ok(Some(2));
-                if !new.route.cut {
-                    new.route = self.route(server, head, None).await?;
-                }
-            }
-            Some(PostgresWay::Failover) if ways::followers(view).1.has(server) => {
-                new.route = self.route(server, view.newest.one(), None).await?;
-            }
-            Some(PostgresWay::Rejoin)
-                if self.params.server.contains(&server.name) && view.installed.has(server) && head.answers =>
-            {
-                new.route = self.route(server, head, view.donor(server).0.pop()).await?;
-            }
-            _ => {}
         }
         Ok(new)
+    }
+
+    async fn routed(&self, server: &PostgresServer, upstream: Option<Upstream<'_>>) -> HostAnswer<PostgresServer> {
+        let Some((primary, donor)) = upstream else { return Ok(server.clone()) };
+        Ok(PostgresServer { route: self.route(server, primary, donor).await?, ..server.clone() })
     }
 
     /// The exit code of `pg_isready` at the best of these names.
