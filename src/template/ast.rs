@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use super::context::Escape;
-use super::helpers::Helper;
+use super::helpers::{Helper, INDEX, MAYBE};
 use super::value::Value;
 
 #[derive(Debug)]
@@ -34,7 +34,7 @@ impl Ex {
             ExKind::Path(path) => name_of(path.segments.iter().map(String::as_str)),
             // `copies[host.name].folder` is a folder
             ExKind::Call(call)
-                if let ("get", [_, key]) = (call.helper.name, &call.args[..])
+                if let ("get" | INDEX | MAYBE, [_, .., key]) = (call.helper.name, &call.args[..])
                     && let Some(path) = key.literal().and_then(Value::as_str)
                     && let Some(name) = name_of(path.split('.')) =>
             {

@@ -49,6 +49,7 @@ fn unknown_values_get_names() {
         ("kill {{outputs.old-pid.value}}", "kill OLD_PID"),
         ("join {{words(targets.all.map(h => h.vars.peer))}}", "join PEER"),
         ("cp {{outputs.old.path}} {{outputs.new.path}}", "cp OLD_PATH NEW_PATH"),
+        ("pack {{outputs.see.copies[host.name].folder}} {{outputs.see.log?.offset ?? 0}}", "pack FOLDER OFFSET"),
         ("sync {{'--delete' if params.wipe else '-n'}}", "sync [--delete|-n]"),
         ("start{{#if params.force}} --force{{/if}}", "start[ --force]"),
         ("docker ps --format '{{.Names}'", "docker ps --format '{{.Names}'"),
