@@ -42,6 +42,20 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn ControllerAction>>
     Some(Box::new(SetAction(values.collect())))
 }
 
+/// A value on one line, with its templates.
+fn as_written(data: &DataTemplate) -> String {
+    let joined = |items: Vec<String>| items.join(", ");
+    match data {
+        DataTemplate::Literal(value) => value.to_json().to_string(),
+        DataTemplate::Text(text) => text.source().split_whitespace().collect::<Vec<_>>().join(" "),
+        DataTemplate::List(items) => format!("[ {} ]", joined(items.iter().map(as_written).collect())),
+        DataTemplate::Map(entries) => {
+            let entries = entries.iter().map(|(key, value)| format!("{}: {}", key.source().value, as_written(value)));
+            format!("{{ {} }}", joined(entries.collect()))
+        }
+    }
+}
+
 impl ControllerAction for SetAction {
     fn key(&self) -> &'static str {
         "set"
@@ -61,7 +75,8 @@ impl ControllerAction for SetAction {
 
     fn describe(&self) -> ActionDescription {
         let names: Vec<String> = self.0.keys().map(|name| format!("`{name}`")).collect();
-        ActionDescription::new(format!("computes {} for later steps", names.join(", ")))
+        let values: Vec<String> = self.0.iter().map(|(name, data)| format!("{name}: {}", as_written(data))).collect();
+        ActionDescription::with(format!("computes {} for later steps", names.join(", ")), &values.join("\n"))
     }
 
     fn render(&self, scope: &dyn Scope) -> Result<ControllerOutcome, EvalError> {

@@ -7,16 +7,17 @@ use refloat_base::span::Span;
 use refloat_inventory::Selector;
 use refloat_runbook::{Gate, GateInput, OnFailure, Param, RiskLevel, Runbook, Step, StepBody, ValueType, as_typed};
 use refloat_template::Value;
-use refloat_view::{NamedText, RunbookView};
+use refloat_view::{NamedText, RunbookView, StepLine};
 
 use super::blast_radius::{asks_for_undo, blast_radius};
 use super::part::default_hosts;
+use super::procedure::{ScriptFiles, procedure, script_comment};
 use super::target_resolver::{TargetResolver, names};
 
 pub(super) use step::{how, named, set_by_params};
 
 /// Describes a runbook, naming hosts where they are known.
-pub fn describe<'a>(book: &'a Runbook, targets: &mut dyn TargetResolver<'a>) -> RunbookView {
+pub fn describe<'a>(book: &'a Runbook, files: &ScriptFiles, targets: &mut dyn TargetResolver<'a>) -> RunbookView {
     let reach = blast_radius(&book.steps, targets);
     let hosts = book.targets.iter().map(|(name, target)| {
         let words = target.selector.words();
@@ -30,6 +31,10 @@ pub fn describe<'a>(book: &'a Runbook, targets: &mut dyn TargetResolver<'a>) -> 
     });
     let mut steps = Vec::new();
     step::describe(&book.steps, ("", None), 1, targets, &mut steps);
+    for (step, view) in book.all_steps().into_iter().zip(&mut steps) {
+        view.lines
+            .extend(script_comment(book, step, files).map(|text| StepLine::Say(format!("The script says: {text}"))));
+    }
     RunbookView {
         runbook: book.name.value.clone(),
         title: book.title.clone(),
@@ -56,6 +61,7 @@ pub fn describe<'a>(book: &'a Runbook, targets: &mut dyn TargetResolver<'a>) -> 
             .collect(),
         people: people.collect(),
         undo: undo(book),
+        procedure: procedure(book, files, &steps),
         steps,
         outputs: book.outputs.iter().map(|(name, output)| NamedText::new(name, output.words())).collect(),
         past: Vec::new(),

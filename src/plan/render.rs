@@ -210,8 +210,13 @@ pub(super) fn in_full(action: &dyn Action, step: &Step, host: Option<&str>, scop
 
 /// An action in a few words, with placeholders for the values that `scope` does not know.
 pub fn sketch(action: &dyn Action, step: &Step, scope: Option<&dyn Scope>) -> String {
+    sketch_of(&action.brief(), action, step, scope)
+}
+
+/// Like [`sketch`], with another template in place of the action's own.
+pub(super) fn sketch_of(brief: &str, action: &dyn Action, step: &Step, scope: Option<&dyn Scope>) -> String {
     let item = step.flow.for_each.as_ref().and_then(Expr::placeholder);
-    SketchScope { scope, item: item.as_deref() }.of(&action.brief()) + &context(action, step, scope)
+    SketchScope { scope, item: item.as_deref() }.of(brief) + &context(action, step, scope)
 }
 
 /// Like [`sketch`], but a command is exactly as the host gets it.
@@ -231,10 +236,12 @@ fn context(action: &dyn Action, step: &Step, scope: Option<&dyn Scope>) -> Strin
     let Some(invoked) = action.invoked() else { return String::new() };
     let sketch = SketchScope { scope: scope.filter(|_| !step.sensitive), item: None };
     let all = [("in", step.surroundings.cwd.as_ref()), ("input:", invoked.stdin)];
-    all.map(|(label, text)| {
-        text.map(|text| format!(" ({label} {})", sketch.of(text.source()).trim_end())).unwrap_or_default()
-    })
-    .concat()
+    let labelled = |label: &str, text: &str| match text.lines().count() {
+        0 | 1 => format!(" ({label} {text})"),
+        _ => format!("\n({label}\n  {})", text.replace('\n', "\n  ")),
+    };
+    all.map(|(label, text)| text.map(|text| labelled(label, sketch.of(text.source()).trim_end())).unwrap_or_default())
+        .concat()
 }
 
 /// Formats the cwd, environment and stdin of a command. Text with a secret has only placeholders.

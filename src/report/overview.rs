@@ -1,105 +1,80 @@
-//! Lays a runbook out by stage, for a reviewer.
+//! Lays a runbook out for a terminal: in full if it is short, and else by stage.
 
-use super::escape::{escape, escape_lines};
-use super::runbook::{WIDTH, paragraphs, runbook_text};
-use super::style::{columns, cut, pad, wrap};
-use refloat_view::{ChangeView, RunbookView, StageView};
+use super::escape::escape_lines;
+use super::procedure::{ProcedureSection, plan_sections, procedure_sections};
+use super::runbook::{WIDTH, details_text, paragraphs, runbook_head, text_line, wrapped};
+use super::style::columns;
+use refloat_view::{ProcedureView, RunbookView, StepLine};
 
 /// Two screens, without the command line, the line that names the file, and the next prompt.
 const ROWS: usize = 45;
-/// The width of the column of hosts. Longer words get a line of their own.
-const HOSTS: usize = 10;
-const LEGEND: &str = "(? only if needed; ! no undo; CAPITALS are values of the run. More: --full)";
+/// The indent of a command.
+const COMMAND: &str = "      ";
 
-/// The whole text if it fits. Otherwise the purpose, the required params and the stages, with a line for each change.
-pub fn runbook_overview(view: &RunbookView, stages: &[StageView]) -> String {
-    let whole = runbook_text(view);
-    if whole.lines().map(|line| columns(line).div_ceil(WIDTH).max(1)).sum::<usize>() <= ROWS {
-        return whole;
-    }
-    let title = view.title.as_ref().map(|title| format!(": {title}")).unwrap_or_default();
-    let mut lines = paragraph("", &format!("{} ({}){title}", view.runbook, view.risk));
-    lines.extend(view.description.iter().flat_map(|text| paragraph("  ", text)));
-    for param in view.values.iter().filter(|param| view.required.contains(&param.name)) {
-        let about = param.words.split_once("required. ").map_or(&*param.words, |(_, about)| about);
-        lines.extend(paragraph("", &format!("Needs -p {}: {about}", param.name)));
-    }
-    format!("{}\n{}{}", lines.join("\n"), stages_text(stages, false), refusals_text(stages))
+/// The whole text, if it fits two screens.
+fn short_text(view: &RunbookView) -> Option<String> {
+    let whole = runbook_head(view) + &details_text(view);
+    (whole.lines().map(|line| columns(line).div_ceil(WIDTH).max(1)).sum::<usize>() <= ROWS).then_some(whole)
 }
 
-/// The reasons for which each stage refuses.
-fn refusals_text(stages: &[StageView]) -> String {
-    let mut lines = Vec::new();
-    for stage in stages.iter().filter(|stage| !stage.refusals.is_empty()) {
-        let name = if stage.title.is_empty() { "It".to_owned() } else { format!("The stage \"{}\"", stage.title) };
-        lines.push(String::new());
-        lines.extend(paragraph("", &format!("{name} refuses if:")));
-        lines.extend(stage.refusals.iter().flat_map(|reason| paragraph("  - ", reason)));
-    }
-    lines.into_iter().map(|line| line + "\n").collect()
+/// All of it. A long runbook begins with its procedure.
+pub fn runbook_text(view: &RunbookView) -> String {
+    short_text(view).unwrap_or_else(|| {
+        runbook_head(view) + &sections_text(&procedure_sections(&view.procedure), true) + &details_text(view)
+    })
 }
 
-/// The stages after an empty line, and a legend. Without `in_full`, a change is cut to two lines.
-pub fn stages_text(stages: &[StageView], in_full: bool) -> String {
-    let users: Vec<_> = stages.iter().flat_map(|stage| &stage.changes).map(|change| change.user.as_deref()).collect();
-    let usual = users.first().copied().flatten().filter(|first| users.iter().all(|user| *user == Some(*first)));
-    let mut lines = Vec::new();
-    for stage in stages {
-        let guards = stage.guards.iter().map(String::as_str).collect::<Vec<_>>().join(" ");
-        if stage.changes.is_empty() && !stage.title.is_empty() && !guards.is_empty() {
-            lines.extend(paragraph("", &format!("{}: {guards}", stage.title)));
-        } else {
-            lines.extend(paragraph("", &stage.title));
-            let alike = stage.changes.chunk_by(|one, next| (&one.hosts, one.is_duty) == (&next.hosts, next.is_duty));
-            lines.extend(alike.flat_map(|changes| on_hosts(changes, usual, in_full)));
-            lines.extend(paragraph("  Guards: ", &guards));
+/// The whole text if it is short. Otherwise the purpose, the required params and the procedure.
+pub fn runbook_overview(view: &RunbookView) -> String {
+    short_text(view).unwrap_or_else(|| {
+        let mut out = String::new();
+        let title = view.title.as_ref().map(|title| format!(": {title}")).unwrap_or_default();
+        wrapped(&mut out, &format!("{} ({}){title}", view.runbook, view.risk), "", "  ");
+        for words in view.description.iter().flat_map(|text| paragraphs(text)) {
+            out.push('\n');
+            wrapped(&mut out, &words, "  ", "  ");
         }
-        lines.extend(paragraph("  Point of no return: ", &stage.no_return.join("; or ")));
-    }
-    lines.extend(usual.map(|user| format!("All changes run as {}.", escape(user))));
-    format!("\n{}\n{LEGEND}\n", lines.join("\n"))
+        out.push('\n');
+        for param in view.values.iter().filter(|param| view.required.contains(&param.name)) {
+            let about = param.words.split_once("required. ").map_or(&*param.words, |(_, about)| about);
+            wrapped(&mut out, &format!("Needs -p {}: {about}", param.name), "", "  ");
+        }
+        out.push_str("--full adds every param, condition and undo, and cuts no script.\n");
+        out + &sections_text(&procedure_sections(&view.procedure), true)
+    })
 }
 
-/// Changes on the same hosts, which are named once.
-fn on_hosts(changes: &[ChangeView], usual_user: Option<&str>, in_full: bool) -> Vec<String> {
-    let late = if changes[0].is_duty { ", now or when they are back" } else { "" };
-    let (mut hosts, mut lines) = (escape(&changes[0].hosts) + late, Vec::new());
-    if columns(&hosts) > HOSTS {
-        lines.extend(paragraph("  ", &format!("{}:", std::mem::take(&mut hosts))));
-    }
-    for change in changes {
-        let marks = [if change.is_conditional { "?" } else { " " }, if change.has_undo { " " } else { "!" }].concat();
-        let lead = format!("  {}{marks} ", pad(&std::mem::take(&mut hosts), HOSTS));
-        let user = change.user.as_ref().filter(|_| usual_user.is_none()).map(|user| format!("as {user}"));
-        let label =
-            change.title.iter().chain(&user).chain(&change.how).map(String::as_str).collect::<Vec<_>>().join(", ");
-        let label = if label.is_empty() { lead } else { format!("{lead}{}: ", escape(&label)) };
-        let what = escape_lines(&change.what);
-        lines.extend(match &what[..] {
-            [first, rest @ ..] if in_full => {
-                let rest = rest.iter().map(|line| format!("{:HOSTS$}       {line}", ""));
-                std::iter::once(label + first).chain(rest).collect()
+/// The stages of a plan after an empty line. Its commands are exact, so they are not wrapped.
+pub fn stages_text(procedure: &ProcedureView) -> String {
+    sections_text(&plan_sections(procedure), false)
+}
+
+fn sections_text(sections: &[ProcedureSection], wraps_commands: bool) -> String {
+    let mut out = String::new();
+    for (title, lines) in sections {
+        out.push('\n');
+        if !title.is_empty() {
+            wrapped(&mut out, title, "", "  ");
+        }
+        for line in lines {
+            match line {
+                StepLine::Say(words) if title.is_empty() => wrapped(&mut out, words, "", "  "),
+                StepLine::Say(words) => wrapped(&mut out, words, "  ", "    "),
+                StepLine::Text(text) if wraps_commands => text.lines().for_each(|line| command_line(&mut out, line)),
+                StepLine::Text(_) | StepLine::Point(_) => text_line(&mut out, line, "  "),
             }
-            [_, _, ..] if change.title.is_some() => two_lines(&format!("{label}a script of {} lines", what.len())),
-            _ => two_lines(&(label + &what.join(" ⏎ "))),
-        });
+        }
     }
-    lines
+    out
 }
 
-fn two_lines(text: &str) -> Vec<String> {
-    let mut lines = wrap(text, WIDTH);
-    let rest = lines.split_off(1).join(" ");
-    lines.extend((!rest.is_empty()).then(|| format!("{:HOSTS$}       {rest}", "")));
-    lines.iter().map(|line| cut(line, WIDTH)).collect()
-}
-
-/// A wrapped text behind a label; nothing for an empty one.
-fn paragraph(lead: &str, text: &str) -> Vec<String> {
-    let text = escape(&paragraphs(text).join(" "));
-    let indent = if lead.trim().is_empty() { "  " } else { "    " };
-    let first = wrap(&format!("{lead}{text}"), WIDTH);
-    let rest = wrap(&first[1..].join(" "), WIDTH - indent.len()).into_iter().filter(|line| !line.is_empty());
-    let lines = std::iter::once(first[0].clone()).chain(rest.map(|line| format!("{indent}{line}")));
-    lines.filter(|_| !text.is_empty()).collect()
+/// A line of a script, which goes on further to the right if it is too long.
+fn command_line(out: &mut String, line: &str) {
+    let exact = format!("{COMMAND}{}\n", escape_lines(line).concat());
+    if columns(exact.trim_end()) <= WIDTH {
+        return out.push_str(&exact);
+    }
+    let indent = COMMAND.to_owned() + &" ".repeat(line.len() - line.trim_start().len());
+    let next = if line.trim_start().starts_with("# ") { "# " } else { "    " };
+    wrapped(out, line, &indent, &format!("{indent}{next}"));
 }

@@ -4,6 +4,8 @@ use std::fmt::Write as _;
 
 use serde_json::{Value, json};
 
+use super::procedure::procedure_sections;
+use super::style::columns;
 use super::{escape, escape_lines, in_markdown};
 use refloat_view::{NamedText, RunbookView, StepLine, StepView, only};
 
@@ -43,7 +45,7 @@ pub fn sections(view: &RunbookView) -> impl Iterator<Item = (&'static str, Vec<S
 }
 
 /// The title, the risk and the description, for a terminal.
-fn runbook_head(view: &RunbookView) -> String {
+pub(super) fn runbook_head(view: &RunbookView) -> String {
     let mut out = String::new();
     let title = view.title.as_deref().unwrap_or(&view.runbook);
     wrapped(&mut out, title, "", "");
@@ -59,9 +61,9 @@ fn runbook_head(view: &RunbookView) -> String {
     out
 }
 
-/// All of it, for a terminal.
-pub fn runbook_text(view: &RunbookView) -> String {
-    let mut out = runbook_head(view);
+/// The sections and the steps, for a terminal.
+pub(super) fn details_text(view: &RunbookView) -> String {
+    let mut out = String::new();
     for (title, lines) in sections(view) {
         let _ = writeln!(out, "\n{title}");
         for line in &lines {
@@ -94,7 +96,7 @@ fn heading(step: &StepView) -> String {
     format!("{}. [{id}] {title}", step.number).trim_end().to_owned()
 }
 
-fn text_line(out: &mut String, line: &StepLine, indent: &str) {
+pub(super) fn text_line(out: &mut String, line: &StepLine, indent: &str) {
     match line {
         StepLine::Say(words) => wrapped(out, words, indent, indent),
         StepLine::Point(words) => wrapped(out, words, &format!("{indent}- "), &format!("{indent}  ")),
@@ -108,11 +110,11 @@ fn text_line(out: &mut String, line: &StepLine, indent: &str) {
 }
 
 /// Wraps words into lines; a word that is too long gets its own line.
-fn wrapped(out: &mut String, words: &str, first: &str, rest: &str) {
+pub(super) fn wrapped(out: &mut String, words: &str, first: &str, rest: &str) {
     let mut line = first.to_owned();
     let mut empty = true;
     for word in words.split_whitespace().map(escape) {
-        if !empty && line.chars().count() + 1 + word.chars().count() > WIDTH {
+        if !empty && columns(&line) + 1 + columns(&word) > WIDTH {
             let _ = writeln!(out, "{line}");
             rest.clone_into(&mut line);
             empty = true;
@@ -145,6 +147,14 @@ pub fn runbook_markdown(view: &RunbookView) -> String {
     if let Some(about) = &view.description {
         let paragraphs: Vec<String> = paragraphs(about).iter().map(|words| spans(words)).collect();
         let _ = writeln!(out, "\n{}", paragraphs.join("\n\n"));
+    }
+    let _ = writeln!(out, "\n## Procedure");
+    for (title, lines) in procedure_sections(&view.procedure) {
+        if !title.is_empty() {
+            let _ = writeln!(out, "\n### {}", in_markdown(&title));
+        }
+        out.push('\n');
+        markdown_lines(&mut out, &lines);
     }
     for (title, lines) in sections(view) {
         let _ = writeln!(out, "\n## {title}\n");

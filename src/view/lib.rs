@@ -41,7 +41,7 @@ pub use incident::{IncidentCopy, IncidentEvent, IncidentView, OutageView};
 pub use mark::StatusMark;
 pub use output::{DownloadView, LiveOutput};
 pub use plan::{PlanHost, PlanStep, PlanView};
-pub use procedure::{ChangeView, StageView};
+pub use procedure::{ChangeView, ChangeWork, ProcedureView, RefusalGroup, StageView, WayView};
 pub use progress::{HostGroup, HostLine, RunProgress, RunningStep};
 pub use question::{QUESTION_LABELS, QuestionParts};
 pub use readiness::{LastDrill, Readiness, ReadinessRow, ReadinessView, diagnoses};
@@ -96,6 +96,9 @@ pub struct RunbookView {
     pub undo: Vec<String>,
     /// Its steps, in order.
     pub steps: Vec<StepView>,
+    /// The same by stage, for a reviewer.
+    #[serde(skip)]
+    pub procedure: ProcedureView,
     /// Its outputs.
     pub outputs: Vec<NamedText>,
     /// Its most recent results, in sentences.

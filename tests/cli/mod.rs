@@ -34,6 +34,7 @@ mod run;
 mod runs;
 mod screen;
 mod show;
+mod show_procedure;
 mod sitting;
 mod test;
 mod undo;

@@ -62,16 +62,29 @@ fn unknown_values_get_names() {
 fn plan_goes_by_stage() {
     let env = env(BOOK);
     let stages = "
-Confirm: Asks you to confirm.
+Confirm
+  - Asks you to confirm.
+
 Fence
-  a-1, a-2, now or when they are back:
-               move DATA_DIR/log to DATA_DIR/log.old
-  Guards: Asks you to confirm.
+  On pair:
+  - see \"When an unreachable host returns\"
+
 Start
-  best       ! true old
-                 true (in /tmp)
-  Guards: Is there room?
+  Guards before:
+  - Is there room?
+  On best:
+  - Run [no undo]
+      true old
+      true (in /tmp)
   Point of no return: it takes writes
+
+When an unreachable host returns
+  The run does this on the hosts that it reaches. For the others it stays
+    pending, and `refloat duty` does it once they are back.
+  Guards before:
+  - Asks you to confirm.
+  On a-1, a-2:
+  - move DATA_DIR/log to DATA_DIR/log.old
 ";
     env.ends(0, "plan r.yaml -i i.yaml").is(0, stages);
     env.ends(0, "plan r.yaml -i i.yaml --full").is(0, "choose [pick]");

@@ -126,9 +126,13 @@ fn long_runbook_gets_an_overview() {
     for line in [
         "  One thing after the other.",
         "Needs -p gone: Who is gone",
-        "  left         create the folder /tmp/made-RUN_ID",
-        "             ! echo one ⏎ echo SIZE",
-        "  Guards: Stops if there is no place. Asks you to confirm.",
+        "  - Stops if there is no place.",
+        "  - Asks you to confirm.",
+        "  On left:",
+        "  - create the folder /tmp/made-RUN_ID",
+        "  - Run [no undo]",
+        "      echo one",
+        "      echo SIZE",
     ] {
         assert!(shown.lines().any(|shown| shown.starts_with(line)), "{line}\n{shown}");
     }
@@ -192,15 +196,6 @@ fn every_shipped_runbook_can_be_shown_and_each_of_its_steps_is_in_it() {
 
             let is_plain = short == text || ["(?P<", "{{", "outputs."].iter().all(|inner| !short.contains(inner));
             assert!(is_plain, "{file}: {short}");
-            if file.ends_with("consul/quorum-loss.yaml") {
-                for shown in [&short, &text].map(|it| it.split_whitespace().collect::<Vec<_>>().join(" ")) {
-                    assert!(
-                        shown.contains("consul operator raft remove-peer -id")
-                            && shown.contains("Two survivors have the same ID."),
-                        "{shown}"
-                    );
-                }
-            }
             let markdown = env.ends(0, &format!("show {file} --markdown")).out;
             let json = env.ends(0, &format!("show {file} --output json")).out;
             let json: serde_json::Value = serde_json::from_str(&json).expect("JSON");

@@ -166,6 +166,23 @@ fn destructive_built_in_runbook_starts_only_with_a_line() {
     }
 }
 
+#[test]
+fn page_of_a_recovery_has_its_procedure() {
+    let team = with_consul("");
+    let shown = page(&team.serve(&[]), "vera", &format!("/runbooks/{FORCE}"));
+    let mut rest = shown.split_once("id=\"procedure\"").expect("the section").1;
+    for words in [
+        "kill it if it still runs after 200ms",
+        "What leaves the hosts",
+        "into the journal, as before.tar.gz",
+        "Data could be lost",
+        "When an unreachable host returns",
+        "consul operator raft remove-peer",
+    ] {
+        rest = rest.split_once(words).unwrap_or_else(|| panic!("no `{words}` in its place: {shown}")).1;
+    }
+}
+
 #[tokio::test]
 async fn restricted_recovery_is_recommended() {
     // so that no newer reading comes

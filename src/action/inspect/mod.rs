@@ -13,11 +13,12 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 pub use asker::{LinkAsker, revealed};
+pub use refloat_inspect::refusal::ListedReason;
 
 use super::ActionDescription;
 use super::controller_action::{ControllerAction, ControllerOutcome};
 use refloat_base::diag::Diagnostics;
-use refloat_inspect::refusal::{Hazard, ListedReason};
+use refloat_inspect::refusal::Hazard;
 use refloat_inspect::shape::RecordShape;
 use refloat_inspect::system::{AnySystem, SystemNames};
 use refloat_inventory::Selector;
@@ -86,10 +87,14 @@ fn is_known(kind: &str, name: &Sp<String>, known: &[impl AsRef<str>], diags: &Di
 }
 
 impl InspectStep {
-    /// The reasons for which its way may be refused.
-    pub fn reasons(&self) -> Vec<ListedReason> {
+    /// The reasons for which its way may be refused, in a runbook that declares those params.
+    pub fn reasons(&self, declares: impl Fn(&str) -> bool) -> Vec<ListedReason> {
+        let gets = |param: &str| match self.params.get(param) {
+            Some(value) => !matches!(value, DataTemplate::Literal(Value::Null)),
+            None => declares(param),
+        };
         let all = self.way.iter().flat_map(|way| self.system.reasons(way));
-        all.filter(|reason| reason.hazard != Hazard::WrongUse).collect()
+        all.filter(|reason| reason.hazard != Hazard::WrongUse && reason.param.is_none_or(gets)).collect()
     }
 
     /// `earlier` has the inspections before it, by their IDs.

@@ -29,12 +29,10 @@ pub fn run(args: &PlanArgs, common: &CommonArgs) -> Result<Exit, Exit> {
     match common.output {
         OutputFormat::Json => print::json(&serde_json::json!(plan::outline(&plan, steps))),
         OutputFormat::Text if args.full || plan.runbook.stages().is_empty() => out!("{}", text(&plan, &steps)),
-        OutputFormat::Text => out!(
-            "{}{}",
-            text(&plan, &[]),
-            plan.redactor()
-                .redact(stages_text(&plan::procedure(&plan.runbook, &plan::preview_for_review(&plan)), true))
-        ),
+        OutputFormat::Text => {
+            let procedure = plan::procedure(&plan.runbook, &plan.files, &plan::preview_for_review(&plan));
+            out!("{}{}", text(&plan, &[]), plan.redactor().redact(stages_text(&procedure)));
+        }
     }
     if let (Some(file), OutputFormat::Text) = (&args.out, common.output) {
         plan_file::tell(file, &plan);

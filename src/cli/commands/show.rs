@@ -15,7 +15,7 @@ use refloat_base::secret::Redactor;
 use refloat_base::span::{Sources, Span};
 use refloat_discovery::RefreshPolicy;
 use refloat_inventory::Selector;
-use refloat_plan::{InventoryTargets, describe, listed, procedure};
+use refloat_plan::{InventoryTargets, describe, listed};
 use refloat_project::LoadedRunbook;
 use refloat_report::{runbook_json, runbook_markdown, runbook_overview, runbook_text};
 use refloat_runbook::{ParamValues, Runbook};
@@ -71,14 +71,15 @@ pub fn run(args: &ShowArgs, common: &CommonArgs) -> Exit {
     let (Some(loaded), Some((given, _)), Exit::Ok) = (loaded, given, exit) else { return Exit::Text };
     let book = &loaded.runbook;
     load::tell_which(&loaded.files[0], &book.name.value, common);
-    let mut view = describe(book, &mut InventoryTargets::new(book, inventory.as_ref(), &given));
+    let mut view =
+        describe(book, &loaded.templates.files, &mut InventoryTargets::new(book, inventory.as_ref(), &given));
     view.past = LastRuns::read(common).of(&book.name.value);
     let urls = Redactor::default();
     match common.output {
         OutputFormat::Json => print::json(urls.redact_json(runbook_json(&view)).as_value()),
         OutputFormat::Text if args.markdown => out!("{}", urls.redact(runbook_markdown(&view))),
         OutputFormat::Text if args.full => out!("{}", urls.redact(runbook_text(&view))),
-        OutputFormat::Text => out!("{}", urls.redact(runbook_overview(&view, &procedure(book, &view.steps)))),
+        OutputFormat::Text => out!("{}", urls.redact(runbook_overview(&view))),
     }
     Exit::Ok
 }

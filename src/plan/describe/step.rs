@@ -1,7 +1,8 @@
 //! Describes the steps of a runbook in sentences.
 
+use std::collections::HashSet;
+
 use refloat_action::guard::Guard;
-use refloat_action::inspect::InspectStep;
 use refloat_action::probe::Probe;
 use refloat_action::{ActionDescription, seconds, written};
 use refloat_inventory::Selector;
@@ -10,8 +11,9 @@ use refloat_runbook::{
     UndoStrategy, UseStep, Wait, Watch, WatchPattern, as_typed,
 };
 use refloat_template::{Expr, Value};
-use refloat_view::{StepLine, StepView};
+use refloat_view::{RefusalGroup, StepLine, StepView};
 
+use super::super::procedure::{reasons, refusal_groups};
 use super::super::target_resolver::TargetResolver;
 
 /// Describes steps depth-first, including those of parts. `around` has the parent's number and the enclosing group;
@@ -147,10 +149,9 @@ fn body(step: &Step, targets: &dyn TargetResolver<'_>, lines: &mut Vec<StepLine>
         StepBody::Action(action) => told(action.describe(), lines),
         StepBody::Controller(action) => {
             told(action.describe(), lines);
-            if let Some(reasons) = action.inspection().map(InspectStep::reasons).filter(|all| !all.is_empty()) {
-                lines.push(say("Refuses if:"));
-                lines.extend(reasons.into_iter().map(|reason| StepLine::Point(reason.summary.to_owned())));
-            }
+            let groups = refusal_groups(reasons(step, targets.book()), &mut HashSet::new());
+            lines.extend((!groups.is_empty()).then(|| say("It refuses in these cases.")));
+            lines.extend(groups.iter().flat_map(RefusalGroup::lines));
         }
         StepBody::Gather(probes) => {
             lines.push(say(if step.body.is_look() { "Shows:" } else { "Reads for later steps:" }));

@@ -135,6 +135,7 @@ async fn page(visit: &Visit, name: &str) -> Result<Page, HttpProblem> {
             }
             div {
                 (section("readiness", "Readiness", &readiness::rows(&rows, &all)))
+                (runbook_text::procedure(view))
                 (runbook_text::details(view))
                 (runbook_text::steps(view))
             }

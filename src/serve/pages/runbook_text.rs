@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use super::parts::prose;
 use refloat_base::words::count;
 use refloat_report::html::{markdown, section, text};
-use refloat_report::runbook_sections;
+use refloat_report::{procedure_sections, runbook_sections};
 use refloat_view::{RunbookView, StepLine, StepView, is_group};
 
 /// Its purpose, its length and its irreversible steps.
@@ -22,6 +22,17 @@ pub(super) fn summary(view: &RunbookView) -> Markup {
         @if about.len() > 1 { details.more { summary { "More" } div.markdown { @for block in &about[1..] { (block) } } } }
     };
     section("about", "Summary", &body)
+}
+
+/// Its stages, what leaves the hosts, its refusals and its late steps.
+pub(super) fn procedure(view: &RunbookView) -> Markup {
+    let body = html! {
+        @for (title, all) in procedure_sections(&view.procedure) {
+            @if title.is_empty() { (lines(&all)) }
+            @else { details.fold { summary { (prose(&title)) } div { (lines(&all)) } } }
+        }
+    };
+    section("procedure", "Procedure", &body)
 }
 
 /// Its hosts, params, undo and outputs.

@@ -98,13 +98,13 @@ impl App {
 fn details(file: &Path, inventories: Vec<String>) -> Result<RunbookDetails, HttpProblem> {
     let diags = Diagnostics::new();
     let loaded = project::runbook(file, None, &mut Sources::default(), &diags).filter(|_| !diags.has_errors());
-    let Some(book) = loaded.map(|loaded| loaded.runbook) else {
+    let Some(project::LoadedRunbook { runbook: book, templates, .. }) = loaded else {
         let first = diags.into_sorted().into_iter().find(|one| one.severity == Severity::Error);
         let (first, file) = (first.map(|one| one.message).unwrap_or_default(), file.display());
         return Err(HttpProblem::conflict(format!(
             "the runbook is invalid: {first}; for details: refloat validate {file}"
         )));
     };
-    let view = describe(&book, &mut InventoryTargets::new(&book, None, &IndexMap::new()));
+    let view = describe(&book, &templates.files, &mut InventoryTargets::new(&book, None, &IndexMap::new()));
     Ok(RunbookDetails { view, params: book.params.values().map(ParamField::of).collect(), inventories })
 }
