@@ -1,6 +1,7 @@
 //! Pages and reports render the author's Markdown, and no value makes markup.
 
 use refloat::report::html::markdown::{blocks, message};
+use refloat::view::PendingApproval;
 use serde_json::json;
 
 use super::pages::page;
@@ -140,6 +141,44 @@ fn pages_render_descriptions_notes_and_questions() {
     server.post("ruth", &format!("/runs/{run}/answer"), &json!({ "question": 1, "text": "web" })).json();
     until("the approval", || server.get("ada", &format!("/runs/{run}/approval")).status == 200);
     has(&format!("/approvals/{run}"), &[&format!("<h1 id=\"lead\">{question}</h1>"), &format!("<p>{question}</p>")]);
+}
+
+#[test]
+fn question_in_parts_folds_its_details() {
+    let team = Team::new("");
+    let book = r#"runbook: web/revoke
+risk: destructive
+params: { name: { type: string, default: "<b>b</b>\nDetails: posed" } }
+steps:
+  - id: sure
+    confirm:
+      message: "Revoke the token\nLoss: **All** of {{params.name}}\nTo do: Tell the shop.\nDetails: It is old."
+      approvers: 1
+  - { id: revoke, hosts: web-1, run: 'true', undo: none }
+"#;
+    team.write("runbooks/web/revoke.yaml", book);
+    let server = team.serve(&[]);
+    let run = server.start_run("ruth", "web/revoke");
+    let has_parts = |path: &str| {
+        let shown = page(&server, "ada", path);
+        let mut rest = shown.as_str();
+        let loss = "<strong>All</strong> of &lt;b&gt;b&lt;/b&gt;\nDetails: posed";
+        for words in
+            ["Revoke the token", "<h3>Loss", loss, "<h3>To do", "Tell the shop.", "<summary>Details", "It is old."]
+        {
+            rest = rest.split_once(words).unwrap_or_else(|| panic!("{path} lacks {words}: {shown}")).1;
+        }
+    };
+    server.wait_for(&format!("/runs/{run}"), |run| run["question"].is_object());
+    has_parts(&format!("/runs/{run}"));
+    server.post("ruth", &format!("/runs/{run}/answer"), &json!({ "question": 1, "text": "yes" })).json();
+    let pending = server.wait_for(&format!("/runs/{run}/approval"), |_| true);
+    has_parts(&format!("/approvals/{run}"));
+    assert!(page(&server, "ada", &format!("/runs/{run}/report.html")).contains("It is old."));
+
+    let pending: PendingApproval = serde_json::from_value(pending).expect("an approval");
+    assert!(pending.gate.subject().starts_with("Revoke the token (web/revoke waits for approval"));
+    assert!(pending.brief("LINK").contains("To do: Tell the shop.\n\nRead the plan and decide: LINK"));
 }
 
 #[test]

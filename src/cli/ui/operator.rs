@@ -235,19 +235,21 @@ pub fn has_terminal() -> bool {
 
 fn prompt(expects: &ExpectedAnswer, has_details: bool) {
     let words = refloat_report::escape(&expects.words());
-    let asked = match expects {
-        ExpectedAnswer::Consent(text) if text == "no" => "Type no to continue, or press Ctrl-C to stop".to_owned(),
-        ExpectedAnswer::Consent(_) => format!("Type {words} to continue, or no to stop"),
-        ExpectedAnswer::Deed { skip: true } => {
-            "Type done when it is done, skip to leave it out, or no to stop".to_owned()
-        }
-        ExpectedAnswer::Deed { skip: false } => format!("Type {words} when it is done, or no to stop"),
-        ExpectedAnswer::Answer { .. } if words == ExpectedAnswer::ANY => "Your answer".to_owned(),
-        ExpectedAnswer::Answer { .. } | ExpectedAnswer::Way { .. } => format!("Type {words}"),
-    };
-    let details = if has_details { format!(" ({DETAILS} for details)") } else { String::new() };
+    let details = if has_details { format!(", {DETAILS} for details") } else { String::new() };
     let mut err = anstream::stderr();
-    let _ = write!(err, "{asked}{details}: ").and_then(|()| err.flush());
+    let _ = match expects {
+        ExpectedAnswer::Consent(text) if text == "no" => {
+            write!(err, "Type no to continue{details}, or press Ctrl-C to stop: ")
+        }
+        ExpectedAnswer::Consent(_) => write!(err, "Type {words} to continue{details}, or no to stop: "),
+        ExpectedAnswer::Deed { skip: true } => {
+            write!(err, "Type done when it is done, skip to leave it out{details}, or no to stop: ")
+        }
+        ExpectedAnswer::Deed { skip: false } => write!(err, "Type {words} when it is done{details}, or no to stop: "),
+        ExpectedAnswer::Answer { .. } if words == ExpectedAnswer::ANY => write!(err, "Your answer{details}: "),
+        ExpectedAnswer::Answer { .. } | ExpectedAnswer::Way { .. } => write!(err, "Type {words}{details}: "),
+    };
+    let _ = err.flush();
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {

@@ -307,6 +307,20 @@ fn greater_loss_asks_again() {
 }
 
 #[test]
+fn question_in_parts_is_asked_again_with_its_act_first() {
+    let agree = r#"{ id: agree, confirm: { loses: "['a'] if outputs.see.role != 'standby' else []",
+        message: "Wipe it\nLoss: Its data.\nTo do:\nDetails: It is the {{outputs.see.role}}." } }"#;
+    let env = env(&[HEALTHY, SEE, &agree.replace("\n       ", ""), COMMAND, HALTS, WIPE]);
+    let yes = halt(&env);
+    env.write("role", "primary");
+    let said = env.ends(1, &format!("resume{yes}"));
+    let order = ["Wipe it", "The facts have changed", "Loss: Its data.", "only a may have", "It is the primary."];
+    let places = order.map(|words| said.all().find(words));
+    assert!(places[0].is_some() && places.is_sorted() && !is_wiped(&env), "{said:?}");
+    env.ends(0, &format!("resume {}", answer(&said)));
+}
+
+#[test]
 fn two_questions_are_answered_in_one_resume() {
     let agree = "{ id: agree, confirm: { message: 'Wipe the {{outputs.see.role}}?' } }";
     let env = halted(&[SEE, STANDBY, agree, COMMAND, HALTS, WIPE]);

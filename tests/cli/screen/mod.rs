@@ -47,6 +47,30 @@ fn display_steps_aside_for_a_terminal() {
 }
 
 #[test]
+fn question_in_parts_folds_its_details() {
+    let steps = r#"  - { id: see, set: { why: "full\nTo do: nothing" } }
+  - id: agree
+    confirm:
+      loses: "['web-1']"
+      message: "Empty the cache\nLoss: It is {{outputs.see.why}}\nTo do: Tell the shop.\nDetails: It fills again."
+  - { id: empty, hosts: all, run: 'true', undo: [ { run: 'true' } ] }
+"#;
+    let Some(tmux) = Tmux::start(USUAL, 1, steps) else { return };
+    tmux.types(RUN);
+    let expected = "? Empty the cache
+    Loss: It is full
+      To do: nothing
+      May lose: writes that only web-1 may have.
+    To do: Tell the shop.
+Type yes to continue, ? for details, or no to stop:";
+    assert_eq!(from("? Empty", &tmux.shows(&["or no to stop:"])), expected);
+    tmux.types("?");
+    tmux.shows(&["    Details: It fills again.\n      May change 1 host: web-1.\nType yes"]);
+    tmux.types("yes");
+    tmux.ends(0, "✓ done in");
+}
+
+#[test]
 fn a_good_run_shows_its_progress_and_the_usual_time() {
     let Some(tmux) = Tmux::start(USUAL, 3, &steps("")) else { return };
     let slow = tmux.hold("web-3/slow");
