@@ -37,10 +37,15 @@ def texts(event: dict[str, Any]) -> Iterator[str]:
         yield event["reason"]
 
 
+def height(text: str) -> int:
+    return sum(len(textwrap.wrap(line, COLUMNS, break_on_hyphens=False)) for line in text.split("\n"))
+
+
 def fault(kind: str, text: str) -> str | None:
     if found := INNER.search(text):
         return f"has `{found[0]}`"
-    rows = sum(len(textwrap.wrap(line, COLUMNS, break_on_hyphens=False)) for line in text.split("\n"))
+    # the details of a question are a screen of their own
+    rows = max(map(height, text.split("\nDetails:", 1)))
     return f"takes {rows} rows" if kind == "asked" and rows > ROWS else None
 
 

@@ -5,6 +5,7 @@ mod causes;
 mod fences;
 mod loading;
 mod manual;
+mod questions;
 mod rechecks;
 mod recommended;
 #[path = "../../src/systems/tests/recording.rs"]

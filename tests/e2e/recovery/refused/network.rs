@@ -91,7 +91,7 @@ pub(super) fn the_operators_network_is_dead(outage: &Outage<'_>) {
     let text = "is no witness: it reaches no other host";
     outage.unchanged("the operator's network is dead", &ran, &before, "lost-is-down", text);
     let asked = ran.events("asked").next().expect("a question")["message"].as_str().unwrap().to_owned();
-    assert!(asked.contains("No answer, but may still run: consul-3, consul-4."), "{asked}");
+    assert!(asked.contains("No answer from consul-3, consul-4: make sure"), "{asked}");
     let judged: Vec<_> = ran.events("guard_judged").filter(|j| j["verdict"] == "unknown").collect();
     let is_down = |guard: &str| guard.starts_with("down lost:!in_pods: ");
     assert!(judged.iter().all(|j| j["guard"].as_str().is_some_and(is_down)), "{judged:#?}");
