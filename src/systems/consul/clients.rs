@@ -204,7 +204,7 @@ pub(super) fn shadowed(servers: &[ConsulServer]) -> HostSet {
 }
 
 /// Asks these servers for the services that their own agents have registered.
-pub(super) async fn read_work(hosts: &[InspectedHost<'_>], servers: &mut [ConsulServer], stopped: &[String]) {
+pub(super) async fn read_services(hosts: &[InspectedHost<'_>], servers: &mut [ConsulServer], stopped: &[String]) {
     let each =
         hosts.iter().zip(servers).filter(|(_, server)| server.is_in(stopped) && server.running && !server.own.mute);
     let each = each.map(|(host, server)| async move {

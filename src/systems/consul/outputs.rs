@@ -27,7 +27,7 @@ use crate::refusal::Refusals;
 use crate::system::Inspection;
 use refloat_quorum::{Advice, HostSet, ServerReading};
 
-/// The causes beside those of Raft, in the order in which they are shown.
+/// The order of the causes beside those of Raft. A cause that `causes.rs` declares needs no entry: it comes last.
 const CAUSES: &[Cause] =
     &[Cause::NO_FORWARDING, Cause::LOG_STORE, Cause::OTHER_CLUSTER, Cause::CLIENTS, Cause::DNS, Cause::CATALOG];
 

@@ -75,7 +75,7 @@ fn describe<'a>(host: &InspectedHost<'a>, server: &ConsulServer) -> risks::RiskS
 }
 
 /// Refuses to stop servers that would not start again. A rolling restart gives those that it has named, as `only`.
-pub(super) async fn can_stop(
+pub(super) async fn would_not_start(
     request: &InspectionRequest<'_, Consul>,
     all: &ConsulServers,
     only: Option<&HostSet>,

@@ -66,7 +66,7 @@ impl Recovery for ConsulChange {
         state::read_last_entries(&hosts, &mut servers).await;
         let (sizes, against_start) = tokio::join!(
             safety_copy::read(&hosts, &servers, &self.copy, false),
-            risks::can_stop(request, &servers, None)
+            risks::would_not_start(request, &servers, None)
         );
         (servers, ConsulChangeAnswers { sizes, against_start })
     }

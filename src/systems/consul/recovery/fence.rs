@@ -91,7 +91,7 @@ impl Recovery for ConsulFence {
         let earlier = request.earlier.as_ref().unwrap_or(&none);
         let returned = &request.context.subject;
         let raft = fence::read(&hosts, &servers, returned.as_ref(), earlier.newest()).await;
-        clients::read_work(&hosts, &mut servers, returned.as_slice()).await;
+        clients::read_services(&hosts, &mut servers, returned.as_slice()).await;
         // with Raft protocol 2, autopilot knows no health
         let asked =
             earlier.newest().filter(|name| servers.named(Some(name)).is_some_and(|server| server.own.protocol == 3));

@@ -1,5 +1,7 @@
 //! Forces a quorum, for `consul/quorum-loss`: the survivors restart with a peers.json that lists only them.
 //!
+//! Writes that only the lost servers have are lost. Those in reach are stopped, and their data is moved aside.
+//!
 //! [`force`] has the rules that hold for every product with this Raft library. This module adds what Consul needs to
 //! stop, and to read that file. [`super::fence`] deals with the lost servers that come back.
 
@@ -66,12 +68,14 @@ impl Recovery for ConsulForce {
         given_up::read(&hosts, &mut servers).await;
         let (sizes, against_start) = tokio::join!(
             safety_copy::read(&hosts, &servers, &self.params.copy, true),
-            risks::can_stop(request, &servers, None)
+            risks::would_not_start(request, &servers, None)
         );
         let advice = self.advise(&servers);
-        let (raft, against_stop) =
-            tokio::join!(force::read(&hosts, &servers, &advice, &self.params), self.can_restart(&hosts, &servers));
-        clients::read_work(&hosts, &mut servers, &self.params.lost).await;
+        let (raft, against_stop) = tokio::join!(
+            force::read(&hosts, &servers, &advice, &self.params),
+            self.would_not_take_peers_file(&hosts, &servers)
+        );
+        clients::read_services(&hosts, &mut servers, &self.params.lost).await;
         (servers, ConsulForceAnswers { raft, sizes, against_stop, against_start })
     }
 
@@ -80,7 +84,7 @@ impl Recovery for ConsulForce {
         guards::check(case, CHECKS, refusals);
         let advice = self.advise(servers);
         let protocol = self.protocol(servers, &advice);
-        self.check_peers_file(servers, &advice, protocol, refusals);
+        self.check_servers(servers, &advice, protocol, refusals);
         let asked = ForcedQuorum {
             product: &PRODUCT,
             servers,
@@ -110,20 +114,21 @@ impl ConsulForce {
 
     fn advise(&self, servers: &ConsulServers) -> Advice {
         // a survivor whose peers.json still waits cannot be compared, and need not be: of two, the newer one wins
-        let are_two = servers.len() == self.params.lost.len() + 2;
-        let lost = those(servers, |server| !self.survives(server) || are_two && server.has_peers_json == Some(true));
-        quorum::advise(&quorum::ClusterReading { lost: Some(lost), ..cluster(servers) })
+        let has_two_survivors = servers.len() == self.params.lost.len() + 2;
+        let not_compared =
+            those(servers, |server| !self.survives(server) || has_two_survivors && server.has_peers_json == Some(true));
+        quorum::advise(&quorum::ClusterReading { lost: Some(not_compared), ..cluster(servers) })
     }
 
     /// The Raft protocol, which decides the format of peers.json.
     fn protocol(&self, servers: &[ConsulServer], advice: &Advice) -> u8 {
-        let survivors = servers.iter().filter(|server| self.survives(server));
-        let newest = survivors.min_by_key(|server| !server.is_in(advice.newest.as_slice()));
+        let survivors = || servers.iter().filter(|server| self.survives(server));
+        let newest = survivors().find(|server| server.is_in(advice.newest.as_slice())).or_else(|| survivors().next());
         self.raft_protocol.or(newest.map(|server| server.own.protocol)).unwrap_or(3)
     }
 
-    /// Refuses unless peers.json can name each survivor.
-    fn check_peers_file(&self, servers: &[ConsulServer], advice: &Advice, protocol: u8, refusals: &mut Refusals) {
+    /// Refuses unless peers.json can name each survivor, each can start with its data, and no server is mute.
+    fn check_servers(&self, servers: &[ConsulServer], advice: &Advice, protocol: u8, refusals: &mut Refusals) {
         let survivors =
             |holds: &dyn Fn(&ConsulServer) -> bool| those(servers, |server| self.survives(server) && holds(server));
         let needs_log = advice.force.from_snapshot.is_none();
@@ -143,7 +148,7 @@ impl ConsulForce {
     }
 
     /// Refuses unless each server can be stopped, and each survivor would read peers.json.
-    async fn can_restart(&self, hosts: &[InspectedHost<'_>], servers: &[ConsulServer]) -> Refusals {
+    async fn would_not_take_peers_file(&self, hosts: &[InspectedHost<'_>], servers: &[ConsulServer]) -> Refusals {
         let reachable = hosts.iter().zip(servers).filter(|(host, _)| host.is_up());
         let each = reachable.map(|(host, server)| async move {
             let against_stop = would_not_stop(host, server).await;

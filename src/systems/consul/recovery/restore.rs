@@ -2,6 +2,9 @@
 //!
 //! - Through the leader, if there is one that accepts the token. No server stops.
 //! - Otherwise all servers stop, and their data is moved aside. One starts with the snapshot, as [`seed`] describes.
+//!   If any may still have data, that needs `data_is_useless`.
+//!
+//! Either way, the writes since the snapshot are lost. The runbook reads the snapshot itself.
 
 use futures_util::future::join_all;
 
@@ -30,7 +33,7 @@ use refloat_quorum::HostSet;
 const CHECKS: ConsulChecks = ConsulChecks { token: false, canary: false, client_with_data: false };
 
 pub struct ConsulRestore {
-    /// Whether it may replace the data of a cluster that has a leader.
+    /// Whether it may replace the data of a cluster that has a leader. The runbook's param is true by default.
     pub beside_leader: bool,
     /// Whether it may stop the servers and move their data aside, though that may be newer.
     pub data_is_useless: bool,
@@ -40,7 +43,7 @@ pub struct ConsulRestore {
 pub struct ConsulRestoreAnswers {
     joins: JoinLists,
     /// Whether the leader would refuse the token for a snapshot.
-    is_barred: bool,
+    token_is_refused: bool,
     /// The servers that crash at each start.
     crashing: HostSet,
     /// The reasons why a server would not start again.
@@ -87,9 +90,9 @@ impl Recovery for ConsulRestore {
         given_up::read(&hosts, &mut servers).await;
         let addresses = servers.iter().map(|server| &server.rpc_address);
         let answers = ConsulRestoreAnswers {
-            against_start: risks::can_stop(request, &servers, None).await,
+            against_start: risks::would_not_start(request, &servers, None).await,
             joins: seed::joins::<Consul>(request.hosts.iter().zip(addresses).collect()).await,
-            is_barred: self.is_barred(&hosts, &servers).await,
+            token_is_refused: self.token_is_refused(&hosts, &servers).await,
             crashing: crashing(&hosts, &servers).await,
         };
         (servers, answers)
@@ -103,19 +106,19 @@ impl Recovery for ConsulRestore {
     ) -> ConsulRestorePlan {
         let servers = case.servers;
         guards::check(case, CHECKS, refusals);
-        let leading = self.leading(servers);
-        let (targets, founding) = match leading {
-            Some(leader) if !answers.is_barred && !has_two_leaders(servers) => {
+        let entry = self.entry_server(servers);
+        let (targets, founding) = match entry {
+            Some(entry) if !answers.token_is_refused && !has_two_leaders(servers) => {
                 let lacks_program =
                     |server: &ConsulServer| server.told_leader().is_some() && server.own.version.is_none();
                 refusals.on(those(servers, lacks_program), CannotRestoreConsul::NotInstalled);
-                (seed::RestoreTargets::through(&leader.name, following(servers, case.params)), None)
+                (seed::RestoreTargets::through(&entry.name, following(servers, case.params)), None)
             }
             _ => {
                 self.check_emptying(servers, answers, refusals);
                 (
-                    seed::RestoreTargets::emptying(servers.names(), leading.is_some()),
-                    found(servers, &answers.joins, case.context),
+                    seed::RestoreTargets::emptying(servers.names(), entry.is_some()),
+                    plan_founding(servers, &answers.joins, case.context),
                 )
             }
         };
@@ -125,14 +128,14 @@ impl Recovery for ConsulRestore {
 
 impl ConsulRestore {
     /// The leader, or else a server that follows it, if the restore may go through one.
-    fn leading<'a>(&self, servers: &'a [ConsulServer]) -> Option<&'a ConsulServer> {
-        let led = servers.iter().filter(|server| self.beside_leader && server.told_leader().is_some());
-        led.min_by_key(|server| server.told_leader() != Some(&server.rpc_address))
+    fn entry_server<'a>(&self, servers: &'a [ConsulServer]) -> Option<&'a ConsulServer> {
+        let led = || servers.iter().filter(|server| self.beside_leader && server.told_leader().is_some());
+        led().find(|server| server.told_leader() == Some(&server.rpc_address)).or_else(|| led().next())
     }
 
-    async fn is_barred(&self, hosts: &[InspectedHost<'_>], servers: &[ConsulServer]) -> bool {
-        let leading = self.leading(servers).filter(|server| server.own.acls == Some(true));
-        match hosts.iter().find(|host| leading.is_some_and(|server| server.name == host.name)) {
+    async fn token_is_refused(&self, hosts: &[InspectedHost<'_>], servers: &[ConsulServer]) -> bool {
+        let entry = self.entry_server(servers).filter(|server| server.own.acls == Some(true));
+        match hosts.iter().find(|host| entry.is_some_and(|server| server.name == host.name)) {
             Some(host) => !token::may_restore(host).await,
             None => false,
         }
@@ -146,7 +149,7 @@ impl ConsulRestore {
             } else if has_two_leaders(servers) {
                 CannotRestoreConsul::TwoLeaders
             } else {
-                CannotRestoreConsul::Barred
+                CannotRestoreConsul::TokenRefused
             });
         } else {
             self.check_each_server(servers, &answers.crashing, refusals);
@@ -166,7 +169,7 @@ impl ConsulRestore {
             reachable(&|server| !self.data_is_useless && server.has_data != Some(false)),
             CannotRestoreConsul::HasData,
         );
-        // the first that bootstraps is the founder, and does not start empty
+        // `plan_founding` makes the first that bootstraps the founder, which does not start empty
         let bootstrapping = those(servers, |server| server.own.bootstraps);
         refusals.on(bootstrapping.get(1..).unwrap_or_default(), ConsulWouldLead::Bootstraps);
         refusals
@@ -194,9 +197,10 @@ async fn crashing(hosts: &[InspectedHost<'_>], servers: &[ConsulServer]) -> Host
 }
 
 /// Chooses the founder and the scout. A server that bootstraps must not start empty.
-fn found(servers: &[ConsulServer], joins: &JoinLists, context: &InspectionContext) -> Option<ConsulFounding> {
+fn plan_founding(servers: &[ConsulServer], joins: &JoinLists, context: &InspectionContext) -> Option<ConsulFounding> {
     let founder = servers.iter().min_by_key(|server| (!server.own.bootstraps, server.own.observer))?;
-    // without an address in its settings, Consul takes a private one of its host. The last place is only a guess then
+    // without an address in its settings, Consul takes a private one of its host. The last place is
+    // `rpc_address`, which is then only a guess
     let address = founder.own.rpc_places.iter().rev().skip(1).max_by_key(|place| {
         let host = HostPort::split(place).host;
         let ip = host.parse::<std::net::Ipv4Addr>().ok().filter(|ip| !ip.is_loopback());
@@ -229,13 +233,13 @@ reasons! {
             "the servers follow different leaders: see `refloat diagnose`. To stop all of them and move their data \
              aside, add `-p data_is_useless=true`";
         /// The leader does not accept the token for a snapshot (overrule: data_is_useless).
-        Barred as Failure =>
+        TokenRefused as Failure =>
             "the leader takes no snapshot with this token: export a management token that it and the snapshot both \
              have as CONSUL_HTTP_TOKEN. If there is none, add `-p data_is_useless=true`, which stops all servers and \
              moves their data aside";
         /// The data of a running server is not found.
         NoFolder as NoEvidence => "Consul runs, but its data was not found: set `data_dir: …` in the inventory";
-        /// A server cannot be reached, and none leads.
+        /// A server cannot be reached, and all must be emptied.
         Unreachable as DataLoss =>
             "it cannot be reached, and its data could overrule the snapshot: bring the host back, or replace it";
         /// Consul is not installed.

@@ -38,7 +38,7 @@ impl Recovery for ConsulRestart {
     async fn read(&self, request: &InspectionRequest<'_, Consul>) -> (ConsulServers, Refusals) {
         let (hosts, mut servers) = read_settings(request, CHECKS).await;
         sequence::read(request, &hosts, &mut servers, Relations::Requests).await;
-        let against_start = risks::can_stop(request, &servers, Some(&self.only)).await;
+        let against_start = risks::would_not_start(request, &servers, Some(&self.only)).await;
         (servers, against_start)
     }
 
