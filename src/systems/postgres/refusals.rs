@@ -1,5 +1,7 @@
 //! The reasons and words that several of PostgreSQL's recoveries share. Each module of `recovery` has its own.
 
+use std::fmt;
+
 use crate::refusal::Refusals;
 
 pub(super) const NO_PRIMARY: &str = "no primary answers. Run postgres/start or postgres/failover first";
@@ -12,30 +14,42 @@ reasons! {
     /// A question has failed.
     pub enum UnreadPostgres {
         /// A server cannot be read.
-        Server { why: String } as Failure => "{why}";
+        Server { why: String } as NoEvidence => "{why}";
     }
 }
 
-reasons! {
-    /// A standby cannot be promoted as it is.
-    pub enum CannotLead {
-        /// Its disk is full.
-        DiskFull as Failure => "its disk is full. Free some space there";
-        /// Its disk is read-only.
-        DiskReadOnly as Failure => "its disk is read-only. Check it, and mount it for writing";
-        /// It hangs.
-        Hangs as Failure => "it hangs. Stop it";
-        /// Its WAL is damaged.
-        WalDamaged as Failure => "its WAL is corrupt. Start the primary";
-        /// Its WAL was overwritten.
-        WalOverwritten as Failure => "its WAL was overwritten. Save its data with pg_dump, and stop it";
-        /// Its limits are lower than the primary's.
-        TooLow { settings: Vec<String> } as Failure =>
-            "it needs the primary's {}. Set that, and restart it", settings.join(", ");
-        /// It has default_transaction_read_only on.
-        ReadOnly as Failure => "it has default_transaction_read_only on. Turn that off";
-        /// It listens only on localhost.
-        LocalOnly as Failure =>
-            "it listens only on localhost. Set listen_addresses and restart it, or set pg_address if that is meant";
+/// The reason why a standby cannot be promoted as it is. A refusal or a finding quotes it.
+#[derive(Clone, Debug)]
+pub enum CannotLead {
+    DiskFull,
+    DiskReadOnly,
+    Hangs,
+    WalDamaged,
+    WalOverwritten,
+    /// Its limits are lower than the primary's.
+    TooLow {
+        settings: Vec<String>,
+    },
+    ReadOnly,
+    LocalOnly,
+}
+
+impl fmt::Display for CannotLead {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::DiskFull => write!(f, "its disk is full. Free some space there"),
+            Self::DiskReadOnly => write!(f, "its disk is read-only. Check it, and mount it for writing"),
+            Self::Hangs => write!(f, "it hangs. Stop it"),
+            Self::WalDamaged => write!(f, "its WAL is corrupt. Start the primary"),
+            Self::WalOverwritten => write!(f, "its WAL was overwritten. Save its data with pg_dump, and stop it"),
+            Self::TooLow { settings } => {
+                write!(f, "it needs the primary's {}. Set that, and restart it", settings.join(", "))
+            }
+            Self::ReadOnly => write!(f, "it has default_transaction_read_only on. Turn that off"),
+            Self::LocalOnly => write!(
+                f,
+                "it listens only on localhost. Set listen_addresses and restart it, or set pg_address if that is meant"
+            ),
+        }
     }
 }

@@ -49,8 +49,8 @@ reasons! {
     /// There is no such query to end.
     pub enum CannotCancelQuery {
         /// No client holds others up on the primary.
-        NoBlocker as Failure => "no client holds others up on the primary";
-        /// Another process than `pid` holds them up.
-        OtherBlocker { now: String } as Failure => "the sessions now wait for {now}. Run `refloat diagnose` again";
+        NoBlocker as WrongTarget => "no client holds others up on the primary";
+        /// Another process than `pid` holds the others up.
+        OtherBlocker { now: String } as WrongTarget => "the sessions now wait for {now}. Run `refloat diagnose` again";
     }
 }

@@ -286,47 +286,47 @@ reasons! {
     /// A failover would fail, or lose more than it must.
     pub enum CannotFailOver {
         /// The primary still answers a standby.
-        PrimaryAnswers { fed: HostSet } as Failure => "the server that {fed} streams from still answers";
+        PrimaryAnswers { fed: HostSet } as SplitBrain => "the server that {fed} streams from still answers";
         /// No standby with data can be reached.
         NoStandby as Failure =>
             "no standby with data can be reached. Bring one back, or start the primary with postgres/start";
         /// `primary` names a standby.
-        NamedStandby { named: HostSet } as Failure =>
+        NamedStandby { named: HostSet } as WrongTarget =>
             "{named} is a standby. `refloat diagnose` says which server was the primary";
         /// The servers are two clusters.
-        TwoClusters { foreign: HostSet, copies: HostSet } as Failure =>
+        TwoClusters { foreign: HostSet, copies: HostSet } as WrongTarget =>
             "{foreign} and {copies} are two clusters. Give each an inventory of its own";
-        /// A synchronous standby is not named (overrule: discard_data).
-        MissingStandby { hints: Vec<ServerHint>, newest: HostSet } as Failure =>
+        /// A synchronous standby is not among the servers (overrule: discard_data).
+        MissingStandby { hints: Vec<ServerHint>, newest: HostSet } as DataLoss =>
             "{} may have confirmed commits that {newest} lacks. Add it to the servers, also if it is down, or go on \
              without it with discard_data=true",
             words::listed(&hints.iter().collect::<Vec<_>>());
-        /// The stopped primary has more commits (overrule: discard_data).
-        PrimaryIsNewer { newer: HostSet } as Failure =>
+        /// The stopped primary has commits that no standby has (overrule: discard_data).
+        PrimaryIsNewer { newer: HostSet } as DataLoss =>
             "{newer} has commits that no standby has. Start it with postgres/start, or give them up with \
              discard_data=true";
         /// pg_resetwal has run on a server (overrule: discard_data).
-        Reset { reset: HostSet, newest: HostSet } as Failure =>
+        Reset { reset: HostSet, newest: HostSet } as DataLoss =>
             "{reset} and {newest} cannot be compared after pg_resetwal. To give up what only {reset} has, add \
              discard_data=true";
         /// A server has commits of another history (overrule: discard_data).
-        OtherHistory { split: HostSet, newest: HostSet } as Failure =>
+        OtherHistory { split: HostSet, newest: HostSet } as DataLoss =>
             "{split} has commits that {newest} lacks, as after a disk went back in time. Give them up with \
              discard_data=true";
         /// A standby has commits only in its memory (overrule: discard_data).
-        Overwritten { overwritten: HostSet } as Failure =>
+        Overwritten { overwritten: HostSet } as DataLoss =>
             "{overwritten} has replayed commits that its WAL no longer has. Save them with pg_dump while it runs, \
              and add discard_data=true";
         /// A damaged copy may be the newest (overrule: discard_data).
-        Damaged { damaged: HostSet } as Failure =>
+        Damaged { damaged: HostSet } as DataLoss =>
             "the data of {damaged} is corrupt, and may be the newest. Repair it, or give it up with \
              discard_data=true";
         /// An unreadable copy may be the newest (overrule: discard_data).
-        Unread { errors: Vec<String>, unknown: HostSet } as Failure =>
+        Unread { errors: Vec<String>, unknown: HostSet } as DataLoss =>
             "the data of {unknown} cannot be read, and may be the newest: {}. Repair that, or give it up with \
              discard_data=true",
             errors.join("; ");
-        /// The newest standby needs a repair before it can lead.
+        /// The newest standby cannot lead: it hangs, or its disk, its WAL or its settings need a repair.
         Obstacle { obstacle: CannotLead, newest: HostSet } as Failure =>
             "{newest} has the newest data, but {}", obstacle;
     }
@@ -335,7 +335,7 @@ reasons! {
 reasons! {
     /// A check cannot know which standby an outage will leave.
     pub enum UnfitStandby {
-        /// A standby that may become the newest cannot lead.
+        /// In a check, another standby could not lead.
         Unfit { obstacle: CannotLead, name: String } as Failure =>
             "{name} may become the newest standby, but {}", obstacle;
     }

@@ -110,30 +110,30 @@ reasons! {
     /// A fence could hit the wrong server.
     pub enum CannotFencePrimary {
         /// The returned server cannot be read.
-        Unread { why: String } as Failure => "it cannot be read now: {}", why;
-        /// Another program is in charge of it.
-        NotManaged as Failure =>
+        Unread { why: String } as NoEvidence => "it cannot be read now: {}", why;
+        /// Another program is in charge of the returned server, or its reading has a problem.
+        NotManaged as WrongTarget =>
             "it cannot be read, or another program is in charge of it. Stop it by hand, and close the duty";
-        /// It has another cluster.
-        OtherCluster as Failure =>
+        /// The returned server has another cluster.
+        OtherCluster as WrongTarget =>
             "refloat finds another cluster there. If it also has the old one, stop that by hand. Close the duty";
-        /// It was promoted after this failover.
-        PromotedLater as Failure => "it was promoted after this failover. Close the duty";
-        /// No promoted copy can be reached.
-        MayBeBest as Failure =>
+        /// The returned server was promoted after this failover.
+        PromotedLater as Outage => "it was promoted after this failover. Close the duty";
+        /// No promoted copy can be reached, so the returned server may have the best one.
+        MayBeBest as DataLoss =>
             "no promoted copy can be reached, so this server may have the best one. See `refloat diagnose`";
-        /// It was promoted too, and may be the only primary.
-        PromotedToo as Failure => "it was promoted too, and may be the only primary. See `refloat diagnose`";
-        /// It has taken writes, and no other primary runs.
-        OnlyPrimary as Failure => "it has taken writes, and is the only primary that runs. See `refloat diagnose`";
+        /// The returned server was promoted too, and may be the only primary.
+        PromotedToo as Outage => "it was promoted too, and may be the only primary. See `refloat diagnose`";
+        /// The returned server has taken writes, and no other primary runs.
+        OnlyPrimary as DataLoss => "it has taken writes, and is the only primary that runs. See `refloat diagnose`";
     }
 }
 
 reasons! {
     /// A server needs no fence by the note of a failover.
     pub enum NoGivenUpPrimary {
-        /// It is no running primary on the timeline that the last failover has ended, or that failover left no note.
-        Another as Failure =>
+        /// The server is no running primary that the last failover has given up, or that failover left no note.
+        Another as WrongTarget =>
             "it is no running primary that the last failover has given up. To give its data up anyway, run \
              postgres/rejoin with `-p discard_data=true`";
     }

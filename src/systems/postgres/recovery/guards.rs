@@ -114,7 +114,7 @@ reasons! {
     /// The runbooks are not made for this setup.
     pub enum OtherManager: rules_out {
         /// Another program, such as Patroni, is in charge.
-        Managed { manager: String, managed: HostSet } as Failure =>
+        Managed { manager: String, managed: HostSet } as WrongTarget =>
             "{} is in charge of PostgreSQL on {managed}, and would work against this run. Recover with it instead; for Patroni, `refloat diagnose` says how",
             manager;
     }
@@ -124,7 +124,7 @@ reasons! {
     /// A server that runs cannot be asked.
     pub enum OwnUserRefused {
         /// PostgreSQL refuses its own user.
-        Denied { denied: HostSet } as Failure =>
+        Denied { denied: HostSet } as NoEvidence =>
             "PostgreSQL refuses its own user on {denied}. Let that user in by the local socket, in pg_hba.conf or \
              its .pgpass";
     }
@@ -134,11 +134,11 @@ reasons! {
     /// No recovery can begin.
     pub enum CannotChangePostgres {
         /// Another program, such as Patroni, is in charge.
-        PartlyManaged { manager: String, managed: HostSet } as Failure =>
+        PartlyManaged { manager: String, managed: HostSet } as WrongTarget =>
             "{}",
             OtherManager::Managed { manager: manager.clone(), managed: managed.clone() };
         /// No copy can be read.
-        NoCopyRead { problems: Refusals } as Failure => "no copy can be read. {}", in_one_line(problems);
+        NoCopyRead { problems: Refusals } as NoEvidence => "no copy can be read. {}", in_one_line(problems);
         /// No reachable server has usable data.
         NoData as Failure =>
             "no server that can be reached has usable data of a cluster. Bring one back, restore a backup, or set \
@@ -150,7 +150,7 @@ reasons! {
     /// The runbook is for another setup.
     pub enum NoPatroni: rules_out {
         /// No server is run by Patroni.
-        NotFound as Failure => "Patroni is not in charge of these servers";
+        NotFound as WrongTarget => "Patroni is not in charge of these servers";
     }
 }
 
@@ -158,7 +158,7 @@ reasons! {
     /// No recovery through Patroni can begin.
     pub enum CannotDrivePatroni {
         /// Some servers are not run by Patroni.
-        NotManaged as Failure =>
+        NotManaged as WrongTarget =>
             "Patroni is not found there, and is in charge of the others; leave it out of `servers`";
         /// Patroni gets no answer from its store.
         NoStore as Failure => "Patroni gets no answer from its store; recover that first";

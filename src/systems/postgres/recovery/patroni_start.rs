@@ -62,14 +62,14 @@ reasons! {
     /// A start of Patroni would not help, or lose data.
     pub enum CannotStartPatroni {
         /// Patroni runs on each server, and no pause keeps PostgreSQL stopped.
-        AllRun as Failure => "Patroni runs on each server, and no pause keeps PostgreSQL stopped";
+        AllRun as WrongTarget => "Patroni runs on each server, and no pause keeps PostgreSQL stopped";
         /// The primary is not in reach, so Patroni would promote a standby.
-        WouldPromote as Failure =>
+        WouldPromote as DataLoss =>
             "no server in reach was the primary, so Patroni would promote a standby: see postgres/patroni-failover";
         /// Patroni might rewind the server, or promote the wrong one.
-        WouldLose as Failure => "a start there could lose commits: see `refloat diagnose`";
+        WouldLose as DataLoss => "a start there could lose commits: see `refloat diagnose`";
         /// Patroni is paused, and another member has its lock.
-        Locked { name: String } as Failure =>
+        Locked { name: String } as SplitBrain =>
             "{name} has Patroni's lock, and may be a primary. Bring it back or add it to the servers. If it is down, \
              the lock expires: diagnose again";
     }

@@ -143,22 +143,22 @@ reasons! {
     /// The choice of the standby no longer holds.
     pub enum CannotPromote {
         /// The standbys cannot be compared again.
-        Unread { problems: Refusals } as Failure => "the standbys cannot be compared again. {}", in_one_line(problems);
-        /// The standby has less WAL than when it was chosen.
-        HasLess { name: String } as Failure =>
+        Unread { problems: Refusals } as NoEvidence => "the standbys cannot be compared again. {}", in_one_line(problems);
+        /// The chosen standby has less WAL by now.
+        HasLess { name: String } as DataLoss =>
             "{name} has less WAL than when it was chosen. Run `refloat diagnose` again";
-        /// Another standby has received more by now.
-        AnotherIsNewer as Failure => "another standby has received more by now. Run postgres/failover again";
+        /// Another standby has received more than the chosen one by now.
+        AnotherIsNewer as DataLoss => "another standby has received more by now. Run postgres/failover again";
         /// The old primary answers again.
-        PrimaryIsBack as Failure => "the old primary answers again";
+        PrimaryIsBack as SplitBrain => "the old primary answers again";
     }
 }
 
 reasons! {
     /// A promotion has lost more than was agreed.
     pub enum PromotionFellShort {
-        /// The new primary has left the old timeline too early.
-        Wal { name: String, position: String } as Failure =>
+        /// The new primary was promoted before it had replayed all its WAL.
+        Wal { name: String, position: String } as DataLoss =>
             "{name} was promoted before it had replayed its WAL up to {position}, as with a recovery target or a \
              corrupt record. Keep clients away from it, and copy its pg_wal now, which may still have those commits. \
              Then see `refloat diagnose`";
@@ -169,6 +169,6 @@ reasons! {
     /// The step lacks its input.
     pub enum NoFailover {
         /// No earlier inspection has chosen a standby.
-        Earlier as Failure => "`again` must name an inspection that has required `failover`";
+        Earlier as WrongUse => "`again` must name an inspection that has required `failover`";
     }
 }

@@ -279,31 +279,31 @@ reasons! {
     /// A server cannot become a standby, with or without Patroni.
     pub enum CannotRejoinPostgres {
         /// The server is the only primary.
-        OnlyPrimary { name: String } as Failure => "{name} is the only primary";
-        /// It already follows the primary (overrule: new_copy).
-        Follows { name: String } as Failure => "{name} follows the primary";
-        /// It cannot be reached, or has no cluster.
+        OnlyPrimary { name: String } as WrongTarget => "{name} is the only primary";
+        /// The server already follows the primary (overrule: new_copy).
+        Follows { name: String } as WrongTarget => "{name} follows the primary";
+        /// The server cannot be reached, or has no cluster.
         NoCluster { name: String } as Failure =>
             "{name} cannot be reached, or has no cluster: make one with pg_createcluster";
-        /// Its volume is not mounted.
-        NotMounted { unmounted: String } as Failure =>
+        /// The server's volume is not mounted.
+        NotMounted { unmounted: String } as DataLoss =>
             "{unmounted} is not mounted. Mount it, or take it out of /etc/fstab";
-        /// Its data cannot be read (overrule: discard_data).
-        Unread { name: String, unread: String } as Failure =>
+        /// The server's data cannot be read (overrule: discard_data).
+        Unread { name: String, unread: String } as DataLoss =>
             "the data of {name} cannot be read: {unread}. Repair that, or set it aside with discard_data=true";
         /// No primary answers.
         NoPrimary as Failure => "{NO_PRIMARY}";
-        /// It is a primary, newer, or of another cluster (overrule: discard_data).
-        HasOwnData { name: String, head: HostSet } as Failure =>
+        /// The server runs as a primary, has newer data, or has another cluster (overrule: discard_data).
+        HasOwnData { name: String, head: HostSet } as DataLoss =>
             "{name} runs as a primary, has newer data than {head}, or has another cluster. To set its data aside, \
              add discard_data=true";
-        /// Another server may have newer data (overrule: discard_data).
-        NewerData { ahead: HostSet, head: HostSet } as Failure =>
+        /// A server may have newer data than the primary (overrule: discard_data).
+        NewerData { ahead: HostSet, head: HostSet } as DataLoss =>
             "{ahead} may have newer data than {head}: see `refloat diagnose`";
-        /// Its disk or that of the primary is full.
+        /// The disk of the server or of the primary is full.
         DiskFull { name: String, head: HostSet } as Failure =>
             "the disk of {name} or of {head} is full. Free some space first";
-        /// Its disk is read-only.
+        /// The server's disk is read-only.
         DiskReadOnly { name: String } as Failure =>
             "the disk of {name} is read-only. Check it, and mount it for writing";
     }
@@ -312,12 +312,12 @@ reasons! {
 reasons! {
     /// A server cannot become a standby without a manager.
     pub enum CannotRejoinDirectly {
-        /// Its WAL cannot be compared (overrule: discard_data).
-        NotCompared { why: String, name: String, head: HostSet } as Failure =>
+        /// The server's WAL cannot be compared with the primary's (overrule: discard_data).
+        NotCompared { why: String, name: String, head: HostSet } as DataLoss =>
             "{name} may have commits that {head} lacks: their WAL cannot be compared ({}). Repair that, or set its \
              data aside with discard_data=true",
             why;
-        /// It lacks pg_basebackup.
+        /// The server needs a rewind or a new copy, and lacks pg_basebackup.
         NoProgram { name: String } as Failure => "{name} lacks pg_basebackup. Install it beside its program postgres";
     }
 }
@@ -325,7 +325,7 @@ reasons! {
 reasons! {
     /// The login for replication would not do.
     pub enum NoReplicationLogin: lacks_login {
-        /// The primary does not let it replicate.
+        /// The primary does not let the server replicate.
         Refused { error: String, name: String, head: HostSet } as Failure =>
             "{name} cannot replicate from {head}: {}. Repair the network or pg_hba.conf, set pg_address, or export \
              POSTGRES_REPLICATION_PASSWORD",

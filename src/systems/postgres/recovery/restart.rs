@@ -54,9 +54,9 @@ reasons! {
     /// A restart would not help, or could make a second primary.
     pub enum CannotRestartPostgres {
         /// Each server listens on all its addresses.
-        AllListen as Failure => "PostgreSQL listens on all addresses of its settings";
-        /// Another server may have taken over.
-        OtherPrimary { head: HostSet } as Failure =>
+        AllListen as WrongTarget => "PostgreSQL listens on all addresses of its settings";
+        /// Another server may have taken over as the primary.
+        OtherPrimary { head: HostSet } as SplitBrain =>
             "another server may have taken the place of {head}: see `refloat diagnose`";
     }
 }

@@ -74,14 +74,14 @@ pub(super) fn question(view: &PostgresView<'_>) -> String {
 reasons! {
     /// The primary must not start, with or without Patroni.
     pub enum CannotStartPrimary {
-        /// Another server may have newer data.
-        NewerData { ahead: HostSet, head: HostSet } as Failure =>
+        /// Another server may have newer data than the primary.
+        NewerData { ahead: HostSet, head: HostSet } as DataLoss =>
             "{ahead} may have newer data than {head}: see `refloat diagnose`";
         /// The disk of the primary is full.
         DiskFull { head: HostSet } as Failure =>
             "the disk of {head} is full. Free some space, but delete nothing in pg_wal";
-        /// A standby streams from an unknown server.
-        OtherPrimary { fed: HostSet } as Failure =>
+        /// A standby streams from an unknown server, which may be a primary.
+        OtherPrimary { fed: HostSet } as SplitBrain =>
             "{fed} streams from a server that refloat cannot ask, and that may be the primary";
     }
 }
@@ -90,9 +90,9 @@ reasons! {
     /// A start would bring nothing back.
     pub enum CannotStartPostgres {
         /// No server needs only a start.
-        AllRun as Failure => "nothing is stopped that a start would bring back";
+        AllRun as WrongTarget => "nothing is stopped that a start would bring back";
         /// No primary with its data can be reached.
-        NoPrimary as Failure =>
+        NoPrimary as WrongTarget =>
             "no primary with its data can be reached, or it is fenced. Bring it back, or run postgres/failover";
         /// The disk of the primary is read-only.
         DiskReadOnly { head: HostSet } as Failure =>

@@ -64,18 +64,18 @@ reasons! {
     /// Commits must go on as they do.
     pub enum CannotSwitchCommits {
         /// Commits wait for no lost standby.
-        NoneIsLost as Failure => "commits wait for no lost standby";
-        /// The commits were not released.
-        NotReleased { head: HostSet } as Failure => "this runbook has not released the commits of {head}";
+        NoneIsLost as WrongTarget => "commits wait for no lost standby";
+        /// Commits are to wait again, and this runbook has not released them.
+        NotReleased { head: HostSet } as WrongTarget => "this runbook has not released the commits of {head}";
         /// No primary answers.
         NoPrimary as Failure => "{NO_PRIMARY}";
-        /// Another server may have taken over.
-        OtherPrimary { head: HostSet } as Failure =>
+        /// Another server may have taken over as the primary.
+        OtherPrimary { head: HostSet } as SplitBrain =>
             "another server may have taken the place of {head}: see `refloat diagnose`";
-        /// Too few synchronous standbys stream.
-        TooFew as Failure => "too few synchronous standbys stream, so commits would wait. Bring them back first";
+        /// Commits are to wait again, and too few synchronous standbys stream.
+        TooFew as Outage => "too few synchronous standbys stream, so commits would wait. Bring them back first";
         /// A synchronous standby is only stopped (overrule: force).
-        OnlyStopped { stopped: HostSet } as Failure =>
+        OnlyStopped { stopped: HostSet } as WrongTarget =>
             "{stopped} is only stopped. Run postgres/start, or add force=true";
     }
 }
