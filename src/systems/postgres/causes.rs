@@ -19,8 +19,8 @@ evidence! {
             "Patroni on {hosts} gets no answer from {}, and lets no server lead without it. Recover that first.",
             store.as_deref().unwrap_or("its store");
         MayPromote { silent: HostSet } as Cause::WAITS_FOR =>
-            "Patroni then promotes a standby by itself. So first keep {} powered off or away from clients: with the old \
-             members of that store, a second primary can run there.",
+            "Patroni then promotes a standby by itself. So first keep {} powered off or away from clients: with the \
+             old members of that store, a second primary can run there.",
             silent;
         IfYouCannot { cause: Cause, way: WayWithoutServer } as *cause => "If you cannot, {}.", way;
         Salvage { reset: HostSet } as Cause::NO_DATA =>
@@ -43,7 +43,8 @@ evidence! {
             "Before you stop the primary, run `patronictl pause --wait`. Otherwise Patroni promotes a standby, and may \
              drop the commits that it lacks.";
         PatroniIsSilent as Cause::MANAGED =>
-            "The API of Patroni on {hosts} does not answer, so it is unknown whether it will elect a primary. Read its log.";
+            "The API of Patroni on {hosts} does not answer, so it is unknown whether it will elect a primary. Read \
+             its log.";
         PatroniElects as Cause::ELECTION =>
             "Patroni on {hosts} is about to elect a primary, once the lock of the last one has expired. Wait for that.";
         /// The newest standby [cannot be promoted](postgres-failover.md#what-is-refused) as it is.
@@ -196,7 +197,9 @@ evidence! {
              database. A failover does not help.",
             left,
             reserved / 1_000_000,
-            holders.iter().flat_map(|holder| ["End or drop ", holder, ", once its owner agrees to lose what it holds. "]).collect::<String>();
+            holders.iter()
+                .flat_map(|holder| ["End or drop ", holder, ", once its owner agrees to lose what it holds. "])
+                .collect::<String>();
         /// `archive_command` has failed, or WAL has waited a minute for it.
         #[cause(ARCHIVE_FAILS = "archive_fails", Postgres)]
         ArchiveFails { file: String } =>

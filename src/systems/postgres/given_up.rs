@@ -1,5 +1,5 @@
-//! The note in which a promoted standby keeps the timeline that its failover has ended. With it, anybody can fence an old primary
-//! that comes back. Without it, the promotion may have been the mistake.
+//! The note in which a promoted standby keeps the timeline that its failover has ended. With it, anybody can
+//! fence an old primary that comes back. Without it, the promotion may have been the mistake.
 
 use futures_util::future::join_all;
 use serde::Deserialize;

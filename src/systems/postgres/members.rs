@@ -25,7 +25,8 @@ fn entry(server: &PostgresServer, all: &ServerSet<'_>) -> MembersEntry {
     let is_kin = |other: &PostgresServer| other.present && (other.system == server.system || other.system.is_empty());
     // a host refutes a hint by having no server, and a weak one also by having another cluster
     let confirms = |hint: &ServerHint, other: &PostgresServer| {
-        !other.reachable || other.unasked || is_kin(other) || other.present && hint.source <= HintSource::Slot
+        let is_unread = !other.reachable || other.unasked;
+        is_unread || is_kin(other) || other.present && hint.source <= HintSource::Slot
     };
     let is_member = |hint: &&ServerHint| {
         hint.source <= HintSource::Patroni

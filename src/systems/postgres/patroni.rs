@@ -25,6 +25,16 @@ pub fn gives_way(view: &PostgresView<'_>, server: &PostgresServer) -> bool {
     server.manager_paused && view.writers.but(&[&view.head, &view.rivals, &view.ahead]).has(server)
 }
 
+/// Whether there is a primary that nothing shows to be outdated, and that has room to write.
+fn head_may_lead(PostgresView { head, ahead, fed, .. }: &PostgresView<'_>) -> bool {
+    head.some() && !ahead.some() && !fed.some() && !head.one().disk_full
+}
+
+/// Whether its Patroni runs, and reaches its store.
+fn can_elect(server: &PostgresServer) -> bool {
+    server.patroni.is_some() && !server.manager_stopped && server.waits_for.is_none()
+}
+
 /// The servers, sorted by what Patroni does about them.
 pub struct PatroniAdvice<'a> {
     /// They rest, and their start loses nothing.
@@ -39,10 +49,9 @@ pub struct PatroniAdvice<'a> {
 
 impl<'a> PatroniAdvice<'a> {
     pub fn of(view: &PostgresView<'a>) -> Self {
-        let PostgresView { head, writers, ahead, installed, .. } = view;
+        let PostgresView { head, writers, installed, .. } = view;
         let own = installed.that(|server| server.patroni.is_some());
-        let stopped = own.that(|server| server.manager_stopped);
-        let is_newest = head.some() && !ahead.some() && !view.fed.some() && !head.one().disk_full;
+        let is_newest = head_may_lead(view);
         let has_head = is_newest && writers.0.len() < 2;
         // a paused Patroni takes no copy by itself, and would start a former primary as a second one
         let unfit = view.diverged.and(&[&view.outrun, &view.damaged, &view.blank.that(|server| server.manager_paused)]);
@@ -50,20 +59,18 @@ impl<'a> PatroniAdvice<'a> {
         let former = view.primaries.that(|server| server.manager_paused).but(&[head]);
         let fit = view.copies.and(&[&view.blank]).but(&[&unfit, &former]);
         // a standby that starts without its primary is promoted, and only a pause keeps a stopped rival as it is
-        let leads = head.one().running
-            || rests(head.one()) && !view.rivals.any(|server| server.running || !server.manager_paused);
+        let rivals_rest = !view.rivals.any(|server| server.running || !server.manager_paused);
+        let leads = has_head && (head.one().running || rests(head.one()) && rivals_rest);
         let second = writers.that(|server| is_newest && !view.rivals.some() && gives_way(view, server));
         let may_copy =
             |server: &PostgresServer| says(server, |own| own.is_copying || !own.answers && !server.manager_stopped);
-        let waiting = view
-            .standbys
-            .that(|server| own.has(server) && !stopped.has(server) && !writers.some() && server.waits_for.is_none());
+        let waiting = view.standbys.that(|server| !writers.some() && can_elect(server));
         let is_held = |server: &PostgresServer| {
             server.manager_paused || says(server, |own| own.is_unlocked && own.passed_over.is_some())
         };
         let is_stuck = !waiting.any(|server| !is_held(server));
         Self {
-            to_start: own.that(|server| rests(server) && has_head && leads && fit.has(server)),
+            to_start: own.that(|server| rests(server) && leads && fit.has(server)),
             to_rebuild: second
                 .and(&[&unfit.that(|_| has_head)])
                 .that(|server| head.one().answers && own.has(server) && !may_copy(server))

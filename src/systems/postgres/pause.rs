@@ -8,7 +8,7 @@ use super::advice::view::PostgresView;
 use super::model::{PostgresRole, PostgresServer};
 use refloat_quorum::HostSet;
 
-/// Gives each server the pause of its cluster. A stopped Patroni has only an old note of it, and a blank server has none.
+/// Gives each server the pause of its cluster. A stopped Patroni has only an old note of it, and a blank server none.
 pub fn share(servers: &mut [PostgresServer]) {
     let all = ServerSet::of(servers).that(|server| server.patroni.is_some());
     let current = all.that(|server| !server.manager_stopped && server.role != PostgresRole::Blank);

@@ -259,6 +259,16 @@ fn of_copies(
     found.remark(PostgresEvidence::RepairAccess);
 }
 
+/// Whether it has crashed, and neither its disk nor a closed file is the reason.
+fn has_unexplained_crash(server: &PostgresServer) -> bool {
+    server.crashed && !server.disk_full && !server.disk_read_only && server.closed.is_empty()
+}
+
+/// Whether it has led before, and has WAL that the archive lacks.
+fn keeps_unarchived_wal(server: &PostgresServer) -> bool {
+    server.role != PostgresRole::Standby && !server.unarchived.is_empty()
+}
+
 fn of_service(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut Findings) {
     let PostgresView { installed, standbys, head, newest, foreign, copies, holding, .. } = view;
     let primary = head.one();
@@ -274,8 +284,7 @@ fn of_service(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut 
     let absent = view.up.but(&[&view.managed, &view.unread, installed]);
     let looping = installed.that(|server| server.looping);
     let crashed = view.stopped.and(&[&view.in_line, head, &newest.that(|_| advice.needs_primary)]);
-    let crashed = crashed
-        .that(|server| server.crashed && !server.disk_full && !server.disk_read_only && server.closed.is_empty());
+    let crashed = crashed.that(has_unexplained_crash);
     found.add(hung.names(), PostgresEvidence::Hangs);
     found.add(mute.that(|server| !server.crowded && !server.hung).names(), PostgresEvidence::Mute);
     found.add(head.names().only_if(primary.stalled), PostgresEvidence::CommitsStall);
@@ -308,8 +317,7 @@ fn of_service(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut 
         PostgresEvidence::ArchiveFails { file: primary.unarchived.clone() },
     );
     for server in &installed.0 {
-        if server.role != PostgresRole::Standby && !server.unarchived.is_empty() && primary.answers && !head.has(server)
-        {
+        if keeps_unarchived_wal(server) && primary.answers && !head.has(server) {
             found.add([server.name.clone()], PostgresEvidence::NotArchived { file: server.unarchived.clone() });
         }
         for folder in server.kept_wal.iter().cloned() {
@@ -384,12 +392,11 @@ fn without(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, server: &Postgr
     let name = server.name.clone();
     let can_fail_over = view.standbys.any(|other| other.name != server.name);
     let is_spare = view.head.some() && !view.head.has(server);
+    let may_lead = server.unasked || view.standbys.any(|standby| standby.upstream_answers);
     // it may work well, and only refloat cannot read it
     if view.unread.has(server) && is_spare {
         WayWithoutServer::LeaveOut(name)
-    } else if view.unread.has(server)
-        && (server.unasked || !can_fail_over || view.standbys.any(|standby| standby.upstream_answers))
-    {
+    } else if view.unread.has(server) && (may_lead || !can_fail_over) {
         WayWithoutServer::ByHand
     } else if is_spare && view.unknown.has(server) {
         WayWithoutServer::NewDisk(name)
@@ -404,6 +411,11 @@ fn without(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, server: &Postgr
     } else {
         WayWithoutServer::CutPower(name)
     }
+}
+
+/// Whether it runs under a Patroni that would answer its stop with a failover.
+fn fails_over_if_stopped(primary: &PostgresServer) -> bool {
+    primary.running && primary.patroni.is_some() && !primary.manager_paused && !primary.manager_stopped
 }
 
 /// Adds to each cause that asks for a repair what to do if that fails.
@@ -426,11 +438,7 @@ fn ways_on(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut Fin
     for cause in [Cause::NEWER_DATA, Cause::TWO_HISTORIES, Cause::NO_ANSWER, Cause::REQUESTS_HANG] {
         let is_meant =
             matches!(cause, Cause::NEWER_DATA | Cause::TWO_HISTORIES) || found.hosts(cause).overlaps(&head.names());
-        if is_meant
-            && head.any(|server| {
-                server.running && server.patroni.is_some() && !server.manager_paused && !server.manager_stopped
-            })
-        {
+        if is_meant && head.any(fails_over_if_stopped) {
             found.remark(PostgresEvidence::StopFailsOver { cause });
         }
     }

@@ -28,10 +28,12 @@ pub fn summary(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>) -> String {
         !head.some() => "No server that can be reached and read is a primary.";
         advice.state != QuorumHealth::Outage && view.all.0.len() == 1 =>
             "{head} is the primary of PostgreSQL, and the only server that was asked.";
-        advice.state != QuorumHealth::Outage && connected(view).some() => "{head} is the primary of PostgreSQL. Standbys that follow it: {} of \
-            {}, and maybe {}.", following.0.len(), view.all.0.len() - 1, connected(view);
+        advice.state != QuorumHealth::Outage && connected(view).some() =>
+            "{head} is the primary of PostgreSQL. Standbys that follow it: {} of {}, and maybe {}.",
+            following.0.len(), view.all.0.len() - 1, connected(view);
         advice.state != QuorumHealth::Outage =>
-            "{head} is the primary of PostgreSQL. Standbys that follow it: {} of {}.", following.0.len(), view.all.0.len() - 1;
+            "{head} is the primary of PostgreSQL. Standbys that follow it: {} of {}.",
+            following.0.len(), view.all.0.len() - 1;
         !writers.some() => "The primary {head} is stopped.";
         head.one().crowded => "The primary {head} refuses new clients.";
         !head.one().answers => "The primary {head} does not answer.";

@@ -52,6 +52,35 @@ fn ails(server: &PostgresServer) -> bool {
         || !server.unread.is_empty()
 }
 
+/// Whether the primary's commits wait for a standby, or would.
+fn commits_wait(view: &PostgresView<'_>) -> bool {
+    let head = view.head.one();
+    head.commits_wait || view.short && !head.released && !head.local_commits
+}
+
+/// Whether WAL waits for the archive. A stopped primary counts only if that may have filled its disk.
+fn archiving_fails(primary: &PostgresServer) -> bool {
+    !primary.unarchived.is_empty() && !primary.archive_kept_up && (primary.answers || primary.disk_full)
+}
+
+fn takes_clients(primary: &PostgresServer) -> bool {
+    primary.answers && !(primary.crowded || primary.shut || primary.read_only)
+}
+
+/// Whether it reaches the primary, and can write its WAL.
+fn could_follow(server: &PostgresServer) -> bool {
+    !(server.route.cut || server.stalled || server.disk_read_only) && server.unmounted.is_empty()
+}
+
+/// Whether the head is the one primary, has the newest data, and runs or may be started.
+fn can_build_on_head(view: &PostgresView<'_>) -> bool {
+    let head = view.head.one();
+    let has_rival = view.fed.some() || view.rivals.any(|server| server.role == PostgresRole::Primary);
+    let must_rest = view.stopped.has(head) && (head.disk_read_only || has_rival);
+    let is_undisputed = view.head.some() && view.writers.0.len() < 2 && !view.ahead.some();
+    is_undisputed && !head.disk_full && !must_rest
+}
+
 pub fn advise<'a>(view: &PostgresView<'a>) -> PostgresAdvice<'a> {
     let PostgresView { installed, standbys, writers, ahead, silent, unknown, damaged, fed, newest, rivals, .. } = view;
     let head = view.head.one();
@@ -60,23 +89,22 @@ pub fn advise<'a>(view: &PostgresView<'a>) -> PostgresAdvice<'a> {
     let rests = view.stopped.has(head);
     let released = head.answers && head.released;
     let stuck = live && (head.stalled || head.ids_left <= head.reserved_ids());
-    advice.jammed = live && (head.commits_wait || view.short && !head.released && !head.local_commits);
+    advice.jammed = live && commits_wait(view);
     advice.wraps = live && head.ids_left < 100_000_000;
-    advice.unarchived = !head.unarchived.is_empty() && !head.archive_kept_up && (live || head.disk_full);
+    advice.unarchived = archiving_fails(head);
     let held_up = installed.that(|server| server.disk_full || server.paused);
-    let whole = view.following.0.len() + 1 == view.all.0.len() && !(held_up.some() || released || view.short);
+    let all_follow = view.following.0.len() + 1 == view.all.0.len() && !held_up.some();
+    let whole = all_follow && !released && !view.short;
     advice.alone = live && view.all.0.len() == 1 && head.senders.is_empty();
     let lacks_server = !view.missing.is_empty() || advice.alone && (head.lets_replicate || head.slots_in_use);
     let blind = view.unread.some() || view.copies.any(|server| server.denied);
-    advice.serves =
-        writers.0.len() <= 1 && live && !(head.crowded || head.shut || head.read_only || stuck || advice.jammed);
+    advice.serves = writers.0.len() <= 1 && takes_clients(head) && !(stuck || advice.jammed);
+    let has_flaw = advice.unarchived || advice.wraps || lacks_server;
     advice.state = match writers.0.len() {
         _ if blind || !installed.some() || view.managed.but(&[installed]).some() => QuorumHealth::Unknown,
         0 if fed.some() => QuorumHealth::Unknown,
         _ if !advice.serves => QuorumHealth::Outage,
-        _ if whole && !(installed.any(ails) || advice.unarchived || advice.wraps || lacks_server) => {
-            QuorumHealth::Healthy
-        }
+        _ if whole && !(installed.any(ails) || has_flaw) => QuorumHealth::Healthy,
         _ => QuorumHealth::Degraded,
     };
     let mut unclaimed = head.idle_slots.clone();
@@ -93,9 +121,7 @@ pub fn advise<'a>(view: &PostgresView<'a>) -> PostgresAdvice<'a> {
     // a diagnosis does not try the login of a donor
     advice.locked_out =
         advice.out.that(|server| !server.route.cut && server.route.refusal.is_some() && !view.donor(server).some());
-    let fit = advice
-        .out
-        .that(|server| !(server.route.cut || server.stalled || server.disk_read_only) && server.unmounted.is_empty());
+    let fit = advice.out.that(could_follow);
     let failing = view.in_line.that(|server| server.failure == Some(PostgresStartFailure::Data));
     let failing = failing.and(&[&view.stopped.that(|server| server.failure == Some(PostgresStartFailure::Unclear))]);
     let starting = view.stopped.but(&[&failing]);
@@ -109,9 +135,7 @@ pub fn advise<'a>(view: &PostgresView<'a>) -> PostgresAdvice<'a> {
     // a server that cannot be read may have been promoted since the primary stopped
     let would_start = rests || view.managed.has(head) && !head.running;
     advice.start_loses = rivals.and(&[&view.unproven, silent, unknown, damaged]).that(|_| would_start);
-    let must_rest =
-        rests && (head.disk_read_only || fed.some() || rivals.any(|server| server.role == PostgresRole::Primary));
-    if may_act && view.head.some() && writers.0.len() < 2 && !(ahead.some() || head.disk_full || must_rest || stuck) {
+    if may_act && !stuck && can_build_on_head(view) {
         advice.to_start = view.stopped.clone();
         advice.to_rebuild = to_rebuild;
         advice.to_point = keeping.that(|server| server.answers || !server.running);

@@ -34,12 +34,22 @@ pub fn skips(server: &PostgresServer, other: &PostgresServer) -> bool {
     other.last_record < server.reset_at
 }
 
+/// Whether `pg_resetwal` has moved either past the other, so that they cannot be compared.
+pub fn reset_between(server: &PostgresServer, other: &PostgresServer) -> bool {
+    skips(server, other) || skips(other, server)
+}
+
 /// Whether the head has run ever since it sent a standby its last commit, so that no reset or restore came between.
 fn remembers(head: &PostgresServer, server: &PostgresServer) -> bool {
     let is_its_own = !apart(head, server)
         && server.streams_from(head)
         && head.forks.iter().all(|fork| fork.at <= server.last_commit);
     is_its_own && !head.up_since.is_empty() && head.up_since < server.committed
+}
+
+/// Whether a standby has WAL past the head's end. One that streams may only have been read later.
+fn has_longer_wal(server: &PostgresServer, head: &PostgresServer) -> bool {
+    server.role == Standby && server.last_record > head.last_record && !(server.streaming && head.running)
 }
 
 /// The point at which a server has left the timeline of the other.
@@ -81,7 +91,7 @@ pub struct PostgresView<'a> {
     pub standbys: ServerSet<'a>,
     pub primaries: ServerSet<'a>,
     pub writers: ServerSet<'a>,     // the primaries that run
-    pub overwritten: ServerSet<'a>, // by a primary that went back in time. Only their memory may have the commits it lost
+    pub overwritten: ServerSet<'a>, // by a primary that went back in time; only their memory may have what it lost
     pub stray: ServerSet<'a>, // on a later timeline without a commit, while the earlier one went on without a fence
     pub fed: ServerSet<'a>,   // by a server that refloat cannot ask
     pub newest: ServerSet<'a>, // the one to promote
@@ -178,15 +188,14 @@ impl<'a> PostgresView<'a> {
         let is_newer = |server: &PostgresServer| {
             self.outranks(server, new, true) || !apart(new, server) && server.last_commit > new.last_record
         };
-        self.newer =
-            others.that(|server| server.role == Primary && !server.running && is_newer(server) && !skips(server, new));
+        let stopped_primaries = others.that(|server| server.role == Primary && !server.running);
+        self.newer = stopped_primaries.that(|server| is_newer(server) && !skips(server, new));
         let spanned = others.that(|server| !lacks(new, server) && server.last_commit <= new.last_record);
         let spanned = spanned.that(|server| server.role != Fenced || !apart(new, server));
         self.ask_newest = spanned.that(|server| !self.writers.some() && !server.commit_mark.is_empty());
         self.split =
             self.ask_newest.that(|server| differ(&server.commit_mark, server.mark_at_newest.as_deref()) == Some(true));
-        let reset = others
-            .that(|server| !self.writers.some() && server.role != Fenced && (skips(server, new) || skips(new, server)));
+        let reset = others.that(|server| !self.writers.some() && server.role != Fenced && reset_between(server, new));
         self.split = self.split.and(&[&reset]);
     }
 
@@ -213,11 +222,9 @@ impl<'a> PostgresView<'a> {
         self.unproven = unsure.but(&[&self.unlike, &self.overwritten]);
         self.skipped = others.that(|server| server.role != Fenced && skips(head, server));
         self.ahead = others.that(|server| {
-            let is_longer =
-                server.role == Standby && server.last_record > head.last_record && !(server.streaming && head.running);
             let is_lost = self.forgotten.has(server) || self.overwritten.has(server) || self.skipped.has(server);
             self.outranks(server, head, server.role != Fenced)
-                || same(server) && (server.role == Primary || is_longer)
+                || same(server) && (server.role == Primary || has_longer_wal(server, head))
                 || is_lost
         });
         let is_past = |server: &PostgresServer| {
@@ -236,8 +243,8 @@ impl<'a> PostgresView<'a> {
             self.outrun.that(|server| !remembers(head, server)).and(&[&unchecked]).that(|server| server.role != Fenced);
         self.in_line = self.standbys.but(&[&self.diverged, &self.outrun]);
         // a standby says `streaming` for a minute after its link is cut
-        let linked =
-            self.in_line.that(|server| head.running && server.upstream_answers && server.streaming && same(server));
+        let streaming = self.in_line.that(|server| server.upstream_answers && server.streaming);
+        let linked = streaming.that(|server| head.running && same(server));
         self.following =
             linked.that(|server| !server.streams_from(head) || head.senders.contains(&server.standby_name));
         let pointed = self

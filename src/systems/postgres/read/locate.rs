@@ -84,7 +84,8 @@ pub fn cluster(
     if may_be_debian && !is_red_hat && debian(server, host, named, name).is_some() {
         return None;
     }
-    if !(program.is_empty() || home.is_empty() && file.is_empty()) && (named.is_empty() || named == service) {
+    let starts_cluster = !(program.is_empty() || home.is_empty() && file.is_empty());
+    if starts_cluster && (named.is_empty() || named == service) {
         server.unit = service;
         server.user = user;
         server.bin = folder(Some(&program));

@@ -17,7 +17,8 @@ const COLLECTOR: &str = "logging collector|Logsammelprozess|recolector de regist
 
 /// No new copy mends an error with these words.
 const OF_SETUP: &str = "configuration file|.conf|key file|certificate|socket|lock file|memory|parameter|\
-    could not access file|could not load library|Permission denied|permissions|Read-only file system|Input/output error|No space left|signal 9|from archive";
+    could not access file|could not load library|Permission denied|permissions|Read-only file system|\
+    Input/output error|No space left|signal 9|from archive";
 
 fn has_any(text: &str, words: &str) -> bool {
     words.split('|').any(|words| text.contains(words))

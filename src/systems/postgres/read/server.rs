@@ -21,8 +21,8 @@ use refloat_quorum::ProcessState;
 
 /// The settings that name servers. Each setting costs a start of `postgres`.
 const NAMING: &str = "cluster_name primary_slot_name synchronous_standby_names refloat.synchronous_standby_names";
-const SETTINGS: &str = "port unix_socket_directories listen_addresses ssl ssl_cert_file logging_collector log_directory \
-    recovery_min_apply_delay default_transaction_read_only";
+const SETTINGS: &str = "port unix_socket_directories listen_addresses ssl ssl_cert_file logging_collector \
+    log_directory recovery_min_apply_delay default_transaction_read_only";
 /// A standby pauses if it has one of these lower than its primary.
 pub const LIMITS: &str =
     "max_connections max_worker_processes max_wal_senders max_prepared_transactions max_locks_per_transaction";
@@ -102,7 +102,8 @@ pub async fn read(
     };
     answers(server, &files, &live)?;
     server.stalled |= server.hung && blocked;
-    if !only_names && server.answers && server.role == PostgresRole::Primary && files.has("has", "repmgr") {
+    let leads = server.answers && server.role == PostgresRole::Primary;
+    if !only_names && leads && files.has("has", "repmgr") {
         let records = ask(host, server, REPMGR, &[]).await.unwrap_or_default().all("record");
         server.repmgr = records.iter().filter_map(|record| serde_json::from_str(record).ok()).collect();
     }

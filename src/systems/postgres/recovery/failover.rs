@@ -9,7 +9,7 @@ use super::guards::{self, PlanIfInCharge};
 use crate::keep_away::BlockUntil;
 use crate::postgres::advice::roll;
 use crate::postgres::advice::set::ServerSet;
-use crate::postgres::advice::view::{PostgresView, apart, lacks, skips};
+use crate::postgres::advice::view::{PostgresView, apart, lacks, reset_between};
 use crate::postgres::model::{HintSource, PostgresRole, PostgresServer, ServerHint};
 use crate::postgres::read::{PostgresReader, ReadingPace};
 use crate::postgres::refusals::CannotLead;
@@ -113,7 +113,7 @@ impl StandbyChoice {
         let named = view.all.that(|server| self.primary.contains(&server.name));
         let old =
             named.that(|server| view.installed.has(server)).but(&[foreign, standbys, newest]).and(&[&view.primaries]);
-        let reset = split.that(|server| skips(server, new) || skips(new, server));
+        let reset = split.that(|server| reset_between(server, new));
         self.check(view, &named, &reset, refusals);
 
         let able = followers.that(|server| !server.disabled && !server.disk_full && server.too_low.is_empty());
@@ -203,11 +203,15 @@ pub(super) fn question(
 ) -> QuestionText {
     let PostgresView { newest, newer, split, overwritten, damaged, unknown, foreign, copies, head, .. } = view;
     let new = newest.one();
+    let other_history = split.and(&[overwritten]).but(&[newer, reset]);
     let is_whole = |server: &PostgresServer| head.has(server) && !view.ahead.some() && !view.rivals.some();
     let act = |server @ PostgresServer { name, .. }: &PostgresServer| {
         sentences! {
-            true => "Promote {name} ({}), at {}: no standby in reach has more WAL.", server.unit, server.lsn.as_deref().unwrap_or("?");
-            !server.committed.is_empty() => "Its last commit is of {} UTC.", server.committed.split('.').next().unwrap_or_default();
+            true =>
+                "Promote {name} ({}), at {}: no standby in reach has more WAL.",
+                server.unit, server.lsn.as_deref().unwrap_or("?");
+            !server.committed.is_empty() =>
+                "Its last commit is of {} UTC.", server.committed.split('.').next().unwrap_or_default();
             server.apply_delay > 0 || server.paused => "It holds changes back, and will apply them all.";
             server.blocked || server.crowded => "Its clients are in the way, so it is restarted first.";
             server.needed > 0 => "If too few synchronous standbys follow it, commits go on without them.";
@@ -216,14 +220,16 @@ pub(super) fn question(
     let loss = |server @ PostgresServer { name, unread, timeline, .. }: &PostgresServer| {
         sentences! {
             !server.reachable =>
-                "{name} cannot be reached: commits that only it has are lost. If it can be brought back, do that instead.";
+                "{name} cannot be reached: commits that only it has are lost. If it can be brought back, do that \
+                 instead.";
             newer.has(server) => "{name} has commits that no standby has: they are lost.";
             reset.has(server) => "{name} cannot be compared after pg_resetwal: commits that only it has are lost.";
             !newer.has(server) && copies.has(server) && lacks(new, server) =>
                 "{name} has commits of its own, on timeline {timeline}: they stay only on its disk.";
-            !newer.has(server) && !reset.has(server) && (split.has(server) || overwritten.has(server)) =>
+            other_history.has(server) =>
                 "{name} has commits of another history: they are lost, and it needs postgres/rejoin afterwards.";
-            view.blank.has(server) || damaged.has(server) => "{name} has no usable data: commits that only it had are lost.";
+            view.blank.has(server) || damaged.has(server) =>
+                "{name} has no usable data: commits that only it had are lost.";
             unknown.has(server) => "{name} cannot be read: {unread}. Commits that only it has are lost.";
             old.has(server) && !server.unarchived.is_empty() =>
                 "{name} has not archived its WAL from {} on, so the archive will have a gap.", server.unarchived;
@@ -232,9 +238,9 @@ pub(super) fn question(
     let to_do = |server @ PostgresServer { name, .. }: &PostgresServer| {
         sentences! {
             foreign.has(server) => "{name} has another cluster, and stays as it is. Keep clients away from it.";
-            is_whole(server) && (server.disk_full || server.disk_read_only || server.crashed) =>
+            is_whole(server) && needs_repair(server) =>
                 "{name} has its data. If you can repair it, do that instead: postgres/start then loses nothing.";
-            is_whole(server) && !(server.disk_full || server.disk_read_only || server.crashed) =>
+            is_whole(server) && !needs_repair(server) =>
                 "{name} has its data: postgres/start can start it instead, and loses nothing.";
         }
     };
@@ -242,10 +248,11 @@ pub(super) fn question(
         sentences! {
             old.has(server) => "{name} is fenced: it does not start again until postgres/rejoin makes it a standby.";
             server.route.refusal.is_some() =>
-                "{name} will not follow until this is repaired: {}", server.route.refusal.as_deref().unwrap_or_default();
-            followers.has(server) && (server.disabled || server.disk_full || apart(new, server) || server.last_record < new.oldest) =>
+                "{name} will not follow until this is repaired: {}",
+                server.route.refusal.as_deref().unwrap_or_default();
+            followers.has(server) && may_need_rejoin(server, new) =>
                 "{name} is disabled, has a full disk or is far behind: it may need postgres/rejoin afterwards.";
-            followers.has(server) && (server.paused || server.blocked || !server.too_low.is_empty()) =>
+            followers.has(server) && replays_nothing(server) =>
                 "{name} replays nothing until you have repaired it: see `refloat diagnose`.";
         }
     };
@@ -256,6 +263,19 @@ pub(super) fn question(
         to_do: all.each(to_do).concat(),
         details: all.each(details).concat(),
     }
+}
+
+fn needs_repair(primary: &PostgresServer) -> bool {
+    primary.disk_full || primary.disk_read_only || primary.crashed
+}
+
+/// Whether it does not start, or may not find its WAL on the `new` primary.
+fn may_need_rejoin(standby: &PostgresServer, new: &PostgresServer) -> bool {
+    standby.disabled || standby.disk_full || apart(new, standby) || standby.last_record < new.oldest
+}
+
+fn replays_nothing(standby: &PostgresServer) -> bool {
+    standby.paused || standby.blocked || !standby.too_low.is_empty()
 }
 
 /// The warnings of a failover about synchronous commits.
@@ -270,8 +290,7 @@ fn of_synchronous(PostgresView { all, copies, newest, .. }: &PostgresView<'_>) -
     }
 }
 
-/// The question of a failover with the warning about hosts that the inventory has, and `servers` leaves out. They may belong to
-/// another cluster.
+/// Adds the warning about hosts that the inventory has, and `servers` leaves out. They may be of another cluster.
 fn with_left_out(question: &str, context: &InspectionContext) -> String {
     let mut text = QuestionText::of(question);
     let names: Vec<&str> = context.others.keys().map(String::as_str).collect();

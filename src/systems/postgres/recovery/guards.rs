@@ -115,7 +115,8 @@ reasons! {
     pub enum OtherManager: rules_out {
         /// Another program, such as Patroni, is in charge.
         Managed { manager: String, managed: HostSet } as WrongTarget =>
-            "{} is in charge of PostgreSQL on {managed}, and would work against this run. Recover with it instead; for Patroni, `refloat diagnose` says how",
+            "{} is in charge of PostgreSQL on {managed}, and would work against this run. Recover with it instead; \
+             for Patroni, `refloat diagnose` says how",
             manager;
     }
 }

@@ -68,6 +68,7 @@ reasons! {
         /// Patroni is about to elect a primary.
         Elects as SplitBrain => "Patroni is about to elect a primary by itself; wait, and diagnose again";
         /// The old primary is stopped, and its Patroni may start it.
-        MayStart as SplitBrain => "it was the primary, and its Patroni runs and may start it. Wait, or stop Patroni there";
+        MayStart as SplitBrain =>
+            "it was the primary, and its Patroni runs and may start it. Wait, or stop Patroni there";
     }
 }

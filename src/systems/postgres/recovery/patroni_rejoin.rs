@@ -57,8 +57,10 @@ fn question(view: &PostgresView<'_>, server: &PostgresServer, params: &RejoinPar
     let deletes = !params.safety_copy;
     let act = vec![format!("Patroni on {name} is stopped, and then gives it a new copy of {head}.")];
     let loss = sentences! {
-        server.role != PostgresRole::Blank && !deletes => "Commits that only it has leave the cluster. Its old data is kept in {kept}.";
-        server.role != PostgresRole::Blank && deletes => "No copy of its old data is kept: commits that only it has are lost for good.";
+        server.role != PostgresRole::Blank && !deletes =>
+            "Commits that only it has leave the cluster. Its old data is kept in {kept}.";
+        server.role != PostgresRole::Blank && deletes =>
+            "No copy of its old data is kept: commits that only it has are lost for good.";
     };
     let to_do = sentences! {
         view.writers.has(server) => "{name} runs as a primary: its clients must move to {head}.";

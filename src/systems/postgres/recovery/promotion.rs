@@ -143,7 +143,8 @@ reasons! {
     /// The choice of the standby no longer holds.
     pub enum CannotPromote {
         /// The standbys cannot be compared again.
-        Unread { problems: Refusals } as NoEvidence => "the standbys cannot be compared again. {}", in_one_line(problems);
+        Unread { problems: Refusals } as NoEvidence =>
+            "the standbys cannot be compared again. {}", in_one_line(problems);
         /// The chosen standby has less WAL by now.
         HasLess { name: String } as DataLoss =>
             "{name} has less WAL than when it was chosen. Run `refloat diagnose` again";

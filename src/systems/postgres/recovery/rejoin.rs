@@ -1,4 +1,6 @@
-//! Makes a server a standby again in the mildest way, for `postgres/rejoin`: it follows, is rewound, or gets a new copy.
+//! Makes a server a standby again, for `postgres/rejoin`.
+//!
+//! It takes the mildest way: the server follows as it is, is rewound, or gets a new copy.
 
 use std::fmt;
 
@@ -175,7 +177,9 @@ impl RejoinParams {
         );
     }
 
-    /// Refuses unless the primary has the newest data, and the disks will do. A server that `gives_way` may be a primary too.
+    /// Refuses unless the primary has the newest data, and the disks will do.
+    ///
+    /// A server that `gives_way` may run as a second primary.
     pub(super) fn check_beside_primary(
         &self,
         view: &PostgresView<'_>,
@@ -252,12 +256,14 @@ fn question(
     let fate = sentences! {
         server.role == PostgresRole::Blank => "It has no data. If its disk is only not mounted, mount that instead.";
         by == RejoinMethod::Following => "It keeps its data.";
-        by == RejoinMethod::Rewind && !sets_aside => "It has no commits of its own. If the rewind fails, it gets a new copy.";
+        by == RejoinMethod::Rewind && !sets_aside =>
+            "It has no commits of its own. If the rewind fails, it gets a new copy.";
         sets_aside && !deletes => "Commits that only it has leave the cluster. Its old data is kept in {kept}.";
     };
     let loss = sentences! {
         true => "{}", fate.concat();
-        by != RejoinMethod::Following && deletes => "No copy of its old data is kept: commits that only it has are lost for good.";
+        by != RejoinMethod::Following && deletes =>
+            "No copy of its old data is kept: commits that only it has are lost for good.";
         view.skipped.has(server) => "After pg_resetwal on {head}, it may have the better copy.";
         view.overwritten.has(server) =>
             "Its WAL was overwritten, so that folder may lack them: save them with pg_dump while it runs.";

@@ -64,8 +64,9 @@ pub(super) fn question(view: &PostgresView<'_>) -> String {
             view.damaged.has(server) => "{name} has corrupt data, which cannot be compared.";
             view.rivals.has(server) =>
                 "{name} has commits that {head} lacks, on timeline {timeline}: they stay only on its disk.";
-            view.unproven.has(server) => "{name} may have commits that {head} lacks, and loses them if it streams: their WAL \
-                cannot be compared ({}).", mark_error(server);
+            view.unproven.has(server) =>
+                "{name} may have commits that {head} lacks, and loses them if it streams: their WAL cannot \
+                 be compared ({}).", mark_error(server);
         }
     };
     view.all.each(doubts).concat().join("\n")
