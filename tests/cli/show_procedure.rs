@@ -162,6 +162,25 @@ fn refusal_is_listed_once() {
 }
 
 #[test]
+fn refusal_needs_its_param() {
+    let declared = "params: { datacenter: { type: string, optional: true } }";
+    for (keys, own, is_listed) in [
+        ("", "{}", false),
+        (declared, "{}", true),
+        ("", "{ datacenter: dc1 }", true),
+        (declared, "{ datacenter: null }", false),
+    ] {
+        let step =
+            format!("  - {{ id: see, inspect: {{ system: consul, servers: all, require: force, params: {own} }} }}\n");
+        let env = long(keys, &step);
+        for line in ["show r.yaml", "show r.yaml --output json"] {
+            let shown = env.ends(0, line).out;
+            assert_eq!(shown.contains("The servers are not in `datacenter`"), is_listed, "{keys} {own}:\n{shown}");
+        }
+    }
+}
+
+#[test]
 fn script_file_speaks_by_its_comments() {
     let step =
         |verb| format!("  - {{ id: {verb}, hosts: all, run: {{ script: db.sh, args: [ {verb} ] }}, undo: again }}\n");
