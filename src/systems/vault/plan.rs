@@ -121,5 +121,8 @@ pub(super) fn plan(
     found.safety_copies = answers.sizes.plan(servers, &work, &targets.force.to_back_up, &mut refusals);
     found.forced.kib = answers.sizes.kib(targets.force.newest.as_ref());
     let needs = targets.waking.only_if(way == Some(Way::Force)).union(&params.only.only_if(way == Some(Way::Restart)));
-    Inspection { servers: Vec::new(), cluster: found, targets, refusals, needs, ..Inspection::default() }
+    let mut deferred = found.needless.clone();
+    deferred.append(&found.forced.needless);
+    deferred.append(&found.late.hidden);
+    Inspection { servers: Vec::new(), cluster: found, targets, refusals, deferred, needs, ..Inspection::default() }
 }
