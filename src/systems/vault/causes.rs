@@ -4,11 +4,11 @@ use crate::cause::Cause;
 use refloat_quorum::HostSet;
 
 /// The causes that this file declares.
-pub const DECLARED: &[&[Cause]] = &[Found::DECLARED];
+pub const DECLARED: &[&[Cause]] = &[VaultEvidence::DECLARED];
 
 evidence! {
     /// A finding or a remark.
-    pub enum Found(hosts) {
+    pub enum VaultEvidence(hosts) {
         /// Vault has a setup outside [the limits](vault.md#limits).
         #[cause(UNSUPPORTED = "unsupported", Access)]
         Unsupported { setups: Vec<String> } =>

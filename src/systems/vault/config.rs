@@ -8,7 +8,7 @@ use crate::text::mentions;
 use refloat_base::address::HostPort;
 
 settings! {
-    pub struct Config {
+    pub struct VaultConfig {
         node_id: Option<String> =
             keys ["$BAO_RAFT_NODE_ID", "$VAULT_RAFT_NODE_ID", "storage.raft.node_id", "backend.raft.node_id"],
         seal: Option<String> = keys ["$BAO_SEAL_TYPE", "$VAULT_SEAL_TYPE"],
@@ -21,11 +21,11 @@ settings! {
         join_ca: Option<String> = paths "storage.raft.retry_join.leader_ca_cert_file",
         initializers: Vec<serde::de::IgnoredAny> = blocks { "at": "initialize.*" },
         join_key: Option<String> = paths "storage.raft.retry_join.leader_client_key_file",
-        storages: Vec<Storage> = blocks { "at": ["storage.*", "backend.*"], "keys": ["address", "scheme", "service"],
+        storages: Vec<VaultStorage> = blocks { "at": ["storage.*", "backend.*"], "keys": ["address", "scheme", "service"],
             "switches": ["ha_enabled"],
             "paths": ["tls_cert_file", "tls_key_file"] },
-        seals: Vec<Seal> = blocks { "at": "seal.*", "switches": ["disabled"] },
-        listeners: Vec<Listener> = blocks { "at": "listener.tcp",
+        seals: Vec<VaultSeal> = blocks { "at": "seal.*", "switches": ["disabled"] },
+        listeners: Vec<VaultListener> = blocks { "at": "listener.tcp",
             "paths": ["tls_cert_file", "tls_key_file", "tls_client_ca_file"],
             "keys": ["address", "role", "proxy_protocol_behavior", "x_forwarded_for_hop_skips"],
             "switches": ["tls_disable", "tls_require_and_verify_client_cert", "redact_addresses",
@@ -35,7 +35,7 @@ settings! {
 
 settings! {
     /// These are read apart, since a start script often works them out, and Raft has the address too.
-    pub struct Advertised {
+    pub struct VaultAddresses {
         api_addr: Option<String> = keys ["$BAO_API_ADDR", "$VAULT_API_ADDR", "$BAO_REDIRECT_ADDR", "$VAULT_REDIRECT_ADDR",
             "api_addr", "storage.raft.api_addr"],
         cluster_addr: String =
@@ -44,7 +44,7 @@ settings! {
 }
 
 #[derive(Clone, Deserialize, Serialize)]
-pub struct Storage {
+pub struct VaultStorage {
     pub label: String,
     pub address: Option<String>,
     pub scheme: Option<String>,
@@ -58,14 +58,14 @@ pub struct Storage {
 }
 
 #[derive(Clone, Deserialize)]
-pub struct Seal {
+pub struct VaultSeal {
     pub label: String,
     pub disabled: Option<bool>,
 }
 
 #[derive(Clone, Default, Deserialize)]
 #[serde(default)]
-pub struct Listener {
+pub struct VaultListener {
     address: Option<String>,
     role: String,
     proxy_protocol_behavior: String,
@@ -85,7 +85,7 @@ pub fn is_literal(address: &str) -> bool {
     !mentions(address, &["{{", "$"])
 }
 
-impl Listener {
+impl VaultListener {
     pub fn bound(&self) -> (&str, &str) {
         HostPort::split(self.address.as_deref().unwrap_or("127.0.0.1:8200")).pair()
     }
@@ -109,24 +109,24 @@ impl Listener {
     }
 }
 
-impl Config {
+impl VaultConfig {
     pub fn seal_type(&self) -> String {
         let block = self.seals.iter().rfind(|seal| seal.disabled != Some(true));
         self.seal.clone().or(block.map(|seal| seal.label.clone())).unwrap_or("shamir".into())
     }
 
     /// The listener that asks least of a client, and the one for other hosts.
-    pub fn listeners(&self) -> [Listener; 2] {
+    pub fn listeners(&self) -> [VaultListener; 2] {
         let all = || self.listeners.iter();
         let usable = || all().filter(|it| it.role != "metrics_only" && it.proxy_protocol_behavior != "use_always");
         let near = usable().min_by_key(|it| (it.forwarded_for().is_some(), it.tls_require_and_verify_client_cert));
         let outer = all().find(|it| it.role != "metrics_only" && !it.is_local()).or(usable().next());
-        let usual = Listener { tls_disable: self.dev, ..Listener::default() };
+        let usual = VaultListener { tls_disable: self.dev, ..VaultListener::default() };
         [near, outer].map(|it| it.or(all().next()).unwrap_or(&usual).clone())
     }
 }
 
-impl Advertised {
+impl VaultAddresses {
     pub fn raft_place(&self) -> Option<String> {
         let at = self.cluster_addr.rsplit("://").next().filter(|it| !it.is_empty())?.replace('/', "");
         Some(if HostPort::split(&at).port.parse::<u32>().is_ok() { at } else { format!("{at}:443") })

@@ -2,8 +2,8 @@
 
 use serde::Deserialize;
 
-use super::model::Params;
-use super::server::{Server, Vars};
+use super::model::VaultParams;
+use super::server::{VaultServer, VaultVars};
 use super::{Vault, seal, settings};
 use crate::host::{HttpAnswer, InspectedHost, ask_if};
 use crate::members::KnownMember;
@@ -14,11 +14,11 @@ use crate::settings::{SettingKind, SettingSources};
 impl HintSources for Vault {
     const JOIN_LIST: &'static str = "retry_join";
 
-    fn sources(vars: &Vars) -> SettingSources {
+    fn sources(vars: &VaultVars) -> SettingSources {
         settings::sources(vars).with(SettingKind::Lists, "joins", &["storage.raft.retry_join.leader_api_addr"])
     }
 
-    fn given(vars: &Vars) -> Option<usize> {
+    fn given(vars: &VaultVars) -> Option<usize> {
         vars.vault_expected_servers
     }
 }
@@ -34,7 +34,7 @@ struct Listed {
 }
 
 /// The servers that have registered in the Consul that keeps their data. With ACLs, it may list none.
-async fn in_catalog(host: &InspectedHost<'_>, it: &Server) -> Option<impl Iterator<Item = KnownMember> + use<>> {
+async fn in_catalog(host: &InspectedHost<'_>, it: &VaultServer) -> Option<impl Iterator<Item = KnownMember> + use<>> {
     let service = it.own.consul.as_ref()?.service.as_deref().unwrap_or("vault");
     let (client, path) = (it.consul(&host.within(2))?, format!("/v1/catalog/service/{service}?stale"));
     let all: Vec<Listed> = client.get("consul", &path).await.and_then(HttpAnswer::json).ok()?;
@@ -49,7 +49,7 @@ async fn in_catalog(host: &InspectedHost<'_>, it: &Server) -> Option<impl Iterat
 }
 
 impl MemberFinder for Vault {
-    async fn tell(own: &(InspectedHost<'_>, Vars), _: &Params) -> Option<ServerAccount> {
+    async fn tell(own: &(InspectedHost<'_>, VaultVars), _: &VaultParams) -> Option<ServerAccount> {
         let it = settings::read(std::slice::from_ref(own), true).await.all.pop()?;
         // an ID is often the name of the host
         let members = it.raft().into_iter().flat_map(configuration).map(|it| KnownMember { name: it.id.clone(), ..it });

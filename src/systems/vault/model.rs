@@ -18,7 +18,7 @@ pub static PRODUCT: ProductNames = ProductNames {
 };
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Way {
+pub enum VaultWay {
     /// Reads only the settings. Params: `will_change`, `needs_raft`.
     Settings,
     /// Starts and unseals servers. Param: `only`.
@@ -44,7 +44,7 @@ pub enum Way {
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
 #[expect(clippy::struct_excessive_bools, reason = "the params of the runbooks")]
-pub struct Params {
+pub struct VaultParams {
     pub will_change: bool,
     pub needs_raft: bool,
     pub only: HostSet,
@@ -64,7 +64,7 @@ pub struct Params {
 }
 
 #[derive(Default, Serialize)]
-pub struct Targets {
+pub struct VaultTargets {
     /// The reachable servers.
     pub up: HostSet,
     /// The servers to unseal; for `remove`, the active server.

@@ -10,7 +10,7 @@ use crate::proposal::JudgedProposals;
 use crate::raft::safety_copy::SafetyCopies;
 use crate::raft::{fence, force};
 use crate::refusal::Refusals;
-use crate::vault::server::{Details, Server};
+use crate::vault::server::{VaultDetails, VaultServer};
 use refloat_quorum::{self as quorum, Advice, HostSet};
 
 /// The causes beside those of Raft, in the order in which they are shown.
@@ -23,12 +23,12 @@ pub fn messages(found: &Findings) -> CauseMessages {
 
 /// The outputs of a server.
 #[derive(Default)]
-pub struct Each(pub Server);
+pub struct VaultServerOutputs(pub VaultServer);
 
-impl Serialize for Each {
+impl Serialize for VaultServerOutputs {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         let Self(it) = self;
-        let Server { own: own @ Details { vars, near, copy, settings, .. }, disk, .. } = it;
+        let VaultServer { own: own @ VaultDetails { vars, near, copy, settings, .. }, disk, .. } = it;
         let (ids, peers): (Vec<_>, Vec<_>) = copy.servers.iter().map(|it| (&it.id, &it.address)).unzip();
         let raft = json!({
             "from": "disk",
@@ -70,11 +70,11 @@ impl Serialize for Each {
 }
 
 #[derive(Default, Serialize)]
-pub struct Cluster {
+pub struct VaultOutputs {
     #[serde(flatten)]
     pub advice: Advice,
     pub messages: CauseMessages,
-    pub survey: Option<Survey>,
+    pub survey: Option<VaultSurvey>,
     pub ways: JudgedProposals,
     pub overview: String,
     /// Why the way does not fit the outage; otherwise empty.
@@ -93,7 +93,7 @@ pub struct Cluster {
 
 /// The state in Vault's words, and the params and losses of the proposed runbooks.
 #[derive(Default, Serialize)]
-pub struct Survey {
+pub struct VaultSurvey {
     pub summary: String,
     pub hosts: Vec<Json>,
     pub waits_for: Vec<&'static str>,
@@ -110,7 +110,7 @@ pub struct Survey {
 }
 
 /// A line of the survey's table.
-pub fn row(it: &Server, row: &quorum::SurveyRow) -> Json {
+pub fn row(it: &VaultServer, row: &quorum::SurveyRow) -> Json {
     json!({
         "server": row.server,
         "reachable": row.reachable,
@@ -123,11 +123,15 @@ pub fn row(it: &Server, row: &quorum::SurveyRow) -> Json {
     })
 }
 
-pub fn examples() -> (Vec<Each>, Vec<Cluster>) {
-    let mut server: Server = crate::outputs::full_server();
+pub fn examples() -> (Vec<VaultServerOutputs>, Vec<VaultOutputs>) {
+    let mut server: VaultServer = crate::outputs::full_server();
     server.own.copy = server.log.clone();
     (
-        vec![Each(server)],
-        vec![Cluster { advice: crate::outputs::full_advice(), survey: Some(Survey::default()), ..Cluster::default() }],
+        vec![VaultServerOutputs(server)],
+        vec![VaultOutputs {
+            advice: crate::outputs::full_advice(),
+            survey: Some(VaultSurvey::default()),
+            ..VaultOutputs::default()
+        }],
     )
 }

@@ -1,7 +1,7 @@
 //! The verdict and the targets of a way. A run and a survey both call [`plan`].
 
-use super::model::{PRODUCT, Params, Targets, Way};
-use super::server::{Servers, cluster};
+use super::model::{PRODUCT, VaultParams, VaultTargets, VaultWay};
+use super::server::{VaultServers, cluster};
 use super::{Vault, ways};
 use crate::proposal;
 use crate::raft::earlier::EarlierInspection;
@@ -9,10 +9,11 @@ use crate::raft::refusals::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotG
 use crate::raft::{fence, force, given_up, restart, safety_copy};
 use crate::refusal::{ListedReason, Refusals};
 use crate::system::{Inspection, InspectionContext};
-use crate::vault::outputs::Cluster;
+use crate::vault::outputs::VaultOutputs;
 use crate::vault::refusals::{
-    CannotGiveUp, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotStart, Migrating, NeedsNoJoin,
-    NeedsNoMove, NoCopy, OutOfReach, Unsupported, WouldLead,
+    CannotForceVault, CannotGiveUpVault, CannotRejoinVault, CannotRemoveVault, CannotRestartVault, CannotRestoreVault,
+    CannotUnsealVault, UnsupportedVault, VaultDataOutOfReach, VaultNeedsNoJoin, VaultNeedsNoMove, VaultSealMigrates,
+    VaultWouldLead,
 };
 use refloat_quorum::{self as quorum, Advice};
 
@@ -28,90 +29,98 @@ pub struct Answers {
     pub next_start: Refusals,
 }
 
-pub(super) fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
+pub(super) fn reasons(way: VaultWay) -> Vec<&'static [ListedReason]> {
     let own = match way {
-        Way::Fence => {
+        VaultWay::Fence => {
             return vec![
                 NeedsItsVote::ALL,
                 CannotFence::ALL,
                 crate::raft::refusals::RecoveryOverrun::ALL,
-                OutOfReach::ALL,
+                VaultDataOutOfReach::ALL,
             ];
         }
-        Way::Settings => Vec::new(),
-        Way::Returned => vec![NotGivenUp::ALL],
-        Way::Start => vec![CannotStart::ALL, NoRoom::ALL],
-        Way::Restart => [&restart::REASONS[..], &[CannotRestart::ALL]].concat(),
-        Way::Readdress => vec![NeedsNoMove::ALL, CannotRestart::ALL, NoRoom::ALL, WouldNotStart::ALL],
-        Way::Rejoin => vec![NeedsNoJoin::ALL, CannotRejoin::ALL, CannotRestart::ALL, CannotEnter::ALL, WouldLead::ALL],
-        Way::Remove => vec![CannotRemove::ALL],
-        Way::Force => [&force::REASONS[..], &[CannotGiveUp::ALL, CannotRestart::ALL, NoCopy::ALL]].concat(),
-        Way::Restore => {
+        VaultWay::Settings => Vec::new(),
+        VaultWay::Returned => vec![NotGivenUp::ALL],
+        VaultWay::Start => vec![CannotUnsealVault::ALL, NoRoom::ALL],
+        VaultWay::Restart => [&restart::REASONS[..], &[CannotRestartVault::ALL]].concat(),
+        VaultWay::Readdress => vec![VaultNeedsNoMove::ALL, CannotRestartVault::ALL, NoRoom::ALL, WouldNotStart::ALL],
+        VaultWay::Rejoin => vec![
+            VaultNeedsNoJoin::ALL,
+            CannotRejoinVault::ALL,
+            CannotRestartVault::ALL,
+            CannotEnter::ALL,
+            VaultWouldLead::ALL,
+        ],
+        VaultWay::Remove => vec![CannotRemoveVault::ALL],
+        VaultWay::Force => {
+            [&force::REASONS[..], &[CannotGiveUpVault::ALL, CannotRestartVault::ALL, CannotForceVault::ALL]].concat()
+        }
+        VaultWay::Restore => {
             vec![
-                CannotRestore::ALL,
-                CannotGiveUp::ALL,
-                CannotRestart::ALL,
+                CannotRestoreVault::ALL,
+                CannotGiveUpVault::ALL,
+                CannotRestartVault::ALL,
                 CannotEnter::ALL,
-                WouldLead::ALL,
+                VaultWouldLead::ALL,
                 WouldNotStart::ALL,
             ]
         }
     };
-    [own, vec![Unsupported::ALL, Migrating::ALL]].concat()
+    [own, vec![UnsupportedVault::ALL, VaultSealMigrates::ALL]].concat()
 }
 
-pub(super) fn advise(servers: &Servers, way: Option<Way>, params: &Params) -> Advice {
-    let only = Some(params.only.clone()).filter(|only| !only.is_empty() && way != Some(Way::Restart));
-    let lost = (way == Some(Way::Force)).then(|| params.force.lost.clone());
+pub(super) fn advise(servers: &VaultServers, way: Option<VaultWay>, params: &VaultParams) -> Advice {
+    let only = Some(params.only.clone()).filter(|only| !only.is_empty() && way != Some(VaultWay::Restart));
+    let lost = (way == Some(VaultWay::Force)).then(|| params.force.lost.clone());
     quorum::advise(&quorum::ClusterReading { only, lost, ..cluster(servers) })
 }
 
 /// The picture, without the outputs of each server.
 pub(super) fn plan(
-    servers: &Servers,
+    servers: &VaultServers,
     answers: &Answers,
-    way: Option<Way>,
-    params: &Params,
+    way: Option<VaultWay>,
+    params: &VaultParams,
     context: &InspectionContext,
     earlier: &EarlierInspection,
 ) -> Inspection<Vault> {
-    let advice = if way == Some(Way::Settings) { Advice::default() } else { advise(servers, way, params) };
+    let advice = if way == Some(VaultWay::Settings) { Advice::default() } else { advise(servers, way, params) };
     let threshold = servers.iter().find_map(|it| it.own.seal_status.t.filter(|keys| *keys > 0));
-    let found = Cluster {
+    let found = VaultOutputs {
         advice: advice.clone(),
         overview: crate::vault::words::overview(servers),
         threshold,
-        ..Cluster::default()
+        ..VaultOutputs::default()
     };
-    let targets = Targets { up: servers.reachable(), ..Targets::default() };
+    let targets = VaultTargets { up: servers.reachable(), ..VaultTargets::default() };
     let mut plan = ways::Plan { servers, params, advice: &advice, found, targets, refusals: Refusals::default() };
     match way {
-        Some(Way::Settings) if params.will_change => plan.supported(params.needs_raft),
-        None | Some(Way::Settings | Way::Fence) => {}
-        Some(way) => plan.supported(way != Way::Start),
+        Some(VaultWay::Settings) if params.will_change => plan.supported(params.needs_raft),
+        None | Some(VaultWay::Settings | VaultWay::Fence) => {}
+        Some(way) => plan.supported(way != VaultWay::Start),
     }
     match way {
-        None | Some(Way::Settings) => {}
-        Some(Way::Force) => plan.force(&answers.force, &context.run),
-        Some(Way::Restore) => {
+        None | Some(VaultWay::Settings) => {}
+        Some(VaultWay::Force) => plan.force(&answers.force, &context.run),
+        Some(VaultWay::Restore) => {
             plan.restore(answers.is_copy);
             plan.found.forced.note = given_up::after_restore(servers, &plan.targets.restore.restored);
         }
-        Some(Way::Returned) => {
+        Some(VaultWay::Returned) => {
             plan.found.advice.lost.clone_from(&params.force.lost);
             (plan.found.forced, plan.targets.force) = given_up::recall(servers, &params.force.lost);
         }
-        Some(Way::Fence) => plan.fence(&answers.fence, context, earlier),
+        Some(VaultWay::Fence) => plan.fence(&answers.fence, context, earlier),
         Some(_) if !plan.refusals.is_empty() => plan.found.needless = proposal::unjudged(advice.state, &plan.refusals),
-        Some(Way::Start) => plan.start(),
-        Some(Way::Restart) => plan.roll(context),
-        Some(Way::Readdress) => plan.readdress(),
-        Some(Way::Rejoin) => plan.rejoin(),
-        Some(Way::Remove) => plan.remove(),
+        Some(VaultWay::Start) => plan.start(),
+        Some(VaultWay::Restart) => plan.roll(context),
+        Some(VaultWay::Readdress) => plan.readdress(),
+        Some(VaultWay::Rejoin) => plan.rejoin(),
+        Some(VaultWay::Remove) => plan.remove(),
     }
     let ways::Plan { mut found, targets, mut refusals, .. } = plan;
     refusals.append(&answers.next_start.among(&targets.waking.union(&targets.restore.restored)));
-    let restarted = targets.waking.only_if(!matches!(way, Some(Way::Start | Way::Restart)));
+    let restarted = targets.waking.only_if(!matches!(way, Some(VaultWay::Start | VaultWay::Restart)));
     let work = safety_copy::RoomNeeds {
         product: &PRODUCT,
         params: &params.force.copy,
@@ -120,7 +129,10 @@ pub(super) fn plan(
     };
     found.safety_copies = answers.sizes.plan(servers, &work, &targets.force.to_back_up, &mut refusals);
     found.forced.kib = answers.sizes.kib(targets.force.newest.as_ref());
-    let needs = targets.waking.only_if(way == Some(Way::Force)).union(&params.only.only_if(way == Some(Way::Restart)));
+    let needs = targets
+        .waking
+        .only_if(way == Some(VaultWay::Force))
+        .union(&params.only.only_if(way == Some(VaultWay::Restart)));
     let mut deferred = found.needless.clone();
     deferred.append(&found.forced.needless);
     deferred.append(&found.late.hidden);

@@ -4,7 +4,7 @@ use refloat_quorum::HostSet;
 
 reasons! {
     /// The runbooks are not made for this setup.
-    pub enum Unsupported: rules_out {
+    pub enum UnsupportedVault: rules_out {
         /// A container runtime is in charge of Vault.
         Foreign { owner: &'static str } as Failure =>
             "{owner} is in charge of Vault; these runbooks need it as a service of the host, or an inventory of its \
@@ -16,7 +16,7 @@ reasons! {
 
 reasons! {
     /// The seal is changing.
-    pub enum Migrating {
+    pub enum VaultSealMigrates {
         /// A seal migration is under way.
         Seal as Failure => "a seal migration is under way; finish it with `vault operator unseal -migrate`";
     }
@@ -24,7 +24,7 @@ reasons! {
 
 reasons! {
     /// A server would not start again, or take no keys.
-    pub enum CannotRestart {
+    pub enum CannotRestartVault {
         /// No service runs Vault.
         NoService as Failure =>
             "no service runs Vault here, so refloat cannot stop and start it. Install one, stop a Vault that was \
@@ -45,7 +45,7 @@ reasons! {
 
 reasons! {
     /// A server must not start empty.
-    pub enum WouldLead {
+    pub enum VaultWouldLead {
         /// An empty server would initialize itself.
         Initializes as Failure =>
             "its settings have an `initialize` block, so without data it would start a cluster of its own; take \
@@ -55,7 +55,7 @@ reasons! {
 
 reasons! {
     /// A lost server may go on.
-    pub enum CannotGiveUp {
+    pub enum CannotGiveUpVault {
         /// Vault may run on a host that SSH does not reach.
         Alive as Failure =>
             "Vault answers or may, and SSH does not reach it; repair SSH there, and run `refloat diagnose`";
@@ -70,7 +70,7 @@ reasons! {
 
 reasons! {
     /// A survivor has nothing to start from.
-    pub enum NoCopy {
+    pub enum CannotForceVault {
         /// The log of a survivor cannot be read.
         Unread { trouble: String } as Failure =>
             "{trouble}, so this survivor has no Raft data that can be read. Repair it, or else name it in `lost`";
@@ -79,7 +79,7 @@ reasons! {
 
 reasons! {
     /// Unsealing would give no leader, or the wrong one.
-    pub enum CannotStart {
+    pub enum CannotUnsealVault {
         /// Two servers could write to one storage that has no lock.
         NoLock as Failure =>
             "its storage lacks `ha_enabled`, so two unsealed servers could overwrite each other's data. Unseal only \
@@ -109,7 +109,7 @@ reasons! {
 
 reasons! {
     /// No address must change.
-    pub enum NeedsNoMove {
+    pub enum VaultNeedsNoMove {
         /// No lone voter has a new address.
         NotMoved as Failure =>
             "no server is the only voter, at a new address and able to start. vault/rejoin moves one of several, \
@@ -119,7 +119,7 @@ reasons! {
 
 reasons! {
     /// A milder way would do.
-    pub enum NeedsNoJoin {
+    pub enum VaultNeedsNoJoin {
         /// The server is a member with its data (overrule: discard_data).
         InPlace { sound: HostSet } as Failure =>
             "{sound} is a member and has its data, so vault/unseal is enough if it is stopped or sealed. To give up \
@@ -129,7 +129,7 @@ reasons! {
 
 reasons! {
     /// A server cannot join.
-    pub enum CannotRejoin {
+    pub enum CannotRejoinVault {
         /// There is no active server, or several.
         NoLeader as Failure =>
             "they need exactly one active server, whose Raft data can be read; see `refloat diagnose`";
@@ -151,7 +151,7 @@ reasons! {
 
 reasons! {
     /// A server must stay in Raft.
-    pub enum CannotRemove {
+    pub enum CannotRemoveVault {
         /// Raft has no such ID.
         UnknownId { known: Vec<String> } as Failure => "the node IDs in Raft are {}", known.join(", ");
         /// The server is there with its data.
@@ -165,7 +165,7 @@ reasons! {
 
 reasons! {
     /// A restore would fail, or lose more than it must.
-    pub enum CannotRestore {
+    pub enum CannotRestoreVault {
         /// A host is of another cluster.
         Outsider as Failure => "no server of this cluster; name only the others in `servers`";
         /// A server may have newer data (overrule: discard_data).
@@ -191,7 +191,7 @@ reasons! {
 
 reasons! {
     /// A fence can only stop the server.
-    pub enum OutOfReach {
+    pub enum VaultDataOutOfReach {
         /// The data of the returned server is not found.
         Data { why: String } as Failure =>
             "Vault is stopped, but its data may lie elsewhere: {why}. Repair that and try this duty again, or move \

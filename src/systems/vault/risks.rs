@@ -1,8 +1,8 @@
 //! The risks of Vault.
 
 use super::Vault;
-use super::model::{PRODUCT, Way};
-use super::server::{Details, Server, Servers};
+use super::model::{PRODUCT, VaultWay};
+use super::server::{VaultDetails, VaultServer, VaultServers};
 use crate::host::InspectedHost;
 use crate::raft::restart;
 use crate::refusal::Refusals;
@@ -13,8 +13,8 @@ use crate::risks::{self, RiskFindings, next_start};
 use crate::system::InspectionRequest;
 
 /// Vault has no check of its settings that leaves its storage alone.
-fn describe<'a>(host: &InspectedHost<'a>, it: &Server) -> risks::RiskSubject<'a> {
-    let Details { settings, config, seal_status, storage, tls, .. } = &it.own;
+fn describe<'a>(host: &InspectedHost<'a>, it: &VaultServer) -> risks::RiskSubject<'a> {
+    let VaultDetails { settings, config, seal_status, storage, tls, .. } = &it.own;
     let listeners = config.listeners.iter().filter(|it| !it.tls_disable);
     let other_files = listeners.clone().filter_map(|it| it.tls_client_ca_file.clone()).collect();
     let listeners = listeners.map(|it| CertificateFiles::of([&it.tls_cert_file, &it.tls_key_file, &config.join_ca]));
@@ -36,22 +36,25 @@ fn describe<'a>(host: &InspectedHost<'a>, it: &Server) -> risks::RiskSubject<'a>
 }
 
 /// Refuses to stop the servers of a way that would not start again.
-pub(super) async fn can_stop(request: &InspectionRequest<'_, Vault>, all: &Servers) -> Refusals {
+pub(super) async fn can_stop(request: &InspectionRequest<'_, Vault>, all: &VaultServers) -> Refusals {
     let InspectionRequest { hosts, way, params, context, .. } = request;
-    if params.skip_settings_check || !matches!(way, Some(Way::Restart | Way::Readdress | Way::Force | Way::Restore)) {
+    if params.skip_settings_check
+        || !matches!(way, Some(VaultWay::Restart | VaultWay::Readdress | VaultWay::Force | VaultWay::Restore))
+    {
         return Refusals::default();
     }
-    let only = (*way == Some(Way::Restart)).then_some(&params.only);
-    let is_meant = |it: &Server| !it.own.client && restart::may_restart(&it.name, only, &params.force.lost, context);
+    let only = (*way == Some(VaultWay::Restart)).then_some(&params.only);
+    let is_meant =
+        |it: &VaultServer| !it.own.client && restart::may_restart(&it.name, only, &params.force.lost, context);
     let meant = hosts.iter().zip(all.iter()).filter(|(_, it)| is_meant(it));
     next_start::refusals(meant.map(|((host, _), it)| describe(host, it)).collect()).await
 }
 
-pub(super) async fn read(request: &InspectionRequest<'_, Vault>, all: &Servers) -> RiskFindings {
+pub(super) async fn read(request: &InspectionRequest<'_, Vault>, all: &VaultServers) -> RiskFindings {
     let own: Vec<_> = request.hosts.iter().zip(all.iter()).filter(|(_, it)| !it.own.client).collect();
     let servers: Vec<_> = own.iter().map(|((host, _), it)| describe(host, it)).collect();
     let mut risks = risks::read(&servers, &BackupPlaces::of(request, Some(PRODUCT.restore))).await;
-    if !all.iter().any(Server::stores_elsewhere) {
+    if !all.iter().any(VaultServer::stores_elsewhere) {
         cluster::voters(&own.iter().map(|(_, it)| &it.reading).collect::<Vec<_>>(), &mut risks);
     }
     risks

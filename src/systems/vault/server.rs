@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use super::config::{Advertised, Config, Listener, Storage, is_literal};
+use super::config::{VaultAddresses, VaultConfig, VaultListener, VaultStorage, is_literal};
 use super::model::PRODUCT;
 use crate::host::{HostAnswer, HttpAnswer, HttpQuestion, InspectedHost};
 use crate::raft::{PodVars, RaftServer, RaftServers};
@@ -15,7 +15,7 @@ use refloat_quorum::{self as quorum, LogReading, ServingState};
 
 /// These count more than what a host says.
 #[derive(Clone, Default, Serialize, Deserialize)]
-pub struct Vars {
+pub struct VaultVars {
     pub vault_service: Option<String>,
     pub vault_expected_servers: Option<usize>,
     pub vault_data_dir: Option<String>,
@@ -32,7 +32,7 @@ pub struct Vars {
 
 /// The answer to `sys/seal-status`.
 #[derive(Clone, Default, Deserialize)]
-pub struct SealStatus {
+pub struct VaultSealStatus {
     pub r#type: Option<String>,
     pub version: Option<String>,
     pub initialized: Option<bool>,
@@ -47,20 +47,20 @@ pub struct SealStatus {
 /// The answer to `sys/leader`.
 #[derive(Clone, Default, Deserialize)]
 #[serde(default)]
-pub struct Standing {
+pub struct VaultLeaderStatus {
     pub ha_enabled: Option<bool>,
     pub is_self: bool,
     pub leader_cluster_address: String,
     pub raft_committed_index: Option<u64>,
 }
 
-pub type Server = RaftServer<Details>;
-pub type Servers = RaftServers<Details>;
+pub type VaultServer = RaftServer<VaultDetails>;
+pub type VaultServers = RaftServers<VaultDetails>;
 
 /// The answers that only this product has. Those that are not skipped are outputs.
 #[derive(Clone, Default, Serialize)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent answers")]
-pub struct Details {
+pub struct VaultDetails {
     pub program: String,
     pub manager: Option<String>,
     /// The words for a container's owner, whom no runbook can ask for a stop.
@@ -68,7 +68,7 @@ pub struct Details {
     /// Whether it has an agent or a proxy, and no server.
     pub client: bool,
     pub storage: Option<String>,
-    pub consul: Option<Storage>,
+    pub consul: Option<VaultStorage>,
     pub in_pod: bool,
     pub settings_trouble: Option<String>,
     /// Why its copy is unknown.
@@ -102,19 +102,19 @@ pub struct Details {
     pub copy: LogReading,
 
     #[serde(skip)]
-    pub vars: Vars,
+    pub vars: VaultVars,
     #[serde(skip)]
     pub settings: FoundSettings,
     #[serde(skip)]
-    pub config: Config,
+    pub config: VaultConfig,
     #[serde(skip)]
-    pub told: Advertised,
+    pub told: VaultAddresses,
     #[serde(skip)]
-    pub near: Listener,
+    pub near: VaultListener,
     #[serde(skip)]
-    pub outer: Listener,
+    pub outer: VaultListener,
     #[serde(skip)]
-    pub seal_status: SealStatus,
+    pub seal_status: VaultSealStatus,
     #[serde(skip)]
     pub committed: Option<u64>,
     #[serde(skip)]
@@ -149,12 +149,12 @@ pub struct Details {
     pub lacks_agent: bool,
 }
 
-pub fn cluster(servers: &Servers) -> quorum::ClusterReading {
-    let stores_elsewhere = servers.iter().any(Server::stores_elsewhere);
+pub fn cluster(servers: &VaultServers) -> quorum::ClusterReading {
+    let stores_elsewhere = servers.iter().any(VaultServer::stores_elsewhere);
     quorum::ClusterReading { stores_elsewhere, ..servers.cluster(&PRODUCT) }
 }
 
-impl Server {
+impl VaultServer {
     pub fn is_on_consul(&self) -> bool {
         self.own.storage.as_deref() == Some("consul")
     }
@@ -165,7 +165,8 @@ impl Server {
 
     /// Whether another server may use its storage, and no lock would keep them apart.
     pub fn may_share_without_lock(&self) -> bool {
-        let is_safe = |it: &Storage| it.ha_enabled || matches!(&*it.label, "raft" | "consul" | "zookeeper" | "file");
+        let is_safe =
+            |it: &VaultStorage| it.ha_enabled || matches!(&*it.label, "raft" | "consul" | "zookeeper" | "file");
         !self.own.config.storages.iter().any(is_safe) && self.stores_elsewhere()
     }
 
@@ -263,7 +264,7 @@ impl Server {
 
     /// Gets a path below `/v1/sys/`. The request does not leave the host, so only a given CA is checked.
     pub async fn get(&self, host: &InspectedHost<'_>, seconds: u64, path: &str) -> HostAnswer<HttpAnswer> {
-        let Vars { vault_ca, vault_tls_server_name, .. } = &self.own.vars;
+        let VaultVars { vault_ca, vault_tls_server_name, .. } = &self.own.vars;
         let client = host.within(seconds).with_env(&[
             ("VAULT_ADDR", Some(&self.own.http_addr)),
             // a standby answers by itself if it knows the token

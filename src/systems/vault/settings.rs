@@ -4,7 +4,7 @@ use futures_util::future::join_all;
 use serde_json::Value as Json;
 
 use super::config::is_literal;
-use super::server::{Details, SealStatus, Server, Servers, Standing, Vars};
+use super::server::{VaultDetails, VaultLeaderStatus, VaultSealStatus, VaultServer, VaultServers, VaultVars};
 use crate::address::place;
 use crate::examine;
 use crate::examine::volume;
@@ -24,7 +24,7 @@ const ID: ReadOnlyScript =
     ReadOnlyScript { name: "id.sh", text: r#"head -c "$2" "$1" 2>/dev/null | tr -c '\n0-9A-Za-z:._-' '?'"# };
 
 /// The places of a server's configuration.
-pub fn sources(vars: &Vars) -> SettingSources {
+pub fn sources(vars: &VaultVars) -> SettingSources {
     SettingSources {
         service: vars.vault_service.clone().or(Some("vault".into())),
         files: &["-config"],
@@ -34,13 +34,13 @@ pub fn sources(vars: &Vars) -> SettingSources {
     }
 }
 
-async fn read_config(host: &InspectedHost<'_>, vars: &Vars) -> Server {
+async fn read_config(host: &InspectedHost<'_>, vars: &VaultVars) -> VaultServer {
     let sources = sources(vars);
     let ((settings, config), (_, told)) = tokio::join!(host.settings(&sources), host.settings(&sources));
-    let mut it = Server::on(host, vars.pod.clone());
-    it.own = Details { vars: vars.clone(), settings, config, told, ..it.own };
+    let mut it = VaultServer::on(host, vars.pod.clone());
+    it.own = VaultDetails { vars: vars.clone(), settings, config, told, ..it.own };
     [it.own.near, it.own.outer] = it.own.config.listeners();
-    let Details { ref settings, ref config, ref near, ref outer, .. } = it.own;
+    let VaultDetails { ref settings, ref config, ref near, ref outer, .. } = it.own;
     let launch = &settings.launch;
     let agent = LaunchOf { program: &["vault agent", "vault proxy", "bao agent", "bao proxy"] };
     it.own.client = launch.found == Some(false) && host.fact(agent).await.found == Some(true);
@@ -76,7 +76,7 @@ async fn read_config(host: &InspectedHost<'_>, vars: &Vars) -> Server {
     it
 }
 
-async fn read_api(host: &InspectedHost<'_>, it: &mut Server) {
+async fn read_api(host: &InspectedHost<'_>, it: &mut VaultServer) {
     let hasty = host.within(if it.own.manager.as_deref() == Some("kubernetes") { 20 } else { 5 });
     let served = ask_if(it.own.certificate.is_some(), hasty.fact(CertificateAt { port: &it.own.tls_place }));
     let (status, leader, served) = tokio::join!(it.get(host, 5, "seal-status"), it.get(host, 5, "leader"), served);
@@ -93,7 +93,7 @@ async fn read_api(host: &InspectedHost<'_>, it: &mut Server) {
     };
     let all =
         body(status, &[400]).and_then(|raw| Ok((typed(raw.clone())?, typed(body(leader, &[400, 500, 503])?)?, raw)));
-    let (status, leader, raw): (SealStatus, Standing, Json) = match all {
+    let (status, leader, raw): (VaultSealStatus, VaultLeaderStatus, Json) = match all {
         Ok(all) => all,
         Err(why) => {
             let at = [it.own.http_addr.split('/').nth(2).unwrap_or_default().to_owned()];
@@ -117,8 +117,8 @@ async fn read_api(host: &InspectedHost<'_>, it: &mut Server) {
 }
 
 /// Fills in what a host does not tell, from a server whose settings were read.
-fn settle(it: &mut Server, usual: &Details) {
-    let Details { ref vars, ref settings, ref config, .. } = it.own;
+fn settle(it: &mut VaultServer, usual: &VaultDetails) {
+    let VaultDetails { ref vars, ref settings, ref config, .. } = it.own;
     let like = &usual.settings.launch;
     let first = |all: &[&Option<String>], last: &str| all.iter().find_map(|it| (*it).clone()).unwrap_or(last.into());
     let folders = [&vars.vault_data_dir, &config.data_dir, &settings.launch.data, &usual.config.data_dir];
@@ -138,7 +138,7 @@ fn settle(it: &mut Server, usual: &Details) {
 }
 
 /// Reads its log. While it works with all others, its state file tells enough.
-async fn read_log(host: &InspectedHost<'_>, it: &mut Server, all_work: bool) {
+async fn read_log(host: &InspectedHost<'_>, it: &mut VaultServer, all_work: bool) {
     if let Some(state) = ask_if(all_work, host.fact(it.log_at().applied())).await
         && state.state == LogState::Read
     {
@@ -147,7 +147,7 @@ async fn read_log(host: &InspectedHost<'_>, it: &mut Server, all_work: bool) {
     it.read_disk(host).await;
 }
 
-async fn read_disk(host: &InspectedHost<'_>, it: &mut Server, all_work: bool) {
+async fn read_disk(host: &InspectedHost<'_>, it: &mut VaultServer, all_work: bool) {
     let [db, raft, id, failed, snap] =
         ["vault.db", "raft", "node-id", "raft/unseal-failed", "restoring.snap"].map(|name| it.file(name));
     let user = it.own.settings.launch.user.clone();
@@ -185,8 +185,8 @@ async fn read_disk(host: &InspectedHost<'_>, it: &mut Server, all_work: bool) {
     it.own.unseal_failed = failed.ok().and_then(|text| Some(text.strip_prefix(&format!("{} ", index?))?.into()));
 }
 
-fn judge_copy(it: &mut Server) {
-    let Details { ref vars, ref settings, ref config, seal_status: ref status, .. } = it.own;
+fn judge_copy(it: &mut VaultServer) {
+    let VaultDetails { ref vars, ref settings, ref config, seal_status: ref status, .. } = it.own;
     let disk = &it.disk;
     // the part of the settings that was not read may name another folder
     let error = settings.error.clone().filter(|_| vars.vault_data_dir.is_none());
@@ -222,12 +222,12 @@ fn judge_copy(it: &mut Server) {
 }
 
 /// The address that the log of a server has for this ID.
-fn listed(it: &Server, id: Option<&str>) -> Option<String> {
+fn listed(it: &VaultServer, id: Option<&str>) -> Option<String> {
     let members = it.disk.servers.as_ref().filter(|_| it.own.unread.is_none())?;
     members.iter().find(|member| Some(member.id.as_str()) == id).map(|member| member.address.clone())
 }
 
-async fn resolve(host: &InspectedHost<'_>, it: &mut Server, all_are_up: bool) {
+async fn resolve(host: &InspectedHost<'_>, it: &mut VaultServer, all_are_up: bool) {
     let members = it.raft().and_then(|log| log.servers.as_ref()).into_iter().flatten();
     let places = members.map(|member| member.address.as_str()).collect::<Vec<_>>().join(" ");
     if !places.is_empty() && (!all_are_up || listed(it, it.node_id.as_deref()) != it.own_rpc_address) {
@@ -244,7 +244,7 @@ async fn resolve(host: &InspectedHost<'_>, it: &mut Server, all_are_up: bool) {
 }
 
 /// Finds its addresses. Raft's own spelling counts where it means the same place.
-fn locate(host: &InspectedHost<'_>, it: &mut Server, newest: &Server, usual: &Details) {
+fn locate(host: &InspectedHost<'_>, it: &mut VaultServer, newest: &VaultServer, usual: &VaultDetails) {
     let own = listed(it, it.node_id.as_deref());
     let same = own.clone().filter(|own| it.own.names.iter().any(|[at, .., is_own]| at == own && is_own == "yes"));
     let is_it = |[_, name, short, ip, _]: &&[String; 5]| {
@@ -261,13 +261,13 @@ fn locate(host: &InspectedHost<'_>, it: &mut Server, newest: &Server, usual: &De
     it.rpc_address = known.or(by_id).unwrap_or(place(host.ssh_address(), HostPort::split(&like).port));
 }
 
-fn locate_api(host: &InspectedHost<'_>, it: &mut Server, usual: &Details) {
+fn locate_api(host: &InspectedHost<'_>, it: &mut VaultServer, usual: &VaultDetails) {
     let port = if it.own.config.listeners.is_empty() { usual } else { &it.own }.outer.bound().1;
     it.own.api_places = distinct([host.ssh_address(), HostPort::split(&it.rpc_address).host].map(|at| place(at, port)));
 }
 
 /// With `may_glance`, it reads no log if all reachable servers follow one active server.
-pub async fn read(hosts: &[(InspectedHost<'_>, Vars)], may_glance: bool) -> Servers {
+pub async fn read(hosts: &[(InspectedHost<'_>, VaultVars)], may_glance: bool) -> VaultServers {
     let mut servers = join_all(hosts.iter().map(|(host, vars)| read_config(host, vars)).collect::<Vec<_>>()).await;
     let usual = &servers.iter().find(|it| it.own.config.data_dir.is_some()).cloned().unwrap_or_default().own;
     let in_pods = servers.iter().any(|it| it.own.manager.as_deref() == Some("kubernetes"));
@@ -285,7 +285,7 @@ pub async fn read(hosts: &[(InspectedHost<'_>, Vars)], may_glance: bool) -> Serv
     let informed = servers.iter().filter(|it| !it.own.names.is_empty());
     let newest = informed.max_by_key(|it| (it.disk.term, it.disk.index)).cloned().unwrap_or_default();
     hosts.iter().zip(&mut servers).for_each(|((host, _), it)| locate(host, it, &newest, usual));
-    let mut servers = Servers::new(servers);
+    let mut servers = VaultServers::new(servers);
     servers.place_silent(hosts.iter().map(|(host, _)| host), &newest.own.copy.servers);
     hosts.iter().zip(servers.iter_mut()).for_each(|((host, _), it)| locate_api(host, it, usual));
     servers

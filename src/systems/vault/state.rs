@@ -1,8 +1,8 @@
 //! Reads how each server is doing, and makes its reading. A sealed server counts as stopped.
 
 use super::Vault;
-use super::model::Way;
-use super::server::{Details, Server, Standing};
+use super::model::VaultWay;
+use super::server::{VaultDetails, VaultLeaderStatus, VaultServer};
 use crate::cause::Cause;
 use crate::examine::{self, ApiState, ExaminedServer, ExitMeaning, ProductObservations};
 use crate::host::{HostAnswer, HttpAnswer, InspectedHost, ask_if};
@@ -33,7 +33,7 @@ fn cut_off() -> HttpAnswer {
 }
 
 /// Asks as a client. With a blocked audit device Vault fails this, and still calls itself healthy.
-async fn try_request(host: &InspectedHost<'_>, it: &Server, seconds: u64) -> HostAnswer<HttpAnswer> {
+async fn try_request(host: &InspectedHost<'_>, it: &VaultServer, seconds: u64) -> HostAnswer<HttpAnswer> {
     if !it.is_openbao() || it.own.active {
         return it.get(host, seconds, "internal/ui/mounts").await;
     }
@@ -45,13 +45,13 @@ async fn try_request(host: &InspectedHost<'_>, it: &Server, seconds: u64) -> Hos
     })
 }
 
-async fn ask(host: &InspectedHost<'_>, it: &mut Server, all: &[Server]) {
+async fn ask(host: &InspectedHost<'_>, it: &mut VaultServer, all: &[VaultServer]) {
     let leads = all.iter().any(|it| it.own.active);
     let members =
         it.own.copy.servers.iter().filter(|member| member.voter || leads).map(|member| member.address.clone());
     let mut places: Vec<String> = all.iter().map(|it| it.rpc_address.clone()).chain(members).collect();
     places.extend(all.iter().filter(|it| !it.is_up).flat_map(|it| it.own.api_places.clone()));
-    places.extend(all.iter().filter(|it| it.own.unsealed).filter_map(Server::client_place));
+    places.extend(all.iter().filter(|it| it.own.unsealed).filter_map(VaultServer::client_place));
     let places = distinct(places);
     let file = [it.own.certificate.as_deref()];
     let hasty = host.within(5);
@@ -94,11 +94,11 @@ async fn ask(host: &InspectedHost<'_>, it: &mut Server, all: &[Server]) {
 }
 
 /// Asks what only a survey needs.
-async fn ask_for_survey(host: &InspectedHost<'_>, it: &mut Server, all: &[Server]) {
+async fn ask_for_survey(host: &InspectedHost<'_>, it: &mut VaultServer, all: &[VaultServer]) {
     let active = all.iter().find(|it| it.own.active);
     if let Some(active) = active.filter(|_| it.own.unsealed && !it.own.active) {
         let (leader, health) = tokio::join!(it.get(host, 10, "leader"), it.get(host, 10, "health"));
-        let index = leader.and_then(HttpAnswer::json::<Standing>).ok().map(|it| it.raft_committed_index);
+        let index = leader.and_then(HttpAnswer::json::<VaultLeaderStatus>).ok().map(|it| it.raft_committed_index);
         it.own.lags = index < Some(active.own.committed) || !health.is_ok_and(|it| matches!(it.status, 429 | 473));
     } else if active.is_none() && it.own.request == Some(ServingState::Refused) {
         let mut lines = it.signs.exit.iter().flat_map(|exit| exit.errors.iter().chain(&exit.lines));
@@ -117,29 +117,30 @@ async fn ask_for_survey(host: &InspectedHost<'_>, it: &mut Server, all: &[Server
     }
 }
 
-pub fn is_open(place: &String, all: &[Server]) -> bool {
+pub fn is_open(place: &String, all: &[VaultServer]) -> bool {
     all.iter().any(|it| it.own.tried.open.contains(place))
 }
 
 /// Whether only SSH does not reach it. A sealed server answers on its API alone.
-pub fn is_alive(it: &Server, all: &[Server]) -> bool {
+pub fn is_alive(it: &VaultServer, all: &[VaultServer]) -> bool {
     !it.is_up && it.own.api_places.iter().chain([&it.rpc_address]).any(|place| is_open(place, all))
 }
 
 /// The place of its API, if other servers reach its Raft port and none of them reaches that.
-pub fn blocked_api(it: &Server, all: &[Server]) -> Option<String> {
+pub fn blocked_api(it: &VaultServer, all: &[VaultServer]) -> Option<String> {
     let others = all.iter().filter(|other| other.reading != it.reading).map(|other| &other.own.tried.open);
     let near: Vec<_> = others.filter(|open| open.contains(&it.rpc_address)).collect();
     it.client_place().filter(|api| it.own.unsealed && !near.is_empty() && !near.iter().any(|open| open.contains(api)))
 }
 
-fn role(it: &Server, all: &[Server]) -> ServerRole {
-    let is =
-        |it: &Server, member: &RaftMember| it.rpc_address == member.address || it.node_id.as_ref() == Some(&member.id);
-    let counts = |one: &Server, other: &Server| {
+fn role(it: &VaultServer, all: &[VaultServer]) -> ServerRole {
+    let is = |it: &VaultServer, member: &RaftMember| {
+        it.rpc_address == member.address || it.node_id.as_ref() == Some(&member.id)
+    };
+    let counts = |one: &VaultServer, other: &VaultServer| {
         one.reading != other.reading && one.own.copy.servers.iter().any(|it| is(other, it))
     };
-    let is_linked = |one: &Server| all.iter().any(|other| counts(one, other) || counts(other, one));
+    let is_linked = |one: &VaultServer| all.iter().any(|other| counts(one, other) || counts(other, one));
     let is_other =
         it.own.copy.servers.len() > 1 && all.iter().any(is_linked) || it.own.client && it.has_data == Some(false);
     let own = if it.own.config.observer { ServerRole::Observer } else { ServerRole::Server };
@@ -147,10 +148,11 @@ fn role(it: &Server, all: &[Server]) -> ServerRole {
 }
 
 /// A standby goes on naming a dead leader. So it follows one that counts it, or one that takes its requests.
-fn leader(it: &Server, all: &[Server]) -> Option<String> {
+fn leader(it: &VaultServer, all: &[VaultServer]) -> Option<String> {
     let is_it = |member: &RaftMember| it.node_id.as_ref() == Some(&member.id) && it.rpc_address == member.address;
-    let counts = |active: &&Server| active.own.copy.servers.is_empty() || active.own.copy.servers.iter().any(is_it);
-    let address = |it: &Server| it.rpc_address.clone();
+    let counts =
+        |active: &&VaultServer| active.own.copy.servers.is_empty() || active.own.copy.servers.iter().any(is_it);
+    let address = |it: &VaultServer| it.rpc_address.clone();
     match it.own.request {
         _ if it.own.active => Some(address(it)),
         _ if !it.own.unsealed || it.disk.state == LogState::Damaged => None,
@@ -163,7 +165,7 @@ fn leader(it: &Server, all: &[Server]) -> Option<String> {
 }
 
 /// No write ends anywhere if it does not on the active server.
-fn serves(it: &Server, all: &[Server]) -> Option<ServingState> {
+fn serves(it: &VaultServer, all: &[VaultServer]) -> Option<ServingState> {
     let any = |serves| all.iter().filter(|it| it.own.active).chain([it]).any(|it| it.own.request == Some(serves));
     let is_shut = any(ServingState::Refused) || it.own.expiries[1].is_some() || blocked_api(it, all).is_some();
     let answer = if is_shut { ServingState::Refused } else { ServingState::Ok };
@@ -174,11 +176,11 @@ fn serves(it: &Server, all: &[Server]) -> Option<ServingState> {
 }
 
 impl RaftProduct for Vault {
-    type Details = Details;
-    type Depth = Option<Way>;
+    type Details = VaultDetails;
+    type Depth = Option<VaultWay>;
 
     /// Its API was asked with its settings.
-    fn status(_: &InspectedHost<'_>, it: &mut Server) -> impl Future<Output = ApiStatus> + Send {
+    fn status(_: &InspectedHost<'_>, it: &mut VaultServer) -> impl Future<Output = ApiStatus> + Send {
         // Vault opens its listeners before it takes part in Raft
         let is_starting = it.running && !it.own.listens && it.age_seconds.is_some_and(|age| age <= 120);
         let sealed = if it.own.raw_status.is_some() || is_starting { ApiState::Idle } else { ApiState::Silent };
@@ -188,21 +190,21 @@ impl RaftProduct for Vault {
         })
     }
 
-    fn subject(it: &Server) -> ExaminedServer {
+    fn subject(it: &VaultServer) -> ExaminedServer {
         ExaminedServer { installed: it.own.manager.is_some() || it.own.unread.is_some(), ..it.subject() }
     }
 
-    fn settings(it: &Server) -> &FoundSettings {
+    fn settings(it: &VaultServer) -> &FoundSettings {
         &it.own.settings
     }
 
-    async fn ask_more(host: &InspectedHost<'_>, it: &mut Server, all: &[Server], way: Option<Way>) {
+    async fn ask_more(host: &InspectedHost<'_>, it: &mut VaultServer, all: &[VaultServer], way: Option<VaultWay>) {
         ask(host, it, all).await;
         ask_if(way.is_none(), ask_for_survey(host, it, all)).await;
     }
 
     /// Vault keeps its state beside the log, and reads a peers.json only when it is unsealed. So it judges its copy itself.
-    fn observe(it: &Server, all: &[Server], usual: ProductObservations) -> ProductObservations {
+    fn observe(it: &VaultServer, all: &[VaultServer], usual: ProductObservations) -> ProductObservations {
         let corrupt = it.own.unseal_failed.clone().filter(|_| it.disk.state == LogState::Read && !it.own.unsealed);
         let copies = all.iter().filter(|it| it.disk.state == LogState::Read).count();
         let setup = [
@@ -222,7 +224,7 @@ impl RaftProduct for Vault {
         }
     }
 
-    fn complete(it: &mut Server, all: &[Server]) {
+    fn complete(it: &mut VaultServer, all: &[VaultServer]) {
         let log = LogReading { state: it.log.state, servers: it.log.servers.clone(), ..it.own.copy.clone() };
         // an open port does not show that a standby would know the server behind it as its leader
         let mut ports = TriedPorts { open: Vec::new(), ..it.own.tried.clone() };

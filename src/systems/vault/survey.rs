@@ -1,8 +1,8 @@
 //! The causes that only Vault has, and the recoveries that its survey proposes.
 
-use super::model::{PRODUCT, Params, Way};
+use super::model::{PRODUCT, VaultParams, VaultWay};
 use super::plan;
-use super::server::{Details, Server, Servers, cluster};
+use super::server::{VaultDetails, VaultServer, VaultServers, cluster};
 use super::state::{blocked_api, is_alive};
 use crate::cause::Cause;
 use crate::findings::Findings;
@@ -17,47 +17,50 @@ use crate::raft::summaries;
 use crate::raft::{causes, force, kept, restart, those};
 use crate::system::{Inspection, InspectionContext};
 use crate::text::distinct;
-use crate::vault::causes::Found;
-use crate::vault::outputs::{self, Cluster, Survey};
+use crate::vault::causes::VaultEvidence;
+use crate::vault::outputs::{self, VaultOutputs, VaultSurvey};
 use crate::words::CheckedParts;
 use refloat_quorum::{self as quorum, Advice, QuorumHealth, ServingState};
 
-fn each(servers: &[Server], of: impl Fn(&Server) -> Option<String>) -> Vec<String> {
+fn each(servers: &[VaultServer], of: impl Fn(&VaultServer) -> Option<String>) -> Vec<String> {
     distinct(servers.iter().filter_map(of))
 }
 
-fn of_storage(causes: &mut RaftFindings<'_, Details>) {
+fn of_storage(causes: &mut RaftFindings<'_, VaultDetails>) {
     let RaftFindings { servers, advice, .. } = *causes;
-    causes.stores_elsewhere = servers.iter().any(Server::stores_elsewhere);
+    causes.stores_elsewhere = servers.iter().any(VaultServer::stores_elsewhere);
     let unfit = those(servers, |it| it.unsupported().is_some()).only_if(advice.state != QuorumHealth::Healthy);
-    causes.add(unfit, Found::Unsupported { setups: each(servers, Server::unsupported) });
+    causes.add(unfit, VaultEvidence::Unsupported { setups: each(servers, VaultServer::unsupported) });
     let sealed =
         those(servers, |it| it.own.seal_status.sealed == Some(true) && it.stores_elsewhere() && !it.finds_no_data());
-    if servers.iter().any(Server::is_opaque) {
+    if servers.iter().any(VaultServer::is_opaque) {
         causes.explain(Cause::UNREAD, &servers.names());
     } else if !sealed.is_empty() {
-        causes.remark(Found::UnsealByHand { sealed });
+        causes.remark(VaultEvidence::UnsealByHand { sealed });
     }
-    causes.remark(Found::NameTheFolder);
-    causes.add(those(servers, |it| it.own.waits && it.own.lacks_agent), Found::NoAgent);
-    causes.add(those(servers, |it| it.own.waits && !it.own.lacks_agent), Found::WaitsForConsul);
-    let storage = if servers.iter().any(Server::is_on_consul) { "Consul" } else { "its storage" };
-    causes.add(those(servers, Server::finds_no_data), Found::StorageIsEmpty { storage });
+    causes.remark(VaultEvidence::NameTheFolder);
+    causes.add(those(servers, |it| it.own.waits && it.own.lacks_agent), VaultEvidence::NoAgent);
+    causes.add(those(servers, |it| it.own.waits && !it.own.lacks_agent), VaultEvidence::WaitsForConsul);
+    let storage = if servers.iter().any(VaultServer::is_on_consul) { "Consul" } else { "its storage" };
+    causes.add(those(servers, VaultServer::finds_no_data), VaultEvidence::StorageIsEmpty { storage });
     if servers.iter().all(|it| it.own.seal_status.initialized == Some(false)) {
-        causes.remark(Found::MayBeNew);
+        causes.remark(VaultEvidence::MayBeNew);
     }
-    let refused = those(servers, Server::lacks_token);
-    if refused.is_empty() && servers.iter().any(Server::is_on_consul) {
-        causes.remark(Found::CheckConsul);
+    let refused = those(servers, VaultServer::lacks_token);
+    if refused.is_empty() && servers.iter().any(VaultServer::is_on_consul) {
+        causes.remark(VaultEvidence::CheckConsul);
     }
-    causes.add(refused, Found::TokenRefused);
-    let follows = |it: &&Server| servers.iter().any(|other| other.own.follows.as_ref() == Some(&it.rpc_address));
+    causes.add(refused, VaultEvidence::TokenRefused);
+    let follows = |it: &&VaultServer| servers.iter().any(|other| other.own.follows.as_ref() == Some(&it.rpc_address));
     let holder = servers.iter().filter(|it| !it.own.unsealed).find(follows).map(|it| it.name.clone());
-    causes.add(those(servers, Server::wants_lock).only_if(advice.leader.is_none()), Found::WaitsForLock { holder });
-    causes.add(those(servers, |it| it.own.restoring), Found::Restoring);
+    causes.add(
+        those(servers, VaultServer::wants_lock).only_if(advice.leader.is_none()),
+        VaultEvidence::WaitsForLock { holder },
+    );
+    causes.add(those(servers, |it| it.own.restoring), VaultEvidence::Restoring);
 }
 
-fn of_split(causes: &mut RaftFindings<'_, Details>) {
+fn of_split(causes: &mut RaftFindings<'_, VaultDetails>) {
     let advice @ Advice { are, .. } = causes.advice;
     let is_split = are.leaders.overlaps(&are.stale);
     let leaders = advice.cause(Cause::TWO_LEADERS).union(&are.leaders.only_if(is_split));
@@ -65,28 +68,28 @@ fn of_split(causes: &mut RaftFindings<'_, Details>) {
     if is_split && advice.state == QuorumHealth::Degraded {
         return causes.add(
             leaders,
-            Found::OldClusterServes { active, new: are.read.without(&are.stale), old: are.stale.clone() },
+            VaultEvidence::OldClusterServes { active, new: are.read.without(&are.stale), old: are.stale.clone() },
         );
     }
-    causes.add(leaders, Found::TwoClusters { active });
-    causes.add(&are.stale, Found::Stale);
+    causes.add(leaders, VaultEvidence::TwoClusters { active });
+    causes.add(&are.stale, VaultEvidence::Stale);
     if are.stale.overlaps(&advice.join.loses) {
-        causes.remark(Found::NotComparable);
+        causes.remark(VaultEvidence::NotComparable);
         causes.remark(WayOn::KeepOverruled { cause: Cause::STALE, product: &PRODUCT, led: are.with_leader.clone() });
     }
 }
 
-fn of_service(causes: &mut RaftFindings<'_, Details>) {
+fn of_service(causes: &mut RaftFindings<'_, VaultDetails>) {
     let RaftFindings { servers, advice, .. } = *causes;
     causes.add(
         those(servers, |it| it.own.seal_trouble.is_some()),
-        Found::Seal { errors: each(servers, |it| it.own.seal_trouble.clone()) },
+        VaultEvidence::Seal { errors: each(servers, |it| it.own.seal_trouble.clone()) },
     );
-    causes.add_for_rest(Found::ApiRefuses { errors: each(servers, |it| it.own.refusal.clone()) });
-    causes.add_for_rest(Found::NoAnswer);
-    causes.add_for_rest(Found::Expired);
-    causes.add_for_rest(Found::Certificate);
-    causes.add(causes.unexplained(Cause::CATCHING_UP).without(&advice.are.leaders), Found::CatchingUp);
+    causes.add_for_rest(VaultEvidence::ApiRefuses { errors: each(servers, |it| it.own.refusal.clone()) });
+    causes.add_for_rest(VaultEvidence::NoAnswer);
+    causes.add_for_rest(VaultEvidence::Expired);
+    causes.add_for_rest(VaultEvidence::Certificate);
+    causes.add(causes.unexplained(Cause::CATCHING_UP).without(&advice.are.leaders), VaultEvidence::CatchingUp);
 
     // without an active server, all requests fail
     let may_lead = servers.iter().any(|it| it.own.active || is_alive(it, servers));
@@ -102,22 +105,25 @@ fn of_service(causes: &mut RaftFindings<'_, Details>) {
     if hangs || !failed.is_empty() {
         causes.explain(Cause::ELECTION, &servers.names());
     }
-    causes.add(refusing, Found::RequestsFail);
-    causes.add(closed, Found::ApiClosed);
+    causes.add(refusing, VaultEvidence::RequestsFail);
+    causes.add(closed, VaultEvidence::ApiClosed);
     causes.add(
         failed,
-        Found::SetupFails { error: servers.iter().find_map(|it| it.own.setup_error.clone()).unwrap_or_default() },
+        VaultEvidence::SetupFails {
+            error: servers.iter().find_map(|it| it.own.setup_error.clone()).unwrap_or_default(),
+        },
     );
 }
 
 /// The input of the advice, with the concerns that only a survey reads.
-fn input(servers: &Servers) -> quorum::ClusterReading {
+fn input(servers: &VaultServers) -> quorum::ClusterReading {
     let mut input = cluster(servers);
     input.halted |= servers.iter().any(|it| it.own.restoring || it.unsupported().is_some());
-    input.opaque = servers.iter().any(Server::is_opaque);
+    input.opaque = servers.iter().any(VaultServer::is_opaque);
     let Advice { are, leader, .. } = quorum::advise(&input);
     let works = servers.iter().any(|it| it.own.active && it.reading.serves == Some(ServingState::Ok));
-    let lags = |it: &Server| leader.is_some() && (it.own.lags || works && it.own.request != Some(ServingState::Ok));
+    let lags =
+        |it: &VaultServer| leader.is_some() && (it.own.lags || works && it.own.request != Some(ServingState::Ok));
     // Raft has certificates of its own, and a renewal of the listener's may need an unsealed Vault
     let concerns = [
         (Cause::CERTIFICATE_EXPIRED, those(servers, |it| it.own.expiries != [None, None])),
@@ -133,7 +139,7 @@ fn input(servers: &Servers) -> quorum::ClusterReading {
     input
 }
 
-pub fn judge(servers: &Servers, context: &InspectionContext, cluster: &mut Cluster) -> Findings {
+pub fn judge(servers: &VaultServers, context: &InspectionContext, cluster: &mut VaultOutputs) -> Findings {
     let (mut input, mut found) = (input(servers), servers.stability());
     kept::findings(&PRODUCT, servers, &mut found);
     input.concerns.extend(found.concerns());
@@ -156,7 +162,7 @@ pub fn judge(servers: &Servers, context: &InspectionContext, cluster: &mut Clust
     of_storage(&mut causes);
     of_split(&mut causes);
     of_service(&mut causes);
-    causes.add(moved.only_if(!may_move), Found::ActiveMoved);
+    causes.add(moved.only_if(!may_move), VaultEvidence::ActiveMoved);
     let mut found = causes.finish();
     let checked = CheckedParts::of([
         ("reads", true),
@@ -170,7 +176,7 @@ pub fn judge(servers: &Servers, context: &InspectionContext, cluster: &mut Clust
 
     let advice @ Advice { are, start, join, replace, .. } = &cluster.advice;
     let voting = advice.survivors.union(&advice.lost);
-    let survey = Survey {
+    let survey = VaultSurvey {
         summary: super::words::summary(servers, advice),
         hosts: servers.iter().zip(&advice.table).map(|(it, row)| outputs::row(it, row)).collect(),
         waits_for: servers.iter().any(|it| it.own.waits).then_some("consul/survey").into_iter().collect(),
@@ -211,10 +217,14 @@ pub fn judge(servers: &Servers, context: &InspectionContext, cluster: &mut Clust
     found
 }
 
-fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<SurveyProposal<Way, Params>> {
-    let Survey { to_unseal, to_rejoin, .. } = survey;
+fn proposals(
+    servers: &VaultServers,
+    advice: &Advice,
+    survey: &VaultSurvey,
+) -> Vec<SurveyProposal<VaultWay, VaultParams>> {
+    let VaultSurvey { to_unseal, to_rejoin, .. } = survey;
     // an unseal reads the keys from Consul
-    let lacks_token = advice.leader.is_none() && servers.iter().any(Server::lacks_token);
+    let lacks_token = advice.leader.is_none() && servers.iter().any(VaultServer::lacks_token);
     let can_force = !advice.force.hosts.is_empty();
     let ids = advice.gone.iter().map(|it| it.id.clone()).collect();
     let force = force::ForceParams::advised(servers, advice);
@@ -228,41 +238,51 @@ fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<SurveyP
         SurveyProposal::new(
             "fence",
             "vault/fence-returned",
-            Way::Returned,
-            Params { force: returned, ..Params::default() },
+            VaultWay::Returned,
+            VaultParams { force: returned, ..VaultParams::default() },
         )
         .when(needs_fence),
         SurveyProposal::new(
             "start",
             PRODUCT.start.0,
-            Way::Start,
-            Params { only: to_unseal.clone(), ..Params::default() },
+            VaultWay::Start,
+            VaultParams { only: to_unseal.clone(), ..VaultParams::default() },
         )
         .when(!to_unseal.is_empty() && !lacks_token),
         SurveyProposal::new(
             "restart",
             "vault/rolling-restart",
-            Way::Restart,
-            Params { only: survey.to_restart.clone(), ..Params::default() },
+            VaultWay::Restart,
+            VaultParams { only: survey.to_restart.clone(), ..VaultParams::default() },
         )
         .when(!survey.to_restart.is_empty()),
-        SurveyProposal::new("readdress", "vault/new-address", Way::Readdress, Params::default())
+        SurveyProposal::new("readdress", "vault/new-address", VaultWay::Readdress, VaultParams::default())
             .when(!advice.readdress.hosts.is_empty()),
         SurveyProposal::new(
             "rejoin",
             PRODUCT.rejoin,
-            Way::Rejoin,
-            Params { joining: to_rejoin.clone(), ..Params::default() },
+            VaultWay::Rejoin,
+            VaultParams { joining: to_rejoin.clone(), ..VaultParams::default() },
         )
         .when(!to_rejoin.is_empty()),
-        SurveyProposal::new("remove", "vault/remove-peer", Way::Remove, Params { ids, ..Params::default() })
-            .when(survey.leads && !advice.gone.is_empty()),
-        SurveyProposal::new("force", PRODUCT.force, Way::Force, Params { force, ..Params::default() })
+        SurveyProposal::new(
+            "remove",
+            "vault/remove-peer",
+            VaultWay::Remove,
+            VaultParams { ids, ..VaultParams::default() },
+        )
+        .when(survey.leads && !advice.gone.is_empty()),
+        SurveyProposal::new("force", PRODUCT.force, VaultWay::Force, VaultParams { force, ..VaultParams::default() })
             .among(survey.voting.clone())
             .when(can_force)
             .last_resort(),
-        SurveyProposal::new("restore", PRODUCT.restore, Way::Restore, Params { force: restore, ..Params::default() })
-            .when(!advice.restore.hosts.is_empty())
-            .last_resort(),
+        SurveyProposal::new(
+            "restore",
+            PRODUCT.restore,
+            VaultWay::Restore,
+            VaultParams { force: restore, ..VaultParams::default() },
+        )
+        .when(!advice.restore.hosts.is_empty())
+        .last_resort(),
     ]
 }

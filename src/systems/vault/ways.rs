@@ -1,7 +1,7 @@
 //! The guards and the hosts of each recovery.
 
-use super::model::{PRODUCT, Params, Targets};
-use super::server::{Server, Servers, cluster};
+use super::model::{PRODUCT, VaultParams, VaultTargets};
+use super::server::{VaultServer, VaultServers, cluster};
 use super::state::{is_alive, is_open};
 use crate::address::place;
 use crate::cause::Cause;
@@ -10,32 +10,33 @@ use crate::raft::force::LastEntry;
 use crate::raft::{compare, fence, force, restart, seed, those};
 use crate::refusal::{RefusalReason, Refusals};
 use crate::system::InspectionContext;
-use crate::vault::outputs::Cluster;
+use crate::vault::outputs::VaultOutputs;
 use crate::vault::refusals::{
-    CannotGiveUp, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotStart, Migrating, NeedsNoJoin,
-    NeedsNoMove, NoCopy, OutOfReach, Unsupported, WouldLead,
+    CannotForceVault, CannotGiveUpVault, CannotRejoinVault, CannotRemoveVault, CannotRestartVault, CannotRestoreVault,
+    CannotUnsealVault, UnsupportedVault, VaultDataOutOfReach, VaultNeedsNoJoin, VaultNeedsNoMove, VaultSealMigrates,
+    VaultWouldLead,
 };
 use refloat_base::address::HostPort;
 use refloat_quorum::{Advice, HostSet, RaftMember, ServerRole, ServingState};
 
 /// Whether it is a member with its data, at its address.
-pub fn is_in_place(it: &Server, Advice { are, members, .. }: &Advice) -> bool {
+pub fn is_in_place(it: &VaultServer, Advice { are, members, .. }: &Advice) -> bool {
     let is_listed =
         members.iter().any(|member| it.node_id.as_ref() == Some(&member.id) && it.rpc_address == member.address);
     is_listed && it.is_in(&are.read) && !it.is_in(&are.stale) && !it.reading.too_old
 }
 
 pub struct Plan<'a> {
-    pub servers: &'a Servers,
-    pub params: &'a Params,
+    pub servers: &'a VaultServers,
+    pub params: &'a VaultParams,
     pub advice: &'a Advice,
-    pub found: Cluster,
-    pub targets: Targets,
+    pub found: VaultOutputs,
+    pub targets: VaultTargets,
     pub refusals: Refusals,
 }
 
 impl Plan<'_> {
-    fn refuse(&mut self, among: &[String], holds: impl Fn(&Server) -> bool, why: impl RefusalReason) {
+    fn refuse(&mut self, among: &[String], holds: impl Fn(&VaultServer) -> bool, why: impl RefusalReason) {
         self.refusals.on(those(self.servers, |it| it.is_in(among) && holds(it)), why);
     }
 
@@ -43,7 +44,7 @@ impl Plan<'_> {
     fn explain<R: RefusalReason>(
         &mut self,
         among: &[String],
-        trouble: impl Fn(&Server) -> Option<&String>,
+        trouble: impl Fn(&VaultServer) -> Option<&String>,
         reason: fn(String) -> R,
     ) {
         for it in self.servers.iter().filter(|it| it.is_in(among)) {
@@ -54,41 +55,47 @@ impl Plan<'_> {
     pub fn supported(&mut self, needs_raft: bool) {
         let up = &self.targets.up.clone();
         let owner = self.servers.iter().find_map(|it| it.own.foreign).unwrap_or_default();
-        self.refuse(up, |it| it.own.foreign.is_some(), Unsupported::Foreign { owner });
+        self.refuse(up, |it| it.own.foreign.is_some(), UnsupportedVault::Foreign { owner });
         let is_other = |kind: &String| kind != "raft" && needs_raft;
-        self.refuse(up, |it| it.own.storage.iter().any(is_other), Unsupported::OtherStorage);
-        self.refuse(up, |it| it.own.seal_status.migration == Some(true), Migrating::Seal);
+        self.refuse(up, |it| it.own.storage.iter().any(is_other), UnsupportedVault::OtherStorage);
+        self.refuse(up, |it| it.own.seal_status.migration == Some(true), VaultSealMigrates::Seal);
     }
 
     /// Refuses unless these servers would start again and take keys.
     fn restart(&mut self, waking: &HostSet) {
         self.targets.waking = waking.clone();
         let up = &waking.intersection(&self.targets.up);
-        self.refuse(up, |it| it.own.manager.is_none(), CannotRestart::NoService);
-        self.explain(up, |it| it.volume.unmounted.as_ref(), |path| CannotRestart::NotMounted { path });
+        self.refuse(up, |it| it.own.manager.is_none(), CannotRestartVault::NoService);
+        self.explain(up, |it| it.volume.unmounted.as_ref(), |path| CannotRestartVault::NotMounted { path });
         self.explain(
             up,
             |it| it.own.unusable.as_ref().or(it.own.seal_trouble.as_ref()),
-            |trouble| CannotRestart::WouldFail { trouble },
+            |trouble| CannotRestartVault::WouldFail { trouble },
         );
-        self.explain(up, |it| it.own.settings_trouble.as_ref(), |trouble| CannotRestart::SettingsUnread { trouble });
-        self.explain(up, |it| it.own.refusal.as_ref(), |trouble| CannotRestart::ApiRefuses { trouble });
+        self.explain(
+            up,
+            |it| it.own.settings_trouble.as_ref(),
+            |trouble| CannotRestartVault::SettingsUnread { trouble },
+        );
+        self.explain(up, |it| it.own.refusal.as_ref(), |trouble| CannotRestartVault::ApiRefuses { trouble });
     }
 
     /// Refuses unless these servers can start without data, and get into Raft.
     fn begin_empty(&mut self, names: &[String]) {
         self.refusals.append(&compare::refusals(self.servers.iter().map(|it| &it.reading), names));
-        self.refuse(names, |it| !it.own.config.initializers.is_empty(), WouldLead::Initializes);
+        self.refuse(names, |it| !it.own.config.initializers.is_empty(), VaultWouldLead::Initializes);
     }
 
     /// Refuses unless the lost servers are down or can be fenced, and the others would start again.
     fn give_up(&mut self) {
         let servers = self.servers;
         let lost = &self.params.force.lost;
-        self.refusals
-            .on(those(servers, |it| is_alive(it, servers) || it.is_in(&self.advice.are.alive)), CannotGiveUp::Alive);
-        self.explain(lost, |it| it.volume.unmounted.as_ref(), |path| CannotGiveUp::NotMounted { path });
-        self.refuse(lost, |it| it.running && it.own.manager.is_none(), CannotGiveUp::NoService);
+        self.refusals.on(
+            those(servers, |it| is_alive(it, servers) || it.is_in(&self.advice.are.alive)),
+            CannotGiveUpVault::Alive,
+        );
+        self.explain(lost, |it| it.volume.unmounted.as_ref(), |path| CannotGiveUpVault::NotMounted { path });
+        self.refuse(lost, |it| it.running && it.own.manager.is_none(), CannotGiveUpVault::NoService);
         self.restart(&those(servers, |it| !it.is_in(lost)));
     }
 
@@ -116,31 +123,31 @@ impl Plan<'_> {
         targets.waking = waking.clone();
         self.found.may_be_led = servers.iter().any(|it| is_alive(it, servers));
         if closed.is_empty() {
-            return self.found.needless.add(CannotStart::NotNeeded);
+            return self.found.needless.add(CannotUnsealVault::NotNeeded);
         }
         // those that were named, or all if nothing else is left
         let left = &if only.is_empty() && !waking.is_empty() { HostSet::new() } else { targets.left.clone() };
-        self.refuse(&are.stale, |it| it.own.active, CannotStart::StaleIsActive);
-        self.refusals.on(left.intersection(&are.stale), CannotStart::Stale);
-        self.explain(left, |it| it.own.seal_trouble.as_ref(), |trouble| CannotStart::Seal { trouble });
+        self.refuse(&are.stale, |it| it.own.active, CannotUnsealVault::StaleIsActive);
+        self.refusals.on(left.intersection(&are.stale), CannotUnsealVault::Stale);
+        self.explain(left, |it| it.own.seal_trouble.as_ref(), |trouble| CannotUnsealVault::Seal { trouble });
         let votes = those(servers, |it| {
             it.is_in(&are.voters) && (it.is_in(&closed) || it.own.unsealed || is_alive(it, servers))
         });
         self.refusals.when(
             are.leaders.is_empty() && !members.is_empty() && votes.len() < *majority,
-            CannotStart::TooFew { majority: *majority },
+            CannotUnsealVault::TooFew { majority: *majority },
         );
 
         self.refusals
-            .when(self.refusals.is_empty() && !left.is_empty(), CannotStart::DoesNotHelp { list: left.clone() });
+            .when(self.refusals.is_empty() && !left.is_empty(), CannotUnsealVault::DoesNotHelp { list: left.clone() });
         let open = those(servers, |it| it.own.unsealed || it.is_in(&waking));
-        self.refuse(&waking, |it| open.len() > 1 && it.may_share_without_lock(), CannotStart::NoLock);
-        self.refuse(&waking, |it| it.is_pending() && members.len() != 1, CannotStart::PeersFile);
+        self.refuse(&waking, |it| open.len() > 1 && it.may_share_without_lock(), CannotUnsealVault::NoLock);
+        self.refuse(&waking, |it| it.is_pending() && members.len() != 1, CannotUnsealVault::PeersFile);
     }
 
     pub fn readdress(&mut self) {
         let way = &self.advice.readdress;
-        self.found.needless.extend(way.hosts.is_empty().then_some(NeedsNoMove::NotMoved));
+        self.found.needless.extend(way.hosts.is_empty().then_some(VaultNeedsNoMove::NotMoved));
         self.targets.force.to_back_up = way.hosts.union(&way.backup);
         self.restart(&way.hosts);
     }
@@ -151,7 +158,7 @@ impl Plan<'_> {
         let discard = self.params.force.discard_data;
         let advice @ Advice { are, join, replace, .. } = self.advice;
         let sound = those(servers, |it| !discard && it.is_in(joining) && is_in_place(it, advice));
-        self.found.needless.when(!sound.is_empty(), NeedsNoJoin::InPlace { sound: sound.clone() });
+        self.found.needless.when(!sound.is_empty(), VaultNeedsNoJoin::InPlace { sound: sound.clone() });
         let staying = those(servers, |it| it.is_in(&are.working) && !it.is_in(joining) && !it.reading.full);
         // a sealed server answers on its API, but not on its Raft port
         let running = those(servers, |it| it.is_in(&staying) || !it.is_up && is_open(&it.rpc_address, servers));
@@ -162,18 +169,18 @@ impl Plan<'_> {
         self.targets.may_lead = those(servers, |it| it.own.unsealed && !it.is_in(&are.stale) && !it.is_in(joining));
         let is_led =
             advice.leader.is_some() && are.leaders.intersection(&are.stale).is_empty() && !advice.members.is_empty();
-        self.refusals.when(!is_led, CannotRejoin::NoLeader);
+        self.refusals.when(!is_led, CannotRejoinVault::NoLeader);
         self.refusals
-            .when(is_led && (self.targets.contact.is_none() || is_needed && !has_quorum), CannotRejoin::Quorum);
-        self.refuse(joining, |it| it.is_in(&are.partitioned) || it.reading.full, CannotRejoin::CutOrFull);
-        self.refuse(joining, |it| !it.is_up, CannotRejoin::Silent);
+            .when(is_led && (self.targets.contact.is_none() || is_needed && !has_quorum), CannotRejoinVault::Quorum);
+        self.refuse(joining, |it| it.is_in(&are.partitioned) || it.reading.full, CannotRejoinVault::CutOrFull);
+        self.refuse(joining, |it| !it.is_up, CannotRejoinVault::Silent);
         self.refuse(
             &are.ahead.union(&are.unknown).union(&are.outsiders),
             |it| !discard && it.is_in(joining),
-            CannotRejoin::MayBeNewer,
+            CannotRejoinVault::MayBeNewer,
         );
-        let has_twin = |it: &Server| those(servers, |other| other.node_id == it.node_id).len() > 1;
-        self.refuse(joining, |it| it.node_id.is_some() && has_twin(it), CannotRejoin::SameId);
+        let has_twin = |it: &VaultServer| those(servers, |other| other.node_id == it.node_id).len() > 1;
+        self.refuse(joining, |it| it.node_id.is_some() && has_twin(it), CannotRejoinVault::SameId);
         self.restart(joining);
         self.begin_empty(joining);
         let strangers = joining.without(&are.members.union(&are.empty));
@@ -186,20 +193,20 @@ impl Plan<'_> {
         let known: Vec<String> = members.iter().map(|it| it.id.clone()).collect();
         let places: HostSet = members.iter().filter(|it| ids.contains(&it.id)).map(|it| it.address.clone()).collect();
         let gone = are.empty.union(&are.damaged).union(&are.silent.without(&are.alive));
-        let is_meant = |it: &Server| {
+        let is_meant = |it: &VaultServer| {
             it.node_id.as_ref().is_some_and(|id| ids.contains(id))
                 || it.own.copy.servers.is_empty() && places.contains(&it.rpc_address)
         };
         let mut unfit = Refusals::default();
-        unfit.when(ids.is_empty() || ids.iter().any(|id| !known.contains(id)), CannotRemove::UnknownId { known });
-        unfit.on(those(self.servers, |it| is_meant(it) && !it.is_in(&gone)), CannotRemove::HasData);
+        unfit.when(ids.is_empty() || ids.iter().any(|id| !known.contains(id)), CannotRemoveVault::UnknownId { known });
+        unfit.on(those(self.servers, |it| is_meant(it) && !it.is_in(&gone)), CannotRemoveVault::HasData);
         unfit.when(
             self.servers.iter().any(|it| !places.intersection(&it.own.tried.not_down).is_empty()),
-            CannotRemove::Answers,
+            CannotRemoveVault::Answers,
         );
         self.found.needless = unfit;
         self.targets.waking = are.leaders.intersection(leader.as_slice()).without(&are.stale);
-        self.refusals.when(self.targets.waking.is_empty(), CannotRemove::NoLeader);
+        self.refusals.when(self.targets.waking.is_empty(), CannotRemoveVault::NoLeader);
     }
 
     pub fn force(&mut self, read: &force::ForceAnswers, run: &str) {
@@ -207,7 +214,7 @@ impl Plan<'_> {
         self.explain(
             &self.targets.waking.clone(),
             |it| it.own.copy_error.as_ref(),
-            |trouble| NoCopy::Unread { trouble },
+            |trouble| CannotForceVault::Unread { trouble },
         );
         let params = &self.params.force;
         let asked = force::ForcedQuorum {
@@ -225,8 +232,8 @@ impl Plan<'_> {
 
     /// Goes through the only active server if there is a token, and otherwise empties the servers.
     pub fn restore(&mut self, is_copy: bool) {
-        let Params { beside_leader, token, force, .. } = self.params;
-        self.refusals.on(&self.advice.are.outsiders, CannotRestore::Outsider);
+        let VaultParams { beside_leader, token, force, .. } = self.params;
+        self.refusals.on(&self.advice.are.outsiders, CannotRestoreVault::Outsider);
         let active = those(self.servers, |it| *beside_leader && it.own.active && !it.own.restoring);
         match &active[..] {
             [leader] if token.is_some() && !is_copy && force.lost.is_empty() => {
@@ -244,29 +251,30 @@ impl Plan<'_> {
         let force::ForceParams { lost, discard_data, .. } = &self.params.force;
         let ruined = those(self.servers, |it| it.is_in(&are.damaged) && it.reading.log.floor.is_none());
         let usable = self.targets.up.without(&are.empty.union(&ruined));
-        self.refusals.when(!discard_data && is_led, CannotRestore::IsActive);
-        self.refusals.when(!discard_data && !is_led && !usable.is_empty(), CannotRestore::HasData { usable });
+        self.refusals.when(!discard_data && is_led, CannotRestoreVault::IsActive);
+        self.refusals.when(!discard_data && !is_led && !usable.is_empty(), CannotRestoreVault::HasData { usable });
 
-        self.refusals.on(are.silent.without(lost), CannotRestore::Silent { all: lost.union(&are.silent) });
+        self.refusals.on(are.silent.without(lost), CannotRestoreVault::Silent { all: lost.union(&are.silent) });
         self.explain(
             lost,
             |it| it.own.settings_trouble.as_ref().filter(|_| it.has_data != Some(false)),
-            |trouble| CannotRestore::OutOfReach { trouble },
+            |trouble| CannotRestoreVault::OutOfReach { trouble },
         );
         self.give_up();
         self.begin_empty(&self.targets.waking.clone());
         // a kept copy starts on its own host
-        let rank = |it: &&Server| (it.own.config.observer, !it.is_in(&self.params.snapshot_host));
+        let rank = |it: &&VaultServer| (it.own.config.observer, !it.is_in(&self.params.snapshot_host));
         let seed = self.servers.iter().filter(|it| !it.is_in(lost)).min_by_key(rank);
-        self.refusals.when(seed.is_none(), CannotRestore::NoServer);
+        self.refusals.when(seed.is_none(), CannotRestoreVault::NoServer);
         let seed = seed.map(|it| it.reading.name.clone());
-        let Targets { force, waking, up, restore, .. } = &mut self.targets;
+        let VaultTargets { force, waking, up, restore, .. } = &mut self.targets;
         *restore =
             seed::RestoreTargets { restored: waking.clone(), ..seed::RestoreTargets::emptying(up.clone(), is_led) };
         // no copy is kept, so a server that returns may have any later write
         self.found.forced.entries.extend(seed.clone().map(|name| (name, LastEntry { term: Some(0), index: 0 })));
-        let port =
-            |it: &Server| place(HostPort::split(&it.own.api_places[0]).host, HostPort::split(&it.rpc_address).port);
+        let port = |it: &VaultServer| {
+            place(HostPort::split(&it.own.api_places[0]).host, HostPort::split(&it.rpc_address).port)
+        };
         self.found.forced.ports = self.servers.iter().map(|it| (it.reading.name.clone(), port(it))).collect();
         force.newest.clone_from(&seed);
         force.fenceable = lost.intersection(up);
@@ -293,13 +301,13 @@ impl Plan<'_> {
         }
         (self.found.advice, self.found.late) = fence::judge(&PRODUCT, now, read, context, earlier, &mut self.refusals);
         // it is stopped all the same, since it may unseal itself
-        let why = |it: &Server| {
+        let why = |it: &VaultServer| {
             let is_unread = it.own.settings_trouble.is_some() || it.volume.error.is_some();
             let is_unmounted = it.reading.has_obstacle(Cause::NOT_MOUNTED);
             it.reading.why.clone().filter(|_| is_unmounted).or(it.own.unread.clone().filter(|_| is_unread))
         };
         if let Some(why) = self.servers.iter().find(|it| it.is_in(back)).and_then(why) {
-            self.found.late.hidden.add(OutOfReach::Data { why });
+            self.found.late.hidden.add(VaultDataOutOfReach::Data { why });
         }
     }
 }

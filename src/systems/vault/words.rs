@@ -1,12 +1,12 @@
 //! The tables and summaries of Vault.
 
-use super::server::{Server, Servers};
+use super::server::{VaultServer, VaultServers};
 use crate::trouble::FailedReply;
 use crate::words::{or, table};
 use refloat_quorum::{Advice, ProcessState, QuorumHealth};
 
 /// The settings of the servers, as a table.
-pub fn overview(servers: &[Server]) -> String {
+pub fn overview(servers: &[VaultServer]) -> String {
     let rows = servers.iter().map(|it| {
         let [version, id] = [&it.own.seal_status.version, &it.node_id].map(|it| or(it.as_ref(), "?"));
         [&it.name, &version, &it.own.seal, &it.service, &it.data_dir, &it.own.http_addr, &it.rpc_address, &id]
@@ -16,11 +16,13 @@ pub fn overview(servers: &[Server]) -> String {
     table(["server", "Vault", "seal", "service", "data", "API", "Raft", "node ID"], rows) + &unread.collect::<String>()
 }
 
-pub fn summary(servers: &Servers, advice: &Advice) -> String {
+pub fn summary(servers: &VaultServers, advice: &Advice) -> String {
     match advice.state {
         QuorumHealth::Outage if servers.iter().any(|it| it.own.waits) => "Vault waits for Consul.".to_owned(),
-        QuorumHealth::Outage if servers.iter().any(Server::lacks_token) => "Consul refuses Vault's token.".to_owned(),
-        QuorumHealth::Outage if advice.leader.is_none() && servers.iter().any(Server::wants_lock) => {
+        QuorumHealth::Outage if servers.iter().any(VaultServer::lacks_token) => {
+            "Consul refuses Vault's token.".to_owned()
+        }
+        QuorumHealth::Outage if advice.leader.is_none() && servers.iter().any(VaultServer::wants_lock) => {
             "Vault waits for its lock in Consul.".to_owned()
         }
         QuorumHealth::Outage
