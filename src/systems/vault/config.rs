@@ -118,17 +118,20 @@ impl VaultConfig {
     /// The listener that asks least of a client, and the one for other hosts.
     pub fn listeners(&self) -> [VaultListener; 2] {
         let all = || self.listeners.iter();
-        let usable = || all().filter(|it| it.role != "metrics_only" && it.proxy_protocol_behavior != "use_always");
-        let near = usable().min_by_key(|it| (it.forwarded_for().is_some(), it.tls_require_and_verify_client_cert));
-        let outer = all().find(|it| it.role != "metrics_only" && !it.is_local()).or(usable().next());
+        let usable = || {
+            all().filter(|listener| listener.role != "metrics_only" && listener.proxy_protocol_behavior != "use_always")
+        };
+        let near = usable()
+            .min_by_key(|listener| (listener.forwarded_for().is_some(), listener.tls_require_and_verify_client_cert));
+        let outer = all().find(|listener| listener.role != "metrics_only" && !listener.is_local()).or(usable().next());
         let usual = VaultListener { tls_disable: self.dev, ..VaultListener::default() };
-        [near, outer].map(|it| it.or(all().next()).unwrap_or(&usual).clone())
+        [near, outer].map(|chosen| chosen.or(all().next()).unwrap_or(&usual).clone())
     }
 }
 
 impl VaultAddresses {
     pub fn raft_place(&self) -> Option<String> {
-        let at = self.cluster_addr.rsplit("://").next().filter(|it| !it.is_empty())?.replace('/', "");
+        let at = self.cluster_addr.rsplit("://").next().filter(|place| !place.is_empty())?.replace('/', "");
         Some(if HostPort::split(&at).port.parse::<u32>().is_ok() { at } else { format!("{at}:443") })
     }
 }

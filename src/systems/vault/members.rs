@@ -34,14 +34,17 @@ struct Listed {
 }
 
 /// The servers that have registered in the Consul that keeps their data. With ACLs, it may list none.
-async fn in_catalog(host: &InspectedHost<'_>, it: &VaultServer) -> Option<impl Iterator<Item = KnownMember> + use<>> {
-    let service = it.own.consul.as_ref()?.service.as_deref().unwrap_or("vault");
-    let (client, path) = (it.consul(&host.within(2))?, format!("/v1/catalog/service/{service}?stale"));
+async fn in_catalog(
+    host: &InspectedHost<'_>,
+    server: &VaultServer,
+) -> Option<impl Iterator<Item = KnownMember> + use<>> {
+    let service = server.own.consul.as_ref()?.service.as_deref().unwrap_or("vault");
+    let (client, path) = (server.consul(&host.within(2))?, format!("/v1/catalog/service/{service}?stale"));
     let all: Vec<Listed> = client.get("consul", &path).await.and_then(HttpAnswer::json).ok()?;
     // several servers may use one agent, whose node then has no name of theirs
-    let member = |it: Listed| match it.service_address {
-        own if own.is_empty() || own == it.address => {
-            KnownMember { id: None, name: Some(it.node), address: it.address }
+    let member = |listed: Listed| match listed.service_address {
+        own if own.is_empty() || own == listed.address => {
+            KnownMember { id: None, name: Some(listed.node), address: listed.address }
         }
         own => KnownMember { id: None, name: None, address: own },
     };
@@ -50,14 +53,26 @@ async fn in_catalog(host: &InspectedHost<'_>, it: &VaultServer) -> Option<impl I
 
 impl MemberFinder for Vault {
     async fn tell(own: &(InspectedHost<'_>, VaultVars), _: &VaultParams) -> Option<ServerAccount> {
-        let it = settings::read(std::slice::from_ref(own), true).await.all.pop()?;
+        let server = settings::read(std::slice::from_ref(own), true).await.all.pop()?;
         // an ID is often the name of the host
-        let members = it.raft().into_iter().flat_map(configuration).map(|it| KnownMember { name: it.id.clone(), ..it });
+        let members = server
+            .raft()
+            .into_iter()
+            .flat_map(configuration)
+            .map(|member| KnownMember { name: member.id.clone(), ..member });
         let (mut members, sources) = (members.collect::<Vec<_>>(), settings::sources(&own.1));
-        members.extend(in_catalog(&own.0, &it).await.into_iter().flatten());
-        let seal = ask_if(it.own.seal == "transit", seal::address(&own.0, &sources, &it.own.settings.launch)).await;
+        members.extend(in_catalog(&own.0, &server).await.into_iter().flatten());
+        let seal =
+            ask_if(server.own.seal == "transit", seal::address(&own.0, &sources, &server.own.settings.launch)).await;
         let uses = seal.flatten().into_iter().collect();
-        let data = it.own.config.data_dir;
-        Some(ServerAccount { members, id: it.node_id, address: it.rpc_address, data, uses, ..ServerAccount::default() })
+        let data = server.own.config.data_dir;
+        Some(ServerAccount {
+            members,
+            id: server.node_id,
+            address: server.rpc_address,
+            data,
+            uses,
+            ..ServerAccount::default()
+        })
     }
 }

@@ -27,45 +27,45 @@ pub struct VaultServerOutputs(pub VaultServer);
 
 impl Serialize for VaultServerOutputs {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        let Self(it) = self;
-        let VaultServer { own: own @ VaultDetails { vars, near, copy, settings, .. }, disk, .. } = it;
-        let (ids, peers): (Vec<_>, Vec<_>) = copy.servers.iter().map(|it| (&it.id, &it.address)).unzip();
+        let Self(server) = self;
+        let VaultServer { own: own @ VaultDetails { vars, near, copy, settings, .. }, disk, .. } = server;
+        let (ids, peers): (Vec<_>, Vec<_>) = copy.servers.iter().map(|member| (&member.id, &member.address)).unzip();
         let raft = json!({
             "from": "disk",
             "term": disk.term,
             "index": disk.index,
             "since": disk.since.unwrap_or(0),
             "servers": disk.servers.clone().unwrap_or_default(),
-            "leader": if own.active { &it.rpc_address } else { "" },
+            "leader": if own.active { &server.rpc_address } else { "" },
         });
         let more = json!({
-            "age": it.age_seconds.unwrap_or(0),
+            "age": server.age_seconds.unwrap_or(0),
             "running": settings.launch.running.unwrap_or(own.raw_status.is_some()),
-            "has_service": it.running || own.manager.is_some() || settings.launch.found != Some(false),
+            "has_service": server.running || own.manager.is_some() || settings.launch.found != Some(false),
             "data_dir_given": vars.vault_data_dir.is_some(),
-            "settings_files": it.settings_paths,
-            "raft_files": it.log_at().files(),
-            "raft": it.raft().map(|_| raft),
+            "settings_files": server.settings_paths,
+            "raft_files": server.log_at().files(),
+            "raft": server.raft().map(|_| raft),
             "copy": merged(copy, json!({ "error": own.copy_error, "terms": (!ids.is_empty()).then_some(&copy.terms) })),
-            "damage": it.has_data.and(disk.damage.as_ref()),
-            "pending": it.is_pending(),
+            "damage": server.has_data.and(disk.damage.as_ref()),
+            "pending": server.is_pending(),
             "ids": ids,
             "peers": peers,
-            "unmounted": it.volume.unmounted,
-            "disk_full": it.volume.full == Some(true),
+            "unmounted": server.volume.unmounted,
+            "disk_full": server.volume.full == Some(true),
             "observer": own.config.observer,
-            "unsupported": it.unsupported(),
+            "unsupported": server.unsupported(),
             "committed": own.committed,
-            "client_place": it.client_place(),
-            "join_addr": it.join_addr(),
+            "client_place": server.client_place(),
+            "join_addr": server.join_addr(),
             "forwarded_for": near.forwarded_for(),
             "redacted": near.redact_addresses == Some(true),
-            "known_as": [Some(&it.rpc_address), it.own_rpc_address.as_ref().or(it.node_id.as_ref())],
-            "is_openbao": it.is_openbao(),
+            "known_as": [Some(&server.rpc_address), server.own_rpc_address.as_ref().or(server.node_id.as_ref())],
+            "is_openbao": server.is_openbao(),
             "ca": vars.vault_ca,
             "tls_server_name": vars.vault_tls_server_name,
         });
-        merged(it, more).serialize(to)
+        merged(server, more).serialize(to)
     }
 }
 
@@ -110,15 +110,15 @@ pub struct VaultSurvey {
 }
 
 /// A line of the survey's table.
-pub fn row(it: &VaultServer, row: &quorum::SurveyRow) -> Json {
+pub fn row(server: &VaultServer, row: &quorum::SurveyRow) -> Json {
     json!({
         "server": row.server,
         "reachable": row.reachable,
-        "running": row.running.map(|_| it.running),
-        "sealed": it.own.seal_status.sealed,
+        "running": row.running.map(|_| server.running),
+        "sealed": server.own.seal_status.sealed,
         "voter": row.voter,
-        "active": row.reachable.then_some(it.own.active),
-        "index": it.raft().map(|log| log.index),
+        "active": row.reachable.then_some(server.own.active),
+        "index": server.raft().map(|log| log.index),
         "why": row.why,
     })
 }

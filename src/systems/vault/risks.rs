@@ -13,11 +13,12 @@ use crate::risks::{self, RiskFindings, next_start};
 use crate::system::InspectionRequest;
 
 /// Vault has no check of its settings that leaves its storage alone.
-fn describe<'a>(host: &InspectedHost<'a>, it: &VaultServer) -> risks::RiskSubject<'a> {
-    let VaultDetails { settings, config, seal_status, storage, tls, .. } = &it.own;
-    let listeners = config.listeners.iter().filter(|it| !it.tls_disable);
-    let other_files = listeners.clone().filter_map(|it| it.tls_client_ca_file.clone()).collect();
-    let listeners = listeners.map(|it| CertificateFiles::of([&it.tls_cert_file, &it.tls_key_file, &config.join_ca]));
+fn describe<'a>(host: &InspectedHost<'a>, server: &VaultServer) -> risks::RiskSubject<'a> {
+    let VaultDetails { settings, config, seal_status, storage, tls, .. } = &server.own;
+    let listeners = config.listeners.iter().filter(|listener| !listener.tls_disable);
+    let other_files = listeners.clone().filter_map(|listener| listener.tls_client_ca_file.clone()).collect();
+    let listeners = listeners
+        .map(|listener| CertificateFiles::of([&listener.tls_cert_file, &listener.tls_key_file, &config.join_ca]));
     let join = CertificateFiles::of([&config.join_cert, &config.join_key, &config.join_ca]);
     let compared = [
         seal_status.version.as_ref().map(|version| SharedSetting::now(VERSION, version)),
@@ -25,8 +26,8 @@ fn describe<'a>(host: &InspectedHost<'a>, it: &VaultServer) -> risks::RiskSubjec
         storage.as_ref().map(|storage| SharedSetting::now("storage", storage)),
     ];
     risks::RiskSubject {
-        data: (!it.stores_elsewhere()).then(|| (it.data_dir.clone(), it.volume.clone())),
-        copies: it.profile.copies.clone(),
+        data: (!server.stores_elsewhere()).then(|| (server.data_dir.clone(), server.volume.clone())),
+        copies: server.profile.copies.clone(),
         tls: listeners.chain(config.join_cert.as_ref().map(|_| join)).collect(),
         other_files,
         served: Some(tls.own.clone()),
@@ -44,18 +45,19 @@ pub(super) async fn can_stop(request: &InspectionRequest<'_, Vault>, all: &Vault
         return Refusals::default();
     }
     let only = (*way == Some(VaultWay::Restart)).then_some(&params.only);
-    let is_meant =
-        |it: &VaultServer| !it.own.client && restart::may_restart(&it.name, only, &params.force.lost, context);
-    let meant = hosts.iter().zip(all.iter()).filter(|(_, it)| is_meant(it));
-    next_start::refusals(meant.map(|((host, _), it)| describe(host, it)).collect()).await
+    let is_meant = |server: &VaultServer| {
+        !server.own.client && restart::may_restart(&server.name, only, &params.force.lost, context)
+    };
+    let meant = hosts.iter().zip(all.iter()).filter(|(_, server)| is_meant(server));
+    next_start::refusals(meant.map(|((host, _), server)| describe(host, server)).collect()).await
 }
 
 pub(super) async fn read(request: &InspectionRequest<'_, Vault>, all: &VaultServers) -> RiskFindings {
-    let own: Vec<_> = request.hosts.iter().zip(all.iter()).filter(|(_, it)| !it.own.client).collect();
-    let servers: Vec<_> = own.iter().map(|((host, _), it)| describe(host, it)).collect();
+    let own: Vec<_> = request.hosts.iter().zip(all.iter()).filter(|(_, server)| !server.own.client).collect();
+    let servers: Vec<_> = own.iter().map(|((host, _), server)| describe(host, server)).collect();
     let mut risks = risks::read(&servers, &BackupPlaces::of(request, Some(PRODUCT.restore))).await;
     if !all.iter().any(VaultServer::stores_elsewhere) {
-        cluster::voters(&own.iter().map(|(_, it)| &it.reading).collect::<Vec<_>>(), &mut risks);
+        cluster::voters(&own.iter().map(|(_, server)| &server.reading).collect::<Vec<_>>(), &mut risks);
     }
     risks
 }

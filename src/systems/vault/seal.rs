@@ -32,9 +32,9 @@ settings! {
 
 async fn given(host: &InspectedHost<'_>, launch: &Launch, setting: &str) -> Option<String> {
     let pid = launch.pid.map(|pid| pid.to_string());
-    let args = [&pid, &launch.root, &launch.folder].map(|it| it.as_deref().unwrap_or_default());
+    let args = [&pid, &launch.root, &launch.folder].map(|arg| arg.as_deref().unwrap_or_default());
     let value = host.with_env(&[("SETTING", Some(setting))]).script(GIVEN, &args).await;
-    value.and_then(ScriptOutput::text).ok().filter(|it| !it.is_empty())
+    value.and_then(ScriptOutput::text).ok().filter(|text| !text.is_empty())
 }
 
 impl Transit {
@@ -80,7 +80,7 @@ pub async fn check(
     // it shows a mount only if it is unsealed, and the token is valid and may use something there
     url.set_path(&format!("/v1/sys/internal/ui/mounts/{}", seal.mount.trim_matches('/')));
     let request = HttpQuestion { api: Some("vault"), path: url.path(), keep: &["errors"], ..HttpQuestion::default() };
-    match ask_if(listens, client.http(request)).await.and_then(Result::ok).map(|it| it.status) {
+    match ask_if(listens, client.http(request)).await.and_then(Result::ok).map(|answer| answer.status) {
         Some(200) => Some((true, None)),
         Some(400 | 403) if token.is_none() => None,
         Some(403) => trouble("refuses the seal's token"),

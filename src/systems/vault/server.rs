@@ -160,13 +160,14 @@ impl VaultServer {
     }
 
     pub fn stores_elsewhere(&self) -> bool {
-        self.own.storage.as_ref().is_some_and(|it| it != "raft")
+        self.own.storage.as_ref().is_some_and(|kind| kind != "raft")
     }
 
     /// Whether another server may use its storage, and no lock would keep them apart.
     pub fn may_share_without_lock(&self) -> bool {
-        let is_safe =
-            |it: &VaultStorage| it.ha_enabled || matches!(&*it.label, "raft" | "consul" | "zookeeper" | "file");
+        let is_safe = |storage: &VaultStorage| {
+            storage.ha_enabled || matches!(&*storage.label, "raft" | "consul" | "zookeeper" | "file")
+        };
         !self.own.config.storages.iter().any(is_safe) && self.stores_elsewhere()
     }
 
@@ -185,10 +186,11 @@ impl VaultServer {
 
     /// Whether Consul refuses the token with which it reads its data or takes its lock. Vault passes the status on.
     pub fn lacks_token(&self) -> bool {
-        let locking = self.signs.exit.iter().flat_map(|exit| &exit.errors).filter(|it| it.contains("acquire lock"));
+        let locking =
+            self.signs.exit.iter().flat_map(|exit| &exit.errors).filter(|error| error.contains("acquire lock"));
         let mut errors = self.profile.trouble.request.iter().chain(locking);
         let is_failing = self.is_on_consul() && self.own.request != Some(ServingState::Ok) && !self.own.waits;
-        is_failing && errors.any(|it| it.contains("Unexpected response code: 403"))
+        is_failing && errors.any(|error| error.contains("Unexpected response code: 403"))
     }
 
     /// Whether it could become active as soon as Consul gives it the lock.
@@ -215,7 +217,7 @@ impl VaultServer {
 
     /// Why clients or joining servers refuse its certificate.
     pub fn certificate_fault(&self, all: &[Self]) -> Option<String> {
-        let all: Vec<ServerTls> = all.iter().map(|it| it.own.tls.clone()).collect();
+        let all: Vec<ServerTls> = all.iter().map(|server| server.own.tls.clone()).collect();
         self.own.tls.fault(&all).filter(|_| self.own.expiries == [None, None])
     }
 
@@ -234,8 +236,8 @@ impl VaultServer {
 
     /// Its API for other hosts, if it has one.
     pub fn client_place(&self) -> Option<String> {
-        let outer = Some(&self.own.outer).filter(|it| !it.is_local() && is_literal(it.bound().0));
-        outer.map(|it| it.place(HostPort::split(&self.rpc_address).host, ""))
+        let outer = Some(&self.own.outer).filter(|listener| !listener.is_local() && is_literal(listener.bound().0));
+        outer.map(|listener| listener.place(HostPort::split(&self.rpc_address).host, ""))
     }
 
     /// The URL at which others join it. Helm's chart advertises the pod's address, which certificates lack as a rule.
@@ -253,7 +255,7 @@ impl VaultServer {
                 .map_or(CertificateName::Any, CertificateName::Required);
             ServerTls { name, ..self.own.tls.clone() }.has_name() == Some(false)
         };
-        self.own.told.api_addr.iter().filter(|it| is_literal(it)).cloned().chain(outside).min_by_key(lacks_name)
+        self.own.told.api_addr.iter().filter(|url| is_literal(url)).cloned().chain(outside).min_by_key(lacks_name)
     }
 
     pub fn unsupported(&self) -> Option<String> {
@@ -275,7 +277,7 @@ impl VaultServer {
             ("VAULT_CLIENT_CERT", self.own.cert.as_deref()),
             ("VAULT_CLIENT_KEY", self.own.key.as_deref()),
         ]);
-        let headers = self.own.near.forwarded_for().map(|it| ("X-Forwarded-For".into(), it)).into_iter().collect();
+        let headers = self.own.near.forwarded_for().map(|hops| ("X-Forwarded-For".into(), hops)).into_iter().collect();
         let keep: &[&str] = if path.ends_with("mounts") { &["errors"] } else { &[] };
         client
             .http(HttpQuestion {

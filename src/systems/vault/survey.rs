@@ -29,21 +29,22 @@ fn each(servers: &[VaultServer], of: impl Fn(&VaultServer) -> Option<String>) ->
 fn of_storage(causes: &mut RaftFindings<'_, VaultDetails>) {
     let RaftFindings { servers, advice, .. } = *causes;
     causes.stores_elsewhere = servers.iter().any(VaultServer::stores_elsewhere);
-    let unfit = those(servers, |it| it.unsupported().is_some()).only_if(advice.state != QuorumHealth::Healthy);
+    let unfit = those(servers, |server| server.unsupported().is_some()).only_if(advice.state != QuorumHealth::Healthy);
     causes.add(unfit, VaultEvidence::Unsupported { setups: each(servers, VaultServer::unsupported) });
-    let sealed =
-        those(servers, |it| it.own.seal_status.sealed == Some(true) && it.stores_elsewhere() && !it.finds_no_data());
+    let sealed = those(servers, |server| {
+        server.own.seal_status.sealed == Some(true) && server.stores_elsewhere() && !server.finds_no_data()
+    });
     if servers.iter().any(VaultServer::is_opaque) {
         causes.explain(Cause::UNREAD, &servers.names());
     } else if !sealed.is_empty() {
         causes.remark(VaultEvidence::UnsealByHand { sealed });
     }
     causes.remark(VaultEvidence::NameTheFolder);
-    causes.add(those(servers, |it| it.own.waits && it.own.lacks_agent), VaultEvidence::NoAgent);
-    causes.add(those(servers, |it| it.own.waits && !it.own.lacks_agent), VaultEvidence::WaitsForConsul);
+    causes.add(those(servers, |server| server.own.waits && server.own.lacks_agent), VaultEvidence::NoAgent);
+    causes.add(those(servers, |server| server.own.waits && !server.own.lacks_agent), VaultEvidence::WaitsForConsul);
     let storage = if servers.iter().any(VaultServer::is_on_consul) { "Consul" } else { "its storage" };
     causes.add(those(servers, VaultServer::finds_no_data), VaultEvidence::StorageIsEmpty { storage });
-    if servers.iter().all(|it| it.own.seal_status.initialized == Some(false)) {
+    if servers.iter().all(|server| server.own.seal_status.initialized == Some(false)) {
         causes.remark(VaultEvidence::MayBeNew);
     }
     let refused = those(servers, VaultServer::lacks_token);
@@ -51,13 +52,14 @@ fn of_storage(causes: &mut RaftFindings<'_, VaultDetails>) {
         causes.remark(VaultEvidence::CheckConsul);
     }
     causes.add(refused, VaultEvidence::TokenRefused);
-    let follows = |it: &&VaultServer| servers.iter().any(|other| other.own.follows.as_ref() == Some(&it.rpc_address));
-    let holder = servers.iter().filter(|it| !it.own.unsealed).find(follows).map(|it| it.name.clone());
+    let follows =
+        |server: &&VaultServer| servers.iter().any(|other| other.own.follows.as_ref() == Some(&server.rpc_address));
+    let holder = servers.iter().filter(|server| !server.own.unsealed).find(follows).map(|server| server.name.clone());
     causes.add(
         those(servers, VaultServer::wants_lock).only_if(advice.leader.is_none()),
         VaultEvidence::WaitsForLock { holder },
     );
-    causes.add(those(servers, |it| it.own.restoring), VaultEvidence::Restoring);
+    causes.add(those(servers, |server| server.own.restoring), VaultEvidence::Restoring);
 }
 
 fn of_split(causes: &mut RaftFindings<'_, VaultDetails>) {
@@ -82,25 +84,26 @@ fn of_split(causes: &mut RaftFindings<'_, VaultDetails>) {
 fn of_service(causes: &mut RaftFindings<'_, VaultDetails>) {
     let RaftFindings { servers, advice, .. } = *causes;
     causes.add(
-        those(servers, |it| it.own.seal_trouble.is_some()),
-        VaultEvidence::Seal { errors: each(servers, |it| it.own.seal_trouble.clone()) },
+        those(servers, |server| server.own.seal_trouble.is_some()),
+        VaultEvidence::Seal { errors: each(servers, |server| server.own.seal_trouble.clone()) },
     );
-    causes.add_for_rest(VaultEvidence::ApiRefuses { errors: each(servers, |it| it.own.refusal.clone()) });
+    causes.add_for_rest(VaultEvidence::ApiRefuses { errors: each(servers, |server| server.own.refusal.clone()) });
     causes.add_for_rest(VaultEvidence::NoAnswer);
     causes.add_for_rest(VaultEvidence::Expired);
     causes.add_for_rest(VaultEvidence::Certificate);
     causes.add(causes.unexplained(Cause::CATCHING_UP).without(&advice.are.leaders), VaultEvidence::CatchingUp);
 
     // without an active server, all requests fail
-    let may_lead = servers.iter().any(|it| it.own.active || is_alive(it, servers));
-    let failed = those(servers, |it| it.own.setup_error.is_some());
-    let refusing = those(servers, |it| may_lead && it.own.request == Some(ServingState::Refused) && !it.own.waits)
-        .without(&failed);
-    let closed = each(servers, |it| blocked_api(it, servers));
+    let may_lead = servers.iter().any(|server| server.own.active || is_alive(server, servers));
+    let failed = those(servers, |server| server.own.setup_error.is_some());
+    let refusing =
+        those(servers, |server| may_lead && server.own.request == Some(ServingState::Refused) && !server.own.waits)
+            .without(&failed);
+    let closed = each(servers, |server| blocked_api(server, servers));
     if !refusing.union(&failed).union(&closed).is_empty() {
         causes.explain(Cause::REQUESTS_FAIL, &servers.names());
     }
-    let hangs = servers.iter().any(|it| it.own.request == Some(ServingState::Hung))
+    let hangs = servers.iter().any(|server| server.own.request == Some(ServingState::Hung))
         || !advice.cause(Cause::NO_ANSWER).is_empty();
     if hangs || !failed.is_empty() {
         causes.explain(Cause::ELECTION, &servers.names());
@@ -110,7 +113,7 @@ fn of_service(causes: &mut RaftFindings<'_, VaultDetails>) {
     causes.add(
         failed,
         VaultEvidence::SetupFails {
-            error: servers.iter().find_map(|it| it.own.setup_error.clone()).unwrap_or_default(),
+            error: servers.iter().find_map(|server| server.own.setup_error.clone()).unwrap_or_default(),
         },
     );
 }
@@ -118,21 +121,22 @@ fn of_service(causes: &mut RaftFindings<'_, VaultDetails>) {
 /// The input of the advice, with the concerns that only a survey reads.
 fn input(servers: &VaultServers) -> quorum::ClusterReading {
     let mut input = cluster(servers);
-    input.halted |= servers.iter().any(|it| it.own.restoring || it.unsupported().is_some());
+    input.halted |= servers.iter().any(|server| server.own.restoring || server.unsupported().is_some());
     input.opaque = servers.iter().any(VaultServer::is_opaque);
     let Advice { are, leader, .. } = quorum::advise(&input);
-    let works = servers.iter().any(|it| it.own.active && it.reading.serves == Some(ServingState::Ok));
-    let lags =
-        |it: &VaultServer| leader.is_some() && (it.own.lags || works && it.own.request != Some(ServingState::Ok));
+    let works = servers.iter().any(|server| server.own.active && server.reading.serves == Some(ServingState::Ok));
+    let lags = |server: &VaultServer| {
+        leader.is_some() && (server.own.lags || works && server.own.request != Some(ServingState::Ok))
+    };
     // Raft has certificates of its own, and a renewal of the listener's may need an unsealed Vault
     let concerns = [
-        (Cause::CERTIFICATE_EXPIRED, those(servers, |it| it.own.expiries != [None, None])),
-        (Cause::CERTIFICATE, those(servers, |it| it.certificate_fault(servers).is_some())),
+        (Cause::CERTIFICATE_EXPIRED, those(servers, |server| server.own.expiries != [None, None])),
+        (Cause::CERTIFICATE, those(servers, |server| server.certificate_fault(servers).is_some())),
         (
             Cause::CATCHING_UP,
-            those(servers, |it| it.is_in(&are.with_leader) && !it.is_in(&are.partitioned) && lags(it)),
+            those(servers, |server| server.is_in(&are.with_leader) && !server.is_in(&are.partitioned) && lags(server)),
         ),
-        (Cause::INTERRUPTED, those(servers, |it| it.own.restoring)),
+        (Cause::INTERRUPTED, those(servers, |server| server.own.restoring)),
         (Cause::STALE, are.stale),
     ];
     input.concerns.extend(concerns.map(|(code, hosts)| (code.into(), hosts)));
@@ -146,10 +150,10 @@ pub fn judge(servers: &VaultServers, context: &InspectionContext, cluster: &mut 
     cluster.advice = quorum::advise(&input);
     let advice @ Advice { are, join, replace, readdress, .. } = &cluster.advice;
     let may_act = !input.halted && !are.leaders.overlaps(&are.stale);
-    let outside = those(servers, |it| !it.own.active && !super::ways::is_in_place(it, advice))
+    let outside = those(servers, |server| !server.own.active && !super::ways::is_in_place(server, advice))
         .intersection(&join.hosts.union(&replace.hosts));
     // the active server joins again last, once the others can take over
-    let moved = those(servers, |it| it.own.active)
+    let moved = those(servers, |server| server.own.active)
         .intersection(&are.moved)
         .intersection(&are.operable)
         .without(&readdress.hosts)
@@ -168,7 +172,7 @@ pub fn judge(servers: &VaultServers, context: &InspectionContext, cluster: &mut 
         ("reads", true),
         ("writes to its storage", false),
         ("elections", servers.has_logs()),
-        ("the files of the data", servers.iter().all(|it| !it.own.is_glanced)),
+        ("the files of the data", servers.iter().all(|server| !server.own.is_glanced)),
         ("the note of the last recovery", given_up::unread(servers).next().is_none()),
         kept::checked(servers),
     ]);
@@ -178,8 +182,8 @@ pub fn judge(servers: &VaultServers, context: &InspectionContext, cluster: &mut 
     let voting = advice.survivors.union(&advice.lost);
     let survey = VaultSurvey {
         summary: super::words::summary(servers, advice),
-        hosts: servers.iter().zip(&advice.table).map(|(it, row)| outputs::row(it, row)).collect(),
-        waits_for: servers.iter().any(|it| it.own.waits).then_some("consul/survey").into_iter().collect(),
+        hosts: servers.iter().zip(&advice.table).map(|(server, row)| outputs::row(server, row)).collect(),
+        waits_for: servers.iter().any(|server| server.own.waits).then_some("consul/survey").into_iter().collect(),
         leads: advice.leads && may_act,
         to_unseal: servers.names().intersection(&start.hosts),
         outsiders: outside.without(&are.members).without(&are.empty),
@@ -196,14 +200,18 @@ pub fn judge(servers: &VaultServers, context: &InspectionContext, cluster: &mut 
         to_restart: restart::due(&PRODUCT, servers, advice, &found).only_if(may_act && !input.stores_elsewhere),
         fences,
     };
-    cluster.ways =
-        proposal::judge(&proposals(servers, advice, &survey), advice.state, &servers.reachable(), &mut found, |it| {
-            let servers = servers.limited_to(it.servers.as_ref());
+    cluster.ways = proposal::judge(
+        &proposals(servers, advice, &survey),
+        advice.state,
+        &servers.reachable(),
+        &mut found,
+        |proposal| {
+            let servers = servers.limited_to(proposal.servers.as_ref());
             let Inspection { mut refusals, cluster, .. } = plan::plan(
                 &servers,
                 &plan::Answers::default(),
-                Some(it.way),
-                &it.params,
+                Some(proposal.way),
+                &proposal.params,
                 context,
                 &EarlierInspection::default(),
             );
@@ -211,7 +219,8 @@ pub fn judge(servers: &VaultServers, context: &InspectionContext, cluster: &mut 
                 refusals = cluster.needless;
             }
             refusals
-        });
+        },
+    );
     cluster.messages = outputs::messages(&found);
     cluster.survey = Some(survey);
     found
@@ -226,7 +235,7 @@ fn proposals(
     // an unseal reads the keys from Consul
     let lacks_token = advice.leader.is_none() && servers.iter().any(VaultServer::lacks_token);
     let can_force = !advice.force.hosts.is_empty();
-    let ids = advice.gone.iter().map(|it| it.id.clone()).collect();
+    let ids = advice.gone.iter().map(|server| server.id.clone()).collect();
     let force = force::ForceParams::advised(servers, advice);
     let restore = force::ForceParams { lost: advice.are.silent.clone(), ..force::ForceParams::discarding(can_force) };
     let returned = force::ForceParams { lost: survey.fences.due.clone(), ..force::ForceParams::default() };
