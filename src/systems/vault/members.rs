@@ -2,8 +2,8 @@
 
 use serde::Deserialize;
 
-use super::model::VaultParams;
-use super::server::{VaultServer, VaultVars};
+use super::inputs::{VaultParams, VaultVars};
+use super::server::VaultServer;
 use super::{Vault, seal, settings};
 use crate::host::{HttpAnswer, InspectedHost, ask_if};
 use crate::members::KnownMember;

@@ -1,16 +1,27 @@
-//! The outputs of Vault.
+//! The promised outputs and targets of Vault. They are flat, so each plan writes its own part of them.
 
 use serde::{Serialize, Serializer};
 use serde_json::{Value as Json, json};
 
+use super::recovery::fence::{VaultFencePlan, VaultReturnedPlan};
+use super::recovery::force_quorum::VaultForcePlan;
+use super::recovery::new_address::VaultMovePlan;
+use super::recovery::rejoin::VaultRejoinPlan;
+use super::recovery::remove_servers::VaultRemovePlan;
+use super::recovery::restore::VaultRestorePlan;
+use super::recovery::rolling_restart::VaultRestartPlan;
+use super::recovery::unseal::VaultUnsealPlan;
+use super::server::{VaultDetails, VaultServer, VaultServers};
+use super::{Vault, words};
 use crate::cause::Cause;
 use crate::findings::Findings;
 use crate::outputs::{CauseMessages, merged};
 use crate::proposal::JudgedProposals;
 use crate::raft::safety_copy::SafetyCopies;
-use crate::raft::{fence, force};
+use crate::raft::{fence, force, restart, seed};
+use crate::recovery::Promised;
 use crate::refusal::Refusals;
-use crate::vault::server::{VaultDetails, VaultServer};
+use crate::system::Inspection;
 use refloat_quorum::{self as quorum, Advice, HostSet};
 
 /// The causes beside those of Raft, in the order in which they are shown.
@@ -121,6 +132,155 @@ pub fn row(server: &VaultServer, row: &quorum::SurveyRow) -> Json {
         "index": server.raft().map(|log| log.index),
         "why": row.why,
     })
+}
+
+#[derive(Default, Serialize)]
+pub struct VaultTargets {
+    /// The reachable servers.
+    pub up: HostSet,
+    /// The servers to unseal; for `remove`, the active server.
+    pub waking: HostSet,
+    /// Those of them that wait for an active server.
+    pub later: HostSet,
+    /// The servers that stay sealed.
+    pub left: HostSet,
+    /// The members whose copy is unknown.
+    pub unread: HostSet,
+    /// The servers to stop before a start.
+    pub to_stop: HostSet,
+    /// The servers of which one will be active.
+    pub may_lead: HostSet,
+    /// The servers that do not get the snapshot in a restore.
+    pub others: HostSet,
+    /// The server to join.
+    pub contact: Option<String>,
+    #[serde(flatten)]
+    pub restore: seed::RestoreTargets,
+    #[serde(flatten)]
+    pub force: force::ForceTargets,
+    #[serde(flatten)]
+    pub restart: restart::RestartTargets,
+}
+
+/// The outputs that a survey and every way have.
+pub(super) fn common(servers: &VaultServers) -> Inspection<Vault> {
+    let threshold = servers.iter().find_map(|server| server.own.seal_status.t.filter(|keys| *keys > 0));
+    Inspection {
+        cluster: VaultOutputs { overview: words::overview(servers), threshold, ..VaultOutputs::default() },
+        targets: VaultTargets { up: servers.reachable(), ..VaultTargets::default() },
+        ..Inspection::default()
+    }
+}
+
+/// Writes the output `needless`, for which the next step of the runbook refuses.
+fn write_needless(needless: Refusals, outputs: &mut Inspection<Vault>) {
+    outputs.deferred.append(&needless);
+    outputs.cluster.needless = needless;
+}
+
+impl Promised<Vault> for VaultUnsealPlan {
+    fn write(self, outputs: &mut Inspection<Vault>) {
+        write_needless(self.needless, outputs);
+        outputs.cluster.advice = self.advice;
+        outputs.cluster.may_be_led = self.may_be_led;
+        outputs.cluster.safety_copies = self.safety_copies;
+        outputs.targets.waking = self.targets.waking;
+        outputs.targets.later = self.targets.later;
+        outputs.targets.left = self.targets.left;
+        outputs.targets.unread = self.targets.unread;
+        outputs.targets.may_lead = self.targets.may_lead;
+        outputs.targets.to_stop = self.targets.to_stop;
+        outputs.targets.force.to_back_up = self.targets.to_back_up;
+    }
+}
+
+impl Promised<Vault> for VaultRestartPlan {
+    fn write(self, outputs: &mut Inspection<Vault>) {
+        write_needless(self.needless, outputs);
+        outputs.needs = self.named;
+        outputs.cluster.advice = self.advice;
+        outputs.targets.waking = self.targets.all();
+        outputs.targets.restart = self.targets;
+    }
+}
+
+impl Promised<Vault> for VaultMovePlan {
+    fn write(self, outputs: &mut Inspection<Vault>) {
+        write_needless(self.needless, outputs);
+        outputs.cluster.advice = self.advice;
+        outputs.cluster.safety_copies = self.safety_copies;
+        outputs.targets.waking = self.moved;
+        outputs.targets.force.to_back_up = self.to_back_up;
+    }
+}
+
+impl Promised<Vault> for VaultRejoinPlan {
+    fn write(self, outputs: &mut Inspection<Vault>) {
+        write_needless(self.needless, outputs);
+        outputs.cluster.advice = self.advice;
+        outputs.cluster.loses = self.loses;
+        outputs.targets.waking = self.joining;
+        outputs.targets.contact = self.contact;
+        outputs.targets.may_lead = self.may_lead;
+    }
+}
+
+impl Promised<Vault> for VaultRemovePlan {
+    fn write(self, outputs: &mut Inspection<Vault>) {
+        write_needless(self.needless, outputs);
+        outputs.cluster.advice = self.advice;
+        outputs.targets.waking = self.active;
+    }
+}
+
+impl Promised<Vault> for VaultForcePlan {
+    fn write(self, outputs: &mut Inspection<Vault>) {
+        outputs.needs.clone_from(&self.survivors);
+        outputs.deferred.append(&self.forced.needless);
+        outputs.cluster.advice = self.advice;
+        outputs.cluster.forced = self.forced;
+        outputs.cluster.safety_copies = self.safety_copies;
+        outputs.targets.waking = self.survivors;
+        outputs.targets.force = self.targets;
+    }
+}
+
+impl Promised<Vault> for VaultRestorePlan {
+    fn write(self, outputs: &mut Inspection<Vault>) {
+        outputs.cluster.advice = self.advice;
+        outputs.cluster.forced.note = self.note;
+        if let Some(founding) = self.founding {
+            // no copy is kept, so a server that returns may have any later write
+            let start = force::LastEntry { term: Some(0), index: 0 };
+            outputs.cluster.forced.entries.extend(founding.founder.clone().map(|name| (name, start)));
+            outputs.cluster.forced.ports = founding.ports;
+            outputs.targets.waking = HostSet::of(&founding.founder);
+            outputs.targets.others = founding.others;
+            outputs.targets.force.newest = founding.founder;
+            outputs.targets.force.fenceable = founding.fenceable;
+        } else {
+            outputs.targets.waking.clone_from(&self.targets.restored);
+            outputs.targets.force.newest.clone_from(&self.targets.leading);
+        }
+        outputs.targets.restore = self.targets;
+    }
+}
+
+impl Promised<Vault> for VaultReturnedPlan {
+    fn write(self, outputs: &mut Inspection<Vault>) {
+        outputs.deferred.append(&self.forced.needless);
+        outputs.cluster.advice = self.advice;
+        outputs.cluster.forced = self.forced;
+        outputs.targets.force = self.targets;
+    }
+}
+
+impl Promised<Vault> for VaultFencePlan {
+    fn write(self, outputs: &mut Inspection<Vault>) {
+        outputs.deferred.append(&self.late.hidden);
+        outputs.cluster.advice = self.advice;
+        outputs.cluster.late = self.late;
+    }
 }
 
 pub fn examples() -> (Vec<VaultServerOutputs>, Vec<VaultOutputs>) {

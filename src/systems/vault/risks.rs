@@ -1,8 +1,7 @@
 //! The risks of Vault.
 
 use super::Vault;
-use super::model::{PRODUCT, VaultWay};
-use super::server::{VaultDetails, VaultServer, VaultServers};
+use super::server::{PRODUCT, VaultDetails, VaultServer, VaultServers};
 use crate::host::InspectedHost;
 use crate::raft::restart;
 use crate::refusal::Refusals;
@@ -11,6 +10,7 @@ use crate::risks::certificates::CertificateFiles;
 use crate::risks::cluster::{self, SharedSetting, VERSION};
 use crate::risks::{self, RiskFindings, next_start};
 use crate::system::InspectionRequest;
+use refloat_quorum::HostSet;
 
 /// Vault has no check of its settings that leaves its storage alone.
 fn describe<'a>(host: &InspectedHost<'a>, server: &VaultServer) -> risks::RiskSubject<'a> {
@@ -36,15 +36,16 @@ fn describe<'a>(host: &InspectedHost<'a>, server: &VaultServer) -> risks::RiskSu
     }
 }
 
-/// Refuses to stop the servers of a way that would not start again.
-pub(super) async fn can_stop(request: &InspectionRequest<'_, Vault>, all: &VaultServers) -> Refusals {
-    let InspectionRequest { hosts, way, params, context, .. } = request;
-    if params.skip_settings_check
-        || !matches!(way, Some(VaultWay::Restart | VaultWay::Readdress | VaultWay::Force | VaultWay::Restore))
-    {
+/// Refuses to stop the servers that would not start again: all but the lost, or for a restart those in `only`.
+pub(super) async fn can_stop(
+    request: &InspectionRequest<'_, Vault>,
+    all: &VaultServers,
+    only: Option<&HostSet>,
+) -> Refusals {
+    let InspectionRequest { hosts, params, context, .. } = request;
+    if params.skip_settings_check {
         return Refusals::default();
     }
-    let only = (*way == Some(VaultWay::Restart)).then_some(&params.only);
     let is_meant = |server: &VaultServer| {
         !server.own.client && restart::may_restart(&server.name, only, &params.force.lost, context)
     };

@@ -1,34 +1,28 @@
-//! A server: its vars, and the answers of its host.
+//! A server, with the answers of its host.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::config::{VaultAddresses, VaultConfig, VaultListener, VaultStorage, is_literal};
-use super::model::PRODUCT;
+use super::inputs::VaultVars;
 use crate::host::{HostAnswer, HttpAnswer, HttpQuestion, InspectedHost};
-use crate::raft::{PodVars, RaftServer, RaftServers};
+use crate::raft::{ProductNames, RaftServer, RaftServers};
 use crate::tls::{CertificateName, ServerTls};
 use refloat_base::address::HostPort;
 use refloat_facts::raft::RaftLog;
 use refloat_facts::settings::FoundSettings;
 use refloat_quorum::{self as quorum, LogReading, ServingState};
 
-/// These count more than what a host says.
-#[derive(Clone, Default, Serialize, Deserialize)]
-pub struct VaultVars {
-    pub vault_service: Option<String>,
-    pub vault_expected_servers: Option<usize>,
-    pub vault_data_dir: Option<String>,
-    pub vault_log: Option<String>,
-    pub vault_http_addr: Option<String>,
-    pub vault_ca: Option<String>,
-    pub vault_tls_server_name: Option<String>,
-    pub vault_client_cert: Option<String>,
-    pub vault_client_key: Option<String>,
-    pub vault_rpc_address: Option<String>,
-    #[serde(flatten)]
-    pub pod: PodVars,
-}
+pub static PRODUCT: ProductNames = ProductNames {
+    name: "Vault",
+    start: ("vault/unseal", "only"),
+    rejoin: "vault/rejoin",
+    force: "vault/quorum-loss",
+    restore: "vault/snapshot-restore",
+    backup: "snapshot",
+    restores_online: false,
+    to_compare: "",
+};
 
 /// The answer to `sys/seal-status`.
 #[derive(Clone, Default, Deserialize)]

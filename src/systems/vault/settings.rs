@@ -4,7 +4,8 @@ use futures_util::future::join_all;
 use serde_json::Value as Json;
 
 use super::config::is_literal;
-use super::server::{VaultDetails, VaultLeaderStatus, VaultSealStatus, VaultServer, VaultServers, VaultVars};
+use super::inputs::VaultVars;
+use super::server::{VaultDetails, VaultLeaderStatus, VaultSealStatus, VaultServer, VaultServers};
 use crate::address::place;
 use crate::examine;
 use crate::examine::volume;

@@ -1,7 +1,7 @@
 //! Reads how each server is doing, and makes its reading. A sealed server counts as stopped.
 
 use super::Vault;
-use super::model::VaultWay;
+use super::inputs::VaultWay;
 use super::server::{VaultDetails, VaultLeaderStatus, VaultServer};
 use crate::cause::Cause;
 use crate::examine::{self, ApiState, ExaminedServer, ExitMeaning, ProductObservations};

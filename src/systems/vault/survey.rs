@@ -1,8 +1,10 @@
 //! The causes that only Vault has, and the recoveries that its survey proposes.
 
-use super::model::{PRODUCT, VaultParams, VaultWay};
-use super::plan;
-use super::server::{VaultDetails, VaultServer, VaultServers, cluster};
+use super::Vault;
+use super::inputs::{self, VaultParams, VaultWay};
+use super::recovery::rejoin::is_in_place;
+use super::recovery::{VaultLogs, read_servers_and_note};
+use super::server::{PRODUCT, VaultDetails, VaultServer, VaultServers, cluster};
 use super::state::{blocked_api, is_alive};
 use crate::cause::Cause;
 use crate::findings::Findings;
@@ -15,12 +17,18 @@ use crate::raft::force::is_outsider;
 use crate::raft::given_up::{self, FencesOutput};
 use crate::raft::summaries;
 use crate::raft::{causes, force, kept, restart, those};
-use crate::system::{Inspection, InspectionContext};
+use crate::recovery::Case;
+use crate::refusal::Refusals;
+use crate::system::{Inspection, InspectionContext, InspectionRequest};
 use crate::text::distinct;
 use crate::vault::causes::VaultEvidence;
 use crate::vault::outputs::{self, VaultOutputs, VaultSurvey};
 use crate::words::CheckedParts;
 use refloat_quorum::{self as quorum, Advice, QuorumHealth, ServingState};
+
+pub(super) async fn read(request: &InspectionRequest<'_, Vault>) -> VaultServers {
+    read_servers_and_note(request, VaultLogs::UnlessAllWork).await
+}
 
 fn each(servers: &[VaultServer], of: impl Fn(&VaultServer) -> Option<String>) -> Vec<String> {
     distinct(servers.iter().filter_map(of))
@@ -150,7 +158,7 @@ pub fn judge(servers: &VaultServers, context: &InspectionContext, cluster: &mut 
     cluster.advice = quorum::advise(&input);
     let advice @ Advice { are, join, replace, readdress, .. } = &cluster.advice;
     let may_act = !input.halted && !are.leaders.overlaps(&are.stale);
-    let outside = those(servers, |server| !server.own.active && !super::ways::is_in_place(server, advice))
+    let outside = those(servers, |server| !server.own.active && !is_in_place(server, advice))
         .intersection(&join.hosts.union(&replace.hosts));
     // the active server joins again last, once the others can take over
     let moved = those(servers, |server| server.own.active)
@@ -200,30 +208,26 @@ pub fn judge(servers: &VaultServers, context: &InspectionContext, cluster: &mut 
         to_restart: restart::due(&PRODUCT, servers, advice, &found).only_if(may_act && !input.stores_elsewhere),
         fences,
     };
-    cluster.ways = proposal::judge(
-        &proposals(servers, advice, &survey),
-        advice.state,
-        &servers.reachable(),
-        &mut found,
-        |proposal| {
-            let servers = servers.limited_to(proposal.servers.as_ref());
-            let Inspection { mut refusals, cluster, .. } = plan::plan(
-                &servers,
-                &plan::Answers::default(),
-                Some(proposal.way),
-                &proposal.params,
-                context,
-                &EarlierInspection::default(),
-            );
-            if refusals.is_empty() {
-                refusals = cluster.needless;
-            }
-            refusals
-        },
-    );
+    let proposals = proposals(servers, advice, &survey);
+    cluster.ways = proposal::judge(&proposals, advice.state, &servers.reachable(), &mut found, |proposal| {
+        refusals(proposal, servers, context)
+    });
     cluster.messages = outputs::messages(&found);
     cluster.survey = Some(survey);
     found
+}
+
+/// The reasons for which the run of a proposal would be refused, or else be needless.
+fn refusals(
+    proposal: &SurveyProposal<VaultWay, VaultParams>,
+    servers: &VaultServers,
+    context: &InspectionContext,
+) -> Refusals {
+    let SurveyProposal { way, params, .. } = proposal;
+    let servers = servers.limited_to(proposal.servers.as_ref());
+    let case = Case { servers: &servers, params, earlier: &EarlierInspection::default(), context };
+    let run = inputs::recovery(*way, params).unasked().plan(&case, Inspection::default());
+    if run.refusals.is_empty() { run.cluster.needless } else { run.refusals }
 }
 
 fn proposals(
