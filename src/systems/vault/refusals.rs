@@ -4,7 +4,7 @@ reasons! {
     /// The runbooks are not made for this setup.
     pub enum UnsupportedVault: rules_out {
         /// A container runtime is in charge of Vault.
-        Foreign { owner: &'static str } as Failure =>
+        Foreign { owner: &'static str } as WrongTarget =>
             "{owner} is in charge of Vault; these runbooks need it as a service of the host, or an inventory of its \
              pods such as vault/pods";
     }
@@ -14,7 +14,7 @@ reasons! {
     /// The recovery is made for Raft storage.
     pub enum VaultLacksRaft: rules_out {
         /// Vault has another storage.
-        OtherStorage as Failure => "Vault does not use Raft storage; recover its storage, and then unseal it";
+        OtherStorage as WrongTarget => "Vault does not use Raft storage; recover its storage, and then unseal it";
     }
 }
 
@@ -34,7 +34,7 @@ reasons! {
             "no service runs Vault here, so refloat cannot stop and start it. Install one, stop a Vault that was \
              started by hand, or set `vault_service` in the inventory";
         /// The settings of a server cannot be read.
-        SettingsUnread { trouble: String } as Failure =>
+        SettingsUnread { trouble: String } as NoEvidence =>
             "{trouble}, so Vault may not start again. Repair its settings, or set `vault_data_dir` in the inventory";
     }
 }
@@ -43,12 +43,12 @@ reasons! {
     /// A server has a fault that a person must mend before it starts or takes keys.
     pub enum VaultNeedsRepair {
         /// A data volume is not mounted.
-        NotMounted { path: String } as Failure =>
+        NotMounted { path: String } as Outage =>
             "{path} is not mounted; mount it, or take it out of fstab if it is gone";
         /// Vault cannot use its files or its seal.
-        WouldFail { trouble: String } as Failure => "{trouble}, so Vault would not start again. Repair that first";
+        WouldFail { trouble: String } as Outage => "{trouble}, so Vault would not start again. Repair that first";
         /// The API refuses requests from its own host.
-        ApiRefuses { trouble: String } as Failure =>
+        ApiRefuses { trouble: String } as Outage =>
             "{trouble}; its API refuses its own host, so it would take no keys";
     }
 }
@@ -57,7 +57,7 @@ reasons! {
     /// A server must not start empty.
     pub enum VaultWouldLead {
         /// An empty server would initialize itself.
-        Initializes as Failure =>
+        Initializes as SplitBrain =>
             "its settings have an `initialize` block, so without data it would start a cluster of its own; take \
              that block out";
     }
@@ -67,12 +67,12 @@ reasons! {
     /// A lost server may go on.
     pub enum CannotGiveUpVault {
         /// Vault may run on a host that SSH does not reach.
-        Alive as Failure =>
+        Alive as SplitBrain =>
             "Vault answers or may, and SSH does not reach it; repair SSH there, and run `refloat diagnose`";
         /// A lost server runs outside a service.
-        NoService as Failure => "Vault runs outside a service, so it cannot be fenced; stop it there";
+        NoService as SplitBrain => "Vault runs outside a service, so it cannot be fenced; stop it there";
         /// The volume of a lost server is not mounted.
-        NotMounted { path: String } as Failure =>
+        NotMounted { path: String } as DataLoss =>
             "{path} is not mounted, so its data can be neither compared nor fenced; mount it, or take it out of \
              fstab if it is gone";
     }

@@ -132,7 +132,7 @@ reasons! {
     /// A fence can only stop the server.
     pub enum VaultDataOutOfReach {
         /// The data of the returned server is not found.
-        Data { why: String } as Failure =>
+        Data { why: String } as SplitBrain =>
             "Vault is stopped, but its data may lie elsewhere: {why}. Repair that and try this duty again, or move \
              vault.db and raft aside and close it";
     }

@@ -96,7 +96,7 @@ reasons! {
     /// A survivor has nothing to start from.
     pub enum CannotForceVault {
         /// The log of a survivor cannot be read.
-        Unread { trouble: String } as Failure =>
+        Unread { trouble: String } as NoEvidence =>
             "{trouble}, so this survivor has no Raft data that can be read. Repair it, or else name it in `lost`";
     }
 }

@@ -80,7 +80,7 @@ reasons! {
     /// No address must change.
     pub enum VaultNeedsNoMove {
         /// No lone voter has a new address.
-        NotMoved as Failure =>
+        NotMoved as WrongTarget =>
             "no server is the only voter, at a new address and able to start. vault/rejoin moves one of several, \
              and `refloat diagnose` says what keeps one from starting";
     }

@@ -125,7 +125,7 @@ reasons! {
     /// A milder way would do.
     pub enum VaultNeedsNoJoin {
         /// The server is a member with its data (overrule: discard_data).
-        InPlace { sound: HostSet } as Failure =>
+        InPlace { sound: HostSet } as WrongTarget =>
             "{sound} is a member and has its data, so vault/unseal is enough if it is stopped or sealed. To give up \
              that data, add `-p discard_data=true`";
     }
@@ -135,20 +135,20 @@ reasons! {
     /// A server cannot join.
     pub enum CannotRejoinVault {
         /// There is no active server, or several.
-        NoLeader as Failure =>
+        NoLeader as DataLoss =>
             "they need exactly one active server, whose Raft data can be read; see `refloat diagnose`";
         /// The cluster needs these servers for its quorum.
-        Quorum as Failure =>
+        Quorum as Outage =>
             "without them the cluster would lose its quorum; repair the other servers first, or name fewer";
         /// A server is cut off, or its disk is full.
         CutOrFull as Failure => "it does not reach the active server, or its disk is full; repair that first";
         /// A server in `joining` cannot be reached.
         Silent as Failure => "a server in `joining` cannot be reached";
         /// Its data may be newer (overrule: discard_data).
-        MayBeNewer as Failure =>
+        MayBeNewer as DataLoss =>
             "its data cannot be read, or may be newer than the cluster's, or is of another cluster. Find out which \
              one is right. To give it up, add `-p discard_data=true`";
         /// Another server has its node ID.
-        SameId as Failure => "another server has the same node ID, and would be replaced; give this one its own";
+        SameId as Outage => "another server has the same node ID, and would be replaced; give this one its own";
     }
 }

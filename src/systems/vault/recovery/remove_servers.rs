@@ -75,11 +75,11 @@ reasons! {
     /// A server must stay in Raft.
     pub enum CannotRemoveVault {
         /// Raft has no such ID.
-        UnknownId { known: Vec<String> } as Failure => "the node IDs in Raft are {}", known.join(", ");
+        UnknownId { known: Vec<String> } as WrongTarget => "the node IDs in Raft are {}", known.join(", ");
         /// The server is there with its data.
-        HasData as Failure => "it is there with its data; `refloat diagnose` says how to bring it back";
+        HasData as WrongTarget => "it is there with its data; `refloat diagnose` says how to bring it back";
         /// The server still answers.
-        Answers as Failure => "one of them still answers; add it to the inventory, or stop it";
+        Answers as WrongTarget => "one of them still answers; add it to the inventory, or stop it";
         /// There is no active server, or several.
         NoLeader as Failure => "this needs exactly one active server; see `refloat diagnose`";
     }

@@ -163,24 +163,24 @@ reasons! {
     /// A restore would fail, or lose more than it must.
     pub enum CannotRestoreVault {
         /// A host is of another cluster.
-        Outsider as Failure => "no server of this cluster; name only the others in `servers`";
+        Outsider as WrongTarget => "no server of this cluster; name only the others in `servers`";
         /// A server may have newer data (overrule: discard_data).
-        HasData { usable: HostSet } as Failure =>
+        HasData { usable: HostSet } as DataLoss =>
             "{usable} may have newer data than the snapshot, which vault/unseal or vault/quorum-loss would keep: \
              see `refloat diagnose`. To give it up, add `-p discard_data=true`";
         /// A server is active, and the restore cannot go through it (overrule: discard_data).
-        IsActive as Failure =>
+        IsActive as DataLoss =>
             "a server is active. It takes a snapshot with a token in VAULT_TOKEN that may use sys/storage/raft. \
              Without one, and for a kept copy, add `-p discard_data=true`, which stops all servers and moves their \
              data aside";
         /// All servers are named as lost.
-        NoServer as Failure => "no server is left: take one out of `lost`";
+        NoServer as WrongTarget => "no server is left: take one out of `lost`";
         /// A server cannot be reached (overrule: lost).
-        Silent { all: HostSet } as Failure =>
+        Silent { all: HostSet } as DataLoss =>
             "it cannot be reached, and may have newer data than the snapshot. If it is gone for good, add `-p \
              lost={}`",
             all.join(",");
         /// The data of a lost server is not found.
-        OutOfReach { trouble: String } as Failure => "{trouble}, so its data is out of reach, and cannot be fenced";
+        OutOfReach { trouble: String } as SplitBrain => "{trouble}, so its data is out of reach, and cannot be fenced";
     }
 }

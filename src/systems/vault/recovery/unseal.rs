@@ -141,19 +141,19 @@ reasons! {
     /// Unsealing would give no leader, or the wrong one.
     pub enum CannotUnsealVault {
         /// Two servers could write to one storage that has no lock.
-        NoLock as Failure =>
+        NoLock as SplitBrain =>
             "its storage lacks `ha_enabled`, so two unsealed servers could overwrite each other's data. Unseal only \
              one, with `-p only=HOST`";
         /// No reachable server is stopped or sealed.
-        NotNeeded as Failure => "no reachable server is stopped or sealed";
+        NotNeeded as WrongTarget => "no reachable server is stopped or sealed";
         /// A server with old data is active.
-        StaleIsActive as Failure => "active with old data, and would overwrite that of the others; stop Vault there";
+        StaleIsActive as DataLoss => "active with old data, and would overwrite that of the others; stop Vault there";
         /// The cluster has gone on without a server.
-        Stale as Failure =>
+        Stale as DataLoss =>
             "the cluster has gone on without them. Unsealed, they could elect a leader of their own and overwrite \
              its data. Finish the open duties, and add them again with vault/rejoin";
         /// A peers.json waits to be read.
-        PeersFile as Failure => "a raft/peers.json would force a quorum; `refloat diagnose` says what to do";
+        PeersFile as DataLoss => "a raft/peers.json would force a quorum; `refloat diagnose` says what to do";
         /// The service of the seal does not work.
         Seal { trouble: String } as Failure => "{trouble}. Repair that first";
         /// Too few voters would run.
@@ -161,7 +161,7 @@ reasons! {
             "an election needs {majority} voters, and these are too few. Bring others back, or run `refloat \
              diagnose` for the params of vault/quorum-loss";
         /// A server needs more than its keys.
-        DoesNotHelp { list: HostSet } as Failure =>
+        DoesNotHelp { list: HostSet } as WrongTarget =>
             "unsealing does not help {list}, which lacks its data, its place in the cluster, or something else; \
              `refloat diagnose` says what";
     }
