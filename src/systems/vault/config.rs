@@ -16,13 +16,14 @@ settings! {
         dev: bool = switches "-dev",
         observer: bool = switches ["$BAO_RAFT_RETRY_JOIN_AS_NON_VOTER", "$VAULT_RAFT_RETRY_JOIN_AS_NON_VOTER",
             "storage.raft.retry_join_as_non_voter"],
-        data_dir: Option<String> = paths ["$BAO_RAFT_PATH", "$VAULT_RAFT_PATH", "storage.raft.path", "backend.raft.path"],
+        data_dir: Option<String> =
+            paths ["$BAO_RAFT_PATH", "$VAULT_RAFT_PATH", "storage.raft.path", "backend.raft.path"],
         join_cert: Option<String> = paths "storage.raft.retry_join.leader_client_cert_file",
         join_ca: Option<String> = paths "storage.raft.retry_join.leader_ca_cert_file",
         initializers: Vec<serde::de::IgnoredAny> = blocks { "at": "initialize.*" },
         join_key: Option<String> = paths "storage.raft.retry_join.leader_client_key_file",
-        storages: Vec<VaultStorage> = blocks { "at": ["storage.*", "backend.*"], "keys": ["address", "scheme", "service"],
-            "switches": ["ha_enabled"],
+        storages: Vec<VaultStorage> = blocks { "at": ["storage.*", "backend.*"],
+            "keys": ["address", "scheme", "service"], "switches": ["ha_enabled"],
             "paths": ["tls_cert_file", "tls_key_file"] },
         seals: Vec<VaultSeal> = blocks { "at": "seal.*", "switches": ["disabled"] },
         listeners: Vec<VaultListener> = blocks { "at": "listener.tcp",
@@ -36,8 +37,8 @@ settings! {
 settings! {
     /// These are read apart, since a start script often works them out, and Raft has the address too.
     pub struct VaultAddresses {
-        api_addr: Option<String> = keys ["$BAO_API_ADDR", "$VAULT_API_ADDR", "$BAO_REDIRECT_ADDR", "$VAULT_REDIRECT_ADDR",
-            "api_addr", "storage.raft.api_addr"],
+        api_addr: Option<String> = keys ["$BAO_API_ADDR", "$VAULT_API_ADDR", "$BAO_REDIRECT_ADDR",
+            "$VAULT_REDIRECT_ADDR", "api_addr", "storage.raft.api_addr"],
         cluster_addr: String =
             keys ["$BAO_CLUSTER_ADDR", "$VAULT_CLUSTER_ADDR", "cluster_addr", "storage.raft.cluster_addr"],
     }

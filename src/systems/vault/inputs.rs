@@ -34,7 +34,8 @@ pub enum VaultWay {
     Remove,
     /// Forces a quorum. Params: `lost`, `unlisted`, `allow_outsider`, `discard_data`.
     Force,
-    /// Restores a snapshot or a kept copy. Params: `lost`, `discard_data`, `beside_leader`, `token`, `snapshot`, `snapshot_host`.
+    /// Restores a snapshot or a kept copy. Params: `lost`, `discard_data`, `beside_leader`, `token`, `snapshot`,
+    /// `snapshot_host`.
     Restore,
     /// Judges a lost server that is back, in the output `late`. Param: `restored`, the `meta.json` of a snapshot.
     Fence,

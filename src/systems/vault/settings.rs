@@ -251,18 +251,17 @@ async fn resolve(host: &InspectedHost<'_>, server: &mut VaultServer, all_are_up:
     }
 }
 
+/// Whether a row of resolve.sh has an address or a name of this host.
+fn names_host([_, name, short, ip, _]: &[String; 5], host: &InspectedHost<'_>) -> bool {
+    let has_address = host.destination.contains(ip) || ip == host.address || name == host.address;
+    has_address || name == host.name || short == host.name
+}
+
 /// Finds its addresses. Raft's own spelling counts where it means the same place.
 fn locate(host: &InspectedHost<'_>, server: &mut VaultServer, newest: &VaultServer, usual: &VaultDetails) {
     let own = listed(server, server.node_id.as_deref());
     let same = own.clone().filter(|own| server.own.names.iter().any(|[at, .., is_own]| at == own && is_own == "yes"));
-    let is_it = |[_, name, short, ip, _]: &&[String; 5]| {
-        host.destination.contains(ip)
-            || ip == host.address
-            || name == host.address
-            || name == host.name
-            || short == host.name
-    };
-    let named = newest.own.names.iter().find(is_it).map(|[at, ..]| at.clone());
+    let named = newest.own.names.iter().find(|row| names_host(row, host)).map(|[at, ..]| at.clone());
     let known = server.own.vars.vault_rpc_address.clone().or(same).or(server.own_rpc_address.clone()).or(own).or(named);
     let like = server.own.told.raft_place().or(usual.told.raft_place()).unwrap_or(":8201".into());
     let by_id = listed(newest, Some(host.name)).filter(|_| !host.is_up());

@@ -152,10 +152,10 @@ fn role(server: &VaultServer, all: &[VaultServer]) -> ServerRole {
         one.reading != other.reading && one.own.copy.servers.iter().any(|member| is(other, member))
     };
     let is_linked = |one: &VaultServer| all.iter().any(|other| counts(one, other) || counts(other, one));
-    let is_other = server.own.copy.servers.len() > 1 && all.iter().any(is_linked)
-        || server.own.client && server.has_data == Some(false);
+    let has_other_peers = server.own.copy.servers.len() > 1 && all.iter().any(is_linked);
+    let is_client = server.own.client && server.has_data == Some(false);
     let own = if server.own.config.observer { ServerRole::Observer } else { ServerRole::Server };
-    if is_other && !is_linked(server) { ServerRole::Outsider } else { own }
+    if (has_other_peers || is_client) && !is_linked(server) { ServerRole::Outsider } else { own }
 }
 
 /// A standby goes on naming a dead leader. So it follows one that counts it, or one that takes its requests.
@@ -222,7 +222,8 @@ impl RaftProduct for Vault {
         ask_if(way.is_none(), ask_for_survey(host, server, all)).await;
     }
 
-    /// Vault keeps its state beside the log, and reads a peers.json only when it is unsealed. So it judges its copy itself.
+    /// Vault keeps its state beside the log, and reads a peers.json only when it is unsealed. So it judges its copy
+    /// itself.
     fn observe(server: &VaultServer, all: &[VaultServer], usual: ProductObservations) -> ProductObservations {
         let corrupt =
             server.own.unseal_failed.clone().filter(|_| server.disk.state == LogState::Read && !server.own.unsealed);

@@ -133,9 +133,8 @@ fn input(servers: &VaultServers) -> quorum::ClusterReading {
     input.opaque = servers.iter().any(VaultServer::is_opaque);
     let Advice { are, leader, .. } = quorum::advise(&input);
     let works = servers.iter().any(|server| server.own.active && server.reading.serves == Some(ServingState::Ok));
-    let lags = |server: &VaultServer| {
-        leader.is_some() && (server.own.lags || works && server.own.request != Some(ServingState::Ok))
-    };
+    let fails_alone = |server: &VaultServer| works && server.own.request != Some(ServingState::Ok);
+    let lags = |server: &VaultServer| leader.is_some() && (server.own.lags || fails_alone(server));
     // Raft has certificates of its own, and a renewal of the listener's may need an unsealed Vault
     let concerns = [
         (Cause::CERTIFICATE_EXPIRED, those(servers, |server| server.own.expiries != [None, None])),
