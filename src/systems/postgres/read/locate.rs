@@ -17,7 +17,7 @@ use refloat_facts::settings::FoundSettings;
 
 crate::settings! {
     /// The arguments of a unit. `pg_ctl` passes `options` on.
-    pub struct Unit {
+    pub struct PostgresUnitKeys {
         folder: Option<String> = paths ["-D", "--pgdata", "$PGDATA"],
         file: Option<String> = paths ["-c config_file", "--config_file", "--config-file"],
         port: Option<String> = keys ["-p", "-c port", "--port"],
@@ -64,9 +64,9 @@ pub fn folder(path: Option<&String>) -> Option<String> {
 pub fn cluster(
     server: &mut PostgresServer,
     host: &ScriptLines,
-    (settings, mut unit): (FoundSettings, Unit),
+    (settings, mut unit): (FoundSettings, PostgresUnitKeys),
     name: &str,
-) -> Option<Unit> {
+) -> Option<PostgresUnitKeys> {
     let launch = settings.launch;
     let named = server.given.pg_service.clone().unwrap_or_default();
     let (named, several) = (named.trim_end_matches(".service"), named.is_empty() && !launch.others.is_empty());
