@@ -215,7 +215,7 @@ fn panicking_standby_gets_a_new_copy() {
 fn translated_logs_are_read() {
     let found = recorded("panic")
         .change(THIRD, "/var/log", |answer| {
-            answer["lines"] = json!(["LOG:  Logausgabe wird an Logsammelprozess umgeleitet"])
+            answer["lines"] = json!(["LOG:  Logausgabe wird an Logsammelprozess umgeleitet"]);
         })
         .change(THIRD, "main/log", |answer| answer["lines"] = json!(["[7] PANIK:  falsche magische Zahl"]))
         .survey();
