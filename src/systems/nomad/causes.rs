@@ -4,11 +4,11 @@ use crate::cause::Cause;
 use crate::words::some_of;
 
 /// The causes that this file declares.
-pub const DECLARED: &[&[Cause]] = &[Found::DECLARED, Work::DECLARED];
+pub const DECLARED: &[&[Cause]] = &[NomadEvidence::DECLARED, NomadWorkEvidence::DECLARED];
 
 evidence! {
     /// A finding or a remark.
-    pub enum Found(hosts) {
+    pub enum NomadEvidence(hosts) {
         Partition { rpc: String, gossip: String } as Cause::PARTITION =>
             "{hosts} and the other servers do not reach each other. Repair the network or the firewall: Nomad needs \
              the ports {rpc} for RPC and {gossip} for gossip, with TCP and UDP.";
@@ -53,7 +53,7 @@ evidence! {
 
 evidence! {
     /// A fault of clients or jobs, as the leader reports it.
-    pub enum Work(hosts) {
+    pub enum NomadWorkEvidence(hosts) {
         NoClients as Cause::CLIENTS =>
             "No client takes work. `nomad node status` shows whether they are down, or were drained and left \
              ineligible. A client must reach the RPC port of the servers.";

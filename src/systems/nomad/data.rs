@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 
-use super::model::Server;
+use super::model::NomadServer;
 use super::state::INFO;
 use crate::host::{HostAnswer, InspectedHost, NoAnswer};
 use crate::raft::digests::DigestQuestions;
@@ -27,7 +27,7 @@ async fn list(host: &InspectedHost<'_>, kind: &str, index: u64) -> HostAnswer<St
     if all.len() >= PAGE {
         return Err(NoAnswer::Unknown(format!("there are too many {kind}")));
     }
-    let written = all.iter().map(|it| (it.job_modify_index.unwrap_or(it.modify_index), &it.id));
+    let written = all.iter().map(|record| (record.job_modify_index.unwrap_or(record.modify_index), &record.id));
     Ok(format!("{:?}", written.filter(|(at, _)| *at <= index).collect::<std::collections::BTreeSet<_>>()))
 }
 
@@ -35,6 +35,6 @@ fn up_to<'a>(host: &'a InspectedHost<'a>, index: u64) -> BoxFuture<'a, HostAnswe
     Box::pin(async move { Ok(list(host, "vars", index).await? + &list(host, "jobs", index).await?) })
 }
 
-pub(super) async fn compare(hosts: &[InspectedHost<'_>], all: &mut [Server]) {
+pub(super) async fn compare(hosts: &[InspectedHost<'_>], all: &mut [NomadServer]) {
     DigestQuestions { stats: INFO, up_to }.compare_servers(hosts, all).await;
 }

@@ -2,8 +2,8 @@
 
 use serde::Deserialize;
 
-use super::model::{Params, Vars};
-use super::settings::Logs;
+use super::model::{NomadParams, NomadVars};
+use super::settings::LogsToRead;
 use super::{Nomad, client, settings};
 use crate::host::{HttpAnswer, InspectedHost, ask_if};
 use crate::members::KnownMember;
@@ -41,7 +41,7 @@ impl DeclaredSettings for Known {}
 impl HintSources for Nomad {
     const JOIN_LIST: &'static str = "retry_join";
 
-    fn sources(vars: &Vars) -> SettingSources {
+    fn sources(vars: &NomadVars) -> SettingSources {
         let joins = [
             "-retry-join",
             "server.server_join.retry_join",
@@ -56,38 +56,38 @@ impl HintSources for Nomad {
             .with(SettingKind::Lists, "joins", &joins)
     }
 
-    fn given(vars: &Vars) -> Option<usize> {
+    fn given(vars: &NomadVars) -> Option<usize> {
         vars.nomad_expected_servers
     }
 
     async fn gossip(client: &InspectedHost<'_>) -> Vec<(KnownMember, GossipStanding)> {
         let answer = client.within(2).get("nomad", "/v1/agent/members").await.and_then(HttpAnswer::json);
         let Ok(Gossip { server_region, members }) = answer else { return Vec::new() };
-        let peer = |mut it: Peer| {
-            let name = it.name.strip_suffix(&format!(".{server_region}")).map(str::to_owned);
-            let standing = match it.status?.as_str() {
+        let member = |mut peer: Peer| {
+            let name = peer.name.strip_suffix(&format!(".{server_region}")).map(str::to_owned);
+            let standing = match peer.status?.as_str() {
                 _ if name.is_none() => GossipStanding::Foreign,
                 "leaving" | "left" => GossipStanding::Left,
                 _ => GossipStanding::Present,
             };
-            Some((KnownMember { id: it.tags.remove("id"), name, address: it.addr? }, standing))
+            Some((KnownMember { id: peer.tags.remove("id"), name, address: peer.addr? }, standing))
         };
-        members.into_iter().filter_map(peer).collect()
+        members.into_iter().filter_map(member).collect()
     }
 }
 
 impl MemberFinder for Nomad {
-    async fn tell(own: &(InspectedHost<'_>, Vars), params: &Params) -> Option<ServerAccount> {
-        let (mut all, region) = settings::read(std::slice::from_ref(own), None, Logs::All).await;
-        let it = all.all.pop().filter(|it| !it.own.is_client)?;
-        let gossip = ask_if(it.running, Self::gossip(&client(&own.0, &it, params))).await.unwrap_or_default();
+    async fn tell(own: &(InspectedHost<'_>, NomadVars), params: &NomadParams) -> Option<ServerAccount> {
+        let (mut all, region) = settings::read(std::slice::from_ref(own), None, LogsToRead::All).await;
+        let server = all.all.pop().filter(|server| !server.own.is_client)?;
+        let gossip = ask_if(server.running, Self::gossip(&client(&own.0, &server, params))).await.unwrap_or_default();
         let snapshot =
-            Some((format!("{}/serf/snapshot", it.data_dir), format!(".{}", region.as_deref().unwrap_or("global"))));
-        let members = configuration(&it.disk);
-        let data = Some(it.data_dir);
+            Some((format!("{}/serf/snapshot", server.data_dir), format!(".{}", region.as_deref().unwrap_or("global"))));
+        let members = configuration(&server.disk);
+        let data = Some(server.data_dir);
         Some(ServerAccount {
-            id: it.node_id,
-            address: it.rpc_address,
+            id: server.node_id,
+            address: server.rpc_address,
             members,
             gossip,
             snapshot,
@@ -96,7 +96,7 @@ impl MemberFinder for Nomad {
         })
     }
 
-    async fn servers_of((host, vars): &(InspectedHost<'_>, Vars), _: &Params) -> Vec<KnownMember> {
+    async fn servers_of((host, vars): &(InspectedHost<'_>, NomadVars), _: &NomadParams) -> Vec<KnownMember> {
         let places = ["-servers", "client.servers", "client.server_join.retry_join"];
         let sources = Self::sources(vars).with(SettingKind::Lists, "servers", &places);
         hints::joins(&host.settings::<Known>(&sources).await.1.servers)

@@ -19,7 +19,7 @@ pub static PRODUCT: ProductNames = ProductNames {
 };
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Way {
+pub enum NomadWay {
     /// Reads only the settings. All servers must be of one region, unless `mixed` is set.
     Settings,
     /// Requires one leader.
@@ -51,7 +51,7 @@ pub enum Way {
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
 #[expect(clippy::struct_excessive_bools, reason = "the params of the runbooks")]
-pub struct Params {
+pub struct NomadParams {
     pub mixed: bool,
     pub token: Option<String>,
     /// The servers to start, add, rejoin or remove.
@@ -61,7 +61,7 @@ pub struct Params {
     pub answers: Vec<(String, LogReading)>,
     pub snapshot: String,
     /// The output of snapshot.sh for that file.
-    pub saved: super::snapshot::Saved,
+    pub saved: super::snapshot::NomadBackup,
     pub without_keys: bool,
     /// Whether to stop a server although it seems unable to start again.
     pub skip_settings_check: bool,
@@ -72,7 +72,7 @@ pub struct Params {
 }
 
 #[derive(Default, Serialize, Deserialize)]
-pub struct Vars {
+pub struct NomadVars {
     pub nomad_service: Option<String>,
     pub nomad_expected_servers: Option<usize>,
     pub nomad_addr: Option<String>,
@@ -82,12 +82,12 @@ pub struct Vars {
 }
 
 #[derive(Clone, Deserialize)]
-pub struct Keyring {
+pub struct NomadKeyring {
     pub label: Option<String>,
 }
 
 crate::settings! {
-    pub struct Config {
+    pub struct NomadConfig {
         server: Option<bool> = switches ["-server", "server.enabled"],
         client: Option<bool> = switches ["-client", "client.enabled"],
         observer: bool = switches "server.non_voting_server",
@@ -109,7 +109,7 @@ crate::settings! {
         serf_port: Option<String> = keys "ports.serf",
         rpc: Option<String> = keys ["addresses.rpc", "-bind", "bind_addr"],
         encrypt: Option<String> = secrets ["-encrypt", "server.encrypt"],
-        keyrings: Vec<Keyring> = blocks { "at": "keyring.*" },
+        keyrings: Vec<NomadKeyring> = blocks { "at": "keyring.*" },
         server_dir: Option<String> = paths "server.data_dir",
         data_dir: Option<String> = paths ["-data-dir", "data_dir"],
         client_dir: Option<String> = paths "client.state_dir",
@@ -119,20 +119,20 @@ crate::settings! {
     }
 }
 
-impl Config {
+impl NomadConfig {
     /// The folder of the state of its client.
     pub fn client_folder(&self) -> Option<String> {
         self.client_dir.clone().or(self.data_dir.as_ref().map(|top| format!("{top}/client")))
     }
 }
 
-pub type Server = RaftServer<Details>;
-pub type Servers = RaftServers<Details>;
+pub type NomadServer = RaftServer<NomadDetails>;
+pub type NomadServers = RaftServers<NomadDetails>;
 
 /// The answers that only this product has. Those that are not skipped are outputs.
 #[derive(Clone, Default, Serialize)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent answers")]
-pub struct Details {
+pub struct NomadDetails {
     pub is_server: bool,
     pub is_client: bool,
     pub other_region: Option<String>,
@@ -152,7 +152,7 @@ pub struct Details {
     #[serde(skip)]
     pub settings: FoundSettings,
     #[serde(skip)]
-    pub config: Config,
+    pub config: NomadConfig,
     #[serde(skip)]
     pub region: Option<String>,
     #[serde(skip)]
@@ -167,7 +167,7 @@ pub struct Details {
     pub id_error: Option<String>,
     /// `None` unless a survey has asked this server.
     #[serde(skip)]
-    pub workload: Option<super::workload::Workload>,
+    pub workload: Option<super::workload::NomadWorkload>,
     #[serde(skip)]
     pub lacks_keys: bool,
     /// Whether a run has looked for peers.info, and not found it.
@@ -181,7 +181,7 @@ pub struct Details {
 }
 
 #[derive(Default, Serialize)]
-pub struct Targets {
+pub struct NomadTargets {
     /// The server that the others join.
     pub guide: Option<String>,
     /// The server that starts with the backup of a restore.

@@ -5,7 +5,7 @@ use serde_json::json;
 
 use crate::cause::Cause;
 use crate::findings::Findings;
-use crate::nomad::model::{Details, Server};
+use crate::nomad::model::{NomadDetails, NomadServer};
 use crate::outputs::{CauseMessages, LateFenceCommands, merged};
 use crate::proposal::JudgedProposals;
 use crate::raft::broken::BrokenFileRepair;
@@ -31,12 +31,12 @@ pub fn messages(found: &Findings) -> CauseMessages {
 
 /// The outputs of a server.
 #[derive(Default)]
-pub struct Each(pub Server);
+pub struct NomadServerOutputs(pub NomadServer);
 
-impl Serialize for Each {
+impl Serialize for NomadServerOutputs {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        let Self(it) = self;
-        let Details { settings, config, launch, .. } = &it.own;
+        let Self(server) = self;
+        let NomadDetails { settings, config, launch, .. } = &server.own;
         let more = json!({
             "is_observer": config.observer,
             "expects": config.expect.as_deref().unwrap_or("0"),
@@ -49,17 +49,17 @@ impl Serialize for Each {
             "config_folders": settings.folders,
         });
         let own = json!({
-            "raft_files": it.log_at().files(),
-            "raft_log": it.is_up.then_some(&it.disk),
-            "volume": it.volume,
+            "raft_files": server.log_at().files(),
+            "raft_log": server.is_up.then_some(&server.disk),
+            "volume": server.volume,
             "more": more,
         });
-        merged(it, own).serialize(to)
+        merged(server, own).serialize(to)
     }
 }
 
 #[derive(Default, Serialize)]
-pub struct Cluster {
+pub struct NomadOutputs {
     #[serde(flatten)]
     pub advice: Advice,
     pub messages: CauseMessages,
@@ -68,7 +68,7 @@ pub struct Cluster {
     /// The program on the `guide`, as `env` takes it.
     pub client: Vec<String>,
     /// The values that only the survey or the required way has.
-    pub more: Option<More>,
+    pub more: Option<NomadMoreOutputs>,
     pub ways: JudgedProposals,
     pub forced: force::ForcedOutput,
     /// The `folder`, `archive` and contents (`holds`) of each safety copy, by host.
@@ -78,17 +78,17 @@ pub struct Cluster {
 
 #[derive(Serialize)]
 #[serde(untagged)]
-pub enum More {
-    Survey(Box<Survey>),
+pub enum NomadMoreOutputs {
+    Survey(Box<NomadSurvey>),
     Start { may_split: bool },
-    Rejoin(Rejoin),
-    Remove(Remove),
-    Restore(Restore),
+    Rejoin(NomadRejoinOutputs),
+    Remove(NomadRemoveOutputs),
+    Restore(NomadRestoreOutputs),
 }
 
 /// The params and losses of the proposed runbooks.
 #[derive(Default, Serialize)]
-pub struct Survey {
+pub struct NomadSurvey {
     pub waits_for: Vec<&'static str>,
     pub to_start: HostSet,
     pub start_loses: String,
@@ -105,7 +105,7 @@ pub struct Survey {
 
 /// The servers that must join, and the entries and IDs that leave Raft first.
 #[derive(Default, Serialize)]
-pub struct Rejoin {
+pub struct NomadRejoinOutputs {
     pub outside: HostSet,
     pub emptied: Vec<quorum::RaftMember>,
     pub in_the_way: Vec<String>,
@@ -113,7 +113,7 @@ pub struct Rejoin {
 
 /// The entries that leave Raft, the number of voters that stay, and the servers that still run.
 #[derive(Default, Serialize)]
-pub struct Remove {
+pub struct NomadRemoveOutputs {
     pub entries: Vec<quorum::RaftMember>,
     pub voters: usize,
     pub not_down: HostSet,
@@ -121,7 +121,7 @@ pub struct Remove {
 
 /// The snapshot, and what its restore gives up.
 #[derive(Default, Serialize)]
-pub struct Restore {
+pub struct NomadRestoreOutputs {
     pub index: u64,
     pub saved_at: u64,
     pub keys_lost: bool,
@@ -130,13 +130,13 @@ pub struct Restore {
 }
 
 /// The program on a server, as `env` takes it.
-pub fn client(server: Option<&Server>) -> Vec<String> {
-    let Some(env) = server.map(|it| &it.own.env) else { return Vec::new() };
+pub fn client(server: Option<&NomadServer>) -> Vec<String> {
+    let Some(env) = server.map(|server| &server.own.env) else { return Vec::new() };
     let variables = env.iter().map(|(name, value)| format!("{name}={}", value.as_deref().unwrap_or_default()));
     variables.chain(env.get("PROGRAM").cloned().flatten()).collect()
 }
 
-pub fn commands(survivor: Option<&Server>, late: &fence::LateFenceOutput) -> LateFenceCommands {
+pub fn commands(survivor: Option<&NomadServer>, late: &fence::LateFenceOutput) -> LateFenceCommands {
     LateFenceCommands {
         client: client(survivor),
         forget: ["server", "force-leave", &late.name].map(Into::into).into(),
@@ -144,17 +144,21 @@ pub fn commands(survivor: Option<&Server>, late: &fence::LateFenceOutput) -> Lat
     }
 }
 
-pub fn examples() -> (Vec<Each>, Vec<Cluster>) {
+pub fn examples() -> (Vec<NomadServerOutputs>, Vec<NomadOutputs>) {
     let all = [
-        More::Survey(Box::default()),
-        More::Start { may_split: false },
-        More::Rejoin(Rejoin::default()),
-        More::Remove(Remove::default()),
-        More::Restore(Restore::default()),
+        NomadMoreOutputs::Survey(Box::default()),
+        NomadMoreOutputs::Start { may_split: false },
+        NomadMoreOutputs::Rejoin(NomadRejoinOutputs::default()),
+        NomadMoreOutputs::Remove(NomadRemoveOutputs::default()),
+        NomadMoreOutputs::Restore(NomadRestoreOutputs::default()),
     ];
     (
-        vec![Each(crate::outputs::full_server())],
-        all.map(|more| Cluster { advice: crate::outputs::full_advice(), more: Some(more), ..Cluster::default() })
-            .into(),
+        vec![NomadServerOutputs(crate::outputs::full_server())],
+        all.map(|more| NomadOutputs {
+            advice: crate::outputs::full_advice(),
+            more: Some(more),
+            ..NomadOutputs::default()
+        })
+        .into(),
     )
 }

@@ -4,7 +4,7 @@ use crate::host::NoAnswer;
 
 reasons! {
     /// The token would not do.
-    pub enum NoLogin: lacks_login {
+    pub enum UnfitNomadToken: lacks_login {
         /// ACLs are on, and there is no token.
         Missing as Failure => "ACLs are on: export a management token as NOMAD_TOKEN";
         /// No server knows the token.
@@ -17,7 +17,7 @@ reasons! {
 
 reasons! {
     /// A server would start another cluster.
-    pub enum CannotJoin {
+    pub enum CannotJoinNomad {
         /// An empty server would elect itself.
         Bootstraps as Failure =>
             "with `bootstrap_expect = 1`, an empty server starts a cluster of its own; change that setting first";
@@ -30,7 +30,7 @@ reasons! {
 
 reasons! {
     /// A server would not stop, or not start with peers.json.
-    pub enum CannotRestart {
+    pub enum CannotRestartNomad {
         /// Nomad runs, and does not say whether it has a leader.
         NoAnswer as Failure =>
             "Nomad runs and does not say whether it has a leader; check `nomad_addr`, or stop it there";
@@ -46,7 +46,7 @@ reasons! {
 
 reasons! {
     /// The way needs a working cluster.
-    pub enum NoLeader {
+    pub enum NoNomadLeader {
         /// There is no leader, or several.
         NotOne as Failure => "Nomad has no leader, or several; `refloat diagnose` says what to do first";
     }
@@ -54,7 +54,7 @@ reasons! {
 
 reasons! {
     /// A server is not new.
-    pub enum CannotAdd {
+    pub enum CannotAddNomad {
         /// A new server has data, or Raft still counts it.
         IsKnown as Failure => "it has data, or Raft still counts it; use nomad/rejoin";
     }
@@ -62,7 +62,7 @@ reasons! {
 
 reasons! {
     /// A start would give no leader, or the wrong one.
-    pub enum CannotStart {
+    pub enum CannotStartNomad {
         /// A server has no usable data.
         NoData as Failure => "it has no usable data; nomad/rejoin adds it when there is a leader";
         /// A server may have writes that the others lack.
@@ -80,7 +80,7 @@ reasons! {
 
 reasons! {
     /// A server cannot come back as it is.
-    pub enum CannotRejoin {
+    pub enum CannotRejoinNomad {
         /// Its data is damaged, or may be newer (overrule: discard_data).
         UselessData as Failure =>
             "its data is corrupt, or may have writes that the cluster lacks. To move it aside, add `-p \
@@ -90,7 +90,7 @@ reasons! {
 
 reasons! {
     /// The servers to remove are not clear.
-    pub enum CannotRemove {
+    pub enum CannotRemoveNomad {
         /// No server is named.
         Unnamed as Failure => "name the servers in `failed`, or their addresses in `unlisted`";
         /// An address in `unlisted` is that of a known server.
@@ -100,7 +100,7 @@ reasons! {
 
 reasons! {
     /// A restore would fail, or lose more than it must.
-    pub enum CannotRestore {
+    pub enum CannotRestoreNomad {
         /// A server cannot be reached.
         Silent as Failure =>
             "it cannot be reached, and may have newer data. Bring it back, or put an empty server in its place";
@@ -139,7 +139,7 @@ reasons! {
 
 reasons! {
     /// A server could not run.
-    pub enum CannotRun {
+    pub enum CannotRunNomad {
         /// A server that must run cannot be reached.
         Silent as Failure => "it cannot be reached, and may have newer data; bring it back first";
         /// A server is of another region.
@@ -159,7 +159,7 @@ reasons! {
 
 reasons! {
     /// A server cannot be written into Raft.
-    pub enum Unplaced {
+    pub enum UnplacedNomad {
         /// The settings of a server do not give its address.
         NoAddress as Failure => "its settings do not give its address; set `nomad_address` in the inventory";
     }
@@ -167,7 +167,7 @@ reasons! {
 
 reasons! {
     /// The network is cut.
-    pub enum Partition {
+    pub enum NomadPartition {
         /// The servers do not reach each other.
         Cut as Failure => "these and the other servers do not reach each other; repair the network first";
     }
@@ -175,7 +175,7 @@ reasons! {
 
 reasons! {
     /// The servers are not one cluster.
-    pub enum WrongCluster {
+    pub enum WrongRegion {
         /// The servers are of several regions.
         Mixed as Failure => "these servers are in several regions; name those of one: `-p servers=GROUP`";
     }
@@ -183,7 +183,7 @@ reasons! {
 
 reasons! {
     /// refloat cannot stop and start this Nomad.
-    pub enum Unsupported: rules_out {
+    pub enum UnsupportedNomad: rules_out {
         /// Nomad runs in a container.
         Container as Failure => "Nomad runs under a container, {NEEDS_SERVICE}";
     }
@@ -191,7 +191,7 @@ reasons! {
 
 reasons! {
     /// A server must stay as it is.
-    pub enum CannotChange {
+    pub enum CannotChangeNomad {
         /// Nomad runs outside systemd and runit.
         NoService { other: String } as Failure => "Nomad runs under {other}, {NEEDS_SERVICE}";
         /// A node-id cannot be read.
@@ -201,7 +201,7 @@ reasons! {
 
 reasons! {
     /// A returned server cannot be taken out of Raft.
-    pub enum CannotLeave {
+    pub enum CannotLeaveNomad {
         /// The members of the recovered cluster cannot be read.
         MembersUnread as Failure => "the members of the recovered cluster cannot be read; try again";
         /// The settings of the returned server cannot be read.

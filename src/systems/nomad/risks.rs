@@ -3,7 +3,7 @@
 use futures_util::future::join_all;
 
 use super::Nomad;
-use super::model::{Details, PRODUCT, Server, Servers, Way};
+use super::model::{NomadDetails, NomadServer, NomadServers, NomadWay, PRODUCT};
 use super::settings::is_on;
 use crate::host::{InspectedHost, ScriptOutput};
 use crate::raft::compare::digest;
@@ -18,13 +18,13 @@ use crate::system::InspectionRequest;
 use crate::validator::{SettingsValidator, StartFlag, ValidatorCommand};
 
 /// The version of its program. Its API tells that of the process only with a token.
-pub(super) async fn version(host: &InspectedHost<'_>, it: &Server) -> Option<String> {
-    let program = it.own.settings.launch.program.as_deref()?;
+pub(super) async fn version(host: &InspectedHost<'_>, server: &NomadServer) -> Option<String> {
+    let program = server.own.settings.launch.program.as_deref()?;
     let said = host.within(SECONDS).program(&[program, "version"]).await.and_then(ScriptOutput::text).ok()?;
     Some(said.strip_prefix("Nomad v")?.split_whitespace().next()?.to_owned())
 }
 
-fn validator(Details { settings, config, .. }: &Details) -> Option<SettingsValidator> {
+fn validator(NomadDetails { settings, config, .. }: &NomadDetails) -> Option<SettingsValidator> {
     let flags = [
         StartFlag {
             key: "data_dir",
@@ -43,51 +43,55 @@ fn validator(Details { settings, config, .. }: &Details) -> Option<SettingsValid
 }
 
 /// A server, as far as its next start depends on it.
-fn startable<'a>(host: &InspectedHost<'a>, it: &Server) -> risks::RiskSubject<'a> {
-    let Details { settings, config, .. } = &it.own;
+fn startable<'a>(host: &InspectedHost<'a>, server: &NomadServer) -> risks::RiskSubject<'a> {
+    let NomadDetails { settings, config, .. } = &server.own;
     let has_tls = is_on(&config.https_on) || is_on(&config.tls_rpc_on);
     risks::RiskSubject {
         tls: Vec::from_iter(has_tls.then(|| CertificateFiles::of([&config.cert, &config.key, &config.ca]))),
-        validator: validator(&it.own),
+        validator: validator(&server.own),
         ..risks::RiskSubject::new(host, settings)
     }
 }
 
-async fn describe<'a>(host: &InspectedHost<'a>, it: &Server) -> risks::RiskSubject<'a> {
-    let Details { config, acls, bootstraps, .. } = &it.own;
+async fn describe<'a>(host: &InspectedHost<'a>, server: &NomadServer) -> risks::RiskSubject<'a> {
+    let NomadDetails { config, acls, bootstraps, .. } = &server.own;
     let compared = [
-        version(host, it).await.map(|version| SharedSetting::next(VERSION, version)),
+        version(host, server).await.map(|version| SharedSetting::next(VERSION, version)),
         Some(SharedSetting::next("acl.enabled", acls.to_string())),
         Some(SharedSetting::next("tls.rpc", is_on(&config.tls_rpc_on).to_string())),
         config.encrypt.as_deref().map(|key| SharedSetting::next("The digest of encrypt", digest(Some(key)))),
         config.expect.as_ref().filter(|_| !bootstraps).map(|count| SharedSetting::next("bootstrap_expect", count)),
     ];
     risks::RiskSubject {
-        data: Some((it.data_dir.clone(), it.volume.clone())),
-        copies: it.profile.copies.clone(),
+        data: Some((server.data_dir.clone(), server.volume.clone())),
+        copies: server.profile.copies.clone(),
         compared: compared.into_iter().flatten().collect(),
-        ..startable(host, it)
+        ..startable(host, server)
     }
 }
 
 /// Refuses to stop the servers of a way that would not start again.
-pub(super) async fn can_stop(request: &InspectionRequest<'_, Nomad>, all: &Servers) -> Refusals {
+pub(super) async fn can_stop(request: &InspectionRequest<'_, Nomad>, all: &NomadServers) -> Refusals {
     let InspectionRequest { hosts, way, params, context, .. } = request;
-    if params.skip_settings_check || !matches!(way, Some(Way::Restart | Way::Readdress | Way::Force | Way::Restore)) {
+    if params.skip_settings_check
+        || !matches!(way, Some(NomadWay::Restart | NomadWay::Readdress | NomadWay::Force | NomadWay::Restore))
+    {
         return Refusals::default();
     }
-    let only = (*way == Some(Way::Restart)).then_some(&params.only);
-    let is_meant = |it: &Server| !it.own.is_client && restart::may_restart(&it.name, only, &params.force.lost, context);
-    let meant = hosts.iter().zip(all.iter()).filter(|(_, it)| is_meant(it));
-    next_start::refusals(meant.map(|((host, _), it)| startable(host, it)).collect()).await
+    let only = (*way == Some(NomadWay::Restart)).then_some(&params.only);
+    let is_meant = |server: &NomadServer| {
+        !server.own.is_client && restart::may_restart(&server.name, only, &params.force.lost, context)
+    };
+    let meant = hosts.iter().zip(all.iter()).filter(|(_, server)| is_meant(server));
+    next_start::refusals(meant.map(|((host, _), server)| startable(host, server)).collect()).await
 }
 
-pub(super) async fn read(request: &InspectionRequest<'_, Nomad>, all: &Servers) -> RiskFindings {
-    let is_own = |it: &Server| !it.own.is_client && it.own.other_region.is_none();
-    let own: Vec<_> = request.hosts.iter().zip(all.iter()).filter(|(_, it)| is_own(it)).collect();
-    let servers = join_all(own.iter().map(|((host, _), it)| describe(host, it)).collect::<Vec<_>>()).await;
+pub(super) async fn read(request: &InspectionRequest<'_, Nomad>, all: &NomadServers) -> RiskFindings {
+    let is_own = |server: &NomadServer| !server.own.is_client && server.own.other_region.is_none();
+    let own: Vec<_> = request.hosts.iter().zip(all.iter()).filter(|(_, server)| is_own(server)).collect();
+    let servers = join_all(own.iter().map(|((host, _), server)| describe(host, server)).collect::<Vec<_>>()).await;
     let mut risks = risks::read(&servers, &BackupPlaces::of(request, Some(PRODUCT.restore))).await;
-    cluster::bootstrap(&servers, &own.iter().map(|(_, it)| it.own.bootstraps).collect::<Vec<_>>(), &mut risks);
-    cluster::voters(&own.iter().map(|(_, it)| &it.reading).collect::<Vec<_>>(), &mut risks);
+    cluster::bootstrap(&servers, &own.iter().map(|(_, server)| server.own.bootstraps).collect::<Vec<_>>(), &mut risks);
+    cluster::voters(&own.iter().map(|(_, server)| &server.reading).collect::<Vec<_>>(), &mut risks);
     risks
 }

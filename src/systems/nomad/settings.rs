@@ -2,7 +2,7 @@
 
 use futures_util::future::join_all;
 
-use super::model::{Config, Details, Server, Servers, Vars};
+use super::model::{NomadConfig, NomadDetails, NomadServer, NomadServers, NomadVars};
 use crate::address::{ip, place};
 use crate::examine;
 use crate::fact::CertificateIn;
@@ -25,7 +25,7 @@ const GOSSIP: ReadOnlyScript = ReadOnlyScript {
 
 /// Nomad ignores a later `false`, so any `true` counts.
 pub(super) fn is_on(values: &[String]) -> bool {
-    values.iter().any(|it| it == "true" || it == "1")
+    values.iter().any(|value| value == "true" || value == "1")
 }
 
 /// The host and the port of an address that has both.
@@ -38,7 +38,7 @@ async fn resolve(host: &InspectedHost<'_>, settings: &FoundSettings, value: Opti
     let value = value.unwrap_or("0.0.0.0").trim();
     if let Some(template) = value.strip_prefix("{{") {
         let name = template.split_once("}}")?.0.trim().strip_prefix("GetInterfaceIP ")?.trim_matches([' ', '"', '`']);
-        let own = settings.addresses.iter().find(|it| it.interface == name).map(|it| it.ip.clone());
+        let own = settings.addresses.iter().find(|address| address.interface == name).map(|address| address.ip.clone());
         return if name == "lo" { Some("127.0.0.1".into()) } else { own };
     }
     let name = value.split(' ').next().map(|first| with_port(first).map_or(first, |(name, _)| name))?;
@@ -47,30 +47,30 @@ async fn resolve(host: &InspectedHost<'_>, settings: &FoundSettings, value: Opti
 }
 
 /// Finds its address for Raft, which is that of gossip, and its API. Returns the URL of that.
-async fn locate(host: &InspectedHost<'_>, vars: &Vars, it: &mut Server, suffix: &str) -> String {
-    let Details { ref settings, ref config, ref mut gossip, ref node_name, .. } = it.own;
-    let noted = host.script(GOSSIP, &[&it.data_dir]).await.and_then(ScriptOutput::text).unwrap_or_default();
+async fn locate(host: &InspectedHost<'_>, vars: &NomadVars, server: &mut NomadServer, suffix: &str) -> String {
+    let NomadDetails { ref settings, ref config, ref mut gossip, ref node_name, .. } = server.own;
+    let noted = host.script(GOSSIP, &[&server.data_dir]).await.and_then(ScriptOutput::text).unwrap_or_default();
     let noted = noted.lines().filter_map(|line| line.split_once(' ')).filter(|(name, _)| name.ends_with(suffix));
     gossip.extend(noted.map(|(name, at)| (name.to_owned(), HostPort::split(at).host.to_owned())));
-    let own = settings.addresses.iter().map(|it| &it.ip);
+    let own = settings.addresses.iter().map(|address| &address.ip);
     let last = gossip.iter().find(|(name, at)| name == node_name && own.clone().any(|own| own == at));
-    let ipv4: Vec<&String> = own.filter(|it| !it.contains(':')).collect();
-    let is_any = |at: &String| ip(at).is_some_and(|it| it.is_unspecified());
+    let ipv4: Vec<&String> = own.filter(|server| !server.contains(':')).collect();
+    let is_any = |at: &String| ip(at).is_some_and(|ip| ip.is_unspecified());
     let bound = resolve(host, settings, config.gossip.as_deref()).await.filter(|at| !is_any(at));
-    it.own.ip = bound.or(last.map(|(_, at)| at).or((ipv4.len() == 1).then(|| ipv4[0])).cloned());
+    server.own.ip = bound.or(last.map(|(_, at)| at).or((ipv4.len() == 1).then(|| ipv4[0])).cloned());
     let api = resolve(host, settings, config.api.as_deref()).await;
     let port = config.http_port.as_deref().unwrap_or("4646");
-    if vars.nomad_addr.is_none() && api.as_ref().is_some_and(|at| is_any(at) || api == it.own.ip) {
-        it.own.api_place =
-            Some(place(vars.nomad_address.as_deref().or(it.own.ip.as_deref()).unwrap_or(host.address), port));
+    if vars.nomad_addr.is_none() && api.as_ref().is_some_and(|at| is_any(at) || api == server.own.ip) {
+        server.own.api_place =
+            Some(place(vars.nomad_address.as_deref().or(server.own.ip.as_deref()).unwrap_or(host.address), port));
     }
-    let at = api.as_deref().or(it.own.ip.as_deref()).filter(|at| *at != "0.0.0.0").unwrap_or("127.0.0.1");
+    let at = api.as_deref().or(server.own.ip.as_deref()).filter(|at| *at != "0.0.0.0").unwrap_or("127.0.0.1");
     let scheme = if is_on(&config.https_on) { "https" } else { "http" };
     format!("{scheme}://{}", place(if at == "::" { "::1" } else { at }, port))
 }
 
 /// The places of a server's configuration. Its host may also run a client.
-pub(super) fn sources(vars: &Vars) -> SettingSources {
+pub(super) fn sources(vars: &NomadVars) -> SettingSources {
     SettingSources {
         service: vars.nomad_service.clone().or(Some("nomad".into())),
         program: &["nomad agent"],
@@ -80,10 +80,10 @@ pub(super) fn sources(vars: &Vars) -> SettingSources {
     }
 }
 
-async fn read_own(host: &InspectedHost<'_>, vars: &Vars) -> Server {
+async fn read_own(host: &InspectedHost<'_>, vars: &NomadVars) -> NomadServer {
     let service = vars.nomad_service.clone().unwrap_or("nomad".into());
     let mut sources = sources(vars);
-    let (mut settings, mut config) = host.settings::<Config>(&sources).await;
+    let (mut settings, mut config) = host.settings::<NomadConfig>(&sources).await;
     if settings.launch.found == Some(false) && settings.launch.error.is_none() {
         // Nomad itself has no default; this is the folder of its packages
         sources.default_files = vec!["/etc/nomad.d".into()];
@@ -92,54 +92,55 @@ async fn read_own(host: &InspectedHost<'_>, vars: &Vars) -> Server {
     settings.error.take_if(|_| !host.is_up());
     let serves = config.server == Some(true) || is_on(&config.server_on) || settings.launch.data.is_some();
     let is_whole = settings.error.is_none();
-    let mut it = Server { service, ..Server::on(host, vars.pod.clone()) };
+    let mut server = NomadServer { service, ..NomadServer::on(host, vars.pod.clone()) };
     let region = config.region.as_deref().unwrap_or("global");
     let folder = config.server_dir.clone().or(config.data_dir.as_ref().map(|top| format!("{top}/server")));
     let folder = folder.or(settings.launch.data.clone());
-    it.own.is_server = serves && folder.is_some();
-    it.own.is_client = !serves && is_whole && config.client == Some(true);
-    it.own.acls = config.acls || is_on(&config.acls_on);
-    it.own.bootstraps = config.expect.as_deref() == Some("1");
-    it.own.uses_vault = config.keyrings.iter().any(|keyring| keyring.label.as_deref() == Some("transit"));
-    it.data_dir = folder.filter(|_| serves).unwrap_or("/opt/nomad/data/server".into());
+    server.own.is_server = serves && folder.is_some();
+    server.own.is_client = !serves && is_whole && config.client == Some(true);
+    server.own.acls = config.acls || is_on(&config.acls_on);
+    server.own.bootstraps = config.expect.as_deref() == Some("1");
+    server.own.uses_vault = config.keyrings.iter().any(|keyring| keyring.label.as_deref() == Some("transit"));
+    server.data_dir = folder.filter(|_| serves).unwrap_or("/opt/nomad/data/server".into());
     let node_name = format!("{}.{region}", config.name.as_deref().or(settings.hostname.as_deref()).unwrap_or_default());
-    it.settings_paths = distinct(settings.files.iter().chain(&settings.folders));
-    it.settings_error.clone_from(&settings.error);
-    it.service_log = settings.launch.log.clone().filter(|log| !log.starts_with("journal:"));
-    it.pid = settings.launch.pid;
-    it.age_seconds = settings.launch.age_seconds;
-    it.own = Details { settings, config: config.clone(), node_name, ..it.own };
+    server.settings_paths = distinct(settings.files.iter().chain(&settings.folders));
+    server.settings_error.clone_from(&settings.error);
+    server.service_log = settings.launch.log.clone().filter(|log| !log.starts_with("journal:"));
+    server.pid = settings.launch.pid;
+    server.age_seconds = settings.launch.age_seconds;
+    server.own = NomadDetails { settings, config: config.clone(), node_name, ..server.own };
     let has_tls = is_on(&config.https_on) || is_on(&config.tls_rpc_on);
     let [ca, cert, key] = [config.ca, config.cert, config.key].map(|file| file.filter(|_| has_tls));
     let mut name = (has_tls && is_on(&config.verify_name_on)).then(|| format!("server.{region}.nomad"));
     let mut url = "http://127.0.0.1:4646".to_owned();
-    if it.own.is_server && is_whole {
+    if server.own.is_server && is_whole {
         let [ca, cert] = [&ca, &cert].map(|file| file.clone().filter(|_| is_on(&config.tls_rpc_on)));
-        let keyring = Some((format!("{}/serf.keyring", it.data_dir), digest(config.encrypt.as_deref())));
+        let keyring = Some((format!("{}/serf.keyring", server.data_dir), digest(config.encrypt.as_deref())));
         let name = name.clone().map_or(CertificateName::Any, CertificateName::Required);
-        it.profile = ServerProfile { listens: config.rpc.clone(), keyring, cert, ca, name, ..ServerProfile::default() };
+        server.profile =
+            ServerProfile { listens: config.rpc.clone(), keyring, cert, ca, name, ..ServerProfile::default() };
     }
-    if it.own.is_server {
+    if server.own.is_server {
         // settings that were read in part may lack the region
-        it.own.region = (is_whole || config.region.is_some()).then(|| region.to_owned());
-        url = locate(host, vars, &mut it, &format!(".{region}")).await;
-        it.expired = examine::expired(host, &[cert.as_deref(), ca.as_deref()]).await;
-        match host.read(&format!("{}/node-id", it.data_dir)).await {
-            Err(NoAnswer::Unknown(why)) => it.own.id_error = Some(why),
-            id => it.node_id = id.ok().filter(|id| !id.is_empty()).map(|id| id.to_lowercase()),
+        server.own.region = (is_whole || config.region.is_some()).then(|| region.to_owned());
+        url = locate(host, vars, &mut server, &format!(".{region}")).await;
+        server.expired = examine::expired(host, &[cert.as_deref(), ca.as_deref()]).await;
+        match host.read(&format!("{}/node-id", server.data_dir)).await {
+            Err(NoAnswer::Unknown(why)) => server.own.id_error = Some(why),
+            id => server.node_id = id.ok().filter(|id| !id.is_empty()).map(|id| id.to_lowercase()),
         }
-        it.reading.id.clone_from(&it.node_id);
+        server.reading.id.clone_from(&server.node_id);
         if name.is_none()
             && let Some(cert) = &cert
         {
             let names = host.fact(CertificateIn(cert)).await.names;
-            name = names.iter().flatten().find(|it| ip(it).is_none()).map(|it| it.replace('*', "server"));
+            name = names.iter().flatten().find(|name| ip(name).is_none()).map(|name| name.replace('*', "server"));
         }
     }
     let names = ["NOMAD_ADDR", "NOMAD_CACERT", "NOMAD_CLIENT_CERT", "NOMAD_CLIENT_KEY", "NOMAD_TLS_SERVER_NAME"];
-    it.own.env = names.into_iter().zip([vars.nomad_addr.clone().or(Some(url)), ca, cert, key, name]).collect();
-    it.own.env.insert("PROGRAM", it.own.settings.launch.program.clone().or(Some("nomad".into())));
-    it
+    server.own.env = names.into_iter().zip([vars.nomad_addr.clone().or(Some(url)), ca, cert, key, name]).collect();
+    server.own.env.insert("PROGRAM", server.own.settings.launch.program.clone().or(Some("nomad".into())));
+    server
 }
 
 fn in_charge(launch @ Launch { container, running, error, supervisor, parent, .. }: &Launch) -> Option<&str> {
@@ -152,54 +153,54 @@ fn in_charge(launch @ Launch { container, running, error, supervisor, parent, ..
 
 /// Fills in from a `usual` server what a host does not tell, and reads its Raft log.
 async fn complete(
-    (host, vars): &(InspectedHost<'_>, Vars),
-    read: &Server,
-    usual: Option<&Server>,
-    logs: Logs,
-) -> Server {
-    let mut it = read.clone();
-    let Details { settings, .. } = &read.own;
+    (host, vars): &(InspectedHost<'_>, NomadVars),
+    read: &NomadServer,
+    usual: Option<&NomadServer>,
+    logs: LogsToRead,
+) -> NomadServer {
+    let mut server = read.clone();
+    let NomadDetails { settings, .. } = &read.own;
     let like = usual.filter(|_| !read.own.is_server).unwrap_or(read);
     let is_whole = settings.error.is_none();
     let launch = if read.own.is_server || !is_whole { settings.launch.clone() } else { Launch::default() };
-    let Details { settings: theirs, gossip, .. } = usual.map(|it| it.own.clone()).unwrap_or_default();
-    it.own.in_charge = in_charge(&launch).map(Into::into);
-    it.running = launch.running == Some(true);
-    it.own.launch = launch.clone();
-    it.service = launch.service.or(theirs.launch.service).unwrap_or(it.service);
-    it.user = launch.user.or(theirs.launch.user).unwrap_or("root".into());
-    it.data_dir = like.data_dir.clone();
-    it.raft_dir = format!("{}/raft", like.data_dir);
+    let NomadDetails { settings: theirs, gossip, .. } = usual.map(|usual| usual.own.clone()).unwrap_or_default();
+    server.own.in_charge = in_charge(&launch).map(Into::into);
+    server.running = launch.running == Some(true);
+    server.own.launch = launch.clone();
+    server.service = launch.service.or(theirs.launch.service).unwrap_or(server.service);
+    server.user = launch.user.or(theirs.launch.user).unwrap_or("root".into());
+    server.data_dir = like.data_dir.clone();
+    server.raft_dir = format!("{}/raft", like.data_dir);
 
     let noted = gossip.iter().find(|(name, _)| name.starts_with(&format!("{}.", host.name))).map(|(_, at)| at);
     let at = vars.nomad_address.as_ref().or(read.own.ip.as_ref()).or(noted).map_or(host.ssh_address(), String::as_str);
     let address = |advertised: &str, port: &str| place(at, with_port(advertised).map_or(port, |(_, port)| port));
     let ports = &like.own.config;
-    it.rpc_address = address(&ports.advertised_rpc, ports.rpc_port.as_deref().unwrap_or("4647"));
-    it.own.serf_address = address(&ports.advertised_serf, ports.serf_port.as_deref().unwrap_or("4648"));
+    server.rpc_address = address(&ports.advertised_rpc, ports.rpc_port.as_deref().unwrap_or("4647"));
+    server.own.serf_address = address(&ports.advertised_serf, ports.serf_port.as_deref().unwrap_or("4648"));
     let is_placed = vars.nomad_address.is_some() || is_whole && read.own.ip.is_some();
-    it.own_rpc_address = is_placed.then(|| it.rpc_address.clone());
-    if logs == Logs::All || !it.running {
-        it.read_disk(host).await;
-        it.has_data = has_data(&it, it.disk.state);
+    server.own_rpc_address = is_placed.then(|| server.rpc_address.clone());
+    if logs == LogsToRead::All || !server.running {
+        server.read_disk(host).await;
+        server.has_data = has_data(&server, server.disk.state);
     }
-    it
+    server
 }
 
 /// Whether a server with such a copy has data. `None` if that may be elsewhere.
-pub(super) fn has_data(it: &Server, copy: LogState) -> Option<bool> {
-    let FoundSettings { launch, error, .. } = &it.own.settings;
+pub(super) fn has_data(server: &NomadServer, copy: LogState) -> Option<bool> {
+    let FoundSettings { launch, error, .. } = &server.own.settings;
     let is_bare = launch.found == Some(false) && launch.program.is_none();
     match copy {
         LogState::Read | LogState::Damaged => Some(true),
-        LogState::Empty if error.is_none() && (it.own.is_server || is_bare) => Some(false),
+        LogState::Empty if error.is_none() && (server.own.is_server || is_bare) => Some(false),
         _ => None,
     }
 }
 
 /// The Raft logs to read with the settings.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Logs {
+pub(super) enum LogsToRead {
     All,
     /// Those of stopped servers. One that runs is read later, if its API does not tell enough.
     OfStopped,
@@ -207,25 +208,26 @@ pub(super) enum Logs {
 
 /// Returns the servers and their region: the `known` one, or else that with most hosts, also silent ones.
 pub(super) async fn read(
-    hosts: &[(InspectedHost<'_>, Vars)],
+    hosts: &[(InspectedHost<'_>, NomadVars)],
     known: Option<&str>,
-    logs: Logs,
-) -> (Servers, Option<String>) {
+    logs: LogsToRead,
+) -> (NomadServers, Option<String>) {
     let all = join_all(hosts.iter().map(|(host, vars)| read_own(host, vars)).collect::<Vec<_>>()).await;
-    let region = |it: &Server| it.own.config.region.clone().unwrap_or("global".into());
-    let usual = all.iter().rev().filter(|it| it.own.is_server).max_by_key(|it| {
-        let has_met = |host: &InspectedHost<'_>| it.own.gossip.iter().any(|(_, at)| host.is_called(at));
+    let region = |server: &NomadServer| server.own.config.region.clone().unwrap_or("global".into());
+    let usual = all.iter().rev().filter(|server| server.own.is_server).max_by_key(|server| {
+        let has_met = |host: &InspectedHost<'_>| server.own.gossip.iter().any(|(_, at)| host.is_called(at));
         let silent = hosts.iter().filter(|(host, _)| !host.is_up() && has_met(host)).count();
-        (silent + all.iter().filter(|other| other.own.region == Some(region(it))).count(), it.own.gossip.len())
+        (silent + all.iter().filter(|other| other.own.region == Some(region(server))).count(), server.own.gossip.len())
     });
     let region = known.map(Into::into).or(usual.map(region));
     let mut all =
-        join_all(hosts.iter().zip(&all).map(|(host, it)| complete(host, it, usual, logs)).collect::<Vec<_>>()).await;
-    for it in all.iter_mut().filter(|it| it.own.region != region) {
-        it.own.other_region = it.own.region.clone();
+        join_all(hosts.iter().zip(&all).map(|(host, server)| complete(host, server, usual, logs)).collect::<Vec<_>>())
+            .await;
+    for server in all.iter_mut().filter(|server| server.own.region != region) {
+        server.own.other_region = server.own.region.clone();
     }
-    let members = read::members(all.iter().flat_map(|it| &it.disk.servers).flatten());
-    let mut servers = Servers::new(all);
+    let members = read::members(all.iter().flat_map(|server| &server.disk.servers).flatten());
+    let mut servers = NomadServers::new(all);
     servers.place_silent(hosts.iter().map(|(host, _)| host), &members);
     (servers, region)
 }

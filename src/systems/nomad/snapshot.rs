@@ -2,12 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::model::{Params, Server};
+use super::model::{NomadParams, NomadServer};
 use super::ways::Plan;
 use crate::host::{HostAnswer, InspectedHost, ReadOnlyScript, ScriptOutput, ask_if};
-use crate::nomad::outputs::Restore;
-use crate::nomad::refusals::CannotRestore;
-use crate::nomad::words::NomadRestore;
+use crate::nomad::outputs::NomadRestoreOutputs;
+use crate::nomad::refusals::CannotRestoreNomad;
+use crate::nomad::words::NomadRestoreWarning;
 use crate::raft::seed::{JoinLists, RestoreSeed};
 use crate::raft::snapshot::SnapshotMeta;
 use crate::system::InspectionContext;
@@ -21,7 +21,7 @@ const LEFT: ReadOnlyScript = ReadOnlyScript {
 /// The output of snapshot.sh.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Saved {
+pub struct NomadBackup {
     /// Why it cannot be restored.
     error: Option<String>,
     /// Empty for a kept copy.
@@ -54,7 +54,7 @@ enum TokenKind {
 }
 
 /// The remains of a cluster on a server.
-pub struct Left {
+pub struct NomadRemains {
     /// Its keys and earlier copies, a line each.
     files: HostAnswer<String>,
     /// Whether its log is shown to be of another cluster than the snapshot.
@@ -63,14 +63,14 @@ pub struct Left {
     takes_snapshot: bool,
 }
 
-pub(super) async fn read(host: &InspectedHost<'_>, it: &Server, params: &Params) -> Left {
+pub(super) async fn read(host: &InspectedHost<'_>, it: &NomadServer, params: &NomadParams) -> NomadRemains {
     let id = &params.saved.cluster;
     let leads = it.reading.leader == it.reading.address;
     let grep = ["grep", "-rqaF", "-e", id, &it.raft_dir];
     let found = ask_if(leads && !id.is_empty(), host.within(600).program(&grep)).await;
     // only a management token may read this
     let peers = ask_if(leads && params.beside_leader, host.get("nomad", "/v1/operator/raft/configuration")).await;
-    Left {
+    NomadRemains {
         takes_snapshot: peers.is_some_and(|it| it.is_ok_and(|it| it.status == 200)),
         files: host.script(LEFT, &[&it.data_dir]).await.and_then(ScriptOutput::text),
         is_new: matches!(found, Some(Ok(ScriptOutput { exit: 1, .. }))),
@@ -78,7 +78,7 @@ pub(super) async fn read(host: &InspectedHost<'_>, it: &Server, params: &Params)
 }
 
 /// The only leader, if the restore goes through it.
-pub(super) fn leading<'a>(all: &'a [Server], left: &[Left], advice: &Advice) -> Option<&'a String> {
+pub(super) fn leading<'a>(all: &'a [NomadServer], left: &[NomadRemains], advice: &Advice) -> Option<&'a String> {
     let (it, _) =
         all.iter().zip(left).find(|(it, left)| left.takes_snapshot && *advice.are.leaders == [it.name.clone()])?;
     Some(&it.name)
@@ -88,21 +88,21 @@ pub(super) fn leading<'a>(all: &'a [Server], left: &[Left], advice: &Advice) -> 
 pub(super) fn judge(
     plan: &mut Plan<'_>,
     with_data: &HostSet,
-    left: &[Left],
+    left: &[NomadRemains],
     joins: &JoinLists,
     context: &InspectionContext,
-) -> Restore {
-    let Plan { all, params: Params { snapshot, saved, token, without_keys, .. }, advice, targets, refuse } = plan;
-    let mut warnings: Vec<_> = with_data.iter().map(|name| NomadRestore::HasData(name)).collect();
+) -> NomadRestoreOutputs {
+    let Plan { all, params: NomadParams { snapshot, saved, token, without_keys, .. }, advice, targets, refuse } = plan;
+    let mut warnings: Vec<_> = with_data.iter().map(|name| NomadRestoreWarning::HasData(name)).collect();
     let mut has_keystore = false;
     let mut new = HostSet::new();
-    for (it, Left { files, is_new, .. }) in all.iter().zip(left).filter(|(it, _)| it.is_in(&targets.awaited)) {
-        refuse.of_host(&it.name, files.clone().err().map(|why| CannotRestore::FilesUnknown { why }));
+    for (it, NomadRemains { files, is_new, .. }) in all.iter().zip(left).filter(|(it, _)| it.is_in(&targets.awaited)) {
+        refuse.of_host(&it.name, files.clone().err().map(|why| CannotRestoreNomad::FilesUnknown { why }));
         for file in files.iter().flat_map(|it| it.lines()) {
             if file.ends_with(".nks.json") {
                 has_keystore = true;
             } else if file != snapshot.trim_end_matches('/') {
-                warnings.push(NomadRestore::HasCopy(&it.name, file));
+                warnings.push(NomadRestoreWarning::HasCopy(&it.name, file));
             }
         }
         if *is_new {
@@ -112,23 +112,24 @@ pub(super) fn judge(
     // servers that have all lost their data form a new cluster by themselves
     if !new.is_empty() && new == advice.are.leaders {
         targets.restore.leaderless = HostSet::new();
-        warnings.push(NomadRestore::NewCluster);
+        warnings.push(NomadRestoreWarning::NewCluster);
     }
     // before Nomad 1.9, they are only in the keystore
     let keys_lost = saved.keys == RootKeys::Redacted || saved.keys == RootKeys::Absent && !has_keystore;
     if keys_lost {
-        warnings.push(NomadRestore::NoKeys);
+        warnings.push(NomadRestoreWarning::NoKeys);
     } else if !saved.providers.is_empty() && !saved.providers.contains(&"aead".into()) {
-        warnings.push(NomadRestore::WrappedKeys(&saved.providers));
+        warnings.push(NomadRestoreWarning::WrappedKeys(&saved.providers));
     }
 
     let index = saved.meta.index;
     let is_read = saved.error.is_none() && (index > 0 || saved.is_copy);
     let why = saved.error.clone().unwrap_or("is missing, corrupt or no snapshot".into());
-    refuse.when(!is_read && snapshot != "/dev/null", CannotRestore::NoSnapshot { snapshot: snapshot.clone(), why });
-    refuse.when(is_read && keys_lost && !*without_keys, CannotRestore::NoKeys);
+    refuse
+        .when(!is_read && snapshot != "/dev/null", CannotRestoreNomad::NoSnapshot { snapshot: snapshot.clone(), why });
+    refuse.when(is_read && keys_lost && !*without_keys, CannotRestoreNomad::NoKeys);
     let needs_token = all.iter().any(|it| it.is_in(&targets.awaited) && it.own.acls) && (token.is_some() || keys_lost);
-    refuse.when(is_read && needs_token && saved.token != TokenKind::Management, CannotRestore::TokenNotInIt);
+    refuse.when(is_read && needs_token && saved.token != TokenKind::Management, CannotRestoreNomad::TokenNotInIt);
 
     targets.following = targets.following.without(&targets.restore.emptied);
     targets.scout = targets.restore.emptied.without(targets.guide.as_slice()).first().cloned();
@@ -136,6 +137,7 @@ pub(super) fn judge(
     targets.founder = founder.map(|it| it.name.clone());
     let seed =
         founder.map(|it| RestoreSeed::of(it.id.as_deref(), &it.rpc_address, 3, joins, context)).unwrap_or_default();
-    let warnings = seed.left_out.clone() + &warnings.iter().map(NomadRestore::line).collect::<Vec<_>>().join("\n");
-    Restore { index, saved_at: saved.meta.saved_at().unwrap_or(0), keys_lost, warnings, seed }
+    let warnings =
+        seed.left_out.clone() + &warnings.iter().map(NomadRestoreWarning::line).collect::<Vec<_>>().join("\n");
+    NomadRestoreOutputs { index, saved_at: saved.meta.saved_at().unwrap_or(0), keys_lost, warnings, seed }
 }

@@ -1,6 +1,6 @@
 //! The tables, summaries and questions of Nomad.
 
-use super::model::Server;
+use super::model::NomadServer;
 use crate::text::distinct;
 use crate::words::{or, some_of, table};
 use refloat_base::words::count;
@@ -8,13 +8,13 @@ use refloat_base::words::count;
 pub const NOMAD_RUNS_NOTHING: &str = "Nomad has a leader, but no client takes work, so its jobs do not run.";
 
 /// The settings of the servers, as a table.
-pub fn overview(servers: &[Server]) -> String {
-    let rows = servers.iter().filter(|it| it.own.is_server).map(|it| {
-        let api = or(it.own.env["NOMAD_ADDR"].as_ref(), "");
-        [&it.name, &it.service, &it.user, &it.rpc_address, &api, &it.data_dir].map(Clone::clone)
+pub fn overview(servers: &[NomadServer]) -> String {
+    let rows = servers.iter().filter(|server| server.own.is_server).map(|server| {
+        let api = or(server.own.env["NOMAD_ADDR"].as_ref(), "");
+        [&server.name, &server.service, &server.user, &server.rpc_address, &api, &server.data_dir].map(Clone::clone)
     });
-    let unread = servers.iter().filter_map(|it| {
-        Some(format!("The settings of {} cannot all be read: {}. ", it.name, it.settings_error.as_ref()?))
+    let unread = servers.iter().filter_map(|server| {
+        Some(format!("The settings of {} cannot all be read: {}. ", server.name, server.settings_error.as_ref()?))
     });
     table(["server", "service", "user", "Raft", "API", "data"], rows) + &unread.collect::<String>()
 }
@@ -32,7 +32,7 @@ pub fn allocations(jobs: Option<&[String]>) -> String {
 }
 
 /// A warning before a restore of Nomad.
-pub enum NomadRestore<'a> {
+pub enum NomadRestoreWarning<'a> {
     HasData(&'a str),
     HasCopy(&'a str, &'a str),
     NewCluster,
@@ -40,7 +40,7 @@ pub enum NomadRestore<'a> {
     WrappedKeys(&'a [String]),
 }
 
-impl NomadRestore<'_> {
+impl NomadRestoreWarning<'_> {
     pub fn line(&self) -> String {
         match self {
             Self::HasData(name) => format!("{name} has data that may be newer. It is moved aside."),

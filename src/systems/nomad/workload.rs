@@ -5,10 +5,10 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use url::form_urlencoded::byte_serialize;
 
-use super::model::{Server, Servers};
+use super::model::{NomadServer, NomadServers};
 use crate::findings::Findings;
 use crate::host::{HostAnswer, InspectedHost, ask_if};
-use crate::nomad::causes::Work;
+use crate::nomad::causes::NomadWorkEvidence;
 use crate::words::CheckedParts;
 use refloat_quorum::ServingState;
 
@@ -16,7 +16,7 @@ use refloat_quorum::ServingState;
 const JOBS: usize = 500;
 
 #[derive(Clone, Default)]
-pub struct Workload {
+pub struct NomadWorkload {
     /// Whether it knows clients, and none of them takes work.
     lacks_clients: bool,
     /// The jobs that have lost a group of tasks, and find no place for it.
@@ -71,8 +71,10 @@ struct Allocation {
 impl Job {
     /// While a client takes work, a job that never found a place is a fault of that job. Batch jobs wait by design.
     fn is_stranded(&self, lacks_clients: bool) -> bool {
-        let has_run = |it: &Group| it.lost + it.complete + it.failed > 0;
-        let is_down = |it: &Group| (lacks_clients || has_run(it)) && it.queued > 0 && it.running + it.starting == 0;
+        let has_run = |group: &Group| group.lost + group.complete + group.failed > 0;
+        let is_down = |group: &Group| {
+            (lacks_clients || has_run(group)) && group.queued > 0 && group.running + group.starting == 0
+        };
         self.r#type == "service" && !self.stop && self.groups.summary.values().any(is_down)
     }
 }
@@ -82,7 +84,7 @@ async fn list<T: DeserializeOwned>(host: &InspectedHost<'_>, path: &str) -> Host
     host.secretly().within(10).get("nomad", path).await?.json()
 }
 
-async fn ask(host: &InspectedHost<'_>) -> HostAnswer<Workload> {
+async fn ask(host: &InspectedHost<'_>) -> HostAnswer<NomadWorkload> {
     let jobs = format!("/v1/jobs?namespace=*&per_page={JOBS}");
     let filter = r#"Status=="ready" and SchedulingEligibility=="eligible""#;
     let ready = format!("/v1/nodes?per_page=1&filter={}", byte_serialize(filter.as_bytes()).collect::<String>());
@@ -90,66 +92,68 @@ async fn ask(host: &InspectedHost<'_>) -> HostAnswer<Workload> {
         tokio::join!(list::<Node>(host, "/v1/nodes?per_page=1"), list::<Node>(host, &ready), list::<Job>(host, &jobs));
     let (any, ready, jobs) = (any?, ready?, jobs?);
     // before 1.3, Nomad ignores the filter
-    let takes_work = |it: &Node| it.status == "ready" && it.scheduling_eligibility == "eligible";
+    let takes_work = |node: &Node| node.status == "ready" && node.scheduling_eligibility == "eligible";
     let lacks_clients = !any.is_empty() && !any.iter().chain(&ready).any(takes_work);
-    Ok(Workload {
+    Ok(NomadWorkload {
         lacks_clients,
         is_whole: jobs.len() < JOBS,
-        stranded: jobs.into_iter().filter(|it| it.is_stranded(lacks_clients)).map(|it| it.id).collect(),
+        stranded: jobs.into_iter().filter(|job| job.is_stranded(lacks_clients)).map(|job| job.id).collect(),
     })
 }
 
-pub(super) async fn read(hosts: &[InspectedHost<'_>], servers: &mut [Server]) {
-    let serving = hosts.iter().zip(servers).filter(|(_, it)| it.serves == Some(ServingState::Ok));
-    let own = serving.filter(|(_, it)| it.own.is_server && it.own.other_region.is_none());
-    if let Some((host, it)) = own.max_by_key(|(_, it)| it.leader == it.address) {
-        it.own.workload = ask(host).await.ok();
+pub(super) async fn read(hosts: &[InspectedHost<'_>], servers: &mut [NomadServer]) {
+    let serving = hosts.iter().zip(servers).filter(|(_, server)| server.serves == Some(ServingState::Ok));
+    let own = serving.filter(|(_, server)| server.own.is_server && server.own.other_region.is_none());
+    if let Some((host, server)) = own.max_by_key(|(_, server)| server.leader == server.address) {
+        server.own.workload = ask(host).await.ok();
     }
 }
 
 /// The job of each allocation that the client in a server's process runs. It needs no leader.
-async fn jobs_on(host: &InspectedHost<'_>, it: &Server) -> Option<Vec<String>> {
-    let id = host.read(&format!("{}/client-id", it.own.config.client_folder()?)).await.ok()?;
+async fn jobs_on(host: &InspectedHost<'_>, server: &NomadServer) -> Option<Vec<String>> {
+    let id = host.read(&format!("{}/client-id", server.own.config.client_folder()?)).await.ok()?;
     let filter: String = byte_serialize(format!(r#"NodeID=="{id}" and ClientStatus=="running""#).as_bytes()).collect();
     let path = format!("/v1/allocations?stale&namespace=*&task_states=false&per_page={JOBS}&filter={filter}");
-    let all = ask_if(it.running, list::<Allocation>(host, &path)).await?.ok()?;
-    Some(all.into_iter().filter(|it| it.node == id).map(|it| it.job).collect())
+    let all = ask_if(server.running, list::<Allocation>(host, &path)).await?.ok()?;
+    Some(all.into_iter().filter(|allocation| allocation.node == id).map(|allocation| allocation.job).collect())
 }
 
 /// Says of each server that is also a client what a stop takes out of service.
-pub(super) async fn read_work(hosts: &[InspectedHost<'_>], servers: &mut [Server]) {
-    let both = hosts.iter().zip(servers).filter(|(_, it)| it.own.is_server && it.own.config.client == Some(true));
-    let each = both
-        .map(|(host, it)| async move { it.work = Some(super::words::allocations(jobs_on(host, it).await.as_deref())) });
+pub(super) async fn read_work(hosts: &[InspectedHost<'_>], servers: &mut [NomadServer]) {
+    let both =
+        hosts.iter().zip(servers).filter(|(_, server)| server.own.is_server && server.own.config.client == Some(true));
+    let each = both.map(|(host, server)| async move {
+        server.work = Some(super::words::allocations(jobs_on(host, server).await.as_deref()))
+    });
     join_all(each.collect::<Vec<_>>()).await;
 }
 
-fn told(servers: &[Server]) -> Option<(&String, &Workload)> {
-    servers.iter().find_map(|it| Some((&it.name, it.own.workload.as_ref()?)))
+fn told(servers: &[NomadServer]) -> Option<(&String, &NomadWorkload)> {
+    servers.iter().find_map(|server| Some((&server.name, server.own.workload.as_ref()?)))
 }
 
 /// Whether no job can run, and one should.
-pub(super) fn is_down(servers: &[Server]) -> bool {
-    told(servers).is_some_and(|(_, it)| it.lacks_clients && !it.stranded.is_empty())
+pub(super) fn is_down(servers: &[NomadServer]) -> bool {
+    told(servers).is_some_and(|(_, workload)| workload.lacks_clients && !workload.stranded.is_empty())
 }
 
-pub(super) fn findings(servers: &[Server], found: &mut Findings) {
-    let Some((host, it)) = told(servers) else { return };
-    if it.lacks_clients {
-        found.add([host.clone()], Work::NoClients);
+pub(super) fn findings(servers: &[NomadServer], found: &mut Findings) {
+    let Some((host, workload)) = told(servers) else { return };
+    if workload.lacks_clients {
+        found.add([host.clone()], NomadWorkEvidence::NoClients);
     }
-    if !it.stranded.is_empty() {
-        found.add([host.clone()], Work::Stranded { jobs: it.stranded.clone() });
+    if !workload.stranded.is_empty() {
+        found.add([host.clone()], NomadWorkEvidence::Stranded { jobs: workload.stranded.clone() });
     }
 }
 
-pub(super) fn checked(servers: &Servers) -> CheckedParts {
-    let it = told(servers).map(|(_, it)| it);
-    let is_cut = it.is_some_and(|it| !it.is_whole);
+pub(super) fn checked(servers: &NomadServers) -> CheckedParts {
+    let workload = told(servers).map(|(_, workload)| workload);
+    let is_cut = workload.is_some_and(|workload| !workload.is_whole);
     CheckedParts::of([
         ("reads", true),
-        ("clients", it.is_some()),
-        (if is_cut { "some jobs" } else { "jobs" }, it.is_some() && !is_cut),
+        ("clients", workload.is_some()),
+        (if is_cut { "some jobs" } else { "jobs" }, workload.is_some() && !is_cut),
         ("elections", servers.has_logs()),
         ("the note of the last recovery", crate::raft::given_up::unread(servers).next().is_none()),
         crate::raft::kept::checked(servers),

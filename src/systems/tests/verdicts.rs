@@ -2,7 +2,7 @@
 
 use refloat_quorum::{HostSet, QuorumHealth};
 use refloat_systems::findings::Findings;
-use refloat_systems::nomad::refusals::{NoLogin, Partition, Unsupported};
+use refloat_systems::nomad::refusals::{NomadPartition, UnfitNomadToken, UnsupportedNomad};
 use refloat_systems::proposal::{SurveyProposal, judge};
 use refloat_systems::refusal::{RecoveryVerdict, Refusals};
 use serde_json::{Value as Json, json};
@@ -85,7 +85,7 @@ fn only_a_wholly_managed_cluster_is_left_out() {
 #[test]
 fn one_odd_server_needs_repair() {
     let mut refusals = Refusals::default();
-    refusals.of_host("a", Some(Unsupported::Container));
+    refusals.of_host("a", Some(UnsupportedNomad::Container));
     assert_eq!(refusals.verdict(&HostSet::of(["a"])), RecoveryVerdict::NeverApplies);
     assert_eq!(refusals.verdict(&HostSet::of(["a", "b"])), RecoveryVerdict::NeedsRepair);
 }
@@ -113,8 +113,8 @@ fn last_resort_waits_for_a_repair() {
         });
         judged.values().map(|proposal| proposal.recommended).collect::<Vec<_>>()
     };
-    assert_eq!(recommended(|refusals| refusals.add(Partition::Cut)), [false, false]);
-    assert_eq!(recommended(|refusals| refusals.add(NoLogin::Missing)), [true, true]);
+    assert_eq!(recommended(|refusals| refusals.add(NomadPartition::Cut)), [false, false]);
+    assert_eq!(recommended(|refusals| refusals.add(UnfitNomadToken::Missing)), [true, true]);
 }
 
 #[test]
