@@ -9,7 +9,7 @@
 
 use refloat_base::BoxFuture;
 
-use crate::refusal::{ListedReason, Refusals};
+use crate::refusal::{ListedReason, RefusalReason, Refusals};
 use crate::system::{Inspection, InspectionContext, InspectionRequest, System};
 
 /// A product with recoveries.
@@ -109,4 +109,9 @@ impl<R: Recovery> AnyRecovery<R::Product> for R {
 /// Marks reasons that only a runbook with this param can meet.
 pub fn only_with(param: &'static str, reasons: &[ListedReason]) -> Vec<ListedReason> {
     reasons.iter().map(|reason| ListedReason { param: Some(param), ..*reason }).collect()
+}
+
+/// Leaves out the reasons of a shared guard that a recovery cannot meet.
+pub fn except(reasons: &[ListedReason], ruled_out: &[impl RefusalReason]) -> Vec<ListedReason> {
+    reasons.iter().filter(|listed| ruled_out.iter().all(|reason| reason.listed() != **listed)).copied().collect()
 }
