@@ -2,9 +2,11 @@
 
 use serde::Deserialize;
 
-use super::model::{NomadParams, NomadVars};
+use super::inputs::{NomadParams, NomadVars};
+use super::model::NomadRegion;
+use super::recovery::client;
 use super::settings::LogsToRead;
-use super::{Nomad, client, settings};
+use super::{Nomad, settings};
 use crate::host::{HttpAnswer, InspectedHost, ask_if};
 use crate::members::KnownMember;
 use crate::raft::census::HintSources;
@@ -78,8 +80,9 @@ impl HintSources for Nomad {
 
 impl MemberFinder for Nomad {
     async fn tell(own: &(InspectedHost<'_>, NomadVars), params: &NomadParams) -> Option<ServerAccount> {
-        let (mut all, region) = settings::read(std::slice::from_ref(own), None, LogsToRead::All).await;
-        let server = all.all.pop().filter(|server| !server.own.is_client)?;
+        let NomadRegion { name: region, mut servers } =
+            settings::read(std::slice::from_ref(own), None, LogsToRead::All).await;
+        let server = servers.all.pop().filter(|server| !server.own.is_client)?;
         let gossip = ask_if(server.running, Self::gossip(&client(&own.0, &server, params))).await.unwrap_or_default();
         let snapshot =
             Some((format!("{}/serf/snapshot", server.data_dir), format!(".{}", region.as_deref().unwrap_or("global"))));

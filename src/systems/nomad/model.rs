@@ -1,11 +1,13 @@
-//! The names that Nomad has in the language: its ways, params, vars and targets.
+//! The readings of Nomad's servers, and the input that they give to the advice.
+
+use std::ops::Deref;
 
 use serde::{Deserialize, Serialize};
 
-use crate::raft::{PodVars, ProductNames, RaftServer, RaftServers, force, restart, seed};
+use crate::raft::{ProductNames, RaftServer, RaftServers};
 use refloat_facts::launch::Launch;
 use refloat_facts::settings::FoundSettings;
-use refloat_quorum::{HostSet, LogReading};
+use refloat_quorum::{self as quorum, ServerRole, ServingState};
 
 pub static PRODUCT: ProductNames = ProductNames {
     name: "Nomad",
@@ -17,69 +19,6 @@ pub static PRODUCT: ProductNames = ProductNames {
     restores_online: true,
     to_compare: "",
 };
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum NomadWay {
-    /// Reads only the settings. All servers must be of one region, unless `mixed` is set.
-    Settings,
-    /// Requires one leader.
-    Proof,
-    /// Chooses the `named` servers whose logs only a start can show.
-    Ask,
-    /// With `again` after `ask`: orders a start, if that is enough.
-    Start,
-    /// Adds the `named` servers, which must be new. It needs a leader.
-    Add,
-    /// Lets the `named` servers come back, with or without their data. It needs a leader.
-    Rejoin,
-    /// Restarts the servers `only`, or all. In a step on a server, it is about that one.
-    Restart,
-    /// Takes the `named` servers out of Raft. It needs a leader.
-    Remove,
-    /// Gives the only voter its new address.
-    Readdress,
-    /// Forces a quorum.
-    Force,
-    /// Judges a lost server that is back.
-    Fence,
-    /// Finds the servers `lost` in the note of the last forced quorum, for a fence by another run.
-    Returned,
-    /// Restores a snapshot or a kept copy.
-    Restore,
-}
-
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-#[expect(clippy::struct_excessive_bools, reason = "the params of the runbooks")]
-pub struct NomadParams {
-    pub mixed: bool,
-    pub token: Option<String>,
-    /// The servers to start, add, rejoin or remove.
-    pub named: HostSet,
-    pub only: HostSet,
-    /// The name and the log of each server that was started alone.
-    pub answers: Vec<(String, LogReading)>,
-    pub snapshot: String,
-    /// The output of snapshot.sh for that file.
-    pub saved: super::snapshot::NomadBackup,
-    pub without_keys: bool,
-    /// Whether to stop a server although it seems unable to start again.
-    pub skip_settings_check: bool,
-    /// Whether a restore may replace the data of a cluster that has a leader.
-    pub beside_leader: bool,
-    #[serde(flatten)]
-    pub force: force::ForceParams,
-}
-
-#[derive(Default, Serialize, Deserialize)]
-pub struct NomadVars {
-    pub nomad_service: Option<String>,
-    pub nomad_expected_servers: Option<usize>,
-    pub nomad_addr: Option<String>,
-    pub nomad_address: Option<String>,
-    #[serde(flatten)]
-    pub pod: PodVars,
-}
 
 #[derive(Clone, Deserialize)]
 pub struct NomadKeyring {
@@ -128,6 +67,20 @@ impl NomadConfig {
 
 pub type NomadServer = RaftServer<NomadDetails>;
 pub type NomadServers = RaftServers<NomadDetails>;
+
+/// The servers of an inspection. Those of another region are outsiders.
+pub struct NomadRegion {
+    pub name: Option<String>,
+    pub servers: NomadServers,
+}
+
+impl Deref for NomadRegion {
+    type Target = NomadServers;
+
+    fn deref(&self) -> &NomadServers {
+        &self.servers
+    }
+}
 
 /// The answers that only this product has. Those that are not skipped are outputs.
 #[derive(Clone, Default, Serialize)]
@@ -180,36 +133,35 @@ pub struct NomadDetails {
     pub launch: Launch,
 }
 
-#[derive(Default, Serialize)]
-pub struct NomadTargets {
-    /// The server that the others join.
-    pub guide: Option<String>,
-    /// The server that starts with the backup of a restore.
-    pub founder: Option<String>,
-    /// The server that starts before a restore, empty, to show that no cluster is in reach.
-    pub scout: Option<String>,
-    /// The servers that must vote in the end.
-    pub awaited: HostSet,
-    /// The servers that already know the leader.
-    pub following: HostSet,
-    /// The servers that stop while the unknown copies are asked.
-    pub paused: HostSet,
-    /// The servers that start alone, to tell their last entry.
-    pub to_ask: HostSet,
-    /// The servers to stop. A rejoin moves their data aside.
-    pub to_stop: HostSet,
-    /// The servers that start together.
-    pub first: HostSet,
-    /// The servers that start once there is a leader.
-    pub later: HostSet,
-    /// The servers to start that Raft no longer has.
-    pub removed: HostSet,
-    /// The servers whose writes a rejoin may lose.
-    pub given_up: HostSet,
-    #[serde(flatten)]
-    pub restore: seed::RestoreTargets,
-    #[serde(flatten)]
-    pub force: force::ForceTargets,
-    #[serde(flatten)]
-    pub restart: restart::RestartTargets,
+/// The input of the advice.
+pub(super) fn cluster(all: &NomadServers) -> quorum::ClusterReading {
+    let any = |holds: fn(&NomadServer) -> bool| {
+        all.iter().any(|server| server.reading.role != ServerRole::Outsider && holds(server))
+    };
+    let is_unseen =
+        any(|server| server.running && !server.own.is_server) && !any(|server| server.reading.leader.is_some());
+    // the readings of a server in a container or under another supervisor do not explain a fault
+    let is_foreign =
+        any(|server| server.own.in_charge.is_some()) && any(|server| server.reading.serves != Some(ServingState::Ok));
+    let opaque = is_unseen || is_foreign || refuses_token(all);
+    // without a leader, a server may know no token
+    let can_ask = all.iter().all(|server| !server.own.acls);
+    quorum::ClusterReading {
+        can_ask,
+        opaque,
+        other_is_down: all.iter().any(is_down_elsewhere),
+        ..all.cluster(&PRODUCT)
+    }
+}
+
+pub(super) fn is_down_elsewhere(server: &NomadServer) -> bool {
+    server.own.other_region.is_some() && server.reading.leader.is_none()
+}
+
+/// Whether the leader, or else each of its followers, keeps its Raft state to itself.
+pub(super) fn refuses_token(all: &[NomadServer]) -> bool {
+    let led = all.iter().filter(|server| server.own.other_region.is_none() && server.reading.leader.is_some());
+    let best =
+        led.max_by_key(|server| (server.reading.leader == server.reading.address, server.status.stats.is_some()));
+    best.is_some_and(|server| server.own.acls && server.status.stats.is_none())
 }

@@ -1,17 +1,31 @@
-//! The outputs of Nomad.
+//! The promised outputs and targets of Nomad. They are flat, so each plan writes its own part of them.
 
 use serde::{Serialize, Serializer};
 use serde_json::json;
 
+use super::model::{NomadDetails, NomadRegion, NomadServer, NomadServers};
+use super::recovery::add_servers::NomadAddPlan;
+use super::recovery::checks::NomadProofPlan;
+use super::recovery::command;
+use super::recovery::fence::{NomadFencePlan, NomadReturnedPlan};
+use super::recovery::force_quorum::NomadForcePlan;
+use super::recovery::new_address::NomadReaddressPlan;
+use super::recovery::rejoin::NomadRejoinPlan;
+use super::recovery::remove_servers::NomadRemovePlan;
+use super::recovery::restore::NomadRestorePlan;
+use super::recovery::rolling_restart::NomadRestartPlan;
+use super::recovery::start::{NomadAskPlan, NomadStartPlan};
+use super::{Nomad, words};
 use crate::cause::Cause;
 use crate::findings::Findings;
-use crate::nomad::model::{NomadDetails, NomadServer};
-use crate::outputs::{CauseMessages, LateFenceCommands, merged};
+use crate::outputs::{CauseMessages, merged};
 use crate::proposal::JudgedProposals;
 use crate::raft::broken::BrokenFileRepair;
 use crate::raft::safety_copy::SafetyCopies;
 use crate::raft::seed::RestoreSeed;
-use crate::raft::{fence, force};
+use crate::raft::{fence, force, restart, seed};
+use crate::recovery::Promised;
+use crate::system::{Inspection, InspectionRequest};
 use refloat_quorum::{self as quorum, Advice, HostSet};
 
 /// The causes beside those of Raft, in the order in which they are shown.
@@ -129,18 +143,186 @@ pub struct NomadRestoreOutputs {
     pub seed: RestoreSeed,
 }
 
-/// The program on a server, as `env` takes it.
-pub fn client(server: Option<&NomadServer>) -> Vec<String> {
-    let Some(env) = server.map(|server| &server.own.env) else { return Vec::new() };
-    let variables = env.iter().map(|(name, value)| format!("{name}={}", value.as_deref().unwrap_or_default()));
-    variables.chain(env.get("PROGRAM").cloned().flatten()).collect()
+#[derive(Default, Serialize)]
+pub struct NomadTargets {
+    /// The server that the others join.
+    pub guide: Option<String>,
+    /// The server that starts with the backup of a restore.
+    pub founder: Option<String>,
+    /// The server that starts before a restore, empty, to show that no cluster is in reach.
+    pub scout: Option<String>,
+    /// The servers that must vote in the end.
+    pub awaited: HostSet,
+    /// The servers that already know the leader.
+    pub following: HostSet,
+    /// The servers that stop while the unknown copies are asked.
+    pub paused: HostSet,
+    /// The servers that start alone, to tell their last entry.
+    pub to_ask: HostSet,
+    /// The servers to stop. A rejoin moves their data aside.
+    pub to_stop: HostSet,
+    /// The servers that start together.
+    pub first: HostSet,
+    /// The servers that start once there is a leader.
+    pub later: HostSet,
+    /// The servers to start that Raft no longer has.
+    pub removed: HostSet,
+    /// The servers whose writes a rejoin may lose.
+    pub given_up: HostSet,
+    #[serde(flatten)]
+    pub restore: seed::RestoreTargets,
+    #[serde(flatten)]
+    pub force: force::ForceTargets,
+    #[serde(flatten)]
+    pub restart: restart::RestartTargets,
 }
 
-pub fn commands(survivor: Option<&NomadServer>, late: &fence::LateFenceOutput) -> LateFenceCommands {
-    LateFenceCommands {
-        client: client(survivor),
-        forget: ["server", "force-leave", &late.name].map(Into::into).into(),
-        remove: ["operator", "raft", "remove-peer", "-peer-id", &late.id].map(Into::into).into(),
+/// The outputs that a survey and every way begin with.
+pub(super) fn common(request: &InspectionRequest<'_, Nomad>, region: &NomadRegion) -> Inspection<Nomad> {
+    let overview = if request.earlier.is_none() { words::overview(region) } else { String::new() };
+    Inspection {
+        cluster: NomadOutputs { region: region.name.clone(), overview, ..NomadOutputs::default() },
+        targets: NomadTargets { awaited: request.params.named.clone(), ..NomadTargets::default() },
+        ..Inspection::default()
+    }
+}
+
+/// Adds the outputs of each server, and the program on the guide.
+pub(super) fn with_servers(mut outputs: Inspection<Nomad>, mut servers: NomadServers) -> Inspection<Nomad> {
+    outputs.cluster.client = servers.named(outputs.targets.guide.as_ref()).map(command).unwrap_or_default();
+    // a lost server may come back as a client, whose service stays
+    for server in servers.iter_mut().filter(|server| outputs.cluster.late.due && !server.own.is_server) {
+        server.has_service = false;
+    }
+    Inspection { servers: servers.all.into_iter().map(NomadServerOutputs).collect(), ..outputs }
+}
+
+/// Also writes the targets that follow from the advice. A plan may then choose others.
+fn write_advice(advice: Advice, outputs: &mut Inspection<Nomad>) {
+    outputs.targets.guide.clone_from(&advice.newest);
+    outputs.targets.following.clone_from(&advice.are.with_leader);
+    outputs.cluster.advice = advice;
+}
+
+impl Promised<Nomad> for NomadProofPlan {
+    fn write(self, outputs: &mut Inspection<Nomad>) {
+        write_advice(self.advice, outputs);
+        outputs.targets.awaited = self.awaited;
+    }
+}
+
+impl Promised<Nomad> for NomadAskPlan {
+    fn write(self, outputs: &mut Inspection<Nomad>) {
+        write_advice(self.advice, outputs);
+        outputs.targets.to_ask = self.to_ask;
+        outputs.targets.paused = self.paused;
+        outputs.targets.restore.leaderless = self.leaderless;
+    }
+}
+
+impl Promised<Nomad> for NomadStartPlan {
+    fn write(self, outputs: &mut Inspection<Nomad>) {
+        write_advice(self.advice, outputs);
+        outputs.cluster.more = Some(NomadMoreOutputs::Start { may_split: self.may_split });
+        outputs.cluster.safety_copies = self.safety_copies;
+        outputs.targets.guide = self.guide;
+        outputs.targets.to_stop = self.to_stop;
+        outputs.targets.first = self.first;
+        outputs.targets.later = self.later;
+        outputs.targets.removed = self.removed;
+        outputs.targets.awaited = self.awaited;
+        outputs.targets.force.to_back_up = self.to_back_up;
+    }
+}
+
+impl Promised<Nomad> for NomadAddPlan {
+    fn write(self, outputs: &mut Inspection<Nomad>) {
+        write_advice(self.advice, outputs);
+    }
+}
+
+impl Promised<Nomad> for NomadRejoinPlan {
+    fn write(self, outputs: &mut Inspection<Nomad>) {
+        write_advice(self.advice, outputs);
+        let Self { outside, emptied, in_the_way, .. } = self;
+        outputs.cluster.more = Some(NomadMoreOutputs::Rejoin(NomadRejoinOutputs { outside, emptied, in_the_way }));
+        outputs.cluster.safety_copies = self.safety_copies;
+        outputs.targets.to_stop = self.to_stop;
+        outputs.targets.given_up = self.given_up;
+        outputs.targets.force.to_back_up = self.to_back_up;
+    }
+}
+
+impl Promised<Nomad> for NomadRestartPlan {
+    fn write(self, outputs: &mut Inspection<Nomad>) {
+        write_advice(self.advice, outputs);
+        outputs.needs = self.named;
+        outputs.targets.awaited = self.targets.all();
+        outputs.targets.restart = self.targets;
+    }
+}
+
+impl Promised<Nomad> for NomadRemovePlan {
+    fn write(self, outputs: &mut Inspection<Nomad>) {
+        write_advice(self.advice, outputs);
+        let Self { entries, voters, not_down, .. } = self;
+        outputs.cluster.more = Some(NomadMoreOutputs::Remove(NomadRemoveOutputs { entries, voters, not_down }));
+        outputs.targets.to_stop = self.to_stop;
+        outputs.targets.awaited = self.awaited;
+    }
+}
+
+impl Promised<Nomad> for NomadReaddressPlan {
+    fn write(self, outputs: &mut Inspection<Nomad>) {
+        write_advice(self.advice, outputs);
+        outputs.cluster.safety_copies = self.safety_copies;
+        outputs.targets.awaited = self.moved;
+        outputs.targets.force.to_back_up = self.to_back_up;
+    }
+}
+
+impl Promised<Nomad> for NomadForcePlan {
+    fn write(self, outputs: &mut Inspection<Nomad>) {
+        write_advice(self.advice, outputs);
+        outputs.needs.clone_from(&self.survivors);
+        outputs.deferred.append(&self.forced.needless);
+        outputs.cluster.forced = self.forced;
+        outputs.cluster.safety_copies = self.safety_copies;
+        outputs.targets.guide.clone_from(&self.targets.newest);
+        outputs.targets.awaited = self.survivors;
+        outputs.targets.force = self.targets;
+    }
+}
+
+impl Promised<Nomad> for NomadReturnedPlan {
+    fn write(self, outputs: &mut Inspection<Nomad>) {
+        write_advice(self.advice, outputs);
+        outputs.deferred.append(&self.forced.needless);
+        outputs.cluster.forced = self.forced;
+        outputs.targets.force = self.targets;
+    }
+}
+
+impl Promised<Nomad> for NomadFencePlan {
+    fn write(self, outputs: &mut Inspection<Nomad>) {
+        write_advice(self.advice, outputs);
+        outputs.cluster.late = self.late;
+    }
+}
+
+impl Promised<Nomad> for NomadRestorePlan {
+    fn write(self, outputs: &mut Inspection<Nomad>) {
+        write_advice(self.advice, outputs);
+        let Self { index, saved_at, keys_lost, warnings, seed, .. } = self;
+        outputs.cluster.more =
+            Some(NomadMoreOutputs::Restore(NomadRestoreOutputs { index, saved_at, keys_lost, warnings, seed }));
+        outputs.cluster.forced.note = self.note;
+        outputs.targets.founder = self.founder;
+        outputs.targets.guide = self.guide;
+        outputs.targets.scout = self.scout;
+        outputs.targets.following = outputs.targets.following.without(&self.targets.emptied);
+        outputs.targets.awaited.clone_from(&self.targets.restored);
+        outputs.targets.restore = self.targets;
     }
 }
 

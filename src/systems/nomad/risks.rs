@@ -3,7 +3,7 @@
 use futures_util::future::join_all;
 
 use super::Nomad;
-use super::model::{NomadDetails, NomadServer, NomadServers, NomadWay, PRODUCT};
+use super::model::{NomadDetails, NomadServer, NomadServers, PRODUCT};
 use super::settings::is_on;
 use crate::host::{InspectedHost, ScriptOutput};
 use crate::raft::compare::digest;
@@ -16,6 +16,7 @@ use crate::risks::server::SECONDS;
 use crate::risks::{self, RiskFindings, next_start};
 use crate::system::InspectionRequest;
 use crate::validator::{SettingsValidator, StartFlag, ValidatorCommand};
+use refloat_quorum::HostSet;
 
 /// The version of its program. Its API tells that of the process only with a token.
 pub(super) async fn version(host: &InspectedHost<'_>, server: &NomadServer) -> Option<String> {
@@ -70,15 +71,16 @@ async fn describe<'a>(host: &InspectedHost<'a>, server: &NomadServer) -> risks::
     }
 }
 
-/// Refuses to stop the servers of a way that would not start again.
-pub(super) async fn can_stop(request: &InspectionRequest<'_, Nomad>, all: &NomadServers) -> Refusals {
-    let InspectionRequest { hosts, way, params, context, .. } = request;
-    if params.skip_settings_check
-        || !matches!(way, Some(NomadWay::Restart | NomadWay::Readdress | NomadWay::Force | NomadWay::Restore))
-    {
+/// Refuses to stop servers that would not start again. A rolling restart gives its `only`.
+pub(super) async fn can_stop(
+    request: &InspectionRequest<'_, Nomad>,
+    all: &NomadServers,
+    only: Option<&HostSet>,
+) -> Refusals {
+    let InspectionRequest { hosts, params, context, .. } = request;
+    if params.skip_settings_check {
         return Refusals::default();
     }
-    let only = (*way == Some(NomadWay::Restart)).then_some(&params.only);
     let is_meant = |server: &NomadServer| {
         !server.own.is_client && restart::may_restart(&server.name, only, &params.force.lost, context)
     };

@@ -2,7 +2,8 @@
 
 use futures_util::future::join_all;
 
-use super::model::{NomadConfig, NomadDetails, NomadServer, NomadServers, NomadVars};
+use super::inputs::NomadVars;
+use super::model::{NomadConfig, NomadDetails, NomadRegion, NomadServer, NomadServers};
 use crate::address::{ip, place};
 use crate::examine;
 use crate::fact::CertificateIn;
@@ -211,7 +212,7 @@ pub(super) async fn read(
     hosts: &[(InspectedHost<'_>, NomadVars)],
     known: Option<&str>,
     logs: LogsToRead,
-) -> (NomadServers, Option<String>) {
+) -> NomadRegion {
     let all = join_all(hosts.iter().map(|(host, vars)| read_own(host, vars)).collect::<Vec<_>>()).await;
     let region = |server: &NomadServer| server.own.config.region.clone().unwrap_or("global".into());
     let usual = all.iter().rev().filter(|server| server.own.is_server).max_by_key(|server| {
@@ -229,5 +230,5 @@ pub(super) async fn read(
     let members = read::members(all.iter().flat_map(|server| &server.disk.servers).flatten());
     let mut servers = NomadServers::new(all);
     servers.place_silent(hosts.iter().map(|(host, _)| host), &members);
-    (servers, region)
+    NomadRegion { name: region, servers }
 }

@@ -3,7 +3,8 @@
 use futures_util::future::join_all;
 
 use super::Nomad;
-use super::model::{NomadDetails, NomadParams, NomadServer, NomadWay};
+use super::inputs::NomadParams;
+use super::model::{NomadDetails, NomadServer};
 use crate::cause::Cause;
 use crate::examine::{self, ApiState, ExaminedServer, ExitMeaning, ProductObservations};
 use crate::host::{HttpAnswer, InspectedHost, NoAnswer, ServiceActivity, ask_if};
@@ -80,7 +81,7 @@ async fn try_request(host: &InspectedHost<'_>, server: &mut NomadServer) {
 
 impl RaftProduct for Nomad {
     type Details = NomadDetails;
-    type Depth = Option<NomadWay>;
+    type Depth = ();
 
     async fn status(host: &InspectedHost<'_>, server: &mut NomadServer) -> ApiStatus {
         read_service(host, server).await;
@@ -110,7 +111,7 @@ impl RaftProduct for Nomad {
         &server.own.settings
     }
 
-    async fn ask_more(host: &InspectedHost<'_>, server: &mut NomadServer, _: &[NomadServer], _: Option<NomadWay>) {
+    async fn ask_more(host: &InspectedHost<'_>, server: &mut NomadServer, _: &[NomadServer], (): ()) {
         if let Some(stats) = server.status.stats.as_ref().filter(|_| !server.has_read_disk) {
             server.disk.log = stats.told_log();
             server.has_data = super::settings::has_data(server, server.disk.state);
@@ -160,7 +161,7 @@ impl RaftProduct for Nomad {
         server.unknowns.extend(server.own.id_error.as_ref().map(|why| format!("its node-id is unknown: {why}")));
     }
 
-    async fn relate(hosts: &[InspectedHost<'_>], servers: &mut [NomadServer], _: Option<NomadWay>) {
+    async fn relate(hosts: &[InspectedHost<'_>], servers: &mut [NomadServer], (): ()) {
         let led = hosts.iter().zip(&mut *servers).filter(|(_, server)| server.leader.is_some());
         join_all(led.map(|(host, server)| try_request(host, server)).collect::<Vec<_>>()).await;
         // the version of a server that has crashed may differ
@@ -175,11 +176,7 @@ impl RaftProduct for Nomad {
                 .await;
         for (server, own) in servers.iter_mut().zip(&ports) {
             server.reading.ports = own.clone();
-            let is_listed =
-                all.iter().flat_map(|other| &other.log.servers).any(|entry| entry.address == server.rpc_address);
-            if server.own.other_region.is_some()
-                || server.own.is_client && server.disk.state == LogState::Empty && !is_listed
-            {
+            if server.own.other_region.is_some() || is_only_client(server, &all) {
                 server.reading.role = ServerRole::Outsider;
             }
             // if no other server reaches its API, its own answer says nothing of clients
@@ -196,6 +193,12 @@ impl RaftProduct for Nomad {
     async fn compare_data(hosts: &[InspectedHost<'_>], all: &mut [NomadServer], _: &NomadParams) {
         super::data::compare(hosts, all).await;
     }
+}
+
+/// Whether it is a client without Raft data, at an address that no log lists.
+fn is_only_client(server: &NomadServer, all: &[NomadServer]) -> bool {
+    let is_listed = all.iter().flat_map(|other| &other.log.servers).any(|entry| entry.address == server.rpc_address);
+    server.own.is_client && server.disk.state == LogState::Empty && !is_listed
 }
 
 fn serves(server: &NomadServer) -> bool {

@@ -1,11 +1,17 @@
-//! The input of the advice, the causes that only Nomad has, and the params that the survey proposes.
+//! The survey of Nomad: it reads all servers, finds the causes, and proposes each recovery with its params.
 
-use super::model::{NomadParams, NomadServer, NomadServers, NomadWay, PRODUCT};
-use super::{Read, plan, workload};
+use super::inputs::{self, NomadParams, NomadWay};
+use super::model::{NomadRegion, NomadServer, NomadServers, PRODUCT, cluster, is_down_elsewhere, refuses_token};
+use super::recovery::read_servers;
+use super::recovery::rejoin::in_place;
+use super::recovery::restore::founder;
+use super::recovery::start::trust_start;
+use super::settings::LogsToRead;
+use super::{Nomad, words, workload};
 use crate::cause::Cause;
 use crate::findings::Findings;
 use crate::nomad::causes::NomadEvidence;
-use crate::nomad::outputs::{self, NomadMoreOutputs, NomadOutputs, NomadSurvey};
+use crate::nomad::outputs::{self, NomadMoreOutputs, NomadSurvey};
 use crate::proposal;
 use crate::proposal::SurveyProposal;
 use crate::raft::broken::BrokenFileRepair;
@@ -13,96 +19,66 @@ use crate::raft::causes::RaftFindings;
 use crate::raft::earlier::EarlierInspection;
 use crate::raft::evidence::RaftEvidence;
 use crate::raft::force::is_outsider;
-use crate::raft::given_up::FencesOutput;
+use crate::raft::given_up::{self, FencesOutput};
 use crate::raft::summaries;
 use crate::raft::{causes, force, kept, restart, those};
-use crate::system::InspectionContext;
+use crate::recovery::Case;
+use crate::refusal::Refusals;
+use crate::system::{Inspection, InspectionRequest};
 use refloat_base::address::HostPort;
-use refloat_quorum::{self as quorum, Advice, HostSet, ProcessState, ServerRole, ServingState};
+use refloat_quorum::{self as quorum, Advice, HostSet, ProcessState, ServerRole};
 
-pub(super) fn cluster(all: &NomadServers) -> quorum::ClusterReading {
-    let any = |holds: fn(&NomadServer) -> bool| {
-        all.iter().any(|server| server.reading.role != ServerRole::Outsider && holds(server))
-    };
-    let is_unseen =
-        any(|server| server.running && !server.own.is_server) && !any(|server| server.reading.leader.is_some());
-    // the readings of a server in a container or under another supervisor do not explain a fault
-    let is_foreign =
-        any(|server| server.own.in_charge.is_some()) && any(|server| server.reading.serves != Some(ServingState::Ok));
-    let opaque = is_unseen || is_foreign || refuses_token(all);
-    // without a leader, a server may know no token
-    let can_ask = all.iter().all(|server| !server.own.acls);
-    quorum::ClusterReading {
-        can_ask,
-        opaque,
-        other_is_down: all.iter().any(is_down_elsewhere),
-        ..all.cluster(&PRODUCT)
-    }
+pub(super) async fn read(request: &InspectionRequest<'_, Nomad>) -> NomadRegion {
+    let (hosts, mut region) = read_servers(request, LogsToRead::OfStopped).await;
+    given_up::read(&hosts, &mut region.servers).await;
+    kept::read(&hosts, &mut region.servers, &request.context).await;
+    workload::read(&hosts, &mut region.servers).await;
+    region
 }
 
-fn is_down_elsewhere(server: &NomadServer) -> bool {
-    server.own.other_region.is_some() && server.reading.leader.is_none()
-}
-
-/// Whether the leader, or else each of its followers, keeps its Raft state to itself.
-fn refuses_token(all: &[NomadServer]) -> bool {
-    let led = all.iter().filter(|server| server.own.other_region.is_none() && server.reading.leader.is_some());
-    let best =
-        led.max_by_key(|server| (server.reading.leader == server.reading.address, server.status.stats.is_some()));
-    best.is_some_and(|server| server.own.acls && server.status.stats.is_none())
-}
-
-/// The servers that need no join. One can follow the leader in Raft and not know it by gossip.
-pub(super) fn in_place(all: &[NomadServer], Advice { are, .. }: &Advice) -> HostSet {
-    let forwards = |server: &NomadServer| server.reading.serves != Some(ServingState::Refused) || server.own.lacks_keys;
-    those(all, |server| server.is_in(&are.working) && (server.is_in(&are.leaders) || forwards(server)))
-}
-
-pub(super) fn judge(
-    Read { servers: all, region, .. }: &Read,
-    params: &NomadParams,
-    context: &InspectionContext,
-    cluster: &mut NomadOutputs,
-) -> Findings {
-    let mut input = self::cluster(all);
+pub(super) fn judge(case: &Case<'_, Nomad>, mut outputs: Inspection<Nomad>) -> Inspection<Nomad> {
+    let all = case.servers;
+    let mut input = cluster(all);
     let mut found = all.stability();
     workload::findings(all, &mut found);
     let fences = FencesOutput::of(all);
     fences.findings(&PRODUCT, all, &mut found);
     kept::findings(&PRODUCT, all, &mut found);
     input.concerns.extend(found.concerns());
-    input.alarm = workload::is_down(all).then(|| super::words::NOMAD_RUNS_NOTHING.to_owned());
-    cluster.advice = quorum::advise(&input);
-    let advice = &cluster.advice;
-    let mut found = findings(all, advice, params.token.is_some(), found);
-    let to_restart = restart::due(&PRODUCT, all, advice, &found);
-    let survey = NomadSurvey {
-        repair: BrokenFileRepair::of(all, &HostSet::new(), input),
-        to_restart,
-        fences,
-        ..sort(all, advice)
-    };
-    cluster.ways =
-        proposal::judge(&proposals(all, advice, &survey), advice.state, &all.reachable(), &mut found, |proposal| {
-            let mut servers = all.limited_to(proposal.servers.as_ref());
-            if proposal.way == NomadWay::Ask {
-                servers.iter_mut().for_each(|server| super::trust_start(server, &proposal.params));
-            }
-            let read = Read { servers, region: region.clone(), answers: plan::Answers::default() };
-            let refusals =
-                |way| plan::plan(&read, Some(way), &proposal.params, context, &EarlierInspection::default()).refusals;
-            match refusals(proposal.way) {
-                // the start follows at once unless some copies must be asked
-                none if none.is_empty() && proposal.way == NomadWay::Ask && advice.ask.hosts.is_empty() => {
-                    refusals(NomadWay::Start)
-                }
-                first => first,
-            }
-        });
-    summaries::conclude(&PRODUCT, &mut cluster.advice, &found, &workload::checked(all));
-    cluster.messages = outputs::messages(&found);
-    cluster.more = Some(NomadMoreOutputs::Survey(Box::new(survey)));
-    found
+    input.alarm = workload::is_down(all).then(|| words::NOMAD_RUNS_NOTHING.to_owned());
+    let mut advice = quorum::advise(&input);
+    let mut found = findings(all, &advice, case.params.token.is_some(), found);
+    let to_restart = restart::due(&PRODUCT, all, &advice, &found);
+    let repair = BrokenFileRepair::of(all, &HostSet::new(), input);
+    let survey = NomadSurvey { repair, to_restart, fences, ..sort(all, &advice) };
+    let proposals = proposals(all, &advice, &survey);
+    outputs.cluster.ways = proposal::judge(&proposals, advice.state, &all.reachable(), &mut found, |proposal| {
+        refusals(case, &advice, proposal)
+    });
+    summaries::conclude(&PRODUCT, &mut advice, &found, &workload::checked(all));
+    outputs.cluster.messages = outputs::messages(&found);
+    outputs.cluster.more = Some(NomadMoreOutputs::Survey(Box::new(survey)));
+    outputs.targets.guide = founder(all, &advice).cloned();
+    outputs.targets.following.clone_from(&advice.are.with_leader);
+    outputs.cluster.advice = advice;
+    Inspection { may_pass: found.has(Cause::ELECTION), ..outputs }
+}
+
+/// The reasons for which the run of a proposal would be refused.
+fn refusals(case: &Case<'_, Nomad>, advice: &Advice, proposal: &SurveyProposal<NomadWay, NomadParams>) -> Refusals {
+    let SurveyProposal { way, params, .. } = proposal;
+    let mut servers = case.servers.limited_to(proposal.servers.as_ref());
+    if *way == NomadWay::Ask {
+        servers.iter_mut().for_each(|server| trust_start(server, &params.named));
+    }
+    let region = NomadRegion { name: case.servers.name.clone(), servers };
+    let run = Case { servers: &region, params, earlier: &EarlierInspection::default(), context: case.context };
+    let against = |way| inputs::recovery(way, params).unasked().plan(&run, Inspection::default()).refusals;
+    match against(*way) {
+        // the start follows at once unless some copies must be asked
+        none if none.is_empty() && *way == NomadWay::Ask && advice.ask.hosts.is_empty() => against(NomadWay::Start),
+        first => first,
+    }
 }
 
 /// The leader, if Raft has it at an old address and Nomad does not correct that yet.

@@ -30,28 +30,3 @@ pub fn allocations(jobs: Option<&[String]>) -> String {
         None => format!("a client with its allocations, {end}"),
     }
 }
-
-/// A warning before a restore of Nomad.
-pub enum NomadRestoreWarning<'a> {
-    HasData(&'a str),
-    HasCopy(&'a str, &'a str),
-    NewCluster,
-    NoKeys,
-    WrappedKeys(&'a [String]),
-}
-
-impl NomadRestoreWarning<'_> {
-    pub fn line(&self) -> String {
-        match self {
-            Self::HasData(name) => format!("{name} has data that may be newer. It is moved aside."),
-            Self::HasCopy(name, file) => format!("{name} has {file} from an earlier recovery, which may be newer."),
-            Self::NewCluster => "Nomad has a leader now, of another cluster than the snapshot's.".into(),
-            Self::NoKeys => {
-                "The root keys are gone: no old variable can be read, and workloads need new identities.".into()
-            }
-            Self::WrappedKeys(by) => {
-                format!("Its root keys need {}, with the `keyring` block of that time.", by.join(", "))
-            }
-        }
-    }
-}

@@ -72,9 +72,8 @@ impl Job {
     /// While a client takes work, a job that never found a place is a fault of that job. Batch jobs wait by design.
     fn is_stranded(&self, lacks_clients: bool) -> bool {
         let has_run = |group: &Group| group.lost + group.complete + group.failed > 0;
-        let is_down = |group: &Group| {
-            (lacks_clients || has_run(group)) && group.queued > 0 && group.running + group.starting == 0
-        };
+        let only_waits = |group: &Group| group.queued > 0 && group.running + group.starting == 0;
+        let is_down = |group: &Group| (lacks_clients || has_run(group)) && only_waits(group);
         self.r#type == "service" && !self.stop && self.groups.summary.values().any(is_down)
     }
 }
