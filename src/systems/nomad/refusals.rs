@@ -4,7 +4,7 @@ reasons! {
     /// The token would not do.
     pub enum UnfitNomadToken: lacks_login {
         /// ACLs are on, and there is no token.
-        Missing as Failure => "ACLs are on: export a management token as NOMAD_TOKEN";
+        Missing as NoEvidence => "ACLs are on: export a management token as NOMAD_TOKEN";
         /// No server knows the token.
         Unknown as Failure =>
             "no reachable server knows NOMAD_TOKEN; export a management token of this cluster, or unset it";
@@ -17,10 +17,10 @@ reasons! {
     /// A server would start another cluster.
     pub enum CannotJoinNomad {
         /// An empty server would elect itself.
-        Bootstraps as Failure =>
+        Bootstraps as SplitBrain =>
             "with `bootstrap_expect = 1`, an empty server starts a cluster of its own; change that setting first";
         /// A peers.json may wait to be read.
-        PeersFile as Failure =>
+        PeersFile as DataLoss =>
             "a recovery may have left raft/peers.json, which Nomad would read; resume or undo that run, or remove \
              the file";
     }
@@ -30,12 +30,12 @@ reasons! {
     /// A server would not stop, or not start with peers.json.
     pub enum CannotRestartNomad {
         /// Nomad runs, and does not say whether it has a leader.
-        NoAnswer as Failure =>
+        NoAnswer as NoEvidence =>
             "Nomad runs and does not say whether it has a leader; check `nomad_addr`, or stop it there";
         /// The settings of a survivor cannot be read.
-        SettingsUnread as Failure => "its settings cannot be read, so it may not start again";
+        SettingsUnread as NoEvidence => "its settings cannot be read, so it may not start again";
         /// A survivor has no usable data or no node-id.
-        NoData as Failure => "a survivor has no usable data or no node-id; name it in `lost`";
+        NoData as DataLoss => "a survivor has no usable data or no node-id; name it in `lost`";
         /// A survivor lacks peers.info, and would ignore peers.json.
         NoPeersInfo as Failure =>
             "raft/peers.info was not found, so Nomad would delete peers.json unread; start Nomad there once";
@@ -46,7 +46,7 @@ reasons! {
     /// The way needs a working cluster.
     pub enum NoNomadLeader {
         /// There is no leader, or several.
-        NotOne as Failure => "Nomad has no leader, or several; `refloat diagnose` says what to do first";
+        NotOne as WrongTarget => "Nomad has no leader, or several; `refloat diagnose` says what to do first";
     }
 }
 
@@ -54,11 +54,11 @@ reasons! {
     /// A server could not run.
     pub enum CannotRunNomad {
         /// A server that must run cannot be reached.
-        Silent as Failure => "it cannot be reached, and may have newer data; bring it back first";
+        Silent as DataLoss => "it cannot be reached, and may have newer data; bring it back first";
         /// A server is of another region.
-        OtherRegion as Failure => "it is of another region";
+        OtherRegion as WrongTarget => "it is of another region";
         /// The settings of a server cannot be read.
-        SettingsUnread as Failure => "its settings cannot be read; see `refloat diagnose`";
+        SettingsUnread as NoEvidence => "its settings cannot be read; see `refloat diagnose`";
         /// No service runs a Nomad server.
         NoService as Failure => "no service runs a Nomad server; configure one, or set `nomad_service`";
         /// A data volume is not mounted.
@@ -74,7 +74,7 @@ reasons! {
     /// A server cannot be written into Raft.
     pub enum UnplacedNomad {
         /// The settings of a server do not give its address.
-        NoAddress as Failure => "its settings do not give its address; set `nomad_address` in the inventory";
+        NoAddress as NoEvidence => "its settings do not give its address; set `nomad_address` in the inventory";
     }
 }
 
@@ -90,7 +90,7 @@ reasons! {
     /// refloat cannot stop and start this Nomad.
     pub enum UnsupportedNomad: rules_out {
         /// Nomad runs in a container.
-        Container as Failure => "Nomad runs under a container, {NEEDS_SERVICE}";
+        Container as WrongTarget => "Nomad runs under a container, {NEEDS_SERVICE}";
     }
 }
 
@@ -100,7 +100,7 @@ reasons! {
         /// Nomad runs outside systemd and runit.
         NoService { other: String } as Failure => "Nomad runs under {other}, {NEEDS_SERVICE}";
         /// A node-id cannot be read.
-        IdUnknown { why: String } as Failure => "its node-id is unknown: {why}";
+        IdUnknown { why: String } as NoEvidence => "its node-id is unknown: {why}";
     }
 }
 

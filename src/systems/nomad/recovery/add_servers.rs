@@ -51,6 +51,6 @@ reasons! {
     /// A server is not new.
     pub enum CannotAddNomad {
         /// A new server has data, or Raft still counts it.
-        IsKnown as Failure => "it has data, or Raft still counts it; use nomad/rejoin";
+        IsKnown as WrongTarget => "it has data, or Raft still counts it; use nomad/rejoin";
     }
 }

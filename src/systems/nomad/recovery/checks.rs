@@ -70,6 +70,6 @@ reasons! {
     /// The servers are not one cluster.
     pub enum WrongRegion {
         /// The servers are of several regions.
-        Mixed as Failure => "these servers are in several regions; name those of one: `-p servers=GROUP`";
+        Mixed as WrongTarget => "these servers are in several regions; name those of one: `-p servers=GROUP`";
     }
 }

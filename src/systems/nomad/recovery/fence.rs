@@ -126,9 +126,9 @@ reasons! {
     /// A returned server cannot be taken out of Raft.
     pub enum CannotLeaveNomad {
         /// The members of the recovered cluster cannot be read.
-        MembersUnread as Failure => "the members of the recovered cluster cannot be read; try again";
+        MembersUnread as NoEvidence => "the members of the recovered cluster cannot be read; try again";
         /// The settings of the returned server cannot be read.
-        SettingsUnread { host: String, why: String } as Failure =>
+        SettingsUnread { host: String, why: String } as NoEvidence =>
             "The settings of {host} cannot all be read: {why}. Correct that, or fence it by hand and close the duty";
     }
 }

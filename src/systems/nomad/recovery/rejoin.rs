@@ -130,7 +130,7 @@ reasons! {
     /// A server cannot come back as it is.
     pub enum CannotRejoinNomad {
         /// Its data is damaged, or may be newer (overrule: discard_data).
-        UselessData as Failure =>
+        UselessData as DataLoss =>
             "its data is corrupt, or may have writes that the cluster lacks. To move it aside, add `-p \
              discard_data=true`";
     }

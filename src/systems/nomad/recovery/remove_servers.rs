@@ -74,9 +74,9 @@ reasons! {
     /// The servers to remove are not clear.
     pub enum CannotRemoveNomad {
         /// No server is named.
-        Unnamed as Failure => "name the servers in `failed`, or their addresses in `unlisted`";
+        Unnamed as WrongTarget => "name the servers in `failed`, or their addresses in `unlisted`";
         /// An address in `unlisted` is that of a known server.
-        IsListed as Failure =>
+        IsListed as WrongTarget =>
             "an address in `unlisted` belongs to this server of the inventory; name it in `failed`";
     }
 }

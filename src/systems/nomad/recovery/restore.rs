@@ -347,31 +347,31 @@ reasons! {
     /// A restore would fail, or lose more than it must.
     pub enum CannotRestoreNomad {
         /// A server cannot be reached.
-        Silent as Failure =>
+        Silent as DataLoss =>
             "it cannot be reached, and may have newer data. Bring it back, or put an empty server in its place";
         /// A member that the inventory lacks may still run.
-        Unlisted as Failure => "it is in Raft and may still run; add it to the inventory";
+        Unlisted as SplitBrain => "it is in Raft and may still run; add it to the inventory";
         /// The servers have a leader, through which the restore cannot go (overrule: discard_data).
-        HasLeader as Failure =>
+        HasLeader as DataLoss =>
             "it has a leader, which takes a snapshot only with a management token in NOMAD_TOKEN. To stop all \
              servers instead and move their data aside, add `-p discard_data=true`";
         /// A server may have newer data (overrule: discard_data).
-        HasData as Failure =>
+        HasData as DataLoss =>
             "it may have newer data than any snapshot, which nomad/start or nomad/quorum-loss may keep: see \
              `refloat diagnose`. To give it up, add `-p discard_data=true`";
         /// `bootstrap_expect` would give no leader, or several.
-        NoElection as Failure =>
+        NoElection as SplitBrain =>
             "give all voters the same `bootstrap_expect`, at most their number, and 1 only to a lone server. \
              Otherwise they elect no leader, or several";
         /// A certificate has expired, or a disk takes no writes.
         NeedsRepair as Failure => "it needs a repair first; see `refloat diagnose`";
         /// Keys and earlier copies cannot be listed.
-        FilesUnknown { why: NoAnswer } as Failure => "cannot look for keys and copies: {why}";
+        FilesUnknown { why: NoAnswer } as NoEvidence => "cannot look for keys and copies: {why}";
         /// The snapshot is missing, damaged or of another product.
         NoSnapshot { snapshot: String, why: String } as Failure =>
             "{snapshot} {why}: check `snapshot` and `snapshot_host`";
         /// The snapshot has no root keys (overrule: without_keys).
-        NoKeys as Failure =>
+        NoKeys as DataLoss =>
             "the snapshot has no root keys, so no variable can be read. Take one that was saved without `-redact`; \
              for one from before Nomad 1.9, put the files of server/keystore back. To do without, add `-p \
              without_keys=true`";

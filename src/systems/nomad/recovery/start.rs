@@ -184,18 +184,18 @@ reasons! {
     /// A start would give no leader, or the wrong one.
     pub enum CannotStartNomad {
         /// A server has no usable data.
-        NoData as Failure => "it has no usable data; nomad/rejoin adds it when there is a leader";
+        NoData as WrongTarget => "it has no usable data; nomad/rejoin adds it when there is a leader";
         /// A server may have writes that the others lack.
-        NewerData as Failure =>
+        NewerData as DataLoss =>
             "it may have writes that the others lack, and these would be overwritten; see `refloat diagnose`";
         /// Too few voters have their data and their address.
         TooFew as Failure =>
             "too few voters have their data and their address; bring more back, or use nomad/quorum-loss";
         /// Several servers outside Raft could elect their own leader.
-        Strays as Failure =>
+        Strays as SplitBrain =>
             "several of them are not in Raft, and could elect a leader of their own; use nomad/rejoin";
         /// Raft does not have a server at its address.
-        NoMember as Failure =>
+        NoMember as WrongTarget =>
             "it is not in Raft at its address; leave it out, and see `refloat diagnose` afterwards";
     }
 }
