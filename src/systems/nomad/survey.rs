@@ -50,7 +50,7 @@ pub(super) fn judge(case: &Case<'_, Nomad>, mut outputs: Inspection<Nomad>) -> I
     let mut found = findings(all, &advice, case.params.token.is_some(), found);
     let to_restart = restart::due(&PRODUCT, all, &advice, &found);
     let repair = BrokenFileRepair::of(all, &HostSet::new(), input);
-    let survey = NomadSurvey { repair, to_restart, fences, ..sort(all, &advice) };
+    let survey = NomadSurvey { to_restart, fences, repair, ..sort(all, &advice) };
     let proposals = proposals(all, &advice, &survey);
     outputs.cluster.ways = proposal::judge(&proposals, advice.state, &all.reachable(), &mut found, |proposal| {
         refusals(case, &advice, proposal)

@@ -122,7 +122,7 @@ pub(super) async fn read_work(hosts: &[InspectedHost<'_>], servers: &mut [NomadS
     let both =
         hosts.iter().zip(servers).filter(|(_, server)| server.own.is_server && server.own.config.client == Some(true));
     let each = both.map(|(host, server)| async move {
-        server.work = Some(super::words::allocations(jobs_on(host, server).await.as_deref()))
+        server.work = Some(super::words::allocations(jobs_on(host, server).await.as_deref()));
     });
     join_all(each.collect::<Vec<_>>()).await;
 }
