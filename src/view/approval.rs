@@ -60,7 +60,7 @@ pub struct ApprovalView {
 impl ApprovalView {
     /// The question in parts, if its author has written it so.
     pub fn parts(&self) -> Option<QuestionParts> {
-        QuestionParts::asked(&self.markdown)
+        QuestionParts::of_all(&self.message, &self.markdown)
     }
 
     /// `db/drop waits for approval on production`, after the act of a question in parts.

@@ -46,6 +46,11 @@ impl QuestionParts {
         Some(parts.map(|part| part.iter().map(|piece| piece.replace(BREAK, "\n")).collect()))
     }
 
+    /// The same, unless the message says more than its pieces, as that of an earlier release does.
+    pub fn of_all(message: &str, pieces: &[impl ToString]) -> Option<Self> {
+        Self::asked(pieces).filter(|_| pieces.iter().map(ToString::to_string).collect::<String>() == message)
+    }
+
     #[must_use]
     pub fn map(&self, change: impl Fn(&[String]) -> Vec<String>) -> Self {
         let [act, loss, to_do, details] = [&self.act, &self.loss, &self.to_do, &self.details].map(|part| change(part));

@@ -5,8 +5,8 @@ use refloat::view::PendingApproval;
 use serde_json::json;
 
 use super::pages::page;
-use super::server::Team;
-use crate::support::{TestEnv, until};
+use super::server::{Team, token};
+use crate::support::{Capture as _, TestEnv, until};
 
 const HOSTILE: &str = "*a* [x](javascript:alert(1)) <b>b</b> https://evil.example/ `c`";
 const AS_TEXT: &str = "*a* [x](javascript:alert(1)) &lt;b&gt;b&lt;/b&gt; https://evil.example/ `c`";
@@ -176,9 +176,18 @@ steps:
     has_parts(&format!("/approvals/{run}"));
     assert!(page(&server, "ada", &format!("/runs/{run}/report.html")).contains("It is old."));
 
-    let pending: PendingApproval = serde_json::from_value(pending).expect("an approval");
+    let mut approve = team.command(&["--server", &server.url, "approve", &run]);
+    let said = approve.env("REFLOAT_TOKEN", token("ada")).capture().out;
+    let order = ["Details: It is old.", "? Revoke the token", "Loss: **All**", "To do: Tell the shop."];
+    let places = order.map(|words| said.rfind(words));
+    assert!(places[0].is_some() && places.is_sorted(), "{said}");
+
+    let mut pending: PendingApproval = serde_json::from_value(pending).expect("an approval");
     assert!(pending.gate.subject().starts_with("Revoke the token (web/revoke waits for approval"));
     assert!(pending.brief("LINK").contains("To do: Tell the shop.\n\nRead the plan and decide: LINK"));
+    // an earlier release put its own lines after the pieces
+    pending.gate.message.push_str("\nMay lose: writes that only web-1 may have.");
+    assert!(pending.brief("LINK").contains("It is old.") && pending.gate.parts().is_none());
 }
 
 #[test]

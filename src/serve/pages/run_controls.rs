@@ -195,7 +195,7 @@ fn words(run: &RunReport<'_>, asked: &RecordedQuestion) -> Markup {
             @if remarks.is_empty() { @for note in notes_before_question(run.events) { (note) } }
             @if let Some(why) = why { p.meta { (markdown::inline(why.as_str())) } }
         }
-        @if let Some(parts) = QuestionParts::asked(&asked.markdown) {
+        @if let Some(parts) = QuestionParts::of_all(asked.message.as_str(), &asked.markdown) {
             (markdown::question(&parts, true))
         } @else {
             (message(&asked.message, &asked.markdown))
