@@ -138,13 +138,14 @@ impl System for Etcd {
         }
         advice.summary =
             if *way == Some(Way::Settings) { String::new() } else { advice.summary.replace("server", "member") };
+        let deferred = cluster.needless.clone();
         Inspection {
             servers: all.into_iter().map(|it| it.own).collect(),
             cluster: Cluster { advice, messages: outputs::messages(&found), ..cluster },
             targets,
             refusals,
             needs,
-            deferred: crate::refusal::Refusals::default(),
+            deferred,
             may_pass: way.is_none() && found.has(Cause::ELECTION),
         }
     }
