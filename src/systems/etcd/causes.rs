@@ -1,18 +1,18 @@
 //! The evidence that only etcd has.
 
 use crate::cause::Cause;
-use crate::etcd::refusals::{Problem, RENEW};
+use crate::etcd::refusals::{EtcdProblem, RENEW};
 
 /// The causes that this file declares.
-pub const DECLARED: &[&[Cause]] = &[Found::DECLARED];
+pub const DECLARED: &[&[Cause]] = &[EtcdEvidence::DECLARED];
 
 evidence! {
     /// A finding or a remark.
-    pub enum Found(hosts) {
+    pub enum EtcdEvidence(hosts) {
         /// A container or another program runs etcd. Recover with its tools. Also: its settings or volume cannot be
         /// read.
         #[cause(NOT_MANAGED = "not_managed", Access)]
-        NotManaged { why: Problem } => "refloat leaves etcd alone on {hosts}: {why}.";
+        NotManaged { why: EtcdProblem } => "refloat leaves etcd alone on {hosts}: {why}.";
         FileAccess { file: Option<String>, user: String } as Cause::FILE_ACCESS =>
             "etcd cannot use {} on {hosts}. Mount the volume for writing, and give the files to the user {user}.",
             file.as_deref().unwrap_or("its volume");

@@ -13,11 +13,11 @@ pub(super) const NO_MEMBERS: [&str; 3] = ["grpc-proxy", "gateway start", "unix:/
 macro_rules! config {
     ($($name:ident: $type:ty = $kind:ident,)*) => {
         #[derive(Clone, Default, Deserialize)]
-        pub(super) struct Config {
+        pub(super) struct EtcdConfig {
             $(pub $name: Option<$type>,)*
         }
 
-        impl Config {
+        impl EtcdConfig {
             /// Each setting with its kind and its value.
             fn all(&self) -> Vec<(SettingKind, &'static str, Option<String>)> {
                 vec![$((SettingKind::$kind, stringify!($name), self.$name.as_ref().map(ToString::to_string)),)*]
@@ -56,7 +56,7 @@ config! {
     peer_client_key_file: String = Paths,
 }
 
-impl DeclaredSettings for Config {}
+impl DeclaredSettings for EtcdConfig {}
 
 #[derive(Default, Deserialize)]
 struct NextStart {
@@ -100,7 +100,7 @@ pub(super) async fn will_force(host: &InspectedHost<'_>, service: Option<&str>) 
     found.error.is_none().then_some(force == Some(true))
 }
 
-impl Config {
+impl EtcdConfig {
     pub async fn read(host: &InspectedHost<'_>, service: Option<&str>) -> (FoundSettings, Self) {
         Self::read_from(host, sources(service)).await
     }

@@ -3,45 +3,45 @@
 use indexmap::IndexMap;
 use serde::Deserialize;
 
-use crate::etcd::outputs::Kept;
+use crate::etcd::outputs::KeptEtcdCopy;
 use refloat_quorum::HostSet;
 
 /// The inspection before a new cluster was made.
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub struct Earlier {
-    pub each: IndexMap<String, OldMember>,
-    pub targets: Picked,
-    pub plan: Planned,
+pub struct EarlierEtcd {
+    pub each: IndexMap<String, EarlierEtcdMember>,
+    pub targets: EarlierEtcdTargets,
+    pub plan: EarlierEtcdPlan,
 }
 
 /// A member as it was then.
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub struct OldMember {
+pub struct EarlierEtcdMember {
     pub service: String,
     pub data_dir: String,
     pub urls: Vec<String>,
-    pub disk: OldDisk,
+    pub disk: EarlierEtcdDisk,
 }
 
 /// Its data.
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub struct OldDisk {
+pub struct EarlierEtcdDisk {
     pub cluster: Option<String>,
 }
 
 /// The hosts that were read.
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub struct Picked {
+pub struct EarlierEtcdTargets {
     pub known: HostSet,
 }
 
 /// The copy that the new cluster was made of.
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub struct Planned {
-    pub kept: Kept,
+pub struct EarlierEtcdPlan {
+    pub kept: KeptEtcdCopy,
 }

@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 
-use super::model::Client;
+use super::model::EtcdClient;
 use crate::host::{HttpAnswer, HttpQuestion, InspectedHost};
 use refloat_facts::etcd::WalMember;
 
@@ -27,7 +27,7 @@ struct Listed {
 /// Its members. `None` if the gateway is off, or if the member may have users: only its files tell that without a leader.
 pub(super) async fn members(
     host: &InspectedHost<'_>,
-    Client { url, ca, cert, key, .. }: &Client,
+    EtcdClient { url, ca, cert, key, .. }: &EtcdClient,
 ) -> Option<Vec<WalMember>> {
     let (host, url) = (host.within(5), url.as_deref()?);
     let post = async |path: &str, body: &str| {

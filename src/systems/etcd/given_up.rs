@@ -4,9 +4,9 @@
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 
-use super::model::{Server, Targets, those};
+use super::model::{EtcdServer, EtcdTargets, those};
 use crate::copies::history;
-use crate::etcd::outputs::{Kept, NewCluster};
+use crate::etcd::outputs::{KeptEtcdCopy, NewClusterOutput};
 use crate::host::InspectedHost;
 use crate::keep_away::{self as words, BlockUntil};
 use crate::raft::given_up::{FencesOutput, read_note};
@@ -18,15 +18,15 @@ use refloat_base::ids::RunId;
 use refloat_quorum::{HostSet, RaftPosition};
 
 #[derive(Clone, Default, Serialize, Deserialize)]
-pub struct Note {
+pub struct EtcdNote {
     pub run: String,
     pub clusters: Vec<String>,
     /// The copy that the new cluster was made of; none for a backup.
-    pub kept: Option<Kept>,
+    pub kept: Option<KeptEtcdCopy>,
 }
 
-impl Note {
-    pub(super) fn of(run: &str, known: &[&Server], kept: Option<Kept>) -> Self {
+impl EtcdNote {
+    pub(super) fn of(run: &str, known: &[&EtcdServer], kept: Option<KeptEtcdCopy>) -> Self {
         Self {
             run: run.to_owned(),
             clusters: distinct(known.iter().filter_map(|it| it.own.disk.cluster.as_ref())),
@@ -34,48 +34,48 @@ impl Note {
         }
     }
 
-    fn gives_up(&self, it: &Server) -> bool {
+    fn gives_up(&self, it: &EtcdServer) -> bool {
         it.own.disk.cluster.as_ref().is_some_and(|id| self.clusters.contains(id))
     }
 }
 
-pub(super) async fn read(hosts: &[InspectedHost<'_>], all: &mut [Server]) {
+pub(super) async fn read(hosts: &[InspectedHost<'_>], all: &mut [EtcdServer]) {
     let each = hosts.iter().zip(all).filter(|(_, it)| it.own.disk.cluster.is_some()).map(|(host, it)| async move {
-        let is_sound = |note: &Note| RunId::parse(&note.run).is_some();
+        let is_sound = |note: &EtcdNote| RunId::parse(&note.run).is_some();
         it.note = read_note(host, &format!("{}/refloat", it.own.data_dir), is_sound).await;
     });
     join_all(each.collect::<Vec<_>>()).await;
 }
 
 /// The latest note, with a member of its new cluster. One that serves goes first.
-fn latest(all: &[Server]) -> Option<(&Note, &Server)> {
+fn latest(all: &[EtcdServer]) -> Option<(&EtcdNote, &EtcdServer)> {
     let notes = all.iter().filter_map(|it| Some((it.note.as_ref()?.as_ref().ok()?, it)));
     notes.filter(|(note, it)| !note.gives_up(it)).max_by_key(|(note, it)| (&note.run, it.live.works))
 }
 
-pub(super) fn unread(all: &[Server]) -> Option<(&String, &String)> {
+pub(super) fn unread(all: &[EtcdServer]) -> Option<(&String, &String)> {
     all.iter().find_map(|it| Some((&it.reading.name, &it.note.as_ref()?.as_ref().err()?.0)))
 }
 
 /// The copy that the last new cluster was made of.
-pub(super) fn kept(all: &[Server]) -> Option<history::KeptHistory> {
-    let (Note { run, clusters, kept }, _) = latest(all)?;
-    let Kept { term, index, mark } = kept.clone()?;
+pub(super) fn kept(all: &[EtcdServer]) -> Option<history::KeptHistory> {
+    let (EtcdNote { run, clusters, kept }, _) = latest(all)?;
+    let KeptEtcdCopy { term, index, mark } = kept.clone()?;
     let last = RaftPosition { term: term?, index: index? };
     Some(history::KeptHistory { run: run.clone(), last, ids: clusters.clone(), mark, is_replaced: false })
 }
 
 /// The sentence on how to keep the `lost` members away from those of the new cluster.
-pub(super) fn keep_away(lost: &HostSet, members: &[&Server]) -> Option<String> {
+pub(super) fn keep_away(lost: &HostSet, members: &[&EtcdServer]) -> Option<String> {
     let names: Vec<String> = members.iter().map(|it| it.reading.name.clone()).collect();
     words::keep_away(lost, &names, members.iter().map(|it| HostPort::split(&it.own.address).port), BlockUntil::Fenced)
 }
 
-pub(super) fn fences(all: &[Server]) -> FencesOutput {
+pub(super) fn fences(all: &[EtcdServer]) -> FencesOutput {
     let Some((note, new)) = latest(all) else { return FencesOutput::default() };
-    let is_fenced = |it: &Server| it.own.disk.fenced == Some(true) && !it.subject.running;
+    let is_fenced = |it: &EtcdServer| it.own.disk.fenced == Some(true) && !it.subject.running;
     let away = those(all, |it| !it.signs.reachable && it.own.entry.is_none());
-    let members: Vec<&Server> = all.iter().filter(|it| it.own.disk.cluster == new.own.disk.cluster).collect();
+    let members: Vec<&EtcdServer> = all.iter().filter(|it| it.own.disk.cluster == new.own.disk.cluster).collect();
     FencesOutput {
         keep_away: keep_away(&away, &members),
         away,
@@ -88,24 +88,24 @@ pub(super) fn fences(all: &[Server]) -> FencesOutput {
 }
 
 /// Gives the outputs and targets that a late fence reads of its recovery, or why `lost` need no fence.
-pub(super) fn recall(all: &[Server], lost: &HostSet, targets: &mut Targets) -> (NewCluster, Refusals) {
+pub(super) fn recall(all: &[EtcdServer], lost: &HostSet, targets: &mut EtcdTargets) -> (NewClusterOutput, Refusals) {
     let mut needless = Refusals::default();
-    *targets = Targets::default();
+    *targets = EtcdTargets::default();
     let Some((note, guide)) = latest(all) else {
         let unread = unread(all).map(|(host, why)| NotGivenUp::Unread { host: host.clone(), why: why.clone() });
         needless.add(unread.unwrap_or(NotGivenUp::NoNote));
-        return (NewCluster::default(), needless);
+        return (NewClusterOutput::default(), needless);
     };
     needless.on(lost.without(&fences(all).due), NotGivenUp::Another);
     needless.when(!guide.live.works, NotGivenUp::NoSurvivor);
     let new = those(all, |it| it.own.disk.cluster == guide.own.disk.cluster);
     let silent = lost.only_if(needless.is_empty());
-    *targets = Targets {
+    *targets = EtcdTargets {
         guide: Some(guide.reading.name.clone()),
         known: new.clone(),
         fresh: new,
         silent,
-        ..Targets::default()
+        ..EtcdTargets::default()
     };
-    (NewCluster { kept: note.kept.clone(), note: note.clone(), ..NewCluster::default() }, needless)
+    (NewClusterOutput { kept: note.kept.clone(), note: note.clone(), ..NewClusterOutput::default() }, needless)
 }

@@ -1,6 +1,6 @@
 //! The hints of etcd about its members.
 
-use super::model::{Params, Vars};
+use super::model::{EtcdParams, EtcdVars};
 use super::{Etcd, config, settings};
 use crate::host::{InspectedHost, ask_if};
 use crate::members::KnownMember;
@@ -11,18 +11,18 @@ use crate::settings::{SettingKind, SettingSources};
 impl HintSources for Etcd {
     const JOIN_LIST: &'static str = "initial-cluster";
 
-    fn sources(vars: &Vars) -> SettingSources {
+    fn sources(vars: &EtcdVars) -> SettingSources {
         let members = SettingSources { except: &config::NO_MEMBERS, ..config::sources(vars.etcd_service.as_deref()) };
         members.with(SettingKind::Lists, "joins", &config::places("initial_cluster"))
     }
 
-    fn given(vars: &Vars) -> Option<usize> {
+    fn given(vars: &EtcdVars) -> Option<usize> {
         vars.etcd_expected_servers
     }
 }
 
 impl MemberFinder for Etcd {
-    async fn tell((host, vars): &(InspectedHost<'_>, Vars), _: &Params) -> Option<ServerAccount> {
+    async fn tell((host, vars): &(InspectedHost<'_>, EtcdVars), _: &EtcdParams) -> Option<ServerAccount> {
         let own = settings::read(host, vars, None).await.own;
         let patient = host.within(300);
         let log = patient.fact(own.log_at());

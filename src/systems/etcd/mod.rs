@@ -28,41 +28,41 @@ use super::raft::{census, kept, restart};
 use super::refusal::Refusals;
 use super::system::{Inspection, InspectionContext, InspectionRequest, System};
 use crate::etcd::refusals::{
-    CannotChange, CannotCompact, CannotForm, CannotRebuild, CannotReplace, CannotRestore, CannotRetire, CannotStart,
-    DiskFull, NoLogin, Problem, Unsupported,
+    CannotChangeEtcd, CannotCompactEtcd, CannotFenceEtcd, CannotForceEtcd, CannotFormEtcd, CannotReplaceEtcd,
+    CannotRestoreEtcd, CannotStartEtcd, EtcdDiskFull, EtcdProblem, NoEtcdLogin, UnsupportedEtcd,
 };
 use crate::raft::refusals::{CannotEnter, IncompleteInventory, NeedsItsVote, NotGivenUp, WouldNotStart};
 use crate::raft::summaries;
 use crate::refusal::ListedReason;
 use crate::words::CheckedParts;
-use earlier::Earlier;
-use model::{Server, Setup, Way};
-use outputs::{Cluster, Plan};
+use earlier::EarlierEtcd;
+use model::{EtcdServer, EtcdSetup, EtcdWay};
+use outputs::{EtcdOutputs, EtcdPlanOutput};
 
 pub struct Etcd;
 
 impl System for Etcd {
     const NAME: &'static str = "etcd";
-    const WAYS: &'static [(&'static str, Way)] = &[
-        ("settings", Way::Settings),
-        ("start", Way::Start),
-        ("restart", Way::Restart),
-        ("replace", Way::Replace),
-        ("compact", Way::Compact),
-        ("force", Way::Force),
-        ("restore", Way::Restore),
-        ("fence", Way::Fence),
-        ("returned", Way::Returned),
+    const WAYS: &'static [(&'static str, EtcdWay)] = &[
+        ("settings", EtcdWay::Settings),
+        ("start", EtcdWay::Start),
+        ("restart", EtcdWay::Restart),
+        ("replace", EtcdWay::Replace),
+        ("compact", EtcdWay::Compact),
+        ("force", EtcdWay::Force),
+        ("restore", EtcdWay::Restore),
+        ("fence", EtcdWay::Fence),
+        ("returned", EtcdWay::Returned),
     ];
 
-    type Way = Way;
-    type Params = model::Params;
-    type Vars = model::Vars;
-    type Earlier = Earlier;
-    type Read = (Vec<Server>, UnseenServers, Refusals);
-    type Server = Setup;
-    type Cluster = Cluster;
-    type Targets = model::Targets;
+    type Way = EtcdWay;
+    type Params = model::EtcdParams;
+    type Vars = model::EtcdVars;
+    type Earlier = EarlierEtcd;
+    type Read = (Vec<EtcdServer>, UnseenServers, Refusals);
+    type Server = EtcdSetup;
+    type Cluster = EtcdOutputs;
+    type Targets = model::EtcdTargets;
 
     async fn read(
         request @ InspectionRequest { hosts, way, params, context, earlier, .. }: &InspectionRequest<'_, Self>,
@@ -71,12 +71,12 @@ impl System for Etcd {
             .iter()
             .map(|(host, vars)| settings::read(host, vars, earlier.as_ref().and_then(|it| it.each.get(host.name))));
         let mut all = join_all(each).await;
-        if *way == Some(Way::Settings) {
+        if *way == Some(EtcdWay::Settings) {
             return (all, UnseenServers::default(), Refusals::default());
         }
         state::read(hosts, &mut all, params, *way).await;
         let hosts: Vec<_> = hosts.iter().map(|(host, _)| host.clone()).collect();
-        if matches!(way, None | Some(Way::Returned)) {
+        if matches!(way, None | Some(EtcdWay::Returned)) {
             given_up::read(&hosts, &mut all).await;
         }
         if way.is_none() || context.risks || context.copies {
@@ -91,11 +91,11 @@ impl System for Etcd {
         InspectionRequest { way, params, context, earlier, .. }: &InspectionRequest<'_, Self>,
         (all, gaps, next_start): Self::Read,
     ) -> Inspection<Self> {
-        let none = Earlier::default();
+        let none = EarlierEtcd::default();
         let earlier = earlier.as_ref().unwrap_or(&none);
-        let mut survey = survey::Survey::of(&all, &gaps, params);
+        let mut survey = survey::EtcdCluster::of(&all, &gaps, params);
 
-        let mut cluster = Cluster::default();
+        let mut cluster = EtcdOutputs::default();
         let mut refusals = Refusals::default();
         if let Some(way) = way {
             (ways::Outcome { needless: cluster.needless, plan: cluster.plan }, refusals) =
@@ -104,8 +104,8 @@ impl System for Etcd {
         refusals.append(&next_start);
         let mut found = survey.findings();
         if way.is_none() {
-            let guards = |way, params: &model::Params| {
-                let (outcome, refusals) = survey::Survey::of(&all, &gaps, params).plan(way, context, earlier);
+            let guards = |way, params: &model::EtcdParams| {
+                let (outcome, refusals) = survey::EtcdCluster::of(&all, &gaps, params).plan(way, context, earlier);
                 if refusals.is_empty() { outcome.needless } else { refusals }
             };
             let mut sorted = survey.sort();
@@ -119,11 +119,11 @@ impl System for Etcd {
                 &mut found,
                 |it| guards(it.way, &it.params),
             );
-            cluster.plan = Some(Plan::Survey(Box::new(sorted)));
+            cluster.plan = Some(EtcdPlanOutput::Survey(Box::new(sorted)));
         }
-        let survey::Survey { mut advice, targets, .. } = survey;
-        let is_rehearsed = context.is_check && *way == Some(Way::Force) && !advice.are.with_leader.is_empty();
-        let needs = advice.are.silent.only_if(is_rehearsed).union(&params.only.only_if(*way == Some(Way::Restart)));
+        let survey::EtcdCluster { mut advice, targets, .. } = survey;
+        let is_rehearsed = context.is_check && *way == Some(EtcdWay::Force) && !advice.are.with_leader.is_empty();
+        let needs = advice.are.silent.only_if(is_rehearsed).union(&params.only.only_if(*way == Some(EtcdWay::Restart)));
         if way.is_none() {
             let has_read = all.iter().all(|it| it.has_read_log || !it.live.works);
             let checked = CheckedParts::of([
@@ -137,11 +137,11 @@ impl System for Etcd {
             summaries::conclude(&survey::PRODUCT, &mut advice, &found, &checked);
         }
         advice.summary =
-            if *way == Some(Way::Settings) { String::new() } else { advice.summary.replace("server", "member") };
+            if *way == Some(EtcdWay::Settings) { String::new() } else { advice.summary.replace("server", "member") };
         let deferred = cluster.needless.clone();
         Inspection {
             servers: all.into_iter().map(|it| it.own).collect(),
-            cluster: Cluster { advice, messages: outputs::messages(&found), ..cluster },
+            cluster: EtcdOutputs { advice, messages: outputs::messages(&found), ..cluster },
             targets,
             refusals,
             needs,
@@ -154,16 +154,16 @@ impl System for Etcd {
         crate::risks::outputs::output(&risks::read(request, all).await)
     }
 
-    fn reasons(way: Way) -> Vec<ListedReason> {
+    fn reasons(way: EtcdWay) -> Vec<ListedReason> {
         reasons(way).concat()
     }
 
-    fn examples() -> (Vec<Setup>, Vec<Cluster>) {
+    fn examples() -> (Vec<EtcdSetup>, Vec<EtcdOutputs>) {
         (Vec::new(), outputs::examples())
     }
 }
 
-async fn read_copies(hosts: &[InspectedHost<'_>], all: &mut [Server], context: &InspectionContext) {
+async fn read_copies(hosts: &[InspectedHost<'_>], all: &mut [EtcdServer], context: &InspectionContext) {
     let sites = hosts.iter().zip(&*all).map(|(host, it)| CopySite {
         host,
         data_dir: &it.own.data_dir,
@@ -177,26 +177,32 @@ async fn read_copies(hosts: &[InspectedHost<'_>], all: &mut [Server], context: &
     }
 }
 
-fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
+fn reasons(way: EtcdWay) -> Vec<&'static [ListedReason]> {
     let own = match way {
-        Way::Settings => return vec![Problem::ALL],
-        Way::Fence => return vec![CannotRetire::ALL, NeedsItsVote::ALL],
-        Way::Returned => return vec![NotGivenUp::ALL],
-        Way::Start => vec![CannotStart::ALL],
-        Way::Restart => restart::REASONS.into(),
-        Way::Replace => vec![CannotReplace::ALL, DiskFull::ALL, CannotEnter::ALL],
-        Way::Compact => vec![CannotCompact::ALL],
-        Way::Force => vec![
-            CannotRebuild::ALL,
-            CannotForm::ALL,
-            DiskFull::ALL,
+        EtcdWay::Settings => return vec![EtcdProblem::ALL],
+        EtcdWay::Fence => return vec![CannotFenceEtcd::ALL, NeedsItsVote::ALL],
+        EtcdWay::Returned => return vec![NotGivenUp::ALL],
+        EtcdWay::Start => vec![CannotStartEtcd::ALL],
+        EtcdWay::Restart => restart::REASONS.into(),
+        EtcdWay::Replace => vec![CannotReplaceEtcd::ALL, EtcdDiskFull::ALL, CannotEnter::ALL],
+        EtcdWay::Compact => vec![CannotCompactEtcd::ALL],
+        EtcdWay::Force => vec![
+            CannotForceEtcd::ALL,
+            CannotFormEtcd::ALL,
+            EtcdDiskFull::ALL,
             IncompleteInventory::ALL,
             CannotEnter::ALL,
             WouldNotStart::ALL,
         ],
-        Way::Restore => {
-            vec![CannotRestore::ALL, CannotForm::ALL, IncompleteInventory::ALL, CannotEnter::ALL, WouldNotStart::ALL]
+        EtcdWay::Restore => {
+            vec![
+                CannotRestoreEtcd::ALL,
+                CannotFormEtcd::ALL,
+                IncompleteInventory::ALL,
+                CannotEnter::ALL,
+                WouldNotStart::ALL,
+            ]
         }
     };
-    [own, vec![NoLogin::ALL, CannotChange::ALL, Problem::ALL, Unsupported::ALL]].concat()
+    [own, vec![NoEtcdLogin::ALL, CannotChangeEtcd::ALL, EtcdProblem::ALL, UnsupportedEtcd::ALL]].concat()
 }

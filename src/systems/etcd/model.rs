@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use super::config::Config;
-use crate::etcd::refusals::Problem;
+use super::config::EtcdConfig;
+use crate::etcd::refusals::EtcdProblem;
 use crate::examine::{ExaminedServer, ServerCondition, ServerSigns};
 use crate::fact::EtcdLogAt;
 use crate::raft::compare::ServerProfile;
@@ -15,7 +15,7 @@ use refloat_facts::volume::Volume;
 use refloat_quorum::{HostSet, ServerReading, ServingState};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Way {
+pub enum EtcdWay {
     /// Reads only the settings. The programs of each reachable host must answer.
     Settings,
     /// Starts members, which must form one cluster and be able to elect a leader.
@@ -38,7 +38,7 @@ pub enum Way {
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Params {
+pub struct EtcdParams {
     pub history: HostSet,
     pub user: String,
     pub password: Option<String>,
@@ -54,7 +54,7 @@ pub struct Params {
     pub copy_to: Option<String>,
 }
 
-impl Params {
+impl EtcdParams {
     /// The folder for a copy that does not lie with the data.
     pub fn spare_folder(&self) -> &str {
         self.copy_to.as_deref().unwrap_or("/var/tmp")
@@ -62,7 +62,7 @@ impl Params {
 }
 
 #[derive(Default, Serialize, Deserialize)]
-pub struct Vars {
+pub struct EtcdVars {
     pub etcd_service: Option<String>,
     pub etcd_expected_servers: Option<usize>,
     pub etcd_name: Option<String>,
@@ -77,9 +77,9 @@ pub struct Vars {
 
 /// The outputs of a server.
 #[derive(Default, Serialize)]
-pub struct Setup {
+pub struct EtcdSetup {
     /// The reason why refloat must leave it alone.
-    pub problem: Option<Problem>,
+    pub problem: Option<EtcdProblem>,
     pub service: String,
     pub name: String,
     pub data_dir: String,
@@ -91,8 +91,8 @@ pub struct Setup {
     pub advertised: String,
     pub expired: Option<String>,
     /// The other outputs of `etcd/server`.
-    pub settings: Installation,
-    pub client: Client,
+    pub settings: EtcdInstallation,
+    pub client: EtcdClient,
     /// The member that the cluster lists for this host.
     pub entry: Option<WalMember>,
     /// The URLs at which peers reach it now, and the host and port of the first.
@@ -103,12 +103,12 @@ pub struct Setup {
 
 /// Its programs, its process and its volume.
 #[derive(Default, Serialize)]
-pub struct Installation {
+pub struct EtcdInstallation {
     pub certificates: [String; 2],
     pub proxy: bool,
     pub running: bool,
     pub user: String,
-    pub unknown: Option<Problem>,
+    pub unknown: Option<EtcdProblem>,
     pub kept: bool,
     pub version: Option<String>,
     pub path: Option<String>,
@@ -121,7 +121,7 @@ pub struct Installation {
 
 /// The way in for a client on its host.
 #[derive(Default, Serialize)]
-pub struct Client {
+pub struct EtcdClient {
     #[serde(rename = "client_url")]
     pub url: Option<String>,
     pub ca: Option<String>,
@@ -130,13 +130,13 @@ pub struct Client {
     pub cert_user: Option<String>,
 }
 
-impl Setup {
+impl EtcdSetup {
     pub fn log_at(&self) -> EtcdLogAt {
         EtcdLogAt { path: self.data_dir.clone(), wal: self.wal_dir.clone() }
     }
 }
 
-impl Problem {
+impl EtcdProblem {
     /// Whether another program runs the member, which may still work well.
     pub fn is_kept(&self) -> bool {
         matches!(self, Self::Container | Self::StaticPod { .. } | Self::OtherSupervisor { .. })
@@ -152,7 +152,7 @@ fn known<'de, D: serde::Deserializer<'de>, T: serde::de::DeserializeOwned>(from:
 #[derive(Default, Deserialize)]
 #[serde(default)]
 #[expect(clippy::struct_excessive_bools, reason = "the script prints them")]
-pub struct Live {
+pub struct EtcdStatus {
     pub answers: bool,
     pub works: bool,
     pub denied: bool,
@@ -178,13 +178,13 @@ pub struct Live {
 
 /// All that is read of a host.
 #[derive(Default)]
-pub struct Server {
-    pub own: Setup,
+pub struct EtcdServer {
+    pub own: EtcdSetup,
     pub found: FoundSettings,
-    pub(super) config: Config,
+    pub(super) config: EtcdConfig,
     pub subject: ExaminedServer,
     pub profile: ServerProfile,
-    pub live: Live,
+    pub live: EtcdStatus,
     pub signs: ServerSigns,
     pub condition: ServerCondition,
     pub reading: ServerReading,
@@ -193,7 +193,7 @@ pub struct Server {
     /// The certificate that it serves to clients. Only a survey reads it.
     pub client_tls: ServerTls,
     /// The note of the last recovery, if it has one.
-    pub note: Option<Result<super::given_up::Note, crate::raft::given_up::UnreadNote>>,
+    pub note: Option<Result<super::given_up::EtcdNote, crate::raft::given_up::UnreadNote>>,
 
     /// The help of its program for a restore, and the room in the spare folder. Only a run asks.
     pub restore_help: Option<String>,
@@ -201,7 +201,7 @@ pub struct Server {
 }
 
 #[derive(Clone, Default, Serialize)]
-pub struct Targets {
+pub struct EtcdTargets {
     /// The member with the newest copy.
     pub best: Option<String>,
     /// The member through which refloat works.
@@ -242,6 +242,6 @@ pub(super) fn address(urls: &str) -> String {
 }
 
 /// The names of the servers of which something holds.
-pub(super) fn those(servers: &[Server], holds: impl Fn(&Server) -> bool) -> HostSet {
+pub(super) fn those(servers: &[EtcdServer], holds: impl Fn(&EtcdServer) -> bool) -> HostSet {
     servers.iter().filter(|server| holds(server)).map(|it| it.reading.name.clone()).collect()
 }

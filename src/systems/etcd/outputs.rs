@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Value as Json, json};
 
 use crate::cause::Cause;
-use crate::etcd::model::Server;
-use crate::etcd::refusals::Problem;
+use crate::etcd::model::EtcdServer;
+use crate::etcd::refusals::EtcdProblem;
 use crate::findings::Findings;
 use crate::outputs::CauseMessages;
 use crate::proposal::JudgedProposals;
@@ -20,31 +20,31 @@ pub fn messages(found: &Findings) -> CauseMessages {
 }
 
 #[derive(Default, Serialize)]
-pub struct Cluster {
+pub struct EtcdOutputs {
     #[serde(flatten)]
     pub advice: Advice,
     pub messages: CauseMessages,
     /// The reason why the way does not fit the outage; otherwise empty.
     pub needless: Refusals,
     /// The values that only this way or the survey has.
-    pub plan: Option<Plan>,
+    pub plan: Option<EtcdPlanOutput>,
     pub ways: JudgedProposals,
 }
 
 #[derive(Serialize)]
 #[serde(untagged)]
-pub enum Plan {
-    Survey(Box<Proposed>),
+pub enum EtcdPlanOutput {
+    Survey(Box<EtcdSurvey>),
     Settings { table: String },
     Replace { removed: Vec<refloat_facts::etcd::WalMember>, members: String },
-    NewCluster(Box<NewCluster>),
+    NewCluster(Box<NewClusterOutput>),
     Fence { due: bool },
 }
 
 /// The params and losses of the proposed runbooks.
 #[derive(Default, Serialize)]
 #[expect(clippy::struct_excessive_bools, reason = "they are outputs")]
-pub struct Proposed {
+pub struct EtcdSurvey {
     pub replace_loses: String,
     pub replace_risks: HostSet,
     pub hosts: Vec<Json>,
@@ -61,14 +61,14 @@ pub struct Proposed {
     pub able: HostSet,
     pub doubtful: HostSet,
     pub lost: Option<HostSet>,
-    pub salvage: Option<Salvage>,
+    pub salvage: Option<EtcdSalvage>,
     pub to_restart: HostSet,
     pub fences: crate::raft::given_up::FencesOutput,
 }
 
 /// A sound database from which a new cluster can start.
 #[derive(Default, Serialize)]
-pub struct Salvage {
+pub struct EtcdSalvage {
     pub host: String,
     pub file: String,
     /// Its last entry, and that of the WAL beside it if that is later.
@@ -78,35 +78,35 @@ pub struct Salvage {
 
 /// A new cluster. `kept`, the folder `work` and the `spent` copies are those of a forced quorum.
 #[derive(Default, Serialize)]
-pub struct NewCluster {
+pub struct NewClusterOutput {
     pub members: String,
     pub bumps: bool,
     pub next: Option<&'static str>,
-    pub kept: Option<Kept>,
+    pub kept: Option<KeptEtcdCopy>,
     pub work: Option<String>,
     pub spent: HostSet,
     /// The note for a fence by another run.
-    pub note: crate::etcd::given_up::Note,
+    pub note: crate::etcd::given_up::EtcdNote,
     /// The sentence on how to keep the silent members away.
     pub keep_away: Option<String>,
 }
 
 /// The end of the newest copy, and the mark of its start.
 #[derive(Clone, Default, Serialize, Deserialize)]
-pub struct Kept {
+pub struct KeptEtcdCopy {
     pub term: Option<u64>,
     pub index: Option<u64>,
     pub mark: Option<String>,
 }
 
-impl Serialize for Problem {
+impl Serialize for EtcdProblem {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         to.collect_str(self)
     }
 }
 
 /// A line of the survey's table.
-pub fn row(it: &Server, row: &quorum::SurveyRow, advice: &Advice, copies: &quorum::RankedCopies) -> Json {
+pub fn row(it: &EtcdServer, row: &quorum::SurveyRow, advice: &Advice, copies: &quorum::RankedCopies) -> Json {
     let why = match &row.why {
         _ if it.is_in(&copies.foreign) && !it.condition.full => "another history",
         _ if it.is_in(advice.cause(Cause::NO_ANSWER)) => "it does not answer",
@@ -125,13 +125,14 @@ pub fn row(it: &Server, row: &quorum::SurveyRow, advice: &Advice, copies: &quoru
     })
 }
 
-pub fn examples() -> Vec<Cluster> {
+pub fn examples() -> Vec<EtcdOutputs> {
     let all = [
-        Plan::Survey(Box::new(Proposed { salvage: Some(Salvage::default()), ..Proposed::default() })),
-        Plan::Settings { table: String::new() },
-        Plan::Replace { removed: Vec::new(), members: String::new() },
-        Plan::NewCluster(Box::default()),
-        Plan::Fence { due: false },
+        EtcdPlanOutput::Survey(Box::new(EtcdSurvey { salvage: Some(EtcdSalvage::default()), ..EtcdSurvey::default() })),
+        EtcdPlanOutput::Settings { table: String::new() },
+        EtcdPlanOutput::Replace { removed: Vec::new(), members: String::new() },
+        EtcdPlanOutput::NewCluster(Box::default()),
+        EtcdPlanOutput::Fence { due: false },
     ];
-    all.map(|plan| Cluster { advice: crate::outputs::full_advice(), plan: Some(plan), ..Cluster::default() }).into()
+    all.map(|plan| EtcdOutputs { advice: crate::outputs::full_advice(), plan: Some(plan), ..EtcdOutputs::default() })
+        .into()
 }

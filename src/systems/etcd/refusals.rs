@@ -8,7 +8,7 @@ use refloat_quorum::HostSet;
 reasons! {
     /// The reason why refloat leaves a member alone.
     #[derive(PartialEq, Eq)]
-    pub enum Problem {
+    pub enum EtcdProblem {
         /// The settings, the volume or the state of a member cannot be read.
         Unread { what: &'static str, why: String } as Failure => "{what} cannot be read: {why}";
         /// Its programs cannot be tried.
@@ -46,15 +46,15 @@ reasons! {
 
 reasons! {
     /// The runbooks are not made for this setup.
-    pub enum Unsupported: rules_out {
+    pub enum UnsupportedEtcd: rules_out {
         /// A member runs in a container.
-        Containers { all: HostSet } as Failure => "refloat leaves etcd alone on {all}: {}", Problem::Container;
+        Containers { all: HostSet } as Failure => "refloat leaves etcd alone on {all}: {}", EtcdProblem::Container;
     }
 }
 
 reasons! {
     /// The login would not do.
-    pub enum NoLogin: lacks_login {
+    pub enum NoEtcdLogin: lacks_login {
         /// Authentication is on, and the password is missing or wrong.
         Password { user: String } as Failure =>
             "authentication is on: export the password of {user} as ETCDCTL_PASSWORD";
@@ -63,7 +63,7 @@ reasons! {
 
 reasons! {
     /// No recovery can begin.
-    pub enum CannotChange {
+    pub enum CannotChangeEtcd {
         /// No member can be reached.
         AllSilent as Failure => "no member can be reached";
         /// Data that would be replaced cannot be read.
@@ -73,13 +73,13 @@ reasons! {
         /// A certificate does not work.
         Certificate { host: String, why: String } as Failure => "a certificate fails on {host}: {why}. {RENEW}";
         /// refloat must leave a member alone, for its setup or its files.
-        NotManaged { host: String, why: Problem } as Failure => "refloat leaves etcd alone on {host}: {why}";
+        NotManaged { host: String, why: EtcdProblem } as Failure => "refloat leaves etcd alone on {host}: {why}";
     }
 }
 
 reasons! {
     /// A member has no room for new data.
-    pub enum DiskFull {
+    pub enum EtcdDiskFull {
         /// A disk lacks room for the new data.
         ForData { lack: MissingRoom, is_optional: bool } as Failure =>
             "free some space on the disk of etcd's data: {lack}{}",
@@ -89,7 +89,7 @@ reasons! {
 
 reasons! {
     /// A start would give no leader, or the wrong one.
-    pub enum CannotStart {
+    pub enum CannotStartEtcd {
         /// No member is stopped or has moved.
         NotNeeded as Failure => "no member that could serve is stopped or has moved; see `refloat diagnose`";
         /// The members have different histories.
@@ -112,7 +112,7 @@ reasons! {
 
 reasons! {
     /// A member cannot be replaced.
-    pub enum CannotReplace {
+    pub enum CannotReplaceEtcd {
         /// No member is named.
         Unnamed as Failure => "name the host that joins with `-p member=…`";
         /// The member has usable or newer data (overrule: discard_data).
@@ -140,7 +140,7 @@ reasons! {
 
 reasons! {
     /// Space cannot be freed.
-    pub enum CannotCompact {
+    pub enum CannotCompactEtcd {
         /// No member has reached its quota.
         NotNeeded as Failure => "no member with a leader has reached its quota";
         /// There is no leader, or several clusters.
@@ -155,7 +155,7 @@ reasons! {
 
 reasons! {
     /// The hosts cannot form a new cluster.
-    pub enum CannotForm {
+    pub enum CannotFormEtcd {
         /// All hosts are named as lost.
         NoHost as Failure => "no host is left for a new cluster";
         /// Members have the same name or peer URL.
@@ -177,7 +177,7 @@ reasons! {
 
 reasons! {
     /// A restore would lose more than it must.
-    pub enum CannotRestore {
+    pub enum CannotRestoreEtcd {
         /// A member may have newer data (overrule: discard_data).
         HasData { newer: HostSet } as Failure =>
             "{newer} may have newer data than any backup: see `refloat diagnose`. {DISCARD}";
@@ -186,7 +186,7 @@ reasons! {
 
 reasons! {
     /// A new cluster of the newest copy would fail, or lose more than it must.
-    pub enum CannotRebuild {
+    pub enum CannotForceEtcd {
         /// No reachable member has usable data.
         NoData as Failure => "no member that can be reached has usable data: see etcd/backup-restore";
         /// A majority has its data, and needs only a start.
@@ -206,7 +206,7 @@ reasons! {
 
 reasons! {
     /// A fence could hit the wrong member.
-    pub enum CannotRetire {
+    pub enum CannotFenceEtcd {
         /// The step is not on an old member.
         NoSubject as Failure => "`require: fence` belongs in a step on the old members, with `servers: guide`";
         /// The host is a member of the new cluster.

@@ -3,8 +3,8 @@
 use futures_util::future::join_all;
 
 use super::Etcd;
-use super::config::Config;
-use super::model::{Server, Way};
+use super::config::EtcdConfig;
+use super::model::{EtcdServer, EtcdWay};
 use super::survey::PRODUCT;
 use crate::host::{InspectedHost, ask_if};
 use crate::raft::restart;
@@ -24,7 +24,7 @@ use refloat_quorum::ServerRole;
 const HIGH_PERCENT: u64 = 80;
 
 /// The numbers that all members must share, each with its default.
-fn numbers(config: &Config) -> [(&'static str, &str); 4] {
+fn numbers(config: &EtcdConfig) -> [(&'static str, &str); 4] {
     let quota = config.quota_backend_bytes.as_deref().filter(|bytes| *bytes != "0");
     [
         ("heartbeat-interval", config.heartbeat_interval.as_deref().unwrap_or("100")),
@@ -35,13 +35,13 @@ fn numbers(config: &Config) -> [(&'static str, &str); 4] {
 }
 
 /// The settings of its next start. Flags and variables of a process may be older than its service's files.
-async fn next_settings(host: &InspectedHost<'_>, it: &Server) -> Option<(FoundSettings, Config)> {
+async fn next_settings(host: &InspectedHost<'_>, it: &EtcdServer) -> Option<(FoundSettings, EtcdConfig)> {
     let launch = &it.found.launch;
     let is_service = launch.running == Some(true) && launch.service.is_some() && launch.container.is_none();
-    ask_if(is_service, Config::read_next(&host.within(SECONDS), launch.service.as_deref())).await
+    ask_if(is_service, EtcdConfig::read_next(&host.within(SECONDS), launch.service.as_deref())).await
 }
 
-fn tls(config: &Config) -> Vec<CertificateFiles> {
+fn tls(config: &EtcdConfig) -> Vec<CertificateFiles> {
     vec![
         CertificateFiles::of([&config.cert_file, &config.key_file, &config.trusted_ca_file]),
         CertificateFiles::of([&config.peer_cert_file, &config.peer_key_file, &config.peer_trusted_ca_file]),
@@ -51,8 +51,8 @@ fn tls(config: &Config) -> Vec<CertificateFiles> {
 
 fn describe<'a>(
     host: &InspectedHost<'a>,
-    it: &Server,
-    next: Option<&(FoundSettings, Config)>,
+    it: &EtcdServer,
+    next: Option<&(FoundSettings, EtcdConfig)>,
 ) -> risks::RiskSubject<'a> {
     let config = &it.config;
     let version = it.own.settings.version.iter().map(|version| SharedSetting::next(VERSION, version));
@@ -72,7 +72,7 @@ fn describe<'a>(
 }
 
 /// The reason why etcd would refuse its next settings, or not find its data with them.
-fn obstacle(it: &Server, next: &Config) -> Option<RiskEvidence> {
+fn obstacle(it: &EtcdServer, next: &EtcdConfig) -> Option<RiskEvidence> {
     let all = numbers(next);
     let is_number = |value: &str| value.parse::<f64>().is_ok() || value.starts_with("0x");
     if let Some((name, value)) = all.into_iter().find(|(_, value)| !is_number(value)) {
@@ -90,7 +90,7 @@ fn obstacle(it: &Server, next: &Config) -> Option<RiskEvidence> {
     (it.found.error.is_none() && now != next).then_some(RiskEvidence::OtherFolder { now, next })
 }
 
-fn quota(it: &Server, server: &risks::RiskSubject<'_>, risks: &mut RiskFindings) {
+fn quota(it: &EtcdServer, server: &risks::RiskSubject<'_>, risks: &mut RiskFindings) {
     let (name, size) = ([server.host.name], it.live.db_size);
     if let Some(why) = server.doubt().or((size == 0).then_some(UnjudgedReason::Untold("the size of its database"))) {
         risks.doubt(&[RiskCode::QuotaNearlyFull], name, &why);
@@ -111,13 +111,13 @@ fn backups<'a>(request: &InspectionRequest<'a, Etcd>) -> BackupPlaces<'a> {
 }
 
 /// Refuses to stop the members of a way that would not start again.
-pub(super) async fn can_stop(request: &InspectionRequest<'_, Etcd>, all: &[Server]) -> Refusals {
+pub(super) async fn can_stop(request: &InspectionRequest<'_, Etcd>, all: &[EtcdServer]) -> Refusals {
     let InspectionRequest { hosts, way, params, context, .. } = request;
-    if params.skip_settings_check || !matches!(way, Some(Way::Restart | Way::Force | Way::Restore)) {
+    if params.skip_settings_check || !matches!(way, Some(EtcdWay::Restart | EtcdWay::Force | EtcdWay::Restore)) {
         return Refusals::default();
     }
-    let only = (*way == Some(Way::Restart)).then_some(&params.only);
-    let is_meant = |it: &Server| {
+    let only = (*way == Some(EtcdWay::Restart)).then_some(&params.only);
+    let is_meant = |it: &EtcdServer| {
         it.reading.role != ServerRole::Outsider && restart::may_restart(&it.reading.name, only, &params.lost, context)
     };
     let meant = hosts.iter().zip(all).filter(|(_, it)| is_meant(it));
@@ -130,7 +130,7 @@ pub(super) async fn can_stop(request: &InspectionRequest<'_, Etcd>, all: &[Serve
     next_start::refusals(join_all(each.collect::<Vec<_>>()).await).await
 }
 
-pub(super) async fn read(request: &InspectionRequest<'_, Etcd>, all: &[Server]) -> RiskFindings {
+pub(super) async fn read(request: &InspectionRequest<'_, Etcd>, all: &[EtcdServer]) -> RiskFindings {
     let own = request.hosts.iter().map(|(host, _)| host).zip(all);
     let own: Vec<_> = own.filter(|(_, it)| it.reading.role != ServerRole::Outsider).collect();
     let next = join_all(own.iter().map(|(host, it)| next_settings(host, it)).collect::<Vec<_>>()).await;

@@ -1,10 +1,10 @@
 //! Reads how etcd is set up on a host, and whether refloat may work on it.
 
 use super::config;
-use super::config::Config;
-use super::earlier::OldMember;
-use super::model::{Client, Installation, Server, Setup, Vars};
-use crate::etcd::refusals::Problem;
+use super::config::EtcdConfig;
+use super::earlier::EarlierEtcdMember;
+use super::model::{EtcdClient, EtcdInstallation, EtcdServer, EtcdSetup, EtcdVars};
+use crate::etcd::refusals::EtcdProblem;
 use crate::examine::{self, ExaminedServer, ServerCondition};
 use crate::fact::LaunchOf;
 use crate::host::{InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ServiceActivity, ask_if};
@@ -36,23 +36,23 @@ async fn volume(host: &InspectedHost<'_>, member: &str, wal: &str, user: &str) -
 async fn unfit(
     host: &InspectedHost<'_>,
     found @ FoundSettings { launch, .. }: &FoundSettings,
-    config: &Config,
+    config: &EtcdConfig,
     wanted: Option<&str>,
-) -> Option<Problem> {
+) -> Option<EtcdProblem> {
     let runs = launch.running == Some(true);
     let keeper = launch.supervisor.as_deref();
     let service = launch.service.as_deref();
-    let unread = |why: &String| Problem::Unread { what: "its settings", why: why.clone() };
+    let unread = |why: &String| EtcdProblem::Unread { what: "its settings", why: why.clone() };
     if let Some(why) = &launch.error {
         return Some(unread(why));
     } else if launch.container.is_some() && keeper != Some("kubelet") {
-        return Some(Problem::Container);
+        return Some(EtcdProblem::Container);
     } else if runs && !launch.is_service() && keeper != Some("kubelet") {
         let keeper = keeper.or(launch.parent.as_deref()).unwrap_or("no service");
         let pid = launch.pid.unwrap_or(0);
-        return Some(Problem::OtherSupervisor { keeper: keeper.into(), pid });
+        return Some(EtcdProblem::OtherSupervisor { keeper: keeper.into(), pid });
     } else if launch.found != Some(true) || wanted.is_some_and(|it| Some(it.trim_end_matches(".service")) != service) {
-        return Some(Problem::NoService { name: wanted.unwrap_or("etcd").into() });
+        return Some(EtcdProblem::NoService { name: wanted.unwrap_or("etcd").into() });
     }
     for name in launch.others.iter().chain(&launch.service).filter(|_| wanted.is_none() && !launch.others.is_empty()) {
         let is_on = host
@@ -60,18 +60,18 @@ async fn unfit(
             .await
             .map(|it| if runs { it.state == ServiceActivity::Running } else { it.enabled == Some(true) });
         if name.is_empty() || matches!(is_on, Err(NoAnswer::Unknown(_))) || is_on == Ok(service != Some(name)) {
-            return Some(Problem::SeveralMembers);
+            return Some(EtcdProblem::SeveralMembers);
         }
     }
     if let Some(why) = &found.error {
-        return Some(if why.contains("only worked out") { Problem::ComputedSettings } else { unread(why) });
+        return Some(if why.contains("only worked out") { EtcdProblem::ComputedSettings } else { unread(why) });
     }
     let next = ask_if(runs && service.is_some(), config::will_force(host, service)).await.flatten();
-    next.or(config.force_new_cluster)?.then_some(Problem::Forces)
+    next.or(config.force_new_cluster)?.then_some(EtcdProblem::Forces)
 }
 
 /// The outputs on how a client on the host gets in.
-async fn client(host: &InspectedHost<'_>, vars: &Vars, config: &Config, advertised: &str) -> Client {
+async fn client(host: &InspectedHost<'_>, vars: &EtcdVars, config: &EtcdConfig, advertised: &str) -> EtcdClient {
     let file = config.cert_file.clone();
     let own = examine::certificate(host, file.as_deref()).await.unwrap_or_default();
     let listens = config.listen_client_urls.clone().unwrap_or("http://localhost:2379".into());
@@ -90,14 +90,14 @@ async fn client(host: &InspectedHost<'_>, vars: &Vars, config: &Config, advertis
     let key = vars.etcd_key.clone().or(shown([&config.key_file, &config.peer_client_key_file, &config.peer_key_file]));
     let cert_user = examine::certificate(host, cert.as_deref()).await.and_then(|it| it.common_name);
     let url = vars.client_url.as_deref().or(local.or(advertised.split(',').next()).filter(|_| host.is_up()));
-    Client { url: url.map(Into::into), ca: vars.etcd_ca.clone().or(file), cert, key, cert_user }
+    EtcdClient { url: url.map(Into::into), ca: vars.etcd_ca.clone().or(file), cert, key, cert_user }
 }
 
 /// `before` has the outputs of an earlier inspection, since a stopped service may not be found again.
-pub(super) async fn read(host: &InspectedHost<'_>, vars: &Vars, before: Option<&OldMember>) -> Server {
+pub(super) async fn read(host: &InspectedHost<'_>, vars: &EtcdVars, before: Option<&EarlierEtcdMember>) -> EtcdServer {
     let earlier = |value: Option<&String>| value.filter(|it| !it.is_empty()).cloned();
     let wanted = earlier(before.map(|it| &it.service)).or(vars.etcd_service.clone());
-    let (found, config) = &Config::read(host, wanted.as_deref()).await;
+    let (found, config) = &EtcdConfig::read(host, wanted.as_deref()).await;
     let launch = if found.launch.error.is_none() { &found.launch } else { &Launch::default() };
     let is_read = found.error.is_none();
     let is_static = launch.supervisor.as_deref() == Some("kubelet");
@@ -109,7 +109,7 @@ pub(super) async fn read(host: &InspectedHost<'_>, vars: &Vars, before: Option<&
     let quota = or(&config.quota_backend_bytes, "0").parse().ok().filter(|bytes| is_read && *bytes >= 0);
     let data_dir = earlier(before.map(|it| &it.data_dir)).or(vars.etcd_data.clone());
     let data_dir = data_dir.or(config.data_dir.clone()).or(found.launch.data.clone());
-    let mut own = Setup {
+    let mut own = EtcdSetup {
         service: launch.service.clone().or(wanted.clone()).unwrap_or_default(),
         name: vars.etcd_name.clone().unwrap_or(or(&config.name, if is_read { "default" } else { host.name })),
         data_dir: or(&data_dir, if is_read { &folder } else { "" }),
@@ -118,7 +118,7 @@ pub(super) async fn read(host: &InspectedHost<'_>, vars: &Vars, before: Option<&
         peer_url: vars.peer_url.clone().unwrap_or(or(&config.initial_advertise_peer_urls, &peer_url)),
         listens: or(&config.listen_peer_urls, &local(2380)),
         advertised: or(&config.advertise_client_urls, &local(2379)),
-        ..Setup::default()
+        ..EtcdSetup::default()
     };
     let user = launch.user.clone().unwrap_or(if launch.found.is_some() { "root" } else { "etcd" }.into());
     let store = format!("{}/member", own.data_dir);
@@ -139,14 +139,14 @@ pub(super) async fn read(host: &InspectedHost<'_>, vars: &Vars, before: Option<&
     let tool =
         |name: &str| tools.as_ref().ok()?.lines().find_map(|it| it.strip_prefix(name)).filter(|it| !it.is_empty());
     let unknown =
-        tools.as_ref().err().filter(|_| host.is_up()).map(|why| Problem::ProgramsUnknown { why: why.clone() });
+        tools.as_ref().err().filter(|_| host.is_up()).map(|why| EtcdProblem::ProgramsUnknown { why: why.clone() });
     let problems = [
-        tool("manifest=").filter(|_| !is_static).map(|file| Problem::StaticPod { file: file.into() }),
+        tool("manifest=").filter(|_| !is_static).map(|file| EtcdProblem::StaticPod { file: file.into() }),
         unknown.clone().or(unfit),
-        volume.error.clone().map(|why| Problem::Unread { what: "its volume", why }),
-        volume.unmounted.clone().map(|path| Problem::NotMounted { path }),
-        volume.broken_link.clone().map(|path| Problem::BrokenLink { path }),
-        tool("version=").is_none().then_some(Problem::NotInstalled { is_static }),
+        volume.error.clone().map(|why| EtcdProblem::Unread { what: "its volume", why }),
+        volume.unmounted.clone().map(|path| EtcdProblem::NotMounted { path }),
+        volume.broken_link.clone().map(|path| EtcdProblem::BrokenLink { path }),
+        tool("version=").is_none().then_some(EtcdProblem::NotInstalled { is_static }),
     ];
     own.problem = problems.into_iter().flatten().find(|_| host.is_up());
     own.expired = expired;
@@ -155,13 +155,13 @@ pub(super) async fn read(host: &InspectedHost<'_>, vars: &Vars, before: Option<&
 
     let running = launch.running == Some(true);
     let Launch { pid, age_seconds, log, .. } = launch.clone();
-    own.settings = Installation {
+    own.settings = EtcdInstallation {
         certificates: certs,
         proxy,
         running,
         user: user.clone(),
         unknown,
-        kept: own.problem.as_ref().is_some_and(Problem::is_kept),
+        kept: own.problem.as_ref().is_some_and(EtcdProblem::is_kept),
         version: tool("version=").filter(|_| own.problem.is_none()).map(Into::into),
         path: tool("path=").map(Into::into),
         program: if is_static { tool("program=") } else { launch.program.as_deref() }.unwrap_or("etcd").into(),
@@ -183,13 +183,13 @@ pub(super) async fn read(host: &InspectedHost<'_>, vars: &Vars, before: Option<&
         ..ServerProfile::default()
     };
     let (found, config) = (found.clone(), config.clone());
-    Server {
+    EtcdServer {
         own,
         found,
         config,
         subject,
         profile,
         reading: ServerCondition::default().reading(host.name),
-        ..Server::default()
+        ..EtcdServer::default()
     }
 }

@@ -3,10 +3,10 @@
 use futures_util::future::join_all;
 
 use super::gateway;
-use super::model::{Client, Live, Params, Server, Vars, Way, address, those};
+use super::model::{EtcdClient, EtcdParams, EtcdServer, EtcdStatus, EtcdVars, EtcdWay, address, those};
 use crate::address::place;
 use crate::cause::Cause;
-use crate::etcd::refusals::Problem;
+use crate::etcd::refusals::EtcdProblem;
 use crate::examine::{self, ApiState, ExitMeaning, ProductObservations};
 use crate::host::{HostAnswer, InspectedHost, ReadOnlyScript, ScriptOutput, ask_if};
 use crate::peer_comparison::ServerTraits;
@@ -33,7 +33,7 @@ etcdctl --command-timeout 40s endpoint hashkv --rev "$REVISION" -w json 2>&1 | s
 const DAMAGE: &str = "crc mismatch|invalid database|checksum error|find database snapshot|freepages|invalid page|\
     already freed|file size too small|error: fault|tocommit|fault address|failed to unmarshal|assertion failed";
 
-impl Server {
+impl EtcdServer {
     pub fn is_in(&self, names: &[String]) -> bool {
         names.contains(&self.reading.name)
     }
@@ -70,8 +70,12 @@ impl Server {
         self.own.peer_url.split(',').any(|url| member.urls.first().is_some_and(|first| first == url))
     }
 
-    fn client<'a>(&self, host: &InspectedHost<'a>, Params { user, password, .. }: &Params) -> InspectedHost<'a> {
-        let Client { url, ca, cert, key, .. } = &self.own.client;
+    fn client<'a>(
+        &self,
+        host: &InspectedHost<'a>,
+        EtcdParams { user, password, .. }: &EtcdParams,
+    ) -> InspectedHost<'a> {
+        let EtcdClient { url, ca, cert, key, .. } = &self.own.client;
         let [url, ca, cert, key] = [url, ca, cert, key].map(Option::as_deref);
         let user = password.as_ref().map(|_| user.as_str());
         let password = password.as_deref();
@@ -83,7 +87,7 @@ impl Server {
 
     /// An answer without which refloat must leave the host alone.
     fn needed<T: Default>(&mut self, what: &'static str, answer: HostAnswer<T>) -> T {
-        let why = answer.as_ref().err().map(|why| Problem::Unread { what, why: why.to_string() });
+        let why = answer.as_ref().err().map(|why| EtcdProblem::Unread { what, why: why.to_string() });
         self.own.problem = self.own.problem.take().or(why);
         answer.unwrap_or_default()
     }
@@ -93,19 +97,20 @@ impl Server {
     }
 
     /// Asks its process. A survey reads the files of one that runs only later, if it needs them.
-    async fn look(&mut self, host: &InspectedHost<'_>, way: Option<Way>) {
+    async fn look(&mut self, host: &InspectedHost<'_>, way: Option<EtcdWay>) {
         self.signs.reachable = host.is_up();
         if self.can_be_asked() {
             let process = async {
                 let folders = [("DATA_DIR", Some(&*self.own.data_dir)), ("WAL_DIR", Some(&*self.own.wal_dir))];
                 let running = self.subject.running.to_string();
                 let live = host.with_env(&folders).within(120).script(STATE, &[&running, &self.own.listens]).await;
-                let live = live.and_then(ScriptOutput::json::<Live>);
+                let live = live.and_then(ScriptOutput::json::<EtcdStatus>);
                 let api = if live.as_ref().is_ok_and(|it| it.answers) { ApiState::Answers } else { ApiState::Silent };
                 (live, examine::signs(host, &self.subject, api).await)
             };
             // without a leader, a member takes seconds to answer
-            let log = ask_if(!matches!(way, None | Some(Way::Restart)) || !self.subject.running, self.read_log(host));
+            let log =
+                ask_if(!matches!(way, None | Some(EtcdWay::Restart)) || !self.subject.running, self.read_log(host));
             let ((live, signs), log) = tokio::join!(process, log);
             self.live = self.needed("its state", live);
             self.signs = signs;
@@ -120,7 +125,7 @@ impl Server {
 
     /// Its copy, as its API describes it.
     fn told_log(&self, members: Vec<WalMember>) -> EtcdLog {
-        let Live { cluster, member, term, index, db_size, .. } = self.live;
+        let EtcdStatus { cluster, member, term, index, db_size, .. } = self.live;
         EtcdLog {
             state: LogState::Read,
             cluster: Some(format!("{cluster:x}")),
@@ -136,7 +141,13 @@ impl Server {
     }
 
     /// Asks what depends on the answers of all members, and examines it.
-    async fn look_closer(&mut self, host: &InspectedHost<'_>, params: &Params, way: Option<Way>, company: Company) {
+    async fn look_closer(
+        &mut self,
+        host: &InspectedHost<'_>,
+        params: &EtcdParams,
+        way: Option<EtcdWay>,
+        company: Company,
+    ) {
         if self.can_be_asked() && !self.has_read_log {
             let members = match company {
                 Company::Agrees => Some(self.live.members.clone()),
@@ -154,11 +165,11 @@ impl Server {
             let own = examine::certificate(host, self.config.cert_file.as_deref()).await.unwrap_or_default();
             self.client_tls = ServerTls { own, trusted: Vec::new(), name };
         }
-        if self.is_known() && matches!(way, Some(Way::Force | Way::Restore)) {
+        if self.is_known() && matches!(way, Some(EtcdWay::Force | EtcdWay::Restore)) {
             let help = host.script(ReadOnlyScript { name: "snapshot restore --help", text: HELP }, &[]).await;
             self.restore_help = Some(self.needed("its program for a restore", help.and_then(ScriptOutput::text)));
         }
-        if self.is_known() && (way == Some(Way::Force) || params.copy_to.is_some()) {
+        if self.is_known() && (way == Some(EtcdWay::Force) || params.copy_to.is_some()) {
             let spare = examine::volume(host, params.spare_folder(), None).await;
             let is_missing = params.copy_to.is_some() && spare.exists == Some(false);
             self.spare_bytes =
@@ -197,7 +208,7 @@ impl Server {
     }
 
     /// `is_shut` says that no other member reaches its client port.
-    fn examine(&mut self, way: Option<Way>, is_shut: bool) {
+    fn examine(&mut self, way: Option<EtcdWay>, is_shut: bool) {
         let Self { own, live, .. } = &*self;
         let mut subject = self.subject.clone();
         let mut signs = self.signs.clone();
@@ -208,7 +219,7 @@ impl Server {
             _ if disk.started == Some(true) && DAMAGE.split('|').any(|it| error.contains(it)) => ExitMeaning::Damage,
             _ if mentions(error, &["already been bootstrapped", "not a directory"]) => ExitMeaning::ReadAnew,
             // a person may have mended an older error where no reading shows it, and only the start tells
-            None | Some(20..) if way == Some(Way::Start) => ExitMeaning::ReadAnew,
+            None | Some(20..) if way == Some(EtcdWay::Start) => ExitMeaning::ReadAnew,
             _ => ExitMeaning::Storage,
         };
         let copy = match ending {
@@ -256,7 +267,7 @@ impl Server {
     }
 
     fn to_reading(&self, all: &[Self]) -> ServerReading {
-        let Self { own, live: Live { works, serves, .. }, condition, reading: so_far, .. } = self;
+        let Self { own, live: EtcdStatus { works, serves, .. }, condition, reading: so_far, .. } = self;
         let disk = &own.disk;
         let mut it = condition.reading(&so_far.name);
         let member = |WalMember { id, urls, learner, .. }| quorum::RaftMember {
@@ -283,7 +294,7 @@ impl Server {
         it.ports = so_far.ports.clone();
         it.marks = so_far.marks.clone();
         it.why =
-            own.problem.as_ref().map(Problem::to_string).or(it.why).filter(|_| so_far.role != ServerRole::Outsider);
+            own.problem.as_ref().map(EtcdProblem::to_string).or(it.why).filter(|_| so_far.role != ServerRole::Outsider);
         // beside three or five voters, one more vote would make up for no further failure
         let voters = those(all, |other| other.reading.role != ServerRole::Outsider && !other.is_learner()).len();
         it.role = if self.is_learner() && [3, 5, 7].contains(&voters) { ServerRole::Observer } else { so_far.role };
@@ -348,10 +359,10 @@ enum Company {
 }
 
 impl Company {
-    fn of(all: &[Server]) -> Self {
-        let asked: Vec<&Live> = all.iter().filter(|it| it.can_be_asked()).map(|it| &it.live).collect();
-        let is_led = |it: &Live| it.works && !it.members.is_empty();
-        let agrees = |it: &&Live| is_led(it) && (it.cluster, &it.leader) == (asked[0].cluster, &asked[0].leader);
+    fn of(all: &[EtcdServer]) -> Self {
+        let asked: Vec<&EtcdStatus> = all.iter().filter(|it| it.can_be_asked()).map(|it| &it.live).collect();
+        let is_led = |it: &EtcdStatus| it.works && !it.members.is_empty();
+        let agrees = |it: &&EtcdStatus| is_led(it) && (it.cluster, &it.leader) == (asked[0].cluster, &asked[0].leader);
         match asked[..] {
             _ if !asked.iter().all(|it| it.has_files && it.index > 0) => Self::Other,
             _ if asked.iter().all(agrees) => Self::Agrees,
@@ -362,12 +373,18 @@ impl Company {
 }
 
 /// The copy in whose list of members the hosts are looked up.
-pub(super) fn anchor<'a>(all: &'a [Server], params: &Params) -> Option<&'a Server> {
-    let rank = |it: &&Server| (it.is_in(&params.history), it.live.members.len(), it.own.disk.term, it.own.disk.index);
+pub(super) fn anchor<'a>(all: &'a [EtcdServer], params: &EtcdParams) -> Option<&'a EtcdServer> {
+    let rank =
+        |it: &&EtcdServer| (it.is_in(&params.history), it.live.members.len(), it.own.disk.term, it.own.disk.index);
     all.iter().filter(|it| it.is_copy()).rev().max_by_key(rank)
 }
 
-pub(super) async fn read(hosts: &[(InspectedHost<'_>, Vars)], all: &mut [Server], params: &Params, way: Option<Way>) {
+pub(super) async fn read(
+    hosts: &[(InspectedHost<'_>, EtcdVars)],
+    all: &mut [EtcdServer],
+    params: &EtcdParams,
+    way: Option<EtcdWay>,
+) {
     let hosts: Vec<InspectedHost<'_>> = all.iter().zip(hosts).map(|(it, (host, _))| it.client(host, params)).collect();
     join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.look(host, way))).await;
     let company = Company::of(all);
@@ -377,7 +394,7 @@ pub(super) async fn read(hosts: &[(InspectedHost<'_>, Vars)], all: &mut [Server]
     }
     let members = anchor(all, params).map(|it| it.members().to_vec()).unwrap_or_default();
     // etcd knows a member by its ID, whatever its address is now
-    let is = |it: &Server, member: &WalMember| it.is_copy() && it.own.disk.member.as_ref() == Some(&member.id);
+    let is = |it: &EtcdServer, member: &WalMember| it.is_copy() && it.own.disk.member.as_ref() == Some(&member.id);
     let free: Vec<WalMember> = members.iter().filter(|member| !all.iter().any(|it| is(it, member))).cloned().collect();
     for (it, host) in all.iter_mut().zip(&hosts).filter(|(it, _)| it.reading.role != ServerRole::Outsider) {
         let by_url = free.iter().find(|member| it.has_url_of(member) || !host.is_up() && is_on(member, host));

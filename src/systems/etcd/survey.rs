@@ -1,10 +1,10 @@
 //! Gets the advice, and gives the causes that only etcd has and the params that its survey proposes.
 
-use super::model::{Params, Server, Targets, Way, those};
+use super::model::{EtcdParams, EtcdServer, EtcdTargets, EtcdWay, those};
 use super::state::anchor;
 use crate::cause::Cause;
-use crate::etcd::causes::Found;
-use crate::etcd::outputs::{self, Proposed, Salvage};
+use crate::etcd::causes::EtcdEvidence;
+use crate::etcd::outputs::{self, EtcdSalvage, EtcdSurvey};
 use crate::findings::Findings;
 use crate::proposal::SurveyProposal;
 use crate::raft::causes::RaftFindings;
@@ -31,21 +31,21 @@ pub(super) static PRODUCT: ProductNames = ProductNames {
 };
 
 /// The advice, with the groups that the survey and all ways share.
-pub(super) struct Survey<'a> {
-    pub all: &'a [Server],
+pub(super) struct EtcdCluster<'a> {
+    pub all: &'a [EtcdServer],
     pub gaps: &'a UnseenServers,
-    pub params: &'a Params,
+    pub params: &'a EtcdParams,
     pub cluster: quorum::ClusterReading,
     pub advice: Advice,
     pub copies: RankedCopies,
-    pub targets: Targets,
+    pub targets: EtcdTargets,
     /// The members that serve, the voters with their data, and the hosts whose disk and network let them take part.
     pub led: HostSet,
     pub holders: HostSet,
     pub able: HostSet,
 }
 
-impl Server {
+impl EtcdServer {
     pub(super) fn has_alarm(&self, name: &str) -> bool {
         self.is_known() && self.live.works && self.live.alarms.iter().any(|alarm| alarm == name)
     }
@@ -66,8 +66,8 @@ impl Server {
 }
 
 /// The members, as the shared causes see them.
-pub(super) fn shared(all: &[Server], gaps: &UnseenServers) -> RaftServers<()> {
-    let server = |it: &Server| RaftServer {
+pub(super) fn shared(all: &[EtcdServer], gaps: &UnseenServers) -> RaftServers<()> {
+    let server = |it: &EtcdServer| RaftServer {
         reading: it.reading.clone(),
         profile: it.profile.clone(),
         age_seconds: it.subject.age_seconds,
@@ -77,30 +77,30 @@ pub(super) fn shared(all: &[Server], gaps: &UnseenServers) -> RaftServers<()> {
 }
 
 /// The troubles of clients while a leader works. They block no way.
-fn of_clients(all: &[Server], gaps: &UnseenServers) -> Findings {
+fn of_clients(all: &[EtcdServer], gaps: &UnseenServers) -> Findings {
     let servers = shared(all, gaps);
     let mut found = servers.stability();
     kept::findings(&PRODUCT, &servers, &mut found);
     let served: Vec<_> = all.iter().map(|it| it.client_tls.clone()).collect();
     for it in all {
         if let Some(why) = it.client_tls.fault(&served) {
-            found.add([it.reading.name.clone()], Found::ClientsRefuse { why });
+            found.add([it.reading.name.clone()], EtcdEvidence::ClientsRefuse { why });
         }
     }
     found
 }
 
-impl<'a> Survey<'a> {
-    pub fn of(all: &'a [Server], gaps: &'a UnseenServers, params: &'a Params) -> Self {
-        let known = those(all, Server::is_known);
-        let any = |holds: fn(&Server) -> bool| all.iter().any(holds);
+impl<'a> EtcdCluster<'a> {
+    pub fn of(all: &'a [EtcdServer], gaps: &'a UnseenServers, params: &'a EtcdParams) -> Self {
+        let known = those(all, EtcdServer::is_known);
+        let any = |holds: fn(&EtcdServer) -> bool| all.iter().any(holds);
         let led = those(all, |it| it.is_known() && it.live.works);
         let mut cluster = shared(all, gaps).cluster(&PRODUCT);
         cluster.moved_votes = MovedVotes::WithUnmoved;
         let chosen = anchor(all, params).filter(|it| it.is_in(&params.history) || it.live.works);
         cluster.history = chosen.map(|it| it.reading.name.clone());
-        let quota =
-            any(Server::is_over_quota).then(|| "The database has reached its quota, so etcd takes no writes.".into());
+        let quota = any(EtcdServer::is_over_quota)
+            .then(|| "The database has reached its quota, so etcd takes no writes.".into());
         cluster.alarm =
             quota.or(any(|it| it.has_alarm("CORRUPT")).then(|| "An alarm keeps etcd from taking writes.".into()));
         let closed = all.iter().filter(|it| it.is_in(&led) && !it.is_learner()).map(|it| it.live.closed).min();
@@ -121,7 +121,7 @@ impl<'a> Survey<'a> {
         let intact = copies.intact.clone();
         let best = newest.clone();
         let silent = are.silent.clone();
-        let learners = intact.intersection(&those(all, Server::is_learner));
+        let learners = intact.intersection(&those(all, EtcdServer::is_learner));
         let moved = intact.intersection(&those(all, |it| it.moved));
         let holders = intact.without(&learners);
         let electors = are.electors.union(&start.first);
@@ -130,15 +130,16 @@ impl<'a> Survey<'a> {
         let returning = able.intersection(&start.hosts.union(&moved.intersection(&placed)));
         let ranks = [&led.intersection(&holders), &electors, &holders, &holders.without(&moved), &HostSet::of(&best)];
         let guide = known.iter().rev().max_by_key(|name| ranks.map(|rank| rank.contains(name))).cloned();
-        let targets = Targets { best, guide, silent, known, intact, learners, returning, moved, ..Targets::default() };
+        let targets =
+            EtcdTargets { best, guide, silent, known, intact, learners, returning, moved, ..EtcdTargets::default() };
         Self { all, gaps, params, cluster, advice, copies, targets, led, holders, able }
     }
 
-    pub fn named(&self, names: &[String]) -> Vec<&'a Server> {
+    pub fn named(&self, names: &[String]) -> Vec<&'a EtcdServer> {
         self.all.iter().filter(|it| it.is_in(names)).collect()
     }
 
-    pub fn among(&self, names: &[String], holds: impl Fn(&Server) -> bool) -> HostSet {
+    pub fn among(&self, names: &[String], holds: impl Fn(&EtcdServer) -> bool) -> HostSet {
         those(self.all, holds).intersection(names)
     }
 
@@ -163,19 +164,19 @@ impl<'a> Survey<'a> {
     /// The members that want another login. Without a leader, etcd cannot check one.
     pub fn locked(&self) -> HostSet {
         let has_login =
-            |it: &Server| self.params.password.is_some() || it.own.client.cert_user.as_deref() == Some("root");
-        let has_users = |it: &Server| it.live.closed || it.own.disk.auth == Some(true);
+            |it: &EtcdServer| self.params.password.is_some() || it.own.client.cert_user.as_deref() == Some("root");
+        let has_users = |it: &EtcdServer| it.live.closed || it.own.disk.auth == Some(true);
         self.among(&self.copies.intact, |it| it.live.denied || !it.live.works && has_users(it) && !has_login(it))
     }
 
     /// The sound database of a damaged copy, if no other copy has as much.
-    fn salvage(&self) -> Option<Salvage> {
+    fn salvage(&self) -> Option<EtcdSalvage> {
         let sound = self.all.iter().rev().filter(|it| it.is_known()).filter_map(|it| Some((it.floor()?, it)));
         // the indexes of two clusters cannot be compared
         let clusters = distinct(sound.clone().filter_map(|(_, it)| it.own.disk.cluster.as_ref()));
         let (index, it) = sound.max_by_key(|it| it.0).filter(|_| clusters.len() <= 1)?;
         let (host, file) = (it.reading.name.clone(), format!("{}/member/snap/db", it.own.data_dir));
-        self.all.iter().filter(|it| it.is_copy()).all(|it| it.own.disk.index < Some(index)).then(|| Salvage {
+        self.all.iter().filter(|it| it.is_copy()).all(|it| it.own.disk.index < Some(index)).then(|| EtcdSalvage {
             host,
             file,
             index,
@@ -189,53 +190,56 @@ impl<'a> Survey<'a> {
         } = self;
         let servers = shared(all, self.gaps);
         let mut causes = RaftFindings::new(&PRODUCT, &servers, advice, of_clients(all, self.gaps));
-        let unmanaged = those(all, Server::is_unmanaged).only_if(advice.state != QuorumHealth::Healthy);
+        let unmanaged = those(all, EtcdServer::is_unmanaged).only_if(advice.state != QuorumHealth::Healthy);
         for it in self.named(&unmanaged) {
             if let Some(why) = it.own.problem.clone() {
                 causes.add(
                     self.among(&unmanaged, |other| other.own.problem == it.own.problem),
-                    Found::NotManaged { why },
+                    EtcdEvidence::NotManaged { why },
                 );
             }
         }
-        if let Some(Server { subject, .. }) = self.named(advice.cause(Cause::FILE_ACCESS)).first() {
-            causes.add_for_rest(Found::FileAccess { file: subject.volume.denied.clone(), user: subject.user.clone() });
+        if let Some(EtcdServer { subject, .. }) = self.named(advice.cause(Cause::FILE_ACCESS)).first() {
+            causes.add_for_rest(EtcdEvidence::FileAccess {
+                file: subject.volume.denied.clone(),
+                user: subject.user.clone(),
+            });
         }
         causes.keep_away(&super::given_up::fences(all));
         causes.add(
             causes.unexplained(Cause::SILENT).only_if(advice.leads && are.alive.is_empty()),
-            Found::SilentBesideLeader,
+            EtcdEvidence::SilentBesideLeader,
         );
-        causes.add_for_rest(Found::Certificate);
-        causes.add_for_rest(Found::RequestsFail);
-        causes.add(self.locked(), Found::NoLogin { user: self.params.user.clone() });
+        causes.add_for_rest(EtcdEvidence::Certificate);
+        causes.add_for_rest(EtcdEvidence::RequestsFail);
+        causes.add(self.locked(), EtcdEvidence::NoLogin { user: self.params.user.clone() });
         causes.add(
             self.among(intact, |it| {
                 it.condition.crash.is_some() && !it.condition.full && !it.profile.trouble.lacks_memory
             }),
-            Found::Crash,
+            EtcdEvidence::Crash,
         );
         // the others get new data anyway
         causes.explain(Cause::CRASH, &servers.names().without(&are.unknown));
 
-        causes.add(foreign, Found::TwoHistories { newest: advice.newest.clone().unwrap_or_default() });
+        causes.add(foreign, EtcdEvidence::TwoHistories { newest: advice.newest.clone().unwrap_or_default() });
         causes.explain(Cause::DIVERGED, &servers.names().only_if(!foreign.is_empty()));
-        if let Some(Salvage { host, file, index, log_index }) = self.salvage() {
+        if let Some(EtcdSalvage { host, file, index, log_index }) = self.salvage() {
             let file = shlex::try_quote(&file).unwrap_or_default().into_owned();
-            causes.remark(Found::FromDatabase { name: host.clone(), index, file });
+            causes.remark(EtcdEvidence::FromDatabase { name: host.clone(), index, file });
             if let Some(last) = log_index {
-                causes.remark(Found::WalGoesFurther { host, index, last });
+                causes.remark(EtcdEvidence::WalGoesFurther { host, index, last });
             }
         }
-        causes.add(led.intersection(advice.cause(Cause::DAMAGED)), Found::ServesWithoutFiles);
-        causes.add(led.intersection(advice.cause(Cause::NOT_ASKED)), Found::NotCompared);
+        causes.add(led.intersection(advice.cause(Cause::DAMAGED)), EtcdEvidence::ServesWithoutFiles);
+        causes.add(led.intersection(advice.cause(Cause::NOT_ASKED)), EtcdEvidence::NotCompared);
         let corrupt = those(all, |it| it.has_alarm("CORRUPT"));
         if let Some(revision) = self.named(&corrupt).iter().map(|it| it.live.revision).min() {
-            causes.add(corrupt, Found::Corrupt { revision });
+            causes.add(corrupt, EtcdEvidence::Corrupt { revision });
         }
         let waiting =
             self.among(&intact.intersection(&self.able).without(led), |it| it.reading.state == ProcessState::Running);
-        causes.add(waiting.only_if(self.elects() && self.targets.returning.is_empty()), Found::NotServingYet);
+        causes.add(waiting.only_if(self.elects() && self.targets.returning.is_empty()), EtcdEvidence::NotServingYet);
         causes.finish()
     }
 
@@ -244,28 +248,32 @@ impl<'a> Survey<'a> {
     }
 
     /// Keeps a member that has no data and needs a repair from holding up the others.
-    pub fn pass_over_unfit(&self, found: &mut Proposed, guards: impl Fn(Way, &Params) -> Refusals) {
-        let can_join = |name: &&String| guards(Way::Replace, &replacing(Some(name), found, self.params)).is_empty();
+    pub fn pass_over_unfit(&self, found: &mut EtcdSurvey, guards: impl Fn(EtcdWay, &EtcdParams) -> Refusals) {
+        let can_join = |name: &&String| guards(EtcdWay::Replace, &replacing(Some(name), found, self.params)).is_empty();
         found.replace = HostSet::of(found.replace.iter().find(can_join)).union(&found.replace);
 
         let anew = starting_anew(found, self.params);
-        let unfit = guards(Way::Force, &anew).hosts().intersection(&self.copies.broken);
+        let unfit = guards(EtcdWay::Force, &anew).hosts().intersection(&self.copies.broken);
         let lost = anew.lost.union(&unfit);
-        if found.force && !unfit.is_empty() && guards(Way::Force, &Params { lost: lost.clone(), ..anew }).is_empty() {
+        if found.force
+            && !unfit.is_empty()
+            && guards(EtcdWay::Force, &EtcdParams { lost: lost.clone(), ..anew }).is_empty()
+        {
             found.able = found.able.without(&lost);
             found.lost = Some(lost);
         }
     }
 
     /// Sorts the members by the runbook that they need.
-    pub fn sort(&self) -> Proposed {
+    pub fn sort(&self) -> EtcdSurvey {
         let Self { all, advice, copies: RankedCopies { broken, rivals, doubtful, .. }, targets, led, able, .. } = self;
         let Advice { are, start, join, readdress, force, gone, .. } = advice;
-        let clear = those(all, Server::is_unmanaged).union(rivals).union(&those(all, Server::is_barred)).is_empty();
+        let clear =
+            those(all, EtcdServer::is_unmanaged).union(rivals).union(&those(all, EtcdServer::is_barred)).is_empty();
         // a silent host may be a member that is gone, at an address that is not known
         let may_be_silent = !self.among(&are.silent, |it| it.own.entry.is_none()).is_empty();
         // a host at its address may be that member, with settings that were misread
-        let is_at = |it: &Server| {
+        let is_at = |it: &EtcdServer| {
             gone.iter().any(|old| it.own.settings.addresses.iter().any(|at| at == HostPort::parse(&old.address).host))
         };
         let is_sure =
@@ -275,14 +283,14 @@ impl<'a> Survey<'a> {
         // etcd adds no member while another is away, and takes only one learner
         let away = those(all, |it| it.own.entry.is_some()).without(&here).union(advice.cause(Cause::UNLISTED));
         let lacks_vote =
-            |it: &Server| leads && it.live.works && (it.reading.role == ServerRole::Server || !broken.is_empty());
+            |it: &EtcdServer| leads && it.live.works && (it.reading.role == ServerRole::Server || !broken.is_empty());
 
         let at_risk = advice.replace.loses.union(&self.dropped());
-        Proposed {
+        EtcdSurvey {
             replace_loses: super::words::replacement(&at_risk, !advice.replace.loses.is_empty()),
             replace_risks: at_risk,
             hosts: all.iter().zip(&advice.table).map(|(it, row)| outputs::row(it, row, advice, &self.copies)).collect(),
-            over_quota: clear && all.iter().any(Server::is_over_quota),
+            over_quota: clear && all.iter().any(EtcdServer::is_over_quota),
             start_loses: summaries::losses(&[start, join, readdress]),
             returning: targets.returning.only_if(clear && self.elects()),
             learners: self.among(&targets.learners, lacks_vote),
@@ -302,38 +310,48 @@ impl<'a> Survey<'a> {
     }
 }
 
-fn replacing(member: Option<&String>, found: &Proposed, given: &Params) -> Params {
-    Params { member: HostSet::of(member), remove: HostSet::of(&found.gone), ..given.clone() }
+fn replacing(member: Option<&String>, found: &EtcdSurvey, given: &EtcdParams) -> EtcdParams {
+    EtcdParams { member: HostSet::of(member), remove: HostSet::of(&found.gone), ..given.clone() }
 }
 
-fn starting_anew(found: &Proposed, given: &Params) -> Params {
-    Params { lost: found.lost.clone().unwrap_or_default(), discard_data: !found.doubtful.is_empty(), ..given.clone() }
+fn starting_anew(found: &EtcdSurvey, given: &EtcdParams) -> EtcdParams {
+    EtcdParams {
+        lost: found.lost.clone().unwrap_or_default(),
+        discard_data: !found.doubtful.is_empty(),
+        ..given.clone()
+    }
 }
 
 /// `given` has the login of the survey.
-pub(super) fn proposals(found: &Proposed, given: &Params) -> Vec<SurveyProposal<Way, Params>> {
+pub(super) fn proposals(found: &EtcdSurvey, given: &EtcdParams) -> Vec<SurveyProposal<EtcdWay, EtcdParams>> {
     let replace = replacing(found.replace.first(), found, given);
     let anew = starting_anew(found, given);
-    let returned = Params { lost: found.fences.due.clone(), ..given.clone() };
+    let returned = EtcdParams { lost: found.fences.due.clone(), ..given.clone() };
     vec![
-        SurveyProposal::new("fence", "etcd/fence-returned", Way::Returned, returned).when(!found.fences.due.is_empty()),
-        SurveyProposal::new("compact", "etcd/nospace", Way::Compact, given.clone()).when(found.over_quota),
-        SurveyProposal::new("start", PRODUCT.start.0, Way::Start, given.clone()).when(!found.returning.is_empty()),
+        SurveyProposal::new("fence", "etcd/fence-returned", EtcdWay::Returned, returned)
+            .when(!found.fences.due.is_empty()),
+        SurveyProposal::new("compact", "etcd/nospace", EtcdWay::Compact, given.clone()).when(found.over_quota),
+        SurveyProposal::new("start", PRODUCT.start.0, EtcdWay::Start, given.clone()).when(!found.returning.is_empty()),
         SurveyProposal::new(
             "restart",
             "etcd/rolling-restart",
-            Way::Restart,
-            Params { only: found.to_restart.clone(), ..given.clone() },
+            EtcdWay::Restart,
+            EtcdParams { only: found.to_restart.clone(), ..given.clone() },
         )
         .when(!found.to_restart.is_empty()),
-        SurveyProposal::new("promote", PRODUCT.start.0, Way::Start, Params { promote: true, ..given.clone() })
+        SurveyProposal::new("promote", PRODUCT.start.0, EtcdWay::Start, EtcdParams { promote: true, ..given.clone() })
             .when(!found.learners.is_empty()),
-        SurveyProposal::new("replace", PRODUCT.rejoin, Way::Replace, replace)
+        SurveyProposal::new("replace", PRODUCT.rejoin, EtcdWay::Replace, replace)
             .when(!found.replace.is_empty() || !found.gone.is_empty()),
-        SurveyProposal::new("force", PRODUCT.force, Way::Force, anew.clone()).when(found.force).last_resort(),
-        SurveyProposal::new("salvage", PRODUCT.restore, Way::Restore, Params { discard_data: true, ..anew.clone() })
-            .when(found.no_data && found.salvage.is_some())
-            .last_resort(),
-        SurveyProposal::new("restore", PRODUCT.restore, Way::Restore, anew).when(found.no_data).last_resort(),
+        SurveyProposal::new("force", PRODUCT.force, EtcdWay::Force, anew.clone()).when(found.force).last_resort(),
+        SurveyProposal::new(
+            "salvage",
+            PRODUCT.restore,
+            EtcdWay::Restore,
+            EtcdParams { discard_data: true, ..anew.clone() },
+        )
+        .when(found.no_data && found.salvage.is_some())
+        .last_resort(),
+        SurveyProposal::new("restore", PRODUCT.restore, EtcdWay::Restore, anew).when(found.no_data).last_resort(),
     ]
 }

@@ -1,13 +1,13 @@
 //! The tables and summaries of etcd.
 
-use super::model::Server;
+use super::model::EtcdServer;
 use crate::raft::summaries::writes_of;
 use crate::words::{or, table};
 use refloat_quorum::HostSet;
 
 /// The settings of the servers, as a table.
-pub fn overview(servers: &[Server]) -> String {
-    let rows = servers.iter().map(|Server { own, subject, reading, .. }| {
+pub fn overview(servers: &[EtcdServer]) -> String {
+    let rows = servers.iter().map(|EtcdServer { own, subject, reading, .. }| {
         let state = own
             .settings
             .version
