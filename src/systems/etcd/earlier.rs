@@ -3,7 +3,7 @@
 use indexmap::IndexMap;
 use serde::Deserialize;
 
-use crate::etcd::outputs::KeptEtcdCopy;
+use super::given_up::KeptEtcdCopy;
 use refloat_quorum::HostSet;
 
 /// The inspection before a new cluster was made.

@@ -4,14 +4,11 @@
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 
-use super::model::{EtcdServer, EtcdTargets, those};
+use super::model::{EtcdServer, those};
 use crate::copies::history;
-use crate::etcd::outputs::{KeptEtcdCopy, NewClusterOutput};
 use crate::host::InspectedHost;
 use crate::keep_away::{self as words, BlockUntil};
 use crate::raft::given_up::{FencesOutput, read_note};
-use crate::raft::refusals::NotGivenUp;
-use crate::refusal::Refusals;
 use crate::text::distinct;
 use refloat_base::address::HostPort;
 use refloat_base::ids::RunId;
@@ -23,6 +20,14 @@ pub struct EtcdNote {
     pub clusters: Vec<String>,
     /// The copy that the new cluster was made of; none for a backup.
     pub kept: Option<KeptEtcdCopy>,
+}
+
+/// The end of the newest copy, and the mark of its start.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub struct KeptEtcdCopy {
+    pub term: Option<u64>,
+    pub index: Option<u64>,
+    pub mark: Option<String>,
 }
 
 impl EtcdNote {
@@ -48,7 +53,7 @@ pub(super) async fn read(hosts: &[InspectedHost<'_>], all: &mut [EtcdServer]) {
 }
 
 /// The latest note, with a member of its new cluster. One that serves goes first.
-fn latest(all: &[EtcdServer]) -> Option<(&EtcdNote, &EtcdServer)> {
+pub(super) fn latest(all: &[EtcdServer]) -> Option<(&EtcdNote, &EtcdServer)> {
     let notes = all.iter().filter_map(|it| Some((it.note.as_ref()?.as_ref().ok()?, it)));
     notes.filter(|(note, it)| !note.gives_up(it)).max_by_key(|(note, it)| (&note.run, it.live.works))
 }
@@ -85,27 +90,4 @@ pub(super) fn fences(all: &[EtcdServer]) -> FencesOutput {
         done: those(all, |it| is_fenced(it) || it.own.disk.cluster == new.own.disk.cluster),
         waiting: HostSet::new(),
     }
-}
-
-/// Gives the outputs and targets that a late fence reads of its recovery, or why `lost` need no fence.
-pub(super) fn recall(all: &[EtcdServer], lost: &HostSet, targets: &mut EtcdTargets) -> (NewClusterOutput, Refusals) {
-    let mut needless = Refusals::default();
-    *targets = EtcdTargets::default();
-    let Some((note, guide)) = latest(all) else {
-        let unread = unread(all).map(|(host, why)| NotGivenUp::Unread { host: host.clone(), why: why.clone() });
-        needless.add(unread.unwrap_or(NotGivenUp::NoNote));
-        return (NewClusterOutput::default(), needless);
-    };
-    needless.on(lost.without(&fences(all).due), NotGivenUp::Another);
-    needless.when(!guide.live.works, NotGivenUp::NoSurvivor);
-    let new = those(all, |it| it.own.disk.cluster == guide.own.disk.cluster);
-    let silent = lost.only_if(needless.is_empty());
-    *targets = EtcdTargets {
-        guide: Some(guide.reading.name.clone()),
-        known: new.clone(),
-        fresh: new,
-        silent,
-        ..EtcdTargets::default()
-    };
-    (NewClusterOutput { kept: note.kept.clone(), note: note.clone(), ..NewClusterOutput::default() }, needless)
 }

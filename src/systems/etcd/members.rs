@@ -1,6 +1,6 @@
 //! The hints of etcd about its members.
 
-use super::model::{EtcdParams, EtcdVars};
+use super::inputs::{EtcdParams, EtcdVars};
 use super::{Etcd, config, settings};
 use crate::host::{InspectedHost, ask_if};
 use crate::members::KnownMember;

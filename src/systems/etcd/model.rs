@@ -1,79 +1,35 @@
-//! The names that etcd has in the language: its ways, params, vars, outputs and targets. `docs/inspect.md` explains them.
+//! The readings of the members of etcd. `docs/inspect.md` explains those that are outputs.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::config::EtcdConfig;
+use crate::cause::Cause;
 use crate::etcd::refusals::EtcdProblem;
 use crate::examine::{ExaminedServer, ServerCondition, ServerSigns};
 use crate::fact::EtcdLogAt;
+use crate::raft::census::UnseenServers;
 use crate::raft::compare::ServerProfile;
+use crate::raft::{ProductNames, RaftServer, RaftServers};
 use crate::tls::ServerTls;
 use refloat_facts::etcd::{EtcdLog, WalMember};
 use refloat_facts::settings::FoundSettings;
 use refloat_facts::volume::Volume;
-use refloat_quorum::{HostSet, ServerReading, ServingState};
+use refloat_quorum::{HostSet, ServerReading, ServerRole, ServingState};
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum EtcdWay {
-    /// Reads only the settings. The programs of each reachable host must answer.
-    Settings,
-    /// Starts members, which must form one cluster and be able to elect a leader.
-    Start,
-    /// Restarts the members `only`, or all. In a step on a member, it is about that one.
-    Restart,
-    /// Replaces `member`. The cluster must work without it.
-    Replace,
-    /// Frees space. It needs a leader, room, and no alarm CORRUPT.
-    Compact,
-    /// Makes a new cluster from the newest copy, if no start would do.
-    Force,
-    /// Makes a new cluster from a backup.
-    Restore,
-    /// Fences a former member that the new cluster does not need.
-    Fence,
-    /// Finds the members `lost` in the note of the last recovery, for a fence by another run.
-    Returned,
-}
+pub(super) static PRODUCT: ProductNames = ProductNames {
+    name: "etcd",
+    start: ("etcd/start-members", "servers"),
+    rejoin: "etcd/replace-member",
+    force: "etcd/quorum-loss-restore",
+    restore: "etcd/backup-restore",
+    backup: "backup",
+    restores_online: false,
+    to_compare: "",
+};
 
-#[derive(Clone, Default, Serialize, Deserialize)]
-#[serde(default)]
-pub struct EtcdParams {
-    pub history: HostSet,
-    pub user: String,
-    pub password: Option<String>,
-    pub promote: bool,
-    pub member: HostSet,
-    pub only: HostSet,
-    pub remove: HostSet,
-    pub lost: HostSet,
-    pub discard_data: bool,
-    /// Whether to stop a server although it seems unable to start again.
-    pub skip_settings_check: bool,
-    pub safety_copy: Option<bool>,
-    pub copy_to: Option<String>,
-}
-
-impl EtcdParams {
-    /// The folder for a copy that does not lie with the data.
-    pub fn spare_folder(&self) -> &str {
-        self.copy_to.as_deref().unwrap_or("/var/tmp")
-    }
-}
-
-#[derive(Default, Serialize, Deserialize)]
-pub struct EtcdVars {
-    pub etcd_service: Option<String>,
-    pub etcd_expected_servers: Option<usize>,
-    pub etcd_name: Option<String>,
-    pub etcd_data: Option<String>,
-    pub client_url: Option<String>,
-    pub peer_url: Option<String>,
-    pub etcd_ca: Option<String>,
-    pub etcd_cert: Option<String>,
-    pub etcd_key: Option<String>,
-    pub etcd_backup: Option<String>,
-}
+/// The folder for a copy that does not lie with the data, unless `copy_to` names one.
+pub(super) const SPARE_FOLDER: &str = "/var/tmp";
 
 /// The outputs of a server.
 #[derive(Default, Serialize)]
@@ -200,40 +156,47 @@ pub struct EtcdServer {
     pub spare_bytes: Option<u64>,
 }
 
-#[derive(Clone, Default, Serialize)]
-pub struct EtcdTargets {
-    /// The member with the newest copy.
-    pub best: Option<String>,
-    /// The member through which refloat works.
-    pub guide: Option<String>,
-    /// The unreachable hosts.
-    pub silent: HostSet,
-    /// The hosts of this cluster that were read.
-    pub known: HostSet,
-    /// The members that have their data.
-    pub intact: HostSet,
-    /// The learners; in a start, those to promote.
-    pub learners: HostSet,
-    /// The members that a start brings back.
-    pub returning: HostSet,
-    /// The members with a new address.
-    pub moved: HostSet,
-    /// The members that start together.
-    pub first: HostSet,
-    /// The members to stop before a start or a replacement.
-    pub to_stop: HostSet,
-    /// The copies that a start may overrule.
-    pub to_back_up: HostSet,
-    /// The members whose writes may be lost.
-    pub given_up: HostSet,
-    /// The host that joins, or the hosts of a new cluster.
-    pub fresh: HostSet,
-    /// The members to compact, or the hosts of a new cluster.
-    pub working: HostSet,
-    /// The members that must take a write at the end.
-    pub serving: HostSet,
-    #[serde(flatten)]
-    pub restart: crate::raft::restart::RestartTargets,
+impl EtcdServer {
+    /// Whether it is of this cluster, and has a leader.
+    pub(super) fn serves(&self) -> bool {
+        self.is_known() && self.live.works
+    }
+
+    pub(super) fn has_alarm(&self, name: &str) -> bool {
+        self.serves() && self.live.alarms.iter().any(|alarm| alarm == name)
+    }
+
+    pub(super) fn is_over_quota(&self) -> bool {
+        let is_filled = u64::try_from(self.own.quota).is_ok_and(|quota| self.live.db_size >= quota);
+        self.has_alarm("NOSPACE") || self.serves() && is_filled
+    }
+
+    /// Whether its peers or refloat refuse its certificate.
+    pub(super) fn is_barred(&self) -> bool {
+        self.reading.role != ServerRole::Outsider && self.reading.has_obstacle(Cause::CERTIFICATE)
+    }
+
+    pub(super) fn is_unmanaged(&self) -> bool {
+        self.own.problem.is_some() && self.reading.role != ServerRole::Outsider
+    }
+}
+
+pub struct EtcdServers {
+    pub all: Vec<EtcdServer>,
+    pub gaps: UnseenServers,
+}
+
+impl EtcdServers {
+    /// The members, as the shared rules see them.
+    pub(super) fn shared(&self) -> RaftServers<()> {
+        let shared = |server: &EtcdServer| RaftServer {
+            reading: server.reading.clone(),
+            profile: server.profile.clone(),
+            age_seconds: server.subject.age_seconds,
+            ..RaftServer::default()
+        };
+        RaftServers { all: self.all.iter().map(shared).collect(), gaps: self.gaps.clone() }
+    }
 }
 
 /// The host and port of a URL, or of the first in a list.

@@ -4,8 +4,7 @@ use futures_util::future::join_all;
 
 use super::Etcd;
 use super::config::EtcdConfig;
-use super::model::{EtcdServer, EtcdWay};
-use super::survey::PRODUCT;
+use super::model::{EtcdServer, PRODUCT};
 use crate::host::{InspectedHost, ask_if};
 use crate::raft::restart;
 use crate::refusal::Refusals;
@@ -18,7 +17,7 @@ use crate::risks::{self, RiskCode, RiskFindings, next_start};
 use crate::system::InspectionRequest;
 use refloat_facts::settings::FoundSettings;
 use refloat_inspect::backups::BackupVars;
-use refloat_quorum::ServerRole;
+use refloat_quorum::{HostSet, ServerRole};
 
 /// A database that fills this share of its quota is nearly full.
 const HIGH_PERCENT: u64 = 80;
@@ -110,13 +109,16 @@ fn backups<'a>(request: &InspectionRequest<'a, Etcd>) -> BackupPlaces<'a> {
     BackupPlaces::at(request, &vars.collect::<Vec<_>>(), Some(PRODUCT.restore))
 }
 
-/// Refuses to stop the members of a way that would not start again.
-pub(super) async fn can_stop(request: &InspectionRequest<'_, Etcd>, all: &[EtcdServer]) -> Refusals {
-    let InspectionRequest { hosts, way, params, context, .. } = request;
-    if params.skip_settings_check || !matches!(way, Some(EtcdWay::Restart | EtcdWay::Force | EtcdWay::Restore)) {
+/// Refuses to stop members that would not start again. A restart names those that it stops in `only`.
+pub(super) async fn can_stop(
+    request: &InspectionRequest<'_, Etcd>,
+    all: &[EtcdServer],
+    only: Option<&HostSet>,
+) -> Refusals {
+    let InspectionRequest { hosts, params, context, .. } = request;
+    if params.skip_settings_check {
         return Refusals::default();
     }
-    let only = (*way == Some(EtcdWay::Restart)).then_some(&params.only);
     let is_meant = |it: &EtcdServer| {
         it.reading.role != ServerRole::Outsider && restart::may_restart(&it.reading.name, only, &params.lost, context)
     };

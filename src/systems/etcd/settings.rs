@@ -1,14 +1,18 @@
 //! Reads how etcd is set up on a host, and whether refloat may work on it.
 
-use super::config;
+use futures_util::future::join_all;
+
 use super::config::EtcdConfig;
 use super::earlier::EarlierEtcdMember;
-use super::model::{EtcdClient, EtcdInstallation, EtcdServer, EtcdSetup, EtcdVars};
+use super::inputs::EtcdVars;
+use super::model::{EtcdClient, EtcdInstallation, EtcdServer, EtcdSetup};
+use super::{Etcd, config};
 use crate::etcd::refusals::EtcdProblem;
 use crate::examine::{self, ExaminedServer, ServerCondition};
 use crate::fact::LaunchOf;
 use crate::host::{InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ServiceActivity, ask_if};
 use crate::raft::compare::ServerProfile;
+use crate::system::InspectionRequest;
 use refloat_facts::launch::Launch;
 use refloat_facts::settings::FoundSettings;
 use refloat_facts::volume::Volume;
@@ -91,6 +95,11 @@ async fn client(host: &InspectedHost<'_>, vars: &EtcdVars, config: &EtcdConfig, 
     let cert_user = examine::certificate(host, cert.as_deref()).await.and_then(|it| it.common_name);
     let url = vars.client_url.as_deref().or(local.or(advertised.split(',').next()).filter(|_| host.is_up()));
     EtcdClient { url: url.map(Into::into), ca: vars.etcd_ca.clone().or(file), cert, key, cert_user }
+}
+
+pub(super) async fn read_all(request: &InspectionRequest<'_, Etcd>) -> Vec<EtcdServer> {
+    let before = |name: &str| request.earlier.as_ref()?.each.get(name);
+    join_all(request.hosts.iter().map(|(host, vars)| read(host, vars, before(host.name)))).await
 }
 
 /// `before` has the outputs of an earlier inspection, since a stopped service may not be found again.

@@ -2,17 +2,20 @@
 
 use futures_util::future::join_all;
 
-use super::gateway;
-use super::model::{EtcdClient, EtcdParams, EtcdServer, EtcdStatus, EtcdVars, EtcdWay, address, those};
+use super::inputs::{EtcdParams, EtcdVars};
+use super::model::{EtcdClient, EtcdServer, EtcdServers, EtcdStatus, SPARE_FOLDER, address, those};
+use super::{Etcd, gateway, given_up, settings};
 use crate::address::place;
 use crate::cause::Cause;
+use crate::copies::logs::{self, CopySite};
 use crate::etcd::refusals::EtcdProblem;
 use crate::examine::{self, ApiState, ExitMeaning, ProductObservations};
 use crate::host::{HostAnswer, InspectedHost, ReadOnlyScript, ScriptOutput, ask_if};
 use crate::peer_comparison::ServerTraits;
 use crate::raft::compare::LogAt;
 use crate::raft::read::{kind, try_ports};
-use crate::raft::{compare, read};
+use crate::raft::{census, compare, read};
+use crate::system::{InspectionContext, InspectionRequest};
 use crate::text::{distinct, mentions};
 use crate::tls::{CertificateName, ServerTls};
 use refloat_base::address::HostPort;
@@ -32,6 +35,37 @@ etcdctl --command-timeout 40s endpoint hashkv --rev "$REVISION" -w json 2>&1 | s
   -e 's/.*future revision.*/current=no/p; s/.*been compacted.*/current=yes/p' | grep . || echo hashed=no"#;
 const DAMAGE: &str = "crc mismatch|invalid database|checksum error|find database snapshot|freepages|invalid page|\
     already freed|file size too small|error: fault|tocommit|fault address|failed to unmarshal|assertion failed";
+
+/// The readings that only some inspections need.
+#[derive(Clone, Copy)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a reading of its own")]
+pub(super) struct EtcdChecks {
+    /// The log of each member, also of one that runs.
+    pub logs: bool,
+    /// The notes of the last recovery.
+    pub notes: bool,
+    /// The help of the program that restores a snapshot.
+    pub restore_program: bool,
+    /// The room in the spare folder, also without `copy_to`.
+    pub spare_room: bool,
+    /// The signs that only explain a fault: certificates, kept copies, and how a sick member differs from its peers.
+    pub causes: bool,
+    /// Whether an older error is no obstacle. A person may have mended it where no reading shows it.
+    pub forgives_old_errors: bool,
+}
+
+impl EtcdChecks {
+    pub const WITH_LOGS: Self = Self { logs: true, ..Self::NONE };
+    pub const FOR_SURVEY: Self = Self { notes: true, causes: true, ..Self::NONE };
+    pub const NONE: Self = Self {
+        logs: false,
+        notes: false,
+        restore_program: false,
+        spare_room: false,
+        causes: false,
+        forgives_old_errors: false,
+    };
+}
 
 impl EtcdServer {
     pub fn is_in(&self, names: &[String]) -> bool {
@@ -97,7 +131,7 @@ impl EtcdServer {
     }
 
     /// Asks its process. A survey reads the files of one that runs only later, if it needs them.
-    async fn look(&mut self, host: &InspectedHost<'_>, way: Option<EtcdWay>) {
+    async fn look(&mut self, host: &InspectedHost<'_>, checks: EtcdChecks) {
         self.signs.reachable = host.is_up();
         if self.can_be_asked() {
             let process = async {
@@ -109,8 +143,7 @@ impl EtcdServer {
                 (live, examine::signs(host, &self.subject, api).await)
             };
             // without a leader, a member takes seconds to answer
-            let log =
-                ask_if(!matches!(way, None | Some(EtcdWay::Restart)) || !self.subject.running, self.read_log(host));
+            let log = ask_if(checks.logs || !self.subject.running, self.read_log(host));
             let ((live, signs), log) = tokio::join!(process, log);
             self.live = self.needed("its state", live);
             self.signs = signs;
@@ -145,7 +178,7 @@ impl EtcdServer {
         &mut self,
         host: &InspectedHost<'_>,
         params: &EtcdParams,
-        way: Option<EtcdWay>,
+        checks: EtcdChecks,
         company: Company,
     ) {
         if self.can_be_asked() && !self.has_read_log {
@@ -160,22 +193,22 @@ impl EtcdServer {
                 None => self.read_log(host).await,
             };
         }
-        if way.is_none() && self.live.works && self.own.advertised.starts_with("https:") {
+        if checks.causes && self.live.works && self.own.advertised.starts_with("https:") {
             let name = CertificateName::Likely(HostPort::split(&address(&self.own.advertised)).host.to_owned());
             let own = examine::certificate(host, self.config.cert_file.as_deref()).await.unwrap_or_default();
             self.client_tls = ServerTls { own, trusted: Vec::new(), name };
         }
-        if self.is_known() && matches!(way, Some(EtcdWay::Force | EtcdWay::Restore)) {
+        if self.is_known() && checks.restore_program {
             let help = host.script(ReadOnlyScript { name: "snapshot restore --help", text: HELP }, &[]).await;
             self.restore_help = Some(self.needed("its program for a restore", help.and_then(ScriptOutput::text)));
         }
-        if self.is_known() && (way == Some(EtcdWay::Force) || params.copy_to.is_some()) {
-            let spare = examine::volume(host, params.spare_folder(), None).await;
+        if self.is_known() && (checks.spare_room || params.copy_to.is_some()) {
+            let spare = examine::volume(host, params.copy_to.as_deref().unwrap_or(SPARE_FOLDER), None).await;
             let is_missing = params.copy_to.is_some() && spare.exists == Some(false);
             self.spare_bytes =
                 Some(spare.free_bytes.filter(|_| !is_missing && spare.writable != Some(false)).unwrap_or(0));
         }
-        self.examine(way, false);
+        self.examine(checks, false);
     }
 
     /// After `etcdctl member update`, the settings often keep an old URL. The cluster's counts if it leads here.
@@ -208,7 +241,7 @@ impl EtcdServer {
     }
 
     /// `is_shut` says that no other member reaches its client port.
-    fn examine(&mut self, way: Option<EtcdWay>, is_shut: bool) {
+    fn examine(&mut self, checks: EtcdChecks, is_shut: bool) {
         let Self { own, live, .. } = &*self;
         let mut subject = self.subject.clone();
         let mut signs = self.signs.clone();
@@ -218,8 +251,7 @@ impl EtcdServer {
             // etcd reads more of its database than refloat. Data that never ran is not to blame
             _ if disk.started == Some(true) && DAMAGE.split('|').any(|it| error.contains(it)) => ExitMeaning::Damage,
             _ if mentions(error, &["already been bootstrapped", "not a directory"]) => ExitMeaning::ReadAnew,
-            // a person may have mended an older error where no reading shows it, and only the start tells
-            None | Some(20..) if way == Some(EtcdWay::Start) => ExitMeaning::ReadAnew,
+            None | Some(20..) if checks.forgives_old_errors => ExitMeaning::ReadAnew,
             _ => ExitMeaning::Storage,
         };
         let copy = match ending {
@@ -379,16 +411,45 @@ pub(super) fn anchor<'a>(all: &'a [EtcdServer], params: &EtcdParams) -> Option<&
     all.iter().filter(|it| it.is_copy()).rev().max_by_key(rank)
 }
 
-pub(super) async fn read(
+pub(super) async fn read(request: &InspectionRequest<'_, Etcd>, checks: EtcdChecks) -> EtcdServers {
+    let InspectionRequest { hosts, params, context, .. } = request;
+    let mut all = settings::read_all(request).await;
+    read_members(hosts, &mut all, params, checks).await;
+    let hosts: Vec<_> = hosts.iter().map(|(host, _)| host.clone()).collect();
+    if checks.notes {
+        given_up::read(&hosts, &mut all).await;
+    }
+    if checks.causes || context.risks || context.copies {
+        read_copies(&hosts, &mut all, context).await;
+    }
+    let gaps = census::gaps(request, &hosts, all.iter().map(|server| &server.reading).collect()).await;
+    EtcdServers { all, gaps }
+}
+
+async fn read_copies(hosts: &[InspectedHost<'_>], all: &mut [EtcdServer], context: &InspectionContext) {
+    let sites = hosts.iter().zip(&*all).map(|(host, it)| CopySite {
+        host,
+        data_dir: &it.own.data_dir,
+        reading: &it.reading,
+        log: LogAt::Etcd(it.own.log_at()),
+    });
+    let sites: Vec<_> = sites.collect();
+    let listed = logs::read(&sites, given_up::kept(all), context).await;
+    for (it, copies) in all.iter_mut().zip(listed) {
+        it.profile.copies = copies;
+    }
+}
+
+async fn read_members(
     hosts: &[(InspectedHost<'_>, EtcdVars)],
     all: &mut [EtcdServer],
     params: &EtcdParams,
-    way: Option<EtcdWay>,
+    checks: EtcdChecks,
 ) {
     let hosts: Vec<InspectedHost<'_>> = all.iter().zip(hosts).map(|(it, (host, _))| it.client(host, params)).collect();
-    join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.look(host, way))).await;
+    join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.look(host, checks))).await;
     let company = Company::of(all);
-    join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.look_closer(host, params, way, company))).await;
+    join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.look_closer(host, params, checks, company))).await;
     for (n, host) in hosts.iter().enumerate() {
         all[n].reading.role = if all[n].is_outsider(host, all) { ServerRole::Outsider } else { ServerRole::Server };
     }
@@ -415,14 +476,14 @@ pub(super) async fn read(
         let others = all.iter().filter(|it| it.reading != all[n].reading);
         let tried = others.filter(|it| it.is_in(&led)).map(|it| &it.reading.ports);
         let is_shut = tried.map(|it| it.silent.contains(&port) || it.refused.contains(&port)).min() == Some(true);
-        all[n].examine(way, is_shut && all[n].live.works);
+        all[n].examine(checks, is_shut && all[n].live.works);
         all[n].reading = all[n].to_reading(all);
         all[n].complete_profile();
     }
-    if way.is_none() && all.iter().any(|it| compare::is_sick(&it.reading)) {
+    if checks.causes && all.iter().any(|it| compare::is_sick(&it.reading)) {
         let peers = all.iter_mut().zip(&hosts).filter(|(it, _)| it.is_known());
         join_all(peers.map(|(it, host)| it.read_traits(host))).await;
     }
     let profiles = all.iter_mut().map(|it| (&mut it.reading, it.profile.clone())).collect();
-    compare::check(&hosts, profiles, way.is_none()).await;
+    compare::check(&hosts, profiles, checks.causes).await;
 }
