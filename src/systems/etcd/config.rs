@@ -115,22 +115,22 @@ impl EtcdConfig {
         let members = SettingSources { except: &NO_MEMBERS, ..sources };
         let all =
             Self::default().all().into_iter().fold(members, |all, (kind, name, _)| all.with(kind, name, &places(name)));
-        let (found, mut it) = host.settings::<Self>(&all).await;
+        let (found, mut config) = host.settings::<Self>(&all).await;
         if found.error.is_some() {
             return (found, Self::default());
         }
         for urls in [
-            &mut it.initial_advertise_peer_urls,
-            &mut it.listen_peer_urls,
-            &mut it.advertise_client_urls,
-            &mut it.listen_client_urls,
+            &mut config.initial_advertise_peer_urls,
+            &mut config.listen_peer_urls,
+            &mut config.advertise_client_urls,
+            &mut config.listen_client_urls,
         ]
         .into_iter()
         .flatten()
         {
             urls.retain(|c| !c.is_whitespace());
         }
-        (found, it)
+        (found, config)
     }
 
     /// The settings with which a member joins its peers, as flags.

@@ -37,7 +37,7 @@ pub(super) async fn members(
     };
     let read = r#"{ "key": "cmVmbG9hdC9jYW5hcnk=", "serializable": true, "count_only": true }"#;
     let (list, read) = tokio::join!(post("cluster/member/list", "{}"), post("kv/range", read));
-    read.ok().filter(|it| it.status == 200)?;
+    read.ok().filter(|answer| answer.status == 200)?;
     let member = |Listed { id, name, urls, learner }| {
         Some(WalMember { id: format!("{:x}", id.parse::<u64>().ok()?), name, urls, learner })
     };

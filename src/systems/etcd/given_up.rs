@@ -34,32 +34,34 @@ impl EtcdNote {
     pub(super) fn of(run: &str, known: &[&EtcdServer], kept: Option<KeptEtcdCopy>) -> Self {
         Self {
             run: run.to_owned(),
-            clusters: distinct(known.iter().filter_map(|it| it.own.disk.cluster.as_ref())),
+            clusters: distinct(known.iter().filter_map(|server| server.own.disk.cluster.as_ref())),
             kept,
         }
     }
 
-    fn gives_up(&self, it: &EtcdServer) -> bool {
-        it.own.disk.cluster.as_ref().is_some_and(|id| self.clusters.contains(id))
+    fn gives_up(&self, server: &EtcdServer) -> bool {
+        server.own.disk.cluster.as_ref().is_some_and(|id| self.clusters.contains(id))
     }
 }
 
 pub(super) async fn read(hosts: &[InspectedHost<'_>], all: &mut [EtcdServer]) {
-    let each = hosts.iter().zip(all).filter(|(_, it)| it.own.disk.cluster.is_some()).map(|(host, it)| async move {
-        let is_sound = |note: &EtcdNote| RunId::parse(&note.run).is_some();
-        it.note = read_note(host, &format!("{}/refloat", it.own.data_dir), is_sound).await;
-    });
+    let each = hosts.iter().zip(all).filter(|(_, server)| server.own.disk.cluster.is_some()).map(
+        |(host, server)| async move {
+            let is_sound = |note: &EtcdNote| RunId::parse(&note.run).is_some();
+            server.note = read_note(host, &format!("{}/refloat", server.own.data_dir), is_sound).await;
+        },
+    );
     join_all(each.collect::<Vec<_>>()).await;
 }
 
 /// The latest note, with a member of its new cluster. One that serves goes first.
 pub(super) fn latest(all: &[EtcdServer]) -> Option<(&EtcdNote, &EtcdServer)> {
-    let notes = all.iter().filter_map(|it| Some((it.note.as_ref()?.as_ref().ok()?, it)));
-    notes.filter(|(note, it)| !note.gives_up(it)).max_by_key(|(note, it)| (&note.run, it.live.works))
+    let notes = all.iter().filter_map(|server| Some((server.note.as_ref()?.as_ref().ok()?, server)));
+    notes.filter(|(note, server)| !note.gives_up(server)).max_by_key(|(note, server)| (&note.run, server.live.works))
 }
 
 pub(super) fn unread(all: &[EtcdServer]) -> Option<(&String, &String)> {
-    all.iter().find_map(|it| Some((&it.reading.name, &it.note.as_ref()?.as_ref().err()?.0)))
+    all.iter().find_map(|server| Some((&server.reading.name, &server.note.as_ref()?.as_ref().err()?.0)))
 }
 
 /// The copy that the last new cluster was made of.
@@ -72,22 +74,28 @@ pub(super) fn kept(all: &[EtcdServer]) -> Option<history::KeptHistory> {
 
 /// The sentence on how to keep the `lost` members away from those of the new cluster.
 pub(super) fn keep_away(lost: &HostSet, members: &[&EtcdServer]) -> Option<String> {
-    let names: Vec<String> = members.iter().map(|it| it.reading.name.clone()).collect();
-    words::keep_away(lost, &names, members.iter().map(|it| HostPort::split(&it.own.address).port), BlockUntil::Fenced)
+    let names: Vec<String> = members.iter().map(|server| server.reading.name.clone()).collect();
+    words::keep_away(
+        lost,
+        &names,
+        members.iter().map(|server| HostPort::split(&server.own.address).port),
+        BlockUntil::Fenced,
+    )
 }
 
 pub(super) fn fences(all: &[EtcdServer]) -> FencesOutput {
     let Some((note, new)) = latest(all) else { return FencesOutput::default() };
-    let is_fenced = |it: &EtcdServer| it.own.disk.fenced == Some(true) && !it.subject.running;
-    let away = those(all, |it| !it.signs.reachable && it.own.entry.is_none());
-    let members: Vec<&EtcdServer> = all.iter().filter(|it| it.own.disk.cluster == new.own.disk.cluster).collect();
+    let is_fenced = |server: &EtcdServer| server.own.disk.fenced == Some(true) && !server.subject.running;
+    let away = those(all, |server| !server.signs.reachable && server.own.entry.is_none());
+    let members: Vec<&EtcdServer> =
+        all.iter().filter(|server| server.own.disk.cluster == new.own.disk.cluster).collect();
     FencesOutput {
         keep_away: keep_away(&away, &members),
         away,
         fenced: those(all, is_fenced),
         run: Some(note.run.clone()),
-        due: those(all, |it| note.gives_up(it)),
-        done: those(all, |it| is_fenced(it) || it.own.disk.cluster == new.own.disk.cluster),
+        due: those(all, |server| note.gives_up(server)),
+        done: those(all, |server| is_fenced(server) || server.own.disk.cluster == new.own.disk.cluster),
         waiting: HostSet::new(),
     }
 }

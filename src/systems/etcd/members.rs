@@ -27,12 +27,12 @@ impl MemberFinder for Etcd {
         let patient = host.within(300);
         let log = patient.fact(own.log_at());
         let log = ask_if(!own.data_dir.is_empty(), log).await.unwrap_or_default();
-        let members = log.members.into_iter().flatten().filter_map(|it| {
-            let name = Some(it.name).filter(|name| !name.is_empty());
-            Some(KnownMember { id: Some(it.id), name, address: it.urls.into_iter().next()? })
+        let members = log.members.into_iter().flatten().filter_map(|member| {
+            let name = Some(member.name).filter(|name| !name.is_empty());
+            Some(KnownMember { id: Some(member.id), name, address: member.urls.into_iter().next()? })
         });
         let address = own.peer_url.split(',').next().unwrap_or_default().to_owned();
-        let data = Some(own.data_dir).filter(|it| !it.is_empty());
+        let data = Some(own.data_dir).filter(|folder| !folder.is_empty());
         Some(ServerAccount { id: log.member, address, data, members: members.collect(), ..ServerAccount::default() })
     }
 }

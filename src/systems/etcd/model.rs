@@ -206,5 +206,5 @@ pub(super) fn address(urls: &str) -> String {
 
 /// The names of the servers of which something holds.
 pub(super) fn those(servers: &[EtcdServer], holds: impl Fn(&EtcdServer) -> bool) -> HostSet {
-    servers.iter().filter(|server| holds(server)).map(|it| it.reading.name.clone()).collect()
+    servers.iter().filter(|server| holds(server)).map(|server| server.reading.name.clone()).collect()
 }

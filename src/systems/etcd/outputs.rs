@@ -290,21 +290,21 @@ impl Serialize for EtcdProblem {
 }
 
 /// A line of the survey's table.
-pub fn row(it: &EtcdServer, row: &quorum::SurveyRow, advice: &Advice, copies: &quorum::RankedCopies) -> Json {
+pub fn row(server: &EtcdServer, row: &quorum::SurveyRow, advice: &Advice, copies: &quorum::RankedCopies) -> Json {
     let why = match &row.why {
-        _ if it.is_in(&copies.foreign) && !it.condition.full => "another history",
-        _ if it.is_in(advice.cause(Cause::NO_ANSWER)) => "it does not answer",
-        _ if it.is_in(&copies.broken) && it.is_copy() => "removed from the cluster",
+        _ if server.is_in(&copies.foreign) && !server.condition.full => "another history",
+        _ if server.is_in(advice.cause(Cause::NO_ANSWER)) => "it does not answer",
+        _ if server.is_in(&copies.broken) && server.is_copy() => "removed from the cluster",
         why => why,
     };
-    let is_asked = row.reachable && it.own.problem.is_none() || it.subject.running;
+    let is_asked = row.reachable && server.own.problem.is_none() || server.subject.running;
     json!({
         "member": row.server,
         "reachable": row.reachable,
-        "running": is_asked.then_some(it.subject.running),
+        "running": is_asked.then_some(server.subject.running),
         "voter": row.voter,
-        "leader": row.leader.filter(|_| is_asked && !it.live.closed),
-        "index": it.own.disk.index.filter(|index| *index > 0),
+        "leader": row.leader.filter(|_| is_asked && !server.live.closed),
+        "index": server.own.disk.index.filter(|index| *index > 0),
         "why": why,
     })
 }

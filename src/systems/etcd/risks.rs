@@ -34,8 +34,8 @@ fn numbers(config: &EtcdConfig) -> [(&'static str, &str); 4] {
 }
 
 /// The settings of its next start. Flags and variables of a process may be older than its service's files.
-async fn next_settings(host: &InspectedHost<'_>, it: &EtcdServer) -> Option<(FoundSettings, EtcdConfig)> {
-    let launch = &it.found.launch;
+async fn next_settings(host: &InspectedHost<'_>, member: &EtcdServer) -> Option<(FoundSettings, EtcdConfig)> {
+    let launch = &member.found.launch;
     let is_service = launch.running == Some(true) && launch.service.is_some() && launch.container.is_none();
     ask_if(is_service, EtcdConfig::read_next(&host.within(SECONDS), launch.service.as_deref())).await
 }
@@ -50,28 +50,28 @@ fn tls(config: &EtcdConfig) -> Vec<CertificateFiles> {
 
 fn describe<'a>(
     host: &InspectedHost<'a>,
-    it: &EtcdServer,
+    member: &EtcdServer,
     next: Option<&(FoundSettings, EtcdConfig)>,
 ) -> risks::RiskSubject<'a> {
-    let config = &it.config;
-    let version = it.own.settings.version.iter().map(|version| SharedSetting::next(VERSION, version));
+    let config = &member.config;
+    let version = member.own.settings.version.iter().map(|version| SharedSetting::next(VERSION, version));
     let now = numbers(config).map(|(name, value)| SharedSetting::now(name, value));
     let coming = next.filter(|(found, _)| found.error.is_none()).map(|(_, next)| next);
     let later = coming.into_iter().flat_map(numbers);
     let mut server = risks::RiskSubject {
-        data: Some((it.own.data_dir.clone(), it.own.settings.volume.clone())),
-        copies: it.profile.copies.clone(),
+        data: Some((member.own.data_dir.clone(), member.own.settings.volume.clone())),
+        copies: member.profile.copies.clone(),
         tls: tls(config),
-        mistake: coming.and_then(|next| obstacle(it, next)),
+        mistake: coming.and_then(|next| obstacle(member, next)),
         compared: version.chain(now).chain(later.map(|(name, value)| SharedSetting::next(name, value))).collect(),
-        ..risks::RiskSubject::new(host, &it.found)
+        ..risks::RiskSubject::new(host, &member.found)
     };
     server.malformed = server.malformed.or(next.and_then(|(found, _)| found.malformed.clone()));
     server
 }
 
 /// The reason why etcd would refuse its next settings, or not find its data with them.
-fn obstacle(it: &EtcdServer, next: &EtcdConfig) -> Option<RiskEvidence> {
+fn obstacle(member: &EtcdServer, next: &EtcdConfig) -> Option<RiskEvidence> {
     let all = numbers(next);
     let is_number = |value: &str| value.parse::<f64>().is_ok() || value.starts_with("0x");
     if let Some((name, value)) = all.into_iter().find(|(_, value)| !is_number(value)) {
@@ -82,18 +82,18 @@ fn obstacle(it: &EtcdServer, next: &EtcdConfig) -> Option<RiskEvidence> {
     {
         return Some(RiskEvidence::ShortElection { heartbeat, election });
     }
-    let [now, next] = [&it.config, next].map(|config| match &config.data_dir {
+    let [now, next] = [&member.config, next].map(|config| match &config.data_dir {
         Some(folder) => folder.trim_end_matches('/').to_owned(),
         None => format!("{}.etcd", config.name.as_deref().unwrap_or("default")),
     });
-    (it.found.error.is_none() && now != next).then_some(RiskEvidence::OtherFolder { now, next })
+    (member.found.error.is_none() && now != next).then_some(RiskEvidence::OtherFolder { now, next })
 }
 
-fn quota(it: &EtcdServer, server: &risks::RiskSubject<'_>, risks: &mut RiskFindings) {
-    let (name, size) = ([server.host.name], it.live.db_size);
+fn quota(member: &EtcdServer, server: &risks::RiskSubject<'_>, risks: &mut RiskFindings) {
+    let (name, size) = ([server.host.name], member.live.db_size);
     if let Some(why) = server.doubt().or((size == 0).then_some(UnjudgedReason::Untold("the size of its database"))) {
         risks.doubt(&[RiskCode::QuotaNearlyFull], name, &why);
-    } else if let Ok(quota) = u64::try_from(it.own.quota)
+    } else if let Ok(quota) = u64::try_from(member.own.quota)
         && percent(size, quota) >= HIGH_PERCENT
     {
         risks.add(name, RiskEvidence::Quota { size, quota });
@@ -119,31 +119,33 @@ pub(super) async fn can_stop(
     if params.skip_settings_check {
         return Refusals::default();
     }
-    let is_meant = |it: &EtcdServer| {
-        it.reading.role != ServerRole::Outsider && restart::may_restart(&it.reading.name, only, &params.lost, context)
+    let is_meant = |member: &EtcdServer| {
+        member.reading.role != ServerRole::Outsider
+            && restart::may_restart(&member.reading.name, only, &params.lost, context)
     };
-    let meant = hosts.iter().zip(all).filter(|(_, it)| is_meant(it));
-    let each = meant.map(|((host, _), it)| async move {
-        let next = next_settings(host, it).await;
+    let meant = hosts.iter().zip(all).filter(|(_, member)| is_meant(member));
+    let each = meant.map(|((host, _), member)| async move {
+        let next = next_settings(host, member).await;
         // a restart may be meant to replace the files that are in use
-        let coming = next.as_ref().filter(|(found, _)| found.error.is_none()).map_or(&it.config, |(_, next)| next);
-        risks::RiskSubject { tls: tls(coming), ..describe(host, it, next.as_ref()) }
+        let coming = next.as_ref().filter(|(found, _)| found.error.is_none()).map_or(&member.config, |(_, next)| next);
+        risks::RiskSubject { tls: tls(coming), ..describe(host, member, next.as_ref()) }
     });
     next_start::refusals(join_all(each.collect::<Vec<_>>()).await).await
 }
 
 pub(super) async fn read(request: &InspectionRequest<'_, Etcd>, all: &[EtcdServer]) -> RiskFindings {
     let own = request.hosts.iter().map(|(host, _)| host).zip(all);
-    let own: Vec<_> = own.filter(|(_, it)| it.reading.role != ServerRole::Outsider).collect();
-    let next = join_all(own.iter().map(|(host, it)| next_settings(host, it)).collect::<Vec<_>>()).await;
-    let servers: Vec<_> = own.iter().zip(&next).map(|((host, it), next)| describe(host, it, next.as_ref())).collect();
+    let own: Vec<_> = own.filter(|(_, member)| member.reading.role != ServerRole::Outsider).collect();
+    let next = join_all(own.iter().map(|(host, member)| next_settings(host, member)).collect::<Vec<_>>()).await;
+    let servers: Vec<_> =
+        own.iter().zip(&next).map(|((host, member), next)| describe(host, member, next.as_ref())).collect();
     let mut risks = risks::read(&servers, &backups(request)).await;
-    for (((host, it), server), next) in own.iter().zip(&servers).zip(&next) {
-        quota(it, server, &mut risks);
+    for (((host, member), server), next) in own.iter().zip(&servers).zip(&next) {
+        quota(member, server, &mut risks);
         if let Some((FoundSettings { error: Some(why), malformed: None, .. }, _)) = next {
             risks.doubt(&[RiskCode::StartWouldFail], [host.name], &UnjudgedReason::Failed(why.clone()));
         }
     }
-    cluster::voters(&own.iter().map(|(_, it)| &it.reading).collect::<Vec<_>>(), &mut risks);
+    cluster::voters(&own.iter().map(|(_, member)| &member.reading).collect::<Vec<_>>(), &mut risks);
     risks
 }

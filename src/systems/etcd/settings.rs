@@ -55,14 +55,16 @@ async fn unfit(
         let keeper = keeper.or(launch.parent.as_deref()).unwrap_or("no service");
         let pid = launch.pid.unwrap_or(0);
         return Some(EtcdProblem::OtherSupervisor { keeper: keeper.into(), pid });
-    } else if launch.found != Some(true) || wanted.is_some_and(|it| Some(it.trim_end_matches(".service")) != service) {
+    } else if launch.found != Some(true)
+        || wanted.is_some_and(|name| Some(name.trim_end_matches(".service")) != service)
+    {
         return Some(EtcdProblem::NoService { name: wanted.unwrap_or("etcd").into() });
     }
     for name in launch.others.iter().chain(&launch.service).filter(|_| wanted.is_none() && !launch.others.is_empty()) {
         let is_on = host
             .service(name)
             .await
-            .map(|it| if runs { it.state == ServiceActivity::Running } else { it.enabled == Some(true) });
+            .map(|unit| if runs { unit.state == ServiceActivity::Running } else { unit.enabled == Some(true) });
         if name.is_empty() || matches!(is_on, Err(NoAnswer::Unknown(_))) || is_on == Ok(service != Some(name)) {
             return Some(EtcdProblem::SeveralMembers);
         }
@@ -82,7 +84,7 @@ async fn client(host: &InspectedHost<'_>, vars: &EtcdVars, config: &EtcdConfig, 
     let listens = listens.replace("//0.0.0.0:", "//127.0.0.1:").replace("//[::]:", "//[::1]:");
     // the certificate may be made for the advertised name alone
     let fits =
-        |url: &str| own.names.iter().flatten().any(|it| url.replace(['[', ']'], "").contains(&format!("//{it}:")));
+        |url: &str| own.names.iter().flatten().any(|name| url.replace(['[', ']'], "").contains(&format!("//{name}:")));
     let local = listens.split(',').filter(|url| url.starts_with("http:") || file.is_none() || fits(url)).min();
     let is_asked = config.trusted_ca_file.is_some() || config.client_cert_auth == Some(true);
     let shown = |[usual, as_peer, of_peer]: [&Option<String>; 3]| {
@@ -92,7 +94,7 @@ async fn client(host: &InspectedHost<'_>, vars: &EtcdVars, config: &EtcdConfig, 
     let cert =
         vars.etcd_cert.clone().or(shown([&config.cert_file, &config.peer_client_cert_file, &config.peer_cert_file]));
     let key = vars.etcd_key.clone().or(shown([&config.key_file, &config.peer_client_key_file, &config.peer_key_file]));
-    let cert_user = examine::certificate(host, cert.as_deref()).await.and_then(|it| it.common_name);
+    let cert_user = examine::certificate(host, cert.as_deref()).await.and_then(|certificate| certificate.common_name);
     let url = vars.client_url.as_deref().or(local.or(advertised.split(',').next()).filter(|_| host.is_up()));
     EtcdClient { url: url.map(Into::into), ca: vars.etcd_ca.clone().or(file), cert, key, cert_user }
 }
@@ -104,8 +106,8 @@ pub(super) async fn read_all(request: &InspectionRequest<'_, Etcd>) -> Vec<EtcdS
 
 /// `before` has the outputs of an earlier inspection, since a stopped service may not be found again.
 pub(super) async fn read(host: &InspectedHost<'_>, vars: &EtcdVars, before: Option<&EarlierEtcdMember>) -> EtcdServer {
-    let earlier = |value: Option<&String>| value.filter(|it| !it.is_empty()).cloned();
-    let wanted = earlier(before.map(|it| &it.service)).or(vars.etcd_service.clone());
+    let earlier = |value: Option<&String>| value.filter(|text| !text.is_empty()).cloned();
+    let wanted = earlier(before.map(|member| &member.service)).or(vars.etcd_service.clone());
     let (found, config) = &EtcdConfig::read(host, wanted.as_deref()).await;
     let launch = if found.launch.error.is_none() { &found.launch } else { &Launch::default() };
     let is_read = found.error.is_none();
@@ -116,7 +118,7 @@ pub(super) async fn read(host: &InspectedHost<'_>, vars: &EtcdVars, before: Opti
         format!("{}/{}.etcd", launch.folder.as_deref().unwrap_or(""), or(&config.name, "default")).replace("//", "/");
     let peer_url = format!("http://{}:2380", if is_read { "localhost" } else { host.ssh_address() });
     let quota = or(&config.quota_backend_bytes, "0").parse().ok().filter(|bytes| is_read && *bytes >= 0);
-    let data_dir = earlier(before.map(|it| &it.data_dir)).or(vars.etcd_data.clone());
+    let data_dir = earlier(before.map(|member| &member.data_dir)).or(vars.etcd_data.clone());
     let data_dir = data_dir.or(config.data_dir.clone()).or(found.launch.data.clone());
     let mut own = EtcdSetup {
         service: launch.service.clone().or(wanted.clone()).unwrap_or_default(),
@@ -135,18 +137,19 @@ pub(super) async fn read(host: &InspectedHost<'_>, vars: &EtcdVars, before: Opti
     let pod =
         launch.pid.map(|pid| pid.to_string()).or(launch.service.clone()).filter(|_| is_static).unwrap_or_default();
     let args = [launch.program.as_deref().filter(|_| launch.container.is_none() || is_static).unwrap_or(""), &pod];
-    let files = certs.each_ref().map(|file| Some(file.as_str()).filter(|it| !it.is_empty()));
+    let files = certs.each_ref().map(|file| Some(file.as_str()).filter(|file| !file.is_empty()));
     let tools = host.script(TOOLS, &args);
     let unfit = unfit(host, found, config, wanted.as_deref());
     let volume = ask_if(is_read && launch.found == Some(true), volume(host, &store, &own.wal_dir, &user));
     let (tools, unfit, volume, client, expired) =
         tokio::join!(tools, unfit, volume, client(host, vars, config, &own.advertised), examine::expired(host, &files));
     let proxy = host.fact(LaunchOf { program: &["etcd grpc-proxy", "etcd gateway"] });
-    let proxy = ask_if(launch.found == Some(false), proxy).await.is_some_and(|it| it.found == Some(true));
+    let proxy = ask_if(launch.found == Some(false), proxy).await.is_some_and(|launch| launch.found == Some(true));
     let tools = tools.and_then(ScriptOutput::text);
     let volume = volume.unwrap_or_default();
-    let tool =
-        |name: &str| tools.as_ref().ok()?.lines().find_map(|it| it.strip_prefix(name)).filter(|it| !it.is_empty());
+    let tool = |name: &str| {
+        tools.as_ref().ok()?.lines().find_map(|line| line.strip_prefix(name)).filter(|value| !value.is_empty())
+    };
     let unknown =
         tools.as_ref().err().filter(|_| host.is_up()).map(|why| EtcdProblem::ProgramsUnknown { why: why.clone() });
     let problems = [
@@ -174,7 +177,7 @@ pub(super) async fn read(host: &InspectedHost<'_>, vars: &EtcdVars, before: Opti
         version: tool("version=").filter(|_| own.problem.is_none()).map(Into::into),
         path: tool("path=").map(Into::into),
         program: if is_static { tool("program=") } else { launch.program.as_deref() }.unwrap_or("etcd").into(),
-        addresses: found.addresses.iter().filter(|_| is_read).map(|it| it.ip.clone()).collect(),
+        addresses: found.addresses.iter().filter(|_| is_read).map(|address| address.ip.clone()).collect(),
         peer_flags: config.peer_flags().join("|"),
         log: log.clone().unwrap_or_default(),
         volume: volume.clone(),

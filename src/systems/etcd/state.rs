@@ -97,7 +97,7 @@ impl EtcdServer {
     }
 
     fn voters(&self) -> Vec<&String> {
-        self.members().iter().filter(|it| !it.learner).map(|it| &it.id).collect()
+        self.members().iter().filter(|member| !member.learner).map(|member| &member.id).collect()
     }
 
     fn has_url_of(&self, member: &WalMember) -> bool {
@@ -139,7 +139,8 @@ impl EtcdServer {
                 let running = self.subject.running.to_string();
                 let live = host.with_env(&folders).within(120).script(STATE, &[&running, &self.own.listens]).await;
                 let live = live.and_then(ScriptOutput::json::<EtcdStatus>);
-                let api = if live.as_ref().is_ok_and(|it| it.answers) { ApiState::Answers } else { ApiState::Silent };
+                let api =
+                    if live.as_ref().is_ok_and(|status| status.answers) { ApiState::Answers } else { ApiState::Silent };
                 (live, examine::signs(host, &self.subject, api).await)
             };
             // without a leader, a member takes seconds to answer
@@ -214,7 +215,8 @@ impl EtcdServer {
     /// After `etcdctl member update`, the settings often keep an old URL. The cluster's counts if it leads here.
     async fn locate(&mut self, host: &InspectedHost<'_>) {
         let own: Vec<String> = self.own.peer_url.split(',').map(str::to_owned).collect();
-        let listed = self.own.entry.clone().map(|it| it.urls).filter(|it| !it.is_empty()).unwrap_or(own.clone());
+        let listed =
+            self.own.entry.clone().map(|entry| entry.urls).filter(|urls| !urls.is_empty()).unwrap_or(own.clone());
         if self.is_known() && HostSet::of(&own).intersection(&listed).len() < own.len().max(listed.len()) {
             let at = address(&listed[0]);
             let scheme = listed[0].split(':').next().unwrap_or_default();
@@ -234,10 +236,16 @@ impl EtcdServer {
         let hash =
             ask_if(self.live.works && revision > 0, host.script(ReadOnlyScript { name: "hashkv", text: HASH }, &[]));
         let (hash, ports) = tokio::join!(hash, try_ports(&host, "3", places));
-        let hash = hash.map(|it| it.and_then(ScriptOutput::text).unwrap_or("hashed=no".into())).unwrap_or_default();
+        let hash =
+            hash.map(|answer| answer.and_then(ScriptOutput::text).unwrap_or("hashed=no".into())).unwrap_or_default();
         let marks = hash.split_whitespace().filter_map(|mark| mark.split_once('='));
         self.reading.marks = marks.map(|(name, mark)| (name.to_owned(), mark.into())).collect();
         self.reading.ports = self.needed("the ports of the others", ports);
+    }
+
+    /// Whether it runs and does not answer, and no certificate but its own expired one is to blame.
+    fn is_mute(&self) -> bool {
+        self.subject.running && !self.live.answers && (!self.live.barred || self.own.expired.is_some())
     }
 
     /// `is_shut` says that no other member reaches its client port.
@@ -249,7 +257,9 @@ impl EtcdServer {
         let error = self.signs.failure().unwrap_or_default();
         let ending = match signs.exit.as_ref().and_then(|exit| exit.age_seconds) {
             // etcd reads more of its database than refloat. Data that never ran is not to blame
-            _ if disk.started == Some(true) && DAMAGE.split('|').any(|it| error.contains(it)) => ExitMeaning::Damage,
+            _ if disk.started == Some(true) && DAMAGE.split('|').any(|sign| error.contains(sign)) => {
+                ExitMeaning::Damage
+            }
             _ if mentions(error, &["already been bootstrapped", "not a directory"]) => ExitMeaning::ReadAnew,
             None | Some(20..) if checks.forgives_old_errors => ExitMeaning::ReadAnew,
             _ => ExitMeaning::Storage,
@@ -267,7 +277,7 @@ impl EtcdServer {
         if !self.is_known() {
             subject.running = true;
             signs.exit = None; // nothing shows that it does not vote
-        } else if !live.answers && subject.running && error.is_empty() && (!live.barred || own.expired.is_some()) {
+        } else if self.is_mute() && error.is_empty() {
             // without a leader, a member that has just started answers only on its peer port
             let api = if live.frozen && copy == LogState::Read { ApiState::Silent } else { ApiState::Answers };
             signs.api = if self.reading.ports.refused.contains(&own.address) { ApiState::Idle } else { api };
@@ -286,22 +296,23 @@ impl EtcdServer {
     }
 
     fn leader(&self, all: &[Self]) -> Option<String> {
-        let mut led = all.iter().filter(|it| it.is_known() && it.live.works && !it.live.leader.is_empty());
+        let mut led = all.iter().filter(|server| server.serves() && !server.live.leader.is_empty());
         // without a login it may not tell; then it has the leader of its fellow voters
         if self.live.works && self.live.closed {
-            let told = led.find(|it| it.voters() == self.voters()).map(|it| it.live.leader.clone());
+            let told = led.find(|server| server.voters() == self.voters()).map(|server| server.live.leader.clone());
             return told.or((!self.is_learner()).then(|| "unnamed".into()));
         }
         // a member whose disk hangs does not learn of a new leader
-        let witness =
-            led.find(|it| self.live.serves == Some(ServingState::Hung) && it.own.disk.cluster == self.own.disk.cluster);
+        let witness = led.find(|server| {
+            self.live.serves == Some(ServingState::Hung) && server.own.disk.cluster == self.own.disk.cluster
+        });
         Some(witness.unwrap_or(self).live.leader.clone()).filter(|id| !id.is_empty())
     }
 
     fn to_reading(&self, all: &[Self]) -> ServerReading {
         let Self { own, live: EtcdStatus { works, serves, .. }, condition, reading: so_far, .. } = self;
         let disk = &own.disk;
-        let mut it = condition.reading(&so_far.name);
+        let mut reading = condition.reading(&so_far.name);
         let member = |WalMember { id, urls, learner, .. }| quorum::RaftMember {
             id,
             address: address(&urls.join(",")),
@@ -309,7 +320,7 @@ impl EtcdServer {
         };
         let state = Some(kind(condition.copy));
         let servers = self.members().iter().cloned().map(member).collect();
-        it.log = LogReading {
+        reading.log = LogReading {
             state,
             applied: disk.commit.max(self.floor()),
             servers,
@@ -319,31 +330,36 @@ impl EtcdServer {
             terms: read::terms(&disk.terms),
             floor: None,
         };
-        it.id = disk.member.clone().filter(|_| self.is_copy()).or(own.entry.clone().map(|entry| entry.id));
-        it.address = Some(own.address.clone());
-        it.leader = self.leader(all);
-        it.serves = *serves;
-        it.ports = so_far.ports.clone();
-        it.marks = so_far.marks.clone();
-        it.why =
-            own.problem.as_ref().map(EtcdProblem::to_string).or(it.why).filter(|_| so_far.role != ServerRole::Outsider);
+        reading.id = disk.member.clone().filter(|_| self.is_copy()).or(own.entry.clone().map(|entry| entry.id));
+        reading.address = Some(own.address.clone());
+        reading.leader = self.leader(all);
+        reading.serves = *serves;
+        reading.ports = so_far.ports.clone();
+        reading.marks = so_far.marks.clone();
+        reading.why = own
+            .problem
+            .as_ref()
+            .map(EtcdProblem::to_string)
+            .or(reading.why)
+            .filter(|_| so_far.role != ServerRole::Outsider);
         // beside three or five voters, one more vote would make up for no further failure
         let voters = those(all, |other| other.reading.role != ServerRole::Outsider && !other.is_learner()).len();
-        it.role = if self.is_learner() && [3, 5, 7].contains(&voters) { ServerRole::Observer } else { so_far.role };
+        reading.role =
+            if self.is_learner() && [3, 5, 7].contains(&voters) { ServerRole::Observer } else { so_far.role };
         if *works {
-            it.obstacle = condition.cause.map(Into::into);
-            it.full = false; // its open WAL has room
+            reading.obstacle = condition.cause.map(Into::into);
+            reading.full = false; // its open WAL has room
         }
         if self.is_copy() {
-            it.marks.extend(disk.marks.iter().map(|(name, mark)| (name.clone(), mark.as_str().into())));
-            it.marks.extend(disk.cluster.as_ref().map(|id| (format!("{ORIGIN}cluster"), id.as_str().into())));
-            it.marks.extend(
-                disk.mark_at.zip(disk.mark.as_ref()).map(|(at, it)| (format!("{ORIGIN}{at}"), it.as_str().into())),
+            reading.marks.extend(disk.marks.iter().map(|(name, mark)| (name.clone(), mark.as_str().into())));
+            reading.marks.extend(disk.cluster.as_ref().map(|id| (format!("{ORIGIN}cluster"), id.as_str().into())));
+            reading.marks.extend(
+                disk.mark_at.zip(disk.mark.as_ref()).map(|(at, mark)| (format!("{ORIGIN}{at}"), mark.as_str().into())),
             );
             let voters = Some(self.voters()).filter(|all| *works && !all.is_empty());
-            it.marks.extend(voters.map(|all| (format!("{ORIGIN}voters"), all.into_iter().cloned().collect())));
+            reading.marks.extend(voters.map(|all| (format!("{ORIGIN}voters"), all.into_iter().cloned().collect())));
         }
-        it
+        reading
     }
 
     async fn read_traits(&mut self, host: &InspectedHost<'_>) {
@@ -368,8 +384,10 @@ impl EtcdServer {
             return all.iter().flat_map(Self::members).all(|member| member.name != host.name && !is_on(member, host));
         }
         let shares_id =
-            |one: &Self, it: &Self| one.own.disk.cluster.is_some() && one.own.disk.cluster == it.own.disk.cluster;
-        let kin = |one: &Self| those(all, |it| shares_id(one, it) || one.members().iter().any(|m| it.has_url_of(m)));
+            |one: &Self, other: &Self| one.own.disk.cluster.is_some() && one.own.disk.cluster == other.own.disk.cluster;
+        let kin = |one: &Self| {
+            those(all, |other| shares_id(one, other) || one.members().iter().any(|member| other.has_url_of(member)))
+        };
         let own = kin(self);
         self.members().len() > 1
             && all.iter().map(kin).any(|other| other.len() > own.len() && own.intersection(&other).is_empty())
@@ -392,13 +410,18 @@ enum Company {
 
 impl Company {
     fn of(all: &[EtcdServer]) -> Self {
-        let asked: Vec<&EtcdStatus> = all.iter().filter(|it| it.can_be_asked()).map(|it| &it.live).collect();
-        let is_led = |it: &EtcdStatus| it.works && !it.members.is_empty();
-        let agrees = |it: &&EtcdStatus| is_led(it) && (it.cluster, &it.leader) == (asked[0].cluster, &asked[0].leader);
+        let asked: Vec<&EtcdStatus> =
+            all.iter().filter(|server| server.can_be_asked()).map(|server| &server.live).collect();
+        let is_led = |status: &EtcdStatus| status.works && !status.members.is_empty();
+        let agrees = |status: &&EtcdStatus| {
+            is_led(status) && (status.cluster, &status.leader) == (asked[0].cluster, &asked[0].leader)
+        };
         match asked[..] {
-            _ if !asked.iter().all(|it| it.has_files && it.index > 0) => Self::Other,
+            _ if !asked.iter().all(|status| status.has_files && status.index > 0) => Self::Other,
             _ if asked.iter().all(agrees) => Self::Agrees,
-            [only] if only.leader.is_empty() && all.iter().filter(|it| it.signs.reachable).count() == 1 => Self::Alone,
+            [only] if only.leader.is_empty() && all.iter().filter(|server| server.signs.reachable).count() == 1 => {
+                Self::Alone
+            }
             _ => Self::Other,
         }
     }
@@ -406,9 +429,10 @@ impl Company {
 
 /// The copy in whose list of members the hosts are looked up.
 pub(super) fn anchor<'a>(all: &'a [EtcdServer], params: &EtcdParams) -> Option<&'a EtcdServer> {
-    let rank =
-        |it: &&EtcdServer| (it.is_in(&params.history), it.live.members.len(), it.own.disk.term, it.own.disk.index);
-    all.iter().filter(|it| it.is_copy()).rev().max_by_key(rank)
+    let rank = |server: &&EtcdServer| {
+        (server.is_in(&params.history), server.live.members.len(), server.own.disk.term, server.own.disk.index)
+    };
+    all.iter().filter(|server| server.is_copy()).rev().max_by_key(rank)
 }
 
 pub(super) async fn read(request: &InspectionRequest<'_, Etcd>, checks: EtcdChecks) -> EtcdServers {
@@ -427,16 +451,16 @@ pub(super) async fn read(request: &InspectionRequest<'_, Etcd>, checks: EtcdChec
 }
 
 async fn read_copies(hosts: &[InspectedHost<'_>], all: &mut [EtcdServer], context: &InspectionContext) {
-    let sites = hosts.iter().zip(&*all).map(|(host, it)| CopySite {
+    let sites = hosts.iter().zip(&*all).map(|(host, server)| CopySite {
         host,
-        data_dir: &it.own.data_dir,
-        reading: &it.reading,
-        log: LogAt::Etcd(it.own.log_at()),
+        data_dir: &server.own.data_dir,
+        reading: &server.reading,
+        log: LogAt::Etcd(server.own.log_at()),
     });
     let sites: Vec<_> = sites.collect();
     let listed = logs::read(&sites, given_up::kept(all), context).await;
-    for (it, copies) in all.iter_mut().zip(listed) {
-        it.profile.copies = copies;
+    for (server, copies) in all.iter_mut().zip(listed) {
+        server.profile.copies = copies;
     }
 }
 
@@ -446,44 +470,52 @@ async fn read_members(
     params: &EtcdParams,
     checks: EtcdChecks,
 ) {
-    let hosts: Vec<InspectedHost<'_>> = all.iter().zip(hosts).map(|(it, (host, _))| it.client(host, params)).collect();
-    join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.look(host, checks))).await;
+    let hosts: Vec<InspectedHost<'_>> =
+        all.iter().zip(hosts).map(|(server, (host, _))| server.client(host, params)).collect();
+    join_all(all.iter_mut().zip(&hosts).map(|(server, host)| server.look(host, checks))).await;
     let company = Company::of(all);
-    join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.look_closer(host, params, checks, company))).await;
+    join_all(all.iter_mut().zip(&hosts).map(|(server, host)| server.look_closer(host, params, checks, company))).await;
     for (n, host) in hosts.iter().enumerate() {
         all[n].reading.role = if all[n].is_outsider(host, all) { ServerRole::Outsider } else { ServerRole::Server };
     }
-    let members = anchor(all, params).map(|it| it.members().to_vec()).unwrap_or_default();
+    let members = anchor(all, params).map(|server| server.members().to_vec()).unwrap_or_default();
     // etcd knows a member by its ID, whatever its address is now
-    let is = |it: &EtcdServer, member: &WalMember| it.is_copy() && it.own.disk.member.as_ref() == Some(&member.id);
-    let free: Vec<WalMember> = members.iter().filter(|member| !all.iter().any(|it| is(it, member))).cloned().collect();
-    for (it, host) in all.iter_mut().zip(&hosts).filter(|(it, _)| it.reading.role != ServerRole::Outsider) {
-        let by_url = free.iter().find(|member| it.has_url_of(member) || !host.is_up() && is_on(member, host));
-        let by_name = free.iter().find(|member| member.name == it.own.name);
-        it.own.entry = members.iter().find(|member| is(it, member)).or(by_name).or(by_url).cloned();
+    let is = |server: &EtcdServer, member: &WalMember| {
+        server.is_copy() && server.own.disk.member.as_ref() == Some(&member.id)
+    };
+    let free: Vec<WalMember> =
+        members.iter().filter(|member| !all.iter().any(|server| is(server, member))).cloned().collect();
+    for (server, host) in all.iter_mut().zip(&hosts).filter(|(server, _)| server.reading.role != ServerRole::Outsider) {
+        let by_url = free.iter().find(|member| server.has_url_of(member) || !host.is_up() && is_on(member, host));
+        let by_name = free.iter().find(|member| member.name == server.own.name);
+        server.own.entry = members.iter().find(|member| is(server, member)).or(by_name).or(by_url).cloned();
     }
-    join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.locate(host))).await;
-    let led = those(all, |it| it.is_known() && it.live.works);
-    let peers = all.iter().filter(|it| it.reading.role != ServerRole::Outsider).map(|it| it.own.address.clone());
-    let clients = all.iter().filter(|it| it.is_in(&led)).map(|it| address(&it.own.advertised));
-    let unclaimed = free.iter().map(|it| address(&it.urls.join(",")));
+    join_all(all.iter_mut().zip(&hosts).map(|(server, host)| server.locate(host))).await;
+    let led = those(all, EtcdServer::serves);
+    let peers = all
+        .iter()
+        .filter(|server| server.reading.role != ServerRole::Outsider)
+        .map(|server| server.own.address.clone());
+    let clients = all.iter().filter(|server| server.is_in(&led)).map(|server| address(&server.own.advertised));
+    let unclaimed = free.iter().map(|member| address(&member.urls.join(",")));
     let places = distinct(peers.chain(clients).chain(unclaimed));
-    let revision = all.iter().filter(|it| it.is_known()).map(|it| it.live.revision).max().unwrap_or(0);
-    let known = all.iter_mut().zip(&hosts).filter(|(it, _)| it.is_known());
-    join_all(known.map(|(it, host)| it.compare(host, &places, revision))).await;
+    let revision = all.iter().filter(|server| server.is_known()).map(|server| server.live.revision).max().unwrap_or(0);
+    let known = all.iter_mut().zip(&hosts).filter(|(server, _)| server.is_known());
+    join_all(known.map(|(server, host)| server.compare(host, &places, revision))).await;
     for n in 0..all.len() {
         let port = address(&all[n].own.advertised);
-        let others = all.iter().filter(|it| it.reading != all[n].reading);
-        let tried = others.filter(|it| it.is_in(&led)).map(|it| &it.reading.ports);
-        let is_shut = tried.map(|it| it.silent.contains(&port) || it.refused.contains(&port)).min() == Some(true);
+        let others = all.iter().filter(|server| server.reading != all[n].reading);
+        let tried = others.filter(|server| server.is_in(&led)).map(|server| &server.reading.ports);
+        let is_shut =
+            tried.map(|ports| ports.silent.contains(&port) || ports.refused.contains(&port)).min() == Some(true);
         all[n].examine(checks, is_shut && all[n].live.works);
         all[n].reading = all[n].to_reading(all);
         all[n].complete_profile();
     }
-    if checks.causes && all.iter().any(|it| compare::is_sick(&it.reading)) {
-        let peers = all.iter_mut().zip(&hosts).filter(|(it, _)| it.is_known());
-        join_all(peers.map(|(it, host)| it.read_traits(host))).await;
+    if checks.causes && all.iter().any(|server| compare::is_sick(&server.reading)) {
+        let peers = all.iter_mut().zip(&hosts).filter(|(server, _)| server.is_known());
+        join_all(peers.map(|(server, host)| server.read_traits(host))).await;
     }
-    let profiles = all.iter_mut().map(|it| (&mut it.reading, it.profile.clone())).collect();
+    let profiles = all.iter_mut().map(|server| (&mut server.reading, server.profile.clone())).collect();
     compare::check(&hosts, profiles, checks.causes).await;
 }

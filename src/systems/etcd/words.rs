@@ -12,7 +12,7 @@ pub fn overview(servers: &[EtcdServer]) -> String {
             .settings
             .version
             .as_ref()
-            .map(|it| format!("{it} {}", if subject.running { "runs" } else { "is stopped" }));
+            .map(|version| format!("{version} {}", if subject.running { "runs" } else { "is stopped" }));
         let state = own.problem.as_ref().map(ToString::to_string).or(state).unwrap_or("no answer".into());
         let url = or(own.client.url.as_ref(), "");
         [&reading.name, &own.name, &own.service, &subject.user, &own.data_dir, &own.peer_url, &url, &state]
