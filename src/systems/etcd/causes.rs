@@ -30,8 +30,8 @@ evidence! {
         TwoHistories { newest: String } as Cause::TWO_HISTORIES =>
             "{hosts} and {newest} have different histories, and each may have writes that the other lacks. Finish \
              any open duty. Otherwise compare what clients have written to each, and decide whose data stays. Stop \
-             etcd on the other side, and keep its data. Then run etcd/replace-member if there is a leader, or else etcd/quorum-loss-restore, \
-             with `-p history=HOST -p discard_data=true`.";
+             etcd on the other side, and keep its data. Then run etcd/replace-member if there is a leader, or else \
+             etcd/quorum-loss-restore, with `-p history=HOST -p discard_data=true`.";
         FromDatabase { name: String, index: u64, file: String } as Cause::DAMAGED =>
             "To start from the sound database of {name} at index {index}, stop the service there, and run \
              etcd/backup-restore with `-p backup_host={name} -p backup={file} -p skip_hash_check=true -p \

@@ -24,7 +24,8 @@ struct Listed {
     learner: bool,
 }
 
-/// Its members. `None` if the gateway is off, or if the member may have users: only its files tell that without a leader.
+/// Its members. `None` if the gateway is off, or if the member may have users: only its files tell that without a
+/// leader.
 pub(super) async fn members(
     host: &InspectedHost<'_>,
     EtcdClient { url, ca, cert, key, .. }: &EtcdClient,

@@ -1,5 +1,5 @@
-//! The note in which a new cluster keeps the IDs of the clusters that it has replaced. With it, anybody can fence an old member
-//! that comes back.
+//! The note in which a new cluster keeps the IDs of the clusters that it has replaced. With it, anybody can fence an
+//! old member that comes back.
 
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};

@@ -1,6 +1,6 @@
-//! etcd. `settings` reads how each member is set up, `state` how it is doing, and `cluster` gets the advice. `survey` finds
-//! the `causes` and proposes recoveries, each of which is a module of `recovery`. `inputs` and `outputs` have the promised
-//! names.
+//! etcd. `settings` reads how each member is set up, `state` how it is doing, and `cluster` gets the advice. `survey`
+//! finds the `causes` and proposes recoveries, each of which is a module of `recovery`. `inputs` and `outputs` have
+//! the promised names.
 
 pub mod causes;
 mod cluster;

@@ -31,7 +31,8 @@ reasons! {
             "it has no service {name} of systemd or runit that starts etcd: install or unmask it, set \
              etcd_service, or give its commands in `connect.services`";
         /// A host has several members.
-        SeveralMembers as WrongTarget => "it has several members: name the service of one as etcd_service in the inventory";
+        SeveralMembers as WrongTarget =>
+            "it has several members: name the service of one as etcd_service in the inventory";
         /// The settings of a stopped member are only known at its start.
         ComputedSettings as NoEvidence => "its service works out its settings when it starts: start it, and try again";
         /// The settings have force-new-cluster.

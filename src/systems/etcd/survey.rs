@@ -162,7 +162,7 @@ fn sort(cluster: &EtcdCluster<'_>, found: &Findings) -> EtcdSurvey {
     }
 }
 
-/// Whether no host can be a member that the advice takes for gone. A silent one may be, at an address that is not known.
+/// Whether no host can be a member that the advice takes for gone. A silent one may be, at an unknown address.
 /// So may one at that member's address, whose settings were misread.
 fn are_surely_gone(EtcdCluster { servers, advice: Advice { are, gone, .. }, .. }: &EtcdCluster<'_>) -> bool {
     let has_its_address = |server: &EtcdServer| {

@@ -1,6 +1,7 @@
 //! Starts the members that are stopped or have moved, and gives learners their vote, for `etcd/start-members`.
 //!
-//! The members must have one history, and be enough to elect a leader. A copy that the election may overrule is backed up.
+//! The members must have one history, and be enough to elect a leader. A copy that the election may overrule is
+//! backed up.
 
 use super::{guards, missing_room};
 use crate::etcd::Etcd;

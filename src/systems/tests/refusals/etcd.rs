@@ -130,7 +130,8 @@ fn starts() -> Vec<Scene> {
     let two_histories = healthy().with("etcd-3", "etcd_log", "/mark", json!("00"));
     let full_disk = healthy().stopped("etcd-3").with("etcd-3", "volume", "/full", json!(true));
     let stale_entries = healthy().stopped("etcd-3").change("etcd-3", "etcd_log", |log| {
-        let old = json!({ "term": 1, "index": 5, "commit": 3, "terms": [{ "term": 1, "index": 1 }], "marks": {}, "mark": null });
+        let terms = json!([{ "term": 1, "index": 1 }]);
+        let old = json!({ "term": 1, "index": 5, "commit": 3, "terms": terms, "marks": {}, "mark": null });
         log.as_object_mut().unwrap().extend(old.as_object().unwrap().clone());
     });
     vec![
