@@ -35,6 +35,27 @@ fn point_to_check(error: &mut clap::Error, words: &[String]) {
     }
 }
 
+/// The verbs of other programs, and what does their job here.
+const OTHER_VERBS: [(&str, &str); 6] = [
+    ("init", "refloat needs no setup; start with a server: refloat diagnose HOST"),
+    ("status", "for the state of a cluster: refloat diagnose HOST"),
+    ("list", "try `refloat runbooks`, `refloat runs` or `refloat hosts`"),
+    ("recover", "to find the recovery that fits: refloat diagnose HOST"),
+    ("rollback", "to take back the changes of a run: refloat undo RUN"),
+    ("history", "for earlier runs: refloat runs"),
+];
+
+/// Replaces the tip for such a verb, which names a verb that is only spelled alike.
+fn point_to_verb(error: &mut clap::Error, words: &[String], command: &clap::Command) {
+    let unknown = error.get(ContextKind::InvalidSubcommand).map(ToString::to_string).unwrap_or_default();
+    let is_first =
+        words.iter().take_while(|word| **word != unknown).all(|word| command.find_subcommand(word).is_none());
+    if let Some((_, tip)) = OTHER_VERBS.iter().find(|(verb, _)| *verb == unknown && is_first) {
+        error.remove(ContextKind::SuggestedSubcommand);
+        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![(*tip).into()]));
+    }
+}
+
 /// Runs the command line of this process. `manual` is the folder of the manual's pages.
 pub fn main(version: &'static str, manual: &Dir<'_>) -> ExitCode {
     let words: Vec<String> = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
@@ -53,6 +74,7 @@ pub fn main(version: &'static str, manual: &Dir<'_>) -> ExitCode {
         }
         Err(mut error) => {
             point_to_check(&mut error, &words);
+            point_to_verb(&mut error, &words, &commands::command(version));
             let unknown_verb = error.get(ContextKind::InvalidSubcommand).map(ToString::to_string);
             if let Some(topic) =
                 unknown_verb.as_ref().filter(|verb| words.windows(2).any(|pair| pair[0] == "help" && pair[1] == **verb))
@@ -61,9 +83,6 @@ pub fn main(version: &'static str, manual: &Dir<'_>) -> ExitCode {
             }
             // a closed pipe is no reason for another error
             let _ = error.print();
-            if unknown_verb.is_some_and(|verb| verb == "init") {
-                errln!("\nrefloat needs no setup. Start with a server: refloat diagnose HOST");
-            }
             return ExitCode::from(if error.use_stderr() { Exit::Usage } else { Exit::Ok }.code());
         }
     };

@@ -1,12 +1,14 @@
 //! Lists the runbooks that can be run by name from the working directory, and copies built-in ones.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use super::files::{FileKind, built_in_runbook, files_of, runbook_name};
 use refloat_base::diag::Diagnostics;
 use refloat_base::digest::Digest;
+use refloat_base::nearest::nearest;
 use refloat_base::span::{Sources, Span};
+use refloat_base::words::last_segment;
 use refloat_runbook::{self as runbook, Runbook};
 use refloat_text::{self as text, built_in};
 
@@ -71,6 +73,19 @@ pub fn catalog() -> Vec<CatalogEntry> {
 /// The same for an area.
 pub fn area(area: &str) -> Vec<CatalogEntry> {
     catalog_of(|name| is_in_area(name, area), &[])
+}
+
+/// The help for a name that no runbook has: those that it may mean, with or without their area.
+pub(super) fn suggestion(wrong: &str) -> String {
+    let files = built_in_files().chain(files_of(FileKind::Runbook, &[], &Diagnostics::new()));
+    let names: BTreeSet<String> = files.map(|file| runbook_name(&file)).collect();
+    let part = |name| if wrong.contains('/') { name } else { last_segment(name) };
+    let near = nearest(wrong, names.iter().map(|name| part(name.as_str())));
+    let meant = names.iter().filter(|name| Some(part(name.as_str())) == near).map(|name| format!("`{name}`"));
+    match meant.collect::<Vec<_>>().join(" or ") {
+        none if none.is_empty() => "`refloat runbooks` lists all".to_owned(),
+        meant => format!("did you mean {meant}?"),
+    }
 }
 
 /// The files that the name of an area stands for, none of which is parsed. They are examples only if it has no others.

@@ -65,6 +65,12 @@ fn path_of(source: SourceId, sources: &Sources) -> PathBuf {
 pub fn read(path: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<SourceId> {
     match text::read(path) {
         Ok(text) => Some(sources.add(path.display().to_string(), text)),
+        Err(_) if path.extension().is_none() && path.is_relative() && !path.exists() => {
+            let name = path.display().to_string();
+            let missing = Diagnostic::placeless("unreadable", format!("no runbook or file `{name}`"));
+            diags.push(Diagnostic { help: Some(super::catalog::suggestion(&name)), ..missing });
+            None
+        }
         Err(error) => {
             diags.push(Diagnostic::placeless("unreadable", format!("cannot read {}: {error}", path.display())));
             None

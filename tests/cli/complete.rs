@@ -39,6 +39,7 @@ fn tab_completes_runbooks_params_and_runs() {
     ] {
         assert_eq!(tab(&env, line), [offered], "{line}");
     }
+    assert!(!tab(&env, "refloat run consul/quorum-loss -p lost=").concat().contains("lost="), "the name only once");
 }
 
 #[test]

@@ -82,6 +82,10 @@ pub fn script(args: &CompletionsArgs, command: &mut Command) -> Exit {
 /// Prints the names that fit the last of these words.
 pub fn answer(words: &[String], mut command: Command, manual: &Dir<'_>) -> Exit {
     let Some((current, before)) = words.split_last() else { return Exit::Ok };
+    if current.contains('=') {
+        // the name is complete, and bash would put it after the `=` once more
+        return Exit::Ok;
+    }
     command.build();
     let names = if before == ["help"] {
         let verbs = command.get_subcommands().map(Command::get_name);
