@@ -115,9 +115,9 @@ pub fn name_open_fences(found: &mut SurveyFindings, duties: &[DutyView]) {
         return;
     }
     let message = format!(
-        "A recovery has given up {}, but never fenced the old data, which may be in use again. Finish the open duty; \
-         it leaves a server with a new ID alone. If it refuses because the old servers have taken over, check that the \
-         writes since the recovery are there. Then add `HOST --close --reason TEXT` to its command.",
+        "A recovery has given up {}, but never fenced the old data, which may be in use again. Finish the pending \
+         fence; it leaves a server with a new ID alone. If it refuses because the old servers have taken over, check \
+         that the writes since the recovery are there. Then add `HOST --close --reason TEXT` to its command.",
         open.join(", ")
     );
     found.causes.push(CauseView { code: "open_fence".to_owned(), message });

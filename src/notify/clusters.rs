@@ -209,7 +209,7 @@ impl WatchedCluster {
     }
 
     fn back(&self, scope: &str, now: Timestamp) -> Message {
-        let message = self.message([scope, "back"], &format!("Duties are due on {}", self.name()), now);
+        let message = self.message([scope, "back"], &format!("Pending work is due on {}", self.name()), now);
         Message { status: MessageStatus::Info, topics: vec![Topic::Duty], hosts: self.reading.back.clone(), ..message }
     }
 
@@ -235,7 +235,7 @@ impl WatchedCluster {
         let paragraphs = [
             (self.has_alert && found.state == Health::Unknown && !self.reading.serves)
                 .then(|| "An alert fires, and refloat cannot tell why.".to_owned()),
-            (!back.is_empty()).then(|| line(&format!("Reachable, with open duties: {hosts}. Finish those first."))),
+            (!back.is_empty()).then(|| line(&format!("Reachable, with pending work: {hosts}. Finish that first."))),
             Some(advice(found, Some(&self.server))),
             Some(format!("The state now: {url}{}\nRead {}.", cluster_path(inventory, &found.survey), time(*at))),
         ];

@@ -12,7 +12,7 @@ use refloat_base::reason::ReasonCode;
 use refloat_base::words::shorten;
 use refloat_event::Verdict;
 use refloat_journal::{ListedRun, Settlement};
-use refloat_report::escape;
+use refloat_report::{PendingDuties, escape};
 use refloat_text::Dur;
 
 /// An older end is no news.
@@ -152,11 +152,7 @@ impl NotifiedRun {
         about.extend(row.reason.iter().map(|reason| format!("Reason: {reason}")));
         if !row.owed().is_empty() {
             let hosts: BTreeSet<String> = row.duties.iter().map(|duty| duty.host.clone()).collect();
-            about.push(format!(
-                "It leaves {} on {}.",
-                open_duties(row.duties.len()),
-                some(hosts.into_iter(), DUTIES).join(", ")
-            ));
+            about.push(format!("It leaves {} on {}.", pending(row), some(hosts.into_iter(), DUTIES).join(", ")));
         }
         let remains = (row.code == Some(ReasonCode::SymptomRemains))
             .then_some("The run is over, and its symptom is still there.");
@@ -177,17 +173,17 @@ impl NotifiedRun {
         let (run, duties) = (&self.row.run, &self.row.duties);
         let each = duties.iter().map(|duty| line(&format!("- {}: {} ({})", duty.host, duty.step, duty.reason)));
         let finish = match &self.page {
-            Some(page) => format!("Finish them: {page}#duties"),
-            None => format!("Finish them: refloat duty {run}"),
+            Some(page) => format!("Finish it: {page}#duties"),
+            None => format!("Finish it: refloat duty {run}"),
         };
         let (status, text) = if duties.is_empty() {
-            (MessageStatus::Resolved, vec!["All duties of this run are done or closed.".to_owned()])
+            (MessageStatus::Resolved, vec!["All pending work of this run is done or closed.".to_owned()])
         } else {
             let work = format!("The run has left this work:\n{}", some(each, DUTIES).join("\n"));
             (MessageStatus::Firing, self.keep_away().into_iter().chain([work, finish]).collect())
         };
         let hosts: BTreeSet<String> = duties.iter().map(|duty| duty.host.clone()).collect();
-        let message = self.message(Topic::Duty, status, &open_duties(duties.len()), &text, now);
+        let message = self.message(Topic::Duty, status, &pending(&self.row), &text, now);
         Message { key: format!("refloat-{run}-duties"), hosts: hosts.into_iter().collect(), ..message }
     }
 
@@ -214,12 +210,9 @@ impl NotifiedRun {
     }
 }
 
-fn open_duties(number: usize) -> String {
-    match number {
-        0 => "no open duties".to_owned(),
-        1 => "1 open duty".to_owned(),
-        _ => format!("{number} open duties"),
-    }
+fn pending(run: &ListedRun) -> String {
+    let steps = run.duties.iter().map(|duty| &duty.step);
+    if run.duties.is_empty() { "no pending work".to_owned() } else { PendingDuties::of(steps).counted() }
 }
 
 #[cfg(test)]
@@ -291,9 +284,9 @@ mod tests {
     fn of_history_only_duties_are_told() {
         let told = &mut Told::new(Timestamp(100));
         let owing = |hosts| run('b', 6, Verdict::Recovered, hosts);
-        assert_eq!(news(told, &[run('a', 5, Verdict::Failed, &[]), owing(&["x", "y"])]), ["Firing 2 open duties"]);
+        assert_eq!(news(told, &[run('a', 5, Verdict::Failed, &[]), owing(&["x", "y"])]), ["Firing pending work"]);
         assert!(news(told, &[later(owing(&["x"]))]).is_empty());
-        assert_eq!(news(told, &[later(later(owing(&[])))]), ["Resolved no open duties"]);
+        assert_eq!(news(told, &[later(later(owing(&[])))]), ["Resolved no pending work"]);
     }
 
     #[test]

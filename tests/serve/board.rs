@@ -226,7 +226,7 @@ fn pending_fence_has_one_button() {
         });
         ["/", "/cluster?inventory=default&survey=web/survey"].map(|path| {
             let shown = page(&server, "ruth", path);
-            [&format!("/runs/{run}#duties"), " the duties</a>", "Start web/fence-returned"]
+            [&format!("/runs/{run}#duties"), " the pending fence</a>", "Start web/fence-returned"]
                 .map(|it| shown.matches(it).count())
         })
     };

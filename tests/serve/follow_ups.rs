@@ -127,11 +127,11 @@ fn duties_are_carried_out_or_closed() {
     team.ends(0, "run web/owe -i inventory.yaml -p word=a&b=c");
     let run = server.get("vera", "/runs").json()["runs"][0]["run"].as_str().expect("an ID").to_owned();
     let html = shown(&server, "ruth", &run);
-    assert!(html.contains("2 open duties") && html.contains("param.word=a%26b%3Dc#start"), "{html}");
+    assert!(html.contains("Carry out the pending work") && html.contains("param.word=a%26b%3Dc#start"), "{html}");
     let board = page(&server, "ruth", "/");
     assert!([&html, &board].iter().all(|page| page.contains("Block &lt;web-2&gt; first.")), "{board}");
     let post = |act: &str, body| server.post("ruth", &format!("/runs/{run}/{act}"), &body);
-    post("duties", json!({ "duties": ["web-1"] })).refused(409, "no open duty `web-1`");
+    post("duties", json!({ "duties": ["web-1"] })).refused(409, "no pending work `web-1`");
     post("duties/close", json!({ "duties": ["web-2"], "reason": " " })).refused(422, "give a reason");
 
     assert_eq!(exit(&server, &press(&server, &run, "duties", "")), 6);

@@ -331,7 +331,7 @@ fn refused_run_offers_no_duty() {
     assert_eq!(refused["summary"]["duties"], serde_json::json!([]), "it has changed nothing");
     for path in [&format!("/runs/{run}"), "/history"] {
         let shown = page(&server, "ruth", path);
-        assert!(!shown.contains("Carry out") && !shown.contains("open dut"), "{shown}");
+        assert!(!shown.contains("Carry out") && !shown.contains("Pending "), "{shown}");
     }
 }
 

@@ -102,7 +102,7 @@ fn failure_end_and_duties_are_told() {
     team.write("runbooks/web/fix.yaml", FIX);
     let server = team.serve(&[]);
     let run = server.start_run("ruth", "web/fix");
-    let (failed, owed) = (inbox.message("web/fix on default: failed"), inbox.message(": 1 open duty"));
+    let (failed, owed) = (inbox.message("web/fix on default: failed"), inbox.message(": 1 pending fence"));
     assert_eq!((&failed["status"], &failed["topics"]), (&json!("firing"), &json!(["run", "failure"])));
     assert!(failed["text"].to_string().contains(&format!("{}/runs/{run}", server.url)), "{failed}");
     assert_eq!(owed["hosts"], json!(["gone"]));
@@ -111,7 +111,9 @@ fn failure_end_and_duties_are_told() {
     team.write("web-1/mended", "");
     team.ends(0, &format!("resume {run} --retry-failed"));
     team.ends(0, &format!("duty {run} gone --close --reason scrapped"));
-    for (end, beginning) in [(inbox.message("web/fix on default: done"), failed), (inbox.message("no open"), owed)] {
+    for (end, beginning) in
+        [(inbox.message("web/fix on default: done"), failed), (inbox.message("no pending work"), owed)]
+    {
         assert_eq!((&end["status"], &end["key"]), (&json!("resolved"), &beginning["key"]));
     }
     assert_metrics(&server, 0, 0);

@@ -4,7 +4,7 @@ use indexmap::{IndexMap, IndexSet};
 use jiff::Timestamp;
 use maud::{Markup, html};
 
-use super::board_fences::DueDuties;
+use super::board_fences::{DueDuties, pending};
 use super::form::hidden;
 use super::grid::{grid, lasting};
 use super::layout::post;
@@ -51,7 +51,7 @@ impl Lead<'_> {
                 section.card #all-clear {
                     div.banner.good {
                         h2 { (badge(StatusMark::Good, "All clear")) }
-                        p { "The last checks found nothing wrong, and no run or duty waits for anybody." }
+                        p { "The last checks found nothing wrong, and no run or pending work waits for anybody." }
                     }
                 }
             }
@@ -111,8 +111,9 @@ impl Lead<'_> {
             shown.into_iter().filter_map(|one| Some(DueDuties::of(one, self.board)?.run.run.run.clone())).collect();
         let [duties, attention] =
             [&self.board.duties, &self.board.attention].map(|all| all.iter().filter(&such).collect::<Vec<_>>());
+        let title = pending(duties.iter().copied()).title();
         html! {
-            (section("duties", "Open duties", &folded(&duties, |one| self.duties(one, !led.contains(&one.run.run)))))
+            (section("duties", &title, &folded(&duties, |one| self.duties(one, !led.contains(&one.run.run)))))
             (section("attention", "Needs attention", &folded(&attention, |one| self.attention(one))))
         }
     }
@@ -148,7 +149,10 @@ impl Lead<'_> {
         html! {
             @if let Some(due) = &due {
                 div.advice {
-                    p { b { "First: " } "finish the open duties on " (text(&some(&due.servers))) ", which can be reached now." }
+                    p {
+                        b { "First: " } "finish the " (pending([due.run]).noun())
+                        " on " (text(&some(&due.servers))) ", which can be reached now."
+                    }
                     (self.duties_button(due.run, "primary"))
                 }
             }
@@ -270,9 +274,9 @@ impl Lead<'_> {
         }
     }
 
-    fn duties_button(&self, BoardRun { run, .. }: &BoardRun, look: &str) -> Markup {
-        let label =
-            if self.caller.may(AccessRole::Run, &self.app.scope(run)) { "Finish the duties" } else { "See the duties" };
+    fn duties_button(&self, one @ BoardRun { run, .. }: &BoardRun, look: &str) -> Markup {
+        let verb = if self.caller.may(AccessRole::Run, &self.app.scope(run)) { "Finish" } else { "See" };
+        let label = format!("{verb} the {}", pending([one]).noun());
         html! { a.button.(look) href={ "/runs/" (run.run) "#duties" } { (label) } }
     }
 

@@ -6,7 +6,7 @@ use indexmap::IndexSet;
 use jiff::Timestamp;
 use maud::{Markup, html};
 
-use super::board_fences::DueDuties;
+use super::board_fences::{DueDuties, owing, pending};
 use super::parts::{age, moment, relative};
 use crate::team::{Board, BoardRow, ServedCluster};
 use refloat_base::health::{Health, service};
@@ -52,7 +52,7 @@ fn cell(one: &ServedCluster, board: &Board) -> Markup {
                 span { (state(one, board.at)) } " "
                 span.meta {
                     @if one.alert { span.pill.bad { "alert" } " " }
-                    @if one.duties > 0 { span.pill.doubt { (one.duties) @if one.duties == 1 { " duty" } @else { " duties" } } " " }
+                    @if one.duties > 0 { span.pill.doubt { (pending(owing(one, board)).counted()) } " " }
                     (super::risks::pill(one))
                     (readiness(one, board))
                 }
@@ -119,8 +119,8 @@ fn readiness(one: &ServedCluster, board: &Board) -> Markup {
         .filter(|last| last.state == Readiness::Ready && !last.outdated && last.spoiled_by().is_none())
         .count();
     html! {
-        @if DueDuties::of(one, board).is_some() {
-            "next: finish the duties"
+        @if let Some(due) = DueDuties::of(one, board) {
+            "next: finish the " (pending([due.run]).noun())
         } @else if let Some(best) = best {
             "next: " (text(best.runbook.rsplit('/').next().unwrap_or_default()))
         } @else if one.is_in_trouble() {

@@ -23,7 +23,7 @@ use refloat_view::{RecoveryTimes, StatusMark};
 const ROWS: usize = 50;
 
 const TABS: [(&str, &str); 3] =
-    [("Runs", "/history"), ("Recovery times", "/history/recovery-times"), ("Acts", "/history/acts")];
+    [("Runs", "/history"), ("Recovery times", "/history/recovery-times"), ("Audit log", "/history/acts")];
 
 pub(super) async fn runs(Visit { app, caller, fields }: Visit) -> Page {
     let found = match filter(&fields) {
@@ -63,7 +63,7 @@ pub(super) async fn acts(Visit { app, caller, fields }: Visit) -> Page {
     let found = app.acts(&caller, fields.get("month")).await;
     let search =
         html! { (fields.input("Person", "by", "search")) (fields.input("Month, if not this one", "month", "month")) };
-    page("Acts", &search, found.map(|all| act_list(&all, &fields)))
+    page("Audit log", &search, found.map(|all| act_list(&all, &fields)))
 }
 
 fn page(tab: &str, search: &Markup, found: Result<Markup, HttpProblem>) -> Page {
@@ -177,7 +177,7 @@ fn act_list(all: &[AuditEntry], fields: &Fields) -> Markup {
         all.iter().filter(|act| act.by.contains(fields.text("by").trim())).skip(skip).take(ROWS + 1).collect();
     if found.is_empty() {
         return empty(
-            "No acts found in this month",
+            "Nothing found in this month",
             "What people do through this server is listed here, also what it refuses.",
         );
     }
@@ -193,7 +193,7 @@ fn act_list(all: &[AuditEntry], fields: &Fields) -> Markup {
         }
     };
     html! {
-        (table("acts", &["Time", "Person", "Act", "Runbook", "Error"], &rows))
+        (table("acts", &["Time", "Person", "Action", "Runbook", "Error"], &rows))
         @if found.len() > ROWS {
             div.actions { a.button rel="next" href=(fields.address_with("/history/acts", "skip", &(skip + ROWS).to_string())) { "Older" } }
         }

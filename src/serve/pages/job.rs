@@ -78,7 +78,7 @@ pub(super) fn title(job: &Job) -> String {
         JobWork::Drill { .. } => "Drill",
         JobWork::Run { .. } | JobWork::Resume { .. } => "Run",
         JobWork::Undo { .. } => "Undo",
-        JobWork::Duty { .. } => "Duties",
+        JobWork::Duty { .. } => "Pending work",
     };
     match job.work.runbooks() {
         [one] => format!("{kind} of {one}"),

@@ -6,7 +6,7 @@ use maud::{Markup, html};
 use crate::folder::ServedFolder;
 use refloat_journal::ListedRun;
 use refloat_report::html::{badge, text};
-use refloat_report::{ago, took, verdict_mark};
+use refloat_report::{PendingDuties, ago, took, verdict_mark};
 use refloat_view::StatusMark;
 pub(super) use refloat_view::runbook_path;
 
@@ -91,7 +91,9 @@ pub(super) fn runs(folder: &ServedFolder, all: &[ListedRun], pick: bool) -> Mark
                 }
                 td.whole {
                     (state(run))
-                    @if !run.owed().is_empty() { " " span.pill.doubt { "open duties" } }
+                    @if !run.owed().is_empty() {
+                        " " span.pill.doubt { (PendingDuties::of(run.owed().iter().map(|duty| &duty.step)).noun()) }
+                    }
                     @if let Some(why) = blocked.or(run.failure.as_ref()) { p.meta { (text(why)) } }
                 }
                 td { (text(&run.operator)) }

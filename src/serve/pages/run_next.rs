@@ -18,8 +18,8 @@ use refloat_base::words::needs_terminal;
 use refloat_event::{EventKind, NoteCode, Verdict};
 use refloat_exec::{FailedStep, MarkedOutcome, ResumeMode, RunOptions};
 use refloat_journal::{ListedRun, OpenDuty};
-use refloat_report::RunReport;
 use refloat_report::html::{badge, text};
+use refloat_report::{PendingDuties, RunReport};
 use refloat_view::{StatusMark, start_path};
 
 /// The interval at which an open page checks for later runs.
@@ -208,15 +208,13 @@ impl Forms<'_> {
 
     fn duties(&self, may: bool) -> Markup {
         let open = self.run.owed();
-        let title = match open.len() {
-            0 => "The verification is in doubt".to_owned(),
-            1 => "1 open duty".to_owned(),
-            more => format!("{more} open duties"),
-        };
-        let (label, effect) = if open.is_empty() {
-            ("Repeat the verification", "A duty has changed hosts since the run verified its result.")
+        let pending = PendingDuties::of(open.iter().map(|duty| &duty.step));
+        let (title, label, effect) = if open.is_empty() {
+            let effect = "Work that was pending has changed hosts since the run verified its result.";
+            ("The verification is in doubt".to_owned(), "Repeat the verification".to_owned(), effect)
         } else {
-            ("Carry out the duties", "The duties of hosts that are still unreachable stay open.")
+            let effect = "For hosts that are still unreachable, it stays pending.";
+            (pending.title(), format!("Carry out the {}", pending.noun()), effect)
         };
         html! {
             @if self.options.duties {
@@ -226,7 +224,7 @@ impl Forms<'_> {
                     @if may {
                         (self.post("duties", &html! { div.way { button.primary { (label) } p.meta { (effect) } } }))
                     } @else {
-                        p.meta { "Finishing duties needs the role " code { "run" } "." }
+                        p.meta { "Finishing it needs the role " code { "run" } "." }
                     }
                     @for duty in open { (self.duty(duty, may)) }
                 }
@@ -240,7 +238,7 @@ impl Forms<'_> {
             (hidden("duty", &name))
             p { "Nothing is done on " (text(&duty.host)) ". Close it only if the work is done, or no longer needed." }
             (self.reason(&form, true))
-            button.danger { "Close the duty" }
+            button.danger { "Close the " (PendingDuties::of([&duty.step]).noun()) }
         };
         html! {
             div data-key=(name) {

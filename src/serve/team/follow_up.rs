@@ -186,11 +186,11 @@ impl App {
         close: bool,
     ) -> Result<JobWork, HttpProblem> {
         if !options.duties {
-            return Err(HttpProblem::conflict("this run has no open duties"));
+            return Err(HttpProblem::conflict("this run has no pending work"));
         }
         let reason = check_reason(new.reason)?;
         if close && (new.duties.is_empty() || reason.is_none()) {
-            return Err(HttpProblem::invalid("to close duties, name them and give a reason"));
+            return Err(HttpProblem::invalid("to close pending work, name it and give a reason"));
         }
         let inventory = self.folder.inventory_name(&run.inventory).unwrap_or_default();
         let mut duties = open_duties(run, &new.duties)?;
@@ -295,7 +295,7 @@ fn open_duties(run: &ListedRun, wanted: &[String]) -> Result<Vec<String>, HttpPr
     let is = |(host, name): &(&String, String), wanted: &String| *host == wanted || name == wanted;
     if let Some(missing) = wanted.iter().find(|wanted| !open.iter().any(|duty| is(duty, wanted))) {
         let names: Vec<&str> = open.iter().map(|(_, name)| name.as_str()).collect();
-        return Err(HttpProblem::conflict(format!("no open duty `{missing}`; this run has: {}", list(&names))));
+        return Err(HttpProblem::conflict(format!("no pending work `{missing}`; this run has: {}", list(&names))));
     }
     let meant = open.iter().filter(|duty| wanted.is_empty() || wanted.iter().any(|wanted| is(duty, wanted)));
     Ok(meant.map(|(_, name)| name.clone()).collect())
