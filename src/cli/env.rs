@@ -65,7 +65,13 @@ pub const EVENTS: &str = "REFLOAT_EVENTS";
 
 pub fn verbosity(common: &CommonArgs) -> Verbosity {
     let all = common.verbose > 0 || controller::var(EVENTS).is_some_and(|events| events == "all");
-    if all { Verbosity::Events } else { Verbosity::Steps }
+    if all {
+        Verbosity::Events
+    } else if common.in_sitting {
+        Verbosity::Sitting
+    } else {
+        Verbosity::Steps
+    }
 }
 
 /// Whether a terminal here can move its cursor.

@@ -3,6 +3,7 @@
 use super::escape::{escape, escape_lines};
 use super::shown::shown_lines;
 use super::style::{BOLD, DIM, TerminalStyle, wrap};
+use super::wrapping::wrap_lines;
 use refloat_base::words::count;
 use refloat_view::{AlertCoverage, AlertFindings, CommandLine, StatusMark};
 
@@ -10,7 +11,10 @@ use refloat_view::{AlertCoverage, AlertFindings, CommandLine, StatusMark};
 pub fn alert_text(found: &AlertFindings, run: &CommandLine, look: TerminalStyle) -> String {
     let params = found.params.iter().map(|(name, value)| format!(" {name}={value}"));
     let head = escape(&(found.runbook.clone() + &params.collect::<Vec<_>>().concat()));
-    let mut lines = vec![look.paint(BOLD, &head), look.marked(found.verdict.mark(), found.verdict.words())];
+    let mut lines = vec![
+        look.paint(BOLD, &wrap_lines(&head, look.width)),
+        look.marked(found.verdict.mark(), found.verdict.words()),
+    ];
     let indented = |text: &str| -> Vec<String> {
         let all = escape_lines(text).into_iter().flat_map(|line| wrap(&line, look.width.saturating_sub(2)));
         all.map(|line| format!("  {line}")).collect()
@@ -23,8 +27,9 @@ pub fn alert_text(found: &AlertFindings, run: &CommandLine, look: TerminalStyle)
     lines.extend(found.said.iter().flat_map(|said| indented(said)));
     if found.verdict.has_params() {
         let next = found.next.as_ref().map(|next| format!(" A run goes on with: {}", escape(next)));
-        lines.push(look.paint(DIM, &format!("Nothing was changed.{}", next.unwrap_or_default())));
-        lines.push(format!("  {}", escape(&run.line())));
+        let end = format!("Nothing was changed.{}", next.unwrap_or_default());
+        lines.push(look.paint(DIM, &wrap_lines(&end, look.width)));
+        lines.push(wrap_lines(&format!("  {}", escape(&run.line())), look.width));
     }
     lines.join("\n") + "\n"
 }
@@ -44,5 +49,5 @@ pub fn coverage_text(coverage: &AlertCoverage, look: TerminalStyle) -> String {
     let verdict =
         if misfits.is_empty() { "Every runbook fits its rules." } else { "Some runbooks do not fit their rules." };
     lines.push(format!("{covered} of {all} with a runbook. {verdict}"));
-    lines.join("\n") + "\n"
+    wrap_lines(&(lines.join("\n") + "\n"), look.width)
 }

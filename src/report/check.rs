@@ -12,13 +12,20 @@ use super::escape::{escape, escape_lines};
 use super::evidence::Evidence;
 use super::run_view::{foreseen, run_view, status};
 use super::shown::{shown, shown_in, shown_lines};
-use super::style::{BOLD, DIM, TerminalStyle, between, cut};
+use super::style::{BOLD, DIM, TerminalStyle, between, columns, cut};
+use super::titles::titled;
+use super::wrapping::wrap_lines;
+use refloat_base::words::last_segment;
 use refloat_event::{Event, EventKind, NoteCode, RunState, UncheckedStep, UnitPhase};
 use refloat_journal::ChainHead;
 use refloat_view::{CheckAnswer, HostView, StatusMark, TextKind};
 
 /// The most lines shown of a command.
 const LINES: usize = 8;
+
+/// The words before and after a step in the sentences of a check, which has only IDs.
+const UNTIL: &str = "unknown until ";
+const REMEDY: &str = "` may change that";
 
 /// Options for details besides the verdicts.
 #[derive(Clone, Debug, Default)]
@@ -63,11 +70,32 @@ impl<W: Write + Send> CheckReporter<W> {
         let _ = writeln!(self.out, "{text}").and_then(|()| self.out.flush());
     }
 
+    /// Writes words that may be wrapped, unlike a command or the lines of a file.
+    fn prose(&mut self, text: &str) {
+        self.line(&wrap_lines(text, self.look.width));
+    }
+
+    /// A text that starts with a step. A terminal shows the title in its place, unless every detail is wanted.
+    fn named(&self, text: &str, state: &RunState) -> String {
+        if self.look.width == usize::MAX || self.detail.explain { text.to_owned() } else { titled(text, state) }
+    }
+
+    /// The same for the outcome "unknown until STEP", which has only the last part of the step's path.
+    fn with_awaited_named(&self, outcome: &str, state: &RunState) -> String {
+        let named = |rest: &str| {
+            let (id, after) = rest.split_at(rest.find([',', ')']).unwrap_or(rest.len()));
+            let step = state.steps().filter(|step| last_segment(&step.step) == id).last();
+            let title = step.map(|step| self.named(&step.step, state)).filter(|name| !name.ends_with(id));
+            title.map_or_else(|| rest.to_owned(), |title| format!("\"{title}\"{after}"))
+        };
+        outcome.split(UNTIL).map(named).collect::<Vec<_>>().join(UNTIL)
+    }
+
     fn opened(&mut self, state: &RunState) {
         let header = state.header();
         let title = [header.runbook.as_str(), header.title.as_str()].map(escape).join(" · ");
         let title = title.trim_end_matches(" · ");
-        self.line(&self.look.paint(BOLD, title));
+        self.prose(&self.look.paint(BOLD, title));
         if let Some(found) = header.diagnosis.as_ref().filter(|found| found.proposed) {
             self.line(&format!("  params: as found by {}", escape(&found.survey)));
         }
@@ -94,10 +122,16 @@ impl<W: Write + Send> CheckReporter<W> {
         for ([step, outcome, text, sends], all) in groups {
             let on = places(&all);
             let on = if on.is_empty() { on } else { format!(" ({})", escape(&on)) };
-            let title = self.look.marked(all[0].mark, &escape(&step));
-            self.line(&format!("  {title}{}  {}", self.look.paint(DIM, &on), escape(&outcome)));
-            for line in escape_lines(&text) {
-                self.line(&format!("      {}", self.coloured(all[0].text, &line)));
+            let title = self.look.marked(all[0].mark, &escape(&self.named(&step, state)));
+            let outcome = escape(&self.with_awaited_named(&outcome, state));
+            self.prose(&format!("  {title}{}  {outcome}", self.look.paint(DIM, &on)));
+            for (n, line) in escape_lines(&text).into_iter().enumerate() {
+                let line = format!("      {}", self.coloured(all[0].text, &line));
+                match all[0].text {
+                    TextKind::Words => self.prose(&line),
+                    TextKind::Diff if n == 0 => self.prose(&line),
+                    TextKind::Diff | TextKind::Command => self.line(&line),
+                }
             }
             if !sends.is_empty() {
                 let sends = self.once(&sends);
@@ -146,12 +180,25 @@ impl<W: Write + Send> CheckReporter<W> {
         }
     }
 
+    /// A line of a list of steps, such as `recover/stop (c-1)`, or the reason above it.
+    fn listed(&self, line: &str, state: &RunState) -> String {
+        if let Some((before, after)) = line.split_once(REMEDY)
+            && let Some((why, step)) = before.rsplit_once('`')
+            && let title = self.named(step, state)
+            && title != step
+        {
+            return format!("{why}\"{}\"{}{after}", escape(&title), &REMEDY[1..]);
+        }
+        let is_item = line.split_once(' ').is_some_and(|(_, hosts)| hosts.starts_with('('));
+        if is_item { escape(&self.named(line, state)) } else { line.to_owned() }
+    }
+
     fn answers(&mut self, state: &RunState) {
         for CheckAnswer { name, mark, words, why } in run_view(state, status(state), &Evidence::default()).answers {
-            self.line(&format!("  {name}: {}", self.look.mark(mark, &escape(&words))));
+            self.prose(&format!("  {name}: {}", self.look.mark(mark, &escape(&words))));
             for why in why {
-                let lines = escape_lines(&why);
-                self.line(&format!("      {}", lines.join("\n        ")));
+                let lines: Vec<String> = escape_lines(&why).iter().map(|line| self.listed(line, state)).collect();
+                self.prose(&format!("      {}", lines.join("\n        ")));
             }
         }
     }
@@ -164,11 +211,11 @@ impl<W: Write + Send> Reporter for CheckReporter<W> {
             EventKind::HostUnreachable { host, reason, help } => {
                 let help = help.as_ref().map(|help| format!("\n{help}")).unwrap_or_default();
                 let text = escape_lines(&format!("{host}: {reason}{help}")).join("\n      ");
-                self.line(&format!("  {}", self.look.marked(StatusMark::Bad, &text)));
+                self.prose(&format!("  {}", self.look.marked(StatusMark::Bad, &text)));
             }
             EventKind::Noted { note: Some(NoteCode::Unchecked { .. }), .. } => {}
             EventKind::Noted { step: None, by: None, text, .. } => {
-                self.line(&format!("  {}", self.look.marked(StatusMark::Doubt, &escape(text.as_str()))));
+                self.prose(&format!("  {}", self.look.marked(StatusMark::Doubt, &escape(text.as_str()))));
             }
             kind if kind.shown().is_some() => self.output.push(event.clone()),
             EventKind::StepClosed { .. } => self.foreseen(state),
@@ -184,8 +231,10 @@ impl<W: Write + Send> Reporter for CheckReporter<W> {
         let took = state.closed().map_or_else(String::new, |(at, _)| format!(" · {}", between(state.opened(), at)));
         let header = state.header();
         let did = did(self.detail.commands.swap(0, Ordering::Relaxed));
-        let text = format!("  plan {} · {did}{took} · refloat report {}", header.plan.short(), header.run);
-        self.line(&self.look.paint(DIM, &text));
+        let facts = format!("  plan {} · {did}{took}", header.plan.short());
+        let report = format!("refloat report {}", header.run);
+        let gap = if columns(&facts) + columns(&report) + 3 <= self.look.width { " · " } else { "\n  " };
+        self.line(&self.look.paint(DIM, &format!("{facts}{gap}{report}")));
     }
 }
 

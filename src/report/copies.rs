@@ -2,6 +2,7 @@
 
 use super::escape::escape;
 use super::style::{DIM, TerminalStyle, columns, pad, wrap};
+use super::wrapping::wrap_lines;
 use refloat_base::words::bytes;
 use refloat_view::{KeptCopies, KeptCopy};
 
@@ -25,7 +26,7 @@ pub fn copies_text(all: &[KeptCopies], look: TerminalStyle) -> String {
         }
         lines.extend(unread.iter().map(|why| format!("{service} may have more copies: {}", escape(why))));
     }
-    lines.join("\n") + "\n"
+    wrap_lines(&(lines.join("\n") + "\n"), look.width)
 }
 
 fn table(copies: &[KeptCopy], look: TerminalStyle) -> Vec<String> {
@@ -43,11 +44,19 @@ fn table(copies: &[KeptCopy], look: TerminalStyle) -> Vec<String> {
     let rows: Vec<[String; 7]> = std::iter::once(HEAD.map(Into::into)).chain(copies.iter().map(cells)).collect();
     let width = |n: usize| rows.iter().map(|row| columns(&row[n])).max().unwrap_or(0);
     let widths: Vec<usize> = (0..HEAD.len()).map(width).collect();
-    let line = |row: &[String; 7]| {
+    let line = |row: &[String]| {
         let padded: String = row.iter().zip(&widths).map(|(cell, width)| pad(cell, width + 2)).collect();
         format!("  {}", padded.trim_end())
     };
-    let mut lines: Vec<String> = rows.iter().map(line).collect();
+    let mut lines: Vec<String> = rows.iter().map(|row| line(row)).collect();
+    if lines.iter().any(|line| columns(line) > look.width) {
+        // the path goes below its row, and so does the run unless the path names it
+        lines = vec![line(&rows[0][..5])];
+        for [facts @ .., run, path] in &rows[1..] {
+            lines.extend([line(facts), format!("    {path}")]);
+            lines.extend((!path.contains(run.as_str())).then(|| format!("    run {run}")));
+        }
+    }
     lines[0] = look.paint(DIM, &lines[0]);
     lines
 }

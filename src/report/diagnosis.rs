@@ -4,9 +4,11 @@ use indexmap::{IndexMap, IndexSet};
 use serde_json::{Map, Value};
 
 use super::escape::escape;
+use super::pending::PendingDuties;
 use super::risks;
 use super::style::{BOLD, DIM, TerminalStyle, columns, cut, pad, wrap};
-use refloat_base::health::{DiagnosedState, Health};
+use super::wrapping::wrap_lines;
+use refloat_base::health::{DiagnosedState, Health, service};
 use refloat_base::hooks::is_pause;
 use refloat_base::words::clip;
 use refloat_view::{
@@ -14,7 +16,7 @@ use refloat_view::{
 };
 
 /// The summary of a diagnosis whose surveys are healthy, but which may lack one.
-pub const INCOMPLETE: &str = "A survey may be missing, because a runbook is invalid; see the warnings.";
+pub const INCOMPLETE: &str = "A system may be missing here, because a runbook is invalid; see the warnings.";
 /// The column that explains a row.
 const WHY: &str = "why";
 /// A table with more hosts is folded.
@@ -31,15 +33,19 @@ struct Layout {
     why_lines: usize,
     /// Whether empty lines separate the sections.
     spaced: bool,
+    /// Whether it has the table, the commands, and the risks of a system in trouble.
+    is_whole: bool,
 }
+
+const UPDATE: Layout = Layout { why_lines: 3, spaced: false, is_whole: false };
 
 /// From the most generous to the most compact.
 const LAYOUTS: [Layout; 5] = [
-    Layout { why_lines: 3, spaced: true },
-    Layout { why_lines: 1, spaced: true },
-    Layout { why_lines: 1, spaced: false },
-    Layout { why_lines: 0, spaced: true },
-    Layout { why_lines: 0, spaced: false },
+    Layout { why_lines: 3, spaced: true, is_whole: true },
+    Layout { why_lines: 1, spaced: true, is_whole: true },
+    Layout { why_lines: 1, spaced: false, is_whole: true },
+    Layout { why_lines: 0, spaced: true, is_whole: true },
+    Layout { why_lines: 0, spaced: false, is_whole: true },
 ];
 
 /// The diagnosis in the first layout that fits the screen. If none does, nothing is gained by cutting.
@@ -49,16 +55,21 @@ pub fn diagnosis_text(view: &DiagnosisView, look: TerminalStyle) -> String {
     fitting.unwrap_or(&all[0]).join("\n") + "\n"
 }
 
+/// A later diagnosis of a sitting. Only hosts in trouble have a line, and the offers stand for the commands.
+pub fn diagnosis_update(view: &DiagnosisView, look: TerminalStyle) -> String {
+    screen(view, UPDATE, look).join("\n") + "\n"
+}
+
 /// One line for each survey, between two runs that were agreed together.
 pub fn diagnosis_brief(view: &DiagnosisView, look: TerminalStyle) -> String {
     let lines =
-        view.surveys.iter().flat_map(|survey| headline(Some(&survey.survey), survey.state, &survey.summary, look));
+        view.surveys.iter().flat_map(|survey| headline(Some(survey.service()), survey.state, &survey.summary, look));
     lines.map(|line| line + "\n").collect()
 }
 
 /// The findings of a survey before a check, and the recommended command.
 pub(super) fn diagnosed_lines(found: &DiagnosedState, look: TerminalStyle) -> Vec<String> {
-    let mut lines = headline(Some(&found.survey), found.state, &found.summary, look);
+    let mut lines = headline(Some(service(&found.survey)), found.state, &found.summary, look);
     lines.extend(found.command.iter().map(|command| format!("  recommended: {}", escape(command))));
     let is_healthy = found.state == Health::Healthy;
     lines.extend(if is_healthy { risks::for_check(&found.risks, look) } else { risks::in_brief(&found.risks, look) });
@@ -67,20 +78,20 @@ pub(super) fn diagnosed_lines(found: &DiagnosedState, look: TerminalStyle) -> Ve
 
 /// The same as a text of its own.
 pub fn diagnosed_text(found: &DiagnosedState, look: TerminalStyle) -> String {
-    diagnosed_lines(found, look).join("\n") + "\n"
+    wrap_lines(&(diagnosed_lines(found, look).join("\n") + "\n"), look.width)
 }
 
 fn screen(view: &DiagnosisView, layout: Layout, look: TerminalStyle) -> Vec<String> {
     let mut sections = Vec::new();
-    for found @ SurveyFindings { survey, state, summary, hosts, causes, .. } in &view.surveys {
-        sections.push(headline((view.surveys.len() > 1).then_some(survey), *state, summary, look));
+    for found @ SurveyFindings { state, summary, hosts, causes, .. } in &view.surveys {
+        sections.push(headline((view.surveys.len() > 1).then(|| found.service()), *state, summary, look));
         sections.push(table(hosts, layout, look));
         let lead = format!("{} ", look.symbol(StatusMark::Doubt));
         sections.push(causes.iter().flat_map(|cause| paragraph(&lead, 2, &cause.message, look)).collect());
         sections.push(match view.state {
             Health::Healthy => risks::in_full(found.service(), &found.risks, look),
             // the most compact layouts have no room for them
-            _ if layout.why_lines == 0 => Vec::new(),
+            _ if layout.why_lines == 0 || !layout.is_whole => Vec::new(),
             _ => risks::in_brief(&found.risks, look),
         });
     }
@@ -89,16 +100,19 @@ fn screen(view: &DiagnosisView, layout: Layout, look: TerminalStyle) -> Vec<Stri
     }
     sections.extend(view.open_runs.iter().map(|run| open_run(run, look)));
     for duties in view.duties.chunk_by(|one, other| one.run == other.run) {
-        sections.push(duty(duties, look));
+        sections.push(duty(duties, layout, look));
     }
     let mut advised = IndexSet::new();
-    sections.extend(view.recoveries().map(|one| recommendation(one, advised.insert(&one.survey), view, look)));
+    for one in view.recoveries() {
+        let command = if layout.is_whole { command(&one.command, look) } else { Vec::new() };
+        sections.push([recommendation(one, advised.insert(&one.survey), view, look), command].concat());
+    }
     sections.push(without_recovery(view, look));
     sections.retain(|lines| !lines.is_empty());
     if layout.spaced { sections.join(&String::new()) } else { sections.concat() }
 }
 
-/// A recovery and its command. Among several services it names its own, and those to recover before.
+/// A recovery and its loss. Among several services it names its own, and those to recover before.
 fn recommendation(one: &Recommendation, is_first: bool, view: &DiagnosisView, look: TerminalStyle) -> Vec<String> {
     let word = if is_first { "Recommended" } else { "Otherwise" };
     let found = view.surveys.iter().find(|found| found.survey == one.survey && view.surveys.len() > 1);
@@ -117,7 +131,6 @@ fn recommendation(one: &Recommendation, is_first: bool, view: &DiagnosisView, lo
         lines.extend(paragraph(&lead, 4, &format!("This failed {minutes} min ago: {why}"), look));
         lines.push(format!("    Mend that first. Details: refloat report {}", escape(run)));
     }
-    lines.extend(command(&one.command, look));
     lines
 }
 
@@ -149,9 +162,9 @@ fn awaited(found: &SurveyFindings, view: &DiagnosisView) -> Option<String> {
     (!others.is_empty()).then(|| others.join(", "))
 }
 
-fn headline(survey: Option<&String>, state: Health, summary: &str, look: TerminalStyle) -> Vec<String> {
-    let survey = survey.map(|name| format!("{}: ", escape(name))).unwrap_or_default();
-    let label = format!("{} {survey}{}:", StatusMark::from(state).symbol(), state.word());
+fn headline(service: Option<&str>, state: Health, summary: &str, look: TerminalStyle) -> Vec<String> {
+    let service = service.map(|name| format!("{}: ", escape(name))).unwrap_or_default();
+    let label = format!("{} {service}{}:", StatusMark::from(state).symbol(), state.word());
     labelled(&label, &look.mark(state.into(), &label), summary, look)
 }
 
@@ -169,9 +182,9 @@ pub(super) fn paragraph(lead: &str, indent: usize, text: &str, look: TerminalSty
 }
 
 /// The open duties of one run.
-fn duty(duties: &[DutyView], look: TerminalStyle) -> Vec<String> {
+fn duty(duties: &[DutyView], layout: Layout, look: TerminalStyle) -> Vec<String> {
     let (pauses, work): (Vec<&DutyView>, Vec<&DutyView>) = duties.iter().partition(|duty| is_pause(&duty.step));
-    [owed(&work, look), paused(&pauses, look)].concat()
+    [owed(&work, layout, look), paused(&pauses, look)].concat()
 }
 
 fn open_run(open: &OpenRun, look: TerminalStyle) -> Vec<String> {
@@ -222,16 +235,20 @@ fn paused(pauses: &[&DutyView], look: TerminalStyle) -> Vec<String> {
     [labelled("Paused:", &look.paint(BOLD, "Paused:"), &text, look), command(&lift, look)].concat()
 }
 
-fn owed(duties: &[&DutyView], look: TerminalStyle) -> Vec<String> {
+fn owed(duties: &[&DutyView], layout: Layout, look: TerminalStyle) -> Vec<String> {
     if duties.is_empty() {
         return Vec::new();
     }
     let hosts: IndexSet<&str> = duties.iter().map(|duty| duty.host.as_str()).collect();
     let steps: IndexSet<&str> = duties.iter().map(|duty| duty.step.as_str()).collect();
-    let text =
-        format!("an earlier run left work for {}: {}", names(&Vec::from_iter(hosts)), names(&Vec::from_iter(steps)));
-    let label = "Open duty:";
-    [labelled(label, &look.paint(BOLD, label), &text, look), command(&duties[0].command, look)].concat()
+    let (pending, hosts) = (PendingDuties::of(duties.iter().map(|duty| &duty.step)), names(&Vec::from_iter(hosts)));
+    let text = match pending {
+        PendingDuties::Fences(_) => format!("{hosts}, given up by an earlier run"),
+        PendingDuties::Work => format!("{} on {hosts}, left by an earlier run", names(&Vec::from_iter(steps))),
+    };
+    let label = format!("{}:", pending.title());
+    let command = if layout.is_whole { command(&duties[0].command, look) } else { Vec::new() };
+    [labelled(&label, &look.paint(BOLD, &label), &text, look), command].concat()
 }
 
 /// A command, continued with backslashes.
@@ -272,7 +289,7 @@ fn table(hosts: &[Row], layout: Layout, look: TerminalStyle) -> Vec<String> {
     let why = |group: &Vec<&Row>| group[0].get(WHY).map(text).unwrap_or_default();
     let whys: Vec<String> = groups.iter().map(why).collect();
     let room = look.width.saturating_sub(2 + columns(&lines[0]));
-    let is_inline = layout.why_lines == 0 || whys.iter().all(|why| columns(why) <= room);
+    let is_inline = layout.is_whole && (layout.why_lines == 0 || whys.iter().all(|why| columns(why) <= room));
     if is_inline && whys.iter().any(|why| !why.is_empty()) {
         for (line, why) in lines.iter_mut().zip(std::iter::once(WHY).chain(whys.iter().map(String::as_str))) {
             line.push_str(why);
@@ -280,6 +297,7 @@ fn table(hosts: &[Row], layout: Layout, look: TerminalStyle) -> Vec<String> {
     }
     let mut lines: Vec<String> = lines.iter().map(|line| cut(&format!("  {}", line.trim_end()), look.width)).collect();
     lines[0] = look.paint(DIM, &lines[0]);
+    lines.retain(|_| layout.is_whole);
     lines.extend((hidden > 0).then(|| format!("  and {hidden} more; `--output json` lists all")));
     if !is_inline {
         let mut by_why: IndexMap<&str, Vec<String>> = IndexMap::new();

@@ -12,21 +12,24 @@ use refloat_base::diag::{Diagnostic, Severity};
 use refloat_base::span::{SourceId, Sources, Span};
 
 use self::text::{Excerpt, Label, harmless, sentence};
+use crate::wrapping::wrap;
 
 /// All findings as text, one after another, and a line that counts them. `width` is that of the terminal.
 pub fn render(sources: &Sources, diagnostics: &[Diagnostic], width: usize, color: bool) -> String {
     let styles = if color { ThemeStyles::ansi() } else { ThemeStyles::none() };
     let theme = GraphicalTheme { characters: ThemeCharacters::unicode(), styles };
+    let width = width.max(40);
+    // miette would also break a name at its hyphens and slashes
     let handler = GraphicalReportHandler::new_themed(theme)
-        .with_width(width.max(40))
+        .with_wrap_lines(false)
         .with_links(false)
         .with_context_lines(1)
         .tab_width(4)
-        .with_break_words(false)
         .without_cause_chain();
     let mut text = String::new();
     for diagnostic in diagnostics {
         for snippet in Snippet::all(sources, diagnostic) {
+            let snippet = snippet.wrapped(width);
             if handler.render_report(&mut text, &snippet).is_err() {
                 // the snippet could not be drawn, so print the message alone
                 let _ = writeln!(text, "{snippet}");
@@ -130,6 +133,14 @@ impl Snippet {
             source: Some(Excerpt::new(sources.get(at.source), &[(at, "", true)])),
         });
         std::iter::once(finding).chain(elsewhere).collect()
+    }
+
+    /// Wraps its texts, and leaves room for the mark and the label that miette puts before them.
+    fn wrapped(self, width: usize) -> Self {
+        let fit = |text: &str, lead: usize| {
+            text.split('\n').flat_map(|line| wrap(line, width - lead)).collect::<Vec<_>>().join("\n")
+        };
+        Self { words: fit(&self.words, 6), help: self.help.map(|help| fit(&help, 10)), ..self }
     }
 }
 

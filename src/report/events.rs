@@ -1,5 +1,6 @@
 //! The wording of each event, shared by the plain reporter, the report and the live display.
 
+use super::pending::PendingDuties;
 use super::shown::{block, shown_view};
 use super::style::{outcome_words, took};
 use refloat_base::clock::Timestamp;
@@ -10,6 +11,8 @@ use refloat_event::{
     Event, EventKind, Forecast, GateAnswer, GuardVerdict, NoteCode, OutputStream, RunState, Unit, UnitPhase, Verdict,
 };
 use refloat_view::{EventView, StatusMark};
+
+pub(super) const NO_RETURN: &str = "past the point of no return: nothing is undone";
 
 /// The view of an event, without its time.
 struct Words(EventView);
@@ -201,12 +204,13 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
         EventKind::LogMatched { step, host, log, entry, line, no_return, .. } => {
             let mark = if *no_return { StatusMark::Doubt } else { StatusMark::Good };
             let past = if *no_return { "; point of no return" } else { "" };
-            let text = format!("{log} shows \"{entry}\"{past}");
+            // the line that follows says more than the regular expression which has matched it
+            let is_pattern = entry.as_str().starts_with('/') && entry.as_str().ends_with('/');
+            let entry = if is_pattern { "the awaited line".to_owned() } else { format!("\"{entry}\"") };
+            let text = format!("{log} shows {entry}{past}");
             Words::new(mark, step, host, text).with(line)
         }
-        EventKind::NoReturn { step, host, seen } => {
-            Words::new(StatusMark::Doubt, step, host, "past the point of no return: nothing is undone").with(seen)
-        }
+        EventKind::NoReturn { step, host, seen } => Words::new(StatusMark::Doubt, step, host, NO_RETURN).with(seen),
         EventKind::Noted { step, text, note: Some(NoteCode::Shown(shown)), .. } => {
             Words(block(&shown_view(step.as_deref().unwrap_or(""), shown, text), Timestamp::default()))
         }
@@ -224,11 +228,11 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
             Words::new(StatusMark::Bad, step, host, "failed; left out of the next steps").with(&reason.text)
         }
         EventKind::DutyOpened { step, host, reason } => {
-            Words::new(StatusMark::Doubt, step, host, "left as a duty").with(reason)
+            Words::new(StatusMark::Doubt, step, host, PendingDuties::of([step]).noun()).with(reason)
         }
         EventKind::DutyClosed { step, host, by, reason, done, replaced_by: _ } => {
             let (mark, word) = if *done { (StatusMark::Good, "done") } else { (StatusMark::Skip, "closed") };
-            Words::new(mark, step, host, format!("duty {word} by {by}")).with(reason)
+            Words::new(mark, step, host, format!("{} {word} by {by}", PendingDuties::of([step]).noun())).with(reason)
         }
         EventKind::RunClosed(closed) => {
             let last = state.closed().is_some_and(|(_, last)| *last == **closed);

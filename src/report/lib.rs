@@ -55,7 +55,9 @@ mod step_lines;
 mod steps;
 mod style;
 mod summary;
+mod titles;
 mod why;
+mod wrapping;
 
 use std::io::IsTerminal as _;
 
@@ -67,7 +69,7 @@ pub use alert::{alert_text, coverage_text};
 pub use check::{CheckDetail, CheckReporter, SilentReporter, check_json};
 pub use check_files::{CheckedBook, NotCheckedReason};
 pub use copies::copies_text;
-pub use diagnosis::{INCOMPLETE, diagnosed_text, diagnosis_brief, diagnosis_cells, diagnosis_text};
+pub use diagnosis::{INCOMPLETE, diagnosed_text, diagnosis_brief, diagnosis_cells, diagnosis_text, diagnosis_update};
 pub use escape::{escape, escape_lines, in_markdown, inert};
 pub use junit::{junit, run_junit};
 pub use lines::{JsonLines, PlainReporter};
@@ -81,7 +83,7 @@ pub use pending::PendingDuties;
 pub use procedure::procedure_sections;
 pub use progress::progress;
 pub use question::{question_details, question_lead};
-pub use readiness_text::readiness_text;
+pub use readiness_text::{readiness_text, readiness_verdict};
 pub use reporter::Reporter;
 pub use routine::Verbosity;
 pub use run::{RunReport, timeline};
@@ -94,6 +96,7 @@ pub use events::verdict_mark;
 pub use readiness_text::ago;
 pub use runbook::sections as runbook_sections;
 pub use style::{cut, took, wrap};
+pub use wrapping::wrap_lines;
 
 /// The reporter that fits standard output: JSON lines when asked for, a live display on a terminal, else plain lines.
 /// `supports_cursor`: the terminal can move its cursor. Colours follow `NO_COLOR`, `CLICOLOR_FORCE` and the terminal.

@@ -33,7 +33,7 @@ pub struct PlainReporter<W> {
 
 impl<W: Write + Send> PlainReporter<W> {
     pub fn new(out: W, verbosity: Verbosity) -> Self {
-        let steps = (verbosity == Verbosity::Steps).then(StepLines::default);
+        let steps = (verbosity != Verbosity::Events).then(StepLines::default);
         Self { out, steps, progress: None, blocks: Blocks::default(), summary: Summary::default(), terminal: None }
     }
 

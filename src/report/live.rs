@@ -10,6 +10,7 @@
 
 mod history;
 mod panel;
+mod stage;
 
 use std::fmt::Write as _;
 use std::io::Write;
@@ -53,7 +54,7 @@ impl<W: Write> LiveReporter<W> {
         verbosity: Verbosity,
         activity: watch::Receiver<RunActivity>,
     ) -> Self {
-        let (history, summary) = (History::new(verbosity), Summary::default());
+        let (history, summary) = (History::new(verbosity), Summary::new(verbosity));
         Self { out, look: Box::new(look), activity, history, summary, panel: Vec::new(), asking: false }
     }
 
@@ -117,7 +118,7 @@ impl<W: Write + Send> Reporter for LiveReporter<W> {
         }
         let look = (self.look)();
         let activity = self.activity.borrow().clone();
-        self.panel = panel::lines(&progress(state, &activity, now), look);
+        self.panel = panel::lines(&progress(state, &activity, now), self.history.waiting(), look);
         let lines = if self.history.is_urgent(now, state) { self.history.take(look) } else { Vec::new() };
         self.draw(&lines);
     }

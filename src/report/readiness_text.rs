@@ -8,7 +8,8 @@ use super::diagnosis::diagnosed_lines;
 use super::escape::escape;
 use super::fold::LIST;
 use super::style::{BOLD, DIM, TerminalStyle, cut, took};
-use refloat_base::health::area;
+use super::wrapping::wrap_lines;
+use refloat_base::health::{Health, area};
 use refloat_view::{LastDrill, Readiness, ReadinessRow, ReadinessView, StatusMark, diagnoses, host_list};
 
 /// The most rows that leave room for the rest on a screen of 24 lines.
@@ -17,7 +18,37 @@ const ROWS: usize = 14;
 /// One table for each inventory.
 pub fn readiness_text(view: &ReadinessView, look: TerminalStyle) -> String {
     let inventories = view.runbooks.chunk_by(|one, other| one.inventory == other.inventory);
-    inventories.map(|rows| inventory(rows, view.at, look).join("\n") + "\n").collect::<Vec<_>>().join("\n")
+    let tables: Vec<String> = inventories.map(|rows| inventory(rows, view.at, look).join("\n") + "\n").collect();
+    wrap_lines(&tables.join("\n"), look.width)
+}
+
+/// The last line of a check: whether all is well, and if not, the worst. Empty if no runbook applies.
+pub fn readiness_verdict(view: &ReadinessView, look: TerminalStyle) -> String {
+    let rows: Vec<&ReadinessRow> = view.runbooks.iter().filter(|row| row.state != Readiness::LeftOut).collect();
+    let such = |is: &dyn Fn(&ReadinessRow) -> bool| match rows.iter().filter(|row| is(row)).collect::<Vec<_>>()[..] {
+        [] => None,
+        [one] => Some(escape(&one.runbook)),
+        ref all if all.len() == rows.len() => Some(format!("all {} runbooks", all.len())),
+        ref some => Some(format!("{} of {} runbooks", some.len(), rows.len())),
+    };
+    let Some(all) = such(&|_| true) else { return String::new() };
+    let found = diagnoses(&view.runbooks);
+    let has_trouble = rows.iter().any(|row| row.symptom == Some("present"))
+        || found.iter().any(|(_, found)| found.state != Health::Healthy);
+    let (mark, text) = if let Some(blocked) = such(&|row| row.mark() == StatusMark::Bad) {
+        (StatusMark::Bad, format!("Not ready: {blocked} would fail now."))
+    } else if let Some(unknown) = such(&|row| row.state == Readiness::NotChecked || row.outdated) {
+        (StatusMark::Doubt, format!("Not known: {unknown} could not be checked."))
+    } else if has_trouble {
+        (StatusMark::Doubt, format!("Ready, and there is trouble now: {all} could start."))
+    } else if let Some(spoiled) = such(&|row| row.spoiled_by().is_some()) {
+        (StatusMark::Doubt, format!("Ready, with risks: {spoiled} could start, but may not help."))
+    } else if found.iter().any(|(_, found)| found.risks.open().next().is_some()) {
+        (StatusMark::Doubt, format!("Ready, with risks: {all} could start now."))
+    } else {
+        (StatusMark::Good, format!("Ready: {all} could start now."))
+    };
+    wrap_lines(&look.marked(mark, &text), look.width) + "\n"
 }
 
 fn inventory(all: &[ReadinessRow], now: Timestamp, look: TerminalStyle) -> Vec<String> {

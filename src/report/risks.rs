@@ -48,10 +48,14 @@ pub(super) fn in_full(service: &str, risks: &Risks, look: TerminalStyle) -> Vec<
     lines
 }
 
-/// The codes of the open risks, in one line. A person in trouble needs the screen for that.
+/// The first open risk, and the number of the others, in one line. A person in trouble needs the screen for that.
 pub(super) fn in_brief(risks: &Risks, look: TerminalStyle) -> Vec<String> {
-    let open = codes(risks.open().map(|risk| &risk.code));
-    let line = (!open.is_empty()).then(|| cut(&escape(&format!("Risks: {open}")), look.width));
+    let label = match risks.open().count() {
+        ..2 => "Risk".to_owned(),
+        count => format!("Risk 1 of {count}"),
+    };
+    let line = risks.open().next().map(|risk| format!("{label}{}: {}", on(&risk.hosts), risk.message));
+    let line = line.map(|line| cut(&escape(&line), look.width));
     Vec::from_iter(line.map(|line| look.paint(DIM, &line)))
 }
 

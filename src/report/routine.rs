@@ -6,7 +6,9 @@ use refloat_event::{EventKind, GuardVerdict, NoteCode, Outcome, RunState, SkipRe
 /// The level of detail while a run executes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verbosity {
-    /// Routine events fold into their step.
+    /// As `Steps`, for a run that a diagnosis has offered and will follow. What those two say is left out.
+    Sitting,
+    /// Routine events fold into their step, and on a live display into their stage.
     Steps,
     /// Every event.
     Events,
@@ -49,6 +51,12 @@ pub(super) fn is_routine(kind: &EventKind) -> bool {
         | EventKind::DutyClosed { .. }
         | EventKind::RunClosed(_) => false,
     }
+}
+
+/// Whether an event is the progress of a `wait` step.
+pub(super) fn is_waiting(kind: &EventKind, state: &RunState) -> bool {
+    let EventKind::Noted { step: Some(step), by: None, note: Some(NoteCode::Plain), .. } = kind else { return false };
+    state.header().planned(step).is_some_and(|step| step.action == "wait")
 }
 
 /// Whether an event is a failed attempt of a step that retries. The note of the retry, or the end of the step, has the reason.

@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use serde_json::{Value, json};
 
+use super::columns::columns;
 use super::escape::{escape, escape_lines};
 use super::events::end_exit;
 use super::evidence::Evidence;
@@ -15,10 +16,15 @@ use super::run_view::{kept, kept_on, kind, run_view, status};
 use super::shown::{shown, shown_lines};
 use super::steps::{Printed, matrix, steps};
 use super::style::{between, pad, time_of_day, took};
+use super::titles::titled;
+use super::wrapping::wrap_lines;
 use refloat_base::clock::Timestamp;
 use refloat_event::{Event, EventKind, HostStatus, NoteCode, RunMode, RunState, RunTakeover, UnitPhase, Verdict};
 use refloat_journal::{ChainHead, RunStatus};
 use refloat_view::{EventView, HostState, HostView, NamedText, RunKind, RunView, StageRun, host_list, is_group, only};
+
+/// The indent of lines that are not wrapped.
+const VERBATIM: &str = "      ";
 
 /// A run, read back.
 #[derive(Clone, Copy, Debug)]
@@ -143,7 +149,7 @@ impl<'a> RunReport<'a> {
             (HostState::Skipped, "skipped", false),
             (HostState::Undone, "undone", false),
             (HostState::NotStarted, "not started", always),
-            (HostState::Duty, "duties", false),
+            (HostState::Duty, "left for later", false),
         ];
         let sections = sections.into_iter().filter(|(state, ..)| !well || *state != HostState::NotStarted);
         let rows = |state| view.hosts.iter().filter(|host| host.state == state).collect::<Vec<_>>();
@@ -153,9 +159,20 @@ impl<'a> RunReport<'a> {
 
     /// As text.
     pub fn text(&self) -> String {
-        let (view, _) = self.flat_view();
+        self.screen(usize::MAX)
+    }
+
+    /// As text for a screen of this width. A terminal gets the titles of steps, and a pipe their IDs.
+    pub fn screen(&self, width: usize) -> String {
+        let is_terminal = width < usize::MAX;
+        let (mut view, _) = self.flat_view();
+        for event in view.events.iter_mut().filter(|_| is_terminal) {
+            event.step = titled(&event.step, self.state);
+        }
         let mut out = String::new();
         let mut line = |text: &str| {
+            // the lines of a command, a diff or an output stay as they are
+            let text = if text.starts_with(VERBATIM) { text.to_owned() } else { wrap_lines(text, width) };
             let _ = writeln!(out, "{}", text.trim_end());
         };
         line(&format!("run {}  {}  {}", view.run, escape(&view.runbook), escape(&view.title)));
@@ -177,7 +194,7 @@ impl<'a> RunReport<'a> {
             if rows.is_empty() {
                 line("  none");
             }
-            for row in table(&rows) {
+            for row in if is_terminal { titled_table(&rows, self.state) } else { table(&rows) } {
                 line(&row);
             }
         }
@@ -187,7 +204,7 @@ impl<'a> RunReport<'a> {
         for one in &view.shown {
             line(&format!("  {}", escape(&one.heading())));
             for text in shown_lines(&one.text) {
-                line(&format!("      {text}"));
+                line(&format!("{VERBATIM}{text}"));
             }
         }
         if !view.evidence.is_empty() {
@@ -302,6 +319,22 @@ fn cells(row: &HostView) -> [String; 4] {
     [row.step.clone(), row.host.clone().unwrap_or_default(), row.outcome.replace('_', " "), time]
 }
 
+/// Rows that end with the title of their step. What it did stands below.
+fn titled_table(rows: &[&HostView], state: &RunState) -> Vec<String> {
+    let aligned = |row: &&HostView| {
+        let [step, host, outcome, time] = cells(row);
+        [host, outcome, time, titled(&step, state)].map(|cell| escape(&cell))
+    };
+    let lines = |(line, row): (String, &&HostView)| {
+        let title = titled(&row.step, state);
+        let what = row.what.strip_prefix(&format!("{title}: ")).unwrap_or(&row.what);
+        let note = if what.is_empty() || what == title { Vec::new() } else { escape_lines(what) };
+        let indent = if note.len() == 1 { "    " } else { VERBATIM };
+        std::iter::once(format!("  {line}")).chain(note.into_iter().map(move |note| format!("{indent}{note}")))
+    };
+    columns(&rows.iter().map(aligned).collect::<Vec<_>>()).into_iter().zip(rows).flat_map(lines).collect()
+}
+
 /// Rows in aligned columns.
 fn table(rows: &[&HostView]) -> Vec<String> {
     let cells: Vec<[String; 4]> = rows.iter().map(|row| cells(row).map(|cell| escape(&cell))).collect();
@@ -315,7 +348,7 @@ fn table(rows: &[&HostView]) -> Vec<String> {
         // a note of several lines, such as a diff, stands below its row
         match escape_lines(&row.what).as_slice() {
             [only] => vec![format!("{line}  {only}")],
-            note => std::iter::once(line).chain(note.iter().map(|note| format!("      {note}"))).collect(),
+            note => std::iter::once(line).chain(note.iter().map(|note| format!("{VERBATIM}{note}"))).collect(),
         }
     };
     cells.iter().zip(rows).flat_map(lines).collect()

@@ -219,7 +219,7 @@ fn after_a_cut(state: &RunState) -> Vec<String> {
         return vec!["nothing was changed: check again".to_owned()];
     }
     if state.is_in_duty() {
-        return vec![format!("to continue its duties: refloat duty {run}")];
+        return vec![format!("to continue its pending work: refloat duty {run}")];
     }
     let how = "(finished steps are kept, unfinished ones are checked on their hosts)";
     let mut next = vec![format!("to resume: refloat resume {run}   {how}")];
@@ -284,7 +284,7 @@ fn pause_words(state: &RunState) -> Vec<String> {
 }
 
 /// The command for the other open duties.
-fn duty_words(state: &RunState) -> Option<String> {
+pub(super) fn duty_words(state: &RunState) -> Option<String> {
     let owed = state.owed_duties().filter(|duty| !is_hook(&duty.step));
     let hosts: IndexSet<&str> = owed.map(|duty| duty.host.as_str()).collect();
     let run = &state.header().run;
@@ -292,7 +292,7 @@ fn duty_words(state: &RunState) -> Option<String> {
     match hosts.len() {
         0 => None,
         _ if state.is_in_duty() && hosts.iter().any(is_back) => {
-            Some(format!("to try its duties again: refloat duty {run}"))
+            Some(format!("to try its pending work again: refloat duty {run}"))
         }
         1 => Some(format!("when {} is back: refloat duty {run}", hosts[0])),
         _ => Some(format!("when one of these hosts is back: refloat duty {run}")),

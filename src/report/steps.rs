@@ -7,6 +7,7 @@ use indexmap::IndexMap;
 use super::events::{phase_words, unit_step};
 use super::evidence::Evidence;
 use super::hosts::{CONTROLLER, of_unit, path, without_units, work};
+use super::pending::PendingDuties;
 use super::routine::stage;
 use super::run_view::foreseen;
 use refloat_event::{Event, EventKind, RunMode, RunState, StepStage, StepState, UnitOutput, UnitPhase};
@@ -124,7 +125,8 @@ fn other_rows<'a>(state: &RunState, evidence: &Evidence) -> Vec<Row<'a>> {
                     "done" => StatusMark::Good,
                     _ => StatusMark::Skip,
                 };
-                row.outcome.insert_str(0, "duty ");
+                let noun = PendingDuties::of([&row.step]).noun();
+                row.outcome = if row.outcome == "open" { noun.to_owned() } else { format!("{noun} {}", row.outcome) };
             }
             HostState::NotStarted => {
                 // a guard or a gate has no result before its step ends

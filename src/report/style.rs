@@ -1,8 +1,9 @@
 //! Terminal styling: colours, symbols, columns and times.
 
 use anstyle::{AnsiColor, Style};
-use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
+use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr};
 
+pub use super::wrapping::wrap;
 use refloat_base::clock::Timestamp;
 use refloat_event::Outcome;
 use refloat_view::StatusMark;
@@ -52,8 +53,8 @@ impl TerminalStyle {
     }
 }
 
-/// Paths and digests of up to so many bytes are never broken.
-const LONGEST_WORD: usize = 100;
+/// A longer word, such as a path, says something even if it is cut.
+const SHORT_WORD: usize = 16;
 
 pub(super) const BOLD: Style = Style::new().bold();
 pub(super) const DIM: Style = Style::new().dimmed();
@@ -101,34 +102,12 @@ pub(super) fn pad(text: &str, width: usize) -> String {
     text.to_owned() + &" ".repeat(width.saturating_sub(columns(text)))
 }
 
-/// The display width of a text.
+/// The display width of a text, without the codes of its colours.
 pub(super) fn columns(text: &str) -> usize {
-    text.width()
+    anstream::adapter::strip_str(text).map(UnicodeWidthStr::width).sum()
 }
 
-/// The text in lines of a width, broken at spaces. A suggested command stays in one line, so that it can be copied.
-pub fn wrap(text: &str, width: usize) -> Vec<String> {
-    let (mut lines, mut line, mut used, mut rest) = (Vec::new(), String::new(), 0, text);
-    while !rest.is_empty() {
-        let is_ours = rest.starts_with("refloat ") && (line.is_empty() || line.ends_with(": "));
-        let is_command = is_ours || ["try: ", "run: "].iter().any(|words| line.ends_with(words));
-        let ends: &[&str] = if is_command { &["  ", "; ", ", "] } else { &[" "] };
-        let end = ends.iter().filter_map(|end| Some(rest.find(end)? + end.len())).min().unwrap_or(rest.len());
-        // a word of several lines is data, which may be broken anywhere
-        let most = rest.floor_char_boundary(width.max(LONGEST_WORD));
-        let (word, after) = rest.split_at(if is_command { end } else { end.min(most) });
-        if word != " " && used + columns(word.trim_end()) > width && !line.trim().is_empty() {
-            lines.push(std::mem::take(&mut line).trim_end().to_owned());
-            used = 0;
-        }
-        line.push_str(word);
-        (used, rest) = (used + columns(word), after);
-    }
-    lines.push(line);
-    lines
-}
-
-/// The text cut to a width in columns, with a sign that it was cut.
+/// The text cut to a width in columns, with a sign that it was cut. A short word is not cut in two.
 pub fn cut(text: &str, width: usize) -> String {
     if columns(text) <= width {
         return text.to_owned();
@@ -141,6 +120,8 @@ pub fn cut(text: &str, width: usize) -> String {
         fits
     };
     let mut short: String = text.chars().take_while(fits).collect();
+    let word = short.rfind(' ').filter(|at| *at > short.len() / 2 && short.len() - at <= SHORT_WORD);
+    short.truncate(word.filter(|_| !text[short.len()..].starts_with(' ')).map_or(short.len(), |at| at + 1));
     short.push('…');
     short
 }
@@ -164,6 +145,7 @@ mod tests {
         }
         assert_eq!(cut("abcdef", 4), "abc…");
         assert_eq!(cut("abcd", 4), "abcd");
+        assert_eq!(cut("survives no failure", 16), "survives no …");
         assert_eq!(cut("日本語", 6), "日本語");
         assert_eq!(cut("日本語", 5), "日本…");
         assert_eq!(cut("日本語", 4), "日…");

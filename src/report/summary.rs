@@ -9,9 +9,12 @@ use indexmap::{IndexMap, IndexSet};
 use super::escape::{escape, escape_lines, without_colours};
 use super::evidence::Evidence;
 use super::fold::{FEW, LIST, causes, similar};
-use super::run_view::{run_view, status};
+use super::pending::PendingDuties;
+use super::routine::Verbosity;
+use super::run_view::{duty_words, run_view, status};
 use super::sections::{Keep, LABEL, Section, fit};
 use super::style::{BOLD, DIM, TerminalStyle, cut, style, took, wrap};
+use super::titles::{title, titled};
 use refloat_event::{Event, EventKind, NoteCode, OutputStream, RunEnd, RunState, UnitPhase, UnitState};
 use refloat_journal::ChainHead;
 use refloat_view::{HostState, HostView, RunView, StatusMark, host_list, is_group};
@@ -25,15 +28,24 @@ const TAIL: usize = 12;
 /// The most distinct outputs, and distinct logs, that a failure shows.
 const EXAMPLES: usize = 2;
 
+/// The output by which a runbook says what a person has to do.
+const NEXT: &str = "next";
+
 /// Collects the data that the summary needs besides the state.
 #[derive(Default)]
 pub(super) struct Summary {
+    /// Whether a diagnosis follows. It says what a good end leaves to do.
+    in_sitting: bool,
     evidence: Evidence,
     /// The last log lines of failed watches, by step and host.
     logs: BTreeMap<(String, String), Vec<String>>,
 }
 
 impl Summary {
+    pub(super) fn new(verbosity: Verbosity) -> Self {
+        Self { in_sitting: verbosity == Verbosity::Sitting, ..Self::default() }
+    }
+
     pub(super) fn event(&mut self, event: &Event) {
         self.evidence.event(event);
         if let EventKind::Noted { step: Some(step), note: Some(NoteCode::LogTail { host, lines }), .. } = &event.kind {
@@ -63,7 +75,11 @@ impl Summary {
         // of a run that only reads, the outputs and the evidence are the result
         let is_brief = view.mark == StatusMark::Good && state.header().risk != "read-only";
         let of = |state| view.hosts.iter().filter(move |row| row.state == state);
-        let name = |row: &HostView| format!("{} on {}", row.step, row.host.as_deref().unwrap_or_default());
+        let is_usual =
+            is_brief && state.left().is_empty() && state.early_end().is_none() && state.lingering().is_none();
+        let is_folded = is_usual && self.in_sitting;
+        let named = |step: &str| if terminal.is_some() { titled(step, state) } else { step.to_owned() };
+        let name = |row: &HostView| format!("{} on {}", named(&row.step), row.host.as_deref().unwrap_or_default());
         let unknown =
             of(HostState::MayHaveRun).map(|row| format!("{} may have run; its outcome is unknown", name(row)));
         let owes_work = state.owes_work();
@@ -78,6 +94,8 @@ impl Summary {
             .iter()
             .filter(|output| !is_brief || output.words != "null")
             .filter(|output| output.name != RunEnd::KEEP_AWAY)
+            // pending work does not renew the advice of its run
+            .filter(|output| !is_folded || output.name == NEXT && !state.is_in_duty())
             .map(|output| format!("{} = {}", output.name, output.words));
         let journal = head.map(|head| match terminal {
             Some(_) => head.digest.to_string(),
@@ -86,34 +104,42 @@ impl Summary {
         let kept = if terminal.is_some() && !view.kept.is_empty() { kept(state) } else { view.kept.clone() };
 
         let width = terminal.map_or(usize::MAX, |look| look.width.saturating_sub(LABEL + 1));
-        let evidence: Vec<String> =
-            self.evidence.lines().iter().filter(|_| !is_brief).map(|(step, line)| format!("{step}  {line}")).collect();
+        let evidence: Vec<String> = self
+            .evidence
+            .lines()
+            .iter()
+            .filter(|_| !is_brief)
+            .map(|(step, line)| format!("{}  {line}", named(step)))
+            .collect();
         let evidence = fold(&evidence).into_iter().map(|line| cut(&escape(&line), width));
         // the warning is never cut, and takes no room from the commands
         let caution = state.keep_away().map(str::to_owned);
-        view.next.retain(|line| Some(line) != caution.as_ref());
+        let offered = duty_words(state).filter(|_| is_folded);
+        view.next.retain(|line| Some(line) != caution.as_ref() && Some(line) != offered.as_ref());
         let rows = GOOD_END + caution.as_ref().map_or(0, |text| wrap(&escape(text), width).len());
         // each may hold a command for its host
         let next = if view.next.len() > FEW { fold(&view.next) } else { view.next.chunks(1).flat_map(fold).collect() };
 
         let (plain, doubt) = (Style::new(), style(StatusMark::Doubt));
+        if is_folded {
+            let sections = vec![
+                headline(&view, state, true),
+                Section::indented(2, Keep::All, outputs.map(|output| output.replacen(" = ", ": ", 1))),
+                Section::labelled("unknown", doubt, Keep::All, unknown),
+                Section::labelled("next", BOLD, Keep::All, next),
+            ];
+            // without the empty line
+            return fit(sections, terminal, None).split_off(1);
+        }
         let mut sections = vec![
-            headline(&view, state),
-            Section::indented(
-                2,
-                if is_brief && state.left().is_empty() && state.early_end().is_none() && state.lingering().is_none() {
-                    Keep::Detail
-                } else {
-                    Keep::Cause
-                },
-                why,
-            ),
+            headline(&view, state, terminal.is_some()),
+            Section::indented(2, if is_usual { Keep::Detail } else { Keep::Cause }, why),
             Section::labelled("evidence", plain, Keep::Detail, evidence).last(EVIDENCE),
             Section::labelled("outputs", plain, Keep::Result, outputs),
             Section::labelled("kept", plain, Keep::Result, kept),
             Section::labelled("unknown", doubt, Keep::Cause, fold(&unknown.collect::<Vec<_>>())),
-            Section::labelled("duties", doubt, Keep::Cause, fold(&duties.collect::<Vec<_>>())),
-            Section::labelled("not run", plain, Keep::Result, failed.and_then(|_| not_run(state))),
+            Section::labelled("pending", doubt, Keep::Cause, fold(&duties.collect::<Vec<_>>())),
+            Section::labelled("not run", plain, Keep::Result, failed.and_then(|_| not_run(state, named))),
             Section::labelled("caution", doubt, Keep::All, caution),
             Section::labelled("next", BOLD, Keep::Command, next),
             Section::labelled("report", plain, Keep::All, [format!("refloat report {}", view.run)]),
@@ -178,22 +204,25 @@ pub(super) fn output_lines(unit: &UnitState) -> Vec<String> {
 }
 
 /// The verdict. It has a tick only if nothing is left to do.
-fn headline(view: &RunView, state: &RunState) -> Section {
+fn headline(view: &RunView, state: &RunState, by_title: bool) -> Section {
     let good = view.mark == StatusMark::Good;
     let time = view.millis.map(|millis| format!(" {} {}", if good { "in" } else { "after" }, took(millis)));
-    let step = view.step.iter().find(|step| !step.is_empty()).map(|step| format!(", at {step}"));
+    // the title of a failed step is the heading of its cause
+    let is_named_below = |step: &str| by_title && title(step, state).is_some();
+    let step =
+        view.step.iter().find(|step| !step.is_empty() && !is_named_below(step)).map(|step| format!(", at {step}"));
     let text = format!("{}{}{}", view.state, time.unwrap_or_default(), step.unwrap_or_default());
     // the time of the run says nothing about its duties
     let text = if good && state.is_in_duty() { format!("{} earlier", view.state) } else { text };
     let failed: IndexSet<&str> = state.left().iter().map(|left| left.host.as_str()).collect();
+    let pending = PendingDuties::of(state.open_duties().map(|duty| &duty.step));
     let left = [
-        (state.open_duties().count(), "duty is open", "duties are open"),
-        (failed.len(), "host failed", "hosts failed"),
+        state.open_duties().next().map(|_| pending.clause()),
+        (!failed.is_empty()).then(|| format!("{} failed", refloat_base::words::count(failed.len(), "host"))),
     ];
-    let left = left.into_iter().filter(|(count, ..)| good && *count > 0 && !state.was_undone());
-    let left: Vec<String> = left.map(|(n, one, many)| format!("{n} {}", if n == 1 { one } else { many })).collect();
+    let left: Vec<String> = left.into_iter().flatten().filter(|_| good && !state.was_undone()).collect();
     if left.is_empty() && good && state.is_in_duty() {
-        Section::heading(view.mark, &format!("{text}, and no duty is left"))
+        Section::heading(view.mark, &format!("{text}, and nothing is pending"))
     } else if left.is_empty() {
         Section::heading(view.mark, &text)
     } else {
@@ -208,19 +237,24 @@ fn kept(state: &RunState) -> Vec<String> {
         steps.entry((&unit.step, state.is_half_undone(unit))).or_default().push(unit.host());
     }
     let line = |((step, half), hosts)| {
-        format!("{step} on {}{}", host_list(hosts, LIST), if half { "; its undo did not finish" } else { "" })
+        format!(
+            "{} on {}{}",
+            titled(step, state),
+            host_list(hosts, LIST),
+            if half { "; its undo did not finish" } else { "" }
+        )
     };
     steps.into_iter().map(line).collect()
 }
 
 /// The steps that never started.
-fn not_run(state: &RunState) -> Option<String> {
+fn not_run(state: &RunState, named: impl Fn(&str) -> String) -> Option<String> {
     let planned = state.header().outline.iter().filter(|step| !is_group(&step.action));
     let steps: Vec<&str> =
         planned.map(|step| step.step.as_str()).filter(|step| state.step(step, UnitPhase::Apply).is_none()).collect();
     match steps.len() {
         0 => None,
-        1..=3 => Some(steps.join(", ")),
-        count => Some(format!("{count} steps, from {} on", steps[0])),
+        1..=3 => Some(steps.into_iter().map(named).collect::<Vec<_>>().join(", ")),
+        count => Some(format!("{count} steps, from {} on", named(steps[0]))),
     }
 }

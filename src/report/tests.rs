@@ -534,3 +534,144 @@ fn without_a_step_the_steps_are_named() {
     );
     assert!(none.to_string().starts_with("a step is missing; there are: no-leader, "), "{none}");
 }
+
+/// A run with two stages, up to the first change of the second.
+fn staged(rest: Vec<EventKind>) -> Vec<Event> {
+    let mut first = opened(RunMode::Run);
+    if let EventKind::RunOpened(opened) = &mut first {
+        for (n, planned) in opened.outline.iter_mut().enumerate() {
+            planned.stage = Some(text(if n < 2 { "Check" } else { "Restart" }));
+        }
+    }
+    let begun = vec![
+        first,
+        step("no-leader", "Is the leader gone?", None, &["c-1"], UnitPhase::Apply),
+        close("no-leader", StepOutcome::Ok),
+        step("recover/stop", "Stop the survivors", None, &["c-1"], UnitPhase::Apply),
+        start("recover/stop", &["c-1"], "systemctl stop consul"),
+        end("recover/stop", "c-1", Outcome::Changed, 1200),
+        close("recover/stop", StepOutcome::Changed),
+        step("recover/write", "Write the peers", None, &["c-1"], UnitPhase::Apply),
+        start("recover/write", &["c-1"], "write peers.json"),
+    ];
+    number([begun, rest].concat())
+}
+
+fn well_ended(between: Vec<EventKind>) -> Vec<Event> {
+    let last = vec![
+        end("recover/write", "c-1", Outcome::Changed, 100),
+        close("recover/write", StepOutcome::Changed),
+        end_run(Verdict::Recovered, "every step is done", None, &["restart the clients"]),
+    ];
+    staged([between, last].concat())
+}
+
+/// The same run, in which `recover/write` is a `wait` step.
+fn as_wait(mut events: Vec<Event>) -> Vec<Event> {
+    if let EventKind::RunOpened(opened) = &mut events[0].kind {
+        let steps = opened.outline.iter_mut().filter(|planned| planned.step == "recover/write");
+        steps.for_each(|planned| planned.action = "wait".into());
+    }
+    events
+}
+
+fn live_at(verbosity: Verbosity, events: &[Event]) -> String {
+    let (screen, activity) = (Screen::default(), tokio::sync::watch::Sender::default());
+    let live = LiveReporter::new(
+        screen.clone(),
+        || TerminalStyle { width: 80, ..TerminalStyle::PLAIN },
+        verbosity,
+        activity.subscribe(),
+    );
+    shown(events, live, &screen).replace(CLEAR, "")
+}
+
+fn noted(words: &str, note: NoteCode) -> EventKind {
+    let (step, note) = (Some("recover/write".into()), Some(note));
+    EventKind::Noted { step, by: None, text: text(words), note, markdown: Vec::new() }
+}
+
+fn matched(no_return: bool) -> EventKind {
+    let (step, host, log) = ("recover/write".into(), "c-1".into(), text("the.log"));
+    let (entry, line) = (text("/(?P<how>good) end/"), text("a good end"));
+    EventKind::LogMatched { step, host, log, entry, line, offset: None, no_return }
+}
+
+#[test]
+fn good_stage_is_one_line() {
+    let events = as_wait(well_ended(vec![matched(false), noted("waiting up to 1m: no leader", NoteCode::Plain)]));
+    let folded = live_at(Verbosity::Steps, &events);
+    assert!(folded.contains("\n\n✓ Check\n✓ Restart  changed c-1\n\n✓ recovered in"), "{folded}");
+    let whole = live_at(Verbosity::Events, &events);
+    for detail in ["Stop the survivors  (recover/stop)", "shows the awaited line", "waiting up to 1m"] {
+        assert!(whole.contains(detail), "{whole}");
+    }
+}
+
+#[test]
+fn failed_stage_unfolds() {
+    let events = staged(vec![
+        matched(false),
+        end("recover/write", "c-1", Outcome::Failed { reason: failure("the disk is full") }, 100),
+        close("recover/write", StepOutcome::Failed { reason: failure("failed on c-1") }),
+        end_run(Verdict::Failed, "the disk is full", Some("recover/write"), &[]),
+    ]);
+    for verbosity in [Verbosity::Sitting, Verbosity::Steps] {
+        let screen = live_at(verbosity, &events);
+        let before = "▸ Restart\n  ✓ c-1  changed  1.2 s  Stop the survivors\n  ✓ c-1  the.log shows:\n";
+        assert!(screen.contains(before) && screen.contains("      the disk is full\n"), "{screen}");
+        assert!(["✓ Restart", "?P<", "recover/"].iter().all(|hidden| !screen.contains(hidden)), "{screen}");
+    }
+}
+
+#[test]
+fn sitting_keeps_losses_warnings_and_tasks() {
+    let events = well_ended(vec![
+        noted("agreed to lose writes", NoteCode::LossAccepted { hosts: owned(&["c-2"]) }),
+        noted("Call the owner.", NoteCode::Plain),
+        matched(true),
+    ]);
+    let screen = "Run 01jd0000 of consul/quorum
+▸ Restart
+  · agreed to lose writes
+  · Call the owner.
+  ! c-1  past the point of no return: nothing is undone
+✓ Restart  changed c-1
+✓ recovered in 3.5 s
+  next      restart the clients
+";
+    assert_eq!(live_at(Verbosity::Sitting, &events), screen);
+}
+
+#[test]
+fn panel_says_what_a_stage_waits_for() {
+    let events = as_wait(staged(vec![noted("waiting up to 1m: no leader", NoteCode::Plain)]));
+    let (screen, state) = (Screen::default(), RunState::fold(&events).expect("legal"));
+    let mut live = terminal(&screen, TerminalStyle::PLAIN);
+    events[events.len() - 3..].iter().for_each(|event| live.event(event, &state));
+    assert!(!screen.text().contains("waiting"));
+    live.tick(state.last_at(), &state);
+    assert!(screen.text().contains("    waiting up to 1m: no leader\n"), "{}", screen.text());
+}
+
+#[test]
+fn copies_fit_a_narrow_screen() {
+    let run = "01mbj8gssb16qgn8khpewngnj4".to_owned();
+    let copy = |path: String| refloat_view::KeptCopy {
+        host: "consul-2".into(),
+        path,
+        date: "2027-01-05T06:28:29Z".into(),
+        size_bytes: Some(53_248),
+        index: Some(16),
+        lsn: None,
+        run: run.clone(),
+        may_have_writes: None,
+        followed: false,
+    };
+    let copies = vec![copy(format!("/var/lib/consul/raft.fenced-{run}")), copy("/var/lib/old".into())];
+    let all = [refloat_view::KeptCopies { service: "consul".into(), copies, live: None, unread: Vec::new() }];
+    let screen = copies_text(&all, TerminalStyle { width: 80, ..TerminalStyle::PLAIN });
+    let row = "  consul-2  2027-01-05T06:28:29Z  52.0 KiB  16          maybe\n";
+    let rows = format!("{row}    /var/lib/consul/raft.fenced-{run}\n{row}    /var/lib/old\n    run {run}\n");
+    assert!(screen.contains(&rows), "{screen}");
+}

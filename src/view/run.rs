@@ -356,7 +356,7 @@ impl RunView {
             .map(|answer| (answer.name, [answer.words.clone()].into_iter().chain(answer.why.clone()).collect()));
         let lists: [(_, Vec<String>); 5] = [
             ("may have run", of(HostState::MayHaveRun)),
-            ("open duties", if self.owes { of(HostState::Duty) } else { Vec::new() }),
+            ("pending", if self.owes { of(HostState::Duty) } else { Vec::new() }),
             ("kept", self.kept.clone()),
             (
                 "outputs",

@@ -60,7 +60,7 @@ fn what_a_part_owes_to_a_host_is_a_duty_of_the_run_and_is_carried_out_in_the_nam
     // back: the word is the one of that part, not of the other use of the same runbook
     sshd.client("", "client", "known");
     let run = ran.report["run"].as_str().expect("an id");
-    for (code, said) in [(0, "far/go/put: done"), (0, "has no open duties")] {
+    for (code, said) in [(0, "far/go/put: done"), (0, "has no pending work")] {
         let duty = bench.refloat(&["duty", run], steps);
         let out = duty.all();
         assert_eq!(duty.code, Some(code), "{out}");

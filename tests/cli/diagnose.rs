@@ -143,8 +143,7 @@ fn worst_survey_counts() {
         "runbooks/db/fix.yaml",
         &format!("runbook: db/fix\nrisk: read-only\n{proposal}\nsteps: [{{ id: a, note: a }}]\n"),
     );
-    let wanted =
-        "! db/survey: degraded: Slow.\n\n✓ web/survey: healthy: All is well.\n\nNo runbook fits these findings.\n";
+    let wanted = "! db: degraded: Slow.\n\n✓ web: healthy: All is well.\n\nNo runbook fits these findings.\n";
     assert_eq!(env.ends(1, DIAGNOSE).out, wanted);
     env.ends(0, "diagnose web -i i.yaml");
 }
@@ -217,7 +216,7 @@ fn dropped_survey_is_not_healthy() {
     found(&env, &json!({ "state": "healthy", "stopped": [], "lost": [] }));
     env.ends(0, DIAGNOSE);
     env.write("runbooks/db/torn.yaml", "runbook: [\n");
-    env.ends(1, DIAGNOSE).is(1, "unknown: A survey may be missing");
+    env.ends(1, DIAGNOSE).is(1, "unknown: A system may be missing");
 }
 
 #[test]
@@ -269,7 +268,7 @@ fn duties_come_before_recoveries() {
 
     env.write("state/journal.db", &"damaged ".repeat(1000));
     let said = env.ends(1, DIAGNOSE);
-    assert!(said.err.contains("cannot list open duties") && said.out.contains("refloat run web/force"), "{said:?}");
+    assert!(said.err.contains("cannot list pending work") && said.out.contains("refloat run web/force"), "{said:?}");
 }
 
 /// What a terminal of 80 by 24 shows of an outage of so many hosts, and the note that its command sets.
@@ -295,7 +294,7 @@ fn screen(hosts: usize) -> (String, String) {
     terminal.answers("Wait for web-3? [Y/n] ", "n");
     let (code, text) = terminal.end();
     assert_eq!(code, Some(1), "the default is no\n{text}");
-    let screen = text.strip_prefix("Reading the hosts with web/survey…\n").expect("a progress line");
+    let screen = text.strip_prefix("Reading the hosts of web…\n").expect("a progress line");
     let screen = screen.split("Wait for").next().unwrap();
     assert!(screen.lines().count() < 24 && screen.lines().all(|line| line.chars().count() <= 80), "{screen}");
     assert!(!screen.contains('\x1b'), "{screen}");
@@ -389,7 +388,7 @@ fn check_uses_the_findings() {
         command.starts_with("refloat run web/force -i /") && command.ends_with("i.yaml -p lost=web-3"),
         "{command}"
     );
-    let lead = format!("✗ web/survey: outage: There is no leader.\n  recommended: {command}\n");
+    let lead = format!("✗ web: outage: There is no leader.\n  recommended: {command}\n");
     env.ends(0, "readiness").is(0, &format!("{lead}  runbook "));
     // the recovery is named although it was not checked
     env.ends(0, "check web/start -i i.yaml").is(0, &lead);

@@ -188,9 +188,9 @@ fn a_later_duty_is_no_part_of_the_recovery_time() {
     let json = || serde_json::from_str::<Value>(&report(&env, "json")).expect("JSON");
     let before = json();
     let html = report(&env, "html");
-    assert!(html.contains("<dt>open duties<") && html.contains("recovered, but duties are open"));
+    assert!(html.contains("<dt>pending<") && html.contains("recovered, but 1 fence is pending"));
     by(&env, "bob", 0, "duty @1 --close gone/fence --reason scrapped");
-    assert!(!report(&env, "html").contains("<dt>open duties<"));
+    assert!(!report(&env, "html").contains("<dt>pending<"));
     assert_eq!(json()["recovery_millis"], before["recovery_millis"].as_u64().expect("a time"));
 }
 

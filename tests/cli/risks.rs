@@ -86,11 +86,11 @@ fn check_is_brief_and_names_the_spoiled_recovery() {
 }
 
 #[test]
-fn trouble_gets_only_the_codes() {
+fn trouble_gets_one_line_of_risks() {
     let env = with(&json!({}));
     found(&env, &json!({ "state": "outage", "risks": ending() }));
     let said = env.ends(1, "diagnose -i i.yaml").out;
-    assert!(said.contains("Risks: key_ends\n") && !said.contains("Renew"), "{said}");
+    assert!(said.contains("Risk on web-1, web-2: A key ends.\n") && !said.contains("Renew"), "{said}");
 }
 
 #[test]

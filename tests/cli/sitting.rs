@@ -40,7 +40,7 @@ fn goes_from_outage_to_full_strength() {
     terminal.answers("Type force to continue", "force");
     terminal.answers("Wait for web-2? [Y/n] ", "");
     env.write("back", "");
-    terminal.shows("Next is the duty of web/force on web-2.");
+    terminal.shows("Next: the pending fence of web/force on web-2.");
     terminal.shows("Type duty to continue");
     assert!(!env.path("fenced").exists());
     found(&env, &json!({ "state": "degraded", "stopped": ["web-2"] }));
@@ -55,7 +55,7 @@ fn goes_from_outage_to_full_strength() {
         screen.ends_with("All is well.\nThe whole incident: refloat report --incident --state state\n"),
         "{screen}"
     );
-    env.ends(0, "report --incident").is(0, "finished the duty web-2/fence");
+    env.ends(0, "report --incident").is(0, "finished the pending fence web-2/fence");
 }
 
 #[test]
@@ -68,7 +68,7 @@ fn leaving_prints_the_way_on() {
         terminal.shows("Ctrl-C leaves.\n");
         terminal.signal(signal);
         let (code, screen) = terminal.end();
-        let way = "leaves.\nTo go on: refloat diagnose -i i.yaml -p note=a --state state  # add again: -p token\n";
+        let way = "leaves.\nTo go on: refloat diagnose -i i.yaml -p note=a --state state\n  # add again: -p token\n";
         assert!(code == Some(130) && screen.ends_with(way) && !env.path("forced").exists(), "{screen}");
     }
 }

@@ -35,7 +35,7 @@ fn is_green(kit: &str) {
     until("a healthy cluster", || env.refloat(&["diagnose", "-i", &env.inventory()]).success());
     for inventory in [env.inventory(), installers.display().to_string()] {
         let said = env.refloat(&["check", "-i", &inventory]);
-        said.is(0, &format!("{system}/survey: healthy"));
+        said.is(0, &format!("{system}: healthy"));
         assert!(said.out.lines().count() <= 24, "{said:?}");
     }
 }

@@ -6,11 +6,15 @@ use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::{self, JoinHandle};
 
+use regex::Regex;
 use rustix::process::{Pid, Signal, kill_process};
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use rustix::termios::{LocalModes, tcgetattr};
 
 use super::until;
+
+/// What a live display takes back: its panel, also one that has arrived only in part, and lines of progress.
+const ERASED: &str = r"\x1b\[J|\x1b\[\?7l(?s:.*?)(\x1b\[\d+A\n|$)|(?m:^)(.*…\n)+(\x1b\[A\x1b\[2K)+";
 
 /// A program that was started at a terminal. It is killed when a test fails.
 pub struct Terminal {
@@ -25,13 +29,22 @@ pub struct Terminal {
 impl Terminal {
     /// Starts it; the terminal cannot be steered, so that what it shows is lines.
     pub fn start(command: &mut Command) -> Self {
+        Self::of_kind("dumb", command)
+    }
+
+    /// Starts it at a terminal of 80x24 that has a live display. The screen has only the lines that stay.
+    pub fn start_live(command: &mut Command) -> Self {
+        Self::of_kind("xterm", command)
+    }
+
+    fn of_kind(kind: &str, command: &mut Command) -> Self {
         let keys = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC).expect("a terminal");
         grantpt(&keys).expect("ours");
         unlockpt(&keys).expect("open");
         let name = ptsname(&keys, Vec::new()).expect("a name").into_string().expect("a path");
         let end = || Stdio::from(OpenOptions::new().read(true).write(true).open(&name).expect("the other end"));
         // with `CI` set, even a dumb terminal gets colours
-        command.env("TERM", "dumb").env("NO_COLOR", "1");
+        command.env("TERM", kind).env("NO_COLOR", "1");
         let child = command.stdin(end()).stdout(end()).stderr(end()).spawn();
         // or its end would be held open here
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
@@ -40,10 +53,12 @@ impl Terminal {
         let written = Arc::clone(&screen);
         let reader = thread::spawn(move || {
             let (mut bytes, mut piece) = (Vec::new(), [0; 4096]);
+            let erased = Regex::new(ERASED).expect("a pattern");
             // the last writer's end is an error here
             while let Ok(n) = shown.read(&mut piece) {
                 bytes.extend_from_slice(&piece[..n]);
                 let text = String::from_utf8_lossy(&bytes).replace('\r', "");
+                let text = erased.replace_all(&text, "").into_owned();
                 *written.lock().unwrap_or_else(PoisonError::into_inner) = text;
             }
         });
@@ -79,7 +94,7 @@ impl Terminal {
         self.types(line);
     }
 
-    /// Waits for a new last line that is a prompt; none if the program ends first.
+    /// Waits for a new last line that is a prompt, and joins it if it is wrapped; none if the program ends first.
     pub fn prompt(&mut self) -> Option<String> {
         self.prompt_unless(|_| false)
     }
@@ -91,12 +106,13 @@ impl Terminal {
             if ends(&text[self.read..]) {
                 return None;
             }
-            let last = text[self.read..].rsplit('\n').next().unwrap_or_default();
+            let new = text[self.read..].replace("\n  ", " ");
+            let last = new.rsplit('\n').next().unwrap_or_default();
             if last.ends_with("] ") || last.ends_with(": ") {
                 self.read = text.len();
                 return Some(last.to_owned());
             }
-            until("more on the screen", || self.text().len() > text.len() || self.reader.is_finished());
+            until("more on the screen", || self.text() != text || self.reader.is_finished());
             if self.reader.is_finished() {
                 return None;
             }

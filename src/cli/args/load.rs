@@ -58,7 +58,9 @@ pub fn tell_which(path: &Path, name: &str, common: &CommonArgs) {
         return;
     }
     if built_in::is_below(path) {
-        errln!("Using the built-in runbook {name}.");
+        if !common.in_sitting {
+            errln!("Using the built-in runbook {name}.");
+        }
     } else if text::read(&project::built_in_runbook(name)).is_ok_and(|text| text::read(path).ok() != Some(text)) {
         errln!("Using {}, not the built-in runbook {name}.", escape(&path.display().to_string()));
     }

@@ -43,6 +43,9 @@ pub struct CommonArgs {
     pub verbose: u8,
     #[arg(skip)]
     pub caller: CliCaller,
+    /// Whether a diagnosis has offered this run, and looks again after it.
+    #[arg(skip)]
+    pub in_sitting: bool,
 }
 
 impl CommonArgs {

@@ -46,11 +46,11 @@ pub fn cancel(args: &CancelArgs, common: &CommonArgs) -> Result<Exit, Exit> {
         let reply = journal.ask(&run, &sender(), &RunRequestKind::Cancel { now: args.now }, ANSWER_TIMEOUT).await?;
         match reply {
             RunRequestResult::Answered(RunRequestAnswer::Accepted(words)) => {
-                outln!("Run {run}: {words}.");
+                sayln!("Run {run}: {words}.");
                 if !args.now {
-                    outln!("If a step does not finish, stop it: refloat cancel {run} --now");
+                    sayln!("If a step does not finish, stop it: refloat cancel {run} --now");
                 }
-                outln!("Watch the run: refloat attach {run}");
+                sayln!("Watch the run: refloat attach {run}");
                 Ok(Exit::Ok)
             }
             RunRequestResult::Answered(RunRequestAnswer::Refused(why)) => Ok(refused(&run, &why)),
@@ -83,7 +83,7 @@ pub fn note(args: &NoteArgs, common: &CommonArgs) -> Result<Exit, Exit> {
 }
 
 fn noted(run: &RunId) -> Exit {
-    outln!("Added the note to run {run}.");
+    sayln!("Added the note to run {run}.");
     Exit::Ok
 }
 

@@ -173,6 +173,7 @@ fn runs(line: &Line<'_>) -> Option<Vec<String>> {
         server: None,
         verbose: 0,
         caller: CliCaller::default(),
+        in_sitting: false,
     };
     let journal = Journal::read_at(&env::location(&common).ok()?).ok()?;
     let filter = ListFilter { mode: Some(RunMode::Run), limit: Some(RUNS), ..ListFilter::default() };

@@ -114,7 +114,7 @@ async fn finish_duties(
     if duties.extract_if(.., |duty| !owes_work && !is_hook(&duty.step)).count() > 0 {
         let line = format!("Run {id} has left no change, so it owes no work until it is resumed.");
         match common.output {
-            OutputFormat::Text => outln!("{line}"),
+            OutputFormat::Text => sayln!("{line}"),
             OutputFormat::Json => errln!("{line}"),
         }
     }
@@ -123,12 +123,12 @@ async fn finish_duties(
         duties.extract_if(.., |duty| duty.is_pause() && !args.close && !args.duties.contains(&duty.name())).collect();
     for duty in stays.iter().filter(|_| duties.is_empty() && common.output == OutputFormat::Text) {
         let name = escape(&duty.name());
-        outln!("{name}: stays until the host is back in service. To lift it now: refloat duty {id} {name}");
+        sayln!("{name}: stays until the host is back in service. To lift it now: refloat duty {id} {name}");
     }
     if duties.is_empty() && run.state.unproved().is_none() {
         print_replaced(&run, &args.duties, common);
         if run.state.open_duties().next().is_none() {
-            outln!("Run {id} has no open duties.");
+            outln!("Run {id} has no pending work.");
         }
         return Ok(Exit::Ok);
     }
@@ -169,7 +169,8 @@ async fn finish_duties(
     };
     let session = engine.duty(plan, run, duties, reason.as_deref(), attended).await?;
     let (served, in_doubt) = execute::attend(session, answers, passwords, handle, common).await?;
-    if common.output == OutputFormat::Text {
+    // a sitting has shown each that is done
+    if common.output == OutputFormat::Text && !(common.in_sitting && exit(&served) == Exit::Ok) {
         print(&served, &id);
     }
     Ok(if in_doubt && exit(&served) != Exit::Detached { Exit::Attention } else { exit(&served) })
@@ -195,7 +196,7 @@ fn print_replaced(run: &StoredRun, wanted: &[String], common: &CommonArgs) {
         let Some(later) = duty.replaced_by() else { continue };
         let line = format!("{}: replaced by run {later}, so it is not done", escape(&duty.name()));
         match common.output {
-            OutputFormat::Text => outln!("{line}"),
+            OutputFormat::Text => sayln!("{line}"),
             OutputFormat::Json => errln!("{line}"),
         }
     }
@@ -204,15 +205,15 @@ fn print_replaced(run: &StoredRun, wanted: &[String], common: &CommonArgs) {
 fn print(served: &[(Duty, DutyResult)], run: &RunId) {
     outln!();
     for (duty, served) in served {
-        outln!("{}: {}", escape(&duty.name()), escape(&served.words()));
+        sayln!("{}: {}", escape(&duty.name()), escape(&served.words()));
     }
     let open = served.iter().filter(|(_, served)| *served != DutyResult::Done);
     let open: Vec<String> = open.map(|(duty, _)| escape(&duty.name())).collect();
     if !open.is_empty() {
         let which = if let [one] = open.as_slice() { one } else { "HOST/STEP" };
-        outln!("When the cause is gone: refloat duty {run}");
-        outln!("If a host has a new address: refloat duty {run} -i INVENTORY");
-        outln!("If the work is no longer needed: refloat duty {run} {which} --close --reason TEXT");
+        sayln!("When the cause is gone: refloat duty {run}");
+        sayln!("If a host has a new address: refloat duty {run} -i INVENTORY");
+        sayln!("If the work is no longer needed: refloat duty {run} {which} --close --reason TEXT");
     }
 }
 

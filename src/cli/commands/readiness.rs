@@ -53,7 +53,7 @@ pub fn run(args: &ReadinessArgs, common: &CommonArgs) -> Result<Exit, Exit> {
         match common.output {
             OutputFormat::Json => print::json(&serde_json::json!(view)),
             OutputFormat::Text if view.runbooks.is_empty() => {
-                outln!("No checks yet in {}. Make one: refloat check -i INVENTORY", escape(&location.to_string()));
+                sayln!("No checks yet in {}. Make one: refloat check -i INVENTORY", escape(&location.to_string()));
             }
             OutputFormat::Text => out!("{}", readiness_text(&view, print::look())),
         }

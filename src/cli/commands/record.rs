@@ -61,7 +61,7 @@ pub async fn close(args: &DutyArgs, common: &CommonArgs) -> Result<Exit, Exit> {
         return Err(format!("found no open record of run {run}")).or_exit(exit);
     }
     let hosts = closed.join(", ");
-    outln!("Closed the record of run {run} on {}.", escape(&hosts));
+    sayln!("Closed the record of run {run} on {}.", escape(&hosts));
     if known.is_some() {
         let text = format!("closed the record on {hosts}: {reason}");
         let noted = async { Journal::write_at(&location)?.note(&run, &by, &text).await };

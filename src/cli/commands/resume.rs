@@ -100,7 +100,7 @@ async fn resume_run(
     if args.run.is_none() && common.output == OutputFormat::Text {
         let ended = found.verdict.map(|verdict| format!("it ended with the result: {}", verdict.words()));
         let why = ended.as_deref().unwrap_or("it was interrupted");
-        outln!("Resuming run {} ({}): {why}", run.id, escape(&run.state.header().runbook));
+        sayln!("Resuming run {} ({}): {why}", run.id, escape(&run.state.header().runbook));
     }
     common.caller.check_sessions(&run.state)?;
     let request = ResumeRequest {

@@ -54,7 +54,7 @@ async fn undo_run(args: &UndoArgs, common: &CommonArgs, location: &JournalLocati
     let run = engine.load_idle(&args.run).await?;
     common.caller.check_sessions(&run.state)?;
     if run.state.header().mode == RunMode::Check {
-        outln!("Run {} was a check; there is nothing to undo.", run.id);
+        sayln!("Run {} was a check; there is nothing to undo.", run.id);
         return Ok(Exit::Ok);
     }
     let bytes = engine.stored_plan(&run).await?.unwrap_or_default();
@@ -65,11 +65,11 @@ async fn undo_run(args: &UndoArgs, common: &CommonArgs, location: &JournalLocati
             return Ok(Exit::Refused);
         }
         if exec::kept(&run.state).is_none() {
-            outln!("Run {} keeps nothing on its hosts.", run.id);
+            sayln!("Run {} keeps nothing on its hosts.", run.id);
             return Ok(Exit::Ok);
         }
     } else if !exec::can_be_undone(&plan, &run.state) {
-        outln!("Run {} has no changes that can be undone.", run.id);
+        sayln!("Run {} has no changes that can be undone.", run.id);
         return Ok(Exit::Ok);
     }
     let answers = AnswerArgs::checked(&plan, &args.confirm, args.yes)?;
@@ -98,9 +98,9 @@ fn finish(undone: &UndoResult, common: &CommonArgs) -> Exit {
         UndoResult::Untouched { verdict, why, next } => (verdict, why, next),
     };
     if common.output == OutputFormat::Text {
-        outln!("\nNothing was undone: {}", escape(why));
+        sayln!("\nNothing was undone: {}", escape(why));
         for line in next {
-            outln!("{}", escape(line));
+            sayln!("{}", escape(line));
         }
     }
     verdict.exit()

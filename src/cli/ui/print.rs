@@ -8,7 +8,7 @@ use refloat_base::exit::Exit;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::span::{Sources, Span};
 use refloat_journal::JournalError;
-use refloat_report::{TerminalStyle, diagnostics, escape, escape_lines, inert};
+use refloat_report::{TerminalStyle, diagnostics, escape, escape_lines, inert, wrap_lines};
 use refloat_serve::jobs::ErrorLine;
 
 use crate::args::{CommonArgs, OutputFormat};
@@ -24,9 +24,23 @@ macro_rules! out {
     ($($words:tt)*) => { $crate::ui::print::print(&format!($($words)*)) };
 }
 
-/// Prints a line to standard error.
+/// Prints a sentence to standard output, wrapped on a terminal.
+macro_rules! sayln {
+    ($($words:tt)*) => { $crate::ui::print::print(&$crate::ui::print::wrapped(&(format!($($words)*) + "\n"))) };
+}
+
+/// Prints a sentence to standard error, wrapped on a terminal.
 macro_rules! errln {
-    ($($words:tt)*) => { $crate::ui::print::tell(&(format!($($words)*) + "\n")) };
+    ($($words:tt)*) => { $crate::ui::print::tell_wrapped(&(format!($($words)*) + "\n")) };
+}
+
+/// The text in lines that fit standard output.
+pub fn wrapped(text: &str) -> String {
+    wrap_lines(text, look().width)
+}
+
+pub fn tell_wrapped(text: &str) {
+    if std::io::stderr().is_terminal() { tell(&wrapped(text)) } else { tell(text) }
 }
 
 /// Prints to standard error, and ignores failures: everything important is in the journal.
@@ -71,7 +85,7 @@ pub fn failure(failed: &(dyn std::error::Error + 'static)) {
     reason(Reason::new(code, causes.map(ToString::to_string).collect::<Vec<_>>().join(": ")));
 }
 
-/// Columns of a diagnostic.
+/// The most columns of a diagnostic.
 const WIDTH: usize = 100;
 
 /// Prints findings; the exit code tells whether one is an error.
@@ -92,7 +106,7 @@ pub fn findings(sources: &Sources, findings: &[Diagnostic], common: &CommonArgs)
         }
         OutputFormat::Text => {
             let color = anstream::stderr().current_choice() != anstream::ColorChoice::Never;
-            tell(&diagnostics::render(sources, findings, WIDTH, color));
+            tell(&diagnostics::render(sources, findings, WIDTH.min(look().width), color));
         }
     }
     if findings.iter().any(|finding| finding.severity == Severity::Error) { Exit::Text } else { Exit::Ok }

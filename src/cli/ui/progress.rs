@@ -3,7 +3,7 @@
 use std::io::{IsTerminal as _, Write as _};
 
 use crate::env;
-use refloat_report::escape;
+use refloat_report::{cut, escape};
 
 /// A line on a terminal that says what takes time.
 pub struct ProgressLine {
@@ -14,7 +14,7 @@ impl ProgressLine {
     pub fn show(text: &str) -> Self {
         let is_terminal = std::io::stderr().is_terminal();
         if is_terminal {
-            errln!("{}…", escape(text));
+            errln!("{}", cut(&format!("{}…", escape(text)), super::print::look().width));
         }
         Self { can_erase: is_terminal && env::supports_cursor() }
     }

@@ -53,7 +53,7 @@ pub async fn value(user: &str, param: &Param, handle: &CancelHandle) -> Result<O
 pub async fn line(prompt: &str, handle: &CancelHandle) -> Result<Option<String>, Exit> {
     let lines = TypedLines::here();
     lines.discard().await;
-    print::tell(prompt);
+    print::tell_wrapped(prompt);
     let line = handle.unless_cancelled(lines.line()).await;
     if !matches!(line, Ok(Some(_))) {
         print::tell("\n");

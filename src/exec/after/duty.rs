@@ -343,7 +343,7 @@ fn loop_around<'a>(book: &'a Runbook, step: &Step) -> Option<(&'a Step, usize)> 
 pub(crate) fn as_before(log: &RunLog, before: Option<RunEnd>, since: &str) -> RunEnd {
     if let Some(recovery) = log.with_state(|state| state.unproved().cloned()) {
         let unasked =
-            || unproved(log, None, "a duty has changed hosts, and the verification of this run was not repeated");
+            || unproved(log, None, "pending work has changed hosts, and this run's verification was not repeated");
         return recovery.doubt.unwrap_or_else(unasked);
     }
     before.unwrap_or_else(|| RunEnd {
@@ -367,7 +367,7 @@ fn end(log: &RunLog, mut end: RunEnd, served: &[(Duty, DutyResult)]) -> RunEnd {
     if let Some((duty, why)) = doubt {
         end.verdict = Verdict::NeedsAttention;
         end.step = Some(duty.step.clone());
-        end.reason = log.redactor().reason(ReasonCode::OutcomeUnknown, format!("the duty {}: {why}", duty.name()));
+        end.reason = log.redactor().reason(ReasonCode::OutcomeUnknown, format!("pending work {}: {why}", duty.name()));
     }
     end
 }

@@ -122,7 +122,7 @@ impl Run {
             StopKind::Failed | StopKind::Refused => "no longer holds",
             _ => "could not be repeated",
         };
-        let reason = format!("after its duties, the verification of this run {how}: {}", stop.reason);
+        let reason = format!("after its pending work, the verification of this run {how}: {}", stop.reason);
         Ok(Some(unproved(&self.log, Some(path), &reason)))
     }
 

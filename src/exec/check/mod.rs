@@ -553,7 +553,7 @@ impl Check<'_> {
             ReachPolicy::BestEffort => Forecast::Skipped { code: SkipReason::Unreachable, reason: text("") },
             ReachPolicy::Later => Forecast::Skipped {
                 code: SkipReason::Unreachable,
-                reason: text("a duty until the host is reachable: "),
+                reason: text("pending until the host is reachable: "),
             },
         };
         self.foreseen(step, Some(&Placement::at(host)), forecast, None)

@@ -30,7 +30,7 @@ pub enum EngineError {
     WasDisturbed(RunId),
     #[error("the undo of run {0} is incomplete; continue it with: refloat undo {0}")]
     UndoIncomplete(RunId),
-    #[error("run {0} is done, except for its duties: refloat duty {0}")]
+    #[error("run {0} is done, except for its pending work: refloat duty {0}")]
     OnlyDuties(RunId),
     #[error("run {0} is done; there is nothing to resume")]
     Done(RunId),
@@ -56,7 +56,7 @@ pub enum EngineError {
     NoUnknownStep { name: String, unknown: Vec<String> },
     #[error("`{name}` is ambiguous; use the first characters of one of these keys: {one}, {other}")]
     AmbiguousMark { name: String, one: UnitKey, other: UnitKey },
-    #[error("no open duty `{name}`; open duties: {}", list(.open))]
+    #[error("no pending work `{name}`; this run has: {}", list(.open))]
     NoDuty { name: String, open: Vec<String> },
 }
 

@@ -62,7 +62,7 @@ impl OtherRuns {
         match Box::pin(self.record(other, by, is_taken)).await {
             Ok(is_owed) => is_owed.then_some(lift),
             Err(error) => {
-                tracing::warn!("cannot update the duties of run {run}: {error}");
+                tracing::warn!("cannot update the pending work of run {run}: {error}");
                 Some(format!("{lift} {}", duty.name()))
             }
         }

@@ -25,7 +25,7 @@ pub(super) struct Successor {
 impl Successor {
     /// A failure is only logged: `refloat duty` looks again before it acts.
     pub(super) async fn update_earlier_runs(&self) {
-        let warn = |error: &JournalError| tracing::warn!("cannot update the duties of an earlier run: {error}");
+        let warn = |error: &JournalError| tracing::warn!("cannot update the pending work of an earlier run: {error}");
         for earlier in self.journal.owing_or_replaced().await.inspect_err(warn).unwrap_or_default() {
             let Some(locks) = &earlier.state.header().locks else { continue };
             if *earlier.run() < self.run && locks.overlaps(&self.locks) {

@@ -72,7 +72,7 @@ impl Guards<'_> {
         if matches!(runs, Ok(true)) || judged.iter().any(|judgement| judgement.verdict == GuardTruth::Fails) {
             let why = format!("{host}: something has started {name}, which must stay stopped");
             let then =
-                if at.late { "stop it, and try the duty again" } else { "start a new run, which reads the data anew" };
+                if at.late { "stop it, and try this again" } else { "start a new run, which reads the data anew" };
             let stop = RunStop::new(StopKind::Refused, ReasonCode::ServiceStarted, why).on(hosts);
             return Err(stop.next(format!("pause Puppet or the like, and ask your colleagues; then {then}")).into());
         }

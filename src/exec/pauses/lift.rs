@@ -108,7 +108,7 @@ impl Run {
         let mut others = match self.neighbours.pauses(state.header(), &back).await {
             // this run has nothing to lift, and the other runs keep their duties
             Err(error) if book.hooks.is_empty() => {
-                tracing::warn!("cannot read the duties of other runs: {error}");
+                tracing::warn!("cannot read the pending work of other runs: {error}");
                 Vec::new()
             }
             others => others?,

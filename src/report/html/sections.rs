@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use super::markdown;
 use super::parts::{badge, folded, pairs, section, text, timed, tone};
 use refloat_base::clock::Timestamp;
-use refloat_view::{EventView, NamedText, RunKind, RunView, StatusMark};
+use refloat_view::{EventView, HostState, NamedText, RunKind, RunView, StatusMark};
 
 /// The run's title, runbook and start time.
 pub fn heading(view: &RunView) -> Markup {
@@ -27,7 +27,10 @@ pub fn summary(view: &RunView) -> Markup {
     let aftermath = view.aftermath();
     let owes = view.owes;
     let (mark, ending) = match view.mark {
-        StatusMark::Good if owes => (StatusMark::Doubt, format!("{}, but duties are open", view.ending())),
+        StatusMark::Good if owes => (StatusMark::Doubt, {
+            let open = view.hosts.iter().filter(|row| row.state == HostState::Duty && row.outcome == "open");
+            format!("{}, but {}", view.ending(), crate::PendingDuties::of(open.map(|row| &row.step)).clause())
+        }),
         mark => (mark, view.ending()),
     };
     html! {

@@ -201,16 +201,20 @@ fn ran(run: &ListedRun, events: &[Event]) -> Vec<IncidentEvent> {
             Some(line(event.at, "vote", state, mark, format!("{by} {state} {book}{}", reason.unwrap_or_default())))
         }
         EventKind::DutyClosed { step, host, by, done: true, .. } => {
-            Some(line(event.at, "duty", "done", StatusMark::Good, format!("{by} finished the duty {host}/{step}")))
+            Some(line(event.at, "duty", "done", StatusMark::Good, format!("{by} finished the {}", pending(step, host))))
         }
         EventKind::DutyClosed { step, host, by, reason, .. } => Some(line(
             event.at,
             "duty",
             "closed",
             StatusMark::Skip,
-            format!("{by} closed the duty {host}/{step}: {reason}"),
+            format!("{by} closed the {}: {reason}", pending(step, host)),
         )),
         _ => None,
     });
     std::iter::once(own).chain(later).collect()
+}
+
+fn pending(step: &str, host: &str) -> String {
+    format!("{} {host}/{step}", crate::PendingDuties::of([step]).noun())
 }

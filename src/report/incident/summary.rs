@@ -39,7 +39,7 @@ pub(super) fn sentences(incident: &Incident, outages: &[WriteOutage], healthy: O
     let troubled = incident.troubled.iter();
     all.extend(troubled.map(|last| format!("Last diagnosis of {}: {}.", service(&last.survey), last.state.word())));
     for run in runs() {
-        all.extend(run.owed().iter().map(|duty| format!("Still open: refloat duty {} {}", run.run, duty.name())));
+        all.extend(run.owed().iter().map(|duty| format!("Still pending: refloat duty {} {}", run.run, duty.name())));
     }
     all
 }

@@ -1,20 +1,23 @@
 //! The permanent lines of a live display. With many hosts, their lines are held until the step ends, and equal lines are merged.
-//! Guards that hold share a line. A stage and a part hide their routine events.
+//! Guards that hold share a line. A part hides its routine events, and a stage that goes well is one line.
 
 use std::collections::HashSet;
 
 use indexmap::{IndexMap, IndexSet};
 
+use super::stage::OpenStage;
 use crate::escape::{escape, escape_lines};
-use crate::events::event_views;
+use crate::events::{NO_RETURN, event_views};
 use crate::fold::{FEW, LIST, about, causes, with_ranges, without_host};
-use crate::routine::{Verbosity, is_attempt, is_inner, is_routine, shown_as, stage};
+use crate::routine::{Verbosity, is_attempt, is_inner, is_routine, is_waiting, shown_as, stage};
 use crate::shown::Blocks;
 use crate::style::{BOLD, DIM, TerminalStyle, columns, cut, outcome_words, time_of_day, took, wrap};
 use crate::summary::output_lines;
+use crate::wrapping::wrap_lines;
 use refloat_base::clock::Timestamp;
+use refloat_base::hooks::is_pause;
 use refloat_base::ids::UnitKey;
-use refloat_event::{Event, EventKind, GuardVerdict, Outcome, RunState, Unit, UnitPhase, Vote};
+use refloat_event::{Event, EventKind, GateAnswer, GuardVerdict, HostStatus, Outcome, RunState, Unit, UnitPhase, Vote};
 use refloat_view::{EventView, StatusMark, host_list};
 
 /// The lines that are not written yet.
@@ -22,10 +25,15 @@ use refloat_view::{EventView, StatusMark, host_list};
 pub(super) struct History {
     /// Whether routine events are folded.
     folds: bool,
+    /// Whether a diagnosis has offered the run.
+    in_sitting: bool,
+    stage: Option<OpenStage<Entry>>,
+    /// What a step of that stage waits for.
+    waiting: Option<String>,
     /// The open steps with guards that hold.
     guarded: HashSet<String>,
     /// The run's title, and the other details that identify it.
-    banner: Option<(String, String)>,
+    banner: Option<(String, Option<String>)>,
     held: IndexMap<Option<Heading>, Vec<Entry>>,
     /// What looks have shown under each of those headings. It is never folded away.
     shown: IndexMap<Option<Heading>, Vec<EventView>>,
@@ -42,6 +50,8 @@ pub(super) struct History {
 struct Heading {
     title: String,
     path: String,
+    /// The result of a stage that has gone well.
+    result: Option<String>,
 }
 
 /// Something that happened.
@@ -53,7 +63,11 @@ struct Entry {
 
 impl History {
     pub(super) fn new(verbosity: Verbosity) -> Self {
-        Self { folds: verbosity == Verbosity::Steps, ..Self::default() }
+        Self { folds: verbosity != Verbosity::Events, in_sitting: verbosity == Verbosity::Sitting, ..Self::default() }
+    }
+
+    pub(super) fn waiting(&self) -> Option<&str> {
+        self.waiting.as_deref()
     }
 
     /// Adds an event. Returns whether the lines so far are to be written now.
@@ -62,7 +76,80 @@ impl History {
             return false;
         }
         let has_blocks = self.add_blocks(state);
-        self.add_line(event, state) || has_blocks
+        let ends_stage = self.folds && self.follow_stage(event, state);
+        self.add_line(event, state) || has_blocks || ends_stage
+    }
+
+    /// Begins, unfolds and ends stages. Returns whether one has ended.
+    fn follow_stage(&mut self, event: &Event, state: &RunState) -> bool {
+        match &event.kind {
+            // a pause runs within the stage of the first change
+            EventKind::StepOpened { step, phase, .. } if !is_pause(step) => {
+                let next = stage(step, *phase, state);
+                if next == self.stage.as_ref().map(|stage| stage.title.as_str()) {
+                    return false;
+                }
+                self.end_stage();
+                self.stage = next.map(OpenStage::new);
+                return true;
+            }
+            EventKind::StepClosed { outcome, .. } => {
+                self.waiting = None;
+                match StatusMark::from(outcome) {
+                    StatusMark::Good => self.stage.iter_mut().for_each(OpenStage::step_has_run),
+                    StatusMark::Skip => {}
+                    _ => self.unfold_stage(),
+                }
+            }
+            EventKind::UnitEnded { key, outcome: Outcome::Changed, .. } => {
+                let unit = state.unit(key).map(|unit| &unit.start.unit).filter(|unit| !is_pause(&unit.step));
+                if let Some((stage, unit)) = self.stage.as_mut().zip(unit) {
+                    stage.has_changed(unit.host());
+                }
+            }
+            EventKind::UnitEnded { outcome, .. } if !outcome.is_good() && !is_attempt(&event.kind, state) => {
+                self.unfold_stage();
+            }
+            EventKind::HostLeft { .. } => self.unfold_stage(),
+            EventKind::RunClosed(closed) => {
+                if !closed.verdict.is_good() {
+                    self.unfold_stage();
+                }
+                self.end_stage();
+            }
+            _ => {}
+        }
+        false
+    }
+
+    /// Shows what the stage has done so far.
+    fn unfold_stage(&mut self) {
+        let Some(stage) = &mut self.stage else { return };
+        for entry in stage.unfold() {
+            self.held.entry(Some(Heading::of_stage(&stage.title))).or_default().push(entry);
+        }
+    }
+
+    /// Gives a stage that went well its line. Without a change, it needs none in a sitting or below its own heading.
+    fn end_stage(&mut self) {
+        let Some(stage) = self.stage.take() else { return };
+        let own = Some(Heading::of_stage(&stage.title));
+        let needs_change = self.in_sitting || self.heading == own || self.held.contains_key(&own);
+        if let Some(result) = stage.result().filter(|result| !(needs_change && result.is_empty())) {
+            self.held.entry(own.map(|own| Heading { result: Some(result), ..own })).or_default();
+        }
+    }
+
+    /// Holds a line until it is written. The open stage hides its own routine ones.
+    fn hold(&mut self, under: Option<Heading>, entry: Entry, is_routine: bool) {
+        let hides = |stage: &&mut OpenStage<Entry>| is_routine && under == Some(Heading::of_stage(&stage.title));
+        let shown = match self.stage.as_mut().filter(hides) {
+            Some(stage) => stage.hide(entry),
+            None => Some(entry),
+        };
+        if let Some(entry) = shown {
+            self.held.entry(under).or_default().push(entry);
+        }
     }
 
     /// Returns whether there were any.
@@ -77,14 +164,22 @@ impl History {
 
     fn add_line(&mut self, event: &Event, state: &RunState) -> bool {
         if self.folds && self.fold(event, state) {
-            return matches!(event.kind, EventKind::StepClosed { .. }) || self.begins_stage(event, state);
+            return matches!(event.kind, EventKind::StepClosed { .. });
         }
         let folds = self.folds;
         let heading = |step: &str, phase, state: &RunState| heading(step, phase, folds, state);
         let under = match &event.kind {
+            EventKind::RunOpened(opened) if self.in_sitting => {
+                self.banner = Some((format!("Run {} of {}", opened.run, opened.runbook), None));
+                return true;
+            }
             EventKind::RunOpened(_) => {
                 self.banner = Some(banner(state));
                 return true;
+            }
+            // the person has just agreed to it, and the answer is on the screen
+            EventKind::RunResumed(_) | EventKind::Answered { answer: GateAnswer::Accepted, .. } if self.in_sitting => {
+                return false;
             }
             EventKind::RunResumed(_) => {
                 self.banner = Some(banner(state));
@@ -128,16 +223,47 @@ impl History {
             | EventKind::UnitOutput { .. }
             | EventKind::RunClosed(_) => return false,
         };
-        let Some(view) = event_views(event, state).next().map(|view| shortened(view, event, state)) else {
+        let Some(mut view) = event_views(event, state).next().map(|view| shortened(view, event, state)) else {
             return false;
         };
-        // while connecting, the number of hosts is not known
-        let few = state.hosts().len() <= FEW && !matches!(event.kind, EventKind::HostUnreachable { .. });
+        if self.folds {
+            self.abridge(&mut view, event, state);
+        }
+        // the hosts of these come together, and may share a line
+        let is_one_of_several = matches!(event.kind, EventKind::HostUnreachable { .. } | EventKind::DutyOpened { .. });
+        let few = state.hosts().len() <= FEW && !is_one_of_several;
         let is_due = few || view.host.is_empty();
         let is_note = matches!(event.kind, EventKind::Noted { .. }) && event.kind.shown().is_none();
         self.urgent |= view.mark == StatusMark::Doubt || is_note;
-        self.held.entry(under).or_default().push(Entry { view, work: None });
+        self.hold(under, Entry { view, work: None }, is_routine(&event.kind) || is_waiting(&event.kind, state));
         is_due
+    }
+
+    /// Leaves out what the screen says anyway.
+    fn abridge(&self, view: &mut EventView, event: &Event, state: &RunState) {
+        match &event.kind {
+            EventKind::LogMatched { no_return: false, log, .. } => view.what = format!("{log} shows:"),
+            EventKind::LogMatched { .. } | EventKind::NoReturn { .. } => {
+                NO_RETURN.clone_into(&mut view.what);
+                view.more.retain(|_| self.stage.is_none());
+            }
+            EventKind::DutyOpened { host, .. }
+                if matches!(state.hosts().get(host), Some(HostStatus::Unreachable(..))) =>
+            {
+                view.more.clear();
+            }
+            EventKind::DutyClosed { done: true, .. } => view.more.clear(),
+            EventKind::Noted { by: None, .. } if view.host.is_empty() && view.more.len() == 1 => {
+                view.what = view.more.remove(0);
+            }
+            EventKind::HostUnreachable { help: Some(help), .. } if self.in_sitting => {
+                view.more.truncate(view.more.len().saturating_sub(help.as_str().lines().count()));
+            }
+            EventKind::Asked { .. } if self.in_sitting => {
+                view.more.retain(|line| !line.starts_with("expected answer: "))
+            }
+            _ => {}
+        }
     }
 
     /// Gives the guards that hold one line when their step ends well. Returns whether the event needs no line.
@@ -146,9 +272,9 @@ impl History {
         let in_part = |step: &str, phase| shown_as(step, phase, state) != step || is_staged(step, phase);
         let folded = match &event.kind {
             kind if is_inner(kind, state) || is_attempt(kind, state) => return true,
-            EventKind::StepOpened { step, phase, .. } if is_staged(step, *phase) => {
-                self.held.entry(Some(heading(step, *phase, true, state))).or_default();
-                true
+            EventKind::Noted { text, .. } if self.stage.is_some() && is_waiting(&event.kind, state) => {
+                self.waiting = Some(text.to_string());
+                return false;
             }
             EventKind::GuardJudged { step, verdict: GuardVerdict::Holds, .. } => {
                 self.guarded.insert(shown_as(step, open_phase(step, state), state).to_owned());
@@ -166,10 +292,7 @@ impl History {
                         more,
                         markdown: Vec::new(),
                     };
-                    self.held
-                        .entry(Some(heading(step, *phase, true, state)))
-                        .or_default()
-                        .push(Entry { view, work: None });
+                    self.hold(Some(heading(step, *phase, true, state)), Entry { view, work: None }, true);
                 }
                 in_part(step, *phase)
             }
@@ -190,11 +313,6 @@ impl History {
         folded && is_routine(&event.kind)
     }
 
-    fn begins_stage(&self, event: &Event, state: &RunState) -> bool {
-        let EventKind::StepOpened { step, phase, .. } = &event.kind else { return false };
-        stage(step, *phase, state).is_some() && self.heading != Some(heading(step, *phase, true, state))
-    }
-
     fn unit(&mut self, event: &Event, key: &UnitKey, outcome: &Outcome, millis: u64, state: &RunState) {
         let (Some(unit), Some(mut view)) = (state.unit(key), event_views(event, state).next()) else { return };
         let of = &unit.start.unit;
@@ -208,7 +326,7 @@ impl History {
         let title =
             title.filter(|title| self.folds && stage(&of.step, of.phase, state).is_some() && !of.step.ends_with(title));
         let work = Some((millis, title.map_or_else(|| format!("{item}{}", unit.start.summary), str::to_owned)));
-        self.held.entry(Some(heading(&of.step, of.phase, self.folds, state))).or_default().push(Entry { view, work });
+        self.hold(Some(heading(&of.step, of.phase, self.folds, state)), Entry { view, work }, outcome.is_good());
     }
 
     pub(super) fn is_urgent(&mut self, now: Timestamp, state: &RunState) -> bool {
@@ -220,14 +338,16 @@ impl History {
         self.urgent = false;
         let mut lines = Vec::new();
         if let Some((title, facts)) = self.banner.take() {
-            lines.push(look.paint(BOLD, &escape(&title)));
-            lines.extend(escape_lines(&facts).iter().map(|line| look.paint(DIM, line)));
-            lines.push(String::new());
+            lines.extend(wrap(&escape(&title), look.width).iter().map(|line| look.paint(BOLD, line)));
+            let facts = facts.iter().flat_map(|facts| escape_lines(facts)).map(|line| look.paint(DIM, &line));
+            let facts: Vec<String> = facts.collect();
+            let gap = (!facts.is_empty()).then(String::new);
+            lines.extend(facts.into_iter().chain(gap));
         }
         for (heading, entries) in std::mem::take(&mut self.held) {
             let shown = self.shown.swap_remove(&heading).unwrap_or_default();
             if let Some(heading) = heading.filter(|heading| self.heading.as_ref() != Some(heading)) {
-                lines.push(heading.line(look));
+                lines.push(heading.line(!self.folds, look));
                 self.heading = Some(heading);
             }
             lines.extend(shown.iter().flat_map(|view| block_lines(view, look)));
@@ -239,10 +359,10 @@ impl History {
     }
 }
 
-fn banner(state: &RunState) -> (String, String) {
+fn banner(state: &RunState) -> (String, Option<String>) {
     let run = state.header();
     let what = format!("{} · {} · plan {}", run.runbook, run.risk, run.plan.short());
-    (run.title.to_string(), format!("{what}\nrun {} · {}@{}", run.run, run.operator, run.controller))
+    (run.title.to_string(), Some(format!("{what}\nrun {} · {}@{}", run.run, run.operator, run.controller)))
 }
 
 fn is_open(step: &str, phase: UnitPhase, state: &RunState) -> bool {
@@ -256,17 +376,29 @@ fn open_phase(step: &str, state: &RunState) -> UnitPhase {
 /// `folds`: a stage stands for its steps.
 fn heading(step: &str, phase: UnitPhase, folds: bool, state: &RunState) -> Heading {
     if let Some(stage) = stage(step, phase, state).filter(|_| folds) {
-        return Heading { title: escape(stage), path: escape(stage) };
+        return Heading::of_stage(stage);
     }
     let title = escape(state.step(step, phase).map_or(step, |step| step.title.as_str()));
-    Heading { title: if phase == UnitPhase::Undo { format!("{title} (undo)") } else { title }, path: escape(step) }
+    Heading {
+        title: if phase == UnitPhase::Undo { format!("{title} (undo)") } else { title },
+        path: escape(step),
+        result: None,
+    }
 }
 
 impl Heading {
-    fn line(&self, look: TerminalStyle) -> String {
+    fn of_stage(stage: &str) -> Self {
+        Self { title: escape(stage), path: escape(stage), result: None }
+    }
+
+    fn line(&self, wants_path: bool, look: TerminalStyle) -> String {
         let title = cut(&self.title, look.width.saturating_sub(4));
+        if let Some(result) = &self.result {
+            let line = format!("{} {title}  {}", look.symbol(StatusMark::Good), look.paint(DIM, &escape(result)));
+            return wrap_lines(line.trim_end(), look.width);
+        }
         // a step without a title has its id as one
-        let with_path = self.path != title && columns(&title) + columns(&self.path) + 6 <= look.width;
+        let with_path = wants_path && self.path != title && columns(&title) + columns(&self.path) + 6 <= look.width;
         let path = if with_path { format!("  ({})", self.path) } else { String::new() };
         format!("{} {}{}", look.symbol(StatusMark::Start), look.paint(BOLD, &title), look.paint(DIM, &path))
     }
@@ -308,7 +440,8 @@ fn folded(mut entries: Vec<Entry>, look: TerminalStyle) -> Vec<String> {
     for entry in &entries {
         let EventView { mark, host, what, more, .. } = &entry.view;
         let more = if *mark == StatusMark::Good { String::new() } else { more.join("\n") };
-        let kind = kinds.entry((mark.symbol(), host.is_empty(), entry.work.is_some())).or_default();
+        let step = entry.view.step.split('[').next();
+        let kind = kinds.entry((step, mark.symbol(), host.is_empty(), entry.work.is_some())).or_default();
         kind.entry(without_host(&format!("{what}\n{more}"), host)).or_default().push(entry);
     }
     let mut lines = Vec::new();
@@ -359,12 +492,20 @@ fn entry_lines(same: &[&Entry], look: TerminalStyle) -> Vec<String> {
             matches!(view.mark, StatusMark::Bad | StatusMark::Doubt).then(|| format!("at {}", time_of_day(view.at))),
         );
     } else {
-        let mut rows = wrap_prose(format!("{hosts}{gap}{what}"), room).into_iter();
+        let first = format!("{hosts}{gap}{what}");
+        let mut rows = if hosts.is_empty() { wrap_prose(first, room) } else { wrap(&first, room) }.into_iter();
         lines.push(format!("  {symbol} {}", rows.next().unwrap_or_default()));
         more.splice(..0, rows);
     }
     let quiet = matches!(view.mark, StatusMark::Good | StatusMark::Fact | StatusMark::Skip);
-    let more = more.into_iter().filter(|line| !line.is_empty()).flat_map(|line| wrap_prose(line, room));
+    let more = more.into_iter().filter(|line| !line.is_empty()).flat_map(|line| {
+        // only an author's note or question may have a table, or a command of its own
+        if matches!(view.mark, StatusMark::Ask | StatusMark::Fact | StatusMark::Start) {
+            wrap_prose(line, room)
+        } else {
+            wrap(&line, room)
+        }
+    });
     lines.extend(more.map(|line| format!("      {}", if quiet { look.paint(DIM, &line) } else { line })));
     lines
 }

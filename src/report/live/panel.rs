@@ -1,22 +1,25 @@
 //! Lays out the progress of a run for the last lines of a terminal.
 
 use crate::escape::escape;
-use crate::style::{BOLD, DIM, TerminalStyle, columns, cut, took};
+use crate::style::{BOLD, DIM, TerminalStyle, columns, cut, took, wrap};
 use refloat_view::{HostGroup, RunProgress, host_list};
+
+/// The most lines of the reason for a wait.
+const WAITING: usize = 3;
 
 /// The most lines for the panel: half of the screen is for the history.
 pub(super) fn room(look: TerminalStyle) -> usize {
     (look.height / 2).min(look.height.saturating_sub(2))
 }
 
-/// The most detailed panel that fits.
-pub(super) fn lines(progress: &RunProgress, look: TerminalStyle) -> Vec<String> {
-    let mut layouts = [5, 3, 1, 0].into_iter().map(|lines| layout(progress, look, Some(lines)));
-    layouts.find(|lines| lines.len() <= room(look)).unwrap_or_else(|| layout(progress, look, None))
+/// The most detailed panel that fits. `waiting` says what the running step waits for.
+pub(super) fn lines(progress: &RunProgress, waiting: Option<&str>, look: TerminalStyle) -> Vec<String> {
+    let mut layouts = [5, 3, 1, 0].into_iter().map(|lines| layout(progress, waiting, look, Some(lines)));
+    layouts.find(|lines| lines.len() <= room(look)).unwrap_or_else(|| layout(progress, waiting, look, None))
 }
 
 /// `detail`: the number of lines below each group of hosts; none: no hosts are shown.
-fn layout(progress: &RunProgress, look: TerminalStyle, detail: Option<usize>) -> Vec<String> {
+fn layout(progress: &RunProgress, waiting: Option<&str>, look: TerminalStyle, detail: Option<usize>) -> Vec<String> {
     let width = look.width.saturating_sub(1);
     let row = |label: &str, title: &str, after: &str| {
         let title = cut(&escape(title), width.saturating_sub(12 + columns(after)));
@@ -35,6 +38,8 @@ fn layout(progress: &RunProgress, look: TerminalStyle, detail: Option<usize>) ->
         lines.push(row(step.state, &step.title, &format!(" · {}", took(step.millis))));
         lines.extend(hosts(&step.hosts));
     }
+    let waiting = waiting.into_iter().flat_map(|why| wrap(&escape(why), width.saturating_sub(4))).take(WAITING);
+    lines.extend(waiting.map(|line| look.paint(DIM, &format!("    {line}"))));
     lines.extend(progress.next.iter().map(|next| look.paint(DIM, &row("next", next, ""))));
     lines
 }

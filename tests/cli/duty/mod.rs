@@ -51,7 +51,7 @@ fn what_a_host_is_owed_knows_what_the_steps_before_have_found() {
     said.is(0, "every other step is done; to be done when the host is back: b/fence");
     assert!(!said.out.contains("every step is done"), "{said:?}");
     let id = env.id();
-    env.refloat(&["resume", &id]).is(2, &format!("except for its duties: refloat duty {id}"));
+    env.refloat(&["resume", &id]).is(2, &format!("except for its pending work: refloat duty {id}"));
     env.touch("b-is-there");
     env.refloat(&["duty", &id]).is(0, "b/fence: done");
     assert_eq!(lines(&env, "fenced"), ["t-42"]);

@@ -523,7 +523,7 @@ fn sitting_keeps_a_pause_and_offers_a_lift() {
     terminal.shows("Start web/start? [y/N] ");
     found(&site, &serde_json::json!({}));
     terminal.types("y");
-    terminal.answers("Finish the duty of web/force on b? [y/N] ", "y");
+    terminal.answers("Finish the pending work of web/force on b? [y/N] ", "y");
     assert_eq!(terminal.end().0, Some(0));
     assert_eq!(site.logs(), ["disable enable"; 3]);
 }

@@ -292,7 +292,7 @@ steps: [ { id: up, hosts: hosts, require: { path: / } } ]
     tmux.write("runbooks/web/part.yaml", part);
     tmux.types(RUN);
     let text = tmux.ends(0, "✓ done in");
-    let folded = "▸ Read the hosts  (read)\n  ✓ guards hold\n▸ Is it safe?  (safe)\n  ✓ guards hold\n\n";
+    let folded = "▸ Read the hosts\n  ✓ guards hold\n▸ Is it safe?\n  ✓ guards hold\n\n";
     assert!(text.contains(folded), "{text}");
 }
 

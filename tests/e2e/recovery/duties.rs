@@ -91,7 +91,7 @@ fn what_is_owed_to_a_host_is_done_once_when_it_is_back_or_closed_by_a_person() {
     is(&away, 6, "node-3/mark: still open: host unreachable");
     assert_eq!(owed(&env), ["node-3/mark"]);
     // what is no duty is named
-    is(&env.refloat(&["duty", run, "node-1"]), 2, "no open duty `node-1`; open duties: node-3/mark");
+    is(&env.refloat(&["duty", run, "node-1"]), 2, "no pending work `node-1`; this run has: node-3/mark");
     is(&env.refloat(&["duty", run, "node-3", "--close"]), 2, "--reason");
     is(&env.refloat(&["duty", run, "--close", "--reason", "x"]), 2, "DUTY");
 
@@ -107,7 +107,7 @@ fn what_is_owed_to_a_host_is_done_once_when_it_is_back_or_closed_by_a_person() {
     is(&env.refloat(&["duty", run]), 0, "node-3/mark: done");
     assert_eq!(lab.say("node-3", "cat /var/tmp/first /var/tmp/second"), format!("{run}\n{run}"));
     assert_eq!(states(&env, run)[0].2, "done");
-    is(&env.refloat(&["duty", run]), 0, "has no open duties");
+    is(&env.refloat(&["duty", run]), 0, "has no pending work");
     let verified = env.refloat(&["report", run, "--verify"]);
     is(&verified, 0, "the history is intact");
     let report: Value = serde_json::from_str(&env.refloat(&["report", run, "--format", "json"]).out).expect("JSON");
@@ -364,5 +364,5 @@ fn a_part_in_what_is_owed_is_owed_with_it() {
     is(&env.refloat(&["duty", run]), 0, "node-2/all: done");
     assert_eq!(lab.say("node-2", "cat /var/tmp/part"), run);
     assert_eq!(lab.say("node-1", "cat /var/tmp/part"), run, "not a second time");
-    is(&env.refloat(&["duty", run]), 0, "has no open duties");
+    is(&env.refloat(&["duty", run]), 0, "has no pending work");
 }

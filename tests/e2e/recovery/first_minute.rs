@@ -189,7 +189,7 @@ fn one_sitting(kit: &str, from: &str, lost: &[&str]) -> Option<String> {
     let found = (&after["state"], after["hosts"].as_array().map(Vec::len), after["duties"].as_array().map(Vec::len));
     assert_eq!(found, (&"healthy".into(), Some(3), Some(0)), "{after:#}");
     let report = user.types("report --incident").capture();
-    for words in ["was without service for", "finished the duty", "Found healthy again"] {
+    for words in ["was without service for", "finished the pending fence", "Found healthy again"] {
         report.is(0, words);
     }
     Some(screen)

@@ -188,7 +188,7 @@ fn colleague_fences_and_deletes_copies() {
     ben.runs(&["consul/fence-returned", "-p", "lost=consul-[2:3]"], "yes").is(0, "recovered");
     assert_eq!(voters(), 1);
     assert_eq!(ana.json("diagnose")["duties"], json!([]));
-    ana.env.refloat(&["duty", &run]).is(0, "no open duties");
+    ana.env.refloat(&["duty", &run]).is(0, "no pending work");
 
     ben.says(&["run", "consul/failed-server-rejoin", "-p", "failed=consul-[2:3]", "--yes"]).is(0, "recovered");
     assert_eq!(ana.json("diagnose")["state"], "healthy");

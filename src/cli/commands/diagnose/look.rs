@@ -17,7 +17,7 @@ use crate::ui::signals::CancelHandle;
 use crate::ui::terminal::is_attended;
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_base::exit::Exit;
-use refloat_base::health::Health;
+use refloat_base::health::{Health, service};
 use refloat_base::ids::RunId;
 use refloat_check::{self as check, Diagnoser, Diagnosis, DiagnosisHistory};
 use refloat_controller as controller;
@@ -116,9 +116,8 @@ impl<'a> Looker<'a> {
         (run, links): (RunId, Arc<SharedLinks>),
         with_progress: bool,
     ) -> Result<Look, Exit> {
-        let names: Vec<&str> = self.surveys.iter().map(|survey| survey.name.as_str()).collect();
-        let progress =
-            with_progress.then(|| ProgressLine::show(&format!("Reading the hosts with {}", names.join(", "))));
+        let names: Vec<&str> = self.surveys.iter().map(|survey| service(&survey.name)).collect();
+        let progress = with_progress.then(|| ProgressLine::show(&format!("Reading the hosts of {}", names.join(", "))));
         let (at, past) =
             (SystemClock::default().now(), async { DiagnosisHistory::read(env::location(self.common)?).await });
         let (mut diagnosis, past) =
@@ -132,7 +131,7 @@ impl<'a> Looker<'a> {
         }
         self.search.doubt(&mut diagnosis, &links);
         let past = past.unwrap_or_else(|why| {
-            diagnosis.warnings.push(format!("cannot list open duties: {why}"));
+            diagnosis.warnings.push(format!("cannot list pending work: {why}"));
             DiagnosisHistory::default()
         });
         // the table says that a silent host cannot be reached, and not why another one is out of reach
@@ -176,10 +175,10 @@ impl<'a> Looker<'a> {
         }
     }
 
-    /// Shows the state of each service alone.
-    pub fn show_briefly(look: &Look) {
+    /// Shows a part of the diagnosis.
+    pub fn show_with(look: &Look, text: fn(&DiagnosisView, report::TerminalStyle) -> String) {
         print::warnings(&look.diagnosis.warnings);
-        out!("{}", report::diagnosis_brief(&look.view, print::look()));
+        out!("{}", text(&look.view, print::look()));
     }
 
     /// The run that has left a cluster in trouble halfway. A new run may not fit its hosts.
@@ -197,7 +196,7 @@ impl<'a> Looker<'a> {
         for done in look.done.chunk_by(|one, next| one.run == next.run) {
             if let Err(why) = Box::pin(duty::close_done(done, self.common)).await {
                 print::warnings(&[format!(
-                    "another run has done a duty of run {}, which stays open: {why}",
+                    "another run has done the pending work of run {}, but it stays listed: {why}",
                     done[0].run
                 )]);
             }

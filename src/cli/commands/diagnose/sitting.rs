@@ -8,10 +8,11 @@ use indexmap::IndexSet;
 
 use super::agreed::Agreed;
 use super::look::{Look, Looker};
-use crate::args::ParamArgs;
+use crate::args::{CommonArgs, ParamArgs};
 use crate::commands::duty::{self, DutyArgs};
 use crate::commands::resume::{self, ResumeArgs};
 use crate::commands::run::{self, OpenConnections, RunArgs};
+use crate::env;
 use crate::ui::operator::TypedLines;
 use crate::ui::terminal::{agrees, value};
 use refloat_base::exit::Exit;
@@ -19,7 +20,7 @@ use refloat_base::health::{Health, area};
 use refloat_base::ids::RunId;
 use refloat_check::{self as check, OfferedChange};
 use refloat_controller as controller;
-use refloat_report::escape;
+use refloat_report::{self as report, PendingDuties, Verbosity, escape};
 use refloat_runbook::ValueType;
 use refloat_view::{CommandLine, SurveyFindings, host_list};
 
@@ -78,7 +79,8 @@ impl Sitting<'_> {
     async fn until_whole(&mut self, look: &mut Look) -> Result<(), Exit> {
         loop {
             let choice = look.while_trying(self.choose(look)).await?;
-            let (common, passwords) = (self.looker.common, Arc::clone(&self.looker.passwords));
+            let common = &CommonArgs { in_sitting: true, ..self.looker.common.clone() };
+            let passwords = Arc::clone(&self.looker.passwords);
             self.waits = matches!(choice, Choice::Wait);
             let ran = match choice {
                 Choice::Leave => return Ok(()),
@@ -108,16 +110,27 @@ impl Sitting<'_> {
                     return Err(exit);
                 }
             }
-            errln!("");
+            if !self.waits {
+                errln!("");
+            }
             *look = if self.waits { self.wait(look).await? } else { self.looker.look_again(true).await? };
             let next = check::offers(&look.view, &look.away).into_iter().next();
             if !self.waits && next.is_some_and(|offer| self.agreed.covers(look, &offer)) {
-                Looker::show_briefly(look);
-            } else {
+                Looker::show_with(look, report::diagnosis_brief);
+            } else if self.needs_whole(look) {
                 self.looker.show(look);
+            } else {
+                Looker::show_with(look, report::diagnosis_update);
             }
             self.looker.note(look).await;
         }
+    }
+
+    /// Whether a later diagnosis is shown in full: after a failure, and before a choice that may lose data.
+    fn needs_whole(&self, look: &Look) -> bool {
+        env::verbosity(self.looker.common) == Verbosity::Events
+            || self.last.is_some_and(|exit| exit != Exit::Ok)
+            || look.view.recoveries().any(|recovery| recovery.loses.is_some())
     }
 
     async fn choose(&mut self, look: &Look) -> Result<Choice, Exit> {
@@ -276,9 +289,11 @@ impl Sitting<'_> {
         let looker = &self.looker;
         let Some(owing) = look.past.owing.iter().find(|owing| owing.run().as_str() == run) else { return Ok(None) };
         let runbook = &owing.state.header().runbook;
-        let duty = escape(&format!("the duty of {runbook} on {}", host_list(&hosts, HOSTS)));
+        let due = look.view.duties.iter().filter(|duty| duty.run == run && hosts.contains(&duty.host));
+        let pending = PendingDuties::of(due.map(|duty| &duty.step)).noun();
+        let duty = escape(&format!("the {pending} of {runbook} on {}", host_list(&hosts, HOSTS)));
         if is_agreed {
-            errln!("Next is {duty}.");
+            errln!("Next: {duty}.");
         } else if !agrees(&format!("Finish {duty}?"), false, &looker.handle).await? {
             return Ok(None);
         }

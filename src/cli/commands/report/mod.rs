@@ -96,7 +96,7 @@ async fn show_run(args: &ReportArgs, common: &CommonArgs, location: &JournalLoca
     }
     let recorded = RecordedRun::read(&journal, &run).await?;
     match format {
-        RunReportFormat::Text => out!("{}", recorded.report().text()),
+        RunReportFormat::Text => out!("{}", recorded.report().screen(print::look().width)),
         RunReportFormat::Json => print::json(&recorded.report().json()),
         RunReportFormat::Markdown => out!("{}", markdown(&recorded.view(&journal).await?)),
         RunReportFormat::Html => out!("{}", html::document(&recorded.view(&journal).await?).into_string()),

@@ -304,7 +304,7 @@ pub fn print_list(runs: &[ListedRun], newest: &[RunId], chosen: &RunFilterArgs, 
     match common.output {
         OutputFormat::Json => print::json(&runs.iter().map(run_list::json).collect()),
         OutputFormat::Text if runs.is_empty() && chosen.is_set() => outln!("No runs match."),
-        OutputFormat::Text if runs.is_empty() => outln!("{}", if duties { "No open duties." } else { "No runs yet." }),
+        OutputFormat::Text if runs.is_empty() => outln!("{}", if duties { "No pending work." } else { "No runs yet." }),
         OutputFormat::Text => print_rows(runs, newest, duties),
     }
 }
@@ -317,7 +317,7 @@ fn print_rows(runs: &[ListedRun], newest: &[RunId], duties: bool) {
         let shown = run.duties.iter().filter(|_| duties);
         lines.extend(shown.map(|duty| escape(&format!("  {}/{}  {}", duty.host, duty.step, duty.reason))));
     }
-    outln!("{}", lines.join("\n"));
+    sayln!("{}", lines.join("\n"));
 }
 
 pub fn is_interrupted(run: &ListedRun) -> bool {
@@ -332,7 +332,7 @@ fn print_hints(runs: &[ListedRun], newest: &[RunId], duties: bool) {
     }
     if duties {
         outln!(
-            "\nWhen a host is back, finish its duties: refloat duty RUN\nTo close them instead: refloat duty --help"
+            "\nWhen a host is back, finish its pending work: refloat duty RUN\nTo close it instead: refloat duty --help"
         );
     }
 }

@@ -130,7 +130,7 @@ fn print_text(pruning: &PrunePlan, acts: usize, dry: bool) {
 fn words(why: KeepReason) -> &'static str {
     match why {
         KeepReason::Open => "still open",
-        KeepReason::Duties => "has open duties",
+        KeepReason::Duties => "has pending work",
         KeepReason::Backups => "has set a folder aside; to free it: refloat undo RUN --discard",
         KeepReason::Readiness => "needed for readiness and the board",
         KeepReason::Supersedes => "supersedes an earlier run that can still be resumed",
