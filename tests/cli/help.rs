@@ -130,6 +130,7 @@ fn doctor_tells_what_runs_need_from_what_labs_need_and_names_all_packages_at_onc
     let install: Vec<&str> = without.lines().filter(|line| line.contains("apt-get install")).collect();
     assert!(install.len() == 1 && install[0].contains("openssh-client"), "{without}");
     assert!(!labs.contains("it has errors"), "{without}");
+    assert!(without.ends_with("\n✗ Not ready to run runbooks. See above: ssh.\n"), "{without}");
     // nobody needs every system
     assert!(labs.contains("  absent   kit nomad  ") && labs.contains("packages: etcd-server"), "{without}");
     assert!(!install[0].contains("etcd"), "{without}");

@@ -19,6 +19,7 @@ mod incident;
 mod include;
 mod libraries;
 mod logs;
+mod narrow;
 mod new;
 mod new_from_page;
 mod next;

@@ -29,7 +29,8 @@ fn a_check_ends_with_a_table_that_readiness_shows_again() {
     has(&metrics, "refloat_check_state{runbook=\"t/db-1\",state=\"left_out\"} 1");
     has(&metrics, "reason=\"only N KiB are free");
     fs::remove_file(env.path("i.yaml")).expect("no host can be asked");
-    for shown in [checked.out, env.ends(1, "readiness").out] {
+    let table = checked.out.strip_suffix("✗ Not ready: 2 of 3 runbooks would fail now.\n").expect("a verdict");
+    for shown in [table.to_owned(), env.ends(1, "readiness").out] {
         for part in ["! t/sick ready present", "✗ t/one not ready -", "never\n a-1: only 12 KiB", "✗ t/torn invalid"]
         {
             has(&shown, part);

@@ -20,8 +20,8 @@ use refloat_exec as exec;
 use refloat_inventory::Inventory;
 use refloat_journal::{ListFilter, ListedRun, file_system};
 use refloat_lab::{self as lab, Isolation, Kit, LabManager, MissingPrerequisite};
-use refloat_report::escape;
 use refloat_report::space::SpaceShortage;
+use refloat_report::{escape, wrap};
 
 #[derive(Args, Debug)]
 pub struct DoctorArgs {
@@ -29,6 +29,9 @@ pub struct DoctorArgs {
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Vec<PathBuf>,
 }
+
+/// The start of the name of a kit's finding.
+const KIT: &str = "kit ";
 
 /// An inventory that has not changed for so long may name hosts that are gone.
 const OLD: Duration = Duration::from_hours(24 * 180);
@@ -46,6 +49,10 @@ struct Finding {
 impl Finding {
     fn new(what: &str, found: Result<String, String>) -> Self {
         Self { what: what.to_owned(), found, packages: Vec::new(), is_optional: false }
+    }
+
+    fn is_missing(&self) -> bool {
+        self.found.is_err() && !self.is_optional
     }
 
     /// `found` if no program is missing.
@@ -73,22 +80,41 @@ pub fn run(args: &DoctorArgs, common: &CommonArgs) -> Exit {
             };
             print::json(&all().map(row).collect());
         }
-        OutputFormat::Text => print(&purposes),
+        OutputFormat::Text => {
+            let look = print::look();
+            print(&purposes, look.width < usize::MAX && common.verbose == 0, look.width);
+            sayln!("\n{}", verdict(&purposes[0].1, &purposes[1].1));
+        }
     }
-    if all().all(|(_, one)| one.found.is_ok() || one.is_optional) { Exit::Ok } else { Exit::Failed }
+    if all().any(|(_, one)| one.is_missing()) { Exit::Failed } else { Exit::Ok }
 }
 
-fn print(purposes: &[(&str, Vec<Finding>)]) {
+/// `folds`: the kits that ask nothing of the person share two rows.
+fn print(purposes: &[(&str, Vec<Finding>)], folds: bool, width: usize) {
+    let row = |mark: &str, what: &str, text: &str| {
+        let lead = format!("  {mark:7}  {what:12}  ");
+        let lines = wrap(text, width.saturating_sub(lead.len()));
+        outln!("{lead}{}", lines.join(&format!("\n{}", " ".repeat(lead.len()))));
+    };
     for (purpose, findings) in purposes {
         outln!("Needed for {purpose}:");
-        for one in findings {
+        let (kits, others): (Vec<_>, Vec<_>) =
+            findings.iter().partition(|one| folds && one.what.starts_with(KIT) && !one.is_missing());
+        for one in others {
             let (mark, text) = match &one.found {
                 Ok(text) => ("ok", text.clone()),
                 Err(text) if !one.is_optional => ("missing", text.clone()),
                 Err(text) if one.packages.is_empty() => ("absent", format!("only its drills need {text}")),
                 Err(text) => ("absent", format!("only its drills need {text}; packages: {}", one.packages.join(" "))),
             };
-            outln!("  {mark:7}  {:12}  {text}", one.what);
+            row(mark, &one.what, &text);
+        }
+        for (mark, is_there, more) in [("ok", true, ""), ("absent", false, "; -v says what their drills need")] {
+            let names = kits.iter().filter(|kit| kit.found.is_ok() == is_there).map(|kit| &kit.what[KIT.len()..]);
+            let names: Vec<&str> = names.collect();
+            if !names.is_empty() {
+                row(mark, "kits", &(names.join(", ") + more));
+            }
         }
     }
     let needed = purposes.iter().flat_map(|(_, all)| all).filter(|one| !one.is_optional);
@@ -98,6 +124,18 @@ fn print(purposes: &[(&str, Vec<Finding>)]) {
     if !packages.is_empty() {
         let sudo = if lab::is_root() { "" } else { "sudo " };
         outln!("\nInstall what is missing:\n  {sudo}apt-get install {}", packages.join(" "));
+    }
+}
+
+fn verdict(runbooks: &[Finding], labs: &[Finding]) -> String {
+    let missing = |all: &[Finding]| {
+        let names: Vec<&str> = all.iter().filter(|one| one.is_missing()).map(|one| one.what.as_str()).collect();
+        (!names.is_empty()).then(|| names.join(", "))
+    };
+    match (missing(runbooks), missing(labs)) {
+        (Some(names), _) => format!("✗ Not ready to run runbooks. See above: {names}."),
+        (None, Some(names)) => format!("! Ready to run runbooks, but not all labs. See above: {names}."),
+        (None, None) => "✓ Ready to run runbooks and labs.".to_owned(),
     }
 }
 
@@ -242,7 +280,7 @@ fn labs() -> Vec<Finding> {
     // kits that need the same programs have one line
     let mut seen = vec![(Vec::new(), Vec::new())];
     for (name, kit) in Kit::all() {
-        let what = format!("kit {name}");
+        let what = format!("{KIT}{name}");
         let Some(kit) = kit else {
             findings.push(Finding::new(&what, Err("it has errors: refloat validate".to_owned())));
             continue;

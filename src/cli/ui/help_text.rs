@@ -180,6 +180,7 @@ pub const DOCTOR: &str = "\
 Examples:
   refloat doctor
   refloat doctor -i inventory.yaml    # also check the age of the inventory
+  refloat doctor -v                   # list what each kit needs
 
 Exit codes:
   · 0    nothing is missing

@@ -208,6 +208,9 @@ fn summary(args: &CheckArgs, common: &CommonArgs, checked: &[CheckedRunbook], ta
             }
         }
     }
+    if common.output == OutputFormat::Text {
+        out!("{}", report::readiness_verdict(table, print::look()));
+    }
     if checked.is_empty() {
         print::error(
             "no runbook applies to this inventory\n\
@@ -337,7 +340,7 @@ impl Terminal<'_> {
     /// Shows a change, queues it for the hooks, and returns its JSON.
     async fn announce(&self, change: SinceLast) -> Value {
         for line in change.lines.iter().filter(|_| self.shows_changes()) {
-            outln!("  {line}");
+            sayln!("  {line}");
         }
         if change.has_changed {
             self.args.notify.queue(&change.document, self.common).await;
