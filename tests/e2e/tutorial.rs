@@ -9,6 +9,9 @@ use crate::support::manual;
 use crate::support::terminal::Terminal;
 use crate::support::{Capture as _, CommandOutput, TestEnv};
 
+/// The most lines that a person reads from a lost quorum to three voters.
+const MOST_LINES: usize = 140;
+
 fn shell(env: &TestEnv) -> Command {
     let program = Path::new(TestEnv::bin()).parent().expect("a folder").display().to_string();
     let path = std::env::var("PATH").expect("a path");
@@ -43,7 +46,7 @@ fn the_readme_recovers_a_cluster() {
     if !consul() {
         return;
     }
-    let (env, readme) = (TestEnv::new(), manual::read("README.md").text);
+    let (env, readme) = (TestEnv::new().folded(), manual::read("README.md").text);
     let section = readme.split("\n## ").find(|section| section.starts_with("A built-in recovery")).unwrap();
     let blocks: Vec<&str> = section
         .split("```sh\n")
@@ -51,7 +54,7 @@ fn the_readme_recovers_a_cluster() {
         .map(|rest| &rest[rest.find("refloat ").unwrap()..rest.find("```").unwrap()])
         .collect();
     let (_lab, mut power_on, mut unblock) = (Lab(&env), Some(blocks[1]), Some(blocks[2]));
-    let mut terminal = Terminal::start(shell(&env).args(["-ec", blocks[0]]));
+    let mut terminal = Terminal::start_live(shell(&env).args(["-ec", blocks[0]]));
     while let Some(prompt) = terminal.prompt() {
         assert!(!prompt.starts_with("Look again"), "a run has failed");
         if let Some(block) = power_on.take_if(|_| {
@@ -66,15 +69,17 @@ fn the_readme_recovers_a_cluster() {
     }
     let (code, screen) = terminal.end();
     assert!(code == Some(0) && screen.contains("3 of 3 servers vote"), "{screen}");
+    let sitting = &screen[screen.find("The cluster also has").expect("a first question")..];
+    println!("{sitting}");
+    assert!(sitting.lines().all(|line| line.chars().count() <= 80), "a line is too wide");
+    assert!(sitting.lines().count() <= MOST_LINES, "{} lines", sitting.lines().count());
+    let screen = screen.split_whitespace().collect::<Vec<_>>().join(" ");
     let advice =
         "block ports 8300 and 8301 between them and consul-1, and keep clients away from them, until they are fenced.";
-    assert!(screen.replace('\r', "").contains(&format!("{advice}\nWait for consul-2, consul-3?")), "{screen}");
-    let screen = screen.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(
-        screen.contains("when one of these hosts is back: refloat duty")
-            && screen.contains("The fence of consul-2, consul-3 is done"),
-        "{screen}"
-    );
+    assert!(screen.contains(&format!("{advice} Wait for consul-2, consul-3?")), "{screen}");
+    for words in ["2 fences are pending", "The fence of consul-2, consul-3 is done"] {
+        assert!(screen.contains(words), "{screen}");
+    }
     let copies = shell(&env).args(["-c", "refloat lab run -- refloat copies consul-1 --all-members"]).capture();
     assert!(copies.out.matches("raft.fenced-").count() == 2 && !copies.out.contains("followed"), "{copies:?}");
     shell(&env).args(["-ec", blocks[3]]).capture().is(0, "consul was without service for");
