@@ -284,7 +284,7 @@ mod tests {
     fn of_history_only_duties_are_told() {
         let told = &mut Told::new(Timestamp(100));
         let owing = |hosts| run('b', 6, Verdict::Recovered, hosts);
-        assert_eq!(news(told, &[run('a', 5, Verdict::Failed, &[]), owing(&["x", "y"])]), ["Firing pending work"]);
+        assert_eq!(news(told, &[run('a', 5, Verdict::Failed, &[]), owing(&["x", "y"])]), ["Firing 2 pending fences"]);
         assert!(news(told, &[later(owing(&["x"]))]).is_empty());
         assert_eq!(news(told, &[later(later(owing(&[])))]), ["Resolved no pending work"]);
     }

@@ -651,7 +651,7 @@ fn panel_says_what_a_stage_waits_for() {
     events[events.len() - 3..].iter().for_each(|event| live.event(event, &state));
     assert!(!screen.text().contains("waiting"));
     live.tick(state.last_at(), &state);
-    assert!(screen.text().contains("    waiting up to 1m: no leader\n"), "{}", screen.text());
+    assert!(screen.text().contains("\n    waiting up to 1m: no leader"), "{}", screen.text());
 }
 
 #[test]
