@@ -49,19 +49,16 @@ pub fn procedure(book: &Runbook, files: &ScriptFiles, views: &[StepView]) -> Pro
         };
         last_change = if found.changes.is_empty() { last_change } else { Some(nested) };
         has_changed |= step.changes_hosts();
-        match nested.around.iter().find(|outer| outer.is_late()) {
-            Some(late) => {
-                let rest = StageView { title: found.title.clone(), way: found.way.take(), ..StageView::default() };
-                let mention = (late.path == step.path).then(|| changes::late(nested));
-                add_stage(&mut whole.stages, StageView { changes: Vec::from_iter(mention), ..rest });
-                extend(&mut whole.late, found);
-                late_refusals.extend(reasons(step, nested.book));
-            }
-            None => {
-                add_stage(&mut whole.stages, found);
-                let stage = has_changed.then(|| title.unwrap_or_default());
-                refusals.entry(stage).or_default().extend(reasons(step, nested.book));
-            }
+        if let Some(late) = nested.around.iter().find(|outer| outer.is_late()) {
+            let rest = StageView { title: found.title.clone(), way: found.way.take(), ..StageView::default() };
+            let mention = (late.path == step.path).then(|| changes::late(nested));
+            add_stage(&mut whole.stages, StageView { changes: Vec::from_iter(mention), ..rest });
+            extend(&mut whole.late, found);
+            late_refusals.extend(reasons(step, nested.book));
+        } else {
+            add_stage(&mut whole.stages, found);
+            let stage = has_changed.then(|| title.unwrap_or_default());
+            refusals.entry(stage).or_default().extend(reasons(step, nested.book));
         }
     }
     let mut listed = HashSet::new();
