@@ -23,9 +23,9 @@ pub fn begin(quiet: bool, drill: &Drill, case: &DrillCase, (number, of): (usize,
     }
     let count = if of > 1 { format!("  ({number} of {of})") } else { String::new() };
     let gap = if number > 1 { "\n" } else { "" };
-    outln!("{gap}{}{count}", escape(&name(&drill.name.value, &case.name.value)));
+    sayln!("{gap}{}{count}", escape(&name(&drill.name.value, &case.name.value)));
     if let Some(title) = &case.title {
-        outln!("{}", escape(title));
+        sayln!("{}", escape(title));
     }
 }
 
@@ -49,14 +49,14 @@ pub fn clear(quiet: bool) {
 pub fn broken(quiet: bool, words: &str) {
     if !quiet {
         clear(quiet);
-        outln!("  break: {}", escape(words));
+        sayln!("  break: {}", escape(words));
     }
 }
 
 /// Shows a finished phase.
 pub fn phase(quiet: bool, name: &str, what: &str, took: Duration) {
     if !quiet {
-        outln!("  {name:<8} {:>6.1} s  {}", took.as_secs_f64(), escape(what));
+        sayln!("  {name:<8} {:>6.1} s  {}", took.as_secs_f64(), escape(what));
     }
 }
 
@@ -74,7 +74,7 @@ pub fn kept(common: &CommonArgs, dir: &Path, lab: &Lab, file: &Path, variant: &s
         inventory = lab.inventory_path().display(),
     );
     match common.output {
-        OutputFormat::Text => outln!("{text}"),
+        OutputFormat::Text => sayln!("{text}"),
         OutputFormat::Json => errln!("{text}"),
     }
 }
@@ -85,7 +85,7 @@ pub fn reused(common: &CommonArgs, is_set_up: bool, state: &[String]) {
     let head = format!("  lab      used as it is, and nothing is reset{setup}");
     let text = state.iter().fold(head, |text, line| text + "\n           " + &escape(line));
     match common.output {
-        OutputFormat::Text => outln!("{text}"),
+        OutputFormat::Text => sayln!("{text}"),
         OutputFormat::Json => errln!("{text}"),
     }
 }
@@ -105,7 +105,7 @@ pub fn finish(common: &CommonArgs, outcome: &DrillOutcome, times: Option<&DrillT
     }
     let text = lines.join("\n");
     match common.output {
-        OutputFormat::Text => outln!("{text}"),
+        OutputFormat::Text => sayln!("{text}"),
         OutputFormat::Json => errln!("{text}"),
     }
 }
