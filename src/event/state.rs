@@ -360,7 +360,7 @@ impl RunState {
                 step.iter().try_for_each(|step| self.known(step))?;
                 match note {
                     Some(NoteCode::Symptom(hosts)) => {
-                        self.symptoms.extend(step.clone().map(|step| (step, hosts.clone())))
+                        self.symptoms.extend(step.clone().map(|step| (step, hosts.clone())));
                     }
                     Some(NoteCode::Unchecked { steps, changing }) => self.unchecked = (steps.clone(), *changing),
                     Some(NoteCode::TakenOver { run, pauses }) => {

@@ -108,7 +108,7 @@ impl Run {
             let hosts = step.hosts.as_ref().map_or(Ok(Vec::new()), |hosts| at.scope.subjects(hosts)).ok()?;
             match &step.body {
                 StepBody::Controller(action) if step.hosts.is_none() => {
-                    self.set_early(at, &**action, step, None).await?
+                    self.set_early(at, &**action, step, None).await?;
                 }
                 StepBody::Controller(action) => {
                     for host in &hosts {

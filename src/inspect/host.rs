@@ -180,7 +180,7 @@ pub enum ServiceActivity {
 /// Decodes JSON in which null stands for a missing key.
 pub fn typed<T: DeserializeOwned>(mut json: Json) -> Result<T, serde_json::Error> {
     each_value(&mut json, &|json| {
-        json.as_object_mut().into_iter().for_each(|map| map.retain(|_, value| !value.is_null()))
+        json.as_object_mut().into_iter().for_each(|map| map.retain(|_, value| !value.is_null()));
     });
     serde_json::from_value(json)
 }

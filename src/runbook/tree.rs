@@ -80,7 +80,7 @@ fn assign_stages<'a>(steps: &'a [Step], stage: &mut Option<&'a str>, all: &mut H
         *stage = step.stage.as_deref().or(*stage);
         match (&step.body, *stage) {
             (StepBody::Use(_), Some(stage)) => {
-                all.extend(step.and_inside().iter().map(|one| (one.path.as_str(), stage)))
+                all.extend(step.and_inside().iter().map(|one| (one.path.as_str(), stage)));
             }
             (StepBody::Use(_), None) => assign_stages(step.members(), &mut None, all),
             (_, own) => {

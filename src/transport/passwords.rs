@@ -236,7 +236,7 @@ impl Passwords {
                 history.typed = Some(typed);
             }
             (TypedPassword::Previous, Some(previous)) => {
-                drop(self.known.lock().shared.insert(account.user.clone(), previous))
+                drop(self.known.lock().shared.insert(account.user.clone(), previous));
             }
             _ => return false,
         }

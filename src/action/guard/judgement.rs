@@ -176,7 +176,7 @@ pub fn in_short<'a>(seen: impl IntoIterator<Item = &'a GuardObservation>) -> Str
     for one in seen {
         match &one.what {
             ObservationText::Unmet { short: Some(words), .. } => {
-                short.entry(words).or_default().extend(one.host.as_deref())
+                short.entry(words).or_default().extend(one.host.as_deref());
             }
             _ => whole.push(one),
         }

@@ -191,7 +191,7 @@ impl Operator for TerminalOperator {
                 };
                 match question.expects.typed(&text) {
                     _ if has_details && text.trim() == DETAILS => {
-                        drop(writeln!(anstream::stderr(), "{}", details.join("\n")))
+                        drop(writeln!(anstream::stderr(), "{}", details.join("\n")));
                     }
                     Ok(text) => return OperatorReply::Typed { text, by: controller::operator() },
                     // the reason would quote the input

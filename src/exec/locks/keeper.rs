@@ -106,7 +106,7 @@ impl HostLocks<'_> {
         let each = all.iter().filter_map(|(link, all)| {
             let kept = all.iter().find(|record| record.run == self.log.run().as_str())?;
             Some(async move {
-                replace(*link, kept, &UnfinishedRun { handed_over: true, ..UnfinishedRun::parse(kept) }).await
+                replace(*link, kept, &UnfinishedRun { handed_over: true, ..UnfinishedRun::parse(kept) }).await;
             })
         });
         join_all(each.collect::<Vec<_>>()).await;

@@ -117,7 +117,7 @@ impl Run {
                     Some(FencedUnit::Running | FencedUnit::Ended { .. }) => turns.asked.push(nth(attempt)),
                     Some(FencedUnit::Never) => turns.fresh.push(nth(attempt + 1)),
                     Some(FencedUnit::Lost) | None if effect == RerunEffect::Idempotent => {
-                        turns.fresh.push(nth(attempt + 1))
+                        turns.fresh.push(nth(attempt + 1));
                     }
                     Some(FencedUnit::Lost) | None => {
                         if !self.is_seen_done(at, step, &nth(attempt)).await? {

@@ -28,7 +28,7 @@ pub(super) fn complete(
                 .find(|launch| launch.pid.is_some() && launch.service.as_ref().is_none_or(|own| own == name))
             {
                 Some(launch) => {
-                    (launch.supervisor, launch.service, launch.parent) = (stopped.supervisor, stopped.service, None)
+                    (launch.supervisor, launch.service, launch.parent) = (stopped.supervisor, stopped.service, None);
                 }
                 None => all.insert(0, stopped),
             }

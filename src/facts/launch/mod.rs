@@ -28,7 +28,7 @@ pub async fn find(host: &dyn FactHost, subject: &LaunchSubject) -> Vec<Launch> {
         match &pod {
             Some(Ok(pod)) => found = container::in_pod(answers, subject, pod, found),
             Some(Err(why)) => {
-                found.iter_mut().filter(|launch| launch.pid.is_none()).for_each(|launch| launch.fail(why.clone()))
+                found.iter_mut().filter(|launch| launch.pid.is_none()).for_each(|launch| launch.fail(why.clone()));
             }
             None => known::complete(answers, subject, &services, &mut found),
         }

@@ -73,7 +73,7 @@ impl WriteStatements {
                 }
                 SessionWrite::Chunk(chunk) => chunks.push(chunk),
                 SessionWrite::Statement(statement) | SessionWrite::Question(statement, _) => {
-                    *own = Some(statement.clone())
+                    *own = Some(statement.clone());
                 }
                 SessionWrite::Commit(_) => {}
             }

@@ -29,7 +29,7 @@ fn advice_holds_on_small_clusters() {
     let mut checker = ModelChecker::in_turn(seed());
     for (size, faults) in [(1, 1), (2, 0), (3, 0)] {
         clusters::every(size, ModelLimits { faults, complications: faults }, |_| true, &mut |world| {
-            checker.check(world)
+            checker.check(world);
         });
     }
     checker.finish("up to 3 servers without faults");
@@ -42,7 +42,7 @@ fn advice_holds_with_each_refusal() {
         clusters::with_condition(condition, &mut |world| checker.check_forces(&world));
     }
     clusters::every(2, ModelLimits { faults: 0, complications: 0 }, |_| true, &mut |world| {
-        checker.check_forces(&world)
+        checker.check_forces(&world);
     });
     checker.finish("each condition, with any servers lost");
     checker.count_refusals();

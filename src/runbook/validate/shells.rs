@@ -117,7 +117,7 @@ impl Check<'_> {
         let mut probes: Vec<&Probe> = Vec::new();
         match &step.body {
             StepBody::Action(action) => {
-                all.extend(action.invoked().and_then(|invoked| self.command_of(step, invoked, None)))
+                all.extend(action.invoked().and_then(|invoked| self.command_of(step, invoked, None)));
             }
             StepBody::Gather(entries) => probes.extend(entries.values()),
             StepBody::Group(members) => members.iter().for_each(|member| self.collect(member, all)),

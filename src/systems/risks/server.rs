@@ -126,7 +126,7 @@ pub(super) fn judge(server: &RiskSubject<'_>, answers: &RiskAnswers, risks: &mut
             Ok(Some(true)) => {}
             Ok(Some(false)) => risks.add(name, RiskEvidence::NotEnabled { service: service.clone() }),
             Ok(None) => {
-                risks.doubt(&[RiskCode::NotEnabled], name, &UnjudgedReason::Untold("whether it starts at boot"))
+                risks.doubt(&[RiskCode::NotEnabled], name, &UnjudgedReason::Untold("whether it starts at boot"));
             }
             Err(why) => risks.doubt(&[RiskCode::NotEnabled], name, &why.into()),
         }

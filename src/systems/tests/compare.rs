@@ -64,7 +64,7 @@ fn unusable_address_is_refused() {
         assert_eq!(obstacles(|cluster| cluster.readings[2].address = Some(address.into())), "- - address", "{address}");
     }
     let all = compared(|cluster| {
-        cluster.readings.iter_mut().for_each(|reading| reading.address = Some("127.0.0.1:1".into()))
+        cluster.readings.iter_mut().for_each(|reading| reading.address = Some("127.0.0.1:1".into()));
     });
     assert_eq!(refusals(all.iter(), &["0".into(), "2".into()]).len(), 2);
 }
@@ -72,7 +72,7 @@ fn unusable_address_is_refused() {
 #[test]
 fn one_machine_may_use_loopback() {
     let local = |reading: &mut ServerReading| {
-        (reading.address, reading.log) = (Some(format!("127.0.0.1:{}", reading.name)), LogReading::default())
+        (reading.address, reading.log) = (Some(format!("127.0.0.1:{}", reading.name)), LogReading::default());
     };
     assert_eq!(obstacles(|cluster| cluster.readings.iter_mut().for_each(local)), "- - -");
 }

@@ -299,7 +299,7 @@ fn stopped_server_with_a_template_has_not_moved() {
         answer["addresses"] = json!([{ "interface": "eth1", "ip": "10.66.5.3" }]);
     };
     let second = |answer: &mut Json| {
-        *answer = serde_json::from_str(&answer.to_string().replace("10.66.0.13", "10.66.5.3")).unwrap()
+        *answer = serde_json::from_str(&answer.to_string().replace("10.66.0.13", "10.66.5.3")).unwrap();
     };
     let all = recorded("mended").change("consul-3", "datacenter", template).change("consul-3", "raft_log", second);
     assert_eq!(all.survey()["each"]["consul-3"]["serf_address"], "10.66.5.3:8301");

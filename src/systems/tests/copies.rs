@@ -271,7 +271,7 @@ fn unwritten_node_id_is_no_damage() {
         Recording::of("consul", "crash-loop")
             .change("consul-3", "node-id", |answer| answer["value"] = "".into())
             .change("consul-3", "last_exit", |answer| {
-                answer["reason"] = format!("failed to setup node ID: {why}").into()
+                answer["reason"] = format!("failed to setup node ID: {why}").into();
             })
             .survey()["are"]["damaged"]
             .take()

@@ -38,7 +38,7 @@ fn nobody_waits_for_the_vote_of_an_unfenced_server() {
         for host in recording.hosts() {
             let demote = |text: &str| text.replace("Voter ID:ea90", "Nonvoter ID:ea90");
             recording = recording.change(&host, "raft.sh", |answer| {
-                answer["stdout"] = demote(answer["stdout"].as_str().unwrap()).into()
+                answer["stdout"] = demote(answer["stdout"].as_str().unwrap()).into();
             });
         }
         recording.survey()["ways"]["wait"]["recommended"] == true

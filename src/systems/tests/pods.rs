@@ -80,7 +80,7 @@ fn file_storage_gets_a_verdict() {
 fn file_storage_has_no_snapshot() {
     let crash = Recording::of("vault", "crash").without("vault-1").without("vault-2");
     let file = |answer: &mut Json| {
-        (answer["error"], answer["values"]["storages"]) = (Json::Null, json!([{ "label": "file" }]))
+        (answer["error"], answer["values"]["storages"]) = (Json::Null, json!([{ "label": "file" }]));
     };
     let found = crash.change("vault-3", "node_id", file).survey();
     assert!(found["messages"]["crash"].as_str().unwrap().ends_with("and start it."), "{}", found["messages"]);

@@ -40,7 +40,7 @@ fn each_refusal_is_listed() {
 fn under_repmgr(hosts: usize) -> Recording {
     let healthy = Recording::of("postgres", "healthy");
     let add = |answer: &mut Json| {
-        answer["stdout"] = format!("{}\nprogram=repmgrd\n", answer["stdout"].as_str().unwrap()).into()
+        answer["stdout"] = format!("{}\nprogram=repmgrd\n", answer["stdout"].as_str().unwrap()).into();
     };
     healthy.hosts().iter().take(hosts).fold(healthy, |all, host| all.change(host, "host.sh", add))
 }

@@ -29,7 +29,7 @@ pub async fn print(journal: &Journal, run: &RunId, common: &CommonArgs) -> Resul
     match common.output {
         OutputFormat::Json => print::json(&serde_json::json!(all)),
         OutputFormat::Text if all.is_empty() => {
-            outln!("No step has shown output; a `look` does, and so does `show: true`.")
+            outln!("No step has shown output; a `look` does, and so does `show: true`.");
         }
         OutputFormat::Text => {
             for view in merged(all) {

@@ -157,7 +157,9 @@ impl ConsulForce {
         });
         let mut refusals = Refusals::default();
         for (host, reasons) in join_all(each.collect::<Vec<_>>()).await {
-            reasons.into_iter().for_each(|reason| refusals.of_host(host, reason));
+            for reason in reasons {
+                refusals.of_host(host, reason);
+            }
         }
         refusals
     }
