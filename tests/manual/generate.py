@@ -212,7 +212,9 @@ def fields(file: str, name: str) -> Iterator[list[str]]:
         elif "serde(skip)" not in above:
             if not comment:
                 sys.exit(f"src/{file}: give `{field}` of {name} a doc comment, for the manual")
-            yield ["`" + re.sub(r"\B([A-Z])", r"_\1", field).lower() + "`", comment]
+            renamed = re.search(r'serde\(rename = "(\w+)"', above)
+            key = renamed[1] if renamed else re.sub(r"\B([A-Z])", r"_\1", field).lower()
+            yield [f"`{key}`", comment]
 
 
 def outputs() -> str:

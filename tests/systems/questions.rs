@@ -29,7 +29,7 @@ fn read(path: &str) -> String {
 
 fn expectations(table: &str) -> impl Iterator<Item = Expected<'_>> {
     table.lines().skip(1).map(|line| {
-        let [test, case, act, loss, to_do] = Vec::from_iter(line.split('\t')).try_into().expect("five columns");
+        let [test, case, act, loss, to_do] = line.split('\t').collect::<Vec<_>>().try_into().expect("five columns");
         Expected { test, case, parts: [act, loss, to_do] }
     })
 }
@@ -102,10 +102,11 @@ fn destructive_runbooks_ask_only_in_parts() {
         let loaded = project::runbook(&listed.file, None, &mut Sources::default(), &Diagnostics::default());
         let book = loaded.expect("a runbook").runbook;
         let confirmations = book.all_steps().into_iter().filter(|step| step.is_confirmation());
-        let messages = Vec::from_iter(confirmations.filter_map(|step| match &step.body {
+        let messages = confirmations.filter_map(|step| match &step.body {
             StepBody::Gate(gate) => Some(gate.message.source().value.clone()),
             _ => None,
-        }));
+        });
+        let messages: Vec<_> = messages.collect();
         assert!(!messages.is_empty(), "{} asks nothing", book.name.value);
         for message in messages {
             assert!(QuestionParts::written(std::slice::from_ref(&message)).is_some(), "{}: {message}", book.name.value);

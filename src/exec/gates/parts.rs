@@ -26,7 +26,8 @@ pub(crate) fn composed(
         let mut pieces: Vec<String> = markdown::stored(written, redactor).iter().map(ToString::to_string).collect();
         if let Some(last) = pieces.last_mut() {
             last.truncate(last.trim_end().len());
-            pieces[0] = pieces[0].trim_start().to_owned();
+            let blanks = pieces[0].len() - pieces[0].trim_start().len();
+            pieces[0].drain(..blanks);
         } else {
             pieces = vec![String::new(), merged(redactor.redact(written.concat()).as_str().trim(), is_host)];
         }

@@ -51,8 +51,8 @@ evidence! {
             "{hosts} and the other servers do not reach each other. Leave that so until you have fenced {due}, which a \
              recovery has given up.";
         Unblock as Cause::PARTITION =>
-            "{hosts} and the other servers do not reach each other. The fence of {hosts} is done, so you can remove the \
-             block there now.";
+            "{hosts} and the other servers do not reach each other. The fence of {hosts} is done, so you can remove \
+             the block there now.";
         Away as Cause::SILENT => "{hosts} cannot be reached.";
         KeepAway { sentence: String } as Cause::SILENT => "{sentence}";
         /// The cluster has a leader, and no other cause explains this server. The diagnosis quotes its log.

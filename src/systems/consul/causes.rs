@@ -61,7 +61,8 @@ evidence! {
             "A read through the client agent on {hosts} fails: “{}”.",
             shorten(error, 240);
         Stopped as Cause::CLIENTS =>
-            "The client agent on {hosts} does not run, so its services are not found. That is no trouble of the cluster.";
+            "The client agent on {hosts} does not run, so its services are not found. That is no trouble of the \
+             cluster.";
         AllLost { count: usize } as Cause::CLIENTS =>
             "All {count} client agents have failed in the gossip of {hosts}. Check that they run, and reach the \
              servers on the gossip port with TCP and UDP. `consul force-leave NAME` forgets one that is gone.";

@@ -17,8 +17,8 @@ evidence! {
             "etcd cannot use {} on {hosts}. Mount the volume for writing, and give the files to the user {user}.",
             file.as_deref().unwrap_or("its volume");
         SilentBesideLeader as Cause::SILENT =>
-            "{hosts} cannot be reached. Bringing a member back loses nothing, unless a recovery has left an open \
-             duty there. Take one that is gone for good out of the inventory, and diagnose again.";
+            "{hosts} cannot be reached. Bringing a member back loses nothing, unless a recovery has left a \
+             pending fence there. Take one that is gone for good out of the inventory, and diagnose again.";
         Certificate as Cause::CERTIFICATE => "A certificate does not work on {hosts}. {RENEW}.";
         NoLogin { user: String } as Cause::LOGIN =>
             "Authentication is on. For a recovery, export the password of {user} as ETCDCTL_PASSWORD.";
@@ -29,7 +29,7 @@ evidence! {
              `advertise-client-urls`, and the firewall for that port.";
         TwoHistories { newest: String } as Cause::TWO_HISTORIES =>
             "{hosts} and {newest} have different histories, and each may have writes that the other lacks. Finish \
-             any open duty. Otherwise compare what clients have written to each, and decide whose data stays. Stop \
+             any pending fence. Otherwise compare what clients have written to each, and decide whose data stays. Stop \
              etcd on the other side, and keep its data. Then run etcd/replace-member if there is a leader, or else \
              etcd/quorum-loss-restore, with `-p history=HOST -p discard_data=true`.";
         FromDatabase { name: String, index: u64, file: String } as Cause::DAMAGED =>

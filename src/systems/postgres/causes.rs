@@ -79,7 +79,7 @@ evidence! {
         /// Split brain: two primaries take writes. [Stop one](on-call.md#there-are-two-leaders).
         #[cause(TWO_PRIMARIES = "two_primaries", Data)]
         TwoPrimaries { newest: Option<String> } =>
-            "{hosts} all run as primaries, and {}. Finish the open duty if a failover has left one, or run \
+            "{hosts} all run as primaries, and {}. Finish the pending fence if a failover has left one, or run \
              postgres/rejoin with discard_data=true for each that must give way.",
             newest.as_ref().map_or("no side has all commits".to_owned(), |name| name.clone() + " is the newest");
         Ahead { head: HostSet } as Cause::NEWER_DATA =>
@@ -121,7 +121,7 @@ evidence! {
         Silent { has_primary: bool } as Cause::SILENT =>
             "{hosts} cannot be reached. If you can, bring {} back: that loses nothing{}.",
             if hosts.len() == 1 { "it" } else { "them" },
-            if *has_primary { ", unless a failover has left an open duty there" } else { "" };
+            if *has_primary { ", unless a failover has left a pending fence there" } else { "" };
         MayBeRewound as Cause::SILENT =>
             "{hosts} cannot be reached. If it was the primary, Patroni may drop the commits that only it has when it \
              returns: to keep them, keep Patroni from starting there, and diagnose again. Bringing a standby back \

@@ -21,9 +21,9 @@ evidence! {
         /// Split brain: two parts of the cluster take writes. [Stop one](on-call.md#there-are-two-leaders).
         #[cause(TWO_LEADERS = "two_leaders", Data)]
         TwoLeaders { product: &'static ProductNames } =>
-            "Both {} lead and take writes. Decide which side keeps its data by what clients have written there, and not \
-             by its index. Back both up, and stop {product} on the other. Keep it stopped, with its data, and diagnose \
-             again.",
+            "Both {} lead and take writes. Decide which side keeps its data by what clients have written there, and \
+             not by its index. Back both up, and stop {product} on the other. Keep it stopped, with its data, and \
+             diagnose again.",
             hosts.join(" and ");
         /// The host is unreachable over SSH. Bring it back if you can.
         #[cause(SILENT = "silent", Network)]
@@ -79,8 +79,8 @@ evidence! {
         /// The host has no such server.
         #[cause(NOT_INSTALLED = "not_installed", Start)]
         NotInstalled { product: &'static ProductNames } =>
-            "{product} is not installed on {hosts}, or has no service there. Install and configure it, and do not start \
-             it. Another supervisor needs `connect.services`.";
+            "{product} is not installed on {hosts}, or has no service there. Install and configure it, and do not \
+             start it. Another supervisor needs `connect.services`.";
         /// A `raft/peers.json` would be read at the next start, or Vault's restore has not ended. Resume or undo that
         /// run.
         #[cause(INTERRUPTED = "interrupted", Start)]
@@ -156,8 +156,8 @@ evidence! {
         Unread { why: String } =>
             "The Raft log of {hosts} cannot be read, and may be the newest: {why}. Repair that if you can.";
         FolderGuessed { product: &'static ProductNames } as Cause::UNREAD =>
-            "refloat finds no {product} on {hosts}, so it only guessed the data folder, and the data may be elsewhere. Start \
-             its supervisor, or describe the service in the inventory, under `connect.services`.";
+            "refloat finds no {product} on {hosts}, so it only guessed the data folder, and the data may be elsewhere. \
+             Start its supervisor, or describe the service in the inventory, under `connect.services`.";
         /// No reachable server has usable data. Check the mounts, and then restore a backup.
         #[cause(NO_DATA = "no_data", Data)]
         NoData { product: &'static ProductNames } =>
@@ -184,8 +184,8 @@ evidence! {
              there, and keep them: {}/fence-returned with `-p keep=true`.",
             product.force.split('/').next().unwrap_or_default();
         OldSideLeads { due: HostSet } as Cause::TWO_LEADERS =>
-            "Both {} lead and take writes. A recovery has given up {due}: fence that side, and keep it away from the other \
-             and from clients until then.",
+            "Both {} lead and take writes. A recovery has given up {due}: fence that side, and keep it away from the \
+             other and from clients until then.",
             hosts.join(" and ");
         SilentButAnswers { product: &'static ProductNames, answering: HostSet, in_pods: bool } as Cause::SILENT =>
             "{hosts} cannot be reached, but {product} answers on {answering}. If it has just booted, diagnose again; \
@@ -194,7 +194,7 @@ evidence! {
         SilentAndUntried as Cause::SILENT => "{hosts} cannot be reached.";
         SilentFormerMember as Cause::SILENT =>
             "{hosts} cannot be reached. With data from before a recovery, a server may lead a second cluster: if a \
-             recovery has left a duty for it, finish that as soon as it is back.";
+             recovery has left a pending fence for it, finish that as soon as it is back.";
         PortUntried { product: &'static ProductNames, untried: HostSet, why: String } as Cause::SILENT =>
             "{product} may still run on {untried}, whose port could not be tried: {why}.";
         NoNode { host: String, why: String } as Cause::SILENT => "{host} has no node: {why}.";
@@ -267,9 +267,10 @@ evidence! {
             product.restore;
         SearchFailed { host: String, why: String } as Cause::NO_DATA => "{host}: {why}.";
         FencedCopy { product: &'static ProductNames, index: u64, files: Vec<String>, ending: String } as Cause::ROLLED_BACK =>
-            "No data in use is sound, but {hosts} has a sound copy up to index {index} from an earlier recovery. To \
-             go on with it, stop {product} there, and copy its data folder elsewhere. Then put {}, likewise any \
-             node-id{ending}, enable its service, and diagnose again. If your own backup is newer, restore that with {}.",
+            "No data in use is sound, but {hosts} has a sound copy up to index {index} from an earlier recovery. To go \
+             on with it, stop {product} there, and copy its data folder elsewhere. Then put {}, likewise any \
+             node-id{ending}, enable its service, and diagnose again. If your own backup is newer, restore that with \
+             {}.",
             files.iter().map(|file| format!("{file}{ending} in place of {file}")).collect::<Vec<_>>().join(" and "),
             product.restore;
         KeptBackup { product: &'static ProductNames, file: String, data_dir: String } as Cause::ROLLED_BACK =>
@@ -304,8 +305,8 @@ evidence! {
              one and diagnose again.";
         LargerVolume as Cause::DISK_FULL => "If you cannot, move that folder to a larger volume.";
         OneSide as Cause::PARTITION =>
-            "If you cannot, shut down the hosts of one side and diagnose again. Let the side with a leader run, or else \
-             the one with the highest index, and keep the disks of the other.";
+            "If you cannot, shut down the hosts of one side and diagnose again. Let the side with a leader run, or \
+             else the one with the highest index, and keep the disks of the other.";
         NoMajority as Cause::DIVERGED => "No majority agrees, so the leader's data may be the wrong one.";
         Rejoin { cause: Cause, product: &'static ProductNames } as *cause =>
             "If its data is beyond repair, copy the leader's data: run {} with discard_data=true.",
@@ -320,7 +321,7 @@ evidence! {
         NewHost { cause: Cause } as *cause =>
             "No other sound copy was read. If the host is beyond repair, move its data to a new one.";
         KeepOverruled { cause: Cause, product: &'static ProductNames, led: HostSet } as *cause =>
-            "To keep them instead, and give up the writes that only the working cluster has, close any open duty, \
+            "To keep them instead, and give up the writes that only the working cluster has, close any pending fence, \
              stop {product} on {led}, move the Raft data aside there, and diagnose again.";
         KeepHistory { server: String, index: u64, lost: HostSet, has_left: bool } as Cause::TWO_HISTORIES =>
             "To keep {server}, at index {index}: `-p lost={} -p discard_data=true`{}.",

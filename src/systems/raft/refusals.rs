@@ -105,8 +105,8 @@ reasons! {
     pub enum NotGivenUp {
         /// No server has the note of a forced quorum.
         NoNote as WrongTarget =>
-            "no server has the note of a forced quorum. One of an earlier version left none: finish its duty where \
-             it was started, or see `refloat diagnose`";
+            "no server has the note of a forced quorum. One of an earlier version left none: finish its pending fence \
+             where it was started, or see `refloat diagnose`";
         /// That note cannot be read.
         Unread { host: String, why: String } as NoEvidence =>
             "cannot read the note of the forced quorum on {host}: {why}. To give a server's data up without it, \
@@ -166,8 +166,8 @@ reasons! {
             "a restart stops a cluster of {voters}; if you accept that, restart it by hand";
         /// The servers are pods.
         InPods as WrongTarget =>
-            "it is a pod; if each has its data on a persistent volume, delete the pods one by one, the leader last, and \
-             wait each time until `refloat diagnose` says healthy";
+            "it is a pod; if each has its data on a persistent volume, delete the pods one by one, the leader last, \
+             and wait each time until `refloat diagnose` says healthy";
     }
 }
 
@@ -226,12 +226,12 @@ reasons! {
              first";
         /// The returned server leads the survivors.
         Leads as Outage =>
-            "it leads the survivors, so the old servers have taken over; see `refloat diagnose`, and close this \
-             duty";
+            "it leads the survivors, so the old servers have taken over; see `refloat diagnose`, and close the \
+             pending fence";
         /// The cluster needs the returned server for its quorum.
         Quorum as Outage =>
             "without it the cluster would lose its quorum; repair or remove the unhealthy servers first. If the old \
-             servers have taken over, see `refloat diagnose`, and close this duty";
+             servers have taken over, see `refloat diagnose`, and close the pending fence";
         /// Too few of the other voters are healthy.
         Unhealthy as Outage =>
             "without it the cluster would lose its quorum; repair or remove the unhealthy servers first";
@@ -249,10 +249,12 @@ reasons! {
         JoinUnknown { why: String } as NoEvidence => "cannot tell whether it has joined anew: {why}";
         /// The returned host is no voter of this cluster.
         Outsider as WrongTarget =>
-            "it is a client, a read replica or a server of another cluster, and needs no fence; close this duty";
+            "it is a client, a read replica or a server of another cluster, and needs no fence; close the pending \
+             fence";
         /// The volume with its old data is not mounted.
         NotMounted { product: &'static ProductNames } as Failure =>
-            "the volume with its old data is not mounted; stop {product} there, mount it, and try this duty again";
+            "the volume with its old data is not mounted; stop {product} there, mount it, and try the pending fence \
+             again";
         /// The log of the survivor cannot be read.
         SurvivorUnread as DataLoss =>
             "the survivor has no Raft data that can be read, so this server may have the best copy; run `refloat \
@@ -261,7 +263,7 @@ reasons! {
         StillCounted as WrongTarget =>
             "the cluster counts this server, and the survivor's log does not show that it has joined anew. If that \
              log cannot be read, try again. Otherwise the recovery did not take place or was overrun: see `refloat \
-             diagnose`, and close this duty";
+             diagnose`, and close the pending fence";
     }
 }
 
@@ -271,7 +273,7 @@ reasons! {
         /// The survivor still has the old Raft configuration.
         OldConfiguration as DataLoss =>
             "the survivor still has the old Raft configuration, which counts this server; run `refloat diagnose`, \
-             and close this duty if the old cluster is to stay. If that has taken over a survivor which had \
+             and close the pending fence if the old cluster is to stay. If that has taken over a survivor which had \
              recovered, the survivor's data may mix both histories: let it rejoin with discard_data=true";
     }
 }

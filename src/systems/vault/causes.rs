@@ -44,12 +44,12 @@ evidence! {
             "A restore has not ended on {hosts}, so Vault there may be empty, with keys that nobody has. Resume or \
              undo that run: `refloat runs`. Or run vault/snapshot-restore again, with discard_data=true.";
         TwoClusters { active: HostSet } as Cause::TWO_LEADERS =>
-            "There are two clusters, and {active} can take writes. Finish the open duties at once. Without any, \
+            "There are two clusters, and {active} can take writes. Finish the pending fences at once. Without any, \
              compare what clients have written to each, and decide whose data stays. Stop Vault on the other side, and \
              keep its data.";
         OldClusterServes { active: HostSet, new: HostSet, old: HostSet } as Cause::TWO_LEADERS =>
             "There are two clusters. The old one serves from {active}, and may have overwritten writes of the \
-             recovered one. To keep the old one, close the open duties, stop Vault on {new}, and move vault.db and \
+             recovered one. To keep the old one, close the pending fences, stop Vault on {new}, and move vault.db and \
              raft aside there. To keep the recovered one, stop Vault on {old}.";
         /// Vault: the cluster has dropped this server, so it [must stay sealed](vault.md#servers-that-come-back).
         #[cause(STALE = "stale", Data)]

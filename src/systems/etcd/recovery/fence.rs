@@ -150,8 +150,8 @@ reasons! {
         /// The returned host has the data of an unknown cluster.
         Stranger as WrongTarget =>
             "it has the data of a cluster that refloat does not know. If it is an old member, stop etcd there by \
-             hand. Then close the duty";
+             hand. Then close the pending fence";
         /// The returned member cannot be read.
-        Unread { name: String, why: String } as NoEvidence => "stop etcd on {name} by hand, and close the duty: {why}";
+        Unread { name: String, why: String } as NoEvidence => "stop etcd on {name} by hand, and close the pending fence: {why}";
     }
 }

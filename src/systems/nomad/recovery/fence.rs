@@ -129,6 +129,7 @@ reasons! {
         MembersUnread as NoEvidence => "the members of the recovered cluster cannot be read; try again";
         /// The settings of the returned server cannot be read.
         SettingsUnread { host: String, why: String } as NoEvidence =>
-            "The settings of {host} cannot all be read: {why}. Correct that, or fence it by hand and close the duty";
+            "The settings of {host} cannot all be read: {why}. Correct that, or fence it by hand and close the pending \
+             fence";
     }
 }

@@ -113,12 +113,13 @@ reasons! {
         Unread { why: String } as NoEvidence => "it cannot be read now: {}", why;
         /// Another program is in charge of the returned server, or its reading has a problem.
         NotManaged as WrongTarget =>
-            "it cannot be read, or another program is in charge of it. Stop it by hand, and close the duty";
+            "it cannot be read, or another program is in charge of it. Stop it by hand, and close the pending fence";
         /// The returned server has another cluster.
         OtherCluster as WrongTarget =>
-            "refloat finds another cluster there. If it also has the old one, stop that by hand. Close the duty";
+            "refloat finds another cluster there. If it also has the old one, stop that by hand. Close the pending \
+             fence";
         /// The returned server was promoted after this failover.
-        PromotedLater as Outage => "it was promoted after this failover. Close the duty";
+        PromotedLater as Outage => "it was promoted after this failover. Close the pending fence";
         /// No promoted copy can be reached, so the returned server may have the best one.
         MayBeBest as DataLoss =>
             "no promoted copy can be reached, so this server may have the best one. See `refloat diagnose`";

@@ -133,7 +133,7 @@ reasons! {
     pub enum VaultDataOutOfReach {
         /// The data of the returned server is not found.
         Data { why: String } as SplitBrain =>
-            "Vault is stopped, but its data may lie elsewhere: {why}. Repair that and try this duty again, or move \
-             vault.db and raft aside and close it";
+            "Vault is stopped, but its data may lie elsewhere: {why}. Repair that and try the pending fence again, or \
+             move vault.db and raft aside and close it";
     }
 }

@@ -151,7 +151,7 @@ reasons! {
         /// The cluster has gone on without a server.
         Stale as DataLoss =>
             "the cluster has gone on without them. Unsealed, they could elect a leader of their own and overwrite \
-             its data. Finish the open duties, and add them again with vault/rejoin";
+             its data. Finish the pending fences, and add them again with vault/rejoin";
         /// A peers.json waits to be read.
         PeersFile as DataLoss => "a raft/peers.json would force a quorum; `refloat diagnose` says what to do";
         /// The service of the seal does not work.

@@ -18,7 +18,7 @@ const SURVIVORS: [&str; 2] = ["consul-1", "consul-2"];
 const SERVERS: [&str; 4] = ["consul-1", "consul-2", "consul-3", "consul-4"];
 
 /// The steps that only read or compute.
-const READS: [&str; 3] = ["cluster ", "server ", "anew "];
+const READS: [&str; 4] = ["cluster ", "server ", "anew ", "commands "];
 
 fn has_only_read(name: &str, ran: &Ran) {
     let began = ran.began();
