@@ -12,7 +12,7 @@ use indexmap::IndexMap;
 
 use super::blast_radius::{add_point, no_return_words};
 use refloat_action::inspect::ListedReason;
-use refloat_runbook::{Runbook, Step, StepBody};
+use refloat_runbook::{OnFailure, Runbook, Step, StepBody, UseStep};
 use refloat_view::{HostState, ProcedureView, RefusalGroup, StageView, StepView};
 
 pub(super) use script::{ScriptFiles, script_comment};
@@ -43,6 +43,7 @@ pub fn procedure(book: &Runbook, files: &ScriptFiles, views: &[StepView]) -> Pro
             title: title.unwrap_or_default().to_owned(),
             way: way.map(|way| way.view.clone()),
             guards: guards::guards(nested, !has_changed).into_iter().collect(),
+            on_failure: on_failure(book, nested).into_iter().collect(),
             no_return: Vec::from_iter(no_return_words(step, title)),
             changes,
             ..StageView::default()
@@ -83,11 +84,41 @@ fn nested<'a>(book: &'a Runbook, views: &'a [StepView]) -> Vec<NestedStep<'a>> {
         });
         around.push(step);
         let Some(view) = views.get(step.path.as_str()).filter(|view| !is_skipped(view)) else { continue };
+        if is_turned_off(&around) {
+            continue;
+        }
         let is_conditional =
             around.iter().any(|outer| views.get(outer.path.as_str()).is_some_and(|view| view.is_conditional));
         all.push(NestedStep { step, view, around: around.clone(), book: used.unwrap_or(book), is_conditional });
     }
     all
+}
+
+/// Whether a `use` passes `false` for a param that one of these nested steps has as its condition.
+fn is_turned_off(around: &[&Step]) -> bool {
+    let mut passed = None;
+    around.iter().any(|step| {
+        let mut params = step.when.iter().filter_map(|condition| condition.source().trim().strip_prefix("params."));
+        let is_off = passed.is_some_and(|uses: &UseStep| {
+            params.any(|name| uses.params.get(name).is_some_and(|given| given.tree.value.text() == Some("false")))
+        });
+        if let StepBody::Use(uses) = &step.body {
+            passed = Some(uses);
+        }
+        is_off
+    })
+}
+
+/// Says so if a failure undoes this change without a command of the person.
+fn on_failure(book: &Runbook, nested: &NestedStep<'_>) -> Option<String> {
+    let groups = nested.around.iter().rev().filter_map(|outer| Some(outer.on_failure.as_ref()?.value));
+    let mut settings =
+        groups.chain([book.on_failure]).filter(|_| nested.step.changes_hosts() && nested.step.can_be_undone());
+    settings.find_map(|setting| match setting {
+        OnFailure::Undo => Some("refloat undoes what it can of this, without asking.".to_owned()),
+        OnFailure::Ask => Some("refloat asks whether to undo this.".to_owned()),
+        OnFailure::Stop | OnFailure::Continue => None,
+    })
 }
 
 /// Continues the last stage, or begins the next one. A step of which nothing is told begins no way.
@@ -102,6 +133,7 @@ fn add_stage(stages: &mut Vec<StageView>, next: StageView) {
 
 fn extend(stage: &mut StageView, next: StageView) {
     stage.changes.extend(next.changes);
+    stage.on_failure.extend(next.on_failure);
     if stage.changes.is_empty() { &mut stage.first_guards } else { &mut stage.guards }.extend(next.guards);
     for point in next.no_return {
         add_point(&mut stage.no_return, Some(point));

@@ -101,7 +101,7 @@ impl<'a> SectionWriter<'a> {
 
     fn late(&self, procedure: &ProcedureView, refusals: &[RefusalGroup]) -> Option<ProcedureSection> {
         all_changes(procedure).find(|change| matches!(change.work, ChangeWork::Late))?;
-        let when = "The run does this on the hosts that it reaches. For the others it stays pending, and \
+        let when = "The run does this if such a host is back by then. For the others it stays pending, and \
             `refloat duty` does it once they are back.";
         let mut lines = [vec![StepLine::Say(when.to_owned())], self.stage(&procedure.late)].concat();
         lines.extend((!refusals.is_empty()).then(|| StepLine::Say("It refuses in these cases.".to_owned())));
@@ -128,6 +128,7 @@ impl<'a> SectionWriter<'a> {
             lines.extend(alike.iter().flat_map(|change| self.change(change)));
         }
         lines.extend(say("Guards during and after", stage.guards.iter().map(String::as_str).collect(), " "));
+        lines.extend(say("On failure", stage.on_failure.iter().map(String::as_str).collect(), " "));
         lines.extend(say("Point of no return", stage.no_return.iter().map(String::as_str).collect(), "; or "));
         lines.extend(lines.is_empty().then(|| StepLine::Say("Changes nothing.".to_owned())));
         lines

@@ -84,7 +84,7 @@ pub(super) fn followers(
     let title = match inspect.way.as_deref() {
         Some("force") => "Is a forced quorum the way that loses least?",
         Some("fence") => "Can the cluster do without it?",
-        Some("restore") => "Is a restore the way that loses least?",
+        Some("restore") => "Is a restore safe for these servers?",
         _ => "Is it safe to go on?",
     };
     let refusal = json!({ "id": format!("{id}-safe"), "title": title, "require": guards });

@@ -26,6 +26,8 @@ pub struct StageView {
     pub changes: Vec<ChangeView>,
     /// Those after its first change.
     pub guards: IndexSet<String>,
+    /// What a failure sets off by itself, a sentence each.
+    pub on_failure: IndexSet<String>,
     /// The events after which nothing is undone.
     pub no_return: Vec<String>,
 }

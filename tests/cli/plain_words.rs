@@ -79,7 +79,7 @@ Start
   Point of no return: it takes writes
 
 When an unreachable host returns
-  The run does this on the hosts that it reaches. For the others it stays
+  The run does this if such a host is back by then. For the others it stays
     pending, and `refloat duty` does it once they are back.
   Guards before:
   - Asks you to confirm.

@@ -41,8 +41,10 @@ fn forced_quorum_names_its_kills_and_its_download() {
             "stop and disable the service SERVICE, and kill it if it still runs after 2s",
             "On survivors: - Stop Consul: stop the service SERVICE, and kill it if it still runs after 200ms",
             "On to_back_up:",
+            "paused",
             "keep.sh DATA_DIR FOLDER",
             "move RAFT_DIR/peers.draft to RAFT_DIR/peers.json",
+            "On failure: refloat undoes what it can of this, without asking.",
             "Point of no return: Consul has read peers.json",
             "What leaves the hosts - Download the backup, with all of Consul's tokens and secrets",
             "into the journal, as before.tar.gz [on newest]",
@@ -66,7 +68,7 @@ fn restore_has_two_ways() {
             "\"SNAPSHOT is corrupt",
             "- May ask you: ",
             "- Copy the snapshot from the controller:",
-            "- Or else: Copy the snapshot from its host:",
+            "- Or else: Copy the snapshot from its host, through this machine:",
             "way 1 of 2: With a leader, give it the snapshot Only one way runs: this one, or \"Without a leader",
             "On leading:",
             "consul snapshot restore DATA_DIR/restore-RUN_ID.snap",
@@ -75,10 +77,16 @@ fn restore_has_two_ways() {
             "[for each ITEM of raft, node-id, server_metadata.json]",
             "both ways On restored:",
             "way 2 of 2, continued On scout:",
-            "What leaves the hosts - Copy the snapshot from its host:",
+            "What leaves the hosts - Copy the snapshot from its host, through this machine:",
             "Data could be lost:",
         ],
     );
+}
+
+#[test]
+fn guard_that_a_param_turns_off_is_left_out() {
+    let shown = built_in("consul/snapshot-restore");
+    assert!(shown.contains("Is each server a voter?") && !shown.contains("Are there no other servers?"), "{shown}");
 }
 
 #[test]
@@ -185,12 +193,16 @@ fn script_file_speaks_by_its_comments() {
     let step =
         |verb| format!("  - {{ id: {verb}, hosts: all, run: {{ script: db.sh, args: [ {verb} ] }}, undo: again }}\n");
     let env = long("", &["stop", "start", "other"].map(step).concat());
-    let script = "#!/bin/sh\n# Tends the database. More.\n\n# Stops it\n# hard.\ndo_stop() { :; }\n\
+    let script = "#!/bin/sh\n# Tends the database. Two. Three. Four. Five.\n\n# Stops it\n# hard.\ndo_stop() { :; }\n\
         case $1 in\n  stop) do_stop ;;\n  # Starts it.\n  start) : ;;\nesac\n";
     env.write("db.sh", script);
     has_in_order(
         &env.ends(0, "show r.yaml").out,
-        &["# Stops it hard. db.sh stop", "# Starts it. db.sh start", "# Tends the database. db.sh other"],
+        &[
+            "# Stops it hard. db.sh stop",
+            "# Starts it. db.sh start",
+            "# Tends the database. Two. Three. Four. db.sh other",
+        ],
     );
 }
 

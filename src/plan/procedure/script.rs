@@ -7,6 +7,9 @@ use indexmap::IndexMap;
 use refloat_action::{InvokedProgram, ScriptSource};
 use refloat_runbook::{Runbook, Step, StepBody, TemplateFiles};
 
+/// The most sentences that are shown of the comment at the top of a file.
+const SENTENCES: usize = 4;
+
 /// The files beside a runbook, by [`TemplateFiles::name_in`].
 pub type ScriptFiles = IndexMap<String, Arc<[u8]>>;
 
@@ -32,10 +35,10 @@ fn of_verb(script: &str, verb: &str) -> Option<String> {
     prose(before[first..].iter().copied())
 }
 
-/// The first sentence of the comment at the top.
+/// The first sentences of the comment at the top.
 fn of_file(script: &str) -> Option<String> {
     let all = prose(script.lines().take_while(|line| line.starts_with('#')))?;
-    all.split_inclusive(". ").next().map(|first| first.trim_end().to_owned())
+    Some(all.split_inclusive(". ").take(SENTENCES).collect::<String>().trim_end().to_owned())
 }
 
 /// Joins the lines of a comment, without those for programs.

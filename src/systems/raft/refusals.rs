@@ -51,7 +51,7 @@ reasons! {
         DamagedLog { index: u64 } as DataLoss =>
             "its Raft log is corrupt. To start from its snapshot at index {index} and give up all later writes, add \
              `-p discard_data=true`";
-        /// That snapshot cannot be read again.
+        /// The survivor's snapshot cannot be read again.
         SnapshotUnread as NoEvidence => "its snapshot could not be read a second time; run this again";
         /// A server needs a repair, or may still run.
         NeedsRepair as SplitBrain =>
@@ -149,10 +149,10 @@ const SKIP_CHECK: &str = "add `-p skip_settings_check=true`";
 reasons! {
     /// A server that the way stops would not start again.
     pub enum WouldNotStart {
-        /// The settings of a server are invalid, or name a file that is gone.
+        /// The settings of a server are invalid, or name a file that is gone (overrule: skip_settings_check).
         Obstacle { found: RiskEvidence } as Outage =>
             "it would not start again. {} Correct that; if you know that it starts, {SKIP_CHECK}", found.message();
-        /// The settings of a server cannot be checked.
+        /// The settings of a server cannot be checked (overrule: skip_settings_check).
         Unanswered { why: NoAnswer } as NoEvidence =>
             "cannot tell whether it would start again: {why}. If you know that it does, {SKIP_CHECK}";
     }

@@ -198,7 +198,7 @@ reasons! {
         Unmanaged as SplitBrain => "a Consul runs outside the service manager, so `stop` would not stop it";
         /// A survivor lacks peers.info, and would ignore peers.json.
         NoPeersInfo as Failure => "peers.info is missing, so Consul would delete peers.json without reading it";
-        /// Its processes or its peers.info cannot be checked.
+        /// The processes or the peers.info of a server cannot be checked.
         Unknown { what: &'static str, why: NoAnswer } as NoEvidence => "cannot tell whether {what}: {why}";
         /// A survivor has no Raft log.
         NoStore as Failure => "a survivor has neither raft.db nor raft/wal";

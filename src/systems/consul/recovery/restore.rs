@@ -221,7 +221,7 @@ fn plan_founding(servers: &[ConsulServer], joins: &JoinLists, context: &Inspecti
 reasons! {
     /// A restore would fail, or lose more than it must.
     pub enum CannotRestoreConsul {
-        /// A server may have newer data (overrule: data_is_useless).
+        /// A server that would be emptied may have newer data (overrule: data_is_useless).
         HasData as DataLoss =>
             "a server still has data, or its folder is not known; that data may be newer than the snapshot: start \
              the servers with consul/rejoin-after-leave, or first try consul/quorum-loss. If the data is certain to \
