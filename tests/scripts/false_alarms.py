@@ -1,44 +1,46 @@
-"""Diagnoses a healthy lab of each system under writes, while clients come and go, and fails on each alarm. Needs root.
+"""Diagnoses healthy labs under writes, while clients come and go, and fails on each alarm. Needs root.
 
 An alarm is any state but `healthy`, or a host's `why` that speaks of unreadable or corrupt files. The diagnoses go on beyond
 their count until each kind of change has succeeded during them.
 """
 
-import argparse
 import json
-import os
 import re
 import sys
-import tempfile
 import time
 from collections import Counter
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
 from dataclasses import dataclass, field
 from itertools import cycle
 from pathlib import Path
 from threading import Condition
 from typing import Any
 
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "benches"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "benches"))
 
-from clients import WRITES_PER_SECOND, Client, writer
-from large import CONSUL, SYSTEMS, Cluster
-from outage import cluster
+from clients import WRITERS, WRITES_PER_SECOND, Client
+from labs import (
+    CONSUL_AGENT,
+    CONSUL_TOKEN,
+    CONSUL_TOKEN_FILE,
+    NOMAD_DRIVER,
+    PATIENCE,
+    Question,
+    Setup,
+    agent_group,
+    parser_of,
+    try_each,
+)
+from large import CONSUL, Cluster
 
 OF_FILES = re.compile(
     r"unread|(not|n't)( be)? (read|open)|damage|corrupt|\btorn\b|checksum|no valid|not a database|missing|no such file"
     r"|lost entries|has no data",
     re.IGNORECASE,
 )
-SERVERS = 3
 AGENTS = ["agent-1", "agent-2", "agent-3"]
-# The limit of each wait for a change, in seconds.
-PATIENCE = 180
-# A slower writer has not really run.
-LEAST_WRITES_PER_SECOND = WRITES_PER_SECOND / 4
+# A writer below this share of its pace has not really run.
+LEAST_SHARE = 1 / 4
 
 
 @dataclass(frozen=True)
@@ -52,21 +54,25 @@ class Change:
 
 @dataclass(frozen=True)
 class Churn:
-    """What comes and goes. `files` extend the system's kit, which then also has agents. `prepare` runs on a server."""
+    """A lab, and what comes and goes in it. The diagnoses take turns among `questions`. `writes` replaces the system's writer."""
 
-    clients: list[Client]
-    files: dict[str, dict[str, str]] = field(default_factory=dict)
-    prepare: str = ""
+    setup: Setup
+    clients: list[Client] = field(default_factory=list)
     changes: list[Change] = field(default_factory=list)
+    questions: tuple[Question, ...] = (Question(),)
+    writes: str = ""
+    writes_per_second: int = WRITES_PER_SECOND
 
 
-# The sleeps in the clients set their pace.
-CONSUL_AGENT = """
-node_name = "{{host.name}}"
-bind_addr = "{{host.address}}"
-retry_join = [{{#each groups.consul_servers}}"{{address}}", {{/each}}]
-retry_interval = "1s"
-disable_update_check = true
+def with_agents(files: dict[str, dict[str, str]]) -> dict[str, Any]:
+    return {"groups": agent_group(len(AGENTS)), "files": files}
+
+
+def with_and_without(*tokens: str) -> tuple[Question, ...]:
+    return Question(), Question(without=tokens)
+
+
+CONSUL_WEB = """
 service {
   name = "web"
   port = 8500
@@ -76,6 +82,7 @@ service {
   }
 }
 """
+# The sleeps in the clients set their pace.
 CONSUL_SERVICES = f"""
 try register curl -fs -m 5 -X PUT {CONSUL}/agent/service/register \
   -d '{{ "ID": "brief-'$turn'", "Name": "brief", "Check": {{ "TCP": "127.0.0.1:8500", "Interval": "1s" }} }}'
@@ -85,6 +92,42 @@ sleep 0.2
 """
 CONSUL_HEALTH = f"curl -fs {CONSUL}/health/node/$agent"
 CONSUL_START = Change("agent-start", "start", f"{CONSUL_HEALTH} | grep 'Agent alive' | grep service:web")
+CONSUL_AS_ADMIN = '-H "X-Consul-Token: $(cat /etc/consul.d/token)"'
+CONSUL_TLS_WRITES = f"{WRITERS['consul']} {CONSUL_AS_ADMIN} --cacert /etc/consul.d/ca.pem".replace(CONSUL, "https://127.0.0.1:8501/v1")
+CONSUL_REMOTE_WRITES = f'try remote-write curl -fs -m 5 {CONSUL_AS_ADMIN} -X PUT -d x "{CONSUL}/kv/remote?dc=$dc"; sleep 0.5'
+CONSUL_SECONDARY = """
+datacenter = "dc2"
+server = true
+bootstrap_expect = 1
+node_name = "{{host.name}}"
+bind_addr = "{{host.address}}"
+retry_join_wan = [{{#each groups.consul_servers}}"{{address}}", {{/each}}]
+retry_interval_wan = "1s"
+disable_update_check = true
+"""
+CONSUL_FEDERATION = """
+primary_datacenter = "dc1"
+connect { enabled = true }
+acl {
+  enabled = true
+  default_policy = "deny"
+  enable_token_replication = true
+  tokens {
+    master = "{{values.token}}"
+    agent = "{{values.token}}"
+    replication = "{{values.token}}"
+  }
+}
+"""
+CONSUL_DATACENTERS = {
+    "groups": {"secondary": {"prefix": "secondary", "count": 1}},
+    "files": {
+        "/etc/consul.d/secondary.hcl": {"hosts": "secondary", "content": CONSUL_SECONDARY},
+        "/etc/consul.d/federation.hcl": {"content": CONSUL_FEDERATION},
+        **CONSUL_TOKEN_FILE,
+    },
+    **CONSUL_TOKEN,
+}
 
 ETCD_WATCHES = """
 watch() {
@@ -102,7 +145,6 @@ sleep 0.4
 
 # The servers miss a client after 8 to 11 s, in place of 20 to 30.
 NOMAD_HEARTBEATS = 'server {\n  min_heartbeat_ttl = "3s"\n  heartbeat_grace = "5s"\n}\n'
-NOMAD_DRIVER = 'plugin "raw_exec" {\n  config {\n    enabled = true\n  }\n}\n'
 NOMAD_JOB = """
 submit() { # NAME COUNT
   nomad-api jobs -d '{ "Job": { "ID": "'$1'", "Type": "service", "Datacenters": ["*"], "TaskGroups": [{
@@ -119,14 +161,27 @@ try stop nomad-api "job/brief-$turn?purge=$([ $((turn % 2)) = 0 ] && echo true |
 sleep 1
 """
 NOMAD_WEB = f"runs web {len(AGENTS)}"
+NOMAD_PREPARE = f"""{NOMAD_JOB}
+ready() {{ [ "$(nomad-api nodes | jq 'map(select(.Status == "ready")) | length')" = {len(AGENTS)} ]; }}
+till ready; submit web {len(AGENTS)}; till '{NOMAD_WEB}'
+"""
+NOMAD_FILES = {
+    "/etc/nomad.d/heartbeats.hcl": {"hosts": "nomad_servers", "content": NOMAD_HEARTBEATS},
+    "/etc/nomad.d/driver.hcl": {"hosts": "agents", "content": NOMAD_DRIVER},
+}
 NOMAD_STATUS = """nomad-api nodes | jq -r --arg name "$agent" '.[] | select(.Name == $name).Status' | grep -x"""
 
+POSTGRES_TURNS = "sql 'create table turns as select 0 as n'"
 POSTGRES_LOCKS = """
 try lock sql begin 'lock table turns' 'update turns set n = n + 1' 'select pg_sleep(0.05)' commit
 sleep 0.2
 try row-lock sql begin 'select from turns for update' 'select pg_sleep(0.05)' rollback
 sleep 0.2
 """
+POSTGRES_CLIENTS = [
+    *(Client(f"locks-{number}", 1, ("lock", "row-lock"), POSTGRES_LOCKS) for number in (1, 2)),
+    Client("reads", 2, ("read",), "try read sql 'select n, pg_sleep(0.05) from turns'; sleep 0.4"),
+]
 
 VAULT_TOKENS = r"""
 create() { token=$(vault-api auth/token/create -d '{ "ttl": "1m" }' | grep -o '"client_token":"[^"]*' | cut -d'"' -f4) && [ "$token" ]; }
@@ -137,7 +192,7 @@ try revoke vault-api auth/token/revoke -d "{ \"token\": \"$token\" }"
 
 CHURNS = {
     "consul": Churn(
-        files={"/etc/consul.d/agent.hcl": {"hosts": "agents", "content": CONSUL_AGENT}},
+        Setup("consul", more=with_agents({"/etc/consul.d/agent.hcl": {"hosts": "agents", "content": CONSUL_AGENT + CONSUL_WEB}})),
         clients=[Client("services", host, ("register", "deregister"), CONSUL_SERVICES) for host in ["consul-2", *AGENTS]],
         changes=[
             Change("agent-kill", "sv once consul; sv kill consul", f"{CONSUL_HEALTH} | grep 'Agent not live'"),
@@ -147,48 +202,47 @@ CHURNS = {
         ],
     ),
     "etcd": Churn(
+        Setup("etcd"),
         clients=[
             *(Client("watches", host, ("watch",), ETCD_WATCHES) for host in (2, 3)),
             Client("leases", 2, ("lease", "revoke"), ETCD_LEASES),
         ],
     ),
     "nomad": Churn(
-        files={
-            "/etc/nomad.d/heartbeats.hcl": {"hosts": "nomad_servers", "content": NOMAD_HEARTBEATS},
-            "/etc/nomad.d/driver.hcl": {"hosts": "agents", "content": NOMAD_DRIVER},
-        },
-        prepare=f"{NOMAD_JOB}\nsubmit web {len(AGENTS)}; till '{NOMAD_WEB}'",
+        Setup("nomad", more=with_agents(NOMAD_FILES), prepare=NOMAD_PREPARE),
         clients=[Client("jobs", 2, ("submit", "placed", "stop"), NOMAD_JOBS)],
         changes=[
             Change("agent-stop", "sv -w 60 stop nomad", f"{NOMAD_JOB}{NOMAD_STATUS} down && {NOMAD_WEB}"),
             Change("agent-start", "start", f"{NOMAD_STATUS} ready"),
         ],
     ),
-    "postgres": Churn(
-        prepare="sql 'create table turns as select 0 as n'",
-        clients=[
-            *(Client(f"locks-{number}", 1, ("lock", "row-lock"), POSTGRES_LOCKS) for number in (1, 2)),
-            Client("reads", 2, ("read",), "try read sql 'select n, pg_sleep(0.05) from turns'; sleep 0.4"),
-        ],
+    "postgres": Churn(Setup("postgres", prepare=POSTGRES_TURNS), POSTGRES_CLIENTS),
+    "vault": Churn(Setup("vault"), [Client("tokens", host, ("create", "revoke"), VAULT_TOKENS) for host in (2, 3)]),
+    "consul-secure": Churn(
+        Setup("consul", "consul-secure"),
+        questions=with_and_without("CONSUL_HTTP_TOKEN", "CONSUL_RECOVERY_TOKEN"),
+        writes=CONSUL_TLS_WRITES,
     ),
-    "vault": Churn(clients=[Client("tokens", host, ("create", "revoke"), VAULT_TOKENS) for host in (2, 3)]),
+    "consul-datacenters": Churn(
+        Setup("consul", more=CONSUL_DATACENTERS),
+        [
+            Client("remote", 2, ("remote-write",), f"dc=dc2; {CONSUL_REMOTE_WRITES}"),
+            Client("remote", "secondary-1", ("remote-write",), f"dc=dc1; {CONSUL_REMOTE_WRITES}"),
+        ],
+        questions=tuple(
+            Question(("consul", "-p", f"servers={group}"), without)
+            for without in [(), ("CONSUL_HTTP_TOKEN",)]
+            for group in ["consul_servers", "secondary"]
+        ),
+        writes=f"{WRITERS['consul']} {CONSUL_AS_ADMIN}",
+    ),
+    # The gateway refuses a certificate with a name, so each write costs a start of etcdctl.
+    "etcd-secure": Churn(Setup("etcd", "etcd-secure"), writes='try write etcd-admin put writer "$turn"; sleep 0.2', writes_per_second=4),
+    "nomad-secure": Churn(Setup("nomad", "nomad-secure"), questions=with_and_without("NOMAD_TOKEN")),
+    "postgres-secure": Churn(Setup("postgres", "postgres-secure", prepare=POSTGRES_TURNS), POSTGRES_CLIENTS),
+    "patroni": Churn(Setup("postgres", "patroni", prepare=POSTGRES_TURNS), POSTGRES_CLIENTS),
+    "vault-no-token": Churn(Setup("vault"), questions=(Question(without=("VAULT_TOKEN",)),)),
 }
-
-
-@contextmanager
-def healthy_cluster(binary: Path, name: str) -> Iterator[Cluster]:
-    churn = CHURNS[name]
-    with tempfile.TemporaryDirectory(prefix="refloat-kit.") as folder:
-        kit = Path(folder, f"{name}-agents")
-        kit.mkdir(mode=0o700)
-        groups = {"agents": {"prefix": "agent", "count": len(AGENTS)}}
-        (kit / "kit.yaml").write_text(json.dumps({"kit": kit.name, "extends": name, "groups": groups, "files": churn.files}))
-        with cluster(binary, str(kit) if churn.files else name, SERVERS, ["--systemd"] if name == "postgres" else []) as lab:
-            made = Cluster(lab, name, 0)
-            for agent in AGENTS if churn.changes else []:
-                wait_until_seen(made, churn.changes[-1], agent)
-            made.run(churn.prepare, 1, PATIENCE)
-            yield made
 
 
 def wait_until_seen(servers: Cluster, change: Change, agent: str) -> None:
@@ -237,9 +291,9 @@ def alarms_of(found: dict[str, Any]) -> list[str]:
     return [f"{found['state']}: {found['summary']}", *(json.dumps(cause) for cause in found["causes"]), *whys]
 
 
-def raises_alarm(servers: Cluster, file: Path, remarks: Counter[str]) -> bool:
+def raises_alarm(servers: Cluster, question: Question, file: Path, remarks: Counter[str]) -> bool:
     """Diagnoses once. An alarm is printed, and kept in the file. `remarks` counts each `why` of the other diagnoses."""
-    said = servers.lab.inside("diagnose", "-i", servers.lab.inventory, "--output", "json", check=False)
+    said = question.ask(servers)
     try:
         found = json.loads(said)
         lines = alarms_of(found)
@@ -247,16 +301,19 @@ def raises_alarm(servers: Cluster, file: Path, remarks: Counter[str]) -> bool:
         lines = [f"no diagnosis: {said[:500]!r}"]
     if lines:
         file.write_text(said)
-        print(f"ALARM {file}", *lines, sep="\n  ", flush=True)
+        print(f"ALARM {file}, {question}", *lines, sep="\n  ", flush=True)
     else:
         remarks.update(host["why"] for host in found["hosts"] if host.get("why"))
     return bool(lines)
 
 
-def one_system(servers: Cluster, count: int, folder: Path) -> bool:
+def one_lab(name: str, servers: Cluster, count: int, folder: Path) -> bool:
     """Returns whether all is well."""
-    name, churn, writes = servers.name, CHURNS[servers.name], writer(servers.name)
+    churn = CHURNS[name]
+    writes, questions = Client("writer", 1, ("write",), churn.writes or WRITERS[servers.name]), cycle(churn.questions)
     clients, agents = [writes, *churn.clients], Agents(servers, churn.changes)
+    for agent in AGENTS if churn.changes else []:
+        wait_until_seen(servers, churn.changes[-1], agent)
     for client in clients:
         client.start(servers)
     began, before = time.monotonic(), [client.successes(servers) for client in clients]
@@ -278,7 +335,7 @@ def one_system(servers: Cluster, count: int, folder: Path) -> bool:
         changing, deadline = pool.submit(agents.come_and_go), began + PATIENCE
         try:
             while len(alarms) < count or (time.monotonic() < deadline and progress()[1]):
-                alarms.append(raises_alarm(servers, folder / f"{name}-{len(alarms) + 1}.json", remarks))
+                alarms.append(raises_alarm(servers, next(questions), folder / f"{name}-{len(alarms) + 1}.json", remarks))
                 agents.tell(is_over=False)
                 earlier, written = written, writes.successes(servers)
                 pauses += written == earlier
@@ -291,7 +348,7 @@ def one_system(servers: Cluster, count: int, folder: Path) -> bool:
         changing.result()
 
     faults = [f"no success of {kind}" for kind in idle]
-    if pauses or rate < LEAST_WRITES_PER_SECOND:
+    if pauses or rate < LEAST_SHARE * churn.writes_per_second:
         faults.append(f"the writer was too slow, or paused: {pauses} diagnoses had no write")
     counts = ", ".join(f"{kind} {number}" for kind, number in sorted(total.items()))
     print(f"{name}: {sum(alarms)} alarms in {len(alarms)} diagnoses; {rate:.0f} writes a second; {counts}", flush=True)
@@ -303,31 +360,21 @@ def one_system(servers: Cluster, count: int, folder: Path) -> bool:
 
 
 def main() -> None:
-    target = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target"))
-    parser = argparse.ArgumentParser(description=__doc__)
-    binary = os.environ.get("REFLOAT_BIN") or target / "release/refloat"
-    parser.add_argument("refloat", type=Path, nargs="?", default=binary, help="the binary; by default REFLOAT_BIN")
-    parser.add_argument("--systems", nargs="+", default=list(SYSTEMS), choices=list(SYSTEMS))
-    parser.add_argument("--count", type=int, default=30, help="the least diagnoses of each system")
-    parser.add_argument("--keep", type=Path, default=target / "nightly/false-alarms", metavar="FOLDER", help="for the JSON of alarms")
+    parser = parser_of(__doc__, "false-alarms")
+    parser.add_argument("--systems", nargs="+", default=list(CHURNS), choices=list(CHURNS), help="the labs")
+    parser.add_argument("--count", type=int, default=30, help="the least diagnoses of each lab")
     args = parser.parse_args()
     if args.count < 1:
         parser.error("--count must be at least 1")
     args.keep.mkdir(parents=True, exist_ok=True)
-    failed = []
-    for name in args.systems:
+
+    def passes(name: str) -> bool:
         for old in args.keep.glob(f"{name}-[0-9]*.json"):
             old.unlink()
-        try:
-            with healthy_cluster(args.refloat.resolve(), name) as servers:
-                if not one_system(servers, args.count, args.keep):
-                    failed.append(name)
-        # A broken lab does not keep the other systems from their turn.
-        except SystemExit as error:
-            print(f"FAILED {name}: {error}", flush=True)
-            failed.append(name)
-    if failed:
-        raise SystemExit(f"failed: {', '.join(failed)}")
+        with CHURNS[name].setup.started(args.refloat.resolve()) as servers:
+            return one_lab(name, servers, args.count, args.keep)
+
+    try_each(args.systems, passes)
 
 
 if __name__ == "__main__":

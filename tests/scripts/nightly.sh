@@ -25,7 +25,13 @@ drifts-consul       tests drifts-consul
 drifts-others       tests drifts-others
 first-check         tests first-check
 needs               tests needs
-false-alarms        python3 -B tests/scripts/false_alarms.py
+false-alarms        python3 -B tests/scripts/false_alarms.py --systems consul etcd nomad postgres vault
+false-alarms-setups python3 -B tests/scripts/false_alarms.py --systems {consul,etcd,nomad,postgres}-secure consul-datacenters patroni vault-no-token
+faults-consul       python3 -B tests/scripts/unknown_faults.py --systems consul
+faults-etcd         python3 -B tests/scripts/unknown_faults.py --systems etcd
+faults-nomad        python3 -B tests/scripts/unknown_faults.py --systems nomad
+faults-postgres     python3 -B tests/scripts/unknown_faults.py --systems postgres
+faults-vault        python3 -B tests/scripts/unknown_faults.py --systems vault
 pager               python3 -B tests/scripts/pager.py "$REFLOAT_BIN"
 drills-consul-1     drills 1 4 consul
 drills-consul-2     drills 2 4 consul
@@ -72,7 +78,7 @@ programs() { # PIECE
         browser) set -- kubernetes etcd-3.5 ;;
         drills-examples) set -- kubernetes etcd-3.5 terraform ;;
         first-check) set -- etcd-3.5 nomad vault-2.0 postgresql-18 ;;
-        recoveries | sittings | needs | drifts-others | false-alarms) set -- etcd-3.5 nomad vault-2.0 ;;
+        recoveries | sittings | needs | drifts-others | false-alarms*) set -- etcd-3.5 nomad vault-2.0 ;;
         *-etcd | judge-*) set -- etcd-3.5 ;;
         *-nomad | labs) set -- nomad ;;
         *-postgres) set -- postgresql-18 etcd-3.5 ;;
