@@ -104,6 +104,8 @@ pub struct Inspection<S: System> {
     pub deferred: Refusals,
     /// The hosts that must be reachable.
     pub needs: HostSet,
+    /// What a survey has seen beside its causes. That changes no state, and goes to no channel.
+    pub remarks: Vec<String>,
     /// Whether a survey has found a state that passes in a moment, as an election does. A second reading then decides.
     pub may_pass: bool,
 }
@@ -117,6 +119,7 @@ impl<S: System> Default for Inspection<S> {
             refusals: Refusals::default(),
             deferred: Refusals::default(),
             needs: HostSet::new(),
+            remarks: Vec::new(),
             may_pass: false,
         }
     }
@@ -134,7 +137,7 @@ pub struct SystemNames {
     pub targets: IndexMap<String, bool>,
 }
 
-/// A [`InspectionRequest`] in JSON.
+/// An [`InspectionRequest`] in JSON.
 pub struct InspectionInput<'a> {
     pub hosts: Vec<(InspectedHost<'a>, Json)>,
     /// Answers the questions to the controller.
@@ -146,7 +149,7 @@ pub struct InspectionInput<'a> {
     pub context: InspectionContext,
 }
 
-/// A [`Inspection`] in JSON.
+/// An [`Inspection`] in JSON.
 pub struct InspectionOutput {
     /// The outputs for the cluster, with those that every product has.
     pub outputs: Json,
@@ -206,6 +209,7 @@ struct Common<S, T> {
     fit: IndexMap<String, bool>,
     /// False if there are refusals, and none is about a server.
     fit_as_whole: bool,
+    remarks: Vec<String>,
     #[serde(flatten)]
     outlook: RiskOutlook,
 }
@@ -222,6 +226,7 @@ impl<S, T> Common<S, T> {
             refusal: refusals.to_string(),
             fit: hosts.iter().map(|host| (host.clone(), !unfit.contains(host))).collect(),
             fit_as_whole: verdict == RecoveryVerdict::Fits || !unfit.is_empty(),
+            remarks: Vec::new(),
             outlook: RiskOutlook::default(),
         }
     }
@@ -240,11 +245,12 @@ async fn output<S: System>(request: &InspectionRequest<'_, S>) -> (InspectionOut
     let read = S::read(request).await;
     let InspectionContext { risks, copies, .. } = request.context;
     let outlook = if risks || copies { S::risks(request, &read).await } else { RiskOutlook::default() };
-    let Inspection { servers, cluster, targets, refusals, deferred, needs, may_pass } = S::judge(request, read);
+    let Inspection { servers, cluster, targets, refusals, deferred, needs, remarks, may_pass } =
+        S::judge(request, read);
     let hosts = || request.hosts.iter().map(|(host, _)| host);
     let reachable = hosts().filter(|host| host.is_up()).map(|host| host.name).collect();
     let common = Common::new(&hosts().map(|host| host.name).collect(), &reachable, servers, targets, &refusals);
-    let outputs = json!(Outputs { own: cluster, common: Common { outlook, ..common } });
+    let outputs = json!(Outputs { own: cluster, common: Common { remarks, outlook, ..common } });
     (InspectionOutput { outputs, refusals, deferred, needs }, may_pass)
 }
 

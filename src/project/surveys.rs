@@ -112,9 +112,10 @@ impl Survey {
             summary,
             hosts: hosts.filter(|row| !row.is_empty()).collect(),
             causes: causes.collect(),
+            remarks: output("remarks").map(sentences).unwrap_or_default(),
             risks: Risks::default(),
             serves: state <= Health::Degraded || state == Health::Unknown && failure.is_none() && is_on("serves"),
-            waits_for: output("waits_for").map(names).unwrap_or_default(),
+            waits_for: output("waits_for").map(sentences).unwrap_or_default(),
         }
     }
 }
@@ -129,8 +130,8 @@ fn sentence(value: &Value) -> Option<String> {
     (!words.is_empty()).then(|| words.join(" "))
 }
 
-/// One name, or a list of them. Empty entries do not apply.
-fn names(value: &Value) -> Vec<String> {
+/// One text, or a list of them. Empty entries do not apply.
+fn sentences(value: &Value) -> Vec<String> {
     value.as_list().unwrap_or(std::slice::from_ref(value)).iter().filter_map(sentence).collect()
 }
 

@@ -83,11 +83,13 @@ pub fn diagnosed_text(found: &DiagnosedState, look: TerminalStyle) -> String {
 
 fn screen(view: &DiagnosisView, layout: Layout, look: TerminalStyle) -> Vec<String> {
     let mut sections = Vec::new();
-    for found @ SurveyFindings { state, summary, hosts, causes, .. } in &view.surveys {
+    for found @ SurveyFindings { state, summary, hosts, causes, remarks, .. } in &view.surveys {
         sections.push(headline((view.surveys.len() > 1).then(|| found.service()), *state, summary, look));
         sections.push(table(hosts, layout, look));
         let lead = format!("{} ", look.symbol(StatusMark::Doubt));
         sections.push(causes.iter().flat_map(|cause| paragraph(&lead, 2, &cause.message, look)).collect());
+        let lead = format!("{} ", look.paint(DIM, "·"));
+        sections.push(remarks.iter().flat_map(|remark| paragraph(&lead, 2, remark, look)).collect());
         sections.push(match view.state {
             Health::Healthy => risks::in_full(found.service(), &found.risks, look),
             // the most compact layouts have no room for them

@@ -9,7 +9,7 @@ use super::text::mentions;
 use super::{tls, trouble};
 use refloat_facts::LogState;
 use refloat_facts::certificate::Certificate;
-use refloat_facts::last_exit::LastExit;
+use refloat_facts::last_exit::{ErrorGroup, LastExit};
 use refloat_facts::volume::Volume;
 use refloat_quorum::{ProcessState, ServerReading};
 
@@ -120,6 +120,10 @@ impl ServerSigns {
             loading: self.loading.clone(),
             ..trouble::ServerTrouble::of(self.exit.as_ref())
         }
+    }
+
+    pub fn error_groups(&self) -> &[ErrorGroup] {
+        self.exit.as_ref().map_or(&[], |exit| &exit.groups)
     }
 
     pub fn shows_log(&self) -> bool {

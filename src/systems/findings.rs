@@ -54,6 +54,14 @@ impl Findings {
         self.remarks.iter().map(|remark| &**remark).filter(move |remark| remark.cause() == cause)
     }
 
+    /// Whether a sentence that is shown has this text.
+    pub fn quotes(&self, text: &str) -> bool {
+        let findings = self.found.iter().map(|finding| finding.evidence.sentence(&finding.hosts));
+        let remarks = self.remarks.iter().filter(|remark| self.has(remark.cause()));
+        let remarks = remarks.map(|remark| remark.sentence(&self.hosts(remark.cause())));
+        findings.chain(remarks).any(|sentence| sentence.contains(text))
+    }
+
     pub fn has(&self, cause: Cause) -> bool {
         self.of(cause).next().is_some()
     }

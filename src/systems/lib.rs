@@ -28,6 +28,7 @@ pub mod tls;
 pub mod trouble;
 pub mod validator;
 pub mod vault;
+pub mod witness;
 pub mod words;
 
 pub use refloat_inspect::{fact, host, refusal, settings, system};

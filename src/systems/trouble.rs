@@ -7,14 +7,9 @@ use super::findings::Findings;
 use super::host::{HostAnswer, HttpAnswer, InspectedHost};
 use super::text::mentions;
 use crate::cause::common::CommonEvidence;
+use crate::witness::explains;
 use refloat_facts::last_exit::{LastExit, LoggedLine};
 
-/// Errors that follow from any outage, and explain none. In lower case.
-const SYMPTOMS: &str = "no cluster leader|no leader|election timeout|heartbeat timeout|dial tcp|failed to contact|\
-    leadership lost|not the leader|deadline exceeded|timed out|took too long|no known consul servers|no nomad servers|\
-    node not active|vault is sealed|health check|autopilot|nothing new to snapshot|rejecting pre-vote";
-/// Words with which even such an error explains something.
-const TELLING: [&str; 3] = ["audit", "too many open files", "x509:"];
 /// The causes that only a server's own words explain.
 pub(crate) const VAGUE: [Cause; 8] = [
     Cause::OVERLOADED,
@@ -93,11 +88,6 @@ impl ServerTrouble {
         self.request = error(answer);
         self.reply = FailedReply::of(answer);
     }
-}
-
-fn explains(line: &str) -> bool {
-    let line = line.to_lowercase();
-    mentions(&line, &TELLING) || !SYMPTOMS.split('|').any(|words| line.contains(words))
 }
 
 /// Reads the log again after a failed request, for the last line that `before` lacks.

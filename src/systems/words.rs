@@ -44,3 +44,12 @@ pub fn table<const N: usize>(head: [&str; N], rows: impl Iterator<Item = [String
 pub fn or(text: Option<&String>, other: &str) -> String {
     text.map_or(other, String::as_str).to_owned()
 }
+
+pub fn age(seconds: u64) -> String {
+    match seconds {
+        ..120 => format!("{seconds} s"),
+        120..7200 => format!("{} min", seconds / 60),
+        7200..172_800 => format!("{} h", seconds / 3600),
+        _ => format!("{} days", seconds / 86_400),
+    }
+}

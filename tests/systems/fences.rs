@@ -12,6 +12,7 @@ fn voter_with_open_fence_is_not_healthy() {
         let hosts = vec![typed(json!({ "server": "a", "voter": voter })).unwrap()];
         let (survey, summary, causes, waits_for) = Default::default();
         let mut found = SurveyFindings {
+            remarks: Vec::new(),
             survey,
             state: Health::Healthy,
             summary,

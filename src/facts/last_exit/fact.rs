@@ -23,6 +23,9 @@ pub struct LastExit {
     /// Up to 10 errors and repeated warnings of the last two minutes, the most repeated error first. A lack of files,
     /// space or memory counts at any level.
     pub errors: Vec<String>,
+    /// Such errors and warnings, grouped by their own messages, as `{ text, count, first_seconds, last_seconds,
+    /// is_warning }`. A group counts all its records in the last 1,000 of this start. The text is the latest, up to 2 KB.
+    pub groups: Vec<ErrorGroup>,
     /// The last 10 records of the last two minutes, at any level, as `{ time, text }`; latest first. The time is in
     /// milliseconds since 1970.
     pub latest: Vec<LoggedLine>,
@@ -44,4 +47,16 @@ pub struct LastExit {
 pub struct LoggedLine {
     pub time: i64,
     pub text: String,
+}
+
+/// The records of a log that have one message.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ErrorGroup {
+    pub text: String,
+    pub count: usize,
+    /// The seconds since the first record, and since the last.
+    pub first_seconds: u64,
+    pub last_seconds: u64,
+    pub is_warning: bool,
 }

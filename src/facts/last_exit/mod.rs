@@ -3,6 +3,7 @@
 mod decide;
 mod ending;
 mod fact;
+mod groups;
 mod look;
 mod recent;
 mod record;
@@ -11,7 +12,8 @@ mod supervisor;
 mod tests;
 mod time;
 
-pub use fact::{LastExit, LoggedLine};
+pub use fact::{ErrorGroup, LastExit, LoggedLine};
+pub use groups::own_message;
 use look::Look;
 use supervisor::State;
 
@@ -50,6 +52,7 @@ async fn watch(host: &dyn FactHost, service: &str, log: &str) -> Result<LastExit
             return Ok(LastExit {
                 reason: fact.reason.as_ref().map(|reason| format!("{reason}{place}")),
                 errors: recent::errors(&look),
+                groups: groups::of(&look),
                 latest: recent::latest(&look),
                 restarts: recent::restarts(&look, &state),
                 elections: recent::ages(&look, &recent::ELECTED),

@@ -22,10 +22,22 @@ pub(super) const SLOW_WRITE: [&str; 2] = ["slow fdatasync", "wal: sync duration 
 /// Errors of the kernel that some programs log as news.
 const EXHAUSTED: [&str; 3] = ["too many open files", "no space left on device", "cannot allocate memory"];
 
-/// The recent records of the last start, latest first.
+/// The records of the last start, latest first.
+pub(super) fn of_last_start(look: &Look) -> impl Iterator<Item = &Record> {
+    look.log.iter().flat_map(|log| &log.records).rev().take_while(|record| !begins(record))
+}
+
+pub(super) fn is_recent(look: &Look, record: &Record) -> bool {
+    record.time.is_some_and(|time| look.now - time <= ERRORS)
+}
+
+/// The recent ones among those.
 fn records(look: &Look) -> impl Iterator<Item = &Record> {
-    let all = look.log.iter().flat_map(|log| &log.records).rev().take_while(|record| !begins(record));
-    all.filter(|record| record.time.is_some_and(|time| look.now - time <= ERRORS))
+    of_last_start(look).filter(|record| is_recent(look, record))
+}
+
+pub(super) fn is_error(record: &Record) -> bool {
+    record.complains() || says(record, &EXHAUSTED)
 }
 
 fn says(record: &Record, words: &[&str]) -> bool {
@@ -47,7 +59,6 @@ pub(super) fn latest(look: &Look) -> Vec<LoggedLine> {
 
 /// The recent errors of the last start and then its warnings, the most repeated first. Numbers make no difference.
 pub(super) fn errors(look: &Look) -> Vec<String> {
-    let is_error = |record: &Record| record.complains() || says(record, &EXHAUSTED);
     let mut kinds: IndexMap<String, (usize, &Record)> = IndexMap::new();
     for record in records(look).filter(|record| is_error(record) || record.warns) {
         kinds.entry(record.message.replace(|c: char| c.is_ascii_digit(), "")).or_insert((0, record)).0 += 1;

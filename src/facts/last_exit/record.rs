@@ -90,8 +90,12 @@ impl Record {
 
 /// Makes a text fit to be shown: without passwords, and clipped.
 pub(super) fn shown(text: &str) -> String {
-    let text = SECRET.replace_all(text.trim(), "$1$2***$3");
-    text.char_indices().nth(WIDTH).map_or_else(|| text.to_string(), |(at, _)| format!("{}…", &text[..at]))
+    let text = without_secrets(text);
+    text.char_indices().nth(WIDTH).map_or_else(|| text.clone(), |(at, _)| format!("{}…", &text[..at]))
+}
+
+pub(super) fn without_secrets(text: &str) -> String {
+    SECRET.replace_all(text.trim(), "$1$2***$3").into_owned()
 }
 
 /// Reads the records of a log. `zone` is that of the host.

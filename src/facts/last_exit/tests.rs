@@ -223,6 +223,38 @@ fn repeated_error_comes_first() {
 }
 
 #[test]
+fn errors_are_grouped_by_their_own_message() {
+    let line = |time: &str, text: &str| format!("    2026-12-28T05:{time}.000Z [ERROR] {text}\n");
+    let log = [
+        line("55:00", "agent.server: failed to establish leadership: error=\"no route\""),
+        line("55:10", "long over"),
+        line("55:20", "long over"),
+        line("59:40", &format!("agent: rare: {} password=hunter2", "é".repeat(3000))),
+        line("59:50", "agent.server: failed to establish leadership: error=\"dial tcp 10.0.0.9:8200: refused\""),
+    ];
+    let groups = ask(&[runit(1, b'u', 0, 600, &(running_consul() + &log.concat()))]).groups;
+    let [most, rare] = &groups[..] else { panic!("{groups:?}") };
+    assert!(most.text.ends_with("10.0.0.9:8200: refused\""));
+    assert_eq!((most.count, most.first_seconds - most.last_seconds), (2, 290));
+    assert!((2040..=2048).contains(&rare.text.len()) && rare.text.ends_with('…'));
+}
+
+#[test]
+fn own_message_drops_logger_fields_and_wrapped_error() {
+    let lines = [
+        (
+            r#"agent.server: failed to establish leadership: error="dial tcp: refused""#,
+            "failed to establish leadership",
+        ),
+        ("raft: Failed to heartbeat to 10.0.0.2:8300: dial tcp: timeout", "Failed to heartbeat to 10.0.0.2:8300"),
+        ("agent.server.raft: heartbeat timeout reached last-leader=a", "heartbeat timeout reached"),
+        ("cannot execute INSERT in a read-only transaction", "cannot execute INSERT in a read-only transaction"),
+        ("", ""),
+    ];
+    assert_eq!(lines.map(|(line, _)| super::own_message(line)), lines.map(|(_, message)| message));
+}
+
+#[test]
 fn lack_of_files_counts_at_any_level() {
     let line = "    2026-12-28T05:59:50.000Z [INFO]  http: accept4: too many open files; retrying in 1s\n";
     let errors = ask(&[runit(1, b'u', 0, 60, &(running_consul() + line))]).errors;

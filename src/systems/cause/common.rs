@@ -5,6 +5,7 @@ use crate::copies::DataCopy;
 use crate::peer_comparison::PeerDifference;
 use crate::raft::ProductNames;
 use crate::refusal::Refusals;
+use crate::words::age;
 use refloat_base::words::shorten;
 use refloat_quorum::HostSet;
 
@@ -99,15 +100,6 @@ fn difference(PeerDifference { name, own, usual }: &PeerDifference) -> String {
         Some(value) => shorten(value, WIDTH),
     };
     format!("{name} is {} there, and {} on the others", value(own), value(usual))
-}
-
-fn age(seconds: u64) -> String {
-    match seconds {
-        ..120 => format!("{seconds} s"),
-        120..7200 => format!("{} min", seconds / 60),
-        7200..172_800 => format!("{} h", seconds / 3600),
-        _ => format!("{} days", seconds / 86_400),
-    }
 }
 
 /// The most characters of a quote.

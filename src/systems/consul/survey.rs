@@ -17,6 +17,7 @@ use crate::raft::given_up::{self, FencesOutput};
 use crate::raft::{kept, restart, sequence, summaries, those};
 use crate::recovery::Case;
 use crate::system::{Inspection, InspectionRequest};
+use crate::witness;
 use refloat_quorum::{self as quorum, Advice, HostSet, ProcessState};
 
 pub(super) async fn read(request: &InspectionRequest<'_, Consul>) -> ConsulServers {
@@ -61,7 +62,8 @@ pub(super) fn judge(case: &Case<'_, Consul>, mut outputs: Inspection<Consul>) ->
     outputs.cluster.messages = outputs::messages(&found);
     outputs.cluster.survey = Some(survey);
     outputs.cluster.advice = advice;
-    Inspection { may_pass: found.has(Cause::ELECTION), ..outputs }
+    let logs = servers.iter().map(|server| (&server.name, server.signs.error_groups()));
+    Inspection { remarks: witness::remarks(logs, &found), may_pass: found.has(Cause::ELECTION), ..outputs }
 }
 
 /// Whether Consul has never run on its host, and the leader's gossip and Raft do not know it.

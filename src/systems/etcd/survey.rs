@@ -15,6 +15,7 @@ use crate::recovery::Case;
 use crate::refusal::Refusals;
 use crate::system::Inspection;
 use crate::text::distinct;
+use crate::witness;
 use crate::words::CheckedParts;
 use refloat_base::address::HostPort;
 use refloat_quorum::{Advice, HostSet, ProcessState, QuorumHealth, QuorumRefusal, RankedCopies, ServerRole};
@@ -35,7 +36,8 @@ pub(super) fn judge(
     summaries::conclude(&PRODUCT, &mut outputs.cluster.advice, &found, &checked(case.servers));
     outputs.cluster.plan = Some(EtcdPlanOutput::Survey(Box::new(survey)));
     outputs.cluster.messages = outputs::messages(&found);
-    Inspection { may_pass: found.has(Cause::ELECTION), ..outputs }
+    let logs = case.servers.all.iter().map(|server| (&server.reading.name, server.signs.error_groups()));
+    Inspection { remarks: witness::remarks(logs, &found), may_pass: found.has(Cause::ELECTION), ..outputs }
 }
 
 /// The reasons for which the runbook of a way would stop, with these params.

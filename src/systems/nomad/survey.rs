@@ -25,6 +25,7 @@ use crate::raft::{causes, force, kept, restart, those};
 use crate::recovery::Case;
 use crate::refusal::Refusals;
 use crate::system::{Inspection, InspectionRequest};
+use crate::witness;
 use refloat_base::address::HostPort;
 use refloat_quorum::{self as quorum, Advice, HostSet, ProcessState, ServerRole};
 
@@ -61,7 +62,8 @@ pub(super) fn judge(case: &Case<'_, Nomad>, mut outputs: Inspection<Nomad>) -> I
     outputs.targets.guide = founder(all, &advice).cloned();
     outputs.targets.following.clone_from(&advice.are.with_leader);
     outputs.cluster.advice = advice;
-    Inspection { may_pass: found.has(Cause::ELECTION), ..outputs }
+    let logs = all.iter().map(|server| (&server.name, server.signs.error_groups()));
+    Inspection { remarks: witness::remarks(logs, &found), may_pass: found.has(Cause::ELECTION), ..outputs }
 }
 
 /// The reasons for which the run of a proposal would be refused.

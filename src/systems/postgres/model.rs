@@ -207,6 +207,8 @@ pub struct PostgresServer {
     pub failure: Option<PostgresStartFailure>, // of a crash that no other cause explains
     pub why: String,
     pub logged: Option<String>, // the most repeated recent error, if it does not serve
+    #[serde(skip)]
+    pub error_groups: Vec<refloat_facts::last_exit::ErrorGroup>,
     pub expired: String,
     pub disk_full: bool,
     pub disk_read_only: bool,

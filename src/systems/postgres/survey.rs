@@ -22,6 +22,7 @@ use crate::recovery::Case;
 use crate::system::{Inspection, InspectionRequest};
 use crate::text::distinct;
 use crate::trouble::{self, ServerTrouble};
+use crate::witness;
 use refloat_quorum::HostSet;
 
 pub async fn read(request: &InspectionRequest<'_, Postgres>) -> Vec<PostgresServer> {
@@ -49,6 +50,8 @@ pub fn judge(case: &Case<'_, Postgres>, mut outputs: Inspection<Postgres>) -> In
         let Inspection { refusals, cluster, .. } = recovery.plan(&case, outputs::common(&case));
         if refusals.is_empty() { cluster.needless } else { refusals }
     });
+    let logs = case.servers.iter().map(|server| (&server.name, &server.error_groups[..]));
+    outputs.remarks = witness::remarks(logs, &found);
     outputs.cluster.patroni = patroni.outputs(&view);
     outputs.cluster.summary = words::summary(&view, &advice);
     outputs.cluster.survey = Some(PostgresSurvey::of(&view, &advice, &found, fences));

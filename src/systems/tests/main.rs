@@ -26,3 +26,4 @@ mod vault;
 const ANSWERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/answers");
 mod outputs;
 mod verdicts;
+mod witness;

@@ -70,7 +70,12 @@ impl System for Vault {
         let mut outputs = outputs::common(&servers);
         match recovery {
             Some(recovery) => outputs = recovery.plan(&case, outputs),
-            None => outputs.may_pass = survey::judge(&servers, case.context, &mut outputs.cluster).has(Cause::ELECTION),
+            None => {
+                let found = survey::judge(&servers, case.context, &mut outputs.cluster);
+                let logs = servers.iter().map(|server| (&server.name, server.signs.error_groups()));
+                outputs.remarks = super::witness::remarks(logs, &found);
+                outputs.may_pass = found.has(Cause::ELECTION);
+            }
         }
         Inspection { servers: servers.all.into_iter().map(VaultServerOutputs).collect(), ..outputs }
     }

@@ -1,0 +1,43 @@
+//! The logs as a witness.
+
+use serde_json::{Value as Json, json};
+
+use super::recording::Recording;
+
+const SYSTEMS: [&str; 5] = ["consul", "etcd", "nomad", "postgres", "vault"];
+
+/// The survey of a healthy cluster whose first hosts have these errors in their logs, each with its count.
+fn logging(system: &str, hosts: usize, errors: &[(&str, u32)]) -> Json {
+    let group =
+        |(text, count): &(&str, u32)| json!({ "text": text, "count": count, "first_seconds": 300, "last_seconds": 2 });
+    let exit = json!({ "failed": false, "groups": errors.iter().map(group).collect::<Vec<_>>() });
+    let healthy = Recording::of(system, "healthy");
+    let logs = |recording: Recording, host: &String| recording.forget(host, "last_exit").like(host, "last_exit", &exit);
+    healthy.hosts()[..hosts].iter().fold(healthy, logs).survey()
+}
+
+#[test]
+fn healthy_cluster_quotes_its_dominant_error() {
+    let line = r#"core: failed to renew the lease: error="dial tcp 10.0.0.9:8200: no leader""#;
+    for system in SYSTEMS {
+        let found = logging(system, 1, &[("raft: failed to heartbeat to: peer=a", 900), (line, 154), ("rare", 1)]);
+        let expected = format!("{system}-1 has logged this error 154 times in the last 5 min, last 2 s ago: “{line}”.");
+        assert_eq!(json!([found["state"], found["remarks"]]), json!(["healthy", [expected]]), "{system}");
+        assert!(!found["messages"].to_string().contains("renew"), "{system}");
+    }
+}
+
+#[test]
+fn servers_with_one_error_share_a_remark() {
+    let found = logging("consul", 2, &[("agent: disk is slow", 3)]);
+    let expected =
+        "consul-1, consul-2 have logged this error 6 times in the last 5 min, last 2 s ago: “agent: disk is slow”.";
+    assert_eq!(found["remarks"], json!([expected]));
+}
+
+#[test]
+fn wrapped_error_can_make_a_symptom_telling() {
+    let remarks = |line| logging("consul", 1, &[(line, 9)])["remarks"].as_array().unwrap().len();
+    let lines = ["raft: failed to heartbeat to: error=EOF", "raft: failed to heartbeat to: error=\"x509: expired\""];
+    assert_eq!(lines.map(remarks), [0, 1]);
+}

@@ -1,0 +1,113 @@
+//! The logs as a witness: the error that dominates each server's log, in every state. It changes no state.
+
+use indexmap::IndexMap;
+
+use crate::findings::Findings;
+use crate::text::mentions;
+use crate::words::age;
+use refloat_facts::last_exit::{ErrorGroup, own_message};
+use refloat_quorum::HostSet;
+
+/// The messages that follow from any outage, election or restart, and explain none. In lower case.
+const SYMPTOMS: &[&str] = &[
+    // Raft
+    "election timeout",
+    "heartbeat timeout",
+    "failed to contact",
+    "failed to make requestvote",
+    "failed to heartbeat",
+    "failed to appendentries",
+    "failed to pipeline",
+    "failed to start pipeline",
+    "appendentries rejected",
+    "failed to get previous log",
+    "failed to decode incoming command",
+    "failed to flush response",
+    "rejecting vote request",
+    "rejecting pre-vote",
+    "nothing new to snapshot",
+    "failed to take snapshot",
+    "unable to get address for server",
+    "failed to wait for barrier",
+    "leadership lost",
+    "no cluster leader",
+    "no leader",
+    "not the leader",
+    // Consul and Nomad
+    "autopilot",
+    "error getting server health",
+    "failed to reconcile current state",
+    "error when computing next state",
+    "failed to sync remote state",
+    "failed to sync changes",
+    "coordinate update error",
+    "multiplex conn accept failed",
+    "multiplex_v2 conn accept failed",
+    "failed to dequeue evaluation",
+    "no known consul servers",
+    "no servers available",
+    "no nomad servers",
+    "error heartbeating",
+    "health check",
+    "request error",
+    "push/pull with",
+    "failed fallback",
+    "failed to send",
+    "error sending gossip",
+    "refuting a",
+    // PostgreSQL
+    "the database system",
+    "terminating",
+    // Vault
+    "node not active",
+    "vault is sealed",
+    // etcd
+    "took too long",
+    "timed out",
+    "deadline exceeded",
+    "prober detected unhealthy status",
+    "lost tcp streaming connection",
+    "peer became inactive",
+    "failed to reach the peer url",
+    "failed to get version",
+    "failed to publish local member",
+];
+/// The words with which even such a line explains something, also in the error that it wraps.
+const TELLING: &[&str] = &["audit", "too many open files", "no space left", "x509:", "tls:", "acl not found"];
+
+/// Whether a line says more than that there is an outage. The error that it wraps never counts against it.
+pub fn explains(line: &str) -> bool {
+    let line = line.to_lowercase();
+    mentions(&line, TELLING) || !mentions(own_message(&line), SYMPTOMS)
+}
+
+/// A remark on the error that dominates each log. Servers that log the same share one.
+pub fn remarks<'a>(logs: impl Iterator<Item = (&'a String, &'a [ErrorGroup])>, found: &Findings) -> Vec<String> {
+    let mut by_message: IndexMap<String, Vec<(&String, &ErrorGroup)>> = IndexMap::new();
+    for (host, groups) in logs {
+        if let Some(group) = groups.iter().find(|group| explains(&group.text)) {
+            let message = own_message(&group.text).replace(|c: char| c.is_ascii_digit(), "");
+            by_message.entry(message).or_default().push((host, group));
+        }
+    }
+    by_message.values().filter_map(|alike| remark(alike, found)).collect()
+}
+
+fn remark(alike: &[(&String, &ErrorGroup)], found: &Findings) -> Option<String> {
+    let groups = || alike.iter().map(|(_, group)| *group);
+    let latest = groups().min_by_key(|group| group.last_seconds)?;
+    let hosts: HostSet = alike.iter().map(|(host, _)| *host).collect();
+    let has = if hosts.len() == 1 { "has" } else { "have" };
+    let kind = if latest.is_warning { "warning" } else { "error" };
+    let (first, last) = (age(groups().map(|group| group.first_seconds).max()?), age(latest.last_seconds));
+    let times = match groups().map(|group| group.count).sum() {
+        1 => format!("once, {last} ago"),
+        count => format!("{count} times in the last {first}, last {last} ago"),
+    };
+    let quotes_it = groups().any(|group| found.quotes(&group.text));
+    Some(if quotes_it {
+        format!("{hosts} {has} logged the {kind} “{}” {times}.", own_message(&latest.text))
+    } else {
+        format!("{hosts} {has} logged this {kind} {times}: “{}”.", latest.text)
+    })
+}
