@@ -71,7 +71,9 @@ fn sections_text(sections: &[ProcedureSection], wraps_commands: bool) -> String 
 /// A line of a script, which goes on further to the right if it is too long.
 fn command_line(out: &mut String, line: &str) {
     let exact = format!("{COMMAND}{}\n", escape_lines(line).concat());
-    if columns(exact.trim_end()) <= WIDTH {
+    // a break would drop blanks from a string, or turn the end of a comment into code
+    let is_fragile = line.trim().contains("  ") || line.trim().contains(" # ");
+    if is_fragile || columns(exact.trim_end()) <= WIDTH {
         return out.push_str(&exact);
     }
     let indent = COMMAND.to_owned() + &" ".repeat(line.len() - line.trim_start().len());

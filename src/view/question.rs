@@ -24,6 +24,7 @@ impl QuestionParts {
             let mut words = lines.next()?.to_owned();
             for line in lines {
                 match QUESTION_LABELS.iter().position(|label| line.starts_with(label)) {
+                    None if QUESTION_LABELS.iter().any(|label| line.trim_start().starts_with(label)) => return None,
                     None => words.extend(["\n", line]),
                     Some(number) if number == parts.len() => {
                         let after = line[QUESTION_LABELS[number].len()..].trim_start().to_owned();
@@ -109,6 +110,7 @@ mod tests {
             "Drop it?\nLoss: all\nDetails: more",
             "Drop it?\nTo do: wait\nLoss: all\nDetails: more",
             "Drop it?\nLoss: a\nTo do: wait\nDetails: more\nLoss: b",
+            "Drop it?\nLoss: a\nTo do: wait\nDetails: more\n  Loss: b",
             "Drop it? Loss: all To do: wait Details: more",
             "Drop it?\nLoss: all\nTo do: wait|\nDetails:| more",
             "Drop it?\nLoss: all\nTo do: wait|\n|Details: more",

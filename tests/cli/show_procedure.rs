@@ -207,6 +207,26 @@ fn script_file_speaks_by_its_comments() {
 }
 
 #[test]
+fn command_is_shown_as_it_runs() {
+    let line = format!("echo 'a    b' # {}", "long ".repeat(20).trim_end());
+    let steps = format!(
+        r#"  - {{ id: words, hosts: all, run: {{ argv: [ rm, "/srv/a b", "" ] }}, undo: again }}
+  - {{ id: blanks, hosts: all, run: "{line}", undo: again }}
+  - id: each
+    hosts: all
+    for_each: [ one, two ]
+    steps: [ {{ id: drop, env: {{ T: /srv/old }}, run: 'rm -f "$T"', undo: again }} ]
+    always: [ {{ id: clean, run: rm -f /srv/lock, undo: again }} ]
+"#
+    );
+    let shown = long("", &steps).ends(0, "show r.yaml").out;
+    assert!(shown.contains(&line), "{shown}");
+    let rest =
+        ["rm '/srv/a b' ''", "for each ITEM of one, two", "(with T=/srv/old)", "also after a failure", "/srv/lock"];
+    has_in_order(&shown, &rest);
+}
+
+#[test]
 fn long_script_is_cut() {
     let script: Vec<String> = (1..=17).map(|n| format!("echo line-{n}")).collect();
     let env = long("", &format!("  - {{ id: do, hosts: all, run: \"{}\", undo: again }}\n", script.join("\\n")));

@@ -19,7 +19,7 @@ impl What {
     /// The command or the script, as a template.
     pub(super) fn command(&self) -> String {
         let joined =
-            |words: &[Text<Plain>]| words.iter().map(|word| word.source().as_str()).collect::<Vec<_>>().join(" ");
+            |words: &[Text<Plain>]| words.iter().map(|word| as_one_word(word.source())).collect::<Vec<_>>().join(" ");
         let text = match self {
             Self::Shell(text) => text.source().value.clone(),
             Self::Argv(words) => joined(words),
@@ -64,5 +64,15 @@ impl RunCommand {
                 }
             }
         }
+    }
+}
+
+/// An argument for a reader: in quotes if it is empty, or has a blank outside its placeholders.
+fn as_one_word(template: &str) -> String {
+    let mut outside = template.split("{{").map(|piece| piece.split_once("}}").map_or(piece, |(_, text)| text));
+    if template.is_empty() || outside.any(|text| text.contains(char::is_whitespace)) {
+        format!("'{template}'")
+    } else {
+        template.to_owned()
     }
 }

@@ -25,8 +25,10 @@ pub(super) fn changes(
     let NestedStep { step, view, .. } = nested;
     let works = match &step.body {
         StepBody::Action(action) if step.changes_hosts() || is_download(&**action) => {
-            let work = |text| match action.invoked() {
-                Some(_) => ChangeWork::Command { text, comment: comment.map(str::to_owned) },
+            let work = |text: String| match action.invoked() {
+                Some(_) => {
+                    ChangeWork::Command { text: with_variables(&text, step), comment: comment.map(str::to_owned) }
+                }
                 None if exports(&**action, step) => ChangeWork::Export(text),
                 None => ChangeWork::Action(text),
             };
@@ -62,6 +64,15 @@ pub(super) fn late(nested: &NestedStep<'_>) -> ChangeView {
         user: None,
         how: Vec::new(),
     }
+}
+
+/// Adds the variables of its `env` that a command names.
+fn with_variables(command: &str, step: &Step) -> String {
+    let is_named = |name: &str| [format!("${name}"), format!("${{{name}")].iter().any(|form| command.contains(form));
+    let named = step.surroundings.env.iter().filter(|(name, _)| is_named(name));
+    let lines =
+        named.map(|(name, value)| format!("(with {name}={})", SketchScope::default().of(value.source()).trim_end()));
+    std::iter::once(command.to_owned()).chain(lines).collect::<Vec<_>>().join("\n")
 }
 
 fn is_download(action: &dyn Action) -> bool {
@@ -138,7 +149,9 @@ fn how(nested: &NestedStep<'_>, way: Option<&ConditionalWay<'_>>) -> Vec<String>
             || outer.when.iter().any(|condition| way.is_none_or(|way| !way.has_condition(condition)))
     };
     // a preview has a row for each item
-    let each = step.flow.for_each.as_ref().filter(|_| view.hosts.is_empty()).and_then(Expr::items).and_then(items);
+    let innermost = around.iter().rev().find_map(|outer| outer.flow.for_each.as_ref());
+    let each = innermost.filter(|_| view.hosts.is_empty()).and_then(Expr::items).and_then(items);
+    let is_cleanup = around.windows(2).any(|pair| pair[0].flow.always.iter().any(|last| last.path == pair[1].path));
     let how = [
         (nested.is_conditional && around.iter().any(has_own_condition)).then(|| "if needed".to_owned()),
         step.flow.run_on.as_ref().map(|hosts| format!("runs on {}", hosts.words())),
@@ -148,6 +161,7 @@ fn how(nested: &NestedStep<'_>, way: Option<&ConditionalWay<'_>>) -> Vec<String>
             .iter()
             .find_map(|outer| outer.flow.repeat.as_ref())
             .map(|repeat| format!("up to {} times", repeat.at_most)),
+        is_cleanup.then(|| "also after a failure".to_owned()),
         step.flow.terminal.then(|| "at your terminal".to_owned()),
         (step.changes_hosts() && !step.can_be_undone() && !step.is_undone_by_itself()).then(|| "no undo".to_owned()),
     ];
