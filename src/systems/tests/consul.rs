@@ -268,7 +268,7 @@ fn without_api(recording: Recording) -> Recording {
 
 #[test]
 fn sick_server_is_quoted() {
-    let logged = logging(&["sync failed: No cluster leader", "accept: too many open files"]);
+    let logged = logging(&["failed to sync remote state: error=\"No cluster leader\"", "accept: too many open files"]);
     assert!(!logged.survey()["messages"].to_string().contains("open files"), "it serves");
     let said = &without_api(logged).survey()["messages"]["no_answer"];
     assert!(has(said, "too many open files") && has(said, "no answer in time"), "{said}");

@@ -22,7 +22,8 @@ fn healthy_cluster_quotes_its_dominant_error() {
     for system in SYSTEMS {
         let found = logging(system, 1, &[("raft: failed to heartbeat to: peer=a", 900), (line, 154), ("rare", 1)]);
         let expected = format!("{system}-1 has logged this error 154 times in the last 5 min, last 2 s ago: “{line}”.");
-        assert_eq!(json!([found["state"], found["remarks"]]), json!(["healthy", [expected]]), "{system}");
+        let state = found.get("state").unwrap_or(&found["survey"]["state"]);
+        assert_eq!(json!([state, found["remarks"]]), json!(["healthy", [expected]]), "{system}");
         assert!(!found["messages"].to_string().contains("renew"), "{system}");
     }
 }
