@@ -51,14 +51,16 @@ impl Terminal {
         let keys = File::from(keys);
         let (mut shown, screen) = (keys.try_clone().expect("an end"), Arc::<Mutex<String>>::default());
         let written = Arc::clone(&screen);
+        let erased = (kind != "dumb").then(|| Regex::new(ERASED).expect("a pattern"));
         let reader = thread::spawn(move || {
             let (mut bytes, mut piece) = (Vec::new(), [0; 4096]);
-            let erased = Regex::new(ERASED).expect("a pattern");
             // the last writer's end is an error here
             while let Ok(n) = shown.read(&mut piece) {
                 bytes.extend_from_slice(&piece[..n]);
-                let text = String::from_utf8_lossy(&bytes).replace('\r', "");
-                let text = erased.replace_all(&text, "").into_owned();
+                let mut text = String::from_utf8_lossy(&bytes).replace('\r', "");
+                if let Some(erased) = &erased {
+                    text = erased.replace_all(&text, "").into_owned();
+                }
                 *written.lock().unwrap_or_else(PoisonError::into_inner) = text;
             }
         });
