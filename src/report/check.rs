@@ -84,7 +84,7 @@ impl<W: Write + Send> CheckReporter<W> {
     fn with_awaited_named(&self, outcome: &str, state: &RunState) -> String {
         let named = |rest: &str| {
             let (id, after) = rest.split_at(rest.find([',', ')']).unwrap_or(rest.len()));
-            let step = state.steps().filter(|step| last_segment(&step.step) == id).last();
+            let step = state.steps().rfind(|step| last_segment(&step.step) == id);
             let title = step.map(|step| self.named(&step.step, state)).filter(|name| !name.ends_with(id));
             title.map_or_else(|| rest.to_owned(), |title| format!("\"{title}\"{after}"))
         };

@@ -260,7 +260,7 @@ impl History {
                 view.more.truncate(view.more.len().saturating_sub(help.as_str().lines().count()));
             }
             EventKind::Asked { .. } if self.in_sitting => {
-                view.more.retain(|line| !line.starts_with("expected answer: "))
+                view.more.retain(|line| !line.starts_with("expected answer: "));
             }
             _ => {}
         }

@@ -68,14 +68,13 @@ impl System for Vault {
         let earlier = request.earlier.as_ref().unwrap_or(&none);
         let case = Case { servers: &servers, params: &request.params, earlier, context: &request.context };
         let mut outputs = outputs::common(&servers);
-        match recovery {
-            Some(recovery) => outputs = recovery.plan(&case, outputs),
-            None => {
-                let found = survey::judge(&servers, case.context, &mut outputs.cluster);
-                let logs = servers.iter().map(|server| (&server.name, server.signs.error_groups()));
-                outputs.remarks = super::witness::remarks(logs, &found);
-                outputs.may_pass = found.has(Cause::ELECTION);
-            }
+        if let Some(recovery) = recovery {
+            outputs = recovery.plan(&case, outputs);
+        } else {
+            let found = survey::judge(&servers, case.context, &mut outputs.cluster);
+            let logs = servers.iter().map(|server| (&server.name, server.signs.error_groups()));
+            outputs.remarks = super::witness::remarks(logs, &found);
+            outputs.may_pass = found.has(Cause::ELECTION);
         }
         Inspection { servers: servers.all.into_iter().map(VaultServerOutputs).collect(), ..outputs }
     }
