@@ -84,7 +84,8 @@ fn nested<'a>(book: &'a Runbook, views: &'a [StepView]) -> Vec<NestedStep<'a>> {
         });
         around.push(step);
         let Some(view) = views.get(step.path.as_str()).filter(|view| !is_skipped(view)) else { continue };
-        if is_turned_off(&around) {
+        // a change stays in sight, as one that runs if needed
+        if is_turned_off(&around) && !step.changes_hosts() {
             continue;
         }
         let is_conditional =

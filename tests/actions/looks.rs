@@ -156,7 +156,7 @@ fn resume_looks_again_before_a_question() {
         terminal.end();
         env.write("mood", "new");
         let mut terminal = Terminal::start(&mut env.line("resume"));
-        terminal.answers("Go on?", "yes");
+        terminal.answers("Type yes", "yes");
         let (code, screen) = terminal.end();
         assert!(code == Some(0) && screen.contains(wanted), "{screen}");
     }

@@ -232,7 +232,7 @@ fn errors_are_grouped_by_their_own_message() {
         line("59:40", &format!("agent: rare: {} password=hunter2", "é".repeat(3000))),
         line("59:50", "agent.server: failed to establish leadership: error=\"dial tcp 10.0.0.9:8200: refused\""),
     ];
-    let groups = ask(&[runit(1, b'u', 0, 600, &(running_consul() + &log.concat()))]).groups;
+    let groups = ask(&[runit(1, b'u', 0, 60, &(running_consul() + &log.concat()))]).groups;
     let [most, rare] = &groups[..] else { panic!("{groups:?}") };
     assert!(most.text.ends_with("10.0.0.9:8200: refused\""));
     assert_eq!((most.count, most.first_seconds - most.last_seconds), (2, 290));

@@ -97,6 +97,7 @@ pub const FACTS: &[(&str, &[&str])] = &[
             "lines",
             "reason",
             "errors",
+            "groups",
             "latest",
             "restarts",
             "elections",
