@@ -89,7 +89,9 @@ fn screen(view: &DiagnosisView, layout: Layout, look: TerminalStyle) -> Vec<Stri
         let lead = format!("{} ", look.symbol(StatusMark::Doubt));
         sections.push(causes.iter().flat_map(|cause| paragraph(&lead, 2, &cause.message, look)).collect());
         let lead = format!("{} ", look.paint(DIM, "·"));
-        sections.push(remarks.iter().flat_map(|remark| paragraph(&lead, 2, remark, look)).collect());
+        // after a recovery, the logs speak of the outage that it has ended
+        let remarks = remarks.iter().filter(|_| layout.is_whole || *state == Health::Outage);
+        sections.push(remarks.flat_map(|remark| paragraph(&lead, 2, remark, look)).collect());
         sections.push(match view.state {
             Health::Healthy => risks::in_full(found.service(), &found.risks, look),
             // the most compact layouts have no room for them

@@ -8,6 +8,8 @@ use crate::words::age;
 use refloat_facts::last_exit::{ErrorGroup, own_message};
 use refloat_quorum::HostSet;
 
+/// The fewest records of an error that a server keeps logging. Each start has some errors and warnings twice.
+const REPEATS: usize = 3;
 /// The messages that follow from any outage, election or restart, and explain none. In lower case.
 const SYMPTOMS: &[&str] = &[
     // Raft
@@ -21,13 +23,14 @@ const SYMPTOMS: &[&str] = &[
     "failed to start pipeline",
     "appendentries rejected",
     "failed to get previous log",
+    "failed to get log",
     "failed to decode incoming command",
     "failed to flush response",
     "rejecting vote request",
     "rejecting pre-vote",
     "nothing new to snapshot",
     "failed to take snapshot",
-    "unable to get address for server",
+    "unable to get address for",
     "failed to wait for barrier",
     "leadership lost",
     "no cluster leader",
@@ -85,7 +88,7 @@ pub fn explains(line: &str) -> bool {
 pub fn remarks<'a>(logs: impl Iterator<Item = (&'a String, &'a [ErrorGroup])>, found: &Findings) -> Vec<String> {
     let mut by_message: IndexMap<String, Vec<(&String, &ErrorGroup)>> = IndexMap::new();
     for (host, groups) in logs {
-        if let Some(group) = groups.iter().find(|group| explains(&group.text)) {
+        if let Some(group) = groups.iter().find(|group| group.count >= REPEATS && explains(&group.text)) {
             let message = own_message(&group.text).replace(|c: char| c.is_ascii_digit(), "");
             by_message.entry(message).or_default().push((host, group));
         }
@@ -100,10 +103,8 @@ fn remark(alike: &[(&String, &ErrorGroup)], found: &Findings) -> Option<String> 
     let has = if hosts.len() == 1 { "has" } else { "have" };
     let kind = if latest.is_warning { "warning" } else { "error" };
     let (first, last) = (age(groups().map(|group| group.first_seconds).max()?), age(latest.last_seconds));
-    let times = match groups().map(|group| group.count).sum() {
-        1 => format!("once, {last} ago"),
-        count => format!("{count} times in the last {first}, last {last} ago"),
-    };
+    let count: usize = groups().map(|group| group.count).sum();
+    let times = format!("{count} times in the last {first}, last {last} ago");
     let quotes_it = groups().any(|group| found.quotes(&group.text));
     Some(if quotes_it {
         format!("{hosts} {has} logged the {kind} “{}” {times}.", own_message(&latest.text))

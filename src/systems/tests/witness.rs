@@ -37,6 +37,11 @@ fn servers_with_one_error_share_a_remark() {
 }
 
 #[test]
+fn errors_of_a_start_are_not_quoted() {
+    assert_eq!(logging("consul", 3, &[("agent: bootstrap_expect > 0", 2)])["remarks"], json!([]));
+}
+
+#[test]
 fn wrapped_error_can_make_a_symptom_telling() {
     let remarks = |line| logging("consul", 1, &[(line, 9)])["remarks"].as_array().unwrap().len();
     let lines = ["raft: failed to heartbeat to: error=EOF", "raft: failed to heartbeat to: error=\"x509: expired\""];
