@@ -104,7 +104,7 @@ pub struct Inspection<S: System> {
     pub deferred: Refusals,
     /// The hosts that must be reachable.
     pub needs: HostSet,
-    /// What a survey has seen beside its causes. That changes no state, and goes to no channel.
+    /// The remarks of a survey, such as quotes from a log. They change no state, and go to no channel.
     pub remarks: Vec<String>,
     /// Whether a survey has found a state that passes in a moment, as an election does. A second reading then decides.
     pub may_pass: bool,

@@ -12,7 +12,7 @@ const LATE: &str = "When an unreachable host returns";
 /// The most lines of an inline script in `refloat show`.
 const SHORT_SCRIPT: usize = 15;
 
-/// What a reviewer reads: the stages, what leaves the hosts, the refusals, and at last the late steps.
+/// The sections for a reviewer: the stages, the files that leave the hosts, the refusals, and the late steps.
 pub fn procedure_sections(procedure: &ProcedureView) -> Vec<ProcedureSection> {
     let writer = SectionWriter::of(procedure, SHORT_SCRIPT);
     let mut sections = writer.stages(&procedure.stages);

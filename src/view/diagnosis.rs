@@ -106,7 +106,7 @@ pub struct SurveyFindings {
     /// One row for each host; the keys are the columns.
     pub hosts: Vec<Map<String, Value>>,
     pub causes: Vec<CauseView>,
-    /// What it has seen beside the causes, such as the errors in the logs. They may quote users' data.
+    /// Remarks that change no state, such as the errors in the logs. They may quote users' data.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub remarks: Vec<String>,
     #[serde(flatten)]

@@ -26,7 +26,7 @@ pub struct StageView {
     pub changes: Vec<ChangeView>,
     /// Those after its first change.
     pub guards: IndexSet<String>,
-    /// What a failure sets off by itself, a sentence each.
+    /// Sentences on the undo that a failure starts or offers.
     pub on_failure: IndexSet<String>,
     /// The events after which nothing is undone.
     pub no_return: Vec<String>,

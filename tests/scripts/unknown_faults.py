@@ -24,7 +24,7 @@ from large import Cluster
 Diagnosis = dict[str, Any]
 
 NUMBERS_AND_AGES = re.compile(r"[\w.-]*\d[\w.-]*|\b(an?|and|ago|once|twice|(time|second|minute|hour|day)s?|ms|s|min|h)\b")
-# What is left if the repair before it is impossible. That is no advice for now.
+# Matches a last resort, for a repair that is impossible. It does not count as advice.
 LAST_RESORT = re.compile(r"If you cannot, .*?\.( |$)")
 # A client has 30 s to feel a fault. Then it tries again, as real ones do: 20 times, or for 10 s.
 FEEL = """

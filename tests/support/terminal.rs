@@ -13,7 +13,7 @@ use rustix::termios::{LocalModes, tcgetattr};
 
 use super::until;
 
-/// What a live display takes back: its panel, also one that has arrived only in part, and lines of progress.
+/// Matches the output that a live display erases: its panel, even a partial one, and lines of progress.
 const ERASED: &str = r"\x1b\[J|\x1b\[\?7l(?s:.*?)(\x1b\[\d+A\n|$)|(?m:^)(.*…\n)+(\x1b\[A\x1b\[2K)+";
 
 /// A program that was started at a terminal. It is killed when a test fails.

@@ -42,7 +42,7 @@ fn message(guard: &Guard, ends: &[&str]) -> Option<String> {
     first.contains(char::is_lowercase).then(|| first.to_owned())
 }
 
-/// What a gate asks. A deed is a change, and no guard.
+/// Describes the question of a gate. A manual step has none: it is listed as a change.
 fn question(nested: &NestedStep<'_>, gate: &Gate) -> Option<String> {
     let asks = if nested.is_conditional { "May ask" } else { "Asks" };
     let (whom, what) = match gate.wants {

@@ -28,7 +28,7 @@ pub(super) struct History {
     /// Whether a diagnosis has offered the run.
     in_sitting: bool,
     stage: Option<OpenStage<Entry>>,
-    /// What a step of that stage waits for.
+    /// The reason why a step of that stage waits.
     waiting: Option<String>,
     /// The open steps with guards that hold.
     guarded: HashSet<String>,

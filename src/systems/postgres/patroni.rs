@@ -1,4 +1,4 @@
-//! What Patroni would do about each server, and the recoveries that a survey proposes under it.
+//! Predicts Patroni's action on each server, and proposes the recoveries under Patroni.
 
 use super::advice::PostgresAdvice;
 use super::advice::set::ServerSet;
