@@ -18,7 +18,7 @@ steps:
 ";
 
 fn shop() -> TestEnv {
-    let env = TestEnv::new().with_state().folded();
+    let env = TestEnv::new().folded();
     env.write("runbooks/shop/restart-the-checkout-service.yaml", RUNBOOK);
     env.write("i.yaml", "inventory: shop\nhosts: { gone: { connect: { via: exec, command: [ 'false' ] } } }\n");
     env

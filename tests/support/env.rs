@@ -37,7 +37,10 @@ impl TestEnv {
     }
 
     pub fn in_folder(root: TempDir) -> Self {
+        // the user's own journal would have the runs of all tests
+        let state = root.path().join(".local/state");
         Self { cwd: root.path().to_owned(), root, inherit: true, vars: BTreeMap::new(), flags: &[] }
+            .with_var("XDG_STATE_HOME", state)
             .with_var("REFLOAT_EVENTS", "all")
             .with_var("REFLOAT_WARN_FREE", "0")
     }
