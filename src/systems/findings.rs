@@ -21,7 +21,7 @@ pub struct Finding {
 #[derive(Debug, Default)]
 pub struct Findings {
     found: Vec<Finding>,
-    remarks: Vec<Box<dyn Evidence>>,
+    details: Vec<Box<dyn Evidence>>,
 }
 
 impl Findings {
@@ -33,8 +33,8 @@ impl Findings {
     }
 
     /// Adds details or a way on. They are shown only if their cause is found.
-    pub fn remark(&mut self, remark: impl Evidence + 'static) {
-        self.remarks.push(Box::new(remark));
+    pub fn add_detail(&mut self, detail: impl Evidence + 'static) {
+        self.details.push(Box::new(detail));
     }
 
     /// The hosts of each cause, as the advice takes those that keep a cluster from being healthy.
@@ -50,16 +50,16 @@ impl Findings {
         self.found.iter().filter(move |finding| finding.evidence.cause() == cause)
     }
 
-    pub fn remarks(&self, cause: Cause) -> impl Iterator<Item = &dyn Evidence> {
-        self.remarks.iter().map(|remark| &**remark).filter(move |remark| remark.cause() == cause)
+    pub fn details(&self, cause: Cause) -> impl Iterator<Item = &dyn Evidence> {
+        self.details.iter().map(|detail| &**detail).filter(move |detail| detail.cause() == cause)
     }
 
     /// Whether a sentence that is shown has this text.
     pub fn quotes(&self, text: &str) -> bool {
         let findings = self.found.iter().map(|finding| finding.evidence.sentence(&finding.hosts));
-        let remarks = self.remarks.iter().filter(|remark| self.has(remark.cause()));
-        let remarks = remarks.map(|remark| remark.sentence(&self.hosts(remark.cause())));
-        findings.chain(remarks).any(|sentence| sentence.contains(text))
+        let details = self.details.iter().filter(|detail| self.has(detail.cause()));
+        let details = details.map(|detail| detail.sentence(&self.hosts(detail.cause())));
+        findings.chain(details).any(|sentence| sentence.contains(text))
     }
 
     pub fn has(&self, cause: Cause) -> bool {

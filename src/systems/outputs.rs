@@ -67,9 +67,9 @@ impl CauseMessages {
             .chain(found.all().iter().map(|finding| finding.evidence.cause()));
         let text = |cause| {
             let findings = found.of(cause).map(|finding| finding.evidence.sentence(&finding.hosts));
-            let remarks =
-                found.remarks(cause).filter(|_| found.has(cause)).map(|remark| remark.sentence(&found.hosts(cause)));
-            distinct(findings.chain(remarks)).join(" ")
+            let details =
+                found.details(cause).filter(|_| found.has(cause)).map(|detail| detail.sentence(&found.hosts(cause)));
+            distinct(findings.chain(details)).join(" ")
         };
         Self(all.map(|cause| (cause, text(cause))).collect())
     }

@@ -143,7 +143,7 @@ fn differences<'a>(
 
 /// Adds what sets each sick server apart to the cause that names it, unless that cause explains enough. Each server
 /// comes with whether it is sound.
-pub fn remark(found: &mut Findings, servers: &[(&String, &ServerTraits, bool)]) {
+pub fn add_details(found: &mut Findings, servers: &[(&String, &ServerTraits, bool)]) {
     let sound: Vec<&ServerTraits> =
         servers.iter().filter(|(.., is_sound)| *is_sound).map(|(_, traits, _)| *traits).collect();
     let is_about =
@@ -158,17 +158,17 @@ pub fn remark(found: &mut Findings, servers: &[(&String, &ServerTraits, bool)]) 
         let mut differences = traits.differences(&sound);
         differences.truncate(SHOWN);
         if !differences.is_empty() {
-            found.remark(CommonEvidence::Differs { cause, host: host.clone(), differences });
+            found.add_detail(CommonEvidence::Differs { cause, host: host.clone(), differences });
         }
         if let Some(limit) = traits.full_limit() {
-            found.remark(CommonEvidence::OutOfFiles { cause, host: host.clone(), limit });
+            found.add_detail(CommonEvidence::OutOfFiles { cause, host: host.clone(), limit });
         }
         if traits.is_paused {
-            found.remark(CommonEvidence::Paused { cause, host: host.clone() });
+            found.add_detail(CommonEvidence::Paused { cause, host: host.clone() });
         }
         let files: Vec<_> = traits.suspect_files(&sound).take(SHOWN).cloned().collect();
         if !files.is_empty() {
-            found.remark(CommonEvidence::Changed {
+            found.add_detail(CommonEvidence::Changed {
                 cause,
                 host: host.clone(),
                 files,

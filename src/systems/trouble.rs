@@ -155,13 +155,13 @@ pub fn quote(found: &mut Findings, sick: &[(&String, &ServerTrouble)], is_led: b
         quoted.push(cause);
         let first_line = |text: &Option<String>| text.as_ref()?.lines().next().map(str::to_owned);
         if let Some(line) = first_line(request) {
-            found.remark(CommonEvidence::RequestSays { cause, host: host.clone(), line });
+            found.add_detail(CommonEvidence::RequestSays { cause, host: host.clone(), line });
         }
         if let Some(line) = first_line(meanwhile).filter(|_| meanwhile != log) {
-            found.remark(CommonEvidence::LoggedMeanwhile { cause, line });
+            found.add_detail(CommonEvidence::LoggedMeanwhile { cause, line });
         }
         if let Some(line) = first_line(log) {
-            found.remark(CommonEvidence::LogSays { cause, host: host.clone(), line });
+            found.add_detail(CommonEvidence::LogSays { cause, host: host.clone(), line });
         }
     }
 }

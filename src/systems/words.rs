@@ -1,24 +1,6 @@
 //! The pieces of sentences and tables that all products use. Words are made last, and nothing reads them back.
 
 use refloat_base::words::shorten;
-use refloat_quorum::QuorumHealth;
-
-/// The parts of a service, each with whether a survey has checked it.
-pub struct CheckedParts(Vec<(&'static str, bool)>);
-
-impl CheckedParts {
-    pub fn of(parts: impl Into<Vec<(&'static str, bool)>>) -> Self {
-        Self(parts.into())
-    }
-
-    /// Adds to the summary of a healthy system what it does not cover.
-    pub fn qualify(&self, state: QuorumHealth, summary: &mut String) {
-        let open: Vec<&str> = self.0.iter().filter(|(_, is_checked)| !is_checked).map(|(name, _)| *name).collect();
-        if state == QuorumHealth::Healthy && !open.is_empty() {
-            summary.extend([" Not checked: ", &open.join(", "), "."]);
-        }
-    }
-}
 
 /// Says that a part of a server was not compared, with the first line of the reason.
 pub fn uncompared(part: &str, why: impl std::fmt::Display) -> String {

@@ -18,7 +18,8 @@ causes! {
     /// Consul: a client agent knows no server or fails a read, or all clients have failed. Nomad: no client is ready
     /// and eligible.
     #[cause(CLIENTS = "clients", Clients)]
-    /// etcd needs [a password](etcd.md#tls-and-users); PostgreSQL's primary refuses a standby.
+    /// A server refuses the given token; etcd needs [a password](etcd.md#tls-and-users); PostgreSQL's primary refuses
+    /// a standby.
     #[cause(LOGIN = "login", Access)]
     /// The group has a server of another datacenter or region without a leader, or a PostgreSQL with another system
     /// identifier.
@@ -59,6 +60,14 @@ evidence! {
         /// The cluster has a leader, and no other cause explains this server. The diagnosis quotes its log.
         #[cause(NOT_SERVING = "not_serving", Serving)]
         NotServing => "{hosts} runs and does not serve.";
+        CheckFails { cause: Cause, part: &'static str, error: String } as *cause =>
+            "The check of {part} fails on {hosts}: “{}”.",
+            shorten(error, WIDTH);
+        CheckIsEmpty { cause: Cause, part: &'static str, wanted: &'static str } as *cause =>
+            "In the check of {part}, the answer of {hosts} lacks {wanted}.";
+        LoginRefused { error: String } as Cause::LOGIN =>
+            "{hosts} refuses the token that refloat was given: “{}”. If that token is right, clients are refused too.",
+            shorten(error, WIDTH);
         RequestSays { cause: Cause, host: String, line: String } as *cause =>
             "A request to {host} says: “{}”.",
             shorten(line, WIDTH);

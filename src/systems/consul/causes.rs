@@ -17,7 +17,7 @@ use refloat_quorum::{Advice, HostSet};
 pub const DECLARED: &[&[Cause]] = &[ConsulEvidence::DECLARED, ConsulClientEvidence::DECLARED];
 
 evidence! {
-    /// A finding or a remark.
+    /// A finding or a detail.
     pub enum ConsulEvidence(hosts) {
         /// Consul: a follower does not pass requests on to the leader.
         #[cause(NO_FORWARDING = "no_forwarding", Serving)]
@@ -113,7 +113,11 @@ pub(super) fn findings(servers: &ConsulServers, advice: &Advice, down: &HostSet,
     causes.add_for_rest(ConsulEvidence::IgnoresWal);
     for server in servers.iter() {
         if let Some(id) = server.own.lost_id.clone() {
-            causes.remark(ConsulEvidence::EmptyId { host: server.name.clone(), data_dir: server.data_dir.clone(), id });
+            causes.add_detail(ConsulEvidence::EmptyId {
+                host: server.name.clone(),
+                data_dir: server.data_dir.clone(),
+                id,
+            });
         }
     }
     let unplaced =

@@ -10,13 +10,13 @@ use serde_json::{Map, Value as Json};
 use super::model::{ConsulServer, ConsulServers, SerfMember};
 use crate::cause::Cause;
 use crate::cause::common::CommonEvidence;
+use crate::checks::ServiceChecks;
 use crate::consul::causes::ConsulClientEvidence;
 use crate::findings::Findings;
 use crate::host::{HostAnswer, HttpAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ask_if};
 use crate::raft::those;
 use crate::text::{distinct, mentions};
 use crate::trouble;
-use crate::words::CheckedParts;
 use refloat_base::address::HostPort;
 use refloat_quorum::{HostSet, ServingState};
 
@@ -241,15 +241,17 @@ pub(super) fn findings(servers: &[ConsulServer], found: &mut Findings) {
         };
         found.add(&host, ConsulClientEvidence::NotInCatalog { names: distinct(services.iter().chain(&checks)) });
         match (other_id, sync_error(server)) {
-            (Some(id), _) => found.remark(ConsulClientEvidence::NameIsTaken { node: server.own.node_name.clone(), id }),
+            (Some(id), _) => {
+                found.add_detail(ConsulClientEvidence::NameIsTaken { node: server.own.node_name.clone(), id })
+            }
             (None, Some(line)) => {
-                found.remark(CommonEvidence::LogSays {
+                found.add_detail(CommonEvidence::LogSays {
                     cause: Cause::CATALOG,
                     host: server.name.clone(),
                     line: line.clone(),
                 });
             }
-            (None, None) => found.remark(ConsulClientEvidence::CheckAgentToken),
+            (None, None) => found.add_detail(ConsulClientEvidence::CheckAgentToken),
         }
     }
 }
@@ -262,13 +264,13 @@ pub(super) fn name_stopped(servers: &[ConsulServer], found: &mut Findings) {
     for (host, line) in
         stopped.iter().filter_map(|server| Some((server.name.clone(), server.signs.failure()?.to_owned()))).take(1)
     {
-        found.remark(CommonEvidence::LogSays { cause: Cause::CLIENTS, host, line });
+        found.add_detail(CommonEvidence::LogSays { cause: Cause::CLIENTS, host, line });
     }
 }
 
-pub(super) fn checked(servers: &ConsulServers) -> CheckedParts {
+pub(super) fn checked(servers: &ConsulServers) -> ServiceChecks {
     let any = |holds: fn(&AgentChecks) -> bool| servers.iter().any(|server| holds(&server.own.agent));
-    CheckedParts::of([
+    ServiceChecks::of([
         ("reads", true),
         ("DNS", any(|agent| agent.dns.is_some())),
         ("the catalog", any(|agent| agent.catalog.is_some())),

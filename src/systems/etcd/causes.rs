@@ -7,7 +7,7 @@ use crate::etcd::refusals::{EtcdProblem, RENEW};
 pub const DECLARED: &[&[Cause]] = &[EtcdEvidence::DECLARED];
 
 evidence! {
-    /// A finding or a remark.
+    /// A finding or a detail.
     pub enum EtcdEvidence(hosts) {
         /// A container or another program runs etcd. Recover with its tools. Also: its settings or volume cannot be
         /// read.

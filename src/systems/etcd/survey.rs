@@ -7,6 +7,7 @@ use super::model::{EtcdServer, EtcdServers, PRODUCT, those};
 use super::outputs::{self, EtcdPlanOutput, EtcdSalvage, EtcdSurvey};
 use super::{Etcd, given_up, words};
 use crate::cause::Cause;
+use crate::checks::ServiceChecks;
 use crate::findings::Findings;
 use crate::proposal::{self, SurveyProposal};
 use crate::raft::causes::RaftFindings;
@@ -16,7 +17,6 @@ use crate::refusal::Refusals;
 use crate::system::Inspection;
 use crate::text::distinct;
 use crate::witness;
-use crate::words::CheckedParts;
 use refloat_base::address::HostPort;
 use refloat_quorum::{Advice, HostSet, ProcessState, QuorumHealth, QuorumRefusal, RankedCopies, ServerRole};
 
@@ -46,9 +46,9 @@ fn refusals(case: &Case<'_, Etcd>, way: EtcdWay, params: &EtcdParams) -> Refusal
     if outputs.refusals.is_empty() { outputs.deferred } else { outputs.refusals }
 }
 
-fn checked(servers: &EtcdServers) -> CheckedParts {
+fn checked(servers: &EtcdServers) -> ServiceChecks {
     let all = &servers.all;
-    CheckedParts::of([
+    ServiceChecks::of([
         ("reads", true),
         ("writes", false),
         ("elections", all.iter().any(|server| server.signs.shows_log())),
@@ -93,9 +93,9 @@ pub(super) fn findings(cluster: &EtcdCluster<'_>) -> Findings {
     causes.explain(Cause::DIVERGED, &shared.names().only_if(!foreign.is_empty()));
     if let Some(EtcdSalvage { host, file, index, log_index }) = salvage(all) {
         let file = shlex::try_quote(&file).unwrap_or_default().into_owned();
-        causes.remark(EtcdEvidence::FromDatabase { name: host.clone(), index, file });
+        causes.add_detail(EtcdEvidence::FromDatabase { name: host.clone(), index, file });
         if let Some(last) = log_index {
-            causes.remark(EtcdEvidence::WalGoesFurther { host, index, last });
+            causes.add_detail(EtcdEvidence::WalGoesFurther { host, index, last });
         }
     }
     causes.add(led.intersection(advice.cause(Cause::DAMAGED)), EtcdEvidence::ServesWithoutFiles);

@@ -7,7 +7,7 @@ use crate::words::some_of;
 pub const DECLARED: &[&[Cause]] = &[NomadEvidence::DECLARED, NomadWorkEvidence::DECLARED];
 
 evidence! {
-    /// A finding or a remark.
+    /// A finding or a detail.
     pub enum NomadEvidence(hosts) {
         Partition { rpc: String, gossip: String } as Cause::PARTITION =>
             "{hosts} and the other servers do not reach each other. Repair the network or the firewall: Nomad needs \

@@ -106,17 +106,17 @@ fn findings(all: &NomadServers, advice: &Advice, has_token: bool, so_far: Findin
         causes.add_for_rest(NomadEvidence::Partition { rpc, gossip });
     }
     for row in advice.table.iter().filter(|row| advice.cause(Cause::FILE_ACCESS).contains(&row.server)) {
-        causes.remark(NomadEvidence::FileError { host: row.server.clone(), why: row.why.clone() });
+        causes.add_detail(NomadEvidence::FileError { host: row.server.clone(), why: row.why.clone() });
     }
     for server in all.iter().filter(|server| server.is_in(&own)) {
         if let Some(other) = server.own.in_charge.clone() {
             causes.add([server.name.clone()], NomadEvidence::InCharge { other });
         } else if let Some(why) = server.settings_error.clone() {
             causes.add([server.name.clone()], NomadEvidence::SettingsUnread { why });
-            causes.remark(NomadEvidence::CorrectSettings);
+            causes.add_detail(NomadEvidence::CorrectSettings);
         }
     }
-    causes.remark(NomadEvidence::NeedsService);
+    causes.add_detail(NomadEvidence::NeedsService);
     causes.add_for_rest(RaftEvidence::DataDiffers { snapshot: "nomad operator snapshot" });
     causes.add_for_rest(NomadEvidence::NotInstalled);
     causes.add_for_rest(NomadEvidence::Bootstraps);

@@ -6,10 +6,10 @@ use serde::de::DeserializeOwned;
 use url::form_urlencoded::byte_serialize;
 
 use super::model::{NomadServer, NomadServers};
+use crate::checks::ServiceChecks;
 use crate::findings::Findings;
 use crate::host::{HostAnswer, InspectedHost, ask_if};
 use crate::nomad::causes::NomadWorkEvidence;
-use crate::words::CheckedParts;
 use refloat_quorum::ServingState;
 
 /// The most jobs that are read.
@@ -146,10 +146,10 @@ pub(super) fn findings(servers: &[NomadServer], found: &mut Findings) {
     }
 }
 
-pub(super) fn checked(servers: &NomadServers) -> CheckedParts {
+pub(super) fn checked(servers: &NomadServers) -> ServiceChecks {
     let workload = told(servers).map(|(_, workload)| workload);
     let is_cut = workload.is_some_and(|workload| !workload.is_whole);
-    CheckedParts::of([
+    ServiceChecks::of([
         ("reads", true),
         ("clients", workload.is_some()),
         (if is_cut { "some jobs" } else { "jobs" }, workload.is_some() && !is_cut),

@@ -13,7 +13,7 @@ use refloat_quorum::HostSet;
 pub const DECLARED: &[&[Cause]] = &[PostgresEvidence::DECLARED];
 
 evidence! {
-    /// A finding or a remark.
+    /// A finding or a detail.
     pub enum PostgresEvidence(hosts) {
         WaitsForStore { store: Option<String> } as Cause::WAITS_FOR =>
             "Patroni on {hosts} gets no answer from {}, and lets no server lead without it. Recover that first.",

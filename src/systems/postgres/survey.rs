@@ -79,7 +79,7 @@ fn findings(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, fences: &Fence
     let (waiting, stores) = waiting(view);
     found.add(waiting.names(), PostgresEvidence::WaitsForStore { store: stores.first().cloned() });
     if view.silent.some() && !view.primaries.some() {
-        found.remark(PostgresEvidence::MayPromote { silent: view.silent.names() });
+        found.add_detail(PostgresEvidence::MayPromote { silent: view.silent.names() });
     }
     of_copies(view, advice, &mut found);
     of_service(view, advice, &mut found);
@@ -88,7 +88,7 @@ fn findings(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, fences: &Fence
     let mute = view.installed.that(|server| server.running && !server.answers);
     let troubles = mute.each(|server| ServerTrouble { log: server.logged.clone(), ..ServerTrouble::default() });
     trouble::quote(&mut found, &mute.0.iter().map(|server| &server.name).zip(&troubles).collect::<Vec<_>>(), false);
-    peer_comparison::remark(
+    peer_comparison::add_details(
         &mut found,
         &view.installed.0.iter().map(|server| (&server.name, &server.traits, server.answers)).collect::<Vec<_>>(),
     );
@@ -185,7 +185,7 @@ fn of_copies(
         found.add([server.name.clone()], PostgresEvidence::DataUnread { why: server.unread.clone() });
     }
     if view.unread.some() || doubted.some() {
-        found.remark(PostgresEvidence::RepairIt);
+        found.add_detail(PostgresEvidence::RepairIt);
     }
     found.add(
         unproven.names(),
@@ -251,7 +251,7 @@ fn of_copies(
     for server in &diskless.0 {
         found.add([server.name.clone()], PostgresEvidence::NotMounted { path: server.unmounted.clone() });
     }
-    found.remark(PostgresEvidence::MountIt);
+    found.add_detail(PostgresEvidence::MountIt);
     for server in &closed.0 {
         found.add(
             [server.name.clone()],
@@ -259,7 +259,7 @@ fn of_copies(
         );
     }
     found.add(frozen.names(), PostgresEvidence::DiskReadOnly);
-    found.remark(PostgresEvidence::RepairAccess);
+    found.add_detail(PostgresEvidence::RepairAccess);
 }
 
 /// Whether it has crashed, and neither its disk nor a closed file is the reason.
@@ -442,7 +442,7 @@ fn ways_on(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut Fin
         let is_meant =
             matches!(cause, Cause::NEWER_DATA | Cause::TWO_HISTORIES) || found.hosts(cause).overlaps(&head.names());
         if is_meant && head.any(fails_over_if_stopped) {
-            found.remark(PostgresEvidence::StopFailsOver { cause });
+            found.add_detail(PostgresEvidence::StopFailsOver { cause });
         }
     }
     if view.managed.some() {
@@ -450,10 +450,10 @@ fn ways_on(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut Fin
     }
     for (cause, sick) in repairs.iter().filter(|repair| repair.1.some()) {
         let first = sick.best(|server| server.role != PostgresRole::Standby).one();
-        found.remark(PostgresEvidence::IfYouCannot { cause: *cause, way: without(view, advice, first) });
+        found.add_detail(PostgresEvidence::IfYouCannot { cause: *cause, way: without(view, advice, first) });
     }
     let reset = view.damaged.that(|server| server.reset_at > 0);
     if reset.some() {
-        found.remark(PostgresEvidence::Salvage { reset: reset.names() });
+        found.add_detail(PostgresEvidence::Salvage { reset: reset.names() });
     }
 }

@@ -6,7 +6,7 @@ use super::advice::PostgresAdvice;
 use super::advice::view::PostgresView;
 use super::model::{BlockingSession, HintSource, PostgresManager, ServerHint};
 use super::survey::connected;
-use crate::words::CheckedParts;
+use crate::checks::ServiceChecks;
 use refloat_quorum::QuorumHealth;
 
 /// Lists the sentences whose conditions hold.
@@ -42,7 +42,7 @@ pub fn summary(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>) -> String {
         true => "The primary {head} takes no writes.";
     };
     let mut summary = summary[0].clone();
-    CheckedParts::of([("reads", true), ("writes", false)]).qualify(advice.state, &mut summary);
+    ServiceChecks::of([("reads", true), ("writes", false)]).qualify(advice.state, &mut summary);
     summary
 }
 

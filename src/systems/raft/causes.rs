@@ -63,8 +63,8 @@ impl<'a, D> RaftFindings<'a, D> {
         }
     }
 
-    pub fn remark(&mut self, remark: impl Evidence + 'static) {
-        self.found.remark(remark);
+    pub fn add_detail(&mut self, detail: impl Evidence + 'static) {
+        self.found.add_detail(detail);
     }
 
     /// Notes that a cause of the advice follows from another finding on these hosts.
@@ -107,7 +107,7 @@ impl<'a, D> RaftFindings<'a, D> {
         for server in mute.clone() {
             if let Some(loading) = server.profile.trouble.loading.clone() {
                 self.add([server.name.clone()], RaftEvidence::Starting { product, loading });
-                self.remark(RaftEvidence::WaitForStart);
+                self.add_detail(RaftEvidence::WaitForStart);
             }
         }
         let replying = |reply| {
@@ -139,10 +139,10 @@ impl<'a, D> RaftFindings<'a, D> {
             self.add_for_rest(RaftEvidence::SilentFormerMember);
         }
         if let Some(why) = silent.clone().filter(|server| server.is_in(&untried)).flat_map(tries).flatten().next() {
-            self.remark(RaftEvidence::PortUntried { product, untried, why: why.to_owned() });
+            self.add_detail(RaftEvidence::PortUntried { product, untried, why: why.to_owned() });
         }
         for (host, why) in silent.filter_map(|server| Some((server.name.clone(), server.pod.no_node.clone()?))) {
-            self.remark(RaftEvidence::NoNode { host, why });
+            self.add_detail(RaftEvidence::NoNode { host, why });
         }
         self.add(
             those(servers, |server| server.pod.is_stopped() && server.is_in(&are.silent)),
@@ -183,7 +183,7 @@ impl<'a, D> RaftFindings<'a, D> {
             }
             if let Some(usual) = self.usual_version(server) {
                 let own = server.profile.version.clone().unwrap_or_default();
-                self.remark(RaftEvidence::OtherVersion { host: server.name.clone(), own, usual });
+                self.add_detail(RaftEvidence::OtherVersion { host: server.name.clone(), own, usual });
             }
         }
         let values = servers.unequal_expectations();
@@ -259,20 +259,20 @@ impl<'a, D> RaftFindings<'a, D> {
         let peers = self.servers.iter().filter(|server| compare::is_peer(server));
         let peers: Vec<_> =
             peers.map(|peer| (&peer.name, &peer.profile.traits, peer.serves == Some(ServingState::Ok))).collect();
-        peer_comparison::remark(&mut self.found, &peers);
+        peer_comparison::add_details(&mut self.found, &peers);
     }
 
     /// Says what to do if a repair is not possible.
     fn ways_on(&mut self) {
         let Self { product, servers, advice, stores_elsewhere, .. } = *self;
-        self.remark(WayOn::EmptyVolume { cause: Cause::NOT_MOUNTED });
-        self.remark(WayOn::EmptyVolume { cause: Cause::FILE_ACCESS });
-        self.remark(WayOn::LargerVolume);
+        self.add_detail(WayOn::EmptyVolume { cause: Cause::NOT_MOUNTED });
+        self.add_detail(WayOn::EmptyVolume { cause: Cause::FILE_ACCESS });
+        self.add_detail(WayOn::LargerVolume);
         if self.blocked.is_empty() {
-            self.remark(WayOn::OneSide);
+            self.add_detail(WayOn::OneSide);
         }
         if 2 * advice.cause(Cause::DIVERGED).len() >= advice.are.with_leader.len() {
-            self.remark(WayOn::NoMajority);
+            self.add_detail(WayOn::NoMajority);
         }
         let has_sound_copy =
             servers.iter().any(|server| server.is_in(&advice.are.read) && !server.profile.trouble.is_of_data);
@@ -287,7 +287,7 @@ impl<'a, D> RaftFindings<'a, D> {
                 let ServerTrouble { is_of_data, names_store, .. } = server.profile.trouble;
                 (is_of_data || names_store) && self.usual_version(server).is_none()
             };
-            self.remark(if cause == Cause::CRASH && !those(servers, blames_data).overlaps(&open) {
+            self.add_detail(if cause == Cause::CRASH && !those(servers, blames_data).overlaps(&open) {
                 WayOn::NoSignOfDamage
             } else if advice.leads {
                 WayOn::Rejoin { cause, product }

@@ -13,7 +13,7 @@ fn all_but(server: &String, advice: &Advice) -> HostSet {
 
 pub(super) fn add<D>(causes: &mut RaftFindings<'_, D>) {
     let RaftFindings { product, servers, advice, .. } = *causes;
-    causes.remark(WayOn::KeepOverruled { cause: Cause::NEWER_DATA, product, led: advice.are.with_leader.clone() });
+    causes.add_detail(WayOn::KeepOverruled { cause: Cause::NEWER_DATA, product, led: advice.are.with_leader.clone() });
     match entries::difference(servers) {
         Some(difference) => causes.add_for_rest(RaftEvidence::EntriesDiffer { difference }),
         None => offer_each_history(causes),
@@ -25,7 +25,12 @@ pub(super) fn add<D>(causes: &mut RaftFindings<'_, D>) {
     } else if let Some((index, server)) = floors.max()
         && servers.named(advice.newest.as_ref()).and_then(|server| server.log.index) < Some(index)
     {
-        causes.remark(WayOn::FromSnapshot { product, server: server.clone(), index, lost: all_but(server, advice) });
+        causes.add_detail(WayOn::FromSnapshot {
+            product,
+            server: server.clone(),
+            index,
+            lost: all_but(server, advice),
+        });
     }
 }
 
@@ -44,7 +49,7 @@ fn offer_each_history<D>(causes: &mut RaftFindings<'_, D>) {
             .filter(|server| server.profile.raft_log().is_some() && !is_alone(server))
             .max_by_key(|server| (server.log.term, server.log.index));
         if let Some((server, index)) = newest.and_then(|server| Some((server, server.log.index?))) {
-            causes.remark(WayOn::KeepHistory {
+            causes.add_detail(WayOn::KeepHistory {
                 server: server.name.clone(),
                 index,
                 lost: all_but(&server.name, advice),

@@ -298,7 +298,7 @@ evidence! {
 }
 
 evidence! {
-    /// A remark on another way on.
+    /// A detail on another way on.
     pub enum WayOn(hosts) {
         EmptyVolume { cause: Cause } as *cause =>
             "If the volume is lost, keep the server stopped, since it would vote without its data. Then mount an empty \

@@ -55,7 +55,7 @@ pub(super) fn add<D>(causes: &mut RaftFindings<'_, D>) {
     let Some((copy, server)) = copies.max_by_key(|(copy, _)| (run_of(&copy.file), copy.last.is_none(), copy.last))
     else {
         for (host, why) in servers.iter().filter_map(|server| Some((server.name.clone(), server.uncompared.clone()?))) {
-            causes.remark(RaftEvidence::SearchFailed { host, why });
+            causes.add_detail(RaftEvidence::SearchFailed { host, why });
         }
         return;
     };

@@ -209,7 +209,7 @@ impl FencesOutput {
     pub fn warn(&self, found: &mut Findings) {
         if let Some(sentence) = self.keep_away.clone() {
             found.add(&self.away, CommonEvidence::Away);
-            found.remark(CommonEvidence::KeepAway { sentence });
+            found.add_detail(CommonEvidence::KeepAway { sentence });
         }
     }
 

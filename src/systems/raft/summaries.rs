@@ -1,14 +1,14 @@
 //! The words on the state of a cluster with Raft, and on what its recoveries lose.
 
 use crate::cause::Cause;
+use crate::checks::ServiceChecks;
 use crate::findings::Findings;
 use crate::raft::ProductNames;
 use crate::text::distinct;
-use crate::words::CheckedParts;
 use refloat_quorum::{self as quorum, Advice, HostSet};
 
 /// Completes the summary of a survey.
-pub fn conclude(product: &ProductNames, advice: &mut Advice, found: &Findings, checked: &CheckedParts) {
+pub fn conclude(product: &ProductNames, advice: &mut Advice, found: &Findings, checked: &ServiceChecks) {
     let starting = found.hosts(Cause::STARTING);
     if !starting.is_empty() && !advice.leads {
         advice.summary = format!("{product} is starting on {starting}, and has no leader yet.");

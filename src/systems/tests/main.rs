@@ -1,6 +1,7 @@
 //! The products, on answers that `refloat diagnose --save` has recorded from the real programs.
 
 mod cheap;
+mod checks;
 mod clients;
 mod compare;
 mod consul;

@@ -7,7 +7,7 @@ use refloat_quorum::HostSet;
 pub const DECLARED: &[&[Cause]] = &[VaultEvidence::DECLARED];
 
 evidence! {
-    /// A finding or a remark.
+    /// A finding or a detail.
     pub enum VaultEvidence(hosts) {
         /// Vault has a setup outside [the limits](vault.md#limits).
         #[cause(UNSUPPORTED = "unsupported", Access)]

@@ -7,6 +7,7 @@ use super::recovery::{VaultLogs, read_servers_and_note};
 use super::server::{PRODUCT, VaultDetails, VaultServer, VaultServers, cluster};
 use super::state::{blocked_api, is_alive};
 use crate::cause::Cause;
+use crate::checks::ServiceChecks;
 use crate::findings::Findings;
 use crate::proposal;
 use crate::proposal::SurveyProposal;
@@ -23,7 +24,6 @@ use crate::system::{Inspection, InspectionContext, InspectionRequest};
 use crate::text::distinct;
 use crate::vault::causes::VaultEvidence;
 use crate::vault::outputs::{self, VaultOutputs, VaultSurvey};
-use crate::words::CheckedParts;
 use refloat_quorum::{self as quorum, Advice, QuorumHealth, ServingState};
 
 pub(super) async fn read(request: &InspectionRequest<'_, Vault>) -> VaultServers {
@@ -45,19 +45,19 @@ fn of_storage(causes: &mut RaftFindings<'_, VaultDetails>) {
     if servers.iter().any(VaultServer::is_opaque) {
         causes.explain(Cause::UNREAD, &servers.names());
     } else if !sealed.is_empty() {
-        causes.remark(VaultEvidence::UnsealByHand { sealed });
+        causes.add_detail(VaultEvidence::UnsealByHand { sealed });
     }
-    causes.remark(VaultEvidence::NameTheFolder);
+    causes.add_detail(VaultEvidence::NameTheFolder);
     causes.add(those(servers, |server| server.own.waits && server.own.lacks_agent), VaultEvidence::NoAgent);
     causes.add(those(servers, |server| server.own.waits && !server.own.lacks_agent), VaultEvidence::WaitsForConsul);
     let storage = if servers.iter().any(VaultServer::is_on_consul) { "Consul" } else { "its storage" };
     causes.add(those(servers, VaultServer::finds_no_data), VaultEvidence::StorageIsEmpty { storage });
     if servers.iter().all(|server| server.own.seal_status.initialized == Some(false)) {
-        causes.remark(VaultEvidence::MayBeNew);
+        causes.add_detail(VaultEvidence::MayBeNew);
     }
     let refused = those(servers, VaultServer::lacks_token);
     if refused.is_empty() && servers.iter().any(VaultServer::is_on_consul) {
-        causes.remark(VaultEvidence::CheckConsul);
+        causes.add_detail(VaultEvidence::CheckConsul);
     }
     causes.add(refused, VaultEvidence::TokenRefused);
     let follows =
@@ -84,8 +84,12 @@ fn of_split(causes: &mut RaftFindings<'_, VaultDetails>) {
     causes.add(leaders, VaultEvidence::TwoClusters { active });
     causes.add(&are.stale, VaultEvidence::Stale);
     if are.stale.overlaps(&advice.join.loses) {
-        causes.remark(VaultEvidence::NotComparable);
-        causes.remark(WayOn::KeepOverruled { cause: Cause::STALE, product: &PRODUCT, led: are.with_leader.clone() });
+        causes.add_detail(VaultEvidence::NotComparable);
+        causes.add_detail(WayOn::KeepOverruled {
+            cause: Cause::STALE,
+            product: &PRODUCT,
+            led: are.with_leader.clone(),
+        });
     }
 }
 
@@ -175,7 +179,7 @@ pub fn judge(servers: &VaultServers, context: &InspectionContext, cluster: &mut 
     of_service(&mut causes);
     causes.add(moved.only_if(!may_move), VaultEvidence::ActiveMoved);
     let mut found = causes.finish();
-    let checked = CheckedParts::of([
+    let checked = ServiceChecks::of([
         ("reads", true),
         ("writes to its storage", false),
         ("elections", servers.has_logs()),
