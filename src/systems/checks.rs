@@ -101,6 +101,12 @@ impl ServiceChecks {
         Self(parts.into_iter().map(part).collect())
     }
 
+    /// Adds readings that are no part of the service, each with whether it was made. The verdict names only the others.
+    pub fn besides(mut self, readings: impl IntoIterator<Item = (&'static str, bool)>) -> Self {
+        self.0.extend(Self::of(readings.into_iter().filter(|(_, is_made)| !is_made)).0);
+        self
+    }
+
     /// Adds a part with its result on each host. [`Self::findings`] reports a failure under `cause`.
     pub fn with<'a>(
         mut self,

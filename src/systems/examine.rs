@@ -3,13 +3,16 @@
 //! [`signs`] asks the host, and [`examine`] is pure.
 
 use super::cause::Cause;
+use super::changes::{self, EditedFile};
 use super::fact::{CertificateIn, LastExitOf, VolumeOf};
 use super::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ask_if};
 use super::text::mentions;
+use super::witness::Testimony;
 use super::{tls, trouble};
 use refloat_facts::LogState;
 use refloat_facts::certificate::Certificate;
-use refloat_facts::last_exit::{ErrorGroup, LastExit};
+use refloat_facts::last_exit::LastExit;
+use refloat_facts::settings::FoundSettings;
 use refloat_facts::volume::Volume;
 use refloat_quorum::{ProcessState, ServerReading};
 
@@ -103,6 +106,7 @@ pub struct ServerSigns {
     pub disk_hangs: Option<HostAnswer<bool>>,
     /// `None` unless it is silent, and shown to get on.
     pub loading: Option<LoadingProgress>,
+    pub edits: Vec<EditedFile>,
 }
 
 impl ServerSigns {
@@ -122,8 +126,9 @@ impl ServerSigns {
         }
     }
 
-    pub fn error_groups(&self) -> &[ErrorGroup] {
-        self.exit.as_ref().map_or(&[], |exit| &exit.groups)
+    /// `settings` is `None` unless it is a server, whose peers should have the same.
+    pub fn testimony<'a>(&'a self, host: &'a String, settings: Option<&'a FoundSettings>) -> Testimony<'a> {
+        Testimony { host, errors: self.exit.as_ref().map_or(&[], |exit| &exit.groups), edits: &self.edits, settings }
     }
 
     pub fn shows_log(&self) -> bool {
@@ -168,13 +173,14 @@ pub async fn signs(host: &InspectedHost<'_>, subject: &ExaminedServer, api: ApiS
     let last_exit = LastExitOf { service: &subject.service, log: subject.log.as_deref() };
     let pid = subject.pid.unwrap_or(0).to_string();
     let process = [&*pid, &subject.data_dir];
-    let (mut exit, blocked, loading) = tokio::join!(
+    let (mut exit, blocked, loading, edits) = tokio::join!(
         host.fact(last_exit),
         ask_if(subject.pid.is_some(), host.script(BLOCKED, &process)),
-        ask_if(subject.pid.is_some() && api == ApiState::Silent, host.script(LOADING, &process))
+        ask_if(subject.pid.is_some() && api == ApiState::Silent, host.script(LOADING, &process)),
+        changes::edited_files(host, &subject.data_dir, &subject.settings)
     );
     exit.failed = if may_crash { exit.failed } else { Some(false) };
-    let mut signs = ServerSigns { reachable: true, api, exit: Some(exit), ..ServerSigns::default() };
+    let mut signs = ServerSigns { reachable: true, api, exit: Some(exit), edits, ..ServerSigns::default() };
     if signs.failure().is_some() {
         let paths: Vec<&str> =
             std::iter::once(&subject.data_dir).chain(&subject.settings).map(String::as_str).collect();

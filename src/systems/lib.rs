@@ -7,6 +7,7 @@ mod reasons;
 pub mod cause;
 
 pub mod address;
+pub mod changes;
 pub mod checks;
 pub mod consul;
 pub mod copies;

@@ -1,5 +1,7 @@
 //! Compares a sick server with its peers and with its own past: its settings, its limits, its unit and its files.
 
+use std::fmt;
+
 use indexmap::IndexMap;
 
 use crate::cause::Cause;
@@ -9,6 +11,7 @@ use crate::findings::Findings;
 use crate::host::{InspectedHost, ReadOnlyScript, ScriptOutput};
 use crate::text::distinct;
 use crate::trouble::VAGUE;
+use refloat_base::words::shorten;
 use refloat_facts::settings::FoundSettings;
 
 const TRAITS: ReadOnlyScript = ReadOnlyScript { name: "traits.sh", text: include_str!("traits.sh") };
@@ -42,6 +45,19 @@ pub struct PeerDifference {
     pub name: String,
     pub own: Option<String>,
     pub usual: Option<String>,
+}
+
+impl fmt::Display for PeerDifference {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { name, own, usual } = self;
+        let value = |value: &Option<String>| match value.as_deref() {
+            None => "not set".to_owned(),
+            Some("") if name.starts_with("the ") => "empty".to_owned(),
+            Some("") => "set".to_owned(),
+            Some(value) => shorten(value, 240),
+        };
+        write!(out, "{name} is {} there, and {} on the others", value(own), value(usual))
+    }
 }
 
 impl ServerTraits {
@@ -129,7 +145,8 @@ impl ServerTraits {
     }
 }
 
-fn differences<'a>(
+/// The values that all `others` share, and `own` does not.
+pub(crate) fn differences<'a>(
     own: &'a IndexMap<String, String>,
     others: &'a [&'a IndexMap<String, String>],
 ) -> impl Iterator<Item = PeerDifference> + 'a {

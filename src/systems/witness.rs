@@ -2,10 +2,12 @@
 
 use indexmap::IndexMap;
 
+use crate::changes::{self, EditedFile};
 use crate::findings::Findings;
 use crate::text::mentions;
 use crate::words::age;
 use refloat_facts::last_exit::{ErrorGroup, own_message};
+use refloat_facts::settings::FoundSettings;
 use refloat_quorum::HostSet;
 
 /// The fewest records of an error that a server keeps logging. Each start has some errors and warnings twice.
@@ -84,11 +86,25 @@ pub fn explains(line: &str) -> bool {
     mentions(&line, TELLING) || !mentions(own_message(&line), SYMPTOMS)
 }
 
+/// The things that a server shows in any state.
+pub struct Testimony<'a> {
+    pub host: &'a String,
+    pub errors: &'a [ErrorGroup],
+    pub edits: &'a [EditedFile],
+    pub settings: Option<&'a FoundSettings>,
+}
+
+/// The remarks on the servers' logs, and on their recent changes.
+pub fn remarks<'a>(servers: impl Iterator<Item = Testimony<'a>>, found: &Findings) -> Vec<String> {
+    let servers: Vec<_> = servers.collect();
+    [errors(&servers, found), changes::remarks(&servers, found)].concat()
+}
+
 /// A remark on the error that dominates each log. Servers that log the same share one.
-pub fn remarks<'a>(logs: impl Iterator<Item = (&'a String, &'a [ErrorGroup])>, found: &Findings) -> Vec<String> {
+fn errors(servers: &[Testimony<'_>], found: &Findings) -> Vec<String> {
     let mut by_message: IndexMap<String, Vec<(&String, &ErrorGroup)>> = IndexMap::new();
-    for (host, groups) in logs {
-        if let Some(group) = groups.iter().find(|group| group.count >= REPEATS && explains(&group.text)) {
+    for Testimony { host, errors, .. } in servers {
+        if let Some(group) = errors.iter().find(|group| group.count >= REPEATS && explains(&group.text)) {
             let message = own_message(&group.text).replace(|c: char| c.is_ascii_digit(), "");
             by_message.entry(message).or_default().push((host, group));
         }

@@ -40,8 +40,8 @@ pub struct FoundSettings {
     pub launch: Launch,
     /// Every name of the query; null if it is not set, or, with an error, not known.
     pub values: serde_json::Map<String, serde_json::Value>,
-    /// The first 300 keys that its files set, by their dotted path. Only switches, numbers and durations have their
-    /// value, unless the key names a secret; the others have an empty text.
+    /// The first 300 keys that its files and flags set, by their dotted path. Only switches, numbers and durations
+    /// have their value, unless the key names a secret; the others have an empty text.
     pub outline: IndexMap<String, String>,
     /// The files that were read, in order, as the host sees them.
     pub files: Vec<String>,
@@ -117,11 +117,11 @@ async fn read_one(host: &dyn FactHost, launch: &Launch, query: &SettingsQuery) -
     sources.add_inline(query, &mut problems);
     let values = values::all(&sources, query, &mut problems);
     let fetch::Fetched { folders, hostname, addresses, .. } = fetched;
-    let launch = launch.clone();
+    let (launch, outline) = (launch.clone(), outline::of(&sources.trees, &launch.args));
     let (malformed, malformed_file) = malformed.unzip();
     let read =
         FoundSettings { launch, values, files, folders, defaults, hostname, addresses, ..FoundSettings::default() };
-    (FoundSettings { malformed, malformed_file, outline: outline::of(&sources.trees), ..read }, problems)
+    (FoundSettings { malformed, malformed_file, outline, ..read }, problems)
 }
 
 /// Turns all paths into those of the host. If that fails they are dropped, since they may lead to other files there.

@@ -1,4 +1,4 @@
-//! The keys that files set, for a comparison of servers. No value that may be a secret or an address leaves here.
+//! The keys that files and flags set, for a comparison of servers. No value that may be a secret or an address leaves here.
 
 use indexmap::IndexMap;
 
@@ -8,12 +8,24 @@ const MOST: usize = 300;
 const MAX_PATH: usize = 120;
 const SECRET: [&str; 6] = ["pin", "pass", "token", "secret", "key", "credential"];
 
-pub(super) fn of(trees: &[Node]) -> IndexMap<String, String> {
+pub(super) fn of(trees: &[Node], args: &[String]) -> IndexMap<String, String> {
     let mut found = IndexMap::new();
     for tree in trees {
         add(tree, "", &mut found);
     }
+    for (place, arg) in args.iter().enumerate() {
+        let next = args.get(place + 1).filter(|next| !next.starts_with('-')).map_or("", String::as_str);
+        let (name, value) = arg.split_once('=').unwrap_or((arg, next));
+        if is_flag(name) {
+            add(&Node::Text(value.to_owned()), name, &mut found);
+        }
+    }
     found
+}
+
+/// Whether an argument is the name of a flag. A secret may begin with a dash too.
+fn is_flag(name: &str) -> bool {
+    name.starts_with('-') && name.len() < MAX_PATH && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'-')
 }
 
 fn add(node: &Node, path: &str, found: &mut IndexMap<String, String>) {
@@ -51,6 +63,13 @@ mod tests {
             json!({ "limits": { "conns": 200, "wait": "5s" }, "seal": [{ "pin": 1234 }], "encrypt": "c2VjcmV0" });
         let second = json!({ "limits": { "conns": 5 }, "server": true, "bind": "10.0.0.1" });
         let expected = json!({ "limits.conns": "5", "limits.wait": "5s", "seal.pin": "", "encrypt": "", "server": "true", "bind": "" });
-        assert_eq!(json!(of(&[first.into(), second.into()])), expected);
+        assert_eq!(json!(of(&[first.into(), second.into()], &[])), expected);
+    }
+
+    #[test]
+    fn flags_count_as_keys() {
+        let args = ["--max-txn-ops=1", "--heartbeat", "50", "-ui", "--token", "-Xy7", "--token-ttl=9", "--name", "a"];
+        let expected = json!({ "--max-txn-ops": "1", "--heartbeat": "50", "-ui": "", "--token": "", "--token-ttl": "", "--name": "" });
+        assert_eq!(json!(of(&[], &args.map(String::from))), expected);
     }
 }

@@ -77,7 +77,7 @@ evidence! {
         LoggedMeanwhile { cause: Cause, line: String } as *cause => "Meanwhile it logged: “{}”.", shorten(line, WIDTH);
         Differs { cause: Cause, host: String, differences: Vec<PeerDifference> } as *cause =>
             "{host} differs from the servers that work: {}.",
-            differences.iter().map(difference).collect::<Vec<_>>().join("; ");
+            differences.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ");
         Paused { cause: Cause, host: String } as *cause =>
             "The process on {host} is stopped by a signal or a debugger; `kill -CONT` lets it go on.";
         OutOfFiles { cause: Cause, host: String, limit: u64 } as *cause =>
@@ -99,16 +99,6 @@ fn bring_back(DataCopy { host, path, .. }: &DataCopy, raft: Option<&ProductNames
     let path = shlex::try_quote(path).unwrap_or_default();
     let stops = if *restores_online { "" } else { " -p discard_data=true" };
     format!("Restore a backup, or that copy: run {runbook} with `-p {param}_host={host} -p {param}={path}{stops}`.")
-}
-
-fn difference(PeerDifference { name, own, usual }: &PeerDifference) -> String {
-    let value = |value: &Option<String>| match value.as_deref() {
-        None => "not set".to_owned(),
-        Some("") if name.starts_with("the ") => "empty".to_owned(),
-        Some("") => "set".to_owned(),
-        Some(value) => shorten(value, WIDTH),
-    };
-    format!("{name} is {} there, and {} on the others", value(own), value(usual))
 }
 
 /// The most characters of a quote.

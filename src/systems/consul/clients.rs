@@ -275,9 +275,11 @@ pub(super) fn checked(servers: &ConsulServers) -> ServiceChecks {
         ("DNS", any(|agent| agent.dns.is_some())),
         ("the catalog", any(|agent| agent.catalog.is_some())),
         ("elections", servers.has_logs()),
-        ("the note of the last recovery", crate::raft::given_up::unread(servers).next().is_none()),
-        crate::raft::kept::checked(servers),
         ("writes", false),
         ("client agents", any(|agent| agent.read.is_some())),
+    ])
+    .besides([
+        ("the note of the last recovery", crate::raft::given_up::unread(servers).next().is_none()),
+        crate::raft::kept::checked(servers),
     ])
 }

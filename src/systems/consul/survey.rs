@@ -62,7 +62,7 @@ pub(super) fn judge(case: &Case<'_, Consul>, mut outputs: Inspection<Consul>) ->
     outputs.cluster.messages = outputs::messages(&found);
     outputs.cluster.survey = Some(survey);
     outputs.cluster.advice = advice;
-    let logs = servers.iter().map(|server| (&server.name, server.signs.error_groups()));
+    let logs = servers.iter().map(|server| server.testimony(&server.own.settings));
     Inspection { remarks: witness::remarks(logs, &found), may_pass: found.has(Cause::ELECTION), ..outputs }
 }
 

@@ -36,7 +36,7 @@ pub(super) fn judge(
     summaries::conclude(&PRODUCT, &mut outputs.cluster.advice, &found, &checked(case.servers));
     outputs.cluster.plan = Some(EtcdPlanOutput::Survey(Box::new(survey)));
     outputs.cluster.messages = outputs::messages(&found);
-    let logs = case.servers.all.iter().map(|server| (&server.reading.name, server.signs.error_groups()));
+    let logs = case.servers.all.iter().map(|server| server.signs.testimony(&server.reading.name, Some(&server.found)));
     Inspection { remarks: witness::remarks(logs, &found), may_pass: found.has(Cause::ELECTION), ..outputs }
 }
 
@@ -52,6 +52,8 @@ fn checked(servers: &EtcdServers) -> ServiceChecks {
         ("reads", true),
         ("writes", false),
         ("elections", all.iter().any(|server| server.signs.shows_log())),
+    ])
+    .besides([
         ("the files of the data", all.iter().all(|server| server.has_read_log || !server.live.works)),
         ("the note of the last recovery", given_up::unread(all).is_none()),
         kept::checked(&servers.shared()),

@@ -62,7 +62,7 @@ pub(super) fn judge(case: &Case<'_, Nomad>, mut outputs: Inspection<Nomad>) -> I
     outputs.targets.guide = founder(all, &advice).cloned();
     outputs.targets.following.clone_from(&advice.are.with_leader);
     outputs.cluster.advice = advice;
-    let logs = all.iter().map(|server| (&server.name, server.signs.error_groups()));
+    let logs = all.iter().map(|server| server.testimony(&server.own.settings));
     Inspection { remarks: witness::remarks(logs, &found), may_pass: found.has(Cause::ELECTION), ..outputs }
 }
 

@@ -154,8 +154,10 @@ pub(super) fn checked(servers: &NomadServers) -> ServiceChecks {
         ("clients", workload.is_some()),
         (if is_cut { "some jobs" } else { "jobs" }, workload.is_some() && !is_cut),
         ("elections", servers.has_logs()),
+        ("writes", false),
+    ])
+    .besides([
         ("the note of the last recovery", crate::raft::given_up::unread(servers).next().is_none()),
         crate::raft::kept::checked(servers),
-        ("writes", false),
     ])
 }

@@ -208,7 +208,7 @@ pub struct PostgresServer {
     pub why: String,
     pub logged: Option<String>, // the most repeated recent error, if it does not serve
     #[serde(skip)]
-    pub error_groups: Vec<refloat_facts::last_exit::ErrorGroup>,
+    pub signs: crate::examine::ServerSigns,
     pub expired: String,
     pub disk_full: bool,
     pub disk_read_only: bool,

@@ -50,7 +50,7 @@ pub fn judge(case: &Case<'_, Postgres>, mut outputs: Inspection<Postgres>) -> In
         let Inspection { refusals, cluster, .. } = recovery.plan(&case, outputs::common(&case));
         if refusals.is_empty() { cluster.needless } else { refusals }
     });
-    let logs = case.servers.iter().map(|server| (&server.name, &server.error_groups[..]));
+    let logs = case.servers.iter().map(|server| server.signs.testimony(&server.name, None));
     outputs.remarks = witness::remarks(logs, &found);
     outputs.cluster.patroni = patroni.outputs(&view);
     outputs.cluster.summary = words::summary(&view, &advice);

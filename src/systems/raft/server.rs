@@ -5,7 +5,7 @@ use std::ops::{Deref, DerefMut};
 use serde::{Deserialize, Serialize};
 
 use super::census::UnseenServers;
-use super::compare::ServerProfile;
+use super::compare::{self, ServerProfile};
 use super::read::RaftStats;
 use super::{PodVars, ProductNames};
 use crate::cause::Cause;
@@ -13,7 +13,9 @@ use crate::examine::{ApiState, ExaminedServer, ServerSigns};
 use crate::fact::{DiskLog, RaftLogAt};
 use crate::findings::Findings;
 use crate::host::InspectedHost;
+use crate::witness::Testimony;
 use refloat_base::address::HostPort;
+use refloat_facts::settings::FoundSettings;
 use refloat_facts::volume::Volume;
 use refloat_quorum::{self as quorum, HostSet, LogKind, ProcessState, ServerReading, ServerRole};
 
@@ -115,6 +117,10 @@ impl<D> RaftServer<D> {
     /// The start of the names of its backups and notes.
     pub fn copies_at(&self) -> String {
         self.pod.copies_at(&self.data_dir)
+    }
+
+    pub fn testimony<'a>(&'a self, settings: &'a FoundSettings) -> Testimony<'a> {
+        self.signs.testimony(&self.reading.name, compare::is_peer(self).then_some(settings))
     }
 
     pub fn subject(&self) -> ExaminedServer {

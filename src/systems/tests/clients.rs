@@ -28,7 +28,7 @@ fn healthy_names_system_and_gaps() {
     }
     assert!(has(&Recording::of("vault", "healthy").survey()["survey"]["summary"], "Not checked: writes"));
     assert!(has(&consul().survey()["summary"], "DNS"));
-    assert!(has(&consul().like("consul-1", "dns.sh", &printed("0")).survey()["summary"], "Checked: DNS"));
+    assert!(has(&consul().like("consul-1", "dns.sh", &printed("0")).survey()["summary"], "Checked: reads, DNS"));
 }
 
 #[test]

@@ -47,3 +47,43 @@ fn wrapped_error_can_make_a_symptom_telling() {
     let lines = ["raft: failed to heartbeat to: error=EOF", "raft: failed to heartbeat to: error=\"x509: expired\""];
     assert_eq!(lines.map(remarks), [0, 1]);
 }
+
+#[test]
+fn healthy_cluster_names_edited_files() {
+    for system in SYSTEMS {
+        let edited = |recording: Recording, (number, lines): (u8, &str)| {
+            let printed = json!({ "exit": 0, "stdout": lines, "stderr": "" });
+            recording.like(&format!("{system}-{number}"), "edits.sh", &printed)
+        };
+        let edits = [(1, "900 /etc/old one.conf\n300 /etc/new.conf\n"), (2, "200 /etc/new.conf\n")];
+        let found = edits.into_iter().fold(Recording::of(system, "healthy"), edited).survey();
+        let expected = format!(
+            "Edited lately: /etc/new.conf on {system}-1, {system}-2, 3 min ago; /etc/old one.conf on {system}-1, 15 min ago."
+        );
+        let state = found.get("state").unwrap_or(&found["survey"]["state"]);
+        assert_eq!(json!([state, found["remarks"]]), json!(["healthy", [expected]]), "{system}");
+    }
+}
+
+#[test]
+fn new_start_with_own_settings_is_named() {
+    let remarks = |system: &str, age: u32, limits: [&str; 3]| {
+        let started = |recording: Recording, (place, limit): (usize, &str)| {
+            recording.change(&format!("{system}-{}", place + 1), "settings", |answer| {
+                if answer.get("launch").is_some() {
+                    answer["outline"] = json!({ "limit": limit });
+                    answer["launch"]["age_seconds"] = age.into();
+                }
+            })
+        };
+        limits.into_iter().enumerate().fold(Recording::of(system, "healthy"), started).survey()["remarks"].take()
+    };
+    for system in ["consul", "etcd", "nomad", "vault"] {
+        let expected = format!(
+            "{system}-2 was started 5 min ago, and differs from its peers: limit is 1 there, and 9 on the others."
+        );
+        assert_eq!(remarks(system, 300, ["9", "1", "9"]), json!([expected]));
+        assert_eq!(remarks(system, 300, ["9", "1", "5"]), json!([]));
+        assert_eq!(remarks(system, 200_000, ["9", "1", "9"]), json!([]));
+    }
+}

@@ -72,7 +72,7 @@ impl System for Vault {
             outputs = recovery.plan(&case, outputs);
         } else {
             let found = survey::judge(&servers, case.context, &mut outputs.cluster);
-            let logs = servers.iter().map(|server| (&server.name, server.signs.error_groups()));
+            let logs = servers.iter().map(|server| server.testimony(&server.own.settings));
             outputs.remarks = super::witness::remarks(logs, &found);
             outputs.may_pass = found.has(Cause::ELECTION);
         }

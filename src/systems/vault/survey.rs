@@ -179,14 +179,13 @@ pub fn judge(servers: &VaultServers, context: &InspectionContext, cluster: &mut 
     of_service(&mut causes);
     causes.add(moved.only_if(!may_move), VaultEvidence::ActiveMoved);
     let mut found = causes.finish();
-    let checked = ServiceChecks::of([
-        ("reads", true),
-        ("writes to its storage", false),
-        ("elections", servers.has_logs()),
-        ("the files of the data", servers.iter().all(|server| !server.own.is_glanced)),
-        ("the note of the last recovery", given_up::unread(servers).next().is_none()),
-        kept::checked(servers),
-    ]);
+    let checked =
+        ServiceChecks::of([("reads", true), ("writes to its storage", false), ("elections", servers.has_logs())])
+            .besides([
+                ("the files of the data", servers.iter().all(|server| !server.own.is_glanced)),
+                ("the note of the last recovery", given_up::unread(servers).next().is_none()),
+                kept::checked(servers),
+            ]);
     summaries::conclude(&PRODUCT, &mut cluster.advice, &found, &checked);
 
     let advice @ Advice { are, start, join, replace, .. } = &cluster.advice;

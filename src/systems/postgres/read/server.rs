@@ -352,7 +352,7 @@ async fn condition(
     [server.unread, server.unmounted, server.closed] =
         [&doubt, &volume.unmounted, &volume.denied].map(|text| text.clone().unwrap_or_default());
     server.looping |= !failed && result.crash.is_some();
-    server.error_groups = found.error_groups().to_vec();
+    server.signs = found.clone();
     server.logged = log.errors.iter().find(|error| !log::is_routine(error)).cloned();
     let crash = found.failure().filter(|_| result.cause == Some(Cause::CRASH) && server.too_low.is_empty());
     server.failure = crash.map(|reason| log::failure(reason, &log.lines));
