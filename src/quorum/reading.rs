@@ -363,7 +363,7 @@ impl ServerReading {
     }
 
     /// Whether it has tried another server in vain. The port of a stopped one refuses, and that is no fault.
-    pub(super) fn misses(&self, other: &Self) -> bool {
+    pub fn misses(&self, other: &Self) -> bool {
         let has_it = |tried: &[String]| tried.iter().any(|address| other.is_at(address));
         self != other
             && (has_it(&self.ports.silent) || (other.state == ProcessState::Running && has_it(&self.ports.refused)))

@@ -15,6 +15,15 @@ use refloat_quorum::{HostSet, QuorumHealth};
 /// The words of a client whose own side of TLS has failed. In lower case.
 const OWN_TLS_FAULTS: &[&str] = &["certificate", "x509", "tls", "ssl", "handshake"];
 
+/// The words with which a server has rather hung or dropped the connection.
+const SILENCE: &[&str] = &["timeout", "timed out", "reset", "syscall", "eof"];
+
+/// Whether a request has failed on the client's own side of TLS.
+pub fn is_own_fault(why: &str) -> bool {
+    let why = why.to_lowercase();
+    mentions(&why, OWN_TLS_FAULTS) && !mentions(&why, SILENCE)
+}
+
 /// The result of asking a server for something that must exist.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum CheckResult {
@@ -59,7 +68,7 @@ impl CheckResult {
     ) -> Self {
         let answer = match answer {
             Ok(answer) => answer,
-            Err(NoAnswer::Unknown(why)) if mentions(&why.to_lowercase(), OWN_TLS_FAULTS) => {
+            Err(NoAnswer::Unknown(why)) if is_own_fault(why) => {
                 return Self::OwnFault(why.clone());
             }
             Err(why) => return Self::Refused(why.to_string()),

@@ -41,6 +41,7 @@ const SYMPTOMS: &[&str] = &[
     // Consul and Nomad
     "autopilot",
     "error getting server health",
+    "failed retrieving server health",
     "failed to reconcile current state",
     "error when computing next state",
     "failed to sync remote state",

@@ -76,7 +76,10 @@ cases:
     expect: { outcome: ok }
 
   - name: an audit device blocks all requests
-    world: { vault-1: { http: { https://127.0.0.1:8200/v1/sys/internal/ui/mounts: { status: 500 } } } }
+    world:
+      vault-1:
+        http: { https://127.0.0.1:8200/v1/sys/internal/ui/mounts: { status: 500 } }
+        facts: { last_exit *: { failed: false, errors: [ "core: failed to audit request: no sink can write" ] } }
     expect: { outcome: ok, outputs: { state: outage, causes: { requests_fail: "*audit*" } } }
 
   - name: two volumes are not mounted

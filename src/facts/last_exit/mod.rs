@@ -15,6 +15,7 @@ mod time;
 pub use fact::{ErrorGroup, LastExit, LoggedLine};
 pub use groups::own_message;
 use look::Look;
+pub use record::without_secrets;
 use supervisor::State;
 
 use super::{FactHost, ReadFailure};

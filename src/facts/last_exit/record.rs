@@ -94,7 +94,8 @@ pub(super) fn shown(text: &str) -> String {
     text.char_indices().nth(WIDTH).map_or_else(|| text.clone(), |(at, _)| format!("{}…", &text[..at]))
 }
 
-pub(super) fn without_secrets(text: &str) -> String {
+/// Hides the passwords in a text.
+pub fn without_secrets(text: &str) -> String {
     SECRET.replace_all(text.trim(), "$1$2***$3").into_owned()
 }
 

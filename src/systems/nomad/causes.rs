@@ -1,7 +1,9 @@
 //! The evidence that only Nomad has.
 
 use crate::cause::Cause;
-use crate::words::some_of;
+use crate::words::{age, some_of};
+use refloat_base::words::shorten;
+use refloat_quorum::HostSet;
 
 /// The causes that this file declares.
 pub const DECLARED: &[&[Cause]] = &[NomadEvidence::DECLARED, NomadWorkEvidence::DECLARED];
@@ -22,7 +24,7 @@ evidence! {
         #[cause(IN_CHARGE = "in_charge", Access)]
         InCharge { other: String } => "Nomad runs under {other} on {hosts}.";
         NeedsService as Cause::IN_CHARGE => "The recoveries need a service of systemd or runit.";
-        /// Nomad: `NOMAD_TOKEN` is missing or refused.
+        /// Nomad: `NOMAD_TOKEN` is refused, or is missing while Nomad is not healthy.
         #[cause(TOKEN = "token", Access)]
         TokenRefused =>
             "Nomad refuses NOMAD_TOKEN. Export a management token. If all servers have lost their data, the tokens \
@@ -56,8 +58,29 @@ evidence! {
     pub enum NomadWorkEvidence(hosts) {
         NoClients as Cause::CLIENTS =>
             "No client takes work. `nomad node status` shows whether they are down, or were drained and left \
-             ineligible. A client must reach the RPC port of the servers.";
-        /// Nomad: a service job has lost a whole group of tasks, which can no longer be scheduled.
+             ineligible.";
+        NameAClient as Cause::CLIENTS => "To have a client examined, add its host to `-p servers=`.";
+        ClientLost { status: String } as Cause::CLIENTS =>
+            "The Nomad client on {hosts} runs, and the servers count it as {status}.";
+        ClientCutOff { host: String, places: HostSet } as Cause::CLIENTS => "{host} does not reach {places}.";
+        ClientEnds { error: String } as Cause::CLIENTS =>
+            "The Nomad client on {hosts} ends with an error: “{}”.",
+            shorten(error, 240);
+        BrokerPaused as Cause::JOBS =>
+            "The evaluation broker is paused, so Nomad neither places nor replaces any job. To end that, run `nomad \
+             operator scheduler set-config -pause-eval-broker=false`.";
+        RejectsJobs as Cause::JOBS =>
+            "Nomad rejects new jobs, unless they come with a management token. To end that, run `nomad operator \
+             scheduler set-config -reject-job-registration=false`.";
+        NoScheduler { types: Vec<String> } as Cause::JOBS =>
+            "No server schedules jobs of the type {}. Correct `enabled_schedulers` or `num_schedulers`.",
+            types.join(" or ");
+        Unevaluated { jobs: Vec<String>, seconds: u64 } as Cause::JOBS =>
+            "Evaluations of {} have been pending for up to {}. `nomad eval list -status pending` shows them.",
+            some_of(jobs),
+            age(*seconds);
+        /// Nomad: a service job has lost a whole group of tasks, which can no longer be scheduled. Also: the scheduler is
+        /// paused, rejects jobs or lacks their type, or an evaluation has been pending for over a minute.
         #[cause(JOBS = "jobs", Clients)]
         Stranded { jobs: Vec<String> } =>
             "These jobs do not run, and find no place: {}. `nomad job status JOB` says why.",

@@ -1,7 +1,9 @@
 //! Nomad. `settings` reads how each server is set up, and `state` how it is doing. `survey` finds the `causes` and
 //! proposes recoveries, each of which is a module of `recovery`. `inputs` and `outputs` have the promised names.
 
+mod api;
 pub mod causes;
+mod clients;
 mod data;
 mod inputs;
 mod members;
@@ -10,6 +12,7 @@ mod outputs;
 mod recovery;
 pub mod refusals;
 mod risks;
+mod scheduler;
 mod settings;
 mod state;
 mod survey;

@@ -121,6 +121,12 @@ pub struct NomadDetails {
     /// `None` unless a survey has asked this server.
     #[serde(skip)]
     pub workload: Option<super::workload::NomadWorkload>,
+    /// The status of a named client, as the leader tells it.
+    #[serde(skip)]
+    pub node_status: Option<String>,
+    /// Whether its log is left unread if it has a leader, though its API keeps its Raft state to itself.
+    #[serde(skip)]
+    pub spares_log: bool,
     #[serde(skip)]
     pub lacks_keys: bool,
     /// Whether a run has looked for peers.info, and not found it.
@@ -133,8 +139,14 @@ pub struct NomadDetails {
     pub launch: Launch,
 }
 
-/// The input of the advice.
+/// The input of the advice for a recovery, which needs the Raft state of a leader.
 pub(super) fn cluster(all: &NomadServers) -> quorum::ClusterReading {
+    let input = cluster_without_token(all);
+    quorum::ClusterReading { opaque: input.opaque || refuses_token(all), ..input }
+}
+
+/// The input of the advice for a survey that has no token.
+pub(super) fn cluster_without_token(all: &NomadServers) -> quorum::ClusterReading {
     let any = |holds: fn(&NomadServer) -> bool| {
         all.iter().any(|server| server.reading.role != ServerRole::Outsider && holds(server))
     };
@@ -143,15 +155,24 @@ pub(super) fn cluster(all: &NomadServers) -> quorum::ClusterReading {
     // the readings of a server in a container or under another supervisor do not explain a fault
     let is_foreign =
         any(|server| server.own.in_charge.is_some()) && any(|server| server.reading.serves != Some(ServingState::Ok));
-    let opaque = is_unseen || is_foreign || refuses_token(all);
+    let opaque = is_unseen || is_foreign;
     // without a leader, a server may know no token
     let can_ask = all.iter().all(|server| !server.own.acls);
     quorum::ClusterReading {
         can_ask,
         opaque,
+        // all servers serve, and no copy was read
+        stores_elsewhere: all.iter().any(is_glanced),
         other_is_down: all.iter().any(is_down_elsewhere),
         ..all.cluster(&PRODUCT)
     }
+}
+
+/// Whether neither its API nor its log has told its Raft state.
+pub(super) fn is_glanced(server: &NomadServer) -> bool {
+    server.own.spares_log
+        && server.status.stats.is_none()
+        && server.status.leader.as_ref().is_some_and(|at| !at.is_empty())
 }
 
 pub(super) fn is_down_elsewhere(server: &NomadServer) -> bool {

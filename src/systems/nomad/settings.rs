@@ -181,6 +181,7 @@ async fn complete(
     server.own.serf_address = address(&ports.advertised_serf, ports.serf_port.as_deref().unwrap_or("4648"));
     let is_placed = vars.nomad_address.is_some() || is_whole && read.own.ip.is_some();
     server.own_rpc_address = is_placed.then(|| server.rpc_address.clone());
+    server.own.spares_log = logs == LogsToRead::OfLeaderless && server.own.acls;
     if logs == LogsToRead::All || !server.running {
         server.read_disk(host).await;
         server.has_data = has_data(&server, server.disk.state);
@@ -205,6 +206,8 @@ pub(super) enum LogsToRead {
     All,
     /// Those of stopped servers. One that runs is read later, if its API does not tell enough.
     OfStopped,
+    /// As that, but not of a server that has a leader and wants a token.
+    OfLeaderless,
 }
 
 /// Returns the servers and their region: the `known` one, or else that with most hosts, also silent ones.

@@ -96,6 +96,9 @@ impl RaftProduct for Nomad {
             stats.as_ref().map(|stats| Ok(stats.leader.clone())).or(ping.map(|ping| ping.and_then(HttpAnswer::json)));
         let leader =
             told.and_then(|told| told.inspect_err(|why| server.unknowns.push(format!("its API is mute: {why}"))).ok());
+        // a log that clients keep changing cannot be read, and may be large
+        server.has_read_disk |=
+            server.own.spares_log && stats.is_none() && leader.as_ref().is_some_and(|at: &String| !at.is_empty());
         ApiStatus { api: if leader.is_some() { ApiState::Answers } else { ApiState::Silent }, stats, leader }
     }
 
@@ -154,8 +157,10 @@ impl RaftProduct for Nomad {
     fn complete(server: &mut NomadServer, _: &[NomadServer]) {
         let region = server.own.other_region.as_ref().map(|region| format!("of region {region}"));
         server.reading.role = if server.own.config.observer { ServerRole::Observer } else { ServerRole::Server };
-        server.reading.why =
-            region.or(server.reading.why.take()).or(server.settings_error.clone()).filter(|_| !server.own.is_client);
+        server.reading.why = region
+            .or(server.reading.why.take())
+            .or(server.settings_error.clone())
+            .filter(|why| !server.own.is_client && !why.is_empty());
         server.profile.gossip = Some(server.own.serf_address.clone());
         server.reading.serves = server.expired.as_ref().map(|_| ServingState::Refused);
         server.unknowns.extend(server.own.id_error.as_ref().map(|why| format!("its node-id is unknown: {why}")));

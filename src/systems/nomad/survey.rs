@@ -1,15 +1,17 @@
 //! The survey of Nomad: it reads all servers, finds the causes, and proposes each recovery with its params.
 
 use super::inputs::{self, NomadParams, NomadWay};
-use super::model::{NomadRegion, NomadServer, NomadServers, PRODUCT, cluster, is_down_elsewhere, refuses_token};
+use super::model::{NomadRegion, NomadServer, NomadServers, PRODUCT};
+use super::model::{cluster, cluster_without_token, is_down_elsewhere, is_glanced, refuses_token};
 use super::recovery::read_servers;
 use super::recovery::rejoin::in_place;
 use super::recovery::restore::founder;
 use super::recovery::start::trust_start;
 use super::settings::LogsToRead;
-use super::{Nomad, words, workload};
+use super::{Nomad, clients, words, workload};
 use crate::cause::Cause;
 use crate::findings::Findings;
+use crate::host::{HttpAnswer, InspectedHost};
 use crate::nomad::causes::NomadEvidence;
 use crate::nomad::outputs::{self, NomadMoreOutputs, NomadSurvey};
 use crate::proposal;
@@ -21,26 +23,47 @@ use crate::raft::evidence::RaftEvidence;
 use crate::raft::force::is_outsider;
 use crate::raft::given_up::{self, FencesOutput};
 use crate::raft::summaries;
-use crate::raft::{causes, force, kept, restart, those};
+use crate::raft::{causes, force, kept, overruled, restart, those};
 use crate::recovery::Case;
 use crate::refusal::Refusals;
 use crate::system::{Inspection, InspectionRequest};
 use crate::witness;
 use refloat_base::address::HostPort;
-use refloat_quorum::{self as quorum, Advice, HostSet, ProcessState, ServerRole};
+use refloat_quorum::{self as quorum, Advice, HostSet, ProcessState, QuorumHealth, ServerRole, ServingState};
 
 pub(super) async fn read(request: &InspectionRequest<'_, Nomad>) -> NomadRegion {
-    let (hosts, mut region) = read_servers(request, LogsToRead::OfStopped).await;
+    let has_token = request.params.token.is_some();
+    let (mut hosts, mut region) =
+        read_servers(request, if has_token { LogsToRead::OfStopped } else { LogsToRead::OfLeaderless }).await;
+    if region.iter().any(is_glanced) && !is_whole(&hosts, &region).await {
+        (hosts, region) = read_servers(request, LogsToRead::OfStopped).await;
+    }
     given_up::read(&hosts, &mut region.servers).await;
     kept::read(&hosts, &mut region.servers, &request.context).await;
-    workload::read(&hosts, &mut region.servers).await;
+    workload::read(&hosts, &mut region.servers, has_token).await;
     region
+}
+
+/// Whether all servers serve under one leader, whose peers they are. Nomad tells that without a token.
+async fn is_whole(hosts: &[InspectedHost<'_>], all: &[NomadServer]) -> bool {
+    let own: Vec<_> = hosts.iter().zip(all).filter(|(_, server)| server.role != ServerRole::Outsider).collect();
+    let Some((host, leader)) = own.iter().find(|(_, server)| server.leader == server.address) else { return false };
+    let peers = host.within(10).get("nomad", "/v1/status/peers").await.and_then(HttpAnswer::json::<Vec<String>>);
+    let is_sound = |server: &NomadServer| {
+        server.serves == Some(ServingState::Ok) && server.leader == leader.leader && server.cause.is_none()
+    };
+    peers.is_ok_and(|peers| {
+        peers.len() == own.len()
+            && own.iter().all(|(_, server)| is_sound(server) && peers.contains(&server.rpc_address))
+    })
 }
 
 pub(super) fn judge(case: &Case<'_, Nomad>, mut outputs: Inspection<Nomad>) -> Inspection<Nomad> {
     let all = case.servers;
-    let mut input = cluster(all);
-    let mut found = all.stability();
+    let has_token = case.params.token.is_some();
+    let mut input = if has_token { cluster(all) } else { cluster_without_token(all) };
+    let (mut found, checked) = (all.stability(), workload::checked(all));
+    checked.findings(&mut found);
     workload::findings(all, &mut found);
     let fences = FencesOutput::of(all);
     fences.findings(&PRODUCT, all, &mut found);
@@ -48,7 +71,9 @@ pub(super) fn judge(case: &Case<'_, Nomad>, mut outputs: Inspection<Nomad>) -> I
     input.concerns.extend(found.concerns());
     input.alarm = workload::is_down(all).then(|| words::NOMAD_RUNS_NOTHING.to_owned());
     let mut advice = quorum::advise(&input);
-    let mut found = findings(all, &advice, case.params.token.is_some(), found);
+    let mut found = findings(all, &advice, has_token, found);
+    clients::name_crashed(all, &mut found);
+    clients::describe(all, &mut advice.table);
     let to_restart = restart::due(&PRODUCT, all, &advice, &found);
     let repair = BrokenFileRepair::of(all, &HostSet::new(), input);
     let survey = NomadSurvey { to_restart, fences, repair, ..sort(all, &advice) };
@@ -56,14 +81,20 @@ pub(super) fn judge(case: &Case<'_, Nomad>, mut outputs: Inspection<Nomad>) -> I
     outputs.cluster.ways = proposal::judge(&proposals, advice.state, &all.reachable(), &mut found, |proposal| {
         refusals(case, &advice, proposal)
     });
-    summaries::conclude(&PRODUCT, &mut advice, &found, &workload::checked(all));
+    if has_token && refuses_token(all) {
+        words::NOMAD_REFUSES_TOKEN.clone_into(&mut advice.summary);
+    }
+    summaries::conclude(&PRODUCT, &mut advice, &found, &checked);
     outputs.cluster.messages = outputs::messages(&found);
     outputs.cluster.more = Some(NomadMoreOutputs::Survey(Box::new(survey)));
     outputs.targets.guide = founder(all, &advice).cloned();
     outputs.targets.following.clone_from(&advice.are.with_leader);
     outputs.cluster.advice = advice;
     let logs = all.iter().map(|server| server.testimony(&server.own.settings));
-    Inspection { remarks: witness::remarks(logs, &found), may_pass: found.has(Cause::ELECTION), ..outputs }
+    // a token that Nomad does not know fails every check, and has its cause
+    let unchecked = if found.has(Cause::TOKEN) { Vec::new() } else { checked.remarks() };
+    let remarks = [unchecked, workload::remarks(all), witness::remarks(logs, &found)].concat();
+    Inspection { remarks, may_pass: found.has(Cause::ELECTION), ..outputs }
 }
 
 /// The reasons for which the run of a proposal would be refused.
@@ -123,7 +154,7 @@ fn findings(all: &NomadServers, advice: &Advice, has_token: bool, so_far: Findin
 
     let with_acls = those(all, |server| server.own.acls).intersection(&own);
     if !has_token {
-        causes.add(with_acls, NomadEvidence::NoToken);
+        causes.add(with_acls.only_if(advice.state != QuorumHealth::Healthy), NomadEvidence::NoToken);
     } else if refuses_token(all) {
         causes.add(with_acls, NomadEvidence::TokenRefused);
     }
@@ -138,6 +169,8 @@ fn findings(all: &NomadServers, advice: &Advice, has_token: bool, so_far: Findin
         .filter_map(|server| server.own.api_place.as_ref());
     causes.add(HostSet::of(closed), NomadEvidence::ApiClosed);
     causes.add(those(all, is_down_elsewhere), NomadEvidence::OtherRegion);
+    causes.of_own_faults("`nomad_addr` in the inventory, and the `tls` block there");
+    overruled::add(&mut causes, &advice.replace.hosts);
     causes.finish()
 }
 

@@ -5,6 +5,7 @@ use crate::text::distinct;
 use crate::words::{or, some_of, table};
 use refloat_base::words::count;
 
+pub const NOMAD_REFUSES_TOKEN: &str = "Nomad has a leader, and refuses the token.";
 pub const NOMAD_RUNS_NOTHING: &str = "Nomad has a leader, but no client takes work, so its jobs do not run.";
 
 /// The settings of the servers, as a table.

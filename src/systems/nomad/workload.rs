@@ -1,28 +1,37 @@
 //! Asks the leader whether Nomad has clients, and whether its jobs run.
 
-use futures_util::future::join_all;
+use futures_util::future::{OptionFuture, join_all};
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
 use url::form_urlencoded::byte_serialize;
 
-use super::model::{NomadServer, NomadServers};
-use crate::checks::ServiceChecks;
+use super::api::{NomadApi, worst};
+use super::clients;
+use super::model::{NomadServer, NomadServers, is_glanced};
+use super::scheduler::{self, NomadScheduler};
+use crate::cause::Cause;
+use crate::checks::{CheckResult, ServiceChecks};
 use crate::findings::Findings;
-use crate::host::{HostAnswer, InspectedHost, ask_if};
+use crate::host::{InspectedHost, ask_if};
 use crate::nomad::causes::NomadWorkEvidence;
-use refloat_quorum::ServingState;
+use crate::text::distinct;
+use refloat_quorum::{ServerRole, ServingState};
 
 /// The most jobs that are read.
 const JOBS: usize = 500;
 
 #[derive(Clone, Default)]
 pub struct NomadWorkload {
+    of_clients: CheckResult,
+    of_jobs: CheckResult,
+    scheduler: NomadScheduler,
     /// Whether it knows clients, and none of them takes work.
     lacks_clients: bool,
     /// The jobs that have lost a group of tasks, and find no place for it.
     stranded: Vec<String>,
-    /// Whether these are of all jobs.
-    is_whole: bool,
+    /// The types of the jobs that should run.
+    types: Vec<String>,
+    /// Whether there may be more jobs.
+    is_cut: bool,
 }
 
 #[derive(Deserialize)]
@@ -38,6 +47,7 @@ struct Job {
     #[serde(rename = "ID")]
     id: String,
     r#type: String,
+    status: String,
     stop: bool,
     #[serde(rename = "JobSummary")]
     groups: Summary,
@@ -78,33 +88,50 @@ impl Job {
     }
 }
 
-/// The lists may hold secrets in their metadata.
-async fn list<T: DeserializeOwned>(host: &InspectedHost<'_>, path: &str) -> HostAnswer<Vec<T>> {
-    host.secretly().within(10).get("nomad", path).await?.json()
-}
-
-async fn ask(host: &InspectedHost<'_>) -> HostAnswer<NomadWorkload> {
+async fn ask(leader: &NomadApi<'_>, servers: &[Option<NomadApi<'_>>]) -> NomadWorkload {
     let jobs = format!("/v1/jobs?namespace=*&per_page={JOBS}");
     let filter = r#"Status=="ready" and SchedulingEligibility=="eligible""#;
     let ready = format!("/v1/nodes?per_page=1&filter={}", byte_serialize(filter.as_bytes()).collect::<String>());
-    let (any, ready, jobs) =
-        tokio::join!(list::<Node>(host, "/v1/nodes?per_page=1"), list::<Node>(host, &ready), list::<Job>(host, &jobs));
-    let (any, ready, jobs) = (any?, ready?, jobs?);
+    let ((of_any, any), (of_ready, ready), (of_jobs, jobs), scheduler) = tokio::join!(
+        leader.get::<Vec<Node>>("/v1/nodes?per_page=1"),
+        leader.get::<Vec<Node>>(&ready),
+        leader.get::<Vec<Job>>(&jobs),
+        scheduler::ask(leader, servers)
+    );
+    // beside a client that it shows, an empty list hides nothing
+    let ready = ready.or((of_ready == CheckResult::NeedsToken).then(Vec::new));
+    let of_clients = worst([of_any, if ready.is_some() { CheckResult::Served } else { of_ready }]);
     // before 1.3, Nomad ignores the filter
     let takes_work = |node: &Node| node.status == "ready" && node.scheduling_eligibility == "eligible";
-    let lacks_clients = !any.is_empty() && !any.iter().chain(&ready).any(takes_work);
-    Ok(NomadWorkload {
+    let lacks_clients =
+        any.zip(ready).is_some_and(|(any, ready)| !any.is_empty() && !any.iter().chain(&ready).any(takes_work));
+    let jobs = jobs.unwrap_or_default();
+    NomadWorkload {
+        of_clients,
+        of_jobs,
+        scheduler,
         lacks_clients,
-        is_whole: jobs.len() < JOBS,
+        is_cut: jobs.len() >= JOBS,
+        types: distinct(jobs.iter().filter(|job| !job.stop && job.status != "dead").map(|job| &job.r#type)),
         stranded: jobs.into_iter().filter(|job| job.is_stranded(lacks_clients)).map(|job| job.id).collect(),
-    })
+    }
 }
 
-pub(super) async fn read(hosts: &[InspectedHost<'_>], servers: &mut [NomadServer]) {
-    let serving = hosts.iter().zip(servers).filter(|(_, server)| server.serves == Some(ServingState::Ok));
-    let own = serving.filter(|(_, server)| server.own.is_server && server.own.other_region.is_none());
-    if let Some((host, server)) = own.max_by_key(|(_, server)| server.leader == server.address) {
-        server.own.workload = ask(host).await.ok();
+/// Asks the leader, also about the named clients.
+pub(super) async fn read(hosts: &[InspectedHost<'_>], servers: &mut [NomadServer], has_token: bool) {
+    let api = |n: usize| {
+        let server: &NomadServer = &servers[n];
+        (server.own.is_server && server.serves == Some(ServingState::Ok))
+            .then(|| NomadApi::new(&hosts[n], server, has_token))
+    };
+    let own = (0..servers.len()).filter(|n| servers[*n].role != ServerRole::Outsider);
+    let apis: Vec<_> = own.clone().map(api).collect();
+    let serving = own.filter_map(|n| Some((n, api(n)?)));
+    let (n, leader) = serving.max_by_key(|(n, _)| servers[*n].leader == servers[*n].address).unzip();
+    let asked = OptionFuture::from(leader.as_ref().map(|leader| ask(leader, &apis)));
+    let (workload, ()) = tokio::join!(asked, clients::read(hosts, servers, leader.as_ref()));
+    if let Some(n) = n {
+        servers[n].own.workload = workload;
     }
 }
 
@@ -113,7 +140,9 @@ async fn jobs_on(host: &InspectedHost<'_>, server: &NomadServer) -> Option<Vec<S
     let id = host.read(&format!("{}/client-id", server.own.config.client_folder()?)).await.ok()?;
     let filter: String = byte_serialize(format!(r#"NodeID=="{id}" and ClientStatus=="running""#).as_bytes()).collect();
     let path = format!("/v1/allocations?stale&namespace=*&task_states=false&per_page={JOBS}&filter={filter}");
-    let all = ask_if(server.running, list::<Allocation>(host, &path)).await?.ok()?;
+    // the list may hold secrets in its metadata
+    let host = host.secretly().within(10);
+    let all: Vec<Allocation> = ask_if(server.running, host.get("nomad", &path)).await?.ok()?.json().ok()?;
     Some(all.into_iter().filter(|allocation| allocation.node == id).map(|allocation| allocation.job).collect())
 }
 
@@ -140,24 +169,35 @@ pub(super) fn findings(servers: &[NomadServer], found: &mut Findings) {
     let Some((host, workload)) = told(servers) else { return };
     if workload.lacks_clients {
         found.add([host.clone()], NomadWorkEvidence::NoClients);
+        if !servers.iter().any(|server| server.own.is_client) {
+            found.add_detail(NomadWorkEvidence::NameAClient);
+        }
     }
+    clients::findings(servers, found);
+    workload.scheduler.findings(host, &workload.types, found);
     if !workload.stranded.is_empty() {
         found.add([host.clone()], NomadWorkEvidence::Stranded { jobs: workload.stranded.clone() });
     }
 }
 
+pub(super) fn remarks(servers: &[NomadServer]) -> Vec<String> {
+    told(servers).map(|(_, workload)| workload.scheduler.remarks()).unwrap_or_default()
+}
+
 pub(super) fn checked(servers: &NomadServers) -> ServiceChecks {
-    let workload = told(servers).map(|(_, workload)| workload);
-    let is_cut = workload.is_some_and(|workload| !workload.is_whole);
-    ServiceChecks::of([
-        ("reads", true),
-        ("clients", workload.is_some()),
-        (if is_cut { "some jobs" } else { "jobs" }, workload.is_some() && !is_cut),
-        ("elections", servers.has_logs()),
-        ("writes", false),
-    ])
-    .besides([
-        ("the note of the last recovery", crate::raft::given_up::unread(servers).next().is_none()),
-        crate::raft::kept::checked(servers),
-    ])
+    let told = told(servers);
+    let result = |of: fn(&NomadWorkload) -> &CheckResult| told.map(|(host, workload)| (host, of(workload)));
+    let is_cut = told.is_some_and(|(_, workload)| workload.is_cut);
+    let serves = servers.iter().any(|server| server.serves == Some(ServingState::Ok));
+    let jobs = if is_cut { "the first jobs" } else { "jobs" };
+    ServiceChecks::of([("reads", serves), ("elections", servers.has_logs()), ("writes", false)])
+        .with("clients", Cause::REQUESTS_FAIL, result(|workload| &workload.of_clients))
+        .with(jobs, Cause::REQUESTS_FAIL, result(|workload| &workload.of_jobs))
+        .with("the scheduler", Cause::REQUESTS_FAIL, result(|workload| &workload.scheduler.result))
+        .besides([
+            ("some jobs", !is_cut),
+            ("votes and copies (no token)", !servers.iter().any(is_glanced)),
+            ("the note of the last recovery", crate::raft::given_up::unread(servers).next().is_none()),
+            crate::raft::kept::checked(servers),
+        ])
 }

@@ -4,6 +4,7 @@ use super::given_up::FencesOutput;
 use super::{ProductNames, RaftServer, RaftServers, compare, copies, fenced, those};
 use crate::cause::Cause;
 use crate::cause::common::CommonEvidence;
+use crate::checks::is_own_fault;
 use crate::findings::{Evidence, Findings};
 use crate::peer_comparison;
 use crate::raft::evidence::{GeneralEvidence, RaftEvidence, WayOn};
@@ -84,6 +85,17 @@ impl<'a, D> RaftFindings<'a, D> {
     /// Adds a finding for the hosts on which its cause is unexplained.
     pub fn add_for_rest(&mut self, evidence: impl Evidence + 'static) {
         self.add(self.unexplained(evidence.cause()), evidence);
+    }
+
+    /// Tells a failure of refloat's own side of TLS from a server that does not answer. `places` name its settings.
+    pub fn of_own_faults(&mut self, places: &'static str) {
+        let error = |server: &RaftServer<D>| server.profile.trouble.request.clone().filter(|why| is_own_fault(why));
+        let unasked = those(self.servers, |server| error(server).is_some());
+        let unasked = unasked.intersection(&self.unexplained(Cause::NO_ANSWER));
+        if let Some(error) = self.servers.named(unasked.first()).and_then(error) {
+            self.explain(Cause::NO_ANSWER, &unasked);
+            self.add(unasked, RaftEvidence::OwnRequestFails { error, places });
+        }
     }
 
     pub fn finish(mut self) -> Findings {

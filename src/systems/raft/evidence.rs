@@ -191,6 +191,9 @@ evidence! {
             "{hosts} cannot be reached, but {product} answers on {answering}. If it has just booted, diagnose again; \
              otherwise repair {} there.",
             if *in_pods { "`kubectl exec`" } else { "SSH" };
+        OwnRequestFails { error: String, places: &'static str } as Cause::NOT_ASKED =>
+            "refloat's own request to {hosts} fails at TLS, which shows no fault of the server: “{}”. Check {places}.",
+            refloat_base::words::shorten(error, 240);
         SilentAndUntried as Cause::SILENT => "{hosts} cannot be reached.";
         SilentFormerMember as Cause::SILENT =>
             "{hosts} cannot be reached. With data from before a recovery, a server may lead a second cluster: if a \
@@ -278,6 +281,26 @@ evidence! {
              it, stop {product} there, and copy {data_dir} elsewhere. Then put the files of {file} in place of those \
              in {data_dir}, enable its service, and diagnose again. If your own backup is newer, restore that with {}.",
             product.restore;
+    }
+}
+
+evidence! {
+    /// The reason for a param that overrules a guard.
+    pub enum OverruledEvidence(hosts) {
+        OtherId { product: &'static ProductNames, ids: Vec<(String, String, String)> } as Cause::SETTINGS =>
+            "The node ID is not the one in the Raft log: {}. If it was changed by mistake, set it back and restart \
+             {product} there: that loses nothing. With the new ID, {} needs allow_outsider=true.",
+            ids.iter().map(|(host, own, old)| format!("{host} has `{own}` for `{old}`")).collect::<Vec<_>>().join("; "),
+            product.force;
+        NoMember { product: &'static ProductNames } as Cause::SETTINGS =>
+            "{hosts} has the newest copy, and its Raft log does not list it, as after a leave or a removal. So {} needs \
+             allow_outsider=true.",
+            product.force;
+        Corrupt as Cause::DAMAGED =>
+            "The data of {hosts} is corrupt, so a recovery needs discard_data=true. That sets the data aside.";
+        Alone as Cause::OTHER_CLUSTER =>
+            "The Raft log of {hosts} is that of a cluster of one, as after a wrong peers.json. So a rejoin needs \
+             discard_data=true. That sets the data aside.";
     }
 }
 

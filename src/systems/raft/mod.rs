@@ -18,6 +18,7 @@ pub mod hints;
 pub mod kept;
 mod latest;
 mod new_log;
+pub mod overruled;
 mod pod;
 mod product;
 pub mod questions;

@@ -19,6 +19,7 @@ mod recording;
 mod refusals;
 mod restart;
 mod risks;
+mod scheduler;
 mod sick;
 mod stale;
 mod timelines;

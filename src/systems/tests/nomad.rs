@@ -73,3 +73,19 @@ fn stop_names_the_allocations() {
     assert_eq!(told["nomad-1"]["work"], Json::Null);
     assert!(work(both)["nomad-2"]["work"].as_str().unwrap().contains("its allocations"));
 }
+
+#[test]
+fn own_tls_fault_blames_no_server() {
+    let messages = |why| nomad("healthy").failing("nomad-2", "leader?stale", why).survey()["messages"].take();
+    let own = messages("SSL: no alternative certificate subject name matches");
+    assert!(own["no_answer"] == "" && own["not_asked"].as_str().unwrap().contains("subject name"), "{own}");
+    assert_ne!(messages("SSL connection timeout")["no_answer"], "");
+}
+
+#[test]
+fn discarded_data_has_a_cause() {
+    let corrupt = nomad("damaged").answer("nomad-3", "raft_log");
+    let found = nomad("damaged").change("nomad-2", "raft_log", |answer| answer.clone_from(&corrupt)).survey();
+    assert_eq!(found["force"]["hosts"], json!(["nomad-1"]), "{}", found["messages"]);
+    assert!(found["messages"]["damaged"].as_str().unwrap().contains("discard_data=true"));
+}

@@ -162,6 +162,21 @@ impl Recording {
         self
     }
 
+    /// Adds a host that answers as another does.
+    pub fn with_copy_of(mut self, other: &str, host: &str, address: &str) -> Self {
+        let mut lines = self.lines(other).clone();
+        lines[0] = json!({ "host": host, "address": address });
+        self.hosts.push(Recorded(lines));
+        self
+    }
+
+    /// Lets the questions that contain `words` fail for this reason.
+    pub fn failing(self, host: &str, words: &str, why: &str) -> Self {
+        let mut all = self.forget(host, words);
+        all.lines(host).insert(1, json!({ "like": words, "no_answer": { "unknown": why } }));
+        all
+    }
+
     pub fn silent(mut self, host: &str) -> Self {
         self.lines(host).truncate(1);
         self

@@ -155,3 +155,81 @@ fn server_that_stepped_down_is_no_leader() {
     let all = healthy.change(old.as_str().unwrap(), "sys/leader", |answer| answer["body"] = "{}".into());
     assert_eq!(all.inspect(Some("force"), json!({ "lost": ["vault-2", "vault-3"] }))["forced"]["needless"], "");
 }
+
+/// Changes a text in the seal status of each server.
+fn with_status(recording: Recording, from: &str, to: &str) -> Recording {
+    let replace = |answer: &mut Json| answer["body"] = answer["body"].as_str().unwrap().replace(from, to).into();
+    recording.hosts().iter().fold(recording, |all, host| all.change(host, "seal-status", replace))
+}
+
+fn sealed() -> Recording {
+    let all = with_status(vault("healthy"), r#""sealed":false"#, r#""sealed":true"#);
+    all.hosts().iter().fold(all, |all, host| all.change(host, "sys/leader", |answer| answer["body"] = "{}".into()))
+}
+
+#[track_caller]
+fn assert_says(found: &Json, cause: &str, words: &str) {
+    assert!(found["messages"][cause].as_str().unwrap().contains(words), "{}", found["messages"]);
+}
+
+#[test]
+fn seal_migration_has_a_next_step() {
+    let migrating = |recording| with_status(recording, r#""migration":false"#, r#""migration":true"#).survey();
+    let (waiting, begun) = (migrating(sealed()), migrating(vault("healthy")));
+    assert_eq!(json!([waiting["state"], waiting["ways"]["start"]["recommended"]]), json!(["outage", false]));
+    assert_says(&waiting, "unsupported", "unseal -migrate");
+    assert_eq!(begun["state"], "degraded");
+    assert_says(&begun, "unsupported", "step-down");
+}
+
+#[test]
+fn changed_id_has_a_cause() {
+    let rename = |all: Recording, host: &String| {
+        all.change(host, "node_id", |answer| answer["values"]["node_id"] = format!("new-{host}").into())
+    };
+    let found = sealed().hosts().iter().fold(sealed(), rename).survey();
+    assert_eq!(found["survey"]["outsider"], true);
+    assert_says(&found, "settings", "vault-2 has `new-vault-2` for `vault-2`");
+    assert_eq!(sealed().survey()["messages"]["settings"], "");
+}
+
+#[test]
+fn failing_auto_unseal_is_not_healthy() {
+    let survey = |healthy: bool| {
+        let health = json!({ "status": 200, "body": json!({ "healthy": healthy }).to_string() });
+        with_status(vault("healthy"), "shamir", "awskms").like("vault-2", "seal-backend-status", &health).survey()
+    };
+    assert!(survey(true)["survey"]["summary"].as_str().unwrap().contains("Checked: reads, its seal"));
+    assert_eq!(survey(false)["state"], "degraded");
+    assert_says(&survey(false), "seal", "do not restart");
+}
+
+/// vault-1 alone, with a storage that it has failed to read for ten minutes.
+fn stuck_on(values: &Json) -> Recording {
+    let settle = |answer: &mut Json| {
+        answer["launch"]["age_seconds"] = 600.into();
+        answer["values"].as_object_mut().unwrap().extend(values.as_object().unwrap().clone());
+    };
+    let group = json!({ "text": "storage migration check error: no access", "count": 300 });
+    vault("healthy")
+        .without("vault-2")
+        .without("vault-3")
+        .change("vault-1", "node_id", settle)
+        .absent("vault-1", "http /v1/sys")
+        .forget("vault-1", "seal-status")
+        .like("vault-1", "reach.sh 5", &json!({ "exit": 0, "stdout": "{}", "stderr": "" }))
+        .like("vault-1", "last_exit", &json!({ "failed": false, "groups": [group] }))
+}
+
+#[test]
+fn unreadable_storage_is_an_outage() {
+    let remote = stuck_on(&json!({ "storages": [{ "label": "postgresql" }] })).survey();
+    assert_says(&remote, "waits_for", "no access");
+    let files = stuck_on(&json!({ "storages": [{ "label": "file" }], "file_dir": "/files" }));
+    let local = files.like("vault-1", "/files/core", &json!({ "denied": "/files/core/_keyring" })).survey();
+    assert_says(&local, "file_access", "cannot use its files");
+    for found in [remote, local] {
+        let seen = json!([found["state"], found["messages"]["no_answer"], found["ways"]["start"]["recommended"]]);
+        assert_eq!(seen, json!(["outage", "", false]));
+    }
+}

@@ -1,6 +1,7 @@
 //! The evidence that only Vault has.
 
 use crate::cause::Cause;
+use refloat_base::words::shorten;
 use refloat_quorum::HostSet;
 
 /// The causes that this file declares.
@@ -17,6 +18,17 @@ evidence! {
         UnsealByHand { sealed: HostSet } as Cause::UNSUPPORTED =>
             "Run `vault operator unseal` on {}, once for each key.",
             sealed;
+        AwaitsMigration as Cause::UNSUPPORTED =>
+            "The seal in the settings of {hosts} has changed, so Vault stays sealed until its keys are migrated. Run \
+             `vault operator unseal -migrate` there, once for each unseal or recovery key. If that change was a \
+             mistake and no server has migrated yet, take it back and restart Vault.";
+        Migrates as Cause::UNSUPPORTED =>
+            "A seal migration has begun on {hosts}, and ends once such a server is active. When all standbys are \
+             unsealed with the new seal, run `vault operator step-down` on the active server.";
+        StorageFails { error: String } as Cause::WAITS_FOR =>
+            "Vault on {hosts} cannot read its storage, and does not start until it can: “{}”. Repair that storage, or \
+             Vault's access to it.",
+            shorten(error, 240);
         WaitsForConsul as Cause::WAITS_FOR =>
             "Vault keeps its data in Consul, which shows {hosts} no leader. Recover Consul first. Do not restart \
              Vault: that seals it.";
@@ -58,6 +70,7 @@ evidence! {
             "That copy cannot be compared, since a restore counts anew, and may have writes that the cluster lacks. \
              vault/rejoin gives them up.";
         /// Vault: the transit Vault does not answer, is sealed, refuses the token, or does not decrypt the root key.
+        /// Any other auto-unseal fails Vault's own test.
         #[cause(SEAL = "seal", Start)]
         Seal { errors: Vec<String> } =>
             "For {hosts}, {}. Repair that, and do not restart Vault until then.",
@@ -75,8 +88,7 @@ evidence! {
             "The certificate has expired on {hosts}. Renew it, and reload Vault there.";
         Certificate as Cause::CERTIFICATE =>
             "Clients or joining servers refuse the certificate of {hosts}. Replace it, and reload Vault there.";
-        RequestsFail as Cause::REQUESTS_FAIL =>
-            "Requests to {hosts} fail. The log says why: often an audit device cannot write.";
+        RequestsFail as Cause::REQUESTS_FAIL => "Requests to {hosts} fail.";
         ApiClosed as Cause::REQUESTS_FAIL =>
             "No other server reaches the API at {hosts}, so clients may not either. Repair the firewall.";
         SetupFails { error: String } as Cause::REQUESTS_FAIL => "{hosts} cannot become active: {error}";

@@ -18,6 +18,7 @@ settings! {
             "storage.raft.retry_join_as_non_voter"],
         data_dir: Option<String> =
             paths ["$BAO_RAFT_PATH", "$VAULT_RAFT_PATH", "storage.raft.path", "backend.raft.path"],
+        file_dir: Option<String> = paths ["storage.file.path", "backend.file.path"],
         join_cert: Option<String> = paths "storage.raft.retry_join.leader_client_cert_file",
         join_ca: Option<String> = paths "storage.raft.retry_join.leader_ca_cert_file",
         initializers: Vec<serde::de::IgnoredAny> = blocks { "at": "initialize.*" },

@@ -138,6 +138,11 @@ pub struct VaultDetails {
     /// Whether the Consul that keeps its data has no leader.
     #[serde(skip)]
     pub waits: bool,
+    #[serde(skip)]
+    pub knows_consul_leader: bool,
+    /// The error with which its start keeps failing to read its storage.
+    #[serde(skip)]
+    pub storage_error: Option<String>,
     /// Whether nothing listens at the address of that Consul.
     #[serde(skip)]
     pub lacks_agent: bool,
@@ -198,11 +203,11 @@ impl VaultServer {
 
     /// Whether its state cannot be told.
     pub fn is_opaque(&self) -> bool {
-        if self.own.foreign.is_some() {
-            self.own.raw_status.is_none()
-        } else {
-            self.own.seal_status.migration == Some(true)
-        }
+        self.own.foreign.is_some() && self.own.raw_status.is_none()
+    }
+
+    pub fn migrates_seal(&self) -> bool {
+        self.own.seal_status.migration == Some(true)
     }
 
     pub fn is_openbao(&self) -> bool {
@@ -253,9 +258,7 @@ impl VaultServer {
     }
 
     pub fn unsupported(&self) -> Option<String> {
-        let migration = (self.own.seal_status.migration == Some(true)).then(|| "a seal migration is under way".into());
-        let foreign = self.own.foreign.map(|owner| format!("{owner} is in charge of Vault"));
-        migration.or(foreign)
+        self.own.foreign.map(|owner| format!("{owner} is in charge of Vault"))
     }
 
     /// Gets a path below `/v1/sys/`. The request does not leave the host, so only a given CA is checked.

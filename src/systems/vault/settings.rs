@@ -159,6 +159,10 @@ async fn read_disk(host: &InspectedHost<'_>, server: &mut VaultServer, all_work:
     let user = user.as_deref();
     let id = [&id, "200"];
     // not the whole folder, which may hold other files
+    let [db, raft] = match &server.own.config.file_dir {
+        Some(folder) => ["core", "sys"].map(|name| format!("{folder}/{name}")),
+        None => [db, raft],
+    };
     let db = volume(host, &db, user);
     let raft = volume(host, &raft, user);
     let ((), db, raft, id, failed, snap) = tokio::join!(

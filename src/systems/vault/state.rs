@@ -1,5 +1,7 @@
 //! Reads how each server is doing, and makes its reading. A sealed server counts as stopped.
 
+use serde::Deserialize;
+
 use super::Vault;
 use super::inputs::VaultWay;
 use super::server::{VaultDetails, VaultLeaderStatus, VaultServer};
@@ -12,6 +14,7 @@ use crate::text::{distinct, mentions};
 use crate::tls::{self, CertificateName, ServerTls};
 use crate::trouble;
 use refloat_facts::LogState;
+use refloat_facts::last_exit::ErrorGroup;
 use refloat_facts::settings::FoundSettings;
 use refloat_quorum::{LogReading, RaftMember, ServerReading, ServerRole, ServingState, TriedPorts};
 
@@ -100,8 +103,36 @@ async fn ask(host: &InspectedHost<'_>, server: &mut VaultServer, all: &[VaultSer
     server.own.tried = ports;
 }
 
+/// The answer to `sys/seal-backend-status`, which has the result of Vault's own tests of its seal.
+#[derive(Deserialize)]
+struct SealHealth {
+    healthy: bool,
+    unhealthy_since: Option<String>,
+}
+
+/// Asks about a seal that refloat cannot try itself, such as a cloud's key service.
+async fn seal_health(host: &InspectedHost<'_>, server: &VaultServer) -> Option<SealHealth> {
+    let VaultDetails { unsealed, seal, seal_checked, seal_trouble, .. } = &server.own;
+    let is_open = *unsealed && seal != "shamir" && !seal_checked && seal_trouble.is_none();
+    ask_if(is_open, server.get(host, 5, "seal-backend-status")).await?.and_then(HttpAnswer::json).ok()
+}
+
 /// Asks what only a survey needs.
 async fn ask_for_survey(host: &InspectedHost<'_>, server: &mut VaultServer, all: &[VaultServer]) {
+    if let Some(SealHealth { healthy, unhealthy_since }) = seal_health(host, server).await {
+        let since = unhealthy_since.map(|time| format!(" since {time}")).unwrap_or_default();
+        server.own.seal_checked = healthy;
+        server.own.seal_trouble = (!healthy).then(|| format!("Vault's own test of its seal has failed{since}"));
+    }
+    // Vault opens no listener until it has read its storage, and tries that every two seconds
+    let is_retry =
+        |group: &&ErrorGroup| group.text.contains("storage migration check error") && group.last_seconds < 30;
+    let mut groups = server.signs.exit.iter().flat_map(|exit| &exit.groups);
+    let retry = groups.find(is_retry).filter(|_| server.running && !server.own.listens);
+    server.own.storage_error = retry.map(|group| group.text.clone());
+    if server.own.storage_error.is_some() {
+        server.signs.api = ApiState::Idle;
+    }
     let active = all.iter().find(|other| other.own.active);
     if let Some(active) = active.filter(|_| server.own.unsealed && !server.own.active) {
         let (leader, health) = tokio::join!(server.get(host, 10, "leader"), server.get(host, 10, "health"));
@@ -122,6 +153,7 @@ async fn ask_for_survey(host: &InspectedHost<'_>, server: &mut VaultServer, all:
     if let Some(client) = server.consul(&host.within(10)) {
         let leader = client.get("consul", "/v1/status/leader").await.and_then(HttpAnswer::json::<String>);
         server.own.lacks_agent = matches!(leader, Err(crate::host::NoAnswer::Absent(_)));
+        server.own.knows_consul_leader = leader.as_ref().is_ok_and(|leader| !leader.is_empty());
         server.own.waits = leader.map_or(server.own.request != Some(ServingState::Ok), |leader| leader.is_empty());
     }
 }
@@ -233,6 +265,7 @@ impl RaftProduct for Vault {
             (Cause::API_REFUSES, server.own.refusal.as_deref()),
             (Cause::SEAL, server.own.seal_trouble.as_deref()),
             (Cause::WAITS_FOR, server.own.waits.then_some("Consul shows it no leader")),
+            (Cause::WAITS_FOR, server.own.storage_error.as_ref().map(|_| "it cannot read its storage")),
             (Cause::NO_DATA, server.finds_no_data().then_some("no data in its storage")),
         ];
         ProductObservations {

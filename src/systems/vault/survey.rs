@@ -17,7 +17,7 @@ use crate::raft::evidence::WayOn;
 use crate::raft::force::is_outsider;
 use crate::raft::given_up::{self, FencesOutput};
 use crate::raft::summaries;
-use crate::raft::{causes, force, kept, restart, those};
+use crate::raft::{causes, force, kept, overruled, restart, those};
 use crate::recovery::Case;
 use crate::refusal::Refusals;
 use crate::system::{Inspection, InspectionContext, InspectionRequest};
@@ -42,6 +42,11 @@ fn of_storage(causes: &mut RaftFindings<'_, VaultDetails>) {
     let sealed = those(servers, |server| {
         server.own.seal_status.sealed == Some(true) && server.stores_elsewhere() && !server.finds_no_data()
     });
+    let migrating = those(servers, VaultServer::migrates_seal);
+    let unsealed = those(servers, |server| server.own.unsealed);
+    causes.add(migrating.without(&unsealed), VaultEvidence::AwaitsMigration);
+    causes.add(migrating.intersection(&unsealed), VaultEvidence::Migrates);
+    let sealed = sealed.without(&migrating);
     if servers.iter().any(VaultServer::is_opaque) {
         causes.explain(Cause::UNREAD, &servers.names());
     } else if !sealed.is_empty() {
@@ -50,6 +55,8 @@ fn of_storage(causes: &mut RaftFindings<'_, VaultDetails>) {
     causes.add_detail(VaultEvidence::NameTheFolder);
     causes.add(those(servers, |server| server.own.waits && server.own.lacks_agent), VaultEvidence::NoAgent);
     causes.add(those(servers, |server| server.own.waits && !server.own.lacks_agent), VaultEvidence::WaitsForConsul);
+    let error = servers.iter().find_map(|server| server.own.storage_error.clone()).unwrap_or_default();
+    causes.add_for_rest(VaultEvidence::StorageFails { error });
     let storage = if servers.iter().any(VaultServer::is_on_consul) { "Consul" } else { "its storage" };
     causes.add(those(servers, VaultServer::finds_no_data), VaultEvidence::StorageIsEmpty { storage });
     if servers.iter().all(|server| server.own.seal_status.initialized == Some(false)) {
@@ -100,6 +107,7 @@ fn of_service(causes: &mut RaftFindings<'_, VaultDetails>) {
         VaultEvidence::Seal { errors: each(servers, |server| server.own.seal_trouble.clone()) },
     );
     causes.add_for_rest(VaultEvidence::ApiRefuses { errors: each(servers, |server| server.own.refusal.clone()) });
+    causes.of_own_faults("`vault_ca`, `vault_tls_server_name` and `vault_client_cert` in the inventory");
     causes.add_for_rest(VaultEvidence::NoAnswer);
     causes.add_for_rest(VaultEvidence::Expired);
     causes.add_for_rest(VaultEvidence::Certificate);
@@ -133,7 +141,8 @@ fn of_service(causes: &mut RaftFindings<'_, VaultDetails>) {
 /// The input of the advice, with the concerns that only a survey reads.
 fn input(servers: &VaultServers) -> quorum::ClusterReading {
     let mut input = cluster(servers);
-    input.halted |= servers.iter().any(|server| server.own.restoring || server.unsupported().is_some());
+    input.halted |=
+        servers.iter().any(|server| server.own.restoring || server.migrates_seal() || server.unsupported().is_some());
     input.opaque = servers.iter().any(VaultServer::is_opaque);
     let Advice { are, leader, .. } = quorum::advise(&input);
     let works = servers.iter().any(|server| server.own.active && server.reading.serves == Some(ServingState::Ok));
@@ -148,10 +157,28 @@ fn input(servers: &VaultServers) -> quorum::ClusterReading {
             those(servers, |server| server.is_in(&are.with_leader) && !server.is_in(&are.partitioned) && lags(server)),
         ),
         (Cause::INTERRUPTED, those(servers, |server| server.own.restoring)),
+        (Cause::UNSUPPORTED, those(servers, VaultServer::migrates_seal)),
         (Cause::STALE, are.stale),
     ];
     input.concerns.extend(concerns.map(|(code, hosts)| (code.into(), hosts)));
     input
+}
+
+fn checked(servers: &VaultServers) -> ServiceChecks {
+    let any = |holds: fn(&VaultServer) -> bool| servers.iter().any(holds);
+    let has_raft = !any(VaultServer::stores_elsewhere);
+    let parts = [
+        Some(("reads", any(|server| server.own.request == Some(ServingState::Ok)))),
+        any(|server| server.own.seal != "shamir").then(|| ("its seal", any(|server| server.own.seal_checked))),
+        any(VaultServer::is_on_consul).then(|| ("Consul's leader", any(|server| server.own.knows_consul_leader))),
+        Some(("writes to its storage", false)),
+        has_raft.then(|| ("elections", servers.has_logs())),
+    ];
+    ServiceChecks::of(parts.into_iter().flatten()).besides([
+        ("the files of the data", !any(|server| server.own.is_glanced)),
+        ("the note of the last recovery", given_up::unread(servers).next().is_none()),
+        kept::checked(servers),
+    ])
 }
 
 pub fn judge(servers: &VaultServers, context: &InspectionContext, cluster: &mut VaultOutputs) -> Findings {
@@ -178,15 +205,9 @@ pub fn judge(servers: &VaultServers, context: &InspectionContext, cluster: &mut 
     of_split(&mut causes);
     of_service(&mut causes);
     causes.add(moved.only_if(!may_move), VaultEvidence::ActiveMoved);
+    overruled::add(&mut causes, &[]);
     let mut found = causes.finish();
-    let checked =
-        ServiceChecks::of([("reads", true), ("writes to its storage", false), ("elections", servers.has_logs())])
-            .besides([
-                ("the files of the data", servers.iter().all(|server| !server.own.is_glanced)),
-                ("the note of the last recovery", given_up::unread(servers).next().is_none()),
-                kept::checked(servers),
-            ]);
-    summaries::conclude(&PRODUCT, &mut cluster.advice, &found, &checked);
+    summaries::conclude(&PRODUCT, &mut cluster.advice, &found, &checked(servers));
 
     let advice @ Advice { are, start, join, replace, .. } = &cluster.advice;
     let voting = advice.survivors.union(&advice.lost);

@@ -30,6 +30,12 @@ pub fn overview(servers: &[VaultServer]) -> String {
 pub fn summary(servers: &VaultServers, advice: &Advice) -> String {
     match advice.state {
         QuorumHealth::Outage if servers.iter().any(|server| server.own.waits) => "Vault waits for Consul.".to_owned(),
+        QuorumHealth::Outage if advice.leader.is_none() && servers.iter().any(VaultServer::migrates_seal) => {
+            "Vault waits for a seal migration.".to_owned()
+        }
+        QuorumHealth::Outage if servers.iter().all(|server| server.own.storage_error.is_some()) => {
+            "Vault cannot read its storage.".to_owned()
+        }
         QuorumHealth::Outage if servers.iter().any(VaultServer::lacks_token) => {
             "Consul refuses Vault's token.".to_owned()
         }

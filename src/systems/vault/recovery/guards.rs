@@ -33,7 +33,7 @@ pub(super) fn setup(servers: &VaultServers, storage: NeededStorage, refusals: &m
     if storage == NeededStorage::Raft {
         refusals.on(among(servers, &up, VaultServer::stores_elsewhere), VaultLacksRaft::OtherStorage);
     }
-    let migrating = among(servers, &up, |server| server.own.seal_status.migration == Some(true));
+    let migrating = among(servers, &up, VaultServer::migrates_seal);
     refusals.on(migrating, VaultSealMigrates::Seal);
 }
 
