@@ -35,6 +35,8 @@ pub enum CheckResult {
     LoginRefused(String),
     /// The answer lacks this, though nothing may hide it.
     Empty(&'static str),
+    /// The answer lacks this, and the token in use may have no right to see it.
+    Hidden(&'static str),
     /// It needs a token, and there is none.
     NeedsToken,
     /// refloat's own request has failed for this reason, which blames no server.
@@ -110,10 +112,15 @@ impl ServiceChecks {
         Self(parts.into_iter().map(part).collect())
     }
 
-    /// Adds readings that are no part of the service, each with whether it was made. The verdict names only the others.
-    pub fn besides(mut self, readings: impl IntoIterator<Item = (&'static str, bool)>) -> Self {
-        self.0.extend(Self::of(readings.into_iter().filter(|(_, is_made)| !is_made)).0);
+    /// Adds more such parts.
+    pub fn and(mut self, parts: impl IntoIterator<Item = (&'static str, bool)>) -> Self {
+        self.0.extend(Self::of(parts).0);
         self
+    }
+
+    /// Adds readings that are no part of the service, each with whether it was made. The verdict names only the others.
+    pub fn besides(self, readings: impl IntoIterator<Item = (&'static str, bool)>) -> Self {
+        self.and(readings.into_iter().filter(|(_, is_made)| !is_made))
     }
 
     /// Adds a part with its result on each host. [`Self::findings`] reports a failure under `cause`.
@@ -146,14 +153,23 @@ impl ServiceChecks {
         }
     }
 
-    /// The reasons why refloat's own requests have failed.
+    /// The reasons why a request has shown nothing, and blames no server.
     pub fn remarks(&self) -> Vec<String> {
         let mut remarks = Vec::new();
         for part in &self.0 {
-            for (result, hosts) in part.alike(|result| matches!(result, CheckResult::OwnFault(_))) {
-                if let CheckResult::OwnFault(why) = result {
-                    remarks.push(format!("refloat could not check {} on {hosts}: {}.", part.name, shorten(why, 240)));
-                }
+            for (result, hosts) in
+                part.alike(|result| matches!(result, CheckResult::OwnFault(_) | CheckResult::Hidden(_)))
+            {
+                let why = match result {
+                    CheckResult::OwnFault(why) => shorten(why, 240),
+                    CheckResult::Hidden(wanted) => {
+                        format!(
+                            "the answer lacks {wanted}, which ACLs may hide. Clients with the same rights miss it too"
+                        )
+                    }
+                    _ => continue,
+                };
+                remarks.push(format!("refloat could not check {} on {hosts}: {why}.", part.name));
             }
         }
         remarks

@@ -1,17 +1,21 @@
 //! The causes that only Consul has: their evidence and sentences, and the readings that show them.
 
-use super::clients::{self, DnsFault};
-use super::model::{ConsulServer, ConsulServers, PRODUCT};
+use super::model::{ConsulDetails, ConsulServer, ConsulServers, PRODUCT};
+use super::own_service::DnsFault;
+use super::{clients, dependencies, gossip};
 use crate::cause::Cause;
 use crate::findings::Findings;
 use crate::raft::causes::RaftFindings;
 use crate::raft::evidence::RaftEvidence;
 use crate::raft::given_up::FencesOutput;
 use crate::raft::{kept, those};
-use crate::text::distinct;
+use crate::text::{distinct, mentions};
 use crate::words::some_of;
 use refloat_base::words::shorten;
-use refloat_quorum::{Advice, HostSet};
+use refloat_quorum::{Advice, HostSet, ServingState};
+
+/// The most characters of a quote.
+const WIDTH: usize = 400;
 
 /// The causes that this file declares.
 pub const DECLARED: &[&[Cause]] = &[ConsulEvidence::DECLARED, ConsulClientEvidence::DECLARED];
@@ -21,9 +25,22 @@ evidence! {
     pub enum ConsulEvidence(hosts) {
         /// Consul: a follower does not pass requests on to the leader.
         #[cause(NO_FORWARDING = "no_forwarding", Serving)]
-        NoForwarding { leader: Option<String> } =>
-            "Requests to {hosts} do not reach the leader. If this lasts, run `consul join {}` there.",
-            leader.as_deref().unwrap_or("LEADER");
+        NoForwarding => "Requests to {hosts} fail, and the leader serves its own.";
+        MissesLeader { apart: HostSet, address: String } as Cause::NO_FORWARDING =>
+            "The gossip of {apart} lacks the leader: run `consul join {address}` there.";
+        CannotLead { cause: Cause, host: String, line: String } as *cause =>
+            "The elected leader cannot take up its work. Mend what the log of {host} names: “{}”.",
+            shorten(line, WIDTH);
+        GossipBlocked { leader: String, address: String } as Cause::PARTITION =>
+            "{hosts} and the leader, {leader}, reach each other on the Raft port, but not on the gossip port, as at \
+             {address}. Consul takes such a server for failed. Open that port for TCP and UDP, in both directions.";
+        FailedInGossip { cause: Cause, failed: HostSet } as *cause =>
+            "The leader's gossip has {failed} as failed. Check that the gossip port is open for UDP too, in both \
+             directions.";
+        OwnTlsFault { error: String } as Cause::NOT_ASKED =>
+            "refloat's own request to {hosts} fails in TLS, so it cannot tell whether clients are served there: \
+             “{}”. The inventory can set `ca`, `cert`, `key` and `tls_server_name`.",
+            shorten(error, WIDTH);
         NotMounted { points: Vec<String> } as Cause::NOT_MOUNTED =>
             "The volume for Consul's data is not mounted on {hosts}, and may have the newest data. Stop Consul \
              there if it runs, and mount {}.",
@@ -39,7 +56,8 @@ evidence! {
             "The address of {hosts} cannot be read while Consul is stopped. Start it there, or set `consul_address` \
              in the inventory.";
         LogStalls as Cause::REQUESTS_HANG =>
-            "The Raft log of {hosts} is behind, and has not grown for 8 seconds. Check the disk there.";
+            "The Raft log of {hosts} is behind, and has not grown for 8 seconds. Either the leader's entries do \
+             not arrive there, or they cannot be stored.";
         OldProtocol as Cause::SETTINGS =>
             "{hosts} uses Raft protocol 3 on data of protocol 2, so it elects itself and steps down at once.";
         DiskHangs as Cause::REQUESTS_HANG =>
@@ -57,16 +75,13 @@ evidence! {
         KnowsNoServer as Cause::CLIENTS =>
             "The client agent on {hosts} knows no server, so its DNS and its API fail. Give it a `retry_join`, and \
              join it.";
-        ReadFails { error: String } as Cause::CLIENTS =>
-            "A read through the client agent on {hosts} fails: “{}”.",
-            shorten(error, 240);
         Stopped as Cause::CLIENTS =>
             "The client agent on {hosts} does not run, so its services are not found. That is no trouble of the \
              cluster.";
         AllLost { count: usize } as Cause::CLIENTS =>
             "All {count} client agents have failed in the gossip of {hosts}. Check that they run, and reach the \
              servers on the gossip port with TCP and UDP. `consul force-leave NAME` forgets one that is gone.";
-        /// Consul: an agent's DNS port is closed, does not answer, or answers SERVFAIL.
+        /// Consul: an agent's DNS port is closed or does not answer, or a query for the service `consul` fails.
         #[cause(DNS = "dns", Clients)]
         DnsFails { fault: DnsFault } =>
             "DNS fails on {hosts}: {}.",
@@ -87,10 +102,89 @@ evidence! {
     }
 }
 
+evidence! {
+    /// A fault of something that the datacenter depends on.
+    pub enum ConsulDependencyEvidence(hosts) {
+        Primary { site: String, error: String } as Cause::WAITS_FOR =>
+            "Requests from {hosts} to the primary datacenter, {site}, fail: “{}”. Tokens, intentions and the CA \
+             depend on it. Diagnose {site}, and check the WAN links to it.",
+            shorten(error, WIDTH);
+        Replication { error: String } as Cause::WAITS_FOR =>
+            "ACL replication from the primary datacenter fails: “{}”. Changes of ACLs do not arrive here. The log \
+             of {hosts} says why.",
+            shorten(error, WIDTH);
+        Datacenter { site: String, error: String } as Cause::OTHER_CLUSTER =>
+            "Requests from {hosts} to the datacenter {site} fail: “{}”. Diagnose {site}, and check the WAN links to \
+             it.",
+            shorten(error, WIDTH);
+        Authority { error: String } as Cause::WAITS_FOR =>
+            "The CA of the service mesh is not ready: “{}”. Check its provider, and the log of {hosts}.",
+            shorten(error, WIDTH);
+    }
+}
+
+/// The error with which elected servers keep giving up. One that has only lost its majority says nothing of its own.
+fn leader_error(servers: &[ConsulServer], cause: Cause) -> Option<ConsulEvidence> {
+    let own = servers.iter().filter(|server| server.own.outsider.is_none());
+    let logs = own.filter_map(|server| Some((&server.name, server.signs.exit.as_ref()?)));
+    let groups = logs.flat_map(|(host, log)| log.groups.iter().map(move |group| (host, group)));
+    let telling = groups.filter(|(_, group)| {
+        let is_own = !mentions(&group.text, &["leadership lost", "not the leader", "leadership transfer"]);
+        group.text.contains("failed to establish leadership") && is_own && group.count > 1 && group.last_seconds < 60
+    });
+    let (host, group) = telling.min_by_key(|(_, group)| group.last_seconds)?;
+    Some(ConsulEvidence::CannotLead { cause, host: host.clone(), line: group.text.clone() })
+}
+
+/// Says why leaders keep changing, if they do.
+fn stability(servers: &ConsulServers) -> Findings {
+    let usual = servers.stability();
+    let Some(error) = leader_error(servers, Cause::FLAPPING) else { return usual };
+    let mut found = Findings::default();
+    found.add(usual.hosts(Cause::FLAPPING), error);
+    found
+}
+
+/// Tells a follower's failed request from the leader's. A join helps only one whose gossip lacks the leader.
+fn of_failed_requests(causes: &mut RaftFindings<'_, ConsulDetails>, is_flapping: bool) {
+    let (servers, advice) = (causes.servers, causes.advice);
+    causes.explain(Cause::REQUESTS_FAIL, &advice.are.partitioned.without(advice.leader.as_slice()));
+    causes.explain(Cause::REQUESTS_FAIL, &gossip::blocked(servers));
+    let Some(leader) = servers.named(advice.leader.as_ref()) else { return };
+    if leader.serves != Some(ServingState::Ok) {
+        let error = leader_error(servers, Cause::REQUESTS_FAIL).filter(|_| !is_flapping);
+        return error.into_iter().for_each(|error| causes.add_for_rest(error));
+    }
+    let says = |server: &ConsulServer, words: &[&str]| {
+        server.profile.trouble.request.as_ref().is_some_and(|error| mentions(error, words))
+    };
+    let relays = those(servers, |server| says(server, &["rpc error making call"]));
+    let followers = causes.unexplained(Cause::REQUESTS_FAIL).without(&relays);
+    let misses_leader = |server: &ConsulServer| {
+        // ACLs may hide all members
+        let roster = server.own.roster.as_ref().filter(|roster| roster.is_alive(server));
+        roster.map_or(says(server, &["No cluster leader", "server lookup"]), |roster| !roster.is_alive(leader))
+    };
+    let apart = those(servers, misses_leader).intersection(&followers);
+    causes.add(followers, ConsulEvidence::NoForwarding);
+    if !apart.is_empty() {
+        causes.add_detail(ConsulEvidence::MissesLeader { apart, address: leader.own.serf_address.clone() });
+    }
+}
+
+/// The servers that refloat cannot ask for its own TLS settings. One with changed files may serve an old certificate.
+pub(super) fn unasked(servers: &[ConsulServer], advice: &Advice) -> HostSet {
+    let is_unasked =
+        |server: &ConsulServer| server.own.tls_fault.is_some() && server.profile.traits.unread_files().next().is_none();
+    those(servers, is_unasked).intersection(advice.cause(Cause::NO_ANSWER))
+}
+
 /// The findings that make a cluster with a leader `degraded`. The advice takes them into account.
 pub(super) fn concerns(servers: &ConsulServers, fences: &FencesOutput) -> Findings {
-    let mut found = servers.stability();
+    let mut found = stability(servers);
     clients::findings(servers, &mut found);
+    dependencies::findings(servers, &mut found);
+    gossip::findings(servers, &mut found);
     found.add(those(servers, |server| awaits_upgrade(server, servers)), ConsulEvidence::OldProtocol);
     fences.findings(&PRODUCT, servers, &mut found);
     kept::findings(&PRODUCT, servers, &mut found);
@@ -99,13 +193,19 @@ pub(super) fn concerns(servers: &ConsulServers, fences: &FencesOutput) -> Findin
 
 /// Adds the findings that explain the advice. They change no state. `down` are leaderless servers of other datacenters.
 pub(super) fn findings(servers: &ConsulServers, advice: &Advice, down: &HostSet, so_far: Findings) -> Findings {
+    let is_flapping = so_far.has(Cause::FLAPPING);
     let mut causes = RaftFindings::new(&PRODUCT, servers, advice, so_far);
     causes.keep_away(&FencesOutput::of(servers));
     let are = &advice.are;
-    let best = servers.named(advice.newest.as_ref());
-    causes.explain(Cause::REQUESTS_FAIL, &are.partitioned.without(advice.leader.as_slice()));
-    let followers = causes.unexplained(Cause::REQUESTS_FAIL).without(advice.leader.as_slice());
-    causes.add(followers, ConsulEvidence::NoForwarding { leader: best.map(|server| server.own.serf_address.clone()) });
+    of_failed_requests(&mut causes, is_flapping);
+    let apart = gossip::blocked(servers);
+    causes.explain(Cause::CATCHING_UP, &apart);
+    let unasked = unasked(servers, advice);
+    causes.explain(Cause::NO_ANSWER, &unasked);
+    causes.explain(Cause::UNREAD, &unasked.only_if(advice.leads));
+    if let Some(error) = servers.named(unasked.first()).and_then(|server| server.own.tls_fault.clone()) {
+        causes.add(unasked, ConsulEvidence::OwnTlsFault { error });
+    }
     causes.add_for_rest(ConsulEvidence::NotMounted {
         points: distinct(servers.iter().filter_map(|server| server.own.unmounted.as_ref())),
     });
@@ -130,7 +230,8 @@ pub(super) fn findings(servers: &ConsulServers, advice: &Advice, down: &HostSet,
         causes.explain(Cause::REQUESTS_HANG, &servers.names());
     }
     causes.add(blocked, ConsulEvidence::DiskHangs);
-    causes.add(stalled, ConsulEvidence::LogStalls);
+    // the leader sends nothing to a server that it has removed
+    causes.add(stalled.intersection(&are.members).without(&apart), ConsulEvidence::LogStalls);
 
     let site = servers
         .iter()

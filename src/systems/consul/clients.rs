@@ -7,45 +7,36 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value as Json};
 
+use super::dependencies;
+use super::inputs::ConsulParams;
 use super::model::{ConsulServer, ConsulServers, SerfMember};
+use super::own_service::{self, DnsFault};
 use crate::cause::Cause;
 use crate::cause::common::CommonEvidence;
-use crate::checks::ServiceChecks;
+use crate::checks::{CheckResult, RequestLogin, ServiceChecks};
 use crate::consul::causes::ConsulClientEvidence;
 use crate::findings::Findings;
-use crate::host::{HostAnswer, HttpAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ask_if};
+use crate::host::{HostAnswer, HttpAnswer, InspectedHost, NoAnswer, ask_if};
 use crate::raft::those;
 use crate::text::{distinct, mentions};
-use crate::trouble;
-use refloat_base::address::HostPort;
 use refloat_quorum::{HostSet, ServingState};
 
-const DNS: ReadOnlyScript = ReadOnlyScript { name: "dns.sh", text: include_str!("dns.sh") };
 /// The seconds in which an agent tells the servers of a change.
 const SYNC_SECONDS: &str = "4";
 /// The most agents that are asked.
 const SAMPLE: usize = 20;
-/// The status of a member of gossip that is alive, and of one that has failed.
-const ALIVE: u8 = 1;
-const FAILED: u8 = 4;
 
 /// The answers of an agent. `None` was not asked, or is unknown.
 #[derive(Clone, Default)]
 pub struct AgentChecks {
-    /// The error of a read through a client agent.
-    read: Option<Result<(), String>>,
+    /// The read of the service `consul` through its API.
+    pub service: CheckResult,
     knows_no_server: bool,
-    dns: Option<Result<(), DnsFault>>,
+    dns: CheckResult,
+    dns_fault: Option<DnsFault>,
     catalog: Option<Gap>,
     /// The client agents that gossip has lost, if it has no other.
     lost_clients: usize,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DnsFault {
-    Closed,
-    Silent,
-    ServerFailure,
 }
 
 /// The services and checks of an agent that the catalog lacks.
@@ -131,21 +122,6 @@ async fn read_catalog(host: &InspectedHost<'_>, server: &ConsulServer) -> HostAn
     Ok(second)
 }
 
-/// Any answer but a server failure counts: with ACLs, DNS may hide the name.
-async fn read_dns(host: &InspectedHost<'_>, server: &ConsulServer) -> Option<Result<(), DnsFault>> {
-    // a container may publish other ports
-    let is_native = !server.own.in_pod && server.own.settings.launch.container.is_none();
-    let place = server.own.config.dns().filter(|_| server.settings_error.is_none() && is_native)?;
-    let HostPort { host: address, port } = HostPort::split(&place);
-    let domain = server.own.config.domain.as_deref().unwrap_or("consul");
-    match &*host.within(15).script(DNS, &[address, port, domain]).await.and_then(ScriptOutput::text).ok()? {
-        "refused" => Some(Err(DnsFault::Closed)),
-        "silent" => Some(Err(DnsFault::Silent)),
-        "2" => Some(Err(DnsFault::ServerFailure)),
-        code => code.parse::<u8>().ok().map(|_| Ok(())),
-    }
-}
-
 /// Lists the members only if the totals say that no more of them are alive than there are servers.
 async fn count_lost_clients(host: &InspectedHost<'_>, server: &ConsulServer) -> usize {
     let suspects =
@@ -154,41 +130,59 @@ async fn count_lost_clients(host: &InspectedHost<'_>, server: &ConsulServer) -> 
     let clients =
         members.into_iter().flatten().filter(|member| member.tags.get("role").is_some_and(|role| role == "node"));
     let states: Vec<u8> = clients.map(|member| member.status).collect();
-    if states.contains(&ALIVE) { 0 } else { states.into_iter().filter(|status| *status == FAILED).count() }
+    if states.contains(&SerfMember::ALIVE) {
+        0
+    } else {
+        states.into_iter().filter(|status| *status == SerfMember::FAILED).count()
+    }
 }
 
-async fn ask(host: &InspectedHost<'_>, server: &ConsulServer) -> AgentChecks {
-    let mut agent = AgentChecks::default();
-    if server.own.is_client {
-        let anonymous = host.with_env(&[("CONSUL_HTTP_TOKEN", Some(""))]).within(9);
-        let answer = anonymous.get("consul", "/v1/catalog/node/refloat?consistent").await;
-        agent.knows_no_server =
-            matches!(&answer, Ok(HttpAnswer { body, .. }) if mentions(body, &["No known Consul servers"]));
-        if !matches!(answer, Ok(HttpAnswer { status: 403, .. })) {
-            agent.read = Some(trouble::error(&answer).map_or(Ok(()), Err));
-        }
+/// The answers of a client agent that fails a consistent read. It is asked no more.
+async fn failing_client(host: &InspectedHost<'_>) -> Option<AgentChecks> {
+    let answer = own_service::anonymous(host).get("consul", "/v1/catalog/node/refloat?consistent").await;
+    if matches!(&answer, Ok(HttpAnswer { body, .. }) if mentions(body, &["No known Consul servers"])) {
+        return Some(AgentChecks { knows_no_server: true, ..AgentChecks::default() });
     }
-    if matches!(agent.read, Some(Err(_))) {
-        return agent;
+    let service = CheckResult::of_http(&answer, RequestLogin::Missing, "", |_| true);
+    service.has_failed().then(|| AgentChecks { service, ..AgentChecks::default() })
+}
+
+async fn ask(host: &InspectedHost<'_>, server: &ConsulServer, login: RequestLogin) -> AgentChecks {
+    if let Some(failing) = ask_if(server.own.is_client, failing_client(host)).await.flatten() {
+        return failing;
     }
-    let leads = server.leader.is_some() && server.leader == server.address;
-    let (dns, catalog, lost) = tokio::join!(
-        read_dns(host, server),
+    let (service, dns, catalog, lost) = tokio::join!(
+        own_service::by_api(host, login),
+        own_service::by_dns(host, server, login),
         read_catalog(host, server),
-        ask_if(leads, count_lost_clients(host, server))
+        ask_if(server.leads(), count_lost_clients(host, server))
     );
-    AgentChecks { dns, catalog: catalog.ok(), lost_clients: lost.unwrap_or(0), ..agent }
+    AgentChecks {
+        service,
+        knows_no_server: false,
+        dns_fault: dns.as_ref().err().copied(),
+        dns: dns.unwrap_or_default(),
+        catalog: catalog.ok(),
+        lost_clients: lost.unwrap_or(0),
+    }
 }
 
-/// Asks the servers that serve, and then the client agents that run. Without a leader, each would only say so.
-pub(super) async fn read(hosts: &[InspectedHost<'_>], servers: &mut [ConsulServer]) {
+/// Asks the servers that serve, and the client agents that run. Without a leader, each would only say so.
+pub(super) async fn read(hosts: &[InspectedHost<'_>], servers: &mut [ConsulServer], params: &ConsulParams) {
     let serving = those(servers, |server| server.serves == Some(ServingState::Ok));
     let clients =
         those(servers, |server| !serving.is_empty() && server.own.is_client && server.running && server.is_up);
     let sample = serving.union(&clients.iter().take(SAMPLE).collect::<HostSet>());
-    let each = hosts.iter().zip(servers).filter(|(_, server)| server.is_in(&sample));
-    join_all(each.map(|(host, server)| async move { server.own.agent = ask(host, server).await }).collect::<Vec<_>>())
-        .await;
+    let (login, teller) = (own_service::login(servers, params), dependencies::teller(servers));
+    let each = hosts.iter().zip(servers).enumerate().map(async |(n, (host, server))| {
+        let (agent, dependencies) = tokio::join!(
+            ask_if(server.is_in(&sample), ask(host, server, login)),
+            ask_if(teller == Some(n), dependencies::read(host, server))
+        );
+        server.own.agent = agent.unwrap_or_default();
+        server.own.dependencies = dependencies;
+    });
+    join_all(each.collect::<Vec<_>>()).await;
 }
 
 /// The client agents that a join mends.
@@ -220,19 +214,17 @@ fn sync_error(server: &ConsulServer) -> Option<&String> {
     errors.iter().find(|line| mentions(&line.to_lowercase(), &["sync", "registration", "acl not found"]))
 }
 
-pub(super) fn findings(servers: &[ConsulServer], found: &mut Findings) {
+pub(super) fn findings(servers: &ConsulServers, found: &mut Findings) {
+    checked(servers).findings(found);
     found.add(apart(servers), ConsulClientEvidence::KnowsNoServer);
     for fault in [DnsFault::Closed, DnsFault::Silent, DnsFault::ServerFailure] {
         found.add(
-            those(servers, |server| server.own.agent.dns == Some(Err(fault))),
+            those(servers, |server| server.own.agent.dns_fault == Some(fault)),
             ConsulClientEvidence::DnsFails { fault },
         );
     }
-    for server in servers {
+    for server in servers.iter() {
         let (host, agent) = ([server.name.clone()], &server.own.agent);
-        if let Some(Err(error)) = agent.read.clone().filter(|_| !agent.knows_no_server) {
-            found.add(&host, ConsulClientEvidence::ReadFails { error });
-        }
         if agent.lost_clients > 1 {
             found.add(&host, ConsulClientEvidence::AllLost { count: agent.lost_clients });
         }
@@ -268,18 +260,29 @@ pub(super) fn name_stopped(servers: &[ConsulServer], found: &mut Findings) {
     }
 }
 
+/// Whether an answer lacks the service `consul`. A new leader registers it, and a follower learns that, in a moment.
+pub(super) fn has_empty_answer(servers: &[ConsulServer]) -> bool {
+    let mut results = servers.iter().flat_map(|server| [&server.own.agent.service, &server.own.agent.dns]);
+    results.any(|result| matches!(result, CheckResult::Empty(_)))
+}
+
 pub(super) fn checked(servers: &ConsulServers) -> ServiceChecks {
-    let any = |holds: fn(&AgentChecks) -> bool| servers.iter().any(|server| holds(&server.own.agent));
-    ServiceChecks::of([
-        ("reads", true),
-        ("DNS", any(|agent| agent.dns.is_some())),
-        ("the catalog", any(|agent| agent.catalog.is_some())),
-        ("elections", servers.has_logs()),
-        ("writes", false),
-        ("client agents", any(|agent| agent.read.is_some())),
-    ])
-    .besides([
+    let reads = |of_clients: bool| {
+        let agents = servers.iter().filter(move |server| server.own.is_client == of_clients);
+        agents.map(|server| (&server.name, &server.own.agent.service))
+    };
+    let checks = ServiceChecks::default()
+        .with("reads", Cause::REQUESTS_FAIL, reads(false))
+        .with("DNS", Cause::DNS, servers.iter().map(|server| (&server.name, &server.own.agent.dns)))
+        .and([
+            ("the catalog", servers.iter().any(|server| server.own.agent.catalog.is_some())),
+            ("elections", servers.has_logs()),
+            ("writes", false),
+        ])
+        .with("client agents", Cause::CLIENTS, reads(true));
+    dependencies::checked(servers, checks).besides([
         ("the note of the last recovery", crate::raft::given_up::unread(servers).next().is_none()),
         crate::raft::kept::checked(servers),
+        ("votes (no token)", !super::survey::is_whole_unread(servers)),
     ])
 }

@@ -15,6 +15,8 @@ crate::settings! {
         primary_datacenter: Option<String> = keys ["primary_datacenter", "acl_datacenter"],
         acl_datacenter: Option<String> = keys "acl_datacenter",
         acl_policy: Option<String> = keys ["acl.default_policy", "acl_default_policy"],
+        down_policy: Option<String> = keys ["acl.down_policy", "acl_down_policy"],
+        ca_provider: Option<String> = keys "connect.ca_provider",
         domain: Option<String> = keys ["-domain", "domain"],
         node_id: Option<String> = keys ["-node-id", "node_id"],
         node_name: Option<String> = keys ["-node", "node_name"],
@@ -40,6 +42,7 @@ crate::settings! {
         observer: Option<bool> = switches ["-read-replica", "-non-voting-server", "read_replica", "non_voting_server"],
         bootstrap: Option<bool> = switches ["-bootstrap", "bootstrap"],
         acls: Option<bool> = switches "acl.enabled",
+        mesh: Option<bool> = switches "connect.enabled",
         verify_incoming: Option<bool> = switches
             ["tls.https.verify_incoming", "tls.defaults.verify_incoming", "verify_incoming"],
         verify_incoming_https: Option<bool> = switches "verify_incoming_https",
@@ -101,6 +104,11 @@ impl ConsulConfig {
     /// Whether its API has only HTTPS.
     pub fn is_https(&self) -> bool {
         is_off(self.http_port.as_ref()) == Some(true) && is_off(self.https_port.as_ref()) == Some(false)
+    }
+
+    /// Whether its settings ask for the service mesh. That a newer Consul has it by default shows no use.
+    pub fn has_mesh(&self) -> bool {
+        self.mesh.unwrap_or(self.ca_provider.is_some())
     }
 
     /// The address of its API on the host itself. A template stands for the address of the host.

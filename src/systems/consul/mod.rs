@@ -5,10 +5,13 @@ pub mod causes;
 mod clients;
 mod config;
 mod data;
+mod dependencies;
+mod gossip;
 mod inputs;
 mod members;
 mod model;
 mod outputs;
+mod own_service;
 mod recovery;
 mod refusals;
 mod risks;
@@ -18,8 +21,8 @@ mod survey;
 mod token;
 mod words;
 
-pub use clients::DnsFault;
 pub use config::ConsulConfig;
+pub use own_service::DnsFault;
 pub use state::ending;
 
 use super::raft::earlier::EarlierInspection;

@@ -7,7 +7,7 @@ use super::inputs::ConsulParams;
 use crate::host::InspectedHost;
 use crate::raft::{ProductNames, RaftServer, RaftServers};
 use refloat_facts::settings::FoundSettings;
-use refloat_quorum::{self as quorum, HostSet, MovedVotes};
+use refloat_quorum::{self as quorum, HostSet, MovedVotes, ServingState};
 
 pub static PRODUCT: ProductNames = ProductNames {
     name: "Consul",
@@ -26,9 +26,13 @@ pub static PRODUCT: ProductNames = ProductNames {
 pub struct SerfMember {
     pub name: Option<String>,
     pub addr: Option<String>,
-    /// 1 is alive.
     pub status: u8,
     pub tags: std::collections::HashMap<String, String>,
+}
+
+impl SerfMember {
+    pub const ALIVE: u8 = 1;
+    pub const FAILED: u8 = 4;
 }
 
 /// The members of gossip and of Raft, as one server lists them. `None` is unknown.
@@ -39,16 +43,24 @@ pub struct ConsulRoster {
 }
 
 impl ConsulRoster {
+    fn lists(&self, server: &ConsulServer, status: u8) -> bool {
+        let mut members = self.members.iter().flatten();
+        members.any(|member| member.status == status && member.name.as_ref() == Some(&server.own.node_name))
+    }
+
     pub fn is_alive(&self, server: &ConsulServer) -> bool {
-        self.members
-            .iter()
-            .flatten()
-            .any(|member| member.status == 1 && member.name.as_ref() == Some(&server.own.node_name))
+        self.lists(server, SerfMember::ALIVE)
+    }
+
+    pub fn has_failed(&self, server: &ConsulServer) -> bool {
+        self.lists(server, SerfMember::FAILED)
     }
 
     /// Whether two living members have this ID.
     pub fn has_twice(&self, id: &str) -> bool {
-        let has_it = |member: &&SerfMember| member.status == 1 && member.tags.get("id").is_some_and(|own| own == id);
+        let has_it = |member: &&SerfMember| {
+            member.status == SerfMember::ALIVE && member.tags.get("id").is_some_and(|own| own == id)
+        };
         self.members.iter().flatten().filter(has_it).count() > 1
     }
 }
@@ -189,12 +201,31 @@ pub struct ConsulDetails {
     /// `None` unless it knows a leader, and was asked.
     #[serde(skip)]
     pub roster: Option<ConsulRoster>,
+    /// The gossip ports that it was asked to try, and does not reach.
+    #[serde(skip)]
+    pub closed_gossip: Vec<String>,
+    /// Why refloat's own requests to its API fail in TLS.
+    #[serde(skip)]
+    pub tls_fault: Option<String>,
+    /// `None` on all servers but the one that was asked.
+    #[serde(skip)]
+    pub dependencies: Option<super::dependencies::ConsulDependencies>,
 }
 
 impl ConsulServer {
     /// The Raft address of the leader that its API names.
     pub fn told_leader(&self) -> Option<&String> {
         self.own.told_leader.as_ref().filter(|address| !address.is_empty())
+    }
+
+    pub fn leads(&self) -> bool {
+        self.leader.is_some() && self.leader == self.address
+    }
+
+    /// Whether it serves, and only its files could tell its log, which grew too fast to be read.
+    pub fn is_too_busy(&self) -> bool {
+        let kept_changing = self.disk.error.as_ref().is_some_and(|error| error.contains("kept changing"));
+        kept_changing && self.status.stats.is_none() && self.serves == Some(ServingState::Ok)
     }
 
     /// Whether it runs, and does not say whether it has a leader.

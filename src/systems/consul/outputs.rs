@@ -28,8 +28,16 @@ use crate::system::Inspection;
 use refloat_quorum::{Advice, HostSet, ServerReading};
 
 /// The order of the causes beside those of Raft. A cause that `causes.rs` declares needs no entry: it comes last.
-const CAUSES: &[Cause] =
-    &[Cause::NO_FORWARDING, Cause::LOG_STORE, Cause::OTHER_CLUSTER, Cause::CLIENTS, Cause::DNS, Cause::CATALOG];
+const CAUSES: &[Cause] = &[
+    Cause::NO_FORWARDING,
+    Cause::LOG_STORE,
+    Cause::OTHER_CLUSTER,
+    Cause::CLIENTS,
+    Cause::DNS,
+    Cause::CATALOG,
+    Cause::WAITS_FOR,
+    Cause::LOGIN,
+];
 
 pub fn messages(found: &Findings) -> CauseMessages {
     CauseMessages::of(found, &[crate::outputs::RAFT_CAUSES, CAUSES], super::causes::DECLARED)

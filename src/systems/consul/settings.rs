@@ -7,13 +7,15 @@ use super::config::{ConsulConfig, sources};
 use super::inputs::{ConsulParams, ConsulVars};
 use super::model::{ConsulDetails, ConsulLogStore, ConsulServer, ConsulTokenKind, KeyPresence, SerfMember};
 use super::token;
-use crate::address::place;
+use crate::address::{ip, place};
+use crate::checks::{CheckResult, RequestLogin};
 use crate::examine;
 use crate::host::{
-    HttpAnswer, HttpQuestion, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ServiceActivity, ask_if, typed,
+    HostAnswer, HttpAnswer, HttpQuestion, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ServiceActivity,
+    ask_if, typed,
 };
 use crate::settings::{DeclaredSettings, SettingKind};
-use crate::text::distinct;
+use crate::text::{distinct, mentions};
 use refloat_base::address::HostPort;
 use refloat_facts::settings::FoundSettings;
 
@@ -77,15 +79,15 @@ async fn holds(host: &InspectedHost<'_>, args: &[&str]) -> Option<KeyPresence> {
 }
 
 /// A server as gossip knows it.
-struct Peer {
-    name: String,
-    ip: String,
+pub(super) struct Peer {
+    pub name: String,
+    pub ip: String,
     serf_port: String,
     rpc_port: Option<String>,
 }
 
 /// Reads lines of `consul members -detailed`, or of Serf's snapshot. The last line of a name counts.
-fn peers(text: &str) -> Vec<Peer> {
+pub(super) fn peers(text: &str) -> Vec<Peer> {
     let peer = |line: &str| {
         let mut words = line.trim_start_matches("alive: ").split_whitespace();
         let name = words.next()?;
@@ -94,6 +96,24 @@ fn peers(text: &str) -> Vec<Peer> {
         Some((name.to_owned(), Peer { name: name.into(), ip: ip.into(), serf_port: port.into(), rpc_port }))
     };
     text.lines().filter_map(peer).collect::<indexmap::IndexMap<_, _>>().into_values().collect()
+}
+
+/// The name by which to verify a certificate with these names: the guess if it fits, or else one of its own.
+fn name_to_verify(names: &[String], guess: Option<String>, http_addr: &str) -> Option<String> {
+    let address = HostPort::split(http_addr.trim_start_matches("https://")).host;
+    let wanted = guess.as_deref().unwrap_or(address);
+    if names.iter().any(|name| name.eq_ignore_ascii_case(wanted)) {
+        return guess;
+    }
+    names.iter().find(|name| ip(name).is_none()).map(|name| name.replace('*', "consul")).or(guess)
+}
+
+/// The error of a request whose TLS settings do not fit the API. A certificate with wrong dates fails every client.
+fn own_tls_fault(answer: &HostAnswer<HttpAnswer>) -> Option<String> {
+    match CheckResult::of_http(answer, RequestLogin::NotNeeded, "", |_| true) {
+        CheckResult::OwnFault(why) if !mentions(&why, &["expired", "not valid yet", "not valid before"]) => Some(why),
+        _ => None,
+    }
 }
 
 /// The first value that is given.
@@ -231,6 +251,16 @@ impl Own<'_> {
         }
     }
 
+    /// Takes the name of an API with TLS from its certificate. That of a client agent lacks the name of a server.
+    async fn read_api_name(&self, own: &mut ConsulDetails) {
+        // the inventory may name a proxy, which has another certificate
+        if !self.config.is_https() || first([&self.vars.tls_server_name, &self.vars.http_addr]).is_some() {
+            return;
+        }
+        let names = examine::certificate(self.host, self.config.cert.as_deref()).await.and_then(|found| found.names);
+        own.tls_server_name = name_to_verify(&names.unwrap_or_default(), own.tls_server_name.take(), &own.http_addr);
+    }
+
     async fn read_data(&self, server: &mut ConsulServer) {
         let host = self.host;
         let folder = &server.data_dir;
@@ -277,6 +307,7 @@ impl Own<'_> {
         let config = &self.config;
 
         self.read_program(&mut server).await;
+        self.read_api_name(&mut server.own).await;
         let client = server.client(self.host, params);
         // other requests may take long just after an outage, so a server that hangs gets none of them
         let quick = client.within(5);
@@ -290,6 +321,7 @@ impl Own<'_> {
         }
         server.profile.version.clone_from(&server.own.version);
         server.profile.trouble.note(&leader);
+        server.own.tls_fault = own_tls_fault(&leader);
         server.own.told_leader = leader.and_then(HttpAnswer::json).ok();
         let about = HttpQuestion {
             api: Some("consul"),

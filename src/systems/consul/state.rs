@@ -2,9 +2,9 @@
 
 use futures_util::future::join_all;
 
-use super::Consul;
 use super::inputs::ConsulParams;
 use super::model::{ConsulDetails, ConsulLogStore, ConsulRoster, ConsulServer};
+use super::{Consul, gossip, own_service};
 use crate::address::place;
 use crate::cause::Cause;
 use crate::examine::{ApiState, ExaminedServer, ExitMeaning, ProductObservations, SEGMENT_BYTES};
@@ -79,7 +79,7 @@ pub enum Relations {
     Ports,
     /// Those ports, and a consistent read.
     Requests,
-    /// The ports and the read, and the members if a server is away or empty.
+    /// The ports and the read, and gossip if a server is away, empty, left out or too busy to be read.
     All,
 }
 
@@ -190,8 +190,17 @@ impl RaftProduct for Consul {
             Relations::Requests => read_all_links(hosts, servers, true).await,
             Relations::All => {
                 read_all_links(hosts, servers, true).await;
-                if servers.iter().any(|server| !server.is_up || server.has_data == Some(false) && !server.running) {
+                gossip::place_silent(hosts, servers).await;
+                let is_away =
+                    |server: &ConsulServer| !server.is_up || server.has_data == Some(false) && !server.running;
+                let has_gap = servers.iter().any(|server| is_away(server) || server.is_too_busy());
+                if has_gap || !gossip::left_out(servers).is_empty() {
                     read_gossip(hosts, servers).await;
+                    gossip::try_ports(hosts, servers).await;
+                }
+                // that is no fault of its files
+                for server in servers.iter_mut().filter(|server| server.is_too_busy()) {
+                    server.reading.why = None;
                 }
             }
         }
@@ -217,8 +226,7 @@ async fn read_links(host: &InspectedHost<'_>, server: &mut ConsulServer, all: &[
     let members: Vec<String> = log.servers.iter().map(|member| member.address.clone()).collect();
     let near = places(true).union(&members).without(&places(false));
     let far = places(false);
-    // a server that does not reach the leader gives up after 7 s
-    let client = host.with_env(&[("CONSUL_HTTP_TOKEN", Some(""))]).within(9);
+    let client = own_service::anonymous(host);
     let request = ask_if(as_client && leader.is_some(), client.get("consul", "/v1/catalog/node/refloat?consistent"));
     let (near, far, request) = tokio::join!(read::ports(host, "3", &near), read::ports(host, "0.7", &far), request);
     *ports = read::joined(near, far);

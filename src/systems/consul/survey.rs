@@ -1,13 +1,14 @@
 //! The survey of Consul: it reads all servers, sorts them by what they need, and proposes each recovery with its params.
 
 use super::inputs::{self, ConsulParams, ConsulWay};
-use super::model::{ConsulServer, ConsulServers, ConsulTokenKind, PRODUCT, cluster};
+use super::model::{ConsulServer, ConsulServers, ConsulTokenKind, PRODUCT, cluster, datacenter};
 use super::outputs::{self, ConsulSurvey};
 use super::recovery::{at_stake, guards, read_settings};
 use super::settings::ConsulChecks;
 use super::state::Relations;
-use super::{Consul, causes, clients};
+use super::{Consul, causes, clients, dependencies, gossip};
 use crate::cause::Cause;
+use crate::findings::Findings;
 use crate::proposal::{self, SurveyProposal};
 use crate::raft::broken::BrokenFileRepair;
 use crate::raft::causes::gone;
@@ -18,14 +19,14 @@ use crate::raft::{kept, restart, sequence, summaries, those};
 use crate::recovery::Case;
 use crate::system::{Inspection, InspectionRequest};
 use crate::witness;
-use refloat_quorum::{self as quorum, Advice, HostSet, ProcessState};
+use refloat_quorum::{self as quorum, Advice, HostSet, ProcessState, QuorumHealth};
 
 pub(super) async fn read(request: &InspectionRequest<'_, Consul>) -> ConsulServers {
     let (hosts, mut servers) = read_settings(request, ConsulChecks::FOR_READS).await;
     sequence::read(request, &hosts, &mut servers, Relations::All).await;
     given_up::read(&hosts, &mut servers).await;
     kept::read(&hosts, &mut servers, &request.context).await;
-    clients::read(&hosts, &mut servers).await;
+    clients::read(&hosts, &mut servers, &request.params).await;
     servers
 }
 
@@ -38,7 +39,14 @@ pub(super) fn judge(case: &Case<'_, Consul>, mut outputs: Inspection<Consul>) ->
     let down = those(servers, is_down).only_if(case.params.datacenter.is_none());
     let fences = FencesOutput::of(servers);
     let concerns = causes::concerns(servers, &fences);
-    let mut input = quorum::ClusterReading { can_ask: true, other_is_down: !down.is_empty(), ..cluster(servers) };
+    let mut input = quorum::ClusterReading {
+        can_ask: true,
+        other_is_down: !down.is_empty(),
+        alarm: dependencies::alarm(servers),
+        // with no copy to go by, the answers to clients decide
+        stores_elsewhere: is_whole_unread(servers),
+        ..cluster(servers)
+    };
     input.concerns.extend(concerns.concerns());
     let mut advice = quorum::advise(&input);
     let mut found = causes::findings(servers, &advice, &down, concerns);
@@ -57,13 +65,49 @@ pub(super) fn judge(case: &Case<'_, Consul>, mut outputs: Inspection<Consul>) ->
     };
     let proposals = proposals(servers, &advice, &survey);
     outputs.cluster.ways = proposal::judge(&proposals, advice.state, &servers.reachable(), &mut found, refusals);
-    summaries::conclude(&PRODUCT, &mut advice, &found, &clients::checked(servers));
+    let checked = clients::checked(servers);
+    claim_no_more(servers, &found, &mut advice);
+    summaries::conclude(&PRODUCT, &mut advice, &found, &checked);
     clients::name_stopped(servers, &mut found);
     outputs.cluster.messages = outputs::messages(&found);
     outputs.cluster.survey = Some(survey);
     outputs.cluster.advice = advice;
     let logs = servers.iter().map(|server| server.testimony(&server.own.settings));
-    Inspection { remarks: witness::remarks(logs, &found), may_pass: found.has(Cause::ELECTION), ..outputs }
+    // a request to another datacenter may have gone to its only dead server
+    let is_remote = [Cause::WAITS_FOR, Cause::OTHER_CLUSTER].map(|cause| !found.hosts(cause).without(&down).is_empty());
+    let may_pass = found.has(Cause::ELECTION) || is_remote.contains(&true) || clients::has_empty_answer(servers);
+    Inspection { remarks: [checked.remarks(), witness::remarks(logs, &found)].concat(), may_pass, ..outputs }
+}
+
+/// Whether all servers serve, are too busy for a log to be read, and are all that Raft has. Only a token shows more.
+pub(super) fn is_whole_unread(servers: &[ConsulServer]) -> bool {
+    let own = || servers.iter().filter(|server| server.own.outsider.is_none());
+    let addresses: HostSet = own().map(|server| &server.rpc_address).collect();
+    let is_whole = |peers: &HostSet| peers.len() == addresses.len() && peers.without(&addresses).is_empty();
+    let lists_all = |server: &ConsulServer| {
+        server.own.roster.as_ref().and_then(|roster| roster.peers.as_ref()).is_some_and(is_whole)
+    };
+    own().any(ConsulServer::leads) && own().all(|server| server.is_too_busy() && lists_all(server))
+}
+
+/// Takes back what the advice says of servers that it knows nothing about: of other datacenters, or not asked.
+fn claim_no_more(servers: &ConsulServers, found: &Findings, advice: &mut Advice) {
+    let here = datacenter(servers);
+    for (row, server) in advice.table.iter_mut().zip(servers.iter()) {
+        if let Some(what) = server.own.outsider.clone().filter(|_| server.own.datacenter.as_deref() != here)
+            && !server.own.is_client
+        {
+            (row.voter, row.leader, row.why) = (None, None, what);
+        }
+    }
+    let unasked = causes::unasked(servers, advice);
+    let is_only_doubt = found.all().iter().all(|finding| finding.evidence.cause() == Cause::NOT_ASKED);
+    let own = those(servers, |server| server.own.outsider.is_none());
+    let rest_works = own.without(&unasked).without(&advice.are.working).is_empty();
+    if advice.state == QuorumHealth::Degraded && !unasked.is_empty() && is_only_doubt && rest_works {
+        advice.state = QuorumHealth::Unknown;
+        advice.summary = format!("Consul has a leader, and refloat could not ask {unasked}.");
+    }
 }
 
 /// Whether Consul has never run on its host, and the leader's gossip and Raft do not know it.
@@ -102,6 +146,8 @@ fn sort(servers: &ConsulServers, advice: &Advice) -> ConsulSurvey {
         servers.names().intersection(&join.hosts).intersection(&are.empty.union(&strays.only_if(strays.len() > 1)));
     let new = those(servers, |server| is_new(server, best, advice)).intersection(&one_by_one);
     let to_start = servers.reachable().intersection(&to_start(advice));
+    // neither a join nor a wait helps while gossip is blocked
+    let apart = gossip::blocked(servers);
     // Consul forgets only a server that has failed in its gossip
     let is_alive =
         |server: &ConsulServer| best.and_then(|best| best.own.roster.as_ref()).is_some_and(|all| all.is_alive(server));
@@ -118,10 +164,15 @@ fn sort(servers: &ConsulServers, advice: &Advice) -> ConsulSurvey {
         },
         join_loses: summaries::loss_with_doubts(join, &doubted),
         replace_loses: summaries::loss_with_doubts(&advice.replace, &doubted),
-        returning: start.hosts.union(&join.hosts).without(&one_by_one).only_if(!are.with_leader.is_empty()),
+        returning: start
+            .hosts
+            .union(&join.hosts)
+            .without(&one_by_one.union(&apart))
+            .only_if(!are.with_leader.is_empty()),
         joining: are
             .operable
             .intersection(advice.cause(Cause::CATCHING_UP))
+            .without(&apart)
             .only_if(*leads && advice.cause(Cause::SETTINGS).is_empty()),
         removable: those(servers, |server| server.is_in(&advice.remove.hosts) && !is_alive(server)),
         // with three servers, Consul mends the address by itself once they have joined

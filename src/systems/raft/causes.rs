@@ -290,7 +290,9 @@ impl<'a, D> RaftFindings<'a, D> {
             servers.iter().any(|server| server.is_in(&advice.are.read) && !server.profile.trouble.is_of_data);
         for cause in [Cause::CRASH, Cause::UNREAD] {
             let has_way = self.lacking_memory().union(&those(servers, |server| server.fails_on_data));
-            let open = self.found.hosts(cause).without(&has_way);
+            // the data of a server that serves needs no repair
+            let serving = those(servers, |server| cause == Cause::UNREAD && server.serves == Some(ServingState::Ok));
+            let open = self.found.hosts(cause).without(&has_way).without(&serving);
             if stores_elsewhere || open.is_empty() {
                 continue;
             }

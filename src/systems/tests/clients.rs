@@ -34,9 +34,9 @@ fn healthy_names_system_and_gaps() {
 #[test]
 fn dead_dns_is_not_healthy() {
     let state = |said| consul().like("consul-2", "dns.sh", &printed(said)).survey()["state"].take();
-    assert_eq!(["refused", "silent", "2"].map(state), ["degraded"; 3]);
-    // ACLs may hide the name, and a host may lack bash
-    assert_eq!(["0", "3", ""].map(state), ["healthy"; 3]);
+    assert_eq!(["refused", "silent", "2", "5"].map(state), ["degraded"; 4]);
+    // a host may lack bash
+    assert_eq!(["0", ""].map(state), ["healthy"; 2]);
 }
 
 /// consul-1 has the service `web`, whose check is critical.

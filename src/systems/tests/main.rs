@@ -5,6 +5,7 @@ mod checks;
 mod clients;
 mod compare;
 mod consul;
+mod consul_evidence;
 mod copies;
 mod etcd;
 mod examine;

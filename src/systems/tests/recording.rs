@@ -126,6 +126,12 @@ impl Recording {
         self
     }
 
+    /// Says why the questions that contain `words` get no answer.
+    pub fn unknown(mut self, host: &str, words: &str, why: &str) -> Self {
+        self.lines(host).insert(1, json!({ "like": words, "no_answer": { "unknown": why } }));
+        self
+    }
+
     /// Adds such an answer for the first time only.
     pub fn like_at_first(mut self, host: &str, words: &str, answer: &Json) -> Self {
         self.lines(host).insert(1, json!({ "like": words, "answer": answer, "once": true }));
@@ -179,6 +185,12 @@ impl Recording {
 
     pub fn silent(mut self, host: &str) -> Self {
         self.lines(host).truncate(1);
+        self
+    }
+
+    /// Adds a host that cannot be reached.
+    pub fn with_silent(mut self, host: &str, address: &str) -> Self {
+        self.hosts.push(Recorded(vec![json!({ "host": host, "address": address })]));
         self
     }
 
