@@ -55,9 +55,9 @@ static COLOUR: LazyLock<Regex> = LazyLock::new(|| pattern(r"\x1b\[[0-9;?]*[A-Za-
 static SVLOGD: LazyLock<Regex> = LazyLock::new(|| {
     pattern(r"^(?:@[0-9a-f]{24}|[0-9-]{10}[_T][0-9:]{8}\.[0-9]{5}|[0-9-]{10}T[0-9:.Z+-]+ std(?:out|err) [FP])(?: |$)")
 });
-/// The level after a time: hclog, capnslog, PostgreSQL, and zap's console.
+/// The level after a time: hclog, capnslog, PostgreSQL and Patroni, and zap's console.
 static LEVEL: LazyLock<Regex> = LazyLock::new(|| {
-    let words = "DEBUG[1-5]?|INFO|NOTICE|LOG|WARNING|ERROR|FATAL|PANIC|DETAIL|HINT|CONTEXT|STATEMENT";
+    let words = "DEBUG[1-5]?|INFO|NOTICE|LOG|WARNING|ERROR|CRITICAL|FATAL|PANIC|DETAIL|HINT|CONTEXT|STATEMENT";
     pattern(&format!(r"^(?: \[([A-Z]{{3,5}})\]| ([A-Z]) \||.{{0,120}}? ({words}):| +([a-z]{{4,6}}) ) *"))
 });
 static COMPLAINT: LazyLock<Regex> =
@@ -187,7 +187,7 @@ fn json(line: &str, zone: Millis) -> Option<(Form, Option<Millis>, String)> {
 fn form_of(level: &str) -> Form {
     match level.to_ascii_lowercase().as_str() {
         "e" | "err" | "error" => Form::Error,
-        "c" | "crit" | "fatal" | "panic" => Form::Fatal,
+        "c" | "crit" | "critical" | "fatal" | "panic" => Form::Fatal,
         _ => Form::Ordinary,
     }
 }

@@ -301,3 +301,11 @@ fn limits_of_a_unit() {
     assert!(held.memory_limit.unwrap().starts_with("200"));
     assert_eq!(systemd(&format!("{unit} NRestarts=0"), "").start_limit, None);
 }
+
+#[test]
+fn critical_line_of_patroni_is_the_reason() {
+    let log = "2026-12-28 05:59:59,526 INFO: No PostgreSQL configuration items changed, nothing to reload.\n\
+        2026-12-28 05:59:59,532 CRITICAL: system ID mismatch, node db-3 belongs to a different cluster: 77 != 78\n";
+    let records = super::record::parse(log, 0);
+    assert!(super::ending::reason(&records).unwrap().starts_with("system ID mismatch"));
+}
