@@ -6,6 +6,12 @@ params: { primary: postgres-1 }
 answers: { agree: postgres-2 }
 
 faults:
+  - run:                       # only the unit's environment has the login of the API
+      hosts: postgres-2
+      command: |
+        printf '%s\n' PATRONI_RESTAPI_USERNAME=admin "PATRONI_RESTAPI_PASSWORD=\"it's open\"" >/etc/patroni_env.conf
+        systemctl restart patroni
+  - wait: { hosts: postgres-2, until: "sql 'select status from pg_stat_wal_receiver' | grep streaming" }
   - drop: { from: "postgres-[2:3]", to: postgres-1, port: 5432 }
   - run:
       hosts: postgres-1
