@@ -3,10 +3,13 @@
 use std::fmt;
 
 use crate::cause::Cause;
-use crate::postgres::model::{LockQueue, PostgresServer, ServerHint};
+use crate::postgres::election::{PromotionBar, PromotionBars};
+use crate::postgres::model::{ClosedDatabase, LockQueue, PostgresServer, ServerHint};
 use crate::postgres::pause::PatroniResume;
 use crate::postgres::refusals::CannotLead;
 use crate::postgres::words;
+use crate::words::{age, some_of};
+use refloat_base::words::bytes;
 use refloat_quorum::HostSet;
 
 /// The causes that this file declares.
@@ -18,6 +21,14 @@ evidence! {
         WaitsForStore { store: Option<String> } as Cause::WAITS_FOR =>
             "Patroni on {hosts} gets no answer from {}, and lets no server lead without it. Recover that first.",
             store.as_deref().unwrap_or("its store");
+        LacksStore { store: Option<String>, connected: HostSet } as Cause::WAITS_FOR =>
+            "Patroni on {hosts} gets no answer from {}, so no failover can happen there. {}",
+            store.as_deref().unwrap_or("its store"),
+            if connected.is_empty() {
+                "Recover that.".to_owned()
+            } else {
+                format!("It answers {connected}, so repair the way to it from {hosts}, such as a stopped agent.")
+            };
         MayPromote { silent: HostSet } as Cause::WAITS_FOR =>
             "Patroni then promotes a standby by itself. So first keep {} powered off or away from clients: with the \
              old members of that store, a second primary can run there.",
@@ -29,7 +40,8 @@ evidence! {
             reset;
         Damaged as Cause::DAMAGED =>
             "The data of {hosts} is corrupt. If its files were only moved, put them back. Do not run pg_resetwal: \
-             that drops commits which the other servers may have.";
+             that drops commits which the other servers may have. A failover cannot compare that data, and so needs \
+             discard_data=true.";
         /// A container or another program runs PostgreSQL. Recover with its tools; refloat [works through
         /// Patroni](postgres-failover.md#patroni).
         #[cause(MANAGED = "managed", Access)]
@@ -45,11 +57,46 @@ evidence! {
         PatroniIsSilent as Cause::MANAGED =>
             "The API of Patroni on {hosts} does not answer, so it is unknown whether it will elect a primary. Read \
              its log.";
-        PatroniElects as Cause::ELECTION =>
-            "Patroni on {hosts} is about to elect a primary, once the lock of the last one has expired. Wait for that.";
-        /// The newest standby [cannot be promoted](postgres-failover.md#what-is-refused) as it is.
+        ElectionUntimed as Cause::MANAGED =>
+            "No member has Patroni's lock. refloat cannot tell since when, nor whether one of {hosts} will take it. \
+             Read Patroni's log.";
+        LockIsHeld { holder: String } as Cause::ELECTION =>
+            "{holder} has Patroni's lock and does not lead yet, so Patroni is starting or promoting it. If that lasts \
+             over primary_start_timeout, read its log.";
+        LockExpires { ttl: Option<u64> } as Cause::ELECTION =>
+            "Patroni on {hosts} elects a primary once the lock of the last one has expired. {}", expiry(*ttl);
+        PatroniElects { seconds_left: u64 } as Cause::ELECTION =>
+            "Patroni's lock is free, and it is about to elect a primary among {hosts}. Wait at most {} for that.",
+            age(*seconds_left);
+        /// The newest standby [cannot be promoted](postgres-failover.md#what-is-refused) as it is, or Patroni [elects
+        /// none](postgres-failover.md#when-patroni-elects-no-primary).
         #[cause(CANNOT_LEAD = "cannot_lead", Postgres)]
-        PatroniPassesOver { why: String } => "Patroni promotes none of {hosts}: “{why}”.";
+        PatroniPassesOver { seconds: Option<u64>, bars: PromotionBars } =>
+            "Patroni has had no leader{}, and promotes no standby by itself: {}.",
+            seconds.filter(|seconds| *seconds > 0).map(|seconds| format!(" for {}", age(seconds))).unwrap_or_default(),
+            listed(bars);
+        PatroniWillPassOver { ttl: Option<u64>, bars: PromotionBars } as Cause::CANNOT_LEAD =>
+            "Patroni will promote no standby by itself: {}. Diagnose again once the lock of the last primary has \
+             expired. {}",
+            listed(bars),
+            expiry(*ttl);
+        ElectionOverdue { seconds: u64, bars: PromotionBars } as Cause::CANNOT_LEAD =>
+            "Patroni has had no leader for {}, which is longer than its election takes. {}Its log on {hosts} may say \
+             why.",
+            age(*seconds),
+            if bars.is_empty() { String::new() } else { listed(bars) + ". " };
+        NewerIsBarred { bar: PromotionBar, newest: HostSet } as Cause::CANNOT_LEAD =>
+            "{hosts} has commits that {newest} lacks, but it {bar}. {}: that keeps them. A failover to {newest} gives \
+             them up, and so needs discard_data=true.",
+            bar.repair();
+        SourceIsLost { source: String } as Cause::PARTITION =>
+            "{hosts} leads a standby cluster, and does not stream from {source}. So all its servers fall behind.";
+        PatroniEnds { why: String } as Cause::CRASH => "Patroni itself has failed on {hosts}: “{why}”.";
+        StrictModeWaits { nosync: HostSet } as Cause::COMMITS_WAIT =>
+            "Patroni has synchronous_mode_strict, so commits on {hosts} wait until a standby confirms them. Bring one \
+             back{}. Or run `patronictl edit-config -s synchronous_mode_strict=false`: commits are then lost if \
+             {hosts} is.",
+            if nosync.is_empty() { String::new() } else { format!(", or remove the tag nosync from {nosync}") };
         /// An old primary has [WAL that the archive lacks](postgres-failover.md#a-gap-in-the-archive).
         #[cause(ARCHIVE_GAP = "archive_gap", Postgres)]
         NotArchived { file: String } =>
@@ -137,6 +184,11 @@ evidence! {
              The error: {}",
             if *are_in_line { ": that loses nothing" } else { "" },
             error;
+        LoginFails { error: String } as Cause::LOGIN =>
+            "The primary refuses the login for replication in the settings of {hosts}. Correct what the error names: {error}";
+        NeedsLogin { user: String, error: String } as Cause::LOGIN =>
+            "{hosts} has no login for replication yet, and the primary refuses refloat's attempt as {user}. For \
+             postgres/rejoin, export POSTGRES_REPLICATION_PASSWORD, or set repl_user. The error: {error}";
         DiskFull as Cause::DISK_FULL =>
             "The disk for the data is full on {hosts}. Free or add space, but delete nothing in pg_wal.";
         /// PostgreSQL's code for `not_mounted`.
@@ -150,8 +202,8 @@ evidence! {
             "PostgreSQL hangs on {hosts}: a query gets no answer. Check its disk. If this lasts, stop or kill its \
              processes, and diagnose again.";
         Mute as Cause::NO_ANSWER =>
-            "PostgreSQL runs on {hosts}, and does not answer its own user. It may still be starting; otherwise read \
-             its log.";
+            "PostgreSQL runs on {hosts}, and does not answer its own user. Its log shows whether it still replays \
+             WAL, or what stops it.";
         CommitsStall as Cause::REQUESTS_HANG =>
             "Commits on {hosts} wait for its disk. Check that; if it stays so, stop PostgreSQL there.";
         WalStalls as Cause::REQUESTS_HANG => "{hosts} waits for its disk, and receives no more WAL. Check that disk.";
@@ -231,10 +283,11 @@ evidence! {
         NoData as Cause::NO_DATA =>
             "No reachable server has usable data. Is its disk mounted? `refloat copies` lists the copies that \
              earlier recoveries have kept. If the data is gone, restore a backup.";
-        /// The primary has not switched to its next synchronous standby yet.
+        /// The primary has not switched to its next synchronous standby yet, or Patroni is strict and has none.
         #[cause(COMMITS_WAIT = "commits_wait", Postgres)]
         CommitsWait =>
-            "Commits wait, although enough standbys stream. The primary turns to the next after wal_sender_timeout.";
+            "Commits wait, although enough standbys stream. The primary turns to the next after wal_sender_timeout. \
+             If they wait longer, pg_stat_replication shows which standby does not confirm them.";
         /// Commits no longer wait for a synchronous standby.
         #[cause(RELEASED = "released", Postgres)]
         Released { needed: usize, names: Vec<String> } =>
@@ -246,9 +299,14 @@ evidence! {
         Delayed =>
             "{hosts} receives no WAL until it has applied what it holds back. That takes at most its \
              recovery_min_apply_delay.";
-        /// `default_transaction_read_only` is on.
+        /// `default_transaction_read_only` is on, or [a database takes no
+        /// writes](postgres-failover.md#databases-that-take-no-writes).
         #[cause(READ_ONLY = "read_only", Postgres)]
         ReadOnly => "default_transaction_read_only is on at {hosts}.";
+        ClosedDatabases { databases: Vec<ClosedDatabase> } as Cause::READ_ONLY =>
+            "Not every database on {hosts} takes writes: {}. Change that with ALTER DATABASE. If it is meant, list \
+             the database in the var pg_read_only.",
+            some_of(&databases.iter().map(|closed| format!("{} has {}", closed.name, closed.setting)).collect::<Vec<_>>());
         /// Replay is paused, perhaps because a setting is lower than the primary's.
         #[cause(PAUSED = "paused", Postgres)]
         PausedForSettings { settings: Vec<String> } =>
@@ -296,6 +354,38 @@ evidence! {
             "{hosts} has no synchronous_standby_names, so commits would wait for no standby after a failover. Set \
              it there too.";
     }
+}
+
+impl PromotionBar {
+    /// The way to lift it.
+    pub fn repair(self) -> &'static str {
+        match self {
+            Self::NoWatchdog => "Repair that",
+            _ => "Remove that tag from its settings, and reload Patroni there",
+        }
+    }
+}
+
+impl fmt::Display for PromotionBar {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match *self {
+            Self::NoFailover => f.write_str("has the tag nofailover, or a failover_priority of 0"),
+            Self::NoWatchdog => f.write_str("cannot use the watchdog that its Patroni requires"),
+            Self::NotSynchronous => f.write_str("is no synchronous standby, so it may lack confirmed commits"),
+            Self::Lags { bytes: lag, maximum } => {
+                write!(f, "lags by {}, and maximum_lag_on_failover is {}", bytes(lag), bytes(maximum))
+            }
+        }
+    }
+}
+
+fn listed(bars: &PromotionBars) -> String {
+    bars.iter().map(|(name, bar)| format!("{name} {bar}")).collect::<Vec<_>>().join("; ")
+}
+
+fn expiry(ttl: Option<u64>) -> String {
+    let ttl = ttl.map_or("Patroni's ttl".to_owned(), age);
+    format!("If that takes over {ttl}, the Patroni of that server still runs and renews it.")
 }
 
 impl fmt::Display for PatroniResume {

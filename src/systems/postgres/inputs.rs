@@ -124,5 +124,6 @@ pub struct PostgresVars {
     pub pg_address: Option<String>,
     pub pg_port: Option<u16>,
     pub pg_log: Option<String>,
+    pub pg_read_only: Option<Vec<String>>,
     pub repl_user: Option<String>,
 }

@@ -3,6 +3,7 @@
 use super::advice::roll::{means, unmatched};
 use super::advice::set::ServerSet;
 use super::model::{HintSource, PostgresRole, PostgresServer, ServerHint};
+use super::survey::has_store;
 use crate::address::ip;
 use crate::members::{KnownMember, MembersEntry, RunningService};
 use crate::postgres::outputs::PostgresMembersOutput;
@@ -19,6 +20,13 @@ fn open<'a>(all: &ServerSet<'_>, of: &ServerSet<'a>) -> Vec<&'a ServerHint> {
     let mut hints = unmatched(all, of);
     hints.retain(|hint| hint.source > HintSource::Patroni && !all.any(|server| server.senders.contains(&hint.name)));
     hints
+}
+
+/// Whether its Patroni has listed all members. It forgets a dead one, so the last leader must be among those found.
+fn patroni_tells(server: &PostgresServer, all: &ServerSet<'_>) -> bool {
+    let has_leader = server.patroni.as_ref().is_some_and(|patroni| patroni.leader.is_some());
+    let may_have_led = |other: &PostgresServer| !other.reachable || other.role == PostgresRole::Primary;
+    has_store(server) && (has_leader || all.any(may_have_led))
 }
 
 fn entry(server: &PostgresServer, all: &ServerSet<'_>) -> MembersEntry {
@@ -47,7 +55,8 @@ fn entry(server: &PostgresServer, all: &ServerSet<'_>) -> MembersEntry {
     let open = open(all, &all.that(is_kin));
     // a standby knows no siblings
     let tells = server.role == PostgresRole::Primary
-        && (server.answers || server.hints.iter().any(|hint| hint.source == HintSource::Sender));
+        && (server.answers || server.hints.iter().any(|hint| hint.source == HintSource::Sender))
+        || patroni_tells(server, all);
     let is_alone = server.lets_replicate && members.is_empty() && all.that(is_kin).0.len() == 1;
     MembersEntry {
         host: server.name.clone(),
@@ -83,6 +92,10 @@ pub fn outputs(all: &ServerSet<'_>) -> PostgresMembersOutput {
     PostgresMembersOutput {
         servers: servers.each(|server| entry(server, all)),
         without: all.that(|server| server.reachable && !server.present && !server.unasked).names(),
-        caveat: words::caveat(&open, &guessed, primaries.some() && would_tell),
+        caveat: words::caveat(
+            &open,
+            &guessed,
+            primaries.some() && would_tell || servers.any(|server| patroni_tells(server, all)),
+        ),
     }
 }

@@ -3,6 +3,7 @@
 
 pub mod advice;
 pub mod causes;
+mod election;
 mod given_up;
 mod inputs;
 mod members;

@@ -51,8 +51,50 @@ pub struct PatroniReading {
     pub leader: Option<String>,
     /// Whether it takes a new copy now.
     pub is_copying: bool,
-    /// The line of its log that says why it does not promote this server.
+    /// The line of its log that says why it does not promote this server. Nothing is decided by it.
     pub passed_over: Option<String>,
+    #[serde(skip)]
+    pub rules: PatroniRules,
+    /// The errors that its own log repeats.
+    #[serde(skip)]
+    pub errors: Vec<refloat_facts::last_exit::ErrorGroup>,
+    /// The reason why Patroni itself has failed, or keeps ending.
+    #[serde(skip)]
+    pub exit: Option<String>,
+}
+
+/// The facts by which Patroni decides whether to promote a server.
+#[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent answers")]
+pub struct PatroniRules {
+    pub settings: Option<PatroniSettings>,
+    /// Whether its API has listed the members, for which it asks its store.
+    pub lists_members: bool,
+    pub is_standby_leader: bool,
+    /// Whether the store has it as a synchronous standby.
+    pub is_synchronous: Option<bool>,
+    /// The bytes by which it is behind the last position of the leader in the store.
+    pub lag: Option<u64>,
+    pub nofailover: bool,
+    pub nosync: bool,
+    /// Whether a tag makes it stream from another standby, or from nobody.
+    pub ignores_leader: bool,
+    pub lacks_watchdog: bool,
+    /// The seconds since Patroni has last written the settings of PostgreSQL.
+    pub settings_age: Option<u64>,
+}
+
+/// The dynamic configuration of a Patroni cluster. Times are in seconds.
+#[derive(Clone, Copy, Debug)]
+pub struct PatroniSettings {
+    pub ttl: u64,
+    pub loop_wait: u64,
+    pub retry_timeout: u64,
+    /// In bytes.
+    pub maximum_lag: u64,
+    pub is_synchronous: bool,
+    pub is_strict: bool,
+    pub is_standby_cluster: bool,
 }
 
 /// The outputs of the inspection before a failover. Stored runs have them under these names.
@@ -146,6 +188,14 @@ pub struct BlockingSession {
     pub began: String,
     /// Its first words, without the texts in quotes.
     pub query: String,
+}
+
+/// A database that takes no writes by a setting of its own.
+#[derive(Clone, Debug, Deserialize)]
+pub struct ClosedDatabase {
+    pub name: String,
+    /// The option of `ALTER DATABASE` that has closed it.
+    pub setting: String,
 }
 
 /// The reading of a server. Positions in the WAL are numbers of bytes.
@@ -259,6 +309,10 @@ pub struct PostgresServer {
     pub commits_wait: bool,
     pub local_commits: bool,
     pub read_only: bool,
+    #[serde(skip_serializing)]
+    pub writes_elsewhere: bool, // `read_only` is set for the database `postgres`, and another one takes writes
+    #[serde(skip_serializing)]
+    pub closed_databases: Vec<ClosedDatabase>,
     pub ids_left: i64,            // until transaction IDs wrap around
     pub old_holders: Vec<String>, // they keep VACUUM from freeing IDs
     pub unarchived: String,       // the file at which archiving fails, or has stopped
@@ -306,6 +360,23 @@ impl PostgresServer {
             && self.apply_delay == 0
             && !self.paused
             && !self.blocked
+    }
+
+    /// Whether it is read-only as a whole.
+    pub fn refuses_writes(&self) -> bool {
+        self.read_only && !self.writes_elsewhere
+    }
+
+    /// The databases that take no writes on a primary that does, unless the inventory says that this is meant.
+    pub fn unaccepted_databases(&self) -> Vec<ClosedDatabase> {
+        let is_accepted = |name: &String| self.given.pg_read_only.iter().flatten().any(|listed| listed == name);
+        let is_writer = self.role == PostgresRole::Primary && !self.refuses_writes();
+        self.closed_databases.iter().filter(|database| is_writer && !is_accepted(&database.name)).cloned().collect()
+    }
+
+    /// The reason why its Patroni has failed, or keeps ending.
+    pub fn patroni_exit(&self) -> Option<&String> {
+        self.patroni.as_ref()?.exit.as_ref()
     }
 
     /// The transaction IDs that it keeps back.

@@ -4,6 +4,7 @@ use super::advice::PostgresAdvice;
 use super::advice::set::ServerSet;
 use super::advice::view::PostgresView;
 use super::causes::PostgresEvidence;
+use super::election::{self, PatroniElection, PromotionBar};
 use super::inputs::{PostgresParams, PostgresWay};
 use super::model::{PatroniReading, PostgresServer};
 use super::outputs::PatroniOutput;
@@ -30,21 +31,13 @@ fn head_may_lead(PostgresView { head, ahead, fed, .. }: &PostgresView<'_>) -> bo
     head.some() && !ahead.some() && !fed.some() && !head.one().disk_full
 }
 
-/// Whether its Patroni runs, and reaches its store.
-fn can_elect(server: &PostgresServer) -> bool {
-    server.patroni.is_some() && !server.manager_stopped && server.waits_for.is_none()
-}
-
 /// The servers, sorted by what Patroni does about them.
 pub struct PatroniAdvice<'a> {
     /// They rest, and their start loses nothing.
     pub to_start: ServerSet<'a>,
     /// They cannot follow the primary with their data.
     to_rebuild: ServerSet<'a>,
-    /// Patroni runs there, and may be about to elect a primary among them.
-    pub electing: ServerSet<'a>,
-    /// Patroni has refused to promote them.
-    passed_over: ServerSet<'a>,
+    election: Option<PatroniElection>,
 }
 
 impl<'a> PatroniAdvice<'a> {
@@ -64,28 +57,50 @@ impl<'a> PatroniAdvice<'a> {
         let second = writers.that(|server| is_newest && !view.rivals.some() && gives_way(view, server));
         let may_copy =
             |server: &PostgresServer| says(server, |own| own.is_copying || !own.answers && !server.manager_stopped);
-        let waiting = view.standbys.that(|server| !writers.some() && can_elect(server));
-        let is_held = |server: &PostgresServer| {
-            server.manager_paused || says(server, |own| own.is_unlocked && own.passed_over.is_some())
-        };
-        let is_stuck = !waiting.any(|server| !is_held(server));
         Self {
             to_start: own.that(|server| rests(server) && leads && fit.has(server)),
             to_rebuild: second
                 .and(&[&unfit.that(|_| has_head)])
                 .that(|server| head.one().answers && own.has(server) && !may_copy(server))
                 .but(&[&view.unproven]),
-            electing: waiting.that(|_| !is_stuck),
-            passed_over: waiting.that(|server| is_stuck && !server.manager_paused),
+            election: PatroniElection::of(view),
         }
     }
 
-    pub fn findings(&self, found: &mut Findings) {
-        let silent = self.electing.that(|server| says(server, |own| !own.answers));
-        found.add(silent.names(), PostgresEvidence::PatroniIsSilent);
-        found.add(self.electing.but(&[&silent]).names(), PostgresEvidence::PatroniElects);
-        let why = self.passed_over.one().patroni.as_ref().and_then(|patroni| patroni.passed_over.clone());
-        found.add(self.passed_over.names(), PostgresEvidence::PatroniPassesOver { why: why.unwrap_or_default() });
+    pub fn findings(&self, view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut Findings) {
+        let electors = election::electors(view);
+        match self.election.clone() {
+            // the primary works, and only refloat cannot ask it
+            Some(PatroniElection::Locked { .. }) if view.fed.some() && !view.is_standby_cluster() => {}
+            Some(election) => {
+                let is_meant =
+                    |server: &PostgresServer| election != PatroniElection::Unasked || says(server, |own| !own.answers);
+                found.add(electors.that(is_meant).names(), election_evidence(election));
+            }
+            None => {}
+        }
+        for server in &view.barred_with_commits().that(|_| advice.needs_primary).0 {
+            if let Some(bar) = PromotionBar::absolute(server) {
+                found.add([server.name.clone()], PostgresEvidence::NewerIsBarred { bar, newest: view.newest.names() });
+            }
+        }
+        found.add(
+            view.without_source().names(),
+            PostgresEvidence::SourceIsLost {
+                source: view.standby_leader.one().upstream.first().cloned().unwrap_or_default(),
+            },
+        );
+        let is_strict = election::settings(&view.managed).is_some_and(|settings| settings.is_strict);
+        let nosync = view.standbys.that(|server| says(server, |own| own.rules.nosync)).names();
+        found.add(
+            view.head.names().only_if(is_strict && advice.jammed && view.short),
+            PostgresEvidence::StrictModeWaits { nosync },
+        );
+        for server in &view.managed.0 {
+            if let Some(why) = server.patroni_exit().cloned() {
+                found.add([server.name.clone()], PostgresEvidence::PatroniEnds { why });
+            }
+        }
     }
 
     /// The params and losses of the proposals.
@@ -107,10 +122,13 @@ impl<'a> PatroniAdvice<'a> {
         let rejoin = PostgresParams { server: HostSet::of(self.to_rebuild.first_name()), ..PostgresParams::default() };
         let failover = PostgresParams {
             primary: advice.failed.names(),
-            discard_data: view.damaged.some(),
+            discard_data: view.must_discard(),
             ..PostgresParams::default()
         };
-        let is_stuck = advice.needs_primary && view.newest.one().patroni.is_some() && !self.electing.some();
+        let would_accept =
+            view.newest.any(|server| server.patroni.is_some() && PromotionBar::absolute(server).is_none());
+        let is_stuck =
+            advice.needs_primary && would_accept && self.election.as_ref().is_none_or(PatroniElection::is_stuck);
         let has_store = !view.managed.any(|server| server.waits_for.is_some());
         // between two histories, a person chooses
         let takes_sides = !view.head.one().running && view.rivals.some();
@@ -133,5 +151,18 @@ impl<'a> PatroniAdvice<'a> {
             .when(has_store && is_stuck)
             .last_resort(),
         ]
+    }
+}
+
+fn election_evidence(election: PatroniElection) -> PostgresEvidence {
+    match election {
+        PatroniElection::Unasked => PostgresEvidence::PatroniIsSilent,
+        PatroniElection::Untimed => PostgresEvidence::ElectionUntimed,
+        PatroniElection::Held { holder } => PostgresEvidence::LockIsHeld { holder },
+        PatroniElection::Locked { ttl, bars } if bars.is_empty() => PostgresEvidence::LockExpires { ttl },
+        PatroniElection::Locked { ttl, bars } => PostgresEvidence::PatroniWillPassOver { ttl, bars },
+        PatroniElection::UnderWay { seconds_left } => PostgresEvidence::PatroniElects { seconds_left },
+        PatroniElection::Barred { seconds, bars } => PostgresEvidence::PatroniPassesOver { seconds, bars },
+        PatroniElection::Overdue { seconds, bars } => PostgresEvidence::ElectionOverdue { seconds, bars },
     }
 }

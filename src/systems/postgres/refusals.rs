@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use super::election::PromotionBar;
 use crate::refusal::Refusals;
 
 pub(super) const NO_PRIMARY: &str = "no primary answers. Run postgres/start or postgres/failover first";
@@ -32,6 +33,10 @@ pub enum CannotLead {
     },
     ReadOnly,
     LocalOnly,
+    /// Patroni rejects its promotion.
+    Barred {
+        bar: PromotionBar,
+    },
 }
 
 impl fmt::Display for CannotLead {
@@ -46,6 +51,7 @@ impl fmt::Display for CannotLead {
                 write!(f, "it needs the primary's {}. Set that, and restart it", settings.join(", "))
             }
             Self::ReadOnly => write!(f, "it has default_transaction_read_only on. Turn that off"),
+            Self::Barred { bar } => write!(f, "it {bar}. {}", bar.repair()),
             Self::LocalOnly => write!(
                 f,
                 "it listens only on localhost. Set listen_addresses and restart it, or set pg_address if that is meant"

@@ -22,16 +22,31 @@ use crate::recovery::Case;
 use crate::system::{Inspection, InspectionRequest};
 use crate::text::distinct;
 use crate::trouble::{self, ServerTrouble};
-use crate::witness;
+use crate::witness::{self, Testimony};
+use refloat_facts::last_exit::{ErrorGroup, own_message};
 use refloat_quorum::HostSet;
 
 pub async fn read(request: &InspectionRequest<'_, Postgres>) -> Vec<PostgresServer> {
     let reader = PostgresReader::new(request, ReadingPace::Survey);
-    let mut servers = reader.compared().await;
-    reader.add_links(&mut servers).await;
+    let linked = async || {
+        let mut servers = reader.compared().await;
+        reader.add_links(&mut servers).await;
+        servers
+    };
+    let mut servers = linked().await;
+    if may_reconnect(&PostgresView::of(&servers, &[])) {
+        servers = linked().await;
+    }
     given_up::read(&request.hosts, &mut servers).await;
     read::copies::read(&request.hosts, &mut servers, &request.context).await;
     servers
+}
+
+/// Whether a standby does not follow, although it points at the primary and can log in there. It may be between two
+/// connections, so only a second reading counts.
+fn may_reconnect(view: &PostgresView<'_>) -> bool {
+    let has_route = |server: &PostgresServer| !server.route.cut && server.route.refusal.is_none();
+    advise(view).to_point.any(|server| server.answers && server.streams_from(view.head.one()) && has_route(server))
 }
 
 /// Adds the findings and the proposals. The guards of its own run judge each proposal.
@@ -41,7 +56,7 @@ pub fn judge(case: &Case<'_, Postgres>, mut outputs: Inspection<Postgres>) -> In
     let fences = given_up::fences(case.servers);
     let mut found = findings(&view, &advice, &fences);
     let patroni = PatroniAdvice::of(&view);
-    patroni.findings(&mut found);
+    patroni.findings(&view, &advice, &mut found);
     let mut proposals = proposals(&view, &advice);
     proposals.extend(patroni.proposals(&view, &advice));
     outputs.cluster.ways = proposal::judge(&proposals, advice.state, &view.up.names(), &mut found, |proposed| {
@@ -50,7 +65,7 @@ pub fn judge(case: &Case<'_, Postgres>, mut outputs: Inspection<Postgres>) -> In
         let Inspection { refusals, cluster, .. } = recovery.plan(&case, outputs::common(&case));
         if refusals.is_empty() { cluster.needless } else { refusals }
     });
-    let logs = case.servers.iter().map(|server| server.signs.testimony(&server.name, None));
+    let logs = case.servers.iter().flat_map(testimonies);
     outputs.remarks = witness::remarks(logs, &found);
     outputs.cluster.patroni = patroni.outputs(&view);
     outputs.cluster.summary = words::summary(&view, &advice);
@@ -58,9 +73,26 @@ pub fn judge(case: &Case<'_, Postgres>, mut outputs: Inspection<Postgres>) -> In
     outputs
 }
 
+/// The log of PostgreSQL, and that of its Patroni unless they are one.
+fn testimonies(server: &PostgresServer) -> impl Iterator<Item = Testimony<'_>> {
+    let own = server.signs.testimony(&server.name, None);
+    let is_shared =
+        |group: &ErrorGroup| own.errors.iter().any(|other| own_message(&other.text) == own_message(&group.text));
+    let apart =
+        server.patroni.as_ref().filter(|patroni| !patroni.errors.is_empty() && !patroni.errors.iter().any(is_shared));
+    let patroni =
+        apart.map(|patroni| Testimony { host: &server.name, errors: &patroni.errors, edits: &[], settings: None });
+    [own].into_iter().chain(patroni)
+}
+
+/// Whether its Patroni has just read the members from its store.
+pub fn has_store(server: &PostgresServer) -> bool {
+    server.waits_for.is_none() && server.patroni.as_ref().is_some_and(|patroni| patroni.rules.lists_members)
+}
+
 /// The servers whose Patroni gets no answer from its store, and the kinds of those stores.
 pub fn waiting<'a>(view: &PostgresView<'a>) -> (ServerSet<'a>, Vec<String>) {
-    let waiting = view.managed.that(|server| server.waits_for.is_some() && !view.writers.some());
+    let waiting = view.managed.that(|server| server.waits_for.is_some());
     let stores = distinct(waiting.0.iter().flat_map(|server| &server.waits_for).filter(|store| !store.is_empty()));
     (waiting, stores)
 }
@@ -77,8 +109,18 @@ fn findings(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, fences: &Fence
         found.add(hosts, CommonEvidence::StartedEmpty { product: "PostgreSQL", copy: copy.clone(), raft: None });
     }
     let (waiting, stores) = waiting(view);
-    found.add(waiting.names(), PostgresEvidence::WaitsForStore { store: stores.first().cloned() });
-    if view.silent.some() && !view.primaries.some() {
+    let store = stores.first().cloned();
+    let connected = view.managed.that(has_store).names();
+    let is_held_up = !view.writers.and(&[&view.standby_leader]).some() && connected.is_empty();
+    found.add(
+        waiting.names(),
+        if is_held_up {
+            PostgresEvidence::WaitsForStore { store }
+        } else {
+            PostgresEvidence::LacksStore { store, connected }
+        },
+    );
+    if is_held_up && view.silent.some() && !view.primaries.some() {
         found.add_detail(PostgresEvidence::MayPromote { silent: view.silent.names() });
     }
     of_copies(view, advice, &mut found);
@@ -158,7 +200,7 @@ fn overrule(server: &PostgresServer) -> WayWithoutServer {
 
 fn of_copies(
     view: &PostgresView<'_>,
-    PostgresAdvice { out, locked_out, .. }: &PostgresAdvice<'_>,
+    PostgresAdvice { out, locked_out, needs_primary, .. }: &PostgresAdvice<'_>,
     found: &mut Findings,
 ) {
     let PostgresView { installed, managed, head, writers, ahead, rivals, newest, silent, fed, .. } = view;
@@ -167,12 +209,13 @@ fn of_copies(
     let frozen = installed.that(|server| server.disk_read_only);
     let denied = view.copies.that(|server| server.denied);
     let cut = cut(view, out);
-    let broken = view.damaged.that(|_| !head.some());
     let diskless = installed.that(|server| !server.unmounted.is_empty());
     // a server that works does not need that file
     let closed = installed.that(|server| !server.closed.is_empty() && (server.crashed || view.unknown.has(server)));
     let doubted = installed.that(|server| !server.unread.is_empty()).but(&[&diskless, &closed]);
 
+    // beside a primary, a damaged standby needs only a new copy
+    let broken = view.damaged.that(|_| !head.some() || *needs_primary);
     found.add(broken.names().only_if(view.copies.some()), PostgresEvidence::Damaged);
     let driven = managed.that(|server| server.patroni.is_some());
     let others = managed.but(&[&driven]);
@@ -238,15 +281,9 @@ fn of_copies(
     } else {
         found.add(unexplained, PostgresEvidence::Silent { has_primary: view.primaries.some() });
     }
-    found.add(fed.names().only_if(!writers.some()), PostgresEvidence::FedByStranger);
+    found.add(fed.names().only_if(!writers.some() && !view.is_standby_cluster()), PostgresEvidence::FedByStranger);
     found.add(cut.names().without(&found.hosts(Cause::PARTITION)), PostgresEvidence::Cut { head: head.names() });
-    found.add(
-        locked_out.names(),
-        PostgresEvidence::LockedOut {
-            are_in_line: !locked_out.but(&[&view.in_line]).some(),
-            error: locked_out.one().route.refusal.clone().unwrap_or_default(),
-        },
-    );
+    of_logins(view, locked_out, found);
     found.add(full.names(), PostgresEvidence::DiskFull);
     for server in &diskless.0 {
         found.add([server.name.clone()], PostgresEvidence::NotMounted { path: server.unmounted.clone() });
@@ -262,9 +299,29 @@ fn of_copies(
     found.add_detail(PostgresEvidence::RepairAccess);
 }
 
-/// Whether it has crashed, and neither its disk nor a closed file is the reason.
+/// Tells a refused login of the standby's own settings from one that refloat has made up.
+fn of_logins(view: &PostgresView<'_>, locked_out: &ServerSet<'_>, found: &mut Findings) {
+    let error = |servers: &ServerSet<'_>| servers.one().route.refusal.clone().unwrap_or_default();
+    let guessed = locked_out.that(|server| server.standby_name.is_empty());
+    // a manager writes the login itself, so no rejoin changes it
+    let managed = locked_out.that(|server| view.managed.has(server));
+    let own = locked_out.but(&[&guessed, &managed]);
+    let are_in_line = !own.but(&[&view.in_line]).some();
+    found.add(own.names(), PostgresEvidence::LockedOut { are_in_line, error: error(&own) });
+    found.add(managed.names(), PostgresEvidence::LoginFails { error: error(&managed) });
+    found.add(
+        guessed.names(),
+        PostgresEvidence::NeedsLogin { user: guessed.one().route.user.clone(), error: error(&guessed) },
+    );
+}
+
+/// Whether PostgreSQL itself has crashed, and neither its disk nor a closed file is the reason.
 fn has_unexplained_crash(server: &PostgresServer) -> bool {
-    server.crashed && !server.disk_full && !server.disk_read_only && server.closed.is_empty()
+    server.crashed
+        && server.patroni_exit().is_none()
+        && !server.disk_full
+        && !server.disk_read_only
+        && server.closed.is_empty()
 }
 
 /// Whether it has led before, and has WAL that the archive lacks.
@@ -353,7 +410,9 @@ fn of_service(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut 
         PostgresEvidence::Released { needed: primary.needed, names: primary.sync_names.clone() },
     );
     found.add(holding.names(), PostgresEvidence::Delayed);
-    found.add(head.names().only_if(primary.answers && primary.read_only), PostgresEvidence::ReadOnly);
+    found.add(head.names().only_if(primary.answers && primary.refuses_writes()), PostgresEvidence::ReadOnly);
+    let databases = primary.unaccepted_databases();
+    found.add(head.names().only_if(!databases.is_empty()), PostgresEvidence::ClosedDatabases { databases });
     found.add(low.names(), PostgresEvidence::PausedForSettings { settings: low.one().too_low.clone() });
     found.add(paused.but(&[&low]).names(), PostgresEvidence::Paused);
     found.add(blocked.names(), PostgresEvidence::ReplayBlocked);

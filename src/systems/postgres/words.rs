@@ -5,7 +5,7 @@ use std::fmt;
 use super::advice::PostgresAdvice;
 use super::advice::view::PostgresView;
 use super::model::{BlockingSession, HintSource, PostgresManager, ServerHint};
-use super::survey::connected;
+use super::survey::{connected, has_store};
 use crate::checks::ServiceChecks;
 use refloat_quorum::QuorumHealth;
 
@@ -23,6 +23,10 @@ pub fn summary(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>) -> String {
         !view.up.some() => "No server can be reached.";
         managed.but(&[installed]).some() => "refloat cannot read the PostgreSQL of {}.", managed.one().manager;
         advice.state == QuorumHealth::Unknown => "refloat cannot ask all that it must know.";
+        view.standby_leader.some() =>
+            "{} leads a standby cluster of Patroni. Standbys that follow it: {} of {}.",
+            view.standby_leader, following.0.len(), view.all.0.len() - 1;
+        view.is_standby_cluster() => "No server leads this standby cluster of Patroni.";
         writers.0.len() > 1 => "There is more than one primary.";
         !head.and(&[&view.silent, &view.unknown]).some() => "No server is a primary.";
         !head.some() => "No server that can be reached and read is a primary.";
@@ -42,8 +46,17 @@ pub fn summary(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>) -> String {
         true => "The primary {head} takes no writes.";
     };
     let mut summary = summary[0].clone();
-    ServiceChecks::of([("reads", true), ("writes", false)]).qualify(advice.state, &mut summary);
+    checks(view).qualify(advice.state, &mut summary);
     summary
+}
+
+/// The readings on which "healthy" rests. The survey has its own finding for each failure.
+fn checks(view: &PostgresView<'_>) -> ServiceChecks {
+    let driven = view.managed.that(|server| server.patroni.is_some());
+    let store = driven.some().then(|| ("Patroni's store", !driven.any(|server| !has_store(server))));
+    let reads = view.head.and(&[&view.standby_leader]).any(|server| server.answers);
+    ServiceChecks::of([("reads", reads), ("writes", false)].into_iter().chain(store))
+        .besides([("the logs", !view.installed.any(|server| !server.signs.shows_log()))])
 }
 
 pub fn session(BlockingSession { pid, user, database, idle, query, .. }: &BlockingSession) -> String {

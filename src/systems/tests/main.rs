@@ -14,6 +14,7 @@ mod kept;
 mod machines;
 mod next_start;
 mod nomad;
+mod patroni;
 mod pods;
 mod postgres;
 mod recording;

@@ -152,7 +152,7 @@ pub fn printed(text: &str) -> Json {
 }
 
 #[track_caller]
-fn says(text: &Json, words: &str) {
+pub fn says(text: &Json, words: &str) {
     assert!(text.as_str().is_some_and(|text| text.contains(words)), "{text} lacks `{words}`");
 }
 
@@ -330,7 +330,7 @@ fn mute_server_is_quoted() {
 #[test]
 fn restarts_and_limits_are_named() {
     let exit = json!({ "failed": false, "restarts": [20, 50], "memory_limit": "64 MiB" });
-    let asked = r#"{"last_exit":{"service":"postgresql@15-shop","log":"/var/log/postgresql/postgresql-15-shop.log"}}"#;
+    let asked = r#"{"last_exit":{"service":"postgresql@15-shop","log":"/var/lib/postgresql/15/main/log"}}"#;
     let found = recorded("healthy").add(SECOND, asked, &exit).survey();
     assert_eq!(found["survey"]["state"], "degraded");
     says(&found["each"][SECOND]["why"], "64 MiB");
@@ -375,4 +375,43 @@ fn check_needs_every_standby_fit() {
         assert!(failover(recorded("healthy").silent(standby), true).needs.contains(&standby.to_owned()));
         assert!(failover(recorded("healthy").silent(standby), false).needs.is_empty());
     }
+}
+
+#[test]
+fn closed_database_is_degraded_until_accepted() {
+    let closed = r#"live={"closed_databases": [{"name": "shop", "setting": "allow_connections false"}], "#;
+    let cluster = recorded("healthy").change(FIRST, "live.sh", replace("live={", closed));
+    let found = &cluster.survey()["survey"];
+    assert_eq!(found["state"], "degraded");
+    says(&found["causes"]["read_only"], "shop has allow_connections false");
+    for (accepted, state) in [("shop", "healthy"), ("blog", "degraded")] {
+        let listed = cluster.clone().set(FIRST, "vars", json!({ "pg_read_only": [accepted] }));
+        assert_eq!(listed.survey()["survey"]["state"], state);
+    }
+}
+
+#[test]
+fn read_only_postgres_database_is_no_outage() {
+    let with = |live| recorded("healthy").change(FIRST, "live.sh", replace(r#""read_only": false"#, live)).survey();
+    assert_eq!(with(r#""read_only": true"#)["survey"]["serves"], false);
+    assert_eq!(with(r#""read_only": true, "writes_elsewhere": true"#)["survey"]["serves"], true);
+}
+
+#[test]
+fn unread_log_is_not_checked() {
+    let with_log = |cluster: Recording, host| cluster.like(host, "main/log", &json!({ "failed": false }));
+    let two = [FIRST, SECOND].into_iter().fold(recorded("healthy"), with_log);
+    says(&two.survey()["summary"], "Not checked: writes, the logs.");
+    says(&with_log(two, THIRD).survey()["summary"], "Not checked: writes.");
+}
+
+#[test]
+fn standby_between_two_connections_is_read_again() {
+    let healthy = recorded("healthy").ready_for_run();
+    let mut between = healthy.answer(THIRD, "live.sh");
+    replace(r#""streaming": true"#, r#""streaming": false"#)(&mut between);
+    let once = healthy.clone().forget(THIRD, "live.sh").like(THIRD, "live.sh", &healthy.answer(THIRD, "live.sh"));
+    let once = once.like_at_first(THIRD, "live.sh", &between);
+    assert_eq!(once.survey()["survey"]["state"], "healthy");
+    assert_eq!(healthy.add(THIRD, "live.sh", &between).survey()["survey"]["to_point"], THIRD);
 }

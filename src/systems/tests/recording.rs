@@ -83,6 +83,10 @@ impl Recording {
         self.hosts.iter().map(|recorded| recorded.0[0]["host"].as_str().unwrap().to_owned()).collect()
     }
 
+    pub fn is_up(&self, host: &str) -> bool {
+        self.hosts.iter().any(|recorded| recorded.0[0]["host"] == host && recorded.0.len() > 1)
+    }
+
     fn lines(&mut self, host: &str) -> &mut Vec<Json> {
         &mut self.hosts.iter_mut().find(|recorded| recorded.0[0]["host"] == host).expect("a recorded host").0
     }

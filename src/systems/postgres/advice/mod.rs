@@ -38,13 +38,15 @@ pub struct PostgresAdvice<'a> {
 
 fn ails(server: &PostgresServer) -> bool {
     let lags = server.role == PostgresRole::Standby && (server.blocked || server.stalled);
-    let is_unattended = server.manager_stopped || server.manager_paused;
+    let is_unattended = server.manager_stopped || server.manager_paused || server.waits_for.is_some();
     lags || is_unattended
         || server.lags()
         || server.empty_start().is_some()
         || server.lock_queue.is_some()
         || !server.unbound.is_empty()
         || server.looping
+        || server.patroni_exit().is_some()
+        || !server.unaccepted_databases().is_empty()
         || server.crowded
         || server.shut
         || server.disk_read_only
@@ -64,12 +66,17 @@ fn archiving_fails(primary: &PostgresServer) -> bool {
 }
 
 fn takes_clients(primary: &PostgresServer) -> bool {
-    primary.answers && !(primary.crowded || primary.shut || primary.read_only)
+    primary.answers && !(primary.crowded || primary.shut || primary.refuses_writes())
 }
 
 /// Whether it reaches the primary, and can write its WAL.
 fn could_follow(server: &PostgresServer) -> bool {
     !(server.route.cut || server.stalled || server.disk_read_only) && server.unmounted.is_empty()
+}
+
+/// Whether another program has yet to give it a login for replication. Any that refloat tries is then a guess.
+fn awaits_login(server: &PostgresServer) -> bool {
+    !server.manager.is_empty() && server.standby_name.is_empty()
 }
 
 /// Whether the head is the one primary, has the newest data, and runs or may be started.
@@ -94,15 +101,16 @@ pub fn advise<'a>(view: &PostgresView<'a>) -> PostgresAdvice<'a> {
     advice.unarchived = archiving_fails(head);
     let held_up = installed.that(|server| server.disk_full || server.paused);
     let all_follow = view.following.0.len() + 1 == view.all.0.len() && !held_up.some();
-    let whole = all_follow && !released && !view.short;
+    let whole = all_follow && !released && !view.short && !view.without_source().some();
     advice.alone = live && view.all.0.len() == 1 && head.senders.is_empty();
     let lacks_server = !view.missing.is_empty() || advice.alone && (head.lets_replicate || head.slots_in_use);
     let blind = view.unread.some() || view.copies.any(|server| server.denied);
-    advice.serves = writers.0.len() <= 1 && takes_clients(head) && !(stuck || advice.jammed);
+    advice.serves = writers.0.len() <= 1 && takes_clients(head) && !(stuck || advice.jammed)
+        || view.standby_leader.any(|server| !server.crowded);
     let has_flaw = advice.unarchived || advice.wraps || lacks_server;
     advice.state = match writers.0.len() {
         _ if blind || !installed.some() || view.managed.but(&[installed]).some() => QuorumHealth::Unknown,
-        0 if fed.some() => QuorumHealth::Unknown,
+        0 if fed.some() && !view.is_standby_cluster() => QuorumHealth::Unknown,
         _ if !advice.serves => QuorumHealth::Outage,
         _ if whole && !(installed.any(ails) || has_flaw) => QuorumHealth::Healthy,
         _ => QuorumHealth::Degraded,
@@ -119,8 +127,8 @@ pub fn advise<'a>(view: &PostgresView<'a>) -> PostgresAdvice<'a> {
     let may_act = !blind && !view.managed.some();
     advice.out = installed.that(|_| live).but(&[&view.head, &view.following, &view.holding, &view.foreign]);
     // a diagnosis does not try the login of a donor
-    advice.locked_out =
-        advice.out.that(|server| !server.route.cut && server.route.refusal.is_some() && !view.donor(server).some());
+    let tried = advice.out.that(|server| !view.donor(server).some() && !awaits_login(server));
+    advice.locked_out = tried.that(|server| !server.route.cut && server.route.refusal.is_some());
     let fit = advice.out.that(could_follow);
     let failing = view.in_line.that(|server| server.failure == Some(PostgresStartFailure::Data));
     let failing = failing.and(&[&view.stopped.that(|server| server.failure == Some(PostgresStartFailure::Unclear))]);
@@ -144,7 +152,7 @@ pub fn advise<'a>(view: &PostgresView<'a>) -> PostgresAdvice<'a> {
     }
 
     let against = writers.and(&[fed, &view.newer, &view.split, &view.overwritten, unknown]);
-    let is_gone = !view.head.some() || ahead.some() || head.crashed;
+    let is_gone = (!view.head.some() || ahead.some() || head.crashed) && !view.is_standby_cluster();
     advice.needs_primary = is_gone && !against.some() && !view.foreign.any(|server| server.running);
     // a full disk comes first, unless a slot has filled it and leaves nothing to delete
     let is_due = may_act && advice.needs_primary && !(head.disk_full && unclaimed.is_empty());
@@ -155,6 +163,7 @@ pub fn advise<'a>(view: &PostgresView<'a>) -> PostgresAdvice<'a> {
         .best(|server| (led(server), !standbys.has(server), newest.one().streams_from(server), !server.reachable));
     let overruled =
         view.copies.that(|server| newest.some() && server.role != PostgresRole::Fenced && lacks(newest.one(), server));
-    advice.failover_loses = advice.failed.and(&[silent, damaged, &view.blank, rivals, &overruled]);
+    advice.failover_loses =
+        advice.failed.and(&[silent, damaged, &view.blank, rivals, &overruled, &view.barred_with_commits()]);
     advice
 }

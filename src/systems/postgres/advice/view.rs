@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use super::roll;
 use super::set::ServerSet;
+use crate::postgres::election::{self, PromotionBar};
 use crate::postgres::model::PostgresRole::{Absent, Blank, Damaged, Fenced, Primary, Standby, Unknown};
 use crate::postgres::model::{HintSource, PostgresServer, PostgresStartFailure, ServerHint, TimelineFork};
 use crate::postgres::refusals::CannotLead;
@@ -90,11 +91,13 @@ pub struct PostgresView<'a> {
     pub copies: ServerSet<'a>,
     pub standbys: ServerSet<'a>,
     pub primaries: ServerSet<'a>,
-    pub writers: ServerSet<'a>,     // the primaries that run
-    pub overwritten: ServerSet<'a>, // by a primary that went back in time; only their memory may have what it lost
+    pub writers: ServerSet<'a>,        // the primaries that run
+    pub overwritten: ServerSet<'a>,    // by a primary that went back in time; only their memory may have what it lost
     pub stray: ServerSet<'a>, // on a later timeline without a commit, while the earlier one went on without a fence
     pub fed: ServerSet<'a>,   // by a server that refloat cannot ask
     pub newest: ServerSet<'a>, // the one to promote
+    pub passed_over: ServerSet<'a>, // they have more WAL than that one, and Patroni rejects their promotion
+    pub standby_leader: ServerSet<'a>, // it leads a standby cluster of Patroni, which has no primary
     pub ask_newest: ServerSet<'a>, // they need `mark_at_newest`
     pub newer: ServerSet<'a>, // stopped primaries with commits that it lacks
     pub split: ServerSet<'a>, // it has another record in the place of their last commit, or a reset lies between
@@ -127,6 +130,8 @@ impl<'a> PostgresView<'a> {
         view.rank(giving_way);
         if view.head.some() {
             view.compare(view.head.one());
+        } else {
+            view.follow_standby_leader();
         }
         view
     }
@@ -174,7 +179,9 @@ impl<'a> PostgresView<'a> {
         let sources = self.primaries.that(|server| !giving_way.contains(&server.name));
         self.head =
             sources.best(|server| (server.running, !self.stray.has(server), server.timeline, server.last_record));
-        self.newest = self.copies.but(&[&self.primaries]).best(|server| {
+        let candidates = self.copies.but(&[&self.primaries]);
+        let allowed = candidates.that(|server| PromotionBar::absolute(server).is_none());
+        self.newest = if allowed.some() { &allowed } else { &candidates }.best(|server| {
             let end = if server.role == Standby { server.last_record } else { server.last_commit };
             // a reset gives a high position, and no data
             let is_reset = self.standbys.any(|other| skips(server, other) && other.timeline == server.timeline);
@@ -185,6 +192,10 @@ impl<'a> PostgresView<'a> {
         });
         let new = self.newest.one();
         let others = self.copies.that(|server| self.newest.some() && !self.newest.has(server));
+        let has_more =
+            |server: &PostgresServer| (server.timeline, server.last_record) > (new.timeline, new.last_record);
+        let is_unled = !self.writers.some() && !self.fed.some();
+        self.passed_over = candidates.but(&[&allowed, &self.newest]).that(|server| is_unled && has_more(server));
         let is_newer = |server: &PostgresServer| {
             self.outranks(server, new, true) || !apart(new, server) && server.last_commit > new.last_record
         };
@@ -259,6 +270,35 @@ impl<'a> PostgresView<'a> {
             head.answers && head.needed > head.confirming(if head.commits_wait { &names } else { &head.senders });
     }
 
+    fn follow_standby_leader(&mut self) {
+        let leads = |server: &PostgresServer| server.patroni.as_ref().is_some_and(|own| own.rules.is_standby_leader);
+        self.standby_leader = self.standbys.that(|server| server.answers && leads(server));
+        let streaming = self.standbys.that(|server| server.streaming && server.upstream_answers);
+        self.following = streaming.that(|_| self.standby_leader.some()).but(&[&self.standby_leader, &self.fed]);
+    }
+
+    /// Whether Patroni makes the servers follow a primary elsewhere.
+    pub fn is_standby_cluster(&self) -> bool {
+        let is_set = election::settings(&self.managed).is_some_and(|settings| settings.is_standby_cluster);
+        !self.head.some() && (is_set || self.standby_leader.some())
+    }
+
+    /// The leader of a standby cluster, if it has a server to stream from and does not.
+    pub fn without_source(&self) -> ServerSet<'a> {
+        self.standby_leader.that(|server| !(server.upstream.is_empty() || server.streaming && server.upstream_answers))
+    }
+
+    /// The standbys that Patroni must not promote, and that have commits which the newest of the others lacks.
+    pub fn barred_with_commits(&self) -> ServerSet<'a> {
+        let new = self.newest.one();
+        self.passed_over.that(|server| lacks(new, server) || server.last_commit > new.last_record)
+    }
+
+    /// Whether a failover needs `discard_data` for a reason that a cause names.
+    pub fn must_discard(&self) -> bool {
+        self.damaged.some() || self.barred_with_commits().some()
+    }
+
     /// Whether a standby that refloat has not asked may have confirmed commits.
     pub fn lacks_witness(&self) -> bool {
         self.missing.iter().any(|hint| hint.source == HintSource::Synchronous)
@@ -283,6 +323,7 @@ impl<'a> PostgresView<'a> {
             (server.read_only, CannotLead::ReadOnly),
             (server.local_only && server.given.pg_address.is_none(), CannotLead::LocalOnly),
         ];
-        all.into_iter().find_map(|(holds, reason)| holds.then_some(reason))
+        let barred = PromotionBar::absolute(server).map(|bar| CannotLead::Barred { bar });
+        barred.or_else(|| all.into_iter().find_map(|(holds, reason)| holds.then_some(reason)))
     }
 }

@@ -46,6 +46,11 @@ impl ScriptLines {
         self.get(key).unwrap_or_default()
     }
 
+    /// The age of a time that the script has printed beside `now`.
+    pub fn seconds_since(&self, key: &str) -> Option<u64> {
+        self.get::<u64>("now")?.checked_sub(self.get(key)?)
+    }
+
     pub fn has(&self, key: &str, value: &str) -> bool {
         self.all(key).iter().any(|line| line == value)
     }

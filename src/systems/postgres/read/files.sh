@@ -34,6 +34,7 @@ for it in /base /global /standby.signal /recovery.signal /backup_label .rewindin
   /postgresql-auto-failover.conf; do [ ! -e "$data$it" ] || echo "has=${it#/}"; done
 [ ! -x "$PG_BIN/repmgr" ] || echo has=repmgr
 ! grep -qsE '"pause": *true' "$data/patroni.dynamic.json" || echo patroni=paused
+[ ! -e "$data/patroni.dynamic.json" ] || stat -Lc written=%Y "$PG_CONF"
 hba=${PG_CONF%/*}/pg_hba.conf && { [ -e "$hba" ] || hba=$(ask hba_file); }
 awk '$1 ~ /^host/ && $2 ~ /(^|,)replication(,|$)/ && $5 != "reject" && $6 != "reject" {
   print "hba=" $4 ($5 ~ /^[0-9.]+$|:/ ? "/" $5 : "") }' "${hba:-/dev/null}"

@@ -42,7 +42,9 @@ pub fn collect(
     server.lets_replicate = ranges.iter().any(|range| !is_local(range));
     // a name stands before its addresses
     let upstream = if server.has_host_list { Vec::new() } else { server.upstream.clone() };
-    all.extend(server.upstream.first().map(|name| ServerHint {
+    // the source of a standby cluster is none of its servers
+    let is_standby_leader = server.patroni.as_ref().is_some_and(|patroni| patroni.rules.is_standby_leader);
+    all.extend(server.upstream.first().filter(|_| !is_standby_leader).map(|name| ServerHint {
         addresses: distinct([std::slice::from_ref(name), &upstream].concat()),
         ..at(HintSource::Stream, name)
     }));

@@ -14,6 +14,11 @@ select coalesce(case when :writing then :flush() end, '0/0') as flushed \gset
 select case when :'flushed' = '0/0' then false
   when (select :flush() > :'flushed' from pg_sleep(0.1)) then false
   else (select :flush() = :'flushed' from pg_sleep(3)) end as still \gset
+with databases as (select datname as name, case when not datallowconn then 'allow_connections false'
+    when datconnlimit = 0 and datname <> 'postgres' then 'connection limit 0'
+    when exists (select from pg_db_role_setting, unnest(setconfig) as line where setdatabase = pg_database.oid
+      and setrole = 0 and line ~* '^default_transaction_read_only=(on|t|y|1)')
+    then 'default_transaction_read_only = on' end as setting from pg_database where not datistemplate)
 select 'live', jsonb_build_object(
   'up_since', to_char(pg_postmaster_start_time() at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS'),
   'recovered', exists (select from pg_stat_activity where backend_type = 'checkpointer'
@@ -69,6 +74,9 @@ select 'live', jsonb_build_object(
   'commits_wait', exists (select from pg_stat_activity where wait_event = 'SyncRep' and now() - query_start > '5s'),
   'local_commits', current_setting('synchronous_commit') in ('local', 'off'),
   'read_only', current_setting('default_transaction_read_only')::bool,
+  'writes_elsewhere', exists (select from databases where setting is null)
+    and (select source from pg_settings where name = 'default_transaction_read_only') = 'database',
+  'closed_databases', array(select to_jsonb(databases) from databases where setting is not null order by name),
   'slots_in_use', exists (select from pg_replication_slots where slot_type = 'physical' and not temporary),
   'idle_slots', array(select slot_name from pg_replication_slots where not active),
   'idle_logical', array(select slot_name from pg_replication_slots where slot_type = 'logical' and not active),

@@ -1,13 +1,11 @@
 //! Finds the cluster of a host, and the program that is in charge of it.
 
-use serde::Deserialize;
-use serde::de::DeserializeOwned;
-
 use super::ask::ScriptLines;
 use super::hints;
+use super::patroni::{PatroniAnswers, PatroniMember};
 use crate::address::place;
 use crate::fact::LastExitOf;
-use crate::host::{HttpQuestion, InspectedHost, ask_if};
+use crate::host::{InspectedHost, ask_if};
 use crate::postgres::model::{HintSource, PatroniReading, PostgresManager, PostgresServer, ServerHint};
 use crate::postgres::words::sentences;
 use crate::settings::SettingSources;
@@ -36,25 +34,11 @@ crate::settings! {
         api: Option<String> = keys ["$PATRONI_RESTAPI_LISTEN", "restapi.listen"],
         scope: String = keys ["$PATRONI_SCOPE", "scope"],
         name: String = keys ["$PATRONI_NAME", "name"],
+        nofailover: Option<String> = keys "tags.nofailover",
         api_certificate: Option<String> = paths "restapi.certfile",
         etcd: Vec<String> = lists ["etcd3.hosts", "etcd3.host", "etcd.hosts", "etcd.host"],
     }
 }
-
-#[derive(Deserialize)]
-struct PatroniCluster {
-    members: Vec<PatroniMember>,
-}
-
-#[derive(Deserialize)]
-struct PatroniMember {
-    name: Option<String>,
-    host: Option<String>,
-    role: Option<String>,
-}
-
-/// A round of Patroni with its default `loop_wait`, and a retry.
-const ROUND_SECONDS: u64 = 20;
 
 pub fn folder(path: Option<&String>) -> Option<String> {
     Some(path?.rsplit_once('/')?.0.to_owned())
@@ -138,36 +122,20 @@ fn debian(server: &mut PostgresServer, host: &ScriptLines, named: &str, name: &s
     Some(())
 }
 
-/// The answer of `/patroni`.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct PatroniStatus {
-    state: String,
-    cluster_unlocked: bool,
-    /// The seconds since 1970 at which its store has last answered.
-    dcs_last_seen: Option<u64>,
-}
-
-/// Gets these keys of an answer of Patroni's API. A server that is no primary answers with an error status.
-async fn ask_patroni<T: DeserializeOwned>(
-    host: &InspectedHost<'_>,
-    keys: &PatroniKeys,
-    path: &str,
-    keep: &[&str],
-) -> Option<T> {
+/// The start of the URLs of Patroni's API.
+fn patroni_api(keys: &PatroniKeys) -> Option<String> {
     let HostPort { host: address, port } = HostPort::split(keys.api.as_ref()?);
     let address = if matches!(address, "" | "*" | "0.0.0.0" | "::") { "localhost" } else { address };
-    let url = format!("http{}://{}{path}", if keys.api_certificate.is_some() { "s" } else { "" }, place(address, port));
-    host.http(HttpQuestion { path: &url, unverified: true, keep, ..HttpQuestion::default() }).await.ok()?.body().ok()
-}
-
-/// The members that Patroni's API lists. It lists none without its store, and forgets a dead one within a minute.
-async fn patroni_members(host: &InspectedHost<'_>, keys: &PatroniKeys) -> Option<Vec<PatroniMember>> {
-    ask_patroni(&host.within(1), keys, "/cluster", &["members"]).await.map(|PatroniCluster { members }| members)
+    Some(format!("http{}://{}", if keys.api_certificate.is_some() { "s" } else { "" }, place(address, port)))
 }
 
 /// Takes the cluster that Patroni's settings name, if there is one.
-pub async fn patroni(host: &InspectedHost<'_>, server: &mut PostgresServer, machine: &ScriptLines) -> Option<()> {
+pub async fn patroni(
+    host: &InspectedHost<'_>,
+    server: &mut PostgresServer,
+    machine: &ScriptLines,
+    only_names: bool,
+) -> Option<()> {
     let file: String = machine.get("patroni")?;
     let (found, keys) = host
         .settings::<PatroniKeys>(&SettingSources {
@@ -179,45 +147,39 @@ pub async fn patroni(host: &InspectedHost<'_>, server: &mut PostgresServer, mach
     let unit = found.launch.service.unwrap_or("patroni".into());
     let log = host.fact(LastExitOf { service: &unit, log: keys.log.as_deref() });
     let runs = found.launch.running == Some(true) || machine.has("program", "patroni");
-    let api = host.within(3);
-    let status = ask_patroni::<PatroniStatus>(&api, &keys, "/patroni", &["state", "cluster_unlocked", "dcs_last_seen"]);
-    let (log, members, status) =
-        tokio::join!(ask_if(runs, log), ask_if(runs, patroni_members(host, &keys)), ask_if(runs, status));
-    let status = status.flatten();
-    let (answers, status) = (status.is_some(), status.unwrap_or_default());
-    let lines = log.unwrap_or_default().lines;
+    let api = patroni_api(&keys).filter(|_| runs);
+    let answers = ask_if(api.is_some(), PatroniAnswers::ask(host, api.as_deref().unwrap_or_default(), only_names));
+    let (log, answers) = tokio::join!(ask_if(runs, log), answers);
+    let (log, answers) = (log.unwrap_or_default(), answers.unwrap_or_default());
+    let status = answers.status.as_ref();
     server.manager_stopped = !runs && found.launch.running.is_some();
-    let members = members.flatten().unwrap_or_default();
-    let leader =
-        members.iter().find(|member| member.role.as_deref() == Some("leader")).and_then(|member| member.name.clone());
-    let hint = |member: PatroniMember| {
-        Some(ServerHint { name: member.name?, ..hints::at(HintSource::Patroni, &member.host?) })
+    server.manager_paused = status.is_some_and(|status| status.pause);
+    let hint = |member: &PatroniMember| {
+        Some(ServerHint { name: member.name.clone()?, ..hints::at(HintSource::Patroni, member.host.as_ref()?) })
     };
-    server.hints = members.into_iter().filter_map(hint).collect();
+    server.hints = answers.members.iter().flatten().filter_map(hint).collect();
     // a store that runs on this server is likely to run on the others
     let store = keys.etcd.iter().flat_map(|list| list.split(',')).map(|place| HostPort::split(place.trim()).host);
     if store.clone().any(|address| server.own.iter().any(|own| own == address)) {
         server.hints.extend(store.map(|address| hints::at(HintSource::Store, address)));
     }
-    // each round that has reached the store tells who has the lock, or "no action"
-    let mut since = lines.iter().rev().take_while(|line| !mentions(line, &["no action", "Lock owner"]));
-    let complains = since.any(|line| mentions(line, &["DCS", "Etcd", "etcd", "Consul", "consul", "list of machines"]));
-    // it also complains of one dead endpoint among those that work
-    let silence = status.dcs_last_seen.zip(machine.get::<u64>("now")).map(|(seen, now)| now.saturating_sub(seen));
-    let waits = complains && silence.is_none_or(|seconds| seconds > ROUND_SECONDS);
+    let waits = answers.has_lost_store(machine.get("now"), &log.lines);
     let reasons =
         ["exceeds maximum replication lag", "not allowed to promote", "is behind last known cluster timeline"];
-    let passed_over = lines.iter().rev().take(20).find(|line| mentions(line, &reasons));
+    let passed_over = log.lines.iter().rev().take(20).find(|line| mentions(line, &reasons));
     server.patroni = Some(PatroniReading {
         settings: file,
         ctl: machine.get("patronictl").unwrap_or("patronictl".into()),
         scope: keys.scope,
+        rules: answers.rules(&keys.name, keys.nofailover),
         name: keys.name,
-        answers,
-        is_unlocked: status.cluster_unlocked,
-        leader,
-        is_copying: status.state == "creating replica",
+        answers: status.is_some(),
+        is_unlocked: status.is_some_and(|status| status.cluster_unlocked),
+        leader: answers.leader(),
+        is_copying: status.is_some_and(|status| status.state == "creating replica"),
         passed_over: passed_over.map(|line| line.rsplit("INFO: ").next().unwrap_or(line).to_owned()),
+        errors: log.groups,
+        exit: None,
     });
     server.waits_for =
         waits.then(|| if keys.etcd.is_empty() { keys.consul.map_or("", |_| "consul") } else { "etcd" }.into());

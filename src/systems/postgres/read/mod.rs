@@ -5,6 +5,7 @@ pub(super) mod copies;
 mod hints;
 mod locate;
 mod log;
+mod patroni;
 pub(super) mod server;
 mod wal;
 

@@ -45,7 +45,7 @@ pub async fn read(
     let name = params.cluster.as_deref().unwrap_or("main");
     server.addresses = distinct([&server.addresses[..], &machine.all("address")].concat());
     server.own = machine.all("address");
-    let by_patroni = locate::patroni(host, server, &machine).await.is_some();
+    let by_patroni = locate::patroni(host, server, &machine, only_names).await.is_some();
     let unit = if by_patroni { None } else { locate::cluster(server, &machine, unit, name) }.unwrap_or_default();
     server.present |= server.conf.is_some() || ["pid", "patroni"].iter().any(|key| !machine.all(key).is_empty());
     let is_found = server.conf.is_some() && server.problem.is_empty();
@@ -80,7 +80,10 @@ pub async fn read(
     let sockets = files.get::<String>("open_socket").filter(|_| runs).or(files.get("unix_socket_directories"));
     server.socket = sockets.as_deref().unwrap_or("localhost").split(',').next().map(Into::into);
     server.version = files.get("version").unwrap_or(0);
-    server.manager_paused = by_patroni && files.has("patroni", "paused");
+    server.manager_paused |= by_patroni && files.has("patroni", "paused");
+    if let Some(patroni) = &mut server.patroni {
+        patroni.rules.settings_age = files.seconds_since("written");
+    }
     // each of these may wait, so they do it together
     let host = &host.with_env(&[("ONLY_NAMES", only_names.then_some("yes"))]);
     let (live, upstream, volume) = tokio::join!(
@@ -223,7 +226,7 @@ fn answers(server: &mut PostgresServer, files: &ScriptLines, live: &ScriptLines)
     } else if let Some(answer) = live.get::<String>("live") {
         let mut fields: Map<String, Json> = typed(json!(server))?;
         fields.append(&mut serde_json::from_str(&answer)?);
-        *server = PostgresServer { answers: true, ..typed(fields.into())? };
+        *server = PostgresServer { answers: true, patroni: server.patroni.take(), ..typed(fields.into())? };
     } else {
         server.hung = live.has("exit", "124") || live.0.contains("timeout expired");
         server.crowded = log::is_crowded(&live.0);
@@ -266,13 +269,17 @@ fn settings(server: &mut PostgresServer, files: &ScriptLines, live: &ScriptLines
     }
 }
 
+fn serves(server: &PostgresServer) -> bool {
+    server.answers && (server.role != PostgresRole::Standby || server.streaming)
+}
+
 /// The shared signs, and the log of a server that does not serve.
 async fn signs(
     host: &InspectedHost<'_>,
     server: &PostgresServer,
     subject: &ExaminedServer,
 ) -> (ServerSigns, Option<LastExit>) {
-    let serves = server.answers && (server.role != PostgresRole::Standby || server.streaming);
+    let serves = serves(server);
     // the log of a server at work quotes the statements of its clients
     let host = if serves { &host.secretly() } else { host };
     let signs = examine::signs(host, subject, if server.answers { ApiState::Answers } else { ApiState::Silent }).await;
@@ -296,15 +303,18 @@ async fn condition(
     subject.log = server.given.pg_log.clone().or(debian);
     subject.settings = Vec::from_iter(locate::folder(server.conf.as_ref()));
     subject.running = server.running;
-    subject.age_seconds = files.get::<u64>("now").and_then(|now| now.checked_sub(files.get("started")?));
+    subject.age_seconds = files.seconds_since("started");
+    let collected = files.has("logging_collector", "on").then(|| path("log_directory"));
+    if serves(server) && collected.is_some() {
+        subject.log.clone_from(&collected);
+    }
     let (mut found, mut log) = signs(host, server, &subject).await;
     let goes_on = |log: &LastExit| log::goes_on(&log.lines) || log.lines.is_empty() || log.error.is_some();
-    if files.has("logging_collector", "on") && log.as_ref().is_some_and(|log| server.running || goes_on(log)) {
-        subject.log = Some(path("log_directory"));
+    if collected.is_some() && !serves(server) && log.as_ref().is_some_and(|log| server.running || goes_on(log)) {
+        subject.log.clone_from(&collected);
         (found, log) = signs(host, server, &subject).await;
     }
     if server.recovered {
-        let collected = files.has("logging_collector", "on").then(|| path("log_directory"));
         let place = collected.or(subject.log.clone()).unwrap_or_default();
         let said = ask(host, server, CRASHES, &[&place]).await.unwrap_or_default();
         if let Some(count @ 3..) = said.get::<u32>("crashes") {
@@ -351,7 +361,11 @@ async fn condition(
     server.unknowns = result.unknowns;
     [server.unread, server.unmounted, server.closed] =
         [&doubt, &volume.unmounted, &volume.denied].map(|text| text.clone().unwrap_or_default());
-    server.looping |= !failed && result.crash.is_some();
+    match &mut server.patroni {
+        // the unit is Patroni's, and so are its exits
+        Some(patroni) => patroni.exit.clone_from(&result.crash),
+        None => server.looping |= !failed && result.crash.is_some(),
+    }
     server.signs = found.clone();
     server.logged = log.errors.iter().find(|error| !log::is_routine(error)).cloned();
     let crash = found.failure().filter(|_| result.cause == Some(Cause::CRASH) && server.too_low.is_empty());

@@ -174,7 +174,7 @@ impl StandbyChoice {
 /// The standbys that follow after a failover, and those of them that must be told. A cascade stays as it is; a list
 /// of hosts or a floating address is none.
 pub(super) fn followers<'a>(view: &PostgresView<'a>) -> (ServerSet<'a>, ServerSet<'a>) {
-    let all = view.standbys.but(&[&view.newest, &view.split, &view.overwritten]);
+    let all = view.standbys.but(&[&view.newest, &view.split, &view.overwritten, &view.passed_over]);
     let is_standby =
         |name: &String| view.standbys.any(|server| server.addresses.contains(name) && !server.upstream.contains(name));
     (all.clone(), all.that(|server| server.has_host_list || !server.upstream.iter().any(is_standby)))
@@ -208,8 +208,9 @@ pub(super) fn question(
     let act = |server @ PostgresServer { name, .. }: &PostgresServer| {
         sentences! {
             true =>
-                "Promote {name} ({}), at {}: no standby in reach has more WAL.",
-                server.unit, server.lsn.as_deref().unwrap_or("?");
+                "Promote {name} ({}), at {}: no standby {} has more WAL.",
+                server.unit, server.lsn.as_deref().unwrap_or("?"),
+                if view.passed_over.some() { "that Patroni may promote" } else { "in reach" };
             !server.committed.is_empty() =>
                 "Its last commit is of {} UTC.", server.committed.split('.').next().unwrap_or_default();
             server.apply_delay > 0 || server.paused => "It holds changes back, and will apply them all.";
@@ -228,6 +229,8 @@ pub(super) fn question(
                 "{name} has commits of its own, on timeline {timeline}: they stay only on its disk.";
             other_history.has(server) =>
                 "{name} has commits of another history: they are lost, and it needs postgres/rejoin afterwards.";
+            view.barred_with_commits().has(server) =>
+                "{name} has newer commits, and Patroni must not promote it: they are lost when it is rewound.";
             view.blank.has(server) || damaged.has(server) =>
                 "{name} has no usable data: commits that only it had are lost.";
             unknown.has(server) => "{name} cannot be read: {unread}. Commits that only it has are lost.";

@@ -7,12 +7,14 @@ use super::guards::{self, PlanIfInCharge};
 use crate::postgres::Postgres;
 use crate::postgres::advice::set::ServerSet;
 use crate::postgres::advice::view::PostgresView;
+use crate::postgres::election::{self, PatroniElection};
 use crate::postgres::model::PostgresServer;
-use crate::postgres::patroni::{PatroniAdvice, rests};
+use crate::postgres::patroni::rests;
 use crate::postgres::read::{PostgresReader, ReadingPace};
 use crate::recovery::{Case, Recovery};
 use crate::refusal::{ListedReason, Refusals};
 use crate::system::InspectionRequest;
+use refloat_quorum::HostSet;
 
 pub struct PatroniFailover {
     pub choice: StandbyChoice,
@@ -24,7 +26,7 @@ impl Recovery for PatroniFailover {
     type Plan = PlanIfInCharge<ChosenStandby>;
 
     fn reasons() -> Vec<ListedReason> {
-        [CannotFailOver::ALL, PatroniWouldAct::ALL, &guards::reasons_under_patroni()].concat()
+        [CannotFailOver::ALL, PatroniWouldAct::ALL, AgainstPatroniRules::ALL, &guards::reasons_under_patroni()].concat()
     }
 
     async fn read(&self, request: &InspectionRequest<'_, Postgres>) -> (Vec<PostgresServer>, ()) {
@@ -37,7 +39,17 @@ impl Recovery for PatroniFailover {
             chosen.question = question(view);
             chosen.targets.to_start = view.newest.that(rests).names();
             chosen.needless.when(view.writers.some(), CannotFailOver::PrimaryAnswers { fed: view.writers.names() });
-            refusals.on(PatroniAdvice::of(view).electing.names(), PatroniWouldAct::Elects);
+            let electors = election::electors(view).names();
+            match PatroniElection::of(view) {
+                Some(PatroniElection::Unasked | PatroniElection::Untimed) => {
+                    refusals.on(electors, PatroniWouldAct::MayElect)
+                }
+                Some(election) if !election.is_stuck() => refusals.on(electors, PatroniWouldAct::Elects),
+                _ => {}
+            }
+            refusals.when(view.is_standby_cluster(), AgainstPatroniRules::StandbyCluster);
+            let newer = view.barred_with_commits().names().only_if(!self.choice.discard_data);
+            refusals.when(!newer.is_empty(), AgainstPatroniRules::NewerIsBarred { newer, newest: view.newest.names() });
             // refloat cannot fence a primary that Patroni starts
             refusals.on(
                 view.primaries.that(may_be_started).names().only_if(!view.writers.some()),
@@ -59,16 +71,36 @@ fn question(view: &PostgresView<'_>) -> String {
     let mut text = failover::question(view, &none, &none, &none);
     let rewinds = "When the old primary is back, Patroni may rewind it. To keep its commits, stop Patroni there first.";
     text.to_do.push(rewinds.to_owned());
+    let is_strict = election::settings(&view.managed).is_some_and(|settings| settings.is_strict);
+    let can_confirm = |server: &PostgresServer| server.patroni.as_ref().is_some_and(|own| !own.rules.nosync);
+    if is_strict && !failover::followers(view).0.any(can_confirm) {
+        let hangs = "No standby is left to confirm commits, so they will wait until synchronous_mode_strict is off.";
+        text.to_do.push(hangs.to_owned());
+    }
     text.to_string().replace("postgres/", "postgres/patroni-")
 }
 
 reasons! {
     /// Patroni is about to make a primary by itself.
     pub enum PatroniWouldAct {
-        /// Patroni is about to elect a primary.
-        Elects as SplitBrain => "Patroni is about to elect a primary by itself; wait, and diagnose again";
+        /// A member still has Patroni's lock, or an election is under way.
+        Elects as SplitBrain => "Patroni's lock is still held, or it is about to elect a primary; diagnose again";
+        /// It is unknown whether Patroni is about to elect a primary.
+        MayElect as NoEvidence => "it is unknown whether Patroni is about to elect a primary; see `refloat diagnose`";
         /// The old primary is stopped, and its Patroni may start it.
         MayStart as SplitBrain =>
             "it was the primary, and its Patroni runs and may start it. Wait, or stop Patroni there";
+    }
+}
+
+reasons! {
+    /// Patroni's own rules are in the way.
+    pub enum AgainstPatroniRules {
+        /// The servers are a standby cluster.
+        StandbyCluster as WrongTarget => "this is a standby cluster, in which Patroni promotes no server to a primary";
+        /// Patroni must not promote the standby with the newest commits (overrule: discard_data).
+        NewerIsBarred { newer: HostSet, newest: HostSet } as DataLoss =>
+            "{newer} has commits that {newest} lacks, and Patroni must not promote it. Change that, or give them up \
+             with discard_data=true";
     }
 }

@@ -3,6 +3,7 @@
 use serde_json::{Value as Json, json};
 
 use super::{Scene, assert_lists_are_exact};
+use crate::patroni::PatroniScene;
 use crate::postgres::{FIRST, SECOND, THIRD, prepend, printed, replace, without_wal};
 use crate::recording::Recording;
 
@@ -103,7 +104,9 @@ fn with_patroni() -> Vec<Scene> {
         "8008/cluster",
         &json!({ "status": 200, "body": members.to_string() }),
     );
-    [mixed, resting(THIRD).silent(FIRST), resting(SECOND), paused].map(|cluster| (cluster, json!({}))).into()
+    let ruled = [PatroniScene::leaderless(1), PatroniScene::standby_cluster(), PatroniScene::newest_is_barred()];
+    let clusters = [mixed, resting(THIRD).silent(FIRST), resting(SECOND), paused];
+    clusters.into_iter().chain(ruled.iter().map(PatroniScene::played)).map(|cluster| (cluster, json!({}))).collect()
 }
 
 /// The first server returns, after a failover in `stopped` has chosen the third.

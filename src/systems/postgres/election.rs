@@ -1,0 +1,127 @@
+//! Patroni's rules: whom it may promote and why not, and whether an election is under way.
+//!
+//! The cause, the proposal and the guard of `postgres/patroni-failover` all ask [`PatroniElection::of`].
+
+use super::advice::set::ServerSet;
+use super::advice::view::PostgresView;
+use super::model::{PatroniReading, PatroniSettings, PostgresServer};
+use super::pause::{has_lock, lock_holder};
+
+/// The reason why Patroni does not promote a standby by itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PromotionBar {
+    NoFailover,
+    NoWatchdog,
+    NotSynchronous,
+    Lags { bytes: u64, maximum: u64 },
+}
+
+impl PromotionBar {
+    /// The reason why Patroni also rejects a person's failover to this server.
+    pub fn absolute(server: &PostgresServer) -> Option<Self> {
+        let rules = &server.patroni.as_ref()?.rules;
+        rules.nofailover.then_some(Self::NoFailover).or(rules.lacks_watchdog.then_some(Self::NoWatchdog))
+    }
+
+    fn of(server: &PostgresServer, settings: Option<PatroniSettings>) -> Option<Self> {
+        Self::absolute(server).or_else(|| {
+            let (rules, settings) = (&server.patroni.as_ref()?.rules, settings?);
+            if settings.is_synchronous && rules.is_synchronous == Some(false) {
+                return Some(Self::NotSynchronous);
+            }
+            let maximum = settings.maximum_lag;
+            rules.lag.filter(|lag| *lag > maximum).map(|bytes| Self::Lags { bytes, maximum })
+        })
+    }
+}
+
+/// The names of standbys, each with its bar.
+pub type PromotionBars = Vec<(String, PromotionBar)>;
+
+/// The state of the election, while no server leads.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PatroniElection {
+    /// The API of the standby to promote does not answer.
+    Unasked,
+    /// The member with the lock runs, so Patroni is starting or promoting it.
+    Held { holder: String },
+    /// A member that is gone has the lock, for at most `ttl` seconds. With `bars`, no standby is elected then.
+    Locked { ttl: Option<u64>, bars: PromotionBars },
+    /// The lock is free, and a standby may take it.
+    UnderWay { seconds_left: u64 },
+    /// The lock is free, and nothing tells since when.
+    Untimed,
+    /// The lock is free, and Patroni's rules let no standby take it.
+    Barred { seconds: Option<u64>, bars: PromotionBars },
+    /// The lock has been free for longer than an election takes. `bars` are those of some standbys.
+    Overdue { seconds: u64, bars: PromotionBars },
+}
+
+/// The settings of the cluster, from any member that has told them.
+pub fn settings(servers: &ServerSet<'_>) -> Option<PatroniSettings> {
+    servers.0.iter().find_map(|server| server.patroni.as_ref()?.rules.settings)
+}
+
+/// Whether its Patroni runs, reaches its store, and is not paused.
+fn can_elect(server: &PostgresServer) -> bool {
+    server.patroni.is_some() && !server.manager_stopped && !server.manager_paused && server.waits_for.is_none()
+}
+
+/// The standbys whose Patroni looks for a new leader.
+pub fn electors<'a>(view: &PostgresView<'a>) -> ServerSet<'a> {
+    view.standbys.that(|server| !view.writers.some() && !view.standby_leader.some() && can_elect(server))
+}
+
+/// The seconds for which the lock has at least been free, by the standbys that answer.
+///
+/// A standby that finds it free and does not take it follows nobody from then on, and Patroni writes that into its
+/// settings. One that still follows has not had that round yet. In a standby cluster, all go on to follow its source.
+fn leaderless_seconds(electors: &ServerSet<'_>, settings: PatroniSettings) -> Option<u64> {
+    let since = |server: &PostgresServer| {
+        let rules = &server.patroni.as_ref().filter(|own| server.answers && !own.rules.ignores_leader)?.rules;
+        if server.upstream.is_empty() { rules.settings_age } else { Some(0) }
+    };
+    electors.each(since).into_iter().flatten().min().filter(|_| !settings.is_standby_cluster)
+}
+
+impl PatroniElection {
+    /// `None` if a server leads, or no Patroni can elect.
+    pub fn of(view: &PostgresView<'_>) -> Option<Self> {
+        let electors = Some(electors(view)).filter(ServerSet::some)?;
+        let settings = settings(&view.managed);
+        let readings = view.managed.that(can_elect).0.into_iter().filter_map(|server| server.patroni.as_ref());
+        let readings: Vec<&PatroniReading> = readings.filter(|reading| reading.answers).collect();
+        let is_unasked = |server: &PostgresServer| server.patroni.as_ref().is_some_and(|reading| !reading.answers);
+        if readings.is_empty() || electors.any(|server| view.newest.has(server) && is_unasked(server)) {
+            return Some(Self::Unasked);
+        }
+        if let Some(holder) = view.managed.that(|server| can_elect(server) && has_lock(view, server)).first_name() {
+            return Some(Self::Held { holder });
+        }
+        let bar = |server: &PostgresServer| Some((server.name.clone(), PromotionBar::of(server, settings)?));
+        let bars: PromotionBars = electors.each(bar).into_iter().flatten().collect();
+        let are_all_barred = bars.len() == electors.0.len();
+        // the list is read from the store anew, and the status is that of the last round
+        let is_listed = readings.iter().any(|reading| reading.rules.lists_members);
+        let is_locked =
+            if is_listed { lock_holder(view).is_some() } else { readings.iter().any(|reading| !reading.is_unlocked) };
+        if is_locked {
+            let bars = if are_all_barred { bars } else { Vec::new() };
+            return Some(Self::Locked { ttl: settings.map(|settings| settings.ttl), bars });
+        }
+        let seconds = settings.and_then(|settings| leaderless_seconds(&electors, settings));
+        // a member that has given the lock up stays out of the race for `ttl`
+        let limit = settings.map(|settings| settings.ttl + 2 * settings.loop_wait);
+        Some(match seconds.zip(limit) {
+            _ if are_all_barred => Self::Barred { seconds, bars },
+            Some((seconds, limit)) if seconds >= limit => Self::Overdue { seconds, bars },
+            Some((seconds, limit)) => Self::UnderWay { seconds_left: limit - seconds },
+            None => Self::Untimed,
+        })
+    }
+
+    /// Whether Patroni is shown to elect nobody.
+    pub fn is_stuck(&self) -> bool {
+        matches!(self, Self::Barred { .. } | Self::Overdue { .. })
+    }
+}
