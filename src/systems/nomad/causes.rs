@@ -79,8 +79,8 @@ evidence! {
             "Evaluations of {} have been pending for up to {}. `nomad eval list -status pending` shows them.",
             some_of(jobs),
             age(*seconds);
-        /// Nomad: a service job has lost a whole group of tasks, which can no longer be scheduled. Also: the scheduler is
-        /// paused, rejects jobs or lacks their type, or an evaluation has been pending for over a minute.
+        /// Nomad: a service job has lost a whole group of tasks, which can no longer be scheduled. Also: the
+        /// scheduler is paused, rejects jobs or lacks their type, or an evaluation has been pending for a minute.
         #[cause(JOBS = "jobs", Clients)]
         Stranded { jobs: Vec<String> } =>
             "These jobs do not run, and find no place: {}. `nomad job status JOB` says why.",

@@ -67,6 +67,7 @@ evidence! {
              there.";
         /// Two servers have the same ID or different gossip keys, or new ones differ in `bootstrap_expect`. For Consul
         /// also: the only server has data of Raft protocol 2. For Nomad also: the settings cannot be read.
+        /// For Nomad and Vault also: the newest copy lacks its own server's ID.
         #[cause(SETTINGS = "settings", Start)]
         Settings { product: &'static ProductNames } =>
             "The settings of {hosts} do not fit those of the other servers. Correct them, and restart {product} \
@@ -126,6 +127,7 @@ evidence! {
             product.force;
         /// The newest copy is corrupt, though [its snapshot may be intact](safety.md#starting-from-a-snapshot). For
         /// PostgreSQL: any copy is corrupt. For etcd also: a member serves, but its files are gone or corrupt.
+        /// For Nomad and Vault also: the proposed recovery sets a corrupt copy aside.
         #[cause(DAMAGED = "damaged", Data)]
         Damaged { product: &'static ProductNames, has_other_copy: bool } =>
             "The data of {hosts} is corrupt, and is the newest. Repair it: a snapshot beside a corrupt log may be \
@@ -293,8 +295,8 @@ evidence! {
             ids.iter().map(|(host, own, old)| format!("{host} has `{own}` for `{old}`")).collect::<Vec<_>>().join("; "),
             product.force;
         NoMember { product: &'static ProductNames } as Cause::SETTINGS =>
-            "{hosts} has the newest copy, and its Raft log does not list it, as after a leave or a removal. So {} needs \
-             allow_outsider=true.",
+            "{hosts} has the newest copy, and its Raft log does not list it, as after a leave or a removal. So {} \
+             needs allow_outsider=true.",
             product.force;
         Corrupt as Cause::DAMAGED =>
             "The data of {hosts} is corrupt, so a recovery needs discard_data=true. That sets the data aside.";
