@@ -11,6 +11,7 @@ use serde_json::{Value as Json, json};
 use crate::fact::Fact;
 use crate::settings::{DeclaredSettings, SettingSources};
 use refloat_base::BoxFuture;
+use refloat_base::service::ServiceDescriptions;
 use refloat_facts::settings::FoundSettings;
 
 /// Answers the questions to one host.
@@ -202,6 +203,8 @@ pub struct InspectedHost<'a> {
     pub address: &'a str,
     /// The names, addresses and IDs of the var `known_as`. They may be out of date.
     pub known_as: Vec<String>,
+    /// The services that the inventory describes. They may be out of date too.
+    pub services: ServiceDescriptions,
     /// The host name that the SSH settings give to a silent host, and then its IP addresses.
     pub destination: Vec<String>,
     asker: Option<&'a dyn Asker>,
@@ -211,7 +214,15 @@ pub struct InspectedHost<'a> {
 impl<'a> InspectedHost<'a> {
     pub fn new(name: &'a str, address: &'a str, asker: Option<&'a dyn Asker>) -> Self {
         let manner = RequestOptions { user: None, env: Vec::new(), timeout: Duration::from_mins(1), secret: false };
-        Self { name, address, known_as: Vec::new(), destination: Vec::new(), asker, manner }
+        Self {
+            name,
+            address,
+            known_as: Vec::new(),
+            services: ServiceDescriptions::new(),
+            destination: Vec::new(),
+            asker,
+            manner,
+        }
     }
 
     /// Its address for other hosts, also if only the SSH settings know its name.

@@ -96,6 +96,8 @@ pub struct ServiceChecks(Vec<CheckedPart>);
 
 struct CheckedPart {
     name: &'static str,
+    /// The word for its login.
+    secret: &'static str,
     /// The cause of a failure; `None` if the product gives its own finding.
     cause: Option<Cause>,
     results: Vec<(String, CheckResult)>,
@@ -106,6 +108,7 @@ impl ServiceChecks {
     pub fn of(parts: impl IntoIterator<Item = (&'static str, bool)>) -> Self {
         let part = |(name, is_read)| CheckedPart {
             name,
+            secret: "token",
             cause: None,
             results: vec![(String::new(), CheckResult::read(is_read))],
         };
@@ -131,7 +134,13 @@ impl ServiceChecks {
         results: impl IntoIterator<Item = (&'a String, &'a CheckResult)>,
     ) -> Self {
         let results = results.into_iter().map(|(host, result)| (host.clone(), result.clone())).collect();
-        self.0.push(CheckedPart { name, cause: Some(cause), results });
+        self.0.push(CheckedPart { name, secret: "token", cause: Some(cause), results });
+        self
+    }
+
+    /// Says that the parts so far take a password, and no token.
+    pub fn by_password(mut self) -> Self {
+        self.0.iter_mut().for_each(|part| part.secret = "password");
         self
     }
 
@@ -140,10 +149,12 @@ impl ServiceChecks {
         for part in &self.0 {
             let Some(cause) = part.cause else { continue };
             for (result, hosts) in part.alike(CheckResult::has_failed) {
-                let part = part.name;
+                let CheckedPart { name: part, secret, .. } = *part;
                 match result.clone() {
                     CheckResult::Refused(error) => found.add(hosts, CommonEvidence::CheckFails { cause, part, error }),
-                    CheckResult::LoginRefused(error) => found.add(hosts, CommonEvidence::LoginRefused { error }),
+                    CheckResult::LoginRefused(error) => {
+                        found.add(hosts, CommonEvidence::LoginRefused { secret, error })
+                    }
                     CheckResult::Empty(wanted) => {
                         found.add(hosts, CommonEvidence::CheckIsEmpty { cause, part, wanted })
                     }
@@ -181,7 +192,9 @@ impl ServiceChecks {
             return;
         }
         let (served, open): (Vec<_>, Vec<_>) = self.0.iter().partition(|part| part.has(&CheckResult::Served));
-        let why = |part: &CheckedPart| if part.has(&CheckResult::NeedsToken) { " (no token)" } else { "" };
+        let why = |part: &CheckedPart| {
+            if part.has(&CheckResult::NeedsToken) { format!(" (no {})", part.secret) } else { String::new() }
+        };
         let served: Vec<String> = served.iter().map(|part| part.name.to_owned()).collect();
         let open: Vec<String> = open.iter().map(|part| format!("{}{}", part.name, why(part))).collect();
         for (label, names) in [("Checked", served), ("Not checked", open)] {

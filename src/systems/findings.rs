@@ -22,6 +22,7 @@ pub struct Finding {
 pub struct Findings {
     found: Vec<Finding>,
     details: Vec<Box<dyn Evidence>>,
+    remarks: Vec<String>,
 }
 
 impl Findings {
@@ -35,6 +36,15 @@ impl Findings {
     /// Adds details or a way on. They are shown only if their cause is found.
     pub fn add_detail(&mut self, detail: impl Evidence + 'static) {
         self.details.push(Box::new(detail));
+    }
+
+    /// Adds a sentence that changes no state.
+    pub fn remark(&mut self, sentence: String) {
+        self.remarks.push(sentence);
+    }
+
+    pub fn remarks(&self) -> &[String] {
+        &self.remarks
     }
 
     /// The hosts of each cause, as the advice takes those that keep a cluster from being healthy.

@@ -165,8 +165,7 @@ pub fn add_details(found: &mut Findings, servers: &[(&String, &ServerTraits, boo
         servers.iter().filter(|(.., is_sound)| *is_sound).map(|(_, traits, _)| *traits).collect();
     let is_about =
         |cause: Cause, host| found.hosts(cause).contains(host) || cause == Cause::ELECTION && found.has(cause);
-    let cause_of =
-        |host| [Cause::CRASH, Cause::NOT_SERVING].into_iter().chain(VAGUE).find(|cause| is_about(*cause, host));
+    let cause_of = |host| [Cause::CRASH].into_iter().chain(VAGUE).find(|cause| is_about(*cause, host));
     let sick = servers
         .iter()
         .filter(|(.., is_sound)| !is_sound)

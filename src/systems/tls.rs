@@ -82,6 +82,14 @@ impl ServerTls {
         reasons.pop().filter(|_| is_most)
     }
 
+    /// Says so if its certificate begins later than the clock of its host. Either may be wrong.
+    fn too_early(&self) -> Option<String> {
+        let Certificate { valid: Some(false), expired: Some(false), not_before: Some(start), .. } = &self.own else {
+            return None;
+        };
+        Some(format!("its certificate is not valid before {start}; check the clocks of its host and of the issuer"))
+    }
+
     /// The fault of this server among all.
     pub fn fault(&self, all: &[Self]) -> Option<String> {
         let missing = match &self.name {
@@ -92,7 +100,8 @@ impl ServerTls {
         let missing = missing.filter(|_| self.has_name() == Some(false));
         let of_sound = all.iter().filter(|peer| peer.refused_by(all).is_none()).find_map(|peer| self.refusal(peer));
         let refused = self.refused_by(all).map(|why| format!("its certificate is refused: {why}"));
-        refused
+        self.too_early()
+            .or(refused)
             .or(missing.map(|name| format!("its certificate lacks the name {name}")))
             .or(of_sound.map(|why| format!("its CA file refuses another server: {why}")))
     }

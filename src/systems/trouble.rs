@@ -8,10 +8,10 @@ use super::host::{HostAnswer, HttpAnswer, InspectedHost};
 use super::text::mentions;
 use crate::cause::common::CommonEvidence;
 use crate::witness::explains;
-use refloat_facts::last_exit::{LastExit, LoggedLine};
+use refloat_facts::last_exit::{LastExit, Leaderless, LoggedLine, own_message};
 
 /// The causes that only a server's own words explain.
-pub(crate) const VAGUE: [Cause; 8] = [
+pub(crate) const VAGUE: [Cause; 9] = [
     Cause::OVERLOADED,
     Cause::ERROR_REPLY,
     Cause::NO_ANSWER,
@@ -20,7 +20,10 @@ pub(crate) const VAGUE: [Cause; 8] = [
     Cause::REQUESTS_HANG,
     Cause::CATCHING_UP,
     Cause::ELECTION,
+    Cause::NOT_SERVING,
 ];
+/// The words of a leader and of its followers for a heartbeat that was late. In lower case.
+const LATE_HEARTBEAT: &[&str] = &["failed to contact", "heartbeat timeout", "send out heartbeat on time"];
 
 /// The reply of a server that has not served a request. Without any, it is silent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,6 +53,9 @@ pub struct ServerTrouble {
     /// The seconds since each recent election that it has won, and since each slow write.
     pub elections: Vec<u64>,
     pub slow_writes: Vec<u64>,
+    pub leaderless: Option<Leaderless>,
+    /// Whether its log keeps showing late heartbeats.
+    pub misses_heartbeats: bool,
     /// A line that it logged during that request, at any level.
     pub meanwhile: Option<String>,
     /// The most repeated recent error of its log.
@@ -72,10 +78,17 @@ impl ServerTrouble {
             && !mentions(&reason, &["memory", "permission denied", "no space", "too many open", "read-only"]);
         let has_gap = exit.errors.iter().any(|error| error.contains("non-monotonic log entries"));
         let lacks_memory = reason.contains("out of memory, and was killed");
+        // only a group has the end of a long line
+        let whole = |error: &String| {
+            let group = exit.groups.iter().find(|group| own_message(&group.text) == own_message(error));
+            group.filter(|_| error.ends_with('…')).map_or(error, |group| &group.text).clone()
+        };
         Self {
-            log: exit.errors.iter().find(|error| explains(error)).cloned(),
+            log: exit.errors.iter().find(|error| explains(error)).map(whole),
             elections: exit.elections.clone(),
             slow_writes: exit.slow_writes.clone(),
+            leaderless: exit.leaderless,
+            misses_heartbeats: exit.errors.iter().any(|error| mentions(&error.to_lowercase(), LATE_HEARTBEAT)),
             is_of_data,
             has_gap,
             lacks_memory,

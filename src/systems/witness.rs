@@ -69,6 +69,7 @@ const SYMPTOMS: &[&str] = &[
     "vault is sealed",
     // etcd
     "took too long",
+    "request stats",
     "timed out",
     "deadline exceeded",
     "prober detected unhealthy status",
@@ -95,10 +96,10 @@ pub struct Testimony<'a> {
     pub settings: Option<&'a FoundSettings>,
 }
 
-/// The remarks on the servers' logs, and on their recent changes.
+/// The remarks among the findings, those on the servers' logs, and those on their recent changes.
 pub fn remarks<'a>(servers: impl Iterator<Item = Testimony<'a>>, found: &Findings) -> Vec<String> {
     let servers: Vec<_> = servers.collect();
-    [errors(&servers, found), changes::remarks(&servers, found)].concat()
+    [found.remarks().to_vec(), errors(&servers, found), changes::remarks(&servers, found)].concat()
 }
 
 /// A remark on the error that dominates each log. Servers that log the same share one.

@@ -129,9 +129,11 @@ impl SurveyFindings {
         self.state == Health::Unknown && self.hosts.is_empty() && self.causes.is_empty()
     }
 
-    /// Whether its outage should end with an election that is under way.
+    /// Whether its outage should end with an election that is under way. A lost host may be the reason for one, and any
+    /// other cause may keep it from ending.
     pub fn is_electing(&self) -> bool {
-        self.state == Health::Outage && self.causes.iter().any(|cause| cause.code == "election")
+        let mut others = self.causes.iter().filter(|cause| cause.code != "silent").peekable();
+        self.state == Health::Outage && others.peek().is_some() && others.all(|cause| cause.code == "election")
     }
 
     /// The findings of the services that it waits for.
@@ -245,5 +247,31 @@ impl From<Health> for StatusMark {
             Health::Degraded | Health::Unknown => Self::Doubt,
             Health::Outage => Self::Bad,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn real_cause_ends_the_hope_for_an_election() {
+        let is_electing = |codes: &[&str]| {
+            let cause = |code: &&str| CauseView { code: (*code).to_owned(), message: String::new() };
+            let found = SurveyFindings {
+                survey: "etcd/survey".to_owned(),
+                state: Health::Outage,
+                summary: String::new(),
+                hosts: Vec::new(),
+                causes: codes.iter().map(cause).collect(),
+                remarks: Vec::new(),
+                risks: Risks::default(),
+                serves: false,
+                waits_for: Vec::new(),
+            };
+            found.is_electing()
+        };
+        assert!(is_electing(&["election"]) && is_electing(&["silent", "election"]));
+        assert!(!is_electing(&["certificate", "election"]) && !is_electing(&["silent"]));
     }
 }

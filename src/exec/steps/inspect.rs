@@ -127,18 +127,20 @@ impl Run {
         for (name, vars) in given.hosts {
             let login =
                 fleet.login(&Placement::at(&name)).map_err(|why| RunStop::bad_expression(format!("{name}: {why}")))?;
+            let services = login.services.clone();
             let asker = fleet
                 .link(&name)
                 .ok()
                 .map(|link| LinkAsker::new(link, login, step.id.span, self.hosts.transport.memory()));
-            all.push((fleet.address(&name).0, name, asker, vars));
+            all.push((fleet.address(&name).0, name, asker, (vars, services)));
         }
         let neighbour = all.iter().find_map(|(_, name, ..)| fleet.link(name).ok());
         let neighbour = neighbour.as_ref().map(|link| link.look());
         let mut hosts = Vec::new();
-        for (address, name, asker, vars) in &all {
+        for (address, name, asker, (vars, services)) in &all {
             let (mut host, fleet) =
                 (InspectedHost::new(name, address, asker.as_ref().map(|asker| asker as &dyn Asker)), &fleet);
+            host.services.clone_from(services);
             hosts.push(async move {
                 // any other host tells its own addresses
                 if !host.is_up() {

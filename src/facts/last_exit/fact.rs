@@ -35,10 +35,22 @@ pub struct LastExit {
     pub elections: Vec<u64>,
     /// The seconds since each write in the last two minutes for which etcd has waited over a second, latest first.
     pub slow_writes: Vec<u64>,
+    /// While it looks for a Raft leader, `{ seconds, since_start }`: how long its log shows that, and whether it has had
+    /// none since its start.
+    pub leaderless: Option<Leaderless>,
     /// Its memory limit, in words.
     pub memory_limit: Option<String>,
     /// The limit after which systemd no longer starts it, if that is reached.
     pub start_limit: Option<String>,
+}
+
+/// The time for which a server has had no leader.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Leaderless {
+    /// The least that is shown.
+    pub seconds: u64,
+    pub since_start: bool,
 }
 
 /// A record of a log.

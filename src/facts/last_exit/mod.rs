@@ -12,7 +12,7 @@ mod supervisor;
 mod tests;
 mod time;
 
-pub use fact::{ErrorGroup, LastExit, LoggedLine};
+pub use fact::{ErrorGroup, LastExit, Leaderless, LoggedLine};
 pub use groups::own_message;
 use look::Look;
 pub use record::without_secrets;
@@ -58,6 +58,7 @@ async fn watch(host: &dyn FactHost, service: &str, log: &str) -> Result<LastExit
                 restarts: recent::restarts(&look, &state),
                 elections: recent::ages(&look, &recent::ELECTED),
                 slow_writes: recent::ages(&look, &recent::SLOW_WRITE),
+                leaderless: recent::leaderless(&look),
                 memory_limit: recent::memory_limit(&look),
                 start_limit: recent::start_limit(&look),
                 ..fact

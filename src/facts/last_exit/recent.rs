@@ -2,7 +2,7 @@
 
 use indexmap::IndexMap;
 
-use super::fact::LoggedLine;
+use super::fact::{Leaderless, LoggedLine};
 use super::look::Look;
 use super::record::{Record, begins, shown};
 use super::supervisor::State;
@@ -17,6 +17,15 @@ const RESTARTS: Millis = 3_600_000;
 const ORDERED: Millis = 3000;
 /// The words of Consul, Nomad and Vault, and those of etcd, for a server that has won an election.
 pub(super) const ELECTED: [&str; 2] = ["entering leader state", "became leader at term"];
+/// The words with which a server begins another round of an election.
+const STANDS: [&str; 3] = ["entering candidate state", "Election timeout reached", "is starting a new election"];
+/// The words of etcd from 3.5 on, and of 3.4, until it has had its first leader.
+const UNPUBLISHED: [&str; 2] = ["failed to publish local member", "publish error"];
+/// The words with which an election may have ended.
+const LED: [&str; 5] =
+    ["entering leader state", "entering follower state", "New leader elected", "elected leader", "published "];
+/// The longest pause within one election. A log without its news does not show an end otherwise.
+const ROUND: Millis = 30_000;
 /// The words of etcd from 3.5 on, and of 3.4.
 pub(super) const SLOW_WRITE: [&str; 2] = ["slow fdatasync", "wal: sync duration of"];
 /// Errors of the kernel that some programs log as news.
@@ -48,6 +57,21 @@ fn says(record: &Record, words: &[&str]) -> bool {
 pub(super) fn ages(look: &Look, words: &[&str]) -> Vec<u64> {
     let times = records(look).filter(|record| says(record, words)).filter_map(|record| record.time);
     times.map(|at| u64::try_from((look.now - at) / 1000).unwrap_or(0)).collect()
+}
+
+/// The rounds of an election that goes on until now.
+pub(super) fn leaderless(look: &Look) -> Option<Leaderless> {
+    let rounds = of_last_start(look)
+        .take_while(|record| !says(record, &LED))
+        .filter(|record| says(record, &STANDS) || says(record, &UNPUBLISHED));
+    let (mut began, mut found) = (look.now, None::<Leaderless>);
+    for record in rounds {
+        let Some(time) = record.time.filter(|time| began - time <= ROUND) else { break };
+        began = time;
+        let since_start = says(record, &UNPUBLISHED) || found.is_some_and(|later| later.since_start);
+        found = Some(Leaderless { seconds: u64::try_from((look.now - time) / 1000).unwrap_or(0), since_start });
+    }
+    found
 }
 
 pub(super) fn latest(look: &Look) -> Vec<LoggedLine> {

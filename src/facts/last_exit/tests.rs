@@ -272,6 +272,23 @@ fn only_recent_elections_count() {
 }
 
 #[test]
+fn election_lasts_since_its_first_round() {
+    let line =
+        |(time, words): &(&str, &str)| format!("    2026-12-28T{time}.000Z [WARN]  agent.server.raft: {words}\n");
+    let leaderless = |lines: &[(&str, &str)]| {
+        let log = running_consul() + &lines.iter().map(line).collect::<String>();
+        ask(&[runit(1, b'u', 0, 60, &log)]).leaderless.map(|found| (found.seconds, found.since_start))
+    };
+    let round = |time| (time, "Election timeout reached, restarting election");
+    // it is 06:01:00
+    let [old, first, second, last] = ["05:59:00", "06:00:10", "06:00:30", "06:00:50"].map(round);
+    assert_eq!(leaderless(&[old, first, second, last]), Some((50, false)));
+    assert_eq!(leaderless(&[first, ("06:00:20", "entering follower state"), second, last]), Some((30, false)));
+    assert_eq!(leaderless(&[first, ("06:00:20", "failed to publish local member"), second, last]), Some((50, true)));
+    assert_eq!(leaderless(&[first]), None);
+}
+
+#[test]
 fn ordered_starts_are_no_restarts() {
     let start = |time| format!("==> Starting Consul agent...\n\n    2026-12-28T{time}.100Z [INFO]  agent: Started\n");
     let look = runit(1, b'u', 0, 15, &["05:59:20", "05:59:40", "06:00:00"].map(start).concat());

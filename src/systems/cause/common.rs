@@ -21,8 +21,8 @@ causes! {
     /// A server refuses the given token; etcd needs [a password](etcd.md#tls-and-users); PostgreSQL's primary refuses
     /// a standby.
     #[cause(LOGIN = "login", Access)]
-    /// The group has a server of another datacenter or region without a leader, or a PostgreSQL with another system
-    /// identifier.
+    /// The group has a server of another datacenter or region without a leader, two clusters with no member in common,
+    /// or a PostgreSQL with another system identifier.
     #[cause(OTHER_CLUSTER = "other_cluster", Data)]
     /// A server votes although its fence is still open.
     #[cause(OPEN_FENCE = "open_fence", NoSurvey)]
@@ -57,7 +57,8 @@ evidence! {
              the block there now.";
         Away as Cause::SILENT => "{hosts} cannot be reached.";
         KeepAway { sentence: String } as Cause::SILENT => "{sentence}";
-        /// The cluster has a leader, and no other cause explains this server. The diagnosis quotes its log.
+        /// A server runs and does not serve, or [an election is overdue](diagnose.md#how-long-to-wait), and no other
+        /// cause explains that. The diagnosis quotes its log.
         #[cause(NOT_SERVING = "not_serving", Serving)]
         NotServing => "{hosts} runs and does not serve.";
         CheckFails { cause: Cause, part: &'static str, error: String } as *cause =>
@@ -65,15 +66,16 @@ evidence! {
             shorten(error, WIDTH);
         CheckIsEmpty { cause: Cause, part: &'static str, wanted: &'static str } as *cause =>
             "In the check of {part}, the answer of {hosts} lacks {wanted}.";
-        LoginRefused { error: String } as Cause::LOGIN =>
-            "{hosts} refuses the token that refloat was given: “{}”. If that token is right, clients are refused too.",
+        LoginRefused { secret: &'static str, error: String } as Cause::LOGIN =>
+            "{hosts} refuses the {secret} that refloat was given: “{}”. If that {secret} is right, clients are refused \
+             too.",
             shorten(error, WIDTH);
         RequestSays { cause: Cause, host: String, line: String } as *cause =>
             "A request to {host} says: “{}”.",
             shorten(line, WIDTH);
         LogSays { cause: Cause, host: String, line: String } as *cause =>
             "The log of {host} says: “{}”.",
-            shorten(line, WIDTH);
+            both_ends(line);
         LoggedMeanwhile { cause: Cause, line: String } as *cause => "Meanwhile it logged: “{}”.", shorten(line, WIDTH);
         Differs { cause: Cause, host: String, differences: Vec<PeerDifference> } as *cause =>
             "{host} differs from the servers that work: {}.",
@@ -99,6 +101,12 @@ fn bring_back(DataCopy { host, path, .. }: &DataCopy, raft: Option<&ProductNames
     let path = shlex::try_quote(path).unwrap_or_default();
     let stops = if *restores_online { "" } else { " -p discard_data=true" };
     format!("Restore a backup, or that copy: run {runbook} with `-p {param}_host={host} -p {param}={path}{stops}`.")
+}
+
+/// Shortens a line in its middle, since the innermost error comes last. A remark has the whole line.
+fn both_ends(line: &str) -> String {
+    let end = line.char_indices().rev().nth(WIDTH / 3 - 1).filter(|_| line.chars().count() > WIDTH);
+    end.map_or(line.to_owned(), |(at, _)| shorten(line, WIDTH - WIDTH / 3) + &line[at..])
 }
 
 /// The most characters of a quote.

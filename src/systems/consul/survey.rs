@@ -75,7 +75,9 @@ pub(super) fn judge(case: &Case<'_, Consul>, mut outputs: Inspection<Consul>) ->
     let logs = servers.iter().map(|server| server.testimony(&server.own.settings));
     // a request to another datacenter may have gone to its only dead server
     let is_remote = [Cause::WAITS_FOR, Cause::OTHER_CLUSTER].map(|cause| !found.hosts(cause).without(&down).is_empty());
-    let may_pass = found.has(Cause::ELECTION) || is_remote.contains(&true) || clients::has_empty_answer(servers);
+    let may_pass = summaries::may_pass(&outputs.cluster.advice, &found)
+        || is_remote.contains(&true)
+        || clients::has_empty_answer(servers);
     Inspection { remarks: [checked.remarks(), witness::remarks(logs, &found)].concat(), may_pass, ..outputs }
 }
 

@@ -54,7 +54,12 @@ evidence! {
             "etcd has raised the alarm CORRUPT. `etcdctl alarm list` may name no member (ID 0), so compare them \
              with `etcdctl endpoint hashkv --cluster --rev={revision}`. Replace the one that differs from the \
              majority, with etcd/replace-member and `discard_data=true`, and run `etcdctl alarm disarm`.";
-        NotServingYet as Cause::ELECTION =>
-            "etcd runs on {hosts} and does not serve yet. If this lasts, read its log, and check `client_url`.";
+        NotServingYet as Cause::ELECTION => "etcd runs on {hosts} and does not serve yet.";
+        CheckUrl as Cause::ELECTION => "It does not answer clients, and its log shows no election: check `client_url`.";
+        Learner as Cause::CATCHING_UP =>
+            "{hosts} is a learner, and gets no vote by itself. etcd/start-members with `-p promote=true` gives it one.";
+        NotInPlace as Cause::CATCHING_UP =>
+            "The cluster does not list {hosts} as a voter at the current address. Compare its peer URL with `etcdctl \
+             member list`.";
     }
 }

@@ -1,11 +1,12 @@
 //! Gets the advice, and sorts the members into the groups that the survey and all recoveries share. Pure.
 
-use super::Etcd;
 use super::causes::EtcdEvidence;
 use super::inputs::EtcdParams;
 use super::model::{EtcdServer, EtcdServers, PRODUCT, those};
 use super::state::anchor;
+use super::{Etcd, given_up};
 use crate::cause::Cause;
+use crate::checks::ServiceChecks;
 use crate::findings::Findings;
 use crate::raft::kept;
 use crate::recovery::Case;
@@ -140,10 +141,23 @@ fn uncompared(all: &[EtcdServer]) -> HostSet {
     those(all, |server| are_closed && server.live.closed || server.reading.marks.contains_key("hashed"))
 }
 
+pub(super) fn checked(servers: &EtcdServers) -> ServiceChecks {
+    let all = &servers.all;
+    ServiceChecks::of([("writes", false), ("elections", all.iter().any(|server| server.signs.shows_log()))])
+        .with("reads", Cause::REQUESTS_FAIL, all.iter().map(|server| (&server.reading.name, &server.read)))
+        .by_password()
+        .besides([
+            ("the files of the data", all.iter().all(|server| server.has_read_log || !server.live.works)),
+            ("the note of the last recovery", given_up::unread(all).is_none()),
+            kept::checked(&servers.shared()),
+        ])
+}
+
 /// The troubles of clients while a leader works. They block no way.
 pub(super) fn client_troubles(servers: &EtcdServers) -> Findings {
     let shared = servers.shared();
     let mut found = shared.stability();
+    checked(servers).findings(&mut found);
     kept::findings(&PRODUCT, &shared, &mut found);
     let served: Vec<_> = servers.all.iter().map(|server| server.client_tls.clone()).collect();
     for server in &servers.all {

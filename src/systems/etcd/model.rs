@@ -5,6 +5,7 @@ use serde_json::Value as Json;
 
 use super::config::EtcdConfig;
 use crate::cause::Cause;
+use crate::checks::CheckResult;
 use crate::etcd::refusals::EtcdProblem;
 use crate::examine::{ExaminedServer, ServerCondition, ServerSigns};
 use crate::fact::EtcdLogAt;
@@ -130,6 +131,7 @@ pub struct EtcdStatus {
     pub members: Vec<WalMember>,
     pub alarms: Vec<String>,
     pub why: String,
+    pub refusal: String,
 }
 
 /// All that is read of a host.
@@ -141,6 +143,8 @@ pub struct EtcdServer {
     pub subject: ExaminedServer,
     pub profile: ServerProfile,
     pub live: EtcdStatus,
+    /// The result of a consistent read. Without a leader, none is made.
+    pub read: CheckResult,
     pub signs: ServerSigns,
     pub condition: ServerCondition,
     pub reading: ServerReading,

@@ -7,6 +7,7 @@ use super::model::{EtcdClient, EtcdServer, EtcdServers, EtcdStatus, SPARE_FOLDER
 use super::{Etcd, gateway, given_up, settings};
 use crate::address::place;
 use crate::cause::Cause;
+use crate::checks::CheckResult;
 use crate::copies::logs::{self, CopySite};
 use crate::etcd::refusals::EtcdProblem;
 use crate::examine::{self, ApiState, ExitMeaning, ProductObservations};
@@ -14,7 +15,7 @@ use crate::host::{HostAnswer, InspectedHost, ReadOnlyScript, ScriptOutput, ask_i
 use crate::peer_comparison::ServerTraits;
 use crate::raft::compare::LogAt;
 use crate::raft::read::{kind, try_ports};
-use crate::raft::{census, compare, read};
+use crate::raft::{census, compare, read, saved};
 use crate::system::{InspectionContext, InspectionRequest};
 use crate::text::{distinct, mentions};
 use crate::tls::{CertificateName, ServerTls};
@@ -295,6 +296,18 @@ impl EtcdServer {
         self.condition = examine::examine(&subject, &signs, &observed);
     }
 
+    /// A read that fails before the login is a finding of the advice. A learner serves none.
+    fn judge_read(&self, params: &EtcdParams) -> CheckResult {
+        let EtcdStatus { denied, refusal, .. } = &self.live;
+        match (denied, &params.password) {
+            _ if !self.serves() || self.is_learner() => CheckResult::NotMade,
+            (true, None) => CheckResult::NeedsToken,
+            (true, Some(_)) => CheckResult::LoginRefused(refusal.clone()),
+            _ if !refusal.is_empty() => CheckResult::Refused(refusal.clone()),
+            _ => CheckResult::Served,
+        }
+    }
+
     fn leader(&self, all: &[Self]) -> Option<String> {
         let mut led = all.iter().filter(|server| server.serves() && !server.live.leader.is_empty());
         // without a login it may not tell; then it has the leader of its fellow voters
@@ -367,8 +380,13 @@ impl EtcdServer {
         self.profile.traits = ServerTraits::read(host, &self.subject, Some(&self.found), &files).await;
     }
 
+    async fn read_saved(&mut self, host: &InspectedHost<'_>) {
+        let (own, log) = (&self.own, LogAt::Etcd(self.own.log_at()));
+        self.profile.saved = saved::read(host, &own.service, &own.data_dir, &self.reading, log).await;
+    }
+
     fn complete_profile(&mut self) {
-        let Self { own, profile, signs, live, .. } = self;
+        let Self { own, profile, signs, live, config, .. } = self;
         let listens = HostPort::split(&address(&own.listens)).host.replace("localhost", "127.0.0.1");
         profile.listens = (!own.listens.contains(',')).then_some(listens);
         profile.log = Some(LogAt::Etcd(own.log_at()));
@@ -376,6 +394,8 @@ impl EtcdServer {
         profile.name = CertificateName::Likely(HostPort::split(&own.address).host.to_owned());
         profile.trouble = signs.trouble(Some(live.why.clone()).filter(|why| !why.is_empty()), None);
         profile.version.clone_from(&own.settings.version);
+        let milliseconds = config.election_timeout.as_ref().and_then(|text| text.parse::<u64>().ok());
+        profile.election_timeout_seconds = milliseconds.map(|timeout| timeout.div_ceil(1000));
     }
 
     /// Whether it is a proxy, or a member of another cluster that shares no host with a larger one.
@@ -446,6 +466,9 @@ pub(super) async fn read(request: &InspectionRequest<'_, Etcd>, checks: EtcdChec
     if checks.causes || context.risks || context.copies {
         read_copies(&hosts, &mut all, context).await;
     }
+    if checks.causes {
+        join_all(all.iter_mut().zip(&hosts).map(|(server, host)| server.read_saved(host))).await;
+    }
     let gaps = census::gaps(request, &hosts, all.iter().map(|server| &server.reading).collect()).await;
     EtcdServers { all, gaps }
 }
@@ -510,6 +533,7 @@ async fn read_members(
             tried.map(|ports| ports.silent.contains(&port) || ports.refused.contains(&port)).min() == Some(true);
         all[n].examine(checks, is_shut && all[n].live.works);
         all[n].reading = all[n].to_reading(all);
+        all[n].read = all[n].judge_read(params);
         all[n].complete_profile();
     }
     if checks.causes && all.iter().any(|server| compare::is_sick(&server.reading)) {

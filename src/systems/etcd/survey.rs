@@ -1,17 +1,16 @@
 //! The survey: it finds the causes that only etcd has, and proposes recoveries with their params. Pure.
 
 use super::causes::EtcdEvidence;
-use super::cluster::{EtcdCluster, client_troubles};
+use super::cluster::{EtcdCluster, checked, client_troubles};
 use super::inputs::{self, EtcdParams, EtcdWay};
-use super::model::{EtcdServer, EtcdServers, PRODUCT, those};
+use super::model::{EtcdServer, PRODUCT, those};
 use super::outputs::{self, EtcdPlanOutput, EtcdSalvage, EtcdSurvey};
 use super::{Etcd, given_up, words};
 use crate::cause::Cause;
-use crate::checks::ServiceChecks;
 use crate::findings::Findings;
 use crate::proposal::{self, SurveyProposal};
 use crate::raft::causes::RaftFindings;
-use crate::raft::{kept, restart, summaries};
+use crate::raft::{restart, summaries};
 use crate::recovery::Case;
 use crate::refusal::Refusals;
 use crate::system::Inspection;
@@ -37,27 +36,14 @@ pub(super) fn judge(
     outputs.cluster.plan = Some(EtcdPlanOutput::Survey(Box::new(survey)));
     outputs.cluster.messages = outputs::messages(&found);
     let logs = case.servers.all.iter().map(|server| server.signs.testimony(&server.reading.name, Some(&server.found)));
-    Inspection { remarks: witness::remarks(logs, &found), may_pass: found.has(Cause::ELECTION), ..outputs }
+    let may_pass = summaries::may_pass(&outputs.cluster.advice, &found);
+    Inspection { remarks: witness::remarks(logs, &found), may_pass, ..outputs }
 }
 
 /// The reasons for which the runbook of a way would stop, with these params.
 fn refusals(case: &Case<'_, Etcd>, way: EtcdWay, params: &EtcdParams) -> Refusals {
     let outputs = inputs::recovery(way, params).unasked().plan(&Case { params, ..*case }, Inspection::default());
     if outputs.refusals.is_empty() { outputs.deferred } else { outputs.refusals }
-}
-
-fn checked(servers: &EtcdServers) -> ServiceChecks {
-    let all = &servers.all;
-    ServiceChecks::of([
-        ("reads", true),
-        ("writes", false),
-        ("elections", all.iter().any(|server| server.signs.shows_log())),
-    ])
-    .besides([
-        ("the files of the data", all.iter().all(|server| server.has_read_log || !server.live.works)),
-        ("the note of the last recovery", given_up::unread(all).is_none()),
-        kept::checked(&servers.shared()),
-    ])
 }
 
 pub(super) fn findings(cluster: &EtcdCluster<'_>) -> Findings {
@@ -83,7 +69,10 @@ pub(super) fn findings(cluster: &EtcdCluster<'_>) -> Findings {
     );
     causes.add_for_rest(EtcdEvidence::Certificate);
     causes.add_for_rest(EtcdEvidence::RequestsFail);
-    causes.add(cluster.locked(), EtcdEvidence::NoLogin { user: cluster.params.user.clone() });
+    causes.add(
+        cluster.locked().only_if(cluster.params.password.is_none()),
+        EtcdEvidence::NoLogin { user: cluster.params.user.clone() },
+    );
     let has_crashed = |server: &EtcdServer| {
         server.condition.crash.is_some() && !server.condition.full && !server.profile.trouble.lacks_memory
     };
@@ -108,7 +97,15 @@ pub(super) fn findings(cluster: &EtcdCluster<'_>) -> Findings {
     }
     let idle = intact.intersection(&cluster.able).without(led);
     let waiting = cluster.among(&idle, |server| server.reading.state == ProcessState::Running);
-    causes.add(waiting.only_if(cluster.elects() && cluster.returning.is_empty()), EtcdEvidence::NotServingYet);
+    let waiting = waiting.only_if(cluster.elects() && cluster.returning.is_empty());
+    causes.add_election(&waiting, EtcdEvidence::NotServingYet);
+    if !cluster.among(&waiting, |server| !server.live.answers && server.profile.trouble.leaderless.is_none()).is_empty()
+    {
+        causes.add_detail(EtcdEvidence::CheckUrl);
+    }
+    let lagging = causes.unexplained(Cause::CATCHING_UP);
+    causes.add(lagging.intersection(&cluster.learners), EtcdEvidence::Learner);
+    causes.add(lagging.without(&cluster.learners), EtcdEvidence::NotInPlace);
     causes.finish()
 }
 

@@ -94,7 +94,7 @@ pub(super) fn judge(case: &Case<'_, Nomad>, mut outputs: Inspection<Nomad>) -> I
     // a token that Nomad does not know fails every check, and has its cause
     let unchecked = if found.has(Cause::TOKEN) { Vec::new() } else { checked.remarks() };
     let remarks = [unchecked, workload::remarks(all), witness::remarks(logs, &found)].concat();
-    Inspection { remarks, may_pass: found.has(Cause::ELECTION), ..outputs }
+    Inspection { remarks, may_pass: summaries::may_pass(&outputs.cluster.advice, &found), ..outputs }
 }
 
 /// The reasons for which the run of a proposal would be refused.

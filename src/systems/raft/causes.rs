@@ -1,13 +1,14 @@
 //! The findings that every product with Raft has.
 
 use super::given_up::FencesOutput;
-use super::{ProductNames, RaftServer, RaftServers, compare, copies, fenced, those};
+use super::waiting::{self, ElectionClock};
+use super::{ProductNames, RaftServer, RaftServers, agreement, compare, copies, fenced, those};
 use crate::cause::Cause;
 use crate::cause::common::CommonEvidence;
 use crate::checks::is_own_fault;
 use crate::findings::{Evidence, Findings};
 use crate::peer_comparison;
-use crate::raft::evidence::{GeneralEvidence, RaftEvidence, WayOn};
+use crate::raft::evidence::{DisagreementEvidence, GeneralEvidence, RaftEvidence, WaitEvidence, WayOn};
 use crate::trouble::{self, FailedReply, ServerTrouble};
 use refloat_quorum::{Advice, HostSet, ProcessState, ServerRole, ServingState};
 
@@ -23,6 +24,8 @@ pub struct RaftFindings<'a, D> {
     /// The hosts that are cut off on purpose, for a fence.
     blocked: HostSet,
     explained: Vec<(Cause, HostSet)>,
+    /// Whether a recovery has split these servers.
+    were_one: bool,
 }
 
 impl<'a, D> RaftFindings<'a, D> {
@@ -41,6 +44,7 @@ impl<'a, D> RaftFindings<'a, D> {
             found,
             blocked: HostSet::new(),
             explained: Vec::new(),
+            were_one: !advice.are.stale.is_empty(),
         };
         causes.of_mute_servers();
         causes
@@ -54,6 +58,7 @@ impl<'a, D> RaftFindings<'a, D> {
     pub fn keep_away(&mut self, fences: &FencesOutput) {
         fences.warn(&mut self.found);
         let due = &fences.due;
+        self.were_one |= !due.is_empty();
         if self.advice.cause(Cause::PARTITION).overlaps(due) {
             self.add_for_rest(CommonEvidence::StillBlocked { due: due.clone() });
         }
@@ -98,7 +103,34 @@ impl<'a, D> RaftFindings<'a, D> {
         }
     }
 
+    /// Adds the advice to wait for a leader, with its end. Past that end, the hosts do not serve.
+    pub fn add_election(&mut self, hosts: &HostSet, evidence: impl Evidence + 'static) {
+        if hosts.is_empty() {
+            return;
+        }
+        let (product, limit) = (self.product, waiting::limit(self.servers));
+        match ElectionClock::of(self.servers, hosts) {
+            ElectionClock::Overdue { seconds } => {
+                self.explain(Cause::ELECTION, hosts);
+                return self.add(hosts, WaitEvidence::NoLeader { product, seconds, limit });
+            }
+            ElectionClock::Running { seconds_left } => self.add_detail(WaitEvidence::ElectionEnds { seconds_left }),
+            ElectionClock::Unknown => self.add_detail(WaitEvidence::Untimed { limit }),
+        }
+        self.add(hosts, evidence);
+    }
+
     pub fn finish(mut self) -> Findings {
+        let leaders = self.advice.cause(Cause::TWO_LEADERS);
+        if let Some(sides) = agreement::unrelated(self.servers, leaders).filter(|_| !self.were_one) {
+            // all other findings take these servers for one cluster
+            let mut found = Findings::default();
+            found.add(leaders, DisagreementEvidence::Unrelated { sides });
+            return found;
+        }
+        self.of_waits();
+        self.of_hangs();
+        self.of_blocked_links();
         self.of_silent_hosts();
         self.of_other_members();
         self.of_crashes();
@@ -110,6 +142,50 @@ impl<'a, D> RaftFindings<'a, D> {
         self.quote_sick_servers();
         self.ways_on();
         self.found
+    }
+
+    fn of_waits(&mut self) {
+        let Self { servers, advice, .. } = *self;
+        let evidence =
+            if advice.are.with_leader.is_empty() { GeneralEvidence::Election } else { GeneralEvidence::FewFollow };
+        self.add_election(&self.unexplained(Cause::ELECTION), evidence);
+        let Some(leader) = servers.named(advice.leader.as_ref()) else { return };
+        let waiting = self.unexplained(Cause::CATCHING_UP);
+        for server in servers.iter().filter(|server| server.is_in(&waiting) && server.name != leader.name) {
+            if let Some(sign) = waiting::vote(server, leader, waiting::limit(servers)) {
+                self.add_detail(sign);
+            }
+        }
+    }
+
+    /// Blames a disk or the leader only where a reading shows that it hangs.
+    fn of_hangs(&mut self) {
+        let Self { product, servers, advice, .. } = *self;
+        let hung = self.unexplained(Cause::REQUESTS_HANG);
+        let blocked = those(servers, |server| server.has_obstacle(Cause::REQUESTS_HANG)).intersection(&hung);
+        let others = advice.are.working.intersection(&advice.are.voters).without(&blocked).without(&advice.are.leaders);
+        // a leader also hangs while it waits for its followers
+        let leader = advice.leader.clone().filter(|leader| hung.contains(leader) && others.len() >= advice.majority);
+        if !blocked.is_empty() {
+            self.add_detail(WaitEvidence::DiskHangs { blocked });
+        }
+        if let Some(leader) = leader {
+            self.add_detail(WaitEvidence::StopLeader { product, leader });
+        }
+    }
+
+    /// Raft goes on over a link that only one side can open, and what a follower must pass on to the leader does not.
+    fn of_blocked_links(&mut self) {
+        let Self { servers, advice, .. } = *self;
+        let working = || servers.iter().filter(|server| server.is_in(&advice.are.working));
+        for server in working().filter(|server| !server.is_in(&advice.are.partitioned)) {
+            let is_shut = |at: &&String| server.ports.silent.contains(at) || server.ports.refused.contains(at);
+            for other in working().filter(|other| other.name != server.name) {
+                if let Some(at) = other.address.as_ref().filter(is_shut) {
+                    self.found.remark(format!("{} does not reach {} at {at}.", server.name, other.name));
+                }
+            }
+        }
     }
 
     /// Tells a start, an overload and an error from silence.
@@ -236,7 +312,7 @@ impl<'a, D> RaftFindings<'a, D> {
             GeneralEvidence::Crash { product },
             GeneralEvidence::NotInstalled { product },
             GeneralEvidence::NoAnswer { product },
-            GeneralEvidence::RequestsHang { product },
+            GeneralEvidence::RequestsHang,
             GeneralEvidence::Diverged { product },
             GeneralEvidence::NewerData { product },
             GeneralEvidence::NoData { product },
@@ -249,7 +325,6 @@ impl<'a, D> RaftFindings<'a, D> {
             GeneralEvidence::UnreadNote,
             GeneralEvidence::Unlisted,
             GeneralEvidence::CatchingUp,
-            GeneralEvidence::Election,
             GeneralEvidence::TwoHistories { product, newest: advice.newest.clone().unwrap_or_default() },
             GeneralEvidence::Damaged { product, has_other_copy: advice.newest.is_some() },
             GeneralEvidence::Unread { why: unread.map(|row| row.why.clone()).unwrap_or_default() },

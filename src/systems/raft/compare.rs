@@ -3,6 +3,8 @@
 use futures_util::future::join_all;
 use sha2::{Digest as _, Sha256};
 
+use super::agreement::Disagreement;
+use super::saved::SavedServer;
 use super::{entries, fenced};
 use crate::address::ip;
 use crate::cause::Cause;
@@ -50,6 +52,11 @@ pub struct ServerProfile {
     pub copies: Option<HostAnswer<CopyListing>>,
     /// Its address for gossip.
     pub gossip: Option<String>,
+    /// `None` for the default of its product.
+    pub election_timeout_seconds: Option<u64>,
+    /// Only a survey looks for these two.
+    pub disagreement: Option<Disagreement>,
+    pub saved: SavedServer,
 }
 
 #[derive(Clone, Debug)]

@@ -28,8 +28,8 @@ pub struct DigestQuestions {
 
 type Found<'a> = Vec<(&'a InspectedHost<'a>, String)>;
 
-fn differing(found: Found<'_>) -> Option<Found<'_>> {
-    (found.iter().map(|(_, digest)| digest).collect::<BTreeSet<_>>().len() > 1).then_some(found)
+fn differ(found: &Found<'_>) -> bool {
+    found.iter().map(|(_, digest)| digest).collect::<BTreeSet<_>>().len() > 1
 }
 
 impl DigestQuestions {
@@ -57,14 +57,24 @@ impl DigestQuestions {
                 Err(why) => reading.uncompared = Some(uncompared("data", why)),
             }
         }
-        let (index, found) = match self.differences(found, common).await {
-            Ok(Some(differences)) => differences,
-            Ok(None) => return,
+        if !differ(&found) {
+            return;
+        }
+        let (index, found) = match self.confirm(found, common).await {
+            Ok(confirmed) => confirmed,
             Err(why) => {
                 let remark = uncompared("data", format!("it seemed to differ, and a second reading failed: {why}"));
                 return serving.iter_mut().for_each(|(_, reading)| reading.why = Some(remark.clone()));
             }
         };
+        for (host, reading) in &mut serving {
+            if found.iter().all(|(other, _)| other.name != host.name) {
+                reading.uncompared.get_or_insert(uncompared("data", "it is behind the others, or keeps changing"));
+            }
+        }
+        if !differ(&found) {
+            return;
+        }
         for reading in readings {
             let own = found.iter().find(|(host, _)| host.name == reading.name);
             // a mark is stored with the run, and a digest may give a short secret away
@@ -73,14 +83,17 @@ impl DigestQuestions {
         }
     }
 
-    async fn differences<'a>(&self, found: Found<'a>, common: u64) -> HostAnswer<Option<(u64, Found<'a>)>> {
-        let Some(found) = differing(found) else { return Ok(None) };
-        let Some(found) = differing(self.unchanged(found, common).await?) else { return Ok(None) };
+    /// The digests that still hold once their servers have applied one index, and that index.
+    async fn confirm<'a>(&self, found: Found<'a>, common: u64) -> HostAnswer<(u64, Found<'a>)> {
+        let found = self.unchanged(found, common).await?;
+        if !differ(&found) {
+            return Ok((common, found));
+        }
         let latest = self.applied(&found, false).await?.into_iter().fold(0, u64::max);
         let applied = self.applied(&found, true).await?;
         let found =
             found.into_iter().zip(applied).filter(|(_, own)| *own >= latest).map(|(digest, _)| digest).collect();
-        Ok(differing(self.unchanged(found, common).await?).map(|found| (latest, found)))
+        Ok((latest, self.unchanged(found, common).await?))
     }
 
     async fn unchanged<'a>(&self, before: Found<'a>, index: u64) -> HostAnswer<Found<'a>> {

@@ -4,16 +4,24 @@ use std::fmt;
 
 use crate::cause::Cause;
 use crate::examine::LoadingProgress;
+use crate::raft::agreement::Disagreement;
 use crate::raft::census::ServerShortfall;
 use crate::raft::entries::EntryDifference;
 use crate::raft::refusals::IncompleteInventory;
 use crate::raft::{ProductNames, hints};
+use crate::words::age;
 use refloat_base::words::bytes;
 use refloat_quorum::HostSet;
 
 /// The causes that this file declares.
-pub const DECLARED: &[&[Cause]] =
-    &[GeneralEvidence::DECLARED, RaftEvidence::DECLARED, UnstableEvidence::DECLARED, WayOn::DECLARED];
+pub const DECLARED: &[&[Cause]] = &[
+    GeneralEvidence::DECLARED,
+    RaftEvidence::DECLARED,
+    UnstableEvidence::DECLARED,
+    WaitEvidence::DECLARED,
+    DisagreementEvidence::DECLARED,
+    WayOn::DECLARED,
+];
 
 evidence! {
     /// A cause of the advice about which no more is known.
@@ -94,9 +102,7 @@ evidence! {
             "{product} runs on {hosts} and does not answer. Check the address of its API, or restart it.";
         /// A read does not end, the server waits for its disk, or Consul's log is behind and does not grow.
         #[cause(REQUESTS_HANG = "requests_hang", Serving)]
-        RequestsHang { product: &'static ProductNames } =>
-            "Requests to {hosts} get no answer. If all do so, the leader's disk may hang: check it. If the others \
-             are a majority, stop {product} there so that another server leads.";
+        RequestsHang => "Requests to {hosts} get no answer.";
         /// A read fails, or the server does not answer at its address. Also: Nomad cannot decrypt its keyring; no audit
         /// device of Vault can write.
         #[cause(REQUESTS_FAIL = "requests_fail", Serving)]
@@ -106,7 +112,8 @@ evidence! {
         #[cause(NOT_ASKED = "not_asked", Access)]
         NotAsked =>
             "refloat could not send a client's request to {hosts}, so it cannot tell whether clients are served.";
-        /// Servers follow one leader, and [their data differs](safety.md#copies-that-differ).
+        /// Servers follow one leader, and [their data differs](safety.md#copies-that-differ). Also: a follower is ahead
+        /// of its leader, or has other members.
         #[cause(DIVERGED = "diverged", Data)]
         Diverged { product: &'static ProductNames } =>
             "The data of {hosts} differs from that of the others, so answers depend on the server. Compare what \
@@ -136,7 +143,8 @@ evidence! {
         /// A survivor has lost writes since a forced quorum. [Restore](restore.md) that run's backup, or delete
         /// `DATA_DIR.last-entry.json` to give them up. Also: the only data left is a copy that an earlier run set
         /// aside. Restore that copy, unless you have a newer backup. Also: the cluster [has started
-        /// empty](safety.md#a-cluster-that-has-started-empty) beside such a copy.
+        /// empty](safety.md#a-cluster-that-has-started-empty) beside such a copy, or [is not the saved
+        /// one](diagnose.md#servers-must-agree).
         #[cause(ROLLED_BACK = "rolled_back", Data)]
         RolledBack =>
             "{hosts} has lost writes since a recovery read its data. That run may have kept them beside the data, \
@@ -166,14 +174,13 @@ evidence! {
             "No reachable server has usable data. Is its disk mounted? `refloat copies` lists the copies that \
              earlier recoveries have kept. If the data is gone, restore a backup with {}.",
             product.restore;
-        /// A vote should come by itself. Look again in a few seconds.
+        /// A follower has no vote yet. The diagnosis says [how long to wait](diagnose.md#how-long-to-wait).
         #[cause(CATCHING_UP = "catching_up", Serving)]
-        CatchingUp =>
-            "The leader has not yet given a vote to {hosts} at the current address. If this lasts, read the logs.";
-        /// A leader should come by itself. Look again in a few seconds.
+        CatchingUp => "The leader has not yet given a vote to {hosts} at the current address.";
+        /// A leader should come by itself. The diagnosis says [how long to wait](diagnose.md#how-long-to-wait).
         #[cause(ELECTION = "election", Serving)]
-        Election =>
-            "Enough servers run to elect a leader, so an election may be under way. If this lasts, read their logs.";
+        Election => "Enough servers run to elect a leader, so an election may be under way.";
+        FewFollow as Cause::ELECTION => "Too few voters follow the leader, so an election may be under way.";
     }
 }
 
@@ -236,7 +243,7 @@ evidence! {
             bytes(loading.read_bytes),
             bytes(loading.size_bytes),
             loading.file;
-        WaitForStart as Cause::STARTING => "Wait: a restart would begin that anew.";
+        WaitForStart as Cause::STARTING => "Wait as long as it reads on: a restart would begin that anew.";
         /// Its API answers 429 to this host, and may serve others.
         #[cause(OVERLOADED = "overloaded", Serving)]
         Overloaded { product: &'static ProductNames } =>
@@ -318,7 +325,74 @@ evidence! {
         #[cause(FLAPPING = "flapping", Clients)]
         Flapping { elections: usize } =>
             "The leader keeps changing, and requests fail each time: {hosts} won {elections} elections in two \
-             minutes. Check the disks, the CPU and the network of the servers.";
+             minutes.";
+        LateHeartbeats { late: HostSet } as Cause::FLAPPING =>
+            "Heartbeats are late by the log of {late}: check the network, the CPU and the disks of the servers.";
+    }
+}
+
+evidence! {
+    /// The reason to wait, and the end of that.
+    pub enum WaitEvidence(hosts) {
+        ElectionEnds { seconds_left: u64 } as Cause::ELECTION => "It should end within {seconds_left} s.";
+        Untimed { limit: u64 } as Cause::ELECTION =>
+            "refloat cannot tell since when. If it lasts another {limit} s, waiting will not help: read the logs.";
+        NoLeader { product: &'static ProductNames, seconds: u64, limit: u64 } as Cause::NOT_SERVING =>
+            "{product} has run on {hosts} with no leader for {}. An election takes less than {limit} s, so waiting \
+             will not help. Correct what the log names. If it names nothing, restart one of them with \
+             {}/rolling-restart and `-p only=HOST`.",
+            age(*seconds),
+            product.force.split('/').next().unwrap_or_default();
+        Behind { host: String, entries: u64 } as Cause::CATCHING_UP =>
+            "The log of {host} is behind by {entries}. Wait only while that number falls, and then read its log.";
+        JustStarted { host: String, age: u64, seconds_left: u64 } as Cause::CATCHING_UP =>
+            "{host} started {age} s ago, and should vote within {seconds_left} s.";
+        CaughtUp { host: String, limit: u64 } as Cause::CATCHING_UP =>
+            "{host} has all entries. Unless it has joined in the last {limit} s, waiting will not help: read the log \
+             of the leader.";
+        DiskHangs { blocked: HostSet } as Cause::REQUESTS_HANG => "The disk of {blocked} hangs: check it.";
+        StopLeader { product: &'static ProductNames, leader: String } as Cause::REQUESTS_HANG =>
+            "{leader} leads, and the others are a majority. If this lasts, stop {product} there so that another \
+             server leads.";
+    }
+}
+
+evidence! {
+    /// A difference between the servers, or from the saved inventory.
+    pub enum DisagreementEvidence(hosts) {
+        Contradicts { how: Disagreement } as Cause::DIVERGED => "{hosts} {how}.";
+        CompareFirst as Cause::DIVERGED =>
+            "Keep clients from writing, and restart nothing. Back up each server, compare what they hold, and decide \
+             whose data stays.";
+        Unrelated { sides: Vec<HostSet> } as Cause::OTHER_CLUSTER =>
+            "Each of these clusters has its own leader, and they have no member in common: {}. Diagnose one at a \
+             time, as with `-p servers={}`, and give each its own group. It is a split brain only if they were once \
+             one cluster.",
+            sides.iter().map(HostSet::to_string).collect::<Vec<_>>().join("; "),
+            sides.first().map(|side| side.join(",")).unwrap_or_default();
+        NewerFolder { product: &'static ProductNames, path: String, in_use: String, index: u64, last: u64 }
+            as Cause::ROLLED_BACK =>
+            "{product} uses {in_use} on {hosts}, and its cluster is at index {last}. The inventory names {path}, which \
+             has data up to index {index}. Keep both, and check the data folder in its settings. If the change is \
+             meant, correct `data` in the inventory.";
+        NewIds { product: &'static ProductNames } as Cause::ROLLED_BACK =>
+            "No server has the ID that the inventory has saved, so {product} may have started empty on {hosts}. Check \
+             its data, its data folder and its volumes. If the change is meant, correct `known_as` in the inventory.";
+    }
+}
+
+impl fmt::Display for Disagreement {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Ahead { applied, leader, last } => write!(
+                f,
+                "has applied entries up to index {applied}, and the log of its leader {leader} ends at {last}: two \
+                 clusters have merged, or the leader has lost data"
+            ),
+            Self::Members { own, leader, usual } => {
+                write!(f, "has the members {own} in Raft, and its leader {leader} has {usual}")
+            }
+        }
     }
 }
 

@@ -1,7 +1,7 @@
-//! Gives the servers their kept copies, and finds a cluster that has started empty beside one.
+//! Gives the servers their kept copies, and finds a cluster that has started empty beside one, or in another folder.
 
 use super::compare::LogAt;
-use super::{ProductNames, RaftServer, given_up};
+use super::{ProductNames, RaftServer, given_up, saved};
 use crate::cause::common::CommonEvidence;
 use crate::copies::logs::{self, CopySite};
 use crate::copies::{CopyListing, SetAside};
@@ -39,6 +39,7 @@ pub fn checked<D>(servers: &[RaftServer<D>]) -> (&'static str, bool) {
 }
 
 pub fn findings<D>(product: &'static ProductNames, servers: &[RaftServer<D>], found: &mut Findings) {
+    saved::findings(product, servers, found);
     for SetAside { copy, hosts } in empty_starts(servers).flatten() {
         found.add(
             hosts,

@@ -1,5 +1,6 @@
 //! The questions, causes and guards that the products with Raft share.
 
+pub mod agreement;
 pub mod broken;
 pub mod causes;
 pub mod census;
@@ -26,12 +27,14 @@ pub mod read;
 pub mod refusals;
 pub mod restart;
 pub mod safety_copy;
+pub mod saved;
 pub mod seed;
 pub mod sequence;
 mod server;
 pub mod snapshot;
 pub mod stability;
 pub mod summaries;
+mod waiting;
 
 pub use pod::PodVars;
 pub use product::ProductNames;

@@ -4,6 +4,7 @@ use serde::Deserialize;
 
 use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript};
 use refloat_facts::LogState;
+use refloat_facts::last_exit::Leaderless;
 use refloat_facts::raft::RaftLog;
 use refloat_quorum::{self as quorum, LogKind, LogReading, RaftMember, RaftPosition, RecoveryNote, TriedPorts};
 
@@ -25,6 +26,17 @@ pub struct RaftStats {
     pub alive: usize,
     #[serde(default)]
     pub failed: usize,
+    /// The time since its last contact with a leader, or with a candidate that got its vote.
+    pub leaderless: Option<Leaderless>,
+}
+
+/// Reads `never`, or a duration of Go such as `1m3.5s`.
+fn last_contact(text: &str) -> Option<Leaderless> {
+    if text == "never" {
+        return Some(Leaderless { seconds: 0, since_start: true });
+    }
+    let seconds = text.parse::<jiff::SignedDuration>().ok()?.as_secs().try_into().ok()?;
+    Some(Leaderless { seconds, since_start: false })
 }
 
 impl RaftStats {
@@ -61,6 +73,7 @@ impl RaftStats {
             servers: members.map(member).collect::<Option<_>>()?,
             alive: all.saturating_sub(failed + left),
             failed,
+            leaderless: value("last_contact").and_then(last_contact),
         })
     }
 

@@ -97,7 +97,7 @@ pub fn plan<D>(
 /// changed files, or has long run and hangs beside a leader.
 pub fn due<D>(product: &'static ProductNames, servers: &[RaftServer<D>], advice: &Advice, found: &Findings) -> HostSet {
     let is_vague = |server: &RaftServer<D>| {
-        let mut causes = VAGUE.into_iter().chain([Cause::NOT_SERVING]).filter(|cause| *cause != Cause::REQUESTS_HANG);
+        let mut causes = VAGUE.into_iter().filter(|cause| *cause != Cause::REQUESTS_HANG);
         causes.any(|cause| server.is_in(&found.hosts(cause)) || cause == Cause::ELECTION && found.has(cause))
     };
     let may_help = |server: &RaftServer<D>| {

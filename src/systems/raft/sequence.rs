@@ -4,7 +4,7 @@ use futures_util::future::join_all;
 
 use super::census::HintSources;
 use super::compare::LogAt;
-use super::{ApiStatus, RaftServer, RaftServers, census, compare, read, those};
+use super::{ApiStatus, RaftServer, RaftServers, agreement, census, compare, read, saved, those, waiting};
 use crate::cause::Cause;
 use crate::examine;
 use crate::examine::{ApiState, ExaminedServer, ExitMeaning, ProductObservations};
@@ -113,7 +113,14 @@ pub async fn read<P: RaftProduct>(
     let profiles = servers.iter_mut().map(|server| (&mut server.reading, server.profile.clone())).collect();
     compare::check(hosts, profiles, is_survey).await;
     let readings: Vec<_> = servers.iter().map(|server| server.reading.clone()).collect();
-    let compared = ask_if(is_survey, P::compare_data(hosts, servers, &request.params));
+    let compared = ask_if(is_survey, async {
+        agreement::check::<P>(hosts, servers).await;
+        join_all(
+            hosts.iter().zip(servers.iter_mut()).map(|(host, server)| read_saved(host, server)).collect::<Vec<_>>(),
+        )
+        .await;
+        P::compare_data(hosts, servers, &request.params).await;
+    });
     let (gaps, _) = tokio::join!(census::gaps(request, hosts, readings.iter().collect()), compared);
     servers.gaps = gaps;
 }
@@ -131,11 +138,17 @@ async fn ask<P: RaftProduct>(host: &InspectedHost<'_>, server: &mut Server<P>, a
     }
     server.has_peers_json = server.disk.pending.filter(|waits| *waits).or(peers.ok().map(|file| file.exists));
     server.profile.copies_at = copies;
+    server.profile.election_timeout_seconds = waiting::timeout(&P::settings(server).outline);
     server.profile.log = Some(LogAt::Raft(server.log_at()));
     server.profile.trouble = server.signs.trouble(server.profile.trouble.request.take(), server.profile.trouble.reply);
     if host.is_up() {
         P::ask_more(host, server, all, depth).await;
     }
+}
+
+async fn read_saved<D>(host: &InspectedHost<'_>, server: &mut RaftServer<D>) {
+    let log = LogAt::Raft(server.log_at());
+    server.profile.saved = saved::read(host, &server.service, &server.data_dir, &server.reading, log).await;
 }
 
 /// Reads the traits of a server, and what it has logged during a request that failed beside a leader.

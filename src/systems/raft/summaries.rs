@@ -5,15 +5,24 @@ use crate::checks::ServiceChecks;
 use crate::findings::Findings;
 use crate::raft::ProductNames;
 use crate::text::distinct;
-use refloat_quorum::{self as quorum, Advice, HostSet};
+use refloat_quorum::{self as quorum, Advice, HostSet, QuorumHealth};
 
-/// Completes the summary of a survey.
+/// Completes the summary of a survey. Unrelated clusters have no state together.
 pub fn conclude(product: &ProductNames, advice: &mut Advice, found: &Findings, checked: &ServiceChecks) {
     let starting = found.hosts(Cause::STARTING);
     if !starting.is_empty() && !advice.leads {
         advice.summary = format!("{product} is starting on {starting}, and has no leader yet.");
     }
+    if !advice.cause(Cause::TWO_LEADERS).is_empty() && !found.has(Cause::TWO_LEADERS) {
+        advice.state = QuorumHealth::Unknown;
+        advice.summary = format!("These servers are more than one cluster of {product}.");
+    }
     checked.qualify(advice.state, &mut advice.summary);
+}
+
+/// Whether a second reading should decide: an election passes in a moment, also an overdue one after a repair.
+pub fn may_pass(advice: &Advice, found: &Findings) -> bool {
+    found.has(Cause::ELECTION) || found.hosts(Cause::NOT_SERVING).overlaps(advice.cause(Cause::ELECTION))
 }
 
 pub fn writes_of(hosts: &HostSet) -> String {

@@ -106,7 +106,13 @@ fn other_key_blames_the_minority() {
 #[test]
 fn certificates_as_peers_verify_them() {
     type Fault = fn(&mut ServerTls);
-    let faults: [(Fault, &str); 5] = [
+    let faults: [(Fault, &str); 6] = [
+        (
+            |tls| {
+                (tls.own.valid, tls.own.expired, tls.own.not_before) = (Some(false), Some(false), Some("2040".into()))
+            },
+            "not valid before 2040",
+        ),
         (|tls| tls.own.chain.truncate(1), "the issuer middle is not trusted"),
         (|tls| tls.own.chain[1].issuer_key_id = Some("another".into()), "the issuer root is not trusted"),
         (|tls| tls.own.chain[1].expired = true, "middle expired"),

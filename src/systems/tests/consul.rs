@@ -229,7 +229,7 @@ fn stats_of_current_consul() {
         \tlatest_configuration_index = 0\n\tnum_peers = 0\n\tstate = Follower\n\tterm = 8\n\
         runtime:\n\tversion = go1.25.1\nserf_lan:\n\tfailed = 1\n\tleft = 2\n\tmember_time = 90\n\tmembers = 40\n\
         serf_wan:\n\tfailed = 0\n\tleft = 0\n\tmembers = 2\n";
-    let RaftStats { term, index, applied, leader, servers, alive, failed } = RaftStats::parse(text).unwrap();
+    let RaftStats { term, index, applied, leader, servers, alive, failed, .. } = RaftStats::parse(text).unwrap();
     assert_eq!((term, index, applied, &*leader, alive, failed), (7, 70003, Some(70001), "[fd00::2]:8300", 37, 1));
     let servers: Vec<_> = servers.iter().map(|server| (&*server.address, server.voter)).collect();
     assert_eq!(servers, [("[fd00::2]:8300", true), ("[fd00::3]:8300", false)]);

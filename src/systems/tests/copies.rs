@@ -241,11 +241,12 @@ fn writes_and_lag_are_no_difference() {
         let digests =
             DigestQuestions { stats: "", up_to: |host, _| Box::pin(async { host.program(&["digest"]).await?.text() }) };
         digests.compare(&hosts, &mut readings).now_or_never().unwrap();
-        readings[0].marks != readings[1].marks
+        (readings[0].marks != readings[1].marks, readings[1].uncompared.is_some())
     };
-    assert!(differs("aaa", 20));
-    for (digests, applied) in [("b", 20), ("ab", 20), ("aab", 20), ("aac", 20), ("aaa", 19)] {
-        assert!(!differs(digests, applied), "{digests} at {applied}");
+    assert_eq!([differs("aaa", 20), differs("b", 20)], [(true, false), (false, false)]);
+    // the server that is left out says so
+    for (digests, applied) in [("ab", 20), ("aab", 20), ("aac", 20), ("aaa", 19)] {
+        assert_eq!(differs(digests, applied), (false, true), "{digests} at {applied}");
     }
 }
 

@@ -67,6 +67,33 @@ fn health_needs_every_answer() {
 }
 
 #[test]
+fn only_a_served_read_is_checked() {
+    let found = |denied: bool, refusal: &str, params: Json| {
+        let answer = |all: Recording, host: &String| {
+            let all = all.change(host, "state.sh", printing("denied", json!(denied)));
+            all.change(host, "state.sh", printing("refusal", json!(refusal)))
+        };
+        healthy().hosts().iter().fold(healthy(), answer).inspect(None, params)
+    };
+    let says = |text: &Json, words: &str| assert!(text.as_str().unwrap().contains(words), "{text}");
+    let without = found(true, "", json!({}));
+    assert_eq!(without["state"], "healthy");
+    says(&without["summary"], "reads (no password)");
+    let wrong = found(true, "authentication failed", json!({ "password": "x" }));
+    assert_eq!(wrong["state"], "degraded");
+    says(&wrong["messages"]["login"], "refuses the password that refloat was given: “authentication failed”");
+    let broken = found(false, "invalid auth management", json!({ "password": "x" }));
+    says(&broken["messages"]["requests_fail"], "invalid auth management");
+}
+
+#[test]
+fn blocked_link_is_a_remark() {
+    let found = healthy().change("etcd-1", "reach.sh", printing("silent", json!(["10.66.0.12:2380"]))).survey();
+    let remarks = ["etcd-1 does not reach etcd-2 at 10.66.0.12:2380."];
+    assert_eq!(json!([found["state"], found["remarks"]]), json!(["healthy", remarks]));
+}
+
+#[test]
 fn timeouts_hide_nothing() {
     for (question, recording) in lost().with_each_timeout() {
         let found = recording.survey();

@@ -1,5 +1,6 @@
 //! The products, on answers that `refloat diagnose --save` has recorded from the real programs.
 
+mod agreement;
 mod cheap;
 mod checks;
 mod clients;
@@ -26,6 +27,7 @@ mod sick;
 mod stale;
 mod timelines;
 mod vault;
+mod waiting;
 
 const ANSWERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/answers");
 mod outputs;

@@ -166,7 +166,7 @@ impl Recording {
         self
     }
 
-    /// Changes the `host`, `address` or `vars` of a host in the inventory.
+    /// Changes the `host`, `address`, `services` or `vars` of a host in the inventory.
     pub fn set(mut self, host: &str, key: &str, value: Json) -> Self {
         self.lines(host)[0][key] = value;
         self
@@ -254,7 +254,9 @@ impl Recording {
         let hosts = playing.iter().map(|playing| {
             let [name, address] = ["host", "address"].map(|key| playing.0[0][key].as_str().unwrap());
             let vars = playing.0[0].get("vars").cloned().unwrap_or(json!({}));
-            (InspectedHost::new(name, address, (playing.0.len() > 1).then_some(playing as &dyn Asker)), vars)
+            let mut host = InspectedHost::new(name, address, (playing.0.len() > 1).then_some(playing as &dyn Asker));
+            host.services = serde_json::from_value(playing.0[0]["services"].clone()).unwrap_or_default();
+            (host, vars)
         });
         let system = refloat_systems::all().iter().find(|system| system.name() == self.system).unwrap();
         let input = InspectionInput {

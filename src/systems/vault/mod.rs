@@ -18,7 +18,6 @@ mod words;
 
 pub use state::ending;
 
-use super::cause::Cause;
 use super::raft::earlier::EarlierInspection;
 use super::raft::kept;
 use super::recovery::{Answered, Case, Recoverable};
@@ -74,7 +73,7 @@ impl System for Vault {
             let found = survey::judge(&servers, case.context, &mut outputs.cluster);
             let logs = servers.iter().map(|server| server.testimony(&server.own.settings));
             outputs.remarks = super::witness::remarks(logs, &found);
-            outputs.may_pass = found.has(Cause::ELECTION);
+            outputs.may_pass = crate::raft::summaries::may_pass(&outputs.cluster.advice, &found);
         }
         Inspection { servers: servers.all.into_iter().map(VaultServerOutputs).collect(), ..outputs }
     }

@@ -102,6 +102,7 @@ pub const FACTS: &[(&str, &[&str])] = &[
             "restarts",
             "elections",
             "slow_writes",
+            "leaderless",
             "memory_limit",
             "start_limit",
         ],
