@@ -22,13 +22,14 @@ causes! {
     /// a standby.
     #[cause(LOGIN = "login", Access)]
     /// The group has a server of another datacenter or region without a leader, two clusters with no member in common,
-    /// or a PostgreSQL with another system identifier.
+    /// or a PostgreSQL with another system identifier. For Consul also: requests to another datacenter fail.
     #[cause(OTHER_CLUSTER = "other_cluster", Data)]
     /// A server votes although its fence is still open.
     #[cause(OPEN_FENCE = "open_fence", NoSurvey)]
     /// Consul has been off for so long that it refuses to start. A recovery mends that.
     #[cause(TOO_OLD = "too_old", NoSurvey)]
     /// Another service must recover first: Vault's Consul, the Vault that wraps Nomad's keyring, or Patroni's store.
+    /// For Consul: its primary datacenter, ACL replication or the CA of its mesh fails.
     #[cause(WAITS_FOR = "waits_for", Serving)]
 }
 

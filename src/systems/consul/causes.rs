@@ -31,9 +31,9 @@ evidence! {
         CannotLead { cause: Cause, host: String, line: String } as *cause =>
             "The elected leader cannot take up its work. Mend what the log of {host} names: “{}”.",
             shorten(line, WIDTH);
-        GossipBlocked { leader: String, address: String } as Cause::PARTITION =>
-            "{hosts} and the leader, {leader}, reach each other on the Raft port, but not on the gossip port, as at \
-             {address}. Consul takes such a server for failed. Open that port for TCP and UDP, in both directions.";
+        GossipBlocked { leader: String, closed: HostSet } as Cause::PARTITION =>
+            "{hosts} and the leader, {leader}, reach each other on the Raft port, but not on the gossip port: \
+             {closed}. Consul takes such a server for failed. Open that port for TCP and UDP, in both directions.";
         FailedInGossip { cause: Cause, failed: HostSet } as *cause =>
             "The leader's gossip has {failed} as failed. Check that the gossip port is open for UDP too, in both \
              directions.";

@@ -41,10 +41,12 @@ pub(super) async fn try_ports(hosts: &[InspectedHost<'_>], servers: &mut [Consul
     let theirs: Vec<_> =
         servers.iter().filter(|server| server.is_in(&left_out)).map(|server| server.own.serf_address.clone()).collect();
     let each = hosts.iter().zip(servers).map(async |(host, server)| {
-        let places = match server.is_in(&left_out) {
-            true => std::slice::from_ref(&leader.own.serf_address),
-            false if server.name == leader.name => &theirs,
-            false => &[],
+        let places = if server.is_in(&left_out) {
+            std::slice::from_ref(&leader.own.serf_address)
+        } else if server.name == leader.name {
+            &theirs
+        } else {
+            return;
         };
         let ports = read::ports(host, "3", places).await;
         server.own.closed_gossip = [ports.silent, ports.refused].concat();
@@ -52,20 +54,25 @@ pub(super) async fn try_ports(hosts: &[InspectedHost<'_>], servers: &mut [Consul
     join_all(each.collect::<Vec<_>>()).await;
 }
 
+fn is_blocked(from: &ConsulServer, to: &ConsulServer) -> bool {
+    from.ports.open.contains(&to.rpc_address) && from.own.closed_gossip.contains(&to.own.serf_address)
+}
+
 /// The servers whose link with the leader works for Raft, and not for gossip.
 pub(super) fn blocked(servers: &[ConsulServer]) -> HostSet {
     let Some(leader) = leader(servers) else { return HostSet::new() };
-    let is_blocked = |from: &ConsulServer, to: &ConsulServer| {
-        from.ports.open.contains(&to.rpc_address) && from.own.closed_gossip.contains(&to.own.serf_address)
-    };
     those(servers, |server| is_blocked(server, leader) || is_blocked(leader, server))
 }
 
 pub(super) fn findings(servers: &[ConsulServer], found: &mut Findings) {
     let Some(leader) = leader(servers) else { return };
     let (blocked, left_out) = (blocked(servers), left_out(servers));
-    let address = leader.own.serf_address.clone();
-    found.add(&blocked, ConsulEvidence::GossipBlocked { leader: leader.name.clone(), address });
+    let ends = servers
+        .iter()
+        .filter(|server| server.is_in(&blocked))
+        .flat_map(|server| [(leader, server), (server, leader)].into_iter().filter(|(from, to)| is_blocked(from, to)));
+    let closed = ends.map(|(_, to)| &to.own.serf_address).collect();
+    found.add(&blocked, ConsulEvidence::GossipBlocked { leader: leader.name.clone(), closed });
     let has_failed = |server: &ConsulServer| leader.own.roster.as_ref().is_some_and(|all| all.has_failed(server));
     let failed = those(servers, has_failed).intersection(&left_out).without(&blocked);
     for cause in [Cause::CATCHING_UP, Cause::NOT_SERVING].into_iter().filter(|_| !failed.is_empty()) {

@@ -231,7 +231,10 @@ fn blocked_gossip_is_no_catching_up() {
         without_vote().like("consul-3", "reach.sh 3 10.66.0.11:8301", &tried).survey()
     };
     let blocked = found("silent");
-    assert!(has(&blocked["messages"]["partition"], "gossip port") && blocked["messages"]["catching_up"] == "");
+    assert!(
+        has(&blocked["messages"]["partition"], "gossip port: 10.66.0.11:8301")
+            && blocked["messages"]["catching_up"] == ""
+    );
     assert_eq!(
         [&blocked["survey"]["joining"], &found("open")["survey"]["joining"]],
         [&json!([]), &json!(["consul-1"])]
@@ -245,4 +248,13 @@ fn failure_in_gossip_is_named() {
         has(&without_vote().like("consul-3", "/v1/agent/members", &members).survey()["messages"], "gossip has consul-1")
     };
     assert_eq!([4, 1].map(names_gossip), [true, false]);
+}
+
+#[test]
+fn stalled_log_blames_no_disk() {
+    let behind = |answer: &mut Json| {
+        answer["stdout"] = answer["stdout"].as_str().unwrap().replace("_index = 12", "_index = 11").into();
+    };
+    let found = healthy().change("consul-1", "raft.sh", behind).like("consul-1", "lag.sh", &printed("")).survey();
+    assert!(has(&found["messages"]["requests_hang"], "has not grown") && !has(&found["messages"], "disk there"));
 }
