@@ -8,6 +8,7 @@ use crate::postgres::model::{ClosedDatabase, LockQueue, PostgresServer, ServerHi
 use crate::postgres::pause::PatroniResume;
 use crate::postgres::refusals::CannotLead;
 use crate::postgres::words;
+use crate::text::mentions;
 use crate::words::{age, some_of};
 use refloat_base::words::bytes;
 use refloat_quorum::HostSet;
@@ -120,9 +121,14 @@ evidence! {
             "{hosts} may have commits that {head} lacks: their WAL cannot be compared ({}). Repair that, or run \
              postgres/rejoin with discard_data=true.",
             why;
-        Denied as Cause::NOT_ASKED =>
-            "PostgreSQL refuses its own user on {hosts}. Let that user in by the local socket, in pg_hba.conf or \
-             its .pgpass.";
+        Denied { error: String } as Cause::NOT_ASKED =>
+            "PostgreSQL refuses its own user on {hosts}{}. {}",
+            if error.is_empty() { String::new() } else { format!(": “{error}”") },
+            if error.is_empty() || mentions(error, &["pg_hba", "password", "authentication"]) {
+                "Let that user in by the local socket, in pg_hba.conf or its .pgpass."
+            } else {
+                "Correct what that error names."
+            };
         /// Split brain: two primaries take writes. [Stop one](on-call.md#there-are-two-leaders).
         #[cause(TWO_PRIMARIES = "two_primaries", Data)]
         TwoPrimaries { newest: Option<String> } =>
@@ -185,7 +191,8 @@ evidence! {
             if *are_in_line { ": that loses nothing" } else { "" },
             error;
         LoginFails { error: String } as Cause::LOGIN =>
-            "The primary refuses the login for replication in the settings of {hosts}. Correct what the error names: {error}";
+            "The primary refuses the login for replication in the settings of {hosts}. Correct what the error \
+             names: {error}";
         NeedsLogin { user: String, error: String } as Cause::LOGIN =>
             "{hosts} has no login for replication yet, and the primary refuses refloat's attempt as {user}. For \
              postgres/rejoin, export POSTGRES_REPLICATION_PASSWORD, or set repl_user. The error: {error}";
@@ -199,7 +206,7 @@ evidence! {
         DiskReadOnly as Cause::FILE_ACCESS => "The disk for the data is read-only on {hosts}.";
         RepairAccess as Cause::FILE_ACCESS => "Repair the owner, the mode or the volume: that loses nothing.";
         Hangs as Cause::NO_ANSWER =>
-            "PostgreSQL hangs on {hosts}: a query gets no answer. Check its disk. If this lasts, stop or kill its \
+            "PostgreSQL hangs on {hosts}: a query gets no answer. If this lasts a minute, stop or kill its \
              processes, and diagnose again.";
         Mute as Cause::NO_ANSWER =>
             "PostgreSQL runs on {hosts}, and does not answer its own user. Its log shows whether it still replays \
@@ -306,7 +313,7 @@ evidence! {
         ClosedDatabases { databases: Vec<ClosedDatabase> } as Cause::READ_ONLY =>
             "Not every database on {hosts} takes writes: {}. Change that with ALTER DATABASE. If it is meant, list \
              the database in the var pg_read_only.",
-            some_of(&databases.iter().map(|closed| format!("{} has {}", closed.name, closed.setting)).collect::<Vec<_>>());
+            some_of(&Vec::from_iter(databases.iter().map(|closed| format!("{} has {}", closed.name, closed.setting))));
         /// Replay is paused, perhaps because a setting is lower than the primary's.
         #[cause(PAUSED = "paused", Postgres)]
         PausedForSettings { settings: Vec<String> } =>

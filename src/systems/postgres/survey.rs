@@ -234,7 +234,7 @@ fn of_copies(
         unproven.names(),
         PostgresEvidence::WalUnread { why: mark_error(unproven.one()).into(), head: head.names() },
     );
-    found.add(denied.names(), PostgresEvidence::Denied);
+    found.add(denied.names(), PostgresEvidence::Denied { error: denied.one().why.clone() });
     found.add(
         writers.names().only_if(writers.0.len() > 1),
         PostgresEvidence::TwoPrimaries { newest: head.first_name().filter(|_| !rivals.some()) },

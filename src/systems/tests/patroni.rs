@@ -90,7 +90,10 @@ impl PatroniScene {
 
     pub fn played(&self) -> Recording {
         let answer = |body: &Json| json!({ "status": 200, "body": body.to_string() });
-        let listed = |(name, member): (&String, &Json)| json!({ "name": name, "host": name, "role": member["role"], "lag": member["lag"] });
+        let listed = |(name, member): (&String, &Json)| {
+            let (role, lag) = (&member["role"], &member["lag"]);
+            json!({ "name": name, "host": name, "role": role, "lag": lag })
+        };
         let members = json!({ "members": self.members.as_object().unwrap().iter().map(listed).collect::<Json>() });
         let is_up = |host: &String| self.recording.is_up(host);
         self.recording.hosts().into_iter().filter(is_up).fold(self.recording.clone(), |cluster, host| {

@@ -415,3 +415,13 @@ fn standby_between_two_connections_is_read_again() {
     assert_eq!(once.survey()["survey"]["state"], "healthy");
     assert_eq!(healthy.add(THIRD, "live.sh", &between).survey()["survey"]["to_point"], THIRD);
 }
+
+#[test]
+fn refused_own_user_gets_the_advice_of_its_error() {
+    for (error, advice) in [("Peer authentication is off", "pg_hba.conf"), ("could not access file", "Correct what")] {
+        let said = printed(&format!("psql: error: connection failed: FATAL:  {error}\nready=yes"));
+        let found = recorded("healthy").change(FIRST, "live.sh", |answer| *answer = said.clone()).survey();
+        says(&found["survey"]["causes"]["not_asked"], error);
+        says(&found["survey"]["causes"]["not_asked"], advice);
+    }
+}
