@@ -33,7 +33,13 @@ const EXHAUSTED: [&str; 3] = ["too many open files", "no space left on device", 
 
 /// The records of the last start, latest first.
 pub(super) fn of_last_start(look: &Look) -> impl Iterator<Item = &Record> {
-    look.log.iter().flat_map(|log| &log.records).rev().take_while(|record| !begins(record))
+    let records = look.log.iter().flat_map(|log| &log.records).rev().take_while(|record| !begins(record));
+    records.filter(|record| !is_of_port_check(record))
+}
+
+/// Whether etcd tells of a connection that was closed without a byte, as a survey and a load balancer make them.
+fn is_of_port_check(record: &Record) -> bool {
+    record.message.starts_with("rejected connection") && record.message.ends_with(": EOF")
 }
 
 pub(super) fn is_recent(look: &Look, record: &Record) -> bool {

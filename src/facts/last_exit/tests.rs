@@ -272,6 +272,17 @@ fn only_recent_elections_count() {
 }
 
 #[test]
+fn port_check_hides_no_rejection() {
+    let rejected = |error| {
+        format!(r#"{{"level":"warn","ts":"2026-12-28T05:59:55.000Z","msg":"rejected connection","error":"{error}"}}"#)
+            + "\n"
+    };
+    let log = running_consul() + &["bad name", "bad name", "EOF", "EOF", "EOF"].map(rejected).concat();
+    let groups = ask(&[runit(1, b'u', 0, 60, &log)]).groups;
+    assert_eq!((&*groups[0].text, groups[0].count), ("rejected connection: bad name", 2));
+}
+
+#[test]
 fn election_lasts_since_its_first_round() {
     let line =
         |(time, words): &(&str, &str)| format!("    2026-12-28T{time}.000Z [WARN]  agent.server.raft: {words}\n");

@@ -334,7 +334,7 @@ evidence! {
 evidence! {
     /// The reason to wait, and the end of that.
     pub enum WaitEvidence(hosts) {
-        ElectionEnds { seconds_left: u64 } as Cause::ELECTION => "It should end within {seconds_left} s.";
+        ElectionEnds { seconds_left: u64 } as Cause::ELECTION => "That should end within {seconds_left} s.";
         Untimed { limit: u64 } as Cause::ELECTION =>
             "refloat cannot tell since when. If it lasts another {limit} s, waiting will not help: read the logs.";
         NoLeader { product: &'static ProductNames, seconds: u64, limit: u64 } as Cause::NOT_SERVING =>

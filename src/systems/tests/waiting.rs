@@ -37,6 +37,12 @@ fn election_has_an_end() {
 }
 
 #[test]
+fn next_step_is_not_refused() {
+    let found = leaderless("never").ready_for_run().inspect(Some("restart"), json!({ "only": ["consul-1"] }));
+    assert_eq!(found["refusal"], "");
+}
+
+#[test]
 fn new_elector_begins_the_wait_anew() {
     let found = leaderless("never").change("consul-2", "settings", aged(20)).survey();
     assert_says(&found["messages"]["election"], "within 40 s");
