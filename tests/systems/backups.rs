@@ -60,3 +60,26 @@ fn unpacked_snapshot_has_the_usual_checksum() {
         }
     }
 }
+
+#[test]
+fn datacenter_is_that_of_an_own_node() {
+    let node = |datacenter: &str, peer: &str| format!(r"\000\203\252Datacenter\243{datacenter}\244Node\241n{peer}");
+    let imported = node("dc2", r"\250PeerName\244west").repeat(3000);
+    let (own, old) = (node("dc1", r"\250PeerName\240"), node("dc1", ""));
+    let states = [
+        (format!("{imported}{own}"), "dc1"),
+        (format!("{own}{imported}"), "dc1"),
+        (format!("{old}{}", node("dc3", "")), "dc1"),
+        (old, "dc1"),
+        (imported, ""),
+    ];
+    for (state, expected) in states {
+        let env = TestEnv::new();
+        env.write("state", &state);
+        let make =
+            r#"echo {} >meta.json; printf "$(cat state)" >state.bin; tar -czf snap meta.json state.bin; sh "$0" snap"#;
+        let script = concat!(env!("CARGO_MANIFEST_DIR"), "/runbooks/consul/scripts/contents.sh");
+        let found: Value = serde_json::from_str(&env.program("sh", &["-ec", make, script]).capture().out).unwrap();
+        assert_eq!(found["datacenter"], expected, "{}", &state[..50]);
+    }
+}
