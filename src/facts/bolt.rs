@@ -102,7 +102,7 @@ impl<'a> BoltTransaction<'a> {
             path: path.to_owned(),
             held: HashMap::new(),
             order: VecDeque::new(),
-            misses: 0,
+            misses: Some(0),
             fetched: 0,
             taken: 0,
         };
@@ -120,6 +120,13 @@ impl<'a> BoltTransaction<'a> {
             }
             _ => Err(damaged(path, &format!("is cut short: it has {size} bytes for {} pages", meta.pages))),
         }
+    }
+
+    /// Fetches small blocks from now on, for keys that lie far apart.
+    pub fn stop_reading_ahead(&mut self) {
+        self.blocks.held.clear();
+        self.blocks.order.clear();
+        (self.blocks.unit, self.blocks.misses) = (SMALL_BLOCK, None);
     }
 
     /// Whether a transaction was committed since the file was opened.
@@ -282,7 +289,8 @@ struct Blocks<'a> {
     unit: u64,
     held: HashMap<u64, Vec<u8>>,
     order: VecDeque<u64>,
-    misses: u64,
+    /// `None` if it does not read ahead.
+    misses: Option<u64>,
     fetched: u64,
     taken: u64,
 }
@@ -311,9 +319,9 @@ impl Blocks<'_> {
 
     /// Fetches a block. After the first few, its neighbours come too: a long walk needs them.
     async fn fetch(&mut self, block: u64) -> Result<(), ReadFailure> {
-        let count = 1 << self.misses.saturating_sub(5).min(4);
+        let count = 1 << self.misses.unwrap_or(0).saturating_sub(5).min(4);
         let first = block - block % count;
-        self.misses += 1;
+        self.misses = self.misses.map(|misses| misses + 1);
         self.fetched += count * self.unit;
         if self.fetched > MAX_FETCHED {
             return Err(self.too_large());

@@ -14,6 +14,16 @@ pub struct FolderEntry {
     pub size: u64,
 }
 
+/// A search through a file on its host.
+#[derive(Clone, Copy, Debug)]
+pub struct ByteSearch {
+    /// A basic regular expression with the escapes of `printf`. It matches no NUL and no line break.
+    pub pattern: &'static str,
+    /// Each result has `length` bytes, from `before` bytes before its match.
+    pub before: usize,
+    pub length: usize,
+}
+
 /// Read access to files. Each call is a round trip, so read large ranges.
 pub trait FileReader: Sync {
     /// The entries of a folder, sorted by name; `None` if nothing exists at that path. Fails if the folder or an
@@ -22,6 +32,11 @@ pub trait FileReader: Sync {
 
     /// The bytes of a file from `offset`, at most [`MAX_RANGE`]. They are fewer than `length` only at its end.
     fn read<'a>(&'a self, file: &'a str, offset: u64, length: usize) -> BoxFuture<'a, Result<Vec<u8>, ReadFailure>>;
+
+    /// The bytes around each match. Fails on more than 2,000, and where the host's `grep` tells no offsets.
+    fn search<'a>(&'a self, file: &'a str, _search: ByteSearch) -> BoxFuture<'a, Result<Vec<Vec<u8>>, ReadFailure>> {
+        Box::pin(async move { Err(ReadFailure(format!("{file} cannot be searched"))) })
+    }
 }
 
 /// The files of a host.
@@ -56,6 +71,19 @@ const READ: &str = r#"
 { said=$(dd if="$1" bs=65536 skip="$2" count="$3" 2>&1 >&3); } 3>&1 || { echo "$said" | sed 's/^dd: //; q' >&2; exit 1; }
 "#;
 
+/// Prints a line of hex for each match of `$2`: `$4` bytes, from `$3` before it. NULs end lines, to bound grep's memory.
+/// Its last match is the line `searched`, which shows that the file was read to its end.
+const SEARCH: &str = r#"
+export LC_ALL=C
+[ -f "$1" ] || exit
+found=$({ tr '\0' '\n' <"$1" && printf '\n\377searched\n'; } |
+  grep -abo -e "$(printf "$2")" -e "$(printf '^\377searched$')" | tr -c '0-9:\nsearchd' . | head -n 2001)
+case $found in *:.searched) ;; *) echo "$1 cannot be searched" >&2; exit 1 ;; esac
+for at in $(printf '%s\n' "$found" | sed '$d; s/:.*//'); do
+  [ "$at" -lt "$3" ] || od -An -v -tx1 -w"$4" -j $((at - $3)) -N "$4" "$1"
+done
+"#;
+
 impl FileReader for HostFiles<'_> {
     fn list<'a>(&'a self, folder: &'a str) -> BoxFuture<'a, Result<Option<Vec<FolderEntry>>, ReadFailure>> {
         Box::pin(async move {
@@ -80,6 +108,16 @@ impl FileReader for HostFiles<'_> {
             bytes.truncate(before + length);
             bytes.drain(..before.min(bytes.len()));
             Ok(bytes)
+        })
+    }
+
+    fn search<'a>(&'a self, file: &'a str, search: ByteSearch) -> BoxFuture<'a, Result<Vec<Vec<u8>>, ReadFailure>> {
+        Box::pin(async move {
+            let ByteSearch { pattern, before, length } = search;
+            let said = self.0.run(SEARCH, &[file, pattern, &before.to_string(), &length.to_string()]).await?;
+            let bytes = |line: &str| line.split_whitespace().map(|hex| u8::from_str_radix(hex, 16).ok()).collect();
+            let found: Option<_> = String::from_utf8_lossy(&said).lines().map(bytes).collect();
+            found.ok_or_else(|| ReadFailure(format!("the search in {file} has printed no bytes")))
         })
     }
 }

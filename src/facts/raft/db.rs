@@ -1,6 +1,7 @@
 //! The log in `raft.db`, and the state file. Both are Bolt databases.
 
 use super::entry::{Applied, Config, Entry, MAX_RECORD, RaftPeer};
+use super::skim::Landmarks;
 use super::walk::Walk;
 use crate::bolt::{BoltBucket, BoltTransaction};
 use crate::disk::FileReader;
@@ -22,12 +23,24 @@ pub(super) async fn main_bucket(
 }
 
 /// Walks the entries of `raft.db`.
-pub(super) async fn walk(bolt: &mut BoltTransaction<'_>, path: &str, walk: &mut Walk) -> Result<(), FormatFault> {
+pub(super) async fn walk(
+    disk: &dyn FileReader,
+    bolt: &mut BoltTransaction<'_>,
+    path: &str,
+    walk: &mut Walk,
+) -> Result<(), FormatFault> {
     // first, since each election moves it
     let freelist = bolt.check_freelist().await;
     if let Some(logs) = main_bucket(bolt, path, "logs").await? {
         let mut cursor = logs.backwards();
+        let mut has_searched = false;
         while !walk.is_done() {
+            if walk.is_long()
+                && !std::mem::replace(&mut has_searched, true)
+                && let Some(landmarks) = Landmarks::find(disk, path).await
+            {
+                return landmarks.visit(bolt, &logs, path, walk).await.and(freelist);
+            }
             let Some((key, value)) = bolt.previous(&mut cursor).await? else { break };
             let key = key.try_into().map_err(|_| FormatFault::Damaged(format!("{path} has a key that is no index")))?;
             walk.take(path, u64::from_be_bytes(key), Entry::from_msgpack(&value), value.len())?;

@@ -9,6 +9,8 @@ use crate::protobuf::varint;
 
 /// The most bytes of a configuration, or of another record about the log.
 pub(super) const MAX_RECORD: usize = 1 << 20;
+/// The type of the entry with which a leader begins its term.
+pub(super) const NO_OP: u64 = 1;
 
 /// A server in a Raft configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,7 +74,7 @@ impl Entry {
     fn new(index: u64, term: u64, kind: u64, data: &[u8]) -> Option<Self> {
         let checksum = if kind == 0 { CRC.checksum(data) } else { 0 };
         let kind = match kind {
-            0 | 1 | 4 => Kind::Plain,
+            0 | NO_OP | 4 => Kind::Plain,
             // Raft protocol 2 logs addresses without IDs.
             2 | 3 => Kind::Servers(Vec::new()),
             5 => Kind::Servers(servers(data)?),

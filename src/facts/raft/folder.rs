@@ -125,7 +125,7 @@ impl<'a> Reading<'a> {
                 None => wal::without_meta(&path, &files)?,
             }
         } else if let Some(bolt) = self.open(&path, size(files, DB)).await? {
-            return db::walk(bolt, &path, walk).await;
+            return db::walk(disk, bolt, &path, walk).await;
         }
         walk.finish(&path)
     }

@@ -39,6 +39,8 @@ pub struct RaftLog {
     pub floor: Option<SnapshotBase>,
     /// Whether a `peers.json` waits for the next start.
     pub pending: Option<bool>,
+    /// Whether the middle of a long log was left unread, so that damage there is not seen.
+    pub skimmed: bool,
 }
 
 /// The part of a copy that a server can start from without its log.
@@ -83,6 +85,7 @@ impl RaftLog {
             index: last.map(|last| last.1),
             terms: if state == LogState::Read { walk.terms(base.sound.as_ref()) } else { Vec::new() },
             checksums: walk.checksums(),
+            skimmed: walk.has_leapt,
             since: config.as_ref().map(|config| config.since),
             servers: config.map(|config| config.servers),
             applied: newest.or(base.sound.as_ref().filter(|_| state == LogState::Read)).map(|point| point.index),

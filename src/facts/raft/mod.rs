@@ -6,6 +6,7 @@ mod entry;
 mod folder;
 mod frames;
 mod log;
+mod skim;
 mod snapshots;
 #[cfg(test)]
 mod tests;

@@ -1,5 +1,7 @@
 //! The walk from the last entry back to a snapshot. A server reads the same entries when it starts.
 
+use std::ops::RangeInclusive;
+
 use serde::{Deserialize, Serialize};
 
 use super::entry::{Applied, Config, Entry, Kind};
@@ -14,11 +16,13 @@ const MAX_BELOW: usize = 1 << 20;
 const MAX_CHECKSUMS: usize = 2048;
 /// The most bytes of entries in a tail.
 const MAX_TAIL: usize = 2 << 20;
+/// The bytes of entries since the snapshot from which a log is skimmed.
+const LONG: u64 = 8 << 20;
 
 /// How much of a log is read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum LogExtent {
-    /// All entries since the snapshot.
+    /// All entries since the snapshot. Of a long `raft.db`, the last ones and those that begin a term or list servers.
     #[default]
     Whole,
     /// Only the last ones. They may not show the configuration.
@@ -53,6 +57,9 @@ pub(super) struct Walk {
     /// The bytes that were read above it.
     above: usize,
     extent: LogExtent,
+    /// Whether entries above the snapshot were left out.
+    pub has_leapt: bool,
+    are_terms_closed: bool,
 }
 
 impl Walk {
@@ -62,6 +69,32 @@ impl Walk {
 
     pub fn is_done(&self) -> bool {
         self.last.is_some() && (self.next <= self.floor || self.extent == LogExtent::Tail && self.above >= MAX_TAIL)
+    }
+
+    /// The entries above the snapshot that were not seen.
+    pub fn unread(&self) -> RangeInclusive<u64> {
+        self.floor + 1..=self.next
+    }
+
+    /// Whether it has a tail, and the entries so far suggest a long log.
+    pub fn is_long(&self) -> bool {
+        let Some((_, last)) = self.last.filter(|_| self.above >= MAX_TAIL) else { return false };
+        (self.above as u64 / (last - self.next)).saturating_mul(last - self.floor) > LONG
+    }
+
+    pub fn has_config(&self) -> bool {
+        self.config.is_some()
+    }
+
+    /// Takes the `value` of entry `index` in `raft.db`, and leaves out the entries above it.
+    pub fn leap(&mut self, file: &str, index: u64, value: Option<&[u8]>) -> Result<(), FormatFault> {
+        (self.has_leapt, self.next) = (true, index);
+        self.take(file, index, Entry::from_msgpack(value.ok_or_else(|| self.gap(file))?), 0)
+    }
+
+    /// Notes no more terms, since one may be left out from here on.
+    pub fn close_terms(&mut self) {
+        self.are_terms_closed = true;
     }
 
     /// Takes what `file` holds as entry `index`; `None` if that cannot be decoded.
@@ -98,8 +131,11 @@ impl Walk {
     }
 
     fn note(&mut self, &Entry { term, index, checksum, .. }: &Entry) {
-        if self.checksums.len() < MAX_CHECKSUMS {
+        if self.checksums.len() < MAX_CHECKSUMS && !self.has_leapt {
             self.checksums.push((WalPosition { term, index }, checksum));
+        }
+        if self.are_terms_closed {
+            return;
         }
         self.terms.pop_if(|first| first.term == term);
         if self.terms.len() < MAX_TERMS {

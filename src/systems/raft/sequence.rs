@@ -182,6 +182,9 @@ fn copy<D>(server: &RaftServer<D>) -> (LogState, Option<String>) {
         _ if server.has_peers_json == Some(true) => {
             unknown("a peers.json replaces its configuration at the next start".to_owned())
         }
+        LogState::Read if server.disk.skimmed => {
+            (LogState::Read, Some("its long log was read in part; a start checks the rest".to_owned()))
+        }
         state => (state, None),
     }
 }

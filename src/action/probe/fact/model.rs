@@ -123,6 +123,7 @@ pub const FACTS: &[(&str, &[&str])] = &[
             "applied",
             "floor",
             "pending",
+            "skimmed",
             "unmounted",
         ],
     ),

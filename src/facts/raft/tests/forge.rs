@@ -33,7 +33,11 @@ pub fn config(id: &str) -> Vec<u8> {
 
 /// An entry of term 2 in `raft.db`.
 pub fn entry(index: u64, kind: u8, data: &[u8]) -> (Vec<u8>, Vec<u8>) {
-    let entry = map([("Index", index.into()), ("Term", 2.into()), ("Type", kind.into()), ("Data", data.into())]);
+    entry_of_term(2, index, kind, data)
+}
+
+pub fn entry_of_term(term: u64, index: u64, kind: u8, data: &[u8]) -> (Vec<u8>, Vec<u8>) {
+    let entry = map([("Index", index.into()), ("Term", term.into()), ("Type", kind.into()), ("Data", data.into())]);
     (index.to_be_bytes().into(), pack(&entry))
 }
 

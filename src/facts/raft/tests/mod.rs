@@ -1,6 +1,7 @@
 //! Readings of the files of real servers, and of forged ones.
 
 mod forge;
+mod skim;
 
 use std::sync::Mutex;
 use std::sync::atomic::Ordering::Relaxed;
