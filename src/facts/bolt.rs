@@ -5,7 +5,8 @@
 use std::collections::{HashMap, HashSet, VecDeque};
 
 use super::disk::FileReader;
-use super::{FormatFault, ReadFailure};
+use super::{FormatFault, ReadFailure, ReadLimit};
+use refloat_base::words::bytes;
 
 pub(super) const MAGIC: u64 = 0xed0c_daed;
 const VERSION: u64 = 2;
@@ -339,7 +340,7 @@ impl Blocks<'_> {
     }
 
     fn too_large(&self) -> ReadFailure {
-        ReadFailure(format!("{} has more to read than refloat takes", self.path))
+        ReadLimit::Size.failure(&format!("refloat gave up after {} of {}", bytes(self.fetched), self.path))
     }
 }
 

@@ -46,6 +46,32 @@ pub struct PodFacts {
 #[error("{0}")]
 pub struct ReadFailure(pub String);
 
+/// A limit of refloat at which a reading has ended. It says nothing about the data.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ReadLimit {
+    Time,
+    Size,
+}
+
+impl ReadLimit {
+    fn label(self) -> &'static str {
+        match self {
+            Self::Time => "too slow: ",
+            Self::Size => "too large: ",
+        }
+    }
+
+    /// `progress` says how far the reading got.
+    pub fn failure(self, progress: &str) -> ReadFailure {
+        ReadFailure(format!("{}{progress}", self.label()))
+    }
+
+    /// The limit in the `error` of a fact.
+    pub fn of(error: &str) -> Option<Self> {
+        [Self::Time, Self::Size].into_iter().find(|limit| error.starts_with(limit.label()))
+    }
+}
+
 /// The reason why a stored format gives no answer.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FormatFault {

@@ -17,7 +17,7 @@ pub mod settings;
 mod testing;
 pub mod volume;
 
-pub use host::{FactHost, FormatFault, LogState, PodFacts, ReadFailure};
+pub use host::{FactHost, FormatFault, LogState, PodFacts, ReadFailure, ReadLimit};
 
 /// The shell functions that find a service below any running runsvdir.
 pub const RUNSVDIRS: &str = include_str!("runsvdirs.sh");

@@ -8,7 +8,8 @@ use super::frames::{Frames, HEADER, WORD};
 use super::walk::Walk;
 use crate::bolt::{BoltTransaction, little};
 use crate::disk::{self, FileReader, MAX_RANGE};
-use crate::{FormatFault, ReadFailure};
+use crate::{FormatFault, ReadFailure, ReadLimit};
+use refloat_base::words;
 
 pub(super) const META: &str = "wal-meta.db";
 const MAGIC: u64 = 0x58eb_6b0d;
@@ -126,7 +127,7 @@ async fn fetch(disk: &dyn FileReader, path: &str, room: usize) -> Result<(Vec<u8
             return Ok((bytes, frames));
         }
     }
-    Err(ReadFailure(format!("{path} has more to read than refloat takes")))
+    Err(ReadLimit::Size.failure(&format!("refloat gave up after {} of {path}", words::bytes(bytes.len() as u64))))
 }
 
 /// Checks that the frames are all that was written to a segment.

@@ -294,6 +294,11 @@ impl<'a, D> RaftFindings<'a, D> {
     fn of_advice(&mut self) {
         let Self { product, advice, .. } = *self;
         let unread = advice.table.iter().find(|row| advice.cause(Cause::UNREAD).contains(&row.server));
+        for server in self.servers.iter().filter(|server| server.is_in(advice.cause(Cause::UNREAD))) {
+            if let Some((limit, why)) = server.read_limit().zip(server.disk.error.clone()) {
+                self.add([server.name.clone()], GeneralEvidence::ReadingEnded { limit, why });
+            }
+        }
         // where the program is not found, its folder is a guess
         let guessed = advice.cause(Cause::NOT_INSTALLED).only_if(!advice.cause(Cause::NO_DATA).is_empty());
         if !guessed.is_empty() {
@@ -366,7 +371,9 @@ impl<'a, D> RaftFindings<'a, D> {
         for cause in [Cause::CRASH, Cause::UNREAD] {
             let has_way = self.lacking_memory().union(&those(servers, |server| server.fails_on_data));
             // the data of a server that serves needs no repair
-            let serving = those(servers, |server| cause == Cause::UNREAD && server.serves == Some(ServingState::Ok));
+            let serving = those(servers, |server| {
+                cause == Cause::UNREAD && (server.serves == Some(ServingState::Ok) || server.read_limit().is_some())
+            });
             let open = self.found.hosts(cause).without(&has_way).without(&serving);
             if stores_elsewhere || open.is_empty() {
                 continue;

@@ -11,6 +11,7 @@ use crate::raft::refusals::IncompleteInventory;
 use crate::raft::{ProductNames, hints};
 use crate::words::age;
 use refloat_base::words::bytes;
+use refloat_facts::ReadLimit;
 use refloat_quorum::HostSet;
 
 /// The causes that this file declares.
@@ -165,6 +166,13 @@ evidence! {
         #[cause(UNREAD = "unread", Data)]
         Unread { why: String } =>
             "The Raft log of {hosts} cannot be read, and may be the newest: {why}. Repair that if you can.";
+        ReadingEnded { limit: ReadLimit, why: String } as Cause::UNREAD =>
+            "refloat did not finish reading the Raft log of {hosts}, which may be the newest ({why}). That is no sign \
+             of damage. {}",
+            match limit {
+                ReadLimit::Time => "Diagnose again with more time, such as `--patience 5`.",
+                ReadLimit::Size => "Once the server runs, it reports its log itself.",
+            };
         FolderGuessed { product: &'static ProductNames } as Cause::UNREAD =>
             "refloat finds no {product} on {hosts}, so it only guessed the data folder, and the data may be elsewhere. \
              Start its supervisor, or describe the service in the inventory, under `connect.services`.";

@@ -15,6 +15,7 @@ use crate::findings::Findings;
 use crate::host::InspectedHost;
 use crate::witness::Testimony;
 use refloat_base::address::HostPort;
+use refloat_facts::ReadLimit;
 use refloat_facts::settings::FoundSettings;
 use refloat_facts::volume::Volume;
 use refloat_quorum::{self as quorum, HostSet, LogKind, ProcessState, ServerReading, ServerRole};
@@ -146,6 +147,11 @@ impl<D> RaftServer<D> {
             self.disk = host.within(120).fact(self.log_at()).await;
             self.has_read_disk = true;
         }
+    }
+
+    /// The limit at which the reading of its log has ended.
+    pub fn read_limit(&self) -> Option<ReadLimit> {
+        ReadLimit::of(self.disk.error.as_ref()?)
     }
 
     /// Why its host could not try a port.

@@ -63,3 +63,20 @@ fn lone_etcd_member_needs_no_log() {
     // only its files tell whether it has users
     assert!(has_read(&found(401)));
 }
+
+#[test]
+fn limit_suggests_no_repair() {
+    let said = |error: &str| {
+        let unread = |log: &mut Json| *log = json!({ "state": "unknown", "error": error });
+        Recording::of("nomad", "stopped").change("nomad-1", "raft_log", unread).survey()["messages"]["unread"].take()
+    };
+    let (slow, large) = (said("too slow: only 140 MiB came within 120 s"), said("too large: refloat gave up"));
+    assert!(has(&slow, "140 MiB") && has(&slow, "--patience") && !has(&large, "--patience"), "{slow}");
+    assert!(!has(&slow, "epair") && !has(&large, "epair") && has(&said("Permission denied"), "beyond repair"));
+}
+
+#[test]
+fn skimmed_log_is_said() {
+    let found = Recording::of("nomad", "stopped").change("nomad-1", "raft_log", |log| log["skimmed"] = true.into());
+    assert!(found.survey().to_string().contains("its long log was read in part"));
+}
