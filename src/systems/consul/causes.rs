@@ -8,7 +8,7 @@ use crate::findings::Findings;
 use crate::raft::causes::RaftFindings;
 use crate::raft::evidence::RaftEvidence;
 use crate::raft::given_up::FencesOutput;
-use crate::raft::{kept, those};
+use crate::raft::{kept, overruled, those};
 use crate::text::{distinct, mentions};
 use crate::words::some_of;
 use refloat_base::words::shorten;
@@ -239,6 +239,7 @@ pub(super) fn findings(servers: &ConsulServers, advice: &Advice, down: &HostSet,
         .find_map(|server| server.own.datacenter.clone())
         .unwrap_or_default();
     causes.add(down, ConsulEvidence::OtherDatacenter { site });
+    overruled::add(&mut causes, &advice.replace.hosts);
     causes.finish()
 }
 

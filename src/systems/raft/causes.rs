@@ -150,11 +150,9 @@ impl<'a, D> RaftFindings<'a, D> {
             if advice.are.with_leader.is_empty() { GeneralEvidence::Election } else { GeneralEvidence::FewFollow };
         self.add_election(&self.unexplained(Cause::ELECTION), evidence);
         let Some(leader) = servers.named(advice.leader.as_ref()) else { return };
-        let waiting = self.unexplained(Cause::CATCHING_UP);
+        let waiting = self.unexplained(Cause::CATCHING_UP).union(&self.found.hosts(Cause::CATCHING_UP));
         for server in servers.iter().filter(|server| server.is_in(&waiting) && server.name != leader.name) {
-            if let Some(sign) = waiting::vote(server, leader, waiting::limit(servers)) {
-                self.add_detail(sign);
-            }
+            self.add_detail(waiting::vote(server, leader, waiting::limit(servers)));
         }
     }
 

@@ -358,6 +358,9 @@ evidence! {
         CaughtUp { host: String, limit: u64 } as Cause::CATCHING_UP =>
             "{host} has all entries. Unless it has joined in the last {limit} s, waiting will not help: read the log \
              of the leader.";
+        NoSign { host: String, limit: u64 } as Cause::CATCHING_UP =>
+            "refloat cannot tell whether {host} gets on. If it lasts another {limit} s, waiting will not help: read \
+             its log.";
         DiskHangs { blocked: HostSet } as Cause::REQUESTS_HANG => "The disk of {blocked} hangs: check it.";
         StopLeader { product: &'static ProductNames, leader: String } as Cause::REQUESTS_HANG =>
             "{leader} leads, and the others are a majority. If this lasts, stop {product} there so that another \

@@ -59,12 +59,13 @@ impl ElectionClock {
 }
 
 /// The sign that a follower gets its vote by itself, or the lack of one.
-pub(super) fn vote<D>(server: &RaftServer<D>, leader: &RaftServer<D>, limit: u64) -> Option<WaitEvidence> {
+pub(super) fn vote<D>(server: &RaftServer<D>, leader: &RaftServer<D>, limit: u64) -> WaitEvidence {
     let host = server.name.clone();
-    let behind = leader.log.index?.saturating_sub(server.log.index?);
-    Some(match server.age_seconds? {
-        _ if behind > 0 => WaitEvidence::Behind { host, entries: behind },
-        age if age < limit => WaitEvidence::JustStarted { host, age, seconds_left: limit - age },
-        _ => WaitEvidence::CaughtUp { host, limit },
-    })
+    let behind = leader.log.index.zip(server.log.index).map(|(last, own)| last.saturating_sub(own));
+    match (behind, server.age_seconds) {
+        (Some(entries @ 1..), _) => WaitEvidence::Behind { host, entries },
+        (_, Some(age)) if age < limit => WaitEvidence::JustStarted { host, age, seconds_left: limit - age },
+        (Some(0), _) => WaitEvidence::CaughtUp { host, limit },
+        (None, _) => WaitEvidence::NoSign { host, limit },
+    }
 }

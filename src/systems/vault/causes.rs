@@ -40,7 +40,8 @@ evidence! {
              on the service and on sessions. A new token needs a restart, which seals Vault.";
         WaitsForLock { holder: Option<String> } as Cause::ELECTION =>
             "Consul works, and Vault on {hosts} waits for its lock there{}. Consul frees a lost server's lock within \
-             about a minute. If this lasts, `consul kv get -detailed vault/core/lock` shows the session that holds it.",
+             about a minute. After that, waiting will not help: `consul kv get -detailed vault/core/lock` shows the \
+             session that holds it.",
             holder.as_ref().map(|it| format!(", which {it} had last")).unwrap_or_default();
         StorageIsEmpty { storage: &'static str } as Cause::NO_DATA =>
             "{hosts} finds no data in {storage}. Check the `path` in its settings. If the data is gone, restore a \
@@ -92,8 +93,7 @@ evidence! {
         ApiClosed as Cause::REQUESTS_FAIL =>
             "No other server reaches the API at {hosts}, so clients may not either. Repair the firewall.";
         SetupFails { error: String } as Cause::REQUESTS_FAIL => "{hosts} cannot become active: {error}";
-        CatchingUp as Cause::CATCHING_UP =>
-            "{hosts} does not follow the active server or vote yet. If this lasts, read its log.";
+        CatchingUp as Cause::CATCHING_UP => "{hosts} does not follow the active server or vote yet.";
         /// The active server has a new address, and the others are too few to take over.
         #[cause(MOVED = "moved", Network)]
         ActiveMoved =>
