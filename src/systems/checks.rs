@@ -153,10 +153,10 @@ impl ServiceChecks {
                 match result.clone() {
                     CheckResult::Refused(error) => found.add(hosts, CommonEvidence::CheckFails { cause, part, error }),
                     CheckResult::LoginRefused(error) => {
-                        found.add(hosts, CommonEvidence::LoginRefused { secret, error })
+                        found.add(hosts, CommonEvidence::LoginRefused { secret, error });
                     }
                     CheckResult::Empty(wanted) => {
-                        found.add(hosts, CommonEvidence::CheckIsEmpty { cause, part, wanted })
+                        found.add(hosts, CommonEvidence::CheckIsEmpty { cause, part, wanted });
                     }
                     _ => {}
                 }

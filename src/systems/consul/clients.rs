@@ -234,7 +234,7 @@ pub(super) fn findings(servers: &ConsulServers, found: &mut Findings) {
         found.add(&host, ConsulClientEvidence::NotInCatalog { names: distinct(services.iter().chain(&checks)) });
         match (other_id, sync_error(server)) {
             (Some(id), _) => {
-                found.add_detail(ConsulClientEvidence::NameIsTaken { node: server.own.node_name.clone(), id })
+                found.add_detail(ConsulClientEvidence::NameIsTaken { node: server.own.node_name.clone(), id });
             }
             (None, Some(line)) => {
                 found.add_detail(CommonEvidence::LogSays {

@@ -30,6 +30,7 @@ pub struct ConsulDependencies {
 
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
+#[expect(clippy::struct_field_names, reason = "they are Consul's")]
 struct Replication {
     last_success: String,
     last_error: String,

@@ -313,7 +313,9 @@ evidence! {
         ClosedDatabases { databases: Vec<ClosedDatabase> } as Cause::READ_ONLY =>
             "Not every database on {hosts} takes writes: {}. Change that with ALTER DATABASE. If it is meant, list \
              the database in the var pg_read_only.",
-            some_of(&Vec::from_iter(databases.iter().map(|closed| format!("{} has {}", closed.name, closed.setting))));
+            some_of(
+                &databases.iter().map(|closed| format!("{} has {}", closed.name, closed.setting)).collect::<Vec<_>>()
+            );
         /// Replay is paused, perhaps because a setting is lower than the primary's.
         #[cause(PAUSED = "paused", Postgres)]
         PausedForSettings { settings: Vec<String> } =>

@@ -113,16 +113,21 @@ pub async fn read<P: RaftProduct>(
     let profiles = servers.iter_mut().map(|server| (&mut server.reading, server.profile.clone())).collect();
     compare::check(hosts, profiles, is_survey).await;
     let readings: Vec<_> = servers.iter().map(|server| server.reading.clone()).collect();
-    let compared = ask_if(is_survey, async {
-        agreement::check::<P>(hosts, servers).await;
-        join_all(
-            hosts.iter().zip(servers.iter_mut()).map(|(host, server)| read_saved(host, server)).collect::<Vec<_>>(),
-        )
-        .await;
-        P::compare_data(hosts, servers, &request.params).await;
-    });
+    let compared = ask_if(is_survey, Box::pin(compare_servers::<P>(hosts, servers, &request.params)));
     let (gaps, _) = tokio::join!(census::gaps(request, hosts, readings.iter().collect()), compared);
     servers.gaps = gaps;
+}
+
+/// Compares the servers with each other, and with the saved inventory.
+async fn compare_servers<P: RaftProduct>(
+    hosts: &[InspectedHost<'_>],
+    servers: &mut RaftServers<P::Details>,
+    params: &P::Params,
+) {
+    agreement::check::<P>(hosts, servers).await;
+    let saved = hosts.iter().zip(servers.iter_mut()).map(|(host, server)| read_saved(host, server));
+    join_all(saved.collect::<Vec<_>>()).await;
+    P::compare_data(hosts, servers, params).await;
 }
 
 async fn ask<P: RaftProduct>(host: &InspectedHost<'_>, server: &mut Server<P>, all: &[Server<P>], depth: P::Depth) {

@@ -42,7 +42,7 @@ impl Recovery for PatroniFailover {
             let electors = election::electors(view).names();
             match PatroniElection::of(view) {
                 Some(PatroniElection::Unasked | PatroniElection::Untimed) => {
-                    refusals.on(electors, PatroniWouldAct::MayElect)
+                    refusals.on(electors, PatroniWouldAct::MayElect);
                 }
                 Some(election) if !election.is_stuck() => refusals.on(electors, PatroniWouldAct::Elects),
                 _ => {}
