@@ -102,17 +102,28 @@ pub fn without_secrets(text: &str) -> String {
 /// Reads the records of a log. `zone` is that of the host.
 pub(super) fn parse(log: &str, zone: Millis) -> Vec<Record> {
     let mut records: Vec<Record> = Vec::new();
-    let mut lines: Vec<&str> = log.lines().rev().take(20 * MOST).collect();
-    while let Some(line) = lines.pop() {
-        let plain = COLOUR.replace_all(line, "").replace(char::is_control, " ");
-        let line = SVLOGD.replace(&plain, "");
-        let new = levelled(line.trim(), zone).unwrap_or_else(|| outside(line.trim()));
+    let plain = |line| SVLOGD.replace(&COLOUR.replace_all(line, "").replace(char::is_control, " "), "").into_owned();
+    let mut lines: Vec<String> = log.lines().rev().take(20 * MOST).map(plain).collect();
+    lines.reverse();
+    for (at, line) in lines.iter().enumerate() {
+        let mut new = levelled(line.trim(), zone).unwrap_or_else(|| outside(line.trim()));
+        if let Some(raised) = (new.form == Form::Error).then(|| exception(&lines[at + 1..], zone)).flatten() {
+            new.message = if new.message.is_empty() { raised.into() } else { format!("{}: {raised}", new.message) };
+        }
         if !records.last_mut().is_some_and(|last| extend(last, &new, line.starts_with(' '))) && !new.message.is_empty()
         {
             records.push(new);
         }
     }
     records.split_off(records.len().saturating_sub(MOST))
+}
+
+/// The last exception of the Python traceback with which these lines begin. The record before it may have no words.
+fn exception(lines: &[String], zone: Millis) -> Option<&str> {
+    lines.first().filter(|line| line.starts_with("Traceback (most recent call last)"))?;
+    let traceback = lines.windows(2).take_while(|pair| levelled(pair[1].trim(), zone).is_none());
+    let ends = traceback.filter(|pair| pair[0].starts_with("  ") && !pair[1].starts_with(' '));
+    ends.last().map(|pair| pair[1].trim())
 }
 
 /// Adds a line to the record before it, if it continues that.

@@ -337,3 +337,20 @@ fn critical_line_of_patroni_is_the_reason() {
     let records = super::record::parse(log, 0);
     assert!(super::ending::reason(&records).unwrap().starts_with("system ID mismatch"));
 }
+
+#[test]
+fn error_has_the_exception_of_its_traceback() {
+    let traceback =
+        |raised| format!("Traceback (most recent call last):\n  File \"a.py\", line 1\n    put()\n{raised}\n");
+    let log = [
+        "2026-12-28 05:59:50,000 ERROR:\n",
+        &traceback("KeyError: 1"),
+        "During handling of the above exception, another exception occurred:\n",
+        &traceback("store.Refused: no user"),
+        "2026-12-28 05:59:51,000 ERROR: touch\n",
+        &traceback("OSError: closed"),
+    ];
+    let groups = ask(&[runit(1, b'u', 0, 60, &log.concat())]).groups;
+    let texts: Vec<&str> = groups.iter().map(|group| &*group.text).collect();
+    assert_eq!(texts, ["touch: OSError: closed", "store.Refused: no user"]);
+}
