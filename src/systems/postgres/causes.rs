@@ -2,11 +2,13 @@
 
 use std::fmt;
 
+use indexmap::IndexMap;
+
 use crate::cause::Cause;
 use crate::postgres::election::{PromotionBar, PromotionBars};
 use crate::postgres::model::{ClosedDatabase, LockQueue, PostgresServer, ServerHint};
 use crate::postgres::pause::PatroniResume;
-use crate::postgres::refusals::CannotLead;
+use crate::postgres::refusals::{CannotLead, WayIn};
 use crate::postgres::words;
 use crate::text::mentions;
 use crate::words::{age, some_of};
@@ -30,6 +32,10 @@ evidence! {
             } else {
                 format!("It answers {connected}, so repair the way to it from {hosts}, such as a stopped agent.")
             };
+        StoreRefuses { store: Option<String>, error: String } as Cause::WAITS_FOR =>
+            "Patroni on {hosts} keeps getting an error from {}: “{error}”. So no server can take the lock there, and \
+             no failover can happen. Check Patroni's login and rights in that store, and the store's alarms.",
+            store.as_deref().unwrap_or("its store");
         MayPromote { silent: HostSet } as Cause::WAITS_FOR =>
             "Patroni then promotes a standby by itself. So first keep {} powered off or away from clients: with the \
              old members of that store, a second primary can run there.",
@@ -121,13 +127,13 @@ evidence! {
             "{hosts} may have commits that {head} lacks: their WAL cannot be compared ({}). Repair that, or run \
              postgres/rejoin with discard_data=true.",
             why;
-        Denied { error: String } as Cause::NOT_ASKED =>
-            "PostgreSQL refuses its own user on {hosts}{}. {}",
+        Denied { error: String, way: WayIn } as Cause::NOT_ASKED =>
+            "PostgreSQL refuses its own user on {hosts}{}. {}.",
             if error.is_empty() { String::new() } else { format!(": “{error}”") },
             if error.is_empty() || mentions(error, &["pg_hba", "password", "authentication"]) {
-                "Let that user in by the local socket, in pg_hba.conf or its .pgpass."
+                way.to_string()
             } else {
-                "Correct what that error names."
+                "Correct what that error names".to_owned()
             };
         /// Split brain: two primaries take writes. [Stop one](on-call.md#there-are-two-leaders).
         #[cause(TWO_PRIMARIES = "two_primaries", Data)]
@@ -388,8 +394,14 @@ impl fmt::Display for PromotionBar {
     }
 }
 
+/// Names each bar once, with its standbys.
 fn listed(bars: &PromotionBars) -> String {
-    bars.iter().map(|(name, bar)| format!("{name} {bar}")).collect::<Vec<_>>().join("; ")
+    let mut alike: IndexMap<String, HostSet> = IndexMap::new();
+    for (name, bar) in bars {
+        alike.entry(bar.to_string()).or_default().insert(name.clone());
+    }
+    let each = |names: &HostSet| if names.len() > 1 { "each of " } else { "" };
+    alike.iter().map(|(bar, names)| format!("{}{names} {bar}", each(names))).collect::<Vec<_>>().join("; ")
 }
 
 fn expiry(ttl: Option<u64>) -> String {

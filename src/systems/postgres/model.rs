@@ -61,6 +61,9 @@ pub struct PatroniReading {
     /// The reason why Patroni itself has failed, or keeps ending.
     #[serde(skip)]
     pub exit: Option<String>,
+    /// The error with which its store keeps refusing it.
+    #[serde(skip)]
+    pub store_refusal: Option<String>,
 }
 
 /// The facts by which Patroni decides whether to promote a server.
@@ -80,6 +83,8 @@ pub struct PatroniRules {
     /// Whether a tag makes it stream from another standby, or from nobody.
     pub ignores_leader: bool,
     pub lacks_watchdog: bool,
+    /// The state of PostgreSQL by its API, unless that is `running`. It is `unknown` if Patroni cannot log in.
+    pub other_state: Option<String>,
     /// The seconds since Patroni has last written the settings of PostgreSQL.
     pub settings_age: Option<u64>,
 }
@@ -219,7 +224,7 @@ pub struct PostgresServer {
     pub manager: String,           // another program that is in charge
     pub manages_for_good: bool,    // that program is meant to stay in charge
     pub hidden: bool,              // that program may run another cluster than this
-    pub waits_for: Option<String>, // the store that does not answer Patroni; empty if it is of another kind
+    pub waits_for: Option<String>, // the store that does not serve Patroni; empty if it is of another kind
     pub manager_stopped: bool,
     pub manager_paused: bool,
     pub patroni: Option<PatroniReading>,
@@ -377,6 +382,11 @@ impl PostgresServer {
     /// The reason why its Patroni has failed, or keeps ending.
     pub fn patroni_exit(&self) -> Option<&String> {
         self.patroni.as_ref()?.exit.as_ref()
+    }
+
+    /// The error with which the store keeps refusing its Patroni.
+    pub fn store_refusal(&self) -> Option<&String> {
+        self.patroni.as_ref()?.store_refusal.as_ref()
     }
 
     /// The transaction IDs that it keeps back.

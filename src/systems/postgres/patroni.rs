@@ -127,6 +127,8 @@ impl<'a> PatroniAdvice<'a> {
         };
         let would_accept =
             view.newest.any(|server| server.patroni.is_some() && PromotionBar::absolute(server).is_none());
+        // where all are standbys, the one that counts as the failed primary can be the newest
+        let has_successor = !advice.failed.has(view.newest.one());
         let is_stuck =
             advice.needs_primary && would_accept && self.election.as_ref().is_none_or(PatroniElection::is_stuck);
         let has_store = !view.managed.any(|server| server.waits_for.is_some());
@@ -148,7 +150,7 @@ impl<'a> PatroniAdvice<'a> {
                 PostgresWay::PatroniFailover,
                 failover,
             )
-            .when(has_store && is_stuck)
+            .when(has_store && is_stuck && has_successor)
             .last_resort(),
         ]
     }

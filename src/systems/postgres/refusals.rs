@@ -3,6 +3,7 @@
 use std::fmt;
 
 use super::election::PromotionBar;
+use super::model::PostgresServer;
 use crate::refusal::Refusals;
 
 pub(super) const NO_PRIMARY: &str = "no primary answers. Run postgres/start or postgres/failover first";
@@ -16,6 +17,32 @@ reasons! {
     pub enum UnreadPostgres {
         /// A server cannot be read.
         Server { why: String } as NoEvidence => "{why}";
+    }
+}
+
+/// The place in which a server is told to let its own user in.
+#[derive(Clone, Copy, Debug)]
+pub enum WayIn {
+    OwnFiles,
+    Patroni,
+}
+
+impl WayIn {
+    pub fn of(server: &PostgresServer) -> Self {
+        if server.patroni.is_some() { Self::Patroni } else { Self::OwnFiles }
+    }
+}
+
+impl fmt::Display for WayIn {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::OwnFiles => "Let that user in by the local socket, in pg_hba.conf or its .pgpass",
+            Self::Patroni => {
+                "Let that user in by the local socket, and keep the lines for Patroni's own login and for replication. \
+                 If Patroni's settings have postgresql.pg_hba, do so there and reload Patroni: it overwrites \
+                 pg_hba.conf. A password belongs in that user's .pgpass"
+            }
+        })
     }
 }
 
@@ -37,6 +64,10 @@ pub enum CannotLead {
     Barred {
         bar: PromotionBar,
     },
+    /// Its Patroni does not show it as running.
+    NotSeenRunning {
+        state: String,
+    },
 }
 
 impl fmt::Display for CannotLead {
@@ -52,6 +83,11 @@ impl fmt::Display for CannotLead {
             }
             Self::ReadOnly => write!(f, "it has default_transaction_read_only on. Turn that off"),
             Self::Barred { bar } => write!(f, "it {bar}. {}", bar.repair()),
+            Self::NotSeenRunning { state } => write!(
+                f,
+                "its Patroni shows its state as “{state}”, and promotes only a server that it can query. If that \
+                 lasts, correct what Patroni's log names"
+            ),
             Self::LocalOnly => write!(
                 f,
                 "it listens only on localhost. Set listen_addresses and restart it, or set pg_address if that is meant"

@@ -9,6 +9,7 @@ use super::outputs::{self, PostgresSurvey};
 use super::patroni::PatroniAdvice;
 use super::pause::PatroniResume;
 use super::read::{self, PostgresReader, ReadingPace};
+use super::refusals::WayIn;
 use super::{Postgres, given_up, recovery, words};
 use crate::cause::Cause;
 use crate::cause::common::CommonEvidence;
@@ -90,7 +91,7 @@ pub fn has_store(server: &PostgresServer) -> bool {
     server.waits_for.is_none() && server.patroni.as_ref().is_some_and(|patroni| patroni.rules.lists_members)
 }
 
-/// The servers whose Patroni gets no answer from its store, and the kinds of those stores.
+/// The servers whose Patroni is not served by its store, and the kinds of those stores.
 pub fn waiting<'a>(view: &PostgresView<'a>) -> (ServerSet<'a>, Vec<String>) {
     let waiting = view.managed.that(|server| server.waits_for.is_some());
     let stores = distinct(waiting.0.iter().flat_map(|server| &server.waits_for).filter(|store| !store.is_empty()));
@@ -112,8 +113,12 @@ fn findings(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, fences: &Fence
     let store = stores.first().cloned();
     let connected = view.managed.that(has_store).names();
     let is_held_up = !view.writers.and(&[&view.standby_leader]).some() && connected.is_empty();
+    let refused = waiting.that(|server| server.store_refusal().is_some());
+    if let Some(error) = refused.one().store_refusal().cloned() {
+        found.add(refused.names(), PostgresEvidence::StoreRefuses { store: store.clone(), error });
+    }
     found.add(
-        waiting.names(),
+        waiting.but(&[&refused]).names(),
         if is_held_up {
             PostgresEvidence::WaitsForStore { store }
         } else {
@@ -234,7 +239,10 @@ fn of_copies(
         unproven.names(),
         PostgresEvidence::WalUnread { why: mark_error(unproven.one()).into(), head: head.names() },
     );
-    found.add(denied.names(), PostgresEvidence::Denied { error: denied.one().why.clone() });
+    found.add(
+        denied.names(),
+        PostgresEvidence::Denied { error: denied.one().why.clone(), way: WayIn::of(denied.one()) },
+    );
     found.add(
         writers.names().only_if(writers.0.len() > 1),
         PostgresEvidence::TwoPrimaries { newest: head.first_name().filter(|_| !rivals.some()) },

@@ -235,6 +235,57 @@ fn lost_store_beside_a_primary_is_degraded() {
 }
 
 #[test]
+fn store_that_refuses_is_named() {
+    let logging = |scene: PatroniScene, text: &str, count: u32, last_seconds: u32| {
+        let log = json!({ "groups": [{ "text": text, "count": count, "last_seconds": last_seconds }] });
+        scene.played().like(SECOND, "last_exit", &log).like(THIRD, "last_exit", &log).survey()
+    };
+    let refusal = "patroni.dcs.etcd3.InvalidArgument: <InvalidArgument error: 'None', code: 3>";
+    for (scene, state) in [(PatroniScene::healthy(), "degraded"), (PatroniScene::leaderless(90), "outage")] {
+        let found = logging(scene, refusal, 19, 2);
+        assert_eq!(found["survey"]["state"], state);
+        says(&found["survey"]["causes"]["waits_for"], &format!("error from etcd: “{refusal}”"));
+        assert_eq!(found["ways"]["patroni_failover"]["recommended"], false);
+    }
+    for (text, count, last_seconds) in [
+        (refusal, 19, 30),
+        (refusal, 1, 2),
+        ("watchprefix failed: <Unavailable error: 'transport is closing', code: 14>", 19, 2),
+        ("relation \"etcd_consultants\" does not exist", 19, 2),
+    ] {
+        assert_eq!(logging(PatroniScene::healthy(), text, count, last_seconds)["survey"]["state"], "healthy", "{text}");
+    }
+}
+
+#[test]
+fn standby_that_patroni_cannot_query_is_not_offered() {
+    let scene = PatroniScene::leaderless(90).member(SECOND, "state", json!("unknown"));
+    assert_eq!(scene.survey()["patroni"]["promote"], THIRD);
+    scene.member(THIRD, "state", json!("unknown")).expect("cannot_lead", "its state as “unknown”", false);
+}
+
+#[test]
+fn no_server_succeeds_itself() {
+    let found = PatroniScene::leaderless(90).played().without(FIRST).survey();
+    assert_eq!(found["survey"]["failed"], found["patroni"]["promote"]);
+    assert_eq!(found["ways"]["patroni_failover"]["recommended"], false);
+}
+
+#[test]
+fn closed_standbys_without_a_primary_are_an_outage() {
+    let closed = |said: &mut Json| *said = printed("ready=yes\npsql: connection failed: FATAL:  no pg_hba.conf entry");
+    let found = &PatroniScene::leaderless(90).standbys_answer("live.sh", &closed).survey()["survey"];
+    assert_eq!(found["state"], "outage", "{found:#}");
+    says(&found["causes"]["not_asked"], "postgresql.pg_hba");
+}
+
+#[test]
+fn shared_bar_is_named_once() {
+    let scene = PatroniScene::leaderless(90).both("watchdog_failed", &json!(true));
+    scene.expect("cannot_lead", "itself: each of postgres-2, postgres-3 cannot use the watchdog", false);
+}
+
+#[test]
 fn exits_of_patroni_are_its_own() {
     let exit = json!({ "failed": false, "restarts": [20, 50] });
     let found = &PatroniScene::healthy().played().like(THIRD, "last_exit", &exit).survey()["survey"];

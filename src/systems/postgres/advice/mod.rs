@@ -105,11 +105,13 @@ pub fn advise<'a>(view: &PostgresView<'a>) -> PostgresAdvice<'a> {
     advice.alone = live && view.all.0.len() == 1 && head.senders.is_empty();
     let lacks_server = !view.missing.is_empty() || advice.alone && (head.lets_replicate || head.slots_in_use);
     let blind = view.unread.some() || view.copies.any(|server| server.denied);
+    // its files show whether a server that refuses its own user is a primary
+    let may_serve = view.unread.some() || writers.some() || view.is_standby_cluster();
     advice.serves = writers.0.len() <= 1 && takes_clients(head) && !(stuck || advice.jammed)
         || view.standby_leader.any(|server| !server.crowded);
     let has_flaw = advice.unarchived || advice.wraps || lacks_server;
     advice.state = match writers.0.len() {
-        _ if blind || !installed.some() || view.managed.but(&[installed]).some() => QuorumHealth::Unknown,
+        _ if blind && may_serve || !installed.some() || view.managed.but(&[installed]).some() => QuorumHealth::Unknown,
         0 if fed.some() && !view.is_standby_cluster() => QuorumHealth::Unknown,
         _ if !advice.serves => QuorumHealth::Outage,
         _ if whole && !(installed.any(ails) || has_flaw) => QuorumHealth::Healthy,

@@ -7,6 +7,7 @@ use super::set::ServerSet;
 use crate::postgres::election::{self, PromotionBar};
 use crate::postgres::model::PostgresRole::{Absent, Blank, Damaged, Fenced, Primary, Standby, Unknown};
 use crate::postgres::model::{HintSource, PostgresServer, PostgresStartFailure, ServerHint, TimelineFork};
+use crate::postgres::patroni::rests;
 use crate::postgres::refusals::CannotLead;
 
 /// The first fork of a server that the other lacks.
@@ -324,6 +325,10 @@ impl<'a> PostgresView<'a> {
             (server.local_only && server.given.pg_address.is_none(), CannotLead::LocalOnly),
         ];
         let barred = PromotionBar::absolute(server).map(|bar| CannotLead::Barred { bar });
-        barred.or_else(|| all.into_iter().find_map(|(holds, reason)| holds.then_some(reason)))
+        // a failover first starts a server that rests
+        let state = server.patroni.as_ref().filter(|_| !rests(server)).and_then(|own| own.rules.other_state.clone());
+        barred
+            .or_else(|| all.into_iter().find_map(|(holds, reason)| holds.then_some(reason)))
+            .or(state.map(|state| CannotLead::NotSeenRunning { state }))
     }
 }

@@ -163,7 +163,8 @@ pub async fn patroni(
     if store.clone().any(|address| server.own.iter().any(|own| own == address)) {
         server.hints.extend(store.map(|address| hints::at(HintSource::Store, address)));
     }
-    let waits = answers.has_lost_store(machine.get("now"), &log.lines);
+    let store_refusal = answers.store_refusal(&log.groups);
+    let waits = store_refusal.is_some() || answers.has_lost_store(machine.get("now"), &log.lines);
     let reasons =
         ["exceeds maximum replication lag", "not allowed to promote", "is behind last known cluster timeline"];
     let passed_over = log.lines.iter().rev().take(20).find(|line| mentions(line, &reasons));
@@ -180,6 +181,7 @@ pub async fn patroni(
         passed_over: passed_over.map(|line| line.rsplit("INFO: ").next().unwrap_or(line).to_owned()),
         errors: log.groups,
         exit: None,
+        store_refusal,
     });
     server.waits_for =
         waits.then(|| if keys.etcd.is_empty() { keys.consul.map_or("", |_| "consul") } else { "etcd" }.into());

@@ -7,9 +7,19 @@ use serde_json::{Map, Value as Json};
 use crate::host::{HttpQuestion, InspectedHost};
 use crate::postgres::model::{PatroniRules, PatroniSettings};
 use crate::text::mentions;
+use refloat_facts::last_exit::ErrorGroup;
 
 /// A round of Patroni with its default `loop_wait`, and a retry.
 const ROUND_SECONDS: u64 = 20;
+/// The seconds that the work of a round may add to `loop_wait`.
+const WORK_SECONDS: u64 = 5;
+/// The fewest records of an error that Patroni keeps getting.
+const REPEATS: usize = 3;
+/// The marks of the exceptions that its clients for a store raise. That for etcd 3 prints `<Name error: '…', code: 3>`.
+const STORE_ERRORS: &[&str] = &["patroni.dcs.", "etcd.Etcd", "consul.base.", "', code: "];
+/// The words with which such an exception tells of no answer, or of a store without a leader. In lower case.
+const STORE_SILENCE: &[&str] =
+    &["not responding", "unavailable", "deadline", "timeout", "timed out", "connection", "no more machines", "leader"];
 
 #[derive(Default)]
 pub struct PatroniAnswers {
@@ -130,8 +140,24 @@ impl PatroniAnswers {
             nosync: forbids(tags, "nosync", "sync_priority"),
             ignores_leader: tags.contains_key("replicatefrom") || tags.get("nostream").is_some_and(is_on),
             lacks_watchdog: self.status.as_ref().is_some_and(|status| status.watchdog_failed),
+            other_state: self.other_state(),
             ..PatroniRules::default()
         }
+    }
+
+    /// The error with which its store keeps refusing it, up to its latest round. Only its log tells: the API answers
+    /// from a cache, which also renews `dcs_last_seen`.
+    pub fn store_refusal(&self, errors: &[ErrorGroup]) -> Option<String> {
+        let round = settings(self.config.as_ref().unwrap_or(&Map::new())).loop_wait + WORK_SECONDS;
+        let lasting = errors.iter().filter(|group| group.count >= REPEATS && group.last_seconds <= round);
+        let is_refusal =
+            |text: &&String| mentions(text, STORE_ERRORS) && !mentions(&text.to_lowercase(), STORE_SILENCE);
+        lasting.map(|group| &group.text).find(is_refusal).cloned()
+    }
+
+    /// The state of PostgreSQL by its API, unless that is `running`.
+    fn other_state(&self) -> Option<String> {
+        Some(self.status.as_ref()?.state.clone()).filter(|state| !matches!(&**state, "" | "running"))
     }
 
     /// Whether its store does not answer it. Its API starts only after a first answer, so until then its log tells.

@@ -5,7 +5,7 @@ use crate::postgres::advice::advise;
 use crate::postgres::advice::set::ServerSet;
 use crate::postgres::advice::view::PostgresView;
 use crate::postgres::model::PostgresServer;
-use crate::postgres::refusals::{UnreadPostgres, in_one_line};
+use crate::postgres::refusals::{UnreadPostgres, WayIn, in_one_line};
 use crate::proposal;
 use crate::recovery::Case;
 use crate::refusal::{ListedReason, Refusals};
@@ -97,7 +97,7 @@ fn against_patroni(view: &PostgresView<'_>) -> Refusals {
 fn check_readings(view: &PostgresView<'_>, refusals: &mut Refusals) {
     let denied = view.copies.that(|server| server.denied);
     refusals.append(&problems(&view.unread));
-    refusals.when(denied.some(), OwnUserRefused::Denied { denied: denied.names() });
+    refusals.when(denied.some(), OwnUserRefused::Denied { denied: denied.names(), way: WayIn::of(denied.one()) });
 }
 
 /// Refuses for the problem of each of these servers.
@@ -125,9 +125,7 @@ reasons! {
     /// A server that runs cannot be asked.
     pub enum OwnUserRefused {
         /// PostgreSQL refuses its own user.
-        Denied { denied: HostSet } as NoEvidence =>
-            "PostgreSQL refuses its own user on {denied}. Let that user in by the local socket, in pg_hba.conf or \
-             its .pgpass";
+        Denied { denied: HostSet, way: WayIn } as NoEvidence => "PostgreSQL refuses its own user on {denied}. {way}";
     }
 }
 
