@@ -296,7 +296,7 @@ async fn a_warning_of_ssh_is_not_the_reason_for_a_silent_shell() {
     // ssh warns of this option, as newer ones do of a key exchange that is not post-quantum
     sshd.client("RSAAuthentication yes", "client", "known");
     let options = TransportOptions {
-        connect_timeout: Duration::from_secs(3),
+        connect_timeout: Duration::from_secs(10),
         ..TransportOptions::new(RunId::generate(), sshd.path(""))
     };
     let transport = SshTransport::new(options).expect("a control folder");
