@@ -68,7 +68,7 @@ fn lone_etcd_member_needs_no_log() {
 fn limit_suggests_no_repair() {
     let said = |error: &str| {
         let unread = |log: &mut Json| *log = json!({ "state": "unknown", "error": error });
-        Recording::of("nomad", "stopped").change("nomad-1", "raft_log", unread).survey()["messages"]["unread"].take()
+        Recording::of("nomad", "stopped").change("nomad-2", "raft_log", unread).survey()["messages"]["unread"].take()
     };
     let (slow, large) = (said("too slow: only 140 MiB came within 120 s"), said("too large: refloat gave up"));
     assert!(has(&slow, "140 MiB") && has(&slow, "--patience") && !has(&large, "--patience"), "{slow}");
@@ -77,6 +77,6 @@ fn limit_suggests_no_repair() {
 
 #[test]
 fn skimmed_log_is_said() {
-    let found = Recording::of("nomad", "stopped").change("nomad-1", "raft_log", |log| log["skimmed"] = true.into());
+    let found = Recording::of("nomad", "stopped").change("nomad-2", "raft_log", |log| log["skimmed"] = true.into());
     assert!(found.survey().to_string().contains("its long log was read in part"));
 }
