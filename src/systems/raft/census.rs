@@ -90,6 +90,8 @@ pub struct UnseenServers {
     pub left_out: HostSet,
     /// Whether no advice can be given without those.
     pub halts: bool,
+    /// Whether a server's join list or gossip has a server that follows another leader. They are meant to be one cluster.
+    pub links_leaders: bool,
 }
 
 impl UnseenServers {
@@ -103,12 +105,12 @@ fn own<'a>(readings: &'a [&'a ServerReading]) -> impl Iterator<Item = &'a Server
     readings.iter().copied().filter(|reading| reading.role != ServerRole::Outsider)
 }
 
-/// Says why there should be more servers than the hosts and Raft have.
-async fn missing<S: HintSources>(
+/// Reads the servers' hints: why there should be more servers than the hosts and Raft have, and who belongs together.
+async fn by_hints<S: HintSources>(
     request: &InspectionRequest<'_, S>,
     clients: &[InspectedHost<'_>],
     readings: &[&ServerReading],
-) -> Option<ServerShortfall> {
+) -> UnseenServers {
     let of_host = |reading: &ServerReading| KnownMember {
         id: reading.id.clone(),
         name: Some(reading.name.clone()),
@@ -131,19 +133,37 @@ async fn missing<S: HintSources>(
             continue;
         }
         // one server tells the gossip, which may have thousands of clients
-        teller = teller.or((reading.state == ProcessState::Running && reading.leader.is_some()).then_some(client));
+        teller = teller
+            .or((reading.state == ProcessState::Running && reading.leader.is_some()).then_some((client, reading)));
         asked.push(async move {
             let (_, mut hints) = read::<S>(host, vars).await;
             hints.own.extend(reading.address.clone());
             ask_if(hints.expected(known, count).0 > count, resolve(host, &mut hints, known)).await;
-            (host.name, hints)
+            (*reading, hints)
         });
     }
-    let (all, gossip) = tokio::join!(join_all(asked), async { Some(S::gossip(teller?).await) });
-    let all = all
-        .into_iter()
-        .map(|(host, hints)| (host, MemberHints { gossip: gossip.clone().unwrap_or_default(), ..hints }));
-    let (host, hints) = all.rev().max_by_key(|(_, hints)| hints.expected(known, count))?;
+    let (all, gossip) = tokio::join!(join_all(asked), async { Some(S::gossip(teller?.0).await) });
+    let gossip = MemberHints { gossip: gossip.unwrap_or_default(), ..MemberHints::default() };
+    let has_other_side = |reading: &ServerReading, hints: &MemberHints| {
+        let is_apart = |other: &&ServerReading| {
+            reading.leader.is_some() && other.leader.is_some() && other.leader != reading.leader
+        };
+        own(readings).filter(is_apart).any(|other| hints.has(&of_host(other)))
+    };
+    let links_leaders = all.iter().any(|(reading, hints)| has_other_side(reading, hints))
+        || teller.is_some_and(|(_, reading)| has_other_side(reading, &gossip));
+    let all = all.into_iter().map(|(reading, hints)| (reading, MemberHints { gossip: gossip.gossip.clone(), ..hints }));
+    let most = all.rev().max_by_key(|(_, hints)| hints.expected(known, count));
+    let missing = most.and_then(|(reading, hints)| shortfall::<S>(&reading.name, &hints, known, count));
+    UnseenServers { missing, links_leaders, ..UnseenServers::default() }
+}
+
+fn shortfall<S: HintSources>(
+    host: &str,
+    hints: &MemberHints,
+    known: &[KnownMember],
+    count: usize,
+) -> Option<ServerShortfall> {
     let (expected, source) = hints.expected(known, count);
     let suspects =
         hints.suspects(known, usize::MAX).into_iter().map(|suspect| suspect.name.unwrap_or(suspect.address)).collect();
@@ -183,5 +203,6 @@ pub async fn gaps<S: HintSources>(
     let is_survey = request.way.is_none();
     let left_out = left_out(&request.context, &readings);
     let halts = is_survey && !left_out.is_empty() && own(&readings).all(|reading| reading.leader.is_none());
-    UnseenServers { missing: ask_if(is_survey, missing(request, clients, &readings)).await.flatten(), left_out, halts }
+    let hinted = ask_if(is_survey, by_hints(request, clients, &readings)).await.unwrap_or_default();
+    UnseenServers { left_out, halts, ..hinted }
 }

@@ -112,6 +112,12 @@ impl MemberHints {
         self.new_ones(self.joins.iter().filter(is_one).filter(|member| !is_foreign(member)), &[])
     }
 
+    /// Whether its join list or its gossip has this machine.
+    pub fn has(&self, machine: &KnownMember) -> bool {
+        let present = self.gossip.iter().filter(|(_, standing)| *standing == GossipStanding::Present);
+        present.map(|(member, _)| member).chain(&self.joins).any(|member| self.is_same(member, machine))
+    }
+
     /// The number of servers that there should be, where `count` machines are `known`.
     pub fn expected(&self, known: &[KnownMember], count: usize) -> (usize, HintKind) {
         let [present, left] =

@@ -53,7 +53,7 @@ fn servers_have_one_configuration() {
 }
 
 /// consul-1 leads a cluster of its own. The others have these members beside themselves.
-fn apart(more: &[Json]) -> Json {
+fn apart(more: &[Json]) -> Recording {
     let each = healthy().survey()["each"].take();
     let member =
         |host: &str| json!({ "id": each[host]["node_id"], "address": each[host]["rpc_address"], "voter": true });
@@ -67,17 +67,29 @@ fn apart(more: &[Json]) -> Json {
         let stats = json!({ "term": 2, "index": 12, "leader": each[leader]["rpc_address"], "servers": servers });
         all.change(host, "raft.sh", |answer| answer["stdout"] = stats.to_string().into())
     };
-    sides.into_iter().fold(healthy(), tell).survey()
+    sides.into_iter().fold(healthy(), tell)
 }
 
 #[test]
 fn unrelated_clusters_are_no_split_brain() {
-    let found = apart(&[]);
+    let found = apart(&[]).survey();
     assert_eq!((shown(&found), &found["state"]), (vec!["other_cluster"], &json!("unknown")));
     assert_says(&found["messages"]["other_cluster"], "consul-1; consul-2, consul-3");
     assert!(found["ways"].as_object().unwrap().values().all(|way| way["recommended"] == false));
-    let split = apart(&[json!({ "id": "old", "address": "10.66.0.11:8300", "voter": true })]);
+    let split = apart(&[json!({ "id": "old", "address": "10.66.0.11:8300", "voter": true })]).survey();
     assert_eq!((shown(&split)[0], &split["state"]), ("two_leaders", &json!("outage")));
+}
+
+#[test]
+fn shared_gossip_shows_a_split_brain() {
+    let cause = |status: u8| {
+        let members =
+            json!([{ "Name": "consul-3", "Addr": "10.66.0.13", "Status": status, "Tags": { "role": "consul" } }]);
+        let answer = json!({ "status": 200, "body": members.to_string() });
+        let found = apart(&[]).like("consul-1", "/v1/agent/members", &answer).survey();
+        shown(&found)[0].to_owned()
+    };
+    assert_eq!([1, 3].map(cause), ["two_leaders", "other_cluster"]);
 }
 
 fn saved(all: Recording, host: &str, folder: &str) -> Recording {
