@@ -79,7 +79,12 @@ evidence! {
             "Evaluations of {} have been pending for up to {}. `nomad eval list -status pending` shows them.",
             some_of(jobs),
             age(*seconds);
-        /// Nomad: a service job has lost a whole group of tasks, which can no longer be scheduled. Also: the
+        SetupFails { jobs: Vec<String>, nodes: Vec<String> } as Cause::JOBS =>
+            "These jobs do not run, since their clients could not set them up: {}. It last failed on {}. \
+             `nomad alloc status` says why.",
+            some_of(jobs),
+            some_of(nodes);
+        /// Nomad: a service job has lost a whole group of tasks, which can no longer be scheduled or set up. Also: the
         /// scheduler is paused, rejects jobs or lacks their type, or an evaluation has been pending for a minute.
         #[cause(JOBS = "jobs", Clients)]
         Stranded { jobs: Vec<String> } =>

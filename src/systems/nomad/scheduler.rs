@@ -22,6 +22,8 @@ const OVERDUE: u64 = 60;
 const RECENT: u64 = 600;
 /// The most reasons of each kind that a diagnosis shows.
 const SHOWN: usize = 3;
+/// The most characters of the reason of a failure.
+const QUOTE: usize = 2048;
 const CLOCK: ReadOnlyScript = ReadOnlyScript { name: "clock.sh", text: "date +%s" };
 
 #[derive(Clone, Default)]
@@ -127,14 +129,21 @@ impl Placement {
 
 impl Allocation {
     /// The event that has failed a task. Nomad's decision not to restart it only follows from that.
-    fn why(&self) -> String {
-        let of_task = |task: &Task| {
+    fn failure(&self) -> Option<&TaskEvent> {
+        self.task_states.values().find_map(|task| {
             let last = task.events.iter().position(|event| event.fails_task)?;
-            let event = task.events[..=last].iter().rfind(|event| event.r#type != "Not Restarting")?;
-            Some(format!("{}: {}", event.r#type, event.display_message))
-        };
-        let why = self.task_states.values().find_map(of_task).unwrap_or_else(|| self.client_description.clone());
-        shorten(&without_secrets(&why), 240)
+            task.events[..=last].iter().rfind(|event| event.r#type != "Not Restarting")
+        })
+    }
+
+    fn why(&self) -> String {
+        let why = self.failure().map(|event| format!("{}: {}", event.r#type, event.display_message));
+        shorten(&without_secrets(why.as_ref().unwrap_or(&self.client_description)), QUOTE)
+    }
+
+    /// Whether its client could not prepare it, before any task began.
+    fn lacked_setup(&self) -> bool {
+        self.client_status == "failed" && self.failure().is_some_and(|event| event.r#type == "Setup Failure")
     }
 }
 
@@ -190,6 +199,17 @@ impl NomadScheduler {
         }
     }
 
+    /// Blames the clients where one of the jobs that are `down` has had its latest allocation fail in its setup.
+    pub(super) fn failed_setups(&self, leader: &String, down: &[String], found: &mut Findings) {
+        let latest = |job: &String| self.allocations.iter().find(|allocation| allocation.job == *job);
+        let failed: Vec<_> = down.iter().filter_map(latest).filter(|allocation| allocation.lacked_setup()).collect();
+        if !failed.is_empty() {
+            let jobs = distinct(failed.iter().map(|allocation| &allocation.job));
+            let nodes = distinct(failed.iter().map(|allocation| &allocation.node_name));
+            found.add(std::slice::from_ref(leader), NomadWorkEvidence::SetupFails { jobs, nodes });
+        }
+    }
+
     /// Says why work finds no place, and why it has failed. Either may be the fault of a job, so they change no state.
     pub(super) fn remarks(&self) -> Vec<String> {
         let unplaced = self.blocked.iter().flat_map(|evaluation| {
@@ -214,10 +234,13 @@ impl NomadScheduler {
     }
 }
 
+/// Groups items whose reasons differ only in IDs and numbers. Each group has its first reason.
 fn by_reason<T>(all: impl Iterator<Item = (String, T)>) -> impl Iterator<Item = (String, Vec<T>)> {
-    let mut groups: IndexMap<String, Vec<T>> = IndexMap::new();
+    let mut groups: IndexMap<String, (String, Vec<T>)> = IndexMap::new();
     for (why, item) in all {
-        groups.entry(why).or_default().push(item);
+        let words = why.split(|c: char| !c.is_alphanumeric() && c != '-');
+        let key = words.filter(|word| !word.contains(|c: char| c.is_ascii_digit())).collect();
+        groups.entry(key).or_insert((why, Vec::new())).1.push(item);
     }
-    groups.into_iter().take(SHOWN)
+    groups.into_values().take(SHOWN)
 }

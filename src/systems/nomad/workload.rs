@@ -28,6 +28,8 @@ pub struct NomadWorkload {
     lacks_clients: bool,
     /// The jobs that have lost a group of tasks, and find no place for it.
     stranded: Vec<String>,
+    /// The service jobs with a group of tasks that has failed, and does not run.
+    failing: Vec<String>,
     /// The types of the jobs that should run.
     types: Vec<String>,
     /// Whether there may be more jobs.
@@ -86,6 +88,11 @@ impl Job {
         let is_down = |group: &Group| (lacks_clients || has_run(group)) && only_waits(group);
         self.r#type == "service" && !self.stop && self.groups.summary.values().any(is_down)
     }
+
+    fn is_failing(&self) -> bool {
+        let is_down = |group: &Group| group.failed > 0 && group.running == 0;
+        self.r#type == "service" && !self.stop && self.groups.summary.values().any(is_down)
+    }
 }
 
 async fn ask(leader: &NomadApi<'_>, servers: &[Option<NomadApi<'_>>]) -> NomadWorkload {
@@ -113,6 +120,7 @@ async fn ask(leader: &NomadApi<'_>, servers: &[Option<NomadApi<'_>>]) -> NomadWo
         lacks_clients,
         is_cut: jobs.len() >= JOBS,
         types: distinct(jobs.iter().filter(|job| !job.stop && job.status != "dead").map(|job| &job.r#type)),
+        failing: jobs.iter().filter(|job| job.is_failing()).map(|job| job.id.clone()).collect(),
         stranded: jobs.into_iter().filter(|job| job.is_stranded(lacks_clients)).map(|job| job.id).collect(),
     }
 }
@@ -175,6 +183,7 @@ pub(super) fn findings(servers: &[NomadServer], found: &mut Findings) {
     }
     clients::findings(servers, found);
     workload.scheduler.findings(host, &workload.types, found);
+    workload.scheduler.failed_setups(host, &workload.failing, found);
     if !workload.stranded.is_empty() {
         found.add([host.clone()], NomadWorkEvidence::Stranded { jobs: workload.stranded.clone() });
     }

@@ -104,6 +104,24 @@ fn remark_quotes_a_recent_failure() {
 }
 
 #[test]
+fn failed_setup_of_a_down_job_is_not_healthy() {
+    let found = |kind: &str, running: u8| {
+        let failed = |id: &str| {
+            let event =
+                json!({ "Type": kind, "DisplayMessage": format!("mkdir /alloc/{id}: read-only"), "FailsTask": true });
+            json!({ "JobID": "web", "ClientStatus": "failed", "ModifyTime": ago(9), "TaskStates": { "main": { "Events": [event] } } })
+        };
+        let job = json!({ "ID": "web", "Type": "service", "JobSummary": { "Summary": { "web": { "Failed": 2, "Running": running } } } });
+        let down = working().like("nomad-1", "/v1/jobs?n", &body(&json!([job])));
+        down.like("nomad-1", "/v1/allocations", &body(&json!([failed("e30b-aa"), failed("7c-f")]))).survey()
+    };
+    let states = [("Setup Failure", 0), ("Setup Failure", 1), ("Terminated", 0)]
+        .map(|(kind, running)| found(kind, running)["state"].take());
+    assert_eq!(states, ["degraded", "healthy", "healthy"]);
+    assert_has(&found("Terminated", 0)["remarks"][0], "2 failed");
+}
+
+#[test]
 fn error_of_a_list_is_not_healthy() {
     let found = working().like("nomad-1", "/v1/jobs?n", &json!({ "status": 500, "body": "rpc error" })).survey();
     assert_eq!(found["state"], "degraded");
