@@ -34,6 +34,11 @@ evidence! {
         GossipBlocked { leader: String, closed: HostSet } as Cause::PARTITION =>
             "{hosts} and the leader, {leader}, reach each other on the Raft port, but not on the gossip port: \
              {closed}. Consul takes such a server for failed. Open that port for TCP and UDP, in both directions.";
+        IdIsTaken { own: String, other: String } as Cause::SETTINGS =>
+            "{hosts} is called {own}, and gossip has its node ID under the name {other}. So Consul keeps it out, and \
+             a join fails. If {other} is an earlier name of it, run `consul force-leave -prune {}` on the leader, \
+             and restart it. Otherwise give one of the two a new ID.",
+            shlex::try_quote(other).unwrap_or_default();
         FailedInGossip { cause: Cause, failed: HostSet } as *cause =>
             "The leader's gossip has {failed} as failed. Check that the gossip port is open for UDP too, in both \
              directions.";
@@ -149,7 +154,7 @@ fn stability(servers: &ConsulServers) -> Findings {
 fn of_failed_requests(causes: &mut RaftFindings<'_, ConsulDetails>, is_flapping: bool) {
     let (servers, advice) = (causes.servers, causes.advice);
     causes.explain(Cause::REQUESTS_FAIL, &advice.are.partitioned.without(advice.leader.as_slice()));
-    causes.explain(Cause::REQUESTS_FAIL, &gossip::blocked(servers));
+    causes.explain(Cause::REQUESTS_FAIL, &gossip::kept_out(servers));
     let Some(leader) = servers.named(advice.leader.as_ref()) else { return };
     if leader.serves != Some(ServingState::Ok) {
         let error = leader_error(servers, Cause::REQUESTS_FAIL).filter(|_| !is_flapping);
@@ -198,7 +203,7 @@ pub(super) fn findings(servers: &ConsulServers, advice: &Advice, down: &HostSet,
     causes.keep_away(&FencesOutput::of(servers));
     let are = &advice.are;
     of_failed_requests(&mut causes, is_flapping);
-    let apart = gossip::blocked(servers);
+    let apart = gossip::kept_out(servers);
     causes.explain(Cause::CATCHING_UP, &apart);
     let unasked = unasked(servers, advice);
     causes.explain(Cause::NO_ANSWER, &unasked);

@@ -59,13 +59,29 @@ fn is_blocked(from: &ConsulServer, to: &ConsulServer) -> bool {
 }
 
 /// The servers whose link with the leader works for Raft, and not for gossip.
-pub(super) fn blocked(servers: &[ConsulServer]) -> HostSet {
+fn blocked(servers: &[ConsulServer]) -> HostSet {
     let Some(leader) = leader(servers) else { return HostSet::new() };
     those(servers, |server| is_blocked(server, leader) || is_blocked(leader, server))
 }
 
+/// The servers that are left out, and whose ID the leader's gossip has under another name, each with that name.
+fn misnamed(servers: &[ConsulServer]) -> impl Iterator<Item = (&ConsulServer, &String)> {
+    let (roster, left_out) = (leader(servers).and_then(|leader| leader.own.roster.as_ref()), left_out(servers));
+    let running = servers.iter().filter(move |server| server.is_in(&left_out) && !server.own.node_name.is_empty());
+    running.filter_map(move |server| Some((server, roster?.other_name(server)?)))
+}
+
+/// The servers that gossip keeps out, so that neither a join nor a wait helps.
+pub(super) fn kept_out(servers: &[ConsulServer]) -> HostSet {
+    blocked(servers).union(&misnamed(servers).map(|(server, _)| &server.name).collect::<HostSet>())
+}
+
 pub(super) fn findings(servers: &[ConsulServer], found: &mut Findings) {
     let Some(leader) = leader(servers) else { return };
+    for (server, other) in misnamed(servers) {
+        let evidence = ConsulEvidence::IdIsTaken { own: server.own.node_name.clone(), other: other.clone() };
+        found.add([server.name.clone()], evidence);
+    }
     let (blocked, left_out) = (blocked(servers), left_out(servers));
     let ends = servers
         .iter()

@@ -56,6 +56,14 @@ impl ConsulRoster {
         self.lists(server, SerfMember::FAILED)
     }
 
+    /// The name under which gossip knows the ID of this server, if that is not its own.
+    pub fn other_name(&self, server: &ConsulServer) -> Option<&String> {
+        let has_id =
+            |member: &&SerfMember| server.node_id.is_some() && member.tags.get("id") == server.node_id.as_ref();
+        let mut names = self.members.iter().flatten().filter(has_id).filter_map(|member| member.name.as_ref());
+        names.find(|name| **name != server.own.node_name)
+    }
+
     /// Whether two living members have this ID.
     pub fn has_twice(&self, id: &str) -> bool {
         let has_it = |member: &&SerfMember| {

@@ -148,8 +148,7 @@ fn sort(servers: &ConsulServers, advice: &Advice) -> ConsulSurvey {
         servers.names().intersection(&join.hosts).intersection(&are.empty.union(&strays.only_if(strays.len() > 1)));
     let new = those(servers, |server| is_new(server, best, advice)).intersection(&one_by_one);
     let to_start = servers.reachable().intersection(&to_start(advice));
-    // neither a join nor a wait helps while gossip is blocked
-    let apart = gossip::blocked(servers);
+    let apart = gossip::kept_out(servers);
     // Consul forgets only a server that has failed in its gossip
     let is_alive =
         |server: &ConsulServer| best.and_then(|best| best.own.roster.as_ref()).is_some_and(|all| all.is_alive(server));

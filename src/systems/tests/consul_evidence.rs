@@ -251,6 +251,18 @@ fn failure_in_gossip_is_named() {
 }
 
 #[test]
+fn id_under_another_name_is_named() {
+    let id = healthy().survey()["each"]["consul-1"]["node_id"].take();
+    let found = |name: &str| {
+        let members = body(&json!([{ "Name": name, "Status": 3, "Tags": { "id": id } }]));
+        without_vote().like("consul-3", "/v1/agent/members", &members).survey()
+    };
+    let (renamed, same) = (found("old"), found("consul-1"));
+    assert!(has(&renamed["messages"]["settings"], "force-leave -prune old") && same["messages"]["settings"] == "");
+    assert!(renamed["ways"].as_object().unwrap().values().all(|way| way["recommended"] == false));
+}
+
+#[test]
 fn stalled_log_blames_no_disk() {
     let behind = |answer: &mut Json| {
         answer["stdout"] = answer["stdout"].as_str().unwrap().replace("_index = 12", "_index = 11").into();
