@@ -106,7 +106,11 @@ pub fn remarks<'a>(servers: impl Iterator<Item = Testimony<'a>>, found: &Finding
 fn errors(servers: &[Testimony<'_>], found: &Findings) -> Vec<String> {
     let mut by_message: IndexMap<String, Vec<(&String, &ErrorGroup)>> = IndexMap::new();
     for Testimony { host, errors, .. } in servers {
-        if let Some(group) = errors.iter().find(|group| group.count >= REPEATS && explains(&group.text)) {
+        let mut telling = errors.iter().filter(|group| group.count >= REPEATS && explains(&group.text));
+        let Some(first) = telling.next() else { continue };
+        // a failure often logs its reason and then its result, and a cause may have quoted the result
+        let is_twin = |group: &&ErrorGroup| found.quotes(&first.text) && group.count.abs_diff(first.count) <= 1;
+        for group in std::iter::once(first).chain(telling.next().filter(is_twin)) {
             let message = own_message(&group.text).replace(|c: char| c.is_ascii_digit(), "");
             by_message.entry(message).or_default().push((host, group));
         }

@@ -32,6 +32,11 @@ evidence! {
              any pending fence. Otherwise compare what clients have written to each, and decide whose data stays. Stop \
              etcd on the other side, and keep its data. Then run etcd/replace-member if there is a leader, or else \
              etcd/quorum-loss-restore, with `-p history=HOST -p discard_data=true`.";
+        SetUpApart { ids: Vec<String> } as Cause::SETTINGS =>
+            "{hosts} were set up as different clusters, with the IDs {}, so they ignore each other. Give all the same \
+             `initial-cluster` and `initial-cluster-token`. They have no data yet: stop them, move their data folders \
+             aside, and start them.",
+            ids.join(", ");
         FromDatabase { name: String, index: u64, file: String } as Cause::DAMAGED =>
             "To start from the sound database of {name} at index {index}, stop the service there, and run \
              etcd/backup-restore with `-p backup_host={name} -p backup={file} -p skip_hash_check=true -p \

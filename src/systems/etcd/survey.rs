@@ -17,6 +17,7 @@ use crate::system::Inspection;
 use crate::text::distinct;
 use crate::witness;
 use refloat_base::address::HostPort;
+use refloat_facts::LogState;
 use refloat_quorum::{Advice, HostSet, ProcessState, QuorumHealth, QuorumRefusal, RankedCopies, ServerRole};
 
 pub(super) fn judge(
@@ -79,6 +80,12 @@ pub(super) fn findings(cluster: &EtcdCluster<'_>) -> Findings {
     causes.add(cluster.among(intact, has_crashed), EtcdEvidence::Crash);
     // the others get new data anyway
     causes.explain(Cause::CRASH, &shared.names().without(&advice.are.unknown));
+
+    let new = cluster.among(advice.cause(Cause::NO_DATA), |server| {
+        server.subject.running && server.own.disk.state == LogState::Empty
+    });
+    let ids = distinct(cluster.named(&new).iter().filter_map(|server| server.own.disk.cluster.as_ref()));
+    causes.add(new.only_if(ids.len() > 1), EtcdEvidence::SetUpApart { ids });
 
     causes.add(foreign, EtcdEvidence::TwoHistories { newest: advice.newest.clone().unwrap_or_default() });
     causes.explain(Cause::DIVERGED, &shared.names().only_if(!foreign.is_empty()));

@@ -44,7 +44,7 @@ impl<'a, D> RaftFindings<'a, D> {
             found,
             blocked: HostSet::new(),
             explained: Vec::new(),
-            were_one: !advice.are.stale.is_empty(),
+            were_one: !advice.are.stale.is_empty() || servers.gaps.links_leaders,
         };
         causes.of_mute_servers();
         causes
@@ -110,6 +110,10 @@ impl<'a, D> RaftFindings<'a, D> {
         }
         let (product, limit) = (self.product, waiting::limit(self.servers));
         match ElectionClock::of(self.servers, hosts) {
+            ElectionClock::Overdue { seconds } if self.advice.leads => {
+                self.explain(Cause::ELECTION, hosts);
+                return self.add(hosts, WaitEvidence::DoesNotFollow { product, seconds });
+            }
             ElectionClock::Overdue { seconds } => {
                 self.explain(Cause::ELECTION, hosts);
                 return self.add(hosts, WaitEvidence::NoLeader { product, seconds, limit });

@@ -351,6 +351,10 @@ evidence! {
              {}/rolling-restart and `-p only=HOST`.",
             age(*seconds),
             product.force.split('/').next().unwrap_or_default();
+        DoesNotFollow { product: &'static ProductNames, seconds: u64 } as Cause::NOT_SERVING =>
+            "{product} has run on {hosts} for {} without following the leader. Unless its log shows a transfer that \
+             gets on, waiting will not help: correct what it names.",
+            age(*seconds);
         Behind { host: String, entries: u64 } as Cause::CATCHING_UP =>
             "The log of {host} is behind by {entries}. Wait only while that number falls, and then read its log.";
         JustStarted { host: String, age: u64, seconds_left: u64 } as Cause::CATCHING_UP =>

@@ -205,3 +205,18 @@ fn check_needs_every_member_until_the_outage() {
     assert!(needs(healthy().silent("etcd-2"), false).is_empty());
     assert!(needs(lost(), true).is_empty());
 }
+
+#[test]
+fn new_members_of_different_clusters_are_named() {
+    let said = |ids: [&str; 3]| {
+        let anew = |all: Recording, (host, id): (&str, &str)| {
+            let empty = json!({ "state": "empty", "cluster": id, "term": 0, "index": 0, "members": [] });
+            let mute = ["answers", "works"].iter().fold(all, |all, key| all.change(host, "state.sh", printing(key, false.into())));
+            mute.forget(host, "etcd_log").like(host, "etcd_log", &empty)
+        };
+        let hosts = ["etcd-1", "etcd-2", "etcd-3"].into_iter().zip(ids);
+        hosts.fold(Recording::of("etcd", "healthy"), anew).survey()["messages"]["settings"].take()
+    };
+    assert!(said(["a1", "b2", "a1"]).as_str().unwrap().contains("with the IDs a1, b2"));
+    assert_eq!(said(["a1"; 3]), "");
+}

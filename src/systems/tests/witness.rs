@@ -87,3 +87,16 @@ fn new_start_with_own_settings_is_named() {
         assert_eq!(remarks(system, 200_000, ["9", "1", "9"]), json!([]));
     }
 }
+
+#[test]
+fn quoted_result_comes_with_its_reason() {
+    let remarks = |count: u32| {
+        let (result, reason) = ("core: setup failed", "core: no audit file: permission denied");
+        let group = |text, count| json!({ "text": text, "count": count, "first_seconds": 30, "last_seconds": 2 });
+        let exit = json!({ "failed": false, "errors": [result], "groups": [group(result, 63), group(reason, count)] });
+        let sick = Recording::of("consul", "healthy").change("consul-1", "raft.sh", |answer| *answer = Json::Null);
+        let sick = sick.change("consul-1", "/v1/", |answer| *answer = Json::Null);
+        sick.forget("consul-1", "last_exit").like("consul-1", "last_exit", &exit).survey()["remarks"].to_string()
+    };
+    assert!(remarks(62).contains("permission denied") && !remarks(9).contains("permission denied"));
+}
