@@ -18,13 +18,13 @@ const SHOWN: usize = 3;
 
 /// A file of a server's settings that was written within a day.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct EditedFile {
+pub struct SettingsEdit {
     pub path: String,
     pub age_seconds: u64,
 }
 
 /// Finds the edited files among `settings`. Those from before the data in `data_dir` are the first setup.
-pub async fn edited_files(host: &InspectedHost<'_>, data_dir: &str, settings: &[String]) -> Vec<EditedFile> {
+pub async fn edited_files(host: &InspectedHost<'_>, data_dir: &str, settings: &[String]) -> Vec<SettingsEdit> {
     if settings.is_empty() {
         return Vec::new();
     }
@@ -32,7 +32,7 @@ pub async fn edited_files(host: &InspectedHost<'_>, data_dir: &str, settings: &[
     let said = host.within(5).script(EDITS, &args).await.and_then(ScriptOutput::text).unwrap_or_default();
     let parse = |line: &str| {
         let (seconds, path) = line.split_once(' ')?;
-        Some(EditedFile { path: path.to_owned(), age_seconds: seconds.parse().ok()? })
+        Some(SettingsEdit { path: path.to_owned(), age_seconds: seconds.parse().ok()? })
     };
     said.lines().filter_map(parse).collect()
 }

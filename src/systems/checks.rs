@@ -26,7 +26,7 @@ pub fn is_own_fault(why: &str) -> bool {
 
 /// The result of asking a server for something that must exist.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum CheckResult {
+pub enum ReadingResult {
     /// The answer has it.
     Served,
     /// The server has answered with this error, or not at all.
@@ -55,7 +55,7 @@ pub enum RequestLogin {
     Given,
 }
 
-impl CheckResult {
+impl ReadingResult {
     /// The result for a part that is no request, such as a log.
     pub fn read(is_read: bool) -> Self {
         if is_read { Self::Served } else { Self::NotMade }
@@ -100,7 +100,7 @@ struct CheckedPart {
     secret: &'static str,
     /// The cause of a failure; `None` if the product gives its own finding.
     cause: Option<Cause>,
-    results: Vec<(String, CheckResult)>,
+    results: Vec<(String, ReadingResult)>,
 }
 
 impl ServiceChecks {
@@ -110,7 +110,7 @@ impl ServiceChecks {
             name,
             secret: "token",
             cause: None,
-            results: vec![(String::new(), CheckResult::read(is_read))],
+            results: vec![(String::new(), ReadingResult::read(is_read))],
         };
         Self(parts.into_iter().map(part).collect())
     }
@@ -131,7 +131,7 @@ impl ServiceChecks {
         mut self,
         name: &'static str,
         cause: Cause,
-        results: impl IntoIterator<Item = (&'a String, &'a CheckResult)>,
+        results: impl IntoIterator<Item = (&'a String, &'a ReadingResult)>,
     ) -> Self {
         let results = results.into_iter().map(|(host, result)| (host.clone(), result.clone())).collect();
         self.0.push(CheckedPart { name, secret: "token", cause: Some(cause), results });
@@ -148,14 +148,16 @@ impl ServiceChecks {
     pub fn findings(&self, found: &mut Findings) {
         for part in &self.0 {
             let Some(cause) = part.cause else { continue };
-            for (result, hosts) in part.alike(CheckResult::has_failed) {
+            for (result, hosts) in part.alike(ReadingResult::has_failed) {
                 let CheckedPart { name: part, secret, .. } = *part;
                 match result.clone() {
-                    CheckResult::Refused(error) => found.add(hosts, CommonEvidence::CheckFails { cause, part, error }),
-                    CheckResult::LoginRefused(error) => {
+                    ReadingResult::Refused(error) => {
+                        found.add(hosts, CommonEvidence::CheckFails { cause, part, error })
+                    }
+                    ReadingResult::LoginRefused(error) => {
                         found.add(hosts, CommonEvidence::LoginRefused { secret, error });
                     }
-                    CheckResult::Empty(wanted) => {
+                    ReadingResult::Empty(wanted) => {
                         found.add(hosts, CommonEvidence::CheckIsEmpty { cause, part, wanted });
                     }
                     _ => {}
@@ -169,11 +171,11 @@ impl ServiceChecks {
         let mut remarks = Vec::new();
         for part in &self.0 {
             for (result, hosts) in
-                part.alike(|result| matches!(result, CheckResult::OwnFault(_) | CheckResult::Hidden(_)))
+                part.alike(|result| matches!(result, ReadingResult::OwnFault(_) | ReadingResult::Hidden(_)))
             {
                 let why = match result {
-                    CheckResult::OwnFault(why) => shorten(why, 240),
-                    CheckResult::Hidden(wanted) => {
+                    ReadingResult::OwnFault(why) => shorten(why, 240),
+                    ReadingResult::Hidden(wanted) => {
                         format!(
                             "the answer lacks {wanted}, which ACLs may hide. Clients with the same rights miss it too"
                         )
@@ -191,9 +193,9 @@ impl ServiceChecks {
         if state != QuorumHealth::Healthy {
             return;
         }
-        let (served, open): (Vec<_>, Vec<_>) = self.0.iter().partition(|part| part.has(&CheckResult::Served));
+        let (served, open): (Vec<_>, Vec<_>) = self.0.iter().partition(|part| part.has(&ReadingResult::Served));
         let why = |part: &CheckedPart| {
-            if part.has(&CheckResult::NeedsToken) { format!(" (no {})", part.secret) } else { String::new() }
+            if part.has(&ReadingResult::NeedsToken) { format!(" (no {})", part.secret) } else { String::new() }
         };
         let served: Vec<String> = served.iter().map(|part| part.name.to_owned()).collect();
         let open: Vec<String> = open.iter().map(|part| format!("{}{}", part.name, why(part))).collect();
@@ -206,13 +208,13 @@ impl ServiceChecks {
 }
 
 impl CheckedPart {
-    fn has(&self, wanted: &CheckResult) -> bool {
+    fn has(&self, wanted: &ReadingResult) -> bool {
         self.results.iter().any(|(_, result)| result == wanted)
     }
 
     /// The first result of each kind among those that are meant, with the hosts that have that kind.
-    fn alike(&self, is_meant: impl Fn(&CheckResult) -> bool) -> impl Iterator<Item = (&CheckResult, HostSet)> {
-        let mut kinds: IndexMap<_, (&CheckResult, HostSet)> = IndexMap::new();
+    fn alike(&self, is_meant: impl Fn(&ReadingResult) -> bool) -> impl Iterator<Item = (&ReadingResult, HostSet)> {
+        let mut kinds: IndexMap<_, (&ReadingResult, HostSet)> = IndexMap::new();
         for (host, result) in self.results.iter().filter(|(_, result)| is_meant(result)) {
             kinds.entry(std::mem::discriminant(result)).or_insert((result, HostSet::new())).1.insert(host.clone());
         }

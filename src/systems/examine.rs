@@ -3,7 +3,7 @@
 //! [`signs`] asks the host, and [`examine`] is pure.
 
 use super::cause::Cause;
-use super::changes::{self, EditedFile};
+use super::changes::{self, SettingsEdit};
 use super::fact::{CertificateIn, LastExitOf, VolumeOf};
 use super::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ask_if};
 use super::text::mentions;
@@ -106,7 +106,7 @@ pub struct ServerSigns {
     pub disk_hangs: Option<HostAnswer<bool>>,
     /// `None` unless it is silent, and shown to get on.
     pub loading: Option<LoadingProgress>,
-    pub edits: Vec<EditedFile>,
+    pub edits: Vec<SettingsEdit>,
 }
 
 impl ServerSigns {

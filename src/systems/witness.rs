@@ -2,7 +2,7 @@
 
 use indexmap::IndexMap;
 
-use crate::changes::{self, EditedFile};
+use crate::changes::{self, SettingsEdit};
 use crate::findings::Findings;
 use crate::text::mentions;
 use crate::words::age;
@@ -92,7 +92,7 @@ pub fn explains(line: &str) -> bool {
 pub struct Testimony<'a> {
     pub host: &'a String,
     pub errors: &'a [ErrorGroup],
-    pub edits: &'a [EditedFile],
+    pub edits: &'a [SettingsEdit],
     pub settings: Option<&'a FoundSettings>,
 }
 

@@ -13,7 +13,7 @@ use super::model::{ConsulServer, ConsulServers, SerfMember};
 use super::own_service::{self, DnsFault};
 use crate::cause::Cause;
 use crate::cause::common::CommonEvidence;
-use crate::checks::{CheckResult, RequestLogin, ServiceChecks};
+use crate::checks::{ReadingResult, RequestLogin, ServiceChecks};
 use crate::consul::causes::ConsulClientEvidence;
 use crate::findings::Findings;
 use crate::host::{HostAnswer, HttpAnswer, InspectedHost, NoAnswer, ask_if};
@@ -30,9 +30,9 @@ const SAMPLE: usize = 20;
 #[derive(Clone, Default)]
 pub struct AgentChecks {
     /// The read of the service `consul` through its API.
-    pub service: CheckResult,
+    pub service: ReadingResult,
     knows_no_server: bool,
-    dns: CheckResult,
+    dns: ReadingResult,
     dns_fault: Option<DnsFault>,
     catalog: Option<Gap>,
     /// The client agents that gossip has lost, if it has no other.
@@ -143,7 +143,7 @@ async fn failing_client(host: &InspectedHost<'_>) -> Option<AgentChecks> {
     if matches!(&answer, Ok(HttpAnswer { body, .. }) if mentions(body, &["No known Consul servers"])) {
         return Some(AgentChecks { knows_no_server: true, ..AgentChecks::default() });
     }
-    let service = CheckResult::of_http(&answer, RequestLogin::Missing, "", |_| true);
+    let service = ReadingResult::of_http(&answer, RequestLogin::Missing, "", |_| true);
     service.has_failed().then(|| AgentChecks { service, ..AgentChecks::default() })
 }
 
@@ -263,7 +263,7 @@ pub(super) fn name_stopped(servers: &[ConsulServer], found: &mut Findings) {
 /// Whether an answer lacks the service `consul`. A new leader registers it, and a follower learns that, in a moment.
 pub(super) fn has_empty_answer(servers: &[ConsulServer]) -> bool {
     let mut results = servers.iter().flat_map(|server| [&server.own.agent.service, &server.own.agent.dns]);
-    results.any(|result| matches!(result, CheckResult::Empty(_)))
+    results.any(|result| matches!(result, ReadingResult::Empty(_)))
 }
 
 pub(super) fn checked(servers: &ConsulServers) -> ServiceChecks {

@@ -9,7 +9,7 @@ use serde::Deserialize;
 use super::causes::ConsulDependencyEvidence;
 use super::model::ConsulServer;
 use super::own_service::{anonymous, judge};
-use crate::checks::{CheckResult, RequestLogin, ServiceChecks};
+use crate::checks::{ReadingResult, RequestLogin, ServiceChecks};
 use crate::findings::Findings;
 use crate::host::{HttpAnswer, InspectedHost, ask_if};
 use refloat_quorum::ServingState;
@@ -22,10 +22,10 @@ const RETRY_SECONDS: &str = "4";
 /// The result for each dependency. `None` is one that the datacenter does not have.
 #[derive(Clone, Default)]
 pub struct ConsulDependencies {
-    primary: Option<(String, CheckResult)>,
-    replication: Option<CheckResult>,
-    others: Vec<(String, CheckResult)>,
-    ca: Option<CheckResult>,
+    primary: Option<(String, ReadingResult)>,
+    replication: Option<ReadingResult>,
+    others: Vec<(String, ReadingResult)>,
+    ca: Option<ReadingResult>,
 }
 
 #[derive(Deserialize)]
@@ -47,44 +47,44 @@ struct Roots {
 
 impl Replication {
     /// Without a token for it, replication has neither an error nor a success.
-    fn result(self) -> CheckResult {
+    fn result(self) -> ReadingResult {
         let time = |text: &str| text.parse::<Timestamp>().ok().filter(|time| *time > Timestamp::UNIX_EPOCH);
         match (time(&self.last_success), time(&self.last_error)) {
-            (None, None) => CheckResult::NotMade,
-            (success, error) if success >= error => CheckResult::Served,
-            _ if self.last_error_message.is_empty() => CheckResult::Refused(format!("error at {}", self.last_error)),
-            _ => CheckResult::Refused(self.last_error_message),
+            (None, None) => ReadingResult::NotMade,
+            (success, error) if success >= error => ReadingResult::Served,
+            _ if self.last_error_message.is_empty() => ReadingResult::Refused(format!("error at {}", self.last_error)),
+            _ => ReadingResult::Refused(self.last_error_message),
         }
     }
 }
 
-async fn read_datacenter(host: &InspectedHost<'_>, site: String) -> (String, CheckResult) {
+async fn read_datacenter(host: &InspectedHost<'_>, site: String) -> (String, ReadingResult) {
     let name: String = url::form_urlencoded::byte_serialize(site.as_bytes()).collect();
     let answer = host.get("consul", &format!("/v1/status/leader?dc={name}")).await;
     let has_leader = |answer: &HttpAnswer| answer.body::<String>().is_ok_and(|leader| !leader.is_empty());
     (site, judge(&answer, RequestLogin::NotNeeded, "a leader", has_leader))
 }
 
-async fn read_others(host: &InspectedHost<'_>, known: &[Option<&String>]) -> Vec<(String, CheckResult)> {
+async fn read_others(host: &InspectedHost<'_>, known: &[Option<&String>]) -> Vec<(String, ReadingResult)> {
     let all = host.get("consul", "/v1/catalog/datacenters").await.and_then(HttpAnswer::json::<Vec<String>>);
     let others = all.into_iter().flatten().filter(|site| !known.contains(&Some(site))).take(SAMPLE);
     join_all(others.map(|site| read_datacenter(host, site)).collect::<Vec<_>>()).await
 }
 
 /// Reports only an error that outlasts the next try.
-async fn read_replication(host: &InspectedHost<'_>) -> CheckResult {
+async fn read_replication(host: &InspectedHost<'_>) -> ReadingResult {
     let read = async || {
         let status = host.get("consul", "/v1/acl/replication").await.and_then(HttpAnswer::json);
-        status.map_or(CheckResult::NotMade, Replication::result)
+        status.map_or(ReadingResult::NotMade, Replication::result)
     };
     let first = read().await;
     if first.has_failed() && host.program(&["sleep", RETRY_SECONDS]).await.is_ok() { read().await } else { first }
 }
 
-async fn read_ca(host: &InspectedHost<'_>) -> CheckResult {
+async fn read_ca(host: &InspectedHost<'_>) -> ReadingResult {
     match host.get("consul", "/v1/connect/ca/roots").await {
         // the leader has not loaded that setting
-        Ok(answer) if answer.body.contains("Connect must be enabled") => CheckResult::NotMade,
+        Ok(answer) if answer.body.contains("Connect must be enabled") => ReadingResult::NotMade,
         answer => {
             let has_root = |answer: &HttpAnswer| answer.body::<Roots>().is_ok_and(|roots| !roots.active.is_empty());
             judge(&answer, RequestLogin::NotNeeded, "an active root", has_root)
@@ -117,10 +117,10 @@ pub(super) async fn read(host: &InspectedHost<'_>, server: &ConsulServer) -> Con
     ConsulDependencies { primary, replication: replication.flatten(), others, ca }
 }
 
-fn error(result: &CheckResult) -> Option<String> {
+fn error(result: &ReadingResult) -> Option<String> {
     match result {
-        CheckResult::Refused(error) => Some(error.clone()),
-        CheckResult::Empty(wanted) => Some(format!("the answer lacks {wanted}")),
+        ReadingResult::Refused(error) => Some(error.clone()),
+        ReadingResult::Empty(wanted) => Some(format!("the answer lacks {wanted}")),
         _ => None,
     }
 }
@@ -133,7 +133,7 @@ fn told(servers: &[ConsulServer]) -> Option<(&String, &ConsulDependencies)> {
 pub(super) fn findings(servers: &[ConsulServer], found: &mut Findings) {
     let Some((host, ConsulDependencies { primary, replication, others, ca })) = told(servers) else { return };
     let mut add = |evidence| found.add([host.clone()], evidence);
-    let failure = |(site, result): &(String, CheckResult)| Some((site.clone(), error(result)?));
+    let failure = |(site, result): &(String, ReadingResult)| Some((site.clone(), error(result)?));
     if let Some((site, error)) = primary.as_ref().and_then(failure) {
         add(ConsulDependencyEvidence::Primary { site, error });
     }
@@ -152,7 +152,7 @@ pub(super) fn findings(servers: &[ConsulServer], found: &mut Findings) {
 pub(super) fn alarm(servers: &[ConsulServer]) -> Option<String> {
     let (site, _) = told(servers)?.1.primary.as_ref().filter(|(_, result)| result.has_failed())?;
     let denies = |server: &ConsulServer| {
-        matches!(&server.own.agent.service, CheckResult::LoginRefused(error) if error.starts_with("status 500"))
+        matches!(&server.own.agent.service, ReadingResult::LoginRefused(error) if error.starts_with("status 500"))
             && server.own.config.down_policy.as_deref() == Some("deny")
     };
     let mut serving = servers.iter().filter(|server| server.serves == Some(ServingState::Ok)).peekable();
@@ -170,5 +170,5 @@ pub(super) fn checked(servers: &[ConsulServer], checks: ServiceChecks) -> Servic
         ("the CA's root", ca.iter().collect()),
     ];
     let parts = parts.into_iter().filter(|(_, results)| !results.is_empty());
-    checks.and(parts.map(|(name, results)| (name, results.iter().all(|result| **result == CheckResult::Served))))
+    checks.and(parts.map(|(name, results)| (name, results.iter().all(|result| **result == ReadingResult::Served))))
 }

@@ -4,7 +4,7 @@ use serde::de::IgnoredAny;
 
 use super::inputs::ConsulParams;
 use super::model::{ConsulServer, ConsulTokenKind};
-use crate::checks::{CheckResult, RequestLogin};
+use crate::checks::{ReadingResult, RequestLogin};
 use crate::host::{HostAnswer, HttpAnswer, InspectedHost, ReadOnlyScript, ScriptOutput};
 use crate::trouble;
 use refloat_base::address::HostPort;
@@ -37,16 +37,16 @@ pub(super) fn anonymous<'a>(host: &InspectedHost<'a>) -> InspectedHost<'a> {
     host.with_env(&[("CONSUL_HTTP_TOKEN", Some(""))]).within(9)
 }
 
-/// As [`CheckResult::of_http`]. A path that this version lacks shows nothing.
+/// As [`ReadingResult::of_http`]. A path that this version lacks shows nothing.
 pub(super) fn judge(
     answer: &HostAnswer<HttpAnswer>,
     login: RequestLogin,
     wanted: &'static str,
     has_it: impl FnOnce(&HttpAnswer) -> bool,
-) -> CheckResult {
+) -> ReadingResult {
     match answer {
-        Ok(HttpAnswer { status: 404, .. }) => CheckResult::NotMade,
-        _ => CheckResult::of_http(answer, login, wanted, has_it),
+        Ok(HttpAnswer { status: 404, .. }) => ReadingResult::NotMade,
+        _ => ReadingResult::of_http(answer, login, wanted, has_it),
     }
 }
 
@@ -54,14 +54,16 @@ fn lists_any(answer: &HttpAnswer) -> bool {
     answer.body::<Vec<IgnoredAny>>().is_ok_and(|all| !all.is_empty())
 }
 
-pub(super) async fn by_api(host: &InspectedHost<'_>, login: RequestLogin) -> CheckResult {
+pub(super) async fn by_api(host: &InspectedHost<'_>, login: RequestLogin) -> ReadingResult {
     let client = if login == RequestLogin::Missing { anonymous(host) } else { host.within(9) };
     match judge(&client.get("consul", "/v1/catalog/service/consul").await, login, WANTED, lists_any) {
         // Consul shows nothing to a token that lacks the right, and also to one that it cannot look up
-        CheckResult::Empty(_) if login == RequestLogin::Given => {
+        ReadingResult::Empty(_) if login == RequestLogin::Given => {
             let own = client.secretly().get("consul", "/v1/acl/token/self").await;
             let is_refused = matches!(own, Ok(HttpAnswer { status: 403 | 500, .. }));
-            trouble::error(&own).filter(|_| is_refused).map_or(CheckResult::Hidden(WANTED), CheckResult::LoginRefused)
+            trouble::error(&own)
+                .filter(|_| is_refused)
+                .map_or(ReadingResult::Hidden(WANTED), ReadingResult::LoginRefused)
         }
         result => result,
     }
@@ -71,15 +73,15 @@ pub(super) async fn by_dns(
     host: &InspectedHost<'_>,
     server: &ConsulServer,
     login: RequestLogin,
-) -> Result<CheckResult, DnsFault> {
+) -> Result<ReadingResult, DnsFault> {
     Ok(match query(host, server).await.as_deref() {
         Some("refused") => return Err(DnsFault::Closed),
         Some("silent") => return Err(DnsFault::Silent),
         Some("2") => return Err(DnsFault::ServerFailure),
-        Some("0") => CheckResult::Served,
+        Some("0") => ReadingResult::Served,
         Some("3") => explain_unknown_name(host, login).await,
-        Some(code) if code.parse::<u8>().is_ok() => CheckResult::Refused(format!("response code {code}")),
-        _ => CheckResult::NotMade,
+        Some(code) if code.parse::<u8>().is_ok() => ReadingResult::Refused(format!("response code {code}")),
+        _ => ReadingResult::NotMade,
     })
 }
 
@@ -93,11 +95,11 @@ async fn query(host: &InspectedHost<'_>, server: &ConsulServer) -> Option<String
 }
 
 /// DNS leaves out what ACLs hide, and servers with a failed check. So NXDOMAIN is a fault only if the API has an answer.
-async fn explain_unknown_name(host: &InspectedHost<'_>, login: RequestLogin) -> CheckResult {
+async fn explain_unknown_name(host: &InspectedHost<'_>, login: RequestLogin) -> ReadingResult {
     let passing = anonymous(host).secretly().get("consul", "/v1/health/service/consul?passing").await;
     match passing {
-        Ok(answer) if lists_any(&answer) => CheckResult::Empty(WANTED),
-        _ if login == RequestLogin::NotNeeded => CheckResult::NotMade,
-        _ => CheckResult::Hidden(WANTED),
+        Ok(answer) if lists_any(&answer) => ReadingResult::Empty(WANTED),
+        _ if login == RequestLogin::NotNeeded => ReadingResult::NotMade,
+        _ => ReadingResult::Hidden(WANTED),
     }
 }

@@ -8,7 +8,7 @@ use super::inputs::{ConsulParams, ConsulVars};
 use super::model::{ConsulDetails, ConsulLogStore, ConsulServer, ConsulTokenKind, KeyPresence, SerfMember};
 use super::token;
 use crate::address::{ip, place};
-use crate::checks::{CheckResult, RequestLogin};
+use crate::checks::{ReadingResult, RequestLogin};
 use crate::examine;
 use crate::host::{
     HostAnswer, HttpAnswer, HttpQuestion, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ServiceActivity,
@@ -110,8 +110,8 @@ fn name_to_verify(names: &[String], guess: Option<String>, http_addr: &str) -> O
 
 /// The error of a request whose TLS settings do not fit the API. A certificate with wrong dates fails every client.
 fn own_tls_fault(answer: &HostAnswer<HttpAnswer>) -> Option<String> {
-    match CheckResult::of_http(answer, RequestLogin::NotNeeded, "", |_| true) {
-        CheckResult::OwnFault(why) if !mentions(&why, &["expired", "not valid yet", "not valid before"]) => Some(why),
+    match ReadingResult::of_http(answer, RequestLogin::NotNeeded, "", |_| true) {
+        ReadingResult::OwnFault(why) if !mentions(&why, &["expired", "not valid yet", "not valid before"]) => Some(why),
         _ => None,
     }
 }

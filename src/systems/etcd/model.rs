@@ -5,7 +5,7 @@ use serde_json::Value as Json;
 
 use super::config::EtcdConfig;
 use crate::cause::Cause;
-use crate::checks::CheckResult;
+use crate::checks::ReadingResult;
 use crate::etcd::refusals::EtcdProblem;
 use crate::examine::{ExaminedServer, ServerCondition, ServerSigns};
 use crate::fact::EtcdLogAt;
@@ -144,7 +144,7 @@ pub struct EtcdServer {
     pub profile: ServerProfile,
     pub live: EtcdStatus,
     /// The result of a consistent read. Without a leader, none is made.
-    pub read: CheckResult,
+    pub read: ReadingResult,
     pub signs: ServerSigns,
     pub condition: ServerCondition,
     pub reading: ServerReading,

@@ -7,7 +7,7 @@ use super::model::{EtcdClient, EtcdServer, EtcdServers, EtcdStatus, SPARE_FOLDER
 use super::{Etcd, gateway, given_up, settings};
 use crate::address::place;
 use crate::cause::Cause;
-use crate::checks::CheckResult;
+use crate::checks::ReadingResult;
 use crate::copies::logs::{self, CopySite};
 use crate::etcd::refusals::EtcdProblem;
 use crate::examine::{self, ApiState, ExitMeaning, ProductObservations};
@@ -297,14 +297,14 @@ impl EtcdServer {
     }
 
     /// A read that fails before the login is a finding of the advice. A learner serves none.
-    fn judge_read(&self, params: &EtcdParams) -> CheckResult {
+    fn judge_read(&self, params: &EtcdParams) -> ReadingResult {
         let EtcdStatus { denied, refusal, .. } = &self.live;
         match (denied, &params.password) {
-            _ if !self.serves() || self.is_learner() => CheckResult::NotMade,
-            (true, None) => CheckResult::NeedsToken,
-            (true, Some(_)) => CheckResult::LoginRefused(refusal.clone()),
-            _ if !refusal.is_empty() => CheckResult::Refused(refusal.clone()),
-            _ => CheckResult::Served,
+            _ if !self.serves() || self.is_learner() => ReadingResult::NotMade,
+            (true, None) => ReadingResult::NeedsToken,
+            (true, Some(_)) => ReadingResult::LoginRefused(refusal.clone()),
+            _ if !refusal.is_empty() => ReadingResult::Refused(refusal.clone()),
+            _ => ReadingResult::Served,
         }
     }
 

@@ -3,7 +3,7 @@
 use serde::de::DeserializeOwned;
 
 use super::model::NomadServer;
-use crate::checks::{CheckResult, RequestLogin};
+use crate::checks::{ReadingResult, RequestLogin};
 use crate::host::{HttpAnswer, InspectedHost};
 
 /// The API of one server.
@@ -24,24 +24,28 @@ impl<'a> NomadApi<'a> {
     }
 
     /// The result of a request, and the value that was served.
-    pub async fn get<T: DeserializeOwned>(&self, path: &str) -> (CheckResult, Option<T>) {
+    pub async fn get<T: DeserializeOwned>(&self, path: &str) -> (ReadingResult, Option<T>) {
         let answer = self.host.get("nomad", path).await;
         let value = answer.clone().and_then(HttpAnswer::json).ok();
         let is_hidden = |answer: &HttpAnswer| self.login == RequestLogin::Missing && answer.body.trim() == "[]";
         let has_it = |answer: &HttpAnswer| value.is_some() && !is_hidden(answer);
-        match CheckResult::of_http(&answer, self.login, "the expected JSON", has_it) {
-            CheckResult::Served => (CheckResult::Served, value),
+        match ReadingResult::of_http(&answer, self.login, "the expected JSON", has_it) {
+            ReadingResult::Served => (ReadingResult::Served, value),
             // the survey has a cause for a token that Nomad does not know; this one lacks a right
-            CheckResult::LoginRefused(error) => (CheckResult::OwnFault(format!("it refuses the token, {error}")), None),
+            ReadingResult::LoginRefused(error) => {
+                (ReadingResult::OwnFault(format!("it refuses the token, {error}")), None)
+            }
             // a long list may take too long, and an old version may not know the path
-            CheckResult::Refused(_) if !answer.is_ok_and(|answer| answer.status >= 500) => (CheckResult::NotMade, None),
+            ReadingResult::Refused(_) if !answer.is_ok_and(|answer| answer.status >= 500) => {
+                (ReadingResult::NotMade, None)
+            }
             other => (other, None),
         }
     }
 }
 
 /// The result of several requests for one part: a failure, or else the first that was not served.
-pub(super) fn worst<const N: usize>(results: [CheckResult; N]) -> CheckResult {
-    let open = results.into_iter().filter(|result| *result != CheckResult::Served);
-    open.min_by_key(|result| !result.has_failed()).unwrap_or(CheckResult::Served)
+pub(super) fn worst<const N: usize>(results: [ReadingResult; N]) -> ReadingResult {
+    let open = results.into_iter().filter(|result| *result != ReadingResult::Served);
+    open.min_by_key(|result| !result.has_failed()).unwrap_or(ReadingResult::Served)
 }

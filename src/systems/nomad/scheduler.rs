@@ -8,7 +8,7 @@ use serde::Deserialize;
 
 use super::api::{NomadApi, worst};
 use super::causes::NomadWorkEvidence;
-use crate::checks::CheckResult;
+use crate::checks::ReadingResult;
 use crate::findings::Findings;
 use crate::host::{ReadOnlyScript, ScriptOutput};
 use crate::text::distinct;
@@ -28,7 +28,7 @@ const CLOCK: ReadOnlyScript = ReadOnlyScript { name: "clock.sh", text: "date +%s
 
 #[derive(Clone, Default)]
 pub struct NomadScheduler {
-    pub result: CheckResult,
+    pub result: ReadingResult,
     settings: Settings,
     /// The types of jobs that the servers schedule. `None` unless all have told.
     types: Option<Vec<String>>,
@@ -163,7 +163,7 @@ pub(super) async fn ask(leader: &NomadApi<'_>, servers: &[Option<NomadApi<'_>>])
     );
     let now = now.and_then(ScriptOutput::json).ok();
     NomadScheduler {
-        result: worst([configuration.0, pending.0, CheckResult::read(now.is_some())]),
+        result: worst([configuration.0, pending.0, ReadingResult::read(now.is_some())]),
         settings: configuration.1.map(|all| all.scheduler_config).unwrap_or_default(),
         types: workers.into_iter().collect::<Option<Vec<_>>>().map(|all| all.concat()),
         pending: pending.1.unwrap_or_default(),

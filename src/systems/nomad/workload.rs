@@ -9,7 +9,7 @@ use super::clients;
 use super::model::{NomadServer, NomadServers, is_glanced};
 use super::scheduler::{self, NomadScheduler};
 use crate::cause::Cause;
-use crate::checks::{CheckResult, ServiceChecks};
+use crate::checks::{ReadingResult, ServiceChecks};
 use crate::findings::Findings;
 use crate::host::{InspectedHost, ask_if};
 use crate::nomad::causes::NomadWorkEvidence;
@@ -21,8 +21,8 @@ const JOBS: usize = 500;
 
 #[derive(Clone, Default)]
 pub struct NomadWorkload {
-    of_clients: CheckResult,
-    of_jobs: CheckResult,
+    of_clients: ReadingResult,
+    of_jobs: ReadingResult,
     scheduler: NomadScheduler,
     /// Whether it knows clients, and none of them takes work.
     lacks_clients: bool,
@@ -106,8 +106,8 @@ async fn ask(leader: &NomadApi<'_>, servers: &[Option<NomadApi<'_>>]) -> NomadWo
         scheduler::ask(leader, servers)
     );
     // beside a client that it shows, an empty list hides nothing
-    let ready = ready.or((of_ready == CheckResult::NeedsToken).then(Vec::new));
-    let of_clients = worst([of_any, if ready.is_some() { CheckResult::Served } else { of_ready }]);
+    let ready = ready.or((of_ready == ReadingResult::NeedsToken).then(Vec::new));
+    let of_clients = worst([of_any, if ready.is_some() { ReadingResult::Served } else { of_ready }]);
     // before 1.3, Nomad ignores the filter
     let takes_work = |node: &Node| node.status == "ready" && node.scheduling_eligibility == "eligible";
     let lacks_clients =
@@ -195,7 +195,7 @@ pub(super) fn remarks(servers: &[NomadServer]) -> Vec<String> {
 
 pub(super) fn checked(servers: &NomadServers) -> ServiceChecks {
     let told = told(servers);
-    let result = |of: fn(&NomadWorkload) -> &CheckResult| told.map(|(host, workload)| (host, of(workload)));
+    let result = |of: fn(&NomadWorkload) -> &ReadingResult| told.map(|(host, workload)| (host, of(workload)));
     let is_cut = told.is_some_and(|(_, workload)| workload.is_cut);
     let serves = servers.iter().any(|server| server.serves == Some(ServingState::Ok));
     let jobs = if is_cut { "the first jobs" } else { "jobs" };

@@ -2,7 +2,7 @@
 
 use refloat_quorum::QuorumHealth;
 use refloat_systems::cause::Cause;
-use refloat_systems::checks::{CheckResult, RequestLogin, ServiceChecks};
+use refloat_systems::checks::{ReadingResult, RequestLogin, ServiceChecks};
 use refloat_systems::findings::Findings;
 use refloat_systems::host::{HttpAnswer, NoAnswer};
 
@@ -10,20 +10,20 @@ use refloat_systems::host::{HttpAnswer, NoAnswer};
 fn only_an_answer_with_content_is_served() {
     let judge = |status, body: &str, login| {
         let answer = Ok(HttpAnswer { status, body: body.into() });
-        CheckResult::of_http(&answer, login, "the service", |answer| answer.body != "[]")
+        ReadingResult::of_http(&answer, login, "the service", |answer| answer.body != "[]")
     };
-    assert_eq!(judge(200, "[1]", RequestLogin::Missing), CheckResult::Served);
-    assert_eq!(judge(200, "[]", RequestLogin::NotNeeded), CheckResult::Empty("the service"));
-    assert_eq!(judge(200, "[]", RequestLogin::Missing), CheckResult::NeedsToken);
-    assert_eq!(judge(403, "no", RequestLogin::Missing), CheckResult::NeedsToken);
-    assert_eq!(judge(403, "no", RequestLogin::Given), CheckResult::LoginRefused("status 403: no".into()));
-    assert_eq!(judge(500, "no", RequestLogin::Missing), CheckResult::Refused("status 500: no".into()));
+    assert_eq!(judge(200, "[1]", RequestLogin::Missing), ReadingResult::Served);
+    assert_eq!(judge(200, "[]", RequestLogin::NotNeeded), ReadingResult::Empty("the service"));
+    assert_eq!(judge(200, "[]", RequestLogin::Missing), ReadingResult::NeedsToken);
+    assert_eq!(judge(403, "no", RequestLogin::Missing), ReadingResult::NeedsToken);
+    assert_eq!(judge(403, "no", RequestLogin::Given), ReadingResult::LoginRefused("status 403: no".into()));
+    assert_eq!(judge(500, "no", RequestLogin::Missing), ReadingResult::Refused("status 500: no".into()));
 }
 
 #[test]
 fn own_tls_fault_blames_no_server() {
     let failed = Err(NoAnswer::Unknown("the certificate is not valid for server.dc1.consul".into()));
-    let result = CheckResult::of_http(&failed, RequestLogin::NotNeeded, "the service", |_| true);
+    let result = ReadingResult::of_http(&failed, RequestLogin::NotNeeded, "the service", |_| true);
     let checks = ServiceChecks::default().with("reads", Cause::CLIENTS, [(&"web-1".to_owned(), &result)]);
     let mut found = Findings::default();
     checks.findings(&mut found);
@@ -35,8 +35,8 @@ fn own_tls_fault_blames_no_server() {
 fn verdict_names_what_was_checked() {
     let host = "a".to_owned();
     let checks = ServiceChecks::of([("elections", true), ("writes", false)])
-        .with("reads", Cause::CLIENTS, [(&host, &CheckResult::Served)])
-        .with("the catalog", Cause::CLIENTS, [(&host, &CheckResult::NeedsToken)]);
+        .with("reads", Cause::CLIENTS, [(&host, &ReadingResult::Served)])
+        .with("the catalog", Cause::CLIENTS, [(&host, &ReadingResult::NeedsToken)]);
     let mut summary = "Fine.".to_owned();
     checks.qualify(QuorumHealth::Healthy, &mut summary);
     assert_eq!(summary, "Fine. Checked: elections, reads. Not checked: writes, the catalog (no token).");

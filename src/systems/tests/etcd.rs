@@ -211,7 +211,9 @@ fn new_members_of_different_clusters_are_named() {
     let said = |ids: [&str; 3]| {
         let anew = |all: Recording, (host, id): (&str, &str)| {
             let empty = json!({ "state": "empty", "cluster": id, "term": 0, "index": 0, "members": [] });
-            let mute = ["answers", "works"].iter().fold(all, |all, key| all.change(host, "state.sh", printing(key, false.into())));
+            let mute = ["answers", "works"]
+                .iter()
+                .fold(all, |all, key| all.change(host, "state.sh", printing(key, false.into())));
             mute.forget(host, "etcd_log").like(host, "etcd_log", &empty)
         };
         let hosts = ["etcd-1", "etcd-2", "etcd-3"].into_iter().zip(ids);
