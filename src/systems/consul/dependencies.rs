@@ -148,7 +148,8 @@ pub(super) fn findings(servers: &[ConsulServer], found: &mut Findings) {
     }
 }
 
-/// The summary if the servers refuse all tokens: only the primary can look one up, and they deny what it does not confirm.
+/// The summary if the servers refuse all tokens. Only the primary can look one up, and they deny what it does not
+/// confirm.
 pub(super) fn alarm(servers: &[ConsulServer]) -> Option<String> {
     let (site, _) = told(servers)?.1.primary.as_ref().filter(|(_, result)| result.has_failed())?;
     let denies = |server: &ConsulServer| {

@@ -94,7 +94,8 @@ async fn query(host: &InspectedHost<'_>, server: &ConsulServer) -> Option<String
     host.within(15).script(DNS, &[address, port, domain]).await.and_then(ScriptOutput::text).ok()
 }
 
-/// DNS leaves out what ACLs hide, and servers with a failed check. So NXDOMAIN is a fault only if the API has an answer.
+/// DNS leaves out what ACLs hide, and servers with a failed check. So NXDOMAIN is a fault only if the API has an
+/// answer.
 async fn explain_unknown_name(host: &InspectedHost<'_>, login: RequestLogin) -> ReadingResult {
     let passing = anonymous(host).secretly().get("consul", "/v1/health/service/consul?passing").await;
     match passing {

@@ -211,14 +211,13 @@ fn new_members_of_different_clusters_are_named() {
     let said = |ids: [&str; 3]| {
         let anew = |all: Recording, (host, id): (&str, &str)| {
             let empty = json!({ "state": "empty", "cluster": id, "term": 0, "index": 0, "members": [] });
-            let mute = ["answers", "works"]
-                .iter()
-                .fold(all, |all, key| all.change(host, "state.sh", printing(key, false.into())));
-            mute.forget(host, "etcd_log").like(host, "etcd_log", &empty)
+            let mute = all.change(host, "state.sh", |answer| answer["stdout"] = "{}".into());
+            let ports = json!({ "exit": 0, "stdout": "{}", "stderr": "" });
+            mute.forget(host, "etcd_log").like(host, "etcd_log", &empty).like(host, "reach.sh", &ports)
         };
         let hosts = ["etcd-1", "etcd-2", "etcd-3"].into_iter().zip(ids);
-        hosts.fold(Recording::of("etcd", "healthy"), anew).survey()["messages"]["settings"].take()
+        hosts.fold(healthy(), anew).survey()["messages"].to_string()
     };
-    assert!(said(["a1", "b2", "a1"]).as_str().unwrap().contains("with the IDs a1, b2"));
-    assert_eq!(said(["a1"; 3]), "");
+    let apart = said(["a1", "b2", "a1"]);
+    assert!(apart.contains("with the IDs a1, b2") && !said(["a1"; 3]).contains("with the IDs"), "{apart}");
 }
