@@ -152,7 +152,7 @@ impl ServiceChecks {
                 let CheckedPart { name: part, secret, .. } = *part;
                 match result.clone() {
                     ReadingResult::Refused(error) => {
-                        found.add(hosts, CommonEvidence::CheckFails { cause, part, error })
+                        found.add(hosts, CommonEvidence::CheckFails { cause, part, error });
                     }
                     ReadingResult::LoginRefused(error) => {
                         found.add(hosts, CommonEvidence::LoginRefused { secret, error });

@@ -109,7 +109,7 @@ fn certificates_as_peers_verify_them() {
     let faults: [(Fault, &str); 6] = [
         (
             |tls| {
-                (tls.own.valid, tls.own.expired, tls.own.not_before) = (Some(false), Some(false), Some("2040".into()))
+                (tls.own.valid, tls.own.expired, tls.own.not_before) = (Some(false), Some(false), Some("2040".into()));
             },
             "not valid before 2040",
         ),
