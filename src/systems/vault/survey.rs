@@ -172,6 +172,7 @@ fn checked(servers: &VaultServers) -> ServiceChecks {
         any(|server| server.own.seal != "shamir").then(|| ("its seal", any(|server| server.own.seal_checked))),
         any(VaultServer::is_on_consul).then(|| ("Consul's leader", any(|server| server.own.knows_consul_leader))),
         Some(("writes to its storage", false)),
+        Some(("logins, quotas and secrets engines", false)),
         has_raft.then(|| ("elections", servers.has_logs())),
     ];
     ServiceChecks::of(parts.into_iter().flatten()).besides([
