@@ -1,4 +1,4 @@
-//! What a diagnosis of Consul claims, and on which evidence. consul-3 leads. The errors are those of Consul 1.8.7.
+//! The claims of a diagnosis of Consul, and their evidence. consul-3 leads. The errors are those of Consul 1.8.7.
 
 use serde_json::{Value as Json, json};
 
