@@ -35,6 +35,7 @@ world:
           { "peerURLs": ["http://10.0.0.3:2380"] }] }
       "* clone /*": {}
       "* replay /*": { files: { "/data/salvage-{{run.id}}/snapshot.db": snapshot } }
+      "* take /*": { files: { "/data/snapshot-{{run.id}}.db": snapshot } }
       for folder in *: {}
     facts:
       settings etcd: &runs

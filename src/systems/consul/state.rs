@@ -224,12 +224,13 @@ async fn read_links(host: &InspectedHost<'_>, server: &mut ConsulServer, all: &[
     };
     let ServerReading { log, leader, ports, serves, .. } = &mut server.reading;
     let members: Vec<String> = log.servers.iter().map(|member| member.address.clone()).collect();
-    let near = places(true).union(&members).without(&places(false));
-    let far = places(false);
+    let away = places(false);
+    let places = places(true).union(&members).union(&away);
+    let caller = read::expecting_silence(host, away.to_vec());
     let client = own_service::anonymous(host);
     let request = ask_if(as_client && leader.is_some(), client.get("consul", "/v1/catalog/node/refloat?consistent"));
-    let (near, far, request) = tokio::join!(read::ports(host, "3", &near), read::ports(host, "0.7", &far), request);
-    *ports = read::joined(near, far);
+    let (tried, request) = tokio::join!(read::ports(&caller, "3", &places), request);
+    *ports = tried;
     if let Some(answer) = &request {
         server.profile.trouble.request = trouble::error(answer);
     }

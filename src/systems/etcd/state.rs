@@ -523,7 +523,9 @@ async fn read_members(
     let unclaimed = free.iter().map(|member| address(&member.urls.join(",")));
     let places = distinct(peers.chain(clients).chain(unclaimed));
     let revision = all.iter().filter(|server| server.is_known()).map(|server| server.live.revision).max().unwrap_or(0);
-    let known = all.iter_mut().zip(&hosts).filter(|(server, _)| server.is_known());
+    let away = all.iter().filter(|server| !server.signs.reachable).map(|server| server.own.address.clone());
+    let callers: Vec<_> = hosts.iter().map(|host| read::expecting_silence(host, away.clone())).collect();
+    let known = all.iter_mut().zip(&callers).filter(|(server, _)| server.is_known());
     join_all(known.map(|(server, host)| server.compare(host, &places, revision))).await;
     for n in 0..all.len() {
         let port = address(&all[n].own.advertised);

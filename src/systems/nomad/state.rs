@@ -227,7 +227,9 @@ async fn read_ports(
             .map(|server| server.own.serf_address.clone()),
     );
     places.extend(up.clone().filter_map(|server| server.own.api_place.clone()));
-    let mut ports = TriedPorts { open: Vec::new(), ..read::ports(host, "2", &places).await };
+    let away = all.iter().filter(|server| !server.is_up).map(|server| server.rpc_address.clone());
+    let caller = read::expecting_silence(host, away);
+    let mut ports = TriedPorts { open: Vec::new(), ..read::ports(&caller, "2", &places).await };
     // without gossip, the leader removes a server from Raft
     for server in up {
         let refuses = server.reading.state == ProcessState::Running && ports.refused.contains(&server.own.serf_address);

@@ -180,14 +180,10 @@ pub async fn try_ports(host: &InspectedHost<'_>, seconds: &str, places: &[String
     host.script(REACH, &[seconds, &places.join(" ")]).await?.json()
 }
 
-pub fn joined(one: TriedPorts, other: TriedPorts) -> TriedPorts {
-    TriedPorts {
-        open: [one.open, other.open].concat(),
-        silent: [one.silent, other.silent].concat(),
-        refused: [one.refused, other.refused].concat(),
-        not_down: [one.not_down, other.not_down].concat(),
-        untried: [one.untried, other.untried].concat(),
-    }
+/// Lets a host wait only briefly for these ports, whose hosts SSH does not reach. An answer takes milliseconds, and
+/// a recovery does not rely on this silence: its guard `down` waits the full time.
+pub fn expecting_silence<'a>(host: &InspectedHost<'a>, away: impl IntoIterator<Item = String>) -> InspectedHost<'a> {
+    host.with_env(&[("AWAY", Some(&away.into_iter().collect::<Vec<_>>().join(" ")))])
 }
 
 /// The processes of a program and subcommand. With `holds`, only those that have a file open in that folder.

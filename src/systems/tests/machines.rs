@@ -94,10 +94,8 @@ fn a_dead_server_is_listed_once() {
 fn no_quorum_is_forced_past_the_inventory() {
     let silent =
         json!({ "exit": 0, "stdout": r#"{ "silent": ["10.66.0.13:8300", "10.66.0.12:8300"] }"#, "stderr": "" });
-    let mut partial = Recording::of("consul", "lost-quorum")
-        .without("consul-2")
-        .add("consul-1", "reach.sh 3 10.66.0.11:8300 10.66.0.12:8300", &silent)
-        .add("consul-1", "reach.sh 0.7 10.66.0.13:8300", &silent);
+    let mut partial =
+        Recording::of("consul", "lost-quorum").without("consul-2").like("consul-1", "reach.sh 3", &silent);
     assert_eq!(partial.survey()["next"], "force");
     partial.context.others.insert("consul-2".into(), vec!["10.66.0.12".into()]);
     assert_eq!(partial.survey()["next"], Json::Null);

@@ -56,13 +56,16 @@ async fn ask(host: &InspectedHost<'_>, server: &mut VaultServer, all: &[VaultSer
     places.extend(all.iter().filter(|other| !other.is_up).flat_map(|other| other.own.api_places.clone()));
     places.extend(all.iter().filter(|other| other.own.unsealed).filter_map(VaultServer::client_place));
     let places = distinct(places);
+    let away = all.iter().filter(|other| !other.is_up);
+    let away = away.flat_map(|other| other.own.api_places.iter().chain([&other.rpc_address]).cloned());
+    let caller = read::expecting_silence(host, away);
     let file = [server.own.certificate.as_deref()];
     let hasty = host.within(5);
     let ca = server.own.config.join_ca.as_deref().filter(|_| file[0].is_some());
     // a standby passes requests on to a dead leader, and they hang. The ports tell sooner whether that is so
     let may_hang = !leads && all.iter().any(|old| !old.is_up && server.own.follows.as_ref() == Some(&old.rpc_address));
     let (ports, file, ca, mut request) = tokio::join!(
-        read::ports(host, "3", &places),
+        read::ports(&caller, "3", &places),
         examine::expired(host, &file),
         examine::certificate(&hasty, ca),
         ask_if(server.own.unsealed, try_request(host, server, if may_hang { 3 } else { 10 })),

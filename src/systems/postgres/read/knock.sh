@@ -1,6 +1,10 @@
 # shellcheck shell=sh
-# Prints the best exit code of pg_isready, whose arguments begin with `-h HOST,...`. It tries these hosts at once.
+# Prints the best exit code of pg_isready, whose arguments begin with `-h HOST,...`. It tries these hosts at once,
+# each for at most KNOCK_SECONDS.
 hosts=$2 && shift 2
 for host in $(echo "$hosts" | tr , ' '); do
-  { as_owner "$PG_BIN/pg_isready" -q -t 3 -d replication=true -h "$host" "$@"; echo "exit=$?"; } &
+  {
+    as_owner timeout "$KNOCK_SECONDS" "$PG_BIN/pg_isready" -q -t 3 -d replication=true -h "$host" "$@"
+    echo "exit=$?"
+  } &
 done 2>/dev/null | grep -m 1 -x 'exit=[01]' || echo exit=2

@@ -220,7 +220,9 @@ impl Peers<'_> {
     async fn knock(&self, from: &PostgresServer, to: &PostgresServer, names: &[String]) -> HostAnswer<Option<u8>> {
         let user = to.given.repl_user.as_ref().unwrap_or(&self.view.head.one().repl_user);
         let args = ["-h", &names.join(","), "-p", &to.port.to_string(), "-U", user];
-        Ok(ask(self.host(from), from, KNOCK, &args).await?.get("exit"))
+        // silence is expected where SSH gets no answer, and the guard `down` of a recovery waits the full time
+        let host = self.host(from).with_env(&[("KNOCK_SECONDS", Some(if to.reachable { "10" } else { "0.5" }))]);
+        Ok(ask(&host, from, KNOCK, &args).await?.get("exit"))
     }
 
     /// Finds the names of a primary that this server can use, with those first that are most like the one that it has.
