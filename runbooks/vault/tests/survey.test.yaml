@@ -390,6 +390,76 @@ cases:
     world: { "vault-[1:3]": { <<: *on-consul, http: { http://127.0.0.1:8500/v1/status/leader: { json: "" } } } }
     expect: { outcome: ok, outputs: { state: outage, waits_for: [ consul/survey ] } }
 
+  - name: Consul will soon free the lock of a stopped server
+    world:
+      "vault-[2:3]": &waits-for-lock
+        <<: *on-consul
+        http:
+          https://127.0.0.1:8200/v1/sys/leader:
+            json: { is_self: false, leader_address: v1, leader_cluster_address: "https://10.0.0.1:8201" }
+          https://127.0.0.1:8200/v1/sys/internal/ui/mounts: { status: 500 }
+          http://127.0.0.1:8500/v1/status/leader: { json: "10.0.0.1:8300" }
+      vault-1:
+        services: { vault: stopped }
+        facts:
+          settings *: &had-lock
+            launch: { supervisor: systemd, user: vault }
+            values: { storages: [ label: consul ], cluster_addr: "https://10.0.0.1:8201" }
+          last_exit *: { failed: false, age_seconds: 20 }
+    expect: { outputs: { state: outage, causes: { election: "*which vault-1 had last*within 40 s*" } } }
+
+  - name: the lock stays long after its server has stopped
+    world:
+      "vault-[2:3]": *waits-for-lock
+      vault-1: &long-gone
+        services: { vault: stopped }
+        facts: { settings *: *had-lock, last_exit *: { failed: false, age_seconds: 300 } }
+    expect: { outputs: { causes: { election: "", not_serving: "*no active server for 5 min*will not help*" } } }
+
+  - name: the lock gets its time anew once Consul is back
+    world:
+      "vault-[2:3]":
+        <<: *waits-for-lock
+        facts:
+          settings *: { launch: { running: true, supervisor: systemd }, values: { storages: [ label: consul ] } }
+          last_exit *:
+            groups:
+              - text: "failed to acquire lock: Unexpected response code: 500 (No cluster leader)"
+                count: 20
+                first_seconds: 290
+                last_seconds: 10
+                is_warning: false
+      vault-1: *long-gone
+    expect: { outputs: { causes: { election: "*within 50 s*", not_serving: "" } } }
+
+  - name: nothing tells when the holder of the lock was lost
+    world:
+      "vault-[2:3]": *waits-for-lock
+      vault-1: { unreachable: true }
+    expect: { outputs: { causes: { election: "*cannot tell since when*another 60 s*" } } }
+
+  - name: a restore beside a sound snapshot says why it discards data
+    world:
+      "vault-[1:2]": { unreachable: true }
+      vault-3:
+        services: { vault: stopped }
+        facts:
+          settings *:
+            launch: { supervisor: systemd, user: vault }
+            values: { node_id: v3, cluster_addr: "https://10.0.0.3:8201", data_dir: /data }
+          raft_log *:
+            state: damaged
+            damage: a page is torn
+            floor:
+              term: 3
+              index: 45
+              servers:
+                - { id: v1, address: "10.0.0.1:8201", voter: true }
+                - { id: v2, address: "10.0.0.2:8201", voter: true }
+                - { id: v3, address: "10.0.0.3:8201", voter: true }
+    expect:
+      outputs: { force: true, ways: { restore: { recommended: true } }, causes: { damaged: "*discard_data=true*" } }
+
   - name: Consul has lost the data
     world:
       "vault-[1:3]":

@@ -1,6 +1,7 @@
 //! The evidence that only Vault has.
 
 use crate::cause::Cause;
+use crate::words::age;
 use refloat_base::words::shorten;
 use refloat_quorum::HostSet;
 
@@ -39,10 +40,14 @@ evidence! {
             "Consul refuses the token of Vault on {hosts}. Give that token back its policy: `write` on Vault's `path`, \
              on the service and on sessions. A new token needs a restart, which seals Vault.";
         WaitsForLock { holder: Option<String> } as Cause::ELECTION =>
-            "Consul works, and Vault on {hosts} waits for its lock there{}. Consul frees a lost server's lock within \
-             about a minute. After that, waiting will not help: `consul kv get -detailed vault/core/lock` shows the \
-             session that holds it.",
-            holder.as_ref().map(|it| format!(", which {it} had last")).unwrap_or_default();
+            "Consul works, and Vault on {hosts} waits for its lock there{}. `consul kv get -detailed \
+             vault/core/lock` shows the session that holds it.",
+            holder.as_ref().map(|host| format!(", which {host} had last")).unwrap_or_default();
+        LockStays { seconds: u64, limit: u64 } as Cause::NOT_SERVING =>
+            "Vault has had no active server for {}. Consul frees the lock of a lost server within {limit} s, so \
+             waiting will not help {hosts}. Correct what its log names. `consul kv get -detailed vault/core/lock` \
+             shows the session that holds the lock.",
+            age(*seconds);
         StorageIsEmpty { storage: &'static str } as Cause::NO_DATA =>
             "{hosts} finds no data in {storage}. Check the `path` in its settings. If the data is gone, restore a \
              backup of {storage}, but first save what else is there: a restore replaces that too. Do not \

@@ -4,6 +4,7 @@
 pub mod causes;
 mod config;
 mod inputs;
+mod lock;
 mod members;
 mod outputs;
 mod recovery;

@@ -67,13 +67,7 @@ fn of_storage(causes: &mut RaftFindings<'_, VaultDetails>) {
         causes.add_detail(VaultEvidence::CheckConsul);
     }
     causes.add(refused, VaultEvidence::TokenRefused);
-    let follows =
-        |server: &&VaultServer| servers.iter().any(|other| other.own.follows.as_ref() == Some(&server.rpc_address));
-    let holder = servers.iter().filter(|server| !server.own.unsealed).find(follows).map(|server| server.name.clone());
-    causes.add(
-        those(servers, VaultServer::wants_lock).only_if(advice.leader.is_none()),
-        VaultEvidence::WaitsForLock { holder },
-    );
+    super::lock::add(causes);
     causes.add(those(servers, |server| server.own.restoring), VaultEvidence::Restoring);
 }
 
