@@ -219,14 +219,11 @@ async fn read_all_links(hosts: &[InspectedHost<'_>], servers: &mut [ConsulServer
 
 /// Tries the Raft ports of the others, and a consistent read. That needs a leader which confirms its quorum, and no token.
 async fn read_links(host: &InspectedHost<'_>, server: &mut ConsulServer, all: &[ConsulServer], as_client: bool) {
-    let places = |is_up: bool| {
-        all.iter().filter(|other| other.is_up == is_up).map(|other| other.rpc_address.clone()).collect::<HostSet>()
-    };
     let ServerReading { log, leader, ports, serves, .. } = &mut server.reading;
     let members: Vec<String> = log.servers.iter().map(|member| member.address.clone()).collect();
-    let away = places(false);
-    let places = places(true).union(&members).union(&away);
-    let caller = read::expecting_silence(host, away.to_vec());
+    let places = all.iter().map(|other| other.rpc_address.clone()).collect::<HostSet>().union(&members);
+    let away = all.iter().filter(|other| !other.is_up).map(|other| other.rpc_address.clone());
+    let caller = read::expecting_silence(host, away);
     let client = own_service::anonymous(host);
     let request = ask_if(as_client && leader.is_some(), client.get("consul", "/v1/catalog/node/refloat?consistent"));
     let (tried, request) = tokio::join!(read::ports(&caller, "3", &places), request);

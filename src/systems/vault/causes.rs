@@ -55,6 +55,7 @@ evidence! {
         CheckConsul as Cause::ERROR_REPLY =>
             "It keeps its data in Consul: check that its `path` there still has the data, and that Consul takes \
              its token. Do not restart or initialize Vault until then.";
+        RestoreDiscards as Cause::DAMAGED => "That needs discard_data=true, since it sets the sound snapshot aside.";
         MayBeNew as Cause::NO_DATA => "Only if this Vault is new, run `vault operator init`.";
         NameTheFolder as Cause::UNREAD =>
             "`refloat run vault/server` shows what is found, and `vault_data_dir` can name the folder.";

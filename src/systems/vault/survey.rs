@@ -201,6 +201,9 @@ pub fn judge(servers: &VaultServers, context: &InspectionContext, cluster: &mut 
     of_service(&mut causes);
     causes.add(moved.only_if(!may_move), VaultEvidence::ActiveMoved);
     overruled::add(&mut causes, &[]);
+    if !advice.force.hosts.is_empty() && !advice.restore.hosts.is_empty() {
+        causes.add_detail(VaultEvidence::RestoreDiscards);
+    }
     let mut found = causes.finish();
     summaries::conclude(&PRODUCT, &mut cluster.advice, &found, &checked(servers));
 

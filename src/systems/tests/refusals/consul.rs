@@ -348,7 +348,9 @@ fn returns() -> Vec<Scene> {
     joined_anew.before["each"] = consul("healthy").survey()["each"].clone();
     let health = json!({ "Servers": [{ "Address": "10.66.0.13:8300", "Voter": true, "Healthy": false }] });
     let unhealthy = joined_anew.clone().like("consul-1", "autopilot/health", &answered(&health));
-    let needed = back("consul-2").silent("consul-3");
+    let first_is_down = |answer: &mut Json| *answer = printed(r#"{ "silent": ["10.66.0.11:8300"] }"#);
+    let needed = back("consul-2").silent("consul-1");
+    let needed = needed.change("consul-2", "reach.sh", first_is_down).change("consul-3", "reach.sh", first_is_down);
     let survivor_unread = back("consul-2").forget("consul-1", "raft.sh").forget("consul-1", "raft_log");
     let noted = |text: String| all_stopped().like("consul-1", "given-up.json", &json!({ "value": text }));
     let note = json!({
