@@ -15,10 +15,19 @@ const QUOTE_BYTES: usize = 2048;
 /// The most groups that are kept.
 const GROUPS: usize = 10;
 
-/// The words of a log line itself: without its logger, its fields, and the error that it wraps.
+/// Whether this is the class of an exception in a Python module, such as `etcd.EtcdException`.
+fn is_exception(name: &str) -> bool {
+    name.starts_with(char::is_lowercase)
+        && name.rsplit_once('.').is_some_and(|(_, class)| class.starts_with(char::is_uppercase))
+}
+
+/// The words of a log line itself: without its logger, its fields, and the error that it wraps. An exception is whole.
 pub fn own_message(line: &str) -> &str {
     let mut rest = line.trim();
-    while let Some((_, after)) = rest.split_once(": ").filter(|(logger, _)| !logger.contains(' ')) {
+    while let Some((logger, after)) = rest.split_once(": ").filter(|(logger, _)| !logger.contains(' ')) {
+        if is_exception(logger) {
+            return rest;
+        }
         rest = after.trim_start();
     }
     let message = rest.split(": ").next().unwrap_or(rest);

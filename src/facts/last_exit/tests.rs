@@ -255,6 +255,13 @@ fn own_message_drops_logger_fields_and_wrapped_error() {
 }
 
 #[test]
+fn exception_is_its_own_message() {
+    let raised = "patroni.dcs.etcd3.InvalidArgument: <InvalidArgument error: 'None', code: 3>";
+    assert_eq!(super::own_message(raised), raised);
+    assert_eq!(super::own_message(&format!("Error communicating with DCS: {raised}")), "Error communicating with DCS");
+}
+
+#[test]
 fn lack_of_files_counts_at_any_level() {
     let line = "    2026-12-28T05:59:50.000Z [INFO]  http: accept4: too many open files; retrying in 1s\n";
     let errors = ask(&[runit(1, b'u', 0, 60, &(running_consul() + line))]).errors;
