@@ -5,7 +5,7 @@ use std::fmt;
 use indexmap::IndexMap;
 
 use crate::cause::Cause;
-use crate::postgres::election::{PromotionBar, PromotionBars};
+use crate::postgres::election::{LeaderSign, PromotionBar, PromotionBars};
 use crate::postgres::model::{ClosedDatabase, LockQueue, PostgresServer, ServerHint};
 use crate::postgres::pause::PatroniResume;
 use crate::postgres::refusals::{CannotLead, WayIn};
@@ -82,6 +82,10 @@ evidence! {
             "Patroni has had no leader{}, and promotes no standby by itself: {}.",
             seconds.filter(|seconds| *seconds > 0).map(|seconds| format!(" for {}", age(seconds))).unwrap_or_default(),
             listed(bars);
+        LockIsRenewed { holder: String, sign: LeaderSign } as Cause::CANNOT_LEAD =>
+            "{holder} keeps Patroni's lock, and its PostgreSQL does not answer {hosts}: {sign}. No election comes \
+             while it renews that lock, and it may take writes. Repair it, or the way to it. If you power it off \
+             instead, the lock expires, and a failover loses the commits that only it has.";
         PatroniWillPassOver { ttl: Option<u64>, bars: PromotionBars } as Cause::CANNOT_LEAD =>
             "Patroni will promote no standby by itself: {}. Diagnose again once the lock of the last primary has \
              expired. {}",
@@ -215,8 +219,21 @@ evidence! {
             "PostgreSQL hangs on {hosts}: a query gets no answer. If this lasts a minute, stop or kill its \
              processes, and diagnose again.";
         Mute as Cause::NO_ANSWER =>
-            "PostgreSQL runs on {hosts}, and does not answer its own user. Its log shows whether it still replays \
-             WAL, or what stops it.";
+            "PostgreSQL runs on {hosts}, and does not answer its own user. Its log shows what stops it.";
+        Replays { seconds: Option<u64>, segment: String } as Cause::STARTING =>
+            "PostgreSQL on {hosts} {}, and its replay has just gone on to the segment {segment}. Wait as long as that \
+             advances: a restart would repeat the replay.",
+            starting(*seconds);
+        HasJustStarted { seconds: u64, seconds_left: u64 } as Cause::STARTING =>
+            "PostgreSQL on {hosts} {}. Diagnose again in {}: by then it should answer, or its replay advance.",
+            starting(Some(*seconds)),
+            age(*seconds_left);
+        StartStands { seconds: Option<u64>, segment: Option<String> } as Cause::NO_ANSWER =>
+            "PostgreSQL on {hosts} {}, and {}. If that is the same in a minute, read its log: it may lack WAL, or wait \
+             for its disk.",
+            starting(*seconds),
+            segment.as_ref()
+                .map_or("replays no WAL".to_owned(), |name| format!("has stayed at the segment {name} for 3 s"));
         CommitsStall as Cause::REQUESTS_HANG =>
             "Commits on {hosts} wait for its disk. Check that; if it stays so, stop PostgreSQL there.";
         WalStalls as Cause::REQUESTS_HANG => "{hosts} waits for its disk, and receives no more WAL. Check that disk.";
@@ -255,7 +272,7 @@ evidence! {
              it, and reload PostgreSQL.",
             file;
         /// Fewer than 100 million transaction IDs are left; below 3 million (1 million before version 14) it is an
-        /// outage.
+        /// outage. Or as few members of multixacts are left.
         #[cause(WRAPAROUND = "wraparound", Postgres)]
         Wraparound { left: i64, reserved: i64, holders: Vec<String> } =>
             "{hosts} has {} transaction IDs left, and takes no writes below {} million. {}Run VACUUM in each \
@@ -265,6 +282,10 @@ evidence! {
             holders.iter()
                 .flat_map(|holder| ["End or drop ", holder, ", once its owner agrees to lose what it holds. "])
                 .collect::<String>();
+        MembersRunOut { left: i64 } as Cause::WRAPAROUND =>
+            "{hosts} has room for about {left} more members of multixacts. Without any, statements fail that lock a \
+             row together with another, as foreign keys do. Run VACUUM in each database, with \
+             vacuum_multixact_freeze_min_age and vacuum_multixact_freeze_table_age at 0. A failover does not help.";
         /// `archive_command` has failed, or WAL has waited a minute for it.
         #[cause(ARCHIVE_FAILS = "archive_fails", Postgres)]
         ArchiveFails { file: String } =>
@@ -394,6 +415,17 @@ impl fmt::Display for PromotionBar {
     }
 }
 
+impl fmt::Display for LeaderSign {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match *self {
+            Self::ApiAnswers => f.write_str("only its Patroni does"),
+            Self::Outlasts { seconds, ttl } => {
+                write!(f, "that has lasted {}, and it has renewed the lock in the last {}", age(seconds), age(ttl))
+            }
+        }
+    }
+}
+
 /// Names each bar once, with its standbys.
 fn listed(bars: &PromotionBars) -> String {
     let mut alike: IndexMap<String, HostSet> = IndexMap::new();
@@ -404,9 +436,13 @@ fn listed(bars: &PromotionBars) -> String {
     alike.iter().map(|(bar, names)| format!("{}{names} {bar}", each(names))).collect::<Vec<_>>().join("; ")
 }
 
+fn starting(seconds: Option<u64>) -> String {
+    seconds.map_or("is recovering from a crash".to_owned(), |seconds| format!("has been starting for {}", age(seconds)))
+}
+
 fn expiry(ttl: Option<u64>) -> String {
     let ttl = ttl.map_or("Patroni's ttl".to_owned(), age);
-    format!("If that takes over {ttl}, the Patroni of that server still runs and renews it.")
+    format!("If that takes over {ttl}, the Patroni of that server still runs and renews it, and no election comes.")
 }
 
 impl fmt::Display for PatroniResume {

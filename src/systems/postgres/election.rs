@@ -4,8 +4,12 @@
 
 use super::advice::set::ServerSet;
 use super::advice::view::PostgresView;
-use super::model::{PatroniReading, PatroniSettings, PostgresServer};
+use super::model::{PatroniLeader, PatroniReading, PatroniSettings, PostgresServer};
 use super::pause::{has_lock, lock_holder};
+use refloat_facts::last_exit::ErrorGroup;
+
+/// The default of `wal_retrieve_retry_interval`, and a second for the attempt.
+const RETRY_SECONDS: u64 = 6;
 
 /// The reason why Patroni does not promote a standby by itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,6 +42,46 @@ impl PromotionBar {
 /// The names of standbys, each with its bar.
 pub type PromotionBars = Vec<(String, PromotionBar)>;
 
+/// The sign that a leader lives, although its PostgreSQL answers no standby.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LeaderSign {
+    ApiAnswers,
+    /// It has been out of their reach for longer than its lock lasts.
+    Outlasts {
+        seconds: u64,
+        ttl: u64,
+    },
+}
+
+impl LeaderSign {
+    fn of(electors: &ServerSet<'_>, settings: Option<PatroniSettings>) -> Option<Self> {
+        if electors.any(|server| other_leader(server).is_some_and(|leader| leader.answers)) {
+            return Some(Self::ApiAnswers);
+        }
+        let direct =
+            electors.that(|server| other_leader(server).is_some_and(|leader| server.upstream.contains(&leader.host)));
+        let (seconds, settings) = (direct.each(unanswered_seconds).into_iter().min()?, settings?);
+        (seconds > settings.ttl + settings.loop_wait).then_some(Self::Outlasts { seconds, ttl: settings.ttl })
+    }
+}
+
+fn other_leader(server: &PostgresServer) -> Option<&PatroniLeader> {
+    server.patroni.as_ref()?.other_leader.as_ref()
+}
+
+/// The seconds for which a standby has at least tried in vain to reach its upstream: in one attempt, or in a series.
+fn unanswered_seconds(server: &PostgresServer) -> u64 {
+    let is_series = |group: &&ErrorGroup| {
+        let longest = (group.count as u64 + 1) * RETRY_SECONDS;
+        group.text.contains("could not connect to the primary server")
+            && group.last_seconds <= 2 * RETRY_SECONDS
+            && group.first_seconds <= longest
+    };
+    let series =
+        server.signs.exit.iter().flat_map(|log| &log.groups).filter(is_series).map(|group| group.first_seconds);
+    series.chain(server.connecting_seconds).max().filter(|_| !server.upstream_answers).unwrap_or(0)
+}
+
 /// The state of the election, while no server leads.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PatroniElection {
@@ -47,6 +91,8 @@ pub enum PatroniElection {
     Held { holder: String },
     /// A member that is gone has the lock, for at most `ttl` seconds. With `bars`, no standby is elected then.
     Locked { ttl: Option<u64>, bars: PromotionBars },
+    /// A member that refloat cannot ask has the lock, and is shown to renew it.
+    Renewed { holder: String, sign: LeaderSign },
     /// The lock is free, and a standby may take it.
     UnderWay { seconds_left: u64 },
     /// The lock is free, and nothing tells since when.
@@ -105,6 +151,10 @@ impl PatroniElection {
         let is_listed = readings.iter().any(|reading| reading.rules.lists_members);
         let is_locked =
             if is_listed { lock_holder(view).is_some() } else { readings.iter().any(|reading| !reading.is_unlocked) };
+        let unasked = lock_holder(view).filter(|_| !view.managed.any(|server| has_lock(view, server)));
+        if let Some((holder, sign)) = unasked.zip(LeaderSign::of(&electors, settings)) {
+            return Some(Self::Renewed { holder: holder.into(), sign });
+        }
         if is_locked {
             let bars = if are_all_barred { bars } else { Vec::new() };
             return Some(Self::Locked { ttl: settings.map(|settings| settings.ttl), bars });

@@ -64,6 +64,32 @@ pub struct PatroniReading {
     /// The error with which its store keeps refusing it.
     #[serde(skip)]
     pub store_refusal: Option<String>,
+    /// Whether its log was read.
+    #[serde(skip)]
+    pub shows_log: bool,
+    /// The member with the lock, if that is another.
+    #[serde(skip)]
+    pub other_leader: Option<PatroniLeader>,
+}
+
+/// The way to an API of Patroni.
+#[derive(Clone, Debug, Default)]
+pub struct PatroniApi {
+    /// The start of its URLs.
+    pub url: String,
+    /// The certificate of a client and its key, if the API requires one.
+    pub cert: Option<String>,
+    pub key: Option<String>,
+}
+
+/// The member with Patroni's lock, as another member sees it.
+#[derive(Clone, Debug)]
+pub struct PatroniLeader {
+    /// The host of its PostgreSQL.
+    pub host: String,
+    pub api: Option<PatroniApi>,
+    /// Whether that API answers the other member. It is asked only if its PostgreSQL does not.
+    pub answers: bool,
 }
 
 /// The facts by which Patroni decides whether to promote a server.
@@ -139,6 +165,17 @@ pub enum PostgresStartFailure {
     Data,
     Setup,
     Unclear,
+}
+
+/// The progress of a server that replays WAL before it takes clients.
+#[derive(Clone, Debug)]
+pub struct PostgresStartProgress {
+    /// The age of its postmaster; `None` if that has outlived a crash.
+    pub seconds: Option<u64>,
+    /// The segment that it replays.
+    pub segment: Option<String>,
+    /// Whether it has gone on to that segment while it was watched.
+    pub advances: bool,
 }
 
 /// The place in which a server names another, from the surest to the weakest.
@@ -256,6 +293,8 @@ pub struct PostgresServer {
     pub unbound: Vec<String>, // the addresses of its settings and its host on which it does not listen
     pub lock_queue: Option<LockQueue>,
     pub hung: bool,
+    #[serde(skip)]
+    pub start: Option<PostgresStartProgress>,
     pub crashed: bool,
     pub recovered: bool, // the postmaster has started its processes anew within a minute
     pub looping: bool,   // it answers between two crashes
@@ -292,6 +331,8 @@ pub struct PostgresServer {
     pub upstream_answers: bool,
     pub route: RouteToPrimary,
     pub streaming: bool,
+    #[serde(skip_serializing)]
+    pub connecting_seconds: Option<u64>, // the age of a connection that its upstream has not answered
     pub replayed: u64,
     pub apply_delay: u64,
     pub holds_back: bool,     // it waits for that delay
@@ -318,12 +359,14 @@ pub struct PostgresServer {
     pub writes_elsewhere: bool, // `read_only` is set for the database `postgres`, and another one takes writes
     #[serde(skip_serializing)]
     pub closed_databases: Vec<ClosedDatabase>,
-    pub ids_left: i64,            // until transaction IDs wrap around
+    pub ids_left: i64, // until transaction IDs wrap around
+    #[serde(skip_serializing)]
+    pub members_left: Option<i64>, // until the members of multixacts wrap around
     pub old_holders: Vec<String>, // they keep VACUUM from freeing IDs
-    pub unarchived: String,       // the file at which archiving fails, or has stopped
+    pub unarchived: String, // the file at which archiving fails, or has stopped
     #[serde(skip)]
     pub archive_kept_up: bool, // any stop may leave one or two files
-    pub kept_wal: Vec<String>,    // the folders in which rejoins have kept WAL that the archive lacks
+    pub kept_wal: Vec<String>, // the folders in which rejoins have kept WAL that the archive lacks
     #[serde(skip)]
     pub repmgr: Vec<super::repmgr::RepmgrRecord>, // its records of all servers
     pub tablespaces: Vec<String>,
@@ -392,6 +435,11 @@ impl PostgresServer {
     /// The transaction IDs that it keeps back.
     pub fn reserved_ids(&self) -> i64 {
         if (1..14).contains(&self.version) { 1_000_000 } else { 3_000_000 }
+    }
+
+    /// The members of multixacts that are left, if those are few.
+    pub fn few_members_left(&self) -> Option<i64> {
+        self.members_left.filter(|left| self.answers && *left < 100_000_000)
     }
 
     /// Counts those of these standbys that can confirm its commits.

@@ -47,6 +47,7 @@ const CAUSES: &[Cause] = &[
     Cause::DISK_FULL,
     Cause::UNMOUNTED,
     Cause::FILE_ACCESS,
+    Cause::STARTING,
     Cause::NO_ANSWER,
     Cause::REQUESTS_HANG,
     Cause::REQUESTS_FAIL,

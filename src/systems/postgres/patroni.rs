@@ -71,7 +71,8 @@ impl<'a> PatroniAdvice<'a> {
         let electors = election::electors(view);
         match self.election.clone() {
             // the primary works, and only refloat cannot ask it
-            Some(PatroniElection::Locked { .. }) if view.fed.some() && !view.is_standby_cluster() => {}
+            Some(PatroniElection::Locked { .. } | PatroniElection::Renewed { .. })
+                if view.fed.some() && !view.is_standby_cluster() => {}
             Some(election) => {
                 let is_meant =
                     |server: &PostgresServer| election != PatroniElection::Unasked || says(server, |own| !own.answers);
@@ -163,6 +164,7 @@ fn election_evidence(election: PatroniElection) -> PostgresEvidence {
         PatroniElection::Held { holder } => PostgresEvidence::LockIsHeld { holder },
         PatroniElection::Locked { ttl, bars } if bars.is_empty() => PostgresEvidence::LockExpires { ttl },
         PatroniElection::Locked { ttl, bars } => PostgresEvidence::PatroniWillPassOver { ttl, bars },
+        PatroniElection::Renewed { holder, sign } => PostgresEvidence::LockIsRenewed { holder, sign },
         PatroniElection::UnderWay { seconds_left } => PostgresEvidence::PatroniElects { seconds_left },
         PatroniElection::Barred { seconds, bars } => PostgresEvidence::PatroniPassesOver { seconds, bars },
         PatroniElection::Overdue { seconds, bars } => PostgresEvidence::ElectionOverdue { seconds, bars },

@@ -4,7 +4,7 @@ use super::advice::set::ServerSet;
 use super::advice::view::{PostgresView, lacks, mark_error};
 use super::advice::{PostgresAdvice, advise};
 use super::inputs::{self, PostgresParams, PostgresWay};
-use super::model::{BlockingSession, PostgresRole, PostgresServer, PostgresStartFailure};
+use super::model::{BlockingSession, PostgresRole, PostgresServer, PostgresStartFailure, PostgresStartProgress};
 use super::outputs::{self, PostgresSurvey};
 use super::patroni::PatroniAdvice;
 use super::pause::PatroniResume;
@@ -26,6 +26,9 @@ use crate::trouble::{self, ServerTrouble};
 use crate::witness::{self, Testimony};
 use refloat_facts::last_exit::{ErrorGroup, own_message};
 use refloat_quorum::HostSet;
+
+/// The seconds for which a start needs no sign of progress. `pg_ctl` waits as long.
+const START_SECONDS: u64 = 60;
 
 pub async fn read(request: &InspectionRequest<'_, Postgres>) -> Vec<PostgresServer> {
     let reader = PostgresReader::new(request, ReadingPace::Survey);
@@ -337,6 +340,17 @@ fn keeps_unarchived_wal(server: &PostgresServer) -> bool {
     server.role != PostgresRole::Standby && !server.unarchived.is_empty()
 }
 
+/// Advises waiting only for a replay that gets on, or a start that has just begun.
+fn start_evidence(PostgresStartProgress { seconds, segment, advances }: PostgresStartProgress) -> PostgresEvidence {
+    match (segment, seconds) {
+        (Some(segment), _) if advances => PostgresEvidence::Replays { seconds, segment },
+        (_, Some(seconds @ ..START_SECONDS)) => {
+            PostgresEvidence::HasJustStarted { seconds, seconds_left: START_SECONDS - seconds }
+        }
+        (segment, _) => PostgresEvidence::StartStands { seconds, segment },
+    }
+}
+
 fn of_service(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut Findings) {
     let PostgresView { installed, standbys, head, newest, foreign, copies, holding, .. } = view;
     let primary = head.one();
@@ -354,7 +368,9 @@ fn of_service(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut 
     let crashed = view.stopped.and(&[&view.in_line, head, &newest.that(|_| advice.needs_primary)]);
     let crashed = crashed.that(has_unexplained_crash);
     found.add(hung.names(), PostgresEvidence::Hangs);
-    found.add(mute.that(|server| !server.crowded && !server.hung).names(), PostgresEvidence::Mute);
+    for server in &mute.that(|server| !server.crowded && !server.hung).0 {
+        found.add([server.name.clone()], server.start.clone().map_or(PostgresEvidence::Mute, start_evidence));
+    }
     found.add(head.names().only_if(primary.stalled), PostgresEvidence::CommitsStall);
     found.add(stalled.names(), PostgresEvidence::WalStalls);
     found.add(shut.names(), PostgresEvidence::PortClosed);
@@ -380,6 +396,9 @@ fn of_service(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>, found: &mut 
             holders: primary.old_holders.clone(),
         },
     );
+    if let Some(left) = primary.few_members_left() {
+        found.add(head.names(), PostgresEvidence::MembersRunOut { left });
+    }
     found.add(
         head.names().only_if(advice.unarchived),
         PostgresEvidence::ArchiveFails { file: primary.unarchived.clone() },

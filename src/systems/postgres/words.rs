@@ -4,7 +4,7 @@ use std::fmt;
 
 use super::advice::PostgresAdvice;
 use super::advice::view::PostgresView;
-use super::model::{BlockingSession, HintSource, PostgresManager, ServerHint};
+use super::model::{BlockingSession, HintSource, PostgresManager, PostgresServer, ServerHint};
 use super::survey::{connected, has_store};
 use crate::checks::ServiceChecks;
 use refloat_quorum::QuorumHealth;
@@ -53,7 +53,10 @@ pub fn summary(view: &PostgresView<'_>, advice: &PostgresAdvice<'_>) -> String {
 /// The readings on which "healthy" rests. The survey has its own finding for each failure.
 fn checks(view: &PostgresView<'_>) -> ServiceChecks {
     let driven = view.managed.that(|server| server.patroni.is_some());
-    let store = driven.some().then(|| ("Patroni's store", !driven.any(|server| !has_store(server))));
+    // the API answers from a cache, so only the log shows a store that refuses Patroni
+    let is_checked =
+        |server: &PostgresServer| has_store(server) && server.patroni.as_ref().is_some_and(|own| own.shows_log);
+    let store = driven.some().then(|| ("Patroni's store", !driven.any(|server| !is_checked(server))));
     let reads = view.head.and(&[&view.standby_leader]).any(|server| server.answers);
     ServiceChecks::of([("reads", reads), ("writes", false)].into_iter().chain(store))
         .besides([("the logs", !view.installed.any(|server| !server.signs.shows_log()))])

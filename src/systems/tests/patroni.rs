@@ -15,6 +15,8 @@ pub struct PatroniScene {
     /// The keys of `/patroni` and of `/cluster` for each member.
     members: Json,
     without_store: Vec<&'static str>,
+    /// The settings that name the store.
+    store: Json,
 }
 
 impl PatroniScene {
@@ -26,6 +28,7 @@ impl PatroniScene {
             config: json!({ "ttl": 20, "loop_wait": "2" }),
             members: json!({ FIRST: member("leader"), SECOND: member("replica"), THIRD: member("replica") }),
             without_store: Vec::new(),
+            store: json!({ "etcd": ["e"] }),
         }
     }
 
@@ -92,12 +95,16 @@ impl PatroniScene {
         let answer = |body: &Json| json!({ "status": 200, "body": body.to_string() });
         let listed = |(name, member): (&String, &Json)| {
             let (role, lag) = (&member["role"], &member["lag"]);
-            json!({ "name": name, "host": name, "role": role, "lag": lag })
+            let api = format!("http://{name}:8009/patroni");
+            json!({ "name": name, "host": name, "api_url": api, "role": role, "lag": lag })
         };
         let members = json!({ "members": self.members.as_object().unwrap().iter().map(listed).collect::<Json>() });
         let is_up = |host: &String| self.recording.is_up(host);
         self.recording.hosts().into_iter().filter(is_up).fold(self.recording.clone(), |cluster, host| {
-            let values = json!({ "data": "/var/lib/postgresql/15/main", "name": host, "api": ":8008", "etcd": ["e"] });
+            let mut values = self.store.clone();
+            for (key, value) in [("data", "/var/lib/postgresql/15/main"), ("name", &host), ("api", ":8008")] {
+                values[key] = value.into();
+            }
             let cluster = cluster
                 .change(&host, "host.sh", prepend(&format!("patroni=/etc/patroni.yml\nnow={NOW}")))
                 .like(&host, r#"settings "patroni""#, &json!({ "launch": { "running": true }, "values": values }))
@@ -136,6 +143,52 @@ fn stop_stream() -> impl Fn(&mut Json) {
 #[test]
 fn lock_of_a_lost_leader_is_awaited() {
     PatroniScene::locked().expect("election", "over 20 s", false);
+}
+
+#[test]
+fn leader_whose_api_answers_is_not_awaited() {
+    let mut scene = PatroniScene::locked();
+    let status = json!({ "status": 503, "body": r#"{ "state": "starting" }"# });
+    scene.recording = scene.recording.like(THIRD, "postgres-1:8009/patroni", &status);
+    scene.expect("cannot_lead", "only its Patroni does", false);
+}
+
+#[test]
+fn lock_that_outlasts_its_ttl_is_renewed() {
+    let connecting = |seconds: u32| {
+        let field = format!(r#""connecting_seconds": {seconds}, "streaming""#);
+        PatroniScene::locked().standbys_answer("live.sh", &replace(r#""streaming""#, &field))
+    };
+    connecting(23).expect("cannot_lead", "lasted 23 s, and it has renewed the lock in the last 20 s", false);
+    connecting(22).expect("election", "over 20 s", false);
+    let refused = |count: u32| {
+        let text = "could not connect to the primary server: Connection refused";
+        let log = json!({ "groups": [{ "text": text, "count": count, "first_seconds": 50, "last_seconds": 1 }] });
+        let mut scene = PatroniScene::locked();
+        scene.recording = scene.recording.like(SECOND, "last_exit", &log).like(THIRD, "last_exit", &log);
+        scene
+    };
+    refused(10).expect("cannot_lead", "that has lasted 50 s", false);
+    // so few errors are those of two outages
+    refused(3).expect("election", "over 20 s", false);
+}
+
+#[test]
+fn store_is_checked_only_with_the_log() {
+    let summary = |third: Json| {
+        let read = PatroniScene::healthy().played().like(FIRST, "last_exit", &json!({}));
+        read.like(SECOND, "last_exit", &json!({})).like(THIRD, "last_exit", &third).survey()["survey"]["summary"].take()
+    };
+    says(&summary(json!({})), "Checked: reads, Patroni's store.");
+    says(&summary(json!({ "error": "no journal" })), "Not checked: writes, Patroni's store");
+}
+
+#[test]
+fn store_behind_a_proxy_is_named() {
+    let store = json!({ "etcd_elsewhere": "http://localhost:23790" });
+    let scene = PatroniScene { without_store: vec![THIRD], store, ..PatroniScene::healthy() };
+    let found = scene.member(THIRD, "dcs_last_seen", json!(NOW - 60)).survey();
+    assert_eq!(found["survey"]["waits_for"], json!(["etcd/survey"]));
 }
 
 #[test]
@@ -221,8 +274,6 @@ fn standby_cluster_is_healthy() {
 
 #[test]
 fn lost_store_beside_a_primary_is_degraded() {
-    let found = &PatroniScene::healthy().survey()["survey"];
-    says(&found["summary"], "Checked: reads, Patroni's store.");
     let lost = |hosts: &[&'static str], key, value: Json| {
         let scene = PatroniScene { without_store: hosts.into(), ..PatroniScene::healthy() };
         scene.member(THIRD, key, value).survey()["survey"].take()

@@ -47,6 +47,38 @@ fn stopped_primary_is_started() {
 }
 
 #[test]
+fn start_is_awaited_with_progress_or_while_young() {
+    let causes = |status: &str, seconds: u32, last: u32| {
+        let files = format!("startup=77\nstatus={status}\nnow=9000\nstarted={}", 9000 - seconds);
+        let rejects = |said: &mut Json| *said = printed("psql: failed: FATAL:  the database system is starting up");
+        let cluster = recorded("healthy").change(FIRST, "files.sh", prepend(&files)).change(FIRST, "live.sh", rejects);
+        let replay = printed(&format!("first={:024}\nlast={last:024}", 5));
+        cluster.like(FIRST, "replay.sh 77", &replay).survey()["survey"]["causes"].take()
+    };
+    says(&causes("starting", 600, 6)["starting"], "starting for 10 min, and its replay has just gone on");
+    says(&causes("ready", 600, 6)["starting"], "recovering from a crash");
+    says(&causes("starting", 20, 5)["starting"], "Diagnose again in 40 s");
+    let stands = causes("starting", 600, 5);
+    says(&stands["no_answer"], "starting for 10 min, and has stayed at the segment");
+    assert_eq!([&stands["starting"], &causes("standby", 20, 6)["starting"]], ["", ""]);
+}
+
+#[test]
+fn standby_that_stands_in_for_the_primary_loses_nothing() {
+    let unfed = |cluster: Recording, host| cluster.change(host, "login.sh upstream", replace("answers=yes", ""));
+    let found = [SECOND, THIRD].into_iter().fold(recorded("healthy").without(FIRST), unfed).survey();
+    has(&found["survey"], &json!({ "failed": SECOND, "promote": SECOND, "failover_loses": [] }));
+}
+
+#[test]
+fn last_members_of_multixacts_degrade() {
+    let left = replace(r#""ids_left""#, r#""members_left": 900, "ids_left""#);
+    let found = &recorded("healthy").change(FIRST, "live.sh", left).survey()["survey"];
+    assert_eq!(found["state"], "degraded");
+    says(&found["causes"]["wraparound"], "about 900 more members");
+}
+
+#[test]
 fn old_primary_can_follow() {
     has(&recorded("forked").survey()["survey"], &json!({ "primary": THIRD, "to_point": FIRST, "to_rebuild": SECOND }));
 }

@@ -109,7 +109,7 @@ pub fn advise<'a>(view: &PostgresView<'a>) -> PostgresAdvice<'a> {
     let may_serve = view.unread.some() || writers.some() || view.is_standby_cluster();
     advice.serves = writers.0.len() <= 1 && takes_clients(head) && !(stuck || advice.jammed)
         || view.standby_leader.any(|server| !server.crowded);
-    let has_flaw = advice.unarchived || advice.wraps || lacks_server;
+    let has_flaw = advice.unarchived || advice.wraps || head.few_members_left().is_some() || lacks_server;
     advice.state = match writers.0.len() {
         _ if blind && may_serve || !installed.some() || view.managed.but(&[installed]).some() => QuorumHealth::Unknown,
         0 if fed.some() && !view.is_standby_cluster() => QuorumHealth::Unknown,
@@ -165,7 +165,9 @@ pub fn advise<'a>(view: &PostgresView<'a>) -> PostgresAdvice<'a> {
         .best(|server| (led(server), !standbys.has(server), newest.one().streams_from(server), !server.reachable));
     let overruled =
         view.copies.that(|server| newest.some() && server.role != PostgresRole::Fenced && lacks(newest.one(), server));
+    // where no server is a primary, the one that stands in for it loses nothing
+    let failed = advice.failed.but(&[standbys, newest]);
     advice.failover_loses =
-        advice.failed.and(&[silent, damaged, &view.blank, rivals, &overruled, &view.barred_with_commits()]);
+        failed.and(&[silent, damaged, &view.blank, rivals, &overruled, &view.barred_with_commits()]);
     advice
 }

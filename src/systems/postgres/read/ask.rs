@@ -17,6 +17,7 @@ pub const FILES: ReadOnlyScript = script!("files.sh");
 pub const LIVE: ReadOnlyScript = script!("live.sh");
 pub const REPMGR: ReadOnlyScript = script!("repmgr.sh");
 pub const RISKS: ReadOnlyScript = script!("risks.sh");
+pub const REPLAY: ReadOnlyScript = script!("replay.sh");
 pub const CRASHES: ReadOnlyScript = script!("crashes.sh");
 pub const BLOCKED: ReadOnlyScript = ReadOnlyScript { name: "blocked.sh", text: include_str!("../../blocked.sh") };
 pub const WAL: ReadOnlyScript = script!("wal.sh");

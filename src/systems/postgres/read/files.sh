@@ -43,8 +43,11 @@ find "$data/pg_replslot" -mindepth 1 -maxdepth 1 -printf 'slot=%f\n' | sort
 find "$data/pg_wal/archive_status" -name '*.ready' -printf 'ready=%f\n' | sort | head -n 3
 for it in "$data".unarchived-*; do [ ! -d "$it" ] || echo "kept_wal=$it"; done
 # postmaster.pid may be stale, or gone with the data
-process "$(find /proc/[0-9]*/cwd -maxdepth 0 -lname "$data" | cut -d/ -f3 | grep -Fxm1 "$(named 'postgres|postmaster')")"
-sed -n '3s/^/started=/p; 4s/^/open_port=/p; 5s/^/open_socket=/p' "$data/postmaster.pid"
+inside=$(find /proc/[0-9]*/cwd -maxdepth 0 -lname "$data" | cut -d/ -f3)
+process "$(echo "$inside" | grep -Fxm1 "$(named 'postgres|postmaster')")"
+echo "$inside" | sed 's|.*|/proc/&/cmdline|' | xargs grep -lazE '^postgres: (.*: )?startup( |$)' |
+  cut -d/ -f3 | tag startup
+sed -n '3s/^/started=/p; 4s/^/open_port=/p; 5s/^/open_socket=/p; 8s/^\([a-z]*\).*/status=\1/p' "$data/postmaster.pid"
 systemctl show -p ActiveState -- "$PG_UNIT"
 { as_owner "$bin/pg_controldata" "$data" 2>&1 || echo "error: pg_controldata ended with the code $?"; } |
   sed -E '/nonce/d; s/.*(warning|error):/control_error: &/I; s/: */=/'

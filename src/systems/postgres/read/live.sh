@@ -28,6 +28,9 @@ select 'live', jsonb_build_object(
     select sum(setting::int * case name when 'max_connections' then 1 else -1 end) from pg_settings
     where name in ('max_connections', 'superuser_reserved_connections', 'reserved_connections')),
   'ids_left', (select 2147483647 - max(greatest(age(datfrozenxid), mxid_age(datminmxid))) from pg_database),
+  'members_left', case when current_setting('server_version_num')::int < 190000 then -- a file has 32 pages
+    (select greatest(0, 4294967296 - count(*) * 32 * (current_setting('block_size')::int / 20 * 4))
+      from pg_ls_dir('pg_multixact/members')) end,
   'old_holders', array(select 'the slot ' || slot_name from pg_replication_slots
     where greatest(age(xmin), age(catalog_xmin)) > 1e9
     union select 'the prepared transaction ' || gid from pg_prepared_xacts where age(transaction) > 1e9
@@ -36,6 +39,9 @@ select 'live', jsonb_build_object(
     where name like '%.ready' and current_setting('archive_mode') <> 'off' and (name = last_failed_wal || '.ready'
     or greatest(modification, last_archived_time) < now() - interval '1 min')),
   'streaming', exists (select from pg_stat_wal_receiver where status = 'streaming'),
+  'connecting_seconds', (select floor(extract(epoch from now() - min(backend_start)))::bigint from pg_stat_activity
+    where backend_type = 'walreceiver' and backend_start < now()
+    and not exists (select from pg_stat_wal_receiver where status <> 'connecting')),
   'holds_back', exists (select from pg_stat_activity where wait_event = 'RecoveryApplyDelay'),
   'paused', case when pg_is_in_recovery() then pg_is_wal_replay_paused() end,
   'blocked', exists (select from pg_stat_activity, pg_settings where backend_type = 'startup'

@@ -6,7 +6,7 @@ use super::patroni::{PatroniAnswers, PatroniMember};
 use crate::address::place;
 use crate::fact::LastExitOf;
 use crate::host::{InspectedHost, ask_if};
-use crate::postgres::model::{HintSource, PatroniReading, PostgresManager, PostgresServer, ServerHint};
+use crate::postgres::model::{HintSource, PatroniApi, PatroniReading, PostgresManager, PostgresServer, ServerHint};
 use crate::postgres::words::sentences;
 use crate::settings::SettingSources;
 use crate::text::mentions;
@@ -26,17 +26,29 @@ crate::settings! {
 
 crate::settings! {
     struct PatroniKeys {
-        data: Option<String> = paths "postgresql.data_dir",
-        settings: Option<String> = paths "postgresql.config_dir",
-        bin: Option<String> = paths "postgresql.bin_dir",
-        log: Option<String> = paths "log.dir",
-        consul: Option<String> = keys "consul.host",
+        data: Option<String> = paths ["$PATRONI_POSTGRESQL_DATA_DIR", "postgresql.data_dir"],
+        settings: Option<String> = paths ["$PATRONI_POSTGRESQL_CONFIG_DIR", "postgresql.config_dir"],
+        bin: Option<String> = paths ["$PATRONI_POSTGRESQL_BIN_DIR", "postgresql.bin_dir"],
+        log: Option<String> = paths ["$PATRONI_LOG_DIR", "log.dir"],
         api: Option<String> = keys ["$PATRONI_RESTAPI_LISTEN", "restapi.listen"],
         scope: String = keys ["$PATRONI_SCOPE", "scope"],
         name: String = keys ["$PATRONI_NAME", "name"],
         nofailover: Option<String> = keys "tags.nofailover",
-        api_certificate: Option<String> = paths "restapi.certfile",
-        etcd: Vec<String> = lists ["etcd3.hosts", "etcd3.host", "etcd.hosts", "etcd.host"],
+        api_certificate: Option<String> = paths ["$PATRONI_RESTAPI_CERTFILE", "restapi.certfile"],
+        api_key: Option<String> = paths ["$PATRONI_RESTAPI_KEYFILE", "restapi.keyfile"],
+        verify_client: String = keys ["$PATRONI_RESTAPI_VERIFY_CLIENT", "restapi.verify_client"],
+        client_certificate: Option<String> = paths ["$PATRONI_CTL_CERTFILE", "ctl.certfile"],
+        client_key: Option<String> = paths ["$PATRONI_CTL_KEYFILE", "ctl.keyfile"],
+        consul: Option<String> = keys ["$PATRONI_CONSUL_HOST", "$PATRONI_CONSUL_URL", "consul.host", "consul.url"],
+        etcd: Vec<String> = lists [
+            "$PATRONI_ETCD3_HOSTS", "$PATRONI_ETCD3_HOST", "$PATRONI_ETCD3_URL",
+            "$PATRONI_ETCD_HOSTS", "$PATRONI_ETCD_HOST", "$PATRONI_ETCD_URL",
+            "etcd3.hosts", "etcd3.host", "etcd3.url", "etcd.hosts", "etcd.host", "etcd.url"
+        ],
+        etcd_elsewhere: Option<String> = keys [
+            "$PATRONI_ETCD3_PROXY", "$PATRONI_ETCD3_SRV", "$PATRONI_ETCD_PROXY", "$PATRONI_ETCD_SRV",
+            "etcd3.proxy", "etcd3.srv", "etcd.proxy", "etcd.srv"
+        ],
     }
 }
 
@@ -122,11 +134,31 @@ fn debian(server: &mut PostgresServer, host: &ScriptLines, named: &str, name: &s
     Some(())
 }
 
-/// The start of the URLs of Patroni's API.
-fn patroni_api(keys: &PatroniKeys) -> Option<String> {
-    let HostPort { host: address, port } = HostPort::split(keys.api.as_ref()?);
-    let address = if matches!(address, "" | "*" | "0.0.0.0" | "::") { "localhost" } else { address };
-    Some(format!("http{}://{}", if keys.api_certificate.is_some() { "s" } else { "" }, place(address, port)))
+impl PatroniKeys {
+    fn api(&self) -> Option<PatroniApi> {
+        let HostPort { host: address, port } = HostPort::split(self.api.as_ref()?);
+        let address = if matches!(address, "" | "*" | "0.0.0.0" | "::") { "localhost" } else { address };
+        let url = format!("http{}://{}", if self.api_certificate.is_some() { "s" } else { "" }, place(address, port));
+        let (cert, key) = match self.client_certificate {
+            _ if !self.verify_client.eq_ignore_ascii_case("required") => (None, None),
+            Some(_) => (self.client_certificate.clone(), self.client_key.clone()),
+            None => (self.api_certificate.clone(), self.api_key.clone()),
+        };
+        Some(PatroniApi { url, cert, key })
+    }
+
+    /// The kind of its store; empty if refloat cannot diagnose that.
+    fn store(&self) -> &'static str {
+        let has_etcd = !self.etcd.is_empty() || self.etcd_elsewhere.is_some();
+        if has_etcd { "etcd" } else { self.consul.as_ref().map_or("", |_| "consul") }
+    }
+
+    /// The hosts of its etcd. A variable may have a list in YAML, and each place may be a URL.
+    fn etcd_hosts(&self) -> impl Iterator<Item = &str> {
+        let places = self.etcd.iter().flat_map(|list| list.split([',', ' ', '\'', '"']));
+        let places = places.filter(|place| !matches!(*place, "" | "[" | "]"));
+        places.map(|place| HostPort::split(place.rsplit("://").next().unwrap_or(place).trim_end_matches('/')).host)
+    }
 }
 
 /// Takes the cluster that Patroni's settings name, if there is one.
@@ -147,9 +179,10 @@ pub async fn patroni(
     let unit = found.launch.service.unwrap_or("patroni".into());
     let log = host.fact(LastExitOf { service: &unit, log: keys.log.as_deref() });
     let runs = found.launch.running == Some(true) || machine.has("program", "patroni");
-    let api = patroni_api(&keys).filter(|_| runs);
-    let answers = ask_if(api.is_some(), PatroniAnswers::ask(host, api.as_deref().unwrap_or_default(), only_names));
+    let api = keys.api().unwrap_or_default();
+    let answers = ask_if(runs && keys.api.is_some(), PatroniAnswers::ask(host, &api, only_names));
     let (log, answers) = tokio::join!(ask_if(runs, log), answers);
+    let shows_log = log.as_ref().is_some_and(|log| log.error.is_none());
     let (log, answers) = (log.unwrap_or_default(), answers.unwrap_or_default());
     let status = answers.status.as_ref();
     server.manager_stopped = !runs && found.launch.running.is_some();
@@ -159,12 +192,13 @@ pub async fn patroni(
     };
     server.hints = answers.members.iter().flatten().filter_map(hint).collect();
     // a store that runs on this server is likely to run on the others
-    let store = keys.etcd.iter().flat_map(|list| list.split(',')).map(|place| HostPort::split(place.trim()).host);
-    if store.clone().any(|address| server.own.iter().any(|own| own == address)) {
-        server.hints.extend(store.map(|address| hints::at(HintSource::Store, address)));
+    let store = keys.etcd_hosts().collect::<Vec<_>>();
+    if store.iter().any(|address| server.own.iter().any(|own| own == address)) {
+        server.hints.extend(store.into_iter().map(|address| hints::at(HintSource::Store, address)));
     }
     let store_refusal = answers.store_refusal(&log.groups);
     let waits = store_refusal.is_some() || answers.has_lost_store(machine.get("now"), &log.lines);
+    server.waits_for = waits.then(|| keys.store().into());
     let reasons =
         ["exceeds maximum replication lag", "not allowed to promote", "is behind last known cluster timeline"];
     let passed_over = log.lines.iter().rev().take(20).find(|line| mentions(line, &reasons));
@@ -173,18 +207,18 @@ pub async fn patroni(
         ctl: machine.get("patronictl").unwrap_or("patronictl".into()),
         scope: keys.scope,
         rules: answers.rules(&keys.name, keys.nofailover),
+        other_leader: answers.other_leader(&keys.name, &api),
         name: keys.name,
         answers: status.is_some(),
         is_unlocked: status.is_some_and(|status| status.cluster_unlocked),
-        leader: answers.leader(),
+        leader: answers.leader().and_then(|leader| leader.name.clone()),
         is_copying: status.is_some_and(|status| status.state == "creating replica"),
         passed_over: passed_over.map(|line| line.rsplit("INFO: ").next().unwrap_or(line).to_owned()),
         errors: log.groups,
         exit: None,
         store_refusal,
+        shows_log,
     });
-    server.waits_for =
-        waits.then(|| if keys.etcd.is_empty() { keys.consul.map_or("", |_| "consul") } else { "etcd" }.into());
     let Some(data) = keys.data else {
         server.patroni = None;
         return None;

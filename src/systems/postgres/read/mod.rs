@@ -7,6 +7,7 @@ mod locate;
 mod log;
 mod patroni;
 pub(super) mod server;
+mod start;
 mod wal;
 
 use std::cmp::Reverse;

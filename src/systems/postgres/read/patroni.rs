@@ -5,7 +5,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value as Json};
 
 use crate::host::{HttpQuestion, InspectedHost};
-use crate::postgres::model::{PatroniRules, PatroniSettings};
+use crate::postgres::model::{PatroniApi, PatroniLeader, PatroniRules, PatroniSettings, PostgresServer};
 use crate::text::mentions;
 use refloat_facts::last_exit::ErrorGroup;
 
@@ -66,14 +66,26 @@ struct PatroniCluster {
 pub struct PatroniMember {
     pub name: Option<String>,
     pub host: Option<String>,
+    api_url: Option<String>,
     role: String,
     /// A number of bytes, or `unknown`.
     lag: Json,
 }
 
 /// Gets these keys of an answer.
-async fn get<T: DeserializeOwned>(host: &InspectedHost<'_>, url: String, keep: &[&str]) -> Option<T> {
-    host.http(HttpQuestion { path: &url, unverified: true, keep, ..HttpQuestion::default() }).await.ok()?.body().ok()
+async fn get<T: DeserializeOwned>(host: &InspectedHost<'_>, api: &PatroniApi, path: &str, keep: &[&str]) -> Option<T> {
+    let PatroniApi { url, cert, key } = api.clone();
+    let question = HttpQuestion { path: &(url + path), cert, key, unverified: true, keep, ..HttpQuestion::default() };
+    host.http(question).await.ok()?.body().ok()
+}
+
+/// Asks the Patroni of the leader from a standby that its PostgreSQL does not answer.
+pub async fn ask_leader(host: &InspectedHost<'_>, server: &mut PostgresServer) {
+    let leader = server.patroni.as_mut().and_then(|own| own.other_leader.as_mut());
+    let Some(leader) = leader.filter(|_| !server.upstream.is_empty() && !server.upstream_answers) else { return };
+    let Some(api) = &leader.api else { return };
+    let status: Option<PatroniStatus> = get(&host.within(2), api, "/patroni", STATUS_KEYS).await;
+    leader.answers = status.is_some_and(|status| !status.state.is_empty() && !status.cluster_unlocked);
 }
 
 /// Patroni takes a number or a switch also as a text.
@@ -108,21 +120,29 @@ fn settings(config: &Map<String, Json>) -> PatroniSettings {
 
 impl PatroniAnswers {
     /// Asks all at once. Without its store, the list of members takes all the time that it is given.
-    pub async fn ask(host: &InspectedHost<'_>, api: &str, only_names: bool) -> Self {
+    pub async fn ask(host: &InspectedHost<'_>, api: &PatroniApi, only_names: bool) -> Self {
         let (patient, hasty) = (host.within(3), host.within(if only_names { 1 } else { 3 }));
         // the restore_command of a standby cluster may have a password
         let secret = hasty.secretly();
         let (status, cluster, config) = tokio::join!(
-            get(&patient, format!("{api}/patroni"), STATUS_KEYS),
-            get(&hasty, format!("{api}/cluster"), &["members"]),
-            get(&secret, format!("{api}/config"), CONFIG_KEYS),
+            get(&patient, api, "/patroni", STATUS_KEYS),
+            get(&hasty, api, "/cluster", &["members"]),
+            get(&secret, api, "/config", CONFIG_KEYS),
         );
         Self { status, members: cluster.map(|PatroniCluster { members }| members), config }
     }
 
     /// The member that has the lock.
-    pub fn leader(&self) -> Option<String> {
-        self.members.iter().flatten().find(|member| member.role.ends_with("leader"))?.name.clone()
+    pub fn leader(&self) -> Option<&PatroniMember> {
+        self.members.iter().flatten().find(|member| member.role.ends_with("leader"))
+    }
+
+    /// The leader, unless that is the member `name`. Its API takes the same certificate as that member's `own`.
+    pub fn other_leader(&self, name: &str, own: &PatroniApi) -> Option<PatroniLeader> {
+        let leader = self.leader().filter(|leader| leader.name.as_deref() != Some(name))?;
+        let url = leader.api_url.as_ref().and_then(|url| url.strip_suffix("/patroni"));
+        let api = url.map(|url| PatroniApi { url: url.into(), ..own.clone() });
+        Some(PatroniLeader { host: leader.host.clone()?, api, answers: false })
     }
 
     /// The rules for the member `name`. While its API does not answer, its file tells whether it has `nofailover`.

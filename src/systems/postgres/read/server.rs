@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde_json::{Map, Value as Json, json};
 
 use super::ask::{BLOCKED, CRASHES, FILES, HOST, LIVE, LOGIN, REPMGR, ScriptLines, UNBOUND, ask};
-use super::{hints, locate, log, wal};
+use super::{hints, locate, log, patroni, start, wal};
 use crate::cause::Cause;
 use crate::examine::{self, ApiState, ExaminedServer, ProductObservations, ServerSigns};
 use crate::host::{HostAnswer, InspectedHost, ask_if, typed};
@@ -129,6 +129,8 @@ pub async fn read(
             ExaminedServer { volume, installed: true, needs_bytes: 16 << 20, ..ExaminedServer::default() },
         )
         .await;
+        server.start = start::progress(host, server, &files).await;
+        patroni::ask_leader(host, server).await;
     }
     Ok(())
 }

@@ -16,6 +16,15 @@ segments=$(echo "$files" | grep -xE '[0-9A-F]{24}' | sort -r) end='' seen=0
 [ -n "$segments" ] || { [ -L "$PG_DATA/pg_wal" ] || echo emptied=yes; exit; }
 oldest=$(echo "$segments" | sort -k 1.9 | head -n 1) && echo "oldest=$oldest"
 dump -n 1 "$oldest" | sed -n 's/^record=/first=/p'
+# A segment that waits for reuse has an address before that of the oldest. There may be thousands, so skip them.
+addresses=$(cd "$PG_DATA/pg_wal" && [ -z "$(find -L . -maxdepth 1 -name '????????????????????????' -size -16c)" ] &&
+  echo "$segments" | as_owner xargs head -qc 16 2>/dev/null | od -An -v -tx8 -w16)
+segments=$(printf '%s\n' "$segments" "$addresses" | awk -v oldest="$oldest" '
+  NF == 1 { name[++names] = $1 } NF == 2 { at[name[++read]] = "x" toupper($2) }
+  END {
+    known = read == names && at[oldest] ~ "^x" substr(oldest, 9, 8) "...00000$"
+    for (n = 1; n <= names; n++) if (!known || at[name[n]] >= at[oldest]) print name[n]
+  }')
 for segment in $segments; do
   [ "${end%????????????????}" = "${segment%????????????????}" ] || { [ $seen = 0 ] || break; end=$segment; }
   found=$(dump "$segment" "$end") && printf 'scan=%s\n%s\n' "$segment" "$found"
