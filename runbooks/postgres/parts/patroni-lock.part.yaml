@@ -11,7 +11,12 @@ steps:
       within: 3m
       every: 1s
       until:
-        command: '{{outputs.server.patroni?.ctl ?? "patronictl"}} list --format json {{outputs.server.patroni?.scope ?? ""}}'
+        command:
+          script: patronictl.sh
+          args:
+            - list
+            - '{{outputs.server.patroni?.ctl ?? "patronictl"}}'
+            - '{{outputs.server.patroni?.scope ?? ""}}'
         parse: json
         timeout: 1m
         that: result.value.any(it => it.Member == outputs.server.patroni?.name and it.Role == "Leader")

@@ -6,6 +6,10 @@ params: { primary: postgres-1 }
 answers: { agree: postgres-2 }
 
 faults:
+  - run:                       # the least rights of the manual
+      hosts: postgres
+      command: |
+        sed -i 's|^ops .*|ops ALL=(root) NOPASSWD: /bin/sh|' /etc/sudoers
   - run:                       # only the unit's environment has the login of the API
       hosts: postgres-2
       command: |

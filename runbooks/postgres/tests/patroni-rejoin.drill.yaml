@@ -45,6 +45,9 @@ variants:
       - run: { hosts: postgres-1, command: patronictl -c /etc/patroni/config.yml pause --wait }
       - wait: { hosts: postgres-2, until: "sql 'table notes'" }
       - run: { hosts: postgres-2, command: "sql 'select pg_promote(true, 100)' \"insert into notes values ('by-hand')\"" }
+      - run:                   # only the unit's environment has the login of the API
+          hosts: postgres-1
+          command: printf '%s\n' PATRONI_RESTAPI_USERNAME=admin PATRONI_RESTAPI_PASSWORD=open >/etc/patroni_env.conf
     expect: { outcome: ok, changed: [ stop-server, aside, reinit ], outputs: { primary: postgres-2 } }
     verify:
       - { id: resume, hosts: postgres-2, sudo: true, run: patronictl -c /etc/patroni/config.yml resume --wait }
