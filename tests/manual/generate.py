@@ -261,7 +261,7 @@ def causes(program: str) -> str:
 
 def versions() -> str:
     rows = rows_of("versions")
-    pinned = re.findall(r"\b(etcd|nomad|postgresql|vault)[-=](\d[\d.]*)", read("tests/scripts/programs.sh"))
+    pinned = re.findall(r"\b(etcd|nomad|patroni|postgresql|vault)[-=](\d[\d.]*)", read("tests/scripts/programs.sh"))
     for program, version in pinned:
         if not any(row[0].lower() == program and f"{row[1]}.".startswith(f"{version}.") for row in rows):
             sys.exit(f"versions.tsv lacks {program} {version}, which programs.sh installs")

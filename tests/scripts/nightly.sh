@@ -40,6 +40,7 @@ drills-consul-4     drills 4 4 consul
 drills-etcd         drills 1 1 etcd
 drills-examples     tests examples; drills 1 1 examples
 drills-nomad        drills 1 1 nomad
+drills-patroni-4    PATH=$PATRONI_4:$PATH N=1 JOBS=3 DRILLS=$(git ls-files 'runbooks/postgres/*/patroni-*.drill.yaml') sh tests/scripts/drills.sh
 drills-postgres     drills 1 1 postgres
 drills-vault        drills 1 1 vault
 worlds-1            worlds 1 3
@@ -77,6 +78,7 @@ programs() { # PIECE
         pods-*) set -- kubernetes etcd-3.5 vault-2.0 ;;
         browser) set -- kubernetes etcd-3.5 ;;
         drills-examples) set -- kubernetes etcd-3.5 terraform ;;
+        drills-patroni-4) set -- patroni-4.1 etcd-3.5 ;;
         first-check) set -- etcd-3.5 nomad vault-2.0 postgresql-18 ;;
         recoveries | sittings | needs | drifts-others | false-alarms*) set -- etcd-3.5 nomad vault-2.0 ;;
         *-etcd | judge-*) set -- etcd-3.5 ;;

@@ -112,6 +112,7 @@ if [ "$what" = nightly ]; then
     needs prometheus prometheus promtool
     needs prometheus-node-exporter prometheus-node-exporter
     needs patroni patroni patronictl
+    needs python3-venv /usr/lib/python3*/ensurepip
     needs postgresql-15-repmgr /usr/lib/postgresql/15/bin/repmgr
     needs python3-etcd /usr/lib/python3/dist-packages/etcd
     if am_root; then needs opendoas doas; fi

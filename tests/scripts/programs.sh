@@ -34,6 +34,14 @@ debian() { # FOLDER PROGRAM RELEASE PACKAGE...: unpacks the programs of these pa
     rm -r "$work"
 }
 
+pypi() { # FOLDER PROGRAM REQUIREMENT...
+    folder=$programs/$1 program=$2
+    shift 2
+    [ ! -x "$folder/bin/$program" ] || return 0
+    /usr/bin/python3 -m venv "$folder"
+    "$folder/bin/pip" install -q --disable-pip-version-check "$@"
+}
+
 crate() { # FOLDER CRATE ARGUMENT...
     folder=$programs/$1
     shift
@@ -53,6 +61,7 @@ obtain() { # NAME
         etcd-3.4) debian "$1" etcd bookworm etcd-server etcd-client ;;
         etcd-3.5) debian "$1" etcd trixie etcd-server etcd-client ;;
         nomad) conda nomad nomad nomad=1.11 ;;
+        patroni-4.1) pypi "$1" patroni 'patroni[etcd3]==4.1.6' psycopg2-binary==2.9.13 ;;
         postgresql-18) conda "$1" postgres postgresql=18 ;;
         terraform) conda terraform terraform terraform ;;
         vault-*) conda "$1" vault "vault=${1#vault-}" ;;
@@ -73,12 +82,13 @@ obtain() { # NAME
 mkdir -p $programs /var/empty
 # sudo-rs from before and after `sudo -n` stopped counting as a failed login
 [ $# != 0 ] || set -- kubernetes etcd-3.4 etcd-3.5 nomad postgresql-18 vault-1.21 vault-2.0 openssh uutils \
-    sudo-rs-0.2.8 sudo-rs-0.2.15 terraform
+    sudo-rs-0.2.8 sudo-rs-0.2.15 terraform patroni-4.1
 for each; do obtain "$each"; done
 
 cat <<END
 export PATH="$programs/etcd-3.5/bin:$programs/nomad/bin:$programs/vault-2.0/bin:$programs/kubernetes/bin:$programs/terraform/bin:\$PATH"
 export OLDER_PROGRAMS=$programs/etcd-3.4/bin:$programs/vault-1.21/bin
+export PATRONI_4=$programs/patroni-4.1/bin
 export OPENSSH=$programs/openssh/bin UUTILS=$programs/uutils/bin
 export SUDO_RS_OLD=$programs/sudo-rs-0.2.8/bin/sudo SUDO_RS=$programs/sudo-rs-0.2.15/bin/sudo
 END
