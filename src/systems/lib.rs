@@ -25,6 +25,7 @@ mod question_text;
 pub mod raft;
 pub mod recovery;
 pub mod risks;
+pub mod snapshot_limits;
 pub mod text;
 pub mod tls;
 pub mod trouble;

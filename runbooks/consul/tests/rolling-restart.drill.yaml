@@ -17,6 +17,27 @@ verify:
       [ "$new" != "$(cat /var/tmp/old-process)" ]
 
 variants:
+  - name: the token has the least policy, and joins
+    params: &least { token: "{{values.least_token}}", recovery_token: null }
+    faults:
+      - run:
+          hosts: consul_servers
+          command: |
+            pgrep -x consul >/var/tmp/old-process
+            sed -i 's/^retry_join.*/leave_on_terminate = true/' /etc/consul.d/10-server.hcl
+    expect: { outcome: ok, changed: [ join ] }
+
+  - name: the token may write only the key refloat/canary
+    params: *least
+    faults:
+      - run:
+          hosts: consul-1
+          command: |
+            sed 's|key_prefix "refloat/"|key "refloat/canary"|; /^agent/s/write/read/' /etc/least-policy.hcl |
+              consul-admin acl policy update -name least -rules -
+    expect: { outcome: refused, step: cluster-safe, message: "refloat/canary/consul-3, agent:write on consul-1", changed: [] }
+    verify: []
+
   - name: the units have Type=notify, and no list of servers to join
     lab: { kit: consul, systemd: true, hosts: { "consul-[1:3]": { groups: [consul_servers] } } }
     faults:

@@ -44,7 +44,7 @@ world:                         # three new machines; the snapshot was copied to 
       "*chmod 600*": {}
       tar -xzOf - meta.json *: { stdout: '{ "Index": 20 }' }
       "keys=$(consul kv get *": { stdout: "3" }
-      consul snapshot restore *: {}
+      "*consul snapshot restore *": {}
       du *: { stdout: "64" }
       rm *: {}
       "*raft.seed*": {}
@@ -208,8 +208,14 @@ cases:
 
   - name: the snapshot is of another datacenter
     params: { data_is_useless: true }
-    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { contents.sh *: { stdout: '{ "datacenter": "paris", "keys": 3, "has_key": true, "has_token": true }' } } } }
-    expect: { outcome: refused, step: safe, message: the snapshot is of datacenter paris }
+    world: &foreign { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { contents.sh *: { stdout: '{ "datacenter": "paris", "keys": 3, "has_key": true, "has_token": true }' } } } }
+    expect: { outcome: refused, step: agree, changed: [] }
+
+  - name: the snapshot of another datacenter is wanted
+    params: { data_is_useless: true }
+    answers: { agree: dc1-from-paris }
+    world: *foreign
+    expect: { outcome: ok, changed: [ restore ] }
 
   - name: the canary key has a typo
     params: { data_is_useless: true, canary_key: app/kye }

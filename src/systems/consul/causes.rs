@@ -57,6 +57,11 @@ evidence! {
         IgnoresWal =>
             "Consul would ignore the log in raft/wal on {hosts}, and start without its last writes. Set \
              `raft_logstore.backend` to \"wal\" there.";
+        FailsVerification { first: String, line: String } as Cause::DAMAGED =>
+            "The Raft log of {hosts} has failed Consul's own verification: “{}”. Check its disk and memory. While the \
+             other servers are a sound majority, stop Consul on {first}, and run consul/failed-server-rejoin with \
+             `-p failed={first} -p discard_data=true`.",
+            shorten(line, WIDTH);
         AddressUnread as Cause::ADDRESS =>
             "The address of {hosts} cannot be read while Consul is stopped. Start it there, or set `consul_address` \
              in the inventory.";
@@ -141,6 +146,19 @@ fn leader_error(servers: &[ConsulServer], cause: Cause) -> Option<ConsulEvidence
     Some(ConsulEvidence::CannotLead { cause, host: host.clone(), line: group.text.clone() })
 }
 
+/// Names the servers that have just found a wrong checksum in their log. They go on serving.
+fn of_verification(servers: &[ConsulServer], found: &mut Findings) {
+    let failure = |server: &ConsulServer| {
+        let errors = &server.signs.exit.as_ref()?.errors;
+        errors.iter().find(|error| error.contains("verification checksum FAILED")).cloned()
+    };
+    let failing = those(servers, |server| server.own.outsider.is_none() && failure(server).is_some());
+    let first = servers.iter().filter(|server| server.is_in(&failing)).min_by_key(|server| server.leads());
+    if let Some((first, line)) = first.and_then(|server| Some((server.name.clone(), failure(server)?))) {
+        found.add(failing, ConsulEvidence::FailsVerification { first, line });
+    }
+}
+
 /// Says why leaders keep changing, if they do.
 fn stability(servers: &ConsulServers) -> Findings {
     let usual = servers.stability();
@@ -190,6 +208,7 @@ pub(super) fn concerns(servers: &ConsulServers, fences: &FencesOutput) -> Findin
     clients::findings(servers, &mut found);
     dependencies::findings(servers, &mut found);
     gossip::findings(servers, &mut found);
+    of_verification(servers, &mut found);
     found.add(those(servers, |server| awaits_upgrade(server, servers)), ConsulEvidence::OldProtocol);
     fences.findings(&PRODUCT, servers, &mut found);
     kept::findings(&PRODUCT, servers, &mut found);

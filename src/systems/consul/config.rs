@@ -6,6 +6,8 @@ use super::model::ConsulTokenKind;
 use crate::address::{ip, place};
 use crate::raft::compare::{ServerProfile, digest};
 use crate::settings::{SettingKind, SettingSources};
+use crate::snapshot_limits::{RequestLimit, SnapshotLimits};
+use crate::text::version_numbers;
 use crate::tls::CertificateName;
 use refloat_facts::launch::Launch;
 
@@ -26,6 +28,8 @@ crate::settings! {
         rejoin_age: Option<String> = keys "server_rejoin_age_max",
         log_store: Option<String> = keys "raft_logstore.backend",
         segment_mb: Option<String> = keys "raft_logstore.wal.segment_size_mb",
+        read_timeout: Option<String> = keys "http_config.read_timeout",
+        write_timeout: Option<String> = keys "http_config.write_timeout",
         zone_tag: Option<String> = keys "autopilot.redundancy_zone_tag",
         // Raft ignores advertise_addr_ipv4 and _ipv6
         address: Option<String> = keys ["-advertise", "advertise_addr", "-bind", "bind_addr"],
@@ -60,6 +64,7 @@ crate::settings! {
         rpc_cert: Option<String> = paths ["tls.internal_rpc.cert_file", "tls.defaults.cert_file", "cert_file"],
         rpc_key: Option<String> = paths ["tls.internal_rpc.key_file", "tls.defaults.key_file", "key_file"],
         rpc_ca: Option<String> = paths ["tls.internal_rpc.ca_file", "tls.defaults.ca_file", "ca_file"],
+        rpc_ca_path: Option<String> = paths ["tls.internal_rpc.ca_path", "tls.defaults.ca_path", "ca_path"],
         grpc_cert: Option<String> = paths "tls.grpc.cert_file",
         grpc_key: Option<String> = paths "tls.grpc.key_file",
         grpc_ca: Option<String> = paths "tls.grpc.ca_file",
@@ -172,6 +177,17 @@ impl ConsulConfig {
             used if used == self.recovery.as_deref() => ConsulTokenKind::Recovery,
             _ => given.map_or(ConsulTokenKind::Default, |_| ConsulTokenKind::Other),
         }
+    }
+
+    /// The limits of its API. Their default depends on the version.
+    pub fn snapshot_limits(&self, version: Option<&str>) -> SnapshotLimits {
+        let version = version_numbers(version.unwrap_or_default());
+        let defaults = [(vec![2], 900), (vec![1, 22, 4], 30)];
+        let default = defaults.into_iter().find(|(since, _)| version >= *since).map(|(_, seconds)| seconds);
+        SnapshotLimits::of(
+            RequestLimit::of("Consul", "http_config.read_timeout", self.read_timeout.as_deref(), default),
+            RequestLimit::of("Consul", "http_config.write_timeout", self.write_timeout.as_deref(), default),
+        )
     }
 
     /// The longest time without running after which Consul 1.15 and later still start.

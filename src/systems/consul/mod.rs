@@ -1,6 +1,7 @@
 //! Consul. `settings` reads how each server is set up, and `state` how it is doing. `survey` finds the `causes` and
 //! proposes recoveries, each of which is a module of `recovery`. `inputs` and `outputs` have the promised names.
 
+mod authority;
 pub mod causes;
 mod clients;
 mod config;

@@ -6,6 +6,7 @@ use super::config::ConsulConfig;
 use super::inputs::ConsulParams;
 use crate::host::InspectedHost;
 use crate::raft::{ProductNames, RaftServer, RaftServers};
+use crate::snapshot_limits::SnapshotLimits;
 use refloat_facts::settings::FoundSettings;
 use refloat_quorum::{self as quorum, HostSet, MovedVotes, ServingState};
 
@@ -160,6 +161,7 @@ pub struct ConsulDetails {
     pub canary: Option<KeyPresence>,
     pub bootstraps: bool,
     pub stop_leaves: bool,
+    pub snapshot_limits: SnapshotLimits,
 
     /// Whether it is a client agent of this datacenter.
     #[serde(skip)]
@@ -170,6 +172,9 @@ pub struct ConsulDetails {
     pub settings: FoundSettings,
     #[serde(skip)]
     pub config: ConsulConfig,
+    /// `rpc_ca`, or else the file in `ca_path` that has issued its certificate.
+    #[serde(skip)]
+    pub authority: Option<String>,
     /// The version that its API tells; `version` is that of its program.
     #[serde(skip)]
     pub running_version: Option<String>,
@@ -193,7 +198,7 @@ pub struct ConsulDetails {
     pub lacks_token: bool,
     /// The rights that a recovery needs, and the token lacks.
     #[serde(skip)]
-    pub denied: Vec<&'static str>,
+    pub denied: Vec<String>,
     #[serde(skip)]
     pub protocol: u8,
     #[serde(skip)]

@@ -43,15 +43,22 @@ reasons! {
         CannotWrite as Failure =>
             "`token` is the agent's recovery token, which cannot write: export it as CONSUL_RECOVERY_TOKEN, and a \
              management token as CONSUL_HTTP_TOKEN";
-        /// The token may not write.
-        Denied { rights: Vec<&'static str> } as Failure =>
-            "`token` lacks {}: export a management token as CONSUL_HTTP_TOKEN",
-            rights.join(" and ");
         /// No server knows the token.
         Unknown as Failure =>
             "no reachable server knows `token`: export a management token of this cluster as CONSUL_HTTP_TOKEN. If \
              their data is gone, so are their tokens: see consul/snapshot-restore, or configure it as \
              acl.tokens.initial_management";
+    }
+}
+
+reasons! {
+    /// The token would fail in the middle of the run.
+    pub enum WeakConsulToken: lacks_login {
+        /// The token may not write.
+        Denied { rights: Vec<String> } as Failure =>
+            "`token` lacks {}: export a management token as CONSUL_HTTP_TOKEN, or give it the policy in `refloat \
+             help consul`",
+            crate::words::some_of(rights);
     }
 }
 

@@ -63,7 +63,7 @@ fn describe<'a>(host: &InspectedHost<'a>, server: &ConsulServer) -> risks::RiskS
         data: Some((server.data_dir.clone(), server.volume.clone())),
         copies: server.profile.copies.clone(),
         tls: vec![
-            CertificateFiles::of([&config.rpc_cert, &config.rpc_key, &config.rpc_ca]),
+            CertificateFiles::of([&config.rpc_cert, &config.rpc_key, &own.authority]),
             CertificateFiles::of([&config.cert, &config.key, &config.ca]),
             CertificateFiles::of([&config.grpc_cert, &config.grpc_key, &config.grpc_ca]),
         ],

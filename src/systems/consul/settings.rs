@@ -3,10 +3,11 @@
 use futures_util::future::join_all;
 use serde::Deserialize;
 
+use super::authority;
 use super::config::{ConsulConfig, sources};
 use super::inputs::{ConsulParams, ConsulVars};
 use super::model::{ConsulDetails, ConsulLogStore, ConsulServer, ConsulTokenKind, KeyPresence, SerfMember};
-use super::token;
+use super::token::TokenUse;
 use crate::address::{ip, place};
 use crate::checks::{ReadingResult, RequestLogin};
 use crate::examine;
@@ -33,6 +34,8 @@ const GOSSIP: ReadOnlyScript = ReadOnlyScript {
 pub(super) struct ConsulChecks {
     /// Whether the servers must know the token, and let it write.
     pub token: bool,
+    /// The work for which they must give it the rights.
+    pub uses: &'static [TokenUse],
     /// Whether their data must have `canary_key`, if that is given.
     pub canary: bool,
     /// Whether a host with a client's settings is one although it has Raft data.
@@ -40,8 +43,24 @@ pub(super) struct ConsulChecks {
 }
 
 impl ConsulChecks {
-    pub const FOR_READS: Self = Self { token: false, canary: true, client_with_data: false };
-    pub const FOR_WRITES: Self = Self { token: true, ..Self::FOR_READS };
+    pub const FOR_READS: Self = Self { token: false, uses: &[], canary: true, client_with_data: false };
+    /// The checks of a way that starts servers, joins them, and ends with the proof.
+    pub const FOR_WRITES: Self = Self::for_uses(&[TokenUse::Raft, TokenUse::Proof, TokenUse::Join]);
+
+    pub const fn for_uses(uses: &'static [TokenUse]) -> Self {
+        Self { token: true, uses, ..Self::FOR_READS }
+    }
+
+    /// The uses of the token. `will_write` stands for those of the runbooks that have no way of their own.
+    pub fn token_uses(self, params: &ConsulParams) -> &'static [TokenUse] {
+        if self.token || !params.will_write {
+            self.uses
+        } else if params.agents.is_empty() {
+            &[TokenUse::Raft, TokenUse::Proof, TokenUse::Key("refloat/try-write")]
+        } else {
+            &[TokenUse::Deregister]
+        }
+    }
 }
 
 /// The configuration of one host.
@@ -240,7 +259,9 @@ impl Own<'_> {
             version.split_once("Consul v").and_then(|(_, rest)| rest.split_whitespace().next()).map(Into::into);
         server.own.path = path.and_then(|path| path.and_then(ScriptOutput::text).ok()).filter(|path| !path.is_empty());
         server.own.installed = first([&server.own.version, &launch.program, &launch.container]).is_some();
-        server.expired = examine::expired(host, &[server.own.rpc_cert.as_deref(), server.own.rpc_ca.as_deref()]).await;
+        server.own.authority = authority::file(host, &self.config).await;
+        server.expired =
+            examine::expired(host, &[server.own.rpc_cert.as_deref(), server.own.authority.as_deref()]).await;
         if let Some(tag) = &self.config.zone_tag {
             let keys = sources(self.vars.consul_service.as_deref()).with(
                 SettingKind::Keys,
@@ -333,6 +354,7 @@ impl Own<'_> {
             .await
             .and_then(|answer| answer.and_then(HttpAnswer::json).ok());
         let Agent { config: told, member } = agent.unwrap_or_default();
+        server.own.snapshot_limits = config.snapshot_limits(first([&told.version, &server.own.version]).as_deref());
         server.own.running_version = told.version;
         let told = told.datacenter;
         server.own.told_datacenter = first([&config.datacenter.as_deref().map(str::to_lowercase), &told]);
@@ -361,13 +383,6 @@ impl Own<'_> {
         let will_write = checks.token || params.will_write;
         if will_write && server.own.token == Some(ConsulTokenKind::Other) && server.own.secondary != Some(true) {
             server.own.lacks_token = holds(&client, &[&server.raft_dir, "token"]).await == Some(KeyPresence::No);
-        }
-        // without a leader, a server may go by policies of long ago
-        if will_write
-            && server.own.token == Some(ConsulTokenKind::Other)
-            && server.own.told_leader.as_ref().is_some_and(|leader| !leader.is_empty())
-        {
-            server.own.denied = token::denied(&client).await;
         }
         let can_tell = self.settings.launch.running == Some(true) && !server.own.mute;
         let is_wanted = all.iter().any(|own| own.config.ip().is_none());

@@ -270,3 +270,42 @@ fn stalled_log_blames_no_disk() {
     let found = healthy().change("consul-1", "raft.sh", behind).like("consul-1", "lag.sh", &printed("")).survey();
     assert!(has(&found["messages"]["requests_hang"], "has not grown") && !has(&found["messages"], "disk there"));
 }
+
+#[test]
+fn failed_verification_is_damage() {
+    let logging =
+        |line: &str| healthy().like("consul-2", "last_exit", &json!({ "failed": false, "errors": [line] })).survey();
+    let found = logging("agent.server.raft.logstore.verifier: verification checksum FAILED: storage corruption");
+    assert!(found["state"] == "degraded" && has(&found["messages"]["damaged"], "failed=consul-2 -p discard_data=true"));
+    assert_eq!(logging("verification checksum skipped as we don't have all logs in range")["state"], "healthy");
+}
+
+#[test]
+fn each_way_asks_for_its_rights() {
+    let denying = answering(secure(), &SERVERS, "acl/authorize", &body(&json!(vec![json!({ "Allow": false }); 64])));
+    let lacks = |way, mut params: Json| {
+        params["token"] = "secret".into();
+        let found = denying.clone().ready_for_run().output(Some(way), params);
+        found.refusals.iter().map(ToString::to_string).find(|refusal| refusal.contains("`token` lacks")).unwrap()
+    };
+    assert!(lacks("restart", json!({})).contains("refloat/canary/consul-3, agent:write on consul-1"));
+    assert!(!lacks("restart", json!({ "recovery_token": "other" })).contains("agent:write"));
+    assert!(lacks("remove", json!({ "canary_key": "/app" })).contains("key:read on app:"));
+    assert!(lacks("force", json!({})).contains("key:write on refloat/canary, "));
+    let deregister = lacks("settings", json!({ "will_write": true, "agents": ["consul-2"] }));
+    assert!(deregister.contains("lacks agent:read on consul-2, node:write on consul-2:"), "{deregister}");
+}
+
+#[test]
+fn limit_of_a_request_follows_version_and_settings() {
+    let seconds = |version: &str, values: Json| {
+        let agent = body(&json!({ "Config": { "Version": version } }));
+        let recording = answering(with_settings(healthy(), &SERVERS, &values), &SERVERS, "/v1/agent/self", &agent);
+        let limits = recording.survey()["each"]["consul-1"]["snapshot_limits"].take();
+        ["save", "restore"].map(|request| limits[request]["seconds"].as_u64())
+    };
+    assert_eq!(seconds("1.22.3", json!({})), [None, None]);
+    assert_eq!(seconds("1.22.4+ent", json!({})), [Some(30), Some(30)]);
+    assert_eq!(seconds("2.0.0", json!({ "read_timeout": "1m30s" })), [Some(900), Some(90)]);
+    assert_eq!(seconds("1.22.4", json!({ "read_timeout": "1h", "write_timeout": "5m" })), [Some(300), Some(300)]);
+}

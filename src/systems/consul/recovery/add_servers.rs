@@ -10,6 +10,7 @@ use crate::raft::those;
 use crate::recovery::{Case, Recovery};
 use crate::refusal::{ListedReason, Refusals};
 use crate::system::InspectionRequest;
+use crate::text::version_numbers;
 use refloat_quorum::HostSet;
 
 const CHECKS: ConsulChecks = ConsulChecks::FOR_WRITES;
@@ -51,8 +52,7 @@ impl Recovery for ConsulAdd {
 
 /// The numbers of its version.
 fn version(server: &ConsulServer) -> Vec<u32> {
-    let parts = server.own.version.iter().flat_map(|text| text.split(|c: char| !c.is_ascii_digit()));
-    parts.take(3).flat_map(str::parse).collect()
+    version_numbers(server.own.version.as_deref().unwrap_or_default())
 }
 
 reasons! {

@@ -9,6 +9,7 @@ use crate::consul::clients;
 use crate::consul::model::{ConsulServer, ConsulServers, PRODUCT, cluster};
 use crate::consul::settings::ConsulChecks;
 use crate::consul::state::Relations;
+use crate::consul::token::TokenUse;
 use crate::outputs::LateFenceCommands;
 use crate::raft::earlier::EarlierInspection;
 use crate::raft::fence::{self, LateFenceOutput};
@@ -19,6 +20,8 @@ use crate::recovery::{Case, Recovery};
 use crate::refusal::{ListedReason, Refusals};
 use crate::system::InspectionRequest;
 use refloat_quorum::{self as quorum, Advice, HostSet};
+
+const CHECKS: ConsulChecks = ConsulChecks::for_uses(&[TokenUse::Raft]);
 
 /// Finds the servers in the note of the last forced quorum.
 pub struct ConsulReturned {
@@ -38,18 +41,18 @@ impl Recovery for ConsulReturned {
     type Plan = ConsulReturnedPlan;
 
     fn reasons() -> Vec<ListedReason> {
-        [NotGivenUp::ALL, &guards::reasons(ConsulChecks::FOR_WRITES)].concat()
+        [NotGivenUp::ALL, &guards::reasons(CHECKS)].concat()
     }
 
     async fn read(&self, request: &InspectionRequest<'_, Consul>) -> (ConsulServers, ()) {
-        let (hosts, mut servers) = read_settings(request, ConsulChecks::FOR_WRITES).await;
+        let (hosts, mut servers) = read_settings(request, CHECKS).await;
         sequence::read(request, &hosts, &mut servers, Relations::Requests).await;
         given_up::read(&hosts, &mut servers).await;
         (servers, ())
     }
 
     fn plan(&self, case: &Case<'_, Consul>, (): &(), refusals: &mut Refusals) -> ConsulReturnedPlan {
-        guards::check(case, ConsulChecks::FOR_WRITES, refusals);
+        guards::check(case, CHECKS, refusals);
         let advice = Advice { lost: self.lost.clone(), ..quorum::advise(&cluster(case.servers)) };
         let (forced, targets) = given_up::recall(case.servers, &self.lost);
         ConsulReturnedPlan { advice, forced, targets }
@@ -84,7 +87,7 @@ impl Recovery for ConsulFence {
     }
 
     async fn read(&self, request: &InspectionRequest<'_, Consul>) -> (ConsulServers, ConsulFenceAnswers) {
-        let checks = ConsulChecks { token: false, canary: false, client_with_data: true };
+        let checks = ConsulChecks { canary: false, client_with_data: true, ..ConsulChecks::FOR_READS };
         let (hosts, mut servers) = read_settings(request, checks).await;
         sequence::read(request, &hosts, &mut servers, Relations::Ports).await;
         let none = EarlierInspection::default();

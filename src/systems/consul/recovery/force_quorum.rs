@@ -14,6 +14,7 @@ use crate::consul::model::{ConsulServer, ConsulServers, PRODUCT, cluster, datace
 use crate::consul::refusals::{MuteConsul, NoDatacenter};
 use crate::consul::settings::ConsulChecks;
 use crate::consul::state::Relations;
+use crate::consul::token::TokenUse;
 use crate::consul::{clients, risks};
 use crate::host::{InspectedHost, NoAnswer};
 use crate::raft::force::{self, ForcedOutput, ForcedQuorum};
@@ -24,7 +25,7 @@ use crate::refusal::{ListedReason, Refusals};
 use crate::system::InspectionRequest;
 use refloat_quorum::{self as quorum, Advice, HostSet, ProcessState};
 
-const CHECKS: ConsulChecks = ConsulChecks::FOR_WRITES;
+const CHECKS: ConsulChecks = ConsulChecks::for_uses(&[TokenUse::Raft, TokenUse::Key("refloat/canary"), TokenUse::Join]);
 
 pub struct ConsulForce {
     /// The lost servers, the place of the backup, and the params that overrule a refusal.

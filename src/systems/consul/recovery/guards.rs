@@ -4,7 +4,7 @@ use super::following;
 use crate::consul::Consul;
 use crate::consul::model::{ConsulServer, ConsulTokenKind, KeyPresence};
 use crate::consul::refusals::{
-    CannotChangeConsul, NoDatacenter, OtherDatacenter, UnfitConsulToken, WrongData, WrongDatacenter,
+    CannotChangeConsul, NoDatacenter, OtherDatacenter, UnfitConsulToken, WeakConsulToken, WrongData, WrongDatacenter,
 };
 use crate::consul::settings::ConsulChecks;
 use crate::raft::those;
@@ -15,11 +15,12 @@ use refloat_quorum::HostSet;
 
 /// The reasons of [`check`].
 pub(super) fn reasons(checks: ConsulChecks) -> Vec<ListedReason> {
+    let of_token = [UnfitConsulToken::ALL, WeakConsulToken::ALL].concat();
     [
         WrongDatacenter::ALL.to_vec(),
         only_with("datacenter", OtherDatacenter::ALL),
         if checks.canary { only_with("canary_key", WrongData::ALL) } else { Vec::new() },
-        if checks.token { UnfitConsulToken::ALL.to_vec() } else { only_with("will_write", UnfitConsulToken::ALL) },
+        if checks.token { of_token } else { only_with("will_write", &of_token) },
         ["changed", "new", "left"].map(|param| only_with(param, CannotChangeConsul::ALL)).concat(),
     ]
     .concat()
@@ -94,6 +95,11 @@ fn token(servers: &[ConsulServer], refusals: &mut Refusals) {
     let is_for_recovery = with_acls.iter().any(|own| own.token == Some(ConsulTokenKind::Recovery));
     refusals.when(is_for_recovery, UnfitConsulToken::CannotWrite);
     refusals.when(!with_acls.is_empty() && with_acls.iter().all(|own| own.lacks_token), UnfitConsulToken::Unknown);
-    let denied = with_acls.iter().find(|own| !own.denied.is_empty());
-    refusals.extend(denied.map(|own| UnfitConsulToken::Denied { rights: own.denied.clone() }));
+    rights(servers, refusals);
+}
+
+/// Refuses a token that is shown to lack a right which the way uses.
+pub(super) fn rights(servers: &[ConsulServer], refusals: &mut Refusals) {
+    let denied = servers.iter().map(|server| &server.own.denied).find(|denied| !denied.is_empty());
+    refusals.extend(denied.map(|rights| WeakConsulToken::Denied { rights: rights.clone() }));
 }

@@ -14,7 +14,7 @@ pub(super) mod start;
 
 use super::model::{ConsulServer, ConsulServers, PRODUCT};
 use super::settings::{self, ConsulChecks};
-use super::{Consul, ConsulParams};
+use super::{Consul, ConsulParams, token};
 use crate::host::InspectedHost;
 use crate::raft::safety_copy::{self, SafetyCopies};
 use crate::raft::those;
@@ -30,9 +30,10 @@ pub(super) async fn read_settings<'a>(
 ) -> (Vec<InspectedHost<'a>>, ConsulServers) {
     let InspectionRequest { hosts, params, earlier, .. } = request;
     let site = earlier.as_ref().and_then(|earlier| earlier.site.as_deref());
-    let servers =
-        ConsulServers::new(settings::read(hosts, params, checks, site.or(params.datacenter.as_deref())).await);
-    (clients(request, &servers), servers)
+    let mut servers = settings::read(hosts, params, checks, site.or(params.datacenter.as_deref())).await;
+    let clients = clients(request, &servers);
+    token::read_denied(&clients, &mut servers, params, checks.token_uses(params)).await;
+    (clients, ConsulServers::new(servers))
 }
 
 /// The hosts, with the variables with which `consul` reaches each.

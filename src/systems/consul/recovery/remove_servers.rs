@@ -6,13 +6,14 @@ use crate::consul::model::{ConsulServer, ConsulServers};
 use crate::consul::refusals::{NO_LEADER, NoDatacenter};
 use crate::consul::settings::ConsulChecks;
 use crate::consul::state;
+use crate::consul::token::TokenUse;
 use crate::raft::those;
 use crate::recovery::{Case, Recovery};
 use crate::refusal::{ListedReason, Refusals};
 use crate::system::InspectionRequest;
 use refloat_quorum::HostSet;
 
-const CHECKS: ConsulChecks = ConsulChecks::FOR_WRITES;
+const CHECKS: ConsulChecks = ConsulChecks::for_uses(&[TokenUse::Raft, TokenUse::Proof]);
 
 pub struct ConsulRemove {
     pub failed: HostSet,

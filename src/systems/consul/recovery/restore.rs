@@ -11,8 +11,9 @@ use futures_util::future::join_all;
 use super::{following, guards, read_settings};
 use crate::consul::Consul;
 use crate::consul::model::{ConsulServer, ConsulServers};
-use crate::consul::refusals::{ConsulWouldLead, MuteConsul, NoDatacenter};
+use crate::consul::refusals::{ConsulWouldLead, MuteConsul, NoDatacenter, WeakConsulToken};
 use crate::consul::settings::ConsulChecks;
+use crate::consul::token::TokenUse;
 use crate::consul::{risks, token};
 use crate::examine::ExaminedServer;
 use crate::fact::LastExitOf;
@@ -29,8 +30,13 @@ use crate::text::distinct;
 use refloat_base::address::HostPort;
 use refloat_quorum::HostSet;
 
-/// A restore replaces all tokens and keys, so the present ones prove nothing.
-const CHECKS: ConsulChecks = ConsulChecks { token: false, canary: false, client_with_data: false };
+/// A restore replaces all tokens and keys, so the present ones prove nothing. Only a leader's policies are the best
+/// guess at those of the snapshot.
+const CHECKS: ConsulChecks = ConsulChecks {
+    uses: &[TokenUse::Raft, TokenUse::Proof, TokenUse::Deregister],
+    canary: false,
+    ..ConsulChecks::FOR_READS
+};
 
 pub struct ConsulRestore {
     /// Whether it may replace the data of a cluster that has a leader. The runbook's param is true by default.
@@ -80,6 +86,7 @@ impl Recovery for ConsulRestore {
             MuteConsul::ALL,
             NoDatacenter::ALL,
             WouldNotStart::ALL,
+            WeakConsulToken::ALL,
             &guards::reasons(CHECKS),
         ]
         .concat()
@@ -112,6 +119,7 @@ impl Recovery for ConsulRestore {
                 let lacks_program =
                     |server: &ConsulServer| server.told_leader().is_some() && server.own.version.is_none();
                 refusals.on(those(servers, lacks_program), CannotRestoreConsul::NotInstalled);
+                guards::rights(servers, refusals);
                 (seed::RestoreTargets::through(&entry.name, following(servers, case.params)), None)
             }
             _ => {

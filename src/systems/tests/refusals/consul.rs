@@ -228,12 +228,14 @@ fn tokens() -> Vec<Scene> {
     let on_all = |words, answer: Json| HOSTS.iter().fold(guarded.clone(), |all, host| all.like(host, words, &answer));
     let unknown = on_all("holds.sh", printed("no"));
     let denied = on_all("acl/authorize", answered(&json!([{ "Allow": false }])));
+    let only_first = on_all("acl/authorize", answered(&json!([{ "Allow": true }, { "Allow": false }])));
     let with = |token: Json| json!({ "token": token, "will_write": true, "beside_leader": true });
     vec![
         (guarded.clone(), with(Json::Null)),
         (guarded, with("r".into())),
         (unknown, with("of-another-cluster".into())),
         (denied, with("of-a-reader".into())),
+        (only_first, with("of-an-operator".into())),
     ]
 }
 
