@@ -88,6 +88,14 @@ fn drill_starts_the_clone_of_the_manual() {
 }
 
 #[test]
+fn drills_have_the_least_policies_of_the_manual() {
+    for (page, kit, words) in [("consul", "consul-secure", "key_prefix"), ("vault", "vault", "capabilities =")] {
+        let policy = manual::read(&format!("runbooks/kits/{kit}/least-policy.hcl.hbs")).text;
+        assert_eq!(policy, recipe(&format!("docs/{page}.md"), words));
+    }
+}
+
+#[test]
 fn journal_is_replaced_only_by_a_whole_copy() {
     let env = TestEnv::new();
     env.mkdir("live");

@@ -33,6 +33,7 @@ world:
       resolve.sh *: { stdout: address host short ip own }
       blocked.sh *: { stdout: "false" }
       sync -f /data: {}
+      may-remove.sh *: {}
   vault-1:
     facts:
       settings *:

@@ -12,7 +12,8 @@ answers:
   join/by-hand/keys/key: "{{values.init.keys}}"
 
 setup:
-  - id: save
+  - &save
+    id: save
     hosts: vault-2
     sudo: true
     run: |
@@ -91,7 +92,19 @@ variants:
 
   - name: the active server takes the snapshot
     lab: *two
+    params: { token: "{{outputs.least.value}}" }
     answers: { agree: replace }
+    setup:
+      - *save
+      - id: least
+        hosts: vault-2
+        sudo: true
+        sensitive: true
+        run: |
+          jq -Rs '{ policy: . }' /etc/least-policy.hcl >/tmp/policy
+          vault-api sys/policies/acl/least -d @/tmp/policy
+          made=$(vault-api auth/token/create -d '{"policies": ["least"], "no_default_policy": true}')
+          echo "$made" | jq -r .auth.client_token
     faults: []
     expect: { outcome: ok, changed: [ save, replace ], skipped: [ other-keys ] }
 
@@ -115,6 +128,23 @@ variants:
     faults: []
     expect: { outcome: ok, changed: [ save, replace, read-seal ] }
     verify: [ { id: works, hosts: vault-2, sudo: true, run: vault-api secret/canary } ]
+
+  - name: the request ends at http_read_timeout
+    lab: *one
+    setup:
+      - id: save
+        hosts: vault-2
+        sudo: true
+        run: |
+          printf '{"a": "%s"}' "$(head -c 500000 /dev/urandom | base64 -w 0)" >/tmp/large
+          for key in $(seq 80); do vault-api secret/$key -d @/tmp/large; done
+          vault-api sys/storage/raft/snapshot -o /var/vault.snap
+    faults:
+      - *stop
+      - wipe_data: { hosts: vault-2, path: /var/lib/vault }
+      - run: { hosts: vault-2, command: "sed -i '/^listener/a http_read_timeout = \"100ms\"' /etc/vault.d/vault.hcl" }
+    expect: { outcome: failed, step: recover/seed/restore, message: "`http_read_timeout` ends a request after 100ms", undone: [ start ] }
+    verify: []
 
   - name: a server still has its data
     lab: *two

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::address::place;
 use crate::settings;
+use crate::snapshot_limits::{RequestLimit, SnapshotLimits};
 use crate::text::mentions;
 use refloat_base::address::HostPort;
 
@@ -29,7 +30,8 @@ settings! {
         seals: Vec<VaultSeal> = blocks { "at": "seal.*", "switches": ["disabled"] },
         listeners: Vec<VaultListener> = blocks { "at": "listener.tcp",
             "paths": ["tls_cert_file", "tls_key_file", "tls_client_ca_file"],
-            "keys": ["address", "role", "proxy_protocol_behavior", "x_forwarded_for_hop_skips"],
+            "keys": ["address", "role", "proxy_protocol_behavior", "x_forwarded_for_hop_skips", "http_read_timeout",
+                "http_write_timeout"],
             "switches": ["tls_disable", "tls_require_and_verify_client_cert", "redact_addresses",
                 "x_forwarded_for_reject_not_present"] },
     }
@@ -73,6 +75,8 @@ pub struct VaultListener {
     proxy_protocol_behavior: String,
     x_forwarded_for_hop_skips: String,
     x_forwarded_for_reject_not_present: bool,
+    http_read_timeout: Option<String>,
+    http_write_timeout: Option<String>,
     pub tls_disable: bool,
     pub tls_require_and_verify_client_cert: bool,
     pub redact_addresses: Option<bool>,
@@ -102,6 +106,14 @@ impl VaultListener {
             ("" | "0.0.0.0" | "::", port) => place(any, port),
             (host, port) => place(if is_literal(host) { host } else { own }, port),
         }
+    }
+
+    /// Vault exempts snapshots from `max_request_duration` and `max_request_size`.
+    pub fn snapshot_limits(&self) -> SnapshotLimits {
+        SnapshotLimits::of(
+            RequestLimit::of("Vault", "http_read_timeout", self.http_read_timeout.as_deref(), Some(30)),
+            RequestLimit::of("Vault", "http_write_timeout", self.http_write_timeout.as_deref(), None),
+        )
     }
 
     /// The header X-Forwarded-For, if it needs one.

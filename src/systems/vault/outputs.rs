@@ -70,6 +70,7 @@ impl Serialize for VaultServerOutputs {
             "client_place": server.client_place(),
             "join_addr": server.join_addr(),
             "forwarded_for": near.forwarded_for(),
+            "snapshot_limits": near.snapshot_limits(),
             "redacted": near.redact_addresses == Some(true),
             "known_as": [Some(&server.rpc_address), server.own_rpc_address.as_ref().or(server.node_id.as_ref())],
             "is_openbao": server.is_openbao(),
