@@ -7,7 +7,7 @@ use crate::support::lab::{TestLab, consul};
 use crate::support::{TestEnv, manual, until};
 
 /// Stands in for Puppet: it ends the lab's fault `agent`. Hosts cannot write to `/usr`.
-const INSTALL: &str = r"printf '#!/bin/sh\ncase $2 in --disable) rm -f /run/lab-agent; touch /var/tmp/paused;; --configprint) echo /var/tmp/paused;; *) rm -f /var/tmp/paused;; esac\n' >/etc/puppet && chmod +x /etc/puppet";
+const INSTALL: &str = r"printf '#!/bin/sh\ncase $2 in --disable) rm -f /run/lab-agent; touch /var/tmp/paused;; print) echo /var/tmp/paused;; *) rm -f /var/tmp/paused;; esac\n' >/etc/puppet && chmod +x /etc/puppet";
 
 const DRILL: &str = r#"drill: site/puppet
 runbook: consul/quorum-loss
@@ -32,7 +32,7 @@ verify:
 /// The files of the manual's example.
 fn example() -> Vec<(&'static str, String)> {
     let page = manual::read("docs/hooks.md");
-    let texts = page.blocks().into_iter().map(|(_, text)| text.replace("puppet agent", "/etc/puppet agent"));
+    let texts = page.blocks().into_iter().map(|(_, text)| text.replace("/opt/puppetlabs/bin/", "/etc/"));
     ["refloat.yaml", "runbooks/puppet/disable.yaml", "runbooks/puppet/enable.yaml"].into_iter().zip(texts).collect()
 }
 
