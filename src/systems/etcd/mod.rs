@@ -15,6 +15,7 @@ mod outputs;
 mod recovery;
 mod refusals;
 mod risks;
+mod roles;
 mod settings;
 mod state;
 mod survey;

@@ -15,6 +15,7 @@ use crate::risks::server::SECONDS;
 use crate::risks::words::{RiskEvidence, UnjudgedReason, percent};
 use crate::risks::{self, RiskCode, RiskFindings, next_start};
 use crate::system::InspectionRequest;
+use crate::text::version_numbers;
 use refloat_facts::settings::FoundSettings;
 use refloat_inspect::backups::BackupVars;
 use refloat_quorum::{HostSet, ServerRole};
@@ -62,12 +63,21 @@ fn describe<'a>(
         data: Some((member.own.data_dir.clone(), member.own.settings.volume.clone())),
         copies: member.profile.copies.clone(),
         tls: tls(config),
-        mistake: coming.and_then(|next| obstacle(member, next)),
+        mistake: next
+            .and_then(|(found, _)| removed_flag(member, found))
+            .or(coming.and_then(|next| obstacle(member, next))),
         compared: version.chain(now).chain(later.map(|(name, value)| SharedSetting::next(name, value))).collect(),
         ..risks::RiskSubject::new(host, &member.found)
     };
     server.malformed = server.malformed.or(next.and_then(|(found, _)| found.malformed.clone()));
     server
+}
+
+/// A flag of its next start that the installed etcd no longer has. It ignores such a variable, or such a key in a file.
+fn removed_flag(member: &EtcdServer, next: &FoundSettings) -> Option<RiskEvidence> {
+    let version = member.own.settings.version.clone().filter(|version| version_numbers(version) >= vec![3, 7])?;
+    let is_removed = |key: &&String| key.starts_with("--experimental-") || key.starts_with("-experimental-");
+    next.outline.keys().find(is_removed).map(|flag| RiskEvidence::RemovedFlag { flag: flag.clone(), version })
 }
 
 /// The reason why etcd would refuse its next settings, or not find its data with them.

@@ -105,7 +105,7 @@ impl EtcdServer {
         self.own.peer_url.split(',').any(|url| member.urls.first().is_some_and(|first| first == url))
     }
 
-    fn client<'a>(
+    pub(super) fn client<'a>(
         &self,
         host: &InspectedHost<'a>,
         EtcdParams { user, password, .. }: &EtcdParams,

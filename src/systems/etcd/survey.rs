@@ -81,11 +81,9 @@ pub(super) fn findings(cluster: &EtcdCluster<'_>) -> Findings {
     // the others get new data anyway
     causes.explain(Cause::CRASH, &shared.names().without(&advice.are.unknown));
 
-    let new = cluster.among(advice.cause(Cause::NO_DATA), |server| {
-        server.subject.running && server.own.disk.state == LogState::Empty
-    });
-    let ids = distinct(cluster.named(&new).iter().filter_map(|server| server.own.disk.cluster.as_ref()));
-    causes.add(new.only_if(ids.len() > 1), EtcdEvidence::SetUpApart { ids });
+    if let Some((new, ids)) = set_up_apart(cluster) {
+        causes.add(new, EtcdEvidence::SetUpApart { ids });
+    }
 
     causes.add(foreign, EtcdEvidence::TwoHistories { newest: advice.newest.clone().unwrap_or_default() });
     causes.explain(Cause::DIVERGED, &shared.names().only_if(!foreign.is_empty()));
@@ -114,6 +112,15 @@ pub(super) fn findings(cluster: &EtcdCluster<'_>) -> Findings {
     causes.add(lagging.intersection(&cluster.learners), EtcdEvidence::Learner);
     causes.add(lagging.without(&cluster.learners), EtcdEvidence::NotInPlace);
     causes.finish()
+}
+
+/// The members that run without data, with their cluster IDs, if those differ.
+fn set_up_apart(cluster: &EtcdCluster<'_>) -> Option<(HostSet, Vec<String>)> {
+    let new = cluster.among(cluster.advice.cause(Cause::NO_DATA), |server| {
+        server.subject.running && server.own.disk.state == LogState::Empty
+    });
+    let ids = distinct(cluster.named(&new).iter().filter_map(|server| server.own.disk.cluster.as_ref()));
+    (ids.len() > 1).then_some((new, ids))
 }
 
 /// The sound database of a damaged copy, if no other copy has as much.
@@ -145,6 +152,7 @@ fn sort(cluster: &EtcdCluster<'_>, found: &Findings) -> EtcdSurvey {
     let away = those(all, |server| server.own.entry.is_some()).without(&here).union(advice.cause(Cause::UNLISTED));
     let lacks_vote =
         |server: &EtcdServer| server.live.works && (server.reading.role == ServerRole::Server || !broken.is_empty());
+    let never_formed = set_up_apart(cluster).is_some_and(|(new, _)| cluster.known.without(&new).is_empty());
 
     let at_risk = advice.replace.loses.union(&cluster.dropped());
     EtcdSurvey {
@@ -160,7 +168,7 @@ fn sort(cluster: &EtcdCluster<'_>, found: &Findings) -> EtcdSurvey {
         gone: gone.iter().filter(|_| may_replace).map(|member| member.id.clone()).collect(),
         force: clear && force.refused.is_none(),
         split: force.refused == Some(QuorumRefusal::Partition),
-        no_data: clear && !advice.restore.hosts.is_empty(),
+        no_data: clear && !advice.restore.hosts.is_empty() && !never_formed,
         able: able.clone(),
         doubtful: copies.doubtful.clone(),
         salvage: salvage(all),

@@ -79,6 +79,10 @@ pub enum RiskEvidence {
         name: &'static str,
         value: String,
     },
+    RemovedFlag {
+        flag: String,
+        version: String,
+    },
     ShortElection {
         heartbeat: u64,
         election: u64,
@@ -135,6 +139,7 @@ impl RiskEvidence {
             | Self::FileMissing { .. }
             | Self::OtherFolder { .. }
             | Self::NoNumber { .. }
+            | Self::RemovedFlag { .. }
             | Self::ShortElection { .. } => RiskCode::StartWouldFail,
             Self::NoBackup { .. } => RiskCode::BackupMissing,
             Self::OldBackup { .. } => RiskCode::BackupOld,
@@ -167,6 +172,7 @@ impl RiskEvidence {
             Self::FileMissing { file } => format!("The settings name {file}, which does not exist."),
             Self::OtherFolder { now, next } => format!("The next start takes its data from {next}, not from {now}."),
             Self::NoNumber { name, value } => format!("The next start has {name}={value}, which is no number."),
+            Self::RemovedFlag { flag, version } => format!("The next start has {flag}, which version {version} lacks."),
             Self::ShortElection { heartbeat, election } => {
                 format!("The next start has election-timeout={election}, less than five heartbeats of {heartbeat} ms.")
             }
@@ -208,6 +214,7 @@ impl RiskEvidence {
             | Self::Rejected { .. }
             | Self::OtherFolder { .. }
             | Self::NoNumber { .. }
+            | Self::RemovedFlag { .. }
             | Self::ShortElection { .. } => "Correct that before the next restart.",
             Self::FileMissing { .. } => "Put the file back before the next restart.",
             Self::NoBackup { .. } => "Take a backup, and schedule the next. A restore has nothing to start from.",

@@ -216,8 +216,10 @@ fn new_members_of_different_clusters_are_named() {
             mute.forget(host, "etcd_log").like(host, "etcd_log", &empty).like(host, "reach.sh", &ports)
         };
         let hosts = ["etcd-1", "etcd-2", "etcd-3"].into_iter().zip(ids);
-        hosts.fold(healthy(), anew).survey()["messages"].to_string()
+        hosts.fold(healthy(), anew).survey()
     };
-    let apart = said(["a1", "b2", "a1"]);
-    assert!(apart.contains("with the IDs a1, b2") && !said(["a1"; 3]).contains("with the IDs"), "{apart}");
+    let both = [["a1", "b2", "a1"], ["a1"; 3]].map(said);
+    let [apart, alike] = both.each_ref().map(|found| found["messages"].to_string());
+    assert!(apart.contains("with the IDs a1, b2") && !alike.contains("with the IDs"), "{apart}");
+    assert_eq!(both.map(|found| found["plan"]["no_data"] == true), [false, true]);
 }

@@ -219,6 +219,35 @@ fn next_start_fails() {
 }
 
 #[test]
+fn etcd_3_7_lacks_the_experimental_flags() {
+    let with = |version: &str, key: &str| {
+        let tools = printed(&format!("path=/usr/bin\nprogram=/usr/bin/etcd\nversion={version}\nmanifest=\n"));
+        let mut next = sound("etcd").answer("etcd-3", r#"settings "etcd": name"#);
+        next["outline"] = json!({ key: "true" });
+        let all = sound("etcd").add("etcd-3", r#"settings "etcd" at the next start: name, …"#, &next);
+        lines(&all.forget("etcd-3", "tools.sh").like("etcd-3", "tools.sh", &tools), "message").concat()
+    };
+    let flag = "--experimental-initial-corrupt-check";
+    assert!(with("3.7.1", flag).contains(&format!("start_would_fail etcd-3: The next start has {flag}")));
+    assert!(!with("3.6.5", flag).contains(flag) && !with("3.7.1", &flag[2..]).contains(&flag[2..]));
+}
+
+#[test]
+fn issuer_in_ca_path_is_judged() {
+    let in_folder = |answer: &mut Json| {
+        answer["values"]["rpc_ca"] = Json::Null;
+        answer["values"]["rpc_ca_path"] = "/cas".into();
+    };
+    let ending = with_tls("consul", &[("server", "ca", 90)], &[("ca", "ca", 9)])
+        .change("consul-2", "settings ", in_folder)
+        .add("consul-2", r#"{"certificate":"/renewed"}"#, &certificates(&[("ca", "ca", 900)]))
+        .add("consul-2", r#"{"certificate":"/other"}"#, &certificates(&[("other", "other", 900)]));
+    let with = |files| ending.clone().like("consul-2", "ca-files.sh", &printed(files));
+    assert_only(&with("/other\n/ca\n"), "ca_ends consul-2");
+    assert_eq!(lines(&with("/ca\n/renewed\n"), "message"), [""; 0]);
+}
+
+#[test]
 fn only_running_servers_must_be_enabled() {
     let off = json!({ "state": "running", "enabled": false });
     assert_only(&sound("vault").like("vault-2", r#"{"service""#, &off), "not_enabled vault-2: The service vault");

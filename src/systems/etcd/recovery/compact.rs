@@ -5,6 +5,7 @@ use super::guards;
 use crate::etcd::Etcd;
 use crate::etcd::cluster::EtcdCluster;
 use crate::etcd::model::{EtcdServer, EtcdServers};
+use crate::etcd::roles::{self, EtcdRights, WeakEtcdUser};
 use crate::etcd::state::{self, EtcdChecks};
 use crate::recovery::{Case, Recovery};
 use crate::refusal::{ListedReason, Refusals};
@@ -23,18 +24,20 @@ pub struct EtcdCompactPlan {
 
 impl Recovery for EtcdCompact {
     type Product = Etcd;
-    type Answers = ();
+    type Answers = Option<EtcdRights>;
     type Plan = EtcdCompactPlan;
 
     fn reasons() -> Vec<ListedReason> {
-        [CannotCompactEtcd::ALL, &guards::change_reasons()].concat()
+        [CannotCompactEtcd::ALL, WeakEtcdUser::ALL, &guards::change_reasons()].concat()
     }
 
-    async fn read(&self, request: &InspectionRequest<'_, Etcd>) -> (EtcdServers, ()) {
-        (state::read(request, EtcdChecks::WITH_LOGS).await, ())
+    async fn read(&self, request: &InspectionRequest<'_, Etcd>) -> (EtcdServers, Option<EtcdRights>) {
+        let servers = state::read(request, EtcdChecks::WITH_LOGS).await;
+        let rights = roles::read(request, &servers.all).await;
+        (servers, rights)
     }
 
-    fn plan(&self, case: &Case<'_, Etcd>, (): &(), refusals: &mut Refusals) -> EtcdCompactPlan {
+    fn plan(&self, case: &Case<'_, Etcd>, rights: &Option<EtcdRights>, refusals: &mut Refusals) -> EtcdCompactPlan {
         let cluster = EtcdCluster::of(case);
         let working = cluster.led.intersection(&cluster.copies.intact);
         refusals.when(!cluster.advice.leads || !cluster.copies.foreign.is_empty(), CannotCompactEtcd::NoLeader);
@@ -42,6 +45,7 @@ impl Recovery for EtcdCompact {
         refusals.on(cluster.among(&working, lacks_room), CannotCompactEtcd::NoRoom);
         let mut needless = Refusals::default();
         needless.when(!case.servers.all.iter().any(EtcdServer::is_over_quota), CannotCompactEtcd::NotNeeded);
+        roles::check(*rights, EtcdRights::Root, &cluster, refusals);
         guards::overrule(guards::against_change(&cluster), &cluster, refusals, &mut needless);
         EtcdCompactPlan { serving: working.intersection(&cluster.holders).without(&cluster.moved), working, needless }
     }

@@ -6,6 +6,7 @@ use crate::etcd::Etcd;
 use crate::etcd::cluster::EtcdCluster;
 use crate::etcd::model::{EtcdServer, EtcdServers, address, those};
 use crate::etcd::refusals::{DISCARD, EtcdDiskFull};
+use crate::etcd::roles::{self, EtcdRights, WeakEtcdUser};
 use crate::etcd::state::{self, EtcdChecks, WAL_BYTES};
 use crate::recovery::{Case, Recovery};
 use crate::refusal::{ListedReason, Refusals};
@@ -42,18 +43,20 @@ pub struct EtcdReplacePlan {
 
 impl Recovery for EtcdReplace {
     type Product = Etcd;
-    type Answers = ();
+    type Answers = Option<EtcdRights>;
     type Plan = EtcdReplacePlan;
 
     fn reasons() -> Vec<ListedReason> {
-        [CannotReplaceEtcd::ALL, EtcdDiskFull::ALL, &guards::overwriting_reasons()].concat()
+        [CannotReplaceEtcd::ALL, WeakEtcdUser::ALL, EtcdDiskFull::ALL, &guards::overwriting_reasons()].concat()
     }
 
-    async fn read(&self, request: &InspectionRequest<'_, Etcd>) -> (EtcdServers, ()) {
-        (state::read(request, EtcdChecks::WITH_LOGS).await, ())
+    async fn read(&self, request: &InspectionRequest<'_, Etcd>) -> (EtcdServers, Option<EtcdRights>) {
+        let servers = state::read(request, EtcdChecks::WITH_LOGS).await;
+        let rights = roles::read(request, &servers.all).await;
+        (servers, rights)
     }
 
-    fn plan(&self, case: &Case<'_, Etcd>, (): &(), refusals: &mut Refusals) -> EtcdReplacePlan {
+    fn plan(&self, case: &Case<'_, Etcd>, rights: &Option<EtcdRights>, refusals: &mut Refusals) -> EtcdReplacePlan {
         let cluster = EtcdCluster::of(case);
         let fresh = self.member.intersection(&cluster.known);
         let staying = cluster.led.intersection(&cluster.holders).without(&self.member);
@@ -69,6 +72,7 @@ impl Recovery for EtcdReplace {
         check_joining(&fresh, &staying, &cluster, refusals);
         let mut needless = Refusals::default();
         needless.extend(self.needless(&fresh, &cluster));
+        roles::check(*rights, EtcdRights::Root, &cluster, refusals);
         guards::overrule(guards::against_overwriting(&self.member, &cluster), &cluster, refusals, &mut needless);
 
         let guide = cluster.guide_among(&staying);

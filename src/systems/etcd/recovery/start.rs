@@ -7,6 +7,7 @@ use super::{guards, missing_room};
 use crate::etcd::Etcd;
 use crate::etcd::cluster::EtcdCluster;
 use crate::etcd::model::{EtcdServer, EtcdServers, EtcdSetup};
+use crate::etcd::roles::{self, EtcdRights, WeakEtcdUser};
 use crate::etcd::state::{self, EtcdChecks};
 use crate::raft::refusals::NoRoom;
 use crate::raft::safety_copy::MissingRoom;
@@ -44,18 +45,20 @@ pub struct EtcdStartPlan {
 
 impl Recovery for EtcdStart {
     type Product = Etcd;
-    type Answers = ();
+    type Answers = Option<EtcdRights>;
     type Plan = EtcdStartPlan;
 
     fn reasons() -> Vec<ListedReason> {
-        [CannotStartEtcd::ALL, &guards::change_reasons()].concat()
+        [CannotStartEtcd::ALL, WeakEtcdUser::ALL, &guards::change_reasons()].concat()
     }
 
-    async fn read(&self, request: &InspectionRequest<'_, Etcd>) -> (EtcdServers, ()) {
-        (state::read(request, EtcdChecks { forgives_old_errors: true, ..EtcdChecks::WITH_LOGS }).await, ())
+    async fn read(&self, request: &InspectionRequest<'_, Etcd>) -> (EtcdServers, Option<EtcdRights>) {
+        let servers = state::read(request, EtcdChecks { forgives_old_errors: true, ..EtcdChecks::WITH_LOGS }).await;
+        let rights = roles::read(request, &servers.all).await;
+        (servers, rights)
     }
 
-    fn plan(&self, case: &Case<'_, Etcd>, (): &(), refusals: &mut Refusals) -> EtcdStartPlan {
+    fn plan(&self, case: &Case<'_, Etcd>, rights: &Option<EtcdRights>, refusals: &mut Refusals) -> EtcdStartPlan {
         let cluster = EtcdCluster::of(case);
         let mut plan = self.choose(&cluster);
         let is_idle = cluster.returning.is_empty() && plan.promoted.is_empty();
@@ -68,6 +71,9 @@ impl Recovery for EtcdStart {
         for server in cluster.named(&plan.to_back_up).into_iter().filter(|_| self.safety_copy) {
             refusals.of_host(&server.reading.name, self.against_backup(server));
         }
+        let keeps_members = plan.promoted.is_empty() && plan.moved.is_empty();
+        let needed = if keeps_members { EtcdRights::Write } else { EtcdRights::Root };
+        roles::check(*rights, needed, &cluster, refusals);
         guards::overrule(guards::against_change(&cluster), &cluster, refusals, &mut plan.needless);
         plan
     }

@@ -107,6 +107,21 @@ fn unmanaged_members() -> Vec<Scene> {
     each.into_iter().chain([contained(healthy(), "etcd-3"), everywhere(contained)]).map(plain).collect()
 }
 
+fn as_user_with(rights: &str) -> Scene {
+    (healthy().like("etcd-1", "roles.sh", &printed(rights)), json!({ "user": "app", "password": "secret" }))
+}
+
+#[test]
+fn only_some_ways_need_the_role_root() {
+    let lacks_role = |way, rights| {
+        let (recording, params) = as_user_with(rights);
+        recording.output(Some(way), params).refusals.iter().any(|refusal| refusal.to_string().contains("app lacks"))
+    };
+    let ways = ["restart", "start", "replace", "compact"];
+    assert_eq!(ways.map(|way| lacks_role(way, "write")), [false, false, true, true]);
+    assert_eq!(ways.map(|way| lacks_role(way, "root")), [false; 4]);
+}
+
 fn unfit_hosts() -> Vec<Scene> {
     let third = || json!({ "member": ["etcd-3"] });
     let with_key = || healthy().with("etcd-3", "settings", "/values/key_file", json!("/etc/etcd/key.pem"));
@@ -116,6 +131,7 @@ fn unfit_hosts() -> Vec<Scene> {
     left_out.context.others.insert("etcd-2".into(), vec!["10.66.0.12".into()]);
     vec![
         plain(everywhere(Recording::silent)),
+        as_user_with("less"),
         plain(healthy().telling("etcd-3", "denied", json!(true))),
         plain(healthy().telling("etcd-3", "barred", json!(true))),
         (healthy().with("etcd-3", "etcd_log", "", Json::Null), third()),
