@@ -17,11 +17,19 @@ pub struct FolderEntry {
 /// A search through a file on its host.
 #[derive(Clone, Copy, Debug)]
 pub struct ByteSearch {
-    /// A basic regular expression with the escapes of `printf`. It matches no NUL and no line break.
+    /// A regular expression of bytes and sets, with the escapes of `printf`. It begins with an octal escape, which it has
+    /// only once, and matches no NUL and no line break.
     pub pattern: &'static str,
     /// Each result has `length` bytes, from `before` bytes before its match.
     pub before: usize,
     pub length: usize,
+}
+
+/// The bytes around a match, and their place in the file.
+#[derive(Clone, Debug)]
+pub struct FoundBytes {
+    pub offset: u64,
+    pub bytes: Vec<u8>,
 }
 
 /// Read access to files. Each call is a round trip, so read large ranges.
@@ -33,8 +41,8 @@ pub trait FileReader: Sync {
     /// The bytes of a file from `offset`, at most [`MAX_RANGE`]. They are fewer than `length` only at its end.
     fn read<'a>(&'a self, file: &'a str, offset: u64, length: usize) -> BoxFuture<'a, Result<Vec<u8>, ReadFailure>>;
 
-    /// The bytes around each match. Fails on more than 2,000, and where the host's `grep` tells no offsets.
-    fn search<'a>(&'a self, file: &'a str, _search: ByteSearch) -> BoxFuture<'a, Result<Vec<Vec<u8>>, ReadFailure>> {
+    /// The bytes around each match. Fails on more than 2,000.
+    fn search<'a>(&'a self, file: &'a str, _search: ByteSearch) -> BoxFuture<'a, Result<Vec<FoundBytes>, ReadFailure>> {
         Box::pin(async move { Err(ReadFailure(format!("{file} cannot be searched"))) })
     }
 }
@@ -71,16 +79,29 @@ const READ: &str = r#"
 { said=$(dd if="$1" bs=65536 skip="$2" count="$3" 2>&1 >&3); } 3>&1 || { echo "$said" | sed 's/^dd: //; q' >&2; exit 1; }
 "#;
 
-/// Prints a line of hex for each match of `$2`: `$4` bytes, from `$3` before it. NULs end lines, to bound grep's memory.
+/// Prints a line for each match of `$2`: an offset that is `$3` before it, and `$4` bytes from there in hex.
 /// Its last match is the line `searched`, which shows that the file was read to its end.
+/// NULs end lines, to bound grep's memory. BusyBox's grep tells no offsets, so awk adds up lines that begin at a possible match.
 const SEARCH: &str = r#"
 export LC_ALL=C
 [ -f "$1" ] || exit
-found=$({ tr '\0' '\n' <"$1" && printf '\n\377searched\n'; } |
-  grep -abo -e "$(printf "$2")" -e "$(printf '^\377searched$')" | tr -c '0-9:\nsearchd' . | head -n 2001)
+lines() { tr "$2" "$3" <"$1" && printf '\n\377searched\n'; }
+last=$(printf '^\377searched$')
+if [ "$(echo ab | grep -abo b 2>/dev/null)" = 1:b ]; then
+  found=$(lines "$1" '\0' '\n' | grep -abo -e "$(printf "$2")" -e "$last" | tr -c '0-9:\nsearchd' . | head -n 2001)
+else
+  found=$(lines "$1" "\\000\\n${2%"${2#????}"}" '\376\376\n' | REST=$(printf "^${2#????}") LAST=$last awk '
+    BEGIN { rest = ENVIRON["REST"]; last = ENVIRON["LAST"] }
+    { start = substr($0, 1, 32) }
+    NR > 1 && start ~ rest { printf "%.0f:\n", at - 1 }
+    { at += length($0) + 1 }
+    END { if (start ~ last) print ":.searched" }' | head -n 2001)
+fi
 case $found in *:.searched) ;; *) echo "$1 cannot be searched" >&2; exit 1 ;; esac
 for at in $(printf '%s\n' "$found" | sed '$d; s/:.*//'); do
-  [ "$at" -lt "$3" ] || od -An -v -tx1 -w"$4" -j $((at - $3)) -N "$4" "$1"
+  [ "$at" -ge "$3" ] || continue
+  bytes=$(od -An -v -tx1 -j $((at - $3)) -N "$4" "$1")
+  echo $((at - $3)) $bytes
 done
 "#;
 
@@ -111,15 +132,20 @@ impl FileReader for HostFiles<'_> {
         })
     }
 
-    fn search<'a>(&'a self, file: &'a str, search: ByteSearch) -> BoxFuture<'a, Result<Vec<Vec<u8>>, ReadFailure>> {
+    fn search<'a>(&'a self, file: &'a str, search: ByteSearch) -> BoxFuture<'a, Result<Vec<FoundBytes>, ReadFailure>> {
         Box::pin(async move {
             let ByteSearch { pattern, before, length } = search;
             let said = self.0.run(SEARCH, &[file, pattern, &before.to_string(), &length.to_string()]).await?;
-            let bytes = |line: &str| line.split_whitespace().map(|hex| u8::from_str_radix(hex, 16).ok()).collect();
-            let found: Option<_> = String::from_utf8_lossy(&said).lines().map(bytes).collect();
+            let found: Option<_> = String::from_utf8_lossy(&said).lines().map(found_bytes).collect();
             found.ok_or_else(|| ReadFailure(format!("the search in {file} has printed no bytes")))
         })
     }
+}
+
+fn found_bytes(line: &str) -> Option<FoundBytes> {
+    let (offset, hex) = line.split_once(' ')?;
+    let bytes = hex.split(' ').map(|byte| u8::from_str_radix(byte, 16).ok()).collect::<Option<_>>()?;
+    Some(FoundBytes { offset: offset.parse().ok()?, bytes })
 }
 
 fn entry(line: &str) -> Option<FolderEntry> {

@@ -3,6 +3,7 @@
 //!
 //! Each fact is a struct with an `error` field. While that is set, an empty field means "not read", and never "none".
 
+mod bisect;
 pub mod bolt;
 pub mod certificate;
 pub mod disk;

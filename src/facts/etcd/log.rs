@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
+use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
 use super::members::{ADD_LEARNER, Attributes, Change, REMOVE};
 use super::record::{self, CHAIN, ENTRY, METADATA, Record, SNAPSHOT, STATE};
+use crate::bisect::Placed;
 use crate::{FormatFault, ReadFailure};
 
 /// The kinds of entries.
@@ -95,6 +97,21 @@ impl Log {
         // a new leader may have replaced these
         self.marks.retain(|(at, _)| at.index <= self.commit);
         self.changes.retain(|change| change.index <= self.commit);
+    }
+
+    /// The term and the indexes of the entries that need no reading, if the database has those up to `applied`.
+    /// By Raft's rules, no other term lies between two entries of one term.
+    pub fn passable(&self, applied: u64) -> Option<(u64, Range<u64>)> {
+        let is_marked = self.marks.last().is_some_and(|(at, _)| at.term == self.entry.term);
+        let knows_mark = self.mark.as_ref().is_some_and(|(index, _)| *index <= self.commit);
+        // the record of a snapshot follows its last entry
+        let end = if self.knows_start() { applied } else { applied.min(self.base.index) };
+        (is_marked && knows_mark && self.entry.index < end).then_some((self.entry.term, self.entry.index..end))
+    }
+
+    /// Goes on behind the record of a later entry in the same term and segment.
+    pub fn pass_to(&mut self, &Placed { end, header: (crc, entry), .. }: &Placed<(u32, WalPosition)>) {
+        (self.has_skipped, self.entry, self.crc, self.end) = (true, entry, crc, end);
     }
 
     pub fn changes_after(&self, index: u64) -> impl Iterator<Item = &Change> {

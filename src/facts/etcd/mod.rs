@@ -75,6 +75,8 @@ pub struct EtcdLog {
     pub db_size: Option<u64>,
     /// Records that promote the member and commit its whole log, with their place: `{ file, offset, base64 }`.
     pub takeover: Option<WalTakeover>,
+    /// Whether entries that the database has were left unread, so that damage there is not seen.
+    pub skimmed: bool,
 }
 
 /// Reads the member in the data folder. `wal` is the folder of its WAL, if that lies elsewhere.
@@ -166,6 +168,7 @@ fn describe(folder: &Folder) -> EtcdLog {
         db_size: Some(folder.db_size),
         takeover: (folder.segments.last().filter(|_| state == LogState::Read))
             .and_then(|segment| takeover::of(log, &segment.name)),
+        skimmed: log.has_skipped,
         state,
         error,
         damage,

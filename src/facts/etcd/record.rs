@@ -2,7 +2,8 @@
 
 use crc::{CRC_32_ISCSI, Crc, Table};
 
-use crate::protobuf::{self, Field};
+use super::log::WalPosition;
+use crate::protobuf::{self, Field, push_varint};
 
 pub(super) const METADATA: u64 = 1;
 pub(super) const ENTRY: u64 = 2;
@@ -78,6 +79,17 @@ pub(super) fn decode(bytes: &[u8], offset: u64, crc: u32) -> Frame<'_> {
     }
 }
 
+/// The size of an entry's record with which these bytes begin, with its checksum, term and index. None of them is checked.
+pub(super) fn entry_at(bytes: &[u8]) -> Option<(usize, (u32, WalPosition))> {
+    let (frame, rest) = bytes.split_first_chunk::<8>()?;
+    let length = usize::try_from(u64::from_le_bytes(*frame) << 8 >> 8).ok().filter(|length| *length <= 1 << 31)?;
+    let (kind, crc, start) = head(rest, length).filter(|_| *frame == frame_of(length))?;
+    let mut entry = &rest[start..];
+    tagged(&mut entry, 0x08);
+    let at = WalPosition { term: tagged(&mut entry, 0x10)?, index: tagged(&mut entry, 0x18)? };
+    (kind == ENTRY).then_some((8 + length.next_multiple_of(8), (crc, at)))
+}
+
 /// The kind and checksum of a record of `length` bytes, and the start of its data.
 fn head(front: &[u8], length: usize) -> Option<(u64, u32, usize)> {
     let front = &front[..length.min(front.len())];
@@ -136,14 +148,6 @@ pub(super) fn message(numbers: &[u64], data: &[u8]) -> Vec<u8> {
         bytes.extend_from_slice(data);
     }
     bytes
-}
-
-pub(super) fn push_varint(bytes: &mut Vec<u8>, mut number: u64) {
-    while number >= 0x80 {
-        bytes.push(number.to_le_bytes()[0] | 0x80);
-        number >>= 7;
-    }
-    bytes.push(number.to_le_bytes()[0]);
 }
 
 /// A record in its frame. Carries the checksum on in `crc`.

@@ -1,15 +1,18 @@
 //! The segments of a WAL, streamed by ranges.
 
-use super::log::Log;
+use super::log::{Log, WalPosition};
 use super::record::{self, Frame};
+use crate::bisect::RecordFile;
 use crate::disk::{FileReader, FolderEntry, MAX_RANGE};
 use crate::{FormatFault, ReadFailure};
 
-/// The first range of the last segment. The next ones grow, so that few of its unused zeros are read.
+/// The first range of a segment. The next ones grow, so that few of its unused zeros are read.
 const FIRST_RANGE: usize = 256 << 10;
 const MAX_RECORD: usize = 64 << 20;
 /// The size from which a segment is not read if the database has its entries. etcd cuts them at 64 MB.
 const LARGE: u64 = 32 << 20;
+/// The fewest bytes that are left unread within a segment.
+const LONG: u64 = 4 << 20;
 
 #[derive(Debug)]
 pub(super) struct Segment {
@@ -52,7 +55,7 @@ pub(super) async fn scan(
     for (place, segment) in segments.iter().enumerate() {
         let (path, next) = (format!("{folder}/{}", segment.name), segments.get(place + 1));
         let skip_to = next.map(|next| next.index).filter(|index| *index <= applied && segment.size >= LARGE);
-        scan_segment(disk, &path, segment.size, next.is_none(), skip_to, log).await?;
+        scan_segment(disk, &path, segment.size, next.is_none(), skip_to, applied, log).await?;
         if log.end == 0 || log.ids.is_none() {
             return Err(damaged(&format!("{path} has lost its first records")));
         }
@@ -69,15 +72,19 @@ async fn scan_segment(
     size: u64,
     is_last: bool,
     skip_to: Option<u64>,
+    applied: u64,
     log: &mut Log,
 ) -> Result<(), FormatFault> {
-    let (mut range, mut needed) = (if is_last || skip_to.is_some() { FIRST_RANGE } else { MAX_RANGE }, 0);
+    let (mut range, mut needed) = (FIRST_RANGE, 0);
     log.end = 0;
     // The listed size ends the chase of a member that writes.
     while log.end < size {
         if let Some(index) = skip_to.filter(|_| log.end > 0 && log.knows_start()) {
             log.skip_to(index);
             break;
+        }
+        if log.end > 0 && pass(disk, path, size, applied, log).await? {
+            (range, needed) = (FIRST_RANGE, 0);
         }
         // A range starts with a record, so that no record is pieced together from an old and a new reading.
         let length = range.max(needed);
@@ -100,6 +107,18 @@ async fn scan_segment(
         range = (range * 4).min(MAX_RANGE);
     }
     Ok(())
+}
+
+/// Moves on to the last entry of the current term that the database has, if that is far away.
+async fn pass(disk: &dyn FileReader, path: &str, size: u64, applied: u64, log: &mut Log) -> Result<bool, ReadFailure> {
+    let Some((term, indexes)) = log.passable(applied) else { return Ok(false) };
+    let is_passable = |(_, entry): &(u32, WalPosition)| entry.term == term && indexes.contains(&entry.index);
+    let mut file = RecordFile::new(disk, path, record::entry_at);
+    let near = file.first(log.end + LONG..size).await?;
+    let Some(near) = near.filter(|near| is_passable(&near.header) && near.end <= size) else { return Ok(false) };
+    let far = file.last(near.end..size, is_passable).await?;
+    log.pass_to(&far.filter(|far| far.end <= size).unwrap_or(near));
+    Ok(true)
 }
 
 /// Adds the whole records at the front of `bytes` to `log`, and returns what follows them.

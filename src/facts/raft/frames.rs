@@ -3,6 +3,8 @@
 use std::ops::Range;
 
 use crate::bolt::little;
+use crate::etcd::WalPosition;
+use crate::protobuf::varint;
 
 /// The size of a segment's header. The CRC of the first batch includes it.
 pub(super) const HEADER: usize = 32;
@@ -14,6 +16,8 @@ const COMMIT: u8 = 3;
 const MAX_ENTRY: usize = 64 << 20;
 /// The least bytes of an entry: five numbers, and some of a time.
 const MIN_ENTRY: usize = 6;
+/// The most bytes of an entry behind its command: the extensions, and the time.
+const MAX_TRAILER: u64 = 1 << 10;
 pub(super) static CRC: crc::Crc<u32, crc::Table<16>> = crc::Crc::<u32, crc::Table<16>>::new(&crc::CRC_32_ISCSI);
 
 /// A scan of a segment, which goes on as more of it is fetched.
@@ -32,6 +36,11 @@ pub(super) struct Frames {
 }
 
 impl Frames {
+    /// A scan from a frame in the middle. Its first batch counts as one with a wrong CRC, unless it begins there.
+    pub fn starting_at(at: usize) -> Self {
+        Self { at, batch: (at, 0), ..Self::default() }
+    }
+
     /// Goes on through the start of a segment. Returns whether the frames end within it.
     pub fn scan(&mut self, bytes: &[u8]) -> bool {
         self.at = self.at.max(HEADER);
@@ -79,6 +88,16 @@ impl Frames {
         }
         false
     }
+}
+
+/// The size of the frame of an entry with which these bytes begin, and the position of that entry.
+pub(super) fn entry_at(bytes: &[u8]) -> Option<(usize, WalPosition)> {
+    let (length, mut rest) = bytes.strip_prefix(&[ENTRY, 0, 0, 0])?.split_first_chunk()?;
+    let (length, before) = (usize::try_from(u32::from_le_bytes(*length)).ok()?, rest.len());
+    let (index, term, _, command) = (varint(&mut rest)?, varint(&mut rest)?, varint(&mut rest)?, varint(&mut rest)?);
+    let trailer = (length.checked_sub(before - rest.len())? as u64).checked_sub(command)?;
+    let is_entry = index > 0 && term > 0 && length <= MAX_ENTRY && (1..=MAX_TRAILER).contains(&trailer);
+    is_entry.then_some((WORD + length.next_multiple_of(WORD), WalPosition { term, index }))
 }
 
 fn is_batch(bytes: &[u8], start: usize, commit: usize) -> bool {

@@ -6,6 +6,7 @@ mod entry;
 mod folder;
 mod frames;
 mod log;
+mod long_segment;
 mod skim;
 mod snapshots;
 #[cfg(test)]

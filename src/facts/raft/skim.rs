@@ -4,8 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use super::entry::NO_OP;
-use super::walk::Walk;
+use super::entry::{Entry, NO_OP};
+use super::walk::{Walk, gap};
 use crate::FormatFault;
 use crate::bolt::{BoltBucket, BoltTransaction};
 use crate::disk::{ByteSearch, FileReader};
@@ -22,7 +22,9 @@ impl Landmarks {
     /// `None` if the host cannot search. The whole log must be read then.
     pub async fn find(disk: &dyn FileReader, path: &str) -> Option<Self> {
         let mut found = BTreeMap::new();
-        for (index, kind) in disk.search(path, SEARCH).await.ok()?.iter().filter_map(|bytes| index_and_type(bytes)) {
+        for (index, kind) in
+            disk.search(path, SEARCH).await.ok()?.iter().filter_map(|found| index_and_type(&found.bytes))
+        {
             *found.entry(index).or_insert(true) &= kind == NO_OP;
         }
         // each log has had a leader, so the entries are in a form that the search misses
@@ -45,7 +47,8 @@ impl Landmarks {
                 walk.close_terms();
             }
             if count < MAX_TERMS || index == *unread.start() || !is_no_op && !walk.has_config() {
-                walk.leap(path, index, bolt.get(logs, &index.to_be_bytes()).await?.as_deref())?;
+                let value = bolt.get(logs, &index.to_be_bytes()).await?.ok_or_else(|| gap(path, index))?;
+                walk.leap(path, index, Entry::from_msgpack(&value))?;
             }
         }
         Ok(())

@@ -1,10 +1,13 @@
 //! The log in the folder `wal`: the segments of raft-wal, which `wal-meta.db` lists.
 
+use std::ops::RangeInclusive;
+
 use serde::Deserialize;
 
 use super::db::main_bucket;
 use super::entry::Entry;
 use super::frames::{Frames, HEADER, WORD};
+use super::long_segment::LongSegment;
 use super::walk::Walk;
 use crate::bolt::{BoltTransaction, little};
 use crate::disk::{self, FileReader, MAX_RANGE};
@@ -20,6 +23,8 @@ const BEYOND: usize = 256 << 10;
 /// The most bytes of one segment, and of all. A segment has 64 MiB by default.
 const MAX_SEGMENT: usize = 256 << 20;
 const MAX_FETCHED: usize = 512 << 20;
+/// The most changes of term that are sought in long segments.
+const MAX_CHANGES: usize = 8;
 
 #[derive(Default, Deserialize)]
 #[serde(rename_all = "PascalCase")]
@@ -50,6 +55,25 @@ impl Segment {
     fn is_sealed(&self) -> bool {
         !self.seal_time.starts_with("0001-01-01")
     }
+
+    /// The entries that count. A truncation leaves dead ones in the file.
+    fn live(&self) -> RangeInclusive<u64> {
+        self.min_index..=if self.is_sealed() { self.max_index } else { u64::MAX }
+    }
+}
+
+/// The bytes of a segment, and their frames. Those between the header and a tail are zeros.
+struct Fetched {
+    bytes: Vec<u8>,
+    frames: Frames,
+    /// The index of the first frame.
+    index: u64,
+}
+
+/// The limits that all segments share.
+struct Allowance {
+    bytes: usize,
+    changes: usize,
 }
 
 /// Judges a folder that has no list of segments.
@@ -81,7 +105,7 @@ pub(super) async fn walk(
         Some(json) => segments(&list, &json)?,
         None => without_meta(folder, &files).map(|()| Vec::new())?,
     };
-    let mut room = MAX_FETCHED;
+    let mut left = Allowance { bytes: MAX_FETCHED, changes: MAX_CHANGES };
     for segment in segments.iter().rev() {
         let name = segment.name();
         let path = format!("{folder}/{name}");
@@ -92,14 +116,70 @@ pub(super) async fn walk(
                 return Err(FormatFault::Damaged(format!("{path} is missing or empty")));
             }
         } else if !walk.is_done() {
-            let (bytes, frames) = fetch(disk, &path, room.min(MAX_SEGMENT)).await?;
-            room = room.saturating_sub(bytes.len().max(BEYOND));
-            check(&path, segment, &bytes, &frames)?;
-            take(&path, segment, &bytes, &frames, walk)?;
+            let before = walk.last().map(|_| *walk.unread().end());
+            let long = LongSegment::open(disk, &path, size).await?;
+            if let Some(long) = long
+                && skim(disk, &path, segment, long, walk, &mut left).await?
+            {
+                continue;
+            }
+            let whole = Fetched { bytes: Vec::new(), frames: Frames::default(), index: segment.base_index };
+            let whole = fetch(disk, &path, whole, &mut left).await?;
+            check(&path, segment, &whole)?;
+            // its tail may have been taken
+            let next = walk.last().map(|_| *walk.unread().end()).filter(|next| Some(*next) != before);
+            take(&path, segment.min_index..=next.unwrap_or(*segment.live().end()), &whole, walk)?;
         }
     }
     walk.finish(folder)?;
     bolt.check_freelist().await
+}
+
+/// Walks the tail of a long segment, and leaps through the rest. Returns false if the rest must be read.
+async fn skim(
+    disk: &dyn FileReader,
+    path: &str,
+    segment: &Segment,
+    mut long: LongSegment<'_>,
+    walk: &mut Walk,
+    left: &mut Allowance,
+) -> Result<bool, FormatFault> {
+    if !walk.has_tail() {
+        let Some(first) = long.tail(*segment.live().end()).await? else { return Ok(false) };
+        let start = usize::try_from(first.start).ok().filter(|start| *start < MAX_SEGMENT);
+        let Some(start) = start else { return Ok(false) };
+        let mut bytes = disk.read(path, 0, HEADER).await?;
+        bytes.resize(start, 0);
+        let tail = Fetched { bytes, frames: Frames::starting_at(start), index: first.header.index };
+        let tail = fetch(disk, path, tail, left).await?;
+        let Some(unchecked) = tail.frames.committed().iter().position(|data| !data.is_empty()) else {
+            return Ok(false);
+        };
+        check(path, segment, &tail)?;
+        take(path, segment.min_index.max(tail.index + unchecked as u64)..=*segment.live().end(), &tail, walk)?;
+    } else if *walk.unread().end() != segment.max_index {
+        return Ok(false);
+    }
+    let unread = segment.min_index.max(*walk.unread().start())..=*walk.unread().end();
+    let Some(term) = walk.term() else { return Ok(false) };
+    if walk.is_done() || unread.is_empty() {
+        return Ok(true);
+    }
+    let Some(terms) = long.terms(&unread, term, &mut left.changes).await? else { return Ok(false) };
+    // below the last change that was sought, a term may be left out
+    let known = terms.keys().nth(1).map_or(u64::MAX, |index| *index);
+    let mut landmarks = terms;
+    if !walk.has_config() {
+        let Ok(config) = long.config(&unread).await else { return Ok(false) };
+        landmarks.extend(config.map(|entry| (entry.index, entry)));
+    }
+    for (index, entry) in landmarks.into_iter().rev() {
+        if left.changes == 0 && index < known && walk.term() != Some(entry.term) {
+            walk.close_terms();
+        }
+        walk.leap(path, index, Some(entry))?;
+    }
+    Ok(true)
 }
 
 fn segments(path: &str, json: &[u8]) -> Result<Vec<Segment>, FormatFault> {
@@ -116,22 +196,30 @@ fn segments(path: &str, json: &[u8]) -> Result<Vec<Segment>, FormatFault> {
     }
 }
 
-/// Fetches a segment until a little after its frames. The rest is zeros.
-async fn fetch(disk: &dyn FileReader, path: &str, room: usize) -> Result<(Vec<u8>, Frames), ReadFailure> {
-    let (mut bytes, mut frames) = (Vec::new(), Frames::default());
-    while bytes.len() < room {
-        let length = bytes.len().clamp(2 * BEYOND, MAX_RANGE);
+/// Fetches more of a segment, until a little after its frames. The rest is zeros.
+async fn fetch(
+    disk: &dyn FileReader,
+    path: &str,
+    mut fetched: Fetched,
+    left: &mut Allowance,
+) -> Result<Fetched, ReadFailure> {
+    let Fetched { bytes, frames, .. } = &mut fetched;
+    let start = bytes.len();
+    while bytes.len() - start < left.bytes.min(MAX_SEGMENT) {
+        let length = (bytes.len() - start).clamp(2 * BEYOND, MAX_RANGE);
         let more = disk.read(path, bytes.len() as u64, length).await?;
         bytes.extend_from_slice(&more);
-        if (frames.scan(&bytes) && frames.at + BEYOND <= bytes.len()) || more.len() < length {
-            return Ok((bytes, frames));
+        if (frames.scan(bytes) && frames.at + BEYOND <= bytes.len()) || more.len() < length {
+            left.bytes = left.bytes.saturating_sub((bytes.len() - start).max(BEYOND));
+            return Ok(fetched);
         }
     }
     Err(ReadLimit::Size.failure(&format!("refloat gave up after {} of {path}", words::bytes(bytes.len() as u64))))
 }
 
 /// Checks that the frames are all that was written to a segment.
-fn check(path: &str, segment: &Segment, bytes: &[u8], frames: &Frames) -> Result<(), FormatFault> {
+fn check(path: &str, segment: &Segment, Fetched { bytes, frames, index }: &Fetched) -> Result<(), FormatFault> {
+    let end = index.saturating_add(frames.committed().len() as u64);
     let damaged = |how: &str| Err(FormatFault::Damaged(format!("{path} {how}")));
     let header = bytes.get(..HEADER).unwrap_or(bytes);
     if little(header, 0, 4) == MAGIC && little(header, 7, 1) != 0 {
@@ -143,13 +231,12 @@ fn check(path: &str, segment: &Segment, bytes: &[u8], frames: &Frames) -> Result
         return damaged("is corrupt in its header");
     }
     if frames.resume(bytes) {
-        return damaged(&format!("is corrupt after {} entries", frames.committed().len()));
+        return damaged(&format!("is corrupt after {} entries", end.saturating_sub(segment.base_index)));
     }
     // A segment gets its whole size when it is made. One that was made on a full disk grows batch by batch instead, while a
     // crash or a broken copy cuts a file at a sector.
     let has_grown = frames.sound == bytes.len() && !bytes.len().is_multiple_of(SECTOR);
     let ends_early = frames.at + WORD > bytes.len() && (bytes.len() as u64) < segment.size_limit && !has_grown;
-    let end = segment.base_index.saturating_add(frames.committed().len() as u64);
     let lacks_entries = end < segment.min_index || (segment.is_sealed() && end <= segment.max_index);
     if lacks_entries || (ends_early && !segment.is_sealed()) {
         return damaged("is cut short");
@@ -157,11 +244,11 @@ fn check(path: &str, segment: &Segment, bytes: &[u8], frames: &Frames) -> Result
     Ok(())
 }
 
-/// Hands over the live entries. A truncation leaves dead ones in the file.
-fn take(path: &str, segment: &Segment, bytes: &[u8], frames: &Frames, walk: &mut Walk) -> Result<(), FormatFault> {
-    let live = segment.min_index..=if segment.is_sealed() { segment.max_index } else { u64::MAX };
+/// Hands over these entries.
+fn take(path: &str, live: RangeInclusive<u64>, fetched: &Fetched, walk: &mut Walk) -> Result<(), FormatFault> {
+    let Fetched { bytes, frames, index: first } = fetched;
     for (place, data) in frames.committed().iter().enumerate().rev() {
-        let index = segment.base_index.saturating_add(place as u64);
+        let index = first.saturating_add(place as u64);
         if !live.contains(&index) {
             continue;
         }

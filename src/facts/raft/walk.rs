@@ -15,14 +15,14 @@ const MAX_BELOW: usize = 1 << 20;
 /// The most entries whose checksums are kept.
 const MAX_CHECKSUMS: usize = 2048;
 /// The most bytes of entries in a tail.
-const MAX_TAIL: usize = 2 << 20;
+pub(super) const MAX_TAIL: usize = 2 << 20;
 /// The bytes of entries since the snapshot from which a log is skimmed.
-const LONG: u64 = 8 << 20;
+pub(super) const LONG: u64 = 8 << 20;
 
 /// How much of a log is read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum LogExtent {
-    /// All entries since the snapshot. Of a long `raft.db`, the last ones and those that begin a term or list servers.
+    /// All entries since the snapshot. Of a long log, the last ones and those that begin a term or list servers.
     #[default]
     Whole,
     /// Only the last ones. They may not show the configuration.
@@ -68,7 +68,7 @@ impl Walk {
     }
 
     pub fn is_done(&self) -> bool {
-        self.last.is_some() && (self.next <= self.floor || self.extent == LogExtent::Tail && self.above >= MAX_TAIL)
+        self.last.is_some() && (self.next <= self.floor || self.extent == LogExtent::Tail && self.has_tail())
     }
 
     /// The entries above the snapshot that were not seen.
@@ -78,18 +78,27 @@ impl Walk {
 
     /// Whether it has a tail, and the entries so far suggest a long log.
     pub fn is_long(&self) -> bool {
-        let Some((_, last)) = self.last.filter(|_| self.above >= MAX_TAIL) else { return false };
+        let Some((_, last)) = self.last.filter(|_| self.has_tail()) else { return false };
         (self.above as u64 / (last - self.next)).saturating_mul(last - self.floor) > LONG
+    }
+
+    pub fn has_tail(&self) -> bool {
+        self.above >= MAX_TAIL
+    }
+
+    /// The term of the lowest entry that was seen.
+    pub fn term(&self) -> Option<u64> {
+        self.terms.last().map(|lowest| lowest.term)
     }
 
     pub fn has_config(&self) -> bool {
         self.config.is_some()
     }
 
-    /// Takes the `value` of entry `index` in `raft.db`, and leaves out the entries above it.
-    pub fn leap(&mut self, file: &str, index: u64, value: Option<&[u8]>) -> Result<(), FormatFault> {
+    /// Takes what `file` holds as entry `index`, and leaves out the entries above it.
+    pub fn leap(&mut self, file: &str, index: u64, entry: Option<Entry>) -> Result<(), FormatFault> {
         (self.has_leapt, self.next) = (true, index);
-        self.take(file, index, Entry::from_msgpack(value.ok_or_else(|| self.gap(file))?), 0)
+        self.take(file, index, entry, 0)
     }
 
     /// Notes no more terms, since one may be left out from here on.
@@ -103,7 +112,7 @@ impl Walk {
         let entry = entry.filter(|entry| entry.index == index);
         let entry = entry.ok_or_else(|| FormatFault::Damaged(format!("{file} is corrupt in entry {index}")))?;
         if self.last.is_some() && index != self.next {
-            return Err(self.gap(file));
+            return Err(gap(file, self.next));
         }
         self.last.get_or_insert((entry.term, index));
         self.next = index;
@@ -146,7 +155,7 @@ impl Walk {
     /// Notes that the store at `path` has no further entry.
     pub fn finish(&mut self, path: &str) -> Result<(), FormatFault> {
         self.last.get_or_insert((0, 0));
-        if self.is_done() { Ok(()) } else { Err(self.gap(path)) }
+        if self.is_done() { Ok(()) } else { Err(gap(path, self.next)) }
     }
 
     /// The term and index of the last entry.
@@ -183,8 +192,8 @@ impl Walk {
         let reached = applied.filter(|applied| self.last.is_some() && self.next <= applied.index);
         logged.or(reached.map(|applied| &applied.config)).cloned()
     }
+}
 
-    fn gap(&self, path: &str) -> FormatFault {
-        FormatFault::Damaged(format!("{path} lacks entry {}, and no snapshot has it", self.next))
-    }
+pub(super) fn gap(path: &str, index: u64) -> FormatFault {
+    FormatFault::Damaged(format!("{path} lacks entry {index}, and no snapshot has it"))
 }

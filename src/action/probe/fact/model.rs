@@ -153,6 +153,7 @@ pub const FACTS: &[(&str, &[&str])] = &[
             "size",
             "db_size",
             "takeover",
+            "skimmed",
             "unmounted",
         ],
     ),

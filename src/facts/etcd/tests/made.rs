@@ -217,8 +217,40 @@ fn applied_segments_are_not_read_whole() {
     let log = writer.look();
     assert_eq!((last(&log), members(&log).len(), log.mark_at), ((2, 45), 2, Some(2)));
     assert!(writer.disk.bytes.load(Relaxed) < 1 << 20);
-    writer.applied(41).look();
+    writer.applied(3).look();
     assert!(writer.disk.bytes.load(Relaxed) > 32 << 20);
+}
+
+/// A last segment with 50 MB of entries in two terms, and a snapshot in the first. The last ten are not applied.
+fn long(size: usize) -> WalWriter {
+    let (mut writer, count) = (WalWriter::new(), 12_500_000 / size);
+    writer.put(1, 9).commit(2).put(count, size);
+    let snapshot = writer.index;
+    writer.put(1, 9).commit(snapshot).snapshot_file(snapshot, "one").snapshot(snapshot).put(count, size).term = 4;
+    let applied = writer.entry(0, &[]).put(2 * count, size).index;
+    writer.commit(applied).applied(applied).change(3, 2, &at("b", true)).put(9, 9).tail().resize(64_000_000, 0);
+    writer
+}
+
+#[test]
+fn a_skimmed_segment_tells_the_same() {
+    for (size, most) in [(16_000, 4 << 20), (900_000, 24 << 20)] {
+        let mut writer = long(size);
+        let (skimmed, bytes) = (writer.look(), writer.disk.bytes.load(Relaxed));
+        assert!(skimmed.skimmed && bytes < most, "{bytes}");
+        assert_eq!((last(&skimmed), members(&skimmed).len(), skimmed.terms.len()), ((4, writer.index), 2, 3));
+        // without members, the database stands in for nothing
+        patch(writer.file(DB), b"members", b"membera");
+        assert_eq!(EtcdLog { skimmed: false, members: None, ..skimmed }, EtcdLog { members: None, ..writer.look() });
+    }
+}
+
+#[test]
+fn damage_in_the_tail_of_a_skimmed_segment_is_found() {
+    let mut writer = long(16_000);
+    let end = usize::try_from(writer.look().takeover.unwrap().offset).unwrap();
+    writer.tail()[end - 5000] ^= 1;
+    assert_damage(&writer, "a wrong checksum");
 }
 
 #[test]

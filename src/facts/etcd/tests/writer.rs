@@ -2,8 +2,9 @@
 
 use std::sync::LazyLock;
 
-use crate::etcd::record::{self, CHAIN, ENTRY, METADATA, SNAPSHOT, STATE, encode, message, push_varint};
+use crate::etcd::record::{self, CHAIN, ENTRY, METADATA, SNAPSHOT, STATE, encode, message};
 use crate::etcd::{EtcdLog, read};
+use crate::protobuf::push_varint;
 use crate::testing::{Memory, finish};
 
 pub const DB: &str = "/one/member/snap/db";

@@ -8,6 +8,7 @@ use rmpv::Value;
 use crate::ReadFailure;
 use crate::bolt::fnv;
 use crate::disk::{FileReader, FolderEntry};
+use crate::protobuf::push_varint;
 use crate::raft::frames::CRC;
 use crate::testing::Memory;
 use refloat_base::BoxFuture;
@@ -98,24 +99,35 @@ pub fn set_meta(page: &mut [u8], at: usize, bytes: &[u8]) {
 pub const SEGMENT: usize = 4096;
 pub const BATCH: usize = 24;
 
-/// A segment with a batch for each entry. Its ID is its first index.
+/// A segment with a batch for each entry.
 pub fn segment(range: RangeInclusive<u8>, term: u8) -> Vec<u8> {
-    let base = usize::from(*range.start());
-    let (mut file, mut start) = (words(&[0x58eb_6b0d, base, base, 1], 8), 0);
-    for index in range {
-        let (kind, data) = if index == 1 { (5, config("one")) } else { (0, vec![7; 3]) };
-        let entry = [&[index, term, kind, u8::try_from(data.len()).unwrap()], &data[..], &[0]].concat();
+    let entry = |index| if index == 1 { (term.into(), 5, config("one")) } else { (term.into(), 0, vec![7; 3]) };
+    segment_of(u64::from(*range.start()), range.map(entry), 1, SEGMENT)
+}
+
+/// A segment of entries with their term, type and data, with so many in a batch. Its ID is its first index.
+pub fn segment_of(base: u64, entries: impl Iterator<Item = (u64, u64, Vec<u8>)>, batch: u64, size: usize) -> Vec<u8> {
+    let id = usize::try_from(base).unwrap();
+    let (mut file, mut start) = (words(&[0x58eb_6b0d, id, id, 1], 8), 0);
+    for (index, (term, kind, data)) in (base..).zip(entries) {
+        let mut entry = Vec::new();
+        for number in [index, term, kind, data.len() as u64] {
+            push_varint(&mut entry, number);
+        }
+        let entry = [entry, data, vec![0]].concat();
         file.extend([words(&[1, entry.len()], 4), entry].concat());
         file.resize(file.len().next_multiple_of(8), 0);
-        file.extend(words(&[3, CRC.checksum(&file[start..]) as usize], 4));
-        start = file.len();
+        if (index + 1 - base).is_multiple_of(batch) {
+            file.extend(words(&[3, CRC.checksum(&file[start..]) as usize], 4));
+            start = file.len();
+        }
     }
-    file.resize(SEGMENT, 0);
+    file.resize(size, 0);
     file
 }
 
 /// A folder `wal` of segments, each with its first index and, if it is sealed, its last.
-pub fn wal(codec: u8, segments: Vec<(u8, Option<u8>, Vec<u8>)>) -> Memory {
+pub fn wal(codec: u8, segments: Vec<(u64, Option<u64>, Vec<u8>)>) -> Memory {
     let (mut disk, mut list) = (Memory::default(), Vec::new());
     for (base, max, bytes) in segments {
         list.push(serde_json::json!({
