@@ -27,6 +27,8 @@ pub struct StepLogin {
     pub service_manager: Option<String>,
     /// What the inventory says about the services of the host.
     pub services: refloat_base::service::ServiceDescriptions,
+    /// The longest wait for a service that keeps ending.
+    pub give_up_after: Option<Duration>,
 }
 
 impl StepLogin {

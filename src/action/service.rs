@@ -331,10 +331,12 @@ fn limit(timeout: Duration) -> u64 {
 impl Change {
     /// The change script, preceded by `first`.
     fn text(&self, first: &str) -> String {
+        let (limit, factor) = (limit(self.work.timeout), patience::factor());
+        let give_up = self.login.give_up_after.filter(|_| !self.wait).map(|after| after.as_secs().to_string());
         manager::script(
             &self.name,
             &self.login.services,
-            &format!("limit={} factor={}\n{first}{CHANGE}", limit(self.work.timeout), patience::factor()),
+            &format!("limit={limit} factor={factor} give_up={}\n{first}{CHANGE}", give_up.unwrap_or_default()),
         )
     }
 

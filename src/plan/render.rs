@@ -64,7 +64,7 @@ pub fn surroundings(step: &Step, placement: &Placement, scope: &RunScope) -> Res
         Some(Sudo::No) => None,
         None => default_user(placement, scope),
     };
-    let mut login = StepLogin { user, ..StepLogin::default() };
+    let mut login = StepLogin { user, give_up_after: written.give_up_after, ..StepLogin::default() };
     for (name, template) in &written.env {
         if let Some(value) = template.render_unless_null(&view)? {
             let is_path = value.text.starts_with('/') && step.changes_hosts();

@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# What `service` does on a host, behind manager.sh and `limit`, the seconds that there are. Its arguments are the name, the
+# What `service` does on a host, behind manager.sh, `limit`, the seconds that there are, and `give_up`, those for a service that
+# keeps ending. Its arguments are the name, the
 # manager, the wish, whether it is to be enabled, how many seconds a service may take that does not stay, `begun` where a
 # start is over when the main process runs, `kill_after` in milliseconds, and the word for its mask, or `-`.
 name=$1 wanted=$3 enabled=$4 patience=$(($5 * factor)) begun=${6-} kill_after=${7-} mask=${8-} said=
@@ -37,6 +38,12 @@ in_time() {
   [ "$t" -ge "$patience" ] || return 0
   ! pauses && [ "$active.$late" = activating. ] && [ "$t" -lt "$limit" ]
 }
+# whether a service that was to start has kept ending for `give_up` seconds. runit shows an end only by its pause
+keeps_ending() {
+  [ "$wanted" = started ] && [ -n "${give_up-}" ] || return 1
+  case $ended.$run.$active in 0.changing.down|0.changing.finish|[1-9]*) ;; *) pauses && [ -z "$paused" ] || return 1;; esac
+  [ $(($(uptime) - ${first_end:=$(uptime)})) -ge $((give_up * factor)) ] && { pauses || [ "$active" != activating ]; }
+}
 # held WORD: whether it is so in six looks in a row, with the same pid, or the manager vouches for a stop.
 # It ends early when the state is the other one and
 # stays so, for a manager that is at it says so. Each start that systemd is asked for uses up its limit of them, so only
@@ -57,7 +64,7 @@ held() {
     if [ "$now" = "$pid" ]; then k=$((k+1)); else case $pid in ''|-|none) ;; *) ended=$((ended+1));; esac; k=1 pid=$now; fi
     [ "$now" = none ] || [ "$k" -le 5 ] || return 0
     [ "$idle" -le "$most" ] || return 1
-    [ "$now" != none ] || in_time || return 1
+    [ "$now" != none ] || { in_time && ! keeps_ending; } || return 1
     nap 0.2
   done
 }
@@ -77,7 +84,8 @@ yes.*' yes '*|no.*' no '*) ;;
 yes.*) order enable; sync_boot;;
 no.*) order disable; sync_boot;;
 esac
-look; since=$(uptime) old=$main
+look; since=$(uptime) old=$main first_end='' paused=''
+! pauses || paused=1
 case $wanted in
 started) word=running; is running || pauses || order start;;
 stopped)
