@@ -2,8 +2,8 @@
 # `make bench`: refloat, an unguarded floor and its peers side by side on a farm of real sshds. The peers are installed
 # into target/peers; where that fails the others are measured without them, and the table says so. What takes part is in
 # benches/side_by_side. ROUNDS is 5 if it is not given; ONLY names workloads, or is `clusters`, `copy`, `diagnose`,
-# `diagnose-large`, `large` or `outage`; WHO names contenders; PROFILE=release measures the build of `cargo install` in place of
-# `dist`.
+# `diagnose-large`, `large`, `outage` or `slow-link`; WHO names contenders; PROFILE=release measures the build of
+# `cargo install` in place of `dist`.
 set -eu
 profile=${PROFILE:-dist}
 cd "$(dirname "$0")/../.."
@@ -12,6 +12,7 @@ sh tests/scripts/packages.sh bench
 copy() { python3 -B benches/copy_file.py "${CARGO_TARGET_DIR:-target}/$profile/refloat" --rounds "${ROUNDS:-5}"; }
 clusters() { python3 -B benches/clusters.py "${CARGO_TARGET_DIR:-target}/$profile/refloat"; }
 outage() { python3 -B benches/outage.py "${CARGO_TARGET_DIR:-target}/$profile/refloat" --rounds "${ROUNDS:-5}"; }
+slow_link() { python3 -B benches/slow_link.py "${CARGO_TARGET_DIR:-target}/$profile/refloat"; }
 diagnose() { with_programs diagnose; }
 large() { with_programs large; }
 diagnose_large() {
@@ -25,7 +26,7 @@ with_programs() (
     python3 -B "benches/$1.py" "${CARGO_TARGET_DIR:-target}/$profile/refloat" --rounds "${ROUNDS:-5}"
 )
 case ${ONLY-} in
-    clusters | copy | diagnose | diagnose-large | large | outage)
+    clusters | copy | diagnose | diagnose-large | large | outage | slow-link)
         cargo build --profile "$profile" --locked
         "$(echo "$ONLY" | tr - _)"
         exit
@@ -45,6 +46,7 @@ cargo bench --profile "$profile" --locked --bench side_by_side --no-run
 [ -n "${ONLY-}" ] || diagnose
 [ -n "${ONLY-}" ] || large
 [ -n "${ONLY-}" ] || diagnose_large
+[ -n "${ONLY-}" ] || slow_link
 [ -n "${ONLY-}" ] || copy
 [ -n "${ONLY-}" ] || clusters
 cargo bench --profile "$profile" --locked --bench side_by_side -- --rounds "${ROUNDS:-5}" ${ONLY:+--only "$ONLY"} ${WHO:+--who "$WHO"}
