@@ -194,7 +194,7 @@ cases:
 
   - name: a lone copy that was asked stays running for the next diagnosis
     world: { consul_servers: *unread, "consul-[1:2]": { unreachable: true } }
-    expect: { outcome: failed, step: give-up, message: too few servers, changed: [ wake, rest, keep-running ] }
+    expect: { outcome: handed-over, step: give-up, changed: [ wake, rest, keep-running ] }
 
   - name: all were off for over a week
     params: { left: consul_servers }

@@ -228,7 +228,7 @@ cases:
       nomad_servers: { http: { "http://127.0.0.1:4646/v1/agent/join?address=10.0.0.2%3A4648": {} } }
       nomad-2:
         facts: &unknown { raft_log *: { error: an unknown format } }
-        after:
+        after: &tells
           wake:
             commands:
               raft.sh:
@@ -238,6 +238,13 @@ cases:
                     { "voter": true, "id": "id-2", "address": "10.0.0.2:4647" },
                     { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
     expect: { outcome: ok, changed: [ pause, wake, sleep, start ], skipped: [ accept-loss ] }
+
+  - name: a lone copy that was asked stays running for the next diagnosis
+    world:
+      nomad-2: { facts: *unknown, after: *tells }
+      nomad-1: { unreachable: true }
+      nomad-3: { unreachable: true }
+    expect: { outcome: handed-over, step: give-up, changed: [ wake, sleep, keep-running ] }
 
   - name: the server does not tell its last entry, and all is as before
     world:

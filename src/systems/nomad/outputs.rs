@@ -159,6 +159,8 @@ pub struct NomadTargets {
     pub paused: HostSet,
     /// The servers that start alone, to tell their last entry.
     pub to_ask: HostSet,
+    /// The newest copy, if it can only be read while it runs and no start can elect it.
+    pub to_keep_running: HostSet,
     /// The servers to stop. A rejoin moves their data aside.
     pub to_stop: HostSet,
     /// The servers that start together.
@@ -230,6 +232,7 @@ impl Promised<Nomad> for NomadStartPlan {
         outputs.targets.first = self.first;
         outputs.targets.later = self.later;
         outputs.targets.removed = self.removed;
+        outputs.targets.to_keep_running = self.to_keep_running;
         outputs.targets.awaited = self.awaited;
         outputs.targets.force.to_back_up = self.to_back_up;
     }

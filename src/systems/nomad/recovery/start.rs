@@ -74,6 +74,8 @@ pub struct NomadStartPlan {
     /// The leader, or else a server that will elect one.
     pub guide: Option<String>,
     pub to_stop: HostSet,
+    /// The newest copy, if it can only be read while it runs and no start can elect it.
+    pub to_keep_running: HostSet,
     /// The servers that start together.
     pub first: HostSet,
     /// The servers that start once there is a leader.
@@ -112,7 +114,11 @@ impl Recovery for NomadStart {
         let advice = quorum::advise(&quorum::ClusterReading { only, can_ask: false, ..cluster(servers) });
         let Advice { are, start, join, .. } = &advice;
         let stopped = self.named.intersection(&in_state(servers, ProcessState::Stopped)).without(paused);
-        self.check(servers, &stopped, &advice, refusals);
+        let asked = case.earlier.targets.to_ask.union(paused);
+        let to_keep_running = asked.intersection(advice.newest.as_slice()).only_if(!may_elect(&advice));
+        if to_keep_running.is_empty() {
+            self.check(servers, &stopped, &advice, refusals);
+        }
 
         let removed = stopped.intersection(&join.hosts);
         let untouched = self.named.without(&stopped.union(&start.stop).union(paused));
@@ -120,6 +126,7 @@ impl Recovery for NomadStart {
         NomadStartPlan {
             guide: guide(servers, &advice),
             to_stop: start.stop.clone(),
+            to_keep_running,
             first: start.first.clone(),
             later: start.later.clone(),
             awaited: untouched.union(&start.hosts).union(&removed),
@@ -157,14 +164,17 @@ impl NomadStart {
         refusals.on(named.without(&those(servers, has_copy)), CannotStartNomad::NoData);
         let newer = advice.cause(Cause::TWO_HISTORIES).union(&named.intersection(&are.ahead));
         refusals.on(newer, CannotStartNomad::NewerData);
-        let may_elect = are.electors.union(&are.with_leader).union(&are.unknown).union(&are.alive);
-        refusals.when(may_elect.is_empty() && answers.is_empty(), CannotStartNomad::TooFew);
+        refusals.when(!may_elect(advice) && answers.is_empty(), CannotStartNomad::TooFew);
         refusals.when(named.intersection(&join.hosts).len() > 1, CannotStartNomad::Strays);
         if refusals.is_empty() && (answers.is_empty() || start.hosts.is_empty()) {
             let startable = start.hosts.union(&join.hosts.without(&join.loses));
             refusals.on(stopped.without(&startable), CannotStartNomad::NoMember);
         }
     }
+}
+
+fn may_elect(Advice { are, .. }: &Advice) -> bool {
+    !are.electors.union(&are.with_leader).union(&are.unknown).union(&are.alive).is_empty()
 }
 
 fn guide(servers: &[NomadServer], Advice { are, start, newest, .. }: &Advice) -> Option<String> {
