@@ -65,6 +65,8 @@ pub struct DataCopy {
     pub made: i64,
     pub age_seconds: u64,
     pub form: CopyForm,
+    /// The target, if its run has renamed a link. A deletion leaves that.
+    pub target: Option<String>,
     /// This and the rest are known only on request.
     pub size_bytes: Option<u64>,
     pub end: Option<LogEnd>,
@@ -127,7 +129,13 @@ impl DataCopy {
 
     /// Whether a restore has made it of the data that it replaces.
     pub fn is_of_restore(&self) -> bool {
-        ["useless", "replaced"].contains(&self.kind.as_str()) || self.path.strip_suffix(".snap").is_some()
+        ["useless", "replaced"].contains(&self.kind.as_str())
+            || self.path.strip_suffix(".snap").is_some() && !self.is_to_load()
+    }
+
+    /// Whether it is the snapshot that a recovery has put there to load it.
+    pub fn is_to_load(&self) -> bool {
+        ["restore", "snapshot"].contains(&self.kind.as_str())
     }
 
     /// Whether it is work of its run that no client has used before: a clone, or a cluster that an undo has ended.
@@ -153,9 +161,9 @@ pub async fn of_server(host: &InspectedHost<'_>, data_dir: &str, in_full: bool) 
 
 /// The kind and the run in the name of a finished copy. PostgreSQL adds `+` to a name that is taken.
 fn origin(path: &str) -> Option<(&str, RunId)> {
-    let (name, run) =
-        path.trim_end_matches(".tar.gz").trim_end_matches(".snap").trim_end_matches('+').rsplit_once('-')?;
-    Some((name.rsplit('.').next()?, RunId::parse(run).filter(|run| run.began().is_some())?))
+    let stem = [".tar.gz", ".snap", ".db", "+"].into_iter().fold(path, str::trim_end_matches);
+    let (name, run) = stem.rsplit_once('-')?;
+    Some((name.rsplit(['.', '/']).next()?, RunId::parse(run).filter(|run| run.began().is_some())?))
 }
 
 fn bytes(kib: &str) -> Option<u64> {
@@ -214,6 +222,7 @@ fn describe(copy: &mut DataCopy, key: &str, value: &str) {
     match (key, &mut copy.form) {
         ("log", _) => copy.form = CopyForm::Raft(RaftLogAt { path: value.to_owned(), state_file: None }),
         ("state", CopyForm::Raft(at)) => at.state_file = Some(value.to_owned()),
+        ("link", _) => copy.target = Some(value.to_owned()),
         ("etcd", _) => copy.form = CopyForm::Etcd,
         ("postgres", _) => copy.form = CopyForm::Postgres { version: value.parse().unwrap_or(0) },
         ("bare", CopyForm::Unknown) => (copy.form, copy.standing) = (CopyForm::Bare, CopyStanding::Empty),

@@ -25,13 +25,16 @@ pub fn live(host: &str, listing: &CopyListing) -> String {
 
 /// The end and the size of a copy, and how it relates to the data in use.
 pub fn copy(kept: &DataCopy) -> String {
+    let link = kept.target.as_ref().map(|target| format!(" It is a link to {target}, which a deletion leaves."));
+    let link = link.unwrap_or_default();
     let standing = match kept.standing {
-        CopyStanding::Empty => return "It has no data.".to_owned(),
+        CopyStanding::Empty => return format!("It has no data.{link}"),
+        _ if kept.is_to_load() => "It is the snapshot that an unfinished run was to load",
         CopyStanding::Contained => "The cluster has its writes",
         CopyStanding::Followed => "It has followed the new leader, and has no writes of its own",
         CopyStanding::Differs => "It has entries that the cluster lacks",
         CopyStanding::Replaced => "A restore has replaced this data",
         CopyStanding::Unknown => "It cannot be compared with the data in use",
     };
-    format!("{standing}: {}.", figures(kept.end.as_ref(), kept.size_bytes))
+    format!("{standing}: {}.{link}", figures(kept.end.as_ref(), kept.size_bytes))
 }

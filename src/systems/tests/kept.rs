@@ -129,6 +129,24 @@ fn empty_start_is_not_healthy() {
 }
 
 #[test]
+fn snapshot_of_a_failed_restore_replaces_nothing() {
+    for path in [format!("/d/restore-{LATER}.snap"), format!("/d/snapshot-{LATER}.db")] {
+        let scene = Scene { more: format!("copy 2000 8 {path}\n"), ..Scene::rejoined("consul") };
+        assert_eq!(scene.listed(None)["run"], LATER);
+        let mut recording = Scene { copy: json!({ "state": "unknown" }), ..scene }.recording();
+        recording.context.copies = true;
+        let said = recording.survey()["copies"]["kept"].to_string();
+        assert!(said.contains("was to load") && !said.contains("has replaced"), "{said}");
+    }
+}
+
+#[test]
+fn link_is_listed_with_its_target() {
+    let scene = Scene { more: "link /mnt/raft\n".into(), ..Scene::rejoined("consul") };
+    assert!(scene.listed(None)["summary"].as_str().unwrap().contains("link to /mnt/raft, which a deletion leaves"));
+}
+
+#[test]
 fn snapshot_of_an_empty_start_hides_nothing() {
     assert_eq!(Scene { snapshots: 1, ..Scene::started_empty("consul") }.state(), "degraded");
 }
