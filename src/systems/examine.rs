@@ -6,6 +6,7 @@ use super::cause::Cause;
 use super::changes::{self, SettingsEdit};
 use super::fact::{CertificateIn, LastExitOf, VolumeOf};
 use super::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ask_if};
+use super::raft::read::is_bad_entry;
 use super::text::mentions;
 use super::witness::Testimony;
 use super::{tls, trouble};
@@ -29,6 +30,12 @@ const LOADING: ReadOnlyScript = ReadOnlyScript { name: "loading.sh", text: inclu
 const UNCHANGED: ReadOnlyScript = ReadOnlyScript {
     name: "unchanged.sh",
     text: r#"last=$(find -H "$@" -exec stat -c %Z {} + | sort -n | tail -n 1); [ -n "$last" ] && echo $(($(date +%s) - last))"#,
+};
+
+/// The same for the files of a Raft log. The undo of a failed start changes their folder.
+const LOG_UNCHANGED: ReadOnlyScript = ReadOnlyScript {
+    name: "unchanged.sh",
+    text: r#"last=$(find -H "$1" -mindepth 1 -exec stat -c %Z {} + | sort -n | tail -n 1); [ -n "$last" ] && echo $(($(date +%s) - last))"#,
 };
 
 /// A server, as its settings describe it.
@@ -181,10 +188,13 @@ pub async fn signs(host: &InspectedHost<'_>, subject: &ExaminedServer, api: ApiS
     );
     exit.failed = if may_crash { exit.failed } else { Some(false) };
     let mut signs = ServerSigns { reachable: true, api, exit: Some(exit), edits, ..ServerSigns::default() };
-    if signs.failure().is_some() {
-        let paths: Vec<&str> =
-            std::iter::once(&subject.data_dir).chain(&subject.settings).map(String::as_str).collect();
-        signs.unchanged_seconds = Some(host.script(UNCHANGED, &paths).await.and_then(ScriptOutput::json));
+    if let Some(failure) = signs.failure() {
+        let (script, paths): (_, Vec<&str>) = if is_bad_entry(failure) && subject.store != subject.data_dir {
+            (LOG_UNCHANGED, vec![&subject.store])
+        } else {
+            (UNCHANGED, std::iter::once(&subject.data_dir).chain(&subject.settings).map(String::as_str).collect())
+        };
+        signs.unchanged_seconds = Some(host.script(script, &paths).await.and_then(ScriptOutput::json));
         signs.api = ApiState::Silent;
     } else {
         signs.disk_hangs = blocked.map(|answer| answer.and_then(ScriptOutput::json));

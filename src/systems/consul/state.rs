@@ -40,7 +40,7 @@ const DOOMED: [&str; 2] = ["rejoin_age_max", "error reading server metadata"];
 pub fn ending(error: &str) -> ExitMeaning {
     if mentions(error, &["rejoin_age_max", "peers.json", "invalid database"]) {
         ExitMeaning::ReadAnew
-    } else if error.contains("failed to decode request") || read::is_bad_page(error) {
+    } else if error.contains("failed to decode request") || read::is_bad_entry(error) {
         // raft.db has no checksums
         ExitMeaning::Damage
     } else if mentions(&error.to_lowercase(), &["raft", "bolt"]) {

@@ -8,12 +8,13 @@ use crate::cause::Cause;
 use crate::checks::ReadingResult;
 use crate::etcd::refusals::EtcdProblem;
 use crate::examine::{ExaminedServer, ServerCondition, ServerSigns};
-use crate::fact::EtcdLogAt;
+use crate::fact::{DiskLog, EtcdLogAt};
 use crate::raft::census::UnseenServers;
 use crate::raft::compare::ServerProfile;
 use crate::raft::{ProductNames, RaftServer, RaftServers};
 use crate::tls::ServerTls;
 use refloat_facts::etcd::{EtcdLog, WalMember};
+use refloat_facts::raft::RaftLog;
 use refloat_facts::settings::FoundSettings;
 use refloat_facts::volume::Volume;
 use refloat_quorum::{HostSet, ServerReading, ServerRole, ServingState};
@@ -197,6 +198,10 @@ impl EtcdServers {
             reading: server.reading.clone(),
             profile: server.profile.clone(),
             age_seconds: server.subject.age_seconds,
+            disk: DiskLog {
+                log: RaftLog { error: server.own.disk.error.clone(), ..RaftLog::default() },
+                ..DiskLog::default()
+            },
             ..RaftServer::default()
         };
         RaftServers { all: self.all.iter().map(shared).collect(), gaps: self.gaps.clone() }

@@ -37,6 +37,15 @@ etcdctl --command-timeout 40s endpoint hashkv --rev "$REVISION" -w json 2>&1 | s
 const DAMAGE: &str = "crc mismatch|invalid database|checksum error|find database snapshot|freepages|invalid page|\
     already freed|file size too small|error: fault|tocommit|fault address|failed to unmarshal|assertion failed";
 
+/// The errors of a corrupt WAL. offline.sh has them too.
+const WAL_DAMAGE: [&str; 3] = ["crc mismatch", "max entry size limit exceeded", "proto: "];
+/// Prints the error with which a replay has failed on the WAL, unless that has changed since.
+const REPLAY_FAILED: ReadOnlyScript = ReadOnlyScript {
+    name: "replay-failed.sh",
+    text: r#"note=$1/refloat-replay-failed
+[ ! -f "$note" ] || [ -n "$(find -H "${2:-$1/member/wal}" -name '*.wal' -newer "$note")" ] || head -c 400 "$note""#,
+};
+
 /// The readings that only some inspections need.
 #[derive(Clone, Copy)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a reading of its own")]
@@ -151,6 +160,29 @@ impl EtcdServer {
             self.signs = signs;
             self.has_read_log = log.is_some();
             self.own.disk = log.unwrap_or_default();
+            if self.own.disk.skimmed && self.own.disk.state == LogState::Read && !self.live.works {
+                self.heed_failed_start(host).await;
+            }
+        }
+    }
+
+    /// Takes etcd's word for damage in the part of its WAL that was not read. Its database may still be sound.
+    async fn heed_failed_start(&mut self, host: &InspectedHost<'_>) {
+        let noted = host.script(REPLAY_FAILED, &[&self.own.data_dir, &self.own.wal_dir]).await;
+        let noted = noted.and_then(ScriptOutput::text).ok().filter(|error| !error.trim().is_empty());
+        let failure = self.signs.failure().filter(|error| mentions(error, &WAL_DAMAGE));
+        if let Some(error) = noted.as_deref().or(failure) {
+            let damage = Some(format!("etcd cannot read its WAL: {}", error.trim()));
+            let disk = std::mem::take(&mut self.own.disk);
+            self.own.disk = EtcdLog {
+                state: LogState::Damaged,
+                damage,
+                term: None,
+                index: None,
+                terms: Vec::new(),
+                takeover: None,
+                ..disk
+            };
         }
     }
 
@@ -289,6 +321,7 @@ impl EtcdServer {
             problem.map(|why| (Cause::NOT_MANAGED, why.to_string())).or(barred.map(|why| (Cause::CERTIFICATE, why)));
         let copy_why = disk.error.clone().or((disk.fenced == Some(true)).then(|| "fenced".into()));
         let copy_why = copy_why.or(disk.damage.clone()).or((ending == ExitMeaning::Damage).then(|| error.to_owned()));
+        let copy_why = copy_why.or((disk.skimmed && !live.works).then(|| read::SKIMMED.into()));
         let is_bare = live.works && own.problem.is_none() && is_spent(disk.state);
         let setup = setup.or(is_bare.then(|| (Cause::DAMAGED, copy_why.clone().unwrap_or("no data".into()))));
         let other = is_shut.then(|| (Cause::REQUESTS_FAIL, "the others do not reach its client port".into()));

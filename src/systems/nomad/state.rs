@@ -28,7 +28,7 @@ fn ending(error: &str, server: &NomadServer) -> ExitMeaning {
         _ if is_mounted || error.contains("peers.json") => ExitMeaning::ReadAnew,
         _ if server.has_data == Some(false) && !server.own.torn.is_empty() => ExitMeaning::ReadAnew,
         // raft.db has no checksums, so only Nomad finds a changed byte
-        _ if read::is_bad_page(error) || mentions(error, &["failed to decode request", "failed to get log"]) => {
+        _ if read::is_bad_entry(error) || mentions(error, &["failed to decode request", "failed to get log"]) => {
             ExitMeaning::Damage
         }
         _ if !server.running && error.to_lowercase().contains("start raft") => ExitMeaning::Storage,

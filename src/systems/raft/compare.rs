@@ -157,7 +157,9 @@ pub async fn check(hosts: &[InspectedHost<'_>], servers: Vec<(&mut ServerReading
     };
     if is_survey && readings.iter().all(is_bare) {
         for ((host, reading), profile) in hosts.iter().zip(&mut readings).zip(&profiles) {
-            match ask_if(is_peer(reading) && host.is_up(), fenced::read(&host.within(10), profile)).await.transpose() {
+            let host = host.within(if reading.log.index > Some(0) { 60 } else { 10 });
+            match ask_if(is_peer(reading) && host.is_up(), fenced::read(&host, profile, &reading.log)).await.transpose()
+            {
                 Ok(found) => reading.fenced = found.flatten(),
                 Err(why) => reading.uncompared = Some(uncompared("fenced copies", why)),
             }

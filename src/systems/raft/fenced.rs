@@ -7,7 +7,7 @@ use crate::fact::RaftLogAt;
 use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput};
 use crate::raft::evidence::RaftEvidence;
 use refloat_facts::LogState;
-use refloat_quorum::{RaftPosition, SetAsideLog};
+use refloat_quorum::{LogKind, LogReading, RaftPosition, SetAsideLog};
 
 /// Lists the logs that were moved aside, and the backups. It takes the log in use and `copies_at`, and fails if the
 /// folder of either cannot be read.
@@ -23,15 +23,32 @@ fn run_of(file: &str) -> &str {
     file.trim_end_matches(".tar.gz").rsplit('-').next().unwrap_or_default()
 }
 
-/// A server's latest copy that is not shown to be useless.
-pub(super) async fn read(host: &InspectedHost<'_>, profile: &ServerProfile) -> HostAnswer<Option<SetAsideLog>> {
-    let Some(RaftLogAt { path, state_file }) = profile.raft_log() else { return Ok(None) };
+/// Whether a backup has the long log on which a start has failed. No reading shows that damage in either.
+async fn has_same_log(host: &InspectedHost<'_>, backup: &str, at: &RaftLogAt, failed: &LogReading) -> bool {
+    if failed.state != Some(LogKind::Damaged) || failed.index.is_none() || backup.ends_with(".tar.gz") {
+        return false;
+    }
+    let inside = |path: &String| format!("{backup}/{}", path.rsplit('/').next().unwrap_or_default());
+    let log = host.fact(RaftLogAt { path: inside(&at.path), state_file: at.state_file.as_ref().map(inside) }).await.log;
+    log.skimmed && (log.term, log.index) == (failed.term, failed.index)
+}
+
+/// A server's latest copy that is not shown to be useless. `in_use` is the log that it has now.
+pub(super) async fn read(
+    host: &InspectedHost<'_>,
+    profile: &ServerProfile,
+    in_use: &LogReading,
+) -> HostAnswer<Option<SetAsideLog>> {
+    let Some(at @ RaftLogAt { path, state_file }) = profile.raft_log() else { return Ok(None) };
     let listed = host.script(LIST, &[path, &profile.copies_at]).await.and_then(ScriptOutput::text)?;
     // any other ending is that of an unfinished backup
     let mut files: Vec<&str> = listed.lines().filter(|file| !run_of(file).contains('.')).collect();
     files.sort_by_key(|file| run_of(file));
     for file in files.into_iter().rev() {
         let Some(ending) = file.strip_prefix(path) else {
+            if has_same_log(host, file, at, in_use).await {
+                continue;
+            }
             return Ok(Some(SetAsideLog { file: file.into(), last: None }));
         };
         let state_file = state_file.as_ref().map(|name| format!("{name}{ending}"));

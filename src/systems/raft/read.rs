@@ -3,10 +3,14 @@
 use serde::Deserialize;
 
 use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript};
+use crate::text::mentions;
 use refloat_facts::LogState;
 use refloat_facts::last_exit::Leaderless;
 use refloat_facts::raft::RaftLog;
 use refloat_quorum::{self as quorum, LogKind, LogReading, RaftMember, RaftPosition, RecoveryNote, TriedPorts};
+
+/// The remark on a log whose middle was left unread.
+pub const SKIMMED: &str = "its long log was read in part; a start checks the rest";
 
 const REACH: ReadOnlyScript = ReadOnlyScript { name: "reach.sh", text: include_str!("reach.sh") };
 const AGENTS: ReadOnlyScript = ReadOnlyScript { name: "agents.sh", text: include_str!("agents.sh") };
@@ -140,8 +144,13 @@ pub fn checksums(log: &RaftLog) -> Vec<quorum::TermChecksums> {
 }
 
 /// Whether an error is a panic on a page of raft.db.
-pub fn is_bad_page(error: &str) -> bool {
+fn is_bad_page(error: &str) -> bool {
     error.split_once("panic: ").is_some_and(|(_, rest)| rest.contains("page"))
+}
+
+/// Whether a server has ended because it cannot read an entry of its own log, with or without a peers.json.
+pub fn is_bad_entry(error: &str) -> bool {
+    is_bad_page(error) || mentions(error, &["failed to get log at index", "panic: log not found", "panic: msgpack"])
 }
 
 pub fn kind(state: LogState) -> LogKind {

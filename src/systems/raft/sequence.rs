@@ -15,7 +15,7 @@ use crate::text::distinct;
 use crate::trouble::{self, FailedReply};
 use refloat_facts::LogState;
 use refloat_facts::settings::FoundSettings;
-use refloat_quorum::{ProcessState, ServerReading, ServerRole, ServingState};
+use refloat_quorum::{ProcessState, RecoveryNote, ServerReading, ServerRole, ServingState};
 
 /// The steps in which a product differs from the others, in their order.
 pub trait RaftProduct: HintSources {
@@ -187,11 +187,19 @@ fn copy<D>(server: &RaftServer<D>) -> (LogState, Option<String>) {
         _ if server.has_peers_json == Some(true) => {
             unknown("a peers.json replaces its configuration at the next start".to_owned())
         }
-        LogState::Read if server.disk.skimmed => {
-            (LogState::Read, Some("its long log was read in part; a start checks the rest".to_owned()))
-        }
+        LogState::Read if server.disk.skimmed => (LogState::Read, Some(read::SKIMMED.to_owned())),
         state => (state, None),
     }
+}
+
+/// Whether the note is of a run whose start has found damage in this long log. Its disk has not gone back then, and no
+/// better copy was set aside unless a server was fenced.
+fn is_of_failed_start<D>(note: RecoveryNote, server: &RaftServer<D>, copy: LogState, all: &[RaftServer<D>]) -> bool {
+    let disk = &server.disk;
+    let is_its_end =
+        matches!(note, RecoveryNote::Entry(last) if (disk.term, disk.index) == (Some(last.term), Some(last.index)));
+    let has_failed = disk.skimmed && disk.state == LogState::Read && copy == LogState::Damaged;
+    has_failed && is_its_end && all.iter().all(|other| other.disk.state != LogState::Empty)
 }
 
 /// Examines a server, and makes its reading. Pure.
@@ -213,7 +221,7 @@ fn assess<P: RaftProduct>(server: &mut Server<P>, all: &[Server<P>]) {
         address_guessed: server.own_rpc_address.is_none(),
         leader: server.status.leader.clone().filter(|at| !at.is_empty()),
         log: read::log(condition.copy, server.status.stats.as_ref(), &server.disk),
-        noted: server.noted,
+        noted: server.noted.filter(|note| !is_of_failed_start(*note, server, condition.copy, all)),
         ..condition.reading(&server.name)
     };
     server.cause = condition.cause;

@@ -75,6 +75,32 @@ fn limit_suggests_no_repair() {
     assert!(!has(&slow, "epair") && !has(&large, "epair") && has(&said("Permission denied"), "beyond repair"));
 }
 
+/// The survey of a lone etcd that is stopped, with this log and this note of a replay.
+fn stopped_etcd(change: impl Fn(&mut Json), note: &str) -> Json {
+    let stopped = |found: &mut Json| found["launch"]["running"] = false.into();
+    Recording::of("etcd", "lost")
+        .change("etcd-1", "settings", stopped)
+        .like("etcd-1", "state.sh", &json!({ "exit": 0, "stdout": "{}", "stderr": "" }))
+        .change("etcd-1", "etcd_log", change)
+        .like("etcd-1", "replay-failed.sh", &json!({ "exit": 0, "stdout": note, "stderr": "" }))
+        .survey()
+}
+
+#[test]
+fn limit_of_etcd_suggests_no_repair() {
+    let slow = |log: &mut Json| *log = json!({ "state": "unknown", "error": "too slow: only 9 MiB came within 300 s" });
+    let said = stopped_etcd(slow, "")["messages"]["unread"].take();
+    assert!(has(&said, "9 MiB") && has(&said, "--patience") && !has(&said, "epair"), "{said}");
+}
+
+#[test]
+fn failed_replay_leads_to_the_database() {
+    let skimmed = |log: &mut Json| (log["skimmed"], log["applied"]) = (true.into(), 9.into());
+    let (sound, corrupt) = (stopped_etcd(skimmed, ""), stopped_etcd(skimmed, "walpb: crc mismatch"));
+    assert!(sound["next"] == "force" && sound.to_string().contains("its long log was read in part"));
+    assert!(corrupt["next"] != "force" && has(&corrupt["messages"]["damaged"], "sound database"), "{corrupt}");
+}
+
 #[test]
 fn skimmed_log_is_said() {
     let found = Recording::of("nomad", "stopped").change("nomad-2", "raft_log", |log| log["skimmed"] = true.into());

@@ -252,6 +252,7 @@ fn settings_and_errors() {
     assert_eq!(api("{{ GetPrivateIP }}"), "http://[fd00::1]:8500");
     assert_eq!(ConsulConfig { rejoin_age: Some("1h30m".into()), ..ConsulConfig::default() }.rejoin_seconds(), 5400);
     assert_eq!(ending("panic: failed to decode request: EOF"), ExitMeaning::Damage);
+    assert_eq!(ending("recovery failed: failed to get log at index 70: log not found"), ExitMeaning::Damage);
 }
 
 /// The healthy cluster, in which consul-1 has these errors in its log.

@@ -67,6 +67,13 @@ fn fenced_copy_is_named_before_a_restore() {
     let said =
         &bare.clone().add("nomad-2", &format!("fenced.sh {used} /var/lib/nomad/server"), &backups).survey()["messages"];
     assert_says(&said["rolled_back"], "put the files of /d.before-01.tar.gz in place");
+    let failed = |log: &mut Json| *log = json!({ "state": "damaged", "damage": "bad", "term": 2, "index": 25 });
+    let beside = |index: u64| {
+        let backup = json!({ "state": "read", "term": 2, "index": index, "skimmed": true });
+        let all = bare.clone().change("nomad-2", "raft_log", failed).like("nomad-2", "before-01/raft", &backup);
+        all.like("nomad-2", "fenced.sh", &printed("/d.before-01")).survey()["messages"].to_string()
+    };
+    assert!(beside(24).contains("put the files of") && !beside(25).contains("put the files of"));
     let log = json!({ "state": "read", "term": 2, "index": 25 });
     let fenced = bare.add(
         "nomad-3",

@@ -182,8 +182,11 @@ impl<'a> Looker<'a> {
     }
 
     /// The run that has left a cluster in trouble halfway. A new run may not fit its hosts.
+    /// One that has failed would fail again on corrupt data, so it does not count then.
     pub fn halfway<'l>(&self, look: &'l Look) -> Option<&'l ListedRun> {
-        look.past.halfway(&self.search.inventory()).filter(|_| look.view.state != Health::Healthy)
+        let is_damaged = look.view.causes.iter().any(|cause| cause.code == "damaged");
+        let halfway = look.past.halfway(&self.search.inventory());
+        halfway.filter(|run| look.view.state != Health::Healthy && (!is_damaged || run.is_cut_off()))
     }
 
     /// The exit code, with what the risks of the last look call for.
