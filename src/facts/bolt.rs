@@ -103,7 +103,7 @@ impl<'a> BoltTransaction<'a> {
             path: path.to_owned(),
             held: HashMap::new(),
             order: VecDeque::new(),
-            misses: Some(0),
+            misses: None,
             fetched: 0,
             taken: 0,
         };
@@ -121,6 +121,11 @@ impl<'a> BoltTransaction<'a> {
             }
             _ => Err(damaged(path, &format!("is cut short: it has {size} bytes for {} pages", meta.pages))),
         }
+    }
+
+    /// Fetches ever more blocks at once from now on, for a long walk.
+    pub fn read_ahead(&mut self) {
+        self.blocks.misses.get_or_insert(0);
     }
 
     /// Fetches small blocks from now on, for keys that lie far apart.
@@ -318,9 +323,9 @@ impl Blocks<'_> {
         Ok(bytes)
     }
 
-    /// Fetches a block. After the first few, its neighbours come too: a long walk needs them.
+    /// Fetches a block, and its neighbours if it reads ahead.
     async fn fetch(&mut self, block: u64) -> Result<(), ReadFailure> {
-        let count = 1 << self.misses.unwrap_or(0).saturating_sub(5).min(4);
+        let count = 1 << self.misses.unwrap_or(0).min(4);
         let first = block - block % count;
         self.misses = self.misses.map(|misses| misses + 1);
         self.fetched += count * self.unit;

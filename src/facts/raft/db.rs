@@ -41,6 +41,9 @@ pub(super) async fn walk(
             {
                 return landmarks.visit(bolt, &logs, path, walk).await.and(freelist);
             }
+            if walk.has_tail() {
+                bolt.read_ahead();
+            }
             let Some((key, value)) = bolt.previous(&mut cursor).await? else { break };
             let key = key.try_into().map_err(|_| FormatFault::Damaged(format!("{path} has a key that is no index")))?;
             walk.take(path, u64::from_be_bytes(key), Entry::from_msgpack(&value), value.len())?;

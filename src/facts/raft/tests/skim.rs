@@ -61,7 +61,7 @@ fn without_checksums(log: RaftLog) -> RaftLog {
 fn skimmed_log_tells_the_same() {
     for disk in [db(&long(170)), snapshot(db(&long(170)[100..].to_vec()), "1", 100, "")] {
         let ((skimmed, bytes), whole) = (on_host(&disk, ""), log(&disk));
-        assert!(skimmed.skimmed && !whole.skimmed && bytes < 10 << 20, "{bytes}");
+        assert!(skimmed.skimmed && !whole.skimmed && bytes < 5 << 20, "{bytes}");
         assert_eq!((skimmed.state, skimmed.since), (Read, Some(266)));
         let last = |log: &RaftLog| log.checksums.last().map(|term| (term.term, term.index + term.crc.len() as u64));
         assert_eq!((skimmed.checksums.len(), last(&skimmed)), (1, last(&whole)));
