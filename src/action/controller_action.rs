@@ -63,6 +63,8 @@ pub struct ControllerOutcome {
     pub note_parts: Vec<String>,
     /// Time to pause afterwards.
     pub pause: Duration,
+    /// The versions that an inspection has found, and with which no built-in runbook has run.
+    pub untested: Vec<refloat_inspect::system::UntestedVersion>,
 }
 
 /// The way in which a run ends early.

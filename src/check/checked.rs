@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::path::PathBuf;
 
+use indexmap::IndexSet;
 use serde_json::Value;
 
 use super::planned::PlannedRunbook;
@@ -52,6 +53,12 @@ pub fn unique_names(checked: &[CheckedRunbook]) -> Vec<String> {
         _ => format!("{} ({})", one.name, one.runbook.display()),
     };
     checked.iter().map(name).collect()
+}
+
+/// The remarks on the servers' versions with which no built-in runbook has run, each once.
+pub fn untested(checked: &[CheckedRunbook]) -> IndexSet<String> {
+    let states = checked.iter().filter_map(|one| one.state.as_ref().ok());
+    states.flat_map(|state| state.untested().values()).map(ToString::to_string).collect()
 }
 
 /// The exit code of several checks, and of invalid settings, is the worst one. Having checked nothing is no success.

@@ -36,7 +36,7 @@ mod ungrouped;
 pub use alert_rules::{AlertingRules, RulesError};
 pub use alerts::{early_round, is_busy, round, urgent};
 pub use by_hand::ByHand;
-pub use checked::{CheckedRunbook, document, exit, unique_names, worst};
+pub use checked::{CheckedRunbook, document, exit, unique_names, untested, worst};
 pub use checker::{RunbookChecker, StartedCheck};
 pub use copies::copies_runbook;
 pub use coverage::CheckCoverage;

@@ -50,6 +50,8 @@ pub enum NoteCode {
     Symptom(SymptomHosts),
     /// The steps that a check could not look at, among so many that change hosts.
     Unchecked { steps: Vec<UncheckedStep>, changing: usize },
+    /// A server has a version, such as `Consul 1.22`, with which no built-in runbook has run.
+    Untested { version: String },
     /// An `end` step has taken effect. The text is its message.
     Ended { handed_over: bool },
     /// After the last step, the symptom of the step `of` is present or unknown.

@@ -99,6 +99,7 @@ pub struct RunState {
     given_up: IndexSet<String>,
     /// The hosts whose backups were seen since the last undo.
     backed_up: IndexSet<String>,
+    untested: IndexMap<String, Redacted>,
     /// The `end` step that has ended the run.
     pub(super) early_end: Option<EarlyEnd>,
     /// The symptom that was not seen to be gone after the last step.
@@ -151,6 +152,7 @@ impl RunState {
             discarded: IndexSet::new(),
             given_up: IndexSet::new(),
             backed_up: IndexSet::new(),
+            untested: IndexMap::new(),
             early_end: None,
             lingering: None,
             recovery: None,
@@ -175,6 +177,11 @@ impl RunState {
 
     pub fn has_backup(&self, host: &str) -> bool {
         self.backed_up.contains(host)
+    }
+
+    /// The servers' versions with which no built-in runbook has run, each with its remark.
+    pub fn untested(&self) -> &IndexMap<String, Redacted> {
+        &self.untested
     }
 
     /// The next event. A refused one leaves the state as it was.
@@ -377,6 +384,7 @@ impl RunState {
                     Some(NoteCode::Discarded { hosts }) => self.discarded.extend(hosts.iter().cloned()),
                     Some(NoteCode::LossAccepted { hosts }) => self.given_up.extend(hosts.iter().cloned()),
                     Some(NoteCode::BackedUp { hosts }) => self.backed_up.extend(hosts.iter().cloned()),
+                    Some(NoteCode::Untested { version }) => self.untested.extend([(version.clone(), text.clone())]),
                     _ => {}
                 }
                 if let (None, Some(opening)) = (by, step.as_ref().and_then(|step| self.open_now(step))) {

@@ -48,6 +48,14 @@ pub trait System: Sized + Sync + 'static {
         std::future::ready(RiskOutlook::default())
     }
 
+    /// Finds the servers' programs that are newer than any that has run. Only the first inspection of a way calls it.
+    fn untested(
+        _request: &InspectionRequest<'_, Self>,
+        _read: &Self::Read,
+    ) -> impl Future<Output = Vec<UntestedVersion>> + Send {
+        std::future::ready(Vec::new())
+    }
+
     /// All reasons for which a way may be refused.
     fn reasons(way: Self::Way) -> Vec<ListedReason>;
 
@@ -60,6 +68,15 @@ pub trait System: Sized + Sync + 'static {
 pub struct RiskOutlook {
     pub risks: Json,
     pub copies: Json,
+}
+
+/// A version with which no built-in runbook has run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UntestedVersion {
+    /// The program with its major and minor version, such as `Consul 1.22`.
+    pub name: String,
+    /// One line for people, with the drill that would try it.
+    pub remark: String,
 }
 
 /// The input of an inspection.
@@ -156,6 +173,7 @@ pub struct InspectionOutput {
     pub refusals: Refusals,
     pub deferred: Refusals,
     pub needs: HostSet,
+    pub untested: Vec<UntestedVersion>,
 }
 
 pub trait AnySystem: Sync {
@@ -245,13 +263,15 @@ async fn output<S: System>(request: &InspectionRequest<'_, S>) -> (InspectionOut
     let read = S::read(request).await;
     let InspectionContext { risks, copies, .. } = request.context;
     let outlook = if risks || copies { S::risks(request, &read).await } else { RiskOutlook::default() };
+    let is_first = request.way.is_some() && request.earlier.is_none();
+    let untested = if is_first { S::untested(request, &read).await } else { Vec::new() };
     let Inspection { servers, cluster, targets, refusals, deferred, needs, remarks, may_pass } =
         S::judge(request, read);
     let hosts = || request.hosts.iter().map(|(host, _)| host);
     let reachable = hosts().filter(|host| host.is_up()).map(|host| host.name).collect();
     let common = Common::new(&hosts().map(|host| host.name).collect(), &reachable, servers, targets, &refusals);
     let outputs = json!(Outputs { own: cluster, common: Common { remarks, outlook, ..common } });
-    (InspectionOutput { outputs, refusals, deferred, needs }, may_pass)
+    (InspectionOutput { outputs, refusals, deferred, needs, untested }, may_pass)
 }
 
 impl<S: System> AnySystem for S {

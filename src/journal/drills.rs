@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::Journal;
 use super::error::JournalError;
 use super::listed::ListFilter;
+use super::store::Store;
 use super::store::blocking;
 use refloat_base::ids::RunId;
 use refloat_event::{RunMode, Verdict};
@@ -40,6 +41,16 @@ pub struct DrillResult {
     /// The job of a server that ran it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub job: Option<String>,
+    /// The versions in its lab with which no built-in runbook had run, such as `Consul 1.22`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub untested: Vec<String>,
+}
+
+/// The untested versions with which a drill has recovered its lab.
+pub(super) async fn drilled_versions(store: &dyn Store) -> Result<Vec<String>, JournalError> {
+    let stored = store.documents(KIND, None).await?;
+    let results = stored.iter().filter_map(|(_, json)| serde_json::from_str::<DrillResult>(json).ok());
+    Ok(results.filter(|result| result.as_expected && result.recovered).flat_map(|result| result.untested).collect())
 }
 
 impl Journal {

@@ -252,6 +252,11 @@ impl RunLog {
         Ok(state.and_then(|state| Some(state.closed()?.1.verdict)))
     }
 
+    /// The untested versions with which a drill of this journal has passed.
+    pub async fn drilled_versions(&self) -> Result<Vec<String>, JournalError> {
+        super::drills::drilled_versions(&*self.0.store).await
+    }
+
     /// Starts listening for requests from other processes.
     pub fn requests(&self) -> Result<RunRequestInbox, JournalError> {
         let (sender, heard) = mpsc::unbounded_channel();

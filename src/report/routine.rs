@@ -23,8 +23,8 @@ pub(super) fn is_routine(kind: &EventKind) -> bool {
         | EventKind::CursorTaken { .. }
         | EventKind::LogNoted { .. }
         | EventKind::TargetPicked { .. }
-        // the end of the run says it
-        | EventKind::Noted { note: Some(NoteCode::Lingers { .. }), .. } => true,
+        // the end of the run says it, or its question
+        | EventKind::Noted { note: Some(NoteCode::Lingers { .. } | NoteCode::Untested { .. }), .. } => true,
         EventKind::DutyOpened { step, .. } | EventKind::DutyClosed { step, done: true, .. } if is_pause(step) => true,
         EventKind::Noted { note: Some(NoteCode::Shown(shown)), .. } => shown.diff,
         EventKind::UnitOutput { omitted, .. } => *omitted == 0,

@@ -26,6 +26,7 @@ pub mod raft;
 pub mod recovery;
 pub mod risks;
 pub mod snapshot_limits;
+pub mod tested;
 pub mod text;
 pub mod tls;
 pub mod trouble;

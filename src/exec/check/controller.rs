@@ -146,6 +146,7 @@ impl Check<'_> {
         let found = self.run.inspect(self.at, inspect, step, given).await;
         let InspectionOutcome { outcome: said, evidence, .. } =
             found.inspect_err(|_| self.at.scope.foresee(&step.id.value, place.unwrap_or_default()))?;
+        self.run.note_untested(step, &said.untested).await?;
         for (host, answers) in evidence.into_iter().filter(|_| self.dry.whole_values) {
             let what = self.run.redactor().redact(format!("answers = {answers}"));
             self.foresee(step, Some(&Placement::at(host)), Forecast::Known { what }).await?;

@@ -18,7 +18,7 @@ use refloat_base::words::names;
 use refloat_event::{EventKind, GateAnswer, NoteCode, QuestionKind};
 use refloat_journal::RunLog;
 use refloat_plan::HostValues;
-use refloat_runbook::{ANSWER, Approvers, Gate, GateInput, Step, as_typed};
+use refloat_runbook::{ANSWER, Approvers, Gate, GateInput, RiskLevel, Step, as_typed};
 use refloat_template::{EvalError, RenderedText, Value};
 use refloat_view::{BlastRadius, QuestionParts};
 
@@ -213,6 +213,14 @@ impl Gates<'_> {
         let text = self.log.redactor().redact(format!("agreed to lose writes that only {} may have", hosts.join(", ")));
         let note = (!hosts.is_empty()).then(|| NoteCode::LossAccepted { hosts }.in_step(Some(&step.path), text));
         Ok(self.log.write(note).await?)
+    }
+
+    /// The remarks on untested versions, in a destructive run.
+    fn untested(&self, at: &WalkPosition) -> impl Iterator<Item = String> + use<> {
+        let is_destructive = at.scope.plan().runbook.risk.value == RiskLevel::Destructive;
+        let remarks =
+            self.log.with_state(|state| state.untested().values().map(ToString::to_string).collect::<Vec<_>>());
+        remarks.into_iter().filter(move |_| is_destructive)
     }
 
     fn consequences(&self, blast: &BlastRadius) -> Vec<String> {
@@ -420,6 +428,7 @@ impl Gates<'_> {
         let mut values = serde_json::json!([message, silent, blast.as_ref().map(|blast| &blast.changes.hosts)]);
         let silent = (!silent.is_empty()).then(|| silent.join(", "));
         let consequences = blast.iter().flat_map(|blast| self.consequences(blast));
+        let untested = self.untested(at).filter(|_| asks_consent);
         let is_host = |word: &str| at.scope.plan().inventory.host(word).is_some();
         let (message, markdown) = if let Some(written) = QuestionParts::written(&pieces) {
             let is_final = blast.as_ref().is_some_and(|blast| !blast.losses().is_empty());
@@ -427,16 +436,18 @@ impl Gates<'_> {
             let added = AddedLines {
                 act: Vec::new(),
                 loss: unnamed_loss(&written.loss.concat(), &lost).into_iter().chain(for_good).collect(),
-                to_do: Vec::from_iter(
-                    silent.map(|hosts| format!("No answer from {hosts}: make sure that nothing runs there.")),
-                ),
+                to_do: silent
+                    .map(|hosts| format!("No answer from {hosts}: make sure that nothing runs there."))
+                    .into_iter()
+                    .chain(untested)
+                    .collect(),
                 details: consequences.collect(),
             };
             parts::composed(&written, added, self.log.redactor(), &is_host)
         } else {
             let silent = silent.map(|hosts| format!("No answer, but may still run: {hosts}."));
             let add = |message: String, line| format!("{}\n{line}", message.trim_end());
-            let message = silent.into_iter().chain(consequences).fold(message, add);
+            let message = silent.into_iter().chain(untested).chain(consequences).fold(message, add);
             (fit::fitted(message, is_host), markdown::stored(&pieces, self.log.redactor()))
         };
         let expects = match &gate.wants {

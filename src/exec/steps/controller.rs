@@ -48,6 +48,7 @@ impl Run {
                 },
                 None => action.render(&HostValues::new(&at.scope, place, None)).map_err(wrong)?,
             };
+            self.note_untested(step, &said.untested).await?;
             all.push((place, said));
         }
         if let Some(ending) = action.ending() {

@@ -12,10 +12,12 @@ use refloat_action::fleet::{Fleet as _, Placement};
 use refloat_action::inspect::{InspectStep, LinkAsker, revealed};
 use refloat_action::{ControllerOutcome, clip, invalid};
 use refloat_base::reason::Reason;
+use refloat_event::NoteCode;
 use refloat_inspect::backups::BackupVars;
 use refloat_inspect::host::{Asker, InspectedHost};
-use refloat_inspect::system::{InspectionContext, InspectionInput, InspectionOutput};
+use refloat_inspect::system::{InspectionContext, InspectionInput, InspectionOutput, UntestedVersion};
 use refloat_inventory::Group;
+use refloat_journal::JournalError;
 use refloat_plan::HostValues;
 use refloat_runbook::Step;
 use refloat_template::{EvalError, Scope as _, ScopeBase, Value};
@@ -94,6 +96,22 @@ impl InspectionArguments {
 }
 
 impl Run {
+    /// Notes each untested version once, unless a drill in this journal has passed with it. A drill notes all, for its result.
+    pub(crate) async fn note_untested(&self, step: &Step, found: &[UntestedVersion]) -> Result<(), JournalError> {
+        if found.is_empty() {
+            return Ok(());
+        }
+        let (is_drill, mut known) =
+            self.log.with_state(|state| (state.header().drill, state.untested().keys().cloned().collect::<Vec<_>>()));
+        if !is_drill {
+            known.extend(self.log.drilled_versions().await?);
+        }
+        let note = |UntestedVersion { name, remark }: &UntestedVersion| {
+            NoteCode::Untested { version: name.clone() }.in_step(Some(&step.path), self.redactor().redact(remark))
+        };
+        self.record(found.iter().filter(|version| !known.contains(&version.name)).map(note).collect::<Vec<_>>()).await
+    }
+
     /// The other hosts of the runbook's group, or else of the smallest group with all these servers.
     async fn left_out(&self, at: &WalkPosition, servers: &IndexMap<String, Json>) -> IndexMap<String, Vec<String>> {
         let inventory = &self.plan.inventory;
@@ -159,7 +177,7 @@ impl Run {
             context,
         };
         let found = self.cancel.unless_stopped(inspect.system.inspect(input)).await?;
-        let InspectionOutput { outputs, needs, .. } = found.map_err(|why| {
+        let InspectionOutput { outputs, needs, untested, .. } = found.map_err(|why| {
             RunStop::bad_expression(format!("`inspect` cannot use a param, a var or an earlier output: {why}"))
         })?;
         let (mut evidence, mut failed, mut kind) = (Vec::new(), IndexMap::new(), StopKind::Unreachable);
@@ -190,7 +208,7 @@ impl Run {
             .into_iter()
             .map(|name| (name.to_owned(), Value::from_json(&outputs[name])))
             .collect();
-        let outcome = ControllerOutcome { summary, outputs, ..ControllerOutcome::default() };
+        let outcome = ControllerOutcome { summary, outputs, untested, ..ControllerOutcome::default() };
         Ok(InspectionOutcome { outcome, evidence, lacks_password })
     }
 }

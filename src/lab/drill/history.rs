@@ -3,6 +3,7 @@
 use indexmap::IndexMap;
 
 use super::outcome::DrillOutcome;
+use refloat_event::{EventKind, NoteCode};
 use refloat_journal::DrillResult;
 
 /// The number of recent runs of a drill that count.
@@ -30,8 +31,13 @@ pub struct DrillTimes {
 impl DrillOutcome {
     /// The journal's record of a finished drill.
     pub fn result(&self, at: String) -> DrillResult {
+        let untested = self.events.iter().filter_map(|event| match &event.kind {
+            EventKind::Noted { note: Some(NoteCode::Untested { version }), .. } => Some(version.clone()),
+            _ => None,
+        });
         DrillResult {
             at,
+            untested: untested.collect(),
             job: None,
             drill: self.drill.clone(),
             variant: self.variant.clone(),

@@ -30,7 +30,8 @@ use super::raft::earlier::EarlierInspection;
 use super::raft::kept;
 use super::recovery::{Answered, Case, Recoverable};
 use super::refusal::ListedReason;
-use super::system::{Inspection, InspectionRequest, RiskOutlook, System};
+use super::system::{Inspection, InspectionRequest, RiskOutlook, System, UntestedVersion};
+use super::tested;
 use inputs::{ConsulParams, ConsulVars, ConsulWay};
 use model::{ConsulDetails, ConsulServers};
 use outputs::{ConsulOutputs, ConsulServerOutputs, ConsulTargets};
@@ -77,6 +78,10 @@ impl System for Consul {
 
     async fn risks(request: &InspectionRequest<'_, Self>, (servers, _): &Self::Read) -> RiskOutlook {
         crate::risks::outputs::output(&risks::read(request, servers).await)
+    }
+
+    async fn untested(_: &InspectionRequest<'_, Self>, (servers, _): &Self::Read) -> Vec<UntestedVersion> {
+        Vec::from_iter(tested::CONSUL.untested(servers.iter().filter_map(|server| server.own.version.as_ref())))
     }
 
     fn reasons(way: ConsulWay) -> Vec<ListedReason> {

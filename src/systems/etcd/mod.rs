@@ -23,7 +23,8 @@ mod words;
 
 use super::recovery::{Answered, Case, Recoverable};
 use super::refusal::ListedReason;
-use super::system::{Inspection, InspectionRequest, RiskOutlook, System};
+use super::system::{Inspection, InspectionRequest, RiskOutlook, System, UntestedVersion};
+use super::tested;
 use cluster::EtcdCluster;
 use earlier::EarlierEtcd;
 use inputs::{EtcdParams, EtcdVars, EtcdWay};
@@ -73,6 +74,11 @@ impl System for Etcd {
 
     async fn risks(request: &InspectionRequest<'_, Self>, (servers, _): &Self::Read) -> RiskOutlook {
         crate::risks::outputs::output(&risks::read(request, &servers.all).await)
+    }
+
+    async fn untested(_: &InspectionRequest<'_, Self>, (servers, _): &Self::Read) -> Vec<UntestedVersion> {
+        let versions = servers.all.iter().filter_map(|server| server.own.settings.version.as_ref());
+        Vec::from_iter(tested::ETCD.untested(versions))
     }
 
     fn reasons(way: EtcdWay) -> Vec<ListedReason> {

@@ -23,7 +23,8 @@ use super::raft::earlier::EarlierInspection;
 use super::raft::kept;
 use super::recovery::{Answered, Case, Recoverable};
 use super::refusal::ListedReason;
-use super::system::{Inspection, InspectionRequest, RiskOutlook, System};
+use super::system::{Inspection, InspectionRequest, RiskOutlook, System, UntestedVersion};
+use super::tested;
 use inputs::{NomadParams, NomadVars, NomadWay};
 use model::NomadRegion;
 use outputs::{NomadOutputs, NomadServerOutputs, NomadTargets};
@@ -71,6 +72,12 @@ impl System for Nomad {
 
     async fn risks(request: &InspectionRequest<'_, Self>, (region, _): &Self::Read) -> RiskOutlook {
         crate::risks::outputs::output(&risks::read(request, region).await)
+    }
+
+    async fn untested(request: &InspectionRequest<'_, Self>, (region, _): &Self::Read) -> Vec<UntestedVersion> {
+        let all = request.hosts.iter().zip(region.iter());
+        tested::ask(all.filter_map(|((host, _), server)| Some((host, server.own.settings.launch.program.as_deref()?))))
+            .await
     }
 
     fn reasons(way: NomadWay) -> Vec<ListedReason> {

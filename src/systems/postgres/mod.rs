@@ -21,7 +21,8 @@ mod words;
 
 use super::recovery::{Answered, Case, Recoverable};
 use super::refusal::ListedReason;
-use super::system::{Inspection, InspectionRequest, RiskOutlook, System};
+use super::system::{Inspection, InspectionRequest, RiskOutlook, System, UntestedVersion};
+use super::tested;
 use inputs::{PostgresParams, PostgresVars, PostgresWay};
 use model::{EarlierFailover, PostgresServer};
 use outputs::{PostgresOutputs, PostgresTargets};
@@ -68,6 +69,12 @@ impl System for Postgres {
 
     async fn risks(request: &InspectionRequest<'_, Self>, (servers, _): &Self::Read) -> RiskOutlook {
         crate::risks::outputs::output(&risks::read(request, servers).await)
+    }
+
+    async fn untested(_: &InspectionRequest<'_, Self>, (servers, _): &Self::Read) -> Vec<UntestedVersion> {
+        let own = servers.iter().map(|server| server.version.to_string());
+        let patroni = servers.iter().filter_map(|server| server.patroni.as_ref()?.rules.version.as_ref());
+        tested::POSTGRES.untested(own).into_iter().chain(tested::PATRONI.untested(patroni)).collect()
     }
 
     fn reasons(way: PostgresWay) -> Vec<ListedReason> {

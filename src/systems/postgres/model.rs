@@ -109,6 +109,8 @@ pub struct PatroniRules {
     /// Whether a tag makes it stream from another standby, or from nobody.
     pub ignores_leader: bool,
     pub lacks_watchdog: bool,
+    /// The version of Patroni.
+    pub version: Option<String>,
     /// The state of PostgreSQL by its API, unless that is `running`. It is `unknown` if Patroni cannot log in.
     pub other_state: Option<String>,
     /// The seconds since Patroni has last written the settings of PostgreSQL.

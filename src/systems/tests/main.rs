@@ -27,6 +27,7 @@ mod sick;
 mod stale;
 mod timelines;
 mod vault;
+mod versions;
 mod waiting;
 
 const ANSWERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/answers");

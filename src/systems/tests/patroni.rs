@@ -372,3 +372,13 @@ fn choice_of_an_endpoint_is_no_complaint() {
     assert_eq!(store("INFO: Selected new etcd server http://e:2379"), json!([]));
     assert_eq!(store("INFO: waiting on etcd"), json!(["etcd/survey"]));
 }
+
+#[test]
+fn newer_patroni_is_told() {
+    let untested = |version| {
+        let scene = PatroniScene::healthy().member(SECOND, "patroni", json!({ "version": version }));
+        scene.played().output(Some("failover"), json!({})).untested
+    };
+    assert_eq!(untested("4.1.9"), []);
+    assert_eq!(untested("4.2.0")[0].name, "Patroni 4.2");
+}

@@ -23,7 +23,8 @@ use super::raft::earlier::EarlierInspection;
 use super::raft::kept;
 use super::recovery::{Answered, Case, Recoverable};
 use super::refusal::ListedReason;
-use super::system::{Inspection, InspectionRequest, RiskOutlook, System};
+use super::system::{Inspection, InspectionRequest, RiskOutlook, System, UntestedVersion};
+use super::tested;
 use inputs::{VaultParams, VaultVars, VaultWay};
 use outputs::{VaultOutputs, VaultServerOutputs, VaultTargets};
 use server::{VaultServer, VaultServers};
@@ -81,6 +82,11 @@ impl System for Vault {
 
     async fn risks(request: &InspectionRequest<'_, Self>, (servers, _): &Self::Read) -> RiskOutlook {
         crate::risks::outputs::output(&risks::read(request, servers).await)
+    }
+
+    async fn untested(request: &InspectionRequest<'_, Self>, (servers, _): &Self::Read) -> Vec<UntestedVersion> {
+        tested::ask(request.hosts.iter().zip(servers.iter()).map(|((host, _), server)| (host, &*server.own.program)))
+            .await
     }
 
     fn reasons(way: VaultWay) -> Vec<ListedReason> {

@@ -14,4 +14,5 @@ mod shipped;
 mod symptom;
 mod touch;
 mod unattended;
+mod untested;
 mod verdicts;

@@ -209,6 +209,9 @@ fn summary(args: &CheckArgs, common: &CommonArgs, checked: &[CheckedRunbook], ta
         }
     }
     if common.output == OutputFormat::Text {
+        for remark in check::untested(checked) {
+            outln!("{}", escape(&remark));
+        }
         out!("{}", report::readiness_verdict(table, print::look()));
     }
     if checked.is_empty() {

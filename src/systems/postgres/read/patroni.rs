@@ -42,10 +42,19 @@ pub struct PatroniStatus {
     failsafe_mode_is_active: bool,
     watchdog_failed: bool,
     tags: Map<String, Json>,
+    patroni: Map<String, Json>,
 }
 
-const STATUS_KEYS: &[&str] =
-    &["state", "cluster_unlocked", "pause", "dcs_last_seen", "failsafe_mode_is_active", "watchdog_failed", "tags"];
+const STATUS_KEYS: &[&str] = &[
+    "state",
+    "cluster_unlocked",
+    "pause",
+    "dcs_last_seen",
+    "failsafe_mode_is_active",
+    "watchdog_failed",
+    "tags",
+    "patroni",
+];
 const CONFIG_KEYS: &[&str] = &[
     "ttl",
     "loop_wait",
@@ -159,6 +168,7 @@ impl PatroniAnswers {
             nofailover: forbids(tags, "nofailover", "failover_priority"),
             nosync: forbids(tags, "nosync", "sync_priority"),
             ignores_leader: tags.contains_key("replicatefrom") || tags.get("nostream").is_some_and(is_on),
+            version: self.status.as_ref().and_then(|status| status.patroni.get("version")?.as_str()).map(Into::into),
             lacks_watchdog: self.status.as_ref().is_some_and(|status| status.watchdog_failed),
             other_state: self.other_state(),
             ..PatroniRules::default()
