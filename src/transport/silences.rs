@@ -76,14 +76,16 @@ impl SilentPorts {
         reader: impl Fn(&str) -> Option<&'a dyn HostReader>,
         answer: impl Future<Output = T>,
     ) -> T {
+        let asked = Instant::now();
         let answer = tokio::select! {
             biased;
             answer = answer => answer,
             never = self.watch(reader) => match never {},
         };
-        // one check has ended, and the next was under way
+        // the first check is still under way; or one has ended, and the next is
+        let is_first = asked.elapsed() < PATIENCE;
         let mut known = self.0.lock();
-        known.silent.retain(|_, silence| silence.began.elapsed() <= 2 * PATIENCE + SHORT);
+        known.silent.retain(|_, silence| is_first || silence.began.elapsed() <= 2 * PATIENCE + SHORT);
         known.forgotten = Some(Instant::now());
         answer
     }
@@ -265,6 +267,16 @@ mod tests {
             dead.timeouts.lock().clear();
             assert_eq!(dead.shared().await.1, expected, "{minutes} {returns}");
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn quick_answer_keeps_the_silence() {
+        let dead = Dead::default();
+        dead.shared().await;
+        tokio::time::advance(2 * PATIENCE).await;
+        dead.silences.watch_during(|_| Some(&dead as &dyn HostReader), tokio::time::sleep(SHORT)).await;
+        dead.timeouts.lock().clear();
+        assert_eq!(dead.shared().await.1, SHORT);
     }
 
     #[tokio::test(start_paused = true)]

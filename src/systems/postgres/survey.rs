@@ -31,7 +31,7 @@ use refloat_quorum::HostSet;
 const START_SECONDS: u64 = 60;
 
 pub async fn read(request: &InspectionRequest<'_, Postgres>) -> Vec<PostgresServer> {
-    let reader = PostgresReader::new(request, ReadingPace::Survey);
+    let reader = PostgresReader::new(request, ReadingPace::Survey).expecting_silence(&[]);
     let linked = async || {
         let mut servers = reader.compared().await;
         reader.add_links(&mut servers).await;

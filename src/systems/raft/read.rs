@@ -189,7 +189,7 @@ pub async fn try_ports(host: &InspectedHost<'_>, seconds: &str, places: &[String
     host.script(REACH, &[seconds, &places.join(" ")]).await?.json()
 }
 
-/// Lets a host wait only briefly for these ports, whose hosts SSH does not reach. An answer takes milliseconds, and
+/// Lets a host wait only briefly for these places, whose hosts SSH does not reach. An answer takes milliseconds, and
 /// a recovery does not rely on this silence: its guard `down` waits the full time.
 pub fn expecting_silence<'a>(host: &InspectedHost<'a>, away: impl IntoIterator<Item = String>) -> InspectedHost<'a> {
     host.with_env(&[("AWAY", Some(&away.into_iter().collect::<Vec<_>>().join(" ")))])

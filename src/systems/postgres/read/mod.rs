@@ -24,6 +24,7 @@ use crate::examine::ExaminedServer;
 use crate::host::{HostAnswer, InspectedHost, NoAnswer, ask_if};
 use crate::members::machine;
 use crate::peer_comparison::ServerTraits;
+use crate::raft::read::expecting_silence;
 use crate::system::InspectionRequest;
 use crate::text::distinct;
 use ask::{KNOCK, LOGIN, NAMES, ask};
@@ -64,6 +65,19 @@ impl<'a> PostgresReader<'a> {
     pub fn new(request: &'a InspectionRequest<'_, Postgres>, pace: ReadingPace) -> Self {
         let hosts = request.hosts.iter().map(|(host, vars)| (pace.limit(host), vars.clone())).collect();
         Self { hosts, params: &request.params, pace }
+    }
+
+    /// Waits only briefly for PostgreSQL on hosts that SSH does not reach, now or in an `earlier` reading. That suits
+    /// a survey, and a recovery whose guard `down` waits the full time.
+    pub fn expecting_silence(self, earlier: &[PostgresServer]) -> Self {
+        let mut away = Vec::new();
+        for (host, vars) in self.hosts.iter().filter(|(host, _)| !host.is_up()) {
+            away.extend([host.name, host.address].map(String::from));
+            away.extend(host.destination.iter().chain(&vars.pg_address).cloned());
+        }
+        away.extend(earlier.iter().filter(|server| !server.reachable).flat_map(|server| server.addresses.clone()));
+        let hosts = self.hosts.iter().map(|(host, vars)| (expecting_silence(host, away.clone()), vars.clone()));
+        Self { hosts: hosts.collect(), ..self }
     }
 
     /// Reads each server, and asks none about another.
@@ -221,9 +235,7 @@ impl Peers<'_> {
     async fn knock(&self, from: &PostgresServer, to: &PostgresServer, names: &[String]) -> HostAnswer<Option<u8>> {
         let user = to.given.repl_user.as_ref().unwrap_or(&self.view.head.one().repl_user);
         let args = ["-h", &names.join(","), "-p", &to.port.to_string(), "-U", user];
-        // silence is expected where SSH gets no answer, and the guard `down` of a recovery waits the full time
-        let host = self.host(from).with_env(&[("KNOCK_SECONDS", Some(if to.reachable { "10" } else { "0.5" }))]);
-        Ok(ask(&host, from, KNOCK, &args).await?.get("exit"))
+        Ok(ask(self.host(from), from, KNOCK, &args).await?.get("exit"))
     }
 
     /// Finds the names of a primary that this server can use, with those first that are most like the one that it has.

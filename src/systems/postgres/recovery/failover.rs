@@ -80,7 +80,7 @@ impl Recovery for PostgresFailover {
     }
 
     async fn read(&self, request: &InspectionRequest<'_, Postgres>) -> (Vec<PostgresServer>, Refusals) {
-        let reader = PostgresReader::new(request, ReadingPace::Recovery);
+        let reader = PostgresReader::new(request, ReadingPace::Recovery).expecting_silence(&[]);
         let mut servers = reader.compared().await;
         reader
             .add_routes(&mut servers, |view, server| followers(view).1.has(server).then(|| (view.newest.one(), None)))

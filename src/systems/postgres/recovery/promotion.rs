@@ -33,7 +33,8 @@ impl Recovery for PostgresPromote {
     }
 
     async fn read(&self, request: &InspectionRequest<'_, Postgres>) -> (Vec<PostgresServer>, ()) {
-        (PostgresReader::new(request, ReadingPace::Recovery).alone().await, ())
+        let earlier = request.earlier.as_ref().map(EarlierFailover::servers).unwrap_or_default();
+        (PostgresReader::new(request, ReadingPace::Recovery).expecting_silence(&earlier).alone().await, ())
     }
 
     fn plan(&self, case: &Case<'_, Postgres>, (): &(), refusals: &mut Refusals) -> Self::Plan {
