@@ -65,6 +65,7 @@ crate::settings! {
         rpc_key: Option<String> = paths ["tls.internal_rpc.key_file", "tls.defaults.key_file", "key_file"],
         rpc_ca: Option<String> = paths ["tls.internal_rpc.ca_file", "tls.defaults.ca_file", "ca_file"],
         rpc_ca_path: Option<String> = paths ["tls.internal_rpc.ca_path", "tls.defaults.ca_path", "ca_path"],
+        license: Option<String> = paths ["$CONSUL_LICENSE_PATH", "license_path"],
         grpc_cert: Option<String> = paths "tls.grpc.cert_file",
         grpc_key: Option<String> = paths "tls.grpc.key_file",
         grpc_ca: Option<String> = paths "tls.grpc.ca_file",

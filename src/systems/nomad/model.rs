@@ -49,6 +49,7 @@ crate::settings! {
         rpc: Option<String> = keys ["addresses.rpc", "-bind", "bind_addr"],
         encrypt: Option<String> = secrets ["-encrypt", "server.encrypt"],
         keyrings: Vec<NomadKeyring> = blocks { "at": "keyring.*" },
+        license: Option<String> = paths ["$NOMAD_LICENSE_PATH", "server.license_path"],
         server_dir: Option<String> = paths "server.data_dir",
         data_dir: Option<String> = paths ["-data-dir", "data_dir"],
         client_dir: Option<String> = paths "client.state_dir",

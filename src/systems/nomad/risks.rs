@@ -50,6 +50,7 @@ fn startable<'a>(host: &InspectedHost<'a>, server: &NomadServer) -> risks::RiskS
     risks::RiskSubject {
         tls: Vec::from_iter(has_tls.then(|| CertificateFiles::of([&config.cert, &config.key, &config.ca]))),
         validator: validator(&server.own),
+        license: next_start::LicenseFile::of(settings, config.license.as_ref()),
         ..risks::RiskSubject::new(host, settings)
     }
 }

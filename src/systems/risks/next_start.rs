@@ -8,10 +8,35 @@ use crate::raft::refusals::WouldNotStart;
 use crate::refusal::Refusals;
 use crate::risks::words::RiskEvidence;
 use crate::text::distinct;
+use refloat_facts::settings::FoundSettings;
 
 const ABSENT: ReadOnlyScript = ReadOnlyScript { name: "absent.sh", text: include_str!("absent.sh") };
+/// Only an Enterprise edition reads a licence.
+const LICENSE: ReadOnlyScript = ReadOnlyScript {
+    name: "license.sh",
+    text: r#"case $("$1" version) in *+ent*) "$1" license inspect "$2" 2>&1 ;; esac"#,
+};
 /// The time limit of a guard's questions.
 const GUARD_SECONDS: u64 = 60;
+
+/// The licence of Consul, Nomad or Vault, with the program that reads it at its start.
+pub struct LicenseFile {
+    program: String,
+    file: String,
+}
+
+impl LicenseFile {
+    pub fn of(settings: &FoundSettings, file: Option<&String>) -> Option<Self> {
+        Some(Self { program: settings.launch.program.clone()?, file: file?.clone() })
+    }
+
+    /// The program's own objection. It ends with 1 then, and with other codes if it lacks the command.
+    async fn rejection(&self, host: &InspectedHost<'_>) -> Option<RiskEvidence> {
+        let said = host.script(LICENSE, &[&self.program, &self.file]).await.ok()?;
+        let error = said.stdout.lines().rfind(|line| !line.trim().is_empty())?.trim().to_owned();
+        (said.exit == 1).then(|| RiskEvidence::LicenseRejected { file: self.file.clone(), error })
+    }
+}
 
 #[derive(Default)]
 pub enum NextStart {
@@ -29,11 +54,12 @@ pub(super) async fn ask(host: &InspectedHost<'_>, server: &RiskSubject<'_>) -> N
     let tls = server.tls.iter().flat_map(|tls| [&tls.cert, &tls.key, &tls.ca]).flatten();
     let files = distinct(tls.chain(&server.other_files));
     let files: Vec<&str> = files.iter().map(String::as_str).collect();
-    let (validated, absent) = tokio::join!(
+    let (validated, absent, license) = tokio::join!(
         OptionFuture::from(server.validator.as_ref().map(|validator| validator.ask(host))),
         ask_if(!files.is_empty(), host.script(ABSENT, &files)),
+        OptionFuture::from(server.license.as_ref().map(|license| license.rejection(host))),
     );
-    judge(server, validated, absent)
+    license.flatten().map_or_else(|| judge(server, validated, absent), NextStart::Fails)
 }
 
 fn judge(

@@ -4,6 +4,7 @@ use futures_util::future::join_all;
 
 use super::certificates::{self, CertificateFiles};
 use super::cluster::SharedSetting;
+use super::next_start::LicenseFile;
 use super::next_start::{self, NextStart};
 use super::{RiskCode, RiskFindings};
 use crate::copies::CopyListing;
@@ -43,6 +44,7 @@ pub struct RiskSubject<'a> {
     /// The certificate that it serves, which may be older than its file.
     pub served: Option<Certificate>,
     pub validator: Option<SettingsValidator>,
+    pub license: Option<LicenseFile>,
     /// The values that must equal those of the other servers.
     pub compared: Vec<SharedSetting>,
 }
@@ -65,6 +67,7 @@ impl<'a> RiskSubject<'a> {
             other_files: Vec::new(),
             served: None,
             validator: None,
+            license: None,
             compared: Vec::new(),
         }
     }

@@ -64,6 +64,10 @@ pub enum RiskEvidence {
         error: String,
     },
     /// The product's own validator says so.
+    LicenseRejected {
+        file: String,
+        error: String,
+    },
     Rejected {
         by: String,
         error: String,
@@ -136,6 +140,7 @@ impl RiskEvidence {
             Self::Slot { .. } => RiskCode::SlotHoldsWal,
             Self::InvalidSettings { .. }
             | Self::Rejected { .. }
+            | Self::LicenseRejected { .. }
             | Self::FileMissing { .. }
             | Self::OtherFolder { .. }
             | Self::NoNumber { .. }
@@ -169,6 +174,9 @@ impl RiskEvidence {
             Self::Slot { slot, held } => format!("The inactive slot {slot} holds {} of WAL.", bytes(*held)),
             Self::InvalidSettings { error } => format!("The settings are invalid: {}.", line(error)),
             Self::Rejected { by, error } => format!("`{by}` rejects the settings: {}.", line(error)),
+            Self::LicenseRejected { file, error } => {
+                format!("The program rejects the licence {file}: {}.", line(error))
+            }
             Self::FileMissing { file } => format!("The settings name {file}, which does not exist."),
             Self::OtherFolder { now, next } => format!("The next start takes its data from {next}, not from {now}."),
             Self::NoNumber { name, value } => format!("The next start has {name}={value}, which is no number."),
@@ -216,6 +224,7 @@ impl RiskEvidence {
             | Self::NoNumber { .. }
             | Self::RemovedFlag { .. }
             | Self::ShortElection { .. } => "Correct that before the next restart.",
+            Self::LicenseRejected { .. } => "Install a valid licence before the next restart.",
             Self::FileMissing { .. } => "Put the file back before the next restart.",
             Self::NoBackup { .. } => "Take a backup, and schedule the next. A restore has nothing to start from.",
             Self::OldBackup { .. } => "Take a backup, and find out why the scheduled ones have stopped.",

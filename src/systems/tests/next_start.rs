@@ -33,6 +33,21 @@ fn validator_refuses_each_way_that_stops() {
 }
 
 #[test]
+fn rejected_license_refuses_a_restart() {
+    for system in ["consul", "nomad", "vault"] {
+        let host = format!("{system}-1");
+        let inspected = |exit: u8| {
+            let said = json!({ "exit": exit, "stdout": "Source: /etc/a.hclic\nlicense is terminated\n", "stderr": "" });
+            let licensed = Recording::of(system, "healthy")
+                .change(&host, "settings", |answer| answer["values"]["license"] = "/etc/a.hclic".into());
+            refusal(&licensed.like(&host, "license.sh", &said), "restart", json!({}))
+        };
+        assert!(inspected(1).contains("/etc/a.hclic: license is terminated"), "{system}: {}", inspected(1));
+        assert_eq!([inspected(0), inspected(127)], ["", ""], "{system}");
+    }
+}
+
+#[test]
 fn server_that_stays_up_or_stays_down_is_not_asked() {
     let invalid = validated("consul", &failed(1, DURATION));
     assert_eq!(refusal(&invalid, "force", json!({ "lost": ["consul-1"] })), "");

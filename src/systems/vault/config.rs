@@ -20,6 +20,7 @@ settings! {
         data_dir: Option<String> =
             paths ["$BAO_RAFT_PATH", "$VAULT_RAFT_PATH", "storage.raft.path", "backend.raft.path"],
         file_dir: Option<String> = paths ["storage.file.path", "backend.file.path"],
+        license: Option<String> = paths ["$VAULT_LICENSE_PATH", "license_path"],
         join_cert: Option<String> = paths "storage.raft.retry_join.leader_client_cert_file",
         join_ca: Option<String> = paths "storage.raft.retry_join.leader_ca_cert_file",
         initializers: Vec<serde::de::IgnoredAny> = blocks { "at": "initialize.*" },

@@ -30,6 +30,7 @@ fn describe<'a>(host: &InspectedHost<'a>, server: &VaultServer) -> risks::RiskSu
         copies: server.profile.copies.clone(),
         tls: listeners.chain(config.join_cert.as_ref().map(|_| join)).collect(),
         other_files,
+        license: risks::next_start::LicenseFile::of(settings, config.license.as_ref()),
         served: Some(tls.own.clone()),
         compared: compared.into_iter().flatten().collect(),
         ..risks::RiskSubject::new(host, settings)
