@@ -81,7 +81,7 @@ const READ: &str = r#"
 
 /// Prints a line for each match of `$2`: an offset that is `$3` before it, and `$4` bytes from there in hex.
 /// Its last match is the line `searched`, which shows that the file was read to its end.
-/// NULs end lines, to bound grep's memory. BusyBox's grep tells no offsets, so awk adds up lines that begin at a possible match.
+/// NULs end lines, to bound grep's memory. The grep of `busybox` tells no offsets, so awk adds up lines that begin at a possible match.
 const SEARCH: &str = r#"
 export LC_ALL=C
 [ -f "$1" ] || exit

@@ -130,10 +130,12 @@ fn recommendation(one: &Recommendation, is_first: bool, view: &DiagnosisView, lo
         Some(loses) => paragraph("  ", 2, &format!("May lose: {loses}"), look),
         None => vec!["  Loses nothing.".to_owned()],
     });
-    if let Some(FailedRun { run, age_seconds, why }) = &one.failed {
+    if let Some(FailedRun { run, age_seconds, why, had_other_params }) = &one.failed {
         let (lead, minutes) = (format!("  {} ", look.symbol(StatusMark::Bad)), age_seconds.div_ceil(60).max(1));
-        lines.extend(paragraph(&lead, 4, &format!("This failed {minutes} min ago: {why}"), look));
-        lines.push(format!("    Mend that first. Details: refloat report {}", escape(run)));
+        let (subject, advice) =
+            if *had_other_params { ("With other params, this", "") } else { ("This", "Mend that first. ") };
+        lines.extend(paragraph(&lead, 4, &format!("{subject} failed {minutes} min ago: {why}"), look));
+        lines.push(format!("    {advice}Details: refloat report {}", escape(run)));
     }
     lines
 }

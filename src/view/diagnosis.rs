@@ -200,6 +200,9 @@ pub struct FailedRun {
     pub run: String,
     pub age_seconds: u64,
     pub why: String,
+    /// Whether it had other params than the recommendation, which may then be the way past its failure.
+    #[serde(skip)]
+    pub had_other_params: bool,
 }
 
 /// A command to paste into a shell.

@@ -249,6 +249,16 @@ cases:
       undone: [ stop ]
       files: { etcd-1: { /data/member/snap/db: old } }
 
+  - name: an undo does not start a member that was stopped
+    params: { lost: [ etcd-2, etcd-3 ] }
+    world:
+      "etcd-[2:3]": { unreachable: true }
+      etcd-1:
+        services: { etcd: stopped }
+        facts: { settings etcd: *stopped }
+        commands: { "* replay /*": { exit: 1 } }
+    expect: { outcome: failed, step: replay, services: { etcd-1: { etcd: stopped } } }
+
   - name: one host cannot take the new data, and all is put back
     world:
       etcd-2:

@@ -36,6 +36,7 @@ pub enum PostgresManager {
 /// The Patroni of a server, with the account of its API.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent answers")]
 pub struct PatroniReading {
     pub settings: String,
     /// The program `patronictl`.

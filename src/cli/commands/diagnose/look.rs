@@ -153,7 +153,7 @@ impl<'a> Looker<'a> {
         diagnosis.warnings.extend(unread);
         let mut view = DiagnosisView { open_runs, ..diagnosis.view(&sources, duties, self.is_complete) };
         for (one, fit) in view.recommended.iter_mut().zip(&diagnosis.fits) {
-            one.failed = check::failed_run(&past.recent, &fit.recovery.book.name.value, &inventory);
+            one.failed = check::failed_run(&past.recent, fit, &inventory);
         }
         let duties = view.duties.iter_mut().map(|duty| &mut duty.command);
         for command in

@@ -11,7 +11,7 @@ use crate::testing::{Local, Memory, finish};
 use crate::{FactHost, ReadFailure};
 use refloat_base::BoxFuture;
 
-/// Prefixes for a grep like BusyBox's, and for a file that cannot be read to its end.
+/// Prefixes for a grep like that of `busybox`, and for a file that cannot be read to its end.
 const NO_OFFSETS: &str = "grep() { echo 'no -b' >&2; return 2; };";
 const CUT: &str = "tr() { command tr \"$@\" | head -c 9000; false; };";
 
