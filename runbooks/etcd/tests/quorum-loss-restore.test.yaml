@@ -257,7 +257,7 @@ cases:
         services: { etcd: stopped }
         facts: { settings etcd: *stopped }
         commands: { "* replay /*": { exit: 1 } }
-    expect: { outcome: failed, step: replay, services: { etcd-1: { etcd: stopped } } }
+    expect: { outcome: failed, step: replay, skipped: [ stop ], undone: [ hold ] }
 
   - name: one host cannot take the new data, and all is put back
     world:
