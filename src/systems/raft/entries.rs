@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 
 use super::RaftServer;
 use crate::words::uncompared;
+use refloat_facts::LogState;
 use refloat_facts::raft::RaftLog;
-use refloat_quorum::{HostSet, ServerReading};
+use refloat_quorum::{HostSet, LogKind, ServerReading};
 
 /// The start of the name of a mark. Its value is the first server with the same command in that entry.
 const ENTRY: &str = "entry ";
@@ -31,6 +32,12 @@ pub(super) fn mark(readings: &mut [ServerReading], logs: &[RaftLog]) {
     }
     for (reading, log) in readings.iter_mut().zip(logs) {
         reading.uncompared = log.error.as_ref().map(|why| uncompared("entries", why)).or(reading.uncompared.take());
+        // a server may run on an entry that is corrupt, and has then given no checksums to compare
+        if log.state == LogState::Damaged {
+            reading.log.state = Some(LogKind::Damaged);
+            reading.log.servers = Vec::new();
+            reading.why.clone_from(&log.damage);
+        }
     }
     let Some((entry, sides)) = sides(&readings.iter().collect::<Vec<_>>()) else { return };
     for reading in readings.iter_mut().filter(|reading| reading.why.is_none()) {

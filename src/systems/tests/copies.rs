@@ -174,6 +174,13 @@ fn unconfirmed_difference_is_shown() {
 }
 
 #[test]
+fn corrupt_tail_is_not_taken_for_compared() {
+    let corrupt = json!({ "state": "damaged", "damage": "raft.db is corrupt in entry 9" });
+    let found = Recording::of("nomad", "stopped").like("nomad-3", r#""tail":true"#, &corrupt).survey();
+    assert_eq!([&found["are"]["damaged"][0], &found["table"][2]["why"]], ["nomad-3", "raft.db is corrupt in entry 9"]);
+}
+
+#[test]
 fn spoilt_entry_holds_the_start() {
     let with = |last: Json| {
         let asked = json!({ "raft_log": { "path": "/var/lib/nomad/server/raft", "checksums": true, "tail": true } })
