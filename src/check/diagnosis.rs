@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
 
@@ -20,6 +21,9 @@ use refloat_template::Value;
 use refloat_transport::Transport;
 use refloat_transport::hasty::HastyTransport;
 use refloat_view::{CauseView, CommandLine, DiagnosisView, DutyView, Recommendation, SurveyFindings};
+
+/// The longest reading after which a recovery gets a head start. A slower one would share a slow link with the run.
+const QUICK_READING: Duration = Duration::from_secs(5);
 
 /// The hosts and params of a diagnosis. The inventory is read once for all plans.
 pub struct Diagnoser<'a> {
@@ -177,9 +181,11 @@ impl Diagnoser<'_> {
         let plans: Vec<_> =
             surveys.iter().zip(&params).map(|(one, params)| self.plan(&one.listed.file, params)).collect();
         let hasty = Arc::new(HastyTransport::new(Arc::clone(&transport)));
+        let began = Instant::now();
         let early = read(&plans, &(Arc::clone(&hasty) as Arc<dyn Transport>), cancel).await;
         let diagnosis = self.conclude(surveys, &params, &early);
-        if let Some(fit) = diagnosis.fits.first().filter(|_| transport.silences().is_some()) {
+        let has_time = transport.silences().is_some() && began.elapsed() < QUICK_READING;
+        if let Some(fit) = diagnosis.fits.first().filter(|_| has_time) {
             let plan = Arc::clone(&fit.made.plan);
             Box::pin(exec::find_silences(plan, Arc::clone(&transport), hasty.reached(), cancel.clone())).await;
         }

@@ -93,7 +93,19 @@ impl StepLines {
             more: title(step).into_iter().collect(),
             markdown: Vec::new(),
         };
-        let lines: Vec<EventView> = due.map(line).collect();
+        // a run reads its hosts while it connects, before its first step
+        let age = now.since(state.opened());
+        let is_starting = state.steps().next().is_none() && state.closed().is_none();
+        let start = (is_starting && silence >= (age / 2).clamp(2 * LEAST_SILENCE, MOST_SILENCE)).then(|| EventView {
+            at: now,
+            mark: StatusMark::Start,
+            step: "hosts".to_owned(),
+            host: String::new(),
+            what: format!("still connecting and reading ({})", between(state.opened(), now)),
+            more: Vec::new(),
+            markdown: Vec::new(),
+        });
+        let lines: Vec<EventView> = due.map(line).chain(start).collect();
         self.silent_since.take_if(|_| !lines.is_empty());
         lines
     }

@@ -467,6 +467,14 @@ fn long_step_shows_life() {
 }
 
 #[test]
+fn slow_start_shows_life() {
+    let events = number(vec![opened(RunMode::Run)]);
+    assert_eq!(in_silence(&events, 9), [""; 0]);
+    assert!(in_silence(&events, 10)[0].ends_with("▸ hosts  still connecting and reading (10 s)"));
+    assert!((5..15).contains(&in_silence(&events, 600).len()));
+}
+
+#[test]
 fn prompt_is_not_interrupted() {
     let events = number(half());
     let asked = events.iter().position(|event| matches!(event.kind, EventKind::Asked { .. })).expect("a question");

@@ -1,7 +1,7 @@
 //! The findings on copies that are damaged or cannot be compared. Each shows both ways on.
 
 use super::causes::RaftFindings;
-use super::{RaftServer, entries};
+use super::{RaftServer, entries, read, those};
 use crate::cause::Cause;
 use crate::raft::evidence::{RaftEvidence, WayOn};
 use refloat_quorum::{Advice, FromSnapshot, HostSet};
@@ -31,7 +31,17 @@ pub(super) fn add<D>(causes: &mut RaftFindings<'_, D>) {
             index,
             lost: all_but(server, advice),
         });
+    } else if let Some(next) = servers.named(advice.newest.as_ref()).filter(|next| next.profile.raft_log().is_some())
+        && let Some(index) = next.log.index.filter(|_| advice.force.hosts.is_empty() && !advice.leads)
+    {
+        let (server, lost) = (next.name.clone(), all_but(&next.name, advice));
+        causes.add_detail(WayOn::NextCopy { product, server, index, lost });
     }
+    // the waiting file makes its copy unknown, so the advice does not call it damaged
+    let has_failed = |server: &RaftServer<D>| {
+        server.has_peers_json == Some(true) && server.signs.failure().is_some_and(read::is_bad_entry)
+    };
+    causes.add(those(servers, has_failed), RaftEvidence::FailsWithPeers { product });
 }
 
 fn offer_each_history<D>(causes: &mut RaftFindings<'_, D>) {

@@ -285,6 +285,9 @@ evidence! {
              use {}.",
             product.force,
             product.restore;
+        FailsWithPeers { product: &'static ProductNames } as Cause::DAMAGED =>
+            "{product} on {hosts} has failed on its own Raft log, which is corrupt, so a resume would fail again. Stop \
+             its service there, take the forced quorum back, and diagnose again.";
         SearchFailed { host: String, why: String } as Cause::NO_DATA => "{host}: {why}.";
         FencedCopy { product: &'static ProductNames, index: u64, files: Vec<String>, ending: String } as Cause::ROLLED_BACK =>
             "No data in use is sound, but {hosts} has a sound copy up to index {index} from an earlier recovery. To go \
@@ -441,6 +444,11 @@ evidence! {
             "To keep {server}, at index {index}: `-p lost={} -p discard_data=true`{}.",
             lost.join(","),
             if *has_left { " and `-p allow_outsider=true`" } else { "" };
+        NextCopy { product: &'static ProductNames, server: String, index: u64, lost: HostSet } as Cause::DAMAGED =>
+            "To go on from the next sound copy, that of {server} at index {index}, run {} with `-p lost={} -p \
+             discard_data=true`.",
+            product.force,
+            lost.join(",");
         FromSnapshot { product: &'static ProductNames, server: String, index: u64, lost: HostSet } as Cause::DAMAGED =>
             "To start from the sound snapshot of {server} at index {index}, run {} with `-p lost={} -p \
              discard_data=true`.",

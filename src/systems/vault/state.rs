@@ -68,7 +68,7 @@ async fn ask(host: &InspectedHost<'_>, server: &mut VaultServer, all: &[VaultSer
         read::ports(&caller, "3", &places),
         examine::expired(host, &file),
         examine::certificate(&hasty, ca),
-        ask_if(server.own.unsealed, try_request(host, server, if may_hang { 3 } else { 10 })),
+        ask_if(server.own.unsealed, try_request(host, server, if may_hang { 1 } else { 10 })),
     );
     let own = std::mem::take(&mut server.own.tls.own);
     server.own.expiries = [file, tls::expiry(&own).map(|expiry| format!("it serves a certificate that {expiry}"))];
