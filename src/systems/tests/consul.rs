@@ -307,3 +307,14 @@ fn stopped_server_with_a_template_has_not_moved() {
     let alone = all.without("consul-1").without("consul-2");
     assert!(alone.inspect(Some("restore"), json!({}))["seed"].to_string().contains("10.66.5.3:8300"));
 }
+
+#[test]
+fn failed_start_with_peers_json_is_damage() {
+    let damaged = |reason: &str| {
+        let waiting = recorded("crash-loop").change("consul-3", "raft_log", |answer| answer["pending"] = true.into());
+        let failed = waiting.change("consul-3", "last_exit", |answer| answer["reason"] = reason.into());
+        failed.survey()["messages"]["damaged"].take()
+    };
+    assert!(has(&damaged("panic: invalid page type: 0: 0"), "a resume would fail again"));
+    assert_eq!(damaged("bind: address already in use"), "");
+}
