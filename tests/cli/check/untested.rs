@@ -19,7 +19,7 @@ const LINE: &str = "No drill has run with Consul 1.22: `refloat drill consul/quo
 
 #[tokio::test]
 async fn newer_version_is_named_until_a_drill_passes() {
-    let env = TestEnv::with_runbook(BOOK);
+    let env = TestEnv::with_runbook(BOOK).folded();
     // the host must not see the servers of other tests
     let has_namespaces = env.program("unshare", &["-Urpf", "--mount-proc", "true"]).capture().success();
     if !tier("namespaces", has_namespaces.then_some(()).ok_or("no namespaces for processes".to_owned())) {
