@@ -3,11 +3,12 @@
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures_util::future::join_all;
 
 use super::planned::PlanningScope;
+use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
 use refloat_base::health::Health;
 use refloat_base::reason::{Reason, ReasonCode};
@@ -181,10 +182,10 @@ impl Diagnoser<'_> {
         let plans: Vec<_> =
             surveys.iter().zip(&params).map(|(one, params)| self.plan(&one.listed.file, params)).collect();
         let hasty = Arc::new(HastyTransport::new(Arc::clone(&transport)));
-        let began = Instant::now();
+        let clock = SystemClock::default();
         let early = read(&plans, &(Arc::clone(&hasty) as Arc<dyn Transport>), cancel).await;
         let diagnosis = self.conclude(surveys, &params, &early);
-        let has_time = transport.silences().is_some() && began.elapsed() < QUICK_READING;
+        let has_time = transport.silences().is_some() && clock.elapsed() < QUICK_READING;
         if let Some(fit) = diagnosis.fits.first().filter(|_| has_time) {
             let plan = Arc::clone(&fit.made.plan);
             Box::pin(exec::find_silences(plan, Arc::clone(&transport), hasty.reached(), cancel.clone())).await;
