@@ -30,11 +30,16 @@ impl LicenseFile {
         Some(Self { program: settings.launch.program.clone()?, file: file?.clone() })
     }
 
-    /// The program's own objection. It ends with 1 then, and with other codes if it lacks the command.
-    async fn rejection(&self, host: &InspectedHost<'_>) -> Option<RiskEvidence> {
-        let said = host.script(LICENSE, &[&self.program, &self.file]).await.ok()?;
-        let error = said.stdout.lines().rfind(|line| !line.trim().is_empty())?.trim().to_owned();
-        (said.exit == 1).then(|| RiskEvidence::LicenseRejected { file: self.file.clone(), error })
+    /// Asks the program. It ends with 1 if it objects, and with other codes if it lacks the command.
+    async fn check(&self, host: &InspectedHost<'_>) -> NextStart {
+        match host.script(LICENSE, &[&self.program, &self.file]).await {
+            Ok(ScriptOutput { exit: 1, stdout, .. }) => {
+                let error = stdout.lines().rfind(|line| !line.trim().is_empty()).unwrap_or("no reason given");
+                NextStart::Fails(RiskEvidence::LicenseRejected { file: self.file.clone(), error: error.trim().into() })
+            }
+            Ok(said) => said.text().err().map_or(NextStart::NoObstacle, NextStart::Unchecked),
+            Err(why) => NextStart::Unanswered(why),
+        }
     }
 }
 
@@ -57,9 +62,14 @@ pub(super) async fn ask(host: &InspectedHost<'_>, server: &RiskSubject<'_>) -> N
     let (validated, absent, license) = tokio::join!(
         OptionFuture::from(server.validator.as_ref().map(|validator| validator.ask(host))),
         ask_if(!files.is_empty(), host.script(ABSENT, &files)),
-        OptionFuture::from(server.license.as_ref().map(|license| license.rejection(host))),
+        OptionFuture::from(server.license.as_ref().map(|license| license.check(host))),
     );
-    license.flatten().map_or_else(|| judge(server, validated, absent), NextStart::Fails)
+    match (judge(server, validated, absent), license) {
+        (NextStart::NoObstacle, Some(license))
+        | (NextStart::Unchecked(_), Some(license @ NextStart::Unanswered(_)))
+        | (_, Some(license @ NextStart::Fails(_))) => license,
+        (settings, _) => settings,
+    }
 }
 
 fn judge(

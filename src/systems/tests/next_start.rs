@@ -48,6 +48,14 @@ fn rejected_license_refuses_a_restart() {
 }
 
 #[test]
+fn unanswered_license_is_not_taken_for_valid() {
+    let licensed = Recording::of("consul", "healthy")
+        .change("consul-1", "settings", |answer| answer["values"]["license"] = "/etc/a.hclic".into());
+    let said = refusal(&licensed.failing("consul-1", "license.sh", "no answer in time"), "restart", json!({}));
+    assert!(said.contains("no answer in time"), "{said}");
+}
+
+#[test]
 fn server_that_stays_up_or_stays_down_is_not_asked() {
     let invalid = validated("consul", &failed(1, DURATION));
     assert_eq!(refusal(&invalid, "force", json!({ "lost": ["consul-1"] })), "");
