@@ -77,7 +77,7 @@ pub enum LabelFault {
     Parent(String),
     #[error("does not fit its param: {0}")]
     Type(ValueError),
-    #[error("names none of the hosts that `{param}` may have: `{}`", shorten(.value, 100))]
+    #[error("is `{}`, which is no host for `{param}`; if it means one, add it to that host's var `known_as`", shorten(.value, 100))]
     NoHost { param: String, value: String },
     #[error("fits several hosts: `{value}` is the address of {}", .hosts.join(" and "))]
     SeveralHosts { value: String, hosts: Vec<String> },
@@ -116,10 +116,16 @@ impl AlertRule {
         self.matches.get(ALERT_NAME).map_or(&[], Vec::as_slice)
     }
 
-    /// Whether the runbook is for this alert. As in Prometheus, a missing label is empty.
+    /// Whether the runbook is for this alert.
     pub fn fits(&self, labels: &AlertLabels) -> bool {
-        let has = |label: &String, value: &String| labels.get(label).map_or("", String::as_str) == value;
-        self.matches.iter().all(|(label, values)| values.iter().any(|value| has(label, value)))
+        self.matches.iter().all(|(label, values)| has_one_of(labels, label, values))
+    }
+
+    /// The matchers that an alert with one of its names fails, as `severity=warning|critical`.
+    pub fn missed_by(&self, labels: &AlertLabels) -> Option<String> {
+        let missed = || self.matches.iter().filter(|(label, values)| !has_one_of(labels, label, values));
+        let words: Vec<String> = missed().map(|(label, values)| format!("{label}={}", values.join("|"))).collect();
+        (!words.is_empty() && has_one_of(labels, ALERT_NAME, self.names())).then(|| words.join(" "))
     }
 
     /// The labels that it matches or maps. No other reaches the runbook.
@@ -186,6 +192,11 @@ impl MappedLabel {
             self.limits.typed(&Value::str(value)).map(drop).map_err(LabelFault::Type)
         }
     }
+}
+
+/// Whether a label has one of these values. As in Prometheus, a missing label is empty.
+fn has_one_of(labels: &AlertLabels, label: &str, values: &[String]) -> bool {
+    values.iter().any(|value| labels.get(label).map_or("", String::as_str) == value)
 }
 
 /// Whether a character steers a terminal, breaks a line, or hides or reorders text on a page.

@@ -264,6 +264,19 @@ fn other_alerts_rehearse_nothing_and_keep_their_names() {
 }
 
 #[test]
+fn alarm_names_the_label_that_a_runbook_needs() {
+    let team = Team::new("runbooks: [ web/full ]\n");
+    team.write("runbooks/web/full.yaml", &FULL.replace("alertname: Full", "alertname: Full, severity: [ high, top ]"));
+    let server = team.serve(&[]);
+    post(&server, "chris", "firing", &[full("web-2", "/srv"), json!({ "labels": { "alertname": "Other" } })]).json();
+    let board = server.get("vera", "/board").json();
+    let alarms = board["alarms"].as_array().expect("a list").iter().map(Value::to_string);
+    let told: Vec<String> =
+        alarms.filter(|one| one.contains("web/full has its name, but needs severity=high|top.")).collect();
+    assert!(matches!(told.as_slice(), [one] if one.contains("alert Full") && !one.contains("Other")), "{board:#}");
+}
+
+#[test]
 fn alert_without_a_runbook_pages_nobody() {
     let (mut inbox, team, _silent) = Inbox::with_team("watch: { for: 0s }\nrunbooks: [ web/full, db/full ]\n");
     let team = prepare(team);

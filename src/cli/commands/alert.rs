@@ -163,13 +163,8 @@ fn labels(given: &[(String, String)]) -> Result<AlertLabels, Exit> {
 
 fn no_runbook(labels: &AlertLabels, candidates: &[Candidate]) -> String {
     let name = &labels[ALERT_NAME];
-    let needs = |one: &Candidate| {
-        let others = one.rule.matches.iter().filter(|(label, _)| *label != ALERT_NAME);
-        let others: Vec<String> = others.map(|(label, values)| format!("{label}={}", values.join("|"))).collect();
-        format!("{} needs {}", one.name, others.join(" "))
-    };
     let names = candidates.iter().flat_map(|one| one.rule.names()).map(String::as_str);
-    let help = candidates.iter().find(|one| one.rule.names().contains(name)).map(needs);
+    let help = candidates.iter().find_map(|one| Some(format!("{} needs {}", one.name, one.rule.missed_by(labels)?)));
     let help = help.or_else(|| nearest(name, names).map(|near| format!("did you mean `{near}`?")));
     let help = help.unwrap_or_else(|| "name it under `alert` in a runbook: refloat help alerts".to_owned());
     escape(&format!("no runbook is for this alert `{name}`; {help}"))

@@ -217,11 +217,13 @@ impl App {
     fn misfits(&self, caller: &Caller, alerts: &[&Alert], entries: &[RunbookEntry]) -> Vec<Stray> {
         let mut groups: IndexMap<_, Vec<&Alert>> = IndexMap::new();
         for &alert in alerts {
-            groups.entry((alert.label(INVENTORY_LABEL), alert.label(AREA_LABEL))).or_default().push(alert);
+            let labels = (alert.label(INVENTORY_LABEL), alert.label(AREA_LABEL));
+            groups.entry((labels, near_miss(entries, alert))).or_default().push(alert);
         }
-        let strays = groups.into_iter().filter_map(|(labels, alerts)| {
+        let strays = groups.into_iter().filter_map(|((labels, miss), alerts)| {
             let (why, is_expected) = self.misfit(caller, entries, labels)?;
-            let (id, signals) = (Digest::of(json!(labels).to_string()).short(), alerts.iter().map(|one| one.signal()));
+            let id = Digest::of(format!("{}{miss}", json!(labels))).short();
+            let (why, signals) = (why + &miss, alerts.iter().map(|one| one.signal()));
             let mut stray = Stray::new(id, why, labels.0, &signals.collect::<Vec<_>>());
             stray.is_expected = is_expected;
             Some(stray)
@@ -310,6 +312,15 @@ impl App {
 
 fn in_area<'a>(entries: &'a [RunbookEntry], wanted: Option<&'a str>) -> impl Iterator<Item = &'a RunbookEntry> {
     entries.iter().filter(move |entry| wanted.is_none_or(|wanted| area(&entry.name) == wanted))
+}
+
+/// A sentence about the runbook that has the name of this alert, and needs other labels. It is empty if there is none.
+fn near_miss(entries: &[RunbookEntry], alert: &Alert) -> String {
+    let missed = |entry: &RunbookEntry| {
+        let labels = entry.alert.as_ref()?.missed_by(&alert.labels)?;
+        Some(format!(" {} has its name, but needs {labels}.", entry.name))
+    };
+    entries.iter().find_map(missed).unwrap_or_default()
 }
 
 fn may_check(caller: &Caller, entry: &RunbookEntry, inventory: &str) -> bool {
