@@ -16,6 +16,11 @@ pub fn shorten(line: &str, width: usize) -> String {
     if line.chars().count() <= width { line.to_owned() } else { line.chars().take(width - 1).chain(['…']).collect() }
 }
 
+/// Whether a text is printable ASCII, which needs no escape and takes one column for each byte.
+pub fn is_printable_ascii(text: &str) -> bool {
+    text.bytes().all(|byte| matches!(byte, b' '..=b'~'))
+}
+
 /// Whether a line of advice names a refloat command, and so needs a terminal.
 pub fn needs_terminal(advice: &str) -> bool {
     let verbs = ["resume", "undo", "duty", "report", "attach", "check"];

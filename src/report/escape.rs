@@ -2,9 +2,14 @@
 
 use std::fmt::Write as _;
 
+use refloat_base::words::is_printable_ascii;
+
 /// The text in one line, with everything that steers a terminal or reorders text made visible: C0 and C1 controls, ESC,
 /// bidirectional and invisible characters, line and paragraph separators.
 pub fn escape(text: &str) -> String {
+    if is_printable_ascii(text) {
+        return text.to_owned();
+    }
     let mut safe = String::with_capacity(text.len());
     for c in text.chars() {
         match c {
@@ -66,14 +71,20 @@ pub fn in_markdown(text: &str) -> String {
 /// The same JSON with everything that steers a terminal as `\u` escapes. Such characters occur in strings only.
 pub fn inert(json: &str) -> String {
     let mut safe = String::with_capacity(json.len());
-    for c in json.chars() {
-        if c != '\n' && steers(c) {
-            for unit in c.encode_utf16(&mut [0; 2]) {
-                // Writing into a String cannot fail.
-                let _ = write!(safe, "\\u{unit:04x}");
+    for line in json.split_inclusive('\n') {
+        if is_printable_ascii(line.strip_suffix('\n').unwrap_or(line)) {
+            safe.push_str(line);
+            continue;
+        }
+        for c in line.chars() {
+            if c != '\n' && steers(c) {
+                for unit in c.encode_utf16(&mut [0; 2]) {
+                    // Writing into a String cannot fail.
+                    let _ = write!(safe, "\\u{unit:04x}");
+                }
+            } else {
+                safe.push(c);
             }
-        } else {
-            safe.push(c);
         }
     }
     safe

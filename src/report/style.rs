@@ -1,6 +1,7 @@
 //! Terminal styling: colours, symbols, columns and times.
 
 use anstyle::{AnsiColor, Style};
+use refloat_base::words::is_printable_ascii;
 use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr};
 
 pub use super::wrapping::wrap;
@@ -104,6 +105,9 @@ pub(super) fn pad(text: &str, width: usize) -> String {
 
 /// The display width of a text, without the codes of its colours.
 pub(super) fn columns(text: &str) -> usize {
+    if is_printable_ascii(text) {
+        return text.len();
+    }
     anstream::adapter::strip_str(text).map(UnicodeWidthStr::width).sum()
 }
 
