@@ -42,13 +42,15 @@ use raft::finder::WithMembers;
 use system::AnySystem;
 
 pub fn all() -> &'static [&'static dyn AnySystem] {
-    &[
+    // a static keeps the caller's crate from compiling the systems again
+    static ALL: &[&dyn AnySystem] = &[
         &WithMembers(consul::Consul),
         &WithMembers(etcd::Etcd),
         &WithMembers(nomad::Nomad),
         &postgres::Postgres,
         &WithMembers(vault::Vault),
-    ]
+    ];
+    ALL
 }
 
 /// All declared causes.
