@@ -2,9 +2,8 @@
 
 use std::net::IpAddr;
 
-use futures_util::future::join_all;
-
 use super::clusters::FoundMember;
+use refloat_base::task::join_all;
 use refloat_controller as controller;
 use refloat_inventory::{self as inventory, SshConfig};
 use refloat_transport::destination::lookup_on;

@@ -5,14 +5,13 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::join_all;
-
 use super::planned::PlanningScope;
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
 use refloat_base::health::Health;
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::span::Sources;
+use refloat_base::task::join_all;
 use refloat_exec::{self as exec, CancelLevel, CancelSignal, SurveyResult};
 use refloat_inventory::Inventory;
 use refloat_project::{self as project, PlanInputs, RecoveryRunbook, SourcedPlan, Survey};

@@ -2,13 +2,13 @@
 
 use std::path::PathBuf;
 
-use futures_util::future::join_all;
 use serde::Deserialize;
 
 use super::diagnosis::Diagnosis;
 use super::failed::is_same;
 use refloat_base::health::Health;
 use refloat_base::secret::Redacted;
+use refloat_base::task::join_all;
 use refloat_exec as exec;
 use refloat_inventory::Inventory;
 use refloat_journal::RunSummary;

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use futures_util::future::join_all;
 use serde::Deserialize;
 
 use super::aliases::Aliases;
 use super::clusters::{FoundCluster, FoundMember, FoundServer, FoundService, clusters, merge_twins, remove_used};
 use super::diagnosis::{Diagnoser, failure, read, read_early};
+use refloat_base::task::join_all;
 use refloat_exec::{self as exec, CancelSignal};
 use refloat_inventory::{self as inventory, Host, HostName};
 use refloat_plan as plan;

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use indexmap::{IndexMap, IndexSet};
 
 use refloat_base::ids::RunId;
+use refloat_base::task::join_all;
 use refloat_exec::UnfinishedRun;
 use refloat_transport::{Link, LockListing, RunRecord};
 use refloat_view::{OpenRun, PauseView};

@@ -3,7 +3,6 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use indexmap::IndexMap;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -25,6 +24,7 @@ use super::warning::{self, ActiveWarning};
 use super::wording;
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_base::digest::Digest;
+use refloat_base::task::join_all;
 use refloat_journal::{Journal, JournalError};
 
 const ALERTS: &str = "alerts";

@@ -1,9 +1,8 @@
 //! The newest version of each program that the built-in runbooks have run against.
 
-use futures_util::future::join_all;
-
 use crate::host::{InspectedHost, ScriptOutput};
 use crate::system::UntestedVersion;
+use refloat_base::task::join_all;
 
 /// A program, with the drill of its main recovery.
 pub struct TestedProgram {

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
 use super::memory::AnswerMemory;
 use super::{HostAddr, Link, LinkError, Transport};
 use refloat_base::sync::Mutex;
+use refloat_base::task::join_all;
 use refloat_base::{BoxFuture, task};
 
 /// The shortest time that hosts get after the first one has answered.

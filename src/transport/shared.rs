@@ -6,7 +6,7 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::{join, join_all};
+use futures_util::future::join;
 use tokio::sync::OnceCell;
 use tokio::time::{Instant, sleep_until};
 
@@ -18,6 +18,7 @@ use super::ssh::TransportOptions;
 use super::{ClaimCleanup, HostAddr, Link, LinkError, Transport};
 use refloat_base::BoxFuture;
 use refloat_base::sync::Mutex;
+use refloat_base::task::join_all;
 
 /// The time for which a failed attempt stands in for a new one, and the shortest interval of attempts.
 const FRESH: Duration = Duration::from_secs(6);

@@ -7,12 +7,12 @@ use std::collections::HashMap;
 use std::convert::Infallible;
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use tokio::time::{Instant, sleep_until};
 
 use super::error::LinkError;
 use super::host_reader::{DialResult, HostReader, PortStatus};
 use refloat_base::sync::Mutex;
+use refloat_base::task::join_all;
 
 /// The timeout after which a port counts as silent.
 pub const PATIENCE: Duration = Duration::from_secs(2);

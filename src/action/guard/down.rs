@@ -3,11 +3,10 @@
 
 use std::collections::HashMap;
 
-use futures_util::future::join_all;
-
 use crate::fleet::Fleet;
 use crate::simulated::{ScriptSimulations, bad, good};
 use refloat_base::diag::Diagnostic;
+use refloat_base::task::join_all;
 use refloat_transport::{HostCommand, PortStatus};
 
 use super::judgement::{GuardObservation, GuardTruth, no_hosts, unheard};

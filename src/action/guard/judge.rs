@@ -1,10 +1,9 @@
 //! Evaluates a guard on all its hosts concurrently, and collects the observations.
 
-use futures_util::future::join_all;
-
 use crate::fleet::{Fleet, Placement};
 use crate::probe::{NoAnswerReason, Probe, ProbeError, ProbeResult, RawProbeAnswer, ResultReaders};
 use crate::words::clip;
+use refloat_base::task::join_all;
 use refloat_template::{EvalError, Expr, Value};
 
 use super::judgement::{

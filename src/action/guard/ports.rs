@@ -8,13 +8,12 @@
 
 use std::net::IpAddr;
 
-use futures_util::future::join_all;
-
 use crate::fleet::{Fleet, NoLink};
 use crate::probe;
 use crate::words::visible;
 use refloat_base::address::with_port;
 use refloat_base::diag::Diagnostic;
+use refloat_base::task::join_all;
 use refloat_inventory::HostName;
 use refloat_template::{EvalError, Plain, Text};
 use refloat_transport::PortStatus;

@@ -7,6 +7,7 @@ use crate::StepLogin;
 use crate::fleet::{Fleet, NoLink};
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::span::Sources;
+use refloat_base::task::join_all;
 use refloat_inventory::Selector;
 use refloat_template::{EvalError, ReadError, Scope, ScopeBase, ScopeValue, Value};
 use refloat_text as text;
@@ -155,7 +156,7 @@ async fn the_table() {
 async fn all_are_evaluated() {
     let (guards, wrong) = decode("[ { that: gt 1 2 }, { that: eq 1 1 }, { that: gt 3 4, message: \"so it is\" } ]");
     assert!(wrong.is_empty(), "{wrong:?}");
-    let judged = futures_util::future::join_all(guards.iter().map(|guard| judge(guard, &Hosts, None))).await;
+    let judged = join_all(guards.iter().map(|guard| judge(guard, &Hosts, None))).await;
     let verdicts: Vec<_> = judged.into_iter().map(|j| (j.verdict, j.message)).collect();
     let so = Some("so it is".to_owned());
     assert_eq!(verdicts, [(GuardTruth::Fails, None), (GuardTruth::Holds, None), (GuardTruth::Fails, so)]);

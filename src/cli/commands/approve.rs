@@ -3,7 +3,6 @@
 use std::io::IsTerminal as _;
 
 use clap::Args;
-use futures_util::future::join_all;
 use serde_json::json;
 
 use crate::args::{CommonArgs, OutputFormat};
@@ -11,6 +10,7 @@ use crate::runtime::{self, OrExit as _};
 use crate::ui::operator::TypedLines;
 use crate::ui::{help_text, print};
 use refloat_base::exit::Exit;
+use refloat_base::task::join_all;
 use refloat_controller::{self as controller, login};
 use refloat_exec::Ballot;
 use refloat_exec::approval_socket::{CallError, GateSocket, WaitingGate};

@@ -2,8 +2,6 @@
 
 use std::sync::Arc;
 
-use futures_util::future::join_all;
-
 use super::duty::DutyArgs;
 use crate::args::{CommonArgs, load};
 use crate::env;
@@ -13,6 +11,7 @@ use crate::ui::signals::CancelHandle;
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_base::secret::Redactor;
+use refloat_base::task::join_all;
 use refloat_controller as controller;
 use refloat_exec::{self as exec, CloseRequest};
 use refloat_journal::{Journal, JournalError, JournalLocation, RunStatus};

@@ -5,7 +5,6 @@
 
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use tracing::{Instrument as _, debug_span};
 
 use crate::resume::outputs;
@@ -15,6 +14,7 @@ use crate::walk::place::{RedoWork, WalkPosition};
 use refloat_action::guard::{Guard, GuardTruth};
 use refloat_base::hooks::is_hook;
 use refloat_base::reason::ReasonCode;
+use refloat_base::task::join_all;
 use refloat_event::{RunEnd, RunState, SkipReason, StepStage, UnitPhase, Verdict};
 use refloat_journal::{JournalError, RunLog};
 use refloat_runbook::{JudgeKind, ReachPolicy, Runbook, Step, StepBody};

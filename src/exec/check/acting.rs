@@ -2,8 +2,6 @@
 
 use std::fmt::Write as _;
 
-use futures_util::future::join_all;
-
 use crate::guards::NOT_SHOWN;
 use crate::steps::agreement::agree;
 use crate::walk::halt::Halt;
@@ -12,6 +10,7 @@ use refloat_action::fleet::Placement;
 use refloat_action::{Action, ActionError, PlaceholderPolicy, PreparedAction, RerunEffect};
 use refloat_base::digest::Digest;
 use refloat_base::reason::{Reason, ReasonCode};
+use refloat_base::task::join_all;
 use refloat_event::Forecast;
 use refloat_plan as plan;
 use refloat_runbook::Step;

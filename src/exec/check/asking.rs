@@ -5,7 +5,6 @@
 
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use indexmap::IndexMap;
 
 use crate::guards::NOT_SHOWN;
@@ -17,6 +16,7 @@ use refloat_action::fleet::Placement;
 use refloat_action::guard::{Guard, GuardJudgement, GuardKind, GuardObservation, GuardTruth, after_message, sentence};
 use refloat_action::probe::Probe;
 use refloat_base::reason::{Reason, ReasonCode};
+use refloat_base::task::join_all;
 use refloat_event::Forecast;
 use refloat_runbook::{JudgeKind, OnFailure, Step};
 use refloat_template::Value;

@@ -3,13 +3,12 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use futures_util::future::join_all;
-
 use crate::run::DryRunOptions;
 use crate::walk::halt::Halt;
 use refloat_action::fleet::Placement;
 use refloat_base::health::Health;
 use refloat_base::reason::{Reason, ReasonCode};
+use refloat_base::task::join_all;
 use refloat_event::{EventKind, Obstacle, RunState, Unit};
 use refloat_plan::{Plan, StepNeed};
 use refloat_runbook::JudgeKind;

@@ -3,13 +3,13 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use tokio::time::{Instant, sleep};
 
 use crate::walk::halt::{RunStop, StopKind};
 use refloat_action::ServiceChange;
 use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_base::reason::{Reason, ReasonCode};
+use refloat_base::task::join_all;
 
 use super::Guards;
 

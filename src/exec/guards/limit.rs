@@ -5,7 +5,6 @@ use std::convert::Infallible;
 use std::fmt;
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use serde_json::Value as Json;
 use tokio::time::{Instant, sleep};
 
@@ -16,6 +15,7 @@ use refloat_action::guard::GuardJudgement;
 use refloat_action::probe::Probe;
 use refloat_action::seconds;
 use refloat_base::sync::Mutex;
+use refloat_base::task::join_all;
 use refloat_runbook::Step;
 
 /// The longest pause between two readings.

@@ -19,6 +19,7 @@ use refloat_action::guard::{self, Guard, GuardJudgement, GuardObservation, Guard
 use refloat_action::probe::FOR_AUTHOR;
 use refloat_base::clock::{Clock, Timestamp};
 use refloat_base::reason::{Reason, ReasonCode};
+use refloat_base::task::join_all;
 use refloat_event::{EventKind, GuardVerdict};
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::Plan;
@@ -124,7 +125,7 @@ impl<'a> Guards<'a> {
             }
             judged
         });
-        let asked = futures_util::future::join_all(asked);
+        let asked = join_all(asked);
         let mut judgements = self.cancel.unless_stopped(asked).await?;
         for judgement in judgements.iter_mut().filter(|_| step.sensitive) {
             judgement.subject.clone_from(&judgement.guard);

@@ -1,7 +1,5 @@
 //! `check_stopped`: a stop guards the later changes in its group, until the run starts the service.
 
-use futures_util::future::join_all;
-
 use super::{Guards, failures};
 use crate::walk::halt::{Halt, RunStop, StopKind};
 use crate::walk::place::{WalkPosition, is_within};
@@ -10,6 +8,7 @@ use refloat_action::fleet::Placement;
 use refloat_action::guard::GuardTruth;
 use refloat_base::hooks;
 use refloat_base::reason::ReasonCode;
+use refloat_base::task::join_all;
 use refloat_event::{RunState, UnitPhase};
 use refloat_runbook::{Step, StepBody};
 

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use tokio::time::Instant;
 
 use super::limit::WaitLimit;
@@ -12,6 +11,7 @@ use crate::walk::place::WalkPosition;
 use refloat_action::guard::{Guard, GuardJudgement, GuardTruth};
 use refloat_action::seconds;
 use refloat_base::reason::{Reason, ReasonCode};
+use refloat_base::task::join_all;
 use refloat_runbook::{Step, Wait};
 
 use super::give_up::awaits_lost_host;

@@ -5,8 +5,6 @@
 use std::fmt::Write as _;
 use std::sync::atomic::Ordering;
 
-use futures_util::future::join_all;
-
 use crate::hosts::{Hosts, may_lock};
 use crate::operator::prompts::Prompts;
 use crate::preflight::Preflight;
@@ -14,6 +12,7 @@ use crate::walk::halt::{Halt, RunStop, StopKind};
 use crate::walk::place::WalkPosition;
 use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
+use refloat_base::task::join_all;
 use refloat_event::{HostStatus, NoteCode, RunState, UnitPhase, UnitState, Verdict};
 use refloat_inventory::HostName;
 use refloat_journal::{JournalError, RunLog};

@@ -5,13 +5,13 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use indexmap::{IndexMap, IndexSet};
 use tokio::time::timeout;
 
 use super::hosts::HostLocks;
 use super::record::{RecordedPause, UnfinishedRun, predecessors};
 use refloat_base::hooks::{HookMoment, is_hook};
+use refloat_base::task::join_all;
 use refloat_event::{InheritedPause, NoteCode, RunState};
 use refloat_journal::JournalError;
 use refloat_transport::{ClaimCleanup, Link, RunRecord};

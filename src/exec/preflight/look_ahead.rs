@@ -6,7 +6,6 @@
 use std::collections::HashMap;
 use std::sync::atomic::Ordering;
 
-use futures_util::future::join_all;
 use indexmap::{IndexMap, IndexSet};
 
 use crate::steps::agreement::collision;
@@ -16,6 +15,7 @@ use crate::walk::progress::changes;
 use refloat_action::check::{CheckDepth, Prediction};
 use refloat_action::{ActionError, PreparedAction};
 use refloat_base::reason::{Reason, ReasonCode};
+use refloat_base::task::join_all;
 use refloat_plan::{self as plan, PendingPick, PlacedStep, RunScope};
 use refloat_runbook::{OnFailure, Step};
 use refloat_transport::{LinkError, LockTicket};

@@ -3,7 +3,6 @@
 use std::collections::HashMap;
 use std::sync::atomic::Ordering;
 
-use futures_util::future::join_all;
 use indexmap::IndexSet;
 
 use crate::cancel::CancelLevel;
@@ -11,6 +10,7 @@ use crate::locks::runbook;
 use crate::walk::halt::{Halt, RunStop, StopKind};
 use crate::walk::place::WalkPosition;
 use refloat_base::reason::Reason;
+use refloat_base::task::join_all;
 use refloat_event::{RunState, UnitState};
 use refloat_plan::{self as plan, PlacedStep};
 use refloat_transport::LinkError;

@@ -3,12 +3,12 @@
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use indexmap::{IndexMap, IndexSet};
 
 use crate::walk::halt::RunStop;
 use refloat_action::check::MissingResource;
 use refloat_base::reason::{Reason, ReasonCode};
+use refloat_base::task::join_all;
 use refloat_inventory::HostName;
 use refloat_plan::{NeedKind, StepNeed};
 use refloat_transport::{HostCommand, HostReader, Link, LinkError, LockTicket, LogSource, log};

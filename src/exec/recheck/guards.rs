@@ -1,7 +1,5 @@
 //! Judges earlier guards again. One with a probe asks anew, and compares with the recorded values. Any other gets new readings.
 
-use futures_util::future::join_all;
-
 use super::Recheck;
 use super::blame::{Blame, Change, describe};
 use super::grounds::{Ground, opening};
@@ -12,6 +10,7 @@ use crate::walk::halt::Halt;
 use crate::walk::place::WalkPosition;
 use crate::walk::{hosts_with, when};
 use refloat_action::guard::{Guard, GuardJudgement, GuardKind, GuardTruth};
+use refloat_base::task::join_all;
 use refloat_event::UnitPhase;
 use refloat_runbook::{JudgeKind, ReachPolicy, Step, StepBody, is_live};
 

@@ -18,13 +18,12 @@ mod readings;
 mod symptom;
 mod verdict;
 
-use futures_util::future::join_all;
-
 use crate::run::Run;
 use crate::walk::halt::{Halt, RunStop};
 use crate::walk::place::{WalkPosition, is_within};
 use refloat_base::hooks::is_hook;
 use refloat_base::ids::UnitKey;
+use refloat_base::task::join_all;
 use refloat_runbook::{RiskLevel, Step, StepBody};
 
 use grounds::Ground;

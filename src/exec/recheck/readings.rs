@@ -1,6 +1,5 @@
 //! Repeats readings in scopes of their own, so that the run keeps its recorded values.
 
-use futures_util::future::join_all;
 use indexmap::IndexMap;
 
 use super::Recheck;
@@ -13,6 +12,7 @@ use crate::walk::when;
 use refloat_action::ControllerAction;
 use refloat_action::inspect::InspectStep;
 use refloat_action::probe::Probe;
+use refloat_base::task::join_all;
 use refloat_plan::HostValues;
 use refloat_runbook::{Step, StepBody};
 use refloat_template::Value;

@@ -5,7 +5,6 @@
 
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use indexmap::{IndexMap, IndexSet};
 
 use super::Recheck;
@@ -17,6 +16,7 @@ use crate::walk::place::WalkPosition;
 use crate::walk::{hosts_with, when};
 use refloat_action::guard::{self, Guard, GuardJudgement, GuardObservation, GuardTruth};
 use refloat_base::patience::stretch;
+use refloat_base::task::join_all;
 use refloat_event::{NoteCode, RunState, StepOpening, StepOutcome, Symptom, UnitPhase};
 use refloat_inventory::{HostName, Selector};
 use refloat_journal::JournalError;

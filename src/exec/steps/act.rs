@@ -1,6 +1,5 @@
 //! Runs an action step: renders it for all hosts, records its start, then applies it on all hosts at once.
 
-use futures_util::future::join_all;
 use indexmap::IndexMap;
 use tokio_util::sync::CancellationToken;
 
@@ -13,6 +12,7 @@ use crate::walk::halt::{Halt, RunStop, StopKind, add};
 use crate::walk::place::WalkPosition;
 use refloat_action::{Action, LogsToMark, RerunEffect};
 use refloat_base::reason::{Reason, ReasonCode};
+use refloat_base::task::join_all;
 use refloat_journal::JournalError;
 use refloat_runbook::Step;
 

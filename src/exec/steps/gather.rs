@@ -1,6 +1,5 @@
 //! Runs `gather` and `look` steps. Each host is a unit, so the journal has the values that later steps depend on.
 
-use futures_util::future::join_all;
 use indexmap::IndexMap;
 
 use crate::evidence;
@@ -16,6 +15,7 @@ use refloat_action::guard;
 use refloat_action::probe::{NoAnswerReason, Probe, ProbeError, ProbeResult, RawProbeAnswer};
 use refloat_base::digest::Digest;
 use refloat_base::reason::Reason;
+use refloat_base::task::join_all;
 use refloat_base::words::clip;
 use refloat_event::{Outcome, UnitStart};
 use refloat_runbook::{ONLY_ENTRY, Step};

@@ -1,6 +1,5 @@
 //! Carries out an `inspect`, in a run and in a dry run alike.
 
-use futures_util::future::join_all;
 use indexmap::IndexMap;
 use serde_json::{Map, Value as Json};
 
@@ -12,6 +11,7 @@ use refloat_action::fleet::{Fleet as _, Placement};
 use refloat_action::inspect::{InspectStep, LinkAsker, revealed};
 use refloat_action::{ControllerOutcome, clip, invalid};
 use refloat_base::reason::Reason;
+use refloat_base::task::join_all;
 use refloat_event::NoteCode;
 use refloat_inspect::backups::BackupVars;
 use refloat_inspect::host::{Asker, InspectedHost};

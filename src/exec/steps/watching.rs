@@ -27,6 +27,7 @@ use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
 use refloat_base::secret::MASK;
+use refloat_base::task::join_all;
 use refloat_event::{EventKind, MatchedLine, NoteCode, UnitPhase};
 use refloat_inventory::HostName;
 use refloat_journal::JournalError;
@@ -241,7 +242,7 @@ impl Run {
                     });
                 }
             }
-            let cursors = futures_util::future::join_all(asked).await.into_iter().collect::<Result<_, _>>()?;
+            let cursors = join_all(asked).await.into_iter().collect::<Result<_, _>>()?;
             self.progress.marked_logs.lock().insert(step.path.clone(), cursors);
         }
         Ok(())

@@ -10,7 +10,6 @@ mod order;
 mod preflight;
 mod requested;
 
-use futures_util::future::join_all;
 use indexmap::{IndexMap, IndexSet};
 use tokio_util::sync::CancellationToken;
 use tracing::{Instrument as _, debug_span};
@@ -21,6 +20,7 @@ use refloat_base::digest::Digest;
 use refloat_base::ids::UnitKey;
 use refloat_base::reason::ReasonCode;
 use refloat_base::secret::RedactedJson;
+use refloat_base::task::join_all;
 use refloat_event::{EventKind, Outcome, RunState, StepOutcome, Unit, UnitPhase, UnitStart, UnitState};
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::Plan;

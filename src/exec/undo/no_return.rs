@@ -4,6 +4,7 @@ use indexmap::IndexMap;
 
 use crate::walk::place::WalkPosition;
 use refloat_action::guard::{GuardJudgement, GuardTruth};
+use refloat_base::task::join_all;
 use refloat_event::{EventKind, RunState};
 use refloat_journal::JournalError;
 use refloat_runbook::{Step, StepBody};
@@ -74,7 +75,7 @@ impl Undoer<'_> {
             let judgements = self.guards.judge(&at, &step.no_return, step, std::slice::from_ref(host)).await;
             judgements.is_ok_and(|judgements| worst(&judgements) == GuardTruth::Holds)
         });
-        futures_util::future::join_all(asked.collect::<Vec<_>>()).await.contains(&true)
+        join_all(asked.collect::<Vec<_>>()).await.contains(&true)
     }
 
     /// Judges the guards again after a service was stopped, since it kept running after the first check.
@@ -102,7 +103,7 @@ impl Undoer<'_> {
         let asked = point.hosts.iter().filter(|host| !found.gone.contains_key(*host)).map(|host| async move {
             (host, self.guards.judge(at, &step.no_return, step, std::slice::from_ref(host)).await)
         });
-        for (host, judgements) in futures_util::future::join_all(asked).await {
+        for (host, judgements) in join_all(asked).await {
             let judgements = match judgements {
                 Ok(judgements) => judgements,
                 Err(stop) => {

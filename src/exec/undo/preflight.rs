@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-use futures_util::future::join_all;
-
 use crate::resume::outputs;
 use crate::walk::halt::Halt;
 use crate::walk::place::WalkPosition;
@@ -12,6 +10,7 @@ use refloat_action::{Action, PreparedAction};
 use refloat_base::digest::Digest;
 use refloat_base::ids::UnitKey;
 use refloat_base::reason::ReasonCode;
+use refloat_base::task::join_all;
 use refloat_event::{Outcome, RunState, UnitPhase, UnitState};
 use refloat_journal::JournalError;
 use refloat_runbook::{Step, StepBody, UndoEntry, UndoStrategy};

@@ -2,7 +2,6 @@
 
 use std::collections::HashMap;
 
-use futures_util::future::join_all;
 use indexmap::{IndexMap, IndexSet};
 
 use crate::preflight::Preflight;
@@ -12,6 +11,7 @@ use crate::walk::place::WalkPosition;
 use refloat_action::fleet::Placement;
 use refloat_action::{Action, PreparedAction, RerunEffect};
 use refloat_base::reason::ReasonCode;
+use refloat_base::task::join_all;
 use refloat_event::{Outcome, RunState, StepStage, Unit, UnitPhase, UnitState};
 use refloat_runbook::{Step, StepBody};
 use refloat_transport::{FencedUnit, HostCommand, LinkError};

@@ -6,7 +6,6 @@ pub(super) mod start;
 
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use indexmap::IndexMap;
 use tokio_util::sync::CancellationToken;
 
@@ -19,6 +18,7 @@ use refloat_base::digest::Digest;
 use refloat_base::permit::Permit;
 use refloat_base::reason::ReasonCode;
 use refloat_base::secret::Redactor;
+use refloat_base::task::join_all;
 use refloat_event::{EventKind, Outcome, OutputStream, Unit, UnitOutputs, UnitStart};
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::{HostValues, Plan};

@@ -8,12 +8,13 @@
 
 use std::collections::HashSet;
 
-use futures_util::future::{join_all, select_all};
+use futures_util::future::select_all;
 
 use crate::operator::PromptPolicy;
 use crate::operator::prompts::on_failure;
 use crate::resume::memory::{ResumeMemory, last_units};
 use crate::run::Run;
+use refloat_base::task::join_all;
 use refloat_event::{StepOpening, UnitPhase};
 use refloat_runbook::{OnFailure, Step};
 

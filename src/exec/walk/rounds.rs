@@ -5,7 +5,6 @@
 
 use std::collections::HashMap;
 
-use futures_util::future::join_all;
 use indexmap::IndexMap;
 
 use crate::cancel::CancelLevel;
@@ -13,6 +12,7 @@ use crate::guards::failures;
 use crate::run::Run;
 use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_base::reason::ReasonCode;
+use refloat_base::task::join_all;
 use refloat_base::words::count;
 use refloat_event::{LeftHost, NoteCode, Outcome, RoundEnd, RunState, UnitPhase};
 use refloat_plan::CurrentItems;

@@ -1,6 +1,5 @@
 //! Answers and approvals. The process that executes a run decides whether they count.
 
-use futures_util::future::join_all;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -10,6 +9,7 @@ use crate::app::App;
 use crate::caller::{AccessRole, Caller};
 use crate::problem::HttpProblem;
 use refloat_base::sealed::OneTimeKey;
+use refloat_base::task::join_all;
 use refloat_event::{RecordedQuestion, RunMode, RunState};
 use refloat_exec::Ballot;
 use refloat_journal::{ListFilter, ListedRun, RunRequestKind};

@@ -1,10 +1,9 @@
 //! Finds the authority of a server's certificate among the files of `ca_path`.
 
-use futures_util::future::join_all;
-
 use super::config::ConsulConfig;
 use crate::host::{InspectedHost, ReadOnlyScript, ScriptOutput};
 use crate::{examine, tls};
+use refloat_base::task::join_all;
 use refloat_facts::certificate::Certificate;
 
 const FILES: ReadOnlyScript = ReadOnlyScript { name: "ca-files.sh", text: r#"find -L "$1" -type f"# };

@@ -2,7 +2,6 @@
 
 use std::collections::HashMap;
 
-use futures_util::future::join_all;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value as Json};
@@ -19,6 +18,7 @@ use crate::findings::Findings;
 use crate::host::{HostAnswer, HttpAnswer, InspectedHost, NoAnswer, ask_if};
 use crate::raft::those;
 use crate::text::{distinct, mentions};
+use refloat_base::task::join_all;
 use refloat_quorum::{HostSet, ServingState};
 
 /// The seconds in which an agent tells the servers of a change.

@@ -2,7 +2,6 @@
 //!
 //! One server is asked. None of these reads needs a token.
 
-use futures_util::future::join_all;
 use jiff::Timestamp;
 use serde::Deserialize;
 
@@ -12,6 +11,7 @@ use super::own_service::{anonymous, judge};
 use crate::checks::{ReadingResult, RequestLogin, ServiceChecks};
 use crate::findings::Findings;
 use crate::host::{HttpAnswer, InspectedHost, ask_if};
+use refloat_base::task::join_all;
 use refloat_quorum::ServingState;
 
 /// The most other datacenters that are asked.

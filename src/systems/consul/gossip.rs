@@ -1,7 +1,5 @@
 //! Reads gossip in a survey: why a server that runs has no place in the cluster, and whose a silent host is.
 
-use futures_util::future::join_all;
-
 use super::causes::ConsulEvidence;
 use super::model::{ConsulServer, datacenter};
 use super::settings::peers;
@@ -9,6 +7,7 @@ use crate::cause::Cause;
 use crate::findings::Findings;
 use crate::host::{InspectedHost, ReadOnlyScript, ScriptOutput};
 use crate::raft::{read, those};
+use refloat_base::task::join_all;
 use refloat_quorum::{HostSet, ProcessState, ServerRole, ServingState};
 
 /// Prints the servers of all datacenters, as `NODE.DATACENTER`. The file needs no token.

@@ -1,6 +1,5 @@
 //! Reads how Consul is set up on each host: from its process, service and files, and from its API where that answers.
 
-use futures_util::future::join_all;
 use serde::Deserialize;
 
 use super::authority;
@@ -18,6 +17,7 @@ use crate::host::{
 use crate::settings::{DeclaredSettings, SettingKind};
 use crate::text::{distinct, mentions};
 use refloat_base::address::HostPort;
+use refloat_base::task::join_all;
 use refloat_facts::settings::FoundSettings;
 
 const HOLDS: ReadOnlyScript = ReadOnlyScript { name: "holds.sh", text: include_str!("holds.sh") };

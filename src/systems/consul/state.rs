@@ -1,7 +1,5 @@
 //! Reads how each server is doing: from its API where Consul answers, and else from its disk.
 
-use futures_util::future::join_all;
-
 use super::inputs::ConsulParams;
 use super::model::{ConsulDetails, ConsulLogStore, ConsulRoster, ConsulServer};
 use super::{Consul, gossip, own_service};
@@ -16,6 +14,7 @@ use crate::system::InspectionContext;
 use crate::text::mentions;
 use crate::trouble;
 use refloat_base::address::HostPort;
+use refloat_base::task::join_all;
 use refloat_facts::LogState;
 use refloat_facts::raft::RaftLog;
 use refloat_facts::settings::FoundSettings;

@@ -1,13 +1,12 @@
 //! Reads the kept copies of a cluster with Raft, and the log of its leader to compare them with.
 
-use futures_util::future::join_all;
-
 use super::history::{self, CopyHistory, HistorySinceCopy, KeptHistory};
 use super::{CopyForm, CopyListing, CopyStanding, DataCopy, LogEnd, SetAside};
 use crate::fact::EtcdLogAt;
 use crate::host::{HostAnswer, InspectedHost, NoAnswer};
 use crate::raft::compare::LogAt;
 use crate::system::InspectionContext;
+use refloat_base::task::join_all;
 use refloat_quorum::{ServerReading, ServerRole};
 
 /// A longer log no longer has its first entry, so it is not read for that.

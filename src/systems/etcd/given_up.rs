@@ -1,7 +1,6 @@
 //! The note in which a new cluster keeps the IDs of the clusters that it has replaced. With it, anybody can fence an
 //! old member that comes back.
 
-use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 
 use super::model::{EtcdServer, those};
@@ -12,6 +11,7 @@ use crate::raft::given_up::{FencesOutput, read_note};
 use crate::text::distinct;
 use refloat_base::address::HostPort;
 use refloat_base::ids::RunId;
+use refloat_base::task::join_all;
 use refloat_quorum::{HostSet, RaftPosition};
 
 #[derive(Clone, Default, Serialize, Deserialize)]

@@ -1,7 +1,5 @@
 //! The risks of etcd.
 
-use futures_util::future::join_all;
-
 use super::Etcd;
 use super::config::EtcdConfig;
 use super::model::{EtcdServer, PRODUCT};
@@ -16,6 +14,7 @@ use crate::risks::words::{RiskEvidence, UnjudgedReason, percent};
 use crate::risks::{self, RiskCode, RiskFindings, next_start};
 use crate::system::InspectionRequest;
 use crate::text::version_numbers;
+use refloat_base::task::join_all;
 use refloat_facts::settings::FoundSettings;
 use refloat_inspect::backups::BackupVars;
 use refloat_quorum::{HostSet, ServerRole};

@@ -1,7 +1,5 @@
 //! Reads how etcd is set up on a host, and whether refloat may work on it.
 
-use futures_util::future::join_all;
-
 use super::config::EtcdConfig;
 use super::earlier::EarlierEtcdMember;
 use super::inputs::EtcdVars;
@@ -13,6 +11,7 @@ use crate::fact::LaunchOf;
 use crate::host::{InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ServiceActivity, ask_if};
 use crate::raft::compare::ServerProfile;
 use crate::system::InspectionRequest;
+use refloat_base::task::join_all;
 use refloat_facts::launch::Launch;
 use refloat_facts::settings::FoundSettings;
 use refloat_facts::volume::Volume;

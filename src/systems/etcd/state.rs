@@ -1,7 +1,5 @@
 //! Asks each member how it is doing, finds its place in the cluster, and makes its reading.
 
-use futures_util::future::join_all;
-
 use super::inputs::{EtcdParams, EtcdVars};
 use super::model::{EtcdClient, EtcdServer, EtcdServers, EtcdStatus, SPARE_FOLDER, address, those};
 use super::{Etcd, gateway, given_up, settings};
@@ -20,6 +18,7 @@ use crate::system::{InspectionContext, InspectionRequest};
 use crate::text::{distinct, mentions};
 use crate::tls::{CertificateName, ServerTls};
 use refloat_base::address::HostPort;
+use refloat_base::task::join_all;
 use refloat_facts::LogState;
 use refloat_facts::etcd::{EtcdLog, WalMember};
 use refloat_quorum::{self as quorum, HostSet, LogReading, ORIGIN, ServerReading, ServerRole, ServingState};

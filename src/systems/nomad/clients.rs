@@ -1,6 +1,5 @@
 //! Examines the clients that a person has named among the servers.
 
-use futures_util::future::join_all;
 use serde::Deserialize;
 
 use super::api::NomadApi;
@@ -12,6 +11,7 @@ use crate::examine::{self, ApiState, ExaminedServer};
 use crate::findings::Findings;
 use crate::host::InspectedHost;
 use crate::raft::those;
+use refloat_base::task::join_all;
 use refloat_quorum::{HostSet, ServerRole, SurveyRow};
 
 /// The seconds in which a client registers after its start.

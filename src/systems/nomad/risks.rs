@@ -1,7 +1,5 @@
 //! The risks of Nomad.
 
-use futures_util::future::join_all;
-
 use super::Nomad;
 use super::model::{NomadDetails, NomadServer, NomadServers, PRODUCT};
 use super::settings::is_on;
@@ -16,6 +14,7 @@ use crate::risks::server::SECONDS;
 use crate::risks::{self, RiskFindings, next_start};
 use crate::system::InspectionRequest;
 use crate::validator::{SettingsValidator, StartFlag, ValidatorCommand};
+use refloat_base::task::join_all;
 use refloat_quorum::HostSet;
 
 /// The version of its program. Its API tells that of the process only with a token.

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use futures_util::future::join_all;
 use indexmap::IndexMap;
 use serde::Deserialize;
 
@@ -13,6 +12,7 @@ use crate::findings::Findings;
 use crate::host::{ReadOnlyScript, ScriptOutput};
 use crate::text::distinct;
 use crate::words::{age, some_of};
+use refloat_base::task::join_all;
 use refloat_base::words::{count, shorten};
 use refloat_facts::last_exit::without_secrets;
 

@@ -1,7 +1,5 @@
 //! Reads how Nomad is set up on each host. A host that does not tell is taken to be like the others.
 
-use futures_util::future::join_all;
-
 use super::inputs::NomadVars;
 use super::model::{NomadConfig, NomadDetails, NomadRegion, NomadServer, NomadServers};
 use crate::address::{ip, place};
@@ -14,6 +12,7 @@ use crate::settings::SettingSources;
 use crate::text::distinct;
 use crate::tls::CertificateName;
 use refloat_base::address::HostPort;
+use refloat_base::task::join_all;
 use refloat_facts::LogState;
 use refloat_facts::launch::Launch;
 use refloat_facts::settings::FoundSettings;

@@ -1,7 +1,5 @@
 //! Reads how each server is doing: from its API where Nomad answers, and else from its disk.
 
-use futures_util::future::join_all;
-
 use super::Nomad;
 use super::inputs::NomadParams;
 use super::model::{NomadDetails, NomadServer};
@@ -12,6 +10,7 @@ use crate::raft::ApiStatus;
 use crate::raft::read::{self, RaftStats};
 use crate::raft::sequence::RaftProduct;
 use crate::text::mentions;
+use refloat_base::task::join_all;
 use refloat_facts::LogState;
 use refloat_facts::settings::FoundSettings;
 use refloat_facts::volume::Volume;

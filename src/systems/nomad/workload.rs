@@ -1,6 +1,6 @@
 //! Asks the leader whether Nomad has clients, and whether its jobs run.
 
-use futures_util::future::{OptionFuture, join_all};
+use futures_util::future::OptionFuture;
 use serde::Deserialize;
 use url::form_urlencoded::byte_serialize;
 
@@ -14,6 +14,7 @@ use crate::findings::Findings;
 use crate::host::{InspectedHost, ask_if};
 use crate::nomad::causes::NomadWorkEvidence;
 use crate::text::distinct;
+use refloat_base::task::join_all;
 use refloat_quorum::{ServerRole, ServingState};
 
 /// The most jobs that are read.

@@ -1,7 +1,6 @@
 //! The note in which a promoted standby keeps the timeline that its failover has ended. With it, anybody can
 //! fence an old primary that comes back. Without it, the promotion may have been the mistake.
 
-use futures_util::future::join_all;
 use serde::Deserialize;
 
 use super::inputs::PostgresVars;
@@ -10,6 +9,7 @@ use crate::host::InspectedHost;
 use crate::keep_away::{self as words, BlockUntil};
 use crate::raft::given_up::{FencesOutput, read_note};
 use refloat_base::ids::RunId;
+use refloat_base::task::join_all;
 use refloat_quorum::HostSet;
 
 #[derive(Clone, Debug, Deserialize)]

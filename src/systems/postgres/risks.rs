@@ -1,7 +1,5 @@
 //! The risks of PostgreSQL.
 
-use futures_util::future::join_all;
-
 use super::Postgres;
 use super::model::{PostgresRole, PostgresServer};
 use super::read::ask::{RISKS, ScriptLines, ask};
@@ -15,6 +13,7 @@ use crate::risks::server::SECONDS;
 use crate::risks::words::{RiskEvidence, UnjudgedReason};
 use crate::risks::{self, RiskCode, RiskFindings, next_start};
 use crate::system::InspectionRequest;
+use refloat_base::task::join_all;
 use refloat_facts::settings::FoundSettings;
 
 /// A slot that holds less may only wait for a reader that restarts.

@@ -4,12 +4,11 @@
 
 use std::collections::BTreeSet;
 
-use futures_util::future::join_all;
-
 use super::sequence::RaftProduct;
 use super::{RaftServer, read};
 use crate::host::InspectedHost;
 use crate::words::uncompared;
+use refloat_base::task::join_all;
 use refloat_quorum::{HostSet, LogKind, LogReading, ORIGIN, RaftMember, ServerReading, ServerRole};
 
 /// The way in which a follower contradicts its leader.

@@ -1,6 +1,5 @@
 //! Counts the machines of a cluster: reads the hints of its servers, and finds those that were not asked.
 
-use futures_util::future::join_all;
 use serde::Deserialize;
 
 use super::hints::{GossipStanding, HintKind, MemberHints, joins};
@@ -11,6 +10,7 @@ use crate::raft::refusals::IncompleteInventory;
 use crate::settings::{DeclaredSettings, SettingSources};
 use crate::system::{InspectionContext, InspectionRequest, System};
 use refloat_base::address::HostPort;
+use refloat_base::task::join_all;
 use refloat_facts::settings::FoundSettings;
 use refloat_quorum::{self as quorum, HostSet, ProcessState, ServerReading, ServerRole};
 

@@ -1,6 +1,5 @@
 //! Compares the servers with each other: their IDs, addresses, gossip keys, certificates and last entries.
 
-use futures_util::future::join_all;
 use sha2::{Digest as _, Sha256};
 
 use super::agreement::Disagreement;
@@ -19,6 +18,7 @@ use crate::tls::{CertificateName, ServerTls};
 use crate::trouble::ServerTrouble;
 use crate::words::uncompared;
 use refloat_base::address::HostPort;
+use refloat_base::task::join_all;
 use refloat_facts::raft::RaftLog;
 use refloat_quorum::{LogKind, ProcessState, ServerReading, ServerRole, ServingState};
 

@@ -6,13 +6,14 @@
 
 use std::collections::BTreeSet;
 
-use futures_util::future::{join_all, try_join_all};
+use futures_util::future::try_join_all;
 
 use super::RaftServer;
 use super::read::RaftStats;
 use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput};
 use crate::words::uncompared;
 use refloat_base::BoxFuture;
+use refloat_base::task::join_all;
 use refloat_quorum::{ServerReading, ServerRole, ServingState};
 
 /// A server counts an entry as applied a moment before its data shows it.

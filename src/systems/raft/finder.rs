@@ -2,7 +2,6 @@
 
 use std::marker::PhantomData;
 
-use futures_util::future::join_all;
 use serde::Serialize;
 use serde_json::json;
 
@@ -16,6 +15,7 @@ use crate::system::{AnySystem, Inspection, InspectionInput, InspectionOutput, In
 use crate::text::distinct;
 use refloat_base::BoxFuture;
 use refloat_base::address::HostPort;
+use refloat_base::task::join_all;
 use refloat_facts::launch::Launch;
 use refloat_facts::raft::RaftLog;
 

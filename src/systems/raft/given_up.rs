@@ -1,7 +1,6 @@
 //! The note in which the survivors of a forced quorum keep the servers that it has given up. With it, anybody can fence one that
 //! comes back. It has IDs and numbers, and nothing that becomes a path or a command.
 
-use futures_util::future::join_all;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -17,6 +16,7 @@ use crate::raft::refusals::NotGivenUp;
 use crate::refusal::Refusals;
 use refloat_base::address::HostPort;
 use refloat_base::ids::RunId;
+use refloat_base::task::join_all;
 use refloat_quorum::{self as quorum, Advice, HostSet, LogKind, ProcessState, RaftPosition};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

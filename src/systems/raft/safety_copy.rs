@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 
 use super::{ProductNames, RaftServer};
 use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput};
 use crate::raft::refusals::NoRoom;
 use crate::refusal::Refusals;
+use refloat_base::task::join_all;
 
 const SIZES: ReadOnlyScript = ReadOnlyScript { name: "du -sk", text: include_str!("sizes.sh") };
 /// The room for peers.json and the first new entries.
@@ -161,7 +161,7 @@ async fn sizes<D>(host: &InspectedHost<'_>, server: &RaftServer<D>, params: &Saf
 pub struct DataSizes(BTreeMap<String, HostAnswer<Sizes>>);
 
 /// `hosts` and `servers` have the same order. `writes_peers`: the way needs room even in a runbook without the params.
-pub async fn read<D>(
+pub async fn read<D: Sync>(
     hosts: &[InspectedHost<'_>],
     servers: &[RaftServer<D>],
     params: &SafetyCopyParams,

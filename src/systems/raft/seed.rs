@@ -1,7 +1,6 @@
 //! Plans a restore. One server, the founder, starts with the snapshot on its disk and elects itself, so no empty cluster
 //! ever takes a write. Its log and that of a server that it meets would overrun each other: strangers must be ruled out first.
 
-use futures_util::future::join_all;
 use serde::Serialize;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
@@ -15,6 +14,7 @@ use crate::raft::refusals::StrangerMayJoin;
 use crate::refusal::Refusals;
 use crate::system::InspectionContext;
 use refloat_base::address::HostPort;
+use refloat_base::task::join_all;
 use refloat_quorum::HostSet;
 
 /// The hosts of a restore. It either goes through a leader, or stops and empties the servers.

@@ -1,7 +1,5 @@
 //! The sequence in which the servers of Consul, Nomad and Vault are read, once their settings are known.
 
-use futures_util::future::join_all;
-
 use super::census::HintSources;
 use super::compare::LogAt;
 use super::{ApiStatus, RaftServer, RaftServers, agreement, census, compare, read, saved, those, waiting};
@@ -13,6 +11,7 @@ use crate::peer_comparison::ServerTraits;
 use crate::system::InspectionRequest;
 use crate::text::distinct;
 use crate::trouble::{self, FailedReply};
+use refloat_base::task::join_all;
 use refloat_facts::LogState;
 use refloat_facts::settings::FoundSettings;
 use refloat_quorum::{ProcessState, RecoveryNote, ServerReading, ServerRole, ServingState};

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use jiff::Timestamp;
 
 use super::server::SECONDS;
@@ -11,6 +10,7 @@ use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOut
 use crate::risks::words::{RiskEvidence, UnjudgedReason};
 use crate::system::{InspectionRequest, System};
 use crate::text::distinct;
+use refloat_base::task::join_all;
 use refloat_inspect::backups::{BackupVarError, BackupVars};
 use refloat_quorum::HostSet;
 

@@ -12,11 +12,11 @@ pub mod outputs;
 pub mod server;
 pub mod words;
 
-use futures_util::future::join_all;
 use serde::Serialize;
 
 use crate::copies::CopyListing;
 use crate::risks::words::{RiskEvidence, UnjudgedReason};
+use refloat_base::task::join_all;
 use refloat_quorum::HostSet;
 pub use server::RiskSubject;
 

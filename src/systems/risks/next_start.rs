@@ -1,6 +1,6 @@
 //! Whether a server that runs would start again. That is the risk `start_would_fail`, and a guard of each way that stops it.
 
-use futures_util::future::{OptionFuture, join_all};
+use futures_util::future::OptionFuture;
 
 use super::RiskSubject;
 use crate::host::{HostAnswer, InspectedHost, NoAnswer, ReadOnlyScript, ScriptOutput, ask_if};
@@ -8,6 +8,7 @@ use crate::raft::refusals::WouldNotStart;
 use crate::refusal::Refusals;
 use crate::risks::words::RiskEvidence;
 use crate::text::distinct;
+use refloat_base::task::join_all;
 use refloat_facts::settings::FoundSettings;
 
 const ABSENT: ReadOnlyScript = ReadOnlyScript { name: "absent.sh", text: include_str!("absent.sh") };

@@ -1,7 +1,5 @@
 //! The risks of one server: its certificates, its disk, and its next start.
 
-use futures_util::future::join_all;
-
 use super::certificates::{self, CertificateFiles};
 use super::cluster::SharedSetting;
 use super::next_start::LicenseFile;
@@ -13,6 +11,7 @@ use crate::host::{HostAnswer, InspectedHost, ServiceInfo, ask_if};
 use crate::risks::words::{RiskEvidence, UnjudgedReason};
 use crate::text::distinct;
 use crate::validator::SettingsValidator;
+use refloat_base::task::join_all;
 use refloat_facts::certificate::Certificate;
 use refloat_facts::settings::FoundSettings;
 use refloat_facts::volume::Volume;

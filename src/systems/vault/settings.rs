@@ -1,6 +1,5 @@
 //! Reads how Vault runs on each host: from its process or service, its settings, its API and its Raft data.
 
-use futures_util::future::join_all;
 use serde_json::Value as Json;
 
 use super::config::is_literal;
@@ -16,6 +15,7 @@ use crate::settings::SettingSources;
 use crate::text::distinct;
 use crate::trouble::FailedReply;
 use refloat_base::address::HostPort;
+use refloat_base::task::join_all;
 use refloat_facts::LogState;
 use refloat_facts::volume::Volume;
 

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use clap::Args;
-use futures_util::future::{join, join_all};
+use futures_util::future::join;
 use serde_json::Value;
 
 use crate::args::CommonArgs;
@@ -12,6 +12,7 @@ use crate::commands::notify::{ConfigArg, context, journal, send_news, warn, warn
 use crate::runtime::OrExit as _;
 use crate::ui::{print, space};
 use refloat_base::exit::Exit;
+use refloat_base::task::join_all;
 use refloat_check::{self as check, NotifyHook};
 use refloat_controller as controller;
 use refloat_exec::{CancelLevel, CancelSignal};
@@ -99,7 +100,11 @@ impl CheckNotifyArgs {
             }
         };
         let to_hooks = self.hooks().map(|hook| async move {
-            match async { Ok::<_, Error>(hook.deliver(&journal(common)?).await?) }.await {
+            let deliver = async {
+                let journal = journal(common)?;
+                Ok::<_, Error>(hook.deliver(&journal).await?)
+            };
+            match deliver.await {
                 Ok(delivery) => warn(hook.flag(), &delivery),
                 Err(why) => print::error(format!("{}: {why}", hook.flag())),
             }

@@ -1,7 +1,6 @@
 //! Explains why hosts have no connection.
 
-use futures_util::future::join_all;
-
+use refloat_base::task::join_all;
 use refloat_transport::destination::SshDestination;
 use refloat_transport::shared::SharedLinks;
 use refloat_transport::{self as transport, LinkError};

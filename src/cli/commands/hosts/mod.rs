@@ -7,7 +7,6 @@ mod values;
 use std::path::PathBuf;
 
 use clap::Args;
-use futures_util::future::join_all;
 use indexmap::IndexSet;
 use serde_json::json;
 
@@ -19,6 +18,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_base::span::{Sources, Span};
+use refloat_base::task::join_all;
 use refloat_discovery::RefreshPolicy;
 use refloat_exec as exec;
 use refloat_inventory::{Host, HostName, Inventory, Selector, Via};

@@ -5,8 +5,6 @@
 //! [`force`] has the rules that hold for every product with this Raft library. This module adds what Consul needs to
 //! stop, and to read that file. [`super::fence`] deals with the lost servers that come back.
 
-use futures_util::future::join_all;
-
 use super::{guards, read_settings, safety_copies};
 use crate::cause::Cause;
 use crate::consul::Consul;
@@ -23,6 +21,7 @@ use crate::raft::{given_up, read, seed, sequence, those};
 use crate::recovery::{Case, Recovery};
 use crate::refusal::{ListedReason, Refusals};
 use crate::system::InspectionRequest;
+use refloat_base::task::join_all;
 use refloat_quorum::{self as quorum, Advice, HostSet, ProcessState};
 
 const CHECKS: ConsulChecks = ConsulChecks::for_uses(&[TokenUse::Raft, TokenUse::Key("refloat/canary"), TokenUse::Join]);

@@ -6,8 +6,6 @@
 //!
 //! Either way, the writes since the snapshot are lost. The runbook reads the snapshot itself.
 
-use futures_util::future::join_all;
-
 use super::{following, guards, read_settings};
 use crate::consul::Consul;
 use crate::consul::model::{ConsulServer, ConsulServers};
@@ -28,6 +26,7 @@ use crate::system::InspectionContext;
 use crate::system::InspectionRequest;
 use crate::text::distinct;
 use refloat_base::address::HostPort;
+use refloat_base::task::join_all;
 use refloat_quorum::HostSet;
 
 /// A restore replaces all tokens and keys, so the present ones prove nothing. Only a leader's policies are the best

@@ -12,8 +12,6 @@ pub(super) mod restore;
 pub(super) mod rolling_restart;
 pub(super) mod start;
 
-use futures_util::future::join_all;
-
 use super::Nomad;
 use super::inputs::NomadParams;
 use super::model::{NomadRegion, NomadServer, NomadServers, PRODUCT};
@@ -24,6 +22,7 @@ use crate::raft::{sequence, those};
 use crate::recovery::Case;
 use crate::refusal::Refusals;
 use crate::system::InspectionRequest;
+use refloat_base::task::join_all;
 use refloat_quorum::{Advice, HostSet, LogKind, ProcessState, RaftMember, ServerRole};
 
 const HOLDS_TOKEN: ReadOnlyScript =

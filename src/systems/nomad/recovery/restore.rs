@@ -3,7 +3,6 @@
 //! A leader that accepts the token takes the snapshot by Nomad's own command. Otherwise all servers stop, their data is
 //! moved aside, and the founder starts with the snapshot on its disk: see [`seed`].
 
-use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 
 use super::{guards, has_copy, in_region, in_state, read_servers};
@@ -21,6 +20,7 @@ use crate::raft::{compare, given_up, those};
 use crate::recovery::{Case, Recovery, except};
 use crate::refusal::{ListedReason, Refusals};
 use crate::system::InspectionRequest;
+use refloat_base::task::join_all;
 use refloat_quorum::{self as quorum, Advice, HostSet, ProcessState};
 
 const LEFT: ReadOnlyScript = ReadOnlyScript {

@@ -1,7 +1,5 @@
 //! The copies that runs have kept, compared with the primary.
 
-use futures_util::future::join_all;
-
 use super::ask::{CONTROL, ScriptLines, ask};
 use super::wal;
 use crate::copies::{self, CopyForm, CopyListing, CopyStanding, DataCopy, LogEnd, SetAside};
@@ -9,6 +7,7 @@ use crate::host::InspectedHost;
 use crate::postgres::inputs::PostgresVars;
 use crate::postgres::model::{PostgresRole, PostgresServer};
 use crate::system::InspectionContext;
+use refloat_base::task::join_all;
 
 pub async fn read(
     hosts: &[(InspectedHost<'_>, PostgresVars)],

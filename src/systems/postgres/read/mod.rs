@@ -12,8 +12,6 @@ mod wal;
 
 use std::cmp::Reverse;
 
-use futures_util::future::join_all;
-
 use super::advice::advise;
 use super::advice::view::{PostgresView, sample};
 use super::inputs::{PostgresParams, PostgresVars};
@@ -28,6 +26,7 @@ use crate::raft::read::expecting_silence;
 use crate::system::InspectionRequest;
 use crate::text::distinct;
 use ask::{KNOCK, LOGIN, NAMES, ask};
+use refloat_base::task::join_all;
 
 /// The purpose of a reading, which limits the waits of its scripts.
 #[derive(Clone, Copy, PartialEq, Eq)]
