@@ -38,7 +38,7 @@ pub struct KeptHistory {
     pub ids: Vec<String>,
     /// etcd's mark of its start.
     pub mark: Option<String>,
-    /// Whether a restore has replaced it since.
+    /// Whether a restore or an empty start may have replaced it since.
     pub is_replaced: bool,
 }
 

@@ -66,6 +66,10 @@ pub async fn read(
         None => Err(NoAnswer::Unknown("no server leads".to_owned())),
     };
     let copies: Vec<_> = wanted.iter().map(|pair| pair.1).zip(logs).collect();
+    let kept = kept.map(|kept| {
+        let is_in_use = live.as_ref().is_ok_and(|live| goes_on_from(&kept.run, live, &listed));
+        KeptHistory { is_replaced: kept.is_replaced || !is_in_use, ..kept }
+    });
 
     for (site, list) in sites.iter().zip(&mut all) {
         let Some(Ok(list)) = list else { continue };
@@ -136,6 +140,13 @@ fn witnesses<'a>(run: &str, listed: &'a [Listed<'a>]) -> Vec<&'a ServerReading> 
         !was_emptied && server.1.store.since.zip(made(server).or(first)).is_some_and(|(since, made)| since < made)
     };
     listed.iter().filter(|server| server.0.is_member()).filter(is_older).map(|server| server.0.reading).collect()
+}
+
+/// Whether the data in use comes from the forced quorum of this run. Its note does not show that, since it may outlast a wipe.
+fn goes_on_from(run: &str, live: &CopyHistory, listed: &[Listed<'_>]) -> bool {
+    // etcd's recovery makes the data of each member anew
+    let is_etcd = listed.iter().any(|server| matches!(server.0.log, LogAt::Etcd(_)));
+    !live.is_whole && (is_etcd || !witnesses(run, listed).is_empty())
 }
 
 /// The runs that have set a log aside, and after which every member has begun anew. The latest comes first.

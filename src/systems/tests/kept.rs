@@ -229,6 +229,18 @@ fn fenced_copy_is_compared_with_the_kept_one() {
 }
 
 #[test]
+fn note_of_a_forced_quorum_does_not_outlast_a_wipe() {
+    let may_have = |holders, live: Json| {
+        let scene = Scene { kind: "before", holders, copy: young(11, 1), live, ..Scene::rejoined("consul") };
+        scene.listed(Some([2, 11]))["may_have_writes"] == true
+    };
+    let moved_on = || log(&[[3, 900]], 950, 5);
+    assert!(!may_have(&[1], moved_on()), "a member has its data of before");
+    assert!(may_have(&[0, 1, 2], moved_on()), "all data is newer than the copy");
+    assert!(may_have(&[1], young(5, 2)), "the log begins anew");
+}
+
+#[test]
 fn followed_copy_is_marked_after_the_log_has_moved_on() {
     let seen = |snapshot: u64| {
         let mut copy = log(&[[2, 11], [3, 12]], 20, 5);
