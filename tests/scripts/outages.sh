@@ -6,7 +6,7 @@
 # N is how many are generated (100), and SEED the first seed (the one after the highest in RESULTS). N=0 only prints the tables.
 # FIXED plays those outages of tests/outages/fixed.tsv that match this pattern instead; `.` is all.
 # JOBS is how many labs at once (2), REDUCE how often a failure is replayed (0), REFLOAT_BIN a refloat that is built already.
-# SINCE is the commit of the last release: the outages of later commits get a table of their own.
+# CAMPAIGN is the commit whose outages get a table of their own, for the README.
 # RESULTS is the file (tests/outages/results.tsv). MARKDOWN is a file in which the tables are replaced.
 set -eu
 [ -z "${REFLOAT_BIN-}" ] || REFLOAT_BIN=$(realpath "$REFLOAT_BIN")
@@ -106,7 +106,7 @@ recoveries() { # RISKS
 }
 
 table() { # JQ, which gets the results and prints lists of cells
-    jq -rRs --arg name "$name" --arg destructive "$(recoveries destructive)" --arg recent "$(git rev-list "${SINCE:-c0e67bc6}..HEAD")" '
+    jq -rRs --arg name "$name" --arg destructive "$(recoveries destructive)" --arg campaign "${CAMPAIGN:-aa48450c}" '
         def count(condition): map(select(condition)) | length;
         def verdicts: "healthy", "announced_loss", "lost_by_faults", "handed_over", "stuck", "false", "harm", "error";
         def counts: length, (verdicts as $verdict | count(.verdict == $verdict));
@@ -114,7 +114,7 @@ table() { # JQ, which gets the results and prints lists of cells
             | $destructive | split("\n")[] | select(startswith($area));
         def ran($book): .runbooks | split(" ") | index([$book]);
         def generated: map(select(.seed != "fixed"));
-        def recent: map(select(.commit | rtrimstr("-dirty") as $commit | any($recent | split("\n")[]; startswith($commit))));
+        def second_acts: count(.outage | test("ctrl-c|kill-refloat|lose-laptop"));
         [split("\n")[] | select(. != "") | split("\t")] | .[0] as $keys
         | .[1:] | map([$keys, .] | transpose | map({ (.[0]): .[1] }) | add) | ('"$1"') | "| \(map(tostring) | join(" | ")) |"
     ' "$results"
@@ -142,8 +142,9 @@ verdicts='outages | healthy | announced loss | lost by the faults | handed over 
     show '' "$name at | $verdicts" '
         generated | map(select(.system == $name)) | (map(.commit) | INDEX(.)[]) as $commit
         | [$commit, (map(select(.commit == $commit)) | counts)]'
-    show recent "system | $verdicts" '
-        generated | recent | (group_by(.system)[] | [.[0].system, counts]), ["all", counts]'
+    show campaign "system | $verdicts | with a second act" '
+        generated | map(select(.commit == $campaign))
+        | (group_by(.system)[] | [.[0].system, counts, second_acts]), ["all", counts, second_acts]'
     show outages "system | start | $verdicts" '
         generated | map(.start = if .outage | test("^[^:]* from ") then "one host" else "inventory" end)
         | group_by([.system, .start])[] | [.[0].system, .[0].start, counts]'
