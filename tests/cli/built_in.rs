@@ -1,10 +1,11 @@
 //! The built-in runbooks, in an empty folder.
 
 use std::fs;
+use std::process::Command;
 
-use crate::support::TestEnv;
 use crate::support::controller::project;
 use crate::support::lab::{consul, consul_program};
+use crate::support::{TestEnv, tier};
 
 #[test]
 fn an_empty_folder_has_all_built_in_runbooks() {
@@ -23,10 +24,13 @@ fn an_empty_folder_has_all_built_in_runbooks() {
     let servers =
         "inventory: here\nhosts: { a-1: { connect: { via: local } } }\ngroups: { consul_servers: { hosts: a-1 } }\n";
     env.write("i.yaml", servers);
-    let run = env.ends(0, "run consul/server -i i.yaml");
-    assert!(run.err.contains("Using the built-in runbook consul/server."), "{}", run.err);
-    let listed = env.ends(0, "runbooks --all").out;
-    assert!(listed.contains("Last run "), "{listed}");
+    let has_sudo = Command::new("sudo").args(["-n", "true"]).output().is_ok_and(|done| done.status.success());
+    if tier("sudo", has_sudo.then_some(()).ok_or("no sudo without a password".to_owned())) {
+        let run = env.ends(0, "run consul/server -i i.yaml");
+        assert!(run.err.contains("Using the built-in runbook consul/server."), "{}", run.err);
+        let listed = env.ends(0, "runbooks --all").out;
+        assert!(listed.contains("Last run "), "{listed}");
+    }
     // so is a part of a runbook of one's own
     let own =
         "runbook: own/uses\nrisk: read-only\nsteps:\n  - { id: server, hosts: a-1, use: { runbook: consul/server } }\n";

@@ -58,7 +58,7 @@ fn no_claim_lies_where_systemd_removes_it() {
         let env = LocalRun::with("\n  - { id: change, hosts: a, run: touch OUT/changed }\n");
         let script = "full; refloat book.yaml";
         let before = format!(
-            "mount -t tmpfs none /etc; mkdir /etc/systemd; echo {logind} >/etc/systemd/logind.conf; mount -o remount,ro /run/lock"
+            "mount -t tmpfs none /etc; mkdir /etc/systemd; echo {logind} >/etc/systemd/logind.conf; mount -t tmpfs -o ro none /run/lock"
         );
         let Some(said) = on_small_disks(&env, 1000, &before, script) else { return };
         said.is(code, words);
@@ -69,8 +69,8 @@ fn no_claim_lies_where_systemd_removes_it() {
 #[test]
 fn a_disk_without_room_for_files_or_without_writing_is_as_a_full_one() {
     for disks in [
-        "mount -o remount,nr_inodes=8 home; for n in 1 2 3 4 5 6 7; do : >home/$n; done 2>/dev/null || true",
-        "mount -o remount,ro home; mount -t tmpfs -o ro none /var/tmp",
+        "mount -t tmpfs -o nr_inodes=8 none home; for n in 1 2 3 4 5 6 7; do : >home/$n; done 2>/dev/null || true",
+        "mount -t tmpfs -o ro none home; mount -t tmpfs -o ro none /var/tmp",
     ] {
         let env = LocalRun::with("\n  - { id: change, hosts: a, run: touch OUT/changed }\n");
         let Some(said) = on_small_disks(&env, 0, disks, "refloat book.yaml") else { return };
