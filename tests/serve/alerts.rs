@@ -265,7 +265,11 @@ fn other_alerts_rehearse_nothing_and_keep_their_names() {
 
 #[test]
 fn alarm_names_the_label_that_a_runbook_needs() {
-    let team = Team::new("runbooks: [ web/full ]\n");
+    let team = Team::new("runbooks: [ web/full, db/big ]\n");
+    team.write(
+        "runbooks/db/big.yaml",
+        &FULL.replace("web/full", "db/big").replace("alertname: Full", "alertname: Big"),
+    );
     team.write("runbooks/web/full.yaml", &FULL.replace("alertname: Full", "alertname: Full, severity: [ high, top ]"));
     let server = team.serve(&[]);
     post(&server, "chris", "firing", &[full("web-2", "/srv"), json!({ "labels": { "alertname": "Other" } })]).json();
