@@ -117,11 +117,21 @@ impl HostEffects {
         Self { thing: Some(normal(thing)), reach: EffectReach::Paths(paths), supplies, ..Self::default() }
     }
 
-    /// With `follow`, widens the reach to any path, since link targets are unknown here.
-    pub fn through_links(self, follow: bool) -> Self {
-        // an empty path may also be that of a program or a unit
-        let supplies = Some(vec![LikelySupply::SomePath, LikelySupply::Path(String::new())]);
-        if follow { Self { reach: EffectReach::AnyPath, supplies, ..self } } else { self }
+    /// With `follow`, widens the reach to any folder, since link targets are unknown here. The last name of each path holds.
+    pub fn through_linked_folders(mut self, follow: bool) -> Self {
+        if follow {
+            self.reach = EffectReach::AnyPath;
+            self.supplies.iter_mut().for_each(|all| all.push(LikelySupply::SomePath));
+        }
+        self
+    }
+
+    /// The same for an action that also writes through a link at its own path, which may lead to a program or a unit.
+    pub fn through_links(mut self, follow: bool) -> Self {
+        if follow {
+            self.supplies = Some(vec![LikelySupply::Path(String::new())]);
+        }
+        self.through_linked_folders(follow)
     }
 
     pub fn removing(mut self, path: &str) -> Self {

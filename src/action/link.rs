@@ -187,7 +187,7 @@ impl PreparedAction for Symlink {
     }
 
     fn makes(&self) -> HostEffects {
-        HostEffects::paths(&self.path, [&*self.path]).with_what_is_below().through_links(self.follow)
+        HostEffects::paths(&self.path, [&*self.path]).with_what_is_below().through_linked_folders(self.follow)
     }
 
     fn writes(&self) -> Option<String> {

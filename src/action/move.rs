@@ -203,7 +203,7 @@ impl PreparedAction for Rename {
     fn makes(&self) -> HostEffects {
         HostEffects::paths(&self.from, [&*self.from, &*self.to])
             .with_what_is_below()
-            .through_links(self.follow)
+            .through_linked_folders(self.follow)
             .removing(&self.from)
     }
 

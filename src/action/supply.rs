@@ -102,6 +102,12 @@ fn installs(word: &str) -> bool {
         || ["-i", "-U", "-S"].iter().any(|flag| word.starts_with(flag))
 }
 
+/// Whether an argument of tar sends the files to standard output: `-xzOf`, `--to-stdout`.
+fn prints(word: &str) -> bool {
+    let is_flags = word.strip_prefix('-').is_some_and(|letters| letters.chars().all(|c| c.is_ascii_alphabetic()));
+    word == "--to-stdout" || is_flags && word.contains('O')
+}
+
 /// The path that a word names. Of one that the shell expands, the folder before the expansion.
 fn place(word: &str, cwd: &str) -> LikelySupply {
     let known = match word.find(|c: char| "$*?[~`\\".contains(c)) {
@@ -170,6 +176,7 @@ fn of_program(name: &str, args: &[&str], cwd: &str) -> Vec<LikelySupply> {
         _ if among(INSTALLING, name) || name != "install" && sets_up(name) => {
             vec![LikelySupply::Anything]
         }
+        "tar" if args.iter().any(|arg| prints(arg)) => Vec::new(),
         // an archive may hold anything below the folder that it is unpacked in
         "tar" if !args.iter().any(|arg| super::programs::packs(arg)) => {
             let folder = args.iter().skip_while(|arg| **arg != "-C").nth(1).map_or(cwd, |folder| folder);
@@ -281,6 +288,7 @@ mod tests {
             "touch /var/lock/recovery.$$",
             "mkdir -p /var/tmp/notes; date >\"$LOG\"",
             "tar -czf /var/tmp/raft.tgz /srv/raft && cp -a /srv/raft /var/tmp/raft",
+            "tar -xzOf /var/tmp/raft.tgz meta.json",
             "puppet apply --noop site.pp",
             "$TOOL pause",
         ] {

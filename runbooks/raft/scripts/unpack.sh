@@ -6,7 +6,8 @@ umask 077
 index=$(($(tar -xzOf - meta.json <"$1" | sed 's/.*"Index": *\([0-9]*\).*/\1/') + 1))
 name=1-$index-$(date +%s)000 # term 1: the server's own term begins at 0, and must not be behind that of its log
 rm -rf "$2/raft.seed" && mkdir -p "$2/raft.seed/snapshots/$name"
-{ cd "$2/raft.seed/snapshots/$name" && tar -xzf -; } <"$1"
+tar -C "$2/raft.seed/snapshots/$name" -xzf - <"$1"
+cd "$2/raft.seed/snapshots/$name"
 sha256sum -c SHA256SUMS >/dev/null
 # Raft wants the CRC-64 that xz uses. The shell itself is a hundred times slower.
 crc=$(xz -0 -T1 -C crc64 -kf state.bin 2>/dev/null && xz --robot -lvv state.bin.xz | awk '$1 == "block" { print $11 }') ||

@@ -48,6 +48,18 @@ fn unrelated_step_excuses_nothing() {
 }
 
 #[test]
+fn move_or_link_with_follow_installs_only_what_it_names() {
+    let next = "run: no-such-tool --now, undo: none, why: a test";
+    for first in [
+        "move: { from: HERE/tool, to: HERE/NAME, follow: true }",
+        "link: { path: HERE/NAME, to: HERE/tool, follow: true }",
+    ] {
+        check(&first.replace("NAME", "other"), next).is(1, "no program no-such-tool");
+        check(&first.replace("NAME", "no-such-tool"), next).is(0, "ready: yes");
+    }
+}
+
+#[test]
 fn step_that_names_the_thing_excuses_it() {
     for first in [
         "run: mkdir HERE/raft",
