@@ -50,6 +50,7 @@ cargo bench --profile "$profile" --locked --bench side_by_side --no-run
 [ -n "${ONLY-}" ] || copy
 [ -n "${ONLY-}" ] || clusters
 cargo bench --profile "$profile" --locked --bench side_by_side -- --rounds "${ROUNDS:-5}" ${ONLY:+--only "$ONLY"} ${WHO:+--who "$WHO"}
+[ -z "${ONLY-}" ] || exit 0
 python3 -B benches/history.py "${CARGO_TARGET_DIR:-target}/$profile/refloat"
 python3 -B benches/serve.py "${CARGO_TARGET_DIR:-target}/$profile/refloat"
 exec sh benches/instructions.sh "${CARGO_TARGET_DIR:-target}/$profile/refloat"
