@@ -102,10 +102,13 @@ fn installs(word: &str) -> bool {
         || ["-i", "-U", "-S"].iter().any(|flag| word.starts_with(flag))
 }
 
-/// Whether an argument of tar sends the files to standard output: `-xzOf`, `--to-stdout`.
-fn prints(word: &str) -> bool {
-    let is_flags = word.strip_prefix('-').is_some_and(|letters| letters.chars().all(|c| c.is_ascii_alphabetic()));
-    word == "--to-stdout" || is_flags && word.contains('O')
+/// Whether tar only lists an archive, or sends its files to standard output: `-tzf`, `xOf`, `--to-stdout`.
+fn tar_prints(args: &[&str]) -> bool {
+    let is_flags = |letters: &str| letters.chars().all(|c| c.is_ascii_alphabetic());
+    // after a dash, what follows `f` or `C` is its value
+    let dashed = args.iter().filter_map(|arg| arg.strip_prefix('-')?.split(['f', 'C']).next());
+    let mut flags = args.first().copied().into_iter().chain(dashed).filter(|letters| is_flags(letters));
+    flags.any(|letters| letters.contains(['t', 'O'])) || args.iter().any(|arg| among("--list --to-stdout", arg))
 }
 
 /// The path that a word names. Of one that the shell expands, the folder before the expansion.
@@ -176,7 +179,7 @@ fn of_program(name: &str, args: &[&str], cwd: &str) -> Vec<LikelySupply> {
         _ if among(INSTALLING, name) || name != "install" && sets_up(name) => {
             vec![LikelySupply::Anything]
         }
-        "tar" if args.iter().any(|arg| prints(arg)) => Vec::new(),
+        "tar" if tar_prints(args) => Vec::new(),
         // an archive may hold anything below the folder that it is unpacked in
         "tar" if !args.iter().any(|arg| super::programs::packs(arg)) => {
             let folder = args.iter().skip_while(|arg| **arg != "-C").nth(1).map_or(cwd, |folder| folder);
@@ -289,6 +292,9 @@ mod tests {
             "mkdir -p /var/tmp/notes; date >\"$LOG\"",
             "tar -czf /var/tmp/raft.tgz /srv/raft && cp -a /srv/raft /var/tmp/raft",
             "tar -xzOf /var/tmp/raft.tgz meta.json",
+            "tar xOf /var/tmp/raft.tgz",
+            "tar -tvf /var/tmp/raft.tgz -C /usr/bin",
+            "tar --list --file /var/tmp/raft.tgz",
             "puppet apply --noop site.pp",
             "$TOOL pause",
         ] {
@@ -306,6 +312,7 @@ mod tests {
             ("mkdir \"$DIR\"", MissingResource::Other),
             ("mytool init --dir=/srv/raft", MissingResource::Other),
             ("tar -C /srv -xf /tmp/a.tar", MissingResource::Other),
+            ("tar -xftools -C /usr/bin", MissingResource::Program("tar")),
             ("echo x >/srv/flag", MissingResource::Path("/srv/flag")),
             ("webctl start", MissingResource::Path("/run/web/control.sock")),
             ("apt-get install -y tar", MissingResource::Program("tar")),
