@@ -81,7 +81,7 @@ fn what_is_owed_to_a_host_is_done_once_when_it_is_back_or_closed_by_a_person() {
     }
     for form in ["text", "markdown"] {
         let report = env.refloat(&["report", run, "--format", form]);
-        assert!(report.out.contains("duties") && report.out.contains("open"), "{report:?}");
+        assert!(report.out.contains("left for later") && report.out.contains("open"), "{report:?}");
     }
     assert_eq!(owed(&env), ["node-3/mark"]);
     is(&env.refloat(&["duty"]), 0, "node-3/mark");
