@@ -23,8 +23,9 @@ const TEST: &str = "runbooks/consul/tests/quorum-loss.test.yaml";
 const GIVE_UP: &str = "runbooks/raft/parts/give-up.part.yaml";
 const NO_COPY: &str = "runbooks/raft/parts/no-copy.part.yaml";
 /// The files that it needs beside itself.
-const BESIDE: [&str; 8] = [
+const BESIDE: [&str; 9] = [
     "templates/consul/survivors/peers.json.hbs",
+    "runbooks/raft/parts/settings-check.part.yaml",
     "runbooks/raft/scripts/keep.sh",
     "runbooks/raft/scripts/pack.sh",
     "runbooks/consul/scripts/loading.sh",
@@ -67,7 +68,7 @@ fn judge(book: &Value, test: &Value) -> Result<Vec<String>, BTreeSet<String>> {
     let env = TestEnv::new();
     let beside = BESIDE.map(|name| (name, shipped(name)));
     for (name, text) in [(RUNBOOK, book.to_string()), (TEST, test.to_string())].into_iter().chain(beside) {
-        env.write(&name.replace("/raft/", "/consul/"), &text);
+        env.write(&name.replace("/raft/scripts/", "/consul/scripts/"), &text);
     }
     let output = env.command(&["test", "consul/quorum-loss", "--output", "json"]).env("TMPDIR", env.root()).capture();
     let said: Value = serde_json::from_str(&output.out).unwrap_or_else(|error| panic!("{error}: {output:?}"));
@@ -109,6 +110,7 @@ fn the_test_of_the_recovery_notices_every_mutant() {
         .as_object_mut()
         .expect("params")
         .extend([part, yaml(NO_COPY)].iter().flat_map(|it| it["params"].as_object().expect("params").clone()));
+    assert_eq!(judge(&book, &test), Ok(Vec::new()), "the runbook itself passes");
     let mutants = mutants(&book);
     let names: BTreeSet<&str> = mutants.iter().map(|mutant| &*mutant.name).collect();
     assert_eq!(names.len(), mutants.len(), "each has a name of its own");

@@ -79,9 +79,9 @@ fn what_is_owed_to_a_host_is_done_once_when_it_is_back_or_closed_by_a_person() {
     for section in ["skipped", "not_started", "failed", "may_have_run"] {
         assert_eq!(named(section), Vec::<String>::new(), "{section}");
     }
-    for form in ["text", "markdown"] {
+    for (form, duty) in [("text", "left for later\n  mark  node-3  open"), ("markdown", "- pending: mark on node-3")] {
         let report = env.refloat(&["report", run, "--format", form]);
-        assert!(report.out.contains("left for later") && report.out.contains("open"), "{report:?}");
+        assert!(report.out.contains(duty), "{report:?}");
     }
     assert_eq!(owed(&env), ["node-3/mark"]);
     is(&env.refloat(&["duty"]), 0, "node-3/mark");
