@@ -163,8 +163,9 @@ impl Stage {
             let config = [1, 2, 3, 4].map(server).concat();
             let data = match self.cast {
                 Cast::Consul => String::new(),
+                // beside a store that refloat does not know, a raft.db of text does not count as corrupt
                 Cast::StandIn => format!(
-                    "install -m 666 /dev/null /var/log/effects\ncd /var/lib/consul\nmkdir raft\n\
+                    "install -m 666 /dev/null /var/log/effects\ncd /var/lib/consul\nmkdir raft raft/stand-in\n\
                      printf 00000000-0000-4000-8000-00000000000{n} >node-id\nprintf '{config}' >raft/config\n\
                      echo $((30 - {n})) >raft/index\necho help >raft/peers.info\necho refloat/before >raft/raft.db\n\
                      printf yes >kv.refloat_before\nchown -R --reference=. .\n"
