@@ -520,7 +520,7 @@ rf_lock() {
   "$_a1".*) _w=over; rf_begun "${_h%.*}";;
   esac
   case $_w in again|over)
-    _f=$_root/lock; _y=$_f.$_key
+    _f=$_root/lock; _y=$_f.$_key.$$ # two hosts of a run may share this folder
     { { rf_say "$_c ." >|"$_y" || { rf_spend && rf_say "$_c ." >|"$_y"; }; } && mv -f "$_y" "$_f"; } || rm -f "$_y"
     rf_holder && [ "$_h" = "$_key" ] || { [ "$_h" = "$_x" ] && echo "$_N R $_q nospool" && return; _w=held; };;
   esac
