@@ -1,5 +1,5 @@
 #!/bin/bash
-# Raft's log is in `raft/wal`, and there is no `raft/raft.db`
+# Raft's log is in `raft/wal`, and there is no `raft/raft.db` (simulated, without segments)
 # who: servers that were new with Consul 1.20 or later
 # lab: systemd
 # The lab's Consul is older and writes a raft.db. In its own eyes the folder `raft` is what is `raft/wal` to everybody else; it
