@@ -4,37 +4,71 @@
 
 use super::diag::Severity;
 
+/// What a finding means for its file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CodeClass {
+    /// The file cannot be used.
+    Error,
+    /// A run would do something else than is written. It is an error, unless the author allows it or the plan is already stored.
+    Mistake,
+    /// A matter of style, or a mistake that fails loudly anyway.
+    Warning,
+}
+
 /// A kind of finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DiagnosticCode {
-    /// Kebab-case, stable: the name to search for, and to allow a warning by.
+    /// Kebab-case, stable: the name to search for, and to allow a finding by.
     pub name: &'static str,
-    /// Whether the file can still be used.
-    pub severity: Severity,
+    pub class: CodeClass,
     /// The explanation, in one line.
     pub meaning: &'static str,
+}
+
+impl DiagnosticCode {
+    /// The severity in a file that does not allow it.
+    pub fn severity(&self) -> Severity {
+        match self.class {
+            CodeClass::Error | CodeClass::Mistake => Severity::Error,
+            CodeClass::Warning => Severity::Warning,
+        }
+    }
+
+    pub fn can_be_allowed(&self) -> bool {
+        self.class != CodeClass::Error
+    }
 }
 
 pub fn find(name: &str) -> Option<&'static DiagnosticCode> {
     CODES.binary_search_by(|code| code.name.cmp(name)).ok().map(|at| &CODES[at])
 }
 
-pub fn warnings() -> impl Iterator<Item = &'static str> {
-    CODES.iter().filter(|code| code.severity == Severity::Warning).map(|code| code.name)
+pub fn is_mistake(name: &str) -> bool {
+    find(name).is_some_and(|code| code.class == CodeClass::Mistake)
+}
+
+/// The names that `allow(…)` takes.
+pub fn allowable() -> impl Iterator<Item = &'static str> {
+    CODES.iter().filter(|code| code.can_be_allowed()).map(|code| code.name)
 }
 
 const fn error(name: &'static str, meaning: &'static str) -> DiagnosticCode {
-    DiagnosticCode { name, severity: Severity::Error, meaning }
+    DiagnosticCode { name, class: CodeClass::Error, meaning }
+}
+
+/// It is reported as a warning is: [`Diagnostics::push`](super::diag::Diagnostics::push) makes it an error.
+const fn mistake(name: &'static str, meaning: &'static str) -> DiagnosticCode {
+    DiagnosticCode { name, class: CodeClass::Mistake, meaning }
 }
 
 const fn warning(name: &'static str, meaning: &'static str) -> DiagnosticCode {
-    DiagnosticCode { name, severity: Severity::Warning, meaning }
+    DiagnosticCode { name, class: CodeClass::Warning, meaning }
 }
 
 pub const CODES: &[DiagnosticCode] = &[
     warning("advice-not-followed", "a runbook changes hosts after a `quorum` step, and has no step `follow`"),
     error("allow-without-reason", "a warning is allowed without a reason"),
-    warning("always-holds", "a guard with `optional` has no condition"),
+    mistake("always-holds", "a guard with `optional` has no condition"),
     error("ambiguous-name", "a name is both a host and a group"),
     error("approvers", "the approvers of a gate are invalid"),
     error("around-nothing", "`done_when`, `still` or `verify` is set on a step that changes nothing"),

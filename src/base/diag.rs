@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::IndexSet;
 
-use super::codes;
+use super::codes::{self, CodeClass};
 use super::reason::{Reason, ReasonCode};
 use super::span::{SourceId, Sources, Span};
 
@@ -138,7 +138,7 @@ pub struct Diagnostics {
     /// Places of errors.
     errors: RefCell<BTreeSet<Span>>,
     settled: RefCell<Settled>,
-    /// Warnings that the author allowed, with where.
+    /// Warnings and mistakes that the author allowed, with where.
     allowed: RefCell<Vec<(&'static str, Span)>>,
     /// Whether slips are only warnings.
     lenient: Cell<bool>,
@@ -176,13 +176,14 @@ impl Diagnostics {
 
     /// Records a diagnostic, unless it is a duplicate or follows from another: its span is in no source, or is already settled.
     ///
-    /// A warning that is allowed at its span is not recorded.
+    /// A finding that is allowed at its span is not recorded. A warning that the table of codes calls a mistake becomes an error.
     pub fn push(&self, diagnostic: Diagnostic) {
-        debug_assert!(
-            codes::find(diagnostic.code).is_some_and(|code| code.severity == diagnostic.severity),
-            "the code `{}` is not in the table base::codes",
-            diagnostic.code
-        );
+        let class = codes::find(diagnostic.code).map(|code| code.class);
+        if class == Some(CodeClass::Mistake) {
+            return self.push_slip(diagnostic);
+        }
+        let reported_as = if diagnostic.severity == Severity::Error { CodeClass::Error } else { CodeClass::Warning };
+        debug_assert_eq!(class, Some(reported_as), "the code `{}` is not in the table base::codes", diagnostic.code);
         self.record(diagnostic);
     }
 
@@ -191,27 +192,24 @@ impl Diagnostics {
         DiagnosticDraft(self, Some(Diagnostic::error(code, span, message)))
     }
 
-    /// Reports a warning in the same way.
+    /// Reports a finding that the author can allow, in the same way. The table of codes decides whether it is a mistake.
     pub fn warning(&self, code: &'static str, span: Span, message: impl Into<String>) -> DiagnosticDraft<'_> {
         DiagnosticDraft(self, Some(Diagnostic::warning(code, span, message)))
     }
 
     /// Records an error about a text that can be read, and does not mean what it seems to say.
     pub fn push_slip(&self, slip: Diagnostic) {
-        if self.lenient.get() {
-            self.record(Diagnostic { severity: Severity::Warning, ..slip });
-        } else {
-            self.push(slip);
-        }
+        let severity = if self.lenient.get() { Severity::Warning } else { Severity::Error };
+        self.record(Diagnostic { severity, ..slip });
     }
 
-    /// From now on slips are warnings. For texts that nobody can correct: a stored plan, the output of a program.
+    /// From now on slips and mistakes are warnings. For texts that nobody can correct: a stored plan, the output of a program.
     pub fn tolerate_slips(&self) {
         self.lenient.set(true);
     }
 
     fn record(&self, diagnostic: Diagnostic) {
-        if diagnostic.severity == Severity::Warning && self.allows(diagnostic.code, diagnostic.span) {
+        if self.allows(diagnostic.code, diagnostic.span) {
             return;
         }
         let places = diagnostic.span.into_iter().chain(diagnostic.others.iter().map(|(span, _)| *span));
@@ -229,12 +227,12 @@ impl Diagnostics {
         self.settled.borrow_mut().add(place);
     }
 
-    /// From now on a warning of this code is not recorded at this place.
+    /// From now on a finding of this code is not recorded at this place.
     pub fn allow(&self, code: &'static str, place: Span) {
         self.allowed.borrow_mut().push((code, place));
     }
 
-    /// Whether the author has allowed a warning of this code at this place.
+    /// Whether the author has allowed a finding of this code at this place.
     pub fn allows(&self, code: &str, span: Option<Span>) -> bool {
         let allowed = self.allowed.borrow();
         span.is_some_and(|span| allowed.iter().any(|(name, place)| *name == code && place.contains(span)))
@@ -300,10 +298,24 @@ mod tests {
     }
 
     #[test]
+    fn a_mistake_is_an_error_unless_it_is_allowed_or_stored() {
+        let severities = |prepare: fn(&Diagnostics)| {
+            let diags = Diagnostics::new();
+            prepare(&diags);
+            diags.warning("always-holds", span(1, 2), "x");
+            diags.into_sorted().iter().map(|found| found.severity).collect::<Vec<_>>()
+        };
+        assert_eq!(severities(|_| ()), [Severity::Error]);
+        assert_eq!(severities(|diags| diags.allow("always-holds", span(0, 9))), []);
+        assert_eq!(severities(|diags| diags.allow("always-holds", span(3, 9))), [Severity::Error]);
+        assert_eq!(severities(Diagnostics::tolerate_slips), [Severity::Warning]);
+    }
+
+    #[test]
     fn a_finding_is_recorded_once_and_a_warning_is_no_error() {
         let diags = Diagnostics::new();
-        diags.push(Diagnostic::warning("hidden-exit-code", span(1, 2), "x"));
-        diags.push(Diagnostic::warning("hidden-exit-code", span(1, 2), "x"));
+        diags.push(Diagnostic::warning("sudo-in-run", span(1, 2), "x"));
+        diags.push(Diagnostic::warning("sudo-in-run", span(1, 2), "x"));
         assert_eq!(diags.sorted().len(), 1);
         assert!(!diags.has_errors() && !diags.has_errors_within(span(0, 9)));
         diags.push(Diagnostic::placeless("wrong-type", "x"));

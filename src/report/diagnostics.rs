@@ -4,10 +4,12 @@
 
 use std::collections::BTreeSet;
 use std::fmt::{self, Write as _};
+use std::path::Path;
 
 use miette::{GraphicalReportHandler, GraphicalTheme, LabeledSpan, SourceCode, ThemeCharacters, ThemeStyles};
 use serde_json::{Value, json};
 
+use refloat_base::codes;
 use refloat_base::diag::{Diagnostic, Severity};
 use refloat_base::span::{SourceId, Sources, Span};
 
@@ -99,6 +101,21 @@ fn place(sources: &Sources, span: Span) -> Value {
     })
 }
 
+/// What to write instead, and for a mistake how to allow it.
+fn help(sources: &Sources, diagnostic: &Diagnostic) -> Option<String> {
+    let mut lines: Vec<String> = diagnostic.help.as_deref().map(sentence).into_iter().collect();
+    if let Some(span) = diagnostic.span
+        && diagnostic.severity == Severity::Error
+        && codes::is_mistake(diagnostic.code)
+    {
+        let allowance = format!("refloat: allow({}) REASON", diagnostic.code);
+        let is_template = Path::new(&*sources.get(span.source).name).extension().is_some_and(|ending| ending == "hbs");
+        let comment = if is_template { format!("{{{{! {allowance} }}}}") } else { format!("# {allowance}") };
+        lines.push(format!("if it is intended, write above it: `{comment}`"));
+    }
+    (!lines.is_empty()).then(|| lines.join("\n"))
+}
+
 /// A finding in the form that miette draws, or one of its places in another text.
 #[derive(Debug)]
 struct Snippet {
@@ -120,7 +137,7 @@ impl Snippet {
                 Severity::Error => miette::Severity::Error,
                 Severity::Warning => miette::Severity::Warning,
             },
-            help: diagnostic.help.as_deref().map(sentence),
+            help: help(sources, diagnostic),
             source: diagnostic.span.map(|span| {
                 let labels = [&[(span, diagnostic.label.as_str(), true)], beside.as_slice()].concat();
                 Excerpt::new(sources.get(span.source), &labels)

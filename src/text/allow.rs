@@ -1,4 +1,4 @@
-//! Parses comments that suppress a warning: `# refloat: allow(NAME) why`, at the end of a line or on the line before. A comment
+//! Parses comments that allow a warning or a mistake: `# refloat: allow(NAME) why`, at the end of a line or on the line before. A comment
 //! covers that line and the lines indented below it, so above `run: |` it covers the whole script.
 
 use refloat_base::codes;
@@ -9,7 +9,7 @@ use refloat_base::span::{SourceId, Span};
 /// The prefix of an allowance.
 pub const ALLOW: &str = "refloat: allow(";
 
-/// Reads the allowances of a file: from now on, allowed warnings are not recorded.
+/// Reads the allowances of a file: from now on, allowed findings are not recorded.
 pub fn allowances(source: SourceId, text: &str, diags: &Diagnostics) {
     if !text.contains(ALLOW) {
         return;
@@ -43,7 +43,7 @@ pub fn allowances(source: SourceId, text: &str, diags: &Diagnostics) {
             let start = name_at + (name.len() - name.trim_start().len());
             name_at += name.len() + 1;
             let name = name.trim();
-            match (codes::warnings().find(|known| *known == name), place) {
+            match (codes::allowable().find(|known| *known == name), place) {
                 (Some(code), Some(place)) => diags.allow(code, place),
                 (Some(_), None) => {}
                 (None, _) => diags.push(unknown(name, Span::new(source, start..start + name.len()))),
@@ -54,10 +54,10 @@ pub fn allowances(source: SourceId, text: &str, diags: &Diagnostics) {
 
 fn unknown(name: &str, at: Span) -> Diagnostic {
     if codes::find(name).is_some() {
-        return Diagnostic::error("unknown-warning", at, format!("`{name}` is an error; only warnings can be allowed"));
+        return Diagnostic::error("unknown-warning", at, format!("`{name}` is an error that cannot be allowed"));
     }
-    let help = suggest(name, codes::warnings())
-        .unwrap_or_else(|| format!("known warnings: {}", codes::warnings().collect::<Vec<_>>().join(", ")));
+    let help = suggest(name, codes::allowable())
+        .unwrap_or_else(|| format!("these can be allowed: {}", codes::allowable().collect::<Vec<_>>().join(", ")));
     Diagnostic::error("unknown-warning", at, format!("there is no warning `{name}`")).help(help)
 }
 

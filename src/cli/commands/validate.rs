@@ -8,7 +8,7 @@ use super::notify;
 use super::serve::{ServerWarnings, usual_inventory};
 use crate::args::{CommonArgs, OutputFormat, load};
 use crate::ui::{help_text, print};
-use refloat_base::codes::CODES;
+use refloat_base::codes::{CODES, CodeClass};
 use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
 use refloat_base::exit::Exit;
 use refloat_base::span::Sources;
@@ -126,23 +126,35 @@ fn warn_of_unusable_vars(runbook: &Runbook, inventory: &Inventory, diags: &Diagn
     }
 }
 
-/// Lists the codes of findings, by which a file can allow a warning.
+/// Lists the codes of findings, by which a file can allow one.
 fn codes(common: &CommonArgs) -> Exit {
     match common.output {
         OutputFormat::Json => {
             let all = CODES.iter().map(|code| {
-                serde_json::json!({ "code": code.name, "severity": code.severity.word(), "meaning": code.meaning })
+                serde_json::json!({
+                    "code": code.name,
+                    "severity": code.severity().word(),
+                    "can_be_allowed": code.can_be_allowed(),
+                    "meaning": code.meaning,
+                })
             });
             print::json(&serde_json::json!({ "codes": all.collect::<Vec<_>>() }));
         }
         OutputFormat::Text => {
-            for severity in [Severity::Error, Severity::Warning] {
-                outln!("{}s", severity.word());
-                for code in CODES.iter().filter(|code| code.severity == severity) {
+            let classes = [
+                (CodeClass::Error, "errors"),
+                (CodeClass::Mistake, "errors that can be allowed"),
+                (CodeClass::Warning, "warnings"),
+            ];
+            for (class, heading) in classes {
+                outln!("{heading}");
+                for code in CODES.iter().filter(|code| code.class == class) {
                     outln!("  {:24} {}", code.name, code.meaning);
                 }
             }
-            outln!("\nTo allow a warning, write `# refloat: allow(NAME) why` on its line or the line before.");
+            outln!(
+                "\nTo allow a warning or such an error, write `# refloat: allow(NAME) why` on its line or the line before."
+            );
         }
     }
     Exit::Ok
