@@ -30,6 +30,24 @@ keepable() {
   [ "$copier" != plain ] || [ -z "$(attributes "$1")" ] || lose "$1" "this cp does not copy them; install GNU coreutils"
 }
 
+# Whether this host can neither copy attributes nor see that a file has some.
+is_blind() {
+  which_cp
+  [ "$copier" = plain ] || return 1
+  for reader in getfattr python3 getfacl; do ! command -v "$reader" >/dev/null || return 1; done
+}
+
+# Whether the group of a path, or of one below it, has a right that others lack. Those bits may be the mask of an access
+# list, and a copy without the list would give them to the group.
+favours_group() {
+  [ -n "$(find "$1" \( -perm -040 ! -perm -004 -o -perm -020 ! -perm -002 -o -perm -010 ! -perm -001 \) 2>/dev/null | head -n 1)" ]
+}
+
+# Ends if a copy of a path may open it to its group, and this host cannot tell. Only reads.
+no_unseen_list() {
+  ! is_blind || ! favours_group "$1" || lose "$1" "no program here can see them; install attr or GNU coreutils"
+}
+
 # Ends if a copy of the path $1 in the folder $2 would gain its default access list, which shows by overriding the umask.
 not_widened() {
   which_cp

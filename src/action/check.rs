@@ -90,7 +90,7 @@ pub enum MissingResource<'a> {
     /// A user or group, or the permission to become that user.
     User,
     Room,
-    /// A file system that is not mounted read-only.
+    /// A file system that is not mounted read-only, and a file that is not immutable or append-only.
     WritableMount,
     /// The file that the action reads, which may be on another host.
     Source,

@@ -15,11 +15,11 @@ use refloat_transport::{CommandAnswer, HostReader, HostWriter, UnitWork};
 use super::check::{HostEffects, Prediction};
 use super::describe::owned;
 use super::leaf::{ActionEntry, Decode};
-use super::permissions::{ATTRIBUTES, FUNCTIONS, WRITABLE};
+use super::permissions::{ATTRIBUTES, FUNCTIONS, MOUNTED, WRITABLE};
 use super::simulated::{ScriptCall, SimulatedBackup, SimulatedContent, SimulatedMachine, bad, good};
 use super::{
     Action, ActionContext, ActionDescription, ActionError, ActionResult, BuiltInScript, LogsToMark, PreparedAction,
-    RerunEffect, trees, written,
+    RerunEffect, trees, wildcards, written,
 };
 
 mod removal;
@@ -134,7 +134,8 @@ impl Action for DirectoryAction {
     fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError> {
         if self.recursive {
             let (path, work) = (trees::path(&self.path, cx)?, cx.login.work(cx.timeout));
-            return Ok(Box::new(removal::Removal { path, permanent: self.permanent, work }));
+            let wildcard_test = wildcards::refusing_matches(&self.path, &path, 2);
+            return Ok(Box::new(removal::Removal { path, permanent: self.permanent, wildcard_test, work }));
         }
         let path = cx.path(&self.path)?;
         // a trailing slash would follow a symbolic link
@@ -144,6 +145,7 @@ impl Action for DirectoryAction {
         };
         let optional = |text: &Option<Text<Plain>>| text.as_ref().map(|text| cx.render(text)).transpose();
         Ok(Box::new(Folder {
+            wildcard_test: wildcards::refusing_matches(&self.path, &path, 2),
             path,
             absent: self.state == State::Absent,
             owner: optional(&self.owner)?.unwrap_or_default(),
@@ -162,6 +164,8 @@ struct Folder {
     owner: String,
     group: String,
     mode: String,
+    /// See [`wildcards::refusing_matches`].
+    wildcard_test: String,
     work: UnitWork,
 }
 
@@ -172,9 +176,12 @@ const SCRIPT: &str = r#"
 path=$2 state=$3 owner=$4 group=$5 mode=$6
 dir=$(dirname -- "$path")
 say() {
-  [ "$1" = change ] || writable "$dir"
+  if [ "$1" = change ]; then changeable "$path"; else writable "$dir"; fi
   [ "$1" != create ] || { givable || exit 12; holds_more "$dir"; }
-  [ "$1" != remove ] || keepable "$path"
+  if [ "$1" = remove ]; then
+    ! is_mounted "$path" || { echo "$path is a mount point; unmount it first" >&2; exit 20; }
+    removable "$path"; keepable "$path"; no_unseen_list "$path"
+  fi
   echo "$1"
   [ "$do" = go ] || exit 0
   if [ "$1" = remove ] && [ ! -e "$refloat_kept" ]; then
@@ -246,7 +253,7 @@ impl Folder {
         let state = if self.absent { "absent" } else { "present" };
         BuiltInScript::new(
             "directory",
-            format!("{FUNCTIONS}{WRITABLE}{ATTRIBUTES}{SCRIPT}"),
+            format!("{}{FUNCTIONS}{WRITABLE}{MOUNTED}{ATTRIBUTES}{SCRIPT}", self.wildcard_test),
             &[mode, &self.path, state, &self.owner, &self.group, &self.mode],
         )
     }

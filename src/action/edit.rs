@@ -62,7 +62,7 @@ struct Fields {
     /// `absent` deletes the line or key.
     #[serde(default)]
     state: State,
-    /// Whether to keep a backup beside it.
+    /// Whether to keep a backup in `~/.refloat-backups`.
     #[serde(default)]
     backup: bool,
     /// Whether to write through a symbolic link and into a folder that others can write.
@@ -294,7 +294,7 @@ impl EditAction {
                 let secret = line.as_ref().is_some_and(|line| line.secret);
                 let line = line.map(|line| one_line("line", super::known(line)?)).transpose()?;
                 let whole = line.as_deref().unwrap_or_default();
-                let pattern = matches.as_ref().map(|pattern| cx.render(pattern)).transpose()?;
+                let pattern = matches.as_ref().map(|pattern| cx.pattern(pattern)).transpose()?;
                 let find = pattern.clone().unwrap_or_else(|| format!("^{}$", regex::escape(whole)));
                 let find = refloat_template::pattern(&find).map_err(|why| invalid(why.to_string()))?;
                 let shown = if secret { "with a secret".to_owned() } else { format!("`{}`", masked(whole)) };
@@ -421,7 +421,7 @@ impl Action for EditAction {
             }
         };
         let section = self.section.as_ref().map(|name| format!("the section {} of ", written(name)));
-        let backup = if self.backup { ", a backup is kept beside it" } else { "" };
+        let backup = if self.backup { ", a backup is kept" } else { "" };
         let checked = self.validate.as_ref().map(|command| format!(", if {} accepts it", written(command)));
         let what = what + &checked.unwrap_or_default();
         ActionDescription::new(format!(
@@ -457,6 +457,7 @@ impl Action for EditAction {
             body: [place, subject, digest.to_string()].into_iter().chain(checker.clone()).collect(),
             file: Target::existing(&path, self.backup, self.follow, checker, cx),
             show_values: self.show_values,
+            deletes: matches!(self.what, What::Line { absent: true, .. } | What::Key { value: None, .. }),
             staged: Mutex::default(),
             path,
             change,

@@ -26,11 +26,11 @@ use super::check::{HostEffects, Prediction};
 use super::copy::{self, CopyFile};
 use super::describe::{also, owned};
 use super::leaf::{ActionEntry, Decode};
-use super::permissions::{ATTRIBUTES, FUNCTIONS, WRITABLE};
-use super::staging::{BACKUP, COMMON, PLACE, SETTLE, links_note};
+use super::permissions::{ATTRIBUTES, FUNCTIONS, MOUNTED, WRITABLE};
+use super::staging::{BACKUP, COMMON, PLACE, REPLACE, SETTLE, replacement_note};
 use super::{
     Action, ActionContext, ActionDescription, ActionError, ActionResult, BuiltInScript, LogsToMark, PlaceholderPolicy,
-    PreparedAction, RerunEffect, masking, written,
+    PreparedAction, RerunEffect, masking, wildcards, written,
 };
 
 mod simulated;
@@ -75,7 +75,7 @@ struct Fields {
     group: Option<Text<Plain>>,
     /// Its permission bits, in quotes: `"0640"`.
     mode: Option<FileMode>,
-    /// Whether to keep a backup beside it.
+    /// Whether to keep a backup in `~/.refloat-backups`.
     #[serde(default)]
     backup: bool,
     /// The format that the content must have; else nothing is written.
@@ -121,6 +121,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     if let FileContent::Upload(name) = &content
         && name.value.contains("{{")
     {
+        super::check_written_path(name, diags);
         let help = "write `copy: { from: PATH, from_host: controller, to: PATH }`";
         if !name.value.starts_with(['/', '{']) {
             diags.error("relative-path", name.span, "an `upload` with `{{ }}` must be an absolute path").help(help);
@@ -227,7 +228,7 @@ impl Action for FileAction {
         let more = also([
             self.validate.map(|kind| format!("only if it is valid {}", kind.word())),
             self.identical.then(|| "only if the content is the same on all hosts".to_owned()),
-            self.backup.then(|| "a backup is kept beside it".to_owned()),
+            self.backup.then(|| "a backup is kept".to_owned()),
         ]);
         let (made, text) = self.content.describe();
         match &self.content {
@@ -240,8 +241,12 @@ impl Action for FileAction {
         let path = cx.path(&self.path)?;
         self.agrees(&path)?;
         let (content, secret) = self.render(cx)?.unzip();
+        let secret = secret.unwrap_or_default();
+        let is_private = secret || cx.is_sensitive || content.as_deref().is_some_and(has_private_key);
         Ok(Box::new(Target {
-            secret: secret.unwrap_or_default(),
+            secret,
+            new_mode: new_mode(is_private, self.group.is_some()),
+            wildcard_test: wildcards::refusing_matches(&self.path, &path, 1),
             digest: content.as_ref().map(Digest::of),
             content,
             owner: self.owner.as_ref().map(|text| cx.render(text)).transpose()?.unwrap_or_default(),
@@ -261,7 +266,22 @@ impl Action for FileAction {
     }
 }
 
-/// The backup path; empty for no backup.
+/// Whether the content has a private key in PEM, as an uploaded one does without being marked as a secret.
+fn has_private_key(content: &[u8]) -> bool {
+    let mut lines = content.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii);
+    lines.any(|line| line.starts_with(b"-----BEGIN ") && line.ends_with(b"PRIVATE KEY-----"))
+}
+
+/// The mode of a new file whose step sets none. A step that names a group means that group to read the file.
+fn new_mode(is_private: bool, has_group: bool) -> &'static str {
+    match (is_private, has_group) {
+        (false, _) => "0644",
+        (true, true) => "0640",
+        (true, false) => "0600",
+    }
+}
+
+/// The path of the backup inside the folder of backups; empty for no backup.
 fn backup_path(path: &str, wanted: bool, cx: &ActionContext<'_>) -> String {
     if wanted { format!("{path}.before-{}", cx.run) } else { String::new() }
 }
@@ -279,8 +299,12 @@ pub(super) struct Target {
     owner: String,
     group: String,
     mode: String,
-    /// The backup path; empty for no backup.
+    /// The mode of a new file, if `mode` is empty.
+    new_mode: &'static str,
+    /// See [`backup_path`].
     backup: String,
+    /// See [`wildcards::refusing_matches`].
+    wildcard_test: String,
     follow: &'static str,
     identical: bool,
     show_values: bool,
@@ -300,6 +324,7 @@ pub(super) struct Target {
 const STAGE: &str = r#"
 writable "$dir"
 if same; then echo same; exit 0; fi
+replaceable
 umask 077
 trap 'rc=$?; [ "$rc" = 0 ] || rm -f -- "$staged" "$staged.mode"; exit "$rc"' EXIT
 for left in "$staged" "$staged.mode"; do [ ! -e "$left" ] && [ ! -L "$left" ] || rm -f -- "$left"; done
@@ -318,7 +343,18 @@ said=$(sh -ec "$checker" validate "$staged" 2>&1 </dev/null) || { echo "\`valida
 
 /// `keep` atomically saves the old state in a folder, then makes the backup. The folder is empty if there was no file.
 /// Otherwise it has the file and, separately, its security label, which the home folder may not accept.
+///
+/// Where a copy may lack an access list, `keep_inode` also keeps a hard link to a file that is deleted. If the records are
+/// on another file system and a list can matter, it is set aside beside the file, and purged as a deleted tree is.
 const KEEP: &str = r#"
+keep_inode() {
+  ! ln -- "$path" "$refloat_kept.new/inode" 2>/dev/null || return 0
+  favours_group "$path" || return 0
+  aside=$(cd -P -- "$dir" && pwd)/${staged##*/}.removed
+  ln -sfn -- "$aside" "${refloat_kept%.kept}.aside.kept"
+  (umask 077; mkdir -p -- "$aside")
+  ln -f -- "$path" "$aside/inode"
+}
 keep() {
   if [ -d "$refloat_kept" ]; then :
   elif [ ! -f "$path" ]; then (umask 077; LC_ALL=C; exec mkdir -- "$refloat_kept")
@@ -328,6 +364,7 @@ keep() {
     not_widened "$path" "$dir"
     copy "$path" "$refloat_kept.new/was" -L
     label "$path" >"$refloat_kept.new/label"
+    [ -n "$digest" ] || ! is_blind || [ -L "$path" ] || keep_inode
     LC_ALL=C mv -- "$refloat_kept.new" "$refloat_kept"
   fi
   back_up
@@ -358,7 +395,7 @@ if [ -n "${9-}" ]; then
 fi
 new=; [ -e "$path" ] || new=1
 linked
-LC_ALL=C mv -f -- "$staged" "$path"
+put_in_place
 [ -z "$new" ] || policy_label "$path"
 LC_ALL=C sync -- "$dir" 2>/dev/null || sync
 echo changed
@@ -392,13 +429,14 @@ done
 
 const REMOVE: &str = r#"
 if [ ! -e "$path" ] && [ ! -L "$path" ]; then echo same; exit 0; fi
+replaceable
 keep
 rm -f -- "$path"
 sync -- "$dir" 2>/dev/null || sync
 echo changed
 "#;
 
-/// Restores the kept file with one rename. Fails if the file has neither the written nor the old content. Earlier
+/// Restores the kept file, with one rename where that is possible. Fails if the file has neither the written nor the old content. Earlier
 /// versions kept no `label`; their copy has the label of the home folder, which must not be restored.
 const UNDO: &str = r#"
 was=$refloat_kept/was
@@ -412,9 +450,14 @@ if [ -e "$path" ] && [ "$(sum "$path")" != "$digest" ] && ! { [ -f "$was" ] && [
   echo "$path has been modified since" >&2; exit 8
 fi
 if [ ! -f "$was" ]; then rm -f -- "$path"; sync -- "$dir" 2>/dev/null || sync; echo changed; exit 0; fi
+if in_place; then overwrite "$was" "$(modeof "$was")"; echo changed; exit 0; fi
 umask 077
 rm -f -- "$staged"
-if [ -e "$refloat_kept/label" ]; then
+aside=$(readlink -- "${refloat_kept%.kept}.aside.kept") || aside=
+inode=${aside:-$refloat_kept}/inode
+if [ -f "$inode" ] && [ "$(sum "$inode")" = "$(sum "$was")" ] && ln -- "$inode" "$staged"; then
+  rm -rf -- "${aside:-$inode}"
+elif [ -e "$refloat_kept/label" ]; then
   read -r wanted <"$refloat_kept/label" || wanted=
   copy "$was" "$staged"
   relabel "$wanted" "$staged" "$path"
@@ -430,6 +473,7 @@ echo changed
 const COMPARE: &str = r#"
 room() {
   writable "$dir"
+  replaceable
   givable || exit 12
   [ ! -f "$path" ] || keepable "$path"
   if [ -z "$digest" ]; then space "$dir"; else holds_more "$dir"; fi
@@ -500,10 +544,11 @@ impl Staged for Target {
     async fn stage_as(&self, part: &'static str, writer: &HostWriter<'_>) -> Result<(), ActionError> {
         let staged = super::staged_path(&self.path, writer);
         let text = match self.checker {
-            Some(_) => format!("checker=$9{STAGE}{SETTLE}{CHECK}"),
-            None => format!("{STAGE}{SETTLE}"),
+            Some(_) => format!("new_mode=$9 checker=${{10}}{STAGE}{SETTLE}{CHECK}"),
+            None => format!("new_mode=$9{STAGE}{SETTLE}"),
         };
         let mut script = self.script(("file-stage", &text), &staged);
+        script.args.push(self.new_mode.to_owned());
         script.args.extend(self.checker.clone());
         let command = HostCommand { stdin: self.content.clone().unwrap_or_default(), ..script.ask(&self.work) };
         let work = UnitWork { command, part, scratch: vec![staged], ..UnitWork::default() };
@@ -531,6 +576,8 @@ impl Target {
             owner: String::new(),
             group: String::new(),
             mode: String::new(),
+            new_mode: "0600",
+            wildcard_test: String::new(),
             backup: backup_path(path, backup, cx),
             follow: if follow { "follow" } else { "" },
             identical: false,
@@ -563,7 +610,7 @@ impl Target {
 
     /// Compares the file with the host's. The answer fails if it cannot be written. See [`COMPARE`].
     pub(super) async fn compare(&self, look: &dyn HostReader) -> Result<CommandAnswer, LinkError> {
-        let mut script = self.script(("file-compare", COMPARE), "");
+        let mut script = self.script(("file-compare", &format!("{}{COMPARE}", self.wildcard_test)), "");
         script.args.push(self.content.as_ref().map_or(0, |content| content.len() / 1024 + 4).to_string());
         look.ask(&script.ask(&self.work)).await
     }
@@ -583,7 +630,7 @@ impl Target {
         let (call, script) = if self.content.is_some() { ("file-commit", COMMIT) } else { ("file-remove", REMOVE) };
         let keep = if self.keeps { KEEP } else { KEEP_NOTHING };
         let mut script =
-            self.script((call, &format!("{BACKUP}{keep}{script}")), &super::staged_path(&self.path, writer));
+            self.script((call, &format!("{}{BACKUP}{keep}{script}", self.wildcard_test)), &super::staged_path(&self.path, writer));
         script.args.extend(self.edit_of.iter().map(|(read, _)| read.to_string()));
         let stdin = self.edit_of.as_ref().map(|(_, diff)| diff.as_bytes().to_vec()).unwrap_or_default();
         UnitWork { kept: vec![*writer.key()], ..HostCommand { stdin, ..script.ask(&self.work) }.into() }
@@ -593,7 +640,7 @@ impl Target {
         let digest = self.digest.map(|digest| digest.to_string()).unwrap_or_default();
         BuiltInScript::new(
             call,
-            format!("{FUNCTIONS}{WRITABLE}{ATTRIBUTES}{PLACE}{COMMON}\n{script}"),
+            format!("{FUNCTIONS}{WRITABLE}{MOUNTED}{ATTRIBUTES}{REPLACE}{PLACE}{COMMON}\n{script}"),
             &[&self.path, staged, &digest, &self.owner, &self.group, &self.mode, self.follow, &self.backup],
         )
     }
@@ -679,8 +726,12 @@ impl PreparedAction for Target {
                     let before = before.strip_prefix(b"\n").unwrap_or_default();
                     let seen = was.is_empty() || was.ends_with(&format!(" {} bytes", before.len()));
                     let mode = was.strip_prefix("mode ").and_then(|rest| rest.split(',').next()).unwrap_or_default();
-                    let links = links_note(&self.path, &answer.stderr).unwrap_or_default();
-                    let was = if was.is_empty() { String::new() } else { format!(", now {was}") };
+                    let links = replacement_note(&self.path, &answer.stderr).unwrap_or_default();
+                    let was = match was {
+                        "" if self.mode.is_empty() && self.new_mode != "0644" => format!(", with the mode {}", self.new_mode),
+                        "" => String::new(),
+                        was => format!(", now {was}"),
+                    };
                     let difference = self.difference(before, mode, seen);
                     Prediction::WouldChange(format!("{verb} {}{was}\n{difference}{links}", self.summary()))
                 }
@@ -719,7 +770,7 @@ impl PreparedAction for Target {
                 ("sha256", self.digest.map_or(Value::Null, |digest| Value::str(digest.to_string()))),
             ]);
             let mut applied = ActionResult::new(changed, result);
-            applied.printed.note = links_note(&self.path, &done.stderr);
+            applied.printed.note = replacement_note(&self.path, &done.stderr);
             Ok(applied)
         })
     }

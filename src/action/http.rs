@@ -228,6 +228,9 @@ impl Action for HttpAction {
     }
 
     fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError> {
+        if self.effect() != RerunEffect::Reads {
+            self.asked.refuse_widening(cx.scope)?;
+        }
         let mut headers = self.asked.headers(cx.scope)?;
         let body = match &self.body {
             Body::None => None,

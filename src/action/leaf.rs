@@ -12,7 +12,9 @@ use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostics;
 use refloat_base::digest::Digest;
 use refloat_base::ids::UnitKey;
-use refloat_template::{AnyText, CompiledText, EvalError, InContext, Plain, RenderedText, Scope, Text, TextContext};
+use refloat_template::{
+    AnyText, CompiledText, EvalError, InContext, Plain, Regex, RenderedText, Scope, Text, TextContext,
+};
 use refloat_text::{Sp, Tree};
 use refloat_transport::{HostCommand, HostReader, HostWriter, LogSource, WorkStart};
 
@@ -90,6 +92,8 @@ pub struct ActionContext<'a> {
     pub start_follows: bool,
     /// Whether its step has `undo: none`.
     pub is_final: bool,
+    /// Whether its step is `sensitive`.
+    pub is_sensitive: bool,
 }
 
 /// The places where placeholders may stand for unknown values, so that the rest can be shown.
@@ -123,10 +127,22 @@ impl ActionContext<'_> {
         if self.holes >= PlaceholderPolicy::Contents { rendered.shown() } else { rendered }
     }
 
-    /// Renders a command, a word of one, or a path. No empty value may shorten a path in it.
+    /// Renders a command, a word of one, or a path. No empty value may widen a path, a URL or a pattern in it.
     pub(super) fn command<C: InContext>(&self, text: &Text<C>) -> Result<String, EvalError> {
         let rendered = text.render_paths(self.scope)?.with_empty_variables(&self.login.empty).with_whole_paths()?;
         self.visible(rendered)
+    }
+
+    /// Renders the words of a command. What an empty word means depends on the others.
+    pub(super) fn words(&self, words: &[Text<Plain>]) -> Result<Vec<String>, EvalError> {
+        let rendered: Vec<RenderedText> = words.iter().map(|word| word.render(self.scope)).collect::<Result<_, _>>()?;
+        RenderedText::command_line(&rendered).with_whole_paths()?;
+        words.iter().map(|word| self.command(word)).collect()
+    }
+
+    /// Renders a pattern that selects what is changed.
+    pub(super) fn pattern(&self, text: &Text<Regex>) -> Result<String, EvalError> {
+        self.visible(text.render(self.scope)?.without_empty_values("pattern")?)
     }
 
     /// Renders an absolute path.

@@ -32,6 +32,7 @@ mod supply;
 pub mod transfer;
 mod trees;
 mod undo_script;
+mod wildcards;
 mod words;
 
 /// Declares the module of each action, and lists its entry in `ACTIONS`.
@@ -79,6 +80,7 @@ pub use programs::StartedPrograms;
 pub use script_file::{MAX_SCRIPT_FILE, ScriptFile, ScriptSource, Shebang, typed};
 pub use service::ServiceAction;
 pub use service::started::ServiceChange;
+pub use wildcards::{UNEXPANDED_PATH, check_written_path};
 pub use words::{absolute, clip, invalid, is_relative, known, seconds};
 
 use ended::{blocked, stopped, succeed};

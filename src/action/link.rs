@@ -47,6 +47,7 @@ pub(super) const ENTRY: ActionEntry = ActionEntry {
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     let action = text::decode::<LinkAction>(tree, diags)?;
     absolute([&action.path], diags);
+    super::check_written_path(action.to.source(), diags);
     if action.to.is_literal() && action.to.source().value == action.path.source().value {
         let message = format!("`{}` would point to itself", action.to.source().value);
         diags.error("wrong-value", action.to.source().span, message);
@@ -86,7 +87,7 @@ impl Action for LinkAction {
 
     fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError> {
         let path = cx.path(&self.path)?;
-        let to = cx.render(&self.to)?;
+        let to = cx.command(&self.to)?;
         if to.is_empty() || to.contains('\0') {
             return Err(invalid(format!("invalid link target `{to}`")));
         }
@@ -130,6 +131,7 @@ elif [ -e "$path" ]; then
   echo "$path exists and is not a link" >&2; exit 6
 fi
 [ "$verb" = same ] || writable "$dir"
+[ "$verb" != replace ] || removable "$path"
 if [ "$1" = go ] && [ "$verb" != same ]; then
   [ -e "$refloat_kept" ] || printf '%s' "$before" >"$refloat_kept"
   trap 'rm -f -- "$staged"' EXIT

@@ -149,12 +149,13 @@ fi
 there "$from" || { echo "$from does not exist" >&2; exit 4; }
 [ "$4" = follow ] || [ ! -L "$from" ] || { echo "$from is a symbolic link; add follow: true to move it" >&2; exit 5; }
 [ -d "$d" ] || { echo "$d is not a folder" >&2; exit 6; }
-writable "$d"; writable "$f"
+writable "$d"; writable "$f"; removable "$from"
 p=$(cd -P -- "$f" && pwd) p=${p%/}/$(basename -- "$from")
 while read -r _ _ _ _ m _; do
   [ "$m" != "$p" ] || { echo "$from is a mount point; unmount it first" >&2; exit 7; }
 done </proc/self/mountinfo
-if [ "$1" = look ]; then ! crosses "$from" || keepable "$from"; echo would; exit 0; fi
+if crosses "$from"; then keepable "$from"; no_unseen_list "$from"; fi
+if [ "$1" = look ]; then echo would; exit 0; fi
 : >"$refloat_kept"
 relocate "$from" "$to" "$d"
 if there "$from"; then rm -f -- "$refloat_kept"; echo "$to was created during the move" >&2; exit 3; fi

@@ -3,18 +3,37 @@
 use refloat_transport::HostWriter;
 
 /// `writable FOLDER` exits if the user cannot write there, and `holds_more FOLDER` if no inode is free. `holds_more`
-/// and `space FOLDER` set `free`, in KiB; it is 99999 if the space is large or unknown.
+/// and `space FOLDER` set `free`, in KiB; it is 99999 if the space is large or unknown. The `test` of BusyBox calls
+/// everything writable for root, even a setting that the kernel only shows, so its yes does not rule out a read-only mount.
+///
+/// `removable PATH` exits if the kernel would refuse to delete, rename or replace a path. It asks with the call for the
+/// other kind of file, which cannot succeed: Linux checks the mount, the flags and the sticky bit before the kind.
+///
+/// `changeable PATH` exits if not even root could change the owner or mode of a path.
 pub const WRITABLE: &str = r#"
+read_only() { echo "$1 cannot be written by $(id -un): the file system is mounted read-only" >&2; exit 20; }
+flagged() { echo "$1 cannot be changed: it or its folder is immutable or append-only; clear that with chattr in an earlier step" >&2; exit 20; }
+removable() {
+  [ -e /proc/self/mountinfo ] || return 0
+  if [ -d "$1" ] && [ ! -L "$1" ]; then said=$(LC_ALL=C unlink "$1" 2>&1) || :
+  else said=$(LC_ALL=C rmdir -- "$1" 2>&1) || :; fi
+  case ${said##*: } in
+  Read-only*) read_only "$1";;
+  *'not permitted'*)
+    [ "$(id -u)" = 0 ] || [ -O "$1" ] || [ ! -k "${1%/*}" ] || { echo "$1 belongs to another user; add sudo: true" >&2; exit 10; }
+    flagged "$1";;
+  esac
+}
+changeable() {
+  case $(lsattr -d -- "$1" 2>/dev/null | cut -d ' ' -f 1) in *[ia]*) flagged "$1";; esac
+  [ -w "$1" ] || [ "$(id -u)" != 0 ] || removable "$1"
+}
 writable() {
+  [ ! -w "$1" ] || [ -w /proc/sys/kernel/ostype ] || return 0
+  case $(LC_ALL=C rmdir -- "$1/.refloat-none" 2>&1) in *': Read-only'*) read_only "$1";; esac
   [ ! -w "$1" ] || return 0
   why="$1 cannot be written by $(id -un)"
-  on=$(df -P -- "$1" 2>/dev/null | sed -n '$s/.*% //p')
-  while read -r _ m _ o _; do [ "$m" != "$on" ] || last=$o; done </proc/self/mounts
-  case ,${last-},$(id -u) in
-  *,ro,*) echo "$why: the file system is mounted read-only" >&2; exit 20;;
-  *,0) ;;
-  *) why="$why; add sudo: true";;
-  esac
+  if [ "$(id -u)" = 0 ]; then removable "$1"; else why="$why; add sudo: true"; fi
   echo "$why" >&2; exit 10
 }
 space() {
@@ -30,13 +49,26 @@ holds_more() {
 }
 "#;
 
+/// `is_mounted PATH` tells whether something is mounted at a path, and sets `mount_options`.
+pub const MOUNTED: &str = r#"
+is_mounted() {
+  mount_options=
+  [ -e /proc/self/mountinfo ] || return 1
+  point=$(cd -P -- "$(dirname -- "$1")" && pwd) || return 1
+  point=${point%/}/${1##*/}
+  case $point in *[\ \\]*) point=$(printf '%s\n' "$point" | sed 's/\\/\\134/g; s/ /\\040/g');; esac
+  while read -r _ _ _ _ at options _; do [ "$at" != "$point" ] || mount_options=$options; done </proc/self/mountinfo
+  [ -n "$mount_options" ]
+}
+"#;
+
 /// `copy` and related functions, which preserve ACLs, extended attributes and security labels.
 pub const ATTRIBUTES: &str = include_str!("attributes.sh");
 
 /// The exit code of a script that runs out of disk space.
 pub const NO_ROOM: i32 = 11;
 
-/// The exit code of a script that would write to a read-only file system.
+/// The exit code of a script that would write to a read-only file system, or change an immutable or append-only file.
 pub const READ_ONLY: i32 = 20;
 
 /// The exit code of a script if a user or group does not exist, or cannot be made the owner.

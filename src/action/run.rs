@@ -223,14 +223,13 @@ impl Action for RunCommand {
 
     fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError> {
         let mut command = cx.login.command(cx.timeout);
-        let words = |list: &[Text<Plain>]| list.iter().map(|text| cx.command(text)).collect::<Result<Vec<_>, _>>();
         let (mut name, mut inline) = (None, None);
         match &self.what {
             What::Shell(text) => command.script = cx.command(text)?,
-            What::Argv(list) => command.argv = Some(words(list)?),
+            What::Argv(list) => command.argv = Some(cx.words(list)?),
             What::Script(source, args) => {
                 source.load(cx.files)?.put_into(&mut command, source, false)?;
-                command.argv = Some(words(args)?);
+                command.argv = Some(cx.words(args)?);
                 name = Some(source.label().to_owned());
                 inline = if let ScriptSource::Inline(text) = source { Some(text.value.clone()) } else { None };
             }

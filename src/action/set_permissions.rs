@@ -16,7 +16,7 @@ use refloat_transport::{CommandAnswer, HostReader, HostWriter, UnitWork};
 use super::check::{HostEffects, Prediction};
 use super::describe::{also, owned};
 use super::leaf::{ActionEntry, Decode};
-use super::permissions::FUNCTIONS;
+use super::permissions::{FUNCTIONS, WRITABLE};
 use super::simulated::{ScriptCall, SimulatedBackup, SimulatedContent, SimulatedFile, SimulatedMachine, bad, good};
 use super::{
     Action, ActionContext, ActionDescription, ActionError, ActionResult, BuiltInScript, LogsToMark, PreparedAction,
@@ -138,7 +138,7 @@ impl Wanted {
         let recursive = if self.recursive { "recursive" } else { "" };
         BuiltInScript::new(
             "permissions",
-            format!("{FUNCTIONS}{}{CHANGE}", trees::functions()),
+            format!("{FUNCTIONS}{WRITABLE}{}{CHANGE}", trees::functions()),
             &[verb, &self.path, recursive, &self.owner, &self.group, &self.file_mode, &self.directory_mode],
         )
     }

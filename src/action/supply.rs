@@ -24,6 +24,8 @@ pub enum LikelySupply {
     Name(String),
     Users,
     Mounts,
+    /// It sets or clears flags of files, such as immutable.
+    FileFlags,
     Room,
     /// It makes the service manager read its units again, or unmasks one.
     Units,
@@ -194,6 +196,7 @@ fn of_program(name: &str, args: &[&str], cwd: &str) -> Vec<LikelySupply> {
         "sleep" | "wait" => vec![LikelySupply::Processes],
         _ if among(FILES, name) => operands().collect(),
         _ if among(OF_USERS, name) => named().chain([LikelySupply::Users]).collect(),
+        "chattr" => named().chain([LikelySupply::FileFlags]).collect(),
         _ if among(OF_MOUNTS, name) => vec![LikelySupply::Mounts, LikelySupply::Room],
         _ if among(OF_SERVICES, name) && has("start restart --now up") => {
             vec![LikelySupply::Processes, LikelySupply::SomePath]
@@ -217,14 +220,14 @@ impl LikelySupply {
             Self::Anything | Self::SomePath | Self::Mounts => true,
             Self::Path(path) => overlap(path, wanted),
             Self::Processes => is_of_a_process(wanted),
-            Self::Name(_) | Self::Users | Self::Room | Self::Units => false,
+            Self::Name(_) | Self::Users | Self::FileFlags | Self::Room | Self::Units => false,
         }
     }
 
     /// Whether it supplies what an action that makes `own` lacks.
     pub(super) fn covers(&self, missing: MissingResource<'_>, own: &HostEffects) -> bool {
         match (self, missing) {
-            (Self::Mounts, MissingResource::WritableMount) => true,
+            (Self::Mounts | Self::FileFlags, MissingResource::WritableMount) => true,
             (_, MissingResource::WritableMount) => false,
             (Self::Anything, _)
             | (Self::Room, MissingResource::Room | MissingResource::Host)

@@ -31,13 +31,17 @@ pub fn invalid(reason: impl Display) -> EvalError {
     EvalError::new(0..0, EvalErrorKind::Convert { reason: reason.to_string() })
 }
 
-/// Reports paths that start with neither `/` nor a value, and so cannot be absolute.
+/// Reports paths that start with neither `/` nor a value, and so cannot be absolute, and those that need a shell.
 pub fn absolute<'a>(paths: impl IntoIterator<Item = &'a Text<Plain>>, diags: &Diagnostics) {
-    for path in paths.into_iter().filter(|path| is_relative(path)) {
-        let Sp { value, span } = path.source();
-        diags
-            .error("relative-path", *span, format!("`{value}` is not an absolute path"))
-            .help("write the full path, starting with `/`");
+    for path in paths {
+        if is_relative(path) {
+            let Sp { value, span } = path.source();
+            diags
+                .error("relative-path", *span, format!("`{value}` is not an absolute path"))
+                .help("write the full path, starting with `/`");
+        } else {
+            crate::check_written_path(path.source(), diags);
+        }
     }
 }
 

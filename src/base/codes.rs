@@ -249,6 +249,7 @@ pub const CODES: &[DiagnosticCode] = &[
     warning("undo-unread", "an undo restores a file without restarting its service"),
     warning("undo-why", "no longer reported: `undo: none` needs no `why`"),
     warning("undo-without-auto", "an `undo` list leaves out the automatic undo of its step"),
+    mistake("unexpanded-path", "a path has a wildcard or a variable of the shell, which nothing expands"),
     error("unknown-block", "a block helper does not exist"),
     error("unknown-group", "a group does not exist"),
     error("unknown-helper", "a function does not exist"),

@@ -420,7 +420,7 @@ pub(super) fn placed<'a>(step: &'a Step, placement: Placement, scope: &RunScope,
         }
         Some(Err(error)) => match *error.kind {
             EvalErrorKind::TooLarge { .. } => (None, Some(too_large(error.to_string()))),
-            EvalErrorKind::EmptyInPath { .. } => {
+            EvalErrorKind::Widens { .. } | EvalErrorKind::DropsFromQuery { .. } => {
                 (None, Some(Reason::new(ReasonCode::BadExpression, error.to_string())))
             }
             // a request that is too large with holes is also too large with their values

@@ -67,8 +67,9 @@ pub fn surroundings(step: &Step, placement: &Placement, scope: &RunScope) -> Res
     let mut login = StepLogin { user, give_up_after: written.give_up_after, ..StepLogin::default() };
     for (name, template) in &written.env {
         if let Some(value) = template.render_unless_null(&view)? {
-            let is_path = value.text.starts_with('/') && step.changes_hosts();
-            let value = if is_path { template.render_paths(&view)?.with_whole_paths()? } else { value };
+            let selects = value.text.starts_with('/') || value.text.contains("://") || value.text.contains('*');
+            let value =
+                if selects && step.changes_hosts() { template.render_paths(&view)?.with_whole_paths()? } else { value };
             login.empty.extend(value.only_empty().map(|written| (name.clone(), written.to_owned())));
             login.env.insert(name.clone(), SecretString::from(known(value)?));
         }
@@ -164,6 +165,7 @@ fn ready(
     let nowhere = Placement::at("");
     let route = action.transfer().map(|transfer| route(transfer, step, placement.unwrap_or(&nowhere), scope, holes));
     action.prepare(&ActionContext {
+        is_sensitive: step.sensitive,
         is_final: matches!(step.undo, refloat_runbook::UndoStrategy::None),
         route: route.transpose()?.unwrap_or_default(),
         scope: &HostValues::new(scope, placement.map(|placement| placement.subject.as_str()), None),

@@ -164,7 +164,7 @@ impl Scope for HostValues<'_> {
             return None;
         }
         let render = |data: &DataTemplate, scope: &RunScope| match data {
-            DataTemplate::Text(text) if !text.is_literal() && text.source().contains('/') => {
+            DataTemplate::Text(text) if !text.is_literal() && text.source().contains(['/', '*']) => {
                 text.render_paths(&HostValues { reader: Some(&reader), ..HostValues::new(scope, self.host, None) }).ok()
             }
             _ => None,

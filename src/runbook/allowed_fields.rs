@@ -105,7 +105,12 @@ fn cwd(step: &Step, diags: &Diagnostics) {
         Some(_) if matches!(step.body, StepBody::Action(_)) => false,
         _ => step.probes().is_empty(),
     };
-    if (!may_be_relative || cwd.source().starts_with('~')) && !diags.has_errors_within(cwd.source().span) {
+    if diags.has_errors_within(cwd.source().span) {
+        return;
+    }
+    if may_be_relative && !cwd.source().starts_with('~') {
+        refloat_action::check_written_path(cwd.source(), diags);
+    } else {
         refloat_action::absolute([cwd], diags);
     }
 }

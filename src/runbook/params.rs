@@ -350,6 +350,7 @@ impl Param {
             Some(default) => {
                 no_template(default, diags);
                 limits.typed_or_say(default, diags);
+                limits.check_written_path(default, diags);
             }
             None => {}
         }
@@ -417,6 +418,9 @@ impl Var {
             Some(tree) if has_braces(tree) => Some(Sp::new(VarValue::new(tree), tree.span)),
             Some(tree) => limits.typed_or_say(tree, diags).map(|value| Sp::new(VarValue::Value(value), tree.span)),
         };
+        if let Some(tree) = &fields.default {
+            limits.check_written_path(tree, diags);
+        }
         Some(Self { name, limits, default, env: fields.env, from })
     }
 
@@ -427,6 +431,15 @@ impl Var {
 }
 
 impl ValueLimits {
+    /// Reports a written value of the type `path` or `log` that only a shell would understand.
+    pub(crate) fn check_written_path(&self, tree: &Tree, diags: &Diagnostics) {
+        if let (ValueType::Path | ValueType::Log, Node::Str(text)) = (self.kind.value, &tree.value)
+            && text.starts_with(['/', '{'])
+        {
+            refloat_action::check_written_path(&Sp::new(text.clone(), tree.span), diags);
+        }
+    }
+
     /// A value of an inventory in the form of this type: there, `yes` and `1` are booleans too.
     pub fn converted(&self, tree: &Tree) -> Tree {
         let boolean = tree.text().filter(|_| self.kind.value == ValueType::Bool).and_then(text::yaml11::boolean);

@@ -124,6 +124,8 @@ impl Watch {
         let fields: Fields = text::decode(tree, diags)?;
         if let (true, Err(why)) = (fields.log.is_literal(), fields.log.source().parse::<LogName>()) {
             diags.error("wrong-value", fields.log.source().span, why.to_string());
+        } else {
+            refloat_action::check_written_path(fields.log.source(), diags);
         }
         let expect: Vec<WatchEntry> = fields.expect.iter().filter_map(|tree| WatchEntry::decode(tree, diags)).collect();
         let never: Vec<WatchEntry> = fields.never.iter().filter_map(|tree| WatchEntry::decode(tree, diags)).collect();

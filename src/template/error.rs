@@ -97,9 +97,19 @@ pub enum EvalErrorKind {
     /// A value that cannot stand where it is inserted.
     #[error("`{written}` cannot be inserted here: {reason}")]
     Unfit { written: String, reason: String },
-    /// An empty value turns a path into another.
-    #[error("`{written}` is empty, so the path would be another one; add `when: not empty({written})` to the step")]
-    EmptyInPath { written: String },
+    /// An empty value would widen a change. `place` is a path, a URL or a pattern.
+    #[error(
+        "`{written}` is empty, so the {place} would be another one; add `when: not empty({written})` to the step, or \
+         write `{} ?? \"\"` if that is meant",
+        operand(written)
+    )]
+    Widens { written: String, place: &'static str },
+    /// A null would drop an entry from the query of a changing request.
+    #[error(
+        "`{name}` of the query is null, so the request would go without it; skip the step with `when`, or end the \
+         expression with `?? null` if that is meant"
+    )]
+    DropsFromQuery { name: String },
     /// A value that is needed is not known.
     #[error("{}", not_known(_0))]
     Unknown(UnknownReason),

@@ -93,7 +93,7 @@ impl<'a> Evaluator<'a> {
         if has_no_words || value.as_str().is_some_and(|text| text.trim().is_empty()) && !self.may_be_empty(ex) {
             self.out.empty.push((start..self.out.text.len(), self.written(&ex.range)));
         }
-        if let (ExKind::Call(call), Some(path)) = (&ex.kind, value.as_str().filter(|text| text.contains('/')))
+        if let (ExKind::Call(call), Some(path)) = (&ex.kind, value.as_str().filter(|text| text.contains(['/', '*'])))
             && call.helper.name == "concat"
         {
             let mut inner = RenderedText::default();
@@ -117,6 +117,9 @@ impl<'a> Evaluator<'a> {
             ExKind::Path(PathEx { base: PathBase::Frame(0), segments, .. }) => self.scope.is_empty_by_default(segments),
             ExKind::Path(_) => false,
             ExKind::Literal(value) => value.as_str() == Some(""),
+            ExKind::Call(call) if matches!(call.helper.name, "raw" | "trim" | "url" | "url_path") => {
+                call.args.first().is_some_and(|arg| self.may_be_empty(arg))
+            }
             ExKind::Call(call) => {
                 matches!(call.helper.run, Evaluation::Lazy(LazyHelper::Cond | LazyHelper::Default))
                     && call.args[1..].iter().any(|arg| self.may_be_empty(arg))

@@ -43,8 +43,8 @@ impl RenderedText {
         Self { unknown, ..self }
     }
 
-    /// Refuses a command or a path in which an empty value turns a path into the folder above it, or into `/`.
-    /// A command that tests the value itself is left to do so.
+    /// Refuses a command or a path in which an empty value widens a path, a URL or a pattern. A command that tests the
+    /// value itself is left to do so.
     pub fn with_whole_paths(mut self) -> Result<Self, EvalError> {
         for (at, written) in self.empty.clone() {
             if let Some(name) = assigned(&self.text[..at.start], &self.text[at.end..]).map(str::to_owned) {
@@ -53,11 +53,35 @@ impl RenderedText {
         }
         let is_tested =
             |written: &String| self.empty.iter().any(|(at, other)| other == written && tests(&self.text[..at.start]));
-        let mut short = self.empty.iter().filter(|(at, _)| shortens(&self.text[..at.start], &self.text[at.end..]));
-        match short.find(|(_, written)| !is_tested(written)) {
-            Some((_, written)) => Err(EvalError::new(0..0, EvalErrorKind::EmptyInPath { written: written.clone() })),
+        for (at, written) in &self.empty {
+            if let Some(place) = widened(&self.text[..at.start], &self.text[at.end..])
+                && !is_tested(written)
+            {
+                return Err(EvalError::new(0..0, EvalErrorKind::Widens { written: written.clone(), place }));
+            }
+        }
+        Ok(self)
+    }
+
+    /// Refuses any empty value in a text that selects as a whole. `place` names it: a URL or a pattern.
+    pub fn without_empty_values(self, place: &'static str) -> Result<Self, EvalError> {
+        match self.empty.first() {
+            Some((_, written)) => Err(EvalError::new(0..0, EvalErrorKind::Widens { written: written.clone(), place })),
             None => Ok(self),
         }
+    }
+
+    /// The command line of these words, with the places of their empty values.
+    pub fn command_line(words: &[Self]) -> Self {
+        let mut line = Self::default();
+        for word in words {
+            let start = line.text.len();
+            line.empty
+                .extend(word.empty.iter().map(|(at, written)| (start + at.start..start + at.end, written.clone())));
+            line.text.push_str(&word.text);
+            line.text.push(' ');
+        }
+        line
     }
 
     /// Adds the uses of empty variables of the environment, each given with its expression as written.
@@ -139,26 +163,69 @@ fn tests(before: &str) -> bool {
         .is_some_and(|word| ["[", "[[", "test", "case"].contains(&word))
 }
 
-/// Whether the place between two texts is a whole segment of a path, stands beside a `*`, or is the folder of `cd` or `find`.
-fn shortens(before: &str, after: &str) -> bool {
-    let command = before.rsplit(['\n', ';', '|', '&', '(', '>']).next().unwrap_or_default().replace(QUOTES, "");
+/// The signs that end a simple command, or begin the path of its output.
+const COMMAND_ENDS: [char; 6] = ['\n', ';', '|', '&', '(', '>'];
+
+/// Programs in whose arguments a slash or a star is text.
+const OF_TEXT: [&str; 7] = ["awk", "echo", "grep", "logger", "perl", "printf", "sed"];
+
+/// Programs to which an empty word is a pattern that matches everything.
+const MATCHING: [&str; 4] = ["egrep", "grep", "pgrep", "pkill"];
+
+/// Options that make a program act on all that begins with its argument.
+const OF_PREFIXES: [&str; 4] = ["-recurse", "--recurse", "-prefix", "--prefix"];
+
+/// What an empty value between two texts widens, if anything.
+fn widened(before: &str, after: &str) -> Option<&'static str> {
+    let command = before.rsplit(COMMAND_ENDS).next().unwrap_or_default().replace(QUOTES, "");
     let word = command.rsplit(is_gap).next().unwrap_or_default();
     let program = command.split_whitespace().next().unwrap_or_default();
-    // a slash in a URL, a pattern or a message is in no path of the host
-    if word.contains("://")
-        || word.starts_with("s/")
-        || ["awk", "echo", "grep", "logger", "perl", "printf", "sed"].contains(&program)
-    {
+    let next = after.trim_start_matches(QUOTES).chars().next();
+    let ends_word = next.is_none_or(is_gap);
+    if word.is_empty() && ends_word && MATCHING.contains(&program) {
+        return Some("pattern");
+    }
+    if is_in_url(before) {
+        return Some("URL");
+    }
+    if word.starts_with("s/") || OF_TEXT.contains(&program) {
+        return None;
+    }
+    if shortens_path(&command, word, after) {
+        return Some("path");
+    }
+    let rest = after.split(COMMAND_ENDS).next().unwrap_or_default();
+    let mut words = command.split([' ', '=']).chain(rest.split(' '));
+    let is_prefix = ends_word && words.any(|word| OF_PREFIXES.contains(&word));
+    (is_prefix || word.ends_with('*') || next == Some('*')).then_some("pattern")
+}
+
+/// Whether the place behind a text is in the path or the query of a URL, or is its whole host. A URL in a message does
+/// not count.
+fn is_in_url(before: &str) -> bool {
+    // an `&` inside of a word joins the entries of a query
+    let command = before.rsplit(['\n', ';', '|', '(', '>']).next().unwrap_or_default();
+    let command = command.rsplit("& ").next().unwrap_or_default().replace(QUOTES, "");
+    if command.split_whitespace().next().is_some_and(|program| OF_TEXT.contains(&program)) {
         return false;
     }
+    let word = command.rsplit(char::is_whitespace).next().unwrap_or_default();
+    match word.split_once("://") {
+        Some((_, rest)) => rest.is_empty() || rest.contains(['/', '?']),
+        // curl needs no scheme, and it may be in a variable
+        None => word.split_once('?').is_some_and(|(path, query)| path.contains('/') && query.contains('=')),
+    }
+}
+
+/// Whether the place behind `command`, whose last word is `word`, is a whole segment of a path, or the folder of `cd` or `find`.
+fn shortens_path(command: &str, word: &str, after: &str) -> bool {
     let next = after.trim_start_matches(QUOTES).chars().next();
     match (word.chars().last(), next) {
-        (None | Some('/' | '*'), Some('*' | '/')) => true,
-        (Some('/' | '*'), next) => next.is_none_or(is_gap),
-        (Some('=' | ':'), next) => next == Some('/'),
+        (None | Some('/' | '=' | ':'), Some('/')) => true,
+        (Some('/'), next) => next.is_none_or(|next| is_gap(next) || next == '?'),
         (None, _) if command.trim() == "find" => after.trim_start().starts_with('-'),
         (None, next) => command.trim() == "cd" && next.is_none_or(is_gap),
-        (Some(_), next) => next == Some('*') && word.contains('/'),
+        (Some(_), _) => false,
     }
 }
 
@@ -179,6 +246,40 @@ mod tests {
             text.match_indices('@').enumerate().map(|(n, (at, _))| (at - n..at - n, "old".to_owned())).collect();
         let rendered = RenderedText { text: text.replace('@', ""), empty, ..RenderedText::default() };
         rendered.with_empty_variables(&[("EMPTY".to_owned(), "old".to_owned())]).with_whole_paths().is_err()
+    }
+
+    #[test]
+    fn empty_value_may_widen_a_url_or_a_pattern() {
+        for text in [
+            "curl -X DELETE http://web/v1/@",
+            "curl -X DELETE 'http://web/v1/kv/app-@?recurse'",
+            "curl -X DELETE 'http://web/v1/keys?recurse&prefix=@&dc=1'",
+            "curl -X DELETE \"$CONSUL/v1/kv/@?recurse\"",
+            "curl -X DELETE 'web:80/keys?prefix=@'",
+            "echo deleting && aws s3 rm --recursive s3://backups/@",
+            "old=@; aws s3 rm --recursive \"s3://backups/db-$old\"",
+            "rm logs-@*",
+            "rm *@.log",
+            "tool delete --match=logs-@*",
+            "consul kv delete -recurse app-@",
+            "etcdctl del @ --prefix",
+            "tool delete --prefix=@",
+            "pkill -f @",
+            "ls | grep @ | xargs rm",
+        ] {
+            assert!(is_short(text), "{text}");
+        }
+        for text in [
+            "echo see http://web/v1/@",
+            "curl http://web/v1/jobs -d note=@",
+            "curl http://web/v1/jobs; tool @",
+            "psql postgres://app:@",
+            "grep -q name=@ /etc/web.conf",
+            "tool --prefix=/opt; tool @",
+            "[ -z \"@\" ] || aws s3 rm --recursive s3://backups/@",
+        ] {
+            assert!(!is_short(text), "{text}");
+        }
     }
 
     #[test]
@@ -207,7 +308,6 @@ mod tests {
             "tool --name=@",
             "rm /srv/app@.lock",
             "rm /srv/@.lock",
-            "curl http://web/v1/@",
             "sed -i 's/old/@/' /etc/web.conf",
             "echo a/@",
             "cd /srv; tool @",

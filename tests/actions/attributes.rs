@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use super::Bench;
+use super::{Bench, named_backup};
 use crate::support::tier;
 
 /// `rich` has everything, and its group has no right. `plain` has nothing. Their folder passes on an access list.
@@ -18,7 +18,7 @@ const DEFAULT_LIST: &str = "setfacl -d -m u:daemon:rwx,o::r d";
 const REFUSAL: &str = "cannot keep the access list";
 
 /// A bench with [`FILES`], whose host `a` runs a script in a mount namespace of its own first.
-fn bench(host: &str) -> Option<Bench> {
+pub(super) fn bench(host: &str) -> Option<Bench> {
     let missing =
         ["setfacl", "setfattr", "busybox"].into_iter().find(|name| !Path::new("/usr/bin").join(name).exists());
     let missing = missing.or_else(|| (!rustix::process::geteuid().is_root()).then_some("root"));
@@ -34,7 +34,7 @@ fn bench(host: &str) -> Option<Bench> {
     Some(bench)
 }
 
-fn sh(bench: &Bench, script: &str) -> String {
+pub(super) fn sh(bench: &Bench, script: &str) -> String {
     let done = Command::new("sh").args(["-ec", script]).current_dir(bench.out("")).output().expect("a shell");
     assert!(done.status.success(), "{script}: {done:?}");
     String::from_utf8_lossy(&done.stdout).into_owned()
@@ -53,12 +53,12 @@ fn all(bench: &Bench) -> String {
     )
 }
 
-fn step(action: &str) -> String {
+pub(super) fn step(action: &str) -> String {
     format!("  - {{ id: it, hosts: a, {action} }}\n")
 }
 
 /// Runs an action, calls `changed`, undoes the action, and finds everything as before.
-fn there_and_back(bench: &Bench, action: &str, changed: impl FnOnce()) {
+pub(super) fn there_and_back(bench: &Bench, action: &str, changed: impl FnOnce()) {
     let before = all(bench);
     let ran = bench.run(&step(action));
     ran.well(&["changed"]);
@@ -104,11 +104,23 @@ fn changes_and_their_undo_keep_attributes() {
     sh(&bench, DEFAULT_LIST);
     keeps(&bench, &["rich", "plain"]);
     let before = rights(&bench, "d/rich");
-    bench.run(&step("file: { path: OUT/d/rich, upload: inventory.yaml, backup: true }")).well(&["changed"]);
-    assert_eq!([rights(&bench, "d/rich"), rights(&bench, "d/rich.before-*")], [&*before; 2]);
+    let ran = bench.run(&step("file: { path: OUT/d/rich, upload: inventory.yaml, backup: true }"));
+    ran.well(&["changed"]);
+    assert_eq!([rights(&bench, "d/rich"), rights(&bench, named_backup(&ran.report.to_string()))], [&*before; 2]);
     bench.run(&step("file: { path: OUT/d/new, content: x, mode: \"0640\" }")).well(&["changed"]);
     let list = sh(&bench, "getfacl -c -E d/new | xargs");
     assert_eq!(list, "user::rw- user:daemon:rwx group::r-x mask::r-- other::---\n");
+}
+
+#[test]
+fn a_new_owner_is_refused_for_a_file_with_capabilities() {
+    let Some(bench) = bench("") else { return };
+    let before = all(&bench);
+    for keys in ["path: OUT/d/rich, owner: daemon", "path: OUT/d, group: daemon, recursive: true"] {
+        bench.run(&step(&format!("permissions: {{ {keys} }}"))).failed("d/rich has capabilities");
+        assert_eq!(all(&bench), before);
+    }
+    bench.run(&step("permissions: { path: OUT/d/rich, owner: root, mode: '0700' }")).well(&["changed"]);
 }
 
 #[test]
@@ -168,6 +180,51 @@ fn busybox_refuses_what_it_would_drop_or_widen() {
         sh(&bench, DEFAULT_LIST);
         refused(&bench, write);
     }
+}
+
+/// The host has no program that can read attributes.
+const ONLY_BUSYBOX: &str = "mkdir -p bin; busybox --install -s bin; rm -f bin/getfattr
+for name in /usr/bin/getfattr /usr/bin/getfacl /usr/bin/python3 /usr/local/bin/python3; do
+  [ ! -f $name ] || mount --bind /dev/null $name
+done
+PATH=$PWD/bin";
+
+#[test]
+fn busybox_alone_keeps_what_it_cannot_see() {
+    // the second home is on another file system, where no hard link can keep a deleted file
+    let memory = tempfile::tempdir_in("/dev/shm").expect("a folder in memory");
+    for home in [String::new(), format!("export HOME={}; ", memory.path().display())] {
+        let Some(bench) = bench(&format!("{home}{ONLY_BUSYBOX}")) else { return };
+        // any write drops a capability
+        sh(&bench, "setfattr -x security.capability d/rich; echo a longer text >source");
+        let before = rights(&bench, "d/rich");
+        for (action, content) in [
+            ("file: { path: OUT/d/rich, content: x }", "x"),
+            ("edit: { path: OUT/d/rich, line: new }", "old\nnew\n"),
+            ("copy: { from: OUT/source, to: OUT/d/rich }", "a longer text\n"),
+        ] {
+            there_and_back(&bench, action, || {
+                assert_eq!(rights(&bench, "d/rich"), before, "{action}");
+                assert_eq!(sh(&bench, "cat d/rich"), content);
+            });
+        }
+        there_and_back(&bench, "file: { path: OUT/d/rich, content: x, mode: \"0440\", owner: daemon }", || {
+            assert_eq!(
+                sh(&bench, "stat -c '%U %a' d/rich; getfacl -cE d/rich | grep ^group"),
+                "daemon 440\ngroup::---\n"
+            );
+        });
+        there_and_back(&bench, "file: { path: OUT/d/rich, state: absent }", || assert!(!bench.out("d/rich").exists()));
+    }
+}
+
+#[test]
+fn busybox_alone_refuses_a_copy_that_may_open_a_file_to_its_group() {
+    let Some(bench) = bench(ONLY_BUSYBOX) else { return };
+    refused(&bench, "directory: { path: OUT/d/empty, state: absent }");
+    refused(&bench, "move: { from: OUT/d, to: /dev/shm/refloat-never }");
+    sh(&bench, "ln d/rich other-name");
+    refused(&bench, "file: { path: OUT/d/rich, content: new }");
 }
 
 #[test]

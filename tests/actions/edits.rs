@@ -218,3 +218,15 @@ fn a_key_that_looks_like_a_secret_is_shown_without_its_values() {
     checked.is(0, "set password to a secret");
     assert!(!checked.all().contains("hunter"), "{checked:?}");
 }
+
+#[test]
+fn an_edit_that_finds_nothing_to_delete_says_so() {
+    let bench = Bench::new();
+    fs::write(bench.out("web.conf"), "workers = 8\n").expect("a file");
+    for what in ["key: worker", "line: workers=8", "matches: ^threads"] {
+        let steps = format!("  - {{ id: it, hosts: a, edit: {{ path: OUT/web.conf, {what}, state: absent }} }}\n");
+        let ran = bench.run(&steps);
+        ran.well(&["ok"]);
+        assert!(ran.notes()[0].ends_with("found nothing to delete") && ran.shown.contains("found"), "{}", ran.shown);
+    }
+}

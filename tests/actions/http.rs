@@ -132,3 +132,29 @@ fn a_basic_login_is_sent_and_not_shown() {
         2
     );
 }
+
+#[test]
+fn an_empty_value_widens_no_request() {
+    let (port, requests) = server(&[NO_CONTENT; 2]);
+    let bench = Bench::new();
+    std::fs::write(bench.out("found"), "").expect("a file");
+    let steps = |method: &str, rest: &str| {
+        format!(
+            "  - {{ id: find, hosts: a, gather: {{ prefix: {{ read: OUT/found }}, owner: {{ path: OUT/found, value: result.target }} }} }}\n  \
+             - {{ id: it, hosts: a, http: {{ method: {method}, url: 'http://127.0.0.1:{port}/kv{rest} }}, undo: none }}\n"
+        )
+    };
+    for (rest, why) in [
+        ("/{{outputs.find.prefix}}', query: { recurse: true }", "the URL would be another one"),
+        ("/app-{{url_path(outputs.find.prefix)}}?recurse'", "the URL would be another one"),
+        ("', query: { prefix: '{{outputs.find.prefix}}' }", "the URL would be another one"),
+        ("', query: { owner: '{{outputs.find.owner}}' }", "`owner` of the query is null"),
+    ] {
+        bench.run(&steps("DELETE", rest)).failed(why);
+    }
+    let meant = "/{{url_path(outputs.find.prefix ?? \"\")}}', query: { owner: '{{outputs.find.owner ?? null}}' }";
+    bench.run(&steps("DELETE", meant)).well(&["ok", "changed"]);
+    bench.run(&steps("GET", "/{{outputs.find.prefix}}'")).well(&["ok", "ok"]);
+    let sent: Vec<String> = requests.iter().collect();
+    assert!(sent[0].starts_with("DELETE /kv/ ") && sent[1].starts_with("GET /kv/ "), "{sent:?}");
+}

@@ -67,6 +67,7 @@ fn prepared(key: &str, text: &str) -> Box<dyn PreparedAction> {
     let login = StepLogin::default();
     let cx = ActionContext {
         is_final: false,
+        is_sensitive: false,
         start_follows: false,
         scope: &Nothing,
         login: &login,

@@ -3,6 +3,7 @@
 mod answers;
 mod asides;
 mod attributes;
+mod backups;
 mod causes;
 mod checks;
 mod conformance;
@@ -23,6 +24,7 @@ mod openrc;
 pub mod over_ssh;
 mod parts;
 mod paths;
+mod private_files;
 mod quorum;
 mod reach;
 mod readers;
@@ -34,8 +36,10 @@ mod shown;
 mod silences;
 mod statuses;
 mod trees;
+mod unreplaceable;
 mod uses;
 mod wholes;
+mod wildcards;
 mod written;
 
 use std::path::PathBuf;
@@ -49,6 +53,12 @@ use crate::support::{Capture as _, CommandOutput, TestEnv};
 /// machine, as the controller is.
 pub struct Bench {
     env: TestEnv,
+}
+
+/// The path of the first backup that the output or the report of a run names.
+fn named_backup(shown: &str) -> &str {
+    let found = shown.split([' ', '\n', '"']).find(|word| word.contains("/.refloat-backups"));
+    found.unwrap_or_else(|| panic!("no backup is named in {shown}"))
 }
 
 /// A run that has ended.

@@ -3,7 +3,7 @@
 use crate::support::TestEnv;
 
 const HEAD: &str = "runbook: web/clean
-risk: destructive
+risk: reversible
 vars: { old: { type: path, default: 'HERE/releases/{{outputs.see.old}}' } }
 defaults: { hosts: a-1 }
 steps:
@@ -12,7 +12,7 @@ steps:
 ";
 
 const PART: &str = "runbook: web/delete
-risk: destructive
+risk: reversible
 params: { folder: { type: path } }
 steps: [ { id: delete, hosts: a-1, run: 'rm -rf {{params.folder}}' } ]
 ";
@@ -63,4 +63,20 @@ fn find_without_a_folder_is_refused() {
 fn command_may_test_the_value_itself() {
     let step = "run: 'if [ -n \"{{outputs.see.old}}\" ]; then rm -rf {{vars.old}}; fi'";
     assert_eq!(left(step, "", 0), [true, true]);
+}
+
+#[test]
+fn empty_value_is_refused_in_a_url_and_in_a_pattern() {
+    for step in [
+        "run: 'true s3://backups/{{outputs.see.old}}'",
+        "env: { URL: 's3://backups/db-{{outputs.see.old}}' }, run: 'true \"$URL\"'",
+        "run: [ 'true', -recurse, '{{outputs.see.old}}' ]",
+        "run: 'true {{concat(\"logs-\", outputs.see.old, \"*\")}}'",
+        "edit: { path: HERE/releases/1/x, matches: '^server {{outputs.see.old}}', state: absent }",
+        "link: { path: HERE/current, to: 'releases/{{outputs.see.old}}' }",
+        "copy: { from: HERE/answer, to: 'HERE/releases/{{outputs.see.old}}/y' }",
+    ] {
+        assert_eq!(left(step, "1", 0), [true, true], "{step}");
+        assert_eq!(left(step, "", 4), [true, true], "{step}");
+    }
 }

@@ -8,8 +8,8 @@ use std::time::Duration;
 use tokio::sync::OnceCell;
 
 use crate::check::MissingResource;
-use crate::permissions::{ATTRIBUTES, FUNCTIONS, WRITABLE};
-use crate::staging::{COMMON, PLACE};
+use crate::permissions::{ATTRIBUTES, FUNCTIONS, MOUNTED, WRITABLE};
+use crate::staging::{BACKUP, COMMON, PLACE, REPLACE};
 use crate::transfer::TransferSource;
 use crate::words::refusal;
 use crate::{ActionError, BuiltInScript, ended};
@@ -92,7 +92,7 @@ pub(super) struct Original {
     pub fastest: Kind,
     pub size: u64,
     pub mode: u32,
-    /// Inode and timestamps.
+    /// Inode, timestamps and group.
     stamp: String,
 }
 
@@ -136,8 +136,10 @@ pub(super) struct Receiver {
     pub owner: String,
     pub group: String,
     pub mode: String,
-    /// The backup path; empty for no backup.
+    /// The path of the backup inside the folder of backups; empty for no backup.
     pub backup: String,
+    /// The bits of the source's mode that a new file may get.
+    pub inherited_bits: u32,
     pub follow: bool,
     /// Whether the old file is kept for an undo.
     pub keeps: bool,
@@ -178,6 +180,11 @@ fn sum(kind: Kind, path: &str) -> BuiltInScript {
 }
 
 impl Original {
+    /// The group to which its mode gives rights; `+` if an access list decides that.
+    pub fn group(&self) -> &str {
+        self.stamp.rsplit(' ').next().unwrap_or_default()
+    }
+
     pub fn parse(answer: &CommandAnswer) -> Option<Self> {
         let text = text(answer);
         let mut words = text.splitn(4, ' ');
@@ -250,7 +257,7 @@ impl Receiver {
     pub fn script(&self, (call, text): (&'static str, &str), staged: &str, more: &[&str]) -> BuiltInScript {
         let (follow, keeps) = (if self.follow { "follow" } else { "" }, if self.keeps { "keep" } else { "" });
         let place = [&*self.path, staged, "any", &self.owner, &self.group, &self.mode, follow, &self.backup, keeps];
-        let text = format!("{FUNCTIONS}{WRITABLE}{ATTRIBUTES}{CHECKSUM}{PLACE}{COMMON}{RECEIVER}{text}");
+        let text = format!("{FUNCTIONS}{WRITABLE}{MOUNTED}{ATTRIBUTES}{BACKUP}{REPLACE}{CHECKSUM}{PLACE}{COMMON}{RECEIVER}{text}");
         BuiltInScript::new(call, text, &[&place[..], more].concat())
     }
 

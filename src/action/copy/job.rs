@@ -11,7 +11,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
 use crate::check::{CheckDepth, HostEffects, Prediction};
-use crate::staging::{BACKUP, PLACE, SETTLE, links_note};
+use crate::staging::{PLACE, SETTLE, replacement_note};
 use crate::transfer::TransferSource;
 use crate::{
     ActionError, ActionOutput, ActionResult, BuiltInScript, LogsToMark, PreparedAction, body, put_back, succeed,
@@ -232,8 +232,12 @@ impl Job {
         let sum = verified.await?;
 
         writer.tell(Some("writing it to disk"));
-        let new_mode = format!("{:04o}", original.mode & 0o755);
-        let script = receiver.script(("copy-seal", &format!("{SEAL}{SETTLE}{STAMP}")), &staged, &[&new_mode]);
+        let bits = original.mode & receiver.inherited_bits;
+        // a file that others cannot read is not opened to another group
+        let for_another_group = if bits & 0o004 == 0 { bits & 0o700 } else { bits };
+        let modes = [bits, for_another_group].map(|bits| format!("{bits:04o}"));
+        let args = [modes[0].as_str(), original.group(), modes[1].as_str()];
+        let script = receiver.script(("copy-seal", &format!("{SEAL}{SETTLE}{STAMP}")), &staged, &args);
         let sealed =
             claim(writer, UnitWork { part: ROUNDS[round].seal, ..receiver.command(script, size).into() }).await?;
         let stamp = String::from_utf8_lossy(&sealed.stdout).trim().to_owned();
@@ -277,8 +281,7 @@ impl Job {
     ) -> Result<WorkResult, ActionError> {
         let Staged { round, stamp, size, old_size, kind, sum } = self.staged.lock().clone();
         let staged = self.receiver.staged(&self.receiver.path, Some((writer.key(), round)));
-        let text = format!("{BACKUP}{COMMIT}");
-        let script = self.receiver.script(("copy-commit", &text), &staged, &[&stamp, &size.to_string(), kind, &sum]);
+        let script = self.receiver.script(("copy-commit", COMMIT), &staged, &[&stamp, &size.to_string(), kind, &sum]);
         let (cursors, kept) = (logs.sources, vec![*writer.key()]);
         let work = UnitWork { part, cursors, kept, ..self.receiver.command(script, old_size).into() };
         succeed(writer.run(&work, logs.noted).await?, &work)
@@ -415,7 +418,7 @@ impl PreparedAction for Job {
             let result = Value::map([("path", Value::str(&*self.receiver.path)), ("size_bytes", size)]);
             let mut applied = ActionResult::new(verb == "changed", result);
             let notes =
-                [links_note(&self.receiver.path, &done.stderr), self.sender.holes_note().filter(|_| applied.changed)];
+                [replacement_note(&self.receiver.path, &done.stderr), self.sender.holes_note().filter(|_| applied.changed)];
             applied.printed.note = notes.into_iter().flatten().reduce(|a, b| format!("{a}; {b}"));
             Ok(applied)
         })

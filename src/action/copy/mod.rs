@@ -73,7 +73,7 @@ struct Fields {
     group: Option<Text<Plain>>,
     /// Permission bits of the copy, in quotes: `"0640"`.
     mode: Option<FileMode>,
-    /// Whether to keep the replaced file beside it.
+    /// Whether to keep the replaced file in `~/.refloat-backups`.
     #[serde(default)]
     backup: bool,
     /// Whether to write through a symbolic link and into a folder that others can write.
@@ -102,7 +102,8 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     let Fields { from, from_host, from_sudo, to, owner, group, mode, backup, follow, sha256 } =
         text::decode(tree, diags)?;
     owners(owner.iter().chain(&group), diags);
-    for Sp { value: path, span } in [from.source(), to.source()] {
+    for written @ Sp { value: path, span } in [from.source(), to.source()] {
+        super::check_written_path(written, diags);
         if path.ends_with('/') {
             let message = format!("`{path}` ends with a slash, so it names a folder, not a file");
             diags.error("wrong-value", *span, message).help("add the name of the file; pack a folder with `tar` first");
@@ -162,7 +163,7 @@ impl CopyFile {
         host: &str,
         cx: &ActionContext<'_>,
     ) -> Result<(String, Option<String>), EvalError> {
-        let path = cx.render(text)?;
+        let path = cx.command(text)?;
         if path.is_empty() || path.ends_with('/') {
             return Err(invalid(format!("`{path}` names no file")));
         }
@@ -239,7 +240,7 @@ impl Action for CopyFile {
         let whose = owned(owner.as_ref(), group.as_ref(), *mode);
         let more = also([
             self.sha256.as_ref().map(|sum| format!("only if its SHA-256 is {}", written(sum))),
-            backup.then(|| "a backup is kept beside it".to_owned()),
+            backup.then(|| "a backup is kept".to_owned()),
         ]);
         ActionDescription::new(format!("copies the file {}{host} to {}{whose}{more}", written(from), written(to)))
     }
@@ -274,6 +275,11 @@ impl Action for CopyFile {
             group: render(&target.group)?.unwrap_or_default(),
             mode: target.mode.map(|mode| mode.to_string()).unwrap_or_default(),
             backup: if target.backup { format!("{path}.before-{}", cx.run) } else { String::new() },
+            inherited_bits: match (cx.is_sensitive, &target.group) {
+                (false, _) => 0o755,
+                (true, Some(_)) => 0o750,
+                (true, None) => 0o700,
+            },
             follow: target.follow,
             keeps: !route.no_undo,
             command: HostCommand { shell: None, cwd: folder, ..cx.login.command(cx.timeout) },

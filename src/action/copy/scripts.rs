@@ -13,7 +13,8 @@ checksum() {
 fastest() { if command -v cksum >/dev/null; then echo crc; else echo sha256; fi; }
 "#;
 
-/// Prints the host's fastest checksum algorithm, then the file's size, mode, inode and timestamps. Says on stderr if the
+/// Prints the host's fastest checksum algorithm, then the file's size, mode, inode, timestamps and group. A `+` follows if
+/// it has an access list, since the bits of its group are then only a mask. Says on stderr if the
 /// file takes less than half of its size.
 pub(super) const SOURCE: &str = r#"
 no() { echo "$1" >&2; exit 1; }
@@ -23,7 +24,8 @@ if [ "$near" != "$1" ] && { [ ! -d "$near" ] || [ -x "$near" ]; }; then no "$1 d
 [ -r "$1" ] || no "$1 cannot be read by $(id -un); add from_sudo: true"
 [ ! -d "$1" ] || no "$1 is a folder; pack it with tar first"
 [ -f "$1" ] || no "$1 is not a regular file"
-stamp=$(stat -Lc '%s %a %i %y %z' -- "$1")
+stamp=$(stat -Lc '%s %a %i %y %z %G' -- "$1")
+case $(ls -Lld -- "$1") in ??????????+*) stamp="$stamp +";; esac
 echo "$(fastest) $stamp"
 if [ "${stamp%% *}" -gt 1048576 ] && [ "$(($(stat -Lc '%b * %B' -- "$1") * 2))" -lt "${stamp%% *}" ]; then echo holes >&2; fi
 "#;
@@ -72,6 +74,7 @@ fits() {
 }
 amount() { if [ "$1" -lt 10240 ]; then echo "$1 KiB"; else echo "$(($1 / 1024)) MiB"; fi; }
 writable "$dir"
+replaceable
 givable || exit 12
 holds_more "$dir"
 swept=0
@@ -79,12 +82,15 @@ for left in "${staged%-*}"-*; do [ ! -f "$left" ] || swept=$((swept + $(stat -c 
 fits "$dir" "$1" "$swept" '' ''
 if [ -f "$path" ]; then
   keepable "$path"
-  if [ -n "$backup" ] && [ ! -f "$backup" ]; then
-    fits "$dir" "$(($1 + $(stat -c %s -- "$path")))" "$swept" " with the backup" "; make room, or remove backup: true"
+  if [ -n "$backup" ]; then
+    backups
+    needed=$(stat -c %s -- "$path")
+    [ "$(stat -Lc %d -- "${backups%/*}")" != "$(stat -Lc %d -- "$dir")" ] || needed=$((needed + $1 - swept))
+    fits "${backups%/*}" "$needed" 0 " with the backup" "; make room, or remove backup: true"
   fi
   records=${refloat_kept:-$_root}
   until [ -d "${records:-/}" ]; do records=${records%/*}; done
-  if [ -n "$keeps" ] && [ "$(stat -c %d -- "${records:-/}")" != "$(stat -c %d -- "$path")" ]; then
+  if [ -n "$keeps" ] && { in_place || [ "$(stat -c %d -- "${records:-/}")" != "$(stat -c %d -- "$path")" ]; }; then
     fits "${records:-/}" "$(stat -c %s -- "$path")" 0 " to keep the old file" "; make room, or set undo: none"
   fi
 fi
@@ -121,10 +127,12 @@ while sleep 1 && stat -c %s -- "$staged"; do :; done 2>/dev/null & helpers="$hel
 cat <"$1" >"$staged"
 "#;
 
-/// Prepares the arguments for setting the staged file's owner and mode; `$1` is the mode of a new file.
+/// Prepares the arguments for setting the staged file's owner and mode; `$1` is the mode of a new file, and `$2` the
+/// group of the source. If the copy gets another group that the step does not name, the mode is `$3`.
 pub(super) const SEAL: &str = r#"
 present
 new_mode=$1
+[ "$1" = "$3" ] || [ -n "$group" ] || [ "$(stat -c %G -- "$staged")" = "$2" ] || new_mode=$3
 set -- $(stat -c '%u %g %a' -- "$staged"; [ ! -f "$path" ] || stat -c '%u %g %a' -- "$path")
 "#;
 
@@ -147,7 +155,7 @@ if [ -n "$keeps" ] && [ ! -d "$refloat_kept" ]; then
   (umask 077; mkdir -- "$refloat_kept.new")
   if [ -f "$path" ]; then
     not_widened "$path" "$dir"
-    ln -- "$path" "$refloat_kept.new/was" 2>/dev/null || copy "$path" "$refloat_kept.new/was" -L
+    { ! in_place && ln -- "$path" "$refloat_kept.new/was" 2>/dev/null; } || copy "$path" "$refloat_kept.new/was" -L
     stat -c '%s %y' -- "$refloat_kept.new/was" >"$refloat_kept.new/stamp"
     label "$path" >"$refloat_kept.new/label"
   fi
@@ -157,7 +165,7 @@ fi
 back_up
 new=; [ -e "$path" ] || new=1
 linked
-mv -f -- "$staged" "$path"
+put_in_place
 [ -z "$new" ] || policy_label "$path"
 sync -- "$dir" 2>/dev/null || sync
 echo "changed $2"
@@ -165,7 +173,7 @@ echo "changed $2"
 
 pub(super) const UNSTAGE: &str = "sweep";
 
-/// Restores the kept file with one rename. Fails if the destination has neither the written nor the old content.
+/// Restores the kept file, with one rename where that is possible. Fails if the destination has neither the written nor the old content.
 pub(super) const UNDO: &str = r#"
 was=$refloat_kept/was
 read -r kind written <"$refloat_kept/written"
@@ -178,6 +186,7 @@ elif [ "$(checksum "$kind" "$path")" != "$written" ]; then
   echo "$path has been modified since" >&2; exit 8
 fi
 if [ ! -f "$was" ]; then rm -f -- "$path"; echo changed; exit 0; fi
+if in_place; then overwrite "$was" "$(modeof "$was")"; echo changed; exit 0; fi
 umask 077
 sweep
 trap 'rm -f -- "$staged"' EXIT

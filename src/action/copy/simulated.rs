@@ -113,9 +113,6 @@ fn commit(call: &ScriptCall<'_>, host: &mut SimulatedMachine) -> CommandAnswer {
     let Some(made) = staged.and_then(|staged| host.staged.remove(&staged)) else {
         return bad(GONE, "the staged copy is missing");
     };
-    if let (Some(was), false) = (&now, call.arg(7).is_empty() || host.files.get(call.arg(7)).is_some()) {
-        host.files.put(call.arg(7), was.clone());
-    }
     call.keep(host, SimulatedBackup::Replaced { was: now, by: call.arg(OWN + 3).to_owned() });
     host.files.set(&path, Some(made));
     good(format!("changed {size}\n"))

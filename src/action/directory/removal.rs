@@ -18,6 +18,8 @@ use refloat_transport::{CommandAnswer, HostReader, HostWriter, UnitWork};
 pub(super) struct Removal {
     pub(super) path: String,
     pub(super) permanent: bool,
+    /// See [`crate::wildcards::refusing_matches`].
+    pub(super) wildcard_test: String,
     pub(super) work: UnitWork,
 }
 
@@ -36,6 +38,7 @@ for records in "$records" "$(cd -P -- "${records%/.refloat*}" 2>/dev/null && pwd
 done
 writable "$(dirname -- "$path")"
 writable "$path"
+removable "$path"
 if [ "$1" = look ]; then echo remove; exit 0; fi
 if [ -n "$permanent" ]; then
   one=--one-file-system; rm -f $one 2>/dev/null || one=
@@ -72,7 +75,7 @@ impl Removal {
         let permanent = if self.permanent { "permanent" } else { "" };
         BuiltInScript::new(
             "tree",
-            format!("{WRITABLE}{}{SCRIPT}", trees::functions()),
+            format!("{}{WRITABLE}{}{SCRIPT}", self.wildcard_test, trees::functions()),
             &[mode, &self.path, permanent, aside],
         )
     }

@@ -6,7 +6,7 @@ use indexmap::IndexSet;
 
 use crate::check::{HostEffects, MissingResource, Prediction};
 use crate::file::{self, Staged, Target};
-use crate::staging::links_note;
+use crate::staging::replacement_note;
 use crate::{ActionError, ActionResult, LogsToMark, PreparedAction, blocked, masking};
 use refloat_base::BoxFuture;
 use refloat_base::ids::UnitKey;
@@ -24,6 +24,8 @@ pub struct RenderedEdit {
     pub change: EditChange,
     pub secret: bool,
     pub show_values: bool,
+    /// Whether it deletes a line or a key.
+    pub deletes: bool,
     pub summary: String,
     pub makes: HostEffects,
     /// The inputs of the change, for its digest.
@@ -35,6 +37,11 @@ pub struct RenderedEdit {
 }
 
 impl RenderedEdit {
+    /// What is said of a file that needs no change. A mistyped key is absent too, so a deletion says what it has missed.
+    fn unchanged(&self) -> String {
+        if self.deletes { format!("{}: found nothing to delete", self.summary) } else { self.summary.clone() }
+    }
+
     /// Reads the file. Returns the edited file and the diff, or the obstacle.
     async fn decide(&self, look: &dyn HostReader) -> Result<Result<(Target, String), Prediction>, ActionError> {
         let answer = self.file.read(look).await?;
@@ -146,13 +153,13 @@ impl PreparedAction for RenderedEdit {
         Box::pin(async move {
             Ok(match self.decide(look).await? {
                 Err(blocked) => blocked,
-                Ok((_, diff)) if diff.is_empty() => Prediction::Holds(self.summary()),
+                Ok((_, diff)) if diff.is_empty() => Prediction::Holds(self.unchanged()),
                 Ok((file, diff)) => {
                     let answer = file.compare(look).await?;
                     if answer.exit != 0 {
                         return blocked(&answer);
                     }
-                    let links = links_note(&self.path, &answer.stderr).unwrap_or_default();
+                    let links = replacement_note(&self.path, &answer.stderr).unwrap_or_default();
                     Prediction::WouldChange(format!("{}\n{diff}{links}", self.summary))
                 }
             })
@@ -181,7 +188,11 @@ impl PreparedAction for RenderedEdit {
             let diff = done.stdout.strip_prefix(b"changed\n");
             let mut applied = ActionResult::new(diff.is_some(), Value::map([("path", Value::str(&*self.path))]));
             applied.printed.diff = diff.map(|diff| (self.path.clone(), diff.to_vec()));
-            applied.printed.note = links_note(&self.path, &done.stderr);
+            applied.printed.note = if self.deletes && !applied.changed {
+                Some(self.unchanged())
+            } else {
+                replacement_note(&self.path, &done.stderr)
+            };
             Ok(applied)
         })
     }

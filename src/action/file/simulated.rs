@@ -107,7 +107,8 @@ fn stage(call: &ScriptCall<'_>, host: &mut SimulatedMachine, place: &PathState) 
     if place.same {
         return good("same\n");
     }
-    let mut item = place.now.clone().unwrap_or_else(|| call.own(SimulatedContent::File(Vec::new())));
+    let new = || SimulatedFile { mode: call.arg(8).to_owned(), ..call.own(SimulatedContent::File(Vec::new())) };
+    let mut item = place.now.clone().unwrap_or_else(new);
     item.kind = SimulatedContent::File(call.stdin.to_vec());
     item.age = 0;
     item.give(call.access(3));
@@ -139,9 +140,6 @@ fn put(
             let why = "has changed since it was read, so it was not edited; run the step again";
             return bad(14, format_args!("{} {why}", place.path));
         }
-    }
-    if let (Some(was), false) = (&place.now, call.arg(7).is_empty() || host.files.get(call.arg(7)).is_some()) {
-        host.files.put(call.arg(7), was.clone());
     }
     host.files.set(&place.path, made);
     good([b"changed\n", call.stdin].concat())

@@ -196,11 +196,12 @@ none() {
 pub(super) async fn about(
     text: &Text<Plain>,
     fits: fn(String) -> Result<String, EvalError>,
-    script: (&'static str, &str),
+    (call, script): (&'static str, &str),
     Asking { probe, look, login, scope }: Asking<'_>,
 ) -> Result<(String, CommandAnswer), ProbeError> {
     let word = text.render(scope).and_then(visible).and_then(fits)?;
-    let answer = login.script(look, probe.timeout, script, &[&word]).await?;
+    let script = crate::wildcards::refusing_matches(text, &word, 1) + script;
+    let answer = login.script(look, probe.timeout, (call, &script), &[&word]).await?;
     match answer.exit {
         0 => Ok((word, answer)),
         NONE => Err(ProbeError::Absent(refusal(&answer, &word))),

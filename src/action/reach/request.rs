@@ -9,7 +9,7 @@ use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::nearest::nearest;
 use refloat_base::span::Span;
 use refloat_http::is_url;
-use refloat_template::{AnyText, EvalError, Plain, RenderedText, Scope, Text, Url, percent};
+use refloat_template::{AnyText, EvalError, EvalErrorKind, Plain, Reference, RenderedText, Scope, Text, Url, percent};
 use refloat_text::{self as text, Node, OneOrMany, Sp, Tree};
 
 use super::api::{ApiProduct, PRODUCTS};
@@ -96,6 +96,9 @@ impl RequestTemplate {
     pub(crate) fn decode(parts: RequestParts, tree: &Tree, diags: &Diagnostics) -> Self {
         let RequestParts { url, api, path, query, headers, user, password, ca, cert, key } = parts;
         check_headers(&headers, diags);
+        for file in ca.iter().chain(&cert).chain(&key) {
+            crate::check_written_path(file.source(), diags);
+        }
         let at = |key: &str| text::key_span(tree, key).unwrap_or(tree.span);
         if key.is_some() && cert.is_none() {
             let message = "`key` without `cert`: a key belongs to a certificate";
@@ -202,6 +205,19 @@ impl RequestTemplate {
         }
     }
 
+    /// Refuses a target that an empty or missing value would widen. For requests that change something.
+    pub(crate) fn refuse_widening(&self, scope: &dyn Scope) -> Result<(), EvalError> {
+        self.place.render_paths(scope)?.without_empty_values("URL")?;
+        for (name, text) in &self.query {
+            if text.render_unless_null(scope)?.is_some() {
+                text.render_paths(scope)?.without_empty_values("URL")?;
+            } else if !may_be_null(text) {
+                return Err(EvalError::new(0..0, EvalErrorKind::DropsFromQuery { name: name.clone() }));
+            }
+        }
+        Ok(())
+    }
+
     /// Renders the query, and omits values that are null.
     fn query(&self, scope: &dyn Scope) -> Result<Vec<(&str, RenderedText)>, EvalError> {
         let mut query = Vec::new();
@@ -245,6 +261,13 @@ impl RequestTemplate {
         };
         Ok(TlsFiles { ca: file(&self.ca)?, cert: file(&self.cert)?, key: file(&self.key)?, ..TlsFiles::default() })
     }
+}
+
+/// Whether the author expects a null: it is written out, or comes from a param or var that is declared as optional.
+fn may_be_null(text: &Text<Plain>) -> bool {
+    let is_declared = |read: &Reference| read.path.first().is_some_and(|root| root == "params" || root == "vars");
+    let mut words = text.source().split(|c: char| !c.is_alphanumeric() && c != '_');
+    words.any(|word| word == "null") || text.references().iter().all(is_declared)
 }
 
 /// Adds pairs such as `a=1` to the query of a URL or path.

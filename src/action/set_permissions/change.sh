@@ -41,6 +41,20 @@ differing() {
       fail(name " is setuid or setgid, which a new owner or group would drop; change it with a run step") }
     { print }'
 }
+# chown drops the capabilities of a file too, and no undo would bring them back
+with_capabilities() {
+  if command -v getfattr >/dev/null; then
+    getfattr ${recursive:+-R -P} -h --absolute-names -m '^security\.capability$' -- "$path" | sed -n 's/^# file: //p'
+  else getcap ${recursive:+-r} "$path" | sed 's/ [= ]*cap_.*//'; fi 2>/dev/null
+}
+keeps_capabilities() {
+  [ -n "$u$g" ] || return 0
+  with_capabilities | while read -r name; do
+    has=$(stat -c %u:%g -- "$name") || continue
+    [ "$has" != "${u:-${has%:*}}:${g:-${has#*:}}" ] || continue
+    echo "$name has capabilities, which a new owner or group would drop; change it with a run step" >&2; exit 5
+  done
+}
 # Carries out the lines `PROGRAM ARGUMENT PATH` of a file. Five digits make chmod set the group bit of a folder too.
 carry_out() {
   cut -d ' ' -f 1,2 <"$1" | sort -ru | while read -r program argument; do
@@ -53,8 +67,11 @@ ORDERS='function order(to) {
   if (to[1] != $1 || to[2] != $2) print "chown " to[1] ":" to[2] " " name
   if (to[3] != $3) printf "chmod %05d %s\n", to[3], name }'
 
+[ "$verb" = undo ] || keeps_capabilities || exit
 if [ "$verb" = look ]; then
-  { differing || echo '!'; } | awk '$0 == "!" { exit 5 } END { print NR }'
+  count=$({ differing || echo '!'; } | awk '$0 == "!" { exit 5 } END { print NR }') || exit
+  [ "$count" = 0 ] || changeable "$path"
+  echo "$count"
   exit
 fi
 todo=$refloat_kept.todo

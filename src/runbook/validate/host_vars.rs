@@ -25,7 +25,15 @@ impl Check<'_> {
             let written = |name: &str| said.get(name).or(Some(&declared.get(name)?.default.as_ref()?.value));
             for (name, value) in &said {
                 let at = trees[name].span;
-                if !seen.insert(at) || !matches!(value, VarValue::Data(_)) {
+                if !seen.insert(at) {
+                    continue;
+                }
+                // the inventory may be another tool's, so the runbook can allow it where it declares the var
+                let var = &declared[*name];
+                if !self.diags.allows(refloat_action::UNEXPANDED_PATH, Some(var.name.span)) {
+                    var.limits.check_written_path(&trees[name], self.diags);
+                }
+                if !matches!(value, VarValue::Data(_)) {
                     continue;
                 }
                 value.texts(&mut |text| self.texts.check(text, &self.known, &NameScope::host()));

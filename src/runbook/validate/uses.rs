@@ -62,6 +62,7 @@ impl Check<'_> {
             if argument.hosts.is_none() && is_literal(&argument.data) {
                 param.limits.typed_or_say(&argument.tree, self.diags);
             }
+            param.limits.check_written_path(&argument.tree, self.diags);
         }
         let takes_hosts = book.targets.contains_key(HOSTS)
             || book.params.get(HOSTS).is_some_and(|param| param.limits.kind.value.is_target());

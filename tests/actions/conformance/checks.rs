@@ -318,6 +318,7 @@ async fn checking_changes_nothing_and_holds_when_it_is_done() {
     };
     let cx = ActionContext {
         is_final: false,
+        is_sensitive: false,
         start_follows: false,
         idle_timeout: None,
         scope: &world,

@@ -80,9 +80,9 @@ const TRIED: &[Tried] = &[
     Does("directory", "{ path: OUT/old, state: absent, recursive: true }", &["old"]),
     Since("directory", ["{ path: OUT/again, state: absent, recursive: true }", "{ path: OUT/again }"]),
     Does("copy", "{ from: OUT/f, to: OUT/c }", &["c"]),
-    Does("copy", "{ from: OUT/from, from_host: other, to: OUT/c, backup: true }", &["c", "c.before-01TEST"]),
-    Does("file", "{ path: OUT/c, content: second, backup: true }", &["c", "c.before-01TEST"]),
-    Does("copy", "{ from: OUT/from, to: OUT/c, backup: true }", &["c", "c.before-01TEST"]),
+    Does("copy", "{ from: OUT/from, from_host: other, to: OUT/c, backup: true }", &["c"]),
+    Does("file", "{ path: OUT/c, content: second, backup: true }", &["c"]),
+    Does("copy", "{ from: OUT/from, to: OUT/c, backup: true }", &["c"]),
     Does("copy", "{ from: OUT/from, from_host: other, to: OUT/c, mode: \"0600\" }", &["c"]),
     Does("copy", "{ from: OUT/from, to: OUT/to-f, follow: true }", &["to-f", "f"]),
     Does("copy", "{ from: OUT/from, to: OUT/to-f }", &["to-f"]),
@@ -279,6 +279,7 @@ async fn transcript(link: &Counting, login: &StepLogin, services: bool, words: &
     let world = TestScope::new();
     let cx = ActionContext {
         is_final: false,
+        is_sensitive: false,
         start_follows: false,
         idle_timeout: None,
         scope: &world,

@@ -162,13 +162,18 @@ fn a_replaced_file_keeps_its_mode_and_comes_back() {
     env.chmod("out/to/f", 0o604);
     env.says(CHECK).is(0, "replaces 3.0 MiB");
     env.ends(0, RUN);
-    let backup = format!("out/to/f.before-{}", env.id());
+    let backup = backup(&env);
     assert!(env.is_copy("out/to/f") && env.mode("out/to/f") == 0o604 && env.read(&backup) == old);
     env.ends(0, &format!("undo {} --yes", env.id()));
     assert!(env.read("out/to/f") == old && env.mode("out/to/f") == 0o604);
     let inode = |name: &str| fs::metadata(env.path(name)).expect("a file").ino();
     assert_ne!(inode("out/to/f"), inode(&backup), "the backup would change with the file");
-    assert_eq!(env.arrived().len(), 2);
+    assert_eq!(env.arrived().len(), 1);
+}
+
+/// The backup that the last run has made.
+fn backup(env: &Copies) -> String {
+    super::named_backup(&env.says("report --format json").out).to_owned()
 }
 
 #[test]
@@ -182,7 +187,7 @@ fn the_first_backup_of_a_run_stays() {
     );
     env.write("out/to/f", "old");
     env.ends(0, RUN);
-    assert_eq!(env.read(&format!("out/to/f.before-{}", env.id())), "old");
+    assert_eq!(env.read(&backup(&env)), "old");
 }
 
 #[test]
@@ -192,7 +197,7 @@ fn a_write_to_the_replaced_file_spares_the_backup_and_is_told_by_the_undo() {
     let mut held = fs::File::options().append(true).open(env.path("out/to/f")).expect("a file");
     env.ends(0, RUN);
     std::io::Write::write_all(&mut held, b" and more").expect("a write");
-    assert_eq!(env.read(&format!("out/to/f.before-{}", env.id())), "old");
+    assert_eq!(env.read(&backup(&env)), "old");
     env.says(&format!("undo {} --yes", env.id())).is(0, "is back, but not as it was");
 }
 

@@ -352,8 +352,13 @@ impl FactProbe {
             _ if first == "path" => crate::words::absolute([subject], diags),
             _ => valid::literal(subject, valid::is_name, diags),
         }
-        if let Self::Settings(settings) = &fact {
-            settings.check(diags);
+        match &fact {
+            Self::Settings(settings) => settings.check(diags),
+            Self::LastExit(LastExitFields { log: Some(path), .. })
+            | Self::RaftLog(RaftLogFields { state_file: Some(path), .. }) => {
+                crate::check_written_path(path.source(), diags);
+            }
+            _ => {}
         }
         Some(fact)
     }
