@@ -193,7 +193,9 @@ impl Run {
     }
 
     pub(super) fn when(&self, at: &WalkPosition, step: &Step, host: Option<&str>) -> Result<bool, Halt> {
-        let WhenResult::Open(unknown) = when::eval(at, step, host)? else { return Ok(false) };
+        let WhenResult::Open(unknown) = when::eval(at, step, host)? else {
+            return Ok(self.must_finish(at, step, host));
+        };
         self.driver.wanted(step, host, unknown.as_ref())?;
         Ok(true)
     }

@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::resume::memory::ResumeOptions;
+use crate::walk::place::is_within;
 use refloat_base::ids::RunId;
 use refloat_base::reason::ReasonCode;
 use refloat_base::secret::Redactor;
@@ -67,8 +68,9 @@ impl<'a> Resumption<'a> {
             }
         }
         for step in request.skip {
-            if let Some(open) = unfinished().find(|unit| unit.start.unit.step == *step) {
-                return Err(EngineError::SkipsUnknown { step: step.clone(), host: open.start.unit.host().to_owned() });
+            if let Some(open) = unfinished().find(|unit| is_within(&unit.start.unit.step, step)) {
+                let unit = &open.start.unit;
+                return Err(EngineError::SkipsUnknown { step: unit.step.clone(), host: unit.host().to_owned() });
             }
         }
         let why = request.reason.map_or_else(String::new, |reason| format!(": {reason}"));

@@ -59,6 +59,7 @@ impl ResumeMemory {
         let outcome = self.opening(step, pass, hosts).and_then(|opening| opening.outcome.as_ref());
         outcome.is_some_and(StepOutcome::is_good)
             && !self.is_wanted_again(step)
+            && super::begun::open_units(&self.state, step, pass).next().is_none()
             && !(self.again.retry_failed && self.has_failed_inside(step, pass))
     }
 

@@ -118,8 +118,19 @@ impl Run {
         Ok(StepSuccess::Ok)
     }
 
-    /// Checks `done_when` and `still` right before the first step.
+    /// Checks `done_when` and `still` right before the first step. `done_when` is not asked where the group has begun.
     async fn before_first(&self, at: &WalkPosition, step: &Step, hosts: &[String]) -> Result<Before, Halt> {
+        if let Some(begun) = self.half_done(at, step) {
+            let new = hosts.iter().filter(|host| !begun.contains(host)).cloned().collect();
+            let (mut done, _) = self.guards().partition_done(at, step, new).await?;
+            // steps on other hosts do not tell for which of these the group has begun
+            if done.len() == hosts.len() {
+                done.clear();
+            }
+            self.driver.still(self, at, step).await?;
+            let open = hosts.iter().filter(|host| !done.contains(host)).cloned().collect();
+            return Ok(Before::Todo { done, open });
+        }
         let (done, open) = if step.hosts.is_some() {
             self.guards().partition_done(at, step, hosts.to_vec()).await?
         } else if let Some(judgements) = self.guards().done_on_all(at, step, &[]).await? {

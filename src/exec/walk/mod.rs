@@ -139,6 +139,8 @@ impl Run {
                 }
             }
         };
+        let ended =
+            ended.and_then(|ended| self.require_settled(at, step).map(|()| ended).map_err(|stop| here(stop.into())));
         let ended = self.driver.end(self, at, step, ended).await;
         let outcome = match &ended {
             Ok(StepSuccess::Ok) => StepOutcome::Ok,

@@ -1,6 +1,7 @@
 //! Manual `resume`: marking, skipping and retrying units, supplying secrets again, moved runs and edited files.
 
 mod after_undo;
+mod begun;
 mod groups;
 mod others;
 mod recheck;
