@@ -2,6 +2,7 @@
 
 mod advice;
 mod approvers;
+mod batches;
 mod choices;
 mod counts;
 mod damaged_journal;

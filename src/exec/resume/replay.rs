@@ -92,7 +92,7 @@ impl Run {
             StepBody::Group(members) => {
                 let at = at.inside(EnteredGroup::default());
                 self.leave_again(&at, step, &mut tally, &left);
-                let at = at.inside(EnteredGroup::new(step, hosts, tally));
+                let at = at.inside(EnteredGroup::new(step, hosts, hosts, tally));
                 for batch in batches(state, step, &at.pass) {
                     let at = batch.map_or_else(|| at.same(), |number| at.in_pass([&at.pass[..], &[number]].concat()));
                     self.replay(&at, state, members);

@@ -43,10 +43,11 @@ impl Run {
         };
         let at = at.without(done.iter().cloned());
         // hosts that leave the group still run its `always` steps
-        let last = at.inside(EnteredGroup::default()).regardless_of_siblings().with_own_end();
+        let last = at.for_always();
         let inside = self.reenter(&at, step).map_err(|stop| here(stop.into()))?.inside(EnteredGroup::new(
             step,
             batch,
+            &open,
             std::mem::take(tally),
         ));
         let mut result = if step.flow.parallel_steps {
@@ -54,7 +55,7 @@ impl Run {
         } else {
             self.steps(&inside, members).await
         };
-        if result.is_ok() && !at.end.is_reached() {
+        if result.is_ok() && !at.end.is_reached() && !at.has_batch_failed() {
             result = match self.after_last(&inside, step, &done, &open).await {
                 // a host that fails the final checks leaves the group, as after a failed step
                 Err(Halt::Stop(stop)) if EnteredGroup::is_of_hosts(step) => {
@@ -113,7 +114,12 @@ impl Run {
         if at.end.is_reached() {
             return Ok(StepSuccess::Ok);
         }
-        at.scope.end(&step.path, &step.id.value).map_err(|why| failed(why.to_string()))?;
+        let outputs = at.scope.end(&step.path, &step.id.value);
+        // its outputs may rest on steps that did not run
+        if at.has_batch_failed() {
+            return Ok(StepSuccess::Ok);
+        }
+        outputs.map_err(|why| failed(why.to_string()))?;
         self.after_last(&at, step, &done, &open).await.map_err(here)?;
         Ok(StepSuccess::Ok)
     }

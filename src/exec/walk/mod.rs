@@ -58,6 +58,10 @@ impl Run {
     ) -> BoxFuture<'a, Result<(), HaltedStep>> {
         Box::pin(async move {
             for step in steps {
+                // a retry tells a step that was left out by its lack of hosts, so one that never has any stays unopened
+                if step.hosts.is_none() && at.has_batch_failed() {
+                    continue;
+                }
                 let Some(at) = &self.place_in_walk(at, step) else { continue };
                 let at = &self.admit(at, step).await.map_err(|stop| (step.path.clone(), stop.into()))?;
                 self.hook.before(&step.path).await;
@@ -81,7 +85,8 @@ impl Run {
         let hosts = step.hosts.as_ref().filter(|_| !picked_later).map(|hosts| at.scope.subjects(hosts));
         let unresolved = hosts.as_ref().and_then(|hosts| Some(hosts.as_ref().err()?.message.clone()));
         let mut hosts = hosts.and_then(Result::ok).unwrap_or_default();
-        hosts.retain(|host| at.includes(host) || self.asks_anyway(at, step, host));
+        let has_batch_failed = at.has_batch_failed();
+        hosts.retain(|host| !has_batch_failed && (at.includes(host) || self.asks_anyway(at, step, host)));
         let memory = self.memory.as_ref();
         let is_due = |state| self.is_needed_again(at, step) || !at.late && looks::follows_last_looks(state, &step.path);
         if let Some(memory) = memory.filter(|memory| memory.stands(at, step, &hosts) && !is_due(&memory.state)) {
@@ -94,6 +99,7 @@ impl Run {
         };
         let known = lists.as_ref().ok().and_then(Option::as_ref);
         let cut_off = at.end.step().map(|end| SkipCause::Ended(end.to_owned()));
+        let cut_off = cut_off.or(has_batch_failed.then_some(SkipCause::BatchFailed));
         if cut_off.is_none() {
             Box::pin(self.pause_before(at, step, &hosts, known)).await?;
         }
@@ -222,7 +228,9 @@ impl Run {
         let ids = ids_within(at, step);
         let mut ended: Result<Option<StepSuccess>, HaltedStep> = Ok(None);
         for items in lists {
-            let (index, meant) = (items.index, hosts_with(step, &hosts, &items));
+            let index = items.index;
+            let mut meant = hosts_with(step, &hosts, &items);
+            meant.retain(|host| !at.has_left_batch(host));
             let item = at.of_item(items);
             if index > 0
                 && let Err(stop) = self.may_continue(&item, step, &meant).await
@@ -235,7 +243,7 @@ impl Run {
                 at.scope.end_item(id, index);
             }
             ended = now.and_then(|now| Ok(Some(now.after(ended?))));
-            if ended.is_err() || at.end.is_reached() {
+            if ended.is_err() || at.end.is_reached() || at.has_batch_failed() {
                 break;
             }
         }
@@ -305,7 +313,7 @@ impl Run {
                 _ => self.waves(at, step, batch, tally).await.map_err(here)?,
             };
             ended = Some(now.after(ended));
-            if at.end.is_reached() {
+            if at.end.is_reached() || at.has_batch_failed() {
                 break;
             }
         }

@@ -41,6 +41,8 @@ pub(crate) struct WalkPosition {
     excluded: Arc<IndexSet<String>>,
     /// The enclosing groups, outermost first.
     groups: Vec<Arc<EnteredGroup>>,
+    /// The number of those that lie around an `always` step, which runs whatever has failed in them.
+    outside_always: usize,
 }
 
 /// Finished work that must run again.
@@ -70,6 +72,7 @@ impl WalkPosition {
             end: ReachedEnd::default(),
             excluded: Arc::default(),
             groups: Vec::new(),
+            outside_always: 0,
         }
     }
 
@@ -152,9 +155,20 @@ impl WalkPosition {
         groups.flat_map(|group| group.state.lock().gone.clone()).collect()
     }
 
-    /// Returns a place whose steps run even if other branches fail.
-    pub(crate) fn regardless_of_siblings(&self) -> Self {
-        Self { branches: Vec::new(), ..self.same() }
+    /// Returns the place of `always` steps. They run after an `end`, and after a failure of other branches or of a whole batch.
+    pub(crate) fn for_always(&self) -> Self {
+        let place = self.inside(EnteredGroup::default()).with_own_end();
+        Self { branches: Vec::new(), outside_always: place.groups.len(), ..place }
+    }
+
+    /// Whether all hosts of an enclosing batch have failed. Its later steps do not run, also those on other hosts.
+    pub(crate) fn has_batch_failed(&self) -> bool {
+        self.groups.iter().skip(self.outside_always).any(|group| group.has_failed())
+    }
+
+    /// Whether a host has failed in an enclosing batch.
+    pub(crate) fn has_left_batch(&self, host: &str) -> bool {
+        self.groups.iter().skip(self.outside_always).any(|group| group.state.lock().failed.contains_key(host))
     }
 
     pub(crate) fn without(&self, hosts: impl IntoIterator<Item = String>) -> Self {
@@ -278,6 +292,8 @@ impl WalkPosition {
 pub(crate) struct EnteredGroup {
     /// The hosts of its batch, if they fail independently: a failed host leaves the group.
     hosts: Vec<String>,
+    /// Those of them that have work in it.
+    working: Vec<String>,
     /// Whether the other hosts finish the batch after too many failures.
     to_the_end: bool,
     state: Mutex<DepartedHosts>,
@@ -302,13 +318,23 @@ impl EnteredGroup {
         step.hosts.is_some() && (step.flow.rolling.is_some() || step.flow.tolerate.is_some())
     }
 
-    /// Creates the group for one batch.
-    pub(crate) fn new(step: &Step, batch: &[String], tally: FailureTally) -> Self {
+    /// Creates the group for one batch, of which `done_when` has left the `working` hosts.
+    pub(crate) fn new(step: &Step, batch: &[String], working: &[String], tally: FailureTally) -> Self {
         if !Self::is_of_hosts(step) {
             return Self::default();
         }
         let state = DepartedHosts { tally, at: step.path.clone(), ..DepartedHosts::default() };
-        Self { hosts: batch.to_vec(), to_the_end: step.flow.rolling.is_some(), state: Mutex::new(state) }
+        Self {
+            hosts: batch.to_vec(),
+            working: working.to_vec(),
+            to_the_end: step.flow.rolling.is_some(),
+            state: Mutex::new(state),
+        }
+    }
+
+    fn has_failed(&self) -> bool {
+        let state = self.state.lock();
+        !self.working.is_empty() && self.working.iter().all(|host| state.gone.contains(host))
     }
 
     fn tolerates(&self, step: &Step, own: bool, hosts: &[String], why: &str) -> bool {

@@ -37,6 +37,8 @@ pub(crate) enum SkipCause {
     NoHosts,
     /// A part has no hosts left after its `when`.
     NoHostsForPart,
+    /// All hosts of the batch have failed.
+    BatchFailed,
     NoItems,
     /// No host of the step can be reached. Holds the unreachable executors.
     Unreachable(Vec<String>),
@@ -58,6 +60,7 @@ impl SkipCause {
             Self::WhenFalse => (SkipReason::WhenFalse, "`when` is false".to_owned()),
             Self::NoHosts => (SkipReason::NoHosts, "no such hosts".to_owned()),
             Self::NoHostsForPart => (SkipReason::NoHosts, "no such hosts, or `when` is false for all".to_owned()),
+            Self::BatchFailed => (SkipReason::NoHosts, "all hosts of the batch have failed".to_owned()),
             Self::NoItems => (SkipReason::NoItems, "no items".to_owned()),
             Self::Unreachable(hosts) => (SkipReason::Unreachable, format!("unreachable: {}", hosts.join(", "))),
             Self::BeforeStart(from) => (SkipReason::BeforeStart, format!("the run started at `{from}`")),
