@@ -268,6 +268,7 @@ pub const CODES: &[DiagnosticCode] = &[
     error("unsafe-place", "a value cannot be escaped safely here"),
     error("unused-command", "`command` is used without `via: exec`"),
     error("use-circle", "a runbook uses itself"),
+    mistake("use-ignores-hosts", "a used runbook changes more hosts than its group has"),
     error("var-circle", "a var depends on itself"),
     error("var-type", "a var cannot have this type"),
     error("watch-without-action", "`watch` is used with a step that is not an action"),

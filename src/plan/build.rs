@@ -97,7 +97,7 @@ fn resolve(
     let limit = given.limit.map(|typed| HostLimit::parse(typed, runbook, &names, sources, diags));
     let limit = limit.unwrap_or_default();
     let found = hosts::found(runbook, inventory, &resolved.targets, &limit);
-    found.refusals(&limit).for_each(|refusal| diags.push(refusal));
+    found.refusals(&limit).chain(found.mistakes.iter().cloned()).for_each(|refusal| diags.push(refusal));
     let touched: Vec<HostName> = found.touched.iter().cloned().collect();
     let mut findings = unsupported::connections(touched.iter().filter_map(|name| inventory.host(name)));
     for book in runbook.books() {

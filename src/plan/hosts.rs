@@ -106,6 +106,8 @@ pub(super) struct Found {
     names_nobody: bool,
     /// Errors for guards, picks, watches and approvals that need hosts outside the limit.
     refused: Vec<Diagnostic>,
+    /// Mistakes that show only once the hosts are known.
+    pub(super) mistakes: Vec<Diagnostic>,
 }
 
 impl Found {
@@ -178,6 +180,7 @@ impl<'a> Walk<'a> {
             targets.insert(HOSTS.to_owned(), self.resolve(hosts));
             open.extend(self.is_open(hosts).then(|| HOSTS.to_owned()));
         }
+        let around = step.hosts.as_ref().map(|hosts| self.resolve(hosts)).unwrap_or_default();
         let mut walk =
             Walk { open, found: std::mem::take(&mut self.found), ..Walk::new(self.inventory, targets, self.about) };
         for (name, target) in &book.targets {
@@ -190,8 +193,34 @@ impl<'a> Walk<'a> {
         let read: Vec<HostName> = walk.targets.values().flatten().cloned().collect();
         walk.found.read.extend(read);
         book.steps.iter().for_each(|step| walk.step(step));
+        if uses.hosts.is_none() && uses.params.values().all(|argument| argument.hosts.is_none()) {
+            walk.stays_within(&around, step, book);
+        }
         self.container_logs |= walk.container_logs;
         self.found = walk.found;
+    }
+
+    /// Refuses a used runbook that takes no hosts, and would change those of its group and others like them.
+    fn stays_within(&mut self, around: &[HostName], user: &Step, book: &Runbook) {
+        for step in book.own_steps().into_iter().filter(|step| step.changes_hosts()) {
+            let Some(selector) = &step.hosts else { continue };
+            let (inside, outside): (Vec<_>, Vec<_>) =
+                self.resolve(selector).into_iter().partition(|host| around.contains(host));
+            if let (Some(_), Some(other)) = (inside.first(), outside.first()) {
+                let message = format!(
+                    "`{}` would also change {other}, which is not among the hosts of this step",
+                    book.name.value
+                );
+                let help = format!(
+                    "in `{}`, declare `targets: {{ hosts: {} }}`, and write `hosts: hosts` on its steps",
+                    book.name.value,
+                    selector.text()
+                );
+                let found = Diagnostic::warning("use-ignores-hosts", user.id.span, message);
+                self.found.mistakes.push(found.and(selector.span(), "it chooses its own hosts").help(help));
+                return;
+            }
+        }
     }
 
     fn guards<'g>(&mut self, guards: impl IntoIterator<Item = &'g Guard>) {

@@ -10,7 +10,7 @@ use refloat_text::Sp;
 
 use super::include::FindPart;
 use super::model::{Runbook, Step, StepBody};
-use super::parse;
+use super::{HOSTS, parse};
 
 /// Gives the text of a runbook by its name, and says what is wrong when there is none.
 pub type FindRunbook<'a> = dyn FnMut(&Sp<String>, &mut Sources, &Diagnostics) -> Option<SourceId> + 'a;
@@ -87,6 +87,10 @@ pub(super) fn put_in(
             StepBody::Use(uses) => {
                 uses.book = book_of(&uses.runbook, &step.path).map(Arc::new);
                 let Some(book) = &uses.book else { continue };
+                if !step.names_hosts {
+                    let inherits = book.takes_hosts() && !uses.params.contains_key(HOSTS);
+                    uses.hosts = step.hosts.as_ref().and_then(|hosts| inherits.then(|| hosts.span()));
+                }
                 for (name, argument) in &mut uses.params {
                     if book.params.get(name).is_some_and(|param| param.limits.kind.is_target()) {
                         argument.hosts = Some(Selector::decode_anyway(&argument.tree, diags));

@@ -311,7 +311,7 @@ pub struct UseStep {
     pub runbook: Sp<String>,
     /// Values for its params.
     pub params: IndexMap<String, PartArgument>,
-    /// Span of the step's own `hosts`, which become the part's target `hosts`.
+    /// Span of the `hosts` of the step or of its group, if they become the part's target `hosts`.
     pub hosts: Option<Span>,
     /// The runbook, its steps' paths beginning with this step's. `None`: it could not be understood, which was reported.
     pub book: Option<Arc<Runbook>>,

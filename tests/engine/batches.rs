@@ -57,3 +57,38 @@ fn host_that_fails_in_a_batch_gets_no_further_item() {
     env.ends(1, RUN);
     assert_eq!(env.read("log"), "a-2x\na-2y\n");
 }
+
+/// Adds the runbook `web/drain`, which begins with this text and logs the hosts of its step.
+fn with_drain(env: TestEnv, head: &str, hosts: &str) -> TestEnv {
+    let step = says("drain", &format!("hosts: {hosts},"), "{{host.name}}")
+        .replace("LOG", &env.path("log").display().to_string());
+    env.write("runbooks/web/drain.yaml", &format!("runbook: web/drain\nrisk: reversible\n{head}\nsteps: [ {step} ]\n"));
+    env
+}
+
+const DRAIN: &str = "{ id: out, use: { runbook: web/drain } }";
+
+#[test]
+fn used_runbook_gets_the_hosts_of_its_group_and_batch() {
+    for head in ["targets: { hosts: pair }", "params: { hosts: { type: hosts } }"] {
+        let inner = format!("steps: [ {{ id: one, hosts: a-2, steps: [ {DRAIN} ] }} ]");
+        let env = with_drain(group(&inner), head, "hosts");
+        env.ends(0, RUN);
+        assert_eq!(env.read("log"), "a-2\n", "{head}");
+
+        let env = with_drain(group(&format!("rolling: 1, steps: [ {DRAIN} ]")), head, "controller");
+        let text = env.read("runbooks/web/drain.yaml").replace("host.name", "words(targets.hosts.map(h => h.name))");
+        env.write("runbooks/web/drain.yaml", &text);
+        env.ends(0, RUN);
+        assert_eq!(env.read("log"), "a-1\na-2\n", "{head}");
+    }
+}
+
+#[test]
+fn used_runbook_that_would_change_more_than_its_group_is_refused() {
+    let inner = format!("steps: [ {{ id: one, hosts: a-2, steps: [ {DRAIN} ] }} ]");
+    let env = with_drain(group(&inner), "", "pair");
+    env.ends(3, RUN).is(3, "would also change a-1");
+    assert_eq!(env.read("log"), "");
+    with_drain(env, "", "a-1").ends(0, RUN);
+}

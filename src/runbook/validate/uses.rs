@@ -64,9 +64,7 @@ impl Check<'_> {
             }
             param.limits.check_written_path(&argument.tree, self.diags);
         }
-        let takes_hosts = book.targets.contains_key(HOSTS)
-            || book.params.get(HOSTS).is_some_and(|param| param.limits.kind.value.is_target());
-        if let (Some(at), false) = (uses.hosts, takes_hosts) {
+        if let (Some(at), false) = (uses.hosts, book.takes_hosts()) {
             let message = format!("runbook `{}` has no target `{HOSTS}`", book.name.value);
             let help = "declare `hosts` under `params` of the used runbook, or remove `hosts` here";
             self.diags.error("no-target", at, message).and(book.name.span, "this runbook").help(help);
