@@ -72,7 +72,7 @@ impl RunScope {
         for (_, value) in part.params.iter_mut().filter(|(name, _)| is_unknown(name)) {
             *value = Value::unknown("an outage");
         }
-        self.lock().parts.insert(self.part.clone(), Arc::new(part));
+        self.keep_part(&self.part, part);
         self.inside(&self.part)
     }
 
@@ -105,8 +105,7 @@ impl RunScope {
         let plan = Arc::clone(self.plan());
         let used = plan.runbook.parts().find(|(step, ..)| step.path == part);
         self.book = used.map(|(_, _, book)| Arc::clone(book));
-        let given = self.lock().parts.get(part).cloned();
-        self.given = given;
+        self.given = self.kept_part(part);
         std::mem::replace(&mut self.part, part.to_owned())
     }
 
@@ -128,7 +127,7 @@ impl RunScope {
         let Some((_, uses, book)) = plan.runbook.parts().find(|(step, ..)| step.path == path) else { return Ok(()) };
         let mut part = self.around(path).given(path, uses, book, hosts)?;
         let done = self.own_targets(path, book, &mut part);
-        self.lock().parts.insert(path.to_owned(), Arc::new(part));
+        self.keep_part(path, part);
         done
     }
 

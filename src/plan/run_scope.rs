@@ -2,6 +2,7 @@
 //!
 //! A [`RunScope`] adds a position to that state: the current part and items. All scopes of a run share the state.
 
+mod batch;
 mod foresight;
 
 use std::collections::{HashMap, HashSet};
@@ -16,6 +17,7 @@ use refloat_template::Value;
 
 use super::Plan;
 use super::part::Part;
+use batch::Batch;
 
 /// A target that has not been picked yet.
 pub(super) struct NotPicked {
@@ -53,6 +55,8 @@ pub struct RunResults {
     past: Past,
     /// The results of each round, by the path of the `repeat` step and the round's index. The other fields hold the latest.
     rounds: HashMap<(String, u32), RunResults>,
+    /// The results of each batch of the rolling groups around the step, by its pass. The other fields hold those of all.
+    batches: HashMap<Vec<u32>, RunResults>,
 }
 
 /// The results of a step in a `for_each`, by item index.
@@ -121,8 +125,8 @@ pub(super) struct Known {
     results: HashMap<String, RunResults>,
     /// In a look-ahead, the steps that have finished.
     over: HashSet<String>,
-    /// The parts that have begun.
-    pub(super) parts: HashMap<String, Arc<Part>>,
+    /// The parts that have begun, by their path and the pass of a batch. The empty pass has the latest.
+    parts: HashMap<(String, Vec<u32>), Arc<Part>>,
 }
 
 /// The values that expressions can read at one position in a run.
@@ -141,6 +145,8 @@ pub struct RunScope {
     /// The current part's params and targets.
     pub(super) given: Option<Arc<Part>>,
     items: Option<CurrentItems>,
+    /// The batches of the enclosing rolling groups, outermost first.
+    batches: Vec<Arc<Batch>>,
     /// The ID of the run before [`RunScope::renamed`].
     former_id: Option<Arc<str>>,
 }
@@ -167,6 +173,7 @@ impl RunScope {
             book: None,
             given: None,
             items: None,
+            batches: Vec::new(),
             former_id: None,
         }
     }
@@ -183,6 +190,7 @@ impl RunScope {
             book: self.book.clone(),
             given: self.given.clone(),
             items: self.items.clone(),
+            batches: self.batches.clone(),
             former_id: self.former_id.clone(),
         }
     }
@@ -212,24 +220,37 @@ impl RunScope {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Updates a step's results, and those of the current round.
+    /// Updates a step's results, and those of the current batches and round.
     fn learn<T>(&self, step: &str, change: impl Fn(&mut RunResults) -> T) -> T {
+        let change_with_round = |results: &mut RunResults| {
+            if let Some(round) = self.round() {
+                change(results.rounds.entry(round).or_default());
+            }
+            change(results)
+        };
+        let name = self.qualified(step);
         let mut known = self.lock();
-        let results = known.results.entry(self.qualified(step)).or_default();
-        if let Some(round) = self.round() {
-            change(results.rounds.entry(round).or_default());
+        let results = known.results.entry(name.clone()).or_default();
+        for batch in self.batches_with(&name) {
+            change_with_round(results.batches.entry(batch.pass.clone()).or_default());
         }
-        change(results)
+        change_with_round(results)
     }
 
     fn round(&self) -> Option<(String, u32)> {
         self.items.as_ref().and_then(|items| Some((items.round_of.clone()?, items.index)))
     }
 
-    /// A step's results as seen by a host. Inside a round these are that round's, unless the host finished earlier.
+    /// A step's results as seen by a host. Inside a batch or round these are its own, unless the host had its turn in another.
     fn results<'k>(&self, known: &'k Known, step: &str, host: Option<&str>) -> Option<&'k RunResults> {
-        let latest = known.results.get(&self.qualified(step))?;
+        let name = self.qualified(step);
+        let all = known.results.get(&name)?;
         let ran_on = |results: &RunResults| results.hosts.iter().any(|one| Some(one.as_str()) == host);
+        let latest = match self.batches_with(&name).next_back() {
+            Some(batch) if host.is_some_and(|host| batch.others.contains(host)) && ran_on(all) => all,
+            Some(batch) => all.batches.get(&batch.pass)?,
+            None => all,
+        };
         let round = self.round().and_then(|round| latest.rounds.get(&round));
         Some(round.filter(|round| round.hosts.is_empty() || ran_on(round) || !ran_on(latest)).unwrap_or(latest))
     }

@@ -92,3 +92,37 @@ fn used_runbook_that_would_change_more_than_its_group_is_refused() {
     assert_eq!(env.read("log"), "");
     with_drain(env, "", "a-1").ends(0, RUN);
 }
+
+const NOT_SECOND: &str = "{ id: safe, require: { command: 'test {{host.name}} != a-2 -o -e LOG.ok' } }";
+/// Prints 1 in the first batch, and 2 in the second.
+const COUNTS: &str = "run: 'echo >> LOG.count; grep -c ^ LOG.count', undo: none";
+
+#[test]
+fn always_reads_no_output_of_an_earlier_batch() {
+    for lease in [format!("{{ id: lease, {COUNTS} }}"), format!("{{ id: lease, hosts: controller, {COUNTS} }}")] {
+        let release = says("release", "run_on: controller,", "{{outputs.lease.value ?? \"none\"}}");
+        let env = group(&format!("rolling: 1, steps: [ {NOT_SECOND}, {lease} ], always: [ {release} ]"));
+        env.ends(1, RUN);
+        assert_eq!(env.read("log"), "1\nnone\n", "{lease}");
+    }
+}
+
+#[test]
+fn step_on_another_host_reads_its_own_batch_also_after_a_resume() {
+    let keep = "{ id: keep, hosts: controller, set: { lease: '{{outputs.lease.value}}' } }";
+    let tell = says("tell", "hosts: controller,", "{{outputs.keep.lease}}");
+    let env = group(&format!("rolling: 1, steps: [ {{ id: lease, {COUNTS} }}, {keep}, {NOT_SECOND}, {tell} ]"));
+    env.ends(1, RUN);
+    env.write("log.ok", "");
+    env.ends(0, "resume @1 --retry-failed");
+    assert_eq!(env.read("log"), "1\n2\n");
+}
+
+#[test]
+fn undo_reads_the_batch_of_its_host() {
+    let take = "{ id: take, run: 'true', undo: [ { run: 'echo {{host.name}} {{outputs.lease.value}} >> LOG' } ] }";
+    let env = group(&format!("rolling: 1, steps: [ {{ id: lease, hosts: controller, {COUNTS} }}, {take} ]"));
+    env.ends(0, RUN);
+    env.ends(0, "undo @1 --yes");
+    assert_eq!(env.read("log"), "a-2 2\na-1 1\n");
+}

@@ -3,7 +3,7 @@
 //! A resumed run walks its steps from the first again. If an opening of a step (the same path, loop pass and hosts) ended well,
 //! [`super::replay`] restores its outputs. Any other step is opened again, and [`crate::units`] decides on each unit.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use indexmap::IndexSet;
 
@@ -147,7 +147,7 @@ pub(crate) fn listed_in(at: &WalkPosition, opening: &StepOpening, step: &Step) -
     Some(if whole { items } else { now().filter(|now| now.len() == items.len()).unwrap_or(items) })
 }
 
-/// Returns the last attempt of each unit of a step, for these hosts and the current item.
+/// Returns the last attempt of each unit of a step, for these hosts and the current item and batch.
 pub(crate) fn last_units<'a>(
     state: &'a RunState,
     at: &WalkPosition,
@@ -156,12 +156,18 @@ pub(crate) fn last_units<'a>(
 ) -> Vec<&'a UnitState> {
     let Some(known) = state.step(&step.path, UnitPhase::Apply) else { return Vec::new() };
     let meant = |unit: &&UnitState| unit.start.unit.about.as_ref().is_none_or(|about| hosts.contains(about));
+    let mut keys = known.units_for(at.scope.index()).to_vec();
+    // a host outside of the batches has a turn in each
+    if at.scope.is_in_batch() {
+        let openings = known.openings.iter().filter(|opening| at.pass.starts_with(&opening.pass));
+        let here: HashSet<_> = openings.flat_map(|opening| &opening.units).collect();
+        keys.retain(|key| here.contains(key));
+    }
+    let all: HashSet<_> = keys.iter().collect();
     let last = |unit: &&UnitState| {
-        let next = Unit { attempt: unit.start.unit.attempt + 1, ..unit.start.unit.clone() };
-        state.unit(&next.key()).is_none()
+        !all.contains(&Unit { attempt: unit.start.unit.attempt + 1, ..unit.start.unit.clone() }.key())
     };
-    let units = known.units_for(at.scope.index()).iter().filter_map(|key| state.unit(key));
-    units.filter(meant).filter(last).collect()
+    keys.iter().filter_map(|key| state.unit(key)).filter(meant).filter(last).collect()
 }
 
 impl ResumeMemory {

@@ -95,6 +95,7 @@ impl Run {
                 let at = at.inside(EnteredGroup::new(step, hosts, hosts, tally));
                 for batch in batches(state, step, &at.pass) {
                     let at = batch.map_or_else(|| at.same(), |number| at.in_pass([&at.pass[..], &[number]].concat()));
+                    let at = at.with_results_of_batch(step, &[]);
                     self.replay(&at, state, members);
                     self.replay(&at, state, &step.flow.always);
                 }

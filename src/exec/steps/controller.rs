@@ -2,10 +2,13 @@
 //!
 //! Values from `set` are recorded as a unit, so that a resumed run has the same values.
 
+use std::collections::HashSet;
+
 use indexmap::IndexMap;
 
 use crate::cancel::CancelLevel;
 use crate::markdown;
+use crate::resume::memory::last_units;
 use crate::resume::outputs;
 use crate::resume::replay::replay_unit;
 use crate::run::Run;
@@ -14,6 +17,7 @@ use crate::walk::place::WalkPosition;
 use refloat_action::fleet::Placement;
 use refloat_action::{ControllerAction, ControllerOutcome};
 use refloat_base::digest::Digest;
+use refloat_base::ids::UnitKey;
 use refloat_base::secret::Redacted;
 use refloat_event::{EventKind, NoteCode, Outcome, Unit, UnitStart};
 use refloat_journal::RunLog;
@@ -116,13 +120,17 @@ pub(crate) async fn set_outputs(
     if setting.is_empty() {
         return Ok(());
     }
+    let hosts: Vec<String> = setting.iter().filter_map(|(place, _)| place.map(str::to_owned)).collect();
+    let of_this_batch: HashSet<UnitKey> =
+        log.with_state(|state| last_units(state, at, step, &hosts).iter().map(|unit| unit.start.key).collect());
     let starts = setting.iter().map(|(place, said)| {
         let unit = Unit { about: place.map(str::to_owned), on: None, ..at.unit(log.run(), step, &Placement::at("")) };
         // start a new attempt for sensitive values, which the journal lacks, and for duties, which need current values
         let anew = step.sensitive || at.late && matches!(step.body, StepBody::Controller(_));
         let attempt = log.with_state(|state| {
-            let last = state.last_attempt(&unit);
-            last.map_or(1, |last| last.start.unit.attempt + u32::from(anew && last.end.is_some()))
+            let Some(last) = state.last_attempt(&unit) else { return 1 };
+            let is_over = last.end.is_some() && (anew || !of_this_batch.contains(&last.start.key));
+            last.start.unit.attempt + u32::from(is_over)
         });
         let unit = Unit { attempt, ..unit };
         let names = said.outputs.keys().cloned().collect::<Vec<_>>().join(", ");

@@ -123,7 +123,7 @@ impl Undoer<'_> {
         self.leave_started(at, &backs, &mut left).await?;
         let mut by_hand = Vec::new();
         for back in &backs {
-            let place = self.loops.place_of(at, back.step, back.item);
+            let place = back.in_its_batch(&state, self.loops.place_of(at, back.step, back.item));
             let secret = back.step.sensitive.then(|| self.log.conceal());
             let span = debug_span!("undo", path = %back.step.path);
             Box::pin(self.undo_step(&place.undoing(), back, &mut left)).instrument(span).await?;

@@ -8,7 +8,7 @@ use std::collections::HashMap;
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::walk::place::is_within;
+use crate::walk::place::{WalkPosition, is_within};
 use refloat_action::PreparedAction;
 use refloat_action::fleet::Placement;
 use refloat_base::ids::UnitKey;
@@ -35,6 +35,18 @@ impl UndoBatch<'_> {
     /// Its action as the undo carries it out.
     pub(super) fn for_undo(&self, action: Box<dyn PreparedAction>) -> Box<dyn PreparedAction> {
         action.with_repeat().filter(|_| self.repeats()).unwrap_or(action)
+    }
+
+    /// The place with the results of the batch in which its units ran, if that is one batch.
+    pub(super) fn in_its_batch(&self, state: &RunState, at: WalkPosition) -> WalkPosition {
+        let openings = state.step(&self.step.path, UnitPhase::Apply).into_iter().flat_map(|known| &known.openings);
+        let keys: IndexSet<&UnitKey> = self.placements.values().flatten().collect();
+        let own = openings.filter(|opening| opening.units.iter().any(|key| keys.contains(key)));
+        let passes: IndexSet<&[u32]> = own.map(|opening| opening.pass.as_slice()).collect();
+        match passes.first() {
+            Some(pass) if passes.len() == 1 && !pass.is_empty() => at.with(at.scope.back_in_pass(self.step, pass)),
+            _ => at,
+        }
     }
 
     pub(super) fn hosts(&self) -> IndexSet<&str> {

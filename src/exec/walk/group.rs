@@ -37,7 +37,8 @@ impl Run {
         tally: &mut FailureTally,
     ) -> Result<StepSuccess, HaltedStep> {
         let here = |halt: Halt| (step.path.clone(), halt);
-        let at = at.without(all.iter().filter(|host| !batch.contains(host)).cloned());
+        let others: Vec<String> = all.iter().filter(|host| !batch.contains(host)).cloned().collect();
+        let at = at.with_results_of_batch(step, &others).without(others);
         let Before::Todo { done, open } = self.before_first(&at, step, batch).await.map_err(here)? else {
             return Ok(StepSuccess::Ok);
         };

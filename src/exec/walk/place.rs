@@ -124,6 +124,14 @@ impl WalkPosition {
         Self { batch: Some(hosts.into()), ..self.in_pass([&self.pass[..], &[n]].concat()) }
     }
 
+    /// Gives the steps of a rolling group the results of this batch alone. `others` are the hosts of its other batches.
+    pub(crate) fn with_results_of_batch(&self, group: &Step, others: &[String]) -> Self {
+        if group.flow.rolling.is_none() {
+            return self.same();
+        }
+        self.with(self.scope.in_batch(group, &self.pass, others.iter().cloned()))
+    }
+
     pub(crate) fn in_pass(&self, pass: Vec<u32>) -> Self {
         Self { pass, ..self.same() }
     }
