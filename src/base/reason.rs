@@ -28,6 +28,8 @@ pub enum ReasonCode {
     VerifyFailed,
     /// A gate or an approver said no, or nobody answered.
     GateRefused,
+    /// The facts have changed since a question, and the run's steps still have the old values.
+    FactsChanged,
     /// A way of `quorum` lacks a backup, or a question about a loss.
     AdviceUnmet,
     /// Something has started a service that must stay stopped.

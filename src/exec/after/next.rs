@@ -15,9 +15,9 @@ impl Run {
         let names = |command: &str| stop.next.iter().any(|line| line.contains(command));
         let (resume, undo) = (format!("refloat resume {run}"), format!("refloat undo {run}"));
         let mut commands = Vec::new();
-        // `resume` refuses to continue after an undo with an unknown outcome, or a start by somebody else
+        // `resume` refuses to continue after an undo with an unknown outcome, a start by somebody else, or changed facts
         if !names(&resume)
-            && stop.reason.code != Some(ReasonCode::ServiceStarted)
+            && !matches!(stop.reason.code, Some(ReasonCode::ServiceStarted | ReasonCode::FactsChanged))
             && state.doubtful_undos().next().is_none()
         {
             let retry = if has_to_retry(&state) || stop.kind == StopKind::Failed { " --retry-failed" } else { "" };

@@ -78,7 +78,9 @@ impl<'a> Recheck<'a> {
         let changes = self.changes_since_read(ground);
         let (has_outrun, renewed) = (self.has_outrun_advice(ground, &changes), self.renewed(ground));
         let before = Terms::of(&ground.at, &ground.at, gate, step, &ground.hosts).ok()?;
-        let now = match Terms::of(&renewed, &self.picked_again(ground, &renewed), gate, step, &ground.hosts) {
+        let now = Terms::of(&renewed, &self.picked_again(ground, &renewed), gate, step, &ground.hosts);
+        let is_known = now.is_ok();
+        let now = match now {
             Ok(now) => now,
             Err(_) if has_outrun || before.message.is_empty() => return None,
             // it is shown whole, since the doubt is about all of it
@@ -99,8 +101,14 @@ impl<'a> Recheck<'a> {
         let news = now.gist(&is_host).into_iter().filter(|line| !has_outrun && !agreed.contains(line));
         let keys = news.chain(hosts.iter().cloned()).map(|news| format!("{}: {news}", step.path));
         let keys: Vec<String> = keys.filter(|key| !run.progress.gaps.is_settled(key)).collect();
-        (!keys.is_empty()).then(|| {
-            Finding::Loss(Loss { step, gate, keys, message: now.message, parts: now.parts, word: now.word, hosts })
+        if keys.is_empty() {
+            return None;
+        }
+        Some(match self.first_outdated_step(&renewed) {
+            Some(outdated) if is_known && !has_outrun => Finding::Outdated { gate: step, step: outdated },
+            _ => {
+                Finding::Loss(Loss { step, gate, keys, message: now.message, parts: now.parts, word: now.word, hosts })
+            }
         })
     }
 

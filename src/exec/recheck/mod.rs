@@ -4,11 +4,13 @@
 //! After a [gap](gaps), a destructive run judges them before its next change, as long as an irreversible one is to come. Any other
 //! resumed run judges only its symptoms, and only while none of its changes stands.
 //!
-//! New readings decide whether the run goes on. Its steps still use the values to which the operator has agreed.
+//! New readings decide whether the run goes on. Its steps still use the values to which the operator has agreed, so a
+//! question is asked again only if they would [do the same](coming) by the new readings.
 
 mod backups;
 mod blame;
 mod choices;
+mod coming;
 mod consent;
 mod copy_names;
 pub(crate) mod gaps;

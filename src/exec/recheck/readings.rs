@@ -134,7 +134,12 @@ impl Recheck<'_> {
 }
 
 /// Sets the outputs of a step on a host, or the reason why they are unknown.
-fn keep(at: &WalkPosition, step: &Step, host: Option<&str>, outputs: Result<IndexMap<String, Value>, String>) {
+pub(super) fn keep(
+    at: &WalkPosition,
+    step: &Step,
+    host: Option<&str>,
+    outputs: Result<IndexMap<String, Value>, String>,
+) {
     let (id, host) = (&step.id.value, host.unwrap_or_default());
     match outputs {
         Ok(outputs) => {

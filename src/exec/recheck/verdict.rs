@@ -11,7 +11,7 @@ use crate::operator::{ExpectedAnswer, OperatorQuestion};
 use crate::walk::halt::{Halt, RunStop, StopKind};
 use refloat_action::guard::{GuardJudgement, GuardTruth};
 use refloat_base::digest::Digest;
-use refloat_base::reason::Reason;
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::QuestionKind;
 use refloat_runbook::{Gate, JudgeKind, Step, StepBody};
 use refloat_view::QuestionParts;
@@ -26,6 +26,11 @@ pub(super) enum Finding<'a> {
     Broken(&'a Step, GuardJudgement),
     Doubt(Doubt),
     Loss(Loss<'a>),
+    /// The question of a gate would read differently now, but a coming step still has the old values.
+    Outdated {
+        gate: &'a Step,
+        step: &'a Step,
+    },
 }
 
 /// A difference on which only a person can decide.
@@ -52,6 +57,7 @@ impl Recheck<'_> {
     pub(super) async fn decide(&self, findings: Vec<Finding<'_>>) -> Result<(), Halt> {
         let (mut doubts, mut losses) = (Vec::new(), Vec::new());
         let mut broken: IndexMap<&str, (&Step, Vec<GuardJudgement>)> = IndexMap::new();
+        let mut outdated = None;
         let guards = self.run.guards();
         for finding in findings {
             match finding {
@@ -62,10 +68,19 @@ impl Recheck<'_> {
                 }
                 Finding::Doubt(doubt) => doubts.push(doubt),
                 Finding::Loss(loss) => losses.push(loss),
+                Finding::Outdated { gate, step } => outdated = outdated.or(Some((gate, step))),
             }
         }
         if !broken.is_empty() {
             return Err(self.refusal(&broken.into_values().collect::<Vec<_>>()).await.into());
+        }
+        if let Some((gate, step)) = outdated {
+            let why = format!(
+                "the facts have changed since the question of `{}`, and `{}` would still act on the old ones",
+                gate.path, step.path
+            );
+            let stop = RunStop::new(StopKind::Unready, ReasonCode::FactsChanged, why);
+            return Err(RunStop { next: self.ways_back().await, ..stop }.into());
         }
         let mut asked = self.ask_about_doubts(doubts).await;
         for loss in losses {

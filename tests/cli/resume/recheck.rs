@@ -446,3 +446,23 @@ fn guards_come_after_the_second_backup() {
     let env = halted(&[HEALTHY, &SAVE.replace("run: '", "run: '[ ! -e HERE/go ] || rm HERE/healthy; "), HALTS, WIPE]);
     env.ends(1, "resume").is(1, "`healthy` no longer holds");
 }
+
+#[test]
+fn changed_question_is_not_asked_while_a_step_has_the_old_values() {
+    let agree = "{ id: agree, confirm: { message: 'Delete {{outputs.see.role}}?' } }";
+    let plan = "{ id: plan, set: { file: 'HERE/{{outputs.see.role}}' } }";
+    for delete in [
+        "{ id: wipe, run: 'rm HERE/{{outputs.see.role}}', undo: none }".to_owned(),
+        "{ id: wipe, env: { FILE: '{{outputs.see.role}}' }, run: 'rm \"HERE/$FILE\"', undo: none }".to_owned(),
+        "{ id: wipe, when: outputs.see.role == 'standby', run: rm HERE/standby, undo: none }".to_owned(),
+        "{ id: wipe, for_each: '[outputs.see.role]', run: 'rm HERE/{{item}}', undo: none }".to_owned(),
+        format!("{plan}, {{ id: wipe, run: 'rm {{{{outputs.plan.file}}}}', undo: none }}"),
+    ] {
+        let env = halted(&[HEALTHY, SEE, agree, COMMAND, HALTS, &delete]);
+        env.write("standby", "");
+        env.write("role", "primary");
+        let said = env.ends(1, "resume --retry-failed");
+        said.is(1, "`wipe` would still act on the old ones");
+        assert!(!said.all().contains("Delete primary") && env.path("standby").exists(), "{delete}\n{said:?}");
+    }
+}
