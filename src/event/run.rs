@@ -51,6 +51,12 @@ pub struct RunHeader {
     /// The step at which it began, when that is not the first: `--from`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
+    /// The steps that it leaves out: `--skip`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub skip: Vec<String>,
+    /// The steps whose obstacles do not refuse it: `--overrule`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub overrule: Vec<String>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub drill: bool,
     /// The number of other people who must approve it, by the settings of the server that started it.

@@ -46,6 +46,8 @@ impl History {
             commit: None,
             folder: None,
             from: None,
+            skip: Vec::new(),
+            overrule: Vec::new(),
             approvers: None,
             diagnosis: None,
             locks: None,

@@ -133,7 +133,7 @@ impl Run {
         if let Some(memory) = &memory {
             progress.gaps.resumed(&memory.state);
         }
-        let skips = log.with_state(|state| SkippedSteps::new(&plan, state.header().from.as_deref(), memory.as_ref()));
+        let skips = log.with_state(|state| SkippedSteps::new(&plan, state.header(), memory.as_ref()));
         (
             Self {
                 plan,

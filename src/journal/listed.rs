@@ -212,7 +212,9 @@ impl ListedRun {
             runbook: header.runbook.clone(),
             mode: header.mode,
             drill: header.drill,
-            partial: header.from.is_some() || origin.is_some_and(|origin| origin.limit.is_some()),
+            partial: header.from.is_some()
+                || !header.skip.is_empty()
+                || origin.is_some_and(|origin| origin.limit.is_some()),
             inventory: origin.iter().flat_map(|origin| &origin.inventory).map(ToString::to_string).collect(),
             chosen_digest: (!defaults.is_empty()).then(|| Digest::of_parts(&params - &defaults)),
             params_digest: Some(Digest::of_parts(params)),

@@ -97,6 +97,7 @@ fn facts(state: &RunState) -> Vec<NamedText> {
     facts.extend(header.commit.iter().map(|commit| NamedText::new("commit", commit.words())));
     facts.extend(header.origin.iter().flat_map(|origin| &origin.limit).map(|limit| NamedText::new("limit", limit)));
     facts.extend(header.from.iter().map(|from| NamedText::new("from step", from)));
+    facts.extend(header.overrule.iter().map(|step| NamedText::new("obstacles overruled", step)));
     facts.push(NamedText::new("started", state.opened().rfc3339()));
     let time = between(state.opened(), state.last_at());
     facts.push(NamedText::new("took", format!("{time}, {} events", state.last_seq())));

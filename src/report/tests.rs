@@ -80,6 +80,8 @@ fn opened(mode: RunMode) -> EventKind {
         commit: None,
         folder: None,
         from: None,
+        skip: Vec::new(),
+        overrule: Vec::new(),
         approvers: None,
         diagnosis: None,
         locks: None,

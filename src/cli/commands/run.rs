@@ -19,7 +19,7 @@ use refloat_check::{PlanAttempt, PlannedRunbook};
 use refloat_controller::git::{self, Checkout};
 use refloat_event::RunOrigin;
 use refloat_exec::{Engine, NewRun};
-use refloat_plan::{Plan, StartStepError};
+use refloat_plan::{LateStart, Plan, StartStepError};
 use refloat_transport::passwords::Passwords;
 use refloat_transport::shared::{LinkHandover, SharedLinks};
 
@@ -49,9 +49,15 @@ pub struct RunArgs {
     /// Run a plan saved by `refloat plan --out`.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["runbook", "inventory"])]
     pub plan: Option<PathBuf>,
-    /// Skip earlier steps, except confirmations.
+    /// Skip earlier steps, except confirmations and guards.
     #[arg(long, value_name = "STEP")]
     pub from: Option<String>,
+    /// Leave out this step; repeatable.
+    #[arg(long, value_name = "STEP")]
+    pub skip: Vec<String>,
+    /// Start although this step is not ready; repeatable.
+    #[arg(long, value_name = "STEP")]
+    pub overrule: Vec<String>,
     /// Take over hosts locked by another run.
     #[arg(long, value_name = "OWNER", value_parser = owner)]
     pub takeover: Option<RunId>,
@@ -87,6 +93,10 @@ struct Prepared {
     plan: Arc<Plan>,
     origin: RunOrigin,
     checkout: Option<Checkout>,
+    /// The paths of the steps of `--skip`.
+    skip: Vec<String>,
+    /// The same for `--overrule`.
+    overrule: Vec<String>,
 }
 
 pub fn run(args: &RunArgs, common: &CommonArgs) -> Result<Exit, Exit> {
@@ -121,29 +131,49 @@ fn prepare(args: &RunArgs, common: &CommonArgs) -> Result<Prepared, Exit> {
         ));
         return Err(Exit::Refused);
     }
-    if let Some(step) = &args.from {
-        begin_at(&plan, step)?;
+    let skip = step_paths(&plan, "--skip", &args.skip)?;
+    if let Some(gate) = plan.runbook.all_steps().iter().find(|step| skip.contains(&step.path) && step.needs_approval())
+    {
+        print::error(format!("--skip: `{}` needs approvers, so it cannot be skipped", gate.path));
+        return Err(Exit::Refused);
     }
-    Ok(Prepared { plan, origin, checkout })
+    let overrule = step_paths(&plan, "--overrule", &args.overrule)?;
+    if let Some(step) = &args.from {
+        begin_at(&plan, step, &skip)?;
+    }
+    Ok(Prepared { plan, origin, checkout, skip, overrule })
 }
 
-/// Prints which steps `--from` skips.
-fn begin_at(plan: &Arc<Plan>, step: &str) -> Result<(), Exit> {
-    let left_out = refloat_plan::from(plan, step).map_err(|why| {
+/// The paths of the steps that an option names.
+fn step_paths(plan: &Plan, option: &str, names: &[String]) -> Result<Vec<String>, Exit> {
+    names.iter().map(|name| refloat_plan::step_path(plan, name)).collect::<Result<_, _>>().map_err(|why| {
+        print::error(format!("{option}: {why}"));
+        Exit::Usage
+    })
+}
+
+/// Prints which steps `--from` skips, and which guards it asks.
+fn begin_at(plan: &Arc<Plan>, step: &str, skip: &[String]) -> Result<(), Exit> {
+    let LateStart { left_out, guards, needs } = refloat_plan::start_at(plan, step, skip).map_err(|why| {
         print::error(format!("--from: {why}"));
         if matches!(why, StartStepError::NoStep { .. }) { Exit::Usage } else { Exit::Refused }
     })?;
-    if !left_out.is_empty() {
-        let all: Vec<String> = left_out.into_iter().collect();
-        errln!("Starting at {step}; skipping: {}.", all.join(", "));
+    let can_start = needs.is_empty();
+    if !can_start {
+        print::error(format!("--from: cannot start at `{step}`: {}", Vec::from_iter(needs).join("; ")));
+    } else if !left_out.is_empty() {
+        errln!("Starting at {step}; skipping: {}.", left_out.join(", "));
     }
-    Ok(())
+    if !guards.is_empty() {
+        errln!("The guards before it are asked: {}. To leave one out, add --skip STEP.", guards.join(", "));
+    }
+    if can_start { Ok(()) } else { Err(Exit::Refused) }
 }
 
 async fn execute_run(
     args: &RunArgs,
     common: &CommonArgs,
-    Prepared { plan, origin, checkout }: Prepared,
+    Prepared { plan, origin, checkout, skip, overrule }: Prepared,
     connected: Option<OpenConnections>,
 ) -> Result<Exit, VerbStop> {
     let (handle, is_by_name) = (CancelHandle::new(), connected.is_none());
@@ -161,7 +191,8 @@ async fn execute_run(
     let answers = AnswerArgs::new(&plan, &args.confirm, args.yes).by_step(args.step);
     let approvers = common.caller.approvers(&plan.runbook);
     let recovered = RecoveredCluster::of(&plan, &origin, &args.param, &passwords).filter(|_| is_by_name);
-    let new = NewRun { id, reason, origin: Some(origin), checkout, from, takeover, approvers, drill: false };
+    let new =
+        NewRun { id, reason, origin: Some(origin), checkout, from, skip, overrule, takeover, approvers, drill: false };
     let session = engine.start(plan, new).await?;
     let closed = match connected {
         Some(connected) => {

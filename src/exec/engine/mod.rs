@@ -61,6 +61,8 @@ pub struct NewRun<'a> {
     pub origin: Option<RunOrigin>,
     pub checkout: Option<Checkout>,
     pub from: Option<String>,
+    pub skip: Vec<String>,
+    pub overrule: Vec<String>,
     /// The run to take over hosts from.
     pub takeover: Option<RunId>,
     /// The number of other people who must approve it, whatever its gates say.
@@ -257,7 +259,7 @@ impl Engine {
         new: NewRun<'_>,
         dry: Option<&mut DryRunOptions>,
     ) -> Result<ClaimedRun, EngineError> {
-        let NewRun { id, reason, origin, checkout, from, approvers, drill, .. } = new;
+        let NewRun { id, reason, origin, checkout, from, skip, overrule, approvers, drill, .. } = new;
         let (redactor, clock) = (plan.redactor(), Arc::clone(&self.clock));
         let mode = if dry.is_some() { RunMode::Check } else { RunMode::Run };
         let diagnosis = dry.as_ref().and_then(|dry| dry.diagnosis.as_ref());
@@ -312,6 +314,8 @@ impl Engine {
             }),
             folder: folder.map(|folder| redactor.redact(folder)),
             from,
+            skip,
+            overrule,
             drill,
             approvers,
             diagnosis,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::resume::memory::ResumeMemory;
 use refloat_base::secret::{Redacted, Redactor};
-use refloat_event::{SkipReason, StepOutcome};
+use refloat_event::{RunHeader, SkipReason, StepOutcome};
 use refloat_plan::{self as plan, Plan};
 use refloat_runbook::Step;
 
@@ -13,13 +13,14 @@ use refloat_runbook::Step;
 pub(crate) struct SkippedSteps(HashMap<String, SkipCause>);
 
 impl SkippedSteps {
-    /// Collects the steps before the run's `from` step, and those that `resume --skip` names.
-    pub(crate) fn new(plan: &Arc<Plan>, from: Option<&str>, memory: Option<&ResumeMemory>) -> Self {
+    /// Collects the steps before the run's `from` step, and those that `--skip` names.
+    pub(crate) fn new(plan: &Arc<Plan>, header: &RunHeader, memory: Option<&ResumeMemory>) -> Self {
         let mut skips = HashMap::new();
-        if let Some(from) = from {
-            let before = plan::from(plan, from).unwrap_or_default();
-            skips.extend(before.into_iter().map(|path| (path, SkipCause::BeforeStart(from.to_owned()))));
+        if let Some(from) = &header.from {
+            let before = plan::start_at(plan, from, &header.skip).map(|start| start.left_out).unwrap_or_default();
+            skips.extend(before.into_iter().map(|path| (path, SkipCause::BeforeStart(from.clone()))));
         }
+        skips.extend(header.skip.iter().map(|path| (path.clone(), SkipCause::ByOperator(header.operator.clone()))));
         if let Some(ResumeMemory { again, .. }) = memory {
             skips.extend(again.skip.iter().map(|path| (path.clone(), SkipCause::ByOperator(again.skipped_by.clone()))));
         }

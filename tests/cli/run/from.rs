@@ -70,3 +70,24 @@ fn it_is_refused_where_something_needs_what_is_left_out() {
     let refused = env.ends(4, &format!("{run} --from two --yes")).err;
     assert!(refused.contains("start at `work`"), "{refused}");
 }
+
+#[test]
+fn guards_before_it_are_asked_unless_they_are_skipped_by_name() {
+    let see = "{ id: see, hosts: a-1, gather: { backup: { path: '{{params.place}}/backup' } } }";
+    for guard in [
+        "{ id: safe, hosts: a-1, require: { path: '{{params.place}}/backup' } }".to_owned(),
+        "{ id: safe, hosts: a-1, wait: { within: 1s, until: { path: '{{params.place}}/backup' } } }".to_owned(),
+        format!("{see}\n  - {{ id: safe, hosts: a-1, require: {{ that: outputs.see.backup.exists }} }}"),
+        "{ id: safe, hosts: a-1, steps: [ { id: save, file: { path: '{{params.place}}/saved', content: x } }, \
+         { id: saved, require: { path: '{{params.place}}/backup' } } ] }"
+            .to_owned(),
+    ] {
+        let (env, run) = env(&BOOK.replace("{ id: sure, confirm: { message: \"Really?\" } }", &guard));
+        env.ends(4, &format!("{run} --from last")).is(4, "--skip STEP");
+        assert_eq!(fs::read_dir(env.path("place")).expect("a folder").count(), 0, "{guard}");
+        env.ends(0, &format!("{run} --from last --skip safe"));
+        env.write("place/backup", "");
+        env.ends(0, &format!("{run} --from last"));
+        assert!(env.path("place/last").exists() && !env.path("place/first").exists(), "{guard}");
+    }
+}
