@@ -41,7 +41,8 @@ pub fn limit_without(plan: &Plan, left_out: &[String]) -> Option<Vec<String>> {
         !host.is_controller() && plan.limit.admits(host) && !left_out.iter().any(|one| one == host.as_str())
     });
     let limit = HostLimit::of(&hosts);
-    let is_refused = found(&plan.runbook, &plan.inventory, &plan.targets, &limit).refusals(&limit).next().is_some();
+    let found = found(&plan.runbook, &plan.inventory, &plan.targets, &limit);
+    let is_refused = found.drops_step || found.refusals(&limit).next().is_some();
     (plan.runbook.risk.value != RiskLevel::Destructive && !is_refused)
         .then(|| hosts.iter().map(ToString::to_string).collect())
 }
@@ -102,6 +103,8 @@ pub(super) struct Found {
     pub(super) empty: BTreeSet<String>,
     /// Whether a step is about a host of the inventory, within the limit.
     has_work: bool,
+    /// Whether the limit leaves a change or a gate without hosts.
+    drops_step: bool,
     /// Whether any selector matches no host.
     names_nobody: bool,
     /// Errors for guards, picks, watches and approvals that need hosts outside the limit.
@@ -268,6 +271,7 @@ impl<'a> Walk<'a> {
                 self.needs("guard", guard.span, &all);
             }
         }
+        self.found.drops_step |= admitted.is_empty() && !all.is_empty() && step.must_not_be_dropped();
         if admitted.is_empty() && step.needs_approval() {
             self.needs("approval", step.id.span, &all);
         }

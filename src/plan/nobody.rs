@@ -1,4 +1,4 @@
-//! Finds guards that would ask no host. They are unknown, unless the runbook allows none.
+//! Finds guards that would ask no host, and changes that would reach none. Both refuse a run, unless the runbook allows none.
 
 use refloat_action::guard::GuardKind;
 use refloat_inventory::Selector;
@@ -36,6 +36,29 @@ impl RunScope {
 
     /// The same for the hosts that a guard names in an expression.
     pub fn nobody_named(&self, step: &Step) -> Option<String> {
+        if step.own_guards().is_empty() { None } else { self.empty_name(step).map(vacant) }
+    }
+
+    /// Why a change, a gate or a group with one would be left out for want of hosts, though the runbook does not allow that.
+    pub fn dropped(&self, step: &Step) -> Option<String> {
+        if !step.must_not_be_dropped() || matches!(condition(step, None, self), Condition::Fails(_)) {
+            return None;
+        }
+        let mut selectors = step.hosts.iter().chain(&step.flow.run_on);
+        let empty = selectors.find(|hosts| self.nobody(hosts).is_some()).map(Selector::text);
+        if let Some(name) = empty.or_else(|| self.empty_name(step).map(str::to_owned)) {
+            return Some(format!(
+                "`{name}` has no hosts, so this step would be left out; if it may be empty, choose its hosts with `pick` and `at_least: 0`"
+            ));
+        }
+        let hosts = step.hosts.as_ref()?;
+        let all = self.resolve(hosts).ok()?;
+        let is_cut = !all.is_empty() && !all.iter().any(|host| self.plan().limit.admits(host));
+        is_cut.then(|| format!("--limit leaves out all of `{}`, so this step would be left out", hosts.text()))
+    }
+
+    /// The empty group or target to which an expression narrows a step.
+    fn empty_name<'s>(&self, step: &'s Step) -> Option<&'s str> {
         let guards = step.own_guards();
         let each = step.flow.for_each.iter().flat_map(Expr::references).filter_map(|read| match read.path.as_slice() {
             [root, name] if root == "targets" => Some(name.as_str()),
@@ -46,8 +69,8 @@ impl RunScope {
             _ => &[],
         });
         let mut names = each.chain(said.chain(&step.when).filter_map(|one| hosts_of(one.source())));
-        let name = names.find(|name| !guards.is_empty() && self.allows_none(name) == Some(false))?;
-        (!matches!(condition(step, None, self), Condition::Fails(_))).then(|| vacant(name))
+        let name = names.find(|name| self.allows_none(name) == Some(false))?;
+        (!matches!(condition(step, None, self), Condition::Fails(_))).then_some(name)
     }
 
     /// The same for a step: a guard, or a group or part that only asks. A `wait` for a change on the same hosts needs none.
@@ -61,6 +84,17 @@ impl RunScope {
         let follows_change = matches!(step.body, StepBody::Wait(_)) && earlier.any(|other| has_change(&other));
         let is_wanted = !matches!(condition(step, None, self), Condition::Fails(_));
         (asks && is_wanted && !follows_change && !inside.iter().any(|one| one.changes_hosts())).then_some(why)
+    }
+
+    /// Whether a step is certain to come: its `when` holds, or only chooses among its hosts.
+    pub fn is_certain(&self, step: &Step) -> bool {
+        let reads = step.when.iter().flat_map(Expr::references);
+        let mut roots = reads.filter_map(|read| read.path.first());
+        match condition(step, None, self) {
+            Condition::Holds => true,
+            Condition::Fails(_) => false,
+            Condition::Unknown(_) => roots.all(|root| ["host", "vars", "params"].contains(&root.as_str())),
+        }
     }
 
     /// Whether a selector depends on a choice that may be none, and on no empty group of the inventory.

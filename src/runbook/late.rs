@@ -11,6 +11,16 @@ impl Step {
         matches!(&self.body, StepBody::Action(action) if action.effect() != RerunEffect::Reads)
     }
 
+    /// Whether later steps may count on it: it is or has an action, or a gate that must be answered. A hook is no part of the work.
+    pub fn must_not_be_dropped(&self) -> bool {
+        let counts = |step: &&Self| match &step.body {
+            StepBody::Action(_) => true,
+            StepBody::Gate(gate) => !gate.optional,
+            _ => false,
+        };
+        !refloat_base::hooks::is_hook(&self.path) && self.and_inside().iter().any(counts)
+    }
+
     /// Whether only a run that a person has started gets past it: it is a gate or a change.
     pub fn needs_person(&self) -> bool {
         self.changes_hosts() || matches!(self.body, StepBody::Gate(_))

@@ -64,7 +64,9 @@ fn runbook_may_allow_no_hosts() {
         "  - { id: ask, hosts: extra, require: { path: /etc } }",
         "  - { id: ask, hosts: copies, when: not empty(targets.copies), require: { path: /etc } }",
         "  - { id: ask, require: { count: { hosts: backup, path: /etc, at_least: 0 } } }",
-        "  - { id: both, hosts: backup, steps: [ { id: ask, require: { path: /etc } }, { id: act, link: { path: /a, to: b } } ] }",
+        &format!("{pick}\n  - {{ id: act, hosts: some, link: {{ path: /a, to: b }} }}"),
+        "  - { id: act, hosts: extra, link: { path: /a, to: b } }",
+        "  - { id: act, hosts: copies, when: not empty(targets.copies), link: { path: /a, to: b } }",
     ] {
         let (env, said) = run(&format!("{steps}\n{WIPE}"));
         assert!(said.success() && env.path("wiped").exists(), "{steps}\n{said:?}");
@@ -85,7 +87,7 @@ fn guard_in_a_batch_asks_the_hosts_that_it_names() {
 
 #[test]
 fn run_that_reached_no_host_is_not_done() {
-    run(&WIPE.replace("a-1", "backup")).1.is(4, "no host was reached");
+    run(&WIPE.replace("a-1", "backup")).1.is(4, "`backup` has no hosts");
     let (_, said) = run(&WIPE.replace("a-1", "gone, reach: best-effort"));
     assert!(!said.success() && said.all().contains("no host was reached: unreachable: gone"), "{said:?}");
     assert!(run(&WIPE.replace("a-1", "'gone:a-1', reach: best-effort")).1.success());
@@ -128,4 +130,37 @@ fn empty_value_in_a_path_refuses_before_the_first_change() {
             "{action}"
         );
     }
+}
+
+#[test]
+fn change_without_hosts_refuses_before_the_first_change() {
+    let link = "link: { path: HERE/a, to: b }";
+    for change in [
+        format!("hosts: backup, {link}"),
+        format!("hosts: copies, {link}"),
+        format!("hosts: a-1, run_on: backup, {link}"),
+        format!("hosts: backup, when: host.name != '', {link}"),
+        format!("hosts: pair, when: '\"backup\" in host.groups', {link}"),
+        format!("hosts: a-1, for_each: targets.copies, {link}"),
+        format!("hosts: backup, steps: [ {{ id: inner, hosts: a-1, {link} }} ]"),
+        "hosts: backup, manual: Take the tape out.".to_owned(),
+    ] {
+        let (env, said) = run(&format!("{WIPE}\n  - {{ id: save, {change} }}"));
+        said.is(4, "has no hosts");
+        assert!(!env.path("wiped").exists() && said.all().contains("--skip save"), "{change}\n{said:?}");
+        env.ends(0, "resume @1 --skip save");
+        assert!(env.path("wiped").exists(), "{change}");
+    }
+}
+
+#[test]
+fn limit_that_drops_a_change_refuses_unless_the_step_is_skipped() {
+    let (env, _) = run(&format!("  - {{ id: drain, hosts: a-2, link: {{ path: HERE/drained, to: b }} }}\n{WIPE}"));
+    std::fs::remove_file(env.path("wiped")).expect("the whole run has made it");
+    let limited = "r.yaml -i i.yaml -i empty.ini --limit a-1";
+    assert!(!env.line(&format!("check {limited}")).capture().success());
+    env.ends(4, &format!("run {limited}")).is(4, "--limit leaves out all of `a-2`");
+    assert!(!env.path("wiped").exists());
+    env.ends(0, &format!("run {limited} --skip drain"));
+    assert!(env.path("wiped").exists());
 }

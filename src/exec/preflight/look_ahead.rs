@@ -10,6 +10,7 @@ use indexmap::{IndexMap, IndexSet};
 
 use crate::steps::agreement::collision;
 use crate::walk::halt::{Halt, RunStop, StopKind};
+use crate::walk::nobody::how_to_skip;
 use crate::walk::place::WalkPosition;
 use crate::walk::progress::changes;
 use refloat_action::check::{CheckDepth, Prediction};
@@ -45,6 +46,7 @@ impl Preflight<'_> {
         coming.retain(|one| !one.step.body.is_look());
         let new: Vec<bool> = coming.iter().map(|one| looked_at.insert(name(one))).collect();
         let unasked = self.unasked(at, &scope);
+        let dropped = self.dropped(at, &scope);
         let found = self.find_obstacles(&WalkPosition::start(scope), &coming, &new, lock).await;
         *self.looked_at.lock() = Some(looked_at);
         let (against, notes) = found?;
@@ -55,9 +57,46 @@ impl Preflight<'_> {
             }
             self.log.note(None, note).await?;
         }
-        let Some(why) = Reason::join(against.into_iter().chain(unasked)) else { return Ok(()) };
-        let next = "to see everything that is missing: `refloat check` with the same arguments";
-        Err(RunStop::of(StopKind::Unready, why.prefixed("not ready")).next(next).into())
+        let next = self.ways_on(&against, &dropped);
+        let dropped = dropped.into_iter().map(|(step, why)| Reason::new(ReasonCode::NoHosts, why).prefixed(step));
+        let Some(why) = Reason::join(against.into_iter().chain(unasked).chain(dropped)) else { return Ok(()) };
+        Err(RunStop { next, ..RunStop::of(StopKind::Unready, why.prefixed("not ready")) }.into())
+    }
+
+    fn ways_on(&self, _against: &[Reason<String>], dropped: &[(&str, String)]) -> Vec<String> {
+        let mut next = vec!["to see everything that is missing: `refloat check` with the same arguments".to_owned()];
+        if !dropped.is_empty() {
+            let steps: Vec<&str> = dropped.iter().map(|(step, _)| *step).collect();
+            next.push(how_to_skip(self.log.run().as_str(), &steps));
+        }
+        next
+    }
+
+    /// The changes that are certain to come, and would be left out for want of hosts.
+    fn dropped(&self, at: &WalkPosition, scope: &RunScope) -> Vec<(&str, String)> {
+        let mut all = Vec::new();
+        let mut passed: Option<&Step> = None;
+        for step in self.plan.runbook.all_steps() {
+            if passed.is_some_and(|group| group.encloses(&step.path)) {
+                continue;
+            }
+            let scope = scope.around(&step.path);
+            let is_over = self.is_over(at, step);
+            if step.ending().is_some() && !is_over {
+                break;
+            }
+            let has_none =
+                step.hosts.as_ref().is_some_and(|hosts| scope.subjects(hosts).is_ok_and(|all| all.is_empty()));
+            if is_over || !scope.is_certain(step) {
+                passed = Some(step);
+            } else if let Some(why) = scope.dropped(step) {
+                all.push((step.path.as_str(), why));
+                passed = Some(step);
+            } else if has_none {
+                passed = Some(step);
+            }
+        }
+        all
     }
 
     /// The guards that are certain to come, and to have no host to ask.

@@ -1,4 +1,4 @@
-//! Keeps a guard, and a whole run, from passing without the hosts that it names.
+//! Keeps a guard, a change and a whole run from passing without the hosts that it names.
 
 use crate::run::Run;
 use refloat_base::reason::{Reason, ReasonCode};
@@ -14,9 +14,19 @@ pub(super) fn require_hosts(at: &WalkPosition, step: &Step) -> Result<(), RunSto
     refuse(step, at.scope.unasked(step))
 }
 
-/// Stops at a guard that narrows its hosts to an empty group.
+/// Stops at a change that would be left out for want of hosts, and at a guard that narrows its hosts to an empty group.
 pub(super) fn require_named(at: &WalkPosition, step: &Step, hosts: &[String]) -> Result<(), RunStop> {
+    if !at.late
+        && let Some(why) = at.scope.dropped(step)
+    {
+        let stop = RunStop::of(StopKind::Refused, Reason::new(ReasonCode::NoHosts, why).about(&step.path));
+        return Err(stop.next(how_to_skip(&at.scope.run().id, &[&step.path])));
+    }
     refuse(step, at.scope.nobody_named(step).filter(|_| step.hosts.is_none() || !hosts.is_empty()))
+}
+
+pub(crate) fn how_to_skip(run: &str, steps: &[&str]) -> String {
+    format!("to go on without it: refloat resume {run} --skip {}", steps.join(" --skip "))
 }
 
 fn refuse(step: &Step, why: Option<String>) -> Result<(), RunStop> {
