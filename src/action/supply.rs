@@ -1,6 +1,6 @@
 //! Guesses what a step is likely to supply on its host.
 //!
-//! Any unknown program could create anything, so a run goes on in doubt. A check is stricter: it excuses an obstacle only if an
+//! Any unknown program could create anything, but a run that trusts it may stop halfway. So an obstacle is excused only if an
 //! earlier step shows a sign of removing it.
 
 use refloat_base::words::last_segment;

@@ -78,7 +78,7 @@ impl Check<'_> {
         why
     }
 
-    /// Names the earlier command that a run would trust to remove an obstacle.
+    /// Names the earlier command that could remove an obstacle without a sign.
     pub(super) fn with_provides_hint(&self, mut why: Reason<String>, command: Option<&str>) -> Reason<String> {
         if let Some(step) = command.filter(|_| self.takes_hints()) {
             why.text = format!("{}; if `{step}` supplies that, name it there under `provides`", why.text);

@@ -38,7 +38,7 @@ use refloat_template::{UnknownReason, Value};
 use refloat_transport::ClaimCleanup;
 
 use self::roles::RehearsalRole;
-use super::preflight::changes::{ExcusingChanges, PredictedChange, PredictedChanges};
+use super::preflight::changes::{PredictedChange, PredictedChanges};
 use super::preflight::requirements::UnmetRequirements;
 use super::resume::outputs;
 use super::run::{DryRunOptions, Run};
@@ -129,8 +129,8 @@ pub(super) struct DryRun {
 impl DryRun {
     pub(super) fn new(dry: DryRunOptions) -> Self {
         let foresight = Foresight {
-            changes: PredictedChanges::new(ExcusingChanges::Likely),
-            paused: PredictedChanges::new(ExcusingChanges::Likely),
+            changes: PredictedChanges::default(),
+            paused: PredictedChanges::default(),
             perhaps: HashMap::new(),
             ends: Vec::new(),
             asked: if let RehearsalRole::Other(met) = &dry.roles { met.clone() } else { HashSet::new() },

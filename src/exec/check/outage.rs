@@ -6,7 +6,6 @@ use std::collections::{HashMap, HashSet};
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::preflight::changes::ExcusingChanges;
 use crate::preflight::lack::{EarlierRemedy, PreflightAnswers, StepObstacle, lacks};
 use crate::walk::halt::Halt;
 use refloat_action::PreparedAction;
@@ -135,11 +134,7 @@ impl Check<'_> {
         let counts = |(n, verdict): &(usize, Prediction)| matches!(verdict, Prediction::Blocked(_, missing) if all[*n].role != NeedRole::Guards || *missing == MissingResource::Service);
         let verdicts = verdicts.filter(counts).collect();
         let is_root = |one: &PlacedStep<'_>| preflight.is_root(one.user.as_deref(), &one.placement.executor);
-        let found = lacks(
-            all,
-            PreflightAnswers { unmet: &self.dry.known().lacks, verdicts, is_root: &is_root },
-            ExcusingChanges::Likely,
-        );
+        let found = lacks(all, PreflightAnswers { unmet: &self.dry.known().lacks, verdicts, is_root: &is_root });
         Ok(found.into_iter().map(|(_, lack)| lack).collect())
     }
 

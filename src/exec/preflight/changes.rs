@@ -1,7 +1,7 @@
 //! The changes that earlier steps would make on each host.
 //!
-//! A dry run and the preflight of a run both ask this record whether something that is missing now may be there in time. They differ
-//! in doubt: a run goes on, and a check warns while there is time.
+//! A dry run and the preflight of a run both ask this record whether something that is missing now may be there in time. Only a
+//! step that shows a sign of supplying it counts.
 
 use indexmap::IndexMap;
 
@@ -29,26 +29,12 @@ pub struct PredictedChange {
 }
 
 /// The changes in the order of their steps, each with the host that executes it. Every query gives the newest first.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct PredictedChanges {
     by_host: IndexMap<String, Vec<(String, PredictedChange)>>,
-    excuses: ExcusingChanges,
-}
-
-/// The changes that excuse something that is missing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ExcusingChanges {
-    /// All that could supply it.
-    Possible,
-    /// Those that show a sign of supplying it.
-    Likely,
 }
 
 impl PredictedChanges {
-    pub fn new(excuses: ExcusingChanges) -> Self {
-        Self { by_host: IndexMap::new(), excuses }
-    }
-
     pub fn add(&mut self, placement: &Placement, change: &PredictedChange) {
         let entry = (placement.executor.clone(), change.clone());
         for host in [&placement.subject, &placement.executor] {
@@ -82,17 +68,14 @@ impl PredictedChanges {
 
     /// Returns the changes that may provide something that a host lacks.
     pub fn providing(&self, host: &str, missing: MissingResource<'_>) -> impl Iterator<Item = &PredictedChange> {
-        self.able(host, missing).filter(move |change| self.counts(change, missing, &HostEffects::default()))
+        self.able(host, missing)
+            .filter(move |change| change.makes.is_likely_to_provide(missing, &HostEffects::default()))
     }
 
     fn able(&self, host: &str, missing: MissingResource<'_>) -> impl Iterator<Item = &PredictedChange> {
         let is_able =
             move |change: &PredictedChange| !change.blocked && (change.root || missing != MissingResource::User);
         self.on(host).filter(move |change| is_able(change) && change.makes.may_provide(missing))
-    }
-
-    fn counts(&self, change: &PredictedChange, missing: MissingResource<'_>, own: &HostEffects) -> bool {
-        self.excuses == ExcusingChanges::Possible || change.makes.is_likely_to_provide(missing, own)
     }
 
     /// Returns the last command whose unknown program could provide something.
@@ -117,8 +100,9 @@ impl PredictedChanges {
         missing: MissingResource<'_>,
         own: &HostEffects,
     ) -> impl Iterator<Item = &PredictedChange> {
-        self.able(host, missing)
-            .filter(move |change| change.makes.may_mend(missing, own) && self.counts(change, missing, own))
+        self.able(host, missing).filter(move |change| {
+            change.makes.may_mend(missing, own) && change.makes.is_likely_to_provide(missing, own)
+        })
     }
 
     /// The obstacle, if an earlier step removes the path or stops the service that an action needs, and none after it may

@@ -6,7 +6,7 @@ use refloat_action::check::{EffectReach, MissingResource, Prediction};
 use refloat_base::reason::Reason;
 use refloat_plan::{NeedKind, PlacedStep};
 
-use super::changes::{ExcusingChanges, PredictedChange, PredictedChanges};
+use super::changes::{PredictedChange, PredictedChanges};
 use super::requirements::{UnmetRequirements, missing};
 
 /// An obstacle to a step on a host.
@@ -52,9 +52,9 @@ pub(crate) struct PreflightAnswers<'a> {
 pub(crate) fn lacks<'a>(
     coming: &'a [PlacedStep<'a>],
     mut answers: PreflightAnswers<'_>,
-    excuses: ExcusingChanges,
 ) -> Vec<(usize, StepObstacle<'a>)> {
-    let (mut before, mut all) = (PredictedChanges::new(excuses), Vec::new());
+    let mut before = PredictedChanges::default();
+    let mut all = Vec::new();
     for (n, of) in coming.iter().enumerate() {
         let (path, on) = (of.step.path.as_str(), of.placement.executor.as_str());
         let own = of.action.as_ref().map(|action| action.makes()).unwrap_or_default();

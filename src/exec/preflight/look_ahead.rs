@@ -1,7 +1,7 @@
 //! Checks before the first change that the hosts meet the requirements of later steps, so that a run does not fail halfway.
 //!
-//! Only a certain obstacle refuses the run: the step will run, its host lacks something, and no earlier step may provide it.
-//! Other findings become notes.
+//! Only a certain obstacle refuses the run: the step will run, its host lacks something, and no earlier step shows a sign of
+//! providing it. Other findings become notes, and so do those that the operator has overruled.
 
 use std::collections::HashMap;
 use std::sync::atomic::Ordering;
@@ -11,7 +11,7 @@ use indexmap::{IndexMap, IndexSet};
 use crate::steps::agreement::collision;
 use crate::walk::halt::{Halt, RunStop, StopKind};
 use crate::walk::nobody::how_to_skip;
-use crate::walk::place::WalkPosition;
+use crate::walk::place::{WalkPosition, is_within};
 use crate::walk::progress::changes;
 use refloat_action::check::{CheckDepth, Prediction};
 use refloat_action::{ActionError, PreparedAction};
@@ -22,9 +22,15 @@ use refloat_runbook::{OnFailure, Step};
 use refloat_transport::{LinkError, LockTicket};
 
 use super::Preflight;
-use super::changes::ExcusingChanges;
 use super::lack::{EarlierRemedy, PreflightAnswers, StepObstacle, lacks};
 use super::requirements::RequirementsReport;
+
+/// An obstacle that refuses the run.
+struct Refusal {
+    why: Reason<String>,
+    /// Its step, unless nothing could let that step work.
+    overrulable: Option<String>,
+}
 
 /// Suffix of a note about a step that may not run on that host.
 const IF_IT_RUNS: &str = "; it matters only if the step runs there";
@@ -59,12 +65,19 @@ impl Preflight<'_> {
         }
         let next = self.ways_on(&against, &dropped);
         let dropped = dropped.into_iter().map(|(step, why)| Reason::new(ReasonCode::NoHosts, why).prefixed(step));
-        let Some(why) = Reason::join(against.into_iter().chain(unasked).chain(dropped)) else { return Ok(()) };
+        let Some(why) = Reason::join(against.into_iter().map(|one| one.why).chain(unasked).chain(dropped)) else {
+            return Ok(());
+        };
         Err(RunStop { next, ..RunStop::of(StopKind::Unready, why.prefixed("not ready")) }.into())
     }
 
-    fn ways_on(&self, _against: &[Reason<String>], dropped: &[(&str, String)]) -> Vec<String> {
+    fn ways_on(&self, against: &[Refusal], dropped: &[(&str, String)]) -> Vec<String> {
         let mut next = vec!["to see everything that is missing: `refloat check` with the same arguments".to_owned()];
+        let steps: IndexSet<&str> = against.iter().filter_map(|one| one.overrulable.as_deref()).collect();
+        if !steps.is_empty() {
+            let steps = Vec::from_iter(steps).join(" --overrule ");
+            next.push(format!("if you know that it will work, run again with --overrule {steps}"));
+        }
         if !dropped.is_empty() {
             let steps: Vec<&str> = dropped.iter().map(|(step, _)| *step).collect();
             next.push(how_to_skip(self.log.run().as_str(), &steps));
@@ -132,7 +145,7 @@ impl Preflight<'_> {
         coming: &[PlacedStep<'_>],
         new: &[bool],
         lock: Option<&LockTicket>,
-    ) -> Result<(Vec<Reason<String>>, IndexSet<String>), Halt> {
+    ) -> Result<(Vec<Refusal>, IndexSet<String>), Halt> {
         let asked = || coming.iter().zip(new).enumerate().filter(|(_, (_, new))| **new).map(|(n, (one, _))| (n, one));
         let RequirementsReport { lacks: mut unmet, notes, silent } =
             self.check_requirements(plan::needs(self.plan, asked().map(|(_, one)| one)), lock).await?;
@@ -142,14 +155,13 @@ impl Preflight<'_> {
         let is_new =
             |(n, lack): &(usize, StepObstacle<'_>)| new[*n] && self.hosts.link(&lack.of.placement.executor).is_some();
         let found =
-            lacks(coming, PreflightAnswers { unmet: &unmet, verdicts, is_root: &is_root }, ExcusingChanges::Possible)
-                .into_iter()
-                .filter(is_new);
+            lacks(coming, PreflightAnswers { unmet: &unmet, verdicts, is_root: &is_root }).into_iter().filter(is_new);
         let found: Vec<StepObstacle<'_>> = self.collisions(coming).chain(found.map(|(_, lack)| lack)).collect();
         let (mut against, mut perhaps) = (IndexMap::new(), notes);
         let mut done: IndexMap<(&str, &str, Option<u32>), bool> = IndexMap::new();
-        let mut candidates: IndexMap<&PendingPick, IndexMap<&str, Reason<String>>> = IndexMap::new();
-        for StepObstacle { of, why, unless, .. } in found {
+        let mut candidates: IndexMap<&PendingPick, IndexMap<&str, Refusal>> = IndexMap::new();
+        let overruled = self.log.with_state(|state| state.header().overrule.clone());
+        for StepObstacle { of, why, unless, missing, .. } in found {
             let key =
                 (of.step.path.as_str(), of.placement.subject.as_str(), of.items.as_ref().map(|items| items.index));
             let is_done = match done.get(&key) {
@@ -161,6 +173,8 @@ impl Preflight<'_> {
             if is_done {
                 continue;
             }
+            let can_overrule = missing.is_some() && why.code != Some(ReasonCode::Locked);
+            let refusal = Refusal { why: why.clone(), overrulable: can_overrule.then(|| of.step.path.clone()) };
             match unless {
                 EarlierRemedy::Expected => {}
                 // a run often makes the file that it fetches
@@ -168,14 +182,13 @@ impl Preflight<'_> {
                 // a step often installs the program that proves it
                 EarlierRemedy::Perhaps(step) if step == of.step.path => {}
                 EarlierRemedy::Perhaps(step) => drop(perhaps.insert(format!("{why}; `{step}` may change that"))),
-                EarlierRemedy::No if of.certain => drop(against.insert(why.to_string(), why)),
+                EarlierRemedy::No if can_overrule && overruled.iter().any(|step| is_within(&of.step.path, step)) => {
+                    perhaps.insert(format!("{why}; overruled"));
+                }
+                EarlierRemedy::No if of.certain => drop(against.insert(why.to_string(), refusal)),
                 EarlierRemedy::No => {
                     if let Some(choice) = &of.if_picked {
-                        candidates
-                            .entry(choice)
-                            .or_default()
-                            .entry(&of.placement.subject)
-                            .or_insert_with(|| why.clone());
+                        candidates.entry(choice).or_default().entry(&of.placement.subject).or_insert(refusal);
                     }
                     perhaps.insert(format!("{why}{IF_IT_RUNS}"));
                 }
@@ -185,9 +198,9 @@ impl Preflight<'_> {
         for (choice, blocked) in candidates {
             // every candidate is blocked, so the obstacle is certain
             if choice.hosts.iter().all(|host| blocked.contains_key(host.as_str()) || cannot(choice, host)) {
-                for why in blocked.into_values() {
-                    perhaps.shift_remove(&format!("{why}{IF_IT_RUNS}"));
-                    against.insert(why.to_string(), why);
+                for refusal in blocked.into_values() {
+                    perhaps.shift_remove(&format!("{}{IF_IT_RUNS}", refusal.why));
+                    against.insert(refusal.why.to_string(), refusal);
                 }
             }
         }

@@ -5,4 +5,5 @@ mod from;
 mod limit;
 mod optional;
 mod path_digest;
+mod refusals;
 mod step;

@@ -50,6 +50,8 @@ pub fn opened(run: &str) -> RunHeader {
         commit: None,
         folder: None,
         from: None,
+        overrule: Vec::new(),
+        skip: Vec::new(),
         approvers: None,
         diagnosis: None,
         locks: None,
