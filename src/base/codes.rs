@@ -87,6 +87,7 @@ pub const CODES: &[DiagnosticCode] = &[
     error("braces-in-expression", "an expression has braces"),
     error("branches-differ", "the branches of a block end in different places, such as inside a quote"),
     error("case", "an id is not kebab-case, or a name is not snake_case"),
+    warning("continue-after-no", "a gate has `on_failure: continue`, but a no ends the run"),
     warning("copy-is-old", "the built-in runbook has changed since it was copied"),
     warning("cron-seconds", "a schedule has more than five fields, so the first is seconds"),
     error("cut-by-comment", "a `#` cuts a value short"),

@@ -8,6 +8,7 @@ mod allowed_fields;
 mod applies_to;
 mod approvers;
 mod bind;
+mod consent;
 mod default_hosts;
 mod diagnose;
 mod ending;

@@ -5,6 +5,7 @@ pub(super) mod approval;
 pub mod approval_socket;
 pub(super) mod briefing;
 mod fit;
+mod own_question;
 pub(super) mod parts;
 
 use std::time::Duration;

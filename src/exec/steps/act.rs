@@ -50,6 +50,7 @@ impl Run {
             return Ok(StepSuccess::Skipped(why));
         }
         if !fresh.is_empty() && action.effect() != RerunEffect::Reads {
+            Box::pin(self.require_consent(at, step)).await?;
             Box::pin(self.gates().approve_first_change(at, step)).await?;
         }
         let hosts = [begun, new].concat();

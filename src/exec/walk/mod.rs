@@ -180,8 +180,10 @@ impl Run {
             return Err((path, stop.into()));
         }
         let written = on_failure(step);
-        let decided =
-            self.prompts().ask_on_failure(at, written, Some(&step.path), &path, &stop, step.needs_approval()).await;
+        // nothing goes on after a no, or after a question without an answer
+        let is_declined = stop.reason.code == Some(ReasonCode::GateRefused);
+        let is_final = is_declined || step.needs_approval();
+        let decided = self.prompts().ask_on_failure(at, written, Some(&step.path), &path, &stop, is_final).await;
         let decided = decided.map_err(|error| (path.clone(), error.into()))?;
         let group = matches!(step.body, StepBody::Group(_));
         let about_hosts = group && step.hosts.is_some();
@@ -194,7 +196,7 @@ impl Run {
                     Err(error) => Err((path, error.into())),
                 }
             }
-            Some(OnFailure::Continue) if stop.kind != StopKind::Cancelled => {
+            Some(OnFailure::Continue) if stop.kind != StopKind::Cancelled && !is_declined => {
                 if !matches!(step.body, StepBody::Gather(_)) {
                     outputs::keep_failure(self.redactor(), at, step, &stop);
                 }

@@ -1,6 +1,5 @@
 //! Warns about valid constructs that are probably mistakes. Each lint can be allowed in place by name.
 
-use std::collections::HashSet;
 use std::sync::{Arc, LazyLock};
 
 use regex::Regex;
@@ -19,6 +18,7 @@ pub(super) fn check(runbook: &Runbook, part: bool, sources: &Sources, diags: &Di
     let lints = Lints { sources, diags };
     for step in runbook.own_steps() {
         lints.habits(step);
+        lints.continue_after_no(step);
         lints.shown_secret(step);
         lints.old_evidence(runbook, step);
         lints.early_restart(runbook, step);
@@ -145,6 +145,18 @@ impl Lints<'_> {
                 .label("same answer as before")
                 .and(asked.id.span, "reads only the outputs of earlier steps")
                 .help("add a probe to the guard");
+        }
+    }
+
+    fn continue_after_no(&self, step: &Step) {
+        if let (StepBody::Gate(_), Some(policy)) = (&step.body, &step.on_failure)
+            && policy.value == crate::OnFailure::Continue
+            && step.verify.is_empty()
+            && step.done_when.is_empty()
+        {
+            self.diags
+                .warning("continue-after-no", policy.span, "a run never goes on after a no")
+                .help("remove `on_failure`; to offer a choice, use `ask`, and `when` on the later steps");
         }
     }
 
@@ -296,33 +308,18 @@ impl Lints<'_> {
         }
     }
 
-    /// Before its first change, a destructive runbook asks for a confirmation or checks its guards again.
+    /// refloat's own question cannot say what is lost.
     fn unguarded(&self, runbook: &Runbook) {
-        let mut evidence = HashSet::new();
-        for step in runbook.all_steps() {
-            // one that may be skipped asks nobody
-            if matches!(&step.body, StepBody::Gate(gate) if !gate.optional) && step.when.is_empty() {
-                return;
-            }
-            if !step.still.is_empty() {
-                evidence.insert(step.path.as_str());
-            }
-            let StepBody::Action(action) = &step.body else { continue };
-            let mut around = step.path.match_indices('/').map(|(at, _)| &step.path[..at]).chain([step.path.as_str()]);
-            let within = around.any(|path| evidence.contains(path));
-            if action.effect() == RerunEffect::Reads || within || step.flow.terminal {
-                continue;
-            }
-            self.diags
-                .warning(
-                    "destructive-unguarded",
-                    step.id.span,
-                    format!("`{}` changes hosts without a confirmation", step.id.value),
-                )
-                .and(runbook.risk.span, "changes cannot be undone")
-                .help("add a `confirm` step before it, or `still:` with the steps that check that it is safe");
-            return;
-        }
+        let mut unasked = runbook.all_steps().into_iter().take_while(|step| !step.always_asks());
+        let Some(step) = unasked.find(|step| runbook.needs_consent(step)) else { return };
+        self.diags
+            .warning(
+                "destructive-unguarded",
+                step.id.span,
+                format!("`{}` changes hosts without a confirmation", step.id.value),
+            )
+            .and(runbook.risk.span, "so refloat asks a question of its own")
+            .help("add a `confirm` step before it that says what is lost");
     }
 }
 

@@ -124,6 +124,12 @@ fn a_destructive_runbook_asks_before_its_first_change() {
     assert_eq!(of(&format!("{safe}{act}")), ["destructive-unguarded @act"], "asked once, and not again");
     assert_eq!(of(&format!("  - id: ok\n    confirm: {{ message: ok }}\n{act}")), ["irreversible-unguarded @act"]);
     assert_eq!(of(&format!("{safe}  - id: ok\n    confirm: {{ message: ok }}\n{act}")), [""; 0]);
-    assert_eq!(of(&format!("{safe}  - id: act\n    hosts: web\n    still: [ safe ]\n    run: rm /a\n")), [""; 0]);
+    let still = format!("{safe}  - id: act\n    hosts: web\n    still: [ safe ]\n    run: rm /a\n");
+    assert_eq!(of(&still), ["destructive-unguarded @act"]);
+    assert_eq!(
+        of(&format!("{still}  - id: ok\n    confirm: {{ message: ok }}\n")),
+        [""; 0],
+        "it prepares the question"
+    );
     assert_eq!(of("  - id: look\n    hosts: web\n    http: { url: \"http://a\" }\n"), [""; 0], "it only reads");
 }
