@@ -97,6 +97,7 @@ pub const CODES: &[DiagnosticCode] = &[
     error("duplicate-key", "a key is defined twice"),
     error("empty-text", "the file is empty"),
     error("empty-value", "a key that limits or checks a step has no value"),
+    mistake("env-conflict", "a used runbook has its own value for a variable of its caller's `env`"),
     error("env-name", "the name of an environment variable is invalid"),
     warning(
         "escapes-approval",
@@ -186,7 +187,7 @@ pub const CODES: &[DiagnosticCode] = &[
     error("not-on-group", "a key cannot be used on a group"),
     error("not-on-this", "a key cannot be used here"),
     error("not-parallel", "a step cannot run at the same time as others"),
-    warning("not-passed-on", "a key of a group does not apply to a used runbook"),
+    mistake("not-passed-on", "a key of a group does not apply to a used runbook"),
     error("not-renderable", "a template fails with these values"),
     error("not-snake-case", "the name of a var is not snake_case"),
     error("not-together", "two keys cannot be used together"),

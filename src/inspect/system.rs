@@ -18,6 +18,8 @@ pub const KNOWN_AS: &str = "known_as";
 /// A product. The fields of its types are the names that runbooks see.
 pub trait System: Sized + Sync + 'static {
     const NAME: &'static str;
+    /// The beginnings of the environment variables by which its programs find a cluster.
+    const VARIABLES: &'static [&'static str];
     /// The values of `require`.
     const WAYS: &'static [(&'static str, Self::Way)];
 
@@ -178,6 +180,8 @@ pub struct InspectionOutput {
 
 pub trait AnySystem: Sync {
     fn name(&self) -> &'static str;
+    /// Whether an environment variable can lead its programs to another cluster.
+    fn chooses_cluster(&self, variable: &str) -> bool;
     fn names(&self) -> SystemNames;
     /// All reasons for which a way may be refused, by their hazards.
     fn reasons(&self, way: &str) -> Vec<ListedReason>;
@@ -277,6 +281,10 @@ async fn output<S: System>(request: &InspectionRequest<'_, S>) -> (InspectionOut
 impl<S: System> AnySystem for S {
     fn name(&self) -> &'static str {
         S::NAME
+    }
+
+    fn chooses_cluster(&self, variable: &str) -> bool {
+        S::VARIABLES.iter().any(|start| variable.starts_with(start))
     }
 
     fn reasons(&self, way: &str) -> Vec<ListedReason> {

@@ -495,10 +495,10 @@ fn need(PlacedStep { step, placement, user, .. }: &PlacedStep<'_>, name: String,
         Some(_) => cwd(step, placement, scope).map(Some),
         None => Some(project_folder(placement, user.as_deref(), scope)),
     };
-    Some(match (name.find('/'), step.surroundings.env.get("PATH")) {
+    Some(match (name.find('/'), scope.env_of(step).get("PATH")) {
         (Some(0), _) | (None, None) => NeedKind::Program(name),
         (Some(_), _) => NeedKind::Program(below(folder()?.as_deref(), name)),
-        (None, Some(path)) => {
+        (None, Some((path, scope))) => {
             match path.render_unless_null(&HostValues::new(scope, Some(&placement.subject), None)).ok()? {
                 Some(path) => {
                     NeedKind::ProgramIn(name, Some(path).filter(|path| !path.secret).and_then(|path| known(path).ok())?)

@@ -9,8 +9,10 @@ use indexmap::IndexMap;
 
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_inventory::{HostName, Selector};
-use refloat_runbook::{HOSTS, Param, PartArgument, Runbook, TemplateFiles, UseStep, ValueError, ValueType};
-use refloat_template::{EvalError, Value};
+use refloat_runbook::{
+    HOSTS, Param, PartArgument, Runbook, Step, TemplateFiles, UseStep, ValueError, ValueType, names_in,
+};
+use refloat_template::{EvalError, Text, Value};
 
 use super::{HostValues, Plan, RunScope};
 
@@ -113,6 +115,25 @@ impl RunScope {
     fn part_of(&self, path: &str) -> String {
         let around = self.plan().runbook.parts().filter(|(step, ..)| step.encloses(path));
         around.map(|(step, ..)| step.path.as_str()).max_by_key(|part| part.len()).unwrap_or_default().to_owned()
+    }
+
+    /// The variables of a step, each with the scope in which it is written: those of the steps that use its runbook, and its own.
+    pub fn env_of<'a>(&'a self, step: &'a Step) -> IndexMap<&'a str, (&'a Text, Self)> {
+        let mut all = IndexMap::new();
+        if !self.part.is_empty() {
+            for (user, _, book) in self.plan().runbook.parts().filter(|(user, ..)| user.encloses(&step.path)) {
+                let outside = self.around(&user.path);
+                // what one recovery has read of its servers says nothing about those of another
+                let has_own_readings = outside.book().inspects() && book.books().any(Runbook::inspects);
+                for (name, text) in &user.surroundings.env {
+                    if !has_own_readings || names_in(text, "outputs").next().is_none() {
+                        all.insert(name.as_str(), (text, outside.same()));
+                    }
+                }
+            }
+        }
+        all.extend(step.surroundings.env.iter().map(|(name, text)| (name.as_str(), (text, self.same()))));
+        all
     }
 
     /// Prefixes a name with the current part, making it unique across parts.

@@ -65,7 +65,9 @@ pub fn surroundings(step: &Step, placement: &Placement, scope: &RunScope) -> Res
         None => default_user(placement, scope),
     };
     let mut login = StepLogin { user, give_up_after: written.give_up_after, ..StepLogin::default() };
-    for (name, template) in &written.env {
+    for (name, (template, scope)) in scope.env_of(step) {
+        let name = name.to_owned();
+        let view = HostValues::new(&scope, Some(&placement.subject), None);
         if let Some(value) = template.render_unless_null(&view)? {
             let selects = value.text.starts_with('/') || value.text.contains("://") || value.text.contains('*');
             let value =
@@ -248,19 +250,19 @@ fn context(action: &dyn Action, step: &Step, scope: Option<&dyn Scope>) -> Strin
 
 /// Formats the cwd, environment and stdin of a command. Text with a secret has only placeholders.
 pub(super) fn sent_along(action: &dyn Action, step: &Step, host: Option<&str>, scope: &RunScope) -> Option<String> {
-    let (stdin, view) = (action.invoked()?.stdin, HostValues::new(scope, host, None));
-    let line = |(label, text): (String, &Text)| {
-        let shown = match text.render_unless_null(&view) {
+    let stdin = action.invoked()?.stdin;
+    let line = |(label, text, scope): (String, &Text, RunScope)| {
+        let shown = match text.render_unless_null(&HostValues::new(&scope, host, None)) {
             Ok(None) => return None,
             Ok(Some(open @ RenderedText { secret: false, .. })) if !step.sensitive => open.sketched().text,
             _ => SketchScope::default().of(text.source()),
         };
         Some(label + shown.trim_end())
     };
-    let cwd = step.surroundings.cwd.iter().map(|text| ("cwd: ".to_owned(), text));
-    let env = step.surroundings.env.iter().map(|(name, text)| (format!("env: {name}="), text));
-    let lines: Vec<String> =
-        cwd.chain(env).chain(stdin.map(|text| ("stdin: ".to_owned(), text))).filter_map(line).collect();
+    let cwd = step.surroundings.cwd.iter().map(|text| ("cwd: ".to_owned(), text, scope.same()));
+    let env = scope.env_of(step).into_iter().map(|(name, (text, scope))| (format!("env: {name}="), text, scope));
+    let stdin = stdin.map(|text| ("stdin: ".to_owned(), text, scope.same()));
+    let lines: Vec<String> = cwd.chain(env).chain(stdin).filter_map(line).collect();
     (!lines.is_empty()).then(|| lines.join("\n"))
 }
 

@@ -165,7 +165,7 @@ fn without_effect(step: &Step, tree: &Tree, diags: &Diagnostics) {
         }
     }
     if let Some(part) = part_in(step) {
-        for key in ["sudo", "env", "cwd", "timeout", "idle_timeout", "give_up_after", "run_on"] {
+        for key in ["sudo", "cwd", "timeout", "idle_timeout", "give_up_after", "run_on"] {
             if let Some(span) = text::key_span(tree, key) {
                 diags
                     .warning(
@@ -214,7 +214,7 @@ fn fields(step: &Step) -> Vec<(&'static str, bool, Option<&'static str>)> {
     let in_group = |what: &'static str| part.then_some(what);
     vec![
         ("sudo", surrounded || step.inspection().is_some(), None),
-        ("env", surrounded, None),
+        ("env", surrounded || part, None),
         ("cwd", surrounded, None),
         ("timeout", action || gate || group, time(body)),
         (

@@ -44,7 +44,7 @@ impl Runbook {
             || self.params.get(HOSTS).is_some_and(|param| param.limits.kind.value.is_target())
     }
 
-    /// Gives each `use` only what its own step says. Plans before format 5 began so, and their undo must meet the same hosts.
+    /// Gives each `use` only its own `hosts`, and no `env`. Plans before format 5 began so, and their undo must meet the same hosts.
     pub fn without_inheritance(mut self) -> Self {
         disinherit(&mut self.steps);
         self
@@ -57,6 +57,7 @@ fn disinherit(steps: &mut [Step]) {
         match &mut step.body {
             StepBody::Group(members) => disinherit(members),
             StepBody::Use(uses) => {
+                step.surroundings.env.clear();
                 if !step.names_hosts {
                     uses.hosts = None;
                 }

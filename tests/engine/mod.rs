@@ -27,4 +27,5 @@ mod signals;
 pub mod stored;
 mod symptom_stays;
 mod terminal;
+mod used_env;
 mod watch;

@@ -102,9 +102,12 @@ fn place(host: &str, command: &HostCommand) -> String {
 
 /// The question that has a person run the command.
 fn task(at: &WalkPosition, step: &Step, attempt: &Attempt, command: &HostCommand, text: &str) -> OperatorQuestion {
-    let view = HostValues::new(&at.scope, Some(&attempt.placement.subject), None);
+    let env = at.scope.env_of(step);
     let is_secret = |name: &str| {
-        step.surroundings.env.get(name).is_none_or(|text| text.render(&view).is_ok_and(|rendered| rendered.secret))
+        env.get(name).is_none_or(|(text, scope)| {
+            text.render(&HostValues::new(scope, Some(&attempt.placement.subject), None))
+                .is_ok_and(|rendered| rendered.secret)
+        })
     };
     let line = to_copy(command, text, is_secret);
     OperatorQuestion {

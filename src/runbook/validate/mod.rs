@@ -182,8 +182,10 @@ impl Check<'_> {
         self.transfers(step);
         self.around(step);
         self.still(self.known.runbook(), step);
-        // these are of each host that anything is asked of, also in a step that is about none; a part has its own
-        if !matches!(step.body, StepBody::Use(_)) {
+        // these are of each host that anything is asked of, also in a step that is about none; a part takes only `env`
+        if let StepBody::Use(uses) = &step.body {
+            self.passed_env(step, uses);
+        } else {
             step.surroundings.texts(&mut |text| self.texts.check(text, &self.known, &NameScope::host()));
         }
         self.labels_around(step);

@@ -1,8 +1,8 @@
 //! Checks `use` steps: the part gets the inputs it needs, and stays within the declarations of the calling runbook.
 
-use crate::{HOSTS, Runbook, UseStep};
+use crate::{HOSTS, Runbook, Step, UseStep, names_in};
 use refloat_base::nearest::nearest;
-use refloat_template::DataTemplate;
+use refloat_template::{DataTemplate, Text};
 
 use super::Check;
 use super::names::NameScope;
@@ -39,6 +39,43 @@ impl Check<'_> {
                 .error("risk", uses.runbook.span, message)
                 .and(own.risk.span, "declared here")
                 .help(format!("write `risk: {}`", book.risk.value.word()));
+        }
+    }
+
+    /// Checks the variables that a used runbook gets from its caller. None may be overruled there, or lead a recovery elsewhere.
+    pub(super) fn passed_env(&self, step: &Step, uses: &UseStep) {
+        for text in step.surroundings.env.values() {
+            self.texts.check(text, &self.known, &NameScope::host());
+        }
+        let Some(book) = &uses.book else { return };
+        let inside = book.all_steps();
+        let systems: Vec<_> = inside.iter().filter_map(|inner| Some(inner.inspection()?.system)).collect();
+        // each of two recoveries reads the settings of its own servers
+        if !systems.is_empty() && self.known.runbook().inspects() {
+            return;
+        }
+        for (name, text) in &step.surroundings.env {
+            let overrules = |own: &&Text| {
+                let is_passed = names_in(*own, "params").any(|param| uses.params.contains_key(param));
+                own.source().value != text.source().value && !is_passed
+            };
+            let leads_elsewhere = systems.iter().any(|system| system.chooses_cluster(name));
+            // a recovery has its own way to its programs and logins
+            let is_harmless = !systems.is_empty() && (name == "PATH" || is_login(name));
+            let own = inside.iter().filter_map(|inner| inner.surroundings.env.get(name)).find(overrules);
+            let used = &book.name.value;
+            let message = match own {
+                _ if is_harmless => continue,
+                _ if leads_elsewhere => format!("`{name}` could send `{used}` to another cluster than it has read"),
+                Some(_) => format!("`{used}` has its own value for `{name}`"),
+                None => continue,
+            };
+            self.diags
+                .warning("env-conflict", text.source().span, message)
+                .and(uses.runbook.span, "it gets the `env` of this step")
+                .help(
+                    "set the variable only on your own steps, and choose by a param or the hosts of the used runbook",
+                );
         }
     }
 
@@ -90,4 +127,8 @@ fn is_literal(data: &DataTemplate) -> bool {
     let mut literal = true;
     data.texts(&mut |text| literal &= !text.source().value.contains("{{"));
     literal
+}
+
+fn is_login(variable: &str) -> bool {
+    variable.ends_with("TOKEN") || variable.ends_with("PASSWORD")
 }

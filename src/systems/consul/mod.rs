@@ -44,6 +44,7 @@ impl Recoverable for Consul {
 
 impl System for Consul {
     const NAME: &'static str = "consul";
+    const VARIABLES: &'static [&'static str] = &["CONSUL_"];
     const WAYS: &'static [(&'static str, ConsulWay)] = inputs::WAYS;
 
     type Way = ConsulWay;

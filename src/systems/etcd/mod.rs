@@ -40,6 +40,7 @@ impl Recoverable for Etcd {
 
 impl System for Etcd {
     const NAME: &'static str = "etcd";
+    const VARIABLES: &'static [&'static str] = &["ETCD"];
     const WAYS: &'static [(&'static str, EtcdWay)] = inputs::WAYS;
 
     type Way = EtcdWay;

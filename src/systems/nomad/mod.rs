@@ -37,6 +37,7 @@ impl Recoverable for Nomad {
 
 impl System for Nomad {
     const NAME: &'static str = "nomad";
+    const VARIABLES: &'static [&'static str] = &["NOMAD_"];
     const WAYS: &'static [(&'static str, NomadWay)] = inputs::WAYS;
 
     type Way = NomadWay;

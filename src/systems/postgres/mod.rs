@@ -35,6 +35,7 @@ impl Recoverable for Postgres {
 
 impl System for Postgres {
     const NAME: &'static str = "postgres";
+    const VARIABLES: &'static [&'static str] = &["PG", "PATRONI", "DCS_URL"];
     const WAYS: &'static [(&'static str, PostgresWay)] = inputs::WAYS;
 
     type Way = PostgresWay;

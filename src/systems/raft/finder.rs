@@ -159,6 +159,7 @@ struct Search<S>(PhantomData<S>);
 
 impl<S: MemberFinder> System for Search<S> {
     const NAME: &'static str = S::NAME;
+    const VARIABLES: &'static [&'static str] = S::VARIABLES;
     const WAYS: &'static [(&'static str, ())] = &[(WAY, ())];
 
     type Way = ();
@@ -234,6 +235,10 @@ impl<S: MemberFinder> AnySystem for WithMembers<S> {
         names.ways.push(WAY);
         names.cluster.learn(&json!(Found::default()));
         names
+    }
+
+    fn chooses_cluster(&self, variable: &str) -> bool {
+        self.0.chooses_cluster(variable)
     }
 
     fn reasons(&self, way: &str) -> Vec<ListedReason> {

@@ -37,6 +37,7 @@ impl Recoverable for Vault {
 
 impl System for Vault {
     const NAME: &'static str = "vault";
+    const VARIABLES: &'static [&'static str] = &["VAULT_", "BAO_"];
     const WAYS: &'static [(&'static str, VaultWay)] = inputs::WAYS;
 
     type Way = VaultWay;
