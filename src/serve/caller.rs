@@ -54,6 +54,26 @@ impl Grant {
         Self { role, area: None, inventory: None }
     }
 
+    /// What both allow, if anything.
+    fn common_with(&self, other: &Self) -> Option<Self> {
+        let role = if other.role.includes(self.role) {
+            self.role
+        } else if self.role.includes(other.role) {
+            other.role
+        } else {
+            AccessRole::View
+        };
+        let conflict = |one: &Option<String>, two: &Option<String>| one.is_some() && two.is_some() && one != two;
+        if conflict(&self.area, &other.area) || conflict(&self.inventory, &other.inventory) {
+            return None;
+        }
+        Some(Self {
+            role,
+            area: self.area.clone().or_else(|| other.area.clone()),
+            inventory: self.inventory.clone().or_else(|| other.inventory.clone()),
+        })
+    }
+
     fn covers(&self, scope: &AccessScope) -> bool {
         let on_hosts = |own: &String| match &scope.hosts {
             Hosts::Inventory(name) => name == own,
@@ -128,6 +148,16 @@ impl Caller {
         }
     }
 
+    /// Keeps only the groups and roles that `limit` has too.
+    pub(crate) fn narrow_to(&mut self, limit: &Self) {
+        self.groups.retain(|group| limit.groups.contains(group));
+        let narrowed = |grant: Grant| {
+            let parts: Vec<Grant> = limit.grants.iter().filter_map(|other| grant.common_with(other)).collect();
+            if parts.contains(&grant) { vec![grant] } else { parts }
+        };
+        self.grants = std::mem::take(&mut self.grants).into_iter().flat_map(narrowed).collect();
+    }
+
     pub fn may(&self, role: AccessRole, scope: &AccessScope) -> bool {
         self.grants.iter().any(|grant| grant.covers(scope) && grant.role.includes(role))
     }
@@ -156,5 +186,38 @@ impl Caller {
         let area = if area.is_empty() { "all areas".to_owned() } else { format!("the area `{area}`") };
         let message = format!("{name} lacks the role `{role}` in {area}{hosts}; roles are set in serve.yaml");
         Err(HttpProblem::new(StatusCode::FORBIDDEN, message))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::AccessRole::{Approve, Check, Run, View};
+    use super::*;
+
+    #[test]
+    fn a_narrowed_caller_may_do_what_both_may() {
+        let places = || [None, Some("a".to_owned()), Some("b".to_owned())];
+        let mut callers = Vec::new();
+        for role in [View, Check, Approve, Run] {
+            for area in places() {
+                for inventory in places() {
+                    let grants = vec![Grant { role, area: area.clone(), inventory }];
+                    callers.push(Caller { grants, ..Caller::reader() });
+                }
+            }
+        }
+        let scopes = [AccessScope::on("a/x", "a"), AccessScope::on("b/x", "a"), AccessScope::elsewhere("a/x")];
+        for before in &callers {
+            for limit in &callers {
+                let mut narrowed = before.clone();
+                narrowed.narrow_to(limit);
+                for (role, scope) in
+                    AccessRole::ALL.into_iter().flat_map(|role| scopes.iter().map(move |on| (role, on)))
+                {
+                    let both = before.may(role, scope) && limit.may(role, scope);
+                    assert_eq!(narrowed.may(role, scope), both, "{before:?} {limit:?} {role:?} {scope:?}");
+                }
+            }
+        }
     }
 }

@@ -1,4 +1,7 @@
-//! Follows `serve.yaml` while the server runs. A file with a mistake changes nothing.
+//! Follows `serve.yaml` while the server runs.
+//!
+//! An invalid file gives nothing, but it takes away the logins and roles that it no longer has: a mistake elsewhere must not keep
+//! a stolen token alive. A file that is empty or no YAML may be half written, and changes nothing.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -37,6 +40,8 @@ const LOOK_EVERY: Duration = Duration::from_millis(400);
 /// A refused file is read again, since the cause may lie in another: a runbook, or a secret.
 const RETRY_AFTER: Duration = Duration::from_secs(10);
 
+const KEPT: &str = "the last valid settings stay in use, without the logins and roles that were removed";
+
 /// Why a file is not used.
 #[derive(Debug, thiserror::Error)]
 enum Refusal {
@@ -53,6 +58,8 @@ pub struct LiveSettings {
     current: watch::Sender<Arc<ServeSettings>>,
     /// Why the file, as it is now, is not used.
     refused: Mutex<Option<String>>,
+    /// What could be read of the last file that was refused, if none was accepted since.
+    limit: Mutex<Option<Arc<ServeSettings>>>,
     asked: Notify,
 }
 
@@ -60,12 +67,24 @@ impl LiveSettings {
     /// The file need not exist yet.
     pub fn new(file: PathBuf, settings: Arc<ServeSettings>) -> Self {
         let current = watch::Sender::new(Arc::clone(&settings));
-        Self { file, at_start: settings, current, refused: Mutex::default(), asked: Notify::new() }
+        Self {
+            file,
+            at_start: settings,
+            current,
+            refused: Mutex::default(),
+            limit: Mutex::default(),
+            asked: Notify::new(),
+        }
     }
 
     /// The last valid settings.
     pub fn current(&self) -> Arc<ServeSettings> {
         Arc::clone(&self.current.borrow())
+    }
+
+    /// The settings of a newer file that is invalid. They only limit who may do what.
+    pub fn limit(&self) -> Option<Arc<ServeSettings>> {
+        self.limit.lock().clone()
     }
 
     pub fn subscribe(&self) -> watch::Receiver<Arc<ServeSettings>> {
@@ -81,9 +100,7 @@ impl LiveSettings {
     pub fn notice(&self) -> Option<String> {
         let file = self.file.file_name().unwrap_or_default().display();
         if !self.is_valid() {
-            return Some(format!(
-                "{file} is invalid, so the last valid settings stay in use. The server's log says why."
-            ));
+            return Some(format!("{file} is invalid, so {KEPT}. The server's log says why."));
         }
         let mut waiting = changed(&self.at_start, &self.current());
         waiting.retain(|key| !RELOADED.contains(&key.as_str()));
@@ -114,12 +131,25 @@ impl LiveSettings {
     }
 
     fn apply(&self, logins: &Logins) -> Result<(), Refusal> {
-        let settings = read(&self.file, &self.current())?;
+        let (settings, errors) = read(&self.file, &self.current())?;
+        let settings = Arc::new(settings);
         let keys = changed(&self.current(), &settings);
-        if !keys.is_empty() {
-            logins.replace(&settings)?;
-            self.current.send_replace(Arc::new(settings));
+        let accepted = if !errors.is_empty() {
+            Err(Refusal::Invalid(errors))
+        } else if keys.is_empty() && self.limit().is_none() {
+            Ok(())
+        } else {
+            logins.replace(&settings).map_err(Refusal::from)
+        };
+        if accepted.is_err() {
+            logins.limit(&settings);
+            *self.limit.lock() = Some(settings);
+            return accepted;
         }
+        if !keys.is_empty() {
+            self.current.send_replace(settings);
+        }
+        *self.limit.lock() = None;
         let was_refused = self.refused.lock().take().is_some();
         if was_refused || !keys.is_empty() {
             tracing::info!("reloaded {}", self.file.display());
@@ -132,28 +162,36 @@ impl LiveSettings {
     fn record(&self, refusal: Option<Refusal>) {
         let Some(why) = refusal.map(|refusal| refusal.to_string()) else { return };
         if self.refused.lock().replace(why.clone()).as_ref() != Some(&why) {
-            tracing::warn!("{} is invalid, so the last valid settings stay in use: {why}", self.file.display());
+            tracing::warn!("{} is invalid, so {KEPT}: {why}", self.file.display());
         }
     }
 }
 
-fn read(file: &Path, before: &ServeSettings) -> Result<ServeSettings, Refusal> {
-    let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-    let settings = ServeSettings::read(file, &mut sources, &diags);
-    // an area that lost its last runbook must not block this edit, which may revoke a user's access
-    let is_stale = |error: &Diagnostic| {
-        let area = settings.as_ref().and_then(|settings| settings.area_at(error));
-        area.is_some_and(|area| before.areas().any(|known| known.value == area))
+/// The settings of a file that is YAML, as far as they can be read, and their mistakes.
+fn read(file: &Path, before: &ServeSettings) -> Result<(ServeSettings, Vec<String>), Refusal> {
+    let mut sources = Sources::default();
+    let diags = Diagnostics::new();
+    let tree = match ServeSettings::parse(file, &mut sources, &diags) {
+        Some(tree) if !diags.has_errors() => tree,
+        _ => return Err(Refusal::Invalid(errors_in_words(diags.into_sorted(), &sources))),
     };
+    let settings = ServeSettings::decode(&tree, &diags);
+    let mut findings = diags.into_sorted();
+    let Some(settings) = settings else { return Err(Refusal::Invalid(errors_in_words(findings, &sources))) };
+    // an area that lost its last runbook must not block this edit
+    findings
+        .retain(|error| !settings.area_at(error).is_some_and(|area| before.areas().any(|known| known.value == area)));
+    Ok((settings, errors_in_words(findings, &sources)))
+}
+
+fn errors_in_words(findings: Vec<Diagnostic>, sources: &Sources) -> Vec<String> {
     let words = |error: Diagnostic| {
         let line =
             error.span.filter(|span| !span.is_nowhere()).map(|span| format!("line {}: ", sources.position(span).0));
         let help = error.help.map(|help| format!(" ({help})"));
         format!("{}{}{}", line.unwrap_or_default(), error.message, help.unwrap_or_default())
     };
-    let errors = diags.into_sorted().into_iter().filter(|one| one.severity == Severity::Error && !is_stale(one));
-    let errors: Vec<String> = errors.map(words).collect();
-    settings.filter(|_| errors.is_empty()).ok_or(Refusal::Invalid(errors))
+    findings.into_iter().filter(|one| one.severity == Severity::Error).map(words).collect()
 }
 
 /// The keys that were added, removed or changed.

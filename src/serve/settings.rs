@@ -75,12 +75,19 @@ pub struct ServeSettings {
 impl ServeSettings {
     /// Decodes and validates a file. The result is complete only if `diags` has no error.
     pub fn read(file: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<Self> {
+        Self::decode(&Self::parse(file, sources, diags)?, diags)
+    }
+
+    pub(crate) fn parse(file: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<Tree> {
         let file = project::read(file, sources, diags)?;
         let tree = text::parse(file, &sources.get(file).text, diags);
         notify::hide_secrets(file, sources);
-        let tree = tree?;
+        tree
+    }
+
+    pub(crate) fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Self> {
         let written = tree.entries().iter().map(|(key, value)| (key.value.clone(), digest(value))).collect();
-        let mut settings = Self { written, ..text::decode(&tree, diags)? };
+        let mut settings = Self { written, ..text::decode(tree, diags)? };
         let healthy = settings.watch.and_then(|watch| watch.healthy);
         settings.watches_all = healthy.is_some_and(|time| !diags.allows("no-recovery", Some(time.span)));
         validate(&settings, diags);

@@ -36,6 +36,11 @@ impl Logins {
         Ok(())
     }
 
+    /// Takes away each login and role that an invalid file no longer has, until the next call or [`Self::replace`].
+    pub fn limit(&self, invalid: &ServeSettings) {
+        self.people.send_replace(Arc::new(self.people().limited_by(invalid)));
+    }
+
     pub(super) fn people(&self) -> Arc<AllowedUsers> {
         Arc::clone(&self.people.borrow())
     }

@@ -17,6 +17,7 @@ use refloat_base::digest::Digest;
 use refloat_text::Sp;
 
 /// The users and tokens that the settings allow.
+#[derive(Clone)]
 pub struct AllowedUsers {
     pub users: IndexMap<String, UserSettings>,
     pub accepts_links: bool,
@@ -27,6 +28,8 @@ pub struct AllowedUsers {
     reserved: Vec<String>,
     stamp: Option<Digest>,
     rules: Vec<AccessRule>,
+    /// Those of a newer file that is invalid. Nobody has more than they have there.
+    limit: Option<Box<Self>>,
 }
 
 impl AllowedUsers {
@@ -45,7 +48,26 @@ impl AllowedUsers {
             users,
             accepts_links,
             reserved,
+            limit: None,
         }
+    }
+
+    /// These users, without all that an invalid file no longer gives them.
+    pub fn limited_by(&self, invalid: &ServeSettings) -> Self {
+        Self { limit: Some(Box::new(Self::new(invalid, None, self.accepts_links))), ..self.clone() }
+    }
+
+    /// Identifies a caller by these settings and by their limit, and keeps what both allow.
+    fn within_limit(&self, identify: impl Fn(&Self) -> Result<Caller, HttpProblem>) -> Result<Caller, HttpProblem> {
+        let mut caller = identify(self)?;
+        let Some(limit) = &self.limit else { return Ok(caller) };
+        let allowed = identify(limit)?;
+        caller.narrow_to(&allowed);
+        // a token may have been given to another user
+        if caller.grants.is_empty() || !caller.name.eq_ignore_ascii_case(&allowed.name) {
+            return Err(no_role(&caller.name));
+        }
+        Ok(caller)
     }
 
     pub async fn check_password(&self, name: &str, password: String) -> Result<UserLogin, HttpProblem> {
@@ -65,11 +87,15 @@ impl AllowedUsers {
 
     pub fn by_token(&self, token: &str) -> Result<Caller, HttpProblem> {
         let unknown = || unauthorized("unknown token; tokens are set in serve.yaml");
-        self.local(self.tokens.get(&Digest::of(token)).ok_or_else(unknown)?)
+        self.within_limit(|people| people.local(people.tokens.get(&Digest::of(token)).ok_or_else(unknown)?))
     }
 
     /// Checks a login against the current settings.
-    pub fn by_login(&self, UserLogin { name, method, came }: &UserLogin) -> Result<Caller, HttpProblem> {
+    pub fn by_login(&self, login: &UserLogin) -> Result<Caller, HttpProblem> {
+        self.within_limit(|people| people.caller_of(login))
+    }
+
+    fn caller_of(&self, UserLogin { name, method, came }: &UserLogin) -> Result<Caller, HttpProblem> {
         let password = self.users.get(name).map(|user| Digest::of(&user.password.value));
         match method {
             LoginMethod::Link if self.accepts_links => {
@@ -116,7 +142,7 @@ impl AllowedUsers {
         };
         let grants: Vec<Grant> = self.rules.iter().filter(applies).flat_map(grants).collect();
         if grants.is_empty() {
-            return Err(forbidden(format!("there is no role for {name}; roles are set in serve.yaml")));
+            return Err(no_role(name));
         }
         Ok(Caller { name: name.to_owned(), groups: groups.to_vec(), grants, csrf: String::new() })
     }
@@ -139,6 +165,10 @@ fn grants(rule: &AccessRule) -> Vec<Grant> {
         }
     }
     grants
+}
+
+fn no_role(name: &str) -> HttpProblem {
+    forbidden(format!("there is no role for {name}; roles are set in serve.yaml"))
 }
 
 pub fn unauthorized(message: impl Into<String>) -> HttpProblem {

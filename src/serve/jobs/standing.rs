@@ -5,6 +5,7 @@ use super::job::JobWork;
 use super::records::Record;
 use crate::access::may_still;
 use crate::caller::{AccessRole, AccessScope};
+use crate::settings::ServeSettings;
 use refloat_journal::{Journal, JournalError, ListFilter};
 
 /// Whether its user was removed, or has lost the role `run`, since a job that changes hosts was accepted.
@@ -23,10 +24,8 @@ pub(super) async fn has_lapsed(
     let scope = |runbook: &str| {
         inventory.as_ref().map_or_else(|| AccessScope::elsewhere(runbook), |on| AccessScope::on(runbook, on))
     };
-    let settings = launcher.logins.current();
-    Ok(!job
-        .work
-        .runbooks()
-        .iter()
-        .all(|name| may_still(&settings, &job.by, record.local, AccessRole::Run, &scope(name))))
+    let allows = |settings: &ServeSettings| {
+        job.work.runbooks().iter().all(|name| may_still(settings, &job.by, record.local, AccessRole::Run, &scope(name)))
+    };
+    Ok(!allows(&launcher.logins.current()) || launcher.logins.limit().is_some_and(|limit| !allows(&limit)))
 }
