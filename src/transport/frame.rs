@@ -229,10 +229,8 @@ impl Reader {
     /// Takes the buffered bytes that certainly precede the mark, and the mark if present. Returns them and whether it was found.
     pub(super) fn before(&mut self, mark: &[u8]) -> (Vec<u8>, bool) {
         let (at, found) = find(&self.buffer, mark);
-        let bytes = self.buffer.drain(..at).collect();
-        if found {
-            self.buffer.drain(..mark.len());
-        }
+        let bytes = self.buffer[..at].to_vec();
+        self.buffer.drain(..if found { at + mark.len() } else { at });
         (bytes, found)
     }
 
