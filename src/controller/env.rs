@@ -104,7 +104,7 @@ pub fn connect_timeout() -> Result<Option<Duration>, BadTimeout> {
 /// The settings for the connections of a run.
 pub fn ssh_options(run: RunId) -> TransportOptions {
     let usual = TransportOptions {
-        no_shell: var("SHELL").is_some_and(|shell| is_no_shell(&shell)),
+        user_shell: var("SHELL").filter(|shell| !is_no_shell(shell)),
         ..TransportOptions::new(run, control())
     };
     match connect_timeout() {

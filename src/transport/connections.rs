@@ -14,6 +14,7 @@ use super::control::ControlDir;
 use super::host_reader::DialResult;
 use super::knocks::AFTER_FAILED_LOGIN;
 use super::master::{self, Master};
+use super::proxy_shell::ProxyShell;
 use super::ssh::TransportOptions;
 use super::ssh_errors::{Retry, interpret, is_failed_login};
 use super::terminal::Door;
@@ -25,14 +26,21 @@ pub(super) struct Connections {
     host: HostAddr,
     options: TransportOptions,
     control: Arc<ControlDir>,
+    proxy_shell: Arc<ProxyShell>,
     /// The last extra login that sshd counted as failed. Held during a login, so that only one can fail.
     failed: Mutex<Option<(Instant, LinkError)>>,
 }
 
 impl Connections {
     /// `first` must already be logged in.
-    pub(super) fn new(first: Master, host: HostAddr, options: TransportOptions, control: Arc<ControlDir>) -> Self {
-        Self { first, host, options, control, failed: Mutex::default() }
+    pub(super) fn new(
+        first: Master,
+        host: HostAddr,
+        options: TransportOptions,
+        control: Arc<ControlDir>,
+        proxy_shell: Arc<ProxyShell>,
+    ) -> Self {
+        Self { first, host, options, control, proxy_shell, failed: Mutex::default() }
     }
 
     /// Opens a session on a new connection, which closes with it. A failed login is cached for a while.
@@ -52,8 +60,9 @@ impl Connections {
 
     async fn log_in(&self, command: &str) -> Result<Channel, (LinkError, Retry)> {
         let control = Arc::clone(&self.control);
-        let (master, channel) = Master::start(&self.host, &self.options, control, command.to_owned())
-            .map_err(|error| (error, Retry::No))?;
+        let (master, channel) =
+            Master::start(&self.host, &self.options, control, &self.proxy_shell, command.to_owned())
+                .map_err(|error| (error, Retry::No))?;
         match timeout(self.options.connect_timeout + Duration::from_secs(2), master.is_let_in()).await {
             Ok(true) => Ok(Channel { guard: Box::new(master), ..channel }),
             Ok(false) => Err(interpret(&master.post_mortem().await, &self.host)),
@@ -86,7 +95,7 @@ impl Opener for Connections {
             own.into_iter().chain(master::settings(&self.options)).flat_map(|option| ["-o".into(), option.into()]);
         let mut words = vec![self.options.ssh.clone().into_os_string()];
         words.extend(options.chain(self.host.ssh_options()).chain(["--".into(), self.host.address.clone().into()]));
-        Some(Door { words, is_ssh: true, no_shell: self.options.no_shell })
+        Some(Door { words, is_ssh: true, proxy_shell: Some(Arc::clone(&self.proxy_shell)) })
     }
 
     fn without_login(&self) -> Option<&dyn Opener> {

@@ -43,6 +43,7 @@ pub mod passwords;
 mod pod;
 mod pool;
 mod ports;
+mod proxy_shell;
 mod quote;
 pub mod reconnecting;
 pub mod recording_link;

@@ -18,6 +18,7 @@ use super::control::ControlDir;
 use super::host_reader::DialResult;
 use super::limits::{Files, OF_SSH};
 use super::mux::{self, Forwarded};
+use super::proxy_shell::{LOGIN_RULES, ProxyShell};
 use super::ssh::TransportOptions;
 use super::ssh_errors::typed;
 use super::ssh_log::{self, SshLog};
@@ -46,6 +47,7 @@ impl Master {
         host: &HostAddr,
         options: &TransportOptions,
         control: Arc<ControlDir>,
+        proxy_shell: &ProxyShell,
         command: String,
     ) -> Result<(Self, Channel), LinkError> {
         tracing::debug!("connecting; to try it yourself: {}", typed("-v", host));
@@ -53,9 +55,7 @@ impl Master {
         let (reader, writer) = std::io::pipe().map_err(|e| LinkError::local("make a pipe", e))?;
         let log = SshLog::listen(reader)?;
         let mut ssh = process::piped(&options.ssh);
-        if options.no_shell {
-            ssh.env_remove("SHELL");
-        }
+        ssh.env("SHELL", proxy_shell.path());
         ssh.arg("-M").arg("-S").arg(&socket);
         ssh.arg("-E").arg(format!("/proc/{}/fd/{}", std::process::id(), writer.as_raw_fd()));
         let own =
@@ -197,19 +197,16 @@ impl Drop for Master {
 }
 
 /// The options of ssh for every login, which overrule the user's.
-pub(super) fn settings(options: &TransportOptions) -> [String; 10] {
-    [
-        "BatchMode=yes".to_owned(),
-        "StrictHostKeyChecking=yes".to_owned(),
-        "ForwardX11=no".to_owned(),
-        "ForwardAgent=no".to_owned(),
+pub(super) fn settings(options: &TransportOptions) -> impl Iterator<Item = String> {
+    let for_hosts = [
         "ClearAllForwardings=yes".to_owned(),
         "RemoteCommand=none".to_owned(),
         "PermitLocalCommand=no".to_owned(),
         "ServerAliveCountMax=3".to_owned(),
         format!("ServerAliveInterval={}", options.keepalive.as_secs().max(1)),
         format!("ConnectTimeout={}", options.connect_timeout.as_secs().max(1)),
-    ]
+    ];
+    LOGIN_RULES.map(str::to_owned).into_iter().chain(for_hosts)
 }
 
 /// Sends SIGTERM. The PID still belongs to the child, which has not been reaped.

@@ -1,7 +1,7 @@
 //! The OpenSSH transport, which honours the user's configuration, agent, jump hosts, certificates and known hosts.
 //!
-//! Host key checking is always strict. Concurrent connection attempts are bounded, and only errors from a busy or restarting
-//! server are retried.
+//! Host key checking is always strict, also for jump hosts. Concurrent connection attempts are bounded, and only errors from a
+//! busy or restarting server are retried.
 
 use std::collections::HashMap;
 use std::path::PathBuf;
@@ -17,10 +17,11 @@ use super::control::ControlDir;
 use super::destination::SshDestination;
 use super::master::Master;
 use super::passwords::Passwords;
+use super::proxy_shell::ProxyShell;
 use super::runner::RunnerLink;
 use super::session::{RunnerOptions, Session};
 use super::shells::Access;
-use super::ssh_errors::{Retry, interpret};
+use super::ssh_errors::{Retry, interpret, refused_jump_host, unfinished_login};
 use super::{HostAddr, Link, LinkError, Transport, retry};
 use refloat_base::BoxFuture;
 use refloat_base::ids::RunId;
@@ -43,8 +44,8 @@ pub struct TransportOptions {
     /// The parent of the control socket folder. Must be private and short (`XDG_RUNTIME_DIR`, or `/tmp`).
     pub control_dir: PathBuf,
     pub ssh: PathBuf,
-    /// Whether `SHELL` cannot run commands, so that ssh must not use it for `ProxyCommand` or `ProxyJump`.
-    pub no_shell: bool,
+    /// The user's shell, for a `ProxyCommand` or `ProxyJump`. `None` means `/bin/sh`.
+    pub user_shell: Option<String>,
     /// The timeout of one connection attempt, up to the runner's greeting.
     pub connect_timeout: Duration,
     /// Whether `connect_timeout` also holds for a host whose SSH settings have a longer `ConnectTimeout`.
@@ -67,7 +68,7 @@ impl TransportOptions {
             run,
             control_dir,
             ssh: "ssh".into(),
-            no_shell: false,
+            user_shell: None,
             connect_timeout: Duration::from_secs(5),
             overrules_ssh_timeout: false,
             connect_deadline: Duration::from_secs(30),
@@ -82,6 +83,7 @@ impl TransportOptions {
 pub struct SshTransport {
     options: TransportOptions,
     control: Arc<ControlDir>,
+    proxy_shell: Arc<ProxyShell>,
     /// One permit for each concurrent connection attempt.
     places: Semaphore,
     /// The number of `places` that may still be given up to back off.
@@ -95,9 +97,18 @@ impl SshTransport {
     pub fn new(options: TransportOptions) -> Result<Self, LinkError> {
         let control = ControlDir::create(&options.control_dir, &options.ssh)
             .map_err(|e| LinkError::local(format!("make a folder in {}", options.control_dir.display()), e))?;
+        let proxy_shell = ProxyShell::create(options.user_shell.as_deref().unwrap_or(SHELL))
+            .map_err(|e| LinkError::local("make the script for jump hosts", e))?;
         let places = Semaphore::new(options.parallel.max(1));
         let spare = Semaphore::new(options.parallel.saturating_sub(STARTUPS));
-        Ok(Self { options, control: Arc::new(control), places, spare, timeouts: Mutex::default() })
+        Ok(Self {
+            options,
+            control: Arc::new(control),
+            proxy_shell: Arc::new(proxy_shell),
+            places,
+            spare,
+            timeouts: Mutex::default(),
+        })
     }
 
     /// Makes one attempt when a permit is free. Each busy error lowers the concurrency for good, down to `STARTUPS`, since all
@@ -137,12 +148,19 @@ impl SshTransport {
         let own = self.timeouts.lock().get(&host.name).copied().flatten();
         let options =
             TransportOptions { connect_timeout: own.unwrap_or(self.options.connect_timeout), ..self.options.clone() };
-        let (master, channel) = Master::start(host, &options, Arc::clone(&self.control), command).map_err(no)?;
+        let (master, channel) =
+            Master::start(host, &options, Arc::clone(&self.control), &self.proxy_shell, command).map_err(no)?;
         let terms = RunnerOptions::new(&self.options.run, &host.connect, SHELL);
         let patience = options.connect_timeout + Duration::from_secs(2);
         match Session::greet(channel, &terms, patience).await {
             Ok(first) => {
-                let connections = Connections::new(master, host.clone(), options, Arc::clone(&self.control));
+                let connections = Connections::new(
+                    master,
+                    host.clone(),
+                    options,
+                    Arc::clone(&self.control),
+                    Arc::clone(&self.proxy_shell),
+                );
                 let link = RunnerLink::new(
                     Access::new(host, &self.options.passwords),
                     Arc::new(connections),
@@ -157,12 +175,17 @@ impl SshTransport {
                 // if the login succeeded, ssh's earlier messages are only warnings
                 let is_in = master.listens();
                 let said = master.post_mortem().await;
-                let text = format!("{}\n{said}", missing.stderr);
-                if missing.silent && (is_in || said.trim().is_empty()) {
-                    let reason = "the host's shell did not answer".to_owned();
-                    return Err((LinkError::Channel { reason }, Retry::No));
+                if is_in && missing.silent {
+                    return Err(no(LinkError::Channel { reason: "the host's shell did not answer".to_owned() }));
                 }
-                Err(interpret(&text, host))
+                // before the login, only a proxy writes to stderr: ssh has its log
+                if !is_in && let Some(error) = refused_jump_host(&missing.stderr) {
+                    return Err(no(error));
+                }
+                if missing.silent && said.trim().is_empty() {
+                    return Err(no(unfinished_login(patience, &missing.stderr)));
+                }
+                Err(interpret(&format!("{}\n{said}", missing.stderr), host))
             }
         }
     }

@@ -1,6 +1,8 @@
 //! Classifies ssh's error messages and suggests fixes. ssh exits with 255 for every failure, so only the text tells them apart.
 //! No other module parses these messages.
 
+use std::time::Duration;
+
 use super::{HostAddr, LinkError, TransportKind};
 
 /// Whether a failed connection is worth retrying.
@@ -17,6 +19,8 @@ pub(super) enum Retry {
 const SAID: usize = 8;
 
 const CHANGED: &str = "REMOTE HOST IDENTIFICATION HAS CHANGED";
+const BAD_KEY: [&str; 3] = ["Host key verification failed", CHANGED, "host key is known for"];
+const UNFINISHED: &str = "the login did not finish";
 const NO_LOGIN: [&str; 2] = ["Permission denied (", "Too many authentication failures"];
 const NO_NAME: [&str; 3] = ["Could not resolve hostname", "Name or service not known", "nodename nor servname"];
 const REFUSED: [&str; 1] = ["Connection refused"];
@@ -32,10 +36,10 @@ const HOPELESS: [&str; 4] = ["invalid format", "Invalid SSH identification strin
 
 /// Classifies ssh's output after a failed connection.
 pub(super) fn interpret(text: &str, host: &HostAddr) -> (LinkError, Retry) {
-    let lines: Vec<&str> = text.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
+    let lines = lines(text);
     let find = |words: &[&str]| lines.iter().rev().copied().find(|line| words.iter().any(|word| line.contains(word)));
     let unreachable = |line: &str| LinkError::Unreachable { reason: plain(line, host) };
-    if find(&["Host key verification failed", CHANGED, "host key is known for"]).is_some() {
+    if find(&BAD_KEY).is_some() {
         return (LinkError::HostKey { text: host_key(&lines) }, Retry::No);
     }
     if let Some(line) = find(&NO_LOGIN) {
@@ -55,6 +59,33 @@ pub(super) fn interpret(text: &str, host: &HostAddr) -> (LinkError, Retry) {
     };
     let busy = find(&BUSY).or_else(|| find(&[PROXY_CLOSED])).is_some() && find(&HOPELESS).is_none();
     (LinkError::Unreachable { reason }, if busy { Retry::Busy } else { Retry::No })
+}
+
+fn lines(text: &str) -> Vec<&str> {
+    text.lines().map(str::trim).filter(|line| !line.is_empty()).collect()
+}
+
+/// The error for a jump host whose key was not accepted, if that is what the proxy has said.
+pub(super) fn refused_jump_host(proxy_said: &str) -> Option<LinkError> {
+    if !BAD_KEY.iter().any(|words| proxy_said.contains(words)) {
+        return None;
+    }
+    let lines = lines(proxy_said);
+    let what = match (unknown_host(&lines), changed_host(&lines)) {
+        (Some(jump), _) => format!("the key of the jump host {jump} is unknown"),
+        (None, Some(jump)) => format!("the key of the jump host {jump} has changed"),
+        (None, None) => "the key of a jump host is refused".to_owned(),
+    };
+    Some(LinkError::HostKey { text: format!("{what}\n{}", host_key(&lines)) })
+}
+
+/// The error for an ssh that has neither logged in nor given up. The host may well be up, so it is not unreachable.
+pub(super) fn unfinished_login(waited: Duration, proxy_said: &str) -> LinkError {
+    let mut reason = format!("{UNFINISHED} within {}s", waited.as_secs());
+    if let Some(last) = lines(proxy_said).last() {
+        reason = format!("{reason}; the proxy said: {last}");
+    }
+    LinkError::Channel { reason }
 }
 
 /// Whether sshd may have counted a failed login. PAM can refuse an account by closing the connection, as during a boot.
@@ -82,6 +113,13 @@ pub fn help(error: &LinkError, host: &HostAddr) -> Option<String> {
             return Some(format!(
                 "UserKnownHostsFile must not be /dev/null. Behind a jump host, add the key with: {} true",
                 typed("-oStrictHostKeyChecking=ask", host)
+            ));
+        }
+        LinkError::Channel { reason } if reason.starts_with(UNFINISHED) => {
+            return Some(format!(
+                "A key, an agent or a ProxyCommand may wait for you, and refloat answers no prompt. If the login is only slow, \
+                 raise ConnectTimeout in ssh_config, or set REFLOAT_CONNECT_TIMEOUT. Then try: {}",
+                typed("-v", host)
             ));
         }
         LinkError::Unreachable { reason } if host.connect.via == TransportKind::Ssh => reason,
@@ -140,16 +178,13 @@ fn host_key(lines: &[&str]) -> String {
     let bare =
         bare.filter(|line| !line.is_empty() && !line.starts_with("remove with") && !line.starts_with("ssh-keygen"));
     let text = bare.collect::<Vec<_>>().join("\n");
-    let between = |before: &str, after: &str| {
-        lines.iter().find_map(|line| Some(line.split_once(before)?.1.split_once(after)?.0.to_owned()))
-    };
     let compare = "Compare the fingerprint with the host's own, then";
-    if let Some(host) = between("host key is known for ", " ") {
+    if let Some(host) = unknown_host(lines) {
         let why = "refloat always checks host keys, whatever ssh_config says.";
         let add = format!("add the key to the file that `UserKnownHostsFile` names: {}", scan(&host));
         return format!("{text}\n{why} {compare} {add}");
     }
-    let old = between("Host key for ", " has changed").zip(between(" key in ", ":"));
+    let old = changed_host(lines).zip(between(lines, " key in ", ":"));
     old.map_or_else(
         || text.clone(),
         |(host, file)| {
@@ -160,6 +195,20 @@ fn host_key(lines: &[&str]) -> String {
             )
         },
     )
+}
+
+fn between(lines: &[&str], before: &str, after: &str) -> Option<String> {
+    lines.iter().find_map(|line| Some(line.split_once(before)?.1.split_once(after)?.0.to_owned()))
+}
+
+/// The host whose key ssh does not know.
+fn unknown_host(lines: &[&str]) -> Option<String> {
+    between(lines, "host key is known for ", " ")
+}
+
+/// The host whose key differs from the known one.
+fn changed_host(lines: &[&str]) -> Option<String> {
+    between(lines, "Host key for ", " has changed")
 }
 
 /// The command that adds a host's key. `host` is in `known_hosts` syntax.

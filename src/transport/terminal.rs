@@ -6,12 +6,14 @@
 
 use std::ffi::OsString;
 use std::process::Stdio;
+use std::sync::Arc;
 use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::Child;
 
 use super::host_reader::{CommandAnswer, HostCommand};
+use super::proxy_shell::ProxyShell;
 use super::quote::word;
 use super::work::UnitWork;
 use super::{HostWriter, LinkError};
@@ -47,8 +49,8 @@ pub(super) struct Door {
     pub(super) words: Vec<OsString>,
     /// Whether it takes its command as one line for a login shell.
     pub(super) is_ssh: bool,
-    /// Whether `SHELL` cannot run commands.
-    pub(super) no_shell: bool,
+    /// The `SHELL` of ssh.
+    pub(super) proxy_shell: Option<Arc<ProxyShell>>,
 }
 
 impl ShellEntrance {
@@ -93,8 +95,8 @@ code=$?; echo "$code" >"$0.exit"; exit "$code"
         let mut program = process::piped(&words[0]);
         program.args(&words[1..]).kill_on_drop(false);
         program.stdin(Stdio::inherit()).stdout(Stdio::inherit()).stderr(Stdio::inherit());
-        if self.door.no_shell {
-            program.env_remove("SHELL");
+        if let Some(shell) = &self.door.proxy_shell {
+            program.env("SHELL", shell.path());
         }
         program.spawn().map(Session).map_err(|error| LinkError::local(format!("start {}", words[0].display()), error))
     }

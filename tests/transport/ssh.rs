@@ -190,6 +190,63 @@ async fn ssh_config_says_how_a_host_is_reached() {
     assert!(missing.contains("no-such-program"), "{missing}");
 }
 
+/// ssh passes no `-o` option on to the ssh for a jump host.
+#[tokio::test]
+async fn the_key_of_a_jump_host_is_checked_whatever_the_settings_say() {
+    if !tier("sshd", available()) {
+        return;
+    }
+    let [outer, jump, sshd] = [(); 3].map(|()| Sshd::start(""));
+    let text = |file: &Path| std::fs::read_to_string(file).expect("a file");
+    let block = |name: &str, its: &Sshd| {
+        format!("Host {name}\nHostName 127.0.0.1\nPort {}\nIdentityFile {}\n", its.port, its.path("client").display())
+    };
+    let (transport, _) = transport(&sshd);
+    let config = sshd.path("ssh_config");
+    let command = format!("ProxyCommand=ssh -F {} -o StrictHostKeyChecking=no -W %h:%p -q jump", config.display());
+    let name = format!("[127.0.0.1]:{}", jump.port);
+    let others = text(&outer.path("known")) + &text(&sshd.path("known"));
+    let wrong = format!("{name} {}", text(&jump.path("stranger.pub")));
+    for (setting, options) in [
+        ("ProxyJump jump", &[][..]),
+        ("", &["-J", "jump"]),
+        ("", &["-o", "ProxyJump=outer,jump"]),
+        ("", &["-o", "ProxyJump=jump,outer"]),
+        ("", &["-o", &command]),
+    ] {
+        let hosts = format!("{}{}{}{setting}", block("outer", &outer), block("jump", &jump), block("inside", &sshd));
+        sshd.client(&format!("{hosts}\nHost *\nStrictHostKeyChecking no\nLogLevel QUIET"), "client", "keys");
+        let mut host = HostAddr { address: "inside".to_owned(), port: None, ..sshd.host() };
+        host.connect.ssh_options = options.iter().map(|&word| word.to_owned()).collect();
+        let logins = || text(&jump.path("sshd.log")).matches("Accepted publickey").count();
+        let before = logins();
+        for (key, fault) in [("", "is unknown"), (&wrong, "has changed")] {
+            std::fs::write(sshd.path("keys"), format!("{others}{key}")).expect("a file");
+            let error = transport.connect(&host).await.err().expect("refused").to_string();
+            assert!(error.contains(&format!("the key of the jump host {name} {fault}")), "{options:?}: {error}");
+            assert!(error.contains(&format!("ssh-keyscan -p {} 127.0.0.1 >>", jump.port)), "{error}");
+        }
+        assert_eq!(logins(), before, "{options:?}");
+        std::fs::write(sshd.path("keys"), format!("{others}{}", text(&jump.path("known")))).expect("a file");
+        let link = transport.connect(&host).await.unwrap_or_else(|error| panic!("{options:?}: {error}"));
+        link.finish(ClaimCleanup::Remove).await;
+    }
+}
+
+#[tokio::test]
+async fn the_shell_is_not_blamed_for_a_login_that_hangs() {
+    if !tier("sshd", available()) {
+        return;
+    }
+    let sshd = Sshd::start("");
+    // an agent that never answers, as when a key waits for a touch
+    let _agent = std::os::unix::net::UnixListener::bind(sshd.path("agent")).expect("a socket");
+    sshd.client(&format!("IdentityAgent {}", sshd.path("agent").display()), "client", "known");
+    let error = transport(&sshd).0.connect(&sshd.host()).await.err().expect("no link");
+    assert_eq!(error.to_string(), "no channel: the login did not finish within 7s");
+    assert!(refloat::transport::help(&error, &sshd.host()).is_some_and(|help| help.contains("an agent")));
+}
+
 /// A jump host lets only so many begin at a time, and drops others at random.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn fifty_hosts_behind_one_jump_host_all_connect() {
