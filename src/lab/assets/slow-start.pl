@@ -11,12 +11,13 @@ sub text { open(my $file, '<', "/proc/$_[0]") or return ''; local $/; return <$f
 sub pause { select(undef, undef, undef, $_[0]) }
 sub memory { return text("$_[0]/status") =~ /^VmHWM:\s*(\d+)/m ? $1 : 0 }
 
-# The processes of that name that runit or systemd has started.
+# The processes of that name that runit or systemd has started. To read all processes in each round would take a sixth of a core.
+# One that has been there for seconds will hardly change its name, so it is read in every 50th round only.
+my %rounds;
 sub servers {
     opendir(my $all, '/proc') or die "/proc: $!\n";
-    return grep {
-        /^\d/ && text("$_/stat") =~ /\(\Q$name\E\) [^Z] (\d+)/ && text("$1/comm") =~ /^(runsv|systemd)$/
-    } readdir $all;
+    my @due = grep { /^\d/ && (++$rounds{$_} < 400 || $rounds{$_} % 50 == 0) } readdir $all;
+    return grep { text("$_/stat") =~ /\(\Q$name\E\) [^Z] (\d+)/ && text("$1/comm") =~ /^(runsv|systemd)$/ } @due;
 }
 
 sub stretch {
