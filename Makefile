@@ -71,7 +71,7 @@ outages: ## 100 generated outages, counted by verdict; SYSTEM= (consul), DRILL=p
 outages-red: ## plants harms in the runbooks, one at a time; an outage must go red for each; ONLY='NAME ...'
 	@sh tests/scripts/outages-red.sh
 
-drills: ## every drill five times in a row, timed; N=20 for more, MARKDOWN=FILE for the table
+drills: ## every drill five times, timed; N=1 for once, CONTINUE=1 after a stop, DRILLS=FOLDER, MARKDOWN=FILE for the table
 	@sh tests/scripts/drills.sh
 
 kills: ## kills refloat, ssh and sshd's sessions at random times; REFLOAT_POINTS=N (4000), REFLOAT_SEED=

@@ -45,7 +45,7 @@ jobs:
     name: ${{ matrix.piece }}
     needs: [list, build]
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:

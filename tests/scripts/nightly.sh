@@ -6,6 +6,7 @@
 # A name also stands for the pieces that begin with it and a dash: `worlds` is worlds-1, worlds-2 and so on. The seed is the
 # date, or REFLOAT_SEED. REFLOAT_BIN names an optimized refloat that is built already.
 # Each piece replaces its line in tests/nightly.tsv, and keeps its output in target/nightly.
+# With CONTINUE=1, a piece of drills runs only the variants that did not pass in its last run.
 # shellcheck disable=SC2317  # the table of pieces calls the functions
 set -euo pipefail
 [ -z "${REFLOAT_BIN-}" ] || REFLOAT_BIN=$(realpath "$REFLOAT_BIN")
@@ -33,16 +34,9 @@ faults-nomad        python3 -B tests/scripts/unknown_faults.py --systems nomad
 faults-postgres     python3 -B tests/scripts/unknown_faults.py --systems postgres
 faults-vault        python3 -B tests/scripts/unknown_faults.py --systems vault
 pager               python3 -B tests/scripts/pager.py "$REFLOAT_BIN"
-drills-consul-1     drills 1 4 consul
-drills-consul-2     drills 2 4 consul
-drills-consul-3     drills 3 4 consul
-drills-consul-4     drills 4 4 consul
-drills-etcd         drills 1 1 etcd
-drills-examples     tests examples; drills 1 1 examples
-drills-nomad        drills 1 1 nomad
-drills-patroni-4    PATH=$PATRONI_4:$PATH N=1 JOBS=3 DRILLS=$(git ls-files 'runbooks/postgres/*/patroni-*.drill.yaml') sh tests/scripts/drills.sh
-drills-postgres     drills 1 1 postgres
-drills-vault        drills 1 1 vault
+drills-all          drills
+drills-patroni-4    PATH=$PATRONI_4:$PATH DRILLS=$(git ls-files 'runbooks/postgres/*/patroni-*.drill.yaml') drills
+examples            tests examples
 worlds-1            worlds 1 3
 worlds-2            worlds 2 3
 worlds-3            worlds 3 3
@@ -55,7 +49,6 @@ judge-1             planted 1 3
 judge-2             planted 2 3
 judge-3             planted 3 3
 pods-tests          tests pods-tests
-pods-drills         N=1 DRILLS=$(git ls-files 'runbooks/*.drill.yaml' | grep -E "$in_pods") sh tests/scripts/drills.sh
 pods-consul-1       bash tests/scripts/pods.sh nodes_off bad_setting only_copy_crashes scaled_down
 pods-consul-2       bash tests/scripts/pods.sh cordoned all_made_anew rollout restored secure
 pods-consul-3       bash tests/scripts/pods.sh claims_replaced node_deleted reinstalled out_of_memory shell_only
@@ -77,7 +70,8 @@ programs() { # PIECE
         hosts) set -- openssh uutils sudo-rs-0.2.8 sudo-rs-0.2.15 ;;
         pods-*) set -- kubernetes etcd-3.5 vault-2.0 ;;
         browser) set -- kubernetes etcd-3.5 ;;
-        drills-examples) set -- kubernetes etcd-3.5 terraform ;;
+        drills-all) set -- kubernetes etcd-3.5 nomad vault-2.0 postgresql-18 terraform ;;
+        examples) set -- kubernetes etcd-3.5 terraform ;;
         drills-patroni-4) set -- patroni-4.1 etcd-3.5 ;;
         first-check) set -- etcd-3.5 nomad vault-2.0 postgresql-18 ;;
         recoveries | sittings | needs | drifts-others | false-alarms*) set -- etcd-3.5 nomad vault-2.0 ;;
@@ -91,9 +85,6 @@ programs() { # PIECE
     eval "$variables"
 }
 
-# These drills need Kubernetes or podman.
-in_pods='pods|podman|kubeadm'
-
 part() { # I N: every Nth line, from the Ith on
     awk -v i="$1" -v n="$2" '(NR - i) % n == 0'
 }
@@ -102,9 +93,8 @@ tests() { # SET
     sh tests/scripts/test.sh "$1"
 }
 
-drills() { # I N AREA...
-    files=$(for area in "${@:3}"; do git ls-files "runbooks/$area/*.drill.yaml"; done)
-    N=1 JOBS=3 DRILLS=$(grep -vE "$in_pods|own-backup" <<<"$files" | part "$1" "$2") sh tests/scripts/drills.sh
+drills() {
+    N=1 STATE=$target/nightly/$piece sh tests/scripts/drills.sh
 }
 
 worlds() { # I N
@@ -149,7 +139,7 @@ done)
 }
 
 # make hands these on, and the scripts would do less or something else
-unset ONLY BOOKS DRILL LAB MARKDOWN VARIANT
+unset ONLY BOOKS DRILL DRILLS LAB MARKDOWN VARIANT
 export REFLOAT_SEED=${REFLOAT_SEED:-$(date -u +%Y%m%d)} REFLOAT_REQUIRE=${REFLOAT_REQUIRE-all}
 sh tests/scripts/packages.sh nightly
 if [ -z "${REFLOAT_BIN-}" ]; then
@@ -175,7 +165,8 @@ for piece in $chosen; do
     [ "${PIPESTATUS[0]}" = 0 ] || result=FAILED ended=1
     seconds=$((SECONDS - began))
     record "$piece" "$(printf '%s\t%s\t%s\t%d\t%s' "$commit" "$REFLOAT_SEED" "$piece" $seconds $result)"
-    [ $seconds -le 1200 ] || result="$result, but over 20 minutes: split it"
+    # the drills are one queue, which can be continued
+    [ $seconds -le 1200 ] || [ "$piece" = drills-all ] || result="$result, but over 20 minutes: split it"
     summary+=$(printf '\n%-20s %5d s  %s' "$piece" $seconds "$result")
 done
 printf '\nSeed %s:%s\n' "$REFLOAT_SEED" "$summary"

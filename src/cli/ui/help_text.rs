@@ -111,11 +111,13 @@ Examples:
   refloat drill consul/quorum-loss
   refloat drill consul/quorum-loss --variant main -n 5
   refloat drill consul/quorum-loss --variant main --keep    # then again with --lab FOLDER
+  refloat drill runbooks --quiet --skip-passed              # go on after a stop or a fix
   refloat drill consul/own-backup --backup backup.snap --program ./consul
   refloat drill --history
   refloat drill consul/outages --random 20 --seed 1 --jobs 2
 
 A drill starts a lab, breaks it, runs the runbook, verifies the result and removes the lab.
+Several drills run at once, the longest first; each is shown when it ends.
 
 With `--random`, the faults come from a seed, and a simulated person follows `refloat diagnose`.
 

@@ -146,6 +146,19 @@ impl TimedFault {
         Some(Self { span: tree.span, words: format!("{} {words}", key.value.replace('_', "-")), when, what })
     }
 
+    /// The time that it lets pass on purpose.
+    pub(super) fn delay(&self) -> Duration {
+        let fault = match &self.what {
+            What::Each(hosts, make) => make(hosts.text()),
+            What::Whole(fault) => fault.clone(),
+            What::Between(..) => return Duration::ZERO,
+        };
+        match fault {
+            Fault::SlowStart { time, .. } | Fault::Wait { time } => time,
+            _ => Duration::ZERO,
+        }
+    }
+
     /// The selectors of its hosts.
     pub(super) fn selectors(&self) -> Vec<&Selector> {
         match &self.what {

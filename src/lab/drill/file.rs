@@ -2,6 +2,7 @@
 
 use std::cell::RefCell;
 use std::path::Path;
+use std::time::Duration;
 
 use indexmap::IndexMap;
 
@@ -14,6 +15,7 @@ use refloat_inventory::Inventory;
 use refloat_template::Value;
 use refloat_text::{self as text, Sp, Tree};
 
+use super::fault::TimedFault;
 use super::fields::{Fields, LabFields};
 use super::fill::{CaseTemplate, Inputs};
 
@@ -52,6 +54,8 @@ pub struct DrillCase {
     pub setup: Vec<Tree>,
     /// The steps that must succeed after the run.
     pub verify: Vec<Tree>,
+    /// The time that its faults let pass on purpose.
+    pub delay: Duration,
 }
 
 impl Drill {
@@ -88,6 +92,7 @@ impl Drill {
             kit: fields.lab.value.kit.value.clone(),
             setup: fields.setup,
             verify: fields.verify,
+            delay: Duration::ZERO,
         };
         let mut cases = vec![main.clone()];
         for variant in fields.variants {
@@ -124,8 +129,9 @@ impl Drill {
         if let Some(random) = &random {
             random.check_texts(kits.borrow().0, diags);
         }
-        for case in &cases {
-            Inputs::unknown().fill(&case.written, kits.borrow().0, diags);
+        for case in &mut cases {
+            let filled = Inputs::unknown().fill(&case.written, kits.borrow().0, diags);
+            case.delay = filled.faults.iter().map(TimedFault::delay).fold(Duration::ZERO, Duration::saturating_add);
         }
         Some(Self { name: fields.drill, runbook: fields.runbook, cases, random })
     }
@@ -179,8 +185,10 @@ impl LabFields {
 
 #[cfg(test)]
 mod tests {
+    use super::super::DrillHistory;
     use super::super::fault::FaultTime;
     use super::*;
+    use refloat_journal::DrillResult;
 
     const TEXT: &str = "
 drill: a/b
@@ -229,6 +237,24 @@ variants:
         assert_eq!(first(main).when, FaultTime::First);
         assert!(matches!(&first(other).when, FaultTime::After(step) if step.value == "start"));
         assert_eq!(first(other).words, "kill c consul, kept down");
+    }
+
+    #[test]
+    fn without_a_history_the_faults_tell_which_drill_takes_long() {
+        let faults = "[ { wait: 10s }, { slow_start: { hosts: db, process: db, by: 3m } } ]";
+        let drill = parse(&format!("{TEXT}  - {{ name: slow, faults: {faults} }}\n")).0.unwrap();
+        let seconds = |history: &DrillHistory| -> Vec<u64> {
+            drill.cases.iter().map(|case| history.expected_time(&drill, case).as_secs()).collect()
+        };
+        assert_eq!(seconds(&DrillHistory::default()), [15, 5, 205]);
+        let result = DrillResult {
+            drill: "a/b".to_owned(),
+            variant: "slow".to_owned(),
+            as_expected: true,
+            recovery_seconds: Some(2.0),
+            ..DrillResult::default()
+        };
+        assert_eq!(seconds(&DrillHistory(vec![result])), [15, 5, 17]);
     }
 
     #[test]

@@ -1,13 +1,19 @@
 //! Durations of past drills.
 
+use std::time::Duration;
+
 use indexmap::IndexMap;
 
+use super::file::{Drill, DrillCase};
 use super::outcome::DrillOutcome;
 use refloat_event::{EventKind, NoteCode};
 use refloat_journal::DrillResult;
 
 /// The number of recent runs of a drill that count.
 const LATEST: usize = 100;
+
+/// A rough figure for the time that each host adds to a drill.
+const TIME_PER_HOST: Duration = Duration::from_secs(5);
 
 /// All drills of a state folder, in the order in which they ended.
 #[derive(Clone, Debug, Default)]
@@ -80,6 +86,24 @@ impl DrillHistory {
     /// The times of one case.
     pub fn of(&self, drill: &str, variant: &str) -> Option<DrillTimes> {
         self.times().into_iter().find(|times| times.drill == drill && times.variant == variant)
+    }
+
+    /// The results of one case, the newest first.
+    fn results<'a>(&'a self, drill: &'a Drill, case: &'a DrillCase) -> impl Iterator<Item = &'a DrillResult> {
+        self.0.iter().rev().filter(|result| result.drill == drill.name.value && result.variant == case.name.value)
+    }
+
+    /// How many of the latest drills of a case were as expected.
+    pub fn passes_in_a_row(&self, drill: &Drill, case: &DrillCase) -> usize {
+        self.results(drill, case).take_while(|result| result.as_expected).count()
+    }
+
+    /// Estimates how long a case takes: by its last good run, or else by its faults.
+    pub fn expected_time(&self, drill: &Drill, case: &DrillCase) -> Duration {
+        let last = self.results(drill, case).find(|result| result.as_expected);
+        let run = last.and_then(|result| Duration::try_from_secs_f64(result.recovery_seconds?).ok());
+        let hosts = case.lab.iter().flat_map(|lab| &lab.hosts).map(|_| TIME_PER_HOST).sum();
+        run.unwrap_or(case.delay).saturating_add(hosts)
     }
 }
 

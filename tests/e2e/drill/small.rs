@@ -278,6 +278,71 @@ fn run_and_verify_follow_new_addresses() {
     assert_eq!((said.code, &seen["unmet"]), (Some(0), &json!([])), "{said:?}");
 }
 
+/// A drill whose variants run a command on the controller, in the folder of the test.
+fn queued(range: &Range, name: &str, variants: &[(&str, &str)]) {
+    let runbook = "runbook: queue/do\nrisk: reversible\nparams: { script: { type: string } }\n\
+                   steps: [ { id: do, hosts: controller, run: 'sh {{params.script}}', undo: none, why: a test } ]\n";
+    range.write("queue/do.yaml", runbook);
+    let params = |(variant, command): (&str, &str)| {
+        let script = format!("{name}-{variant}.sh");
+        range.env.write(&script, &format!("cd {} && {command}", range.path("").display()));
+        json!({ "script": range.path(&script) })
+    };
+    let others: Vec<_> = variants[1..].iter().map(|&one| json!({ "name": one.0, "params": params(one) })).collect();
+    let drill = json!({
+        "drill": format!("queue/{name}"), "runbook": "queue/do", "lab": { "kit": "bare", "hosts": { "a": {} } },
+        "faults": [], "params": params(variants[0]), "variants": others,
+    });
+    range.write(&format!("queue/{name}.drill.yaml"), &drill.to_string());
+}
+
+#[test]
+#[ignore = "needs a lab"]
+fn drills_of_all_files_run_at_once_and_those_that_passed_can_be_left_out() {
+    if !namespaces() {
+        return;
+    }
+    let range = Range::new();
+    let meet =
+        |own: &str, other: &str| format!("echo >>{own} && timeout 90 sh -c 'until [ -e {other} ]; do sleep 0.1; done'");
+    queued(&range, "one", &[("main", &meet("one", "two")), ("fails", "test -e mended")]);
+    queued(&range, "two", &[("main", &meet("two", "one"))]);
+    let first = range.refloat(&["drill", "queue"]);
+    range.nothing_is_left();
+    assert_eq!(first.code, Some(1), "{first:?}");
+    assert!(first.out.contains("\n2 of 3 drills were as expected"), "{first:?}");
+    assert!(first.out.contains("\n  failed: queue/one · fails\n"), "{first:?}");
+    let is_landmark = |word: &&str| ["lab", "recover"].contains(word);
+    let phases = first.out.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
+    assert_eq!(phases.filter(is_landmark).collect::<Vec<_>>(), ["lab", "recover"].repeat(3), "{first:?}");
+
+    range.env.write("mended", "");
+    let second = range.refloat(&["drill", "queue", "--skip-passed", "--output", "json"]);
+    let document: serde_json::Value = serde_json::from_str(&second.out).expect("JSON");
+    let variants: Vec<_> = document["drills"].as_array().unwrap().iter().map(|drill| &drill["variant"]).collect();
+    assert!(second.code == Some(0) && variants == ["fails"], "{second:?}");
+    range.refloat(&["drill", "queue", "--skip-passed"]).is(0, "All of these drills have passed already.");
+    assert_eq!([range.read("one"), range.read("two")], ["\n", "\n"]);
+}
+
+#[test]
+#[ignore = "needs a lab"]
+fn ctrl_c_takes_all_labs_down_and_starts_no_further() {
+    if !namespaces() {
+        return;
+    }
+    let range = Range::new();
+    let waits = "echo >>begun && sleep 3600";
+    queued(&range, "one", &[("main", waits), ("second", waits), ("third", waits)]);
+    let mut child = range.start(&["drill", "queue", "--jobs", "2"]);
+    let begun = || std::fs::read_to_string(range.path("begun")).unwrap_or_default().len();
+    until("two drills run", || begun() == 2);
+    kill_process(Pid::from_child(&child), Signal::INT).unwrap();
+    assert_eq!(child.wait().unwrap().code(), Some(130));
+    range.nothing_is_left();
+    assert_eq!(begun(), 2);
+}
+
 const STALE: &str = "
 drill: test/stale
 runbook: test/look

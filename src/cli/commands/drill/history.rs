@@ -12,7 +12,7 @@ use crate::args::ReportFormat;
 use crate::runtime::{self, OrExit as _};
 use crate::ui::print;
 
-fn load(location: &JournalLocation) -> Result<DrillHistory, Exit> {
+pub fn load(location: &JournalLocation) -> Result<DrillHistory, Exit> {
     match runtime::block_on(async { Journal::read_at(location)?.drills().await })? {
         Err(JournalError::NoJournal { .. }) => Ok(DrillHistory::default()),
         drills => drills.map(DrillHistory).map_err(|error| runtime::no_journal(&error)),

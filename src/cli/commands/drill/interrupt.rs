@@ -1,10 +1,13 @@
-//! Forwards Ctrl-C to the drill process inside the lab, so that the lab can be removed afterwards.
+//! Forwards Ctrl-C to the drill processes inside the labs, so that the labs can be removed afterwards.
 
+use std::process::{Child, ExitStatus};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::signal::unix::{SignalKind, signal};
+
+use refloat_base::sync::Mutex;
 
 /// Whether a signal came. Signals have no other effect on this process.
 pub struct Interrupt {
@@ -15,11 +18,11 @@ pub struct Interrupt {
 #[derive(Default)]
 struct Shared {
     set: AtomicBool,
-    child: AtomicU32,
+    children: Mutex<Vec<Pid>>,
 }
 
 impl Interrupt {
-    /// Passes SIGINT, SIGTERM and SIGHUP to the process inside from now on.
+    /// Passes SIGINT, SIGTERM and SIGHUP to the processes inside from now on.
     pub fn listen() -> std::io::Result<Self> {
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
         let shared = Arc::new(Shared::default());
@@ -28,8 +31,10 @@ impl Interrupt {
             let mut signals = runtime.block_on(async { signal(kind) })?;
             runtime.spawn(async move {
                 while signals.recv().await.is_some() {
+                    // under the lock, so that a new child gets this signal once: a second one makes it quit
+                    let children = shared.children.lock();
                     shared.set.store(true, Ordering::SeqCst);
-                    shared.pass_on();
+                    children.iter().copied().for_each(terminate);
                 }
             });
         }
@@ -46,21 +51,22 @@ impl Interrupt {
         self.shared.set.store(true, Ordering::SeqCst);
     }
 
-    /// Sets the process inside.
-    pub fn set_child(&self, child: Option<u32>) {
-        self.shared.child.store(child.unwrap_or(0), Ordering::SeqCst);
-        if child.is_some() && self.is_set() {
-            self.shared.pass_on();
+    /// Waits for a process inside a lab, which gets the signals meanwhile.
+    pub fn wait_for(&self, child: &mut Child) -> std::io::Result<ExitStatus> {
+        let pid = Pid::from_child(child);
+        let mut children = self.shared.children.lock();
+        children.push(pid);
+        if self.is_set() {
+            terminate(pid);
         }
+        drop(children);
+        let ended = child.wait();
+        self.shared.children.lock().retain(|other| *other != pid);
+        ended
     }
 }
 
-impl Shared {
-    fn pass_on(&self) {
-        let child = i32::try_from(self.child.load(Ordering::SeqCst)).ok().and_then(Pid::from_raw);
-        if let Some(child) = child {
-            // it may have ended already
-            let _ = kill_process(child, Signal::TERM);
-        }
-    }
+fn terminate(child: Pid) {
+    // it may have ended already
+    let _ = kill_process(child, Signal::TERM);
 }

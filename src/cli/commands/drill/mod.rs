@@ -1,40 +1,39 @@
-//! `refloat drill`: starts a lab for each drill, runs the drill in a process inside the lab's network ([`inside`]),
-//! removes the lab, and records the time. The process is needed because the engine connects from the network that it
-//! runs in.
+//! `refloat drill`: checks the drills that are named, and runs all their variants from one [`queue`].
 
 mod history;
 mod inside;
 mod interrupt;
 mod own;
 mod progress;
+mod queue;
 mod random;
+mod results;
+mod runner;
+mod tally;
 
-use std::os::unix::process::CommandExt as _;
-use std::path::{Path, PathBuf};
-use std::process::Stdio;
+use std::cmp::Reverse;
+use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use clap::Args;
 
-use super::lab;
 use crate::args::{CommonArgs, OutputFormat, ReportFormat};
-use crate::env;
 use crate::runtime::{self, OrExit as _};
 use crate::ui::{help_text, print};
 use interrupt::Interrupt;
-use refloat_base::clock::{Clock as _, SystemClock};
+use queue::{LabLimits, QueueEvent};
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::exit::Exit;
-use refloat_base::process;
 use refloat_base::span::Sources;
-use refloat_controller::{self as controller, trust};
-use refloat_exec::Engine;
-use refloat_journal::{DrillResult, JournalLocation, StoreRelay};
-use refloat_lab::drill::{Drill, DrillCase, DrillOutcome, DrillStage, LabDrills, load_drill};
-use refloat_lab::{Isolation, Lab, LabEnvironment, LabError, LabSpec, job_labs};
+use refloat_controller::trust;
+use refloat_journal::JournalLocation;
+use refloat_lab::drill::{Drill, DrillCase, DrillHistory, DrillStage, load_drill};
+use refloat_lab::job_labs;
 use refloat_project::{self as project, FileKind};
 use refloat_runbook::RiskLevel;
-use refloat_text::built_in;
+use results::DrillResults;
+use runner::DrillRunner;
 
 /// `refloat drill`
 #[derive(Args, Debug)]
@@ -49,6 +48,12 @@ pub struct DrillArgs {
     /// Repeat each drill N times.
     #[arg(short = 'n', long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=1000))]
     pub times: u32,
+    /// Run N labs at once [default: as many as the machine has room for; of outages, 1].
+    #[arg(short, long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..), conflicts_with_all = ["history", "lab"])]
+    pub jobs: Option<u8>,
+    /// Leave out the variants whose last drill was as expected.
+    #[arg(long, conflicts_with_all = ["history", "lab", "backup", "random", "outage"])]
+    pub skip_passed: bool,
     /// Keep the lab running afterwards; of outages, keep all files.
     #[arg(long)]
     pub keep: bool,
@@ -85,7 +90,7 @@ pub fn run(args: &DrillArgs, common: &CommonArgs) -> Result<Exit, Exit> {
         return inside::run(file, args.variant.as_deref(), (args.quiet, args.keep), common, dir);
     }
     if args.random.is_given() {
-        return random::run(&args.files, &args.random, args.keep, common);
+        return random::run(args, common);
     }
     let location = runtime::location(common)?;
     if args.history {
@@ -93,8 +98,7 @@ pub fn run(args: &DrillArgs, common: &CommonArgs) -> Result<Exit, Exit> {
         return history::run(&args.files, format, &location);
     }
     let selected = choose(args, common)?;
-    let interrupt = Interrupt::listen().map_err(|error| runtime::no_runtime(&error))?;
-    Ok(Runner { args, common, location, interrupt: &interrupt }.run_all(&selected))
+    run_all(&selected, args, common, location)
 }
 
 /// A drill to run.
@@ -102,9 +106,15 @@ struct Selected {
     file: PathBuf,
     drill: Arc<Drill>,
     case: DrillCase,
+    /// Set when its lab could not start, so that it is not repeated.
+    is_given_up: AtomicBool,
 }
 
 impl Selected {
+    fn name(&self) -> String {
+        progress::name(&self.drill.name.value, &self.case.name.value)
+    }
+
     fn takes_backup(&self) -> bool {
         self.case.lab.as_ref().is_some_and(|spec| spec.kit.takes_backup())
     }
@@ -123,8 +133,12 @@ fn choose(args: &DrillArgs, common: &CommonArgs) -> Result<Vec<Selected>, Exit> 
             let plan =
                 loaded.check(case, if runs { DrillStage::Start } else { DrillStage::Files }, &mut sources, &diags);
             destructive |= plan.is_some_and(|plan| plan.runbook.risk.value == RiskLevel::Destructive);
-            let (file, drill, case) = (loaded.path.clone(), Arc::clone(&drill), case.clone());
-            selected.push(Selected { file, drill, case });
+            selected.push(Selected {
+                file: loaded.path.clone(),
+                drill: Arc::clone(&drill),
+                case: case.clone(),
+                is_given_up: AtomicBool::new(false),
+            });
         }
         files.extend(loaded.files);
     }
@@ -158,203 +172,57 @@ fn choose(args: &DrillArgs, common: &CommonArgs) -> Result<Vec<Selected>, Exit> 
     Ok(selected)
 }
 
-struct Runner<'a> {
-    args: &'a DrillArgs,
-    common: &'a CommonArgs,
-    location: JournalLocation,
-    interrupt: &'a Interrupt,
+/// A drill in the queue.
+struct Queued<'a> {
+    /// Its place in the order of the files.
+    number: usize,
+    selected: &'a Selected,
 }
 
-impl Runner<'_> {
-    fn run_all(&self, selected: &[Selected]) -> Exit {
-        let mut outcomes = Vec::new();
-        let all = selected.len() * self.args.times as usize;
-        let mut worst = Exit::Ok;
-        for one in selected {
-            for _ in 0..self.args.times {
-                if self.interrupt.is_set() {
-                    break;
-                }
-                progress::begin(self.quiet(), &one.drill, &one.case, (outcomes.len() + 1, all));
-                match self.args.lab.as_ref().map_or_else(|| self.run_one(one), |dir| self.run_again(one, dir)) {
-                    Ok(outcome) => {
-                        if !outcome.as_expected && worst == Exit::Ok {
-                            worst = Exit::Failed;
-                        }
-                        outcomes.push(outcome);
-                    }
-                    Err(error) => {
-                        worst = lab::failed(&error);
-                        break;
-                    }
-                }
-            }
-        }
-        if self.common.output == OutputFormat::Json {
-            print::json(&progress::document(&outcomes, all));
-        } else if all > 1 && self.args.lab.is_none() {
-            history::print(&self.location, selected.iter().map(|one| (&*one.drill, &one.case)));
-        }
-        if self.interrupt.is_set() { Exit::Cancelled } else { worst }
+/// How many labs the drills get.
+fn lab_limits(args: &DrillArgs, common: &CommonArgs) -> LabLimits {
+    // a server has its own limit of drills, and a backup may fill the disk
+    let needs_one = common.caller.is_server() || args.lab.is_some() || args.backup.is_some();
+    match args.jobs {
+        Some(jobs) => LabLimits::exactly(jobs.into()),
+        None if needs_one => LabLimits::exactly(1),
+        None => LabLimits::by_load(),
     }
+}
 
-    /// Whether only the result of each drill is shown.
-    fn quiet(&self) -> bool {
-        self.args.quiet || self.common.output == OutputFormat::Json
-    }
+/// Each drill as often as it is still to run, in the order of the files.
+fn repeated<'a>(selected: &'a [Selected], args: &DrillArgs, history: &DrillHistory) -> Vec<Queued<'a>> {
+    let times = |one: &Selected| {
+        let passed = if args.skip_passed { history.passes_in_a_row(&one.drill, &one.case) } else { 0 };
+        (args.times as usize).saturating_sub(passed)
+    };
+    let all = selected.iter().flat_map(|one| std::iter::repeat_n(one, times(one)));
+    all.enumerate().map(|(number, selected)| Queued { number, selected }).collect()
+}
 
-    fn run_one(&self, selected: &Selected) -> Result<DrillOutcome, LabError> {
-        let Selected { drill, case, .. } = selected;
-        let (_guard, folder) = std::env::current_exe()
-            .and_then(|own| job_labs::folder(self.common.caller.job().is_some(), &own))
-            .map_err(|source| LabError::File { path: std::env::temp_dir(), source })?;
-        let clock = SystemClock::default();
-        let mut outcome = DrillOutcome::new(drill, case);
-        let Some(lab) = self.start_lab(folder.path(), case)? else {
-            outcome.interrupted = true;
-            return Ok(outcome);
-        };
-        let up = clock.elapsed();
-        let what = format!("{} hosts, kit {}", lab.hosts().len(), case.kit);
-        progress::phase(self.quiet(), "lab", &what, up);
-        outcome = self.run_in(selected, &lab);
-        outcome.phases.insert(0, ("lab".to_owned(), up.as_secs_f64()));
-        if self.args.keep && !outcome.interrupted {
-            let kept = folder.keep();
-            progress::kept(self.common, &kept, &lab, &selected.file, &case.name);
-        } else {
-            match lab.down() {
-                Ok(()) => self.close_duties(&outcome),
-                Err(error) => outcome.unmet.push(format!("cannot remove the lab: {error}")),
-            }
-        }
-        outcome.as_expected = outcome.unmet.is_empty() && !outcome.interrupted;
-        let result =
-            DrillResult { job: self.common.caller.job().map(str::to_owned), ..outcome.result(clock.now().rfc3339()) };
-        let history = (!outcome.interrupted).then(|| history::add(&self.location, &result));
-        // the server repeats a drill whose result is lost
-        if result.job.is_some() && !matches!(history, Some(Ok(_))) {
-            self.interrupt.set();
-        }
-        let times = history.and_then(|history| history.ok()?.of(&outcome.drill, &outcome.variant));
-        progress::finish(self.common, &outcome, times.as_ref());
-        Ok(outcome)
+fn run_all(
+    selected: &[Selected],
+    args: &DrillArgs,
+    common: &CommonArgs,
+    location: JournalLocation,
+) -> Result<Exit, Exit> {
+    let limits = lab_limits(args, common);
+    let may_overlap = limits.allows_several() && selected.len() * args.times as usize > 1;
+    let past = if may_overlap || args.skip_passed { history::load(&location)? } else { DrillHistory::default() };
+    let mut queued = repeated(selected, args, &past);
+    let wanted = queued.len();
+    let is_parallel = may_overlap && wanted > 1;
+    if is_parallel {
+        // a long drill at the end would keep all others waiting
+        queued.sort_by_cached_key(|one| Reverse(past.expected_time(&one.selected.drill, &one.selected.case)));
     }
-
-    /// Runs a drill in a lab that is up. Its time says nothing about a new lab, so the history does not get it.
-    fn run_again(&self, selected: &Selected, dir: &Path) -> Result<DrillOutcome, LabError> {
-        let lab = Lab::open(dir)?;
-        let (_claim, kept) = (LabDrills::claim(&lab)?, LabDrills::read(&lab)?);
-        kept.check(&lab, &selected.case)?;
-        let state = kept.state(&lab);
-        progress::reused(self.common, kept.outputs().is_some(), &state);
-        let outcome = DrillOutcome { reused: Some(state), ..self.run_in(selected, &lab) };
-        progress::finish(self.common, &outcome, None);
-        Ok(outcome)
-    }
-
-    /// Runs a drill in a lab, and notes it there.
-    fn run_in(&self, selected: &Selected, lab: &Lab) -> DrillOutcome {
-        let Selected { drill, case, .. } = selected;
-        let begun = LabDrills::begin(lab, &progress::name(&drill.name.value, &case.name.value));
-        let failed = |why| DrillOutcome { unmet: vec![why], ..DrillOutcome::new(drill, case) };
-        let mut outcome = begun
-            .map_err(|error| error.to_string())
-            .and_then(|()| self.run_inside(selected, lab))
-            .unwrap_or_else(failed);
-        outcome.run.take_if(|_| selected.takes_backup());
-        outcome.interrupted |= self.interrupt.is_set();
-        outcome.as_expected &= !outcome.interrupted;
-        if !outcome.interrupted
-            && let Err(error) = LabDrills::end(lab, progress::line(&outcome, None))
-        {
-            print::error(error);
-        }
-        outcome
-    }
-
-    /// Closes the duties of the run: its hosts are gone.
-    fn close_duties(&self, outcome: &DrillOutcome) {
-        let Some(run) = &outcome.run else { return };
-        let closed = runtime::block_on(async {
-            let engine = Engine::open(&self.location, self.common.caller.job())?;
-            let run = engine.load(run).await?;
-            let open: Vec<_> = run.state.duties().iter().filter(|duty| duty.end.is_none()).cloned().collect();
-            if open.is_empty() { Ok(()) } else { engine.close_duties(run, &open, "its lab was removed").await }
-        });
-        if let Ok(Err(error)) = closed {
-            print::error(error);
-        }
-    }
-
-    /// Starts the lab; `None` if the drill was cancelled.
-    fn start_lab(&self, dir: &Path, case: &DrillCase) -> Result<Option<Lab>, LabError> {
-        let Some(spec) = case.lab.clone() else {
-            return Err(LabError::Spec { why: "the drill has no lab".to_owned() });
-        };
-        let quiet = self.quiet();
-        // a backup may be larger than the memory
-        let spec = LabSpec { on_disk: spec.on_disk || spec.kit.takes_backup(), ..spec };
-        let machine =
-            LabEnvironment { program: self.args.program.clone(), backup: self.args.backup.clone(), ..env::machine() };
-        let made = Lab::up(dir, spec, &machine, &mut |what| progress::step(quiet, what));
-        progress::clear(quiet);
-        match made {
-            Err(_) if self.interrupt.is_set() => Ok(None),
-            Err(error) => Err(error),
-            Ok(lab) if lab.mode() == Isolation::Loopback => {
-                lab.down()?;
-                Err(LabError::NoFaultsHere { fault: "drill" })
-            }
-            Ok(lab) => Ok(Some(lab)),
-        }
-    }
-
-    /// Runs this program inside the lab's network, and reads its result.
-    fn run_inside(&self, selected: &Selected, lab: &Lab) -> Result<DrillOutcome, String> {
-        let own = std::env::current_exe().map_err(|error| error.to_string())?;
-        // an upgrade may have replaced the file while a server runs
-        let own = own.to_string_lossy().trim_end_matches(" (deleted)").to_owned();
-        let mut words = lab.enter();
-        let text = |path: &Path| path.display().to_string();
-        let outside = Some(&selected.file).filter(|file| !built_in::is_below(file));
-        let file = outside.and_then(|file| std::path::absolute(file).ok()).unwrap_or_else(|| selected.file.clone());
-        // a run records readings and downloads of the data, so with a backup its journal goes with the lab
-        let in_lab = selected.takes_backup().then(|| JournalLocation::local(&lab.dir().join(inside::JOURNAL)));
-        let location = in_lab.as_ref().unwrap_or(&self.location);
-        let state = std::path::absolute(&location.folder).unwrap_or_else(|_| location.folder.clone());
-        words.extend([own, "drill".to_owned(), text(&file), "--inside".to_owned(), text(lab.dir())]);
-        words.extend(["--variant".to_owned(), selected.case.name.value.clone(), "--state".to_owned(), text(&state)]);
-        if self.quiet() {
-            words.push("--quiet".to_owned());
-        }
-        if self.args.keep || self.args.lab.is_some() {
-            words.push("--keep".to_owned());
-        }
-        // remove the result of an earlier drill
-        let _ = std::fs::remove_file(lab.dir().join(inside::RESULT));
-        let mut command = process::blocking(&words[0]);
-        command.args(&words[1..]).stdout(Stdio::inherit()).stderr(Stdio::inherit());
-        // commands on the controller find the lab as under `lab run`, but `env.NAME` stays the user's variable
-        let drill = refloat_text::read(&selected.file).unwrap_or_default();
-        let variables = lab.env().map_err(|error| error.to_string())?;
-        command.envs(variables.into_iter().filter(|(name, _)| !drill.contains(&format!("env.{name}"))));
-        // the lab's network has no route to the store
-        command.env_remove(env::STORE);
-        let relay = location.store.as_deref().map(StoreRelay::start).transpose().map_err(|error| error.to_string())?;
-        command.envs(relay.iter().map(|relay| (env::STORE, &relay.url)));
-        command.envs(self.common.caller.served_for.iter().map(|by| (controller::SERVED_FOR, by)));
-        command.envs((self.common.verbose > 0).then_some((env::EVENTS, "all")));
-        // Ctrl-C is for this process, which passes it on
-        command.process_group(0);
-        let mut child = command.spawn().map_err(|error| format!("{}: {error}", words[0]))?;
-        self.interrupt.set_child(Some(child.id()));
-        let ended = child.wait();
-        self.interrupt.set_child(None);
-        let ended = ended.map_err(|error| error.to_string())?;
-        let result = std::fs::read(lab.dir().join(inside::RESULT)).ok();
-        result
-            .and_then(|text| serde_json::from_slice(&text).ok())
-            .ok_or_else(|| format!("the drill process ended without a result: {ended}"))
-    }
+    let interrupt = Interrupt::listen().map_err(|error| runtime::no_runtime(&error))?;
+    let runner = DrillRunner { args, common, location, interrupt: &interrupt, is_parallel };
+    let mut results = DrillResults::new(&runner, wanted);
+    let work = |Queued { number, selected }| (number, selected, runner.run(selected, (number + 1, wanted)));
+    queue::run(queued, limits, &|| interrupt.is_set(), &work, &mut |event| match event {
+        QueueEvent::Ended((number, selected, ended)) => results.add(number, selected, ended),
+        QueueEvent::Tick { running } => results.tick(running),
+    });
+    Ok(results.finish(selected))
 }

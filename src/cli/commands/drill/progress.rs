@@ -60,6 +60,12 @@ pub fn phase(quiet: bool, name: &str, what: &str, took: Duration) {
     }
 }
 
+/// Shows the start of a case's lab as a finished phase.
+pub fn lab_is_up(quiet: bool, case: &DrillCase, took: Duration) {
+    let hosts = case.lab.as_ref().map_or(0, |lab| lab.hosts.len());
+    phase(quiet, "lab", &format!("{hosts} hosts, kit {}", case.kit), took);
+}
+
 /// Prints commands for using a kept lab.
 pub fn kept(common: &CommonArgs, dir: &Path, lab: &Lab, file: &Path, variant: &str) {
     let quoted = |word: &str| shlex::try_quote(word).map_or_else(|_| word.to_owned(), String::from);
@@ -131,9 +137,9 @@ fn sentence(outcome: &DrillOutcome, times: Option<&DrillTimes>) -> String {
 }
 
 /// The results as JSON: that of the drill itself, if only one was requested.
-pub fn document(outcomes: &[DrillOutcome], wanted: usize) -> serde_json::Value {
+pub fn document(outcomes: &[DrillOutcome], wanted: usize, is_single: bool) -> serde_json::Value {
     let value = |outcome: &DrillOutcome| serde_json::to_value(outcome).unwrap_or_default();
-    if let ([one], 1) = (outcomes, wanted) {
+    if is_single && let [one] = outcomes {
         return value(one);
     }
     let slowest = outcomes.iter().filter_map(|outcome| outcome.recovery_seconds).reduce(f64::max);

@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 
 use clap::Args;
 use indexmap::IndexMap;
@@ -10,7 +9,9 @@ use serde::Serialize;
 use serde_json::json;
 use tempfile::TempDir;
 
+use super::DrillArgs;
 use super::interrupt::Interrupt;
+use super::queue::{self, LabLimits, QueueEvent};
 use crate::args::{CommonArgs, OutputFormat};
 use crate::commands::lab;
 use crate::env;
@@ -46,10 +47,6 @@ pub struct RandomArgs {
     /// Seed of the first outage; the next has S+1 [default: from the clock].
     #[arg(long, value_name = "S", requires = "outages")]
     seed: Option<u64>,
-    /// Play up to N outages at once.
-    #[arg(long, value_name = "N", default_value_t = 1, requires = "outages")]
-    #[arg(value_parser = clap::value_parser!(u8).range(1..))]
-    jobs: u8,
     /// Replay a failed outage up to N times to find its fewest faults.
     #[arg(long, value_name = "N", default_value_t = 6, requires = "outages")]
     reduce: usize,
@@ -80,13 +77,13 @@ struct Played {
     variant: Option<String>,
 }
 
-pub fn run(files: &[PathBuf], args: &RandomArgs, keep: bool, common: &CommonArgs) -> Result<Exit, Exit> {
-    let [file] = files else {
+pub fn run(args: &DrillArgs, common: &CommonArgs) -> Result<Exit, Exit> {
+    let [file] = args.files.as_slice() else {
         print::error("name one drill to generate outages from, such as `consul/outages`");
         return Err(Exit::Usage);
     };
     let (drill, mut random) = load(file, common)?;
-    let outages = choose(&mut random, args)?;
+    let outages = choose(&mut random, &args.random)?;
     let folder = std::path::absolute(runtime::state(common)?.join("outages")).or_exit(Exit::Unreachable)?;
     fs::create_dir_all(&folder).map_err(|error| format!("{}: {error}", folder.display())).or_exit(Exit::Unreachable)?;
     let interrupt = Interrupt::listen().map_err(|error| runtime::no_runtime(&error))?;
@@ -96,8 +93,9 @@ pub fn run(files: &[PathBuf], args: &RandomArgs, keep: bool, common: &CommonArgs
         env: INHERITED.into_iter().filter_map(|name| Some((name, controller::var(name)?))).collect(),
         is_cancelled: &is_cancelled,
     };
-    let player = Player { file, random: &random, program, folder, args, keep, common };
-    let all = player.play_all(outages).or_exit(Exit::Unreachable)?;
+    let player = Player { file, random: &random, program, folder, args: &args.random, keep: args.keep, common };
+    let limits = LabLimits::exactly(args.jobs.map_or(1, usize::from));
+    let all = player.play_all(outages, limits).or_exit(Exit::Unreachable)?;
     let count = |such: &dyn Fn(&OutageJudgement) -> bool| all.iter().filter(|one| such(&one.judgement)).count();
     let counts = OutageVerdict::ALL.map(|verdict| (verdict, count(&|found| found.verdict == verdict)));
     if common.output == OutputFormat::Json {
@@ -184,21 +182,19 @@ struct Player<'a> {
 
 impl Player<'_> {
     /// Plays outages until the user cancels. The results are in the order of their seeds.
-    fn play_all(&self, outages: Vec<(Option<u64>, GeneratedOutage)>) -> std::io::Result<Vec<Played>> {
-        let waiting = Mutex::new(outages.into_iter());
-        let next = || waiting.lock().unwrap_or_else(PoisonError::into_inner).next();
-        let work = || -> std::io::Result<Vec<Played>> {
-            let mut done = Vec::new();
-            while let Some((seed, outage)) = next().filter(|_| !self.is_cancelled()) {
-                done.extend(self.play_one(seed, outage)?);
+    fn play_all(
+        &self,
+        outages: Vec<(Option<u64>, GeneratedOutage)>,
+        limits: LabLimits,
+    ) -> std::io::Result<Vec<Played>> {
+        let mut results = Vec::new();
+        let play = |(seed, outage)| self.play_one(seed, outage);
+        queue::run(outages, limits, &|| self.is_cancelled(), &play, &mut |event| {
+            if let QueueEvent::Ended(result) = event {
+                results.extend(result.transpose());
             }
-            Ok(done)
-        };
-        let done: std::io::Result<Vec<_>> = std::thread::scope(|scope| {
-            let jobs: Vec<_> = (0..self.args.jobs).map(|_| scope.spawn(work)).collect();
-            jobs.into_iter().map(|job| job.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))).collect()
         });
-        let mut all: Vec<Played> = done?.into_iter().flatten().collect();
+        let mut all: Vec<Played> = results.into_iter().collect::<Result<_, _>>()?;
         all.sort_by_key(|one| one.seed);
         Ok(all)
     }
