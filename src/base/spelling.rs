@@ -6,7 +6,7 @@
 
 use std::ops::Range;
 
-use aho_corasick::AhoCorasick;
+use aho_corasick::{AhoCorasick, AhoCorasickKind};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 
 /// The minimum length of a form that is matched across lines.
@@ -25,7 +25,9 @@ pub(super) struct Finder(AhoCorasick);
 impl Finder {
     /// Finds these forms ([`forms_of`]).
     pub(super) fn new(forms: impl IntoIterator<Item = impl AsRef<[u8]>>) -> Self {
-        Self(AhoCorasick::new(forms).expect("secrets are far shorter than what a search can hold"))
+        // it is built anew after each secret, and the default, a DFA, takes far longer to build than a run saves by it
+        let finder = AhoCorasick::builder().kind(Some(AhoCorasickKind::ContiguousNFA)).build(forms);
+        Self(finder.expect("secrets are far shorter than what a search can hold"))
     }
 
     /// The ranges of all matches, in order and without overlaps.
