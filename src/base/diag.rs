@@ -74,6 +74,11 @@ impl Diagnostic {
         Self { span: None, ..Self::error(code, Span::default(), message) }
     }
 
+    /// Whether it is an error after which the meaning of its place is unknown. That of a mistake is known.
+    fn is_unreadable(&self) -> bool {
+        self.severity == Severity::Error && !codes::is_mistake(self.code)
+    }
+
     /// Sets the text under the caret.
     pub fn label(mut self, label: impl Into<String>) -> Self {
         self.label = label.into();
@@ -135,7 +140,7 @@ impl Drop for DiagnosticDraft<'_> {
 #[derive(Debug, Default)]
 pub struct Diagnostics {
     all: RefCell<IndexSet<Diagnostic>>,
-    /// Places of errors.
+    /// Places of the errors that keep a text from being understood.
     errors: RefCell<BTreeSet<Span>>,
     settled: RefCell<Settled>,
     /// Warnings and mistakes that the author allowed, with where.
@@ -203,6 +208,11 @@ impl Diagnostics {
         self.record(Diagnostic { severity, ..slip });
     }
 
+    /// Records a mistake as a warning. For a file that other tools read in the same way, and that can allow nothing.
+    pub fn push_tolerated(&self, mistake: Diagnostic) {
+        self.record(Diagnostic { severity: Severity::Warning, ..mistake });
+    }
+
     /// From now on slips and mistakes are warnings. For texts that nobody can correct: a stored plan, the output of a program.
     pub fn tolerate_slips(&self) {
         self.lenient.set(true);
@@ -216,7 +226,7 @@ impl Diagnostics {
         if places.into_iter().any(|place| self.is_settled(place)) {
             return;
         }
-        if diagnostic.severity == Severity::Error {
+        if diagnostic.is_unreadable() {
             self.errors.borrow_mut().extend(diagnostic.span);
         }
         self.all.borrow_mut().insert(diagnostic);
@@ -246,7 +256,12 @@ impl Diagnostics {
         self.all.borrow().iter().any(|d| d.severity == Severity::Error)
     }
 
-    /// Whether an error was recorded inside `span`: then a missing part of it is a consequence, not a second mistake.
+    /// Whether all was understood so far, though it may have mistakes.
+    pub fn is_understood(&self) -> bool {
+        !self.all.borrow().iter().any(Diagnostic::is_unreadable)
+    }
+
+    /// Whether an error other than a mistake was recorded inside `span`: then a missing part of it only follows from that.
     pub fn has_errors_within(&self, span: Span) -> bool {
         let (first, last) = (Span { end: span.start, ..span }, Span { start: span.end, ..span });
         // those that begin inside of it: the first of them that ends there too decides

@@ -18,6 +18,8 @@ pub enum Exit {
     Unreachable,
     /// The runbook has handed the work over to a person.
     HandedOver,
+    /// Every step is done, and the symptom is not seen to be gone.
+    SymptomRemains,
     /// A bug in refloat.
     Bug,
     /// Detached: the run continues or can be resumed.
@@ -37,6 +39,7 @@ impl Exit {
             Self::Attention => 5,
             Self::Unreachable => 6,
             Self::HandedOver => 7,
+            Self::SymptomRemains => 8,
             Self::Bug => 70,
             Self::Detached => 75,
             Self::Cancelled => 130,

@@ -134,6 +134,8 @@ pub enum ReasonCode {
     Done,
     /// The run came to its end, and its symptom is still there.
     SymptomRemains,
+    /// The run came to its end, and got no answer on whether its symptom is gone.
+    SymptomUnknown,
     /// An `end` step has handed the work over to a person.
     HandedOver,
 }

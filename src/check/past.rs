@@ -122,9 +122,10 @@ impl DiagnosisHistory {
     }
 }
 
-/// Whether a failed run was resumed in vain, or can no longer trust what it has read.
+/// Whether a failed run was resumed in vain, has no step left, or can no longer trust what it has read.
 fn needs_new_run(state: &RunState) -> bool {
     state.sessions().iter().any(|(_, session)| session.verb == RunTakeover::RESUME)
+        || state.lingering().is_some()
         || state.closed().is_some_and(|(_, end)| {
             matches!(end.reason.code, Some(ReasonCode::ServiceStarted | ReasonCode::HandedOver))
         })

@@ -11,8 +11,11 @@ use super::state::RunState;
 use super::step::UnitState;
 use super::unit::UnitPhase;
 
-/// The words for a good end after which the symptom is still there.
+/// The words for an end after which the symptom is still there.
 pub const SYMPTOM_REMAINS: &str = "symptom remains";
+
+/// The words for an end after which the symptom got no answer.
+pub const SYMPTOM_UNKNOWN: &str = "symptom unknown";
 
 /// An `end` step that has ended the run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,6 +43,8 @@ impl RunState {
     /// The words for its end. A good end is a recovery only if there was something to recover from, and that is gone.
     pub fn end_words(&self, verdict: Verdict) -> &'static str {
         match (verdict, self.lingering().map(|left| left.symptom)) {
+            (Verdict::SymptomRemains, Some(Symptom::Unknown)) => SYMPTOM_UNKNOWN,
+            // earlier versions had no verdict for these two
             (Verdict::Recovered, Some(Symptom::Present)) => SYMPTOM_REMAINS,
             (Verdict::Recovered, Some(Symptom::Unknown)) => "done",
             (Verdict::Recovered, _) => self.good_words(),

@@ -32,7 +32,7 @@ pub use activity::RunActivity;
 pub use approval::Vote;
 pub use blob::BlobRef;
 pub use dry_run::{BlockedStep, Obstacle, ReadinessChange, Symptom, WORDING};
-pub use end::{EarlyEnd, LingeringSymptom, SYMPTOM_REMAINS};
+pub use end::{EarlyEnd, LingeringSymptom, SYMPTOM_REMAINS, SYMPTOM_UNKNOWN};
 pub use findings::{SymptomHosts, UncheckedReason, UncheckedStep};
 pub use illegal::IllegalEvent;
 pub use kind::{Event, EventKind, GateAnswer, GuardVerdict, UnitOutputs};

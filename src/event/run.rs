@@ -251,6 +251,8 @@ pub enum Verdict {
     Bug,
     /// An `end` step has handed the work over to a person.
     HandedOver,
+    /// Every step is done, and the symptom is still there, or not seen to be gone.
+    SymptomRemains,
 }
 
 impl Verdict {
@@ -271,12 +273,18 @@ impl Verdict {
             Self::Cancelled => Exit::Cancelled,
             Self::Bug => Exit::Bug,
             Self::HandedOver => Exit::HandedOver,
+            Self::SymptomRemains => Exit::SymptomRemains,
         }
     }
 
     /// Whether the walk has come to an end of its runbook, so that there is nothing to resume.
     pub fn is_final(self) -> bool {
         self.is_good() || self == Self::HandedOver
+    }
+
+    /// Whether a run has done every step, so that it leaves no host half changed.
+    pub fn has_done_every_step(self) -> bool {
+        matches!(self, Self::Recovered | Self::SymptomRemains)
     }
 
     /// Whether everything is as it should be.
@@ -297,6 +305,7 @@ impl Verdict {
             Self::Cancelled => "cancelled",
             Self::Bug => "a bug in refloat",
             Self::HandedOver => "handed over",
+            Self::SymptomRemains => super::SYMPTOM_REMAINS,
         }
     }
 

@@ -450,7 +450,7 @@ impl RunState {
             self.settled = self.units.len();
         }
         match (closed.verdict, &mut self.recovery) {
-            (Verdict::Recovered, recovery) => {
+            (Verdict::Recovered | Verdict::SymptomRemains, recovery) => {
                 *recovery = Some(Box::new(RecoveryRecord { end: closed.clone(), is_proved: true, doubt: None }));
             }
             (Verdict::NeedsAttention, Some(recovery)) => recovery.doubt = Some(closed.clone()),

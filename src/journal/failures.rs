@@ -48,8 +48,10 @@ impl Settlements {
             if run.has_succeeded() {
                 later.push(run);
             } else if run.has_stopped() {
-                let repaired =
-                    later.iter().find(|later| later.makes_good(run)).map(|by| Settlement::By(by.run.clone()));
+                // once the symptom has gone by itself, a later run is refused
+                let cure = cures.iter().find(|cure| run.has_left_symptom() && cure.ends_symptom_of(run));
+                let repair = later.iter().find(|later| later.makes_good(run)).or(cure);
+                let repaired = repair.map(|by| Settlement::By(by.run.clone()));
                 let dismissed = is_dismissed().then_some(Settlement::Dismissed);
                 all.extend(dismissed.or(repaired).map(|how| (run.run.clone(), how)));
             }

@@ -169,13 +169,14 @@ impl ListedRun {
     pub const RUNNING: &str = "running";
     /// The state of a run that has not ended, and that no process executes.
     pub const INTERRUPTED: &str = "interrupted";
-    pub const STATES: [&str; 17] = [
+    pub const STATES: [&str; 18] = [
         Self::RUNNING,
         Self::INTERRUPTED,
         "recovered",
         "done",
         "nothing to do",
         refloat_event::SYMPTOM_REMAINS,
+        refloat_event::SYMPTOM_UNKNOWN,
         "handed over",
         "ready",
         "not ready",
@@ -247,7 +248,8 @@ impl ListedRun {
         self.kind() == "run" && self.state != Self::RUNNING && self.verdict.is_none_or(is_bad)
     }
 
-    /// Whether it is a run on real hosts that has done all its work, with nothing left out. A symptom may outlast a change.
+    /// Whether it is a run on real hosts that has done all its work, with nothing left out. Earlier versions
+    /// called a run recovered whose symptom remained.
     pub fn has_succeeded(&self) -> bool {
         let is_in_vain = self.untouched && self.code == Some(ReasonCode::SymptomRemains);
         self.kind() == "run" && !self.partial && self.verdict.is_some_and(Verdict::is_good) && !is_in_vain
@@ -269,9 +271,9 @@ impl ListedRun {
         self.has_succeeded() && !self.undone && self.repeats(earlier)
     }
 
-    /// Whether it is a run on real hosts that has come to its end with its symptom still there.
+    /// Whether it is a run on real hosts that has come to its end without seeing its symptom go.
     pub fn has_left_symptom(&self) -> bool {
-        self.kind() == "run" && self.state == refloat_event::SYMPTOM_REMAINS
+        self.kind() == "run" && [refloat_event::SYMPTOM_REMAINS, refloat_event::SYMPTOM_UNKNOWN].contains(&&*self.state)
     }
 
     /// Whether it has left no symptom of its runbook, or found none.

@@ -154,6 +154,7 @@ impl NotifiedRun {
             let hosts: BTreeSet<String> = row.duties.iter().map(|duty| duty.host.clone()).collect();
             about.push(format!("It leaves {} on {}.", pending(row), some(hosts.into_iter(), DUTIES).join(", ")));
         }
+        // earlier versions did not count that as a failure
         let remains = (row.code == Some(ReasonCode::SymptomRemains))
             .then_some("The run is over, and its symptom is still there.");
         let why = row

@@ -110,8 +110,11 @@ fn help(sources: &Sources, diagnostic: &Diagnostic) -> Option<String> {
     {
         let allowance = format!("refloat: allow({}) REASON", diagnostic.code);
         let is_template = Path::new(&*sources.get(span.source).name).extension().is_some_and(|ending| ending == "hbs");
-        let comment = if is_template { format!("{{{{! {allowance} }}}}") } else { format!("# {allowance}") };
-        lines.push(format!("if it is intended, write above it: `{comment}`"));
+        lines.push(if is_template {
+            format!("if it is intended, write `{{{{! {allowance} }}}}` above its line")
+        } else {
+            format!("if it is intended, write `# {allowance}` above its step or key")
+        });
     }
     (!lines.is_empty()).then(|| lines.join("\n"))
 }

@@ -274,7 +274,12 @@ pub(super) fn end_mark(state: &RunState, verdict: Verdict) -> StatusMark {
 pub fn verdict_mark(verdict: Verdict) -> StatusMark {
     match verdict {
         Verdict::Recovered | Verdict::Ready => StatusMark::Good,
-        Verdict::Failed | Verdict::Refused | Verdict::Unreachable | Verdict::NotReady | Verdict::Bug => StatusMark::Bad,
+        Verdict::Failed
+        | Verdict::Refused
+        | Verdict::Unreachable
+        | Verdict::NotReady
+        | Verdict::SymptomRemains
+        | Verdict::Bug => StatusMark::Bad,
         Verdict::NeedsAttention | Verdict::HandedOver | Verdict::Detached | Verdict::Cancelled => StatusMark::Doubt,
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use super::events::{event_views, lines};
-use refloat_event::{Duty, Event, EventKind, RunEnd, RunState, UnitPhase, Verdict};
+use refloat_event::{Duty, Event, EventKind, RunEnd, RunState, UnitPhase};
 use refloat_view::{EventView, StatusMark};
 
 /// The views of the wanted events, each with the leftovers at its time. `state` is the fold over all events.
@@ -58,7 +58,7 @@ pub(super) fn with_leftovers(view: EventView, event: &Event, state: &RunState) -
 pub(super) fn end_reason(closed: &RunEnd, state: &RunState) -> String {
     let dropped = state.duties().iter().filter(|duty| duty.end.as_ref().is_some_and(|end| !end.done));
     let dropped: Vec<String> = dropped.map(Duty::name).collect();
-    if closed.verdict != Verdict::Recovered || dropped.is_empty() {
+    if !closed.verdict.has_done_every_step() || dropped.is_empty() {
         return closed.reason.to_string();
     }
     let reason = closed.reason.as_str().replacen("every step ", "every other step ", 1);

@@ -244,6 +244,7 @@ fn way_on(run: &RunId, closed: &RunEnd) -> Option<String> {
         | Verdict::NotReady
         | Verdict::Refused
         | Verdict::HandedOver
+        | Verdict::SymptomRemains
         | Verdict::Bug => None,
         Verdict::Failed | Verdict::NeedsAttention => Some(format!("fix the cause, then: {resume} --retry-failed")),
         Verdict::Unreachable | Verdict::Detached | Verdict::Cancelled => Some(format!("to resume: {resume}")),

@@ -29,7 +29,7 @@ pub(super) fn check(step: &Step, tree: &Tree, each: Option<(&str, Span)>, tolera
             .error("only-on-group", span, "`parallel_steps` can only be used on a group")
             .help("put the steps below `steps:`, and `parallel_steps: true` beside `steps:`");
     }
-    one_loop(tree, each, diags);
+    one_loop(step, tree, each, diags);
     let touches = matches!(
         step.body,
         StepBody::Action(_) | StepBody::Gather(_) | StepBody::Judge(..) | StepBody::Wait(_) | StepBody::Group(_)
@@ -70,7 +70,7 @@ pub(super) fn loops(tree: &Tree) -> impl Iterator<Item = (&'static str, Span)> {
 }
 
 /// A unit has one item, so a step is in one loop at most. Batches are no items, and belong around a loop.
-fn one_loop(tree: &Tree, around: Option<(&str, Span)>, diags: &Diagnostics) {
+fn one_loop(step: &Step, tree: &Tree, around: Option<(&str, Span)>, diags: &Diagnostics) {
     let at = |key: &str| text::key_span(tree, key);
     let mut all = around.into_iter().chain(loops(tree).map(|(key, span)| -> (&str, Span) { (key, span) }));
     if let (Some((outer, first)), Some((inner, second))) = (all.next(), all.next()) {
@@ -84,11 +84,13 @@ fn one_loop(tree: &Tree, around: Option<(&str, Span)>, diags: &Diagnostics) {
     let help = "to finish one batch before the next, put this step into a group, and set `hosts` and `rolling` there";
     if let (Some(_), Some(span)) = (at("repeat"), at("rolling")) {
         diags.error("not-together", span, "`rolling` cannot be used with `repeat`").help(help);
-    } else if let (Some(each), Some(span)) = (at("for_each"), at("rolling")) {
+    } else if let (Some(each), Some(span)) = (at("for_each"), at("rolling"))
+        && step.and_inside().iter().any(|inner| inner.changes_hosts())
+    {
         diags
             .warning("items-before-batches", span, "the first item goes through all batches before the second starts")
             .and(each, "the outer loop")
-            .help(help);
+            .help(format!("{help}; to finish one item before the next, set `for_each` on that group instead"));
     }
     if let (Some(_), Some(span)) = (at("repeat"), at("done_when")) {
         diags
@@ -229,6 +231,7 @@ fn fields(step: &Step) -> Vec<(&'static str, bool, Option<&'static str>)> {
             body.key() == "run" || matches!(body, StepBody::Gather(_)),
             Some("set it on a `run` or `gather` step; a `note` shows any value"),
         ),
+        ("clears_within", step.is_symptom(), Some("set it on a step with `symptom`")),
         ("outputs", action, outputs(body)),
         ("undo", action || (group && step.undo.is_auto()), None),
         ("no_return", action || group || part, Some("set it on the action that cannot be undone")),

@@ -171,6 +171,8 @@ pub struct Step {
     pub done_when: Vec<Guard>,
     /// `symptom` and `require` steps that are asked again immediately before the action.
     pub still: Vec<Sp<String>>,
+    /// How long a `symptom` may take to go after the last step.
+    pub clears_within: Option<super::SymptomClearing>,
     pub surroundings: StepEnvironment,
     /// Parser for the output of `run`.
     pub parse: Option<ParseFormat>,

@@ -31,8 +31,8 @@ impl Measure {
     /// The type of a key, if params may set it.
     fn of(key: &str) -> Option<Self> {
         Some(match key {
-            "deadline" | "delay" | "every" | "give_up_after" | "hold" | "idle_timeout" | "kill_after" | "max_delay"
-            | "pause" | "settle" | "timeout" | "within" => Self::Duration,
+            "clears_within" | "deadline" | "delay" | "every" | "give_up_after" | "hold" | "idle_timeout"
+            | "kill_after" | "max_delay" | "pause" | "settle" | "timeout" | "within" => Self::Duration,
             "at_least" | "at_most" | "attempts" | "confirm_after" | "exactly" | "jitter" | "parallel" | "tolerate" => {
                 Self::Count
             }

@@ -18,7 +18,10 @@ use refloat_template::{Expr, Plain, Text};
 use refloat_text::{self as text, Dur, Node, OneOrMany, Sp, Tree};
 
 use super::model::{InvalidDeclarations, JudgeKind, OnFailure, ReachPolicy, Step, StepBody, StepFlow, UseStep};
-use super::{Gate, Pick, StepEnvironment, Wait, Watch, allowed_fields, default_hosts, flow, inspect, look, short_form};
+use super::{
+    Gate, Pick, StepEnvironment, SymptomClearing, Wait, Watch, allowed_fields, default_hosts, flow, inspect, look,
+    short_form,
+};
 
 /// Step kinds other than the actions of the registry.
 const OWN: &[&str] =
@@ -46,6 +49,9 @@ pub(super) struct Fields {
     done_when: Option<Tree>,
     /// Earlier `symptom` and `require` steps to check again directly before this one.
     still: Option<OneOrMany<Sp<String>>>,
+    /// How long a `symptom` may take to go after the last step, or `never` if it outlasts a good run; default: 10s.
+    #[schemars(with = "Option<SymptomClearing>")]
+    clears_within: Option<Tree>,
     /// Run commands as root (`true`) or as this user.
     #[schemars(with = "Option<super::schema::SudoForm>")]
     sudo: Option<Tree>,
@@ -250,6 +256,7 @@ impl Decoder<'_> {
             when: fields.when.map(|many| many.0).unwrap_or_default(),
             done_when: guards(&fields.done_when),
             still: fields.still.map(|many| many.0).unwrap_or_default(),
+            clears_within: fields.clears_within.as_ref().and_then(|tree| SymptomClearing::decode(tree, diags)),
             surroundings: inner.surroundings,
             parse: fields.parse.as_ref().and_then(|tree| ParseFormat::decode(tree, diags)),
             outputs: fields.outputs,

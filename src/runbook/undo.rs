@@ -111,6 +111,7 @@ fn entry(tree: &Tree, id: &Sp<String>, body: StepBody, besides: Vec<StepBody>, i
         when: Vec::new(),
         done_when: Vec::new(),
         still: Vec::new(),
+        clears_within: None,
         surroundings: inner.surroundings.clone(),
         parse: None,
         outputs: IndexMap::new(),

@@ -20,6 +20,9 @@ use super::wait::{self, Wait};
 /// Default for `within`.
 const DEFAULT_WITHIN: Duration = Duration::from_mins(1);
 
+/// The longest wait for the lines that were written before a watch has ended.
+const READ_LAG: Duration = Duration::from_secs(10);
+
 #[derive(Clone, Debug)]
 pub struct Watch {
     pub span: Span,
@@ -74,7 +77,7 @@ pub(super) struct Fields {
     /// The hosts to watch; default: those of the step.
     #[schemars(with = "Option<Selector>")]
     hosts: Option<Tree>,
-    /// The time limit after the action; default: 1m.
+    /// The time limit after the action; default: 1m. A watch that only forbids lines lasts so long, unless it has `settle`.
     within: Option<Sp<Dur>>,
     /// A probe whose number, or map of numbers, grows while the hosts work. `within` then counts only time without growth,
     /// and its end undoes nothing.
@@ -148,8 +151,11 @@ impl Watch {
             diags.error("no-entry", tree.span, "this `watch` has no lines").help("add `expect` or `never`");
         }
         let hosts = fields.hosts.as_ref().map(|tree| Selector::decode_anyway(tree, diags));
-        let within = stretch(fields.within.map_or(DEFAULT_WITHIN, |d| d.value.0));
-        let settle = fields.settle.map_or(Duration::ZERO, |d| d.value.0);
+        let written_within = fields.within.map_or(DEFAULT_WITHIN, |d| d.value.0);
+        let within = stretch(written_within);
+        let awaits_nothing = fields.until.is_none() && expect.iter().all(WatchEntry::holds_without_lines);
+        let default_settle = if awaits_nothing { written_within } else { Duration::ZERO };
+        let settle = fields.settle.map_or(default_settle, |d| d.value.0);
         let until = fields.until.as_ref().map(|tree| Wait::beside(Guard::decode_all(tree, diags), within, settle));
         Some(Self {
             span: tree.span,
@@ -163,6 +169,16 @@ impl Watch {
             expect,
             never,
         })
+    }
+
+    /// Whether it only forbids lines. It then lasts for `settle`, from the end of its action.
+    pub fn awaits_nothing(&self) -> bool {
+        self.until.is_none() && self.expect.iter().all(WatchEntry::holds_without_lines)
+    }
+
+    /// The time after which it gives up. Silence is proved only once the logs are read past its end.
+    pub fn time_limit(&self) -> Duration {
+        if self.awaits_nothing() { self.within.max(self.settle + stretch(READ_LAG)) } else { self.within }
     }
 
     /// The named groups of the lines that are expected.
@@ -189,6 +205,13 @@ impl Watch {
 }
 
 impl WatchEntry {
+    fn holds_without_lines(&self) -> bool {
+        match &self.amount {
+            Some(CountBound::AtMost(_)) => true,
+            Some(CountBound::Exactly(_) | CountBound::AtLeast(_)) | None => false,
+        }
+    }
+
     fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Self> {
         let fields: EntryFields = text::decode(tree, diags)?;
         let pattern = match (fields.line, fields.matches) {

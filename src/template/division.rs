@@ -1,4 +1,6 @@
-//! Warns about a division of whole numbers whose fraction the expression needs, as in `lost / all < 0.1`.
+//! Finds a division of whole numbers whose fraction the expression needs, as in `lost / all < 0.1`.
+
+use std::ops::Range;
 
 use super::ast::{Ex, ExKind};
 use super::problem::TemplateProblem;
@@ -12,23 +14,25 @@ pub(super) fn warning(helper: &str, args: &[Ex]) -> Option<TemplateProblem> {
         ("eq" | "ne" | "gt" | "gte" | "lt" | "lte" | "add" | "sub", _) if args.iter().any(is_fraction) => {
             args.iter().find_map(whole_division)
         }
-        // `a / 4 * 4` rounds down on purpose
+        // `a / 4 * 4` rounds down on purpose, and `a / 100 * 80` loses little
         ("mul", [a, b]) => [(a, b), (b, a)].into_iter().find_map(|(share, factor)| {
             let ExKind::Call(call) = &whole_division(share)?.kind else { return None };
-            factor.literal().filter(|factor| call.args[1].literal() != Some(factor)).map(|_| share)
+            let is_share = call.args[1].literal().is_none() && factor.literal().is_some();
+            (is_share || is_fraction(factor)).then_some(share)
         }),
         _ => None,
     }?;
-    let warning = TemplateProblem::warning(
-        "whole-division",
-        division.range.clone(),
-        "`/` of two whole numbers drops the fraction",
-    );
-    Some(warning.label("2 / 5 is 0").help("write `float(a) / b`"))
+    Some(dropped_fraction(division.range.clone()))
+}
+
+pub(super) fn dropped_fraction(division: Range<usize>) -> TemplateProblem {
+    TemplateProblem::warning("whole-division", division, "`/` of two whole numbers drops the fraction")
+        .label("2 / 5 is 0")
+        .help("write `float(a) / b`")
 }
 
 /// The expression, if it is a division that nothing shows to have a fraction.
-fn whole_division(ex: &Ex) -> Option<&Ex> {
+pub(super) fn whole_division(ex: &Ex) -> Option<&Ex> {
     (ex.helper() == Some("div") && !has_fraction(ex)).then_some(ex)
 }
 

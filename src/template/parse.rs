@@ -182,6 +182,7 @@ impl<'a> Parser<'a> {
         let compared =
             self.references[first..].iter_mut().filter(|read| args.iter().any(|arg| read.range == arg.range));
         for reference in compared {
+            reference.division = args.iter().find_map(super::division::whole_division).map(|ex| ex.range.clone());
             for literal in others.iter().filter_map(Ex::literal) {
                 match literal {
                     Value::Null => reference.allows_null |= is_equality,

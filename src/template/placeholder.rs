@@ -87,7 +87,8 @@ impl Placeholders {
         let is_among = |list: &str, word: &str| list.split(' ').any(|known| known.eq_ignore_ascii_case(word));
         let is_tag = self.closed.contains(&first) || is_among(TAGS, words);
         let is_link = words.contains(":/") || before.ends_with("](") || before.ends_with("]: ");
-        let is_other = is_tag || is_link || is_among(NO_VALUES, words) || is_syntax(before, words, after);
+        let is_other =
+            is_tag || is_link || is_among(NO_VALUES, words) || words == "no value" || is_syntax(before, words, after);
         (is_name && !is_other).then(|| Placeholder { range: at..text.len() - after.len(), words })
     }
 }

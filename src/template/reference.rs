@@ -29,11 +29,18 @@ pub struct Reference {
     pub compared: Option<&'static str>,
     /// The strings that `==`, `!=` or `in` compares it with.
     pub equals: Vec<String>,
+    /// The division of whole numbers that it is compared with.
+    pub(super) division: Option<Range<usize>>,
 }
 
 impl Reference {
     pub(super) fn new(path: Vec<String>, base: RefBase, range: Range<usize>, allows_null: bool) -> Self {
-        Self { path, base, range, allows_null, compared: None, equals: Vec::new() }
+        Self { path, base, range, allows_null, compared: None, equals: Vec::new(), division: None }
+    }
+
+    /// The mistake in comparing it with a division, if its value has a fraction.
+    pub fn dropped_fraction(&self) -> Option<super::TemplateProblem> {
+        self.division.clone().map(super::division::dropped_fraction)
     }
 
     /// An expression that reads the same from anywhere; of a field of hosts, that of all of them.

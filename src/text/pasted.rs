@@ -87,10 +87,14 @@ fn false_space(text: &str, until: usize) -> Option<(Range<usize>, String, String
     Some((at..at + c.len_utf8(), format!("{what} (U+{:04X})", u32::from(c)), help))
 }
 
+/// Keys whose values only people read.
+const PROSE: [&str; 7] = ["description: ", "message: ", "note: ", "owner: ", "stage: ", "title: ", "why: "];
+
 /// An invisible character in the indent of a line, in its key, or at either end of a value without quotes.
 fn in_structure(line: &str) -> Option<(usize, char)> {
     let line = line.find(" #").map_or(line, |comment| &line[..comment]);
-    if line.starts_with('#') {
+    let is_prose = |key: &&str| line.trim_start_matches([' ', '-']).starts_with(key);
+    if line.starts_with('#') || PROSE.iter().any(is_prose) {
         return None;
     }
     let (mut quote, mut flow, mut words, mut in_value, mut last) = (None, false, false, false, None);

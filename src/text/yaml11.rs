@@ -51,7 +51,7 @@ pub fn parse(source: SourceId, text: &str) -> Result<Tree, Diagnostic> {
 pub fn read(source: SourceId, text: &str, diags: &Diagnostics) -> Result<Tree, Diagnostic> {
     let tree = parse(source, text)?;
     if let Some(warning) = pasted::warning(source, text) {
-        diags.push(warning);
+        diags.push_tolerated(warning);
     }
     Ok(tree)
 }

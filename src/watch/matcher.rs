@@ -151,6 +151,13 @@ impl LogMatcher {
         matched
     }
 
+    /// Counts the time for which everything must hold from `now`. The lines so far still count.
+    pub fn settle_from(&mut self, now: Timestamp) {
+        self.held = None;
+        self.base.fill(None);
+        self.weigh(now);
+    }
+
     /// Lines of a host may be missing: a gap in its log.
     pub fn gap(&mut self, host: &str) {
         if let Some(h) = self.hosts.iter().position(|name| name == host) {

@@ -33,7 +33,8 @@ pub(super) fn closed() -> u16 {
 
 /// What a dry run says of these guards, each the only one of its step.
 pub(super) fn verdicts(bench: &Bench, guards: &[String]) -> Vec<(String, String)> {
-    let step = |(n, guard): (usize, &String)| format!("  - {{ id: g{n}, hosts: a, require: {guard} }}\n");
+    const ALLOW: &str = "# refloat: allow(always-holds) it must not hold without an answer";
+    let step = |(n, guard): (usize, &String)| format!("  - {{ id: g{n}, hosts: a, require: {guard} }} {ALLOW}\n");
     let steps: String = guards.iter().enumerate().map(step).collect();
     let checked = bench.refloat(&["check", "book.yaml", "-i", "inventory.yaml"], &steps);
     let ran: Ran = bench.ran(&checked, &steps);

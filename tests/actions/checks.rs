@@ -98,13 +98,22 @@ fn a_slip_that_may_be_meant_gets_a_warning() {
         ("hidden-exit-code", "gather: { a: { command: client | grep a, optional: true } }"),
         ("hidden-exit-code", "wait: { within: 1s, until: { command: client | tail -n 1, that: empty(result.value) } }"),
         ("hidden-exit-code", "run: 'true'\ndone_when: { command: client | sort }"),
-        ("whole-division", "require: { that: IT.lost / IT.all < 0.1 }"),
-        ("whole-division", "when: IT.lost / IT.all * 100 < 10\nnote: a"),
-        ("whole-division", "note: '{{round(IT.lost / IT.all, 2)}}'"),
-        ("whole-division", "require: { that: lt (div IT.lost IT.all) 0.1 }"),
     ] {
         let said = bench.refloat(&["validate", "book.yaml"], &steps(step));
         assert!(said.code == Some(0) && said.all().contains(code), "{step}: {said:?}");
+    }
+}
+
+#[test]
+fn a_division_that_drops_a_needed_fraction_is_refused() {
+    let bench = bench();
+    for step in [
+        "require: { that: IT.lost / IT.all < 0.1 }",
+        "when: IT.lost / IT.all * 100 < 10\nnote: a",
+        "note: '{{round(IT.lost / IT.all, 2)}}'",
+        "require: { that: lt (div IT.lost IT.all) 0.1 }",
+    ] {
+        bench.refloat(&["validate", "book.yaml"], &steps(step)).is(3, "whole-division");
     }
 }
 

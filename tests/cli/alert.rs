@@ -122,7 +122,7 @@ fn looks_end_where_a_run_would_wait_or_end() {
         ("use: { runbook: web/asks }", "first"),
         ("require: { path: HERE/never }", "first"),
         ("require: { that: params.size > 0 }", "first"),
-        ("end: { as: done }", "first"),
+        ("when: 'true', end: { as: done }", "first"),
         ("when: 'int(params.name) > 0', steps: [ { confirm: { message: Go on } } ]", "first"),
         ("use: { runbook: web/done }", "first last"),
         ("when: 'false', end: { as: done }", "first last"),

@@ -92,7 +92,7 @@ fn run_with_other_params_ends_no_incident() {
     let sick = format!("{}-{{{{params.name}}}}", env.path("sick").display());
     let head = "runbook: disk/trim\nrisk: reversible\nparams: { name: { type: string } }\ndefaults: { hosts: web-1 }";
     let mend = format!("test -e {} || rm {sick}", env.path("stuck").display());
-    let steps = format!("{{ symptom: {{ path: '{sick}' }} }}, {{ run: '{mend}', undo: none }}");
+    let steps = format!("{{ clears_within: 0s, symptom: {{ path: '{sick}' }} }}, {{ run: '{mend}', undo: none }}");
     env.write("runbooks/disk/trim.yaml", &format!("{head}\nsteps: [ {steps} ]\n"));
     let run = |name: &str| env.refloat(&["run", "disk/trim", "-i", "i.yaml", "-p", &format!("name={name}")]);
     env.write("sick-a", "");

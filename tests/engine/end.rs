@@ -236,7 +236,7 @@ fn unclear_end_is_refused() {
     ] {
         validate(&[step]).is(3, words);
     }
-    validate(&["DONE", "note: a"]).is(0, "never runs");
+    validate(&["DONE", "note: a"]).is(3, "never runs");
 }
 
 #[test]

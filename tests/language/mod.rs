@@ -4,6 +4,7 @@ mod any_text;
 mod contract;
 mod corpus;
 mod expressions;
+mod mistakes;
 mod page;
 mod schema;
 mod shells;

@@ -129,6 +129,9 @@ fn joined_lines_are_refused() {
         "run: >-\n  rm -f\n  /a\n  /b",
         "run: >\n  test -e /x &&\n  rm /x",
         "run: >\n  docker exec web\n  rm /x",
+        "run: >\n  aws s3\n  cp a b",
+        "run: >\n  kubectl -n shop\n  set image a b",
+        "run: >\n  web drain --wait\n  true",
         "run: |\n  # first\n  echo a\n  test -e /x",
     ]);
 }

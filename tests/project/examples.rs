@@ -25,8 +25,8 @@ fn with(example: &str, lines: &[&str], indent: &str) -> String {
     others.chain([&example]).fold(String::new(), |text, line| text + indent + line + "\n")
 }
 
-/// The runbooks in one of which an example is valid: at the top, as a step, and beside an action or a group.
-fn runbooks(name: &str, example: &str) -> [String; 5] {
+/// The runbooks in one of which an example is valid: at the top, as a step, and beside an action, a group or a symptom.
+fn runbooks(name: &str, example: &str) -> [String; 6] {
     let name = format!("runbook: doc/{name}");
     let top = [name.as_str(), "risk: destructive", PARAMS];
     let step = |more: &[&str]| {
@@ -39,6 +39,7 @@ fn runbooks(name: &str, example: &str) -> [String; 5] {
         step(&["run: uptime"]),
         step(&["run: { command: uptime, idempotent: true }"]),
         step(&["steps: [ { id: in, run: uptime } ]"]),
+        step(&["symptom: { port: 8080 }"]),
     ]
 }
 
@@ -77,7 +78,7 @@ fn every_key_has_a_valid_example() {
     let findings = document["diagnostics"]["diagnostics"].as_array().expect("a list");
     let errors = findings.iter().filter(|finding| finding["severity"] == "error");
     let wrong: BTreeSet<&str> = errors.filter_map(|finding| finding["place"]["file"].as_str()).collect();
-    let invalid = |(n, _): &(usize, _)| (0..5).all(|way| wrong.contains(file(*n, way).as_str()));
+    let invalid = |(n, _): &(usize, _)| (0..6).all(|way| wrong.contains(file(*n, way).as_str()));
     let invalid: Vec<_> = examples.iter().enumerate().filter(invalid).collect();
     assert!(invalid.is_empty(), "{invalid:#?}\n{findings:#?}");
 }

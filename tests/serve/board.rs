@@ -179,7 +179,7 @@ fn board_lists_runs_until_they_are_settled() {
 fn symptom_that_remains_needs_attention() {
     let team = Team::new("");
     let head = "runbook: web/vain\nrisk: reversible\nparams: { one: { type: host, default: web-1 } }";
-    let steps = "{ hosts: one, symptom: { command: test -e ~/sick } }, { hosts: one, run: 'true', undo: none }";
+    let steps = "{ hosts: one, clears_within: 0s, symptom: { command: test -e ~/sick } }, { hosts: one, run: 'true', undo: none }";
     team.write("runbooks/web/vain.yaml", &format!("{head}\nsteps: [ {steps} ]\n"));
     team.write("web-1/sick", "");
     let server = team.serve(&[]);

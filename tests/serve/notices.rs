@@ -121,6 +121,26 @@ fn failure_end_and_duties_are_told() {
 }
 
 #[test]
+fn remaining_symptom_is_a_failure_until_it_is_gone() {
+    let (mut inbox, team, _silent) = Inbox::with_team("");
+    let steps = "[ { hosts: web-1, symptom: { command: test -e ~/down } } ]";
+    team.write("runbooks/web/fix.yaml", &format!("runbook: web/fix\nrisk: read-only\nsteps: {steps}\n"));
+    team.write("web-1/down", "");
+    let server = team.serve(&[]);
+    let run = server.start_run("ruth", "web/fix");
+    let told = inbox.message("web/fix on default: symptom remains");
+    assert_eq!(
+        json!([told["status"], told["topics"], told["code"]]),
+        json!(["firing", ["run", "failure"], "symptom-remains"])
+    );
+    assert_metrics(&server, 1, 0);
+    fs::remove_file(team.path("web-1/down")).expect("a file");
+    server.wait_for("/jobs", |open| open["jobs"] == json!([]));
+    server.post("ruth", &format!("/runs/{run}/resume"), &json!({})).json();
+    assert_eq!(inbox.message("web/fix on default: done")["status"], "resolved");
+}
+
+#[test]
 fn hand_over_is_told_and_stays_on_the_board() {
     let (mut inbox, team, _silent) = Inbox::with_team("");
     let steps = "[ { manual: { instructions: Look., optional: true } }, { end: { as: handed-over, message: Page the owner. } } ]";

@@ -182,9 +182,15 @@ async fn here(probe: &Probe, that: &[Expr], fleet: &dyn Fleet, placement: &Place
         Err(error) => {
             let (until, verdict) = (error.waits_for().cloned(), of_no_answer(&error));
             let unheard = verdict == GuardTruth::Unknown && until.is_none();
+            let port_closed = matches!(error, ProbeError::Closed { .. }) && !that.is_empty();
             let said = seen(error.to_string(), verdict).into_iter();
-            said.map(|seen| GuardObservation { unheard, link: error.link_code(), ..seen.until(until.clone()) })
-                .collect()
+            said.map(|seen| GuardObservation {
+                unheard,
+                port_closed,
+                link: error.link_code(),
+                ..seen.until(until.clone())
+            })
+            .collect()
         }
         Ok(found) if that.is_empty() => {
             let verdict = of_answer(probe, &found);

@@ -84,6 +84,7 @@ impl fmt::Display for ObservationText {
 
 /// One observation of a guard.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "each has its own reader")]
 pub struct GuardObservation {
     pub host: Option<String>,
     pub what: ObservationText,
@@ -94,6 +95,8 @@ pub struct GuardObservation {
     pub unheard: bool,
     /// Whether it is judged by the output of a command that failed.
     pub unanswered: bool,
+    /// Whether its condition on a response was not judged, since nothing listens on the port.
+    pub port_closed: bool,
     /// Whether its expression has a type error, so that asking again is useless.
     pub mistaken: bool,
     /// The code of the link's failure, if that made it unheard.
@@ -116,6 +119,7 @@ impl GuardObservation {
             until: None,
             unheard: false,
             unanswered: false,
+            port_closed: false,
             mistaken: false,
             link: None,
             reads,

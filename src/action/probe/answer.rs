@@ -71,6 +71,9 @@ pub enum ProbeError {
     /// Either of the above, with a `brief` summary that has no output of the host.
     #[error("{seen}")]
     Failed { lack: NoAnswerReason, seen: String, brief: Option<String> },
+    /// Nothing listens on the port of an HTTP request.
+    #[error("{seen}")]
+    Closed { seen: String, brief: String },
     /// A template of the probe failed to render.
     #[error(transparent)]
     Text(#[from] EvalError),
@@ -84,7 +87,7 @@ impl ProbeError {
     /// `None` if the request never reached the host.
     pub fn lack(&self) -> Option<NoAnswerReason> {
         match self {
-            Self::Absent(_) => Some(NoAnswerReason::Absent),
+            Self::Absent(_) | Self::Closed { .. } => Some(NoAnswerReason::Absent),
             Self::Unasked(_) => Some(NoAnswerReason::Unasked),
             Self::Failed { lack, .. } => Some(*lack),
             Self::Text(_) | Self::NoLink(_) | Self::Link(_) => None,
@@ -94,7 +97,7 @@ impl ProbeError {
     /// A summary that a sensitive step may show.
     pub fn brief(&self) -> String {
         match self {
-            Self::Failed { brief: Some(brief), .. } => brief.clone(),
+            Self::Failed { brief: Some(brief), .. } | Self::Closed { brief, .. } => brief.clone(),
             Self::Absent(_) | Self::Failed { lack: NoAnswerReason::Absent, .. } => "not found".to_owned(),
             Self::Unasked(_) | Self::Failed { lack: NoAnswerReason::Unasked, .. } => "no usable answer".to_owned(),
             Self::Text(_) => "cannot be rendered".to_owned(),
@@ -112,7 +115,9 @@ impl ProbeError {
 
     pub fn reason(&self) -> Reason<String> {
         let code = match self {
-            Self::Absent(_) | Self::Failed { lack: NoAnswerReason::Absent, .. } => ReasonCode::ProbeFailed,
+            Self::Absent(_) | Self::Closed { .. } | Self::Failed { lack: NoAnswerReason::Absent, .. } => {
+                ReasonCode::ProbeFailed
+            }
             Self::Unasked(_) | Self::Failed { lack: NoAnswerReason::Unasked, .. } => ReasonCode::ProbeUnknown,
             Self::Text(_) => ReasonCode::BadExpression,
             Self::NoLink(_) => ReasonCode::Unreachable,

@@ -19,10 +19,12 @@ pub(super) async fn ask(
     let (headers, files) = (request.headers(scope)?, request.files(scope)?);
     let sending = RenderedRequest { method: "GET", to, headers, body: None, files };
     let answer = reach::send(&sending, look, login, probe.timeout).await.map_err(|unanswered| {
-        let brief = Some(unanswered.why.brief().to_owned());
+        let brief = unanswered.why.brief().to_owned();
         match unanswered.why {
-            NoResponseCause::Refused(seen) => ProbeError::Failed { lack: NoAnswerReason::Absent, seen, brief },
-            NoResponseCause::Unasked(seen) => ProbeError::Failed { lack: NoAnswerReason::Unasked, seen, brief },
+            NoResponseCause::Refused(seen) => ProbeError::Closed { seen, brief },
+            NoResponseCause::Unasked(seen) => {
+                ProbeError::Failed { lack: NoAnswerReason::Unasked, seen, brief: Some(brief) }
+            }
             NoResponseCause::Link(error) => error.into(),
         }
     })?;

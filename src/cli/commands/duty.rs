@@ -226,7 +226,7 @@ fn exit(served: &[(Duty, DutyResult)]) -> Exit {
         Exit::Cancelled => 5,
         Exit::Unreachable => 4,
         Exit::Refused => 3,
-        Exit::Failed | Exit::HandedOver => 2,
+        Exit::Failed | Exit::HandedOver | Exit::SymptomRemains => 2,
         Exit::Text | Exit::Usage => 1,
         Exit::Ok => 0,
     };

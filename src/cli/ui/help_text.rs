@@ -20,6 +20,7 @@ Exit codes:
   · 5    needs attention: an outcome is unknown, or an undo is incomplete
   · 6    a host, file or the journal is unavailable; nothing was changed
   · 7    handed over to a person
+  · 8    every step is done, but the symptom is not gone
   · 70   bug in refloat
   · 75   detached: the run continues or can be resumed
   · 130  cancelled";
@@ -406,6 +407,7 @@ Exit codes:
   · 5    needs attention: an outcome is unknown, or an undo is incomplete
   · 6    a host or the journal is unavailable; nothing was changed
   · 7    handed over to a person
+  · 8    every step is done, but the symptom is not gone
   · 75   detached: resume the run, or watch it with `refloat attach`
   · 130  cancelled";
 

@@ -357,7 +357,7 @@ pub(crate) fn as_before(log: &RunLog, before: Option<RunEnd>, since: &str) -> Ru
 
 /// Updates the run's `end` after its duties. A duty that needs attention overrides the verdict.
 fn end(log: &RunLog, mut end: RunEnd, served: &[(Duty, DutyResult)]) -> RunEnd {
-    if end.verdict == Verdict::Recovered {
+    if end.verdict.has_done_every_step() {
         end.reason = conclusion(log);
     }
     let doubt = served.iter().find_map(|(duty, served)| match served {

@@ -74,7 +74,8 @@ impl RunOptions {
         let mut options = Self { duties, ..Self::default() };
         let unknown = unknown(state);
         let is_handed_over = state.closed().is_some_and(|(_, closed)| closed.verdict == Verdict::HandedOver);
-        let is_done = (state.recovery().is_some() || is_handed_over) && unknown.is_empty();
+        let has_recovered = state.recovery().is_some_and(|recovery| recovery.end.verdict.is_good());
+        let is_done = (has_recovered || is_handed_over) && unknown.is_empty();
         if !is_done && !state.was_undone() && state.doubtful_undos().next().is_none() {
             // an interrupted undo must finish first
             let is_free = state.open_units().all(|unit| unit.start.unit.phase == UnitPhase::Apply);

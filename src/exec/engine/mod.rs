@@ -26,7 +26,7 @@ use refloat_base::secret::Redactor;
 use refloat_controller::git::Checkout;
 use refloat_controller::{self as controller, login, project};
 use refloat_event::{
-    BlobRef, Commit, Duty, PlannedStep, RunEnd, RunHeader, RunMode, RunOrigin, RunState, RunTakeover, WORDING,
+    BlobRef, Commit, Duty, PlannedStep, RunEnd, RunHeader, RunMode, RunOrigin, RunState, RunTakeover, Verdict, WORDING,
 };
 use refloat_journal::{Journal, JournalError, JournalLocation, ListFilter, RunStatus};
 use refloat_plan::{Plan, RunFacts, RunScope};
@@ -111,6 +111,7 @@ impl Engine {
         let last = runs.first().filter(|last| {
             last.has_stopped()
                 && !last.untouched
+                && !last.verdict.is_some_and(Verdict::has_done_every_step)
                 && !matches!(last.code, Some(ReasonCode::Undone | ReasonCode::ServiceStarted | ReasonCode::HandedOver))
         })?;
         self.journal.settlements(&runs, |_| ()).await.ok()?.is_open(last).then_some(())?;

@@ -224,7 +224,7 @@ impl Run {
         if !self.driver.changes_hosts() {
             return Ok(closed);
         }
-        let is_finished = closed.verdict == Verdict::Recovered;
+        let is_finished = closed.verdict.has_done_every_step();
         if is_finished {
             self.locks().inherit().await?;
         } else if self.log.with_state(|state| holds::is_wholly_undone(&self.plan.runbook, state)) {
@@ -237,7 +237,7 @@ impl Run {
         let had_duties = self.log.with_state(|state| state.open_duties().any(|duty| hooks::is_hook(&duty.step)));
         self.lift_pauses(at, is_finished, &[]).await?;
         let is_paused = self.log.with_state(|state| state.open_duties().any(|duty| hooks::is_hook(&duty.step)));
-        if closed.verdict == Verdict::Recovered && (had_duties || is_paused) {
+        if closed.verdict.has_done_every_step() && (had_duties || is_paused) {
             closed.reason = conclusion(&self.log);
         } else if is_paused && !closed.verdict.may_owe() {
             // a refusal would say that nothing is left to do

@@ -8,9 +8,9 @@ use super::{Recheck, blame};
 use crate::walk::halt::Halt;
 use crate::walk::place::WalkPosition;
 use crate::walk::progress::changes;
-use refloat_action::guard::{Guard, GuardKind, GuardTruth};
+use refloat_action::guard::GuardTruth;
 use refloat_event::{RunState, SkipReason, StepOpening, StepOutcome, UnitPhase};
-use refloat_runbook::{JudgeKind, Runbook, Step, StepBody, UseStep, is_live, names_in};
+use refloat_runbook::{JudgeKind, Runbook, Step, StepBody, UseStep, expressions_of, is_live, names_in};
 use refloat_template::{AnyText, Expr};
 
 /// The age from which an inspection is repeated. It takes long, and an answer that comes sooner leaves it about as new.
@@ -79,21 +79,6 @@ fn texts_of(step: &Step, is_condition: bool) -> Vec<&dyn AnyText> {
     }
     texts.extend(expressions.into_iter().map(|expression| expression as &dyn AnyText));
     texts
-}
-
-/// The expressions of a guard that asks no host.
-pub(super) fn expressions_of(guard: &Guard) -> Vec<&Expr> {
-    let mut expressions = Vec::new();
-    match &guard.kind {
-        GuardKind::That(that) => expressions.extend(that),
-        GuardKind::Every(members, when) => expressions.extend(members.that.iter().chain(when)),
-        GuardKind::Count(members, _) => expressions.extend(&members.that),
-        GuardKind::Agree(members, value) | GuardKind::Differ(members, value) => {
-            expressions.extend(members.that.iter().chain([value]));
-        }
-        _ => {}
-    }
-    expressions
 }
 
 /// The targets whose writes a confirmation gives up.

@@ -1,32 +1,40 @@
-//! Asks the symptoms again after the last step, so that a run does not call an outage over that is still there.
+//! Asks the symptoms again after the last step until they are gone, so that a run does not call an outage over that is still there.
 //!
-//! The readings and picks that a symptom rests on are repeated, in a copy of the scope. The recoveries of clusters are left out:
-//! they verify their own promise, and their symptom may rightly stay, as a dead host does.
+//! The readings and picks that a symptom rests on are repeated, in a copy of the scope.
 
 use std::time::Duration;
 
 use indexmap::{IndexMap, IndexSet};
+use tokio::time::{Instant, sleep_until};
 
 use super::Recheck;
-use super::grounds::expressions_of;
+use crate::cancel::CancelLevel;
 use crate::resume::memory::listed_in;
 use crate::run::Run;
 use crate::walk::halt::RunStop;
 use crate::walk::place::WalkPosition;
 use crate::walk::{hosts_with, when};
 use refloat_action::guard::{self, Guard, GuardJudgement, GuardObservation, GuardTruth};
+use refloat_action::seconds;
 use refloat_base::patience::stretch;
 use refloat_base::task::join_all;
 use refloat_event::{NoteCode, RunState, StepOpening, StepOutcome, Symptom, UnitPhase};
-use refloat_inventory::{HostName, Selector};
+use refloat_inventory::HostName;
 use refloat_journal::JournalError;
 use refloat_plan::{CurrentItems, RunScope};
-use refloat_runbook::{JudgeKind, Step, StepBody, is_live, names_in};
-use refloat_template::AnyText;
+use refloat_runbook::{ReachPolicy, Step, StepBody, SymptomClearing, is_live};
 use refloat_text::built_in;
 
-/// The time limit for asking one symptom again.
-const WITHIN: Duration = Duration::from_secs(30);
+/// The time limit for asking one symptom once.
+const ANSWER_WITHIN: Duration = Duration::from_secs(30);
+
+/// The default of `clears_within` after a change: a service that was just restarted needs a moment.
+const CLEARS_WITHIN: Duration = Duration::from_secs(10);
+
+const ASK_EVERY: Duration = Duration::from_secs(1);
+
+/// The pause between two notes on what is still seen.
+const NOTE_EVERY: Duration = Duration::from_secs(30);
 
 /// What a `symptom` step says now, for one item or batch.
 struct Answer {
@@ -46,6 +54,8 @@ impl Answer {
 struct Asked<'a> {
     step: &'a Step,
     answers: Vec<Answer>,
+    /// How long its outage may take to end.
+    within: Duration,
 }
 
 impl Asked<'_> {
@@ -57,22 +67,55 @@ impl Asked<'_> {
 impl Run {
     /// Keeps the item and the params with which a `symptom` step is asked. The next pass of a loop replaces them.
     pub(crate) fn remember_symptom(&self, at: &WalkPosition, step: &Step) {
-        if is_symptom(step) && !at.late && self.driver.changes_hosts() {
+        if step.is_symptom() && !at.late && self.driver.changes_hosts() {
             // the end of a `for_each` turns the outputs inside it into lists
             let scope = if at.scope.items().is_some() { at.scope.clone() } else { at.scope.same() };
             self.progress.symptoms.lock().insert((step.path.clone(), at.pass.clone()), scope);
         }
     }
 
-    /// Notes the symptoms that are still there, or that are not seen to be gone.
-    pub(crate) async fn ask_symptoms_again(&self, at: &WalkPosition) -> Result<(), JournalError> {
+    /// Waits until the symptoms are gone. Notes those that are still there after their time, or that are not seen to be gone.
+    pub(crate) async fn await_end_of_symptoms(&self, at: &WalkPosition) -> Result<(), JournalError> {
         if !self.driver.changes_hosts() || self.is_built_in_recovery() {
             return Ok(());
         }
+        let began = Instant::now();
+        let mut next_note = began;
+        let mut left = self.open_outages(at).await;
+        while let Some(within) = left.iter().map(|asked| asked.within).max() {
+            let time_left = within.saturating_sub(began.elapsed());
+            if time_left.is_zero() {
+                break;
+            }
+            if Instant::now() >= next_note {
+                next_note = Instant::now() + self.clock.interval(NOTE_EVERY, began.elapsed());
+                let time = seconds(Duration::from_secs((time_left + Duration::from_millis(999)).as_secs()));
+                self.note(None, format!("waiting up to {time}: {}", self.describe(&left))).await?;
+            }
+            let pause = self.clock.interval(ASK_EVERY, began.elapsed()).min(time_left);
+            let ask_again = async {
+                sleep_until(Instant::now() + pause).await;
+                self.open_outages(at).await
+            };
+            left = tokio::select! {
+                // every step is done, so a cancel only ends the wait
+                biased;
+                () = self.cancel.reached(CancelLevel::NoNewWork) => break,
+                left = ask_again => left,
+            };
+        }
+        let Some(worst) = left.iter().min_by_key(|asked| asked.truth()) else { return Ok(()) };
+        let symptom = if worst.truth() == GuardTruth::Holds { Symptom::Present } else { Symptom::Unknown };
+        let text = self.redactor().redact(self.describe(&left));
+        self.record([NoteCode::Lingers { of: worst.step.path.clone(), symptom }.in_step(None, text)]).await
+    }
+
+    /// Asks each symptom once. Returns one for each outage that is not seen to be over.
+    async fn open_outages<'a>(&'a self, at: &'a WalkPosition) -> Vec<Asked<'a>> {
         let all = self.plan.runbook.all_steps();
         let look = |step| Recheck { run: self, at, step, hosts: &[], unstarted: &[], all: all.clone() };
-        let mut looks: Vec<_> = all.iter().copied().filter(|step| is_symptom(step)).map(look).collect();
-        looks.retain(|look| look.book_of(look.step).own_steps().iter().all(|step| step.inspection().is_none()));
+        let mut looks: Vec<_> = all.iter().copied().filter(|step| step.is_symptom()).map(look).collect();
+        looks.retain(|look| look.book_of(look.step).must_clear(look.step) && !look.guards().is_empty());
         let mut questions = Vec::new();
         for look in &looks {
             for opening in self.log.with_state(|state| held(state, look.step)) {
@@ -80,32 +123,46 @@ impl Run {
             }
         }
         // each use of a runbook, each item and each batch has its own outage, which is there if all its symptoms hold
-        let mut outages: IndexMap<_, Asked<'_>> = IndexMap::new();
+        let mut outages: IndexMap<_, Asked<'a>> = IndexMap::new();
         for (pass, asked) in join_all(questions).await.into_iter().filter(|(_, asked)| !asked.answers.is_empty()) {
             let around = self.plan.runbook.around(asked.step).into_iter();
-            let within = around.rev().find(|outer| is_loop(outer) || matches!(outer.body, StepBody::Use(_)));
-            let outage = (within.map(|outer| outer.path.as_str()), pass);
-            if outages.get(&outage).is_none_or(|first| asked.truth() > first.truth()) {
-                outages.insert(outage, asked);
+            let outer = around.rev().find(|outer| outer.has_passes() || matches!(outer.body, StepBody::Use(_)));
+            let outage = (outer.map(|outer| outer.path.as_str()), pass);
+            match outages.get_mut(&outage) {
+                Some(first) => {
+                    let within = first.within.max(asked.within);
+                    if asked.truth() > first.truth() {
+                        *first = asked;
+                    }
+                    first.within = within;
+                }
+                None => drop(outages.insert(outage, asked)),
             }
         }
-        let left: Vec<Asked<'_>> = outages.into_values().filter(|asked| asked.truth() != GuardTruth::Fails).collect();
-        let Some(worst) = left.iter().min_by_key(|asked| asked.truth()) else { return Ok(()) };
-        let symptom = if worst.truth() == GuardTruth::Holds { Symptom::Present } else { Symptom::Unknown };
-        let present = self
-            .tell(&left, GuardTruth::Holds)
-            .map(|(name, seen)| format!("the symptom {name} is still there: {seen}"));
+        outages.into_values().filter(|asked| asked.truth() != GuardTruth::Fails).collect()
+    }
+
+    fn time_to_clear(&self, symptom: &Step) -> Duration {
+        match symptom.clears_within {
+            Some(SymptomClearing::Within(within)) => stretch(within),
+            _ if self.has_changed_hosts() => stretch(CLEARS_WITHIN),
+            _ => Duration::ZERO,
+        }
+    }
+
+    fn describe(&self, left: &[Asked<'_>]) -> String {
+        let present =
+            self.tell(left, GuardTruth::Holds).map(|(name, seen)| format!("the symptom {name} is still there: {seen}"));
         let unknown = self
-            .tell(&left, GuardTruth::Unknown)
+            .tell(left, GuardTruth::Unknown)
             .map(|(name, seen)| format!("cannot tell whether the symptom {name} is gone: {seen}"));
-        let text = self.redactor().redact(present.chain(unknown).collect::<Vec<_>>().join("; "));
-        self.record([NoteCode::Lingers { of: worst.step.path.clone(), symptom }.in_step(None, text)]).await
+        present.chain(unknown).collect::<Vec<_>>().join("; ")
     }
 
     /// The name of each symptom with this answer, and what was seen of it in all its passes.
     fn tell(&self, left: &[Asked<'_>], truth: GuardTruth) -> impl Iterator<Item = (String, String)> + use<> {
         let mut all: IndexMap<String, IndexMap<&str, Vec<&GuardObservation>>> = IndexMap::new();
-        for Asked { step, answers } in left {
+        for Asked { step, answers, .. } in left {
             for answer in answers.iter().filter(|answer| answer.truth == truth) {
                 all.entry(self.symptom_name(step)).or_default().entry(&answer.lead).or_default().extend(&answer.seen);
             }
@@ -126,10 +183,11 @@ impl Run {
         }
     }
 
+    /// They verify their own promise, also in stored plans that have no `inspect`.
     fn is_built_in_recovery(&self) -> bool {
         let origin = self.log.with_state(|state| Some(state.header().origin.as_ref()?.runbook.to_string()));
         let is_built_in = self.plan.file.clone().or(origin).is_some_and(|file| built_in::is_below(file.as_ref()));
-        is_built_in && self.plan.runbook.name.value.strip_prefix("examples/").is_none_or(|name| name == "peers-json")
+        is_built_in && !self.plan.runbook.name.value.starts_with("examples/")
     }
 }
 
@@ -137,44 +195,24 @@ impl<'a> Recheck<'a> {
     /// Judges the step again where it has held. Returns the pass of that opening too.
     async fn ask(&self, opening: StepOpening) -> (Vec<u32>, Asked<'a>) {
         let step = self.step;
-        let guards: Vec<&Guard> = step.own_guards().iter().filter(|guard| self.can_ask(guard)).collect();
         let scope =
             self.run.progress.symptoms.lock().get(&(step.path.clone(), opening.pass.clone())).map(RunScope::same);
-        let answers = match scope.filter(|_| !guards.is_empty()) {
+        let answers = match scope {
             None => vec![Answer::unknown("it cannot be asked again")],
             Some(scope) => {
                 let then = self.at.in_pass(opening.pass.clone()).with(scope);
-                match tokio::time::timeout(stretch(WITHIN), self.judge_anew(&guards, &then, &opening)).await {
+                let guards = self.guards();
+                match tokio::time::timeout(stretch(ANSWER_WITHIN), self.judge_anew(&guards, &then, &opening)).await {
                     Ok(judged) => judged.unwrap_or_else(|stop| vec![Answer::unknown(stop.reason.text)]),
                     Err(_) => vec![Answer::unknown("no answer in time")],
                 }
             }
         };
-        (opening.pass, Asked { step, answers })
+        (opening.pass, Asked { step, answers, within: self.run.time_to_clear(step) })
     }
 
-    /// Whether a guard can tell the present: it asks a host, or rests on readings that can all be repeated.
-    fn can_ask(&self, guard: &'a Guard) -> bool {
-        let is_repeatable = |reading: &Step| {
-            let is_over = |outer: &&Step| is_loop(outer) && !outer.encloses(&self.step.path);
-            !reading.sensitive
-                && !reading.flow.has_items()
-                && !self.run.plan.runbook.around(reading).iter().any(is_over)
-        };
-        let mut readings = self.sources_of(guard).into_iter().filter(|source| source.is_reading()).peekable();
-        is_live(guard) || readings.peek().is_some() && readings.all(is_repeatable)
-    }
-
-    /// The steps whose results a guard reads, also through the targets that it names.
-    fn sources_of(&self, guard: &'a Guard) -> Vec<&'a Step> {
-        if is_live(guard) {
-            return Vec::new();
-        }
-        let texts: Vec<_> = expressions_of(guard).into_iter().map(|text| text as &dyn AnyText).collect();
-        let selected: Vec<_> = guard.kinds().flat_map(guard::GuardKind::selectors).flat_map(Selector::names).collect();
-        let named = texts.iter().flat_map(|text| names_in(*text, "targets"));
-        let picked: Vec<&str> = named.chain(selected.iter().map(|name| name.value.as_str())).collect();
-        self.book_of(self.step).sources(&texts, &picked)
+    fn guards(&self) -> Vec<&'a Guard> {
+        self.book_of(self.step).repeatable_guards(self.step)
     }
 
     /// Judges the guards on the hosts of an opening, for each item of the step.
@@ -185,8 +223,9 @@ impl<'a> Recheck<'a> {
         opening: &StepOpening,
     ) -> Result<Vec<Answer>, RunStop> {
         let step = self.step;
+        let book = self.book_of(step);
         let sources: IndexSet<&str> =
-            guards.iter().flat_map(|guard| self.sources_of(guard)).map(|step| &*step.path).collect();
+            guards.iter().flat_map(|guard| book.sources_of(guard)).map(|step| &*step.path).collect();
         let now = if sources.is_empty() { then.same() } else { then.with(then.scope.clone()) };
         let look = Recheck { at: &now, all: Vec::new(), ..*self };
         for source in self.all.iter().filter(|source| sources.contains(&*source.path)) {
@@ -200,10 +239,14 @@ impl<'a> Recheck<'a> {
         for (mut hosts, items) in passes {
             let of_item = |at: &WalkPosition| at.with(at.scope.of_items(items.clone()));
             let applies = |host: Option<&str>| when::holds(&of_item(then), step, host).unwrap_or(true);
-            hosts.retain(|host| {
-                (step.flow.run_on.is_some() || self.run.hosts.link(host).is_some()) && applies(Some(host))
-            });
-            if if step.hosts.is_some() { hosts.is_empty() } else { !applies(None) } {
+            hosts.retain(|host| applies(Some(host)));
+            let is_linked = |host: &String| step.flow.run_on.is_some() || self.run.hosts.link(host).is_some();
+            // otherwise the unreachable hosts make it unknown
+            if step.reach != ReachPolicy::Required && hosts.iter().any(is_linked) {
+                hosts.retain(is_linked);
+            }
+            let is_skipped = if step.hosts.is_some() { hosts.is_empty() } else { !applies(None) };
+            if is_skipped {
                 continue;
             }
             let mut judgements = Vec::new();
@@ -212,6 +255,7 @@ impl<'a> Recheck<'a> {
                 let at = of_item(if is_live(guard) { then } else { &now });
                 judgements.extend(self.run.guards().judge_once(&at, std::slice::from_ref(guard), step, &hosts).await?);
             }
+            judgements.iter_mut().for_each(doubt_closed_ports);
             all.extend(answer(items.as_ref(), &judgements));
         }
         Ok(all)
@@ -234,13 +278,12 @@ impl<'a> Recheck<'a> {
     }
 }
 
-fn is_symptom(step: &Step) -> bool {
-    matches!(step.body, StepBody::Judge(JudgeKind::Symptom, _))
-}
-
-/// Whether the steps inside a step run in several passes.
-fn is_loop(step: &Step) -> bool {
-    step.flow.has_items() || step.flow.rolling.is_some()
+/// A server that gave a bad response, and now gives none, has not recovered.
+fn doubt_closed_ports(judgement: &mut GuardJudgement) {
+    let mut against = judgement.seen.iter().filter(|seen| seen.verdict == GuardTruth::Fails).peekable();
+    if judgement.verdict == GuardTruth::Fails && against.peek().is_some() && against.all(|seen| seen.port_closed) {
+        judgement.verdict = GuardTruth::Unknown;
+    }
 }
 
 /// The openings in which a step has held.

@@ -328,6 +328,9 @@ impl RunningWatch {
     ) -> Result<(), Halt> {
         let (Some(active), Some(watch)) = (&mut self.0, &step.watch) else { return Ok(()) };
         let deadline = tokio::time::Instant::now() + watch.within;
+        if watch.awaits_nothing() {
+            active.matcher.settle_from(run.moment());
+        }
         let decided = loop {
             let decided = match &watch.until {
                 Some(until) => active.beside_guards(run, at, step, until, hosts).await,
@@ -384,7 +387,9 @@ impl RunningWatch {
 impl Active {
     /// Waits until the log lines pass or fail the watch.
     async fn by_lines(&mut self, run: &Run, at: &WalkPosition, step: &Step, watch: &Watch) -> Result<(), Halt> {
-        let (limit, guards, hosts) = (WaitLimit::new(watch.within, step.progress()), run.guards(), self.hosts.clone());
+        let limit = WaitLimit::new(watch.time_limit(), step.progress());
+        let guards = run.guards();
+        let hosts = self.hosts.clone();
         tokio::select! {
             decided = self.match_lines(run, step, watch, &limit) => decided,
             never = Box::pin(guards.follow(at, step, &hosts, &limit)) => match never {},
@@ -393,10 +398,13 @@ impl Active {
 
     async fn match_lines(&mut self, run: &Run, step: &Step, watch: &Watch, within: &WaitLimit<'_>) -> Result<(), Halt> {
         if matches!(self.matcher.verdict(run.moment()), MatchProgress::Pending { .. }) {
-            let what = self.matcher.open().unwrap_or_else(|| {
-                format!("the log is as expected, and must stay so for {}", refloat_action::seconds(watch.settle))
-            });
-            run.note(Some(step), format!("waiting up to {within}: {what}")).await?;
+            let settle = refloat_action::seconds(watch.settle);
+            let note = match self.matcher.open() {
+                _ if watch.awaits_nothing() => format!("watching the log for {settle}"),
+                Some(what) => format!("waiting up to {within}: {what}"),
+                None => format!("waiting up to {within}: the log is as expected, and must stay so for {settle}"),
+            };
+            run.note(Some(step), note).await?;
         }
         let verdict = loop {
             let (now, deadline) = (run.moment(), within.deadline());
@@ -423,6 +431,7 @@ impl Active {
             if self.matcher.never().next().is_some() { ReasonCode::LogForbidden } else { ReasonCode::LogUnmatched };
         let (kind, code, why) = match verdict {
             MatchProgress::Passed => return Ok(()),
+            MatchProgress::Failed { why } if watch.awaits_nothing() => (StopKind::Failed, unmet, why),
             MatchProgress::Failed { why } => {
                 (StopKind::Failed, unmet, format!("not in the log within {within}: {why}"))
             }

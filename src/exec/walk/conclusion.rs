@@ -2,13 +2,35 @@
 
 use indexmap::{IndexMap, IndexSet};
 
+use super::place::WalkPosition;
 use crate::operator::ExpectedAnswer;
+use crate::run::Run;
 use refloat_base::hooks::is_hook;
 use refloat_base::reason::{Reason, ReasonCode};
-use refloat_event::{Duty, NoteCode, RunState, SkipReason, Symptom};
+use refloat_event::{Duty, NoteCode, RunEnd, RunState, SkipReason, Symptom, Verdict};
 use refloat_journal::RunLog;
 
-/// The reason of a good end.
+impl Run {
+    /// Gives a run that has done every step its own verdict if its symptom is not seen to be gone.
+    pub(super) async fn with_remaining_symptom(&self, at: &WalkPosition, closed: RunEnd) -> RunEnd {
+        let Some(left) = self.log.with_state(|state| state.lingering().cloned()) else { return closed };
+        let run = self.log.run();
+        let mut next = vec![format!("to ask again: refloat resume {run}")];
+        if self.undoer().would_work(at).await {
+            next.push(format!("to undo the changes: refloat undo {run}"));
+        }
+        if left.symptom == Symptom::Present {
+            next.push(format!(
+                "if it takes longer to go, or outlasts a good run: add `clears_within: 5m` or `clears_within: never` to `{}`",
+                left.step
+            ));
+        }
+        let next = next.into_iter().map(|line| self.redactor().redact(line)).collect();
+        RunEnd { verdict: Verdict::SymptomRemains, step: Some(left.step), next, ..closed }
+    }
+}
+
+/// The reason of an end after the last step.
 pub(crate) fn conclusion(log: &RunLog) -> Reason {
     log.with_state(|state| {
         let is_partial = !skipped(state).is_empty() || state.open_duties().next().is_some();
@@ -20,8 +42,11 @@ pub(crate) fn conclusion(log: &RunLog) -> Reason {
         };
         let symptom = state.lingering().map(|left| left.text.to_string());
         let text = joined(&[vec![done], Vec::from_iter(symptom), leftovers(state)].concat());
-        match state.lingering().filter(|left| left.symptom == Symptom::Present) {
-            Some(left) => Reason::new(ReasonCode::SymptomRemains, text).about(&left.step),
+        match state.lingering() {
+            Some(left) if left.symptom == Symptom::Present => {
+                Reason::new(ReasonCode::SymptomRemains, text).about(&left.step)
+            }
+            Some(left) => Reason::new(ReasonCode::SymptomUnknown, text).about(&left.step),
             None => Reason::new(ReasonCode::Done, text),
         }
     })

@@ -62,7 +62,7 @@ pub async fn execute(setup: RunSetup) -> Result<RunEnd, JournalBreakdown> {
         Err(_) => ClaimCleanup::Keep,
         Ok(closed) => run.log.with_state(|state| hosts::claims(state, closed.verdict, changed)),
     };
-    let is_finished = ended.as_ref().is_ok_and(|closed| closed.verdict == Verdict::Recovered);
+    let is_finished = ended.as_ref().is_ok_and(|closed| closed.verdict.has_done_every_step());
     if ended.as_ref().is_ok_and(|closed| closed.verdict == Verdict::HandedOver) {
         Box::pin(run.locks().record_hand_over()).await;
     }
@@ -131,8 +131,8 @@ impl Run {
                 if let Some(unproved) = self.prove_again(at, &[]).await? {
                     return Ok(unproved);
                 }
-                Box::pin(self.ask_symptoms_again(at)).await?;
-                Ok(self.driver.closed(self, at))
+                Box::pin(self.await_end_of_symptoms(at)).await?;
+                Ok(self.with_remaining_symptom(at, self.driver.closed(self, at)).await)
             }
             Err((path, Halt::Stop(stop))) => {
                 let stop = self.on_run_failure(at, &path, stop).await?;

@@ -32,6 +32,8 @@ pub enum ExpectedOutcome {
     Unknown,
     /// An `end` step hands the work over.
     HandedOver,
+    /// Every step is done, and the symptom is not seen to be gone.
+    SymptomRemains,
 }
 
 impl ExpectedOutcome {
@@ -43,6 +45,7 @@ impl ExpectedOutcome {
             Self::Refused => "refused",
             Self::Unknown => "unknown",
             Self::HandedOver => "handed-over",
+            Self::SymptomRemains => "symptom-remains",
         }
     }
 
@@ -55,6 +58,7 @@ impl ExpectedOutcome {
             Verdict::Refused | Verdict::Unreachable | Verdict::NotReady => Some(Self::Refused),
             Verdict::NeedsAttention => Some(Self::Unknown),
             Verdict::HandedOver => Some(Self::HandedOver),
+            Verdict::SymptomRemains => Some(Self::SymptomRemains),
             Verdict::Detached | Verdict::Cancelled | Verdict::Bug => None,
         }
     }
@@ -166,6 +170,10 @@ impl RunExpectation {
             would_change: fields.would_change,
             unknown: fields.unknown,
         })
+    }
+
+    pub fn expects_success(&self) -> bool {
+        self.outcome == ExpectedOutcome::Ok
     }
 
     /// Checks that every step and host exists.

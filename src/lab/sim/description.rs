@@ -8,6 +8,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::times::Succession;
+use refloat_action::probe::ProbeKind;
 use refloat_text::{Dur, OneOrMany, Sp, Tree};
 
 /// The state of a simulated host, or changes to it.
@@ -51,6 +52,25 @@ pub struct HostDescription {
     /// Changes after a step has succeeded, or was done by hand. A list has them for each time on this host.
     #[serde(default)]
     pub(super) after: IndexMap<Sp<String>, Succession<Self>>,
+}
+
+impl HostDescription {
+    /// Whether it describes a change of the kind of thing that a probe reads.
+    pub fn changes(&self, probe: &ProbeKind) -> bool {
+        let writes = |host: &Self| host.commands.values().flatten().any(|result| !result.files.is_empty());
+        let describes = |later: &Self| match probe {
+            ProbeKind::Command(_) => !later.commands.is_empty(),
+            ProbeKind::Read(_) | ProbeKind::Path(_) => !later.files.is_empty() || writes(later),
+            ProbeKind::Http(_) => !later.http.is_empty(),
+            ProbeKind::Port(_) => !later.ports.is_empty(),
+            ProbeKind::Service(_) => !later.services.is_empty(),
+            ProbeKind::Process(_) => !later.processes.is_empty(),
+            ProbeKind::Disk(_) => !later.disks.is_empty(),
+            ProbeKind::Fact(_) => !later.facts.is_empty(),
+        };
+        matches!(probe, ProbeKind::Read(_) | ProbeKind::Path(_)) && writes(self)
+            || self.after.values().flat_map(Succession::values).any(describes)
+    }
 }
 
 /// The state of a service.

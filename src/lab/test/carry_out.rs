@@ -12,7 +12,7 @@ use crate::drill::ObservedRun;
 use crate::sim::{SimulatedHosts, SimulatedTransport};
 use refloat_base::clock::Clock;
 use refloat_base::secret::Redactor;
-use refloat_event::{RunEnd, RunMode, RunState};
+use refloat_event::{RunEnd, RunMode, RunState, Verdict};
 use refloat_exec::{CancelSignal, DryRunOptions, Engine, EngineError, JournalBreakdown, NewRun, SessionWiring};
 use refloat_journal::{Journal, RunLog};
 
@@ -27,6 +27,8 @@ pub struct CaseResult {
     pub took: Duration,
     /// Unmet expectations, one sentence each.
     pub unmet: Vec<String>,
+    /// Whether the symptom has remained only because the test describes no change of what it reads.
+    pub is_cure_assumed: bool,
     /// Requests that the test does not describe, by host.
     pub unknown: Vec<(String, Vec<String>)>,
 }
@@ -54,6 +56,7 @@ pub fn carry_out(ready: PreparedCase, show: Option<RunDisplay>) -> Result<CaseRe
 
 async fn simulate(ready: PreparedCase, journal: &Path, show: Option<RunDisplay>) -> Result<CaseResult, CaseError> {
     let PreparedCase { plan, answers, expect, world, mode, run, .. } = ready;
+    let described = super::cure::described_symptoms(&plan.runbook, world.values());
     let hosts = Arc::new(SimulatedHosts::new(&plan.inventory, world));
     let clock: Arc<dyn Clock> = Arc::clone(&hosts) as _;
     let journal = Journal::simulated(journal, Arc::clone(&clock), Redactor::default()).map_err(EngineError::from)?;
@@ -74,8 +77,11 @@ async fn simulate(ready: PreparedCase, journal: &Path, show: Option<RunDisplay>)
     hosts.detach();
     let state = log.state();
     let took = Clock::elapsed(&*hosts);
+    let is_cure_assumed = closed.verdict == Verdict::SymptomRemains
+        && expect.expects_success()
+        && closed.step.as_ref().is_some_and(|symptom| !described.contains(symptom));
     let seen = ObservedRun {
-        verdict: closed.verdict,
+        verdict: if is_cure_assumed { Verdict::Recovered } else { closed.verdict },
         reason: &closed.reason,
         step: closed.step.as_deref(),
         took,
@@ -88,5 +94,5 @@ async fn simulate(ready: PreparedCase, journal: &Path, show: Option<RunDisplay>)
     if let Some(shown) = shown {
         let _ = shown.await;
     }
-    Ok(CaseResult { unknown: hosts.unknown(), closed, state, took, unmet })
+    Ok(CaseResult { unknown: hosts.unknown(), closed, state, took, unmet, is_cure_assumed })
 }

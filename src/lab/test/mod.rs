@@ -5,6 +5,7 @@
 //! in memory.
 
 mod carry_out;
+mod cure;
 mod differs;
 mod file;
 mod load;

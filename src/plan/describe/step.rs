@@ -7,8 +7,8 @@ use refloat_action::probe::Probe;
 use refloat_action::{ActionDescription, seconds, written};
 use refloat_inventory::Selector;
 use refloat_runbook::{
-    GateInput, JudgeKind, OnFailure, ParamSetting, Pick, Ranking, ReachPolicy, Repeat, Step, StepBody, Sudo, UndoEntry,
-    UndoStrategy, UseStep, Wait, Watch, WatchPattern, as_typed,
+    GateInput, JudgeKind, OnFailure, ParamSetting, Pick, Ranking, ReachPolicy, Repeat, Step, StepBody, Sudo,
+    SymptomClearing, UndoEntry, UndoStrategy, UseStep, Wait, Watch, WatchPattern, as_typed,
 };
 use refloat_template::{Expr, Value};
 use refloat_view::{RefusalGroup, StepLine, StepView};
@@ -164,7 +164,16 @@ fn body(step: &Step, targets: &dyn TargetResolver<'_>, lines: &mut Vec<StepLine>
             lines.push(say("Picks:"));
             lines.extend(picks.iter().map(|pick| StepLine::Point(picked(pick, targets))));
         }
-        StepBody::Judge(JudgeKind::Symptom, list) => guards("Continues only if:", list, lines),
+        StepBody::Judge(JudgeKind::Symptom, list) => {
+            guards("Continues only if:", list, lines);
+            match step.clears_within {
+                Some(SymptomClearing::Within(time)) => {
+                    lines.push(say(format!("It must be gone within {} after the last step.", seconds(time))));
+                }
+                Some(SymptomClearing::Never) => lines.push(say("It outlasts the run.")),
+                None => {}
+            }
+        }
         StepBody::Judge(JudgeKind::Require, list) => guards("Requires:", list, lines),
         StepBody::Wait(Wait { until, within, hold, progress, every: _ }) => {
             let hold = if hold.is_zero() { String::new() } else { format!(" for {}", seconds(*hold)) };
@@ -252,7 +261,8 @@ fn watched(watch: &Watch, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Step
         lines.push(StepLine::Point(format!("{}, {amount}{}{past}", said(&entry.pattern), revoked.unwrap_or_default())));
     }
     if !watch.never.is_empty() {
-        lines.push(say(format!("The {log} must not show{since}:")));
+        let time = if watch.awaits_nothing() { format!(", for {}", seconds(watch.settle)) } else { String::new() };
+        lines.push(say(format!("The {log} must not show{since}{time}:")));
     }
     lines.extend(watch.never.iter().map(|entry| StepLine::Point(said(&entry.pattern))));
 }

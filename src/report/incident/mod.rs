@@ -8,7 +8,7 @@ mod summary;
 
 use indexmap::IndexSet;
 
-use super::events::verdict_mark;
+use super::events::{end_mark, verdict_mark};
 use refloat_base::clock::{Timestamp, millis};
 use refloat_base::health::service;
 use refloat_base::ids::RunId;
@@ -178,11 +178,11 @@ fn ran(run: &ListedRun, events: &[Event]) -> Vec<IncidentEvent> {
         }
         // other sessions end as the run did before
         EventKind::RunClosed(closed) if verb == RunTakeover::RESUME => {
-            let lingers = closed.reason.code == Some(ReasonCode::SymptomRemains);
+            let lingers = matches!(closed.reason.code, Some(ReasonCode::SymptomRemains | ReasonCode::SymptomUnknown));
             let then =
                 lingers.then(|| RunState::fold(events.iter().take_while(|earlier| earlier.seq <= event.seq)).ok());
             let (state, mark) = match then.flatten() {
-                Some(then) => (then.end_words(closed.verdict), StatusMark::Doubt),
+                Some(then) => (then.end_words(closed.verdict), end_mark(&then, closed.verdict)),
                 None => (closed.verdict.words(), verdict_mark(closed.verdict)),
             };
             let why = closed.reason.as_str().lines().next().filter(|_| lingers || !closed.verdict.is_good());

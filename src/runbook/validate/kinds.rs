@@ -11,7 +11,7 @@ use crate::model::{Step, StepBody};
 use crate::params::ValueType;
 use refloat_action::probe::{ParseFormat, Probe, ProbeKind as Probed};
 use refloat_template::{
-    AnyText, EvalError, EvalErrorKind, ReadError, Scope, ScopeBase, ScopeValue, TypeMismatch, Value,
+    AnyText, EvalError, EvalErrorKind, ReadError, Reference, Scope, ScopeBase, ScopeValue, TypeMismatch, Value,
 };
 
 use super::names::{Known, NameScope};
@@ -250,6 +250,13 @@ pub(super) fn try_out(text: &dyn AnyText, known: &Known<'_>, place: &NameScope) 
         }
     }
     Ok(came_to)
+}
+
+/// Whether a name is declared or parsed as a number with a fraction.
+pub(super) fn is_float(reference: &Reference, known: &Known<'_>, place: &NameScope) -> bool {
+    let path: Vec<&str> = reference.path.iter().map(String::as_str).collect();
+    let sample = Samples { known, place, which: Which::Some }.read_at(&path, 0);
+    matches!(sample.value, Value::Float(_))
 }
 
 /// Finds an expression that is null when a list is empty, and returns it as written: `first params.names`.

@@ -1,4 +1,4 @@
-//! Warns about valid constructs that are probably mistakes. Each lint can be allowed in place by name.
+//! Reports valid constructs that are probably mistakes. Each lint can be allowed in place by name.
 
 use std::sync::{Arc, LazyLock};
 
@@ -30,7 +30,7 @@ pub(super) fn check(runbook: &Runbook, part: bool, sources: &Sources, diags: &Di
         }
     }
     // what could not be understood may be the question
-    if runbook.risk.value == RiskLevel::Destructive && !part && !diags.has_errors() {
+    if runbook.risk.value == RiskLevel::Destructive && !part && diags.is_understood() {
         lints.unguarded(runbook);
         lints.late_unguarded(runbook);
         lints.irreversible_unguarded(runbook);
@@ -137,7 +137,8 @@ impl Lints<'_> {
             let Some(asked) = runbook.step(&id.value) else { continue };
             let StepBody::Judge(_, guards) = &asked.body else { continue };
             let understood = !self.diags.has_errors_within(asked.span);
-            if guards.is_empty() || guards.iter().flat_map(Guard::kinds).any(is_live) || !understood {
+            let is_asked_anew = guards.iter().flat_map(Guard::kinds).any(is_live);
+            if is_asked_anew || !understood || !super::symptoms::reads_results(runbook, asked) {
                 continue;
             }
             self.diags

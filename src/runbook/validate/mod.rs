@@ -19,6 +19,7 @@ mod scripts;
 mod selectors;
 mod settings;
 mod shells;
+mod symptoms;
 mod texts;
 mod undo;
 mod uses;
@@ -134,6 +135,7 @@ fn whole(
     parallel::check(&runbook.steps, diags);
     lints::check(runbook, part.is_some(), sources, diags);
     nulls::check(runbook, sources, diags);
+    symptoms::check(runbook, diags);
     for step in runbook.own_steps() {
         if let StepBody::Use(uses @ UseStep { book: Some(book), .. }) = &step.body {
             whole(book, Usage::of(uses, book, &check.texts.foreign), sources, templates, inventory, diags);

@@ -1,20 +1,26 @@
-//! Warns of reading the outputs or the outcome of a step in a way that does not give what the author expects.
+//! Reports reading the outputs or the outcome of a step in a way that does not give what the author expects.
 
-use crate::{OnFailure, Runbook, Step, StepBody};
+use crate::{OnFailure, ReachPolicy, Runbook, Step, StepBody};
 use refloat_action::RerunEffect;
 use refloat_base::diag::Diagnostic;
-use refloat_base::span::Span;
+use refloat_base::span::{Sources, Span};
 use refloat_template::{Expr, RefBase, Reference};
 
 /// Checks one reference of the step at the path `reader`.
-pub(super) fn slip(reference: &Reference, book: &Runbook, reader: &str, at: impl Fn() -> Span) -> Option<Diagnostic> {
+pub(super) fn slip(
+    reference: &Reference,
+    book: &Runbook,
+    reader: &str,
+    sources: &Sources,
+    at: impl Fn() -> Span,
+) -> Option<Diagnostic> {
     let [root, id, ..] = reference.path.as_slice() else { return None };
     if root != "outcomes" && root != "outputs" {
         return None;
     }
     let steps = book.own_steps();
     let step = steps.iter().find(|step| step.id.value == *id)?;
-    let dead = if root == "outcomes" { never(reference, step, book, at) } else { None };
+    let dead = if root == "outcomes" { never(reference, step, book, sources, at()) } else { None };
     dead.or_else(|| {
         let is_of_hosts = reference.base == RefBase::Root && step.hosts.is_some();
         let reader = steps.iter().find(|other| is_of_hosts && other.path == reader)?;
@@ -23,11 +29,16 @@ pub(super) fn slip(reference: &Reference, book: &Runbook, reader: &str, at: impl
 }
 
 /// A comparison with an outcome that the step cannot have when a later step reads it.
-fn never(reference: &Reference, step: &Step, book: &Runbook, at: impl Fn() -> Span) -> Option<Diagnostic> {
+fn never(reference: &Reference, step: &Step, book: &Runbook, sources: &Sources, at: Span) -> Option<Diagnostic> {
     let possible = outcomes(step, book)?;
     let literal = reference.equals.iter().find(|literal| !possible.contains(&literal.as_str()))?;
     // a list such as `["ok", "changed"]` can still match
     if reference.equals.iter().any(|other| possible.contains(&other.as_str())) {
+        return None;
+    }
+    // `!= "failed"` is needless then, but does what it says
+    let behind = sources.get(at.source).text.get(at.end as usize..).unwrap_or_default();
+    if literal == "failed" && behind.trim_start().starts_with("!=") {
         return None;
     }
     let id = &step.id.value;
@@ -39,7 +50,7 @@ fn never(reference: &Reference, step: &Step, book: &Runbook, at: impl Fn() -> Sp
         _ => "every failure on a host is \"failed\"".to_owned(),
     };
     let message = format!("`{}` is never \"{literal}\" here", reference.dotted());
-    Some(Diagnostic::warning("never-outcome", at(), message).help(help))
+    Some(Diagnostic::warning("never-outcome", at, message).help(help))
 }
 
 /// The outcomes that an action or a `gather` can have on a host.
@@ -53,6 +64,7 @@ fn outcomes(step: &Step, book: &Runbook) -> Option<Vec<&'static str>> {
     let always_acts = (effect == RerunEffect::Once || step.body.key() == "run") && step.done_when.is_empty();
     let goes_on = |step: &Step| {
         step.flow.tolerate.is_some()
+            || step.reach != ReachPolicy::Required
             || !step.flow.always.is_empty()
             || step.on_failure.as_ref().is_some_and(|on_failure| on_failure.value != OnFailure::Stop)
     };

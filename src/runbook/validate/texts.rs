@@ -8,7 +8,8 @@ use regex::Regex;
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::span::{SourceId, Sources, Span};
 use refloat_template::{
-    AnyText, CompiledText, EvalErrorKind, Expr, RefBase, Reference, TemplateProblem, TextContext, Value, respelled,
+    AnyText, CompiledText, EvalErrorKind, Expr, RefBase, Reference, ShellScript, TemplateProblem, TextContext, Value,
+    respelled,
 };
 use refloat_text::{self as text, MAX_FINDINGS, Sp};
 
@@ -51,7 +52,7 @@ impl<'a> Texts<'a> {
         }
         self.all(text.problems(), text.references(), text.context(), known, place, |range| self.locate(source, range));
         if text.context().is_some() {
-            self.jinja(source, |range| self.locate(source, range));
+            self.jinja(source, known, |range| self.locate(source, range));
         }
         if let Some(template) = text.template() {
             self.labels(template, |range| self.locate(source, range));
@@ -88,7 +89,10 @@ impl<'a> Texts<'a> {
                 "" | "raw" => behind.starts_with("}}") || behind.starts_with("??"),
                 head => head == "default",
             });
-            if let Some(help) = values::without_newline(reference, known).filter(|_| is_inserted) {
+            if is_inserted
+                && let Some(help) = values::without_newline(reference, known)
+                && !is_printed(text, &reference.range)
+            {
                 let message = format!("`{}` is inserted with its final newline", reference.dotted());
                 let at = self.locate(source, reference.range.clone());
                 self.diags.warning("final-newline", at, message).help(help);
@@ -225,12 +229,12 @@ impl<'a> Texts<'a> {
     ) {
         let context = Some(compiled.context());
         self.all(compiled.problems(), compiled.references(), context, known, place, |range| self.locate(source, range));
-        self.jinja(source, |range| self.locate(source, range));
+        self.jinja(source, known, |range| self.locate(source, range));
         self.labels(compiled, |range| self.locate(source, range));
     }
 
     /// Reports the first of Jinja's blocks in a text. One that reads none of our names may be meant for another tool.
-    fn jinja(&self, text: &str, locate: impl Fn(Range<usize>) -> Span) {
+    fn jinja(&self, text: &str, known: &Known<'_>, locate: impl Fn(Range<usize>) -> Span) {
         static BLOCK: LazyLock<Regex> = LazyLock::new(|| {
             let words = "if|elif|else|endif|for|endfor|set|include|extends|block|macro|raw|import|from|with|filter";
             let comment = r"(?m:^|[ \t])\{#-?\s(?s:.*?)\s-?#\}";
@@ -246,8 +250,15 @@ impl<'a> Texts<'a> {
         let help = "write `{{#if …}} … {{else}} … {{/if}}`, `{{#each …}} … {{/each}}` or `{{! a comment }}`";
         match ours {
             Some(_) => self.diags.push_slip(Diagnostic::error("jinja-block", at, message).help(help)),
+            None if self.is_for_people(known) => {}
             None => self.diags.push(Diagnostic::warning("jinja-text", at, message).help(help)),
         }
+    }
+
+    /// Whether the step that is being checked only shows its texts.
+    fn is_for_people(&self, known: &Known<'_>) -> bool {
+        let step = known.runbook().own_steps().into_iter().find(|step| step.path == self.reader);
+        step.is_some_and(|step| ["ask", "confirm", "end", "manual", "note"].contains(&step.body.key()))
     }
 
     pub(super) fn check_file(&self, source: SourceId, context: TextContext, known: &Known<'_>, place: &NameScope) {
@@ -255,7 +266,7 @@ impl<'a> Texts<'a> {
         let compiled = CompiledText::of_file(&self.sources.get(source).text, context);
         let locate = |range| Span::new(source, range);
         self.all(compiled.problems(), compiled.references(), Some(context), known, place, locate);
-        self.jinja(compiled.source(), locate);
+        self.jinja(compiled.source(), known, locate);
         self.labels(&compiled, locate);
     }
 
@@ -284,8 +295,19 @@ impl<'a> Texts<'a> {
             self.diags.push(finding);
             true
         };
+        let divides_a_float = |problem: &TemplateProblem| {
+            let mut operands = references.iter().filter(|read| problem.range.contains(&read.range.start));
+            problem.code == "whole-division" && operands.any(|read| kinds::is_float(read, known, place))
+        };
+        let beside_floats: Vec<TemplateProblem> = references
+            .iter()
+            .filter_map(|read| Some((read, read.dropped_fraction()?)))
+            .filter_map(|(read, problem)| kinds::is_float(read, known, place).then_some(problem))
+            .collect();
         if !problems
             .iter()
+            .chain(&beside_floats)
+            .filter(|problem| !divides_a_float(problem))
             .filter_map(|problem| values::judged(problem, known))
             .all(|problem| push(problem.locate(&locate)))
         {
@@ -306,7 +328,7 @@ impl<'a> Texts<'a> {
             let at = || locate(reference.range.clone());
             let finding = match checked.and_then(|()| values::can_be_equal(reference, known, place)) {
                 Err(wrong) => Some(wrong.at(at())),
-                Ok(()) => results::slip(reference, known.runbook(), &self.reader, at),
+                Ok(()) => results::slip(reference, known.runbook(), &self.reader, self.sources, at),
             };
             if finding.is_some_and(|finding| !push(finding)) {
                 return;
@@ -355,4 +377,15 @@ fn no_secret(reference: &Reference, context: Option<TextContext>, known: &Known<
             .help(format!("set `env: {{ NAME: \"{{{{{root}.{name}}}}}\" }}`, and write `\"$NAME\"` in the command")));
     }
     Ok(())
+}
+
+/// Whether a value is the last thing that `echo` or the like prints. Its final newline then only ends a line.
+fn is_printed(text: &dyn AnyText, value: &Range<usize>) -> bool {
+    let source = text.source();
+    let behind = source.get(value.end..).and_then(|rest| rest.split_once("}}")).map(|(_, behind)| behind);
+    let behind = behind.unwrap_or_default().trim_start_matches(['"', '\'']).trim_start_matches(' ');
+    let ends_the_output = behind.is_empty() || behind.starts_with(['|', '>', ';', '&', '\n']);
+    text.context() == Some(TextContext::Shell)
+        && ends_the_output
+        && ["echo", "logger", "printf", "wall"].contains(&ShellScript::of_template(source).program(value.start))
 }

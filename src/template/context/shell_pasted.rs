@@ -1,5 +1,5 @@
 //! Detects artifacts in commands copied from wikis, word processors and terminals, which change their meaning to a shell. Each
-//! is a warning that shows the corrected line.
+//! is a mistake that shows the corrected line.
 
 use std::collections::HashSet;
 use std::ops::Range;
@@ -16,6 +16,9 @@ const MOST: usize = 200;
 
 /// Commands whose arguments are text for people, or patterns: any sign may be meant there.
 const TAKE_TEXT: &str = "awk echo egrep grep jq logger perl printf sed tr wall";
+
+/// Commands that look for a text.
+const SEARCH: &str = "egrep grep sed";
 
 /// Programs whose long options have one dash.
 const ONE_DASH: &str = "consul find go java nomad openssl terraform vault";
@@ -75,7 +78,7 @@ impl ShellScript {
     }
 
     /// The command that has this place.
-    fn program(&self, at: usize) -> &str {
+    pub fn program(&self, at: usize) -> &str {
         let begun = self.commands.iter().filter(|command| command.words[0].at <= at);
         let words = begun.max_by_key(|command| command.words[0].at).map_or(&[][..], |command| command.call());
         words.iter().map(super::word::ShellWord::program).find(|name| !is_among("$ sudo", name)).unwrap_or_default()
@@ -147,8 +150,13 @@ impl ShellScript {
 
     fn placeholders(&self) -> impl Iterator<Item = Leftover> {
         let all = Placeholders::of(&self.source).in_code(&self.source).into_iter().take(MOST);
-        let counts = |at: usize| self.is_bare(at) || self.is_quoted(at) && !self.takes_text(at);
-        all.filter(move |found| counts(found.range.start)).map(|found| Leftover::placeholder(&found, &self.source))
+        let counts = move |found: &Placeholder<'_>| {
+            let at = found.range.start;
+            // `sed s/CHANGEME/x/` fills a placeholder in
+            let is_sought = !self.source[at..].starts_with('<') && is_among(SEARCH, self.program(at));
+            self.is_bare(at) && !is_sought || self.is_quoted(at) && !self.takes_text(at)
+        };
+        all.filter(counts).map(|found| Leftover::placeholder(&found, &self.source))
     }
 
     /// A backslash that no longer ends its line, and options on a line of their own without one.
@@ -326,6 +334,8 @@ mod tests {
             "case $1 in\n-a) x ;;\n--all) y ;;\nesac",
             "$SHELL -c x\necho 'a\n$ b'",
             "A=1  B=2 web",
+            "grep -q CHANGEME x && sed -i s/YOUR_NAME/ada/ x",
+            "[ \"$ip\" != '<no value>' ]",
             "echo '👩\u{200d}💻'",
         ] {
             assert_eq!(found(source), [], "{source}");

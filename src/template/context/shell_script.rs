@@ -210,7 +210,8 @@ impl ShellScript {
             let (name, words) = (command.name(), command.call());
             let is_command = |word: &&ShellWord| !word.quoted && (word.text == name || is_among(COMMON, &word.text));
             let arguments = words.windows(2).take_while(|pair| !is_among(WRAPPERS, pair[0].program()));
-            let mut lines = arguments.map(|pair| &pair[1]).filter(|word| is_fold(word.at));
+            let arguments = arguments.enumerate().filter(|(n, pair)| !is_argument(&words[..=*n], &pair[1].text));
+            let mut lines = arguments.map(|(_, pair)| &pair[1]).filter(|word| is_fold(word.at));
             let Some(word) = lines.find(is_command).filter(|_| name != "for") else { continue };
             let range = word.at..word.at + word.text.len();
             let message =
@@ -224,6 +225,23 @@ impl ShellScript {
         }
         found
     }
+}
+
+/// Whether a word that names a common command is a usual argument after these words, as in `aws s3 cp` and `--wait true`.
+fn is_argument(before: &[ShellWord], word: &str) -> bool {
+    const TOOLS: &str = "az docker gcloud git gsutil helm kubectl mc oc podman rclone redis-cli";
+    const TOPICS: &str = "compose config container dfs image kv network s3 storage volume";
+    let [program, rest @ ..] = before else { return false };
+    let is_option = |word: &ShellWord| word.text.starts_with('-');
+    if is_among("false true", word) {
+        return rest.last().is_some_and(is_option);
+    }
+    let has_only_options = before.windows(2).all(|pair| pair.iter().any(is_option));
+    let awaits_verb = has_only_options && is_among(TOOLS, program.program())
+        || rest.last().is_some_and(|last| is_among(TOPICS, &last.text));
+    awaits_verb
+        && !is_among(COMMON, program.program())
+        && is_among("cat cp export kill mkdir mv rm set sync test", word)
 }
 
 /// The commands that have words, and are no patterns of `case`.

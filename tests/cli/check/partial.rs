@@ -16,7 +16,7 @@ fn env(head: &str, symptoms: &str) -> TestEnv {
 }
 
 const REVERSIBLE: &str = "risk: reversible\ndefaults: { hosts: pair }";
-const ON_EACH: &str = "  - { id: sick, symptom: { BROKEN } }";
+const ON_EACH: &str = "  - { id: sick, clears_within: never, symptom: { BROKEN } }";
 
 fn symptom(env: &TestEnv) -> Value {
     let said = env.line("check r.yaml -i i.yaml --output json").capture();

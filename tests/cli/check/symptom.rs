@@ -22,7 +22,7 @@ fn symptom(steps: &str) -> String {
 fn unreachable_hosts_leave_the_symptom_unknown() {
     for (guard, where_asked) in [
         ("symptom: { count: { hosts: up, path: OUT/broken, at_least: 1 } }", "absent"),
-        ("symptom: { that: gt (len targets.up) 1 }", "absent"),
+        ("clears_within: never, symptom: { that: gt (len targets.up) 1 }", "absent"),
         ("symptom: { every: { hosts: up, path: OUT } }", "present"),
         ("hosts: up, symptom: { path: OUT/broken }", "absent"),
         ("hosts: FROM, reach: best-effort, symptom: { path: OUT/broken }", "absent"),

@@ -11,7 +11,7 @@ params: { kinds: { type: list, values: [ logs, cache, 7 ], default: [ logs, cach
 defaults: { hosts: controller }
 steps:
   - { id: told, note: "kinds {{json(params.kinds)}}" }
-  - { id: full, symptom: { command: test -e full } }
+  - { id: full, clears_within: never, symptom: { command: test -e full } }
   - { id: list, gather: { files: { command: cat files, parse: lines } } }
   - { id: which, ask: { message: Which files?, type: list, values: "{{outputs.list.files}}" } }
   - { id: chosen, note: "files {{json(outputs.which.answer)}}" }

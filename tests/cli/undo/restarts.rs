@@ -91,6 +91,8 @@ fn summary_tells_a_needless_undo_from_a_missing_one() {
         (format!("{}, {CERT}", reloads(KEY)), "load on a not undone", "key new"),
     ] {
         let env = env(&format!("{{ id: all, on_failure: undo, steps: [ {files}, {load}, {FAILS} ] }}"));
+        let allowed = "# refloat: allow(undo-unread) the summary is to show it\nsteps:";
+        env.write("r.yaml", &env.read("r.yaml").replacen("steps:", allowed, 1));
         env.ends(1, "run r.yaml -i i.yaml").is(1, wanted);
         assert_eq!(env.read("served"), served);
     }

@@ -45,6 +45,7 @@ params: { place: { type: path }, words: { type: list } }
 steps:
   - id: sick
     hosts: "a:b:c"
+    clears_within: never
     symptom: { read: /proc/sys/kernel/ostype, that: "true" }
   - id: safe
     hosts: "a:b:c"
@@ -373,7 +374,7 @@ steps:
   - id: both
     hosts: "a:b"
     for_each: params.words
-    rolling: 1
+    rolling: 1  # refloat: allow(items-before-batches) the scene is about this order
     parallel_steps: true
     cwd: "{{params.place}}"
     env: { N: "{{host.name}}-{{item}}" }

@@ -6,6 +6,7 @@ mod honest;
 mod journal;
 mod reused;
 mod rotation;
+mod silence;
 mod until;
 
 use std::path::PathBuf;

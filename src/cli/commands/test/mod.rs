@@ -196,7 +196,8 @@ fn show(log: &RunLog, clock: Arc<dyn Clock>) -> JoinHandle<()> {
 fn text(name: &str, ended: &CaseResult) -> String {
     let took = ended.took.as_secs_f64();
     if ended.unmet.is_empty() {
-        return format!("  ✓ {}  ({took:.1} s simulated)\n", escape(name));
+        let assumed = if ended.is_cure_assumed { "; the `world` does not say that the symptom goes" } else { "" };
+        return format!("  ✓ {}  ({took:.1} s simulated{assumed})\n", escape(name));
     }
     let mut lines = vec![format!("  ✗ {}", escape(name))];
     lines.extend(ended.unmet.iter().map(|why| format!("      {}", escape(why))));
