@@ -4,6 +4,7 @@
 mod advice;
 mod diagnose;
 mod ends;
+mod env_values;
 mod guards;
 mod hooks;
 mod host_vars;
@@ -191,6 +192,7 @@ impl Check<'_> {
             step.surroundings.texts(&mut |text| self.texts.check(text, &self.known, &NameScope::host()));
         }
         self.labels_around(step);
+        self.unexpanded_env(step);
         step.when.iter().for_each(|e| self.texts.truth(e, &self.known, &place));
         self.guards(&step.done_when, &place);
         match &step.body {
