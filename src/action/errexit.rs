@@ -4,7 +4,7 @@
 use std::sync::{Arc, LazyLock};
 
 use refloat_base::memo::Memo;
-use refloat_template::ShellScript;
+use refloat_template::{ShellScript, StrictScript};
 
 use super::script_file::is_launch;
 
@@ -22,7 +22,10 @@ case $- in *e*) echo "refloat: stopped by -e" >&2;; esac' EXIT
 "#;
 
 /// Fragments of the messages with which shells abort a script for other reasons.
-const FATAL: &[&str] = &["yntax error", "ad substitution", "parameter not set", "parameter null", "unbound variable"];
+const FATAL: &[&str] = &["yntax error", "ad substitution", "parameter null"];
+
+/// The same for an unset variable.
+const UNSET: &[&str] = &["parameter not set", "unbound variable"];
 
 static EXITS: LazyLock<Memo<String, Exits>> = LazyLock::new(|| Memo::new(2048));
 
@@ -56,9 +59,6 @@ fn own_codes(script: &ShellScript) -> Vec<Option<i32>> {
 
 /// The prelude that [`stopped`] needs for this script. Empty if the script could notice it.
 pub fn prelude(text: &str) -> &'static str {
-    if is_launch(text) {
-        return "";
-    }
     if Exits::of(text).needs_prelude { PRELUDE } else { "" }
 }
 
@@ -72,10 +72,19 @@ pub fn stopped(text: &str, exit: i32, stderr: &mut Vec<u8>) -> bool {
         stderr.truncate(stderr.len() - MARK.len());
     }
     let said = String::from_utf8_lossy(stderr);
-    let is_fatal = said.lines().rev().take(2).any(|line| FATAL.iter().any(|words| line.contains(words)));
+    let is_fatal = said.lines().rev().take(2).any(|line| FATAL.iter().chain(UNSET).any(|words| line.contains(words)));
     let exits = Exits::of(text);
     let is_own = exits.own_codes.iter().any(|code| code.is_none_or(|code| code == exit));
     // a signal may have killed the shell itself
     let is_signal = (129..=159).contains(&exit);
     exits.may_stop_early && !is_fatal && !is_signal && (is_marked || !is_own)
+}
+
+/// The line of `stderr` that says why a script's exit code is no result, even if its author has allowed for that code.
+pub fn cut_short(exit: i32, stderr: &str) -> Option<&str> {
+    let last = stderr.lines().next_back().unwrap_or_default();
+    if exit != 0 && UNSET.iter().any(|words| last.contains(words)) {
+        return Some(last);
+    }
+    StrictScript::hidden_failure(stderr)
 }

@@ -26,6 +26,7 @@ pub mod reach;
 pub mod registry;
 pub mod schema;
 mod script_file;
+mod shell_rules;
 pub mod simulated;
 mod staging;
 mod supply;
@@ -80,6 +81,7 @@ pub use programs::StartedPrograms;
 pub use script_file::{MAX_SCRIPT_FILE, ScriptFile, ScriptSource, Shebang, typed};
 pub use service::ServiceAction;
 pub use service::started::ServiceChange;
+pub use shell_rules::ShellRules;
 pub use wildcards::{UNEXPANDED_PATH, check_written_path};
 pub use words::{absolute, clip, invalid, is_relative, known, seconds};
 

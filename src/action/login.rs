@@ -8,6 +8,8 @@ use secrecy::SecretString;
 use refloat_base::digest::Digest;
 use refloat_transport::{CommandAnswer, HostCommand, HostReader, LinkError, UnitWork};
 
+use super::ShellRules;
+
 /// The rendered user and environment of one step on one host.
 #[derive(Clone, Debug, Default)]
 pub struct StepLogin {
@@ -23,6 +25,7 @@ pub struct StepLogin {
     pub folder: Option<String>,
     /// The shell of steps; `/bin/sh` by default.
     pub shell: Option<String>,
+    pub rules: ShellRules,
     /// Detected on the host by default.
     pub service_manager: Option<String>,
     /// What the inventory says about the services of the host.

@@ -21,7 +21,7 @@ use super::command::inline_script;
 use super::leaf::{ActionEntry, Decode};
 use super::{
     Action, ActionContext, ActionDescription, ActionError, ActionResult, InvokedCommand, InvokedProgram, LogsToMark,
-    OutputText, PreparedAction, RerunEffect, StartedPrograms, errexit, programs, supply,
+    OutputText, PreparedAction, RerunEffect, ShellRules, StartedPrograms, errexit, programs, supply,
 };
 
 /// A command: shell text, or a program and its arguments.
@@ -224,11 +224,17 @@ impl Action for RunCommand {
     fn prepare(&self, cx: &ActionContext<'_>) -> Result<Box<dyn PreparedAction>, EvalError> {
         let mut command = cx.login.command(cx.timeout);
         let (mut name, mut inline) = (None, None);
+        let mut rules = cx.login.rules;
         match &self.what {
-            What::Shell(text) => command.script = cx.command(text)?,
+            What::Shell(text) => {
+                rules = rules.for_text(text.source());
+                command.script = cx.command(text)?;
+            }
             What::Argv(list) => command.argv = Some(cx.words(list)?),
             What::Script(source, args) => {
-                source.load(cx.files)?.put_into(&mut command, source, false)?;
+                let script = source.load(cx.files)?;
+                rules = rules.for_text(&script.text);
+                script.put_into(&mut command, source, false)?;
                 command.argv = Some(cx.words(args)?);
                 name = Some(source.label().to_owned());
                 inline = if let ScriptSource::Inline(text) = source { Some(text.value.clone()) } else { None };
@@ -245,7 +251,7 @@ impl Action for RunCommand {
         let shebang = self.shebang().map(str::to_owned);
         let folder = cx.login.folder.clone();
         let provides = self.provides.iter().map(|name| cx.render(name)).collect::<Result<_, _>>()?;
-        Ok(Box::new(Invocation { work, name, inline, shebang, folder, ok_codes, ends_connection, provides }))
+        Ok(Box::new(Invocation { work, name, inline, shebang, folder, rules, ok_codes, ends_connection, provides }))
     }
 }
 
@@ -261,6 +267,8 @@ struct Invocation {
     shebang: Option<String>,
     /// The default for `cwd`. It is not in the digest, since another controller may resume the run.
     folder: Option<String>,
+    /// They are not in the digest, since the plan and the text decide them.
+    rules: ShellRules,
     ok_codes: Vec<i32>,
     ends_connection: bool,
     provides: Vec<String>,
@@ -272,6 +280,13 @@ impl Invocation {
         let mut command = self.work.command.clone();
         command.shell = self.shebang.clone().or(command.shell);
         command.cwd = command.cwd.or(self.folder.clone());
+        command
+    }
+
+    /// The same as a runner gets it.
+    fn sent(&self) -> refloat_transport::HostCommand {
+        let mut command = self.resolved();
+        self.rules.apply(&mut command);
         command
     }
 
@@ -303,7 +318,7 @@ impl PreparedAction for Invocation {
     }
 
     fn unsendable(&self) -> Option<String> {
-        self.work.unsendable()
+        self.sent().unsendable()
     }
 
     fn programs(&self) -> Option<StartedPrograms> {
@@ -345,8 +360,7 @@ impl PreparedAction for Invocation {
         Box::pin(async move {
             let mut work =
                 UnitWork { cursors: logs.sources, ends_connection: self.ends_connection, ..self.work.clone() };
-            work.command = self.resolved();
-            work.command.prelude = errexit::prelude(&work.script);
+            work.command = self.sent();
             let mut done = if self.ends_connection {
                 match until_gone(writer, &work, logs.noted).await {
                     (Err(LinkError::Unknown { .. }), true) => return Ok(gone()),
@@ -357,10 +371,10 @@ impl PreparedAction for Invocation {
             };
             let note = if errexit::stopped(&work.script, done.exit, &mut done.stderr) { errexit::NOTE } else { "" };
             let done = super::stopped(done, &self.work)?;
-            if self.ok_codes.contains(&done.exit) {
+            let said = String::from_utf8_lossy(&done.stderr);
+            if self.ok_codes.contains(&done.exit) && errexit::cut_short(done.exit, &said).is_none() {
                 return Ok(applied(done));
             }
-            let said = String::from_utf8_lossy(&done.stderr);
             let reason = match said.trim() {
                 "" => format!("exit {}{note}", exit_words(done.exit)),
                 text => format!("exit {}: {}{note}", exit_words(done.exit), clip(text)),

@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex};
 
 use indexmap::IndexMap;
 
+use refloat_action::ShellRules;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Sources;
 use refloat_inventory::{HostName, Inventory};
@@ -38,7 +39,8 @@ pub fn build(
         (&texts, &templates.files),
         sources,
     );
-    let (digest, stored) = (stored.name(), stored.bytes());
+    // a drill breaks its lab on purpose, with commands that may well fail
+    let shell_rules = if runbook.of_drill { ShellRules::Original } else { stored.shell_rules() };
     Some(Plan {
         file: Some(sources.get(runbook.name.span.source).name.to_string()),
         runbook,
@@ -51,8 +53,9 @@ pub fn build(
         limit,
         templates: texts,
         files: templates.files.clone(),
-        stored,
-        digest,
+        shell_rules,
+        stored: stored.bytes(),
+        digest: stored.name(),
         of_drill: IndexMap::new(),
         redactors: Mutex::default(),
     })

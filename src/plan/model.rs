@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex};
 
 use indexmap::IndexMap;
 
+use refloat_action::ShellRules;
 use refloat_base::digest::Digest;
 use refloat_base::secret::{Redactor, SecretError};
 use refloat_base::span::Span;
@@ -59,6 +60,8 @@ pub struct Plan {
     pub templates: IndexMap<String, Arc<str>>,
     /// Files that are sent verbatim, keyed like `templates`.
     pub files: IndexMap<String, Arc<[u8]>>,
+    /// The rules by which its commands run.
+    pub shell_rules: ShellRules,
     /// The serialized form.
     pub stored: Vec<u8>,
     /// The digest that identifies the plan.

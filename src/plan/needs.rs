@@ -49,6 +49,8 @@ pub enum NeedKind {
     Program(String),
     /// A program by name, in the PATH that its step sets.
     ProgramIn(String, String),
+    /// A shell that notices a failure in a pipe: this one, or else bash.
+    Pipefail(String),
     /// A readable log.
     Log(LogSource),
     /// A log that is only evidence: guards decide, so the step continues without it.
@@ -446,7 +448,23 @@ pub(super) fn placed<'a>(step: &'a Step, placement: Placement, scope: &RunScope,
     one.needs.extend(cwd(step, &one.placement, scope).map(NeedKind::Folder));
     one.needs.extend((!one.reads).then_some(NeedKind::Spool));
     one.needs.extend(found(&one, programs, scope));
+    one.needs.extend(of_pipes(step, &one.placement, scope));
     PlacedStep { action: ready, unsendable: unsendable.or_else(|| oversized_probe(step).map(too_large)), ..one }
+}
+
+/// The shells that the pipes of a step need. Those of its guards and its undo count too, since they run after its change.
+fn of_pipes(step: &Step, placement: &Placement, scope: &RunScope) -> IndexSet<NeedKind> {
+    let host = scope.plan().inventory.host(&placement.executor);
+    let default = host.and_then(|host| host.connect.shell.as_deref()).unwrap_or("/bin/sh");
+    let actions = std::iter::once(step).chain(step.undo.steps()).filter_map(|one| match &one.body {
+        StepBody::Action(action) if !one.flow.terminal => action.invoked(),
+        _ => None,
+    });
+    let probes = step.probes().into_iter().filter(|probe| !probe.in_look && probe.from.is_none());
+    let commands = actions.chain(probes.filter_map(Probe::invoked));
+    let shells = commands
+        .filter_map(|command| command.shell_of_pipe(scope.plan().shell_rules, default, |name| scope.file(name)));
+    shells.map(NeedKind::Pipefail).collect()
 }
 
 /// The programs of the guards that are judged after a step, if there are any. The step itself may install them.

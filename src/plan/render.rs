@@ -64,7 +64,8 @@ pub fn surroundings(step: &Step, placement: &Placement, scope: &RunScope) -> Res
         Some(Sudo::No) => None,
         None => default_user(placement, scope),
     };
-    let mut login = StepLogin { user, give_up_after: written.give_up_after, ..StepLogin::default() };
+    let rules = scope.plan().shell_rules;
+    let mut login = StepLogin { user, rules, give_up_after: written.give_up_after, ..StepLogin::default() };
     for (name, (template, scope)) in scope.env_of(step) {
         let name = name.to_owned();
         let view = HostValues::new(&scope, Some(&placement.subject), None);

@@ -101,6 +101,7 @@ pub fn restore(
         vars,
         targets: stored.targets.iter().map(|(name, hosts)| (name.clone(), names(hosts))).collect(),
         templates: stored.templates.iter().map(|(name, text)| (name.clone(), Arc::from(text.as_str()))).collect(),
+        shell_rules: stored.shell_rules(),
         limit: stored.limit,
         files,
         stored: bytes.to_vec(),
@@ -330,7 +331,7 @@ groups: { servers: { hosts: "b-*" }, all_of_them: { children: servers } }
     #[test]
     fn a_plan_of_another_form_is_refused() {
         let text = String::from_utf8(planned().stored).expect("JSON");
-        let older = text.replacen("\"version\": 2", "\"version\": 1", 1);
+        let older = text.replacen("\"version\": 5", "\"version\": 1", 1);
         assert_ne!(older, text);
         for bytes in [older.as_bytes(), b"{}", b""] {
             assert_eq!(again(bytes, &|_| None).expect_err("refused")[0].code, "stored-plan");

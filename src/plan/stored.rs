@@ -7,6 +7,7 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
+use refloat_action::ShellRules;
 use refloat_base::digest::{Digest, hex};
 use refloat_base::span::Sources;
 use refloat_inventory::Inventory;
@@ -20,9 +21,10 @@ use super::limit::HostLimit;
 use super::params::Resolved;
 use super::stored_hosts::{StoredHost, Values};
 
-/// The supported format versions. A plan uses a later one only if it has what older releases would ignore: 3 has
-/// `shared`, and 4 has `hooks`.
-pub(super) const VERSIONS: [u32; 3] = [2, 3, 4];
+/// The supported format versions. Each has what older releases would ignore: 3 has `shared`, 4 has `hooks`, and 5 has
+/// [`ShellRules::Strict`].
+pub(super) const VERSIONS: [u32; 4] = [2, 3, 4, STRICT_SINCE];
+const STRICT_SINCE: u32 = 5;
 
 /// The serialized form of a plan. Secrets appear only as references.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -131,7 +133,7 @@ impl StoredPlan {
             of_environment.entry(book.clone()).or_default().insert(name.clone(), value.to_json());
         }
         Self {
-            version: VERSIONS[if runbook.hooks.is_empty() { usize::from(!shared.is_empty()) } else { 2 }],
+            version: VERSIONS[VERSIONS.len() - 1],
             hooks: runbook.hooks.iter().map(|step| Value::as_written(step).to_json()).collect(),
             vars: of_environment,
             runbook: runbook.name.value.clone(),
@@ -153,6 +155,11 @@ impl StoredPlan {
             shared,
             empty: found.empty.iter().cloned().collect(),
         }
+    }
+
+    /// A run keeps the rules with which it began, also for its undo and its duties.
+    pub(super) fn shell_rules(&self) -> ShellRules {
+        if self.version >= STRICT_SINCE { ShellRules::Strict } else { ShellRules::Original }
     }
 
     /// The plan's digest. It ignores the folders of SSH config and identity files, which differ between machines.

@@ -48,7 +48,7 @@ pub use compiled::{CompiledText, respelled};
 pub use context::{
     InContext, Json, Plain, ProgramNeed, Regex, Shell, ShellCall, ShellScript, TextContext, Url, Yaml, percent,
 };
-pub use context::{NameMention, ShellState, StallKind, StallingCommand};
+pub use context::{NameMention, ShellState, StallKind, StallingCommand, StrictScript};
 pub use context::{SessionLine, has_known_program, is_command, is_for_another_program, leftovers_of_argument, session};
 pub use data::DataTemplate;
 pub use dur_text::DurText;

@@ -10,13 +10,16 @@ use refloat_base::{BoxFuture, ByteStream};
 /// A script or program to run on a host. With [`HostReader::ask`] it must be read-only: it leaves no file on the host and is
 /// retried after a lost link. Changes use [`Work`](super::UnitWork).
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a setting of its own")]
 pub struct HostCommand {
     /// The name of a built-in script, or empty for an author's command. Simulated hosts dispatch on it.
     pub call: &'static str,
     /// Shell text, run with `-e`.
     pub script: String,
-    /// Lines that the shell runs before the script.
-    pub prelude: &'static str,
+    /// The text that the shell gets in place of the script. Records and simulated hosts go by the script.
+    pub rewritten: Option<String>,
+    /// Whether the umask is that of the login, where that is stricter than the usual 022.
+    pub has_login_umask: bool,
     /// With an empty script, the program to run and its arguments. Otherwise the script's `"$@"`.
     pub argv: Option<Vec<String>>,
     /// Empty means `/dev/null`.
@@ -44,7 +47,8 @@ impl Default for HostCommand {
         Self {
             call: "",
             script: String::new(),
-            prelude: "",
+            rewritten: None,
+            has_login_umask: false,
             argv: None,
             stdin: Vec::new(),
             fed: false,

@@ -71,7 +71,7 @@ pub use link::{BulkStream, ClaimCleanup, FencedUnit, Link, LinkFacts, LinkNotice
 pub use lock::{LockHolder, LockListing, LockResult, LockTicket, RunRecord};
 pub use log::{LogCursor, LogSource};
 pub use pod::{ContainerState, PodContainer, PodError, PodStatus, is_down as is_node_down};
-pub use quote::{MAX_SCRIPT, MAX_STDIN};
+pub use quote::{MAX_SCRIPT, MAX_STDIN, word as shell_word};
 pub use session::ASK_CAP;
 pub use ssh_errors::help;
 pub use terminal::ShellEntrance;

@@ -12,7 +12,8 @@ pub const MAX_SCRIPT: usize = 120_000;
 /// The maximum size of stdin.
 pub const MAX_STDIN: usize = 4 << 20;
 
-pub(super) fn word(text: &str) -> String {
+/// Quotes a text as one word.
+pub fn word(text: &str) -> String {
     format!("'{}'", text.replace('\'', r"'\''"))
 }
 
@@ -41,6 +42,9 @@ pub(super) fn percent_b(bytes: &[u8]) -> String {
 /// Makes `echo` in built-in scripts print names and paths verbatim; some shells' `echo` interprets backslashes.
 const ECHO: &str = "echo() { printf '%s\\n' \"$*\"; }\n";
 
+/// The runner sets that variable.
+const LOGIN_UMASK: &str = r#"umask "$refloat_umask"; umask go-w; "#;
+
 impl HostCommand {
     /// The reason why the command cannot be sent to any host, such as its size.
     pub fn unsendable(&self) -> Option<String> {
@@ -53,8 +57,8 @@ impl HostCommand {
     /// Renders the command as one script for `/bin/sh -e`, with `before` in front of its own script.
     pub(super) fn text(&self, before: &str) -> Result<String, LinkError> {
         let echo = if self.call.is_empty() || self.script.is_empty() { "" } else { ECHO };
-        let script = [echo, before, self.prelude, &self.script].concat();
-        let mut text = String::new();
+        let script = [echo, before, self.rewritten.as_ref().unwrap_or(&self.script)].concat();
+        let mut text = String::from(if self.has_login_umask { LOGIN_UMASK } else { "" });
         for (name, value) in &self.env {
             if !is_name(name) {
                 return Err(refused(format!("{name:?} is not the name of a variable")));

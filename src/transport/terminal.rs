@@ -81,7 +81,7 @@ impl ShellEntrance {
 [ -t 0 ] || exit
 rm -f -- "$0"; {OUTLIVE}PATH={}; export PATH; unset CDPATH ENV BASH_ENV
 [ -n "${{LC_ALL-}}${{LC_CTYPE-}}${{LANG-}}" ] || export LANG=C.UTF-8
-(umask 022; cd /; set -e; eval {})
+(umask go-w; cd /; set -e; eval {})
 code=$?; echo "$code" >"$0.exit"; exit "$code"
 }}
 "#,

@@ -88,23 +88,6 @@ fn a_slip_fails_wherever_it_is_made() {
 }
 
 #[test]
-fn a_slip_that_may_be_meant_gets_a_warning() {
-    let bench = bench();
-    for (code, step) in [
-        ("hidden-exit-code", "run: client | wc -l"),
-        ("hidden-exit-code", "require: { command: client | wc -l, parse: int, that: result.value == 0 }"),
-        ("hidden-exit-code", "require: { command: '! client | grep -q a' }"),
-        ("hidden-exit-code", "require: { command: client | grep -q a, that: result.exit == 1 }"),
-        ("hidden-exit-code", "gather: { a: { command: client | grep a, optional: true } }"),
-        ("hidden-exit-code", "wait: { within: 1s, until: { command: client | tail -n 1, that: empty(result.value) } }"),
-        ("hidden-exit-code", "run: 'true'\ndone_when: { command: client | sort }"),
-    ] {
-        let said = bench.refloat(&["validate", "book.yaml"], &steps(step));
-        assert!(said.code == Some(0) && said.all().contains(code), "{step}: {said:?}");
-    }
-}
-
-#[test]
 fn a_division_that_drops_a_needed_fraction_is_refused() {
     let bench = bench();
     for step in [

@@ -35,6 +35,7 @@ mod services;
 mod shown;
 mod silences;
 mod statuses;
+mod strict;
 mod trees;
 mod unreplaceable;
 mod uses;

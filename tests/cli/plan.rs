@@ -247,7 +247,7 @@ fn a_file_that_is_not_what_was_written_is_no_plan() {
             "\"refloat_plan\": 2",
             "in a format that this version cannot read; make the plan again",
         ),
-        ("\"version\": 2", "\"version\": 1", "in a format that this version cannot read; make the plan again"),
+        ("\"version\": 5", "\"version\": 1", "in a format that this version cannot read; make the plan again"),
         ("refloat_plan", "refloat", "not a plan of refloat"),
         ("}", "", "not a plan of refloat, or truncated"),
     ] {

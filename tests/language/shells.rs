@@ -100,7 +100,7 @@ fn variable_of_an_earlier_step_is_reported() {
         ],
     );
     let said = |words: &str| findings.iter().any(|finding| finding["message"] == words);
-    assert!(said("`$OLD` is empty here") && said("`reads.sh`, line 2: `$OLD` is empty here"), "{findings:#?}");
+    assert!(said("`$OLD` is not set here") && said("`reads.sh`, line 2: `$OLD` is not set here"), "{findings:#?}");
 }
 
 #[test]
@@ -122,6 +122,27 @@ fn folder_and_loaded_file_of_an_earlier_step_are_reported() {
             "run: cd /srv/web --- run: cd /srv/web && ./deploy.sh",
             "require: { command: cd /srv/web } --- run: web check",
             "run: . /etc/web.env && web check --- run: web start",
+        ],
+    );
+}
+
+#[test]
+fn pipe_in_another_shell_is_reported() {
+    assert_lint(
+        "hidden-exit-code",
+        &[
+            "run: sh -c 'dump | gzip >backup'",
+            "run: [ bash, -c, 'dump | gzip >backup' ]",
+            "run: ssh db 'dump | gzip >backup'",
+            "require: { command: \"kubectl exec db -- sh -c 'query | wc -l'\" }",
+        ],
+        &[
+            "run: dump | gzip >backup",
+            "run: ssh db dump | gzip >backup",
+            "run: [ bash, -o, pipefail, -c, 'dump | gzip >backup' ]",
+            "run: sh -c 'echo a | tee b'",
+            "require: { command: ssh db 'query | grep a' }",
+            "look: ssh db 'du | sort'",
         ],
     );
 }

@@ -13,6 +13,7 @@ mod recommended;
 mod recording;
 mod risks;
 mod safety_copy;
+mod shells;
 mod sizes;
 
 const ANSWERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/systems/tests/answers");

@@ -27,3 +27,5 @@ case $said in
   *Success:* | *Successfully* | *'status unknown'*) ;;
   *) printf '%s\n' "$said" | grep -v '^[+|]' >&2; exit 1 ;;
 esac
+
+# plain sh: it must run on a host without bash, and judges the output of its pipes itself

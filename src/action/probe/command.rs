@@ -11,7 +11,7 @@ use super::answer::{self, Asking, FOR_AUTHOR, NoAnswerReason, ProbeError, ProbeR
 use super::heard::RawProbeAnswer;
 use super::model::{CommandProbe, Probe};
 use super::parse::ParseFormat;
-use crate::{OutputText, errexit};
+use crate::{OutputText, ShellRules, errexit};
 
 pub(super) async fn ask(
     command: &CommandProbe,
@@ -20,8 +20,10 @@ pub(super) async fn ask(
 ) -> Result<ProbeResult, ProbeError> {
     let mut ask = login.command(probe.timeout);
     ask.cwd = ask.cwd.or(login.folder.clone());
+    let mut rules = if probe.in_look { login.rules.min(ShellRules::Plain) } else { login.rules };
     let (stdin, shell) = match command {
         CommandProbe::Shell { text, stdin, shell } => {
+            rules = rules.for_text(text.source());
             ask.script = text.render(scope).and_then(visible)?;
             ask.shell = Shebang::shell_of(text.source()).map(str::to_owned).or(ask.shell);
             (stdin, shell.as_ref())
@@ -31,7 +33,9 @@ pub(super) async fn ask(
             (stdin, None)
         }
         CommandProbe::Script { source, args, stdin, shell } => {
-            source.load(|name| scope.file(name))?.put_into(&mut ask, source, true)?;
+            let script = source.load(|name| scope.file(name))?;
+            rules = rules.for_text(&script.text);
+            script.put_into(&mut ask, source, true)?;
             ask.argv = Some(args.iter().map(|a| a.render(scope).and_then(visible)).collect::<Result<_, _>>()?);
             (stdin, shell.as_ref())
         }
@@ -42,7 +46,7 @@ pub(super) async fn ask(
     if let Some(shell) = shell {
         ask.shell = Some(shell.render(scope).and_then(visible).and_then(shell_name)?);
     }
-    ask.prelude = errexit::prelude(&ask.script);
+    rules.apply(&mut ask);
     ask.eager = probe.in_look;
     let mut answer = look.ask(&ask).await?;
     let is_stopped = errexit::stopped(&ask.script, answer.exit, &mut answer.stderr);
@@ -117,14 +121,20 @@ pub(super) fn doubt(command: &CommandProbe, found: &ProbeResult) -> Option<Strin
     stderr?.lines().find(is_missing).filter(|_| has_no_fallback).map(clip)
 }
 
+/// A failure that the exit code passes off as an answer, as in `! client | grep -q web`.
+pub(super) fn failure_before_test(found: &ProbeResult) -> Option<String> {
+    let Value::Map(result) = &found.result else { return None };
+    let Some(Value::Int(exit)) = result.get("exit") else { return None };
+    errexit::cut_short(i32::try_from(*exit).ok()?, result.get("stderr")?.as_str()?).map(clip)
+}
+
 /// The error that a command with a pipe has printed. Its exit code is only that of the pipe's end.
 pub(super) fn error_in_pipe(command: &CommandProbe, found: &ProbeResult) -> Option<String> {
     let (CommandProbe::Shell { text, .. }, Value::Map(result)) = (command, &found.result) else { return None };
     if result.get("stderr")?.as_str().is_some_and(|stderr| stderr.trim().is_empty()) {
         return None;
     }
-    let habits = ShellScript::of_template(text.source()).habits();
-    let has_pipe = habits.iter().any(|habit| habit.code == "hidden-exit-code");
+    let has_pipe = ShellScript::of_template(text.source()).has_open_pipe();
     has_pipe.then(|| "a command in its pipe printed an error".to_owned())
 }
 

@@ -96,10 +96,13 @@ impl Probe {
     pub fn doubt(&self, found: &ProbeResult, readers: &[Expr]) -> Option<String> {
         let ProbeKind::Command(command) = &self.kind else { return None };
         let judged = readers.iter().any(|reader| self.kind.judges(reader));
-        command::doubt(command, found).filter(|_| !judged && !self.optional)
+        if judged || self.optional {
+            return command::failure_before_test(found);
+        }
+        command::doubt(command, found).or_else(|| command::failure_before_test(found))
     }
 
-    /// The reason to distrust an entry of a look that has exited with 0. No lint warns of its pipes, so their errors count.
+    /// The reason to distrust an entry of a look that has exited with 0. Its pipes hide exit codes, so their errors count.
     pub fn hidden_failure(&self, found: &ProbeResult) -> Option<String> {
         let ProbeKind::Command(command) = &self.kind else { return None };
         let is_judged = self.value.iter().any(|reader| self.kind.judges(reader));

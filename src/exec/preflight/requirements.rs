@@ -18,6 +18,9 @@ use super::Preflight;
 /// A function of the runner, in `transport/assets/ready.sh`.
 const SCRIPT: &str = r#"rf_ready "$@""#;
 
+/// The program that runs a pipe where the shell has no `pipefail`.
+const BASH: &str = "bash";
+
 /// Clock skew, in seconds, above which a host gets a note.
 const SKEW: u64 = 30;
 
@@ -142,6 +145,9 @@ impl Preflight<'_> {
 fn unmet(need: &NeedKind, text: &str) -> Reason<String> {
     let (code, subject) = match need {
         NeedKind::Program(name) | NeedKind::ProgramIn(name, _) => (ReasonCode::MissingProgram, Some(name)),
+        NeedKind::Pipefail(_) => {
+            return Reason { subject: Some(BASH.to_owned()), ..Reason::new(ReasonCode::MissingProgram, text) };
+        }
         NeedKind::Folder(path) => (ReasonCode::MissingFolder, Some(path)),
         NeedKind::Log(LogSource::File(name) | LogSource::Journal(name)) => (ReasonCode::LogUnreadable, Some(name)),
         NeedKind::Log(LogSource::Container(_)) | NeedKind::Evidence(_) => (ReasonCode::LogUnreadable, None),
@@ -162,6 +168,7 @@ pub(crate) fn missing(need: &NeedKind) -> Option<MissingResource<'_>> {
         NeedKind::Folder(path) | NeedKind::Log(LogSource::File(path)) | NeedKind::Evidence(LogSource::File(path)) => {
             MissingResource::Path(path)
         }
+        NeedKind::Pipefail(_) => MissingResource::Program(BASH),
         NeedKind::User => MissingResource::User,
         NeedKind::Unrecorded(_) => MissingResource::Path("/etc/sudoers"),
         // the controller reads it
@@ -216,6 +223,7 @@ fn question(user: Option<String>, needs: &IndexMap<NeedKind, Vec<String>>) -> Ho
                 // checked on the controller
                 LogSource::Container(_) => ("container", "."),
             },
+            NeedKind::Pipefail(shell) => ("pipefail", shell.as_str()),
             NeedKind::Session => ("session", "."),
             NeedKind::Address(_) => ("address", joined.as_str()),
             NeedKind::ProgramIn(..) => ("program-in", joined.as_str()),

@@ -1,8 +1,6 @@
 //! Reports valid constructs that are probably mistakes. Each lint can be allowed in place by name.
 
-use std::sync::{Arc, LazyLock};
-
-use regex::Regex;
+use std::sync::Arc;
 
 use crate::{RiskLevel, Runbook, Step, StepBody, UndoStrategy};
 use refloat_action::guard::{Guard, GuardKind};
@@ -10,7 +8,7 @@ use refloat_action::probe::{Probe, ProbeKind};
 use refloat_action::{Action, RerunEffect};
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Sources;
-use refloat_template::{AnyText, CompiledText, Expr, ShellScript, TextContext};
+use refloat_template::{AnyText, CompiledText, ShellScript, TextContext};
 use refloat_text as text;
 
 /// Checks all steps. `part`: whether another runbook uses this one, and asks for a confirmation itself.
@@ -43,16 +41,16 @@ struct Lints<'a> {
 }
 
 impl Lints<'_> {
-    /// `sudo` and pipes in commands.
+    /// `sudo` in commands.
     fn habits(&self, step: &Step) {
         let entries = step.undo.steps().filter(|_| !step.is_undone_by_itself());
         for body in std::iter::once(&step.body).chain(entries.map(|entry| &entry.body)) {
             match body {
                 StepBody::Action(action) => {
-                    action.texts(&mut |text| self.shell(text, false));
+                    action.texts(&mut |text| self.shell(text));
                     self.argv(action.argv().first());
                 }
-                StepBody::Gather(probes) => probes.values().for_each(|probe| self.probe(probe, probe.value.as_slice())),
+                StepBody::Gather(probes) => probes.values().for_each(|probe| self.probe(probe)),
                 StepBody::Judge(_, guards) => self.guards(guards),
                 StepBody::Wait(wait) => self.guards(&wait.until),
                 _ => {}
@@ -62,25 +60,15 @@ impl Lints<'_> {
     }
 
     fn guards<'g>(&self, guards: impl IntoIterator<Item = &'g Guard>) {
-        for guard in guards {
-            let readers = match &guard.kind {
-                GuardKind::Here(_, that) => that.as_slice(),
-                GuardKind::Every(members, _) | GuardKind::Count(members, _) => &members.that,
-                _ => &[],
-            };
-            guard.probe().into_iter().for_each(|probe| self.probe(probe, readers));
-        }
+        guards.into_iter().filter_map(Guard::probe).for_each(|probe| self.probe(probe));
     }
 
-    fn probe(&self, probe: &Probe, readers: &[Expr]) {
-        let must_succeed = !probe.optional && !readers.iter().any(|reader| probe.kind.judges(reader));
-        // a look shows the errors of a pipe. In a probe that must succeed, `grep` fails without input
-        let hides_nothing = |text: &dyn AnyText| probe.in_look || must_succeed && ends_in_grep(text.source());
-        probe.texts(&mut |text| self.shell(text, hides_nothing(text)));
+    fn probe(&self, probe: &Probe) {
+        probe.texts(&mut |text| self.shell(text));
         self.argv(probe.argv().next());
     }
 
-    fn shell(&self, text: &dyn AnyText, allows_pipes: bool) {
+    fn shell(&self, text: &dyn AnyText) {
         if text.context() != Some(TextContext::Shell) || text.source().span.is_nowhere() {
             return;
         }
@@ -94,9 +82,6 @@ impl Lints<'_> {
             }
         }
         for mut habit in ShellScript::of_template(source).habits() {
-            if habit.code == "hidden-exit-code" && allows_pipes {
-                continue;
-            }
             let rest = source.value.strip_prefix("sudo ").filter(|rest| !rest.starts_with('-') && !rest.contains('\n'));
             if let (true, Some(rest)) = (habit.code == "sudo-in-run", rest) {
                 habit.help = Some(format!("set `sudo: true` on the step, and write `{}` here", rest.trim()));
@@ -328,15 +313,6 @@ impl Lints<'_> {
 fn has_word(text: &str, word: &str) -> bool {
     let goes_on = |c: char| c.is_alphanumeric() || "._-".contains(c);
     text.match_indices(word).any(|(at, _)| !text[at + word.len()..].starts_with(goes_on))
-}
-
-/// Whether a script is one pipe whose last command is a `grep` that must find something.
-fn ends_in_grep(script: &str) -> bool {
-    static GREP: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r#"(?s)\A\s*[^!\s].*\|\s*[ef]?grep(?:[ \t]+(?:'[^']*'|"[^"]*"|[^\s'"|;&])+)*\s*\z"#)
-            .expect("a valid pattern")
-    });
-    GREP.is_match(script)
 }
 
 /// Whether it is asked anew each time.

@@ -6,8 +6,9 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use refloat_action::{InvokedCommand, InvokedProgram, ScriptFile, ScriptSource, Shebang};
+use refloat_action::{InvokedCommand, InvokedProgram, ScriptFile, ScriptSource, Shebang, ShellRules};
 use refloat_base::diag::Diagnostic;
+use refloat_base::span::Span;
 use refloat_base::words::last_segment;
 use refloat_inventory::Inventory;
 use refloat_template::{ShellScript, TemplateProblem, Text, leftovers_of_argument};
@@ -43,7 +44,7 @@ impl Check<'_> {
         }
         match invoked.program {
             InvokedProgram::Inline(text) => self.inline(text.source(), shell, invoked.ok_codes),
-            InvokedProgram::Script(source) => self.script(source, invoked.shell.map(Text::source)),
+            InvokedProgram::Script(source) => self.script(source, invoked.shell.map(Text::source), invoked.ok_codes),
             InvokedProgram::Argv(words) => {
                 words.iter().take(1).for_each(|program| self.texts.not_foreign(program, labels::PROGRAM));
                 self.pasted_arguments(words);
@@ -116,14 +117,18 @@ impl Check<'_> {
             return self.report(source, [problem]);
         }
         self.report(source, self.bash_syntax(&script, shell.or(Shebang::shell_of(source))));
+        self.stops_early(&script, ok_codes, source.span);
+    }
+
+    fn stops_early(&self, script: &ShellScript, ok_codes: &[i32], span: Span) {
         if ok_codes.contains(&1) && script.may_stop_early() && script.calls("set").all(|words| words != ["+e"]) {
             let message = "`-e` ends this script at the first command that fails, and exit code 1 counts as success";
             let help = "remove 1 from `ok_codes`, and write `|| [ $? = 1 ]` after the command that may give it";
-            self.diags.warning("stops-early", source.span, message).help(help);
+            self.diags.warning("stops-early", span, message).help(help);
         }
     }
 
-    fn script(&self, source: &ScriptSource, shell: Option<&Sp<String>>) {
+    fn script(&self, source: &ScriptSource, shell: Option<&Sp<String>>, ok_codes: &[i32]) {
         let (ScriptSource::File(written) | ScriptSource::Inline(written)) = source;
         if let ScriptSource::Inline(text) = source {
             self.inline_script(text);
@@ -140,6 +145,9 @@ impl Check<'_> {
         }
         let shell = shell.map(|shell| shell.as_str()).or(file.shell.as_deref());
         let script = ShellScript::new(&file.text);
+        if ShellRules::Strict.for_text(&file.text) == ShellRules::Strict {
+            self.stops_early(&script, ok_codes, written.span);
+        }
         let leftovers = script.leftovers().into_iter().map(|found| match found.code {
             "pasted-placeholder" => found.help("pass the value by `args` or `env`, and read it from there"),
             _ => found,

@@ -1,10 +1,10 @@
-//! Warns of commands that were written for one terminal session. In a run, each has a new shell and no terminal, and must end.
+//! Finds commands that were written for one terminal session. In a run, each has a new shell and no terminal, and must end.
 
 use std::ops::Range;
 use std::sync::Arc;
 
 use refloat_action::probe::Probe;
-use refloat_action::{InvokedCommand, InvokedProgram, ScriptSource};
+use refloat_action::{InvokedCommand, InvokedProgram, ScriptSource, ShellRules};
 use refloat_base::span::Span;
 use refloat_base::words::last_segment;
 use refloat_inventory::{HostName, Selector};
@@ -96,6 +96,9 @@ impl Check<'_> {
         let mut named = Vec::new();
         for (at, command) in commands.iter().enumerate() {
             self.stalls(command);
+            if !runbook.of_drill {
+                self.pipes_elsewhere(command);
+            }
             let earlier = &commands[..at];
             let losses = variables(command, earlier).into_iter().chain(settings(command, earlier));
             for Loss { message, here, earlier: (other, there), help } in losses.chain(folder(command, earlier)) {
@@ -196,6 +199,21 @@ impl Check<'_> {
         }
     }
 
+    /// refloat cannot make another shell strict.
+    fn pipes_elsewhere(&self, command: &Command<'_>) {
+        let is_watched = command.probe.map_or(command.step.flow.terminal, |probe| probe.in_look);
+        if is_watched || ShellRules::Strict.for_text(command.script.source()) != ShellRules::Strict {
+            return;
+        }
+        for range in command.script.pipes_passed_on() {
+            let message = format!("{}this gives a pipe to another shell", command.line(&range));
+            self.diags
+                .warning("hidden-exit-code", self.place(command, &range), message)
+                .label("only its last command can fail there")
+                .help("put the `|` outside of the quotes, or write `bash -o pipefail -c`");
+        }
+    }
+
     /// A step that ends with `cd`, `export` or `source` was meant for the commands after it.
     fn last_line(&self, command: &Command<'_>, later: &[Command<'_>]) {
         let Some(last) = command.state.ends_with.as_ref().filter(|_| command.probe.is_none()) else { return };
@@ -252,7 +270,7 @@ fn variables<'a>(command: &'a Command<'a>, earlier: &'a [Command<'a>]) -> Vec<Lo
             "set `{name}` here too, or print it there and pass it on: `env: {{ {name}: \"{{{{outputs.STEP.value}}}}\" }}`"
         );
         Some(Loss {
-            message: format!("`${name}` is empty here"),
+            message: format!("`${name}` is not set here"),
             here,
             earlier: earlier.iter().rev().find_map(has)?,
             help,

@@ -14,11 +14,15 @@ mod shell;
 mod shell_bash;
 mod shell_calls;
 mod shell_habits;
+mod shell_intent;
+mod shell_outline;
 mod shell_pasted;
 mod shell_script;
 mod shell_session;
 mod shell_stalls;
 mod shell_state;
+mod shell_strict;
+mod shell_tokens;
 mod shell_words;
 mod stalls;
 mod url;
@@ -35,6 +39,7 @@ pub use shell_pasted::leftovers_of_argument;
 pub use shell_script::ShellScript;
 pub use shell_session::{SessionLine, has_known_program, is_command, is_for_another_program, session};
 pub use shell_state::{NameMention, ShellState};
+pub use shell_strict::StrictScript;
 pub use stalls::{StallKind, StallingCommand};
 
 /// The language of a template, which decides its escaping.

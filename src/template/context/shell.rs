@@ -7,6 +7,7 @@ use super::interpreter;
 use super::shell_calls::Read;
 use super::shell_script::Simple;
 use super::shell_state::Expansion;
+use super::shell_tokens::{Substitution, Token, WordToken};
 use super::shell_words::{Command, Delimiter, Heredoc, Piece};
 use super::word::{HOLE, ShellWord, before};
 use crate::ast::Node;
@@ -14,6 +15,8 @@ use crate::context::Escape;
 use crate::in_code::{ValueSource, sources};
 use crate::limits::MAX_DEPTH;
 use crate::problem::TemplateProblem;
+
+const TOO_DEEP: &str = "nest less deeply";
 
 /// A character of the text, or a value.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -110,6 +113,10 @@ pub(super) struct Lexer {
     /// Operators and expansions that only bash has: where, and which.
     pub(super) bash: Vec<(Range<usize>, String)>,
     pub(super) expansions: Vec<Expansion>,
+    /// The words and operators so far, of the text or of the substitution that is being read.
+    pub(super) tokens: Vec<Token>,
+    /// The substitutions of the word that is being read.
+    substitutions: Vec<Substitution>,
 }
 
 impl Lexer {
@@ -122,7 +129,17 @@ impl Lexer {
     }
 
     pub(super) fn place(&self) -> usize {
-        self.places.get(self.at).copied().unwrap_or_else(|| self.places.last().map_or(0, |p| p + 1))
+        if let Some(place) = self.places.get(self.at) {
+            return *place;
+        }
+        let width = if let Some(Item::Char(last)) = self.items.last() { last.len_utf8() } else { 1 };
+        self.places.last().map_or(0, |last| last + width)
+    }
+
+    /// Whether a quote or a substitution is not closed, or the text nests too deeply to be read.
+    pub(super) fn is_lost(&self) -> bool {
+        self.problems.iter().any(|problem| problem.code == "shell-syntax")
+            || self.doubt.as_ref().is_some_and(|(_, instead)| *instead == TOO_DEEP)
     }
 
     fn doubt(&mut self, from: usize, instead: &'static str) {
@@ -175,7 +192,7 @@ impl Lexer {
         let mut command = Command::default();
         let mut parens = 0_usize;
         if self.depth >= MAX_DEPTH {
-            self.doubt(start, "nest less deeply");
+            self.doubt(start, TOO_DEEP);
             self.at = self.items.len();
         }
         self.depth += 1;
@@ -194,6 +211,7 @@ impl Lexer {
                     ' ' | '\t' => self.end_word(&mut command, Delimiter::Blank),
                     '\n' => {
                         self.end_command(&mut command, Delimiter::End);
+                        self.tokens.push(Token::Sign('\n', at));
                         self.at += 1;
                         self.here_documents(&mut found);
                         continue;
@@ -224,6 +242,7 @@ impl Lexer {
                     }
                     '<' | '>' => {
                         self.redirection(&mut command);
+                        self.tokens.push(Token::Redirect { range: at..self.place(), is_output: c == '>' });
                         continue;
                     }
                     _ => {
@@ -232,7 +251,10 @@ impl Lexer {
                     }
                 },
             }
-            if matches!(item, Item::Char(_)) {
+            if let Item::Char(sign) = item {
+                if !matches!(sign, ' ' | '\t') {
+                    self.tokens.push(Token::Sign(sign, at));
+                }
                 self.at += 1;
             }
             self.watch_words(&command, until, at);
@@ -301,7 +323,13 @@ impl Lexer {
     }
 
     fn end_word(&mut self, command: &mut Command, delimiter: Delimiter) {
+        let text = command.word().to_owned();
         let Some(ended) = command.end_word(delimiter) else { return };
+        self.tokens.push(Token::Word(WordToken {
+            word: ShellWord { text, holes: Vec::new(), quoted: ended.quoted, at: ended.at },
+            end: self.place(),
+            substitutions: std::mem::take(&mut self.substitutions),
+        }));
         if ended.subscript {
             for hole in &ended.plain_holes {
                 self.refuse(*hole, "a value in a subscript, which bash evaluates", "assign it to a variable first");
@@ -332,9 +360,6 @@ impl Lexer {
         self.note(command);
         // `||` and `|&` come as two: the second finds no words.
         let pipes = !self.next_is(1, '|') && (self.at == 0 || self.items[self.at - 1] != Item::Char('|'));
-        if pipes {
-            self.pipe(command);
-        }
         command.reset(pipes);
     }
 
@@ -447,9 +472,14 @@ impl Lexer {
             Some(Item::Char('(')) if self.next_is(1, '(') => self.arithmetic(start),
             Some(Item::Char('(')) => {
                 self.at += 1;
-                ("$()".to_owned(), self.commands(Until::Paren))
+                ("$()".to_owned(), self.substitution(start))
             }
-            Some(Item::Char('{')) => self.parameter(in_double),
+            Some(Item::Char('{')) => {
+                let before = self.substitutions.len();
+                let inside = self.parameter(in_double);
+                self.substitutions[before..].iter_mut().for_each(|inner| inner.may_not_run = true);
+                inside
+            }
             Some(Item::Char('\'')) if !in_double => {
                 self.doubt(start, "`$'…'` is not in POSIX sh; write '…' or printf");
                 ("$".to_owned(), Vec::new())
@@ -474,6 +504,36 @@ impl Lexer {
             }
             _ => ("$".to_owned(), Vec::new()),
         }
+    }
+
+    /// `$(…)`, its opening read already. Returns the values inside.
+    fn substitution(&mut self, start: usize) -> Vec<usize> {
+        let outer_tokens = std::mem::take(&mut self.tokens);
+        let outer_substitutions = std::mem::take(&mut self.substitutions);
+        let body = self.place();
+        let found = self.commands(Until::Paren);
+        let tokens = std::mem::replace(&mut self.tokens, outer_tokens);
+        self.substitutions = outer_substitutions;
+        self.substitutions.push(Substitution { range: start..self.place(), body, tokens, may_not_run: false });
+        found
+    }
+
+    /// Keeps the commands between two backticks. With a backslash, the shell would run another text than is written.
+    fn substitution_in_backticks(&mut self, open: usize, close: usize) {
+        let items = self.items[open + 1..close].to_vec();
+        if items.iter().any(|item| matches!(item, Item::Hole(_) | Item::Char('\\'))) {
+            return;
+        }
+        let places = self.places[open + 1..close].to_vec();
+        let mut inner = Self { items, places, depth: self.depth, ..Self::default() };
+        inner.commands(Until::End);
+        let range = self.places[open]..self.places[close] + 1;
+        self.substitutions.push(Substitution {
+            body: range.start + 1,
+            range,
+            tokens: inner.tokens,
+            may_not_run: false,
+        });
     }
 
     /// `${…}`: no values, since shells differ in what quotes mean inside.
@@ -516,6 +576,15 @@ impl Lexer {
         let mut depth = 0_usize;
         let mut found = Vec::new();
         while let Some(item) = self.peek(0) {
+            if item == Item::Char('$') && self.next_is(1, '(') && !self.next_is(2, '(') {
+                let inner = self.place();
+                self.at += 2;
+                for hole in self.substitution(inner) {
+                    found.push(hole);
+                    self.refuse_in_sum(hole);
+                }
+                continue;
+            }
             self.at += 1;
             match item {
                 Item::Char('(') => depth += 1,
@@ -534,7 +603,7 @@ impl Lexer {
                 Item::Char(_) => {}
                 Item::Hole(hole) => {
                     found.push(hole);
-                    self.refuse(hole, "a value inside `$(( ))`", "compute it in the expression: `{{int(x) + 1}}`");
+                    self.refuse_in_sum(hole);
                 }
             }
         }
@@ -542,16 +611,24 @@ impl Lexer {
         ("$((".to_owned(), found)
     }
 
+    fn refuse_in_sum(&mut self, hole: usize) {
+        self.refuse(hole, "a value inside `$(( ))`", "compute it in the expression: `{{int(x) + 1}}`");
+    }
+
     /// Backticks: no values, since what is inside is read twice.
     fn backticks(&mut self) -> Inside {
         let start = self.place();
+        let open = self.at;
         self.at += 1;
         let mut found = Vec::new();
         while let Some(item) = self.peek(0) {
             self.expansion();
             self.at += 1;
             match item {
-                Item::Char('`') => return ("$()".to_owned(), found),
+                Item::Char('`') => {
+                    self.substitution_in_backticks(open, self.at - 1);
+                    return ("$()".to_owned(), found);
+                }
                 Item::Char('\\') => {
                     if let Some(Item::Char(_)) = self.peek(0) {
                         self.at += 1;

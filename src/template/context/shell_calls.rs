@@ -49,7 +49,7 @@ const WRAPPERS: [(&str, usize); 5] = [("env", 0), ("nice", 0), ("nohup", 0), ("s
 const SYNTAX: &str = ": [ [[ ]] } case done esac fi for function select";
 
 /// Programs that only ask something, so that an `&&` behind them is a branch.
-const TESTS: &str = "[ [[ cmp command diff getent grep hash id pgrep pidof test type which";
+pub(super) const TESTS: &str = "[ [[ cmp command diff getent grep hash id pgrep pidof test type which";
 
 /// The programs of a command, and whether another one comes from a variable.
 fn programs(words: &[ShellWord]) -> (Vec<String>, bool) {

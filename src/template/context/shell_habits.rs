@@ -1,21 +1,55 @@
-//! Warns about shell habits that work in a terminal but mislead in a runbook: `sudo` in a command, and a pipeline whose last
-//! command alone sets the exit status. Also applies to scripts without inserted values.
+//! Finds shell habits that work in a terminal but mislead in a runbook: `sudo` in a command, and a pipe whose last command
+//! alone sets the exit status. Also applies to scripts without inserted values.
 
+use std::ops::Range;
+
+use super::options::unwrapped;
 use super::shell::Lexer;
+use super::shell_outline::{Chain, Pipeline, members};
 use super::shell_script::ShellScript;
-use super::shell_words::Command;
+use super::shell_stalls::{DEPTH, passed_on};
 use super::word::ShellWord;
 use crate::problem::TemplateProblem;
-
-/// Programs that write what they are given: when one of them fails there is nothing to write to either.
-const PLAIN: &[&str] = &["echo", "printf", "yes", "seq", "true", ":"];
 
 impl ShellScript {
     /// Warnings about valid but discouraged constructs.
     pub fn habits(&self) -> Vec<TemplateProblem> {
-        // the patterns of `case` have the same sign
-        let pipes = !self.source.contains("pipefail") && !self.source.split_whitespace().any(|word| word == "case");
-        self.habits.iter().filter(|habit| pipes || habit.code != "hidden-exit-code").cloned().collect()
+        self.habits.clone()
+    }
+
+    /// Whether a shell without `pipefail` could hide a failure in one of its pipes. Those of conditions and of `$(…)` do not count.
+    pub fn has_open_pipe(&self) -> bool {
+        self.open_pipes().next().is_some()
+    }
+
+    fn open_pipes(&self) -> impl Iterator<Item = &Pipeline> {
+        let chains = if self.source.contains("pipefail") { None } else { self.outline.as_deref() };
+        let chains = chains.unwrap_or_default();
+        let inner = members(chains).into_iter().flat_map(|member| member.bodies.iter().flatten());
+        let pipelines = chains.iter().chain(inner).flat_map(|chain: &Chain| &chain.pipelines);
+        pipelines.filter(|pipeline| pipeline.members.iter().rev().skip(1).any(|writer| !writer.only_prints()))
+    }
+
+    /// The programs that give such a pipe to another shell, as `sh -c` and `ssh` do. `grep` at its end fails without input.
+    pub fn pipes_passed_on(&self) -> Vec<Range<usize>> {
+        self.pipes_passed_on_within(DEPTH)
+    }
+
+    fn pipes_passed_on_within(&self, depth: usize) -> Vec<Range<usize>> {
+        let mut found = Vec::new();
+        for command in &self.commands {
+            let words = unwrapped(&command.words).0;
+            let Some(inner) = passed_on(words) else { continue };
+            if depth == 0 || words.iter().any(|word| word.text.contains("pipefail")) {
+                continue;
+            }
+            let inner = Self::new(&inner);
+            let hides = inner.open_pipes().any(|pipeline| !pipeline.last().searches());
+            if hides || !inner.pipes_passed_on_within(depth - 1).is_empty() {
+                found.push(self.place(&words[0]));
+            }
+        }
+        found
     }
 }
 
@@ -30,26 +64,6 @@ impl Lexer {
             TemplateProblem::warning("sudo-in-run", word.at..word.at + word.text.len(), "`sudo` in a command")
                 .label("may wait for a password")
                 .help("set `sudo: true` or `sudo: USER` on the step, and remove `sudo` here"),
-        );
-    }
-
-    /// The `|` behind a command, where nothing else asks whether that command failed.
-    pub(super) fn pipe(&mut self, command: &Command) {
-        let words = command.words();
-        let program = words.iter().find(|word| !word.is_assignment());
-        let Some(program) = program.filter(|word| !PLAIN.contains(&word.text.as_str())) else { return };
-        if self.depth > 1 || command.is_condition() {
-            return;
-        }
-        let at = self.place();
-        self.habits.push(
-            TemplateProblem::warning(
-                "hidden-exit-code",
-                at..at + 1,
-                format!("the exit code of `{}` is ignored", program.text),
-            )
-            .label("a pipe has the exit code of its last command")
-            .help("write its output to a file first, or use `shell: bash` and start with `set -o pipefail`"),
         );
     }
 }
@@ -75,13 +89,12 @@ mod tests {
     }
 
     #[test]
-    fn a_pipe_behind_what_may_fail_is_found() {
-        assert_eq!(codes("consul info | grep x"), [("hidden-exit-code", 12)]);
-        assert_eq!(codes("echo x | tee a | sort"), [("hidden-exit-code", 15)]);
-        assert_eq!(codes("! a | grep x"), [("hidden-exit-code", 4)]);
+    fn a_pipe_behind_what_may_fail_is_open() {
+        for open in ["consul info | grep x", "echo x | tee a | sort", "! a | grep x", "if a; then b | c; fi"] {
+            assert!(ShellScript::new(open).has_open_pipe(), "{open}");
+        }
         for fine in [
             "echo x | socat stdio a",
-            "printf %s x | sort",
             "a || b",
             "if a | grep -q x; then b; fi",
             "set -o pipefail; a | b",
@@ -89,7 +102,7 @@ mod tests {
             "x=$(a | b)",
             "case x in a|b) c ;; esac",
         ] {
-            assert_eq!(codes(fine), [], "{fine}");
+            assert!(!ShellScript::new(fine).has_open_pipe(), "{fine}");
         }
     }
 }

@@ -5,6 +5,7 @@ use std::sync::{Arc, LazyLock, OnceLock};
 
 use super::shell::{Item, Lexer, Until};
 use super::shell_calls::{Read, ShellCall};
+use super::shell_outline::{Chain, outline};
 use super::shell_state::Expansion;
 use super::shell_words::Command;
 use super::word::ShellWord;
@@ -120,6 +121,8 @@ pub struct ShellScript {
     pub(super) comments: Vec<Range<usize>>,
     pub(super) bare: Vec<usize>,
     pub(super) quotes: Vec<Range<usize>>,
+    /// `None` if the text has a syntax error, or a construct that the lexer cannot follow.
+    pub(super) outline: Option<Vec<Chain>>,
     /// Found on first use.
     pub(super) leftovers: OnceLock<Vec<TemplateProblem>>,
     pub(super) all_calls: OnceLock<Vec<ShellCall>>,
@@ -153,10 +156,13 @@ impl ShellScript {
             }
         }
         lexer.commands(Until::End);
-        let Lexer { simple, read, habits, bash, expansions, comments, bare, quotes, .. } = lexer;
+        // the lexer ends `$'…'` at an escaped quote
+        let is_lost = lexer.is_lost() || lexer.bash.iter().any(|(_, what)| what == "$'") && source.contains(r"\'");
+        let Lexer { simple, read, habits, bash, expansions, comments, bare, quotes, tokens, .. } = lexer;
+        let outline = if is_lost { None } else { outline(&tokens) };
         let (source, commands) = (source.to_owned(), without_patterns(simple));
         let (leftovers, all_calls) = (OnceLock::new(), OnceLock::new());
-        Self { source, commands, read, habits, bash, expansions, comments, bare, quotes, leftovers, all_calls }
+        Self { source, commands, read, habits, bash, expansions, comments, bare, quotes, outline, leftovers, all_calls }
     }
 
     pub fn source(&self) -> &str {

@@ -6,7 +6,7 @@ use super::stalls::{self, OF_CONTAINERS, OF_SSH, StallKind, StallingCommand};
 use super::word::ShellWord;
 
 /// The deepest chain of commands that start others, as in `ssh web sh -c …`.
-const DEPTH: usize = 4;
+pub(super) const DEPTH: usize = 4;
 
 fn is_background(next: &str) -> bool {
     next.starts_with('&') && !is_among("&& &>", next)
@@ -24,7 +24,7 @@ fn stops_reading(command: &Simple) -> bool {
 }
 
 /// The script that a command runs elsewhere: in another shell, in a container, or on another host.
-fn passed_on(command: &[ShellWord]) -> Option<String> {
+pub(super) fn passed_on(command: &[ShellWord]) -> Option<String> {
     let (program, words) = command.split_first()?;
     let quoted = |words: &[ShellWord]| {
         words.iter().map(|word| format!("'{}'", word.text.replace('\'', ""))).collect::<Vec<_>>().join(" ")

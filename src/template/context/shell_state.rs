@@ -66,6 +66,8 @@ impl Lexer {
             self.expansions.push(Expansion { variable, has_default });
         };
         if let Some((sum, _)) = next.strip_prefix("$((").and_then(|rest| rest.split_once("))")) {
+            // the words of a command are no variables
+            let sum = sum.split_once("$(").map_or(sum, |(before, _)| before);
             let names = sum.split(|c| !is_letter(c)).filter_map(name_in);
             names.for_each(|name| keep(name, 3, sum.contains(['{', '='])));
             return;

@@ -42,7 +42,10 @@ struct Current {
     at: usize,
 }
 
+#[expect(clippy::struct_excessive_bools, reason = "each says something of its own about the word")]
 pub(super) struct FinishedWord {
+    pub at: usize,
+    pub quoted: bool,
     pub plain_holes: Vec<usize>,
     /// Its values may go without quotes where they are harmless.
     pub bare: bool,
@@ -157,7 +160,16 @@ impl Command {
                 None
             }
         };
-        Some(FinishedWord { plain_holes: word.plain, bare, alone: word.pieces == 1, subscript, heredoc })
+        let alone = word.pieces == 1;
+        Some(FinishedWord {
+            at: word.at,
+            quoted: word.quoted,
+            plain_holes: word.plain,
+            bare,
+            alone,
+            subscript,
+            heredoc,
+        })
     }
 
     /// Begins the next command; behind a pipe it reads what this one wrote.

@@ -47,6 +47,9 @@ rf_ready() {
     program) if command -v "$2" >/dev/null 2>&1; then echo ok; else echo "no program $2 for $(id -un)"; fi ;;
     program-in) # a name, a slash and a PATH
       if (PATH=${2#*/}; command -v "${2%%/*}") >/dev/null 2>&1; then echo ok; else echo "no program ${2%%/*} in ${2#*/}"; fi ;;
+    pipefail) # the shell of the step
+      if "$2" -c 'set -o pipefail' 2>/dev/null || command -v bash >/dev/null 2>&1; then echo ok
+      else echo "a failure in its pipe would go unnoticed: $2 has no pipefail, and $(id -un) has no bash; install bash, or write the output to a file or a variable first"; fi ;;
     log) rf_log "$2" ;;
     journal)
       if rf_said=$(journalctl -q -n 0 -u "$2" 2>&1); then echo ok

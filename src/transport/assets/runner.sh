@@ -14,6 +14,9 @@
 
 rf_main() { # NONCE RUN SHELL PATH reads|changes
   set -fu
+  # the login's umask, for a team's commands. Only a kernel before 4.7 costs a fork
+  _x=; { read -r _x; read -r _x refloat_umask; } 2>/dev/null </proc/self/status
+  [ "$_x" = Umask: ] || refloat_umask=$(umask)
   LC_ALL=C; export LC_ALL; unset CDPATH ENV BASH_ENV TMOUT; umask 077 # with TMOUT every `read` of a bash ends after a while
   SHLVL=1; export SHLVL # or a bash that believes itself to be the first shell below an sshd reads ~/.bashrc
   rf_deaf
@@ -346,7 +349,7 @@ rf_sizes() { _so=$(wc -c <"$_f.o"); _se=$(wc -c <"$_f.e"); _so=$((_so+_bo)); _se
 rf_step() {
   trap : PIPE HUP INT TERM QUIT
   REFLOAT_S=$_B "$_setsid" ${_sh:-/bin/sh} -ec 'echo "R $$ ." >&3 || exit 125; exec >&5 2>&6 3>&- 4>&- 5>&- 6>&- 7<&- 8>&- 9<&-
-umask 022; LC_ALL=C.UTF-8; eval "unset REFLOAT_S
+umask 022; refloat_umask='"$refloat_umask"'; LC_ALL=C.UTF-8; eval "unset REFLOAT_S
 $REFLOAT_S"' refloat
 }
 # the result, with small output in the same write

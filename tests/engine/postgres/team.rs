@@ -15,7 +15,7 @@ const RUNBOOK: &str = r#"runbook: web/restart
 risk: reversible
 lock: web
 steps:
-  - { id: first, hosts: a, run: 'echo first$REFLOAT_STORE >>~/steps; seq 2000', undo: [ { run: echo undone >>~/steps } ] }
+  - { id: first, hosts: a, run: 'echo first${REFLOAT_STORE-} >>~/steps; seq 2000', undo: [ { run: echo undone >>~/steps } ] }
   - { id: keep, hosts: a, download: { path: HOME/steps, as: steps.txt } }
   - id: second
     hosts: a

@@ -95,6 +95,7 @@ fn shell(text: &str) {
     let folds: Vec<usize> = text.match_indices(' ').map(|(at, _)| at + 1).collect();
     for script in [ShellScript::new(text), ShellScript::of_template(text)] {
         problems(text, &[script.habits(), script.bash_syntax(&|_| false), script.joined(&folds)].concat());
+        assert!(script.strict(true).text.len() >= script.source().len());
         assert!(!(script.is_empty() && script.may_stop_early()));
     }
 }

@@ -20,7 +20,7 @@ world:                         # what the hosts are like, and what changes after
           - { voter: true, id: three, address: "10.0.0.3:8300" }
     commands:
       agents.sh: { stdout: "[]" }
-      "du -sk *": { stdout: "120" }
+      "*du -sk *": { stdout: "120" }
   @host@-1:
     files: { /var/lib/@service@/node-id: one }
     commands:
