@@ -46,7 +46,7 @@ fn forced_quorum_names_its_kills_and_its_download() {
             "move RAFT_DIR/peers.draft to RAFT_DIR/peers.json",
             "On failure: refloat undoes what it can of this, without asking.",
             "Point of no return: Consul has read peers.json",
-            "What leaves the hosts - Download the backup, with all of Consul's tokens and secrets",
+            "What leaves the hosts - On request, download the backup, with all of Consul's tokens and secrets",
             "into the journal, as before.tar.gz [on newest]",
             "Before any change, it refuses in these cases Data could be lost:",
             "Two sides could take writes:",
