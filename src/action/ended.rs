@@ -86,7 +86,11 @@ impl ActionError {
     pub fn reason(&self) -> Reason<String> {
         let reason = |code| Reason::new(code, self.to_string());
         match self {
-            Self::Failed { code, exit, .. } => Reason { found: exit.map(|exit| exit.to_string()), ..reason(*code) },
+            Self::Failed { code, exit, .. } => Reason {
+                found: exit.map(|exit| exit.to_string()),
+                brief: exit.map(|exit| format!("{} with exit {exit}", code.words())),
+                ..reason(*code)
+            },
             Self::TimedOut { .. } => reason(ReasonCode::TimedOut),
             Self::Cancelled { .. } => reason(ReasonCode::Cancelled),
             Self::Link(error) => error.reason(),

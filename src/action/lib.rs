@@ -75,6 +75,7 @@ pub use ended::{ActionError, ActionOutput, ActionResult};
 pub use http::SENT as REQUEST_SENT;
 pub use leaf::{Action, ActionContext, LogsToMark, PlaceholderPolicy, PreparedAction, RerunEffect};
 pub use login::{BuiltInScript, StepLogin};
+pub use masking::private_text;
 pub use r#move::moved;
 pub use output::OutputText;
 pub use programs::StartedPrograms;

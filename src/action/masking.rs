@@ -1,11 +1,11 @@
-//! Hides the secrets in diffs of files. The redactor does not know the old ones.
+//! Hides the secrets in diffs, and in files that a probe has read. The redactor does not know the old ones.
 
 use std::sync::LazyLock;
 
 use regex::Regex;
 
+use refloat_base::named_secrets::is_secret_setting;
 use refloat_base::secret::MASK;
-use refloat_inventory::looks_secret;
 
 /// The last line of a diff without values.
 const HIDDEN: &str = "values are not shown, since the file is private; to show them, add `show_values: true`\n";
@@ -24,34 +24,38 @@ pub fn is_private(path: &str, modes: &[&str]) -> bool {
 /// Masks the rest of a line after the first name that suggests a secret, and the last field of a line of `.pgpass`.
 pub fn masked(line: &str) -> String {
     static NAME: LazyLock<Regex> = LazyLock::new(|| pattern(r#"([\w.\-]+)["'\]]*(?:\s*[=:>]+\s*|\s+)"#));
-    static ENDING: LazyLock<Regex> = LazyLock::new(|| {
-        pattern(
-            r"(?i)((require|user|root|bind|admin|key|store|db)(pass|pw)|(^|_|master)auth|^encrypt|psk|credentials?|pass\w*hash)$",
-        )
-    });
     static PGPASS: LazyLock<Regex> = LazyLock::new(|| pattern(r"^[\w.*/-]+:(\d+|\*):[^:\s]+:[^:\s]+:"));
-    let is_secret = |name: &str| looks_secret(name) || ENDING.is_match(name);
-    let named = NAME.captures_iter(line).find(|name| name[1].split('.').any(is_secret)).and_then(|name| name.get(0));
+    let named =
+        NAME.captures_iter(line).find(|name| name[1].split('.').any(is_secret_setting)).and_then(|name| name.get(0));
     match PGPASS.find(line).or(named).filter(|name| name.end() < line.len()) {
         Some(name) => format!("{}{MASK}", &line[..name.end()]),
         None => line.to_owned(),
     }
 }
 
-/// Masks each line of a diff. Of a private file, only the names of settings stay, and `key`.
-pub fn diff(diff: &str, is_private: bool, key: Option<&str>) -> String {
+/// Of a line of a private file, only the name of its setting stays, or `key`.
+fn hidden(line: &str, key: Option<&str>) -> String {
     static NAME: LazyLock<Regex> =
         LazyLock::new(|| pattern(r#"^(\s*(?:export +)?"?[A-Za-z_][\w.\-]*"?(?:\s*=\s*|:\s+))[^=\s]"#));
     static LAYOUT: LazyLock<Regex> = LazyLock::new(|| pattern(r"^[\s{}\[\],]*$|^\[[\w .-]+\]$"));
-    let hidden = |line: &str| match (NAME.captures(line), key.filter(|key| line.trim_start().starts_with(key))) {
+    match (NAME.captures(line), key.filter(|key| line.trim_start().starts_with(key))) {
         _ if LAYOUT.is_match(line) => line.to_owned(),
         (Some(name), _) => format!("{}{MASK}", &name[1]),
         (None, Some(key)) => format!("{key} {MASK}"),
         (None, None) => MASK.to_owned(),
-    };
+    }
+}
+
+/// The text of a private file, with only the names of its settings.
+pub fn private_text(text: &str) -> String {
+    text.lines().map(|line| hidden(line, None)).collect::<Vec<_>>().join("\n")
+}
+
+/// Masks each line of a diff. Of a private file, only the names of settings stay, and `key`.
+pub fn diff(diff: &str, is_private: bool, key: Option<&str>) -> String {
     let line = |line: &str| match line.split_at_checked(1) {
         Some((sign @ ("+" | "-" | " "), text)) => {
-            format!("{sign}{}\n", if is_private { hidden(text) } else { masked(text) })
+            format!("{sign}{}\n", if is_private { hidden(text, key) } else { masked(text) })
         }
         _ => format!("{line}\n"),
     };

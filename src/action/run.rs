@@ -377,7 +377,7 @@ impl PreparedAction for Invocation {
             }
             let reason = match said.trim() {
                 "" => format!("exit {}{note}", exit_words(done.exit)),
-                text => format!("exit {}: {}{note}", exit_words(done.exit), clip(text)),
+                text => format!("exit {}: {}{note}", exit_words(done.exit), crate::words::quote(text)),
             };
             Err(ActionError::Failed {
                 code: ReasonCode::CommandFailed,

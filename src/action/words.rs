@@ -8,6 +8,11 @@ use refloat_template::{EvalError, EvalErrorKind, Plain, RenderedText, Text};
 use refloat_text::Sp;
 use refloat_transport::CommandAnswer;
 
+/// The output of a host as one short line for a message. It is masked while its lines are still apart.
+pub fn quote(output: &str) -> String {
+    clip(&refloat_base::secret::masked_lines(output))
+}
+
 /// The rendered text. Fails if it contains an unknown value.
 pub fn known(rendered: RenderedText) -> Result<String, EvalError> {
     match rendered.unknown.first() {
@@ -100,6 +105,6 @@ pub fn refusal(answer: &CommandAnswer, path: &str) -> String {
     let said = String::from_utf8_lossy(&answer.stderr);
     match said.trim() {
         "" => format!("{path}: exit {}", answer.exit),
-        text => clip(text),
+        text => quote(text),
     }
 }

@@ -51,7 +51,7 @@ impl Diagnostic {
     pub fn reason(&self, sources: &Sources) -> Reason<String> {
         let file =
             self.span.filter(|span| !span.is_nowhere()).map(|span| format!(" in {}", sources.get(span.source).name));
-        Reason::new(ReasonCode::Invalid, &self.message).about(format!("{}{}", self.code, file.unwrap_or_default()))
+        Reason::own(ReasonCode::Invalid, &self.message).about(format!("{}{}", self.code, file.unwrap_or_default()))
     }
 
     pub fn error(code: &'static str, span: Span, message: impl Into<String>) -> Self {

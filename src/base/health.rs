@@ -58,10 +58,41 @@ pub struct DiagnosedState<T = String> {
     /// The recoveries that fit, the mildest first.
     #[serde(default = "Vec::<AdvisedRecovery<T>>::new", skip_serializing_if = "Vec::is_empty")]
     pub recoveries: Vec<AdvisedRecovery<T>>,
+    /// The findings as channels get them; absent in those of earlier versions.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub brief: Option<Box<DiagnosisBrief<T>>>,
     // boxed, since the futures of a run hold many copies of its header
     #[serde(flatten, skip_serializing_if = "Risks::is_empty")]
     #[schemars(with = "Option<Risks<T>>")]
     pub risks: Box<Risks<T>>,
+}
+
+/// The findings of a survey without any text of a host.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct DiagnosisBrief<T = String> {
+    pub summary: T,
+    pub causes: Vec<T>,
+    /// What the best recovery does.
+    pub does: Option<T>,
+    /// What it may lose.
+    pub loses: Option<T>,
+    /// Whether no param of it is a host's text, so that channels get its command and its filled form.
+    pub has_open_params: bool,
+}
+
+impl DiagnosisBrief {
+    /// Findings that are only a summary.
+    pub fn only(summary: String) -> Self {
+        Self { summary, causes: Vec::new(), does: None, loses: None, has_open_params: false }
+    }
+}
+
+impl DiagnosedState {
+    /// All that a channel gets of it.
+    pub fn brief(&self) -> DiagnosisBrief {
+        let state = || DiagnosisBrief::only(format!("{} finds the state `{}`.", self.survey, self.state.word()));
+        self.brief.as_deref().cloned().unwrap_or_else(state)
+    }
 }
 
 /// A recovery that fits.
@@ -90,6 +121,13 @@ impl<T> DiagnosedState<T> {
             loses: one.loses.as_ref().map(&text),
             loses_hosts: one.loses_hosts.clone(),
         };
+        let brief = |own: &DiagnosisBrief<T>| DiagnosisBrief {
+            summary: text(&own.summary),
+            causes: own.causes.iter().map(&text).collect(),
+            does: own.does.as_ref().map(&text),
+            loses: own.loses.as_ref().map(&text),
+            has_open_params: own.has_open_params,
+        };
         DiagnosedState {
             survey: self.survey.clone(),
             state: self.state,
@@ -99,6 +137,7 @@ impl<T> DiagnosedState<T> {
             hosts: self.hosts.iter().map(|row| row.iter().map(&text).collect()).collect(),
             causes: self.causes.iter().map(&text).collect(),
             recoveries: self.recoveries.iter().map(advised).collect(),
+            brief: self.brief.as_deref().map(brief).map(Box::new),
             risks: Box::new(self.risks.map(&text)),
         }
     }

@@ -140,6 +140,13 @@ pub enum ReasonCode {
     HandedOver,
 }
 
+impl ReasonCode {
+    /// The code as a phrase: `missing program`.
+    pub fn words(self) -> String {
+        self.to_string().replace('-', " ")
+    }
+}
+
 impl fmt::Display for ReasonCode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.serialize(f)
@@ -166,6 +173,9 @@ pub struct Reason<T = Redacted> {
     pub expected: Option<T>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub found: Option<T>,
+    /// The sentence for channels. It has no text of a host, so nothing that extends `text` extends it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub brief: Option<T>,
     /// The unreachable hosts that it follows from.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unreachable: Vec<String>,
@@ -180,14 +190,34 @@ impl<T> Reason<T> {
             subject: self.subject.as_ref().map(&convert),
             expected: self.expected.as_ref().map(&convert),
             found: self.found.as_ref().map(&convert),
+            brief: self.brief.as_ref().map(&convert),
             unreachable: self.unreachable.clone(),
         }
+    }
+}
+
+impl<T: fmt::Display> Reason<T> {
+    /// All that a channel gets of it: the sentence that was written for channels, or else the code.
+    pub fn brief(&self) -> String {
+        let code = || self.code.map_or_else(|| "see the details".to_owned(), ReasonCode::words);
+        self.brief.as_ref().map_or_else(code, ToString::to_string)
     }
 }
 
 impl Reason<String> {
     pub fn new(code: ReasonCode, text: impl Into<String>) -> Self {
         Self { text: text.into(), code: Some(code), ..Self::default() }
+    }
+
+    /// A reason whose sentence has no text of a host, so that channels get it too.
+    pub fn own(code: ReasonCode, text: impl Into<String>) -> Self {
+        let text = text.into();
+        Self::new(code, text.clone()).briefly(text)
+    }
+
+    /// Sets the sentence for channels.
+    pub fn briefly(self, brief: impl Into<String>) -> Self {
+        Self { brief: Some(brief.into()), ..self }
     }
 
     pub fn about(self, subject: impl Into<String>) -> Self {
@@ -246,6 +276,14 @@ mod tests {
             let reason: Reason = serde_json::from_value(stored).expect("a reason");
             assert_eq!((reason.as_str(), reason.code), ("why", None));
         }
+    }
+
+    #[test]
+    fn joined_sentence_never_reaches_the_brief() {
+        let quote = || Reason::new(ReasonCode::CommandFailed, "exit 1: Marten-12");
+        assert_eq!(quote().brief(), "command failed");
+        let both = Reason::join([Reason::own(ReasonCode::Locked, "locked by run 1"), quote()]).expect("a reason");
+        assert_eq!(both.brief(), "locked by run 1");
     }
 
     #[test]

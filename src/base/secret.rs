@@ -1,6 +1,7 @@
 //! Redacts secrets from text, JSON and bytes.
 //!
 //! Events and blobs are redacted when they are made ([`Redactor::redact`]); the journal accepts only [`Redacted`] text.
+//! What people read also loses the values that are named like secrets. What a step reads again keeps those.
 
 use std::collections::HashSet;
 use std::fmt;
@@ -14,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::digest::Digest;
+use super::named_secrets::{self, TextForm, is_secret_setting};
 use super::process::ProgramError;
 use super::spelling::{Finder, Spelling, forms_of, plain};
 use super::url_passwords;
@@ -175,8 +177,13 @@ impl Redactor {
         change(&mut self.0.write().unwrap_or_else(PoisonError::into_inner));
     }
 
-    /// The text without the secrets, and without the passwords of URLs.
+    /// A text for people: as [`Self::redact_value`], and also without values such as that of `password=…`.
     pub fn redact(&self, text: impl Into<String>) -> Redacted {
+        Redacted(without_named(self.redact_value(text).0, TextForm::Sentence))
+    }
+
+    /// A text that is used again, such as a param or an answer: without the secrets and the passwords of URLs.
+    pub fn redact_value(&self, text: impl Into<String>) -> Redacted {
         let mut text = text.into();
         // back to front, so that earlier ranges stay valid
         for range in self.finder().map(|finder| finder.find(text.as_bytes())).unwrap_or_default().into_iter().rev() {
@@ -192,21 +199,28 @@ impl Redactor {
         Redacted(text)
     }
 
-    /// Masks secrets in all strings and keys, and numbers that are secrets.
-    pub fn redact_json(&self, value: serde_json::Value) -> RedactedJson {
+    /// JSON for people: as [`Self::redact_data`], and also without the values that are named like secrets.
+    pub fn redact_json(&self, value: Json) -> RedactedJson {
+        let mut value = self.redact_tree(value, "", &mut Vec::new());
+        mask_named(&mut value);
+        RedactedJson(Arc::new(value))
+    }
+
+    /// JSON that is used again. Masks secrets in all strings and keys, and numbers that are secrets.
+    pub fn redact_data(&self, value: Json) -> RedactedJson {
         self.redact_json_and_say(value).0
     }
 
     /// Also returns the JSON pointers of the masked values. A string that already looked like the mask is not listed.
     pub fn redact_json_and_say(&self, value: Json) -> (RedactedJson, Vec<String>) {
         let mut hidden = Vec::new();
-        let value = self.redact_value(value, "", &mut hidden);
+        let value = self.redact_tree(value, "", &mut hidden);
         (RedactedJson(Arc::new(value)), hidden)
     }
 
-    fn redact_value(&self, value: Json, place: &str, hidden: &mut Vec<String>) -> Json {
+    fn redact_tree(&self, value: Json, place: &str, hidden: &mut Vec<String>) -> Json {
         let mut hide = |text: String| {
-            let redacted = self.redact(text.as_str()).0;
+            let redacted = self.redact_value(text.as_str()).0;
             if redacted != text {
                 hidden.push(place.to_owned());
             }
@@ -217,14 +231,14 @@ impl Redactor {
             Json::Number(number) if self.is_secret(&number) => Json::String(hide(number.to_string())),
             Json::Null | Json::Bool(_) | Json::Number(_) => value,
             Json::Array(items) => {
-                let item = |(n, item)| self.redact_value(item, &format!("{place}/{n}"), hidden);
+                let item = |(n, item)| self.redact_tree(item, &format!("{place}/{n}"), hidden);
                 items.into_iter().enumerate().map(item).collect()
             }
             Json::Object(map) => {
                 let entry = |(key, value): (String, Json)| {
-                    let key = self.redact(key).0;
+                    let key = self.redact_value(key).0;
                     let place = format!("{place}/{}", key.replace('~', "~0").replace('/', "~1"));
-                    let value = self.redact_value(value, &place, hidden);
+                    let value = self.redact_tree(value, &place, hidden);
                     (key, value)
                 };
                 map.into_iter().map(entry).collect()
@@ -235,14 +249,15 @@ impl Redactor {
     /// Short numbers are too common to count as secrets.
     fn is_secret(&self, number: &serde_json::Number) -> bool {
         let text = number.to_string();
-        text.len() >= PART && self.redact(text).as_str() == MASK
+        text.len() >= PART && self.redact_value(text).as_str() == MASK
     }
 
     /// The bytes without the secrets, for output that need not be text. A whole output is handed over at once, so that
     /// no secret lies across two pieces.
     pub fn redact_bytes(&self, bytes: &[u8]) -> Vec<u8> {
         let bytes = self.without_known(bytes);
-        masked(&bytes, url_passwords::find(&bytes, MASK))
+        let bytes = masked(&bytes, url_passwords::find(&bytes, MASK));
+        masked(&bytes, named_secrets::find(&bytes, TextForm::Lines))
     }
 
     /// The bytes without the secrets that it has learned, for what must work again later, such as a plan.
@@ -280,6 +295,36 @@ impl Redactor {
         let finder = Arc::new(Finder::new(known.forms.iter().map(ExposeSecret::expose_secret)));
         known.finder = Some(Arc::clone(&finder));
         Some(finder)
+    }
+}
+
+/// The lines of a file or a program without the values that are named like secrets. For text that is about to be joined
+/// into one line, after which nobody can tell where a value ends.
+pub fn masked_lines(text: &str) -> String {
+    without_named(text.to_owned(), TextForm::Lines)
+}
+
+fn without_named(mut text: String, form: TextForm) -> String {
+    for range in named_secrets::find(text.as_bytes(), form).into_iter().rev() {
+        text.replace_range(range, MASK);
+    }
+    text
+}
+
+fn mask_named(value: &mut Json) {
+    match value {
+        Json::Null | Json::Bool(_) | Json::Number(_) => {}
+        Json::String(text) => *text = masked_lines(text),
+        Json::Array(items) => items.iter_mut().for_each(mask_named),
+        Json::Object(map) => {
+            for (key, value) in map {
+                if is_secret_setting(key) && value.as_str().is_some_and(|text| !text.is_empty()) {
+                    *value = MASK.into();
+                } else {
+                    mask_named(value);
+                }
+            }
+        }
     }
 }
 
@@ -381,6 +426,17 @@ mod tests {
         let open =
             "ssh://git@a:22 http://a:80?to=b@c docker://web:1@sha256:ab pg://a:$PW@b http://[::1]:80,a@b http://a:85…";
         assert_eq!(Redactor::default().redact(open).as_str(), open);
+    }
+
+    #[test]
+    fn named_values_are_masked_only_for_people() {
+        let redactor = Redactor::default();
+        assert_eq!(redactor.redact("set password=Marten-12 now").as_str(), "set password=[secret] now");
+        assert_eq!(redactor.redact_value("password=Marten-12").as_str(), "password=Marten-12");
+        let value = serde_json::json!({ "token": "Marten-12", "said": ["api_key: a b"], "needs_token": true });
+        let shown = serde_json::json!({ "token": MASK, "said": ["api_key: [secret]"], "needs_token": true });
+        assert_eq!(redactor.redact_json(value.clone()).as_value(), &shown);
+        assert_eq!(redactor.redact_data(value.clone()).as_value(), &value);
     }
 
     #[test]

@@ -42,7 +42,7 @@ impl<'a> RunbookChecker<'a> {
     /// Opens the dry run of a plan. The caller executes it.
     pub async fn start(&self, planned: PlannedRunbook, dry: DryRunOptions) -> Result<StartedCheck, EngineError> {
         let untrusted = planned.check_owners().err();
-        let refused = Vec::from_iter(untrusted.map(|why| Reason::new(ReasonCode::UntrustedFile, why.to_string())));
+        let refused = Vec::from_iter(untrusted.map(|why| Reason::own(ReasonCode::UntrustedFile, why.to_string())));
         let PlannedRunbook { plan, origin, diagnosis, rehearsed, other_roles, .. } = planned;
         if let Some(state) = self.finished.iter().find(|state| state.header().plan == plan.digest) {
             return Ok(StartedCheck::Finished(Box::new(state.clone())));

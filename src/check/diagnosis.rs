@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::planned::PlanningScope;
+use super::survey_words::SurveyWords;
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
 use refloat_base::health::Health;
@@ -47,6 +48,8 @@ pub struct Diagnosis {
     pub misfits: Vec<(PathBuf, String)>,
     /// The output `fences` of each survey.
     pub(super) fences: Vec<super::duties::Fences>,
+    /// The origin of each survey's sentences.
+    pub(super) words: Vec<SurveyWords>,
     /// The readings of each survey.
     pub readings: Vec<Vec<serde_json::Value>>,
     pub warnings: Vec<String>,
@@ -118,7 +121,7 @@ pub(super) async fn read(
 ) -> Vec<SurveyResult> {
     let failed = |why: String| SurveyResult {
         outputs: Value::Null,
-        failure: Some(Reason::new(ReasonCode::Invalid, why)),
+        failure: Some(Reason::own(ReasonCode::Invalid, why)),
         readings: Vec::new(),
     };
     let one = async |plan: &Result<SourcedPlan, Diagnostic>| match plan {
@@ -183,7 +186,7 @@ impl Diagnoser<'_> {
         let hasty = Arc::new(HastyTransport::new(Arc::clone(&transport)));
         let clock = SystemClock::default();
         let early = read(&plans, &(Arc::clone(&hasty) as Arc<dyn Transport>), cancel).await;
-        let diagnosis = self.conclude(surveys, &params, &early);
+        let diagnosis = self.conclude(surveys, &params, &plans, &early);
         let has_time = transport.silences().is_some() && clock.elapsed() < QUICK_READING;
         if let Some(fit) = diagnosis.fits.first().filter(|_| has_time) {
             let plan = Arc::clone(&fit.made.plan);
@@ -192,11 +195,17 @@ impl Diagnoser<'_> {
         if stands(&hasty, &early, cancel).await {
             return diagnosis;
         }
-        self.conclude(surveys, &params, &read(&plans, &transport, cancel).await)
+        self.conclude(surveys, &params, &plans, &read(&plans, &transport, cancel).await)
     }
 
     /// Plans the recoveries that fit the readings.
-    fn conclude(&mut self, surveys: &[Survey], params: &[Vec<(String, String)>], read: &[SurveyResult]) -> Diagnosis {
+    fn conclude(
+        &mut self,
+        surveys: &[Survey],
+        params: &[Vec<(String, String)>],
+        plans: &[Result<SourcedPlan, Diagnostic>],
+        read: &[SurveyResult],
+    ) -> Diagnosis {
         let (mut findings, mut proposals, mut misfits) = (Vec::new(), Vec::new(), Vec::new());
         for (index, (survey, surveyed)) in surveys.iter().zip(read).enumerate() {
             let mut found = survey.findings(&surveyed.outputs, failure(surveyed).as_deref());
@@ -247,7 +256,11 @@ impl Diagnoser<'_> {
         fits.sort_by_cached_key(|fit| {
             (findings[fit.survey].turn(&findings), order.iter().position(|survey| *survey == fit.survey))
         });
+        let words = plans.iter().zip(read).map(|(made, one)| {
+            SurveyWords::new(made.as_ref().ok().map(|made| Arc::clone(&made.plan)), one.failure.clone())
+        });
         Diagnosis {
+            words: words.collect(),
             findings,
             fits,
             needs_input,

@@ -58,7 +58,12 @@ impl InvalidRunbooks {
             "recovered": recovered,
             "symptom_was": null,
         });
-        Some(SinceLast { has_changed: true, lines: vec![format!("{word}: {REASON}")], document })
+        Some(SinceLast {
+            has_changed: true,
+            lines: vec![format!("{word}: {REASON}")],
+            brief: document.clone(),
+            document,
+        })
     }
 
     /// Writes the list, if it changed.

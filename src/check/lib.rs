@@ -29,6 +29,7 @@ mod risks;
 mod roles;
 mod select;
 mod since_last;
+mod survey_words;
 mod surveys;
 mod table;
 mod ungrouped;

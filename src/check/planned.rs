@@ -139,11 +139,11 @@ pub fn origin(inputs: PlanInputs<'_>, plan: &Arc<Plan>) -> RunOrigin {
     let whole = |path: &Path| {
         let whole =
             std::path::absolute(path).ok().filter(|_| !built_in::is_below(path)).unwrap_or_else(|| path.to_owned());
-        redactor.redact(whole.to_string_lossy())
+        redactor.redact_value(whole.to_string_lossy())
     };
     let inventory =
-        inputs.inventory.iter().map(|path| redactor.redact(discovery::locate(path).to_string_lossy())).collect();
-    let written = |(name, value): &(String, String)| redactor.redact(format!("{name}={value}"));
+        inputs.inventory.iter().map(|path| redactor.redact_value(discovery::locate(path).to_string_lossy())).collect();
+    let written = |(name, value): &(String, String)| redactor.redact_value(format!("{name}={value}"));
     let is_default = |(name, value): &&(String, String)| {
         let param = plan.runbook.params.get(name).filter(|param| !inputs.dry && !param.is_given_elsewhere());
         param.and_then(|param| param.default.as_ref()).is_some_and(|tree| as_typed(&Value::as_written(tree)) == *value)

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::diagnosis::{Diagnoser, Diagnosis, FittingRecovery};
 use super::duties::{duties, has_inventory, name_open_fences};
+use super::survey_words::SurveyWords;
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_base::health::{AdvisedRecovery, DiagnosedState, area};
 use refloat_base::secret::Redactor;
@@ -72,7 +73,8 @@ impl Diagnoser<'_> {
                 duties.iter().any(|duty| duty.server == *name && !refloat_base::hooks::is_pause(&duty.step))
             });
             let fits: Vec<&FittingRecovery> = diagnosis.fits.iter().filter(|fit| fit.survey == index).collect();
-            let (serves, found) = (found.serves, diagnosed(&found, &fits, !fits.is_empty(), &located));
+            let (serves, found) =
+                (found.serves, diagnosed(&found, &diagnosis.words[index], &fits, !fits.is_empty(), &located));
             let found = found.map(|text| Redactor::of_process().redact(text).to_string());
             journal
                 .add_reading(SurveyReading { unreachable, back, serves, ..SurveyReading::new(&located, found, at) })
@@ -93,6 +95,7 @@ impl Diagnoser<'_> {
 /// The findings in the form that is stored.
 pub(super) fn diagnosed(
     found: &SurveyFindings,
+    words: &SurveyWords,
     fits: &[&FittingRecovery],
     proposed: bool,
     inventory: &[String],
@@ -110,6 +113,7 @@ pub(super) fn diagnosed(
         hosts: report::diagnosis_cells(&found.hosts),
         causes: found.causes.iter().map(|cause| cause.message.clone()).collect(),
         recoveries: fits.iter().map(advised).collect(),
+        brief: Some(Box::new(words.brief(found, fits.first().copied()))),
         risks: Box::new(found.risks.clone()),
     }
 }

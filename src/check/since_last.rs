@@ -6,6 +6,8 @@ use serde_json::{Value, json};
 
 use refloat_base::digest::Digest;
 use refloat_base::ids::RunId;
+use refloat_base::reason::Reason;
+use refloat_base::secret::Redactor;
 use refloat_event::{BlockedStep, ReadinessChange, RunHeader, RunMode, RunState, Symptom};
 use refloat_journal::{Journal, JournalError};
 use refloat_report::escape;
@@ -58,13 +60,32 @@ pub struct SinceLast {
     /// One line for each difference.
     pub lines: Vec<String>,
     pub document: Value,
+    /// The document for `--notify` and `--webhook`, which get no text of a host.
+    pub brief: Value,
 }
 
 impl SinceLast {
     pub(super) fn new(now: &RunState, last: Option<&RunState>) -> Self {
         let change = now.change_since(last);
-        Self { has_changed: !change.is_empty(), lines: lines(&change, last), document: document(&change, now, last) }
+        let brief = ReadinessChange {
+            blocked: change.blocked.iter().map(in_brief).collect(),
+            recovered: change.recovered.iter().map(in_brief).collect(),
+            ..change.clone()
+        };
+        Self {
+            has_changed: !change.is_empty(),
+            lines: lines(&change, last),
+            document: document(&change, now, last),
+            brief: document(&brief, now, last),
+        }
     }
+}
+
+/// The subject and the values of a reason may come from a host too.
+fn in_brief(place: &BlockedStep) -> BlockedStep {
+    let Reason { code, unreachable, .. } = place.reason.clone();
+    let text = Redactor::default().redact(place.reason.brief());
+    BlockedStep { reason: Reason { text, code, unreachable, ..Reason::default() }, ..place.clone() }
 }
 
 fn lines(change: &ReadinessChange, last: Option<&RunState>) -> Vec<String> {

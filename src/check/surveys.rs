@@ -65,7 +65,7 @@ pub async fn apply_surveys(
     {
         diagnosis.warnings.push(format!("cannot store the state of the clusters: {why}"));
     }
-    let Diagnosis { findings, fits, misfits, warnings, .. } = diagnosis;
+    let Diagnosis { findings, fits, misfits, warnings, words, .. } = diagnosis;
     // the command is pasted elsewhere: from an alert, or the board
     let located = diagnoser.located();
     for (file, planned) in recoveries {
@@ -79,7 +79,8 @@ pub async fn apply_surveys(
         }
         if let Ok(planned) = planned {
             let fitting: Vec<&FittingRecovery> = fits.iter().filter(|fit| fit.survey == index).collect();
-            let found = planned.diagnosis.insert(diagnosed(&findings[index], &fitting, own.is_some(), &located));
+            let found =
+                planned.diagnosis.insert(diagnosed(&findings[index], &words[index], &fitting, own.is_some(), &located));
             // every check stores this, so it stays short
             if found.state == Health::Healthy {
                 (found.hosts, found.causes) = (Vec::new(), Vec::new());

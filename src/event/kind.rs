@@ -96,6 +96,9 @@ pub enum EventKind {
         /// The unit is proved to have left the host unchanged.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         untouched: bool,
+        /// The outputs that come from a private file, and are not shown.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        private: Vec<String>,
         millis: u64,
     },
     /// A person set the outcome of a unit that is open or ended `unknown`.
@@ -160,6 +163,9 @@ pub enum EventKind {
         /// The start of `message` in pieces: the author's Markdown and a value, in turn. Empty for plain text.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         markdown: Vec<Redacted>,
+        /// The author's question without the values of hosts, for channels.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        brief: Option<Redacted>,
     },
     /// The answer.
     Answered { step: String, by: String, answer: GateAnswer, text: Redacted },
@@ -321,6 +327,8 @@ pub struct UnitOutputs {
     pub whole: bool,
     /// The unit is proved to have left the host unchanged.
     pub untouched: bool,
+    /// The names of the values that come from a private file.
+    pub private: Vec<String>,
 }
 
 impl From<RedactedJson> for UnitOutputs {

@@ -13,6 +13,8 @@ pub struct RecordedQuestion {
     pub message: Redacted,
     /// The start of the message in pieces: the author's Markdown and a value, in turn. Empty for plain text.
     pub markdown: Vec<Redacted>,
+    /// The author's question without the values of hosts, for channels.
+    pub brief: Option<Redacted>,
     /// The answer that continues the run.
     pub expects: Redacted,
     /// The answers to choose from, if it has a closed list.
@@ -41,8 +43,8 @@ impl RecordedQuestion {
 
 impl From<RecordedQuestion> for EventKind {
     fn from(
-        RecordedQuestion { step, key, message, markdown, expects, choices, several, sensitive, .. }: RecordedQuestion,
+        RecordedQuestion { step, key, message, markdown, brief, expects, choices, several, sensitive, .. }: RecordedQuestion,
     ) -> Self {
-        Self::Asked { step, message, expects, choices, several, question_key: key, sensitive, markdown }
+        Self::Asked { step, message, expects, choices, several, question_key: key, sensitive, markdown, brief }
     }
 }

@@ -263,13 +263,14 @@ impl RunState {
                 let output = UnitOutput { stream: *stream, blob: blob.clone(), omitted: *omitted, tail: tail.clone() };
                 self.running(key)?.output.push(output);
             }
-            EventKind::UnitEnded { key, outcome, outputs, unknown, whole, untouched, millis } => {
+            EventKind::UnitEnded { key, outcome, outputs, unknown, whole, untouched, private, millis } => {
                 let end = UnitEnd {
                     outcome: outcome.clone(),
                     outputs: outputs.clone(),
                     unknown: unknown.clone(),
                     whole: *whole,
                     untouched: *untouched,
+                    private: private.clone(),
                     millis: *millis,
                     at,
                     marked_by: None,
@@ -310,7 +311,7 @@ impl RunState {
                     opening.picked.push((name.clone(), hosts.clone()));
                 }
             }
-            EventKind::Asked { step, message, expects, choices, several, question_key, sensitive, markdown } => {
+            EventKind::Asked { step, message, expects, choices, several, question_key, sensitive, markdown, brief } => {
                 let (step, key, message, expects) =
                     (step.clone(), question_key.clone(), message.clone(), expects.clone());
                 let (choices, several, sensitive, markdown) = (choices.clone(), *several, *sensitive, markdown.clone());
@@ -319,6 +320,7 @@ impl RunState {
                     key,
                     message,
                     markdown,
+                    brief: brief.clone(),
                     expects,
                     choices,
                     several,
@@ -585,7 +587,17 @@ impl RunState {
         // marking a unit as failed asserts that it had no effect
         let untouched = matches!(outcome, Outcome::Failed { .. });
         let (outcome, marked_by) = (outcome.clone(), Some(by.to_owned()));
-        unit.end = Some(UnitEnd { outcome, outputs, unknown, whole: false, untouched, millis, at, marked_by });
+        unit.end = Some(UnitEnd {
+            outcome,
+            outputs,
+            unknown,
+            whole: false,
+            untouched,
+            private: Vec::new(),
+            millis,
+            at,
+            marked_by,
+        });
         self.close_unit(key);
         Ok(())
     }

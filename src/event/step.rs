@@ -187,6 +187,8 @@ pub struct UnitEnd {
     pub whole: bool,
     /// Whether the host is proved to be as it was before, or a person says so.
     pub untouched: bool,
+    /// The outputs that come from a private file, and are not shown.
+    pub private: Vec<String>,
     /// The duration, measured where it ran.
     pub millis: u64,
     /// When the outcome was written.

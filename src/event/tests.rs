@@ -89,6 +89,7 @@ fn end(unit: &Unit, outcome: Outcome) -> EventKind {
         unknown: std::collections::BTreeMap::new(),
         whole: false,
         untouched: false,
+        private: Vec::new(),
         millis: 5,
     }
 }
@@ -151,6 +152,7 @@ fn asked(step: &str) -> EventKind {
         question_key: None,
         sensitive: false,
         markdown: Vec::new(),
+        brief: None,
     }
 }
 
@@ -552,6 +554,7 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
                 unknown: std::collections::BTreeMap::new(),
                 whole: false,
                 untouched: false,
+                private: Vec::new(),
                 millis: n,
             },
             9 => EventKind::UnitMarked { key, outcome, by: name },
@@ -579,6 +582,7 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
                 question_key: None,
                 sensitive: false,
                 markdown: Vec::new(),
+                brief: None,
             },
             15 => EventKind::Answered { step: name.clone(), by: name, answer: GateAnswer::Expired, text: one },
             16 => EventKind::LogMatched {

@@ -99,7 +99,9 @@ fn read(at: &WalkPosition, references: &[Reference], host: Option<&str>, into: &
         let Some(expression) = reference.expression().filter(|_| KEPT.contains(&root)) else { continue };
         // the code that needs the value reports the error
         if let Ok(value) = Expr::from(expression.as_str()).eval(&view) {
-            into.insert(expression, short(value.to_json()));
+            // masked before it is cut, while its keys and lines are whole
+            let value = Redactor::default().redact_json(value.to_json());
+            into.insert(expression, short(value.as_value().clone()));
         }
     }
 }

@@ -99,6 +99,7 @@ impl History {
             unknown: std::collections::BTreeMap::new(),
             whole: false,
             untouched: false,
+            private: Vec::new(),
             millis: 1,
         });
     }

@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value, json};
 
+use refloat_action::private_text;
+use refloat_action::probe::reports_private;
 use refloat_action::reach::url_variables;
+use refloat_base::secret::masked_lines;
 use refloat_journal::RunLog;
 use refloat_transport::PortStatus;
 use refloat_transport::recording_link::{LinkRecorder, LinkRequest};
@@ -37,7 +40,10 @@ pub(super) fn hear(log: &RunLog) -> LinkRecorder {
                 // the rest of that answer is the old file, whose secrets the redactor does not know
                 let mut lines = answer.stdout.split_inclusive(|byte| *byte == b'\n');
                 let stdout = lines.next().filter(|_| ask.call == "file-compare").unwrap_or(&answer.stdout);
-                let said = (answer.exit, stdout, &*answer.stderr);
+                let is_private =
+                    ask.call == "read" && ask.argv.iter().flatten().any(|path| reports_private(path, answer));
+                let names = is_private.then(|| private_text(&String::from_utf8_lossy(stdout)));
+                let said = (answer.exit, names.as_ref().map_or(stdout, String::as_bytes), &*answer.stderr);
                 program((ask.call, &ask.script, ask.argv.as_deref()), said)
             }
             LinkRequest::Done(unit, work, done) => {
@@ -63,7 +69,7 @@ pub(super) fn hear(log: &RunLog) -> LinkRecorder {
             LinkRequest::Fact(name, result) => json!({ "fact": name, "result": result }),
         };
         log.transcribe(|after, secret| {
-            let told = if secret { without_words(told) } else { told };
+            let told = if secret { without_words(told) } else { masked(told) };
             json!({ "after": after, "host": host, "told": told })
         });
     })
@@ -74,6 +80,16 @@ fn without_words(mut told: Value) -> Value {
     for said in ["stdout", "stderr", "body", "stdin", "result"] {
         if let Some(words) = told.get_mut(said) {
             *words = "".into();
+        }
+    }
+    told
+}
+
+/// Masks what a host has said as evidence is masked. The request stays, since a test finds the answer by it.
+fn masked(mut told: Value) -> Value {
+    for said in ["stdout", "stderr", "body", "stdin"] {
+        if let Some(Value::String(words)) = told.get_mut(said) {
+            *words = masked_lines(words);
         }
     }
     told

@@ -30,7 +30,6 @@ mod vault;
 pub use file::SimpleHost;
 pub use host_name::host_name;
 pub use model::{ConnectSettings, Group, Host, HostDetails, HostName, Inventory, Via, is_name};
-pub use passwords::looks_secret;
 pub use range::MAX_NAMES;
 pub use reader::{InventoryReader, ReaderEnvironment};
 pub use schema::schema;

@@ -6,22 +6,13 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
+use refloat_base::named_secrets::looks_secret;
 use refloat_base::span::{SourceId, Sources, Span};
 use refloat_text::{Node, Tree};
 
 /// Whether Ansible logs in or becomes a user with this var.
 fn is_password(name: &str) -> bool {
     name.starts_with("ansible_") && looks_secret(name)
-}
-
-/// Whether the name of a var suggests a secret. Only a runbook can say for sure.
-pub fn looks_secret(name: &str) -> bool {
-    static ENDING: LazyLock<Regex> = LazyLock::new(|| {
-        let keys = "(private|secret|access|api|gossip|encrypt|encryption|raw|unseal)[_-]?key(_base)?|secret_id|(consul|nomad)_encrypt";
-        let pattern = format!("(?i-u)((password|passphrase|secret)s?|passwd|token|{keys}|(^|[_-])(pass|pwd?))$");
-        Regex::new(&pattern).expect("a valid pattern")
-    });
-    ENDING.is_match(name)
 }
 
 /// Ansible's passwords, and the vars that they are made of.

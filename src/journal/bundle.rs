@@ -15,7 +15,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::error::JournalError;
-use super::files::{AWAY, part};
+use super::files::{ARTIFACT, AWAY, left_out, part};
 use super::history::RunHistory;
 use super::listed::ListedRun;
 use super::locks::HeldRun;
@@ -27,12 +27,30 @@ use refloat_event::BlobRef;
 
 impl Journal {
     /// A run as one file, for another machine. Refused while a process executes it, and when it is damaged.
+    /// Downloads are not masked, and no resume needs them, so they stay here.
     pub async fn export(&self, run: &RunId) -> Result<Vec<u8>, JournalError> {
+        let mut bundle = self.exportable(run).await?;
+        let downloads: Vec<_> = bundle.files.extract_if(.., |name, _| name.starts_with(ARTIFACT)).collect();
+        bundle.files.extend(downloads.into_iter().map(|(name, _)| (left_out(&name), LEFT_OUT.to_vec())));
+        Ok(write(&bundle))
+    }
+
+    /// Like [`Self::export`], with the files that the run has downloaded.
+    pub async fn export_with_downloads(&self, run: &RunId) -> Result<Vec<u8>, JournalError> {
+        Ok(write(&self.exportable(run).await?))
+    }
+
+    /// Whether a download is missing because the run came in an export without it.
+    pub async fn is_left_out(&self, run: &RunId, blob: &BlobRef) -> Result<bool, JournalError> {
+        Ok(blob.file.starts_with(ARTIFACT) && self.files.read(run, &left_out(&blob.file)).await?.is_some())
+    }
+
+    async fn exportable(&self, run: &RunId) -> Result<Bundle, JournalError> {
         if self.alive(run).await? {
             return Err(JournalError::Alive { run: run.clone(), owner: self.owner(run) });
         }
         self.verify(run, None).await?;
-        Ok(write(&self.bundle(run).await?))
+        self.bundle(run).await
     }
 
     /// All of a run that was verified.
@@ -46,6 +64,8 @@ impl Journal {
         for name in names {
             if let Some(content) = self.packing().read(run, &name).await? {
                 files.insert(name, content);
+            } else if name.starts_with(ARTIFACT) {
+                files.insert(left_out(&name), LEFT_OUT.to_vec());
             }
         }
         Ok(Bundle { run: run.clone(), rows, files })
@@ -76,11 +96,17 @@ impl Journal {
 
     /// Imports an exported run atomically. If the run exists here, the common events must match, and only new ones are added.
     pub async fn import(&self, bytes: Vec<u8>) -> Result<RunId, JournalError> {
-        let bundle = blocking(move || read(&bytes)).await?;
+        let mut bundle = blocking(move || read(&bytes)).await?;
         let (run, events) = (bundle.run.clone(), bundle.rows.len());
         let held = self.lock(&run).await?;
         let here = self.store.rows(&run, 1).await?;
+        // an earlier export of the same events may have lacked them
+        let is_download = |name: &String, _: &mut Vec<u8>| name.starts_with(ARTIFACT) && events <= here.len();
+        let downloads: Vec<_> = bundle.files.extract_if(.., is_download).collect();
         add(bundle, &here, &*held).await?;
+        for (name, content) in downloads {
+            held.store_file(name, content).await?;
+        }
         if events > here.len() {
             self.packing().pack(self.summary(&run).await?.state, &*held).await;
         }
@@ -114,6 +140,9 @@ pub(super) async fn add(bundle: Bundle, here: &[EventRow], held: &dyn HeldRun) -
     held.append(batch);
     durable.await
 }
+
+/// The content of the note that stands for a download.
+const LEFT_OUT: &[u8] = b"not exported";
 
 /// The form that is written and read.
 const FORM: u32 = 1;
@@ -217,6 +246,10 @@ pub(super) fn read(bytes: &[u8]) -> Result<Bundle, JournalError> {
         files.insert(file.file, content.to_vec());
     }
     for (seq, blob) in blobs(&history) {
+        let is_left_out = blob.file.starts_with(ARTIFACT) && files.contains_key(&left_out(&blob.file));
+        if is_left_out && !files.contains_key(&blob.file) {
+            continue;
+        }
         if files.get(&blob.file).and_then(|file| part(file, blob)).is_none() {
             return Err(not_one(format!("the output of event {seq} ({}) is missing or changed", blob.file)));
         }

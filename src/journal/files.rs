@@ -13,6 +13,11 @@ pub(super) const AWAY: &str = "away";
 /// The prefix of a download's name.
 pub const ARTIFACT: &str = "artifact.";
 
+/// The name of the note that stands for a download which an export has left out.
+pub(super) fn left_out(download: &str) -> String {
+    format!("left-out.{}", download.trim_start_matches(ARTIFACT))
+}
+
 /// File operations that need no lock. Only the holder of a run adds to its files.
 pub(super) trait Files: Send + Sync {
     /// The bytes that a reference names; none if they are missing or changed.

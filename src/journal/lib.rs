@@ -367,7 +367,7 @@ impl Journal {
         }
         for event in &history.events {
             let Some(blob) = event.kind.blob() else { continue };
-            if self.blob(run, blob).await?.is_none() {
+            if self.blob(run, blob).await?.is_none() && !self.is_left_out(run, blob).await? {
                 return Err(damaged(HistoryDamage::Blob { seq: event.seq, file: blob.file.clone() }));
             }
         }

@@ -65,6 +65,9 @@ pub struct ListedRun {
     pub verdict: Option<Verdict>,
     /// The first line of why it ended badly.
     pub failure: Option<String>,
+    /// The same as channels get it: with its step and hosts, and without any text of a host.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub brief: Option<String>,
     /// The code of why it ended.
     #[serde(default, deserialize_with = "stored_code")]
     #[schemars(with = "Option<ReasonCode>")]
@@ -82,6 +85,9 @@ pub struct ListedRun {
     /// How to keep the hosts away that it has given up, until its duties are done.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub keep_away: Option<String>,
+    /// Whether it has inspected a system, so that refloat has worded `keep_away`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub inspects: bool,
     /// The result of a check that has ended and was not cancelled.
     pub check: Option<CheckResult>,
 }
@@ -160,6 +166,13 @@ impl CheckResult {
     }
 }
 
+/// Why a run has ended badly, for channels: ``step `stop`: command failed with exit 1 (on web-1)``.
+fn brief(state: &RunState) -> Option<String> {
+    let (_, closed) = state.closed().filter(|(_, closed)| !closed.verdict.is_good())?;
+    let step = closed.step.as_ref().map(|step| format!("step `{step}`: ")).unwrap_or_default();
+    Some(step + &first_line(&closed.reason.brief()))
+}
+
 fn first_line(text: &str) -> String {
     text.lines().next().unwrap_or_default().chars().take(500).collect()
 }
@@ -227,12 +240,14 @@ impl ListedRun {
             state: closed.map_or(Self::INTERRUPTED, |closed| state.end_words(closed.verdict)).to_owned(),
             verdict: closed.map(|closed| closed.verdict),
             failure: closed.filter(|closed| !closed.verdict.is_good()).map(|closed| first_line(closed.reason.as_str())),
+            brief: brief(state),
             code: closed.and_then(|closed| closed.reason.code),
             undone: state.was_undone(),
             untouched: !state.units().any(UnitState::is_change),
             had_symptom: state.had_symptom(),
             duties: duties.collect(),
             keep_away: state.keep_away().map(str::to_owned),
+            inspects: header.outline.iter().any(|step| step.action == "inspect"),
             check: CheckResult::of(state),
         }
     }

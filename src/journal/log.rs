@@ -181,8 +181,8 @@ impl RunLog {
         outputs: impl Into<UnitOutputs>,
         millis: u64,
     ) -> Result<Event, JournalError> {
-        let UnitOutputs { values: outputs, unknown, whole, untouched } = outputs.into();
-        let ended = EventKind::UnitEnded { key, outcome, outputs, unknown, whole, untouched, millis };
+        let UnitOutputs { values: outputs, unknown, whole, untouched, private } = outputs.into();
+        let ended = EventKind::UnitEnded { key, outcome, outputs, unknown, whole, untouched, private, millis };
         let mut events = self.record(vec![ended]).await?;
         Ok(events.remove(0))
     }
@@ -209,7 +209,7 @@ impl RunLog {
             return;
         }
         let line = line(self.with_state(RunState::last_seq), self.0.concealed.load(Ordering::Acquire) > 0);
-        self.0.files.transcribe(&self.0.redactor.redact_json(line).as_value().to_string());
+        self.0.files.transcribe(&self.0.redactor.redact_data(line).as_value().to_string());
     }
 
     /// Compresses the run if it is finished. Call it when no host can answer any more.

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::past_diagnosis::{PastDiagnosis, places};
 use super::spells::HealthSpells;
 use refloat_base::clock::Timestamp;
-use refloat_base::health::{DiagnosedState, Health};
+use refloat_base::health::{DiagnosedState, DiagnosisBrief, Health};
 
 /// The result of one survey. It must hold no secret.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,12 +54,14 @@ impl SurveyReading {
         spells
     }
 
-    /// A survey that could not run. The state is then unknown, whatever it was before.
+    /// A survey that could not run. The state is then unknown, whatever it was before. `why` quotes no host.
     pub fn failed(inventory: &[String], survey: &str, why: &str, at: Timestamp) -> Self {
+        let summary = format!("The survey {survey} failed: {why}");
         let found = DiagnosedState {
             survey: survey.to_owned(),
             state: Health::Unknown,
-            summary: format!("The survey {survey} failed: {why}"),
+            brief: Some(Box::new(DiagnosisBrief::only(summary.clone()))),
+            summary,
             command: None,
             proposed: false,
             hosts: Vec::new(),

@@ -230,6 +230,7 @@ async fn an_illegal_event_is_not_written_and_half_a_batch_neither() {
         unknown: std::collections::BTreeMap::new(),
         whole: false,
         untouched: false,
+        private: Vec::new(),
         millis: 0,
     };
     assert!(matches!(log.record(vec![never_started.clone()]).await, Err(JournalError::Illegal(_))));

@@ -203,7 +203,7 @@ impl WatchedCluster {
             _ => ("Degraded", Some(Topic::Degraded)),
         };
         let away = (found.state == Health::Unknown || !unreachable.is_empty()).then_some(Topic::Unreachable);
-        let subject = format!("{what} on {}: {}", self.name(), found.summary);
+        let subject = format!("{what} on {}: {}", self.name(), found.brief().summary);
         let message = self.message([scope, if pages { "page" } else { "warning" }], &subject, now);
         Message { topics: away.into_iter().chain(topic).collect(), hosts: unreachable.clone(), ..message }
     }

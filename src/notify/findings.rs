@@ -10,6 +10,7 @@ use refloat_base::clock::Timestamp;
 use refloat_base::digest::Digest;
 use refloat_base::health::{DiagnosedState, Health};
 use refloat_base::reason::{Reason, ReasonCode, stored_code};
+use refloat_base::words::clip;
 use refloat_event::{RunState, Symptom, legacy};
 
 /// A finding that no check has repeated for so long is forgotten: its runbook may be gone.
@@ -92,6 +93,7 @@ pub(super) struct Finding {
     #[serde(default, deserialize_with = "stored_code")]
     pub code: Option<ReasonCode>,
     pub host: Option<String>,
+    /// The sentence for channels.
     pub reason: String,
     pub runbook: String,
     pub file: String,
@@ -143,17 +145,18 @@ impl RunbookCheck<'_> {
 
     fn findings(&self, seen: Timestamp) -> Vec<Finding> {
         let check = self.id();
-        let finding = |topic, host: Option<&str>, reason: Reason<String>| Finding {
+        // only `told` reaches a channel
+        let finding = |topic, host: Option<&str>, reason: &Reason<String>, told: String| Finding {
             topic,
             cause: match (topic, reason.code) {
                 (Topic::Unreachable, _) => String::new(),
                 (Topic::Outage | Topic::Degraded, _) => self.runbook.to_owned(),
-                (_, Some(code)) => format!("{code} {}", reason.subject.unwrap_or_default()),
+                (_, Some(code)) => format!("{code} {}", reason.subject.as_deref().unwrap_or_default()),
                 (_, None) => legacy::gist(&reason.text),
             },
             code: reason.code,
             host: host.map(str::to_owned),
-            reason: reason.text,
+            reason: told,
             runbook: self.runbook.to_owned(),
             file: self.file.clone(),
             check,
@@ -162,7 +165,8 @@ impl RunbookCheck<'_> {
             seen,
         };
         if let Err(why) = &self.result {
-            return vec![finding(Topic::Invalid, None, why.clone())];
+            // it is about files of the controller
+            return vec![finding(Topic::Invalid, None, why, why.text.clone())];
         }
         let Some(state) = self.complete() else { return Vec::new() };
         let (mut found, mut blocked, mut dead) = (Vec::new(), Vec::new(), HashSet::new());
@@ -172,10 +176,11 @@ impl RunbookCheck<'_> {
             is_rehearsed &= obstacle.reason.code != Some(ReasonCode::NotRehearsed);
             let missed = state.behind(&obstacle);
             if missed.is_empty() && is_rehearsed {
-                blocked.push(finding(Topic::Blocked, obstacle.host, obstacle.reason.draft()));
+                let told = format!("{} (step `{}`)", clip(&obstacle.reason.brief()), obstacle.step);
+                blocked.push(finding(Topic::Blocked, obstacle.host, &obstacle.reason.draft(), told));
             }
             let new = missed.into_iter().filter(|(host, _)| dead.insert(*host));
-            found.extend(new.map(|(host, why)| finding(Topic::Unreachable, Some(host), why.draft())));
+            found.extend(new.map(|(host, why)| finding(Topic::Unreachable, Some(host), &why.draft(), why.brief())));
         }
         // during an outage it is no news that the recoveries for other outages are not ready
         let is_for_another = state
@@ -192,7 +197,7 @@ impl RunbookCheck<'_> {
             let advice = state.symptom_advice().map(|advice| format!("; {advice}")).unwrap_or_default();
             let text =
                 format!("{} matches this {what}{on} and {ready}: {}{advice}", self.runbook, state.header().title);
-            found.push(finding(topic, None, Reason { text, ..Reason::default() }));
+            found.push(finding(topic, None, &Reason::default(), text));
         }
         found
     }

@@ -157,9 +157,12 @@ impl NotifiedRun {
         // earlier versions did not count that as a failure
         let remains = (row.code == Some(ReasonCode::SymptomRemains))
             .then_some("The run is over, and its symptom is still there.");
+        // a row of an earlier version has no brief
+        let code = row.failure.as_ref().and(row.code).map(ReasonCode::words);
         let why = row
-            .failure
+            .brief
             .as_deref()
+            .or(code.as_deref())
             .or(remains)
             .or(row.is_cut_off().then_some("Its process stopped, and nothing resumes it."));
         let mut text: Vec<String> = why.map(|why| shorten(&escape(why), FAILURE)).into_iter().collect();
@@ -172,7 +175,7 @@ impl NotifiedRun {
 
     fn duties(&self, now: Timestamp) -> Message {
         let (run, duties) = (&self.row.run, &self.row.duties);
-        let each = duties.iter().map(|duty| line(&format!("- {}: {} ({})", duty.host, duty.step, duty.reason)));
+        let each = duties.iter().map(|duty| line(&format!("- {}: {}", duty.host, duty.step)));
         let finish = match &self.page {
             Some(page) => format!("Finish it: {page}#duties"),
             None => format!("Finish it: refloat duty {run}"),
@@ -189,7 +192,13 @@ impl NotifiedRun {
     }
 
     fn keep_away(&self) -> Option<String> {
-        self.row.keep_away.as_deref().map(|text| shorten(&escape(text), FAILURE))
+        let text = self.row.keep_away.as_deref()?;
+        if self.row.inspects {
+            Some(shorten(&escape(text), FAILURE))
+        } else {
+            // an author's output may have any text of a host
+            Some("Keep the hosts away that it has given up; the details say how.".to_owned())
+        }
     }
 
     fn message(
@@ -294,6 +303,8 @@ mod tests {
     fn end_and_duties_say_how_to_keep_hosts_away() {
         let (mut owing, advice) = (run('a', 5, Verdict::Recovered, &["x"]), "Block x. ".repeat(20) + "Then fence it.");
         owing.row.keep_away = Some(advice.clone());
+        assert!(!owing.end(false, NOW).text.contains("Block x."), "an author's output stays out");
+        owing.row.inspects = true;
         let sent = Told::new(Timestamp(0)).update(&[owing], NOW);
         assert_eq!(sent.iter().map(|one| one.text.contains(&advice)).collect::<Vec<_>>(), [true, true]);
     }

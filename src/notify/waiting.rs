@@ -10,6 +10,7 @@ use super::served::ServerNote;
 use super::waits::{CheckNews, RepeatableCheck, Waits};
 use refloat_base::clock::Timestamp;
 use refloat_base::digest::Digest;
+use refloat_base::secret::MASK;
 
 /// The waits of an inventory, and the server that repeats their checks.
 pub(super) struct Waiting<'a> {
@@ -88,6 +89,9 @@ impl Repeatable {
             let state = check.complete()?;
             let origin = state.header().origin.as_ref()?;
             let pairs = origin.params.iter().filter_map(|pair| pair.as_str().split_once('='));
+            if origin.params.iter().any(|pair| pair.as_str().contains(MASK)) {
+                return None;
+            }
             params.extend(pairs.map(|(name, value)| (name.to_owned(), value.to_owned())));
             at = state.last_at();
             is_plain = origin.params.is_empty() && origin.limit.is_none();

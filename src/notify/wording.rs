@@ -122,21 +122,26 @@ fn diagnoses(alert: &Alert, round: &CheckRound<'_>) -> Vec<DiagnosedState> {
 fn outage_subject(alert: &Alert, round: &CheckRound<'_>) -> Option<String> {
     let server = round.server.filter(|_| matches!(alert.topic, Topic::Outage | Topic::Unreachable))?;
     let found = diagnoses(alert, round).into_iter().find(|found| found.state == Health::Outage)?;
-    Some(format!("Outage on {}: {}", server.inventory, found.summary))
+    Some(format!("Outage on {}: {}", server.inventory, found.brief().summary))
 }
 
 pub(super) fn advice(found: &DiagnosedState, server: Option<&ServerLinks>) -> String {
-    let mut lines = vec![shorten(&escape(&found.summary), SUMMARY)];
-    let best = found.recoveries.first();
-    let link = best.and_then(|best| start_link(&best.runbook, &best.params, server));
+    let brief = found.brief();
+    let mut lines = vec![shorten(&escape(&brief.summary), SUMMARY)];
     if server.is_some() {
         // people follow a link at once, so milder options come first
-        lines.extend(found.causes.iter().take(REASONS).map(|cause| shorten(&escape(cause), SUMMARY)));
-        lines.extend(best.map(|best| shorten(&escape(&format!("Recovery: {}", best.does)), SUMMARY)));
-        lines.extend(best.and_then(|best| best.loses.as_ref()).map(|loses| line(&format!("May lose: {loses}"))));
+        lines.extend(brief.causes.iter().take(REASONS).map(|cause| shorten(&escape(cause), SUMMARY)));
+        lines.extend(brief.does.map(|does| shorten(&escape(&format!("Recovery: {does}")), SUMMARY)));
+        lines.extend(brief.loses.map(|loses| line(&format!("May lose: {loses}"))));
     }
-    lines.extend(link);
-    lines.extend(found.command.iter().map(|command| format!("Recommended: {}", escape(command))));
+    if let Some(best) = found.recoveries.first() {
+        if brief.has_open_params {
+            lines.extend(start_link(&best.runbook, &best.params, server));
+            lines.extend(found.command.iter().map(|command| format!("Recommended: {}", escape(command))));
+        } else {
+            lines.push(format!("Recommended: {}, with the params that `refloat diagnose` shows", best.runbook));
+        }
+    }
     lines.join("\n")
 }
 
@@ -173,10 +178,9 @@ fn cause(alert: &Alert) -> String {
     }
 }
 
-/// A reason without the prefix that a check adds to every `wait`, and without the details in brackets at its end.
+/// A reason without the details in brackets at its end.
 fn headline(reason: &str) -> &str {
     let line = reason.lines().next().unwrap_or_default();
-    let line = line.split_once("): ").filter(|_| line.starts_with("not met")).map_or(line, |(_, what)| what);
     let mut depth = 0;
     let opening = line.rfind(|c| {
         depth += i32::from(c == ')') - i32::from(c == '(');

@@ -58,6 +58,7 @@ pub fn build(
         digest: stored.name(),
         of_drill: IndexMap::new(),
         redactors: Mutex::default(),
+        open_words: std::sync::OnceLock::new(),
     })
 }
 

@@ -15,6 +15,7 @@ mod limit;
 mod model;
 mod needs;
 mod nobody;
+mod open_words;
 mod outage;
 mod outline;
 mod params;

@@ -68,4 +68,6 @@ pub struct Plan {
     pub digest: Digest,
     /// The redactors that know the plan's secrets. Each also learns every value derived from a secret.
     pub(super) redactors: Mutex<Vec<Redactor>>,
+    /// Collected on first use, since most runs have no message to fill.
+    pub(super) open_words: std::sync::OnceLock<refloat_base::open_words::OpenWords>,
 }

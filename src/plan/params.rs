@@ -6,6 +6,7 @@ use indexmap::IndexMap;
 
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::nearest::nearest;
+use refloat_base::secret::MASK;
 use refloat_base::span::{Sources, Span};
 use refloat_inventory::{HostName, Inventory, NameMeaning, Selector, SelectorNames};
 use refloat_runbook::{Param, Runbook, Var, VarValue};
@@ -86,6 +87,17 @@ pub(super) fn place(given: &OperatorInputs<'_>, sources: &mut Sources) -> IndexM
     all
 }
 
+/// A value that was copied from a page or a report may have lost a part. A test has such values, and reaches no host.
+fn refuse_masks(values: &IndexMap<String, GivenValue>, given: &OperatorInputs<'_>, diags: &Diagnostics) {
+    for (name, _) in given.params.iter().filter(|(_, text)| text.contains(MASK)) {
+        let message = format!("the value of `{name}` has `{MASK}` in it, which stands for a hidden text");
+        diags.push(
+            Diagnostic::placeless("wrong-value", message)
+                .help(format!("give the real value with {}", (values[name].how)(name))),
+        );
+    }
+}
+
 pub(super) fn resolve(
     runbook: &Runbook,
     inventory: &Inventory,
@@ -105,6 +117,7 @@ pub(super) fn resolve(
             diags.error("unknown-param", value.name, message).help(help);
         }
     }
+    refuse_masks(values, given, diags);
     let mut resolved = Resolved::default();
     for (name, param) in &runbook.params {
         let written = values.get(name).map(|given| given.value.clone());

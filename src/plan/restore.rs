@@ -109,6 +109,7 @@ pub fn restore(
         awaited: Vec::new(),
         of_drill: IndexMap::new(),
         redactors: Mutex::default(),
+        open_words: std::sync::OnceLock::new(),
     })
 }
 
@@ -170,6 +171,13 @@ fn params(
                 diags.error("missing-param", param.name.span, message).help(help);
                 continue;
             };
+            if value.as_str() == Some(refloat_base::secret::MASK) {
+                let message = format!("the value of `{name}` is only the mask of that secret");
+                diags
+                    .error("wrong-value", param.name.span, message)
+                    .help(format!("give the real value with `-p {name}=…`"));
+                continue;
+            }
             value
         } else {
             Value::from_json(kept)

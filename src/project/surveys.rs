@@ -13,6 +13,7 @@ use super::files::{find, find_runbook};
 use refloat_base::diag::Diagnostics;
 use refloat_base::health::Health;
 use refloat_base::risk::Risks;
+use refloat_base::secret::Redactor;
 use refloat_base::span::{SourceId, Sources};
 use refloat_inventory::Inventory;
 use refloat_runbook::{self as runbook, Param, Proposal, Runbook, ValueType};
@@ -126,7 +127,9 @@ fn entries(value: &Value) -> impl Iterator<Item = (&String, &Value)> {
 }
 
 fn sentence(value: &Value) -> Option<String> {
-    let words: Vec<&str> = value.as_str()?.split_whitespace().collect();
+    // it may quote a log
+    let text = Redactor::default().redact(value.as_str()?);
+    let words: Vec<&str> = text.as_str().split_whitespace().collect();
     (!words.is_empty()).then(|| words.join(" "))
 }
 
@@ -136,11 +139,12 @@ fn sentences(value: &Value) -> Vec<String> {
 }
 
 fn cell(value: &Value) -> Json {
-    match value {
+    let json = match value {
         Value::Unknown(UnknownReason::Cut { left, .. }) => Json::from(&**left),
         Value::Unknown(_) => Json::Null,
         known => known.to_json(),
-    }
+    };
+    Redactor::default().redact_json(json).as_value().clone()
 }
 
 /// The surveys that these runbooks name, each once, and warnings about the runbooks that cannot take part.

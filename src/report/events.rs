@@ -202,6 +202,7 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
             Words::new(mark, &vote.step, "", vote.words()).with(&vote.reason)
         }
         EventKind::LogMatched { step, host, log, entry, line, no_return, .. } => {
+            let line = &super::masked::masked_line(line);
             let mark = if *no_return { StatusMark::Doubt } else { StatusMark::Good };
             let past = if *no_return { "; point of no return" } else { "" };
             // the line that follows says more than the regular expression which has matched it

@@ -22,6 +22,7 @@ pub(super) struct Evidence {
 impl Evidence {
     pub(super) fn event(&mut self, event: &Event) {
         if let EventKind::LogMatched { step, host, line, .. } = &event.kind {
+            let line = &super::masked::masked_line(line);
             self.logs.push((step.clone(), format!("{host}: {line}")));
         } else if let EventKind::GuardJudged { step, guard, host, verdict, seen, values, .. } = &event.kind {
             let seen = values.as_ref().unwrap_or(seen);

@@ -121,7 +121,7 @@ impl<W: Write + Send> JsonLines<W> {
 
 impl<W: Write + Send> Reporter for JsonLines<W> {
     fn event(&mut self, event: &Event, _state: &RunState) {
-        if let Ok(line) = serde_json::to_string(event) {
+        if let Ok(line) = serde_json::to_string(&*super::masked_event(event)) {
             let _ = writeln!(self.out, "{}", inert(&line)).and_then(|()| self.out.flush());
         }
     }

@@ -264,7 +264,7 @@ impl<'a> RunReport<'a> {
             "not_started": rows(HostState::NotStarted),
             "duties": duties.collect::<Vec<_>>(),
             "shown": shown(self.events),
-            "events": self.events,
+            "events": self.events.iter().map(super::masked_event).collect::<Vec<_>>(),
         })
     }
 }

@@ -135,6 +135,7 @@ fn end(step: &str, host: &str, outcome: Outcome, millis: u64) -> EventKind {
         unknown: std::collections::BTreeMap::new(),
         whole: false,
         untouched: false,
+        private: Vec::new(),
         millis,
     }
 }
@@ -184,6 +185,7 @@ fn half() -> Vec<EventKind> {
             question_key: None,
             sensitive: false,
             markdown: Vec::new(),
+            brief: None,
             step: "agree".into(),
             message: text("Data since the last snapshot is lost.\nNot proved dead: c-4"),
             expects: text("typing dc1"),
@@ -393,6 +395,7 @@ fn a_batch_that_was_not_reached_and_items_that_were_not_are_not_started() {
             unknown: std::collections::BTreeMap::new(),
             whole: false,
             untouched: false,
+            private: Vec::new(),
             millis: 1,
         },
     ];

@@ -256,6 +256,7 @@ impl Chain<'_> {
                 {
                     let at = offset.map(|offset| format!(", byte {offset}")).unwrap_or_default();
                     let past = if *no_return { "; point of no return" } else { "" };
+                    let line = super::masked::masked_line(line);
                     format!("the log {log} of {of}{at} shows \"{entry}\"{past}\n{line}")
                 }
                 EventKind::NoReturn { step, host: of, seen } if step == path && wanted(of) => {
@@ -383,7 +384,8 @@ impl Chain<'_> {
 /// A unit's outputs, each with its query.
 fn found(unit: &UnitState) -> Vec<CauseChain> {
     let Some(end) = &unit.end else { return Vec::new() };
-    let given = end.outputs.as_value().as_object().into_iter().flatten().map(|(name, value)| {
+    let outputs = super::masked::masked_outputs(&end.outputs, &end.private);
+    let given = outputs.as_value().as_object().into_iter().flatten().map(|(name, value)| {
         let by = unit.start.asks.get(name).map(|asked| format!(", by {asked}")).unwrap_or_default();
         CauseChain::new(end.at, format!("output {name} = {}{by}", shown(value)))
     });

@@ -71,6 +71,8 @@ pub enum LabelFault {
     TooLong,
     #[error("has a control character")]
     Control,
+    #[error("has a password, which refloat does not keep; leave it out of the label, and read it as a secret param")]
+    Masked,
     #[error("begins with a dash, like an option: `{}`", shorten(.0, 100))]
     Dash(String),
     #[error("has `..` in a path: `{}`", shorten(.0, 100))]
@@ -184,6 +186,8 @@ impl MappedLabel {
             Err(LabelFault::TooLong)
         } else if value.contains(is_control) {
             Err(LabelFault::Control)
+        } else if value.contains(refloat_base::secret::MASK) {
+            Err(LabelFault::Masked)
         } else if value.trim_start().starts_with('-') {
             Err(LabelFault::Dash(value.to_owned()))
         } else if value.split(['/', '\\']).any(|segment| segment.trim() == "..") {

@@ -10,8 +10,9 @@ use serde::Deserialize;
 use super::log::{LogError, LogName};
 use super::secret::SecretFrom;
 use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::named_secrets::looks_secret;
 use refloat_base::span::{SourceId, Span};
-use refloat_inventory::{Selector, looks_secret};
+use refloat_inventory::Selector;
 use refloat_template::{AnyText, DataTemplate, Value};
 use refloat_text::{self as text, Dur, Node, ScalarError, Size, Sp, Tree};
 

@@ -9,7 +9,8 @@ use super::eval::Evaluator;
 use super::helpers::{INDEX, LIST, MAYBE, is_empty};
 use super::scope::Scope;
 use super::value::Value;
-use refloat_base::secret::MASK;
+use refloat_base::named_secrets::is_secret_setting;
+use refloat_base::secret::{MASK, masked_lines};
 use refloat_base::words::shorten;
 
 /// The longest value that is shown, in characters.
@@ -67,14 +68,14 @@ fn shown(value: &Value) -> String {
         Value::List(list) => list.iter().take(LONGEST).map(one).collect::<Vec<_>>().join(", "),
         value => one(value),
     };
-    shorten(&text.split_whitespace().take(LONGEST).collect::<Vec<_>>().join(" "), LONGEST)
+    shorten(&masked_lines(&text).split_whitespace().take(LONGEST).collect::<Vec<_>>().join(" "), LONGEST)
 }
 
 /// Formats an unexpected value, exactly if it would look like the expected one: `"ok\n" (not "ok")`.
 fn shown_beside(found: &Value, expected: &Value) -> String {
     let told = shown(found);
     let is_same = matches!(found.equals(expected), Ok(Some(true)));
-    if is_same || told != shown(expected) || found.holds_secret() || expected.holds_secret() {
+    if is_same || told != shown(expected) || told.contains(MASK) || found.holds_secret() || expected.holds_secret() {
         return told;
     }
     let both = [found, expected].map(|value| value.to_json().to_string());
@@ -206,12 +207,21 @@ impl<'a> Inspection<'a> {
         seen
     }
 
+    /// The value, or the mask for a text that is named like a secret.
+    fn displayed(&self, ex: &Ex) -> Option<Value> {
+        let value = self.value(ex)?;
+        let is_named =
+            matches!(&ex.kind, ExKind::Path(path) if path.segments.last().is_some_and(|key| is_secret_setting(key)));
+        let is_text = value.as_str().is_some_and(|text| !text.is_empty());
+        Some(if is_named && is_text { Value::str(MASK) } else { value })
+    }
+
     fn shown(&self, ex: &Ex) -> String {
-        self.value(ex).as_ref().map_or_else(|| "none".to_owned(), shown)
+        self.displayed(ex).as_ref().map_or_else(|| "none".to_owned(), shown)
     }
 
     fn shown_beside(&self, ex: &Ex, expected: &Value) -> String {
-        self.value(ex).map_or_else(|| "none".to_owned(), |found| shown_beside(&found, expected))
+        self.displayed(ex).map_or_else(|| "none".to_owned(), |found| shown_beside(&found, expected))
     }
 
     /// Finds the subexpressions that decide whether `ex` equals `wanted`.
@@ -350,7 +360,7 @@ impl<'a> Inspection<'a> {
         if is_empty(&value) {
             return Some(self.presence(of, comparison.helper != "eq"));
         }
-        let (name, found, value) = (self.name(of), self.shown_beside(of, &value), shown(&value));
+        let (name, found, value) = (self.name(of), self.shown_beside(of, &value), self.shown(bound));
         let expected = if name.counts || name.word.is_empty() {
             format!("{}{value} {}", comparison.words, name.word).trim_end().to_owned()
         } else {

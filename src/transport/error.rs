@@ -89,7 +89,22 @@ impl LinkError {
             Self::NotStarted { .. } => ReasonCode::NotStarted,
             Self::Local { .. } => ReasonCode::ControllerError,
         };
-        Reason::new(code, self.to_string())
+        Reason { brief: self.network_fault(), ..Reason::new(code, self.to_string()) }
+    }
+
+    /// Why a host is unreachable, in words of our own: ssh may also pass on a banner, or what a login has printed.
+    fn network_fault(&self) -> Option<String> {
+        const FAULTS: [&str; 6] = [
+            "connection refused",
+            "connection reset",
+            "timed out",
+            "no route to host",
+            "network is unreachable",
+            "could not resolve hostname",
+        ];
+        let Self::Unreachable { reason } = self else { return None };
+        let said = reason.to_lowercase();
+        FAULTS.into_iter().find(|fault| said.contains(fault)).map(|fault| format!("unreachable: {fault}"))
     }
 
     /// Whether the request certainly did not run, so that a retry is safe.

@@ -9,8 +9,8 @@ use super::plan::PlanView;
 use super::question::QuestionParts;
 use refloat_base::words::{clip, count, shorten};
 
-/// The most commands in a notification, and the most characters of its question.
-const COMMANDS: usize = 8;
+/// The most steps in a notification, and the most characters of its question.
+const STEPS: usize = 8;
 const MESSAGE: usize = 1500;
 
 /// The details that an approver reads before deciding.
@@ -29,6 +29,9 @@ pub struct ApprovalView {
     /// The start of the message in pieces: the author's Markdown and a value, in turn. Empty for plain text.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub markdown: Vec<String>,
+    /// The author's question without the values of hosts, as channels get it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub brief: Option<String>,
     /// Further context, by name: `inventory`, `commit`, the operator and their reason, the hosts, the answer.
     pub facts: IndexMap<String, String>,
     /// The params that have a value, also by default. A secret is `[secret]`.
@@ -67,8 +70,8 @@ impl ApprovalView {
     pub fn subject(&self) -> String {
         let on = self.facts.get("inventory").map(|name| format!(" on {name}")).unwrap_or_default();
         let waits = format!("{} waits for approval{on}", self.runbook);
-        match self.parts() {
-            Some(parts) => format!("{} ({waits})", clip(&parts.headline())),
+        match self.parts().and(self.brief.as_ref()).and_then(|brief| brief.lines().next()) {
+            Some(act) => format!("{} ({waits})", clip(act)),
             None => waits,
         }
     }
@@ -99,11 +102,11 @@ pub struct PendingApproval {
 }
 
 impl PendingApproval {
-    /// The text of a notification. Channels cut long ones, so the link comes before the details.
+    /// The text of a notification. It has no value of a host. Channels cut long ones, so the link comes before the details.
     pub fn brief(&self, link: &str) -> String {
         let gate = &self.gate;
         let line = |name: &str, words: &str| format!("{name}: {}", clip(words));
-        let facts = ["inventory", "commit", "run by", "reason", "answer", "approvers"].into_iter();
+        let facts = ["inventory", "commit", "run by", "reason", "approvers"].into_iter();
         let facts: Vec<String> = facts.filter_map(|name| Some(line(name, gate.facts.get(name)?))).collect();
         let params: Vec<String> = gate.params.iter().map(|(name, value)| line(name, value)).collect();
         let list =
@@ -112,7 +115,7 @@ impl PendingApproval {
         let has_stages = self.plan.steps.iter().filter(|step| step.changes).all(|step| step.stage.is_some())
             && self.plan.steps.iter().any(|step| step.stage.is_some());
         let blocks = [
-            Some(shorten(&gate.parts().map_or_else(|| gate.asked().to_owned(), |parts| parts.lead()), MESSAGE)),
+            gate.brief.as_ref().map(|brief| shorten(brief, MESSAGE)),
             Some(format!("Read the plan and decide: {link}")),
             list("What cannot be undone:", gate.losses.clone().unwrap_or_default()),
             Some(facts.join("\n")),
@@ -122,17 +125,20 @@ impl PendingApproval {
         blocks.into_iter().flatten().collect::<Vec<_>>().join("\n\n")
     }
 
-    /// The first commands that change a host, one line for the hosts that do the same.
+    /// The first steps that change hosts. Their commands may have values of hosts.
     fn changes(&self) -> Vec<String> {
-        let mut alike: IndexMap<(&str, &str), IndexSet<&String>> = IndexMap::new();
+        let mut lines = Vec::new();
         for step in self.plan.steps.iter().filter(|step| step.changes && !step.done) {
-            for one in step.hosts.iter().filter(|one| !one.skipped) {
-                alike.entry((&step.step, &one.what)).or_default().extend(one.host.as_ref().or(step.on.as_ref()));
+            let units = step.hosts.iter().filter(|one| !one.skipped);
+            let hosts: IndexSet<&String> = units.filter_map(|one| one.host.as_ref().or(step.on.as_ref())).collect();
+            if !hosts.is_empty() {
+                lines.push(format!("{} on {}", step.step, host_list(hosts, 60)));
             }
         }
-        let more = alike.len().checked_sub(COMMANDS).filter(|more| *more > 0);
-        let lines = alike.into_iter().take(COMMANDS);
-        let lines = lines.map(|((step, what), hosts)| format!("{step} on {}: {}", host_list(hosts, 60), clip(what)));
-        lines.chain(more.map(|more| format!("and {}", count(more, "more command")))).collect()
+        let more = lines.split_off(lines.len().min(STEPS));
+        if !more.is_empty() {
+            lines.push(format!("and {}", count(more.len(), "more step")));
+        }
+        lines
     }
 }

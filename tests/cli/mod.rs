@@ -34,6 +34,7 @@ mod risks;
 mod run;
 mod runs;
 mod screen;
+mod secrets;
 mod show;
 mod show_procedure;
 mod sitting;

@@ -206,6 +206,18 @@ fn hostile_labels_do_nothing() {
 }
 
 #[test]
+fn label_with_a_password_fills_no_param() {
+    let team = prepare(Team::new(""));
+    let server = team.serve(&[]);
+    post(&server, "ruth", "firing", &[full("web-2", "nfs://shop:Marten-12@nas/data")]).json();
+    let alert = looked(&server, 1).remove(0);
+    assert_eq!((&alert["verdict"], &alert["params"]), (&json!("refused"), &Value::Null));
+    assert!(looks(&team).is_empty());
+    let found = server.get("vera", &path(&alert)).body;
+    assert!(found.contains("has a password") && !found.contains("Marten-12"), "{found}");
+}
+
+#[test]
 fn roles_limit_the_reach_of_an_alert() {
     let roles = "  - { users: [april], may: [check], inventories: [test] }\n";
     let team = prepare(Team::new(&format!("{roles}inventories: {{ prod: inventory.yaml, test: test.yaml }}\n")));

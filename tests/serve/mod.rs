@@ -10,6 +10,7 @@ mod clusters;
 mod examples;
 mod follow_ups;
 mod gates;
+mod host_text;
 mod incident;
 pub mod jobs;
 mod libraries;

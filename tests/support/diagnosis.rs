@@ -23,6 +23,8 @@ outputs:
   risks: outputs.see.all.risks
   stopped: outputs.see.all.stopped
   lost: outputs.see.all.lost
+  # channels get only those words of a summary that the survey has written
+  summaries: '\"There is no leader. The disks are full.\"'
 ";
 
 /// Its symptom holds with any params, also rehearsed ones.

@@ -1,8 +1,11 @@
 //! Evaluates a guard on all its hosts concurrently, and collects the observations.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use crate::fleet::{Fleet, Placement};
-use crate::probe::{NoAnswerReason, Probe, ProbeError, ProbeResult, RawProbeAnswer, ResultReaders};
-use crate::words::clip;
+use crate::probe::{NoAnswerReason, PRIVATE, Probe, ProbeError, ProbeResult, RawProbeAnswer, ResultReaders};
+use crate::words::quote;
+use refloat_base::secret::MASK;
 use refloat_base::task::join_all;
 use refloat_template::{EvalError, Expr, Value};
 
@@ -52,7 +55,21 @@ pub async fn judge(guard: &Guard, fleet: &dyn Fleet, placement: Option<&Placemen
     };
     let about = host.filter(|_| guard.is_of_each_host()).map(str::to_owned);
     let observes = guard.observes();
-    GuardJudgement { guard: words, subject, about, verdict, seen, message, silent, counted, observes, others }
+    let expectation = guard.expectation();
+    GuardJudgement {
+        guard: words,
+        subject,
+        about,
+        verdict,
+        seen,
+        message,
+        expectation,
+        brief: None,
+        silent,
+        counted,
+        observes,
+        others,
+    }
 }
 
 fn worst(seen: &[GuardObservation]) -> GuardTruth {
@@ -98,6 +115,8 @@ fn plain(that: &[Expr], fleet: &dyn Fleet, host: Option<&str>, found: Option<&Pr
                     None => (error.to_string().into(), GuardTruth::Unknown),
                 },
             };
+            let what =
+                if found.is_some_and(|found| found.is_private) { of_private_file(expression, verdict) } else { what };
             // an unknown expression is not a false one
             let unheard = verdict == GuardTruth::Unknown && until.is_none();
             Some(GuardObservation { unheard, mistaken, ..GuardObservation::new(host, what, verdict).until(until) })
@@ -112,6 +131,12 @@ fn plain(that: &[Expr], fleet: &dyn Fleet, host: Option<&str>, found: Option<&Pr
         ));
     }
     seen
+}
+
+/// Says that an expression is not true of a private file. Its values and its errors would quote the file.
+fn of_private_file(expression: &Expr, verdict: GuardTruth) -> ObservationText {
+    let found = if verdict == GuardTruth::Fails { "false" } else { "no answer" };
+    ObservationText::unmet(format!("`{}`", expression.words()), found, format!("values are {PRIVATE}"))
 }
 
 /// The placement of a probe: `placement`, or the host in its `from`.
@@ -295,11 +320,16 @@ async fn compare(members: &HostCondition, value: &Expr, equal: bool, fleet: &dyn
     let expected =
         if equal { format!("the same {name} on all hosts") } else { format!("a different {name} on each host") };
     let readers = ResultReaders::Only(std::slice::from_ref(value));
+    // a file that is private on one host has the same secrets on the others
+    let is_private = &AtomicBool::new(false);
     let values = join_all(hosts.iter().map(|host| async move {
         let result = match &members.probe {
             None => None,
             Some(probe) => match ask(probe, fleet, &Placement::at(host.as_str()), readers).await {
-                Ok(found) if probe.accepts(&found) => Some(found.result),
+                Ok(found) if probe.accepts(&found) => {
+                    is_private.fetch_or(found.is_private, Ordering::Relaxed);
+                    Some(found.result)
+                }
                 Ok(found) => return Err((found.seen.clone(), of_answer(probe, &found), found.brief(), None)),
                 Err(error) => {
                     return Err((error.to_string(), of_no_answer(&error), Some(error.brief()), error.link_code()));
@@ -332,7 +362,11 @@ async fn compare(members: &HostCondition, value: &Expr, equal: bool, fleet: &dyn
                 Ok(value) => {
                     let same = good.iter().filter(|other| ***other == *value).count();
                     let right = if equal { same == good.len() } else { same == 1 };
-                    let found = clip(&value.to_text().unwrap_or_else(|| value.to_json().to_string()));
+                    let found = if is_private.load(Ordering::Relaxed) {
+                        MASK.to_owned()
+                    } else {
+                        quote(&value.to_text().unwrap_or_else(|| value.to_json().to_string()))
+                    };
                     if right {
                         (format!("{name}: {found}").into(), GuardTruth::Holds)
                     } else {

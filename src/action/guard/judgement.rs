@@ -208,6 +208,10 @@ pub struct GuardJudgement {
     pub seen: Vec<GuardObservation>,
     /// The author's message for a failure.
     pub message: Option<String>,
+    /// What the guard expects, for channels.
+    pub expectation: String,
+    /// The author's message without the values of hosts. The caller fills this in.
+    pub brief: Option<String>,
     /// Hosts that were only silent, and so are not proved dead.
     pub silent: Vec<String>,
     /// The hosts that pass a `count` with `at_least`.
@@ -229,8 +233,13 @@ impl GuardJudgement {
             // no subject, so that all guards on that host share one cause
             return Reason::new(code, text);
         }
-        let reason =
-            Reason::new(if seen.speaks() { unmet } else { ReasonCode::GuardUnknown }, text).about(&self.subject);
+        let reason = if seen.speaks() {
+            let brief = self.brief.clone().unwrap_or_else(|| format!("not met: {}", self.expectation));
+            Reason::new(unmet, text).briefly(brief)
+        } else {
+            Reason::new(ReasonCode::GuardUnknown, text).briefly(format!("cannot tell: {}", self.expectation))
+        };
+        let reason = reason.about(&self.subject);
         match seen.what.clone() {
             ObservationText::Unmet { expected, found, .. } => {
                 Reason { expected: Some(expected), found: Some(found), ..reason }

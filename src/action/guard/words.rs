@@ -1,7 +1,7 @@
-//! Summarizes a guard in a few words, for screens and reports.
+//! Summarizes a guard in a few words, for screens, reports and channels.
 
 use crate::clip;
-use crate::probe::Probe;
+use crate::probe::{Probe, ProbeKind};
 use refloat_inventory::Selector;
 use refloat_template::{Expr, Plain, Text};
 
@@ -21,6 +21,17 @@ impl Guard {
             GuardKind::Up(PortCondition { hosts, ports, .. }) => of("up", hosts, numbers(ports)),
             GuardKind::Quorum(hosts, of) => format!("{} are a majority of {}", hosts.text(), of.text()),
             GuardKind::NoQuorum(hosts, of) => format!("{} are no majority of {}", hosts.text(), of.text()),
+        }
+    }
+
+    /// What it expects, as written. It leaves out a command, which may hold a password.
+    pub(super) fn expectation(&self) -> String {
+        let Some(probe) = self.probe() else { return self.words() };
+        let asked = if matches!(probe.kind, ProbeKind::Command(_)) { "the command".to_owned() } else { probe.asked() };
+        match &self.kind {
+            GuardKind::Here(_, that) if that.is_empty() => format!("{asked} {}", probe.success()),
+            GuardKind::Here(_, that) => format!("`{}` of {asked}", expressions(that)),
+            _ => format!("`{}` of {asked}", self.words()),
         }
     }
 }

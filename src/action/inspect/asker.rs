@@ -145,7 +145,7 @@ impl LinkAsker {
         let (script, words) = match question {
             HostQuestion::Probe(written) => {
                 let (probe, texts) = self.decode(written.clone())?;
-                let probe = Probe { timeout: stretch(manner.timeout), ..probe };
+                let probe = Probe { timeout: stretch(manner.timeout), in_inspection: true, ..probe };
                 let once = Once { host: self.link.look(), answers: &self.setup };
                 let is_setup = ["settings", "launch", "certificate"].iter().any(|key| written.get(key).is_some());
                 let host = if is_setup && manner.user.is_none() && manner.env.is_empty() { &once } else { once.host };

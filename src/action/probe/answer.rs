@@ -1,7 +1,7 @@
 //! The results and errors of probes, and the output handling that all kinds share.
 
 use crate::fleet::NoLink;
-use crate::words::{clip, known, refusal, visible};
+use crate::words::{known, quote, refusal, visible};
 use crate::{OutputText, StepLogin};
 use refloat_base::reason::{Reason, ReasonCode};
 use refloat_template::{EvalError, Plain, Scope, Text, UnknownReason, Value, without_newline};
@@ -33,6 +33,8 @@ pub struct ProbeResult {
     pub seen: String,
     /// Set if the result does not answer the question, such as an error page.
     pub lack: Option<NoAnswerReason>,
+    /// Whether it is the content of a file that others may not read, so that no evidence shows its values.
+    pub is_private: bool,
 }
 
 impl ProbeResult {
@@ -156,7 +158,7 @@ pub(super) fn understood(
             refloat_template::pattern(&pattern).map_err(|why| ProbeError::Unasked(format!("`matches`: {why}")))?;
         // let `$` also match before the final newline
         if !regex.is_match(text) && !regex.is_match(without_newline(text)) {
-            let why = format!("`{}` does not match /{pattern}/", clip(text));
+            let why = format!("`{}` does not match /{pattern}/", quote(text));
             return Err(if is_partial { ProbeError::Unasked(why) } else { ProbeError::Absent(why) });
         }
     }

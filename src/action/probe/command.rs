@@ -2,7 +2,7 @@
 
 use crate::command::plain_words;
 use crate::script_file::Shebang;
-use crate::words::{clip, known, seconds, shell_name, visible};
+use crate::words::{clip, known, quote, seconds, shell_name, visible};
 use refloat_base::words::last_segment;
 use refloat_template::{Scope, ShellScript, Value};
 use refloat_transport::CommandAnswer;
@@ -73,7 +73,7 @@ fn found(probe: &Probe, answer: &CommandAnswer, note: &str, scope: &dyn Scope) -
         probe.parse.as_ref().unwrap_or(&ParseFormat::Text).read(&stdout).unwrap_or(Value::Null)
     };
     let lack = (!success && never_ran(answer.exit)).then_some(NoAnswerReason::Unasked);
-    Ok(ProbeResult { success, seen: seen(answer) + note, result: result(answer, value), lack })
+    Ok(ProbeResult { success, seen: seen(answer) + note, result: result(answer, value), lack, is_private: false })
 }
 
 /// Commands whose exit code is part of their answer, as the words that begin them. `*` is any word.
@@ -157,6 +157,6 @@ fn seen(answer: &CommandAnswer) -> String {
     let said = String::from_utf8_lossy(said);
     match said.trim() {
         "" => format!("exit {}", answer.exit),
-        text => format!("exit {}: {}", answer.exit, clip(text)),
+        text => format!("exit {}: {}", answer.exit, quote(text)),
     }
 }

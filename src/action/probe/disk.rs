@@ -33,6 +33,7 @@ pub(super) async fn ask(path: &Text<Plain>, asking: Asking<'_>) -> Result<ProbeR
             ("free_inodes_percent", inodes),
         ]),
         lack: None,
+        is_private: false,
     })
 }
 

@@ -66,6 +66,7 @@ pub(super) async fn ask(
             ("value", value),
         ]),
         lack,
+        is_private: false,
     })
 }
 

@@ -30,6 +30,7 @@ pub(crate) use model::{CommandFields, KINDS, ProbeFields, RequestFields};
 pub use model::{PROBE_KEYS, Probe, ProbeKind};
 pub(crate) use parse::WORDS as PARSE_WORDS;
 pub use parse::{ParseError, ParseFormat};
+pub use read::{PRIVATE, reports_private};
 pub use readers::ResultReaders;
 pub(crate) use valid::{decode_port, port as valid_port};
 
@@ -89,7 +90,8 @@ impl Probe {
             NoAnswerReason::Absent => Value::Null,
             NoAnswerReason::Unasked => Value::unasked(error.to_string()),
         };
-        Ok(ProbeResult { result: self.kind.all(&value), success: false, seen: error.to_string(), lack: Some(lack) })
+        let result = self.kind.all(&value);
+        Ok(ProbeResult { result, success: false, seen: error.to_string(), lack: Some(lack), is_private: false })
     }
 
     /// The reason why no guard may hold on this result; `None` if the author has allowed for failures.

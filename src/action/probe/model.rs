@@ -86,6 +86,8 @@ pub struct Probe {
     pub optional: bool,
     /// Whether it is an entry of a `look`, which shows a failure and goes on.
     pub in_look: bool,
+    /// Whether `inspect` asks it, which shows no answer as it came.
+    pub in_inspection: bool,
     pub timeout: Duration,
     /// Span of `timeout`, if it is written.
     pub timeout_at: Option<Span>,
@@ -342,6 +344,7 @@ impl Probe {
             matches: fields.matches,
             optional: fields.optional,
             in_look: false,
+            in_inspection: false,
             timeout_at: fields.timeout.as_ref().map(|timeout| timeout.span),
             timeout: stretch(fields.timeout.map_or(timeout, |d| d.value.0)),
             from: fields.from.as_ref().map(|tree| Selector::decode_anyway(tree, diags)),

@@ -31,7 +31,7 @@ pub(super) async fn ask(path: &Text<Plain>, wants_digest: bool, asking: Asking<'
         };
         Arc::make_mut(&mut fields).insert("exists".to_owned(), Value::Bool(false));
         let seen = format!("{path} does not exist");
-        return Ok(ProbeResult { success: false, seen, result: Value::Map(fields), lack: None });
+        return Ok(ProbeResult { success: false, seen, result: Value::Map(fields), lack: None, is_private: false });
     }
     let found = understand(&path, text).map(|found| ProbeResult { result: output.exact(found.result), ..found });
     found.ok_or_else(|| ProbeError::Unasked(format!("`stat {path}` said: {}", clip(text))))
@@ -73,6 +73,7 @@ fn understand(path: &str, text: &str) -> Option<ProbeResult> {
             ("sha256", digest),
         ]),
         lack: None,
+        is_private: false,
     })
 }
 

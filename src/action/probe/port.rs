@@ -39,5 +39,6 @@ pub(super) async fn ask(
         seen: format!("{address}: {}", error.as_deref().unwrap_or("open")),
         result: Value::map([("open", Value::Bool(open)), ("error", error.map_or(Value::Null, Value::str))]),
         lack: (!open && !refused).then_some(NoAnswerReason::Unasked),
+        is_private: false,
     })
 }

@@ -58,6 +58,7 @@ pub(super) async fn ask(name: &Text<Plain>, asking: Asking<'_>) -> Result<ProbeR
         seen: format!("{count} {} of {name}", if count == 1 { "process" } else { "processes" }),
         result: Value::map([("count", count.into()), ("pids", pids.into())]),
         lack: None,
+        is_private: false,
     })
 }
 

@@ -50,5 +50,6 @@ fn found(name: &str, state: ManagerReport, facts: ServiceFacts, said: &OutputTex
             ),
         ]),
         lack: None,
+        is_private: false,
     }
 }

@@ -76,10 +76,10 @@ pub fn run(args: &ShowArgs, common: &CommonArgs) -> Exit {
     view.past = LastRuns::read(common).of(&book.name.value);
     let urls = Redactor::default();
     match common.output {
-        OutputFormat::Json => print::json(urls.redact_json(runbook_json(&view)).as_value()),
-        OutputFormat::Text if args.markdown => out!("{}", urls.redact(runbook_markdown(&view))),
-        OutputFormat::Text if args.full => out!("{}", urls.redact(runbook_text(&view))),
-        OutputFormat::Text => out!("{}", urls.redact(runbook_overview(&view))),
+        OutputFormat::Json => print::json(urls.redact_data(runbook_json(&view)).as_value()),
+        OutputFormat::Text if args.markdown => out!("{}", urls.redact_value(runbook_markdown(&view))),
+        OutputFormat::Text if args.full => out!("{}", urls.redact_value(runbook_text(&view))),
+        OutputFormat::Text => out!("{}", urls.redact_value(runbook_overview(&view))),
     }
     Exit::Ok
 }

@@ -265,7 +265,8 @@ Examples:
   refloat runs --repair                   # save what is left of a corrupt journal
   refloat runs --migrate --store postgres://db/refloat
 
-An exported run contains no secrets. It can be resumed on one machine only: to resume it here again, import it back.
+An exported run has no secret params and no downloads, but all that a report shows, and the values that steps have read.
+It can be resumed on one machine only: to resume it here again, import it back.
 --prune keeps open runs, runs with open duties, and the checks and drills that readiness shows.
 
 Exit codes:

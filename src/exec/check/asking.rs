@@ -221,7 +221,10 @@ impl Check<'_> {
                 match (until, reading.as_ref().map(|reading| &reading.value)) {
                     (None, Some(Ok(value))) => {
                         let told = || {
-                            let json = value.to_json().to_string();
+                            if reading.as_ref().is_some_and(|reading| reading.is_private) {
+                                return format!("({})", refloat_action::probe::PRIVATE);
+                            }
+                            let json = self.run.redactor().redact_json(value.to_json()).as_value().to_string();
                             if self.dry.whole_values { json } else { clip(&json) }
                         };
                         if !step.body.is_look() {

@@ -496,7 +496,7 @@ impl Check<'_> {
             (Forecast::Blocked { reason }, None) if self.may_follow_from_rehearsal(&reason) => {
                 let params = self.dry.rehearsed.join(", ");
                 let words = format!("cannot be rehearsed until the system is healthy; for a real case, set {params}");
-                Forecast::Blocked { reason: self.run.redactor().reason(ReasonCode::NotRehearsed, words) }
+                Forecast::Blocked { reason: Reason::own(ReasonCode::NotRehearsed, words).redact(self.run.redactor()) }
             }
             // other steps do not share this cause
             (Forecast::Blocked { mut reason }, None) if reason.code.is_some_and(|code| OF_ONE_STEP.contains(&code)) => {

@@ -258,6 +258,7 @@ impl Poll<'_> {
             question: self.question.short(),
             message: self.request.asked.message.to_string(),
             markdown: self.request.asked.markdown.iter().map(ToString::to_string).collect(),
+            brief: briefing.brief.as_ref().map(ToString::to_string),
             facts: about.chain(self.facts.clone()).collect(),
             params: briefing.params.clone(),
             given: given(header).into_iter().filter_map(|pair| Some(pair.split_once('=')?.0.to_owned())).collect(),

@@ -11,13 +11,14 @@ use refloat_base::secret::{MASK, Redacted};
 use refloat_base::words::clip;
 use refloat_event::{QuestionKind, RunHeader, RunState, UnitPhase};
 use refloat_journal::RunLog;
-use refloat_plan::{self as plan, AtGate, Plan};
-use refloat_runbook::{ANSWER, Step, as_typed};
+use refloat_plan::{self as plan, AtGate, HostValues, Plan};
+use refloat_runbook::{ANSWER, Gate, Step, StepBody, as_typed};
 use refloat_template::Value;
-use refloat_view::{BlastRadius, HostState, HostView, StepView};
+use refloat_view::{BlastRadius, HostState, HostView, QUESTION_LABELS, StepView};
 
 /// The context of one gate. It holds no secrets.
 pub(crate) struct GateBriefing {
+    pub(crate) brief: Option<Redacted>,
     pub(crate) params: IndexMap<String, String>,
     pub(crate) changes: Vec<String>,
     pub(crate) losses: Vec<String>,
@@ -57,6 +58,7 @@ impl GateBriefing {
         let redact = |text: String| log.redactor().redact(text).to_string();
         let blast = at.blast_after(&scope, gate);
         Self {
+            brief: if let StepBody::Gate(own) = &gate.body { question(at, own, log) } else { None },
             changes: changes(&blast, state.header()).into_iter().map(redact).collect(),
             params: params(plan).map(|(name, value)| (name.clone(), redact(value))).collect(),
             losses: blast.losses().into_iter().map(redact).collect(),
@@ -64,6 +66,13 @@ impl GateBriefing {
             steps: steps.into(),
         }
     }
+}
+
+/// The author's question for channels: without the values of hosts, and without its details.
+pub(super) fn question(at: &WalkPosition, gate: &Gate, log: &RunLog) -> Option<Redacted> {
+    let text = at.scope.plan().brief(&gate.message, &HostValues::new(&at.scope, None, None))?;
+    let lead = text.lines().take_while(|line| !line.starts_with(QUESTION_LABELS[2]));
+    Some(log.redactor().redact(lead.collect::<Vec<_>>().join("\n")))
 }
 
 /// The params that the operator gave, as `name=value`.

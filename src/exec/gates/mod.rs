@@ -245,7 +245,9 @@ impl Gates<'_> {
             return Ok(kept);
         }
         let now = ask.await?;
-        if now.itself || now.value == kept.value || self.log.redactor().redact(now.text.as_str()).as_str() == kept.text
+        if now.itself
+            || now.value == kept.value
+            || self.log.redactor().redact_value(now.text.as_str()).as_str() == kept.text
         {
             return Ok(now);
         }
@@ -258,7 +260,8 @@ impl Gates<'_> {
         let value = self.log.with_state(|state| {
             let mut ended = last_units(state, at, step, hosts).into_iter().filter(|unit| unit.end.is_some());
             let unit = ended.find(|unit| unit.start.unit.about.is_some() == step.hosts.is_some())?;
-            unit.end.as_ref()?.outputs.as_value().get(ANSWER).map(Value::from_json)
+            // the journal has only the mask of an answer with a password
+            outputs::read(unit.end.as_ref()?).swap_remove(ANSWER).filter(|answer| answer.gap().is_none())
         })?;
         Some(Accepted { text: as_typed(&value), value: Some(value), itself: false, skipped_by: None })
     }
@@ -282,8 +285,8 @@ impl Gates<'_> {
         step: &Step,
         hosts: &[String],
     ) -> Result<Accepted, Halt> {
-        let redact = |text: &str| self.log.redactor().redact(text);
         let mut due = question.stored(&at.pass, self.log.redactor());
+        due.brief = gate.and_then(|gate| briefing::question(at, gate, self.log));
         due.sensitive = step.sensitive && matches!(question.expects, ExpectedAnswer::Answer { .. });
         // the journal does not store sensitive answers
         let before = self.memory.filter(|_| !step.sensitive).and_then(|memory| memory.answered(at, step, &due));
@@ -326,7 +329,8 @@ impl Gates<'_> {
         let value = value.map_err(|why| if quotes_it { unfit() } else { why });
         let skipped_by = skipper(&by, &text);
         let text = if step.sensitive { NOT_SHOWN } else { &text };
-        let answered = EventKind::Answered { step: step.path.clone(), by, answer, text: redact(text) };
+        let answered =
+            EventKind::Answered { step: step.path.clone(), by, answer, text: self.log.redactor().redact_value(text) };
         self.log.write([answered]).await?;
         self.silent.lock().clear();
         let value = value.map_err(|why| RunStop::new(StopKind::Refused, ReasonCode::GateRefused, why))?;

@@ -22,7 +22,7 @@ use refloat_base::reason::{Reason, ReasonCode};
 use refloat_base::task::join_all;
 use refloat_event::{EventKind, GuardVerdict};
 use refloat_journal::{JournalError, RunLog};
-use refloat_plan::Plan;
+use refloat_plan::{HostValues, Plan};
 use refloat_runbook::{JudgeKind, Step, StepBody};
 
 use super::cancel::CancelSignal;
@@ -122,6 +122,12 @@ impl<'a> Guards<'a> {
             }
             if matches!(step.body, StepBody::Judge(JudgeKind::Symptom, _)) {
                 self.mark_unanswered(at, guard, &mut judged);
+            }
+            if judged.verdict != GuardTruth::Holds
+                && let Some(message) = &guard.message
+            {
+                let host = placement.as_ref().map(|placement| placement.subject.as_str());
+                judged.brief = at.scope.plan().brief(message, &HostValues::new(&at.scope, host, None));
             }
             judged
         });

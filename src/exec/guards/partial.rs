@@ -39,7 +39,9 @@ fn command(plan: &Plan, header: &RunHeader, step: &Step, sick: &[String], others
     line = origin.inventory.iter().fold(line, |line, source| line.with(&["-i", source.as_str()]));
     let is_own = plan.runbook.own_steps().iter().any(|own| own.path == step.path);
     let param = step.hosts.as_ref()?.single_name().filter(|name| is_own && plan.runbook.params.contains_key(*name));
-    let is_kept = |given: &&str| !given.contains(MASK) && given.split_once('=').map(|(name, _)| name) != param;
+    // a secret is read anew. Another param keeps its mask and is refused, since its default would mean something else
+    let is_kept =
+        |given: &&str| given.split_once('=').is_some_and(|(name, value)| Some(name) != param && value != MASK);
     line =
         origin.params.iter().map(Redacted::as_str).filter(is_kept).fold(line, |line, given| line.with(&["-p", given]));
     match param {

@@ -63,7 +63,7 @@ async fn held(journal: &Journal, name: &str) -> Option<Reason<String>> {
     match journal.holder(LockName::Runbook(name)).await {
         Ok(run) => run.map(|run| {
             let text = format!("`{name}` is locked by run {run}; wait for it, or cancel it there");
-            Reason { found: Some(run), ..Reason::new(ReasonCode::Locked, text).about(name) }
+            Reason { found: Some(run), ..Reason::own(ReasonCode::Locked, text).about(name) }
         }),
         Err(error) => Some(failed(name, &error)),
     }

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use refloat_base::BoxFuture;
 use refloat_base::digest::Digest;
-use refloat_base::secret::{Redacted, Redactor};
+use refloat_base::secret::{MASK, Redacted, Redactor};
 use refloat_event::{self as event, QuestionKey, QuestionKind};
 use refloat_runbook::{Approvers, Runbook, ValueError, ValueLimits, as_typed};
 use refloat_template::Value;
@@ -44,14 +44,15 @@ impl OperatorQuestion {
     /// The question as the journal keeps it, in this pass of the loops around it.
     pub(super) fn stored(&self, pass: &[u32], redactor: &Redactor) -> event::RecordedQuestion {
         // a secret could be guessed from its digest
-        let values = Digest::of(redactor.redact_json(self.values.clone()).as_value().to_string());
+        let values = Digest::of(redactor.redact_data(self.values.clone()).as_value().to_string());
         event::RecordedQuestion {
             step: self.step.clone(),
             key: Some(QuestionKey { kind: self.kind, pass: pass.to_vec(), values }),
             message: redactor.redact(&self.message),
             markdown: self.markdown.clone(),
-            expects: redactor.redact(self.expects.words()),
-            choices: self.expects.choices().into_iter().map(|choice| redactor.redact(choice)).collect(),
+            brief: None,
+            expects: redactor.redact_value(self.expects.words()),
+            choices: self.expects.choices().into_iter().map(|choice| redactor.redact_value(choice)).collect(),
             several: matches!(&self.expects, ExpectedAnswer::Answer { limits, .. } if limits.is_list() && limits.values.is_some()),
             sensitive: false,
             answer: None,
@@ -132,6 +133,7 @@ impl ExpectedAnswer {
             Self::Deed { skip: true } if [Self::DONE, Self::SKIP].contains(&text) => Ok(None),
             Self::Deed { skip: true } => Err(unexpected(self.words())),
             Self::Answer { .. } if text.is_empty() => Err(AnswerError::Empty),
+            Self::Answer { .. } if text.contains(MASK) => Err(AnswerError::Masked),
             Self::Answer { limits, .. } => Ok(Some(limits.typed(&Value::str(text))?)),
             Self::Way { skip } => match text {
                 Self::GO | Self::STOP => Ok(None),
@@ -171,6 +173,8 @@ impl ExpectedAnswer {
 pub enum AnswerError {
     #[error("no answer was typed")]
     Empty,
+    #[error("`{MASK}` stands for a hidden text; type the real value")]
+    Masked,
     #[error("expected {expected}, got `{got}`")]
     Unexpected { expected: String, got: String },
     #[error(transparent)]

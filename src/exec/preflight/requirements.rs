@@ -157,7 +157,12 @@ fn unmet(need: &NeedKind, text: &str) -> Reason<String> {
         NeedKind::Session => (ReasonCode::NoSession, None),
         NeedKind::Address(_) => (ReasonCode::Conflict, None),
     };
-    Reason { subject: subject.cloned(), ..Reason::new(code, text) }
+    // the sentence may quote the host, except that about refloat's own lock; the subject is the plan's
+    let brief = match need {
+        NeedKind::Unlocked => Some(text.to_owned()),
+        _ => subject.map(|subject| format!("{}: {subject}", code.words())),
+    };
+    Reason { subject: subject.cloned(), brief, ..Reason::new(code, text) }
 }
 
 /// Classifies an unmet requirement; `None` if no step on the host can fix it.

@@ -181,7 +181,7 @@ impl Recheck<'_> {
     fn question(&self, step: &Step, keys: &[String], message: String, word: &str) -> OperatorQuestion {
         let values = serde_json::json!([self.run.log.run(), keys, self.changes(0, &[]).len()]);
         // a secret could be guessed from its digest
-        let digest = Digest::of(self.run.redactor().redact_json(values.clone()).as_value().to_string()).short();
+        let digest = Digest::of(self.run.redactor().redact_data(values.clone()).as_value().to_string()).short();
         let expects = ExpectedAnswer::Consent(format!("{word}-{}", &digest[..4]));
         OperatorQuestion {
             step: step.path.clone(),

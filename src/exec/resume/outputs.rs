@@ -33,7 +33,7 @@ pub(crate) fn written<'a>(
 ) -> UnitOutputs {
     let values = Value::map(values.into_iter().map(|(name, value)| (name.clone(), value.clone())));
     let (values, unknown) = kept(&values, redactor);
-    UnitOutputs { values, unknown, whole: true, untouched: false }
+    UnitOutputs { values, unknown, whole: true, untouched: false, private: Vec::new() }
 }
 
 /// Converts a value for the journal. Also returns the reason for each unknown part, by JSON pointer.
@@ -174,9 +174,9 @@ mod tests {
     use refloat_event::Outcome;
 
     fn ended(found: UnitOutputs) -> UnitEnd {
-        let UnitOutputs { values: outputs, unknown, whole, untouched } = found;
+        let UnitOutputs { values: outputs, unknown, whole, untouched, private } = found;
         let (outcome, at) = (Outcome::Ok, Timestamp(0));
-        UnitEnd { outcome, outputs, unknown, whole, untouched, millis: 1, at, marked_by: None }
+        UnitEnd { outcome, outputs, unknown, whole, untouched, private, millis: 1, at, marked_by: None }
     }
 
     #[test]

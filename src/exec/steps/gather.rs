@@ -17,7 +17,7 @@ use refloat_base::digest::Digest;
 use refloat_base::reason::Reason;
 use refloat_base::task::join_all;
 use refloat_base::words::clip;
-use refloat_event::{Outcome, UnitStart};
+use refloat_event::{Outcome, UnitOutputs, UnitStart};
 use refloat_runbook::{ONLY_ENTRY, Step};
 use refloat_template::Value;
 use refloat_transport::LinkError;
@@ -75,7 +75,9 @@ impl Run {
                     (Outcome::Failed { reason }, outputs::written([], self.redactor()))
                 }
             };
-            self.log.end(key, outcome, outputs, millis).await?;
+            let private = probes.keys().zip(&readings).filter(|(_, reading)| reading.is_private);
+            let private = private.map(|(name, _)| name.clone()).collect();
+            self.log.end(key, outcome, UnitOutputs { private, ..outputs }, millis).await?;
             Ok::<_, Halt>((found, readings))
         }))
         .await;
@@ -124,6 +126,8 @@ pub(crate) struct ProbeReading {
     pub(crate) title: Option<String>,
     /// Why the probe did not succeed, also if it has a value.
     pub(crate) trouble: Option<String>,
+    /// Whether it is of a file that others may not read.
+    pub(crate) is_private: bool,
 }
 
 /// Why a probe returned no value.
@@ -144,7 +148,8 @@ impl StepFleet<'_> {
         } else if self.step.sensitive {
             Reason { text: not_shown(Some(&error.brief())), ..why }.about(&self.step.path)
         } else {
-            why.about(probe.subject(&*self.scope(Some(host), None)))
+            let brief = why.code.map(|code| format!("{}: {}", code.words(), error.brief()));
+            Reason { brief, ..why }.about(probe.subject(&*self.scope(Some(host), None)))
         }
     }
 
@@ -169,6 +174,7 @@ impl StepFleet<'_> {
         let mut heard = None;
         let found = guard::listen(probe, self, placement, probe.gathered(), &mut heard).await;
         let seen = found.as_ref().ok().filter(|found| !found.success).map(|found| found.seen.clone());
+        let is_private = found.as_ref().is_ok_and(|found| found.is_private);
         let value = found.and_then(|found| self.value(name, probe, &placement.subject, found));
         let trouble = value.as_ref().err().map(ToString::to_string).or(seen);
         let value = value.or_else(|error| match error.waits_for() {
@@ -185,7 +191,7 @@ impl StepFleet<'_> {
             format!("{name} for {}", clip(&item.to_text().unwrap_or_else(|| item.to_json().to_string())))
         };
         let title = title.or_else(|| item.filter(|_| probe.in_look).map(of_item));
-        ProbeReading { value, heard: heard.filter(|_| self.step.show), title, trouble }
+        ProbeReading { value, heard: heard.filter(|_| self.step.show), title, trouble, is_private }
     }
 
     fn value(&self, name: &str, probe: &Probe, host: &str, found: ProbeResult) -> Result<Value, ProbeError> {

@@ -5,8 +5,8 @@
 use futures_util::future::try_join_all;
 use indexmap::IndexMap;
 
-use refloat_action::ActionOutput;
-use refloat_action::probe::Probe;
+use refloat_action::probe::{PRIVATE, Probe};
+use refloat_action::{ActionOutput, private_text};
 use refloat_base::secret::Redactor;
 use refloat_base::words::{count, shorten};
 use refloat_event::{EventKind, NoteCode, ShownOrigin};
@@ -84,6 +84,9 @@ fn text(redactor: &Redactor, reading: &ProbeReading) -> String {
         (Ok(Value::Unknown(_) | Value::Null) | Err(_), None) => String::new(),
         (Ok(value), None) => laid_out(value),
     };
+    if reading.is_private {
+        return format!("{}\nvalues are {PRIVATE}; `command: cat …` shows them", private_text(&main));
+    }
     let stderr = reading.heard.as_ref().map(|heard| masked(&heard.stderr)).unwrap_or_default();
     let errors = stderr.lines().map(|line| format!("stderr: {line}"));
     Some(main).filter(|main| !main.is_empty()).into_iter().chain(errors).collect::<Vec<_>>().join("\n")

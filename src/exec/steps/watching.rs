@@ -7,6 +7,7 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use indexmap::IndexSet;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -25,8 +26,8 @@ use refloat_action::{LogsToMark, OutputText, known};
 use refloat_base::BoxFuture;
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
-use refloat_base::reason::ReasonCode;
-use refloat_base::secret::MASK;
+use refloat_base::reason::{Reason, ReasonCode};
+use refloat_base::secret::{MASK, masked_lines};
 use refloat_base::task::join_all;
 use refloat_event::{EventKind, MatchedLine, NoteCode, UnitPhase};
 use refloat_inventory::HostName;
@@ -35,6 +36,7 @@ use refloat_plan::{self as plan, HostValues};
 use refloat_runbook::{self as runbook, LogName, Step, Watch};
 use refloat_template::{EvalError, Value};
 use refloat_transport::{self as transport, HostReader, Link, LogCursor, LogSource, WorkStart, log};
+use refloat_view::host_list;
 use refloat_watch::matcher::{self, LogMatcher, MatchProgress};
 use refloat_watch::{FollowedItem, LogFollower};
 
@@ -203,7 +205,7 @@ impl Run {
             (_, source) => stands(link.look(), from.user.as_deref(), source).await,
         };
         if let Ok(cursor) = &cursor {
-            let cursor = self.redactor().redact_json(serde_json::to_value(cursor).unwrap_or_default());
+            let cursor = self.redactor().redact_data(serde_json::to_value(cursor).unwrap_or_default());
             let (step, pass) = (step.path.clone(), at.pass.clone());
             self.record([EventKind::LogNoted { step, pass, host: host.to_owned(), cursor }]).await?;
         }
@@ -266,7 +268,7 @@ impl Run {
             let taken = started.cursors.iter().map(|cursor| EventKind::CursorTaken {
                 key,
                 log: redactor.redact(LogName::written(&cursor.source)),
-                cursor: redactor.redact_json(serde_json::to_value(cursor).unwrap_or_default()),
+                cursor: redactor.redact_data(serde_json::to_value(cursor).unwrap_or_default()),
             });
             // a journal error surfaces when the part ends; never follow from an unrecorded position
             if self.record(taken).await.is_ok() {
@@ -443,7 +445,18 @@ impl Active {
         let is_stalled = within.follows_progress()
             && code != ReasonCode::LogForbidden
             && tokio::time::Instant::now() >= within.deadline();
-        Err(RunStop::new(if is_stalled { StopKind::Stalled } else { kind }, code, why).into())
+        let reason = Reason::new(code, why).briefly(self.brief(code));
+        Err(RunStop::of(if is_stalled { StopKind::Stalled } else { kind }, reason).into())
+    }
+
+    /// The failure for channels: with its hosts, and without any line of the log.
+    fn brief(&self, code: ReasonCode) -> String {
+        let forbidden: IndexSet<&String> = self.matcher.never().map(|(_, found)| &found.host).collect();
+        match code {
+            ReasonCode::LogForbidden => format!("the log on {} has a line of `never`", host_list(forbidden, 60)),
+            ReasonCode::LogUnmatched => format!("the log on {} lacks a line of `expect`", host_list(&self.hosts, 60)),
+            _ => format!("the log on {} cannot be read", host_list(&self.hosts, 60)),
+        }
     }
 
     /// Reads until each host has passed a point of no return or logged a forbidden line, or until the deadline. Returns at once
@@ -513,7 +526,12 @@ impl Active {
                 if *no_return && !self.no_return.contains(&found.host) {
                     self.no_return.push(found.host.clone());
                 }
-                let (entry, line) = (run.redactor().redact(name.clone()), run.redactor().redact(found.line.clone()));
+                let entry = run.redactor().redact_value(name.clone());
+                let line = if has_groups(step) {
+                    run.redactor().redact_value(found.line.clone())
+                } else {
+                    run.redactor().redact(masked_lines(&found.line))
+                };
                 if run.memory.as_ref().is_some_and(|memory| memory.has_matched(step, &entry, &line, found)) {
                     continue;
                 }
@@ -537,7 +555,7 @@ impl Active {
         hosts.sort();
         for host in hosts {
             let lines: Vec<&str> = self.last[host].iter().map(|line| line.trim()).collect();
-            let lines = run.redactor().redact(lines.join("\n"));
+            let lines = run.redactor().redact(masked_lines(&lines.join("\n")));
             let text = run.redactor().redact(format!("{host}: last lines of the log:\n{lines}"));
             run.record([NoteCode::LogTail { host: host.clone(), lines }.in_step(Some(&step.path), text)]).await?;
         }
@@ -581,6 +599,14 @@ pub(crate) fn groups_of<'a>(at: &WalkPosition, step: &Step, lines: impl IntoIter
             at.scope.output(&step.id.value, &matched.host, group, &value);
         }
     }
+}
+
+/// Whether later steps read values from the lines that a step has matched. Those are then masked only when they are shown.
+fn has_groups(step: &Step) -> bool {
+    step.watch.iter().flat_map(|watch| &watch.expect).any(|entry| match &entry.pattern {
+        runbook::WatchPattern::Matches(text) => text.source().contains("(?<") || text.source().contains("(?P<"),
+        _ => false,
+    })
 }
 
 /// Returns the current end of a log.

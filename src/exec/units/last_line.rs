@@ -76,7 +76,7 @@ fn last_lines(tail: &[u8], redactor: &Redactor) -> Redacted {
     let lines = masked.lines().map(|line| line.rsplit('\r').find(|part| !part.is_empty()).unwrap_or_default());
     // a wrapped secret may start before the tail, or end after it
     let lines = lines.map(|line| if !redactor.is_empty() && redactor.finds_piece_in(line) { MASK } else { line });
-    redactor.redact(lines.collect::<Vec<_>>().join("\n"))
+    redactor.redact(refloat_base::secret::masked_lines(&lines.collect::<Vec<_>>().join("\n")))
 }
 
 #[cfg(test)]

@@ -7,12 +7,14 @@ use std::sync::{Arc, OnceLock};
 
 use indexmap::IndexSet;
 
+use super::conclusion::joined;
 use crate::run::Run;
 use crate::steps::controller::merged_notes;
 use refloat_action::{ControllerOutcome, RunEnding};
-use refloat_base::reason::ReasonCode;
+use refloat_base::reason::{Reason, ReasonCode};
 use refloat_event::{NoteCode, RunEnd, RunState, StepOpening, Verdict};
-use refloat_runbook::Step;
+use refloat_plan::HostValues;
+use refloat_runbook::{Step, StepBody};
 
 use super::conclusion::leftovers;
 use super::halt::{Halt, RunStop, StopKind};
@@ -99,16 +101,31 @@ impl Run {
     pub(super) async fn handed_over(&self, at: &WalkPosition, failed: &[(String, RunStop)]) -> RunEnd {
         let failed: IndexSet<&str> = failed.iter().map(|(path, _)| path.as_str()).collect();
         let failed = (!failed.is_empty()).then(|| format!("failed: {}", Vec::from_iter(failed).join(", ")));
-        let words = self.log.with_state(|state| [message(state), Vec::from_iter(failed), leftovers(state)].concat());
+        let rest = [Vec::from_iter(failed), self.log.with_state(leftovers)].concat();
+        let words = [self.log.with_state(message), rest.clone()].concat();
+        let brief = [vec![self.brief_of_end(at).unwrap_or_else(|| ReasonCode::HandedOver.words())], rest].concat();
         let undo = format!("to undo the changes: refloat undo {}", self.log.run());
         let undo = self.undoer().would_work(at).await.then(|| self.redactor().redact(undo));
         RunEnd {
             verdict: Verdict::HandedOver,
-            reason: self.redactor().reason(ReasonCode::HandedOver, super::conclusion::joined(&words)),
+            reason: Reason::new(ReasonCode::HandedOver, joined(&words)).briefly(joined(&brief)).redact(self.redactor()),
             step: at.end.step().map(str::to_owned),
             next: undo.into_iter().collect(),
             ..self.done(at)
         }
+    }
+
+    /// The message of the run's `end` without the values of hosts, in one line.
+    fn brief_of_end(&self, at: &WalkPosition) -> Option<String> {
+        let path = at.end.step()?;
+        let step = self.plan.runbook.all_steps().into_iter().find(|step| step.path == path)?;
+        let StepBody::Controller(action) = &step.body else { return None };
+        let scope = at.scope.around(path);
+        let hosts = step.hosts.as_ref().and_then(|hosts| scope.resolve(hosts).ok()).unwrap_or_default();
+        let view = HostValues::new(&scope, hosts.first().map(String::as_str), None);
+        let mut brief = None;
+        action.texts(&mut |message| brief = scope.plan().brief(message, &view));
+        Some(brief?.split_whitespace().collect::<Vec<_>>().join(" "))
     }
 }
 

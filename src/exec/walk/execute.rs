@@ -197,7 +197,7 @@ impl Run {
         let next = self.next(at, path, stop).await;
         RunEnd {
             verdict,
-            reason: stop.reason.redact(self.redactor()),
+            reason: stop.closing_reason().redact(self.redactor()),
             step: Some(path.to_owned()),
             next: next.into_iter().map(|line| self.redactor().redact(line)).collect(),
             outputs: self.no_outputs(),

@@ -3,8 +3,10 @@
 use indexmap::IndexSet;
 
 use refloat_base::reason::{Reason, ReasonCode};
+use refloat_base::words::clip;
 use refloat_event::{StepOutcome, Verdict};
 use refloat_journal::JournalError;
+use refloat_view::host_list;
 
 /// Why a step ended the run.
 #[derive(Clone, Debug)]
@@ -134,6 +136,16 @@ impl RunStop {
                 _,
             ) => Verdict::Failed,
         }
+    }
+
+    /// The reason for the end of a run. Its brief names the hosts, as its sentence does.
+    pub(crate) fn closing_reason(&self) -> Reason<String> {
+        let hosts: IndexSet<&String> = self.hosts.iter().collect();
+        let reason = (*self.reason).clone();
+        if hosts.is_empty() {
+            return reason;
+        }
+        reason.briefly(format!("{} (on {})", clip(&self.reason.brief()), host_list(hosts, 60)))
     }
 
     pub(crate) fn outcome(&self, redactor: &refloat_base::secret::Redactor) -> StepOutcome {

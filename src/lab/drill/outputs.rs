@@ -72,7 +72,7 @@ fn of_step(step: &Step, scope: &RunScope) -> Value {
 
 fn concealed(value: &Value, redactor: &Redactor) -> Value {
     match value {
-        Value::Str(text) if redactor.redact(&**text).as_str() != &**text => value.clone().concealed(),
+        Value::Str(text) if redactor.redact_value(&**text).as_str() != &**text => value.clone().concealed(),
         Value::List(list) => list.iter().map(|item| concealed(item, redactor)).collect(),
         Value::Map(map) => Value::map(map.iter().map(|(key, item)| (key.clone(), concealed(item, redactor)))),
         other => other.clone(),

@@ -15,7 +15,7 @@ use serde_json::{Map, Value, json};
 use super::world::World;
 use crate::drill::ExpectedOutcome;
 use refloat_action::REQUEST_SENT;
-use refloat_base::secret::Redactor;
+use refloat_base::secret::{Redactor, masked_lines};
 use refloat_event::{
     Event, EventKind, Outcome, QuestionKey, QuestionKind, RunMode, RunState, RunTakeover, StepOutcome, StepStage, Unit,
     UnitPhase, UnitState,
@@ -50,7 +50,7 @@ impl JournalledRun<'_> {
         let mut whole = json!({
             "test": header.runbook,
             "inventory": self.inventory(),
-            "params": Redactor::default().redact_json(self.params()),
+            "params": Redactor::default().redact_data(self.params()),
             "answers": self.answers(),
             "world": self.world(),
         });
@@ -210,7 +210,7 @@ impl JournalledRun<'_> {
                     let since = self.state.units().filter(|unit| unit.start.unit.step == step);
                     let delay =
                         since.map(|unit| unit.started).min().map_or(Duration::ZERO, |since| event.at.since(since));
-                    world.line(host, &self.name(&step), delay, line.as_str());
+                    world.line(host, &self.name(&step), delay, &masked_lines(line.as_str()));
                 }
                 _ => {}
             }

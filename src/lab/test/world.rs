@@ -6,6 +6,7 @@ use std::time::Duration;
 use indexmap::IndexMap;
 use serde_json::{Map, Value, json};
 
+use refloat_base::secret::{MASK, Redactor};
 use refloat_event::{UnitPhase, UnitState};
 use refloat_plan::Plan;
 
@@ -293,10 +294,11 @@ impl Seen {
     }
 }
 
-/// The key of a command in `commands`.
+/// The key of a command in `commands`. A wildcard stands for each secret, so that the key fits it masked or not.
 fn command(told: &Value) -> String {
     let words = told["argv"].as_array().into_iter().flatten().filter_map(Value::as_str);
-    refloat_action::typed(told["script"].as_str().unwrap_or_default(), words)
+    let typed = refloat_action::typed(told["script"].as_str().unwrap_or_default(), words);
+    Redactor::default().redact(typed).as_str().replace(MASK, "*")
 }
 
 /// The response of a program, without default values.

@@ -17,6 +17,7 @@ mod nulls;
 mod parallel;
 mod results;
 mod scripts;
+mod secret_names;
 mod selectors;
 mod settings;
 mod shells;
@@ -135,6 +136,7 @@ fn whole(
     undo::check(runbook, diags);
     parallel::check(&runbook.steps, diags);
     lints::check(runbook, part.is_some(), sources, diags);
+    secret_names::check(runbook, diags);
     nulls::check(runbook, sources, diags);
     symptoms::check(runbook, diags);
     for step in runbook.own_steps() {

@@ -127,7 +127,8 @@ impl RunbookAlert {
 
     /// Its name with the values of its params: `DiskAlmostFull (web-2, /srv)`.
     pub fn title(&self) -> String {
-        let values: Vec<String> = self.params.iter().flatten().map(|(_, value)| shorten(value, 80)).collect();
+        let shown = |value: &String| shorten(Redactor::default().redact(value).as_str(), 80);
+        let values: Vec<String> = self.params.iter().flatten().map(|(_, value)| shown(value)).collect();
         if values.is_empty() { self.name.clone() } else { format!("{} ({})", self.name, values.join(", ")) }
     }
 
@@ -147,8 +148,10 @@ impl AlertRecord {
     pub fn new(received: &ReceivedAlert<'_>, runbook: &str, rule: &AlertRule, inventory: &str, now: Timestamp) -> Self {
         let redactor = Redactor::default();
         let kept = |text: &String, length| shorten(redactor.redact(text.as_str()).as_str(), length);
+        // a label that loses a password here fills no param
+        let usable = |text: String| shorten(redactor.redact_value(text).as_str(), USED_LENGTH);
         let used: AlertLabels =
-            rule.used(received.labels).into_iter().map(|(name, value)| (name, kept(&value, USED_LENGTH))).collect();
+            rule.used(received.labels).into_iter().map(|(name, value)| (name, usable(value))).collect();
         let others = received.labels.iter().filter(|(name, _)| !used.contains_key(*name));
         let shown = used.iter().chain(others).take(SHOWN_LABELS);
         let alert = RunbookAlert {

@@ -72,7 +72,7 @@ pub async fn page(call: ApiCall, query: EventQuery) -> Result<EventPage, HttpPro
     let (mut next, mut bytes) = (first.map_err(problem)?, 0);
     while let Some(event) = next.filter(|_| bytes < PAGE_BYTES) {
         bytes += serde_json::to_string(&event).map_or(0, |json| json.len());
-        page.events.push(event);
+        page.events.push(refloat_report::masked_event(&event).into_owned());
         next = follower.next().now_or_never().and_then(Result::ok).flatten();
     }
     if page.events.is_empty() {

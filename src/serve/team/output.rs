@@ -86,7 +86,12 @@ impl App {
             let (view, blob) =
                 file.ok_or_else(|| HttpProblem::not_found(format!("this run has no download `{number}`")))?;
             let bytes = self.journal.blob(run, &blob).await?;
-            Ok((view, bytes.ok_or_else(|| HttpProblem::conflict("the stored download is missing or was changed"))?))
+            Ok((
+                view,
+                bytes.ok_or_else(|| {
+                    HttpProblem::conflict("the stored download is missing, was changed, or was not exported")
+                })?,
+            ))
         };
         AuditEntry::on_run(caller, "download", &scope, run).perform(&self.journal, work).await
     }

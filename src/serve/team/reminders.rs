@@ -108,7 +108,10 @@ async fn queue_questions(app: &App, notifier: &Notifier, url: &str, at: Timestam
         if is_open && (before.is_some() || is_for_anybody || at.since(row.updated) >= UNATTENDED) {
             let place = app.inventory_of(row).map(|name| format!(" on {name}")).unwrap_or_default();
             let subject = escape(&format!("{} waits for an answer{place}", row.runbook));
-            let question = escape_lines(&shorten(asked.message.as_str(), QUESTION)).join("\n");
+            // refloat's own questions quote the evidence
+            let own = || format!("The step `{}` needs a decision.", asked.step);
+            let question = asked.brief.as_ref().map_or_else(own, ToString::to_string);
+            let question = escape_lines(&shorten(&question, QUESTION)).join("\n");
             let text = format!("{question}\n\nAnswer it: {url}/runs/{}", row.run);
             let message = Message::new(key, vec![Topic::Approval], MessageStatus::Firing, subject, text, at);
             let about = MessageScope::inventory(app.folder.inventory_name(&row.inventory).as_deref());

@@ -53,7 +53,7 @@ pub(super) async fn ask(
     let (success, verdict) = verdict(fact, &result);
     look.fact(&format!("{} {subject}", fact.key()), &result);
     let seen = format!("{} {subject}: {}", fact.words().0, clip(&verdict));
-    Ok(ProbeResult { result: value(&result, &secrets), success, seen, lack: None })
+    Ok(ProbeResult { result: value(&result, &secrets), success, seen, lack: None, is_private: false })
 }
 
 /// The last exit of a service, outside a probe. A simulated host tells none.

@@ -346,7 +346,7 @@ impl Terminal<'_> {
             sayln!("  {line}");
         }
         if change.has_changed {
-            self.args.notify.queue(&change.document, self.common).await;
+            self.args.notify.queue(&change.brief, self.common).await;
         }
         change.document
     }

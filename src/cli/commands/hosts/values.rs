@@ -5,8 +5,9 @@ use std::sync::LazyLock;
 use regex::Regex;
 use serde_json::{Map, Value as Json, json};
 
+use refloat_base::named_secrets::looks_secret;
 use refloat_base::span::{Sources, Span};
-use refloat_inventory::{Host, HostVar, InVault, looks_secret};
+use refloat_inventory::{Host, HostVar, InVault};
 use refloat_template::Value;
 use refloat_text::Tree;
 

@@ -21,7 +21,12 @@ pub async fn save(journal: &Journal, run: &RunId, folder: &Path, common: &Common
     let (mut saved, mut exit) = (Vec::new(), Exit::Ok);
     for (name, blob) in downloads {
         let Some(bytes) = journal.blob(run, blob).await? else {
-            print::error(format!("the download {} is missing or changed", escape(name)));
+            let why = if journal.is_left_out(run, blob).await? {
+                "was not exported; export the run again with --with-downloads"
+            } else {
+                "is missing or changed"
+            };
+            print::error(format!("the download {} {why}", escape(name)));
             exit = Exit::Failed;
             continue;
         };

@@ -23,7 +23,7 @@ use refloat_base::secret::Redactor;
 use refloat_controller as controller;
 use refloat_event::{RunMode, Verdict};
 use refloat_journal::{
-    Journal, JournalError, JournalLocation, ListFilter, ListedRun, RepairResult, RunSummary, SavedPart,
+    ARTIFACT, Journal, JournalError, JournalLocation, ListFilter, ListedRun, RepairResult, RunSummary, SavedPart,
 };
 use refloat_report::{escape, recovery_times, run_list};
 use refloat_view::RecoveryTimes;
@@ -46,6 +46,9 @@ pub struct RunsArgs {
     /// Export a run to a new file, to resume it on another machine.
     #[arg(long, num_args = 2, value_names = ["RUN", "FILE"], conflicts_with_all = ["import", "duties"])]
     pub export: Option<Vec<String>>,
+    /// Add the run's downloads to the export; their secrets are not masked.
+    #[arg(long, requires = "export")]
+    pub with_downloads: bool,
     /// Import an exported run.
     #[arg(long, value_name = "FILE", conflicts_with = "duties")]
     pub import: Option<PathBuf>,
@@ -184,7 +187,7 @@ async fn export_or_import(args: &RunsArgs, location: &JournalLocation) -> Result
         let mut options = std::fs::OpenOptions::new();
         let mut made = options.write(true).create_new(true).mode(0o600).open(file).map_err(MoveError::file(file))?;
         let (ours, goes_on) = (journal.is_ours(&run).is_ok(), journal.summary(&run).await?.can_continue());
-        let exported = export(&journal, &run, goes_on, file, &mut made, location).await;
+        let exported = export(&journal, &run, goes_on, args.with_downloads, file, &mut made, location).await;
         if exported.is_err() {
             // an incomplete file is useless
             std::fs::remove_file(file).map_err(MoveError::file(file))?;
@@ -196,6 +199,12 @@ async fn export_or_import(args: &RunsArgs, location: &JournalLocation) -> Result
         outln!(
             "Exported run {run} to {file}.\nOn the other machine: refloat runs --import FILE && refloat resume {run}"
         );
+        let events = journal.events(&run).await?;
+        let has_downloads =
+            events.iter().filter_map(|event| event.kind.blob()).any(|blob| blob.file.starts_with(ARTIFACT));
+        if has_downloads && !args.with_downloads {
+            outln!("Its downloads stay here. To export them too, add --with-downloads.");
+        }
         if goes_on {
             outln!("The run now belongs to the other machine. To take it back: refloat runs --import {file}");
         }
@@ -217,6 +226,7 @@ async fn export(
     journal: &Journal,
     run: &RunId,
     goes_on: bool,
+    with_downloads: bool,
     file: &str,
     made: &mut std::fs::File,
     location: &JournalLocation,
@@ -225,9 +235,10 @@ async fn export(
         let journal = Journal::write_at(location)?;
         journal.give_away(run, &format!("{file} by {}", controller::operator())).await?;
     }
-    let bytes = journal.export(run).await?;
+    let bytes = if with_downloads { journal.export_with_downloads(run).await? } else { journal.export(run).await? };
     let plan = journal.blob(run, &journal.summary(run).await?.state.header().stored).await?.unwrap_or_default();
-    if Redactor::default().redact_bytes(&plan) != plan {
+    let plan = String::from_utf8_lossy(&plan);
+    if Redactor::default().redact_value(&*plan).as_str() != plan {
         let advice = "keep the file secret, and give such a URL in a param of `type: secret`";
         print::warnings(&[format!("the plan in {file} has the password of a URL, since a resume needs it; {advice}")]);
     }
