@@ -52,6 +52,20 @@ pub struct TooLarge(pub usize);
 /// A request as it is sent.
 pub type WireRequest = hyper::Request<Full<Bytes>>;
 
+/// The headers that a request has unless its caller sets them.
+pub fn default_headers(target: &RequestTarget) -> Vec<(&'static str, String)> {
+    let mut headers = vec![
+        ("host", target.host.clone()),
+        ("accept", "*/*".to_owned()),
+        ("connection", "close".to_owned()),
+        ("user-agent", concat!("refloat/", env!("CARGO_PKG_VERSION")).to_owned()),
+    ];
+    if let Some(login) = &target.login {
+        headers.push(("authorization", format!("Basic {}", BASE64_STANDARD.encode(login))));
+    }
+    headers
+}
+
 /// Puts a request together; the error says which header cannot be sent.
 pub fn request<'a>(
     method: &str,
@@ -59,20 +73,16 @@ pub fn request<'a>(
     headers: impl IntoIterator<Item = &'a (String, String)>,
     body: Option<String>,
 ) -> hyper::http::Result<WireRequest> {
-    let mut request = hyper::Request::builder()
-        .method(method)
-        .uri(&target.path)
-        .header("host", &target.host)
-        .header("accept", "*/*")
-        .header("connection", "close")
-        .header("user-agent", concat!("refloat/", env!("CARGO_PKG_VERSION")));
+    let mut request = hyper::Request::builder().method(method).uri(&target.path);
+    let headers: Vec<_> = headers.into_iter().collect();
+    // as with curl, a header replaces the default of its name
+    for (name, value) in default_headers(target) {
+        if !headers.iter().any(|(given, _)| given.eq_ignore_ascii_case(name)) {
+            request = request.header(name, value);
+        }
+    }
     for (name, value) in headers {
         request = request.header(name, value);
-    }
-    // as with curl, a header takes precedence
-    let has_header = request.headers_ref().is_some_and(|headers| headers.contains_key("authorization"));
-    if let Some(login) = target.login.as_ref().filter(|_| !has_header) {
-        request = request.header("authorization", format!("Basic {}", BASE64_STANDARD.encode(login)));
     }
     request.body(Full::new(Bytes::from(body.unwrap_or_default())))
 }

@@ -60,6 +60,21 @@ fn a_request_is_sent_once_and_its_answer_is_read() {
 }
 
 #[test]
+fn header_replaces_the_default_of_its_name() {
+    let (port, requests) = server(&[NO_CONTENT]);
+    let headers = "{ HOST: shop, Accept: text/plain, user-Agent: ours, Content-Type: text/json }";
+    let request = format!("{{ url: 'http://127.0.0.1:{port}/', method: PUT, headers: {headers}, json: [] }}");
+    Bench::new().run(&format!("  - {{ id: put, hosts: controller, http: {request} }}\n")).well(&["changed"]);
+    let sent = requests.recv().expect("a request");
+    for (name, value) in
+        [("host", "shop"), ("accept", "text/plain"), ("user-agent", "ours"), ("content-type", "text/json")]
+    {
+        let values: Vec<&str> = sent.lines().filter_map(|line| line.strip_prefix(name)?.strip_prefix(": ")).collect();
+        assert_eq!(values, [value], "{sent}");
+    }
+}
+
+#[test]
 fn query_is_encoded() {
     let (port, requests) = server(&[JSON, JSON]);
     let query = r#"{ query: 'sum by (job) (up{job=~"a.+"}) == 0', 'match[]': [ a&b, '{{host.name}} é' ], limit: 5, gone: '{{null}}' }"#;

@@ -9,7 +9,7 @@ use http_body_util::{BodyExt as _, Collected};
 use crate::words::clip;
 use refloat_http::RequestTarget;
 use refloat_http::exchange::WireRequest;
-use refloat_http::exchange::{MAX_ANSWER, TooLarge};
+use refloat_http::exchange::{MAX_ANSWER, TooLarge, default_headers};
 use refloat_transport::{CommandAnswer, HostCommand, UnitWork, WorkResult};
 
 use super::error::NoResponseCause;
@@ -73,8 +73,11 @@ impl FromHost {
         let body = request.body().clone().collect().await.map(Collected::to_bytes).unwrap_or_default();
         let options = options(target, socket, request, files);
         let head = head(request, body.len());
-        let own = ["host", "accept", "connection", "user-agent"];
-        let bare = request.headers().keys().all(|name| own.contains(&name.as_str()));
+        // wget gets only the URL, without its login
+        let own = default_headers(target);
+        let is_own = |name: &str, value: &[u8]| own.iter().any(|own| own.0 == name && own.1.as_bytes() == value);
+        let bare = target.login.is_none()
+            && request.headers().iter().all(|(name, value)| is_own(name.as_str(), value.as_bytes()));
         let kind = match (target.tls, socket) {
             (_, Some(_)) => "unix",
             (true, _) => "https",
@@ -194,7 +197,8 @@ fn head(request: &WireRequest, body: usize) -> String {
     for (name, value) in request.headers() {
         let _ = write!(text, "{name}: {}\r\n", String::from_utf8_lossy(value.as_bytes()));
     }
-    if body > 0 || !matches!(request.method().as_str(), "GET" | "HEAD") {
+    let needs_length = body > 0 || !matches!(request.method().as_str(), "GET" | "HEAD");
+    if needs_length && !request.headers().contains_key("content-length") {
         let _ = write!(text, "content-length: {body}\r\n");
     }
     text + "\r\n"
@@ -235,6 +239,21 @@ fn words(said: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn header_replaces_its_default_for_each_client() {
+        let target = RequestTarget::parse("http://127.0.0.1:81/").expect("a URL");
+        let sent = async |headers: &[(String, String)]| {
+            let request = refloat_http::exchange::request("GET", &target, headers, None).expect("a request");
+            FromHost::new(String::new(), &target, None, &request, &TlsFiles::default(), None).await
+        };
+        assert_eq!(sent(&[]).await.args[4], "plain");
+        let own = sent(&[("HOST".to_owned(), "shop".to_owned())]).await;
+        assert_eq!(own.args[4], "http", "wget would drop the header");
+        let text = String::from_utf8_lossy(&own.stdin);
+        let hosts: Vec<&str> = text.lines().filter(|line| line.contains("host: ")).collect();
+        assert_eq!(hosts, ["header = \"host: shop\"", "host: shop"]);
+    }
 
     #[test]
     fn what_wget_says_is_an_answer() {
