@@ -236,6 +236,90 @@ fn line_that_may_be_no_row_is_an_error() {
 }
 
 #[test]
+fn error_or_title_is_no_line_of_headings() {
+    for text in [
+        r#"{"error":{"type":"master_not_discovered_exception"},"status":503}"#,
+        "{\n  \"status\": 503\n}",
+        "<html>\n<body>\nBusy\n</body>\n</html>",
+        "no healthy upstream",
+        "404 page not found",
+        "context deadline exceeded",
+        "ERROR  connection refused",
+        "total 4.0K\n-rw-r--r-- 1 root root 4 Jan  4 22:07 a",
+        "Unauthorized",
+        "ACCESS DENIED",
+        "Gateway Time-out",
+        "No resources found in default namespace.",
+        "ERROR:  out of memory",
+        "error: a | b",
+        "Kernel IP routing table\nDestination  Gateway\ndefault      10.0.0.1",
+        "Chain INPUT (policy ACCEPT)\ntarget     prot opt source               destination",
+        "total 8\ndrwxr-xr-x 2 root root 4096 Jan  4 22:07 a",
+        "Allocations\nID        Status\n29e0fc22  running",
+        "Cluster Members\n\nName    Status\nweb     alive",
+        "till-4kq7x   1/1   Running   0   1s\ntill-9wz2m   1/1   Running   0   1s",
+    ] {
+        assert!(column(text, "").contains("not like headings"), "{text}");
+    }
+}
+
+#[test]
+fn headings_alone_are_an_empty_table() {
+    for text in [
+        "",
+        "NAME   READY   STATUS   RESTARTS   AGE",
+        "CONTAINER ID   IMAGE     COMMAND   CREATED   STATUS    PORTS     NAMES",
+        "NAME      CPU %     MEM USAGE / LIMIT",
+        "    PID TTY          TIME CMD",
+        "NAMES",
+        "address name",
+        "# left right",
+        "Node  Address  Failed",
+        "index shard prirep state docs store ip node",
+        "# bkname/svname addr port - used_cur idle_per_thr[4]",
+        "id\tuser name",
+        " ?column? \n----------\n(0 rows)",
+    ] {
+        assert_eq!(column(text, ""), "", "{text}");
+    }
+}
+
+#[test]
+fn wrapped_cell_is_no_row() {
+    const ETCD: &str = "\
++----------------+-----------+--------------------------------+
+|    ENDPOINT    | IS LEADER |             ERRORS             |
++----------------+-----------+--------------------------------+
+| 10.0.4.11:2379 |      true |  memberID:10276657743932975437 |
+|                |           |                 alarm:NOSPACE  |
+| 10.0.4.12:2379 |     false |                                |
++----------------+-----------+--------------------------------+";
+    assert_eq!(column(ETCD, "ERRORS"), "memberID:10276657743932975437 alarm:NOSPACE;");
+    for text in [
+        "+-------+-------+\n| Field | Value |\n+-------+-------+\n| tags  | a: 1  |\n|       | b: 2  |\n+-------+-------+",
+        "| NAME                 | UP |\n|----------------------|----|\n| the first server in  | no |\n| Berlin               |    |",
+        "NAME  TYPE  MOUNTPOINTS\nsda1  part  /home\n            /var",
+    ] {
+        assert!(column(text, "").contains("wrapped cell"), "{text}");
+    }
+    // the footer says that it is a row
+    assert_eq!(column(" a | b \n---+---\n 1 | 2\n   | 3\n(2 rows)", "b"), "2;3");
+}
+
+#[test]
+fn empty_cell_between_single_blanks_shifts_nothing() {
+    assert_columns(
+        str::to_owned,
+        &[
+            ("TARGET LABEL FSTYPE\n/proc  proc\n/sys  sysfs\n/ root ext4", "LABEL", "∅;∅;root"),
+            ("TARGET LABEL FSTYPE\n/proc  proc\n/sys  sysfs\n/ root ext4", "FSTYPE", "proc;sysfs;ext4"),
+            ("TARGET LABEL FSTYPE\n/proc  proc", "LABEL", "?"),
+            ("TARGET LABEL FSTYPE\n/proc  proc", "TARGET", "/proc"),
+        ],
+    );
+}
+
+#[test]
 fn guard_sees_right_cells_and_refuses_unknown_ones() {
     for (table, that, code, words) in [
         ("kubectl-pods-wide", r#"p.NODE != "node-2""#, 4, "found node-2"),

@@ -44,6 +44,24 @@ pub(super) fn by_bars(frame: &Frame<'_>) -> Result<Table, Unread> {
     for line in frame.body.iter().filter(|line| !line.is_blank() || head.len() == 1) {
         let pieces = pieces(line.text, &head, frame).ok_or(Unread::Misfit(line.number, names.len()))?;
         let is_new = !open.contains(&true);
+        // a footer counts the rows, and without a ruler nothing is laid out to a width
+        if is_new
+            && frame.count.is_none()
+            && frame.ruler.is_some()
+            && let Some(above) = rows.last_mut()
+        {
+            let cells = &pieces[inside.clone()];
+            match kind_of(cells, above, &names) {
+                LineKind::Row => {}
+                LineKind::Unclear => return Err(Unread::Wrapped(line.number)),
+                LineKind::Rest => {
+                    for (cell, rest) in above.iter_mut().zip(cells).filter(|(_, rest)| !rest.trim().is_empty()) {
+                        cell.extend([" ", rest.trim()]);
+                    }
+                    continue;
+                }
+            }
+        }
         let mut row = if is_new { vec![String::new(); names.len()] } else { rows.pop().unwrap_or_default() };
         // the last cell has no padding, so its sign is told from its text by its place
         let is_full = is_boxed || frame.ruler.is_some_and(|ruler| width(line.text) >= width(ruler));
@@ -63,6 +81,35 @@ pub(super) fn by_bars(frame: &Frame<'_>) -> Result<Table, Unread> {
     }
     let rows = rows.into_iter().map(|row| row.into_iter().map(Value::from).collect()).collect();
     Ok(Table { names, short_names: Vec::new(), rows })
+}
+
+enum LineKind {
+    Row,
+    /// The rest of cells of the row above.
+    Rest,
+    Unclear,
+}
+
+/// Tells a row from the rest of wrapped cells, which no sign marks. `cells` have their padding.
+fn kind_of(cells: &[&str], above: &[String], names: &[String]) -> LineKind {
+    /// Programs wrap no narrower column.
+    const WRAPS_FROM: usize = 20;
+    let filled: Vec<usize> = (0..cells.len()).filter(|at| !cells[*at].trim().is_empty()).collect();
+    let is_sparse = 2 * filled.len() <= cells.len();
+    let goes_on = filled.iter().all(|at| !above[*at].is_empty());
+    if filled.first() == Some(&0) {
+        let first_word = cells[0].split_whitespace().next().unwrap_or_default();
+        let room = width(cells[0]).saturating_sub(2);
+        let had_no_room = room >= WRAPS_FROM && width(&above[0]) + 1 + width(first_word) > room;
+        return if is_sparse && goes_on && had_no_room { LineKind::Unclear } else { LineKind::Row };
+    }
+    // Go's tablewriter, as in etcdctl, prints headings in capitals, and wraps cells at blanks
+    let wraps = !names.iter().any(|name| name.contains(char::is_lowercase));
+    match (goes_on && !filled.is_empty(), is_sparse && wraps) {
+        (false, _) => LineKind::Row,
+        (true, true) => LineKind::Rest,
+        (true, false) => LineKind::Unclear,
+    }
 }
 
 /// The texts between the bars of a line. If a cell has a bar itself, only those below the bars of the headings count.

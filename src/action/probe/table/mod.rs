@@ -1,10 +1,12 @@
 //! Reads the tables that programs print. A cell that may be another column's is unknown, and a line that may be no row is
 //! an error.
 //!
-//! This file finds the headings, rulers and footer. `divided` reads cells between tabs or bars, and `spaced` between blanks.
+//! This file finds the headings, rulers and footer. `headings` makes sure of the first, `divided` reads cells between tabs
+//! or bars, and `spaced` between blanks.
 
 mod columns;
 mod divided;
+mod headings;
 mod spaced;
 mod words;
 
@@ -22,6 +24,14 @@ use divided::BARS;
 pub(super) enum Unread {
     #[error("line {0} does not fit the {1} columns of the headings")]
     Misfit(usize, usize),
+    #[error(
+        "line {0} reads like a message or a title, not like headings; drop a title with `tail -n +2`, and begin your own headings with `#`"
+    )]
+    NoHeadings(usize),
+    #[error(
+        "line {0} may be a row, or the rest of a wrapped cell; put a column first that is never empty, or use JSON"
+    )]
+    Wrapped(usize),
     #[error("line {0} begins another table")]
     Another(usize),
     #[error("it has {found} rows, and its last line counts {said}")]
@@ -56,6 +66,8 @@ impl Line<'_> {
 /// The lines of a table, by their purpose.
 struct Frame<'a> {
     head: &'a str,
+    /// The number of its line.
+    head_number: usize,
     /// The line below the headings.
     ruler: Option<&'a str>,
     /// The rows, and lines of blanks.
@@ -90,7 +102,7 @@ impl<'a> Frame<'a> {
         let mut body = lines.split_off(at + 1 + usize::from(ruler.is_some()));
         let is_border = |line: &Line<'_>| line.is_ruler() && line.text.starts_with(['+', '├', '└', '╰', '╘']);
         body.retain(|line| ruler.is_none() || ruler != Some(line.text) && !is_border(line));
-        Some(Self { head: lines[at].text, ruler, body, count })
+        Some(Self { head: lines[at].text, head_number: lines[at].number, ruler, body, count })
     }
 
     /// Whether it has bars, or is the table of a database with one column.
@@ -137,6 +149,7 @@ pub(super) fn table(text: &str) -> Result<Value, Unread> {
         return Err(Unread::Records);
     }
     let Some(frame) = Frame::of(text) else { return Ok(Value::from(Vec::new())) };
+    headings::check(&frame)?;
     let table = match divided::tabbed_names(frame.head) {
         Some(names) => divided::by_tabs(names, &frame)?,
         None if frame.is_barred() => divided::by_bars(&frame)?,

@@ -45,7 +45,51 @@ pub(super) fn read(frame: &Frame<'_>) -> Result<Table, Unread> {
             layout = std::cmp::min_by_key(layout, Layout::of(frame, &lines, *measure), Layout::shifted);
         }
     }
-    layout.table()
+    if frame.ruler.is_some() || frame.count.is_some() {
+        return layout.table();
+    }
+    let Some(raw) = raw_rows(frame.head, &lines) else {
+        let table = layout.table()?;
+        refuse_wrapped(&table, &layout.lines)?;
+        return Ok(table);
+    };
+    // a script may have padded its cells, but not so that they miss their headings
+    if layout.shifted() > 0 && !layout.is_echoed {
+        return Ok(Table { names: head.into_iter().map(str::to_owned).collect(), short_names: Vec::new(), rows: raw });
+    }
+    let mut table = layout.table()?;
+    doubt_differences(&mut table, &raw, &lines);
+    Ok(table)
+}
+
+/// The rows of a table in which each single blank ends a cell, as from `findmnt -r`, if a cell is empty then.
+fn raw_rows(head: &str, lines: &[Line<'_>]) -> Option<Vec<Vec<Value>>> {
+    let count = head.split_whitespace().count();
+    let cell = |text: &str| if text.is_empty() { Value::Null } else { Value::str(text) };
+    let rows: Vec<Vec<Value>> = lines.iter().map(|line| line.text.split(' ').map(cell).collect()).collect();
+    let fits = head.split(' ').count() == count && rows.iter().all(|row| row.len() == count);
+    (fits && rows.iter().flatten().any(Value::is_null)).then_some(rows)
+}
+
+/// Makes the cells unknown on which the places of the words and the count of the blanks disagree.
+fn doubt_differences(table: &mut Table, raw: &[Vec<Value>], lines: &[Line<'_>]) {
+    for ((row, raw), line) in table.rows.iter_mut().zip(raw).zip(lines) {
+        for (cell, _) in row.iter_mut().zip(raw).filter(|(cell, raw)| **cell != **raw) {
+            *cell = Value::unasked(format!("line {} of the table does not show which cell is empty", line.number));
+        }
+    }
+}
+
+/// Refuses a line that lacks its first cell and most others, as when lsblk lists a second mount point.
+fn refuse_wrapped(table: &Table, lines: &[Line<'_>]) -> Result<(), Unread> {
+    for (pair, line) in table.rows.windows(2).zip(lines.iter().skip(1)) {
+        let (above, row) = (&pair[0], &pair[1]);
+        let filled: Vec<usize> = (0..row.len()).filter(|at| !row[*at].is_null()).collect();
+        if row[0].is_null() && 2 * filled.len() <= row.len() && filled.iter().all(|at| !above[*at].is_null()) {
+            return Err(Unread::Wrapped(line.number));
+        }
+    }
+    Ok(())
 }
 
 impl<'a> Layout<'a> {
