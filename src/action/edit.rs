@@ -320,7 +320,8 @@ impl EditAction {
                 let value = value.as_ref().map(evaluate).transpose()?;
                 let secret = value.as_ref().is_some_and(Value::holds_secret);
                 let json = |value: Value| serde_json::from_str(&value.json_text()?).map_err(invalid);
-                let new = |json| NewValue { json, written: number.clone(), is_computed: own.is_some() };
+                let written = number.clone().or_else(|| Some(value.as_ref()?.spelling()?.to_owned()));
+                let new = |json| NewValue { json, written: written.clone(), is_computed: own.is_some() };
                 let value = value.map(json).transpose()?.map(new);
                 let text = value.as_ref().map(NewValue::text);
                 let looks_secret = |line: String| masked(&line) != line;

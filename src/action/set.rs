@@ -88,7 +88,7 @@ impl ControllerAction for SetAction {
             }
             outputs.insert(name.clone(), value);
         }
-        let words = outputs.iter().map(|(name, value)| match value.as_str() {
+        let words = outputs.iter().map(|(name, value)| match value.as_str().or(value.spelling()) {
             Some(text) => format!("{name} = {text}"),
             None => format!("{name} = {}", value.to_json()),
         });

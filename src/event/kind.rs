@@ -62,6 +62,9 @@ pub enum EventKind {
         /// Why values in `list` are unknown, by JSON pointer. Earlier versions did not record it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         unknown: Option<BTreeMap<String, Redacted>>,
+        /// The text of numbers in `list` such as `1.10`, by JSON pointer.
+        #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+        spellings: BTreeMap<String, Redacted>,
         /// Whether the step has `retry`, so that a failed attempt need not be its last.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         retries: bool,
@@ -89,6 +92,9 @@ pub enum EventKind {
         /// Why outputs are unknown, by JSON pointer.
         #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
         unknown: BTreeMap<String, Redacted>,
+        /// The text of numbers in `outputs` such as `1.10`, by JSON pointer.
+        #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+        spellings: BTreeMap<String, Redacted>,
         /// Whether `outputs` is complete, with hidden values listed in `unknown`. Earlier versions left out the outputs that the
         /// author named.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -323,6 +329,8 @@ pub struct UnitOutputs {
     pub values: RedactedJson,
     /// Why values are unknown, by JSON pointer.
     pub unknown: BTreeMap<String, Redacted>,
+    /// The text of numbers such as `1.10`, by JSON pointer.
+    pub spellings: BTreeMap<String, Redacted>,
     /// Whether `values` has everything that later steps may read.
     pub whole: bool,
     /// The unit is proved to have left the host unchanged.

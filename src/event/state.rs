@@ -214,7 +214,20 @@ impl RunState {
                 self.hosts.insert(host.clone(), HostStatus::Unreachable(reason.clone()));
                 self.ever_unreachable.insert(host.clone());
             }
-            EventKind::StepOpened { step, phase, title, why, action, hosts, items, pass, list, unknown, retries } => {
+            EventKind::StepOpened {
+                step,
+                phase,
+                title,
+                why,
+                action,
+                hosts,
+                items,
+                pass,
+                list,
+                unknown,
+                spellings,
+                retries,
+            } => {
                 let opened = StepState {
                     step: step.clone(),
                     phase: *phase,
@@ -239,6 +252,7 @@ impl RunState {
                     hosts: hosts.clone(),
                     list: list.clone(),
                     unknown: unknown.clone(),
+                    spellings: spellings.clone(),
                     units_before: self.units.len(),
                     ..StepOpening::default()
                 };
@@ -263,11 +277,12 @@ impl RunState {
                 let output = UnitOutput { stream: *stream, blob: blob.clone(), omitted: *omitted, tail: tail.clone() };
                 self.running(key)?.output.push(output);
             }
-            EventKind::UnitEnded { key, outcome, outputs, unknown, whole, untouched, private, millis } => {
+            EventKind::UnitEnded { key, outcome, outputs, unknown, spellings, whole, untouched, private, millis } => {
                 let end = UnitEnd {
                     outcome: outcome.clone(),
                     outputs: outputs.clone(),
                     unknown: unknown.clone(),
+                    spellings: spellings.clone(),
                     whole: *whole,
                     untouched: *untouched,
                     private: private.clone(),
@@ -591,6 +606,7 @@ impl RunState {
             outcome,
             outputs,
             unknown,
+            spellings: [].into(),
             whole: false,
             untouched,
             private: Vec::new(),

@@ -61,6 +61,8 @@ pub struct StepOpening {
     pub list: Option<RedactedJson>,
     /// Why items are unknown, by JSON pointer. None: an earlier version did not record it.
     pub unknown: Option<BTreeMap<String, Redacted>>,
+    /// The text of numbers such as `1.10`, by JSON pointer.
+    pub spellings: BTreeMap<String, Redacted>,
     /// None: it is open, or was interrupted.
     pub outcome: Option<StepOutcome>,
     /// The number of units that the run had started when it was last opened.
@@ -183,6 +185,8 @@ pub struct UnitEnd {
     pub outputs: RedactedJson,
     /// Why outputs are unknown, by JSON pointer.
     pub unknown: BTreeMap<String, Redacted>,
+    /// The text of numbers such as `1.10`, by JSON pointer.
+    pub spellings: BTreeMap<String, Redacted>,
     /// Whether `outputs` is complete.
     pub whole: bool,
     /// Whether the host is proved to be as it was before, or a person says so.

@@ -87,6 +87,7 @@ fn end(unit: &Unit, outcome: Outcome) -> EventKind {
         outcome,
         outputs: json(serde_json::json!({"exit": 0})),
         unknown: std::collections::BTreeMap::new(),
+        spellings: BTreeMap::new(),
         whole: false,
         untouched: false,
         private: Vec::new(),
@@ -106,6 +107,7 @@ fn open_step(step: &str, hosts: &[&str]) -> EventKind {
         pass: Vec::new(),
         list: None,
         unknown: None,
+        spellings: BTreeMap::new(),
         retries: false,
     }
 }
@@ -542,6 +544,7 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
                 pass: Vec::new(),
                 list: None,
                 unknown: None,
+                spellings: BTreeMap::new(),
                 retries: false,
             },
             5 => EventKind::UnitsStarted { units: vec![UnitStart::new(unit, Digest::of(name), one)] },
@@ -552,6 +555,7 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
                 outcome,
                 outputs: value,
                 unknown: std::collections::BTreeMap::new(),
+                spellings: BTreeMap::new(),
                 whole: false,
                 untouched: false,
                 private: Vec::new(),

@@ -78,6 +78,7 @@ impl History {
             pass: Vec::new(),
             list: None,
             unknown: None,
+            spellings: std::collections::BTreeMap::new(),
             retries: false,
         });
     }
@@ -97,6 +98,7 @@ impl History {
             outcome,
             outputs: RedactedJson::default(),
             unknown: std::collections::BTreeMap::new(),
+            spellings: std::collections::BTreeMap::new(),
             whole: false,
             untouched: false,
             private: Vec::new(),

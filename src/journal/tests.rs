@@ -123,6 +123,7 @@ fn step(step: &str) -> EventKind {
         pass: Vec::new(),
         list: None,
         unknown: None,
+        spellings: std::collections::BTreeMap::new(),
         retries: false,
     }
 }
@@ -228,6 +229,7 @@ async fn an_illegal_event_is_not_written_and_half_a_batch_neither() {
         outcome: Outcome::Ok,
         outputs: RedactedJson::default(),
         unknown: std::collections::BTreeMap::new(),
+        spellings: std::collections::BTreeMap::new(),
         whole: false,
         untouched: false,
         private: Vec::new(),

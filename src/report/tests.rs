@@ -101,6 +101,7 @@ fn step(step: &str, title: &str, why: Option<&str>, hosts: &[&str], phase: UnitP
         pass: Vec::new(),
         list: None,
         unknown: None,
+        spellings: BTreeMap::new(),
         retries: false,
     }
 }
@@ -133,6 +134,7 @@ fn end(step: &str, host: &str, outcome: Outcome, millis: u64) -> EventKind {
         outcome,
         outputs: RedactedJson::default(),
         unknown: std::collections::BTreeMap::new(),
+        spellings: BTreeMap::new(),
         whole: false,
         untouched: false,
         private: Vec::new(),
@@ -393,6 +395,7 @@ fn a_batch_that_was_not_reached_and_items_that_were_not_are_not_started() {
             outcome: Outcome::Ok,
             outputs: RedactedJson::default(),
             unknown: std::collections::BTreeMap::new(),
+            spellings: BTreeMap::new(),
             whole: false,
             untouched: false,
             private: Vec::new(),

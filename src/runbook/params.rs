@@ -500,7 +500,7 @@ impl ValueLimits {
         }
         // YAML takes a bare number for one; a name or a version may well be digits
         let text = match value {
-            Value::Str(_) | Value::Int(_) | Value::Float(_) | Value::Bool(_) => value.to_text(),
+            Value::Str(_) | Value::Int(_) | Value::Float(_) | Value::Spelled(_) | Value::Bool(_) => value.to_text(),
             _ => None,
         };
         let wrong = || ValueError::Type { expected: self.wanted(), found: value.clone() };
@@ -514,13 +514,13 @@ impl ValueLimits {
             ValueType::Path => Value::from(text.filter(|path| path.starts_with('/')).ok_or_else(wrong)?),
             ValueType::Int => match (value, text.as_deref().and_then(text::whole)) {
                 (Value::Int(_), _) => value.clone(),
-                (Value::Str(_), Some(n)) => Value::Int(n),
+                (Value::Str(_) | Value::Spelled(_), Some(n)) => Value::Int(n),
                 _ => return Err(wrong()),
             },
             ValueType::Float => match (value, text) {
-                (Value::Int(_) | Value::Float(_), _) => value.clone(),
+                _ if value.is_number() => value.clone(),
                 (Value::Str(_), Some(text)) => match (text.parse::<f64>(), text::whole(&text)) {
-                    (Ok(n), _) => Value::from(n),
+                    (Ok(n), _) => Value::float(n, &text),
                     (_, Some(n)) => Value::Int(n),
                     _ => return Err(wrong()),
                 },
@@ -608,10 +608,10 @@ impl ValueLimits {
         {
             return Err(ValueError::NotListed { allowed: values.clone(), found: value.clone() });
         }
-        let number = match value {
+        let number = match value.unspelled() {
             #[expect(clippy::cast_precision_loss, reason = "limits are small numbers")]
-            Value::Int(n) => Some(*n as f64),
-            Value::Float(n) => Some(*n),
+            Value::Int(n) => Some(n as f64),
+            Value::Float(n) => Some(n),
             _ => None,
         };
         if let (Some(n), Some(min)) = (number, self.min)
@@ -710,6 +710,7 @@ fn all_shown(values: &[Value]) -> String {
 fn shown(value: &Value) -> String {
     match value {
         Value::Str(text) => format!("`{text}`"),
+        Value::Spelled(number) => format!("`{}`", number.written()),
         Value::Int(_) | Value::Float(_) | Value::Bool(_) => format!("`{}`", value.to_json()),
         other => other.kind().to_owned(),
     }

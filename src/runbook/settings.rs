@@ -165,6 +165,7 @@ fn node(value: &Value, at: Span) -> Tree {
     let node = match value {
         Value::Null => Node::Null,
         Value::Float(number) => (*number).into(),
+        Value::Spelled(number) => Node::Literal((**number).clone()),
         Value::List(items) => Node::List(items.iter().map(|item| node(item, at)).collect()),
         other => {
             let word = other.to_text().unwrap_or_else(|| other.to_json().to_string());

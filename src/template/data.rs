@@ -4,11 +4,12 @@
 use indexmap::IndexMap;
 
 use super::context::Plain;
+use super::document;
 use super::error::{EvalError, EvalErrorKind};
 use super::scope::Scope;
 use super::text::{AnyText, Text};
 use super::value::Value;
-use refloat_text::{Node, Scalar, Sp, Tree, yaml};
+use refloat_text::{Node, Scalar, Sp, Tree};
 
 /// A value of the file, with its texts not yet rendered.
 #[derive(Clone, Debug)]
@@ -104,16 +105,14 @@ impl Value {
     /// The value as an indented JSON text with a final newline. Secrets stand in it: it is for files and bodies.
     pub fn json_text(&self) -> Result<String, EvalError> {
         finite(self)?;
-        let text =
-            serde_json::to_string_pretty(&self.exposed().to_json()).map_err(|error| invalid(error.to_string()))?;
-        Ok(text + "\n")
+        Ok(document::json(&self.exposed()))
     }
 
     /// The value as a YAML text in block style. Every text that YAML 1.1 or 1.2 could take for something else stands in
     /// quotes. Secrets stand in it: it is for files.
     pub fn yaml_text(&self) -> Result<String, EvalError> {
         finite(self)?;
-        Ok(yaml::data(&self.exposed().to_json()))
+        Ok(document::yaml(&self.exposed()))
     }
 }
 
@@ -191,6 +190,8 @@ mod tests {
         fn whatever_is_written_is_read_back(value in values()) {
             let json = value.to_json();
             prop_assert_eq!(&serde_json::from_str::<serde_json::Value>(&value.json_text().expect("JSON")).expect("JSON"), &json);
+            prop_assert_eq!(value.json_text().expect("JSON"), format!("{json:#}\n"));
+            prop_assert_eq!(value.yaml_text().expect("YAML"), refloat_text::yaml::data(&json));
             prop_assert_eq!(read(&value.yaml_text().expect("YAML")).to_json(), json);
         }
     }

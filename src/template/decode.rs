@@ -32,7 +32,7 @@ impl<'de> Deserialize<'de> for DurText {
 fn scalar<'de, D: Deserializer<'de>>(deserializer: D) -> Result<(Sp<String>, Value), D::Error> {
     let tree = Tree::deserialize(deserializer)?;
     let refuse = |found| D::Error::invalid_type(found, &"a string, a number or a boolean");
-    let value = Value::from_tree(&tree);
+    let value = Value::from_tree(&tree).unspelled();
     let written = match &value {
         Value::List(_) => return Err(refuse(Unexpected::Seq)),
         Value::Map(_) => return Err(refuse(Unexpected::Map)),

@@ -8,7 +8,7 @@ use super::value::Value;
 
 /// The warning about a call of `helper` with these arguments.
 pub(super) fn warning(helper: &str, args: &[Ex]) -> Option<TemplateProblem> {
-    let is_fraction = |ex: &Ex| matches!(ex.literal(), Some(Value::Float(_)));
+    let is_fraction = |ex: &Ex| matches!(ex.literal(), Some(Value::Float(_) | Value::Spelled(_)));
     let division = match (helper, args) {
         ("float" | "round", [of, ..]) => whole_division(of),
         ("eq" | "ne" | "gt" | "gte" | "lt" | "lte" | "add" | "sub", _) if args.iter().any(is_fraction) => {
@@ -38,7 +38,7 @@ pub(super) fn whole_division(ex: &Ex) -> Option<&Ex> {
 
 fn has_fraction(ex: &Ex) -> bool {
     match &ex.kind {
-        ExKind::Literal(value) => matches!(value, Value::Float(_)),
+        ExKind::Literal(value) => matches!(value, Value::Float(_) | Value::Spelled(_)),
         ExKind::Path(_) => false,
         ExKind::Call(call) => {
             call.helper.name == "float"

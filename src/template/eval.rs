@@ -331,7 +331,9 @@ impl<'a> Evaluator<'a> {
         for position in 1..call.args.len() {
             keys.push(match self.eval(&call.args[position], false)? {
                 unknown @ Value::Unknown(_) => return Ok(unknown),
-                key @ (Value::Str(_) | Value::Int(_) | Value::Host(_)) => key.to_text().unwrap_or_default(),
+                key @ (Value::Str(_) | Value::Int(_) | Value::Spelled(_) | Value::Host(_)) => {
+                    key.to_text().unwrap_or_default()
+                }
                 other => return Err(self.argument(call, position, "a string or a whole number", other.kind())),
             });
         }

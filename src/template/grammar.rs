@@ -407,7 +407,7 @@ impl<'a> Reader<'a> {
         let literal = match &token.kind {
             TokenKind::Str(text) => text.as_str().into(),
             TokenKind::Int(n) => Value::Int(*n),
-            TokenKind::Float(f) => Value::Float(*f),
+            TokenKind::Float(f) => Value::float(*f, &self.source[range.clone()]),
             TokenKind::Name(name) if !matches!(name.as_str(), "if" | "else") => return self.named(name),
             TokenKind::Open => {
                 self.take();

@@ -11,6 +11,7 @@ mod context;
 mod data;
 mod decode;
 mod division;
+mod document;
 mod dur_text;
 mod error;
 mod eval;

@@ -52,6 +52,9 @@ impl Value {
                 }
                 all_equal(a.iter().map(|(k, v)| (v, &b[k])))
             }
+            (Self::Spelled(number), Self::Str(text)) | (Self::Str(text), Self::Spelled(number)) => {
+                Ok(Some(number.written() == &**text))
+            }
             _ if comparable(self, other) => Ok(Some(self == other)),
             _ => Err(TypeMismatch { left: self.kind(), right: other.kind() }),
         }
@@ -117,8 +120,7 @@ pub(super) fn natural(a: &str, b: &str) -> Ordering {
 }
 
 fn comparable(a: &Value, b: &Value) -> bool {
-    let number = |v: &Value| matches!(v, Value::Int(_) | Value::Float(_));
-    std::mem::discriminant(a) == std::mem::discriminant(b) || number(a) && number(b)
+    std::mem::discriminant(a) == std::mem::discriminant(b) || a.is_number() && b.is_number()
 }
 
 fn all_equal<'a>(pairs: impl Iterator<Item = (&'a Value, &'a Value)>) -> Result<Option<bool>, TypeMismatch> {
@@ -136,6 +138,7 @@ fn all_equal<'a>(pairs: impl Iterator<Item = (&'a Value, &'a Value)>) -> Result<
 /// The exact order of two numbers, whole or not; `None` for other values.
 pub(super) fn numbers(a: &Value, b: &Value) -> Option<Ordering> {
     match (a, b) {
+        (Value::Spelled(_), _) | (_, Value::Spelled(_)) => numbers(&a.unspelled(), &b.unspelled()),
         (Value::Int(a), Value::Int(b)) => Some(a.cmp(b)),
         (Value::Float(a), Value::Float(b)) => a.partial_cmp(b),
         (Value::Int(a), Value::Float(b)) => mixed(*a, *b),

@@ -21,6 +21,9 @@ pub enum Value {
     Int(i128),
     /// A number with a point or exponent.
     Float(f64),
+    /// A number that was written otherwise than refloat writes it, such as the version `1.10` or the commit `72225e2`. It
+    /// computes as a number, and is inserted as it was written.
+    Spelled(Arc<Literal>),
     /// Text.
     Str(Arc<str>),
     /// A list.
@@ -45,6 +48,7 @@ impl Value {
             Self::Bool(_) => "a boolean",
             Self::Int(_) => "a whole number",
             Self::Float(_) => "a number",
+            Self::Spelled(literal) => literal.kind(),
             Self::Str(_) => "a string",
             Self::List(_) => "a list",
             Self::Map(_) => "a map",
@@ -82,6 +86,57 @@ impl Value {
         Self::Map(Arc::new(entries.into_iter().map(|(k, v)| (k.into(), v)).collect()))
     }
 
+    /// A number or boolean of a text. A number keeps its spelling.
+    pub fn of_literal(literal: &Literal) -> Self {
+        if literal.reads_back() || matches!(literal.scalar(), Scalar::Bool(_)) {
+            literal.scalar().into()
+        } else {
+            Self::Spelled(Arc::new(literal.clone()))
+        }
+    }
+
+    /// The finite number in a text, with its spelling.
+    pub fn number(text: &str) -> Option<Self> {
+        let scalar = match refloat_text::whole(text) {
+            Some(number) => Scalar::Int(number),
+            None => Scalar::Float(text.parse().ok().filter(|number: &f64| number.is_finite())?),
+        };
+        Some(Self::of_literal(&Literal::new(scalar, text)))
+    }
+
+    /// A number that was read from a text. One with a point or an exponent keeps the spelling of that text.
+    pub fn float(number: f64, text: &str) -> Self {
+        if text.contains(['.', 'e', 'E']) {
+            Self::of_literal(&Literal::new(Scalar::Float(number), text))
+        } else {
+            Self::Float(number)
+        }
+    }
+
+    /// The text of a number that has a spelling of its own.
+    pub fn spelling(&self) -> Option<&str> {
+        if let Self::Spelled(literal) = self { Some(literal.written()) } else { None }
+    }
+
+    /// The same value for computing: a number without its spelling.
+    pub fn unspelled(&self) -> Self {
+        if let Self::Spelled(literal) = self { literal.scalar().into() } else { self.clone() }
+    }
+
+    /// The same value with each such spelling as a string, however deep: JSON values cannot keep it.
+    pub fn with_spellings_as_strings(&self) -> Self {
+        match self {
+            Self::Spelled(literal) => Self::str(literal.written()),
+            Self::List(list) => list.iter().map(Self::with_spellings_as_strings).collect(),
+            Self::Map(map) => Self::map(map.iter().map(|(key, value)| (key, value.with_spellings_as_strings()))),
+            other => other.clone(),
+        }
+    }
+
+    pub fn is_number(&self) -> bool {
+        matches!(self, Self::Int(_) | Self::Float(_) | Self::Spelled(_))
+    }
+
     pub fn is_null(&self) -> bool {
         matches!(self, Self::Null)
     }
@@ -95,7 +150,11 @@ impl Value {
     }
 
     pub fn as_int(&self) -> Option<i128> {
-        if let Self::Int(n) = self { Some(*n) } else { None }
+        match self {
+            Self::Int(n) => Some(*n),
+            Self::Spelled(_) => self.unspelled().as_int(),
+            _ => None,
+        }
     }
 
     pub fn as_list(&self) -> Option<&[Self]> {
@@ -208,6 +267,7 @@ impl Value {
             Self::Bool(b) => Json::Bool(*b),
             Self::Int(n) => int_to_json(*n),
             Self::Float(f) => serde_json::Number::from_f64(*f).map_or(Json::Null, Json::Number),
+            Self::Spelled(_) => self.unspelled().to_json(),
             Self::Str(s) | Self::Host(s) => Json::String(s.to_string()),
             Self::Version(v) => Json::String(v.to_string()),
             Self::List(list) => Json::Array(list.iter().map(Self::to_json).collect()),
@@ -217,9 +277,9 @@ impl Value {
         }
     }
 
-    /// Converts a YAML tree, using YAML's types.
+    /// Converts a YAML tree, using YAML's types. Numbers keep their spelling.
     pub fn from_tree(tree: &Tree) -> Self {
-        Self::read(tree, &|literal| literal.scalar().into())
+        Self::read(tree, &Self::of_literal)
     }
 
     /// Converts a YAML tree whose type is unknown here. A number that does not round-trip, such as the version 1.10 or the
@@ -247,6 +307,7 @@ impl Value {
             Self::Int(n) => n.to_string(),
             // the shortest text that reads back as the same number, always with a point or exponent
             Self::Float(f) => format!("{f:?}"),
+            Self::Spelled(literal) => literal.written().to_owned(),
             Self::Str(s) | Self::Host(s) => s.to_string(),
             Self::Version(v) => v.to_string(),
             Self::Null | Self::List(_) | Self::Map(_) | Self::Unknown(_) | Self::Secret(_) => return None,
@@ -279,8 +340,7 @@ impl PartialEq for Value {
         match (self, other) {
             (Self::Null, Self::Null) => true,
             (Self::Bool(a), Self::Bool(b)) => a == b,
-            (Self::Int(a), Self::Int(b)) => a == b,
-            (Self::Int(_) | Self::Float(_), Self::Int(_) | Self::Float(_)) => {
+            _ if self.is_number() && other.is_number() => {
                 super::order::numbers(self, other) == Some(std::cmp::Ordering::Equal)
             }
             (Self::Str(a), Self::Str(b)) | (Self::Host(a), Self::Host(b)) => a == b,

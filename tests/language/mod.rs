@@ -9,4 +9,5 @@ mod page;
 mod schema;
 mod shells;
 mod slips;
+mod spellings;
 mod tables;

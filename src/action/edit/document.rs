@@ -52,9 +52,13 @@ pub fn entry(
                 NewValue { json, written: new.written.clone().filter(|_| keys.is_empty()), is_computed: false }
             };
             found.place(&mut wanted, 0).into_iter().for_each(|place| place[first] = nested(rest).json);
+            let map = last.map_or(&root, |step| step.value);
             match last {
-                Some(step) if step.value.value == Node::Null => document.replace(step, &nested(found.missing)),
-                _ => document.insert(last.map_or(&root, |step| step.value), first, &nested(rest)),
+                Some(step) if step.value.value == Node::Null => {
+                    document.respelled(document.replace(step, &nested(found.missing)), new)
+                }
+                _ if rest.is_empty() => document.insert(map, first, &nested(rest)),
+                _ => document.respelled(document.insert(map, first, &nested(rest)), new),
             }
         }
     };
@@ -199,6 +203,14 @@ impl Document<'_> {
                 NewValue { json: text.into(), written: None, ..*new }
             }
             _ => new.clone(),
+        }
+    }
+
+    /// Gives a number its spelling where it is the last word of new maps: those are written from JSON, which has none.
+    fn respelled(&self, (range, text): Splice, new: &NewValue) -> Splice {
+        match text.rsplit_once(&new.json.to_string()) {
+            Some((before, after)) if new.json.is_number() => (range, [before, &self.inline(new, ""), after].concat()),
+            _ => (range, text),
         }
     }
 

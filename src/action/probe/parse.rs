@@ -30,9 +30,9 @@ pub enum ParseFormat {
     Int,
     Float,
     Bool,
-    /// JSON; whole numbers stay exact.
+    /// JSON; numbers keep their spelling.
     Json,
-    /// YAML, one document; whole numbers stay exact.
+    /// YAML, one document; numbers keep their spelling.
     Yaml,
     Lines,
     /// `key = value`, `key: value` or `key<TAB>value`, one a line.
@@ -108,12 +108,10 @@ impl ParseFormat {
             Self::Int => line.trim().parse().map(Value::Int).map_err(|_| misfit("a whole number")),
             Self::Float => {
                 let number = line.trim().parse().ok().filter(|number: &f64| number.is_finite());
-                number.map(Value::Float).ok_or_else(|| misfit("a number"))
+                number.map(|number| Value::float(number, line.trim())).ok_or_else(|| misfit("a number"))
             }
             Self::Bool => line.trim().parse().map(Value::Bool).map_err(|_| misfit("`true` or `false`")),
-            Self::Json => serde_json::from_str::<serde_json::Value>(text)
-                .map(|json| Value::from_json(&json))
-                .map_err(|error| syntax("JSON", error.to_string())),
+            Self::Json => Value::parse_json(text).map_err(|error| syntax("JSON", error.to_string())),
             Self::Yaml => text::foreign(text)
                 .map(|tree| tree.map_or(Value::Null, |tree| Value::from_tree(&tree)))
                 .map_err(|why| syntax("YAML", why.message)),

@@ -347,7 +347,7 @@ impl Gates<'_> {
     ) -> Result<(), Halt> {
         let Some(value) = value else { return Ok(()) };
         // only string outputs become secrets, but a sensitive number is a PIN, so mask it too
-        if step.sensitive && matches!(value, Value::Int(_) | Value::Float(_)) {
+        if step.sensitive && value.is_number() {
             outputs::mask(self.log.redactor(), &Value::secret(as_typed(&value)));
         }
         let outcome = || {

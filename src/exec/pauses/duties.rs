@@ -66,6 +66,7 @@ impl HookDuties<'_> {
                 pass: Vec::new(),
                 list: None,
                 unknown: None,
+                spellings: std::collections::BTreeMap::new(),
                 retries: false,
             };
             [opened, EventKind::StepClosed { step, phase, outcome, reads: RedactedJson::default() }]

@@ -108,7 +108,10 @@ impl ResumeMemory {
 fn items_of(opening: &StepOpening) -> Option<(Vec<CurrentItems>, bool)> {
     let mut whole = opening.unknown.as_ref().is_none_or(BTreeMap::is_empty);
     let mut item = |index: u32, host: &String, item: &serde_json::Value| match &opening.unknown {
-        Some(unknown) => outputs::restore(item, &outputs::below(&format!("/{index}"), host), unknown),
+        Some(unknown) => {
+            let place = outputs::below(&format!("/{index}"), host);
+            outputs::respelled(outputs::restore(item, &place, unknown), &place, &opening.spellings)
+        }
         // earlier versions did not record which values were hidden, so look for the mask
         None if item.to_string().contains(MASK) => {
             whole = false;

@@ -32,8 +32,45 @@ pub(crate) fn written<'a>(
     redactor: &Redactor,
 ) -> UnitOutputs {
     let values = Value::map(values.into_iter().map(|(name, value)| (name.clone(), value.clone())));
+    let spellings = spellings(&values, redactor);
     let (values, unknown) = kept(&values, redactor);
-    UnitOutputs { values, unknown, whole: true, untouched: false, private: Vec::new() }
+    UnitOutputs { values, unknown, spellings, whole: true, untouched: false, private: Vec::new() }
+}
+
+/// The text of each number such as `1.10`, by JSON pointer. The journal's JSON has only its value.
+pub(crate) fn spellings(value: &Value, redactor: &Redactor) -> BTreeMap<String, Redacted> {
+    let mut found = BTreeMap::new();
+    let mut open = vec![(String::new(), value)];
+    while let Some((place, value)) = open.pop() {
+        match value {
+            Value::Spelled(number) => drop(found.insert(place, redactor.redact(number.written()))),
+            Value::List(list) => open.extend(list.iter().enumerate().map(|(n, item)| (format!("{place}/{n}"), item))),
+            // a key may be a secret, which the journal masks
+            Value::Map(map) => {
+                open.extend(
+                    map.iter().map(|(key, item)| (below(&place, redactor.redact(key.as_str()).as_str()), item)),
+                );
+            }
+            _ => {}
+        }
+    }
+    found
+}
+
+/// Gives the numbers in a restored value their [`spellings`] back. `place` is its JSON pointer.
+pub(crate) fn respelled(value: Value, place: &str, spellings: &BTreeMap<String, Redacted>) -> Value {
+    if spellings.is_empty() {
+        return value;
+    }
+    let inner = |key: &str, item: &Value| respelled(item.clone(), &below(place, key), spellings);
+    match &value {
+        Value::List(list) => list.iter().enumerate().map(|(n, item)| inner(&n.to_string(), item)).collect(),
+        Value::Map(map) => Value::map(map.iter().map(|(key, item)| (key, inner(key, item)))),
+        _ if let Some(text) = spellings.get(place) => {
+            Value::number(text.as_str()).unwrap_or_else(|| Value::unasked(HIDDEN))
+        }
+        _ => value,
+    }
 }
 
 /// Converts a value for the journal. Also returns the reason for each unknown part, by JSON pointer.
@@ -72,6 +109,10 @@ fn write(value: &Value, place: &str, redactor: &Redactor, unknown: &mut BTreeMap
             let items = map.iter().map(|(key, item)| (key.clone(), write(item, &below(place, key), redactor, unknown)));
             Json::Object(items.collect())
         }
+        Value::Spelled(number) if redactor.redact(number.written()).as_str() != number.written() => {
+            note(HIDDEN);
+            MASK.into()
+        }
         Value::Secret(_) => {
             note(HIDDEN);
             value.to_json()
@@ -91,7 +132,7 @@ pub(crate) fn read(end: &UnitEnd) -> IndexMap<String, Value> {
     let restore = |name: &String, json: &Json| match restore(json, &below("", name), &end.unknown) {
         // earlier versions did not record which values were hidden, so look for the mask
         _ if !end.whole && json.to_string().contains(MASK) => Value::unasked(HIDDEN),
-        value => value,
+        value => respelled(value, &below("", name), &end.spellings),
     };
     values.map(|(name, json)| (name.clone(), restore(name, json))).collect()
 }
@@ -174,9 +215,9 @@ mod tests {
     use refloat_event::Outcome;
 
     fn ended(found: UnitOutputs) -> UnitEnd {
-        let UnitOutputs { values: outputs, unknown, whole, untouched, private } = found;
+        let UnitOutputs { values: outputs, unknown, spellings, whole, untouched, private } = found;
         let (outcome, at) = (Outcome::Ok, Timestamp(0));
-        UnitEnd { outcome, outputs, unknown, whole, untouched, private, millis: 1, at, marked_by: None }
+        UnitEnd { outcome, outputs, unknown, spellings, whole, untouched, private, millis: 1, at, marked_by: None }
     }
 
     #[test]

@@ -74,7 +74,8 @@ impl InspectionArguments {
                 vars.insert(name.clone(), if var.default.is_some() { value.unwrap_or_default() } else { value? });
             }
             for name in BackupVars::vars(inspect.system.name()).into_iter().filter(|_| inspect.risks) {
-                let written = at.scope.plan().inventory.host(host).and_then(|host| host.vars.value(&name));
+                let written =
+                    at.scope.plan().inventory.host_or_controller(host).and_then(|host| host.vars.value(&name));
                 let value = written.map(|tree| Value::as_written(&tree).to_json()).unwrap_or_default();
                 // a template is not worked out, so it gets a value that counts as a mistake
                 vars.insert(name, if value.to_string().contains("{{") { false.into() } else { value });

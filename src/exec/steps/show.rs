@@ -75,7 +75,9 @@ fn ending(ProbeReading { heard, trouble, .. }: &ProbeReading, in_look: bool) -> 
 fn text(redactor: &Redactor, reading: &ProbeReading) -> String {
     let masked = |bytes: &[u8]| String::from_utf8_lossy(&redactor.redact_bytes(bytes)).trim_end().to_owned();
     let laid_out = |value: &Value| {
-        value.to_text().unwrap_or_else(|| layout::written(redactor.redact_json(value.to_json()).as_value()))
+        value.to_text().unwrap_or_else(|| {
+            layout::written(redactor.redact_json(value.with_spellings_as_strings().to_json()).as_value())
+        })
     };
     let main = match (&reading.value, &reading.heard) {
         (Ok(value), _) if value.gap().is_none() && (reading.trouble.is_none() || !value.is_null()) => laid_out(value),

@@ -239,6 +239,7 @@ impl Undoer<'_> {
             pass: back.item.into_iter().collect(),
             list: None,
             unknown: None,
+            spellings: std::collections::BTreeMap::new(),
             retries: false,
         };
         self.log.write([opened]).await?;

@@ -104,6 +104,7 @@ impl Run {
             Box::pin(self.pause_before(at, step, &hosts, known)).await?;
         }
         let (list, unknown) = known.map(|lists| outputs::kept(&as_value(lists), self.redactor())).unzip();
+        let spellings = known.map(|lists| outputs::spellings(&as_value(lists), self.redactor())).unwrap_or_default();
         let opened = EventKind::StepOpened {
             step: step.path.clone(),
             phase: UnitPhase::Apply,
@@ -115,6 +116,7 @@ impl Run {
             pass: at.pass.clone(),
             list,
             unknown,
+            spellings,
             retries: step.flow.retry.is_some(),
         };
         self.record([opened]).await.map_err(|error| here(error.into()))?;

@@ -85,6 +85,7 @@ impl Sort {
             Value::Str(_) => Self::Text,
             Value::Int(_) => Self::Int,
             Value::Float(_) => Self::Float,
+            Value::Spelled(_) => return Self::of_value(&value.unspelled()),
             Value::Bool(_) => Self::Bool,
             Value::Secret(_) => Self::Secret,
             _ => return None,

@@ -168,6 +168,7 @@ fn encoded(value: &Value) -> Option<String> {
         Value::Null => "null".to_owned(),
         Value::Float(f) if !f.is_finite() => return None,
         Value::Bool(_) | Value::Int(_) | Value::Float(_) => value.to_text()?,
+        Value::Spelled(number) => crate::document::decimal(number),
         Value::List(list) => format!("[{}]", list.iter().map(encoded).collect::<Option<Vec<_>>>()?.join(", ")),
         Value::Map(map) => {
             let entry = |(key, value): (&String, &Value)| Some(format!("{}: {}", json_string(key), encoded(value)?));

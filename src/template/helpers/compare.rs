@@ -29,8 +29,9 @@ pub(super) fn ordered(cx: &Cx<'_>, args: &[Value], holds: fn(Ordering) -> bool) 
 }
 
 pub(super) fn version(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    let text = text_arg(args, 0)?;
-    Version::parse(text)
+    // YAML and JSON take a version with one dot for a number
+    let text = if args[0].is_number() { args[0].to_text().unwrap_or_default() } else { text_arg(args, 0)?.to_owned() };
+    Version::parse(&text)
         .map(|v| Value::Version(Arc::new(v)))
         .ok_or_else(|| Fault::Bad(format!("expected a version such as 1.17.2, found `{text}`")))
 }

@@ -256,7 +256,7 @@ pub(super) fn max(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
 pub(super) fn sum(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     let mut total = Value::Int(0);
     for (i, element) in list_arg(args, 0)?.iter().enumerate() {
-        if !matches!(element, Value::Int(_) | Value::Float(_)) {
+        if !element.is_number() {
             return Err(Fault::Bad(format!("element {i} is {}, not a number", element.kind())));
         }
         total = super::numbers::add(cx, &[total, element.clone()])?;

@@ -14,17 +14,14 @@ fn bad(reason: impl Into<String>) -> Fault {
 }
 
 fn number(args: &[Value], position: usize) -> Result<(), Fault> {
-    match args[position] {
-        Value::Int(_) | Value::Float(_) => Ok(()),
-        _ => Err(Fault::Argument(position, "a number")),
-    }
+    if args[position].is_number() { Ok(()) } else { Err(Fault::Argument(position, "a number")) }
 }
 
 #[expect(clippy::cast_precision_loss, reason = "asked for: `float`, or one side is a float already")]
 fn as_float(value: &Value) -> f64 {
-    match value {
-        Value::Int(n) => *n as f64,
-        Value::Float(f) => *f,
+    match value.unspelled() {
+        Value::Int(n) => n as f64,
+        Value::Float(f) => f,
         _ => f64::NAN,
     }
 }
@@ -40,7 +37,7 @@ fn whole(f: f64) -> Result<Value, Fault> {
 
 /// From a text, or a number without a fraction.
 pub(super) fn int(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    match &args[0] {
+    match &args[0].unspelled() {
         Value::Int(n) => Ok(Value::Int(*n)),
         Value::Float(f) if f.fract() == 0.0 => whole(*f),
         Value::Float(f) => Err(bad(format!("{f} is not a whole number; use `round`"))),
@@ -52,7 +49,7 @@ pub(super) fn int(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
 }
 
 pub(super) fn float(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    match &args[0] {
+    match &args[0].unspelled() {
         n @ (Value::Int(_) | Value::Float(_)) => Ok(Value::Float(as_float(n))),
         Value::Str(s) => match s.trim().parse::<f64>() {
             Ok(f) if f.is_finite() => Ok(Value::Float(f)),
@@ -75,7 +72,7 @@ fn arithmetic(
 ) -> Result<Value, Fault> {
     number(args, 0)?;
     number(args, 1)?;
-    match (&args[0], &args[1]) {
+    match (&args[0].unspelled(), &args[1].unspelled()) {
         (Value::Int(a), Value::Int(b)) => ints(*a, *b).map(Value::Int).ok_or_else(|| bad(TOO_LARGE)),
         (a, b) => finite(floats(as_float(a), as_float(b))),
     }
@@ -113,7 +110,7 @@ pub(super) fn modulo(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
 pub(super) fn round(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     number(args, 0)?;
     let Some(digits) = args.get(1) else {
-        return if let Value::Int(n) = args[0] { Ok(Value::Int(n)) } else { whole(as_float(&args[0]).round()) };
+        return if let Some(n) = args[0].as_int() { Ok(Value::Int(n)) } else { whole(as_float(&args[0]).round()) };
     };
     let digits = digits.as_int().and_then(|d| i32::try_from(d).ok()).filter(|d| (0..=12).contains(d));
     let scale = 10_f64.powi(digits.ok_or(Fault::Argument(1, "a whole number from 0 to 12"))?);
@@ -138,7 +135,7 @@ fn parsed<T: FromStr<Err = ScalarError>>(args: &[Value]) -> Result<T, Fault> {
 
 /// Seconds elapsed since a time, given in RFC 3339 or as seconds since 1970.
 pub(super) fn ago(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    let then = match &args[0] {
+    let then = match &args[0].unspelled() {
         Value::Str(s) => s
             .trim()
             .parse::<jiff::Timestamp>()
@@ -154,7 +151,7 @@ pub(super) fn ago(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
 
 /// The smallest majority of a count, or of a list's length.
 pub(super) fn majority(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    let of = match &args[0] {
+    let of = match &args[0].unspelled() {
         Value::Int(n) if *n >= 0 => *n,
         Value::List(l) => i128::try_from(l.len()).unwrap_or(i128::MAX),
         _ => return Err(Fault::Argument(0, "a list or a whole number")),

@@ -16,7 +16,7 @@ pub(super) fn raw(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
 
 #[expect(clippy::unnecessary_wraps, reason = "every helper has the same type")]
 pub(super) fn json(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    Ok(args[0].to_json().to_string().into())
+    Ok(crate::document::json_line(&args[0]).into())
 }
 
 /// A literal of standard SQL. A text with a backslash is written so that the setting of
@@ -26,6 +26,7 @@ pub(super) fn sql(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
         Value::Null => "null".into(),
         Value::Bool(b) => b.to_string().into(),
         n @ (Value::Int(_) | Value::Float(_)) => n.to_text().unwrap_or_default().into(),
+        Value::Spelled(number) => crate::document::decimal(number).into(),
         Value::Str(s) | Value::Host(s) if s.contains('\0') => {
             return Err(Fault::Bad(format!(
                 "SQL strings cannot have a NUL character; this one has it at byte {}",
@@ -47,7 +48,9 @@ pub(super) fn sql(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
 
 pub(super) fn url(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     match &args[0] {
-        Value::Int(_) | Value::Host(_) => Ok(percent(&args[0].to_text().unwrap_or_default()).into()),
+        Value::Int(_) | Value::Float(_) | Value::Spelled(_) | Value::Host(_) => {
+            Ok(percent(&args[0].to_text().unwrap_or_default()).into())
+        }
         _ => Ok(percent(text_arg(args, 0)?).into()),
     }
 }

@@ -6,6 +6,7 @@ use base64::engine::general_purpose::STANDARD;
 
 use super::{Cx, Fault, has, list_arg, text_arg};
 use crate::ast::Origin;
+use crate::limits::MAX_WIDTH;
 use crate::unknown_reason::UnknownReason;
 use crate::value::{Value, without_newline};
 use refloat_base::digest::Digest;
@@ -38,9 +39,13 @@ pub(super) fn replace(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
 /// Pads with trailing spaces, for columns. A longer value stays whole and gets one space.
 pub(super) fn pad(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     let text = args[0].to_text().ok_or(Fault::Argument(0, "a string or a number"))?;
-    let Value::Int(width) = args[1] else { return Err(Fault::Argument(1, "a whole number")) };
-    let width = usize::try_from(width.clamp(0, 200)).unwrap_or_default();
-    Ok(format!("{text:width$}{}", if text.chars().count() < width { "" } else { " " }).into())
+    let width = args[1].as_int().ok_or(Fault::Argument(1, "a whole number"))?;
+    let width = usize::try_from(width.max(0)).unwrap_or(usize::MAX);
+    if width > MAX_WIDTH {
+        return Err(Fault::Bad(format!("the width is more than {MAX_WIDTH}")));
+    }
+    let blanks = width.saturating_sub(text.chars().count()).max(1);
+    Ok((text + &" ".repeat(blanks)).into())
 }
 
 /// `Web-01.example` becomes `web_01_example`: a name that SQL, shells and variables take.

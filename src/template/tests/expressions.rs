@@ -84,7 +84,7 @@ fn compare() {
         ("gt null 1", "null cannot be compared"),
         ("eq targets.newest.one \"consul-2\"", "a host cannot be compared with a string"),
         ("version \"x\"", "expected a version"),
-        ("version 1", "`version` needs a string as first argument, but `1` is a whole number"),
+        ("version true", "`version` needs a string as first argument, but `true` is a boolean"),
     ]);
 }
 

@@ -73,6 +73,7 @@ pub async fn begin(journal: &Journal, run: &str) -> RunLog {
         pass: Vec::new(),
         list: None,
         unknown: None,
+        spellings: std::collections::BTreeMap::new(),
         retries: false,
     };
     log.record(vec![step]).await.expect("recorded");
